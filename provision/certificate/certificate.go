@@ -27,10 +27,8 @@ const (
 	// authorityLife is longer than a cluster's: another authority means a roll of several
 	// steps, and new files for all clients.
 	authorityLife = 30 * year
-	// life is the lifetime of a broker's certificate, and renewal the time before its end
-	// from which any run makes a new one.
-	life    = 5 * year
-	renewal = year
+	// life is the validity period of a broker's certificate.
+	life = 5 * year
 	// clocks is the time by which a clock may be slow.
 	clocks = day
 )
@@ -162,7 +160,7 @@ func (p Pair) RenewedFrom() time.Time {
 }
 
 // renewalOf returns the time before its end from which a certificate is replaced: a third of its life, where that is short.
-func renewalOf(c *x509.Certificate) time.Duration { return min(renewal, c.NotAfter.Sub(c.NotBefore)/3) }
+func renewalOf(c *x509.Certificate) time.Duration { return ValidityOf(c).Lead(RenewalThreshold()) }
 
 // Succeeds reports whether a certificate in DER may take the place of another one that a broker shows: of an authority of
 // weir's, of the same one, or of one that the cluster trusts, in PEM. Somebody may have given a listener a certificate of another.

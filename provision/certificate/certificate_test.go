@@ -27,9 +27,9 @@ func TestABrokersCertificateServesItsAddressUntilItIsRenewed(t *testing.T) {
 			want                     bool
 		}{
 			{"as issued", authority.Certificate, address, now, true},
-			{"a clock that is behind", authority.Certificate, address, now.Add(-renewal - clocks/2), true},
-			{"four years later", authority.Certificate, address, now.Add(life - renewal - day), true},
-			{"in its last year", authority.Certificate, address, now.Add(life - renewal + day), false},
+			{"a clock that is behind", authority.Certificate, address, now.Add(-year - clocks/2), true},
+			{"four years later", authority.Certificate, address, now.Add(life - year - day), true},
+			{"in its last year", authority.Certificate, address, now.Add(life - year + day), false},
 			{"another address", authority.Certificate, "10.0.0.9", now, false},
 			{"another authority", other.Certificate, address, now, false},
 			{"no authority", "", address, now, false},
@@ -99,7 +99,7 @@ func TestAUsersCertificateIdentifiesTheUserAlone(t *testing.T) {
 		want bool
 	}{
 		{"as issued", user, "shop", now, true},
-		{"in its last year", user, "shop", now.Add(life - renewal + day), false},
+		{"in its last year", user, "shop", now.Add(life - year + day), false},
 		{"another user", user, "audit", now, false},
 		{"a broker", broker, "shop", now, false},
 	} {
