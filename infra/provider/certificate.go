@@ -185,13 +185,13 @@ func (k *KafkaArgs) certify(ctx context.Context, e *Env, inputs property.Map) (e
 func (k *KafkaArgs) certificateOf(e *Env, s *Server, had map[string]Certificate, now time.Time) (Certificate, error) {
 	all := append([]Certificate{had[s.Machine]}, slices.Collect(maps.Values(had))...)
 	serves := func(c Certificate) bool {
-		return c.pair().Serves(k.signers(), s.Address, now) && c.pair().IssuedSince(e.Renew)
+		return c.pair().Serves(k.signers(), s.Address, now) && c.pair().IssuedSince(e.Renew) && (k.Security == nil || c.pair().CheckClient(k.signers(), now) == nil)
 	}
 	if i := slices.IndexFunc(all, serves); i >= 0 {
 		return all[i], nil
 	}
-	issued, err := k.Authority.pair().In(e.root()).Issue(s.Address, now)
-	return Certificate{issued.Complete(k.Authority.Certificate + value(k.Chain)), issued.Key}, err
+	issued, err := k.Authority.pair().In(e.root()).IssueBroker(value(k.Chain), s.Address, k.Security != nil, now)
+	return Certificate{issued.Certificate, issued.Key}, err
 }
 
 // signers returns the authorities by one of which the servers' certificates must be signed. One that was succeeded as its key is
@@ -216,9 +216,12 @@ func (k *KafkaArgs) foreign(ctx context.Context, e *Env, was *KafkaArgs) (left c
 	file := value(k.TLS.Authority)
 	authority, chain, err := certificate.Foreign(e.root(), file, value(k.TLS.Sign))
 	same := was.Authority != nil && was.Authority.pair().Kept() && was.TLS != nil && value(was.TLS.Authority) == file
-	if same && errors.Is(err, fs.ErrNotExist) { // a colleague has it: it is needed for new certificates alone
+	if same && certificate.Unavailable(err) { // a colleague has it: it is needed for new certificates alone
 		k.Chain = was.Chain
 		return left, nil
+	}
+	if err == nil {
+		err = k.checkCA(authority.Certificate+chain, time.Now())
 	}
 	if err != nil {
 		return left, fmt.Errorf("kafka.tls.authority: %w", err)

@@ -73,10 +73,16 @@ func (p Pair) Issue(address string, now time.Time) (Pair, error) {
 // IssueUser makes the certificate of a user, a client of closed clusters. It never serves as a
 // broker's: its subject has another form, and no server may use it.
 func (p Pair) IssueUser(name string, now time.Time) (Pair, error) {
-	return sign(&x509.Certificate{
+	issued, err := sign(&x509.Certificate{
 		Subject: pkix.Name{CommonName: name, OrganizationalUnit: []string{users}}, NotBefore: now.Add(-clocks), NotAfter: now.Add(life),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}, &p)
+	if err == nil && p.Kept() {
+		if err := issued.CheckClient(p.Certificate, now); err != nil {
+			return Pair{}, p.unusable("user "+name, err)
+		}
+	}
+	return issued, err
 }
 
 // users is the organizational unit of users' certificates.
@@ -188,20 +194,18 @@ func Serving(state tls.ConnectionState, roots *x509.CertPool, host string) error
 	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: above}); err != nil || host == "" {
 		return err
 	}
-	if named := len(leaf.DNSNames)+len(leaf.IPAddresses) > 0; !named && strings.EqualFold(leaf.Subject.CommonName, host) {
-		return nil
-	}
-	return leaf.VerifyHostname(host)
+	return MatchHost(leaf, host)
 }
 
 // Serves says that a broker's certificate, signed by the authority with the certificate given,
 // is still good for an address, and will be for a while.
 func (p Pair) Serves(authority, address string, now time.Time) bool {
 	roots := x509.NewCertPool()
-	is, err := Parse(p.Certificate)
-	if err != nil || !roots.AppendCertsFromPEM([]byte(authority)) {
+	chain, err := ParseAll(p.Certificate)
+	if err != nil || len(chain) == 0 || !loadable(chain) || !roots.AppendCertsFromPEM([]byte(authority)) {
 		return false
 	}
+	is := chain[0]
 	_, err = is.Verify(x509.VerifyOptions{Roots: roots, Intermediates: p.above(), DNSName: address, CurrentTime: now.Add(renewalOf(is))})
 	return err == nil
 }

@@ -3,15 +3,18 @@ package certificate
 import (
 	"bytes"
 	"context"
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/rand"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -26,35 +29,60 @@ const (
 // signerTimeout bounds a command that signs: it may ask a server.
 const signerTimeout = time.Minute
 
-// Foreign returns an authority of somebody's own, by a file whose name is relative to a directory. The first certificate in there
-// is the one that signs; all others lead from it to one that clients know. The key is there too, unless a command signs.
+// PassphraseVariable names the environment variable with the passphrase of an encrypted CA key. Like the key, the passphrase is
+// never stored in the stack.
+const PassphraseVariable = "WEIR_CA_PASSPHRASE"
+
+// Foreign loads the user's own CA from a PEM file whose name is relative to dir. The issuing CA is the certificate that belongs
+// to the key in the file, or the first one if a command signs. chain has the other certificates. [CheckCA] validates the result.
 func Foreign(dir, file, command string) (authority Pair, chain string, err error) {
 	text, err := os.ReadFile(absolute(dir, file))
 	if err != nil {
-		return authority, "", err
+		return Pair{}, "", err
 	}
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		switch one := string(pem.EncodeToMemory(&pem.Block{Type: block.Type, Bytes: block.Bytes})); {
-		case block.Type != "CERTIFICATE":
-		case authority.Certificate == "":
-			authority.Certificate = one
-		default:
-			chain += one
+	all, err := ParseAll(string(text))
+	if err != nil {
+		return Pair{}, "", fmt.Errorf("%s: %w", file, err)
+	}
+	if len(all) == 0 {
+		return Pair{}, "", fmt.Errorf("%s has no certificate in PEM format\nhint: convert DER with openssl x509 -inform der, and PKCS #12 with openssl pkcs12", file)
+	}
+	issuer := 0
+	authority.Key = keyCommand + command
+	if command == "" {
+		key, err := caKey(file, text)
+		if err != nil {
+			return Pair{}, "", err
+		}
+		if authority.Key, issuer = keyFile+file, IndexOfKey(all, key); issuer < 0 {
+			return Pair{}, "", fmt.Errorf("%s: the private key belongs to none of the certificates\nhint: add the certificate of the issuing CA to the file", file)
 		}
 	}
-	is, err := Parse(authority.Certificate)
-	switch {
-	case err != nil:
-		return authority, "", fmt.Errorf("%s: %w", file, err)
-	case !is.IsCA:
-		return authority, "", fmt.Errorf("%s: the first certificate, %s, may not sign others: it is not an authority's", file, is.Subject)
-	case command != "":
-		authority.Key = keyCommand + command
-	default:
-		authority.Key = keyFile + file
-		_, err = authority.In(dir).withKey()
+	if !all[issuer].IsCA {
+		return Pair{}, "", fmt.Errorf("%s: %q is not a CA certificate: its basic constraints lack CA:TRUE", file, all[issuer].Subject)
 	}
-	return authority, chain, err
+	authority.Certificate = encode("CERTIFICATE", all[issuer].Raw)
+	return authority, encodeAll(slices.Delete(all, issuer, issuer+1)), nil
+}
+
+// Unavailable reports whether [Foreign] failed only because this host lacks the file or its passphrase. A run that issues no
+// certificate needs neither.
+func Unavailable(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrNoPassword)
+}
+
+// caKey returns the private key in the text of a CA file.
+func caKey(file string, text []byte) (crypto.Signer, error) {
+	key, err := ParseKey(text, os.Getenv(PassphraseVariable))
+	switch {
+	case errors.Is(err, ErrNoKey):
+		return nil, fmt.Errorf("%s: %w\nhint: add the key of the issuing CA to the file, or set kafka.tls.sign to a command that signs", file, err)
+	case errors.Is(err, ErrNoPassword), errors.Is(err, ErrWrongPassword):
+		return nil, fmt.Errorf("%s: %w\nhint: set %s to its passphrase", file, err, PassphraseVariable)
+	case err != nil:
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return key, nil
 }
 
 func absolute(dir, file string) string {
@@ -71,20 +99,6 @@ func (p Pair) First() string {
 		return ""
 	}
 	return string(pem.EncodeToMemory(block))
-}
-
-// Complete returns a server's certificate with those, of a list, that lead to one which clients know. A root leads nowhere, and
-// is left out, as are those that it has.
-func (p Pair) Complete(above string) string {
-	chain := p.Certificate
-	for block, rest := pem.Decode([]byte(above)); block != nil; block, rest = pem.Decode(rest) {
-		c, err := x509.ParseCertificate(block.Bytes)
-		one := string(pem.EncodeToMemory(block))
-		if err == nil && c.CheckSignatureFrom(c) != nil && !strings.Contains(chain, one) {
-			chain += one
-		}
-	}
-	return chain
 }
 
 // Kept reports whether somebody else keeps the authority's key.
@@ -113,16 +127,19 @@ func (p Pair) withKey() (Pair, error) {
 	if err != nil {
 		return p, err
 	}
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if strings.HasSuffix(block.Type, "PRIVATE KEY") {
-			p.Key = string(pem.EncodeToMemory(block))
-			if _, err = tls.X509KeyPair([]byte(p.Certificate), []byte(p.Key)); err != nil {
-				return p, fmt.Errorf("%s: %w", name, err)
-			}
-			return p, nil
-		}
+	key, err := caKey(name, text)
+	if err != nil {
+		return p, err
 	}
-	return p, fmt.Errorf("%s has no private key that can be read; write it there, or kafka.tls.sign, a command that signs", name)
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	if err == nil {
+		p.Key = encode("PRIVATE KEY", der)
+		err = p.Check()
+	}
+	if err != nil {
+		return p, fmt.Errorf("%s: %w", name, err)
+	}
+	return p, nil
 }
 
 // signedBy has a command sign a certificate. The command reads a request in PEM, and prints the certificate, and those that lead
@@ -140,17 +157,17 @@ func signedBy(line string, template *x509.Certificate, key *ecdsa.PrivateKey) (c
 	if err := c.Run(); err != nil {
 		return "", fmt.Errorf("kafka.tls.sign, the command that signs certificates, failed: %w: %s", err, strings.TrimSpace(complained.String()))
 	}
-	for block, rest := pem.Decode(said.Bytes()); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" {
-			chain += encode(block.Type, block.Bytes)
-		}
-	}
-	is, err := Parse(chain)
+	all, err := ParseAll(said.String())
 	if err != nil {
-		return "", fmt.Errorf("kafka.tls.sign, the command that signs certificates, printed %w", err)
+		return "", fmt.Errorf("kafka.tls.sign printed invalid output: %w", err)
 	}
+	leaf := IndexOfKey(all, key)
+	if leaf < 0 {
+		return "", errors.New("kafka.tls.sign printed no PEM certificate for the key in the request\nhint: the command must sign the request on its standard input, not generate a new key")
+	}
+	is := all[leaf]
 	if is.Subject.String() != template.Subject.String() {
 		return "", fmt.Errorf("kafka.tls.sign, the command that signs certificates, made one for %q, and was asked for %q: servers and users are known by these names", is.Subject, template.Subject)
 	}
-	return chain, nil
+	return encodeAll(Chain(is, all)), nil
 }

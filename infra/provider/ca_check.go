@@ -1,0 +1,20 @@
+package provider
+
+import (
+	"fmt"
+	"time"
+
+	"weir/provision/certificate"
+)
+
+// checkCA rejects a CA that cannot issue working certificates for this cluster, before any node restarts to trust it.
+func (k *KafkaArgs) checkCA(certificates string, now time.Time) error {
+	needs := certificate.Needs{Mutual: k.Security != nil}
+	for _, s := range k.certified() {
+		needs.Addresses = append(needs.Addresses, s.Address)
+	}
+	if err := certificate.CheckCA(certificates, needs, now); err != nil {
+		return fmt.Errorf("%s: %w\nhint: request an issuing CA that meets the requirements in docs/clients.md", value(k.TLS.Authority), err)
+	}
+	return nil
+}
