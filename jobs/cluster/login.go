@@ -27,13 +27,19 @@ const (
 // LogIn has a client log in to the brokers by the certificate or the password that systemd hands to the job. Without
 // one, it connects to an open cluster.
 func LogIn(c *sarama.Config) error {
-	file := filepath.Join(os.Getenv(credentials), credential)
-	text, err := os.ReadFile(file)
-	if os.Getenv(credentials) == "" || errors.Is(err, fs.ErrNotExist) {
+	dir := os.Getenv(credentials)
+	if dir == "" {
 		return nil
 	}
-	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("%w: systemd hands over no credentials where the root mount is private, as in some containers; run: mount --make-rshared /", err)
+	// systemd sets the variable even if its mount did not propagate. Depending on its version, the
+	// directory is then unreadable or missing, which must not be mistaken for an unauthenticated cluster.
+	if _, err := os.ReadDir(dir); err != nil {
+		return fmt.Errorf("systemd did not pass the job's credentials: %w\nhint: /run must be a shared mount; check it with findmnt -o TARGET,PROPAGATION /run", err)
+	}
+	file := filepath.Join(dir, credential)
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
 	}
 	if err == nil {
 		err = logIn(c, text)

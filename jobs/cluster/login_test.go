@@ -24,6 +24,7 @@ func TestAJobLogsInByWhatSystemdHandsToIt(t *testing.T) {
 	}{
 		{"an open cluster", "", "", "", false},
 		{"credentials of another kind", t.TempDir(), "", "", false},
+		{"credentials that systemd failed to mount", filepath.Join(t.TempDir(), "missing"), "", "shared mount", false},
 		{"a file without a key", t.TempDir(), "garbage", "kafka.pem", false},
 		{"a key and certificates", t.TempDir(), login(t), "", true},
 	} {

@@ -65,6 +65,16 @@ const PeersKey = "IPAddressAllow"
 // Credential is a file, which only root need be able to read, by its name in the service.
 type Credential struct{ Name, Path string }
 
+// shareRun makes /run a shared mount before every start, so it also takes effect after a reboot.
+// systemd mounts a service's credentials below /run from a separate mount namespace and relies on
+// propagation. It shares all mounts when it boots a host, but not in a container (systemd issue
+// 38103). The command runs as root (+) in the mount namespace of PID 1. A failure is ignored (-):
+// if mounting is not permitted, systemd writes credentials to a plain directory instead.
+//
+// Passing the file with BindReadOnlyPaths would need no propagation, but the service would then
+// fail to start in containers without mount namespaces.
+const shareRun = "-+nsenter --target 1 --mount mount --make-shared /run"
+
 // Variable is one environment variable.
 type Variable struct{ Name, Value string }
 
@@ -92,6 +102,10 @@ func (s Service) String() string {
 	}
 	for _, c := range s.Credentials {
 		b.set("LoadCredential", word(c.Name+":"+c.Path))
+	}
+	if len(s.Credentials) > 0 {
+		b.comment("Credentials reach the service only if /run is a shared mount.")
+		b.set("ExecStartPre", shareRun)
 	}
 	b.set("ExecStart", CommandLine(s.Command))
 	b.set("Restart", map[bool]string{false: "on-failure", true: "always"}[s.Always])

@@ -19,6 +19,9 @@ record Brokers(Map<String, String> settings) {
     static Brokers at(String addresses) throws IOException {
         Properties settings = new Properties();
         String secrets = System.getenv(CREDENTIALS);
+        if (secrets != null && !Files.isReadable(Path.of(secrets))) {
+            throw new IOException("systemd did not pass the job's credentials in " + secrets + ": /run must be a shared mount");
+        }
         Path login = secrets == null ? null : Path.of(secrets, "kafka.properties");
         if (login != null && Files.exists(login)) {
             try (Reader in = Files.newBufferedReader(login, StandardCharsets.UTF_8)) {
