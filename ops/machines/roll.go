@@ -78,7 +78,7 @@ cluster has them back. A machine that rebooted since the roll began does not reb
 	flags.BoolVar(&f.HDFS, "hdfs", false, "restart the servers of HDFS instead: the DataNodes, then the NameNode")
 	flags.BoolVar(&f.Spark, "spark", false, "restart the servers of Spark instead: the master, then the workers")
 	flags.BoolVar(&f.Reboot, "reboot", false, "reboot the machines instead, with all of their servers")
-	flags.BoolVar(&f.IfRequired, "if-required", false, "with --reboot: only machines whose updates need it, by /run/reboot-required or needs-restarting")
+	flags.BoolVar(&f.IfRequired, "if-required", false, "with --reboot: only machines that are not running their newest installed kernel, or for which /run/reboot-required or needs-restarting requests a reboot")
 	for _, other := range []string{"zookeeper", "controllers"} {
 		c.MarkFlagsMutuallyExclusive("hdfs", "spark", "reboot", other)
 	}

@@ -38,13 +38,28 @@ set -- ${stat##*) }
 boot=$kernel-${20}
 `
 
-// requiredText says whether updates wait for a reboot. On Debian and Ubuntu, packages leave a file
-// (Debian Policy 9.12); elsewhere a program of yum, dnf or zypper tells by its exit code.
-const requiredText = `required=unknown
+// requiredText reports whether installed updates need a reboot.
+//
+// On Debian, only unattended-upgrades creates /run/reboot-required for a kernel, so the running kernel
+// is compared with the newest one in /boot. Flavors such as -cloud-amd64 are ignored, because the boot
+// loader may prefer any of them. An update that keeps the release name replaces the image in place,
+// which its ctime reveals; its mtime is the build time. On other distributions, the exit code of
+// needs-restarting covers the kernel.
+const requiredText = `version() { sed 's|.*/vmlinu[xz]-||; s|-[a-z].*||'; }
+kernel_updated() {
+  running=$(uname -r)
+  newest=$(ls -d /boot/vmlinu[xz]-[0-9]* 2>/dev/null | version | sort -V | tail -n 1)
+  [ -n "$newest" ] || return 1
+  [ "$newest" = "$(echo "$running" | version)" ] || return 0
+  installed=$(stat -c %Z /boot/vmlinu[xz]-"$running" 2>/dev/null | head -n 1)
+  [ "${installed:-0}" -gt "$(sed -n 's/^btime //p' /proc/stat)" ]
+}
+required=unknown
 if [ -e /run/reboot-required ]; then
   required=yes
 elif command -v dpkg >/dev/null; then
   required=no
+  if kernel_updated; then required=yes; fi
 elif command -v needs-restarting >/dev/null; then
   code=0
   needs-restarting -r >/dev/null 2>&1 || code=$?
