@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/crypto/ssh"
+
 	"weir/provision/timeout"
 )
 
@@ -83,5 +85,26 @@ func TestOnlyTheLinesThatMatterAreSaid(t *testing.T) {
 	}
 	if long := Matters(strings.Repeat("x\n", 1000)); long != "x; x; x; x; x" {
 		t.Errorf("of a thousand lines: got %q", long)
+	}
+}
+
+func TestReach_RefusedConnection(t *testing.T) {
+	late := timeout.Late(t.Context(), time.Second)
+	refused := &ssh.OpenChannelError{Reason: ssh.ConnectionFailed, Message: "Connection refused"}
+	noSSHD := &ConnectError{Machine: "a", Err: &UnreachableError{Err: syscall.ECONNREFUSED}}
+	for _, c := range []struct {
+		name           string
+		direct, tunnel error
+		notListening   bool
+	}{
+		{"filtered directly, refused on the machine", late, refused, true},
+		{"refused directly, slow tunnel", syscall.ECONNREFUSED, late, true},
+		{"only sshd refuses", late, noSSHD, false},
+		{"no response", late, late, false},
+	} {
+		_, err := Via(noWay(c.direct), noWay(c.tunnel)).DialContext(t.Context(), "tcp", "a:9092")
+		if NotListening(err) != c.notListening || strings.Contains(err.Error(), "--slow") == c.notListening {
+			t.Errorf("%s: got %q, want NotListening %t, and the --slow hint otherwise", c.name, err, c.notListening)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -46,15 +47,18 @@ func Via(direct Dialer, through ...Dialer) *Reach {
 func (r *Reach) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	var failed []error
 	for _, ways := range r.order(address) {
-		conn, way, err := r.first(ctx, network, address, ways)
-		if err == nil {
+		conn, way, errs := r.first(ctx, network, address, ways)
+		if errs == nil {
 			r.remember(address, way)
 			return conn, nil
 		}
-		failed = append(failed, err)
-		if ctx.Err() != nil || absent(err) {
+		failed = append(failed, errs...)
+		if ctx.Err() != nil || slices.ContainsFunc(errs, absent) {
 			break
 		}
+	}
+	if slices.ContainsFunc(failed, refusedByTarget) { // the host has responded, so a longer timeout would not help
+		failed = slices.DeleteFunc(failed, timedOut)
 	}
 	return nil, &NoWayError{Address: address, Err: errors.Join(failed...)}
 }
@@ -81,8 +85,8 @@ func (r *Reach) order(address string) [][]int {
 	return groups
 }
 
-// first dials all ways at once and keeps the first connection.
-func (r *Reach) first(ctx context.Context, network, address string, ways []int) (net.Conn, int, error) {
+// first dials all ways concurrently and keeps the first connection. If all fail, it returns their errors.
+func (r *Reach) first(ctx context.Context, network, address string, ways []int) (net.Conn, int, []error) {
 	type answer struct {
 		conn net.Conn
 		way  int
@@ -113,7 +117,7 @@ func (r *Reach) first(ctx context.Context, network, address string, ways []int) 
 		}()
 		return a.conn, a.way, nil
 	}
-	return nil, 0, errors.Join(failed...)
+	return nil, 0, slices.DeleteFunc(failed, func(err error) bool { return err == nil })
 }
 
 func (r *Reach) remember(address string, way int) {
@@ -165,6 +169,31 @@ func (c *Client) DialContext(ctx context.Context, network, address string) (net.
 func Refused(err error) bool {
 	var there *ssh.OpenChannelError
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &there) && there.Reason == ssh.ConnectionFailed && strings.Contains(there.Message, "refused")
+}
+
+// refusedByTarget is like Refused, but false if it was the SSH connection for a tunnel that was refused.
+func refusedByTarget(err error) bool {
+	_, tunnel := errors.AsType[*ConnectError](err)
+	return !tunnel && Refused(err)
+}
+
+func timedOut(err error) bool {
+	var slow net.Error
+	return errors.Is(err, context.DeadlineExceeded) || errors.As(err, &slow) && slow.Timeout()
+}
+
+// NotListening reports whether a failed dial of a [Reach] shows that no process listens at the
+// address: the host refused the connection, or its container is not running. A timeout shows nothing.
+func NotListening(err error) bool {
+	failed, ok := errors.AsType[*NoWayError](err)
+	if !ok {
+		return false
+	}
+	if _, stopped := errors.AsType[*NoContainerError](err); stopped {
+		return true
+	}
+	ways, joined := failed.Err.(interface{ Unwrap() []error })
+	return joined && slices.ContainsFunc(ways.Unwrap(), refusedByTarget)
 }
 
 // forwardConn is one end of a pipe whose other end is copied to and from an SSH
