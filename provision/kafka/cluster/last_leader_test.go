@@ -35,7 +35,7 @@ func TestALastLeaderWithoutTheRecordsOfOthersIsNamed(t *testing.T) {
 			if !got {
 				return
 			}
-			for _, command := range []string{"bin/ops exec --stack s --machine m1 --root -- systemctl stop weir-kafka.service", "bin/ops topic elect --unclean t --stack s"} {
+			for _, command := range []string{"bin/ops exec --stack s --machine m1 --root -- systemctl stop weir-kafka.service", "bin/ops topic elect --unclean t --stack s --dry-run"} {
 				if !strings.Contains(incomplete.Error(), command) {
 					t.Errorf("got %q, want the command %q in it", incomplete, command)
 				}

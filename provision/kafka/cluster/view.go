@@ -286,7 +286,8 @@ type IncompleteLeaderError struct {
 }
 
 func (e *IncompleteLeaderError) Error() string {
-	return fmt.Sprintf("partition %s: Kafka will elect broker %d, its last leader, which has %s, although broker %d has %s; stop broker %[2]d now (%[6]s), then let the other one lead: bin/ops topic elect --unclean %[7]s%[8]s",
+	return fmt.Sprintf("partition %s: Kafka will elect broker %d, its last leader, which has %s, although broker %d has %s\n"+
+		"hint: stop broker %[2]d now to keep those records (%[6]s), then review the election of the other replica: bin/ops topic elect --unclean %[7]s%[8]s --dry-run",
 		e.Partition, e.Elected, kafka.Count(e.Copies[e.Elected].Records(), "record"), e.Fullest, kafka.Count(e.Copies[e.Fullest].Records(), "record"), e.Stop, e.Partition.Topic, e.Option)
 }
 
