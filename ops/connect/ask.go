@@ -196,36 +196,6 @@ func (s *Session) KeepsMetadata() bool {
 	return k != nil && kafka.Mode(k.Mode) == kafka.KRaft
 }
 
-// Quorum asks the broker of one machine for the controllers: it passes the question on to
-// their leader. Clusters with ZooKeeper have none.
-func (s *Session) Quorum(ctx context.Context, machine string) (broker.Quorum, error) {
-	address, err := s.BrokerAddress(machine)
-	if err != nil {
-		return broker.Quorum{}, err
-	}
-	q, err := s.access().DescribeQuorum(ctx, address)
-	if err != nil {
-		return q, &AskError{address, err}
-	}
-	return q, nil
-}
-
-// leader returns the controllers' leader as a broker reports it, or -1 if the broker knows
-// none. The caller decides what that means.
-func (s *Session) leader(ctx context.Context, machine string) int32 {
-	q, err := s.Quorum(ctx, machine)
-	if err != nil {
-		return -1
-	}
-	return q.Leader
-}
-
-// Leaderless says, by the controller that a broker's [Session.Metadata] names, that the controllers have no leader. While
-// a cluster migrates from ZooKeeper, that cannot be said.
-func (s *Session) Leaderless(controller int32) bool {
-	return controller < 0 && s.KeepsMetadata() && s.Cluster.ZooKeeper == nil
-}
-
 // Front returns a broker that accepts requests for the controller: the controller itself, or
 // any broker if the controller is a dedicated one, as all of them forward such requests. known
 // is false if there is none.

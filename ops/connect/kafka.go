@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -132,7 +133,8 @@ func (k *clients) close() (err error) {
 }
 
 // Metadata asks the broker of one machine, at its declared address, what it
-// knows of the cluster: its id, brokers, controller and all topics.
+// knows of the cluster: its id, brokers, controller and all topics. In KRaft mode the controller
+// is -1, because brokers name a random broker instead; see [Session.Quorum].
 func (s *Session) Metadata(ctx context.Context, machine string) (*sarama.MetadataResponse, error) {
 	answer, err := WithBroker(ctx, s, machine, func(broker *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return broker.GetMetadata(sarama.NewMetadataRequest(s.Config().Version, nil))
@@ -140,36 +142,62 @@ func (s *Session) Metadata(ctx context.Context, machine string) (*sarama.Metadat
 	if err != nil {
 		return nil, err
 	}
-	if s.KeepsMetadata() { // such a broker names any of them as the controller
-		answer.ControllerID = s.leader(ctx, machine)
+	if s.KeepsMetadata() {
+		answer.ControllerID = -1
 	}
 	return answer, s.complete(ctx, answer)
 }
 
-// AnyMetadata asks all declared brokers at once and returns the first answer:
-// a dead broker, or a dead controller, costs no time.
+// AnyMetadata queries all declared brokers concurrently and returns the first response, so a dead broker
+// costs no time. In KRaft mode it names the active controller, or -1 if none was found, and skips
+// brokers that are cut off from that controller.
 func (s *Session) AnyMetadata(ctx context.Context) (*sarama.MetadataResponse, error) {
+	if !s.KeepsMetadata() {
+		return s.firstMetadata(ctx, nil)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	quorum := sync.OnceValue(func() QuorumStatus { return s.Quorum(ctx) })
+	go quorum()
+	response, err := s.firstMetadata(ctx, func(id int32) bool { return quorum().Quorum != nil && !quorum().Current(id) })
+	if err == nil {
+		response.ControllerID = quorum().Leader()
+	}
+	return response, err
+}
+
+// firstMetadata returns the first response of any declared broker. The response of a stale broker
+// is used only if no other broker responds; stale may be nil.
+func (s *Session) firstMetadata(ctx context.Context, stale func(id int32) bool) (*sarama.MetadataResponse, error) {
 	if s.Cluster.Kafka == nil {
 		return nil, ErrNoKafka
 	}
 	type outcome struct {
-		answer *sarama.MetadataResponse
-		err    error
+		id       int32
+		response *sarama.MetadataResponse
+		err      error
 	}
 	outcomes := make(chan outcome, len(s.Cluster.Kafka.Brokers))
-	for machine := range s.Cluster.Kafka.Brokers {
+	for machine, id := range s.Cluster.Kafka.Brokers {
 		go func() {
-			answer, err := s.Metadata(ctx, machine)
-			outcomes <- outcome{answer, err}
+			response, err := s.Metadata(ctx, machine)
+			outcomes <- outcome{id, response, err}
 		}()
 	}
 	var failed []string
+	var fallback *sarama.MetadataResponse
 	for range s.Cluster.Kafka.Brokers {
-		o := <-outcomes
-		if o.err == nil {
-			return o.answer, nil
+		switch o := <-outcomes; {
+		case o.err != nil:
+			failed = append(failed, o.err.Error())
+		case stale != nil && stale(o.id):
+			fallback = o.response
+		default:
+			return o.response, nil
 		}
-		failed = append(failed, o.err.Error())
+	}
+	if fallback != nil {
+		return fallback, nil
 	}
 	slices.Sort(failed)
 	return nil, fmt.Errorf("no broker answered: %s", strings.Join(failed, "; "))
@@ -246,13 +274,17 @@ func (s *Session) dialTLS(ctx context.Context, network, address string) (net.Con
 		return nil, nil
 	}
 	ports := []string{strconv.Itoa(k.Port), strconv.Itoa(k.TLS.BrokersPort)}
+	target := net.JoinHostPort(host, strconv.Itoa(k.TLS.BrokersPort))
+	if k.Closed() && port == strconv.Itoa(kafka.DefaultControllersPort) { // controllers accept a broker's certificate
+		ports, target = append(ports, port), address
+	}
 	if !slices.Contains(ports, port) {
 		return nil, nil
 	}
 	if s.tls == nil { // the stack's state is lost: the machines know the authority
 		return login.Dialer{Dialer: s.reach(host), Operator: s.login.Operator, Ports: ports}.DialContext(ctx, network, address)
 	}
-	conn, err := s.reach(host).DialContext(ctx, network, net.JoinHostPort(host, strconv.Itoa(s.Cluster.Kafka.TLS.BrokersPort)))
+	conn, err := s.reach(host).DialContext(ctx, network, target)
 	if remote.Refused(err) && !s.Cluster.Kafka.Closed() {
 		return nil, nil
 	}

@@ -265,15 +265,10 @@ func (s *Session) Guard(ctx context.Context) (id string, err error) {
 	if s.Cluster.Kafka == nil {
 		return "", nil
 	}
-	answer, err := s.AnyMetadata(ctx)
+	answer, err := s.firstMetadata(ctx, nil)
 	if err != nil {
 		return "", err
 	}
-	return s.Identify(answer)
-}
-
-// Identify is Guard for a broker's answer.
-func (s *Session) Identify(answer *sarama.MetadataResponse) (id string, err error) {
 	if answer.ClusterID == nil {
 		return "", nil
 	}

@@ -68,7 +68,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 		case "up":
 			r.Advise("stack", "run", "the last up did not finish", "bin/ops up resumes it")
 		case "down":
-			r.Advise("stack", "run", "the last down did not finish", "bin/ops down resumes it; bin/ops up brings the cluster back instead")
+			r.Advise("stack", "run", "the last down did not finish", "bin/ops up brings the cluster back; to finish removing it instead, run bin/ops down")
 		}
 	}
 	s, err := connect.Open(ctx, cluster, a.Connection())
@@ -83,7 +83,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 		found := status.Collect(ctx, s)
 		r.Disks(found.Full(), found.Tight())
 		r.Falling(ctx, s, found.Machines)
-		r.Services(found.Away, found.Starting(), run != "")
+		r.Services(found.Away, found.Starting(), run != "", found.Repairable())
 	}
 	return r.Conclude()
 }
@@ -146,7 +146,7 @@ func (a commands) programs(r *doctor.Report, p drive.Project) *drive.Stack {
 	if err != nil {
 		r.Check("stack", "state", err, "", "see docs/data.md")
 	} else if err := s.CheckPassphrase(); err != nil {
-		r.Check("stack", "passphrase", err, "", "bin/ops secret reset, if it is lost for good")
+		r.Check("stack", "passphrase", err, "", "restore .weir/passphrase from a backup or a colleague; only if it is lost for good, run bin/ops secret reset")
 	}
 	return s
 }

@@ -43,7 +43,8 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 	}
 	defer session.Close()
 	end := time.Now().Add(timeout.Of(ctx, wait))
-	found := verify.Run(ctx, session, verify.Options{})
+	crashes := &verify.CrashHistory{}
+	found := verify.Run(ctx, session, verify.Options{Crashes: crashes})
 	var told []string
 	for (found.ExitCode() == exit.Unhealthy && found.Settles() || found.Late()) && ctx.Err() == nil {
 		moved := slices.Contains(found.Unhealthy(), verify.Topics) && spreadLeaders(ctx, session) == nil
@@ -64,7 +65,9 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 		// What was not done in time may be slow, and not broken: it is given the rest of
 		// the timeout.
 		left := max(timeout.Of(ctx, verify.RunLimit), time.Until(end))
-		found = found.With(verify.Run(ctx, session, verify.Options{Only: again, Timeout: left}))
+		// The machines are always checked again, because a service may start crashing during the retries.
+		only := append(slices.Clone(again), verify.Machines)
+		found = found.With(verify.Run(ctx, session, verify.Options{Only: only, Timeout: left, Crashes: crashes}))
 		if over {
 			break
 		}

@@ -145,6 +145,7 @@ func (a commands) verifyUntil(ctx context.Context, session *connect.Session, f v
 	}
 	limited, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
+	f.options.Crashes = &verify.CrashHistory{}
 	last := verify.Run(limited, session, f.options)
 	for !last.Healthy && limited.Err() == nil {
 		if f.watch {

@@ -43,6 +43,17 @@ func Steady(restarts int, running time.Duration) bool {
 	return restarts <= 0 || running >= steadyMost || running >= time.Duration(min(restarts, int(steadyMost/SteadyAfter)))*SteadyAfter
 }
 
+// Age returns how long a unit has been active, from the machine's uptime in seconds and the unit's
+// ActiveEnterTimestampMonotonic; 0 means unknown. A unit that started just after the uptime was read
+// gets the smallest age, because a crash-looping process is seen running mostly at that moment.
+func Age(uptime float64, activeEnter int64) time.Duration {
+	age := time.Duration(uptime*float64(time.Second)) - time.Duration(activeEnter)*time.Microsecond
+	if activeEnter <= 0 || uptime <= 0 || age < -lookTimeout { // some containers virtualize only the uptime
+		return 0
+	}
+	return max(age, time.Millisecond)
+}
+
 // Ended tells that of a service that is not steady.
 func Ended(restarts int, running time.Duration) string {
 	times := fmt.Sprintf("%d times", restarts)

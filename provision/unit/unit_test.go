@@ -92,3 +92,21 @@ func TestAServiceThatEndsAgainAndAgainIsNotSteady(t *testing.T) {
 		}
 	}
 }
+
+func TestAge(t *testing.T) {
+	for _, c := range []struct {
+		name        string
+		uptime      float64
+		activeEnter int64
+		want        time.Duration
+	}{
+		{"running", 100, 40_000_000, time.Minute},
+		{"started after the uptime was read", 100, 100_050_000, time.Millisecond},
+		{"never started", 100, 0, 0},
+		{"virtualized uptime", 100, 9_000_000_000, 0},
+	} {
+		if got := Age(c.uptime, c.activeEnter); got != c.want {
+			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+}

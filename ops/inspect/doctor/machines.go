@@ -15,7 +15,6 @@ import (
 	"weir/ops/inspect/status"
 	"weir/ops/ui/table"
 	"weir/provision/inventory"
-	"weir/provision/kafka/cluster"
 	"weir/provision/parallel"
 	"weir/provision/remote"
 	"weir/provision/timeout"
@@ -122,11 +121,7 @@ func (r *Report) Cluster(ctx context.Context, s *connect.Session) {
 	}
 	ctx, cancel := timeout.Limit(ctx, clusterTimeout)
 	defer cancel()
-	id := ""
-	answer, err := s.AnyMetadata(ctx)
-	if err == nil {
-		id, err = s.Identify(answer)
-	}
+	id, err := s.Guard(ctx)
 	var wrong *connect.WrongClusterError
 	switch {
 	case errors.As(err, &wrong):
@@ -139,10 +134,29 @@ func (r *Report) Cluster(ctx context.Context, s *connect.Session) {
 			found += "; cluster id " + id
 		}
 		r.add("cluster", "brokers", OK, found, "")
-		if s.Leaderless(answer.ControllerID) {
-			r.add("cluster", "controllers", Bad, cluster.NoLeader, "start their machines, and Kafka there; bin/ops status shows which run")
-		}
+		r.controllers(ctx, s)
 	}
+}
+
+// controllers reports the active controller, or why none was found. It never suggests starting a
+// controller that is running or whose state is unknown.
+func (r *Report) controllers(ctx context.Context, s *connect.Session) {
+	if !s.ExpectsLeader() {
+		return
+	}
+	q := s.Quorum(ctx)
+	if q.Quorum != nil {
+		r.add("cluster", "controllers", OK, fmt.Sprintf("node %d is the active controller", q.Leader()), "")
+		return
+	}
+	fix := "check that the controllers can reach each other: bin/ops verify --only listeners"
+	switch {
+	case q.Leaderless && len(q.Down) > 0:
+		fix = "find out why the controller is down: bin/ops logs " + strings.Join(q.Down, " ")
+	case !q.Leaderless:
+		fix = "check the network path to " + strings.Join(q.Unresponsive, ", ") + ", then run bin/ops doctor again"
+	}
+	r.add("cluster", "controllers", Bad, q.Problem(), q.Details()+"; "+fix)
 }
 
 // Disks tells of data directories that are full, and of those that soon will be, by machine.
@@ -177,9 +191,10 @@ func (r *Report) Falling(ctx context.Context, s *connect.Session, machines []sta
 	}
 }
 
-// Services reports declared services that do not run, as ops status found them. starting names
-// those that started a moment ago, and changing says that a run is under way.
-func (r *Report) Services(away, starting []string, changing bool) {
+// Services reports the unavailable services that ops status found. starting names the services that
+// started a moment ago, changing is true if a run is in progress, and repairable is
+// [status.Status.Repairable].
+func (r *Report) Services(away, starting []string, changing, repairable bool) {
 	if len(away) == 0 {
 		r.add("cluster", "services", OK, "all that is declared runs", "")
 		return
@@ -188,6 +203,10 @@ func (r *Report) Services(away, starting []string, changing bool) {
 	switch {
 	case len(starting) > 0:
 		fix = strings.Join(starting, ", ") + ": wait until they have started, and look again"
+	case !repairable:
+		r.add("cluster", "services", Bad, "unavailable although no service is stopped: "+strings.Join(away, ", "),
+			"bin/ops verify checks the connections between the machines; bin/ops logs shows their errors")
+		return
 	case changing:
 		fix = "if somebody stopped them, start them on their machines with systemctl: the current run may wait for them"
 	}

@@ -54,7 +54,7 @@ func TestWhatDoesNotRunIsAProblem(t *testing.T) {
 		well bool
 	}{{nil, true}, {[]string{"weir-kafka.service on weir-3"}, false}} {
 		var r Report
-		if r.Services(c.away, nil, false); r.Conclude().Well != c.well {
+		if r.Services(c.away, nil, false, true); r.Conclude().Well != c.well {
 			t.Errorf("away %q: got %+v, want well %v", c.away, r, c.well)
 		}
 	}
@@ -96,7 +96,7 @@ func TestAServiceThatEndsAgainAndAgainIsNamedWithItsLastWords(t *testing.T) {
 
 func TestWhatStartsIsNotToBeStarted(t *testing.T) {
 	var r Report
-	r.Services([]string{"broker 1 on a"}, []string{"weir-kafka.service on a started 9 s ago"}, false)
+	r.Services([]string{"broker 1 on a"}, []string{"weir-kafka.service on a started 9 s ago"}, false, true)
 	if fix := r.Findings[0].Fix; !strings.Contains(fix, "started 9 s ago: wait") || strings.Contains(fix, "ops up") {
 		t.Errorf("got %q, want to wait for what starts", fix)
 	}
@@ -108,7 +108,7 @@ func TestControllersWithoutALeaderAreAProblem(t *testing.T) {
 		host, port := kafkatest.Controlled(t, leader)
 		s, err := connect.Open(t.Context(), inventory.Cluster{
 			Machines: []inventory.Machine{{Name: "a", Address: host}},
-			Kafka:    &inventory.Kafka{Version: "4.4.0", Mode: string(kafka.KRaft), Brokers: map[string]int32{"a": 0}, Port: port},
+			Kafka:    &inventory.Kafka{Version: "4.4.0", Mode: string(kafka.KRaft), Brokers: map[string]int32{"a": 0}, Port: port, Listeners: []inventory.Listener{{Name: kafka.ControllerListener, Port: port}}},
 		}, connect.Options{})
 		if err != nil {
 			t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 
 	"weir/ops/connect"
 	"weir/ops/ui/table"
+	"weir/provision/inventory"
 	"weir/provision/monitoring"
 )
 
@@ -15,11 +16,35 @@ type Monitoring struct {
 	Prometheus string `json:"prometheus"`
 	// Error says why it did not answer; the other fields are empty then.
 	Error string `json:"error,omitempty"`
+	// ExporterDown is true if the exporter is stopped or crash-looping. Most alerts depend on its
+	// metrics and cannot fire then.
+	ExporterDown bool `json:"exporterDown,omitempty"`
 	monitoring.Report
 }
 
 // Alerts asks the cluster's Prometheus. It returns nil where there is none.
 func Alerts(ctx context.Context, s *connect.Session) *Monitoring {
+	m := queryAlerts(ctx, s)
+	if m != nil && m.Error == "" {
+		if host, err := s.Cluster.Machine(s.Cluster.Monitoring.Machine); err == nil {
+			m.checkExporter([]Machine{look(ctx, s, host)})
+		}
+	}
+	return m
+}
+
+// checkExporter sets ExporterDown from the machines' services. m may be nil.
+func (m *Monitoring) checkExporter(machines []Machine) {
+	for _, machine := range machines {
+		for _, v := range machine.Services {
+			if m != nil && v.Component == inventory.ExporterService && v.Known && (v.Down() || v.Restarting()) {
+				m.ExporterDown = true
+			}
+		}
+	}
+}
+
+func queryAlerts(ctx context.Context, s *connect.Session) *Monitoring {
 	if s.Cluster.Monitoring == nil {
 		return nil
 	}
@@ -35,6 +60,9 @@ func Alerts(ctx context.Context, s *connect.Session) *Monitoring {
 func (m Monitoring) String() string {
 	if m.Error != "" {
 		return "alerts are not known: " + table.Clean(m.Error)
+	}
+	if m.ExporterDown {
+		return fmt.Sprintf("most alerts cannot fire because the exporter is stopped or crash-looping: http://%s%s", m.Prometheus, monitoring.ConsolePath)
 	}
 	return fmt.Sprintf("%s, %d firing: http://%s%s", table.Count(m.Alerts, "alert"), len(m.Firing), m.Prometheus, monitoring.ConsolePath)
 }

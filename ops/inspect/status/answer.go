@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"weir/provision/reply"
+	"weir/provision/unit"
 )
 
 // read puts a machine's answer into m. It takes only units and paths that were asked for, and
@@ -97,9 +98,8 @@ func (s *Service) fill(properties map[string]string, uptime float64) {
 	s.Sub = plain(properties["SubState"])
 	s.PID = int(count(properties["MainPID"]))
 	s.Restarts = int(count(properties["NRestarts"]))
-	since := float64(count(properties["ActiveEnterTimestampMonotonic"])) / 1e6
-	if s.Active == "active" && since > 0 && uptime >= since {
-		s.SinceSeconds = uptime - since
+	if s.Active == "active" {
+		s.SinceSeconds = unit.Age(uptime, count(properties["ActiveEnterTimestampMonotonic"])).Seconds()
 	}
 }
 

@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"weir/provision/unit"
@@ -44,8 +45,11 @@ func (s Status) away() []string {
 		if s.Kafka.Leaderless {
 			add("the controllers' leader")
 		}
+		if s.Kafka.LeaderUnknown {
+			add("the active controller (unknown)")
+		}
 		for _, c := range s.Kafka.Controllers {
-			if !c.Works && !s.unasked() {
+			if !c.Works && !s.unasked() && !slices.Contains(s.Kafka.quorum.NotLeading, c.Machine) {
 				add("controller %d on %s", c.ID, c.Machine)
 			}
 		}
@@ -106,6 +110,14 @@ func (s Status) Starting() (starting []string) {
 		}
 	}
 	return starting
+}
+
+// Repairable reports whether something is missing that ops up restores: a service that is not running
+// on a reachable machine, or a declared topic. Everything else in Away is running or unknown.
+func (s Status) Repairable() bool {
+	stopped := func(m Machine) bool { return m.Reachable && slices.ContainsFunc(m.Services, Service.Down) }
+	missing := func(t Topic) bool { return t.Declared && !t.Exists && !s.unasked() }
+	return slices.ContainsFunc(s.Machines, stopped) || slices.ContainsFunc(s.Topics, missing)
 }
 
 // unasked says that no broker answered: of topics nothing is known.

@@ -2,13 +2,13 @@ package status
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"strconv"
 
 	"weir/ops/connect"
 	"weir/ops/ui/table"
 	"weir/provision/broker"
+	"weir/provision/inventory"
 	"weir/provision/kafka/cluster"
 )
 
@@ -24,39 +24,32 @@ type Controller struct {
 	BehindSeconds *float64 `json:"behindSeconds,omitempty"`
 }
 
-// controllers asks the first broker that tells; none where brokers are the controllers.
-func controllers(ctx context.Context, s *connect.Session, brokers []Broker) []Controller {
-	declared := s.Cluster.Kafka.Controllers
+// controllers describes the dedicated controllers. It returns nil in combined mode.
+func controllers(declared *inventory.Controllers, found connect.QuorumStatus) []Controller {
 	if declared == nil {
 		return nil
 	}
-	var quorum *broker.Quorum
-	for _, b := range brokers {
-		if !b.Answers {
-			continue
-		}
-		if q, err := s.Quorum(ctx, b.Machine); err == nil {
-			quorum = &q
-			break
-		}
-	}
 	var all []Controller
 	for machine, id := range declared.Members {
-		c := Controller{ID: id, Machine: machine}
-		c.State, c.Works = roleOf(quorum, id)
-		c.BehindSeconds = behind(quorum, id)
+		c := Controller{ID: id, Machine: machine, BehindSeconds: behind(found.Quorum, id)}
+		switch {
+		case found.Quorum != nil:
+			c.State, c.Works = roleOf(found.Quorum, id)
+		case slices.Contains(found.NotLeading, machine):
+			c.State = "running, not the leader"
+		case slices.Contains(found.Down, machine):
+			c.State = "not listening"
+		default:
+			c.State = "unknown: no response"
+		}
 		all = append(all, c)
 	}
 	slices.SortFunc(all, func(a, b Controller) int { return cmp.Compare(a.ID, b.ID) })
 	return all
 }
 
-// roleOf returns a controller's role as the leader reports it. quorum is nil if no leader
-// answered.
+// roleOf returns a controller's role as the leader reports it.
 func roleOf(quorum *broker.Quorum, id int32) (state string, works bool) {
-	if quorum == nil {
-		return "not known: no leader was heard of", false
-	}
 	votes := slices.ContainsFunc(quorum.Voters, func(r broker.QuorumReplica) bool { return r.ID == id })
 	switch {
 	case !votes:

@@ -28,11 +28,14 @@ type Kafka struct {
 	// Version is the declared one.
 	Version string `json:"version"`
 	// ClusterID and Controller are what the first broker that answered said;
-	// Controller is -1 where there is none.
+	// Controller is -1 if no active controller was found.
 	ClusterID  string `json:"clusterId"`
 	Controller int32  `json:"controller"`
 	// Leaderless says that brokers answer, and that the controllers have no leader.
 	Leaderless bool `json:"leaderless,omitempty"`
+	// LeaderUnknown is true if brokers respond and no active controller was found, but it may be among
+	// the controllers that did not respond.
+	LeaderUnknown bool `json:"leaderUnknown,omitempty"`
 	// Brokers are the declared ones, by id; Undeclared are registered ones that are not
 	// declared.
 	Brokers    []Broker     `json:"brokers"`
@@ -42,7 +45,12 @@ type Kafka struct {
 	// Behind are feature levels below those of the software, as between an upgrade and its
 	// end.
 	Behind []kafka.Level `json:"behind,omitempty"`
+
+	quorum connect.QuorumStatus
 }
+
+// Quorum returns the result of the search for the active controller. It is empty in ZooKeeper mode.
+func (k Kafka) Quorum() connect.QuorumStatus { return k.quorum }
 
 // Broker is one declared broker.
 type Broker struct {
@@ -102,6 +110,8 @@ func Brokers(ctx context.Context, s *connect.Session) (*Kafka, []Topic) {
 		}
 	}
 	slices.SortFunc(brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
+	searched := make(chan connect.QuorumStatus, 1)
+	go func() { searched <- s.Quorum(ctx) }()
 	answers := make([]*sarama.MetadataResponse, len(brokers))
 	type answer struct {
 		metadata *sarama.MetadataResponse
@@ -117,17 +127,25 @@ func Brokers(ctx context.Context, s *connect.Session) (*Kafka, []Topic) {
 			answers[i], brokers[i].Error, brokers[i].err = nil, a.err.Error(), a.err
 		}
 	}
-	k := kafkaOf(s.Cluster.Kafka.Version, brokers, answers)
+	quorum := <-searched
+	for _, a := range answers {
+		if a != nil && s.KeepsMetadata() {
+			a.ControllerID = quorum.Leader()
+		}
+	}
+	k := kafkaOf(s.Cluster.Kafka.Version, brokers, answers, quorum)
 	k.succeed(ctx, s)
-	k.Leaderless = k.Err() == nil && !slices.ContainsFunc(k.Brokers, func(b Broker) bool { return b.Answers && !s.Leaderless(b.Controller) })
+	if k.Err() == nil && s.ExpectsLeader() && quorum.Quorum == nil {
+		k.Leaderless, k.LeaderUnknown = quorum.Leaderless, !quorum.Leaderless
+	}
 	for i, b := range k.Brokers {
 		k.Brokers[i].Advertised = s.Cluster.Kafka.ForClients(b.Advertised)
 	}
-	k.Controllers = controllers(ctx, s, k.Brokers)
+	k.Controllers = controllers(s.Cluster.Kafka.Controllers, quorum)
 	if !slices.Contains(answers, nil) { // one that is away may be able to less
 		k.Behind, _ = s.Behind(ctx)
 	}
-	topics := topicsOf(s.Cluster.Topics, best(brokers, answers))
+	topics := topicsOf(s.Cluster.Topics, best(brokers, answers, quorum))
 	askElectable(ctx, s, topics)
 	return k, judgeNeedsAll(s.Cluster, topics)
 }
@@ -175,23 +193,27 @@ func (k *Kafka) succeed(ctx context.Context, s *connect.Session) {
 	}
 }
 
-// best returns the controller's answer, whose metadata is the freshest, or the first.
-func best(brokers []Broker, answers []*sarama.MetadataResponse) *sarama.MetadataResponse {
-	var first *sarama.MetadataResponse
+// best returns the freshest metadata: from the controller, otherwise from a broker that is in contact
+// with the controller, otherwise from the first broker.
+func best(brokers []Broker, answers []*sarama.MetadataResponse, quorum connect.QuorumStatus) *sarama.MetadataResponse {
+	var first, current *sarama.MetadataResponse
 	for i, a := range answers {
-		switch {
-		case a == nil:
-		case a.ControllerID == brokers[i].ID:
-			return a
-		case first == nil:
-			first = a
+		if a == nil {
+			continue
 		}
+		if a.ControllerID == brokers[i].ID {
+			return a
+		}
+		if quorum.Current(brokers[i].ID) {
+			current = cmp.Or(current, a)
+		}
+		first = cmp.Or(first, a)
 	}
-	return first
+	return cmp.Or(current, first)
 }
 
-func kafkaOf(version string, brokers []Broker, answers []*sarama.MetadataResponse) *Kafka {
-	k := &Kafka{Version: version, Controller: -1, Brokers: brokers}
+func kafkaOf(version string, brokers []Broker, answers []*sarama.MetadataResponse, quorum connect.QuorumStatus) *Kafka {
+	k := &Kafka{Version: version, Controller: -1, Brokers: brokers, quorum: quorum}
 	for i, a := range answers {
 		if a == nil {
 			continue
@@ -199,7 +221,7 @@ func kafkaOf(version string, brokers []Broker, answers []*sarama.MetadataRespons
 		b := &k.Brokers[i]
 		b.Answers, b.ClusterID, b.Controller = true, clusterID(a), a.ControllerID
 	}
-	view := best(brokers, answers)
+	view := best(brokers, answers, quorum)
 	if view == nil {
 		return k
 	}

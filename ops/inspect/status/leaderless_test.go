@@ -28,7 +28,7 @@ func TestControllersWithoutALeaderAreNamed(t *testing.T) {
 			host, port := kafkatest.Controlled(t, c.leader)
 			s, err := connect.Open(t.Context(), inventory.Cluster{
 				Machines: []inventory.Machine{{Name: "a", Address: host}},
-				Kafka:    &inventory.Kafka{Version: "4.4.0", Mode: string(c.mode), Brokers: map[string]int32{"a": 0}, Port: port},
+				Kafka:    &inventory.Kafka{Version: "4.4.0", Mode: string(c.mode), Brokers: map[string]int32{"a": 0}, Port: port, Listeners: []inventory.Listener{{Name: kafka.ControllerListener, Port: port}}},
 			}, connect.Options{})
 			if err != nil {
 				t.Fatal(err)

@@ -56,7 +56,7 @@ func Collect(ctx context.Context, s *connect.Session) Status {
 	wg.Go(func() { st.HDFS = fileSystem(ctx, s) })
 	wg.Go(func() { st.Spark = workers(ctx, s) })
 	wg.Go(func() { st.Jobs = collectJobs(ctx, s) })
-	wg.Go(func() { st.Monitoring = Alerts(ctx, s) })
+	wg.Go(func() { st.Monitoring = queryAlerts(ctx, s) })
 	wg.Wait()
 	for i := range st.Jobs {
 		st.Jobs[i].fillService(st.Machines)
@@ -67,6 +67,7 @@ func Collect(ctx context.Context, s *connect.Session) Status {
 		}
 	}
 	st.seeControllers()
+	st.Monitoring.checkExporter(st.Machines)
 	st.Away, st.LittleSpace = st.away(), st.littleSpace()
 	st.Seconds = time.Since(started).Seconds()
 	return st

@@ -111,7 +111,7 @@ func kafkaWithoutBroker2() *Kafka {
 		{ID: 1, Machine: "node2", Address: "192.168.1.2:9092", Controller: -1},
 		{ID: 2, Machine: "node3", Address: "192.168.1.3:9092", Controller: -1, Error: "connection refused"},
 	}
-	return kafkaOf("3.9.2", brokers, []*sarama.MetadataResponse{metadata(), metadata(), nil})
+	return kafkaOf("3.9.2", brokers, []*sarama.MetadataResponse{metadata(), metadata(), nil}, connect.QuorumStatus{})
 }
 
 func TestBrokersAreComparedWithThoseDeclared(t *testing.T) {
@@ -136,10 +136,10 @@ func TestBrokersAreComparedWithThoseDeclared(t *testing.T) {
 func TestWhereNoBrokerAnswersThereIsAnErrorAndNoTopic(t *testing.T) {
 	brokers := []Broker{{ID: 0, Machine: "node1", Error: "refused"}}
 	answers := []*sarama.MetadataResponse{nil}
-	if err := kafkaOf("3.9.2", brokers, answers).Err(); err == nil {
+	if err := kafkaOf("3.9.2", brokers, answers, connect.QuorumStatus{}).Err(); err == nil {
 		t.Error("no broker answered, and there is no error")
 	}
-	topics := topicsOf(article().Topics, best(brokers, answers))
+	topics := topicsOf(article().Topics, best(brokers, answers, connect.QuorumStatus{}))
 	if len(topics) != 2 || topics[0].Exists || topics[1].Exists {
 		t.Errorf("got %+v, want the two declared topics, missing", topics)
 	}

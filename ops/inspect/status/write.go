@@ -10,7 +10,6 @@ import (
 
 	"weir/ops/ui/table"
 	"weir/provision/kafka"
-	"weir/provision/kafka/cluster"
 	"weir/provision/phrase"
 )
 
@@ -26,8 +25,9 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	}
 	if s.Kafka != nil {
 		fmt.Fprintf(&out, "Kafka %s, cluster id %s\n", table.Clean(s.versions()), orDash(s.Kafka.ClusterID))
-		if s.Kafka.Leaderless {
-			fmt.Fprintln(&out, style.Bad(cluster.NoLeader))
+		if s.Kafka.Leaderless || s.Kafka.LeaderUnknown {
+			fmt.Fprintln(&out, style.Bad(s.Kafka.quorum.Problem()))
+			fmt.Fprintln(&out, "controllers on", table.Clean(s.Kafka.quorum.Details()))
 		}
 		if len(s.Kafka.Behind) > 0 {
 			fmt.Fprintf(&out, "feature levels older than the software: %s; to raise them, for good: ops up --yes-finish, or raiseLevels: true\n", levels(s.Kafka.Behind))

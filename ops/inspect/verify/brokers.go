@@ -75,7 +75,7 @@ func checkBrokers(ctx context.Context, c *subject, r *record) {
 			return []report.Finding{noBroker(c.cluster, err)}
 		}
 		k = a.kafka
-		return slices.Concat(judgeBrokers(c.cluster, *k), c.judgeControllers(ctx, *k), judgeIdentity(c.cluster, *k, sights), judgeVersions(c.cluster, sights))
+		return slices.Concat(judgeBrokers(c.cluster, *k), c.judgeControllers(*k), judgeIdentity(c.cluster, *k, sights), judgeVersions(c.cluster, sights))
 	})...)
 	r.on(brokerMachines(c.cluster)...)
 	if k == nil {
@@ -116,6 +116,9 @@ func judgeBrokers(c inventory.Cluster, k status.Kafka) []report.Finding {
 			Machine: s.Address, Found: fmt.Sprintf("broker %d is registered and not declared", s.ID),
 			Expected: "only the declared brokers", Next: "ops preview",
 		})
+	}
+	if k.Leaderless || k.LeaderUnknown { // reported by judgeControllers
+		return f
 	}
 	if registered(k, k.Controller) || beside(c, k.Controller) || k.Err() != nil {
 		return f

@@ -1,7 +1,6 @@
 package verify
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -11,10 +10,10 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// judgeControllers asks the controllers' leader, through the first broker that answers,
-// who of them votes and follows; nothing where a cluster has ZooKeeper.
-func (c *subject) judgeControllers(ctx context.Context, k status.Kafka) []report.Finding {
-	if !c.KeepsMetadata() {
+// judgeControllers checks that there is an active controller and that exactly the declared controllers
+// vote and follow it. It finds nothing in ZooKeeper mode, or if no broker responded.
+func (c *subject) judgeControllers(k status.Kafka) []report.Finding {
+	if !c.KeepsMetadata() || k.Err() != nil {
 		return nil
 	}
 	declared := map[int32]string{}
@@ -26,26 +25,32 @@ func (c *subject) judgeControllers(ctx context.Context, k status.Kafka) []report
 	for machine, id := range voters {
 		declared[id] = machine
 	}
-	for _, b := range k.Brokers {
-		if !b.Answers {
-			continue
+	q := k.Quorum()
+	if q.Quorum == nil {
+		f := report.Finding{
+			Machine: strings.Join(machines, ", "), Found: q.Problem() + " (" + q.Details() + ")",
+			Expected: "one leader that a majority follows", Next: "ops logs --service " + service,
 		}
-		quorum, err := c.Quorum(ctx, b.Machine)
-		if err != nil {
-			return []report.Finding{{
-				Machine: strings.Join(machines, ", "), Found: cluster.NoLeader + ": " + err.Error(),
-				Expected: "one leader that a majority follows", Next: "ops logs --service " + service,
-			}}
-		}
-		var f []report.Finding
-		for _, found := range (cluster.View{Quorum: &quorum}).CheckQuorum(declared) {
-			machine := ""
-			if c.cluster.Kafka.Controllers == nil { // it falls with its broker
-				_, machine, _ = strings.Cut(found.Subject, " on ")
+		if !q.Leaderless {
+			f.Machine, f.Next = strings.Join(q.Unresponsive, ", "), "ops doctor"
+			if report.RanOut(q.Err) {
+				f.Late = report.AllBrokers
 			}
-			f = append(f, report.Finding{Machine: strings.Join(machines, ", "), Found: found.Subject + ": " + found.Found, Expected: found.Expected, Next: "ops up", To: machine})
 		}
-		return f
+		return []report.Finding{f}
 	}
-	return nil // that nobody answers has been said
+	var all []report.Finding
+	view := cluster.View{Quorum: q.Quorum}
+	for _, found := range view.CheckQuorum(declared) {
+		f := report.Finding{Machine: strings.Join(machines, ", "), Found: found.Subject + ": " + found.Found, Expected: found.Expected, Next: "ops up"}
+		_, machine, _ := strings.Cut(found.Subject, " on ")
+		if id, ok := voters[machine]; ok && view.Votes(id) { // it lags, and may be running but cut off
+			f.Next = "ops doctor"
+		}
+		if c.cluster.Kafka.Controllers == nil { // it falls with its broker
+			f.To = machine
+		}
+		all = append(all, f)
+	}
+	return all
 }

@@ -29,9 +29,11 @@ const stoppedState = "T"
 func checkMachines(ctx context.Context, c *subject, r *record) {
 	r.doing("waiting for machines to answer")
 	var sights []observe.State
-	look := func(judge func(inventory.Cluster, observe.State) []report.Finding) func(time.Time) []report.Finding {
+	look := func(judge func(inventory.Cluster, observe.State) []report.Finding, keep bool) func(time.Time) []report.Finding {
 		return func(from time.Time) (f []report.Finding) {
-			if seen, err := c.states(ctx, from); err == nil {
+			if seen, err := c.states(ctx, from); err == nil && keep {
+				sights = keepLastKnown(sights, seen)
+			} else if err == nil {
 				sights = seen
 			}
 			for _, s := range sights {
@@ -40,14 +42,14 @@ func checkMachines(ctx context.Context, c *subject, r *record) {
 			return f
 		}
 	}
-	wrong := settle(ctx, machinesSettle, look(judgeMachine))
+	wrong := settle(ctx, machinesSettle, look(judgeMachine, false))
 	r.fail(wrong...)
 	r.doing("waiting for services that have just started to go on")
 	wait := unit.SteadyAfter
 	if len(wrong) > 0 {
 		wait = 0 // the cluster is not healthy anyway
 	}
-	for _, f := range settle(ctx, wait, look(judgeRestarts)) {
+	for _, f := range settle(ctx, wait, look(judgeRestarts, true)) {
 		name, _, _ := strings.Cut(f.Found, " ")
 		said := func(w report.Finding) bool { return w.Machine == f.Machine && strings.HasPrefix(w.Found, name) }
 		if name != "" && !slices.ContainsFunc(wrong, said) {
@@ -57,6 +59,7 @@ func checkMachines(ctx context.Context, c *subject, r *record) {
 	running := 0
 	for _, s := range sights {
 		r.on(s.Machine)
+		r.warn(c.crashes.recovered(s)...)
 		var units []string
 		for _, u := range s.Units {
 			if _, ok := server(c.cluster, s.Machine, u.Component); !ok {

@@ -47,5 +47,6 @@ func (c *subject) state(name string) observe.State {
 	if err != nil {
 		return observe.State{Machine: name, Err: err}
 	}
+	c.crashes.record(&s, h.Sent, time.Now())
 	return s
 }

@@ -32,6 +32,8 @@ type Options struct {
 	// Archives lets Kafka's tools take two or three seconds longer to end, once, and start
 	// in half the time from then on: see connect.ToolArchive.
 	Archives bool
+	// Crashes must be shared by the runs of a retry loop. If it is nil, the run keeps a separate history.
+	Crashes *CrashHistory
 }
 
 // UsageError says that the options name a check that does not exist, or leave none.
@@ -106,10 +108,13 @@ func (d declared) in(c inventory.Cluster) bool {
 // whoever changes a cluster can mend.
 const Topics = "topics"
 
+// Machines is the check that detects crash loops.
+const Machines = "machines"
+
 // checks returns all checks, in the order of the report: causes before their consequences.
 func checks() []check {
 	return []check{
-		{"machines", "machines answer, units run and listen", machinesLimit, ofMachines, checkMachines},
+		{Machines, "machines answer, units run and listen", machinesLimit, ofMachines, checkMachines},
 		{"zookeeper", "one leader, distinct ids, one ensemble", zookeeperLimit, ofZooKeeper, checkZooKeeper},
 		{"brokers", "the declared brokers, one cluster, one controller, one version", brokersLimit, ofKafka, checkBrokers},
 		{"listeners", "advertised listeners, reached from here and from each other", listenersLimit, ofKafka, checkListeners},
@@ -153,6 +158,8 @@ type subject struct {
 	witnesses witnesses
 	// archives is that of Options.
 	archives bool
+	// crashes is the history of Options.
+	crashes *CrashHistory
 	// stopped says that the run was ended from outside; nil is never.
 	stopped func() bool
 
@@ -177,6 +184,7 @@ func Run(ctx context.Context, s *connect.Session, o Options) report.Report {
 	limited, cancel := context.WithTimeout(timeout.With(ctx, stretch), limit)
 	defer cancel()
 	c := &subject{Session: s, cluster: s.Cluster, ctx: limited, run: newRunID(started), stretch: stretch, archives: o.Archives}
+	c.crashes = cmp.Or(o.Crashes, &CrashHistory{})
 	c.stopped = func() bool { return ctx.Err() != nil }
 	found.Checks = runAll(limited, c, checks(), o.chosen)
 	c.callBrokers(found.Checks)

@@ -79,9 +79,16 @@ type Disk struct {
 // Running reports whether the unit is active and has a process.
 func (u Unit) Running() bool { return u.Active == "active" && u.Sub == "running" && u.PID > 0 }
 
-// Restarting says that it has ended, and may soon do so again: systemd has just restarted it, or is about to.
+// Restarting reports whether the unit has crashed and has not run long enough since to count as stable.
+// It covers every state that a crash loop passes through.
 func (u Unit) Restarting() bool {
-	return u.Sub == "auto-restart" || u.Running() && u.Since > 0 && !unit.Steady(int(u.Restarts), u.Since)
+	switch u.Active {
+	case "activating":
+		return u.Restarts > 0 || strings.HasPrefix(u.Sub, "auto-restart")
+	case "deactivating":
+		return u.Result != "" && u.Result != "success"
+	}
+	return u.Running() && u.Since > 0 && !unit.Steady(int(u.Restarts), u.Since)
 }
 
 // State returns the unit's state in a few words.
@@ -167,9 +174,7 @@ func (s *State) takeUnit(shown map[string]string, uptime float64) {
 			u.Load, u.Active, u.Sub = shown["LoadState"], shown["ActiveState"], shown["SubState"]
 			u.Result, u.Enabled = shown["Result"], shown["UnitFileState"]
 			u.PID, u.Restarts = number(shown["MainPID"]), number(shown["NRestarts"])
-			if began := number(shown["ActiveEnterTimestampMonotonic"]); began > 0 {
-				u.Since = time.Duration(uptime*1e9) - time.Duration(began)*time.Microsecond
-			}
+			u.Since = unit.Age(uptime, number(shown["ActiveEnterTimestampMonotonic"]))
 		}
 	}
 }
