@@ -109,7 +109,7 @@ func (j *judge) controllerSettings(controllers []Server, broker Server) {
 		default:
 			for _, c := range controllers {
 				is, becomes := cmp.Or(c.settings[key], defaults[key], "not set"), cmp.Or(broker.settings[key], defaults[key], "not set")
-				if !j.equal("kafka", key, is, becomes) && j.secret(key) {
+				if !j.equal("kafka", key, is, becomes) && (j.secret(key, is) || j.secret(key, becomes)) {
 					j.differs("controllers: %s is as on brokers", key)
 				} else if !j.equal("kafka", key, is, becomes) {
 					j.differs("controllers: %s is %s, as on brokers; it was %s", key, becomes, is)
@@ -124,5 +124,5 @@ func (j *judge) controllerSettings(controllers []Server, broker Server) {
 func (j *judge) bothRead(key string, broker Server) bool {
 	byDefault, has := defaultsOf(j.found.Runs())[key]
 	has = has || key == "authorizer.class.name" || key == "super.users"
-	return has && !j.secret(key) && !j.equal("kafka", key, byDefault, broker.settings[key])
+	return has && !j.secret(key, "") && !j.equal("kafka", key, byDefault, broker.settings[key])
 }

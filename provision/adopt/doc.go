@@ -8,7 +8,6 @@
 // found, and what to do; nothing is left out in silence, as [Found.Different]
 // lists what will not be as before.
 //
-// Limits: one listener in plain text, one
-// data directory a server, one server of each kind a machine. Servers must run:
+// Limits: with ZooKeeper, one plaintext listener; one server of each kind a machine. Servers must run:
 // what is stopped is not found.
 package adopt

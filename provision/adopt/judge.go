@@ -120,6 +120,8 @@ func (j *judge) cluster() (Found, problem.List) {
 	j.ensembleSettings(members)
 	j.found.Kafka.ZooKeeper = j.found.ZooKeeper.Connect()
 	j.brokerSettings(brokers, kafkaPlaced, kafkaRefused)
+	j.secrets()
+	j.refuseZooKeeperSecrets()
 	j.release(members, brokers)
 	return j.valid()
 }
@@ -230,13 +232,14 @@ func (j *judge) servers(unit string) []Server {
 			}
 			first = p.String()
 			settings, err := p.Settings()
-			if err == nil {
-				settings, err = kafka.WithJAAS(settings, p.JAAS)
-			}
 			if err != nil {
 				j.add(name, "%s: %v", p, err)
 				continue
 			}
+			if p.Truncated {
+				j.add(name, "%s: its properties file or JAAS file is larger than 64 KiB\nhint: shorten the file, restart that server, and run again", p)
+			}
+			settings = j.withJAAS(name, p, settings)
 			found = append(found, Server{Machine: name, Java: p, written: settings, settings: settings})
 		}
 	}
@@ -270,8 +273,8 @@ func (j *judge) oneOf(s *Server, key, value string) string {
 	case d.Kind != "directory":
 		j.add(at, "%s names %s, which is a %s: write the directory itself, restart that server, and run again", key, dir, d.Kind)
 	case strings.HasPrefix(dir, "/tmp/") || strings.HasPrefix(dir, "/var/tmp/"):
-		j.add(at, "%s names %s: services do not see what is below /tmp and /var/tmp, and systemd removes it after some days; "+
-			"stop that server, mv %[2]s to a directory such as /srv/kafka, write that as %[1]s, start the server, and run again", key, dir)
+		j.add(at, "%s names %s: services do not see what is below /tmp and /var/tmp, and systemd removes it after some days\n"+
+			"hint: stop that server, copy %[2]s with cp -a to a new directory such as /srv/kafka, set %[1]s to it, start the server, and run again", key, dir)
 	case d.Home:
 		j.add(at, "%s names %s, which is a user's home directory: all in it would be handed over; move the data to a directory of its own", key, dir)
 	case d.Closed != "":

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"weir/provision/kafka"
+	"weir/provision/kafka/jaas"
 	"weir/provision/problem"
 	"weir/provision/systemd"
 )
@@ -41,21 +42,32 @@ func (j *judge) jvm(what string, servers []Server) (heap, options string) {
 // problem where it may change what the server does; else it is reported as a difference.
 func (j *judge) options(what string, s Server) []string {
 	var keep, properties []string
+	file, _ := jaas.ParseFile(s.JAAS) // withJAAS reports errors
+	inlined := file.Properties()
 	for _, word := range s.Options {
 		name, isProperty := strings.CutPrefix(word, "-D")
+		key, value, _ := strings.Cut(name, "=")
 		switch {
 		case slices.Contains(stock, word), strings.HasPrefix(word, "-Xm"), strings.HasPrefix(word, "-Xlog"):
 		case isProperty && strings.Contains(name, "jmxremote.port="):
-			_, port, _ := strings.Cut(word, "=")
-			j.differs("%s: JMX on port %s is not served", what, port)
+			j.differs("%s: JMX on port %s is not served", what, value)
 		case isProperty && slices.ContainsFunc(harmless, func(p string) bool { return strings.HasPrefix(name, p) }):
-		case isProperty && strings.HasPrefix(name, "java.security.auth.login.config=") && s.JAAS != "" && j.found.Kafka.Mode == kafka.KRaft:
-			j.differs("%s: what the JAAS file says (%s) is among the settings", what, name[strings.IndexByte(name, '=')+1:])
+		case isProperty && key == jaasProperty && j.found.Kafka.Mode == kafka.KRaft:
+			j.differs("%s: the JAAS file %s is converted to encrypted sasl.jaas.config settings", what, value)
+		case isProperty && slices.Contains(inlined, key):
+			j.differs("%s: -D%s is omitted, because its value is now part of the converted JAAS file", what, key)
+		case isProperty && key == kafka.AllowedURLsProperty && j.found.Kafka.DerivesAllowedURLs():
+			j.differs("%s: -D%s is now derived from the OAuth settings", what, key)
+		case isProperty && !hasReader(key):
+			j.differs("%s: -D%s is omitted, because neither Java nor Kafka reads it", what, key)
+		case isProperty && sensitive(key, value):
+			j.add(s.Machine, "%s has a secret in -D%s, and jvmOptions is not encrypted\nhint: remove the option, restart that server, and run again", s.Java, key)
 		case isProperty && passable(word) && !ofKeys(name):
 			properties = append(properties, word)
 		case isProperty:
-			option, _, _ := strings.Cut(word, "=") // the value may be a password
-			j.add(s.Machine, "%s is started with %s, which weir cannot pass on: take it out, restart it, and run again", s.Java, option)
+			j.add(s.Machine, "%s is started with -D%s, which weir cannot pass on: take it out, restart it, and run again", s.Java, key)
+		case sensitiveValue.MatchString(word):
+			j.differs("%s: the option %s=[secret] is omitted", what, key)
 		case goneOption.MatchString(word):
 			j.differs("%s: the option %s, which newer Java does not know, is left out", what, word)
 		case strings.HasPrefix(word, "-XX:") && passable(word):
@@ -70,6 +82,20 @@ func (j *judge) options(what string, s Server) []string {
 		return properties
 	}
 	return append(keep, properties...)
+}
+
+// readProperties are the prefixes of the system properties that Java, Kafka, ZooKeeper and their
+// libraries read. An adopted server runs no other code. Omitting all other properties also keeps
+// secrets out of jvmOptions whose names do not reveal them.
+var readProperties = []string{
+	"java.", "javax.", "jdk.", "sun.", "com.sun.", "user.", "file.", "native.", "stdout.", "stderr.", "line.separator", "os.", "policy.", "keystore.", "jsse.", "ocsp.",
+	"http.", "https.", "ftp.", "socks", "networkaddress.",
+	"kafka.", "kafka_", "org.apache.", "scala.", "zookeeper.", "jute.", "znode.", "readonlymode.", "fsync.", "snapDir",
+	"io.netty.", "org.eclipse.jetty.", "org.jose4j.", "org.slf4j.", "slf4j.", "org.xerial.", "org.lz4.", "net.jpountz.", "Zstd",
+}
+
+func hasReader(property string) bool {
+	return slices.ContainsFunc(readProperties, func(prefix string) bool { return strings.HasPrefix(property, prefix) })
 }
 
 // ofKeys says that a system property names keys or users: weir has no file of either.

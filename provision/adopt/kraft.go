@@ -58,6 +58,7 @@ func (j *judge) kraft(brokers, controllers []Server) {
 	j.brokerSettings(brokers, kraftPlaced, j.refusedInKRaft)
 	j.controllerSettings(controllers, brokers[0])
 	j.secrets()
+	j.checkAuthFiles()
 	j.voters()
 	if j.found.Was != "" {
 		j.differs("Kafka %s becomes %s; the feature levels stay until ops up --yes-finish raises them: there is a way back until then", j.found.Was, j.found.Kafka.Version)

@@ -47,7 +47,7 @@ type Machine struct {
 // Starter is a line in a file that starts a server.
 type Starter struct{ File, Line string }
 
-// Data is a server's data directory.
+// Data describes a server's data directory, or a file that it needs for authentication.
 type Data struct {
 	// Kind is "directory", as stat says; empty where there is nothing.
 	Kind string
@@ -56,6 +56,8 @@ type Data struct {
 	// Closed is the first directory above it that other users may not enter,
 	// home directories aside; empty where there is none.
 	Closed string
+	// Private reports that other users may not read it.
+	Private bool
 	// MyID and Meta are the texts of the files myid and meta.properties in it.
 	MyID, Meta string
 }
@@ -128,6 +130,7 @@ echo end
 func dataScript(dirs, names []string) string {
 	return prelude + "homes=$(" + process.Homes + ")\n" + `data() {
   stat -c %F -- "$1" 2>/dev/null | row kind "$1"
+  case $(stat -L -c %a -- "$1" 2>/dev/null) in *[0-3]) echo yes | row private "$1" ;; esac
   case "
 $homes
 " in *"
@@ -228,6 +231,7 @@ func (m *Machine) readData(r rows) error {
 	}
 	change("kind", func(d *Data, text string) { d.Kind = text })
 	change("home", func(d *Data, text string) { d.Home = text == "yes" })
+	change("private", func(d *Data, text string) { d.Private = text == "yes" })
 	change("closed", func(d *Data, text string) { d.Closed = text }) // the last is the highest
 	change("myid", func(d *Data, text string) { d.MyID = strings.TrimSpace(text) })
 	change("meta.properties", func(d *Data, text string) { d.Meta = text })
@@ -262,6 +266,9 @@ func (m *Machine) questions() (dirs, names []string) {
 					dirs = append(dirs, j.Absolute(dir))
 				}
 			}
+		}
+		if all, err := kafka.WithJAAS(settings, j.JAAS, j.Properties()); err == nil {
+			dirs = append(dirs, kafka.OAuthFiles(all)...)
 		}
 		names = append(names, hostsIn(settings)...)
 	}

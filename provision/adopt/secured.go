@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"weir/provision/kafka"
+	"weir/provision/kafka/jaas"
 	"weir/provision/properties"
 )
 
@@ -114,7 +115,8 @@ var released = []string{"org.apache.kafka.", "kafka.", "java.", "javax.", "sun."
 func foreignClass(key, value string) string {
 	var classes []string
 	if strings.HasSuffix(key, "sasl.jaas.config") {
-		classes = kafka.LoginModules(value)
+		m, _ := jaas.ParseSetting(value) // a running server does not use an invalid one
+		classes = []string{m.Class}
 	} else if strings.Contains(key, "class") {
 		classes = strings.Split(value, ",")
 	}
@@ -142,26 +144,6 @@ func (j *judge) refuseUnsupported(servers []Server) {
 			case strings.Contains(key, "sasl.") && strings.Contains(strings.ToUpper(value), "GSSAPI"):
 				j.add(s.Machine, "%s: %s has Kerberos (GSSAPI), which weir does not take over: use another mechanism, such as SCRAM-SHA-512, restart that server, and run again", j.line(s, key), key)
 			}
-		}
-	}
-}
-
-// secrets moves the settings whose values are secret to a place of their own.
-func (j *judge) secrets() {
-	k := &j.found.Kafka
-	for _, settings := range []map[string]string{k.Config, k.ControllerConfig} {
-		for key, value := range settings {
-			if !j.secret(key) || value == "" {
-				continue
-			}
-			if k.Secrets == nil {
-				k.Secrets = map[string]string{}
-			}
-			if other, both := k.Secrets[key]; both && other != value {
-				j.add("kafka "+key, "differs between brokers and controllers: weir has one for both; make them alike, restart those servers, and run again")
-			}
-			k.Secrets[key] = value
-			delete(settings, key)
 		}
 	}
 }

@@ -88,7 +88,7 @@ func TestWhatOfASecuredClusterCannotBeKeptIsNamedWithItsLine(t *testing.T) {
 		{"Kerberos", "listener.name.oauth.sasl.enabled.mechanisms=OAUTHBEARER", "listener.name.oauth.sasl.enabled.mechanisms=GSSAPI", "has Kerberos (GSSAPI)"},
 		{"a class of Confluent's", "super.users=User:admin", "principal.builder.class=io.confluent.kafka.security.authenticator.OAuthKafkaPrincipalBuilder", "which Apache's Kafka does not have"},
 		{"values from elsewhere", "super.users=User:admin", "config.providers=file", "config.providers takes values from elsewhere"},
-		{"brokers that log in by OAuth", "inter.broker.protocol=SCRAM-SHA-512", "inter.broker.protocol=OAUTHBEARER", "by which weir cannot log in"},
+		{"brokers that log in by OAuth", "inter.broker.protocol=SCRAM-SHA-512", "inter.broker.protocol=OAUTHBEARER\nlistener.name.broker.oauthbearer.sasl.jaas.config=kafka.Module required;", "by which weir cannot log in"},
 		{"another password on one machine", "ssl.keystore.password=keep this", "ssl.keystore.password=another", "kafka ssl.keystore.password: is not the same on db-1 and db-2"},
 		{"another port for clients", "BROKER://192.168.1.1:9091", "BROKER://192.168.1.1:19091", "listener BROKER has port 9091, and clients are told 19091"},
 		{"another address for clients", "INTERNAL://192.168.1.1:9092", "INTERNAL://10.0.0.1:9092", "listener INTERNAL is 10.0.0.1 to clients, and BROKER is 192.168.1.1"},

@@ -10,7 +10,6 @@ import (
 	"weir/provision/configdef"
 	"weir/provision/kafka"
 	"weir/provision/machine"
-	"weir/provision/properties"
 	"weir/provision/zookeeper"
 )
 
@@ -29,12 +28,6 @@ func (s Server) value(key, byDefault string) string {
 	return byDefault
 }
 
-// secret reports whether a setting is one that no message shows.
-func (j *judge) secret(key string) bool {
-	line := key + "=x"
-	return configdef.Of(j.found.Kafka.Version).Secret(configdef.Broker, key) || properties.Masked(line) != line
-}
-
 // agreed is the value that all servers have; byDefault stands for one that is
 // not set. Those that differ are a problem, as weir has one for all.
 func (j *judge) agreed(what string, servers []Server, key, byDefault string) string {
@@ -42,7 +35,7 @@ func (j *judge) agreed(what string, servers []Server, key, byDefault string) str
 	for _, s := range servers {
 		values[s.Machine] = s.value(key, byDefault)
 	}
-	if j.secret(key) {
+	if slices.ContainsFunc(servers, func(s Server) bool { return j.secret(key, s.settings[key]) }) {
 		for _, s := range servers {
 			if values[s.Machine] != values[servers[0].Machine] {
 				j.add(what+" "+key, "is not the same on %s and %s: weir has one for all of them; make them alike, restart those servers, and run again", servers[0].Machine, s.Machine)

@@ -157,7 +157,7 @@ func (s Spec) certify(state *machine.State, c Controller) (paths []string) {
 var controllerTakeover = machine.Takeover{Main: Main, Starts: takeover.Starts, Keys: append([]string{"metadata.log.dir"}, takeover.Keys...), Timeout: controllerStop}
 
 func (s Spec) controllerUnit(ctl Controller, config, logging string) systemd.Service {
-	c := s.Service
+	c := s.withAllowedURLs()
 	c.Heap, c.Layout = s.controllerHeap(), s.ControllerLayout()
 	unit := c.Unit("kafka-server-start.sh", config, logging)
 	unit.Description = fmt.Sprintf("Kafka controller %d of cluster %s", ctl.ID, s.Cluster)

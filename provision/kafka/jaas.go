@@ -12,115 +12,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"weir/provision/kafka/jaas"
 )
-
-// loginModule is an entry of a JAAS configuration: the class that logs in by a mechanism of SASL, and its options.
-type loginModule struct {
-	class   string
-	options map[string]string
-	// text is the entry on one line, as Kafka's own settings have it.
-	text string
-}
-
-// modulesOf has the classes of Apache Kafka and Java for each mechanism, by the end of their names.
-var modulesOf = map[string]string{
-	"PLAIN": "PlainLoginModule", "SCRAM-SHA-256": "ScramLoginModule", "SCRAM-SHA-512": "ScramLoginModule", "GSSAPI": "Krb5LoginModule", "OAUTHBEARER": "OAuthBearerLoginModule",
-}
-
-// jaasWords splits a JAAS configuration as Java's ConfigFile does: into words without their quotes, and as they are written.
-func jaasWords(text string) (words, written []string, err error) {
-	for i := 0; i < len(text); {
-		switch c := text[i]; {
-		case c <= ' ':
-			i++
-		case strings.HasPrefix(text[i:], "//") || c == '#':
-			i += len(strings.SplitAfterN(text[i:], "\n", 2)[0])
-		case strings.HasPrefix(text[i:], "/*"):
-			end := strings.Index(text[i:], "*/")
-			if end < 0 {
-				return nil, nil, errors.New("a comment has no end")
-			}
-			i += end + len("*/")
-		case strings.IndexByte("{};=", c) >= 0:
-			i++
-			words, written = append(words, string(c)), append(written, string(c))
-		case c == '"' || c == '\'':
-			var word strings.Builder
-			start := i
-			for i++; i < len(text) && text[i] != c; i++ {
-				if text[i] == '\\' && i+1 < len(text) {
-					i++
-				}
-				word.WriteByte(text[i])
-			}
-			if i++; i > len(text) {
-				return nil, nil, errors.New("a quote has no end")
-			}
-			words, written = append(words, word.String()), append(written, text[start:i])
-		default:
-			start := i
-			for i < len(text) && text[i] > ' ' && strings.IndexByte(`{};="'`, text[i]) < 0 {
-				i++
-			}
-			words, written = append(words, text[start:i]), append(written, text[start:i])
-		}
-	}
-	return words, written, nil
-}
-
-// readJAAS reads the sections of a JAAS file; the value of a setting has one section, without a name.
-func readJAAS(text string) (map[string][]loginModule, error) {
-	words, written, err := jaasWords(text)
-	if err != nil {
-		return nil, err
-	}
-	sections, name := map[string][]loginModule{}, ""
-	for i := 0; i < len(words); i++ {
-		switch {
-		case words[i] == "}" || words[i] == ";":
-			name = ""
-			continue
-		case i+1 < len(words) && words[i+1] == "{":
-			name = words[i]
-			i++
-			continue
-		case i+1 >= len(words):
-			return nil, fmt.Errorf("%q has no flag, such as required", words[i])
-		}
-		m := loginModule{class: words[i], options: map[string]string{}, text: written[i] + " " + written[i+1]}
-		for i += 2; i < len(words) && words[i] != ";"; i += 3 {
-			if i+2 >= len(words) || words[i+1] != "=" {
-				return nil, fmt.Errorf("%s has an option that is not NAME=VALUE", m.class)
-			}
-			m.options[words[i]] = words[i+2]
-			m.text += " " + written[i] + "=" + written[i+2]
-		}
-		if i >= len(words) {
-			return nil, fmt.Errorf("%s does not end with a semicolon", m.class)
-		}
-		m.text += ";"
-		sections[name] = append(sections[name], m)
-	}
-	return sections, nil
-}
-
-// LoginModules returns the classes in a value of sasl.jaas.config; none where it cannot be read.
-func LoginModules(setting string) (classes []string) {
-	sections, _ := readJAAS(setting) // which the server refuses, too
-	for _, m := range sections[""] {
-		classes = append(classes, m.class)
-	}
-	return classes
-}
 
 // LoginSetting returns the value of sasl.jaas.config by which a client logs in.
 func LoginSetting(mechanism, user, password string) string {
-	of := "scram."
-	if mechanism == "PLAIN" {
-		of = "plain."
-	}
-	quoted := func(text string) string { return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"` }
-	return "org.apache.kafka.common.security." + of + modulesOf[mechanism] + " required username=" + quoted(user) + " password=" + quoted(password) + ";"
+	return jaas.Module{Class: jaas.Class(mechanism), Flag: "required", Options: map[string]string{"username": user, "password": password}}.String()
 }
 
 // salted returns a password for SCRAM in the form of kafka-storage.sh, which does not tell the password itself.
@@ -140,11 +38,11 @@ func salted(mechanism, password string) string {
 
 // loginOptions returns the options in a value of sasl.jaas.config.
 func loginOptions(setting string) (map[string]string, error) {
-	sections, err := readJAAS(setting)
-	if err != nil || len(sections[""]) != 1 {
-		return nil, fmt.Errorf("sasl.jaas.config cannot be read: %w", errors.Join(err, errNotAll))
+	m, err := jaas.ParseSetting(setting)
+	if err != nil {
+		return nil, fmt.Errorf("invalid sasl.jaas.config: %w", err)
 	}
-	return sections[""][0].options, nil
+	return m.Options, nil
 }
 
 // Credentials returns the user and the password by which a server logs in, of the value of sasl.jaas.config.
@@ -153,44 +51,49 @@ func Credentials(setting string) (user, password string, err error) {
 	return options["username"], options["password"], err
 }
 
-// WithJAAS returns the settings of a server that also has a JAAS file, which says the same as settings of its listeners.
-// These win, as in Kafka.
-func WithJAAS(lines map[string]string, file string) (map[string]string, error) {
-	if strings.TrimSpace(file) == "" {
+// WithJAAS returns a server's settings with its JAAS file converted to one sasl.jaas.config for each
+// listener and mechanism. Existing settings take precedence, as in Kafka. properties are the server's
+// system properties. It returns an error if settings cannot have the same effect as the file.
+// Kerberos, which weir does not support, is not converted.
+func WithJAAS(lines map[string]string, text string, properties map[string]string) (map[string]string, error) {
+	if text == "" {
 		return lines, nil
 	}
-	sections, err := readJAAS(file)
-	if err != nil {
-		return nil, err
-	}
+	file, syntaxErr := jaas.ParseFile(text)
 	all, listeners := maps.Clone(lines), ReadListeners(lines)
+	served := len(listeners)
 	if !slices.ContainsFunc(listeners, func(l Listener) bool { return l.Name == ControllerListener }) {
-		listeners = append(listeners, ReadControllerListener(lines)) // where a broker logs in
+		listeners = append(listeners, ReadControllerListener(lines)) // on which a broker is only a client
 	}
 	for i, l := range listeners {
-		if !l.sasl() {
-			continue
-		}
-		among := ""
+		own := ""
 		if l.Name == ControllerListener {
-			among = lines[controllersMechanism]
+			own = lines[controllersMechanism]
 		} else if i == 0 {
-			among = lines[brokersMechanism]
+			own = lines[brokersMechanism]
 		}
-		of := "listener.name." + strings.ToLower(l.Name) + "."
-		section := sections[strings.ToLower(l.Name)+".KafkaServer"]
-		if section == nil {
-			section = sections["KafkaServer"]
-		}
-		for mechanism, class := range modulesOf {
-			key := of + strings.ToLower(mechanism) + ".sasl.jaas.config"
-			i := slices.IndexFunc(section, func(m loginModule) bool { return strings.HasSuffix(m.class, "."+class) })
-			if i >= 0 && all[key] == "" && (mechanism == among || takes(lines, l, mechanism)) {
-				all[key] = section[i].text
+		for _, mechanism := range append(enabled(lines, l), own) {
+			key := mechanismPrefix(l, mechanism) + jaasKey
+			if !l.sasl() || mechanism == "" || mechanism == "GSSAPI" || all[key] != "" {
+				continue
+			}
+			m, err := file.ServerModule(l.Name, mechanism, properties)
+			if err = cmp.Or(syntaxErr, err); err == nil {
+				all[key] = m.String()
+			} else if i < served || mechanism == own {
+				return nil, fmt.Errorf("cannot convert the JAAS file for listener %s: %w", l.Name, err)
 			}
 		}
 	}
 	return all, nil
+}
+
+// listenerPrefix starts the settings that apply to one listener.
+func listenerPrefix(l Listener) string { return "listener.name." + strings.ToLower(l.Name) + "." }
+
+// mechanismPrefix starts the settings that apply to one SASL mechanism of a listener.
+func mechanismPrefix(l Listener, mechanism string) string {
+	return listenerPrefix(l) + strings.ToLower(mechanism) + "."
 }
 
 // takes reports whether a server lets others in by a mechanism at a listener.
@@ -201,7 +104,7 @@ func takes(lines map[string]string, l Listener, mechanism string) bool {
 // enabled returns the mechanisms of SASL at a listener.
 func enabled(lines map[string]string, l Listener) []string {
 	const key = "sasl.enabled.mechanisms"
-	list := cmp.Or(lines["listener.name."+strings.ToLower(l.Name)+"."+key], lines[key], "GSSAPI")
+	list := cmp.Or(lines[listenerPrefix(l)+key], lines[key], "GSSAPI")
 	return strings.Split(strings.ToUpper(strings.ReplaceAll(list, " ", "")), ",")
 }
 

@@ -14,7 +14,7 @@ KafkaServer {
    username="admin"
    password="a  \"quoted\"; one" // twice a blank
    ;
-   org.apache.kafka.common.security.plain.PlainLoginModule required username='admin' password=plain user_admin="plain";
+   org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="plain";
 };
 controller.KafkaServer { /* of its own */
    org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="other" ;
@@ -29,7 +29,7 @@ func TestAJAASFileSaysTheSameAsSettings(t *testing.T) {
 		"sasl.mechanism.inter.broker.protocol":        "SCRAM-SHA-512",
 		"listener.name.broker.plain.sasl.jaas.config": "said.PlainLoginModule required;",
 	}
-	got, err := WithJAAS(lines, jaasFile)
+	got, err := WithJAAS(lines, jaasFile, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,16 +62,4 @@ func TestAClusterBeginsWithTheUserOfItsBrokers(t *testing.T) {
 			t.Errorf("%s: the key has %d bytes, %v; want %d", mechanism, len(key), err, size)
 		}
 	}
-}
-
-func FuzzReadJAAS(f *testing.F) {
-	f.Add(jaasFile)
-	for _, broken := range []string{"a", "a {", "a b c", "a b c=", "a b 'c", "/* a", "a b;", "a b c=d", `"`, `a b c="\`} {
-		f.Add(broken)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		if sections, err := readJAAS(text); err == nil && sections == nil {
-			t.Errorf("%q: neither sections nor an error", text)
-		}
-	})
 }

@@ -77,6 +77,11 @@ func (s Spec) ListenerSettings() (names []string) {
 				names = append(names, "listener.name."+strings.ToLower(l.Name)+"."+name)
 			}
 		}
+		for _, mechanism := range enabled(s.Declared(), l) {
+			if l.sasl() {
+				names = append(names, mechanismPrefix(l, mechanism)+jaasKey)
+			}
+		}
 	}
 	return names
 }

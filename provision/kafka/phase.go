@@ -190,6 +190,7 @@ func (s Spec) config() map[string]string {
 	if s.Phase() >= Awaiting {
 		delete(all, protocolVersionKey)
 	}
+	s.renameOAuthHandlers(all)
 	return s.kept(all)
 }
 

@@ -420,6 +420,7 @@ func Read(texts map[string]string, version, address string) (s Spec, err error) 
 		return s, err
 	}
 	s.Config, s.Secrets = unkept(s.Config, texts)
+	s.JVMOptions = s.declaredJVMOptions()
 	return s, nil
 }
 

@@ -185,7 +185,7 @@ func (s Spec) reachControllers(id int32) (addrs []string) {
 }
 
 func (s Spec) unit(b Broker, server, logging string) systemd.Service {
-	unit := s.Unit("kafka-server-start.sh", server, logging)
+	unit := s.withAllowedURLs().Unit("kafka-server-start.sh", server, logging)
 	unit.Description = fmt.Sprintf("Kafka broker %d of cluster %s", b.ID, s.Cluster)
 	// Wanted and not required: a broker outlives a restart of its neighbour.
 	if s.Phase() < Migrated {

@@ -43,6 +43,7 @@ func Validate(s Spec) problem.List {
 	validateTLS(s, &p)
 	validateSecurity(s, &p)
 	validateOwnListeners(s, &p)
+	validateOAuth(s, &p)
 	s.Service.Validate(instead, &p)
 	validateHeap(s, &p)
 	configdef.Of(s.Version).Validate(configdef.Broker, "config", s.Config, &p)

@@ -65,6 +65,11 @@ const (
 	// HostNetworks: rules about users can name networks of clients (KIP-1276, 4.4), once metadata.version is
 	// HostNetworksLevel.
 	HostNetworks
+	// OAuthAllowList: OAuth URLs must be listed in [AllowedURLsProperty], and the callback handlers
+	// in oauthbearer.secured are removed (4.0).
+	OAuthAllowList
+	// OAuthClaims: a listener that validates tokens with a JWKS requires an expected issuer and audience (4.4).
+	OAuthClaims
 )
 
 // HostNetworksLevel is IBP_4_4_IV1 (MetadataVersion.isCidrAclSupported).
@@ -131,8 +136,8 @@ const (
 	features0_8 = ZooKeeperMode
 	features3_9 = ZooKeeperMode | KRaftMode | Listeners | NamedListeners | BrokerClients | Compaction |
 		AdminProtocol | Transactions | IncrementalConfig | ElectLeaders | TopicDeletion | CappedMinISR | Racks
-	features4_3 = features3_9&^ZooKeeperMode | MovedTools | ClusterMinISR | ListedToMetadata | MovableControllers
-	features4_4 = features4_3 | HostNetworks
+	features4_3 = features3_9&^ZooKeeperMode | MovedTools | ClusterMinISR | ListedToMetadata | MovableControllers | OAuthAllowList
+	features4_4 = features4_3 | HostNetworks | OAuthClaims
 )
 
 var (

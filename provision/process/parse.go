@@ -73,6 +73,12 @@ func read(pid int, facts map[string]string) (Java, error) {
 	}
 	var classPath string
 	j.Options, classPath, j.Main, j.Args = words(strings.Split(strings.TrimSuffix(facts["command"], "\x00"), "\x00"))
+	j.Options = withEnvironment(j.Options, facts["environment"])
+	j.ConfigModified, j.JAASModified = modifiedSince(j.Started, facts["configmodified"]), modifiedSince(j.Started, facts["jaasmodified"])
+	j.Truncated = max(len(j.Config), len(j.JAAS)) > maxConfig
+	if setting := strings.FieldsFunc(facts["jaasoverride"], func(c rune) bool { return c <= ' ' || c == '=' || c == ':' }); len(setting) > 0 {
+		j.JAASOverride = setting[0]
+	}
 	j.Jars = jars(append(strings.Split(facts["jars"], "\n"), strings.Split(classPath, ":")...))
 	if j.Ports, err = ports(strings.Fields(facts["ports"])); err != nil {
 		return j, err
@@ -118,6 +124,23 @@ func startTime(stat string) (uint64, error) {
 		return 0, fmt.Errorf("its start time %.40q is not a number", rest[19])
 	}
 	return n, nil
+}
+
+const (
+	// ticksPerSecond is USER_HZ, the unit of times in /proc.
+	ticksPerSecond = 100
+	// modifiedSlack, in seconds, covers rounding and the time that a JVM needs before it reads its files.
+	modifiedSlack = 3
+)
+
+// modifiedSince reports whether a file was modified after a process started. times holds the file's
+// modification time, the current time and the uptime, in seconds.
+func modifiedSince(started uint64, times string) bool {
+	var modified, now, uptime int64
+	if _, err := fmt.Sscan(times, &modified, &now, &uptime); err != nil {
+		return false // there is no such file
+	}
+	return modified > now-uptime+int64(started/ticksPerSecond)+modifiedSlack
 }
 
 // takesWord are the options of java(1) whose value is a word of its own.

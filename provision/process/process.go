@@ -28,7 +28,8 @@ type Java struct {
 	User string
 	// Program is the java that runs; Dir is its working directory.
 	Program, Dir string
-	// Options are the words before the main class, without the class path.
+	// Options are the JVM options from the command line and the environment, without the class path.
+	// A later option overrides an earlier one.
 	Options []string
 	// Main is the main class, Args what follows it.
 	Main string
@@ -58,6 +59,12 @@ type Java struct {
 	// Config is the text of ConfigFile, as far as it could be read, and JAAS that of the file that its options name for
 	// logins.
 	Config, JAAS string
+	// ConfigModified and JAASModified report that the file was modified after the process started.
+	ConfigModified, JAASModified bool
+	// Truncated reports that one of the two files is too large to be read completely.
+	Truncated bool
+	// JAASOverride is a property in java.security that changes how Java loads JAAS files, if any.
+	JAASOverride string
 }
 
 // ConfigFile returns the absolute path of the properties file that it was started with, the
@@ -82,17 +89,20 @@ func absolute(dir, p string) string {
 // Settings returns the settings of its properties file, without blanks around them, and of
 // the arguments --override KEY=VALUE after it, which win, as with Kafka.
 func (j Java) Settings() (map[string]string, error) {
-	settings, err := properties.Parse(j.Config)
+	settings, err := properties.ParseLatin1(j.Config)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", j.ConfigFile(), err)
 	}
-	for i := 1; i+1 < len(j.Args); i++ {
-		if key, value, ok := strings.Cut(j.Args[i+1], "="); ok && j.Args[i] == "--override" {
-			settings[key] = value
+	for i := 1; i < len(j.Args); i++ {
+		override, found := strings.CutPrefix(j.Args[i], "--override=")
+		if j.Args[i-1] == "--override" || found {
+			if key, value, ok := strings.Cut(override, "="); ok {
+				settings[key] = value
+			}
 		}
 	}
 	for key, value := range settings {
-		settings[key] = strings.TrimSpace(value)
+		settings[key] = strings.TrimFunc(value, func(c rune) bool { return c <= ' ' }) // String.trim
 	}
 	return settings, nil
 }

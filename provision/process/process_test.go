@@ -2,6 +2,7 @@ package process_test
 
 import (
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -11,6 +12,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"weir/provision/process"
 )
@@ -103,6 +105,38 @@ func lookAfter(t *testing.T, before string, classes ...string) []process.Java {
 		t.Fatalf("%v in\n%s", err, out)
 	}
 	return servers
+}
+
+func TestScript_ReadsOptionsAndJAASFileFromEnvironment(t *testing.T) {
+	main := fmt.Sprintf("weir.test.Environment%d", os.Getpid())
+	file := filepath.Join(t.TempDir(), "jaas.conf")
+	if err := os.WriteFile(file, []byte("KafkaServer {};"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("JAVA_TOOL_OPTIONS", `-Da=tool -Db=tool -Dquoted="x y"'z'`)
+	t.Setenv("JDK_JAVA_OPTIONS", "-Db=jdk\n-Dc=jdk")
+	t.Setenv("_JAVA_OPTIONS", "-Djava.security.auth.login.config="+file+" -Dd=last")
+	start(t, "-Dc=command", "-Dd=command", "-Djava.security.auth.login.config=/overridden", main, "server.properties")
+	got := look(t, main)[0]
+	want := map[string]string{"a": "tool", "b": "jdk", "c": "command", "d": "last", "quoted": "x yz", "java.security.auth.login.config": file}
+	if !reflect.DeepEqual(got.Properties(), want) || got.JAAS != "KafkaServer {};" || got.JAASModified || got.Truncated {
+		t.Errorf("got %+v, want the unmodified file and the properties %v", got, want)
+	}
+
+	later := time.Now().Add(time.Minute)
+	if err := errors.Join(os.WriteFile(file, make([]byte, 70_000), 0o600), os.Chtimes(file, later, later)); err != nil {
+		t.Fatal(err)
+	}
+	if got = look(t, main)[0]; !got.JAASModified || got.ConfigModified || !got.Truncated {
+		t.Errorf("JAASModified=%t ConfigModified=%t Truncated=%t, want true, false, true", got.JAASModified, got.ConfigModified, got.Truncated)
+	}
+}
+
+func TestSettings_MatchKafka(t *testing.T) {
+	got, err := process.Java{Config: "raw=voilà \nescaped=voil\\u00e0\n", Args: []string{"file", "--override=a=1", "--override", "b=2"}}.Settings()
+	if want := map[string]string{"raw": "voil\u00c3\u00a0", "escaped": "voilà", "a": "1", "b": "2"}; err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
 }
 
 func TestAServerIsFoundWithAllThatIsKnownOfIt(t *testing.T) {

@@ -60,6 +60,9 @@ kept() { # PID: the program other than systemd that starts it again, what it cal
   done
 }
 owner() { sed -n "s/^$1:[[:blank:]]*[0-9]*[[:blank:]]*\\([0-9]*\\).*/\\1/p" "/proc/$pid/status"; } # Uid or Gid: the effective one
+variables() { look cat "/proc/$pid/environ" | grep -zE "^($1)="; } # NAME|NAME...
+options_in() { variables "$1" | tr -d "\"'" | tr '\0[:space:]' '\n' | sed "1s/^$1=//"; } # NAME: one option per line
+modified() { echo "$(stat -L -c %Y -- "$1") $(date +%s) $(cut -d. -f1 /proc/uptime)"; } # FILE: its mtime, the time, the uptime
 java_servers() { # CLASS...
   for class; do set -- "$@" -e "$class"; shift; done
   listening=$(awk '$4 == "0A" { n = split($2, a, ":"); printf "%s %s ", $10, a[n] }' /proc/net/tcp /proc/net/tcp6 2>/dev/null)
@@ -91,9 +94,17 @@ java_servers() { # CLASS...
     fi
     config=$(tr '\0' '\n' <"/proc/$pid/cmdline" | grep -FxA1 -m1 "$@" | tail -n 1)
     case $config in /*) ;; *) config=$dir/$config ;; esac
-    if [ -f "$config" ]; then fact config MAXCONFIG <"$config"; fi
-    jaas=$(tr '\0' '\n' <"/proc/$pid/cmdline" | sed -n 's/^-Djava.security.auth.login.config==*\(file:\)*//p' | tail -n 1)
-    if [ -n "$jaas" ]; then (cd "$dir" && fact jaas MAXCONFIG <"$jaas"); fi 2>/dev/null
+    if [ -f "$config" ]; then fact config MAXCONFIG <"$config"; modified "$config" | fact configmodified 128; fi
+    variables 'JAVA_TOOL_OPTIONS|JDK_JAVA_OPTIONS|_JAVA_OPTIONS' | fact environment MAXCOMMAND
+    jaas=$({ options_in JAVA_TOOL_OPTIONS; options_in JDK_JAVA_OPTIONS; tr '\0' '\n' <"/proc/$pid/cmdline"; options_in _JAVA_OPTIONS; } |
+      sed -n 's/^-Djava.security.auth.login.config==*\(file:\)*//p' | tail -n 1)
+    case $jaas in ''|/*) ;; *) jaas=$dir/$jaas ;; esac
+    if [ -f "$jaas" ]; then
+      fact jaas MAXCONFIG <"$jaas"
+      modified "$jaas" | fact jaasmodified 128
+      grep -hsE '^[[:blank:]]*(login\.config\.url\.1|policy\.(expandProperties|allowSystemProperty)[[:blank:]=:]*false)' \
+        "${program%/bin/java*}/conf/security/java.security" "${program%/bin/java*}/lib/security/java.security" | fact jaasoverride 256
+    fi
     fact command MAXCOMMAND <"/proc/$pid/cmdline" # last: one that has ended has none, and what was told of it may be half
   done
 }
@@ -106,6 +117,6 @@ const Homes = `getent passwd | awk -F: '$7 !~ /(nologin|false)$/ { print $6 }'`
 // Script is a part of a POSIX shell script that prints what [Parse] reads: the
 // servers whose main class is one of classes. It changes nothing.
 func Script(classes ...string) string {
-	text := strings.NewReplacer("MAXPROCESSES", decimal(maxProcesses), "MAXCOMMAND", decimal(maxCommand), "MAXCONFIG", decimal(maxConfig)).Replace(functions)
+	text := strings.NewReplacer("MAXPROCESSES", decimal(maxProcesses), "MAXCOMMAND", decimal(maxCommand), "MAXCONFIG", decimal(maxConfig+1)).Replace(functions)
 	return text + "java_servers " + remote.QuoteAll(classes...) + "\n"
 }

@@ -31,6 +31,10 @@ func Parse(text string) (map[string]string, error) {
 	return settings, nil
 }
 
+// ParseLatin1 is like [Parse], but always decodes the text as ISO 8859-1, as Kafka and ZooKeeper
+// do with the file that they start with: a UTF-8 "ü" in a password is two characters to them.
+func ParseLatin1(text string) (map[string]string, error) { return Parse(latin1(text)) }
+
 // LineOf returns the number of the line that sets a key, the last one if there are several; 0 if there is none.
 func LineOf(text, key string) (found int) {
 	for number, line := range logicalLines(text) {

@@ -119,7 +119,7 @@ systemctl enable --quiet --now cloud-final
 		name: "data where systemd hides it", kraft: true,
 		settings: "log.dirs=/tmp/kraft-combined-logs\n",
 		script:   format + "by_hand kafka server\n",
-		refused:  []string{"services do not see what is below /tmp", "mv /tmp/kraft-combined-logs to a directory such as /srv/kafka"},
+		refused:  []string{"services do not see what is below /tmp", "copy /tmp/kraft-combined-logs with cp -a to a new directory"},
 	},
 	{
 		name: "a new server that does not come up", kraft: true,

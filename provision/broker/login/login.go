@@ -193,7 +193,7 @@ func (m Machine) running(ctx context.Context) (map[string]string, error) {
 		if err != nil || s.Elsewhere || settings["process.roles"] == "controller" { // a container's is another cluster's
 			continue
 		}
-		if settings, err = kafka.WithJAAS(settings, s.JAAS); err != nil {
+		if settings, err = kafka.WithJAAS(settings, s.JAAS, s.Properties()); err != nil {
 			return nil, err
 		}
 		among := kafka.ReadListeners(settings)[0]
