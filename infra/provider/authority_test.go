@@ -3,7 +3,6 @@ package provider
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"testing"
 	"time"
 
@@ -100,37 +99,13 @@ func TestCertificatesAreTakenFromTheMachines(t *testing.T) {
 			if same := trusted == old.Certificate && authority.Get("privateKey").AsString() == old.Key; same != c.same {
 				t.Errorf("the authority is the same: %t, want %t", same, c.same)
 			}
-			if knows := slices.Contains(certificate.Marks(trusted), certificate.Mark(old.Certificate)); knows != c.taken {
+			if knows := certificate.Bundle(trusted).Contains(old.Certificate); knows != c.taken {
 				t.Errorf("who trusts the authority knows the servers of the old one: %t, want %t", knows, c.taken)
 			}
 			if !next.Get(authorityKey).Equals(first.Get(authorityKey)) || !next.Get(certificatesKey).Equals(first.Get(certificatesKey)) {
 				t.Error("the next run has other certificates")
 			}
 		})
-	}
-}
-
-// A preview makes the new authority, and the up after it uses that one.
-func TestANewAuthorityIsMadeOnceForEachRequest(t *testing.T) {
-	e := &Env{Runs: &Runs{Root: t.TempDir()}}
-	made := func(before *Certificate, at time.Time) *Certificate {
-		t.Helper()
-		a, err := e.authority("test", before, func() (certificate.Pair, error) { return certificate.NewAuthority("test", at) })
-		if err != nil {
-			t.Fatal(err)
-		}
-		return a
-	}
-	long := time.Now().Add(-time.Hour)
-	old := made(nil, long)
-	e.Renew, e.NewAuthority = time.Now().Truncate(time.Second), true
-	preview := made(old, time.Now())
-	if up := made(old, time.Now()); *preview == *old || *up != *preview {
-		t.Errorf("the preview has a new authority: %t; the up has the same: %t", *preview != *old, *up == *preview)
-	}
-	e.Renew, e.NewAuthority = time.Time{}, false
-	if next := made(preview, time.Now()); *next != *preview {
-		t.Error("the next up has another authority")
 	}
 }
 

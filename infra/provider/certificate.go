@@ -1,27 +1,16 @@
 package provider
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
-	"github.com/pulumi/pulumi-go-provider/infer"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 
-	"weir/provision/broker/login"
 	"weir/provision/certificate"
 	"weir/provision/kafka"
-	"weir/provision/parallel"
-	"weir/provision/remote"
 )
 
 // KafkaTLS are the ports of the listeners with encryption, and who signs the certificates.
@@ -56,6 +45,8 @@ type Certificate struct {
 func (c Certificate) pair() certificate.Pair {
 	return certificate.Pair{Certificate: c.Certificate, Key: c.PrivateKey}
 }
+
+func (c Certificate) bundle() certificate.Bundle { return certificate.Bundle(c.Certificate) }
 
 // tls returns the settings of the brokers' TLS listeners, or nil if there are none.
 func (k *KafkaArgs) tls() *kafka.TLS {
@@ -130,7 +121,7 @@ func (k *KafkaArgs) certified() servers {
 	return k.all()
 }
 
-func (k *KafkaArgs) certify(ctx context.Context, e *Env, inputs property.Map) (err error) {
+func (k *KafkaArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
 	was, _ := before[KafkaArgs](inputs)
 	// It stays where TLS is taken out: clients trust it, and TLS may come back.
 	k.Authority, k.Certificates = was.Authority, nil
@@ -138,104 +129,48 @@ func (k *KafkaArgs) certify(ctx context.Context, e *Env, inputs property.Map) (e
 	if k.TLS == nil {
 		return nil
 	}
-	var left certificates
-	if k.Authority == nil { // the state may be lost
-		if left, err = k.found(ctx, e); err != nil {
-			return err
-		}
-		k.Authority, was.Certificates = left.whole(), left.own
-		was.Authority = k.Authority
-		if len(left.own) > 0 && k.Authority == nil && k.TLS.Authority == nil {
-			warn(ctx, left.successionText())
-		}
-	}
 	now := time.Now()
-	switch before := k.Authority; {
-	case k.TLS.Authority != nil:
-		left, err = k.foreign(ctx, e, &was)
-	case before != nil && before.pair().Kept():
-		left, before, k.Chain = was.moving(ctx, "weir's own authority"), nil, nil
-		fallthrough
-	default:
-		k.Authority, err = e.authority(k.Cluster, before, func() (certificate.Pair, error) { return certificate.NewAuthority(k.Cluster, now) })
-	}
-	if err != nil {
+	if err := k.chooseCA(ctx, e, &was, now); err != nil {
 		return err
 	}
-	for _, a := range left.authorities {
-		k.Authority.Certificate = k.Authority.pair().Succeed(a.Certificate).Certificate
-	}
-	if k.TLS.Authority == nil {
-		if err := e.storeAuthority(k.Cluster, *k.Authority); err != nil {
-			return err
-		}
-	}
 	k.Certificates = map[string]Certificate{}
-	for _, b := range k.certified() {
-		if own, has := left.own[b.Machine]; has && left.whole() == nil {
-			k.Certificates[b.Machine] = own // the other servers do not trust the new authority yet
-		} else if k.Certificates[b.Machine], err = k.certificateOf(e, b, was.Certificates, now); err != nil {
+	for _, s := range k.certified() {
+		c, err := k.certificateOf(ctx, e, s, &was, now)
+		if err != nil {
 			return err
 		}
+		k.Certificates[s.Machine] = c
 	}
+	if e.Renew && len(k.ofOldCA()) > 0 {
+		return errRenewWhileRotating
+	}
+	k.warnOfOldCA(ctx, now)
 	return nil
 }
 
-// certificateOf returns the certificate that a server had, while it is good, or a new one. Its machine may have had another name.
-func (k *KafkaArgs) certificateOf(e *Env, s *Server, had map[string]Certificate, now time.Time) (Certificate, error) {
-	all := append([]Certificate{had[s.Machine]}, slices.Collect(maps.Values(had))...)
-	serves := func(c Certificate) bool {
-		return c.pair().Serves(k.signers(), s.Address, now) && c.pair().IssuedSince(e.Renew) && (k.Security == nil || c.pair().CheckClient(k.signers(), now) == nil)
+// certificateOf returns the node's previous certificate if it can keep it, or a new one. Its machine may have been renamed.
+func (k *KafkaArgs) certificateOf(ctx context.Context, e *Env, s *Server, was *KafkaArgs, now time.Time) (Certificate, error) {
+	bundle := k.Authority.bundle()
+	previous := append([]Certificate{was.Certificates[s.Machine]}, slices.Collect(maps.Values(was.Certificates))...)
+	if k.entersPhase(certificate.Reissued, was) {
+		previous = nil
 	}
-	if i := slices.IndexFunc(all, serves); i >= 0 {
-		return all[i], nil
+	for _, c := range previous {
+		if bundle.AwaitsReissue(c.pair(), s.Address, now) {
+			if k.startsRotation(was) { // the node is about to restart, and an earlier version may have left an unloadable chain
+				c.Certificate = c.pair().Complete("")
+			}
+			return c, nil
+		}
+		if !e.Renew && c.pair().Serves(bundle.Signer(), s.Address, now) && (k.Security == nil || c.pair().CheckClient(bundle.Signer(), now) == nil) {
+			return c, nil
+		}
+	}
+	if _, known := was.Certificates[s.Machine]; bundle.Phase() == certificate.Trusted && !known {
+		warn(ctx, fmt.Sprintf("%s gets a certificate of the new CA, so clients need the new bundle to reach it", s.Machine))
 	}
 	issued, err := k.Authority.pair().In(e.root()).IssueBroker(value(k.Chain), s.Address, k.Security != nil, now)
 	return Certificate{issued.Certificate, issued.Key}, err
-}
-
-// signers returns the authorities by one of which the servers' certificates must be signed. One that was succeeded as its key is
-// lost counts until they end.
-func (k *KafkaArgs) signers() string {
-	first := k.Authority.pair().First()
-	if earlier := strings.TrimPrefix(k.Authority.Certificate, first); k.TLS.Authority == nil && certificate.IsOf(earlier, k.Cluster) {
-		return k.Authority.Certificate
-	}
-	return first
-}
-
-// moving returns what running brokers have, as they first trust another authority, and get certificates of it in the next change.
-func (k *KafkaArgs) moving(ctx context.Context, authority string) certificates {
-	warn(ctx, "the brokers first trust "+authority+"; run ops up once more, and they get certificates that it has signed, without a restart. Have clients trust it before")
-	return certificates{own: k.Certificates, authorities: []Certificate{{Certificate: k.Authority.Certificate}}}
-}
-
-// foreign has the cluster's certificates signed by an authority of somebody's own. left has those that running brokers keep until
-// the next change.
-func (k *KafkaArgs) foreign(ctx context.Context, e *Env, was *KafkaArgs) (left certificates, err error) {
-	file := value(k.TLS.Authority)
-	authority, chain, err := certificate.Foreign(e.root(), file, value(k.TLS.Sign))
-	same := was.Authority != nil && was.Authority.pair().Kept() && was.TLS != nil && value(was.TLS.Authority) == file
-	if same && certificate.Unavailable(err) { // a colleague has it: it is needed for new certificates alone
-		k.Chain = was.Chain
-		return left, nil
-	}
-	if err == nil {
-		err = k.checkCA(authority.Certificate+chain, time.Now())
-	}
-	if err != nil {
-		return left, fmt.Errorf("kafka.tls.authority: %w", err)
-	}
-	before := k.Authority
-	k.Authority, k.Chain = &Certificate{authority.Certificate, authority.Key}, &chain
-	switch {
-	case before == nil || len(was.Certificates) == 0:
-	case strings.HasPrefix(before.Certificate, authority.Certificate):
-		k.Authority.Certificate = before.Certificate // with those that it succeeds
-	default:
-		left = was.moving(ctx, "the authority in "+file)
-	}
-	return left, nil
 }
 
 // root returns the project's directory; "" where there is none that ops has prepared.
@@ -244,166 +179,4 @@ func (e *Env) root() string {
 		return ""
 	}
 	return e.Runs.Root
-}
-
-// authorityFile holds a cluster's authority beside the other keys of the project. Clients trust it,
-// so it stays as long as the cluster's data does, and not only as long as the state. It is ""
-// where there is no project that ops has prepared.
-func (e *Env) authorityFile(cluster string) string {
-	if e == nil || e.Runs == nil || e.Runs.Root == "" || cluster == "" || strings.ContainsAny(cluster, `/\`) || strings.HasPrefix(cluster, ".") {
-		return ""
-	}
-	return filepath.Join(e.Runs.Root, ".weir", cluster, "authority.pem")
-}
-
-// storedAuthority returns the authority of an earlier cluster with the same data, or nil if
-// there is none.
-func (e *Env) storedAuthority(cluster string) (*Certificate, error) {
-	file := e.authorityFile(cluster)
-	text, err := os.ReadFile(file)
-	if file == "" || errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	stored := certificateIn(string(text))
-	if err := stored.pair().Check(); err != nil {
-		return nil, fmt.Errorf("%s, by whose authority clients know the brokers: %w; restore it, or remove it to have a new one, which all clients then need", file, err)
-	}
-	return &stored, nil
-}
-
-// storeAuthority writes the file, which only its owner reads, where it has another authority.
-func (e *Env) storeAuthority(cluster string, c Certificate) error {
-	file, text := e.authorityFile(cluster), c.PrivateKey+c.Certificate
-	if is, err := os.ReadFile(file); file == "" || err == nil && string(is) == text {
-		return nil
-	}
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-		return err
-	}
-	part, err := os.CreateTemp(filepath.Dir(file), "authority-") // which only its owner reads
-	if err != nil {
-		return err
-	}
-	_, err = part.WriteString(text)
-	if err = errors.Join(err, part.Sync(), part.Close()); err == nil {
-		err = os.Rename(part.Name(), file)
-	}
-	if err != nil {
-		os.Remove(part.Name())
-	}
-	return err
-}
-
-// Delete removes the brokers. Their authority stays if their data does.
-func (k *Kafka) Delete(ctx context.Context, req infer.DeleteRequest[KafkaState]) (infer.DeleteResponse, error) {
-	res, err := k.lifecycle.Delete(ctx, req)
-	if err == nil {
-		err = k.env.parted(&req.State.KafkaArgs)
-	}
-	return res, err
-}
-
-// parted keeps the authority of brokers that are gone, or removes it with their data.
-func (e *Env) parted(k *KafkaArgs) error {
-	if k.Authority == nil {
-		return nil
-	}
-	if !e.dataGoes(k) {
-		if k.Authority.pair().Kept() {
-			return nil
-		}
-		return e.storeAuthority(k.Cluster, *k.Authority)
-	}
-	if err := os.Remove(e.authorityFile(k.Cluster)); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
-}
-
-// replaced says that somebody asked for another authority than this one.
-func (e *Env) replaced(authority *Certificate) bool {
-	return e != nil && e.NewAuthority && !authority.pair().IssuedSince(e.Renew)
-}
-
-// certificates holds what machines have of a cluster whose certificates are in no state.
-type certificates struct {
-	// own has the servers' certificates, by machine.
-	own map[string]Certificate
-	// authorities lists those by which the servers know each other, the latest first. The machines have the key
-	// of one, unless an earlier version of weir made the cluster.
-	authorities []Certificate
-}
-
-// whole returns the latest authority whose key the machines have; nil if they have none.
-func (c certificates) whole() *Certificate {
-	for _, a := range c.authorities {
-		if a.PrivateKey != "" && a.pair().Check() == nil {
-			return &a
-		}
-	}
-	return nil
-}
-
-// successionText says who needs the certificate of a new authority, and when.
-func (c certificates) successionText() string {
-	until := time.Time{}
-	for _, own := range c.own {
-		if at := own.pair().RenewedFrom(); until.IsZero() || at.Before(until) {
-			until = at
-		}
-	}
-	return "the key of the cluster's authority is lost, so that a new authority is added to the old one. All clients go on as they are. " +
-		"Those with TLS or a password need a new ca.pem (ops certificate > ca.pem) before a broker is added, and by " + until.Format(time.DateOnly) + ", when the brokers' certificates are renewed"
-}
-
-// found asks the machines for their certificates. Those that cannot be reached are left out: what is done
-// next reports them.
-func (k *KafkaArgs) found(ctx context.Context, e *Env) (certificates, error) {
-	spec, all := k.Spec(), certificates{own: map[string]Certificate{}}
-	var mu sync.Mutex
-	err := parallel.Each(k.certified(), func(s *Server) error {
-		m := login.Machine{Runner: e.Fleet.Pool.On(s.Connection.host(s.Machine)), Config: spec.ConfigFile()}
-		if !slices.ContainsFunc(k.Brokers, func(b KafkaBroker) bool { return b.Machine == s.Machine }) {
-			m.Config = spec.ControllerFile()
-		}
-		f, err := m.Files(ctx)
-		if _, unreachable := errors.AsType[*remote.ConnectError](err); unreachable || err == nil && !certificate.IsOf(f.Authority, k.Cluster) {
-			return nil
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		all.own[s.Machine] = certificateIn(f.Own)
-		all.authorities = append(all.authorities, Certificate{f.Authority, f.AuthorityKey})
-		return err
-	})
-	slices.SortFunc(all.authorities, func(a, b Certificate) int { // one that succeeds another has its certificate, too
-		return cmp.Or(len(b.Certificate)-len(a.Certificate), cmp.Compare(a.Certificate, b.Certificate), cmp.Compare(b.PrivateKey, a.PrivateKey))
-	})
-	return all, err
-}
-
-// certificateIn reads a file with a key and its certificate.
-func certificateIn(text string) Certificate {
-	at := max(0, strings.Index(text, "-----BEGIN CERTIFICATE"))
-	return Certificate{Certificate: text[at:], PrivateKey: text[:at]}
-}
-
-// authority returns the previous certificate authority, or the one in data that an earlier
-// cluster left, or a new one.
-func (e *Env) authority(cluster string, before *Certificate, issue func() (certificate.Pair, error)) (*Certificate, error) {
-	if before == nil || e.replaced(before) {
-		stored, err := e.storedAuthority(cluster)
-		if err != nil || stored != nil && !e.replaced(stored) {
-			return stored, err
-		}
-		made, err := issue()
-		if err != nil {
-			return nil, err
-		}
-		before = &Certificate{made.Certificate, made.Key}
-	}
-	return before, e.storeAuthority(cluster, *before)
 }

@@ -105,16 +105,4 @@ func TestACompanysAuthoritySignsTheCertificates(t *testing.T) {
 			t.Errorf("%s: a good certificate was made anew", name)
 		}
 	}
-	ours := soundTo(t, runs, "Kafka", inputs(object{}), property.Map{})
-	trusting := soundTo(t, runs, "Kafka", inputs(object{"authority": text("kept.pem")}), ours)
-	if certificateOf(trusting) != certificateOf(ours) || !strings.HasSuffix(trusting.Get(authorityKey).AsMap().Get("certificate").AsString(), ours.Get(authorityKey).AsMap().Get("certificate").AsString()) {
-		t.Error("running brokers got certificates of an authority that the others do not trust yet")
-	}
-	if changed := soundTo(t, runs, "Kafka", inputs(object{"authority": text("kept.pem")}), trusting); issuerOf(changed) != "Company Issuer" {
-		t.Errorf("once they trust it, the certificate is signed by %q", issuerOf(changed))
-	} else if back := soundTo(t, runs, "Kafka", inputs(object{}), changed); certificateOf(back) != certificateOf(changed) {
-		t.Error("running brokers got certificates of weir's authority before the others trust it again")
-	} else if issuer := issuerOf(soundTo(t, runs, "Kafka", inputs(object{}), back)); !strings.HasPrefix(issuer, "weir authority") {
-		t.Errorf("without the company's authority, the certificate is signed by %q", issuer)
-	}
 }

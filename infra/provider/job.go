@@ -10,7 +10,6 @@ import (
 
 	"weir/infra/carry"
 	"weir/provision/broker/login"
-	"weir/provision/certificate"
 	"weir/provision/job"
 	"weir/provision/properties"
 	"weir/provision/remote"
@@ -108,7 +107,7 @@ func (l *JobLogin) text() string {
 		return ""
 	}
 	trusted := l.Authority.Certificate
-	if len(certificate.Marks(l.Certificate.Certificate)) > 1 { // else the first certificate alone is the job's own
+	if len(l.Certificate.bundle().CAs()) > 1 { // else the first certificate alone is the job's own
 		trusted = strings.ReplaceAll(trusted, " CERTIFICATE-----", " TRUSTED CERTIFICATE-----")
 	}
 	return l.Certificate.PrivateKey + l.Certificate.Certificate + trusted
@@ -142,7 +141,7 @@ func (l *JobLogin) certify(ctx context.Context, e *Env, was *JobLogin) error {
 		return l.identify(ctx, e, was)
 	}
 	now := time.Now()
-	if was != nil && was.Certificate != nil && was.Certificate.pair().Identifies(l.Authority.Certificate, l.User, now) {
+	if was != nil && was.Certificate != nil && was.Certificate.pair().Identifies(string(l.Authority.bundle().Issuers()), l.User, now) {
 		l.Certificate = was.Certificate
 		return nil
 	}

@@ -36,7 +36,12 @@ func newKafka(env *Env) *Kafka {
 		guard: guardBrokers,
 		hint:  hintOpen,
 		look:  lookAtBrokers,
-		done:  keepClasses,
+		done: func(ctx context.Context, env *Env, k *KafkaArgs) {
+			if err := env.syncAuthorityFile(k); err != nil {
+				warn(ctx, err.Error())
+			}
+			keepClasses(ctx, env, k)
+		},
 	}}
 }
 

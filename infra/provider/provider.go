@@ -26,6 +26,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"weir/provision/certificate"
 	"weir/provision/fleet"
 	"weir/provision/programs"
 	"weir/provision/release"
@@ -126,7 +127,11 @@ func Run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", timeout.Variable, err)
 	}
-	provider, env, err := open(Options{Slow: slow})
+	phase, err := caPhaseFromEnvironment()
+	if err != nil {
+		return err
+	}
+	provider, env, err := open(Options{Slow: slow, CAPhase: phase})
 	if err != nil {
 		return err
 	}
@@ -225,10 +230,10 @@ type Options struct {
 	MovesLater bool
 	// GiveUp are topics whose only copies may be lost with a broker's data.
 	GiveUp []string
-	// Renew is when somebody asked for new certificates of all brokers; zero if nobody did.
-	Renew time.Time
-	// NewAuthority says that these are to be signed by a new authority.
-	NewAuthority bool
+	// Renew requests new keys and certificates for all nodes.
+	Renew bool
+	// CAPhase is the phase of a CA rotation that the user has confirmed. If it is empty, a rotation stays in its phase.
+	CAPhase certificate.Phase
 	// Rotate has the users who are to get a new password, and when that was asked for.
 	Rotate map[string]string
 	// Finish says that the steps that cannot be undone were confirmed.

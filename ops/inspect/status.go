@@ -14,6 +14,7 @@ import (
 	"weir/ops/exit"
 	"weir/ops/inspect/status"
 	"weir/ops/ui/table"
+	"weir/provision/inventory"
 	"weir/provision/timeout"
 )
 
@@ -50,7 +51,7 @@ the last look decides the exit code.`,
 		if watch {
 			return a.watchStatus(c.Context(), s, interval, *format)
 		}
-		return a.showStatus(c.Context(), status.Collect(c.Context(), s), *format)
+		return a.showStatus(c.Context(), s.Cluster, status.Collect(c.Context(), s), *format)
 	}
 	c.Flags().BoolVarP(&watch, "watch", "w", false, "look again and again, until Ctrl-C")
 	c.Flags().DurationVar(&interval, "interval", statusInterval, "how often --watch looks")
@@ -58,10 +59,11 @@ the last look decides the exit code.`,
 }
 
 // showStatus prints the status, and returns an exit code where something does not run.
-func (a commands) showStatus(ctx context.Context, found status.Status, f app.Format) error {
+func (a commands) showStatus(ctx context.Context, c inventory.Cluster, found status.Status, f app.Format) error {
 	if p, err := a.Project(); err == nil { // an inventory does not tell
 		stack := p.State(a.Stack)
 		found.Waiting, found.Back = stack.Waiting(), backAgain(ctx, stack.Lost())
+		found.CARotation = stack.CARotation(c, a.StackOption())
 	}
 	err := a.Show(f, found, func(w io.Writer, style table.Style) error { return status.WriteTable(w, found, style) })
 	if err == nil && len(found.Away)+len(found.Back) > 0 {
@@ -84,7 +86,7 @@ func (a commands) watchStatus(ctx context.Context, s *connect.Session, interval 
 			fmt.Fprint(a.Console.Out, clearScreen)
 		}
 		a.BeginDocument(f.String())
-		last = a.showStatus(ctx, found, f)
+		last = a.showStatus(ctx, s.Cluster, found, f)
 		if last != nil && !errors.As(last, new(exit.Code)) {
 			return last
 		}

@@ -150,21 +150,6 @@ func Parse(text string) (*x509.Certificate, error) {
 	return x509.ParseCertificate(block.Bytes)
 }
 
-// IssuedSince says that a certificate was made at this time, or later.
-func (p Pair) IssuedSince(at time.Time) bool {
-	is, err := Parse(p.Certificate)
-	return err == nil && !is.NotBefore.Add(clocks).Before(at)
-}
-
-// RenewedFrom returns the time from which any run replaces a broker's certificate; zero if it is none.
-func (p Pair) RenewedFrom() time.Time {
-	is, err := Parse(p.Certificate)
-	if err != nil {
-		return time.Time{}
-	}
-	return is.NotAfter.Add(-renewalOf(is))
-}
-
 // renewalOf returns the time before its end from which a certificate is replaced: a third of its life, where that is short.
 func renewalOf(c *x509.Certificate) time.Duration { return ValidityOf(c).Lead(RenewalThreshold()) }
 
@@ -228,27 +213,6 @@ func (p Pair) Identifies(authority, name string, now time.Time) bool {
 	}
 	_, err = is.Verify(x509.VerifyOptions{Roots: roots, Intermediates: p.above(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: now.Add(renewalOf(is))})
 	return err == nil
-}
-
-// Succeed returns the authority as the successor of an earlier one, whose certificate it then has behind
-// its own: who trusts it knows the servers and the users of both. It is as it was if it has that already.
-func (p Pair) Succeed(earlier string) Pair {
-	if !slices.Contains(Marks(p.Certificate), Mark(earlier)) {
-		p.Certificate += earlier
-	}
-	return p
-}
-
-// Marks returns the marks of an authority, and of those that it succeeds.
-func Marks(authority string) (all []string) {
-	for {
-		block, earlier := pem.Decode([]byte(authority))
-		if block == nil {
-			return all
-		}
-		all = append(all, Mark(authority))
-		authority = string(earlier)
-	}
 }
 
 // Mark is short, and another for each certificate.

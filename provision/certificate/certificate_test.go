@@ -1,7 +1,6 @@
 package certificate
 
 import (
-	"slices"
 	"testing"
 	"time"
 )
@@ -44,36 +43,6 @@ func TestABrokersCertificateServesItsAddressUntilItIsRenewed(t *testing.T) {
 	}
 	if _, err := (Pair{Certificate: authority.Certificate, Key: other.Key}).Issue("10.0.0.1", now); err == nil {
 		t.Error("an authority without its own key has signed")
-	}
-}
-
-func TestAnAuthoritySucceedsEarlierOnes(t *testing.T) {
-	now := time.Now()
-	var all [3]Pair
-	for i := range all {
-		var err error
-		if all[i], err = NewAuthority("prod", now); err != nil {
-			t.Fatal(err)
-		}
-	}
-	first, second, third := all[0], all[1], all[2]
-	second = second.Succeed(first.Certificate)
-	third = third.Succeed(second.Certificate)
-	want := []string{Mark(third.Certificate), Mark(second.Certificate), Mark(first.Certificate)}
-	if got := Marks(third.Certificate); !slices.Equal(got, want) {
-		t.Errorf("got the marks %v, want %v", got, want)
-	}
-	if again := third.Succeed(first.Certificate); again != third {
-		t.Error("an authority that has succeeded another has its certificate twice")
-	}
-	for i, issuer := range []Pair{first, second, third} {
-		c, err := issuer.Issue("10.0.0.1", now)
-		if err != nil || !c.Serves(third.Certificate, "10.0.0.1", now) {
-			t.Errorf("who trusts the third authority does not know a server of number %d: %v", i+1, err)
-		}
-	}
-	if !IsOf(third.Certificate, "prod") || IsOf(third.Certificate, "test") || IsOf("", "prod") {
-		t.Error("the authority is not that of its cluster alone")
 	}
 }
 

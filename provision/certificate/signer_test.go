@@ -199,7 +199,7 @@ echo extendedKeyUsage=serverAuth >server.ext; echo extendedKeyUsage=clientAuth >
 func TestIssueBroker_OmitsThePreviousIssuer(t *testing.T) {
 	dir := runPKI(t, "issuer issuer 900; issuer previous 900")
 	previous := read(t, dir, "previous.crt")
-	ca := Pair{read(t, dir, "issuer.crt"), read(t, dir, "issuer.key")}.Succeed(previous)
+	ca := Pair{read(t, dir, "issuer.crt") + previous, read(t, dir, "issuer.key")}
 	issued, err := ca.IssueBroker(read(t, dir, "root.crt"), "192.0.2.1", true, time.Now())
 	if got := subjects(t, issued.Certificate); err != nil || got != "broker issuer" {
 		t.Fatalf("got chain %q and error %v, want the broker and its issuer", got, err)

@@ -95,10 +95,13 @@ func (s Spec) authorityKeyFile() string {
 	return s.Layout.ConfigDir + "/authority-" + s.TLS.AuthorityMark + ".key"
 }
 
-// Knows reports whether servers with these certificates, and those that go by the authority with this mark,
-// know each other.
-func (t TLS) Knows(mark string) bool {
-	return mark == t.AuthorityMark || slices.Contains(certificate.Marks(t.Authority), mark)
+// CanFollow reports whether nodes with these settings and running nodes whose trust store has the given mark accept
+// each other's certificates. earlier lists previously declared bundles.
+func (t TLS) CanFollow(mark string, earlier ...certificate.Bundle) bool {
+	bundle := certificate.Bundle(t.Authority)
+	return mark == t.AuthorityMark || slices.ContainsFunc(slices.Concat(earlier, bundle.Neighbors()), func(b certificate.Bundle) bool {
+		return certificate.Mark(string(b)) == mark && bundle.CanFollow(b)
+	})
 }
 
 func (s Spec) encryption() []setting {

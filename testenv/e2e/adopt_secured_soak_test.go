@@ -180,10 +180,12 @@ func TestSoakACompanysAuthoritySucceedsWeirs(t *testing.T) {
 	issuer := func() string {
 		return on(t, s.machines[1], "echo | openssl s_client -connect "+s.machines[0].Address+":9096 2>/dev/null | openssl x509 -noout -issuer")
 	}
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--yes").all(), "first trust the authority in company.pem", "is healthy")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--yes").all(), "step 1 of 3", "is healthy")
 	wantAll(t, issuer(), "weir authority")
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--yes").stdout, "is healthy")
+	p.mustOps(t, 0, "certificate", "--reissue", "--stack", stack, "--yes")
 	wantAll(t, issuer(), "Example Root")
+	p.mustOps(t, 0, "certificate", "--drop-old-ca", "--stack", stack, "--yes")
+	p.mustOps(t, 0, "verify", "--stack", stack)
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "nothing to change")
 	wantNoFileWith(t, p.dir+"/.weir", []string{string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})[30:80])})
 }

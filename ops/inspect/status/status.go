@@ -38,6 +38,8 @@ type Status struct {
 	LittleSpace []string `json:"littleSpace,omitempty"`
 	// Waiting lists the machines that lack a part of what the last ups changed elsewhere.
 	Waiting []state.Waiting `json:"waiting,omitempty"`
+	// CARotation is the CA rotation that is in progress, if any.
+	CARotation *state.CARotation `json:"caRotation,omitempty"`
 }
 
 // Collect looks at everything at once. It returns within eight seconds, or when

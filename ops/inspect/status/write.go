@@ -74,6 +74,9 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	for _, m := range s.Waiting {
 		fmt.Fprintf(&out, "waiting: %s\n", table.Clean(m.String()))
 	}
+	if r := s.CARotation; r != nil {
+		fmt.Fprintf(&out, "\nCA rotation: %s\nnext: %s\n", r, table.Clean(r.Next))
+	}
 	_, err := io.WriteString(w, out.String())
 	return err
 }

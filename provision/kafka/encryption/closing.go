@@ -83,6 +83,9 @@ func span(now map[string]kafka.Login) (low, high int) {
 
 // way returns the rolls from the stage of the running brokers to the declared one.
 func (e Encryption) way(now map[string]kafka.Login) ([]fleet.Step, error) {
+	if e.skipsRotationPhase(now) {
+		return nil, backoff.Permanent(errPhaseUnfinished)
+	}
 	goal := closed(e.Spec.Security)
 	low, high := span(now)
 	if len(now) > 0 && high > 1 && goal > 1 && e.strange(now) {
@@ -129,7 +132,7 @@ var errOtherAuthority = errors.New("the brokers have certificates that the stack
 // strange reports whether running brokers have certificates of another authority than the declared one.
 func (e Encryption) strange(now map[string]kafka.Login) bool {
 	for _, l := range now {
-		if l.TLS != nil && e.Spec.TLS != nil && !e.Spec.TLS.Knows(l.TLS.AuthorityMark) {
+		if l.TLS != nil && e.Spec.TLS != nil && !e.canFollow(l.TLS) {
 			return true
 		}
 	}
@@ -162,7 +165,7 @@ func (e Encryption) logins(now map[string]kafka.Login, stage kafka.Stage) map[st
 	common, plain := kafka.Login{TLS: e.Spec.TLS, Security: e.Spec.Security}, false
 	for _, l := range now {
 		plain = plain || l.TLS == nil || l.TLS.PlainInterBroker
-		if l.TLS != nil && (e.Spec.TLS == nil || !e.Spec.TLS.Knows(l.TLS.AuthorityMark)) {
+		if l.TLS != nil && (e.Spec.TLS == nil || !e.canFollow(l.TLS)) {
 			common.TLS = e.known(l.TLS)
 		}
 		if common.Security == nil {

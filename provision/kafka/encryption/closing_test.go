@@ -27,7 +27,7 @@ func authority(t *testing.T) certificate.Pair {
 // Each node must have the listeners of a stage before another uses them.
 func TestAClusterIsClosedAndOpenedInSteps(t *testing.T) {
 	first, second := authority(t), authority(t)
-	shut, next := kafkatest.Closed(first.Certificate), kafkatest.Closed(second.Succeed(first.Certificate).Certificate)
+	shut, next := kafkatest.Closed(first.Certificate), kafkatest.Closed(second.Certificate+first.Certificate)
 	moved, open := shut.AtStage(kafka.Moved), kafkatest.Encrypted(first.Certificate)
 	at := func(stages ...int) map[string]kafka.Login {
 		now := map[string]kafka.Login{}

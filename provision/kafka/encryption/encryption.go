@@ -14,6 +14,7 @@ import (
 	"weir/provision/address"
 	"weir/provision/broker"
 	"weir/provision/broker/login"
+	"weir/provision/certificate"
 	"weir/provision/fleet"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
@@ -116,7 +117,7 @@ func (e Encryption) from(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 	var used *kafka.TLS // what some brokers are to give up
 	opens := false
 	for _, t := range now {
-		differs := s.TLS != nil && (t == nil || !s.TLS.Knows(t.AuthorityMark))
+		differs := s.TLS != nil && (t == nil || !e.canFollow(t))
 		if t != nil && !t.PlainInterBroker && (s.TLS == nil || differs) {
 			used = e.known(t)
 		}
@@ -191,6 +192,11 @@ func (e Encryption) known(is *kafka.TLS) *kafka.TLS {
 		}
 	}
 	return is
+}
+
+// canFollow reports whether one rolling restart leads from a running broker's trust store to the declared one.
+func (e Encryption) canFollow(running *kafka.TLS) bool {
+	return e.Spec.TLS.CanFollow(running.AuthorityMark, certificate.Bundle(e.known(running).Authority))
 }
 
 // running says how the brokers that run let others in, by machine.

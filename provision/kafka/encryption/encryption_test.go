@@ -17,7 +17,7 @@ import (
 func TestListenersChangeInSteps(t *testing.T) {
 	plain, first, second := kafkatest.Combined("4.4.0").WithDefaults(), kafkatest.Encrypted("first"), kafkatest.Encrypted("second")
 	old := authority(t)
-	heir := authority(t).Succeed(old.Certificate)
+	heir := authority(t).Certificate + old.Certificate
 	has := func(s kafka.Spec, plainly bool) *kafka.TLS {
 		if s.TLS == nil {
 			return nil
@@ -41,7 +41,7 @@ func TestListenersChangeInSteps(t *testing.T) {
 		{"off, cut off half way", plain, map[string]*kafka.TLS{"m1": has(first, true), "m2": has(first, false)}, []string{textPlainly, textClose}},
 		{"off, cut off behind that", plain, map[string]*kafka.TLS{"m1": nil, "m2": has(first, true), "m3": has(first, true)}, nil},
 		{"another authority", second, all(has(first, false)), []string{textPlainly, textRenew, textTLS}},
-		{"an authority that succeeds the old one", kafkatest.Encrypted(heir.Certificate), all(has(kafkatest.Encrypted(old.Certificate), false)), nil},
+		{"an authority that succeeds the old one", kafkatest.Encrypted(heir), all(has(kafkatest.Encrypted(old.Certificate), false)), nil},
 		{"another authority, without TLS meanwhile", second, all(has(first, true)), []string{textOpen, textTLS}},
 	} {
 		steps, err := Encryption{Spec: c.to, Was: []kafka.Spec{first}}.from(c.now)

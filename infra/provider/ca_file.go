@@ -1,0 +1,112 @@
+package provider
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/pulumi/pulumi-go-provider/infer"
+)
+
+// authorityFile holds a cluster's authority beside the other keys of the project. Clients trust it,
+// so it stays as long as the cluster's data does, and not only as long as the state. It is ""
+// where there is no project that ops has prepared.
+func (e *Env) authorityFile(cluster string) string {
+	if e == nil || e.Runs == nil || e.Runs.Root == "" || cluster == "" || strings.ContainsAny(cluster, `/\`) || strings.HasPrefix(cluster, ".") {
+		return ""
+	}
+	return filepath.Join(e.Runs.Root, ".weir", cluster, "authority.pem")
+}
+
+// storedAuthority returns the authority of an earlier cluster with the same data, or nil if
+// there is none.
+func (e *Env) storedAuthority(cluster string) (*Certificate, error) {
+	file := e.authorityFile(cluster)
+	text, err := os.ReadFile(file)
+	if file == "" || errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	stored := certificateIn(string(text))
+	if err := stored.pair().Check(); err != nil {
+		return nil, fmt.Errorf("%s, by whose authority clients know the brokers: %w; restore it, or remove it to have a new one, which all clients then need", file, err)
+	}
+	return &stored, nil
+}
+
+// storeAuthority writes the file, which only its owner reads, where it has another authority.
+func (e *Env) storeAuthority(cluster string, c Certificate) error {
+	file, text := e.authorityFile(cluster), c.PrivateKey+c.Certificate
+	if is, err := os.ReadFile(file); file == "" || err == nil && string(is) == text {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+	part, err := os.CreateTemp(filepath.Dir(file), "authority-") // which only its owner reads
+	if err != nil {
+		return err
+	}
+	_, err = part.WriteString(text)
+	if err = errors.Join(err, part.Sync(), part.Close()); err == nil {
+		err = os.Rename(part.Name(), file)
+	}
+	if err != nil {
+		os.Remove(part.Name())
+	}
+	return err
+}
+
+// syncAuthorityFile updates the file after a successful change. Once weir's CA has been dropped in favor of the user's
+// own, the file is removed, so that a later cluster on the same data does not trust that CA again.
+func (e *Env) syncAuthorityFile(k *KafkaArgs) error {
+	if k.TLS == nil || k.Authority == nil {
+		return nil
+	}
+	if !k.Authority.pair().Kept() {
+		return e.storeAuthority(k.Cluster, *k.Authority)
+	}
+	stored, err := e.storedAuthority(k.Cluster)
+	if err != nil || stored == nil || k.Authority.bundle().Contains(stored.bundle().Signer()) {
+		return err
+	}
+	return os.Remove(e.authorityFile(k.Cluster))
+}
+
+// Delete removes the brokers. Their authority stays if their data does.
+func (k *Kafka) Delete(ctx context.Context, req infer.DeleteRequest[KafkaState]) (infer.DeleteResponse, error) {
+	res, err := k.lifecycle.Delete(ctx, req)
+	if err == nil {
+		err = k.env.parted(&req.State.KafkaArgs)
+	}
+	return res, err
+}
+
+// parted keeps the authority of brokers that are gone, or removes it with their data.
+func (e *Env) parted(k *KafkaArgs) error {
+	if k.Authority == nil {
+		return nil
+	}
+	if !e.dataGoes(k) {
+		if k.Authority.pair().Kept() {
+			return nil
+		}
+		return e.storeAuthority(k.Cluster, *k.Authority)
+	}
+	if err := os.Remove(e.authorityFile(k.Cluster)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// certificateIn reads a file with a key and its certificate.
+func certificateIn(text string) Certificate {
+	at := max(0, strings.Index(text, "-----BEGIN CERTIFICATE"))
+	return Certificate{Certificate: text[at:], PrivateKey: text[:at]}
+}

@@ -1,0 +1,82 @@
+package state
+
+import (
+	"encoding/json"
+
+	"weir/provision/certificate"
+	"weir/provision/inventory"
+)
+
+// CARotation is a CA rotation that is in progress.
+type CARotation struct {
+	// Phase is the current step: "trusted" (nodes and jobs trust the old and the new CA), "reissued" (they have
+	// certificates of the new CA), or "dropped" (they no longer trust the old CA).
+	Phase certificate.Phase `json:"phase"`
+	// Complete is false if the step has not reached every node and job yet.
+	Complete bool `json:"complete"`
+	// Next is the step that the user has to take next.
+	Next string `json:"next"`
+}
+
+// String describes the phase.
+func (r CARotation) String() string {
+	step := map[certificate.Phase]string{
+		certificate.Trusted:  "step 1 of 3 (trust the old and the new CA)",
+		certificate.Reissued: "step 2 of 3 (reissue the certificates)",
+		certificate.Dropped:  "step 3 of 3 (drop the old CA)",
+	}[r.Phase]
+	if r.Complete {
+		return step + " is complete"
+	}
+	return step + " is not complete"
+}
+
+// CARotation returns the rotation that is in progress, or nil if there is none. The cluster is the stack's
+// output, which only changes once every resource has been updated. option selects the stack in the suggested commands.
+func (s State) CARotation(c inventory.Cluster, option string) *CARotation {
+	bundle, applied := s.caBundle()
+	if bundle == "" || c.Kafka == nil || c.Kafka.TLS == nil || c.Kafka.TLS.Authority == "" {
+		return nil
+	}
+	clients := c.Kafka.TLS.Authority
+	r := CARotation{Phase: bundle.Phase(), Complete: applied && bundle.AppliedIn(clients) && len(s.Waiting()) == 0}
+	switch {
+	case r.Phase == certificate.Dropped && bundle.AppliedIn(clients):
+		return nil
+	case !r.Complete:
+		r.Next = "run ops up" + option
+	case r.Phase == certificate.Trusted:
+		r.Next = "give every client the new bundle (ops certificate" + option + " > ca.pem), then run ops certificate" + option + " --reissue"
+	default:
+		r.Next = "replace all client certificates that the old CA signed, then run ops certificate" + option + " --drop-old-ca"
+	}
+	return &r
+}
+
+// kafkaCA holds the properties of the Kafka resource that a CA rotation changes.
+type kafkaCA struct {
+	Authority struct {
+		Certificate certificate.Bundle `json:"certificate"`
+	} `json:"authority"`
+}
+
+// caBundle returns the most recently declared bundle, and whether the change that declared it succeeded.
+func (s State) caBundle() (bundle certificate.Bundle, applied bool) {
+	var k kafkaCA
+	for _, text := range s.Pending {
+		var operation struct {
+			Resource Resource `json:"resource"`
+		}
+		if json.Unmarshal(text, &operation) == nil && operation.Resource.Kind() == "Kafka" {
+			_ = json.Unmarshal(operation.Resource.Inputs, &k) // a cluster without TLS has no CA
+			return k.Authority.Certificate, false
+		}
+	}
+	for _, r := range s.Resources {
+		if r.Kind() == "Kafka" {
+			_ = json.Unmarshal(r.Outputs["authority"], &k.Authority)
+			return k.Authority.Certificate, r.Outputs["unfinished"] == nil
+		}
+	}
+	return "", false
+}

@@ -1,0 +1,61 @@
+package state
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"weir/provision/certificate"
+	"weir/provision/inventory"
+)
+
+func TestCARotation(t *testing.T) {
+	var cas [3]string
+	for i := range cas {
+		ca, err := certificate.NewAuthority("lab", time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		cas[i] = ca.Certificate
+	}
+	old, root := certificate.Bundle(cas[0]), cas[2]
+	trusted := old.RotateTo(cas[1])
+	reissued, _ := trusted.Advance(certificate.Reissued)
+	dropped, _ := reissued.Advance(certificate.Dropped)
+	const resume = "is not complete; run ops up --stack lab"
+	for _, c := range []struct {
+		name                     string
+		saved, pending, finished certificate.Bundle
+		outputs, step, want      string
+	}{
+		{name: "no rotation", saved: old, finished: old},
+		{name: "an unrelated change failed", saved: old, finished: old, outputs: `, "unfinished": "x"`},
+		{name: "step 1 killed", saved: old, pending: trusted, finished: old, step: "step 1", want: resume},
+		{name: "step 1", saved: trusted, finished: trusted, step: "step 1", want: "ops certificate --stack lab --reissue"},
+		{name: "a machine waits", saved: trusted, finished: trusted, outputs: `, "waiting": {"m1": "off"}`, step: "step 1", want: resume},
+		{name: "jobs lack step 2", saved: reissued, finished: trusted, step: "step 2", want: resume},
+		{name: "step 2", saved: reissued, finished: reissued, step: "step 2", want: "ops certificate --stack lab --drop-old-ca"},
+		{name: "step 3 failed", saved: dropped, finished: reissued, outputs: `, "unfinished": "x"`, step: "step 3", want: resume},
+		{name: "step 3", saved: dropped, finished: dropped},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			pending := ""
+			if c.pending != "" {
+				pending = fmt.Sprintf(`{"resource": {"type": "weir:index:Kafka", "inputs": {"authority": {"certificate": %q}}}}`, c.pending)
+			}
+			s, err := Parse(fmt.Appendf(nil, `{"checkpoint": {"latest": {"pending_operations": [%s], "resources": [
+				{"type": "weir:index:Kafka", "outputs": {"authority": {"certificate": %q, "privateKey": {"ciphertext": "x"}}%s}}]}}}`, pending, c.saved, c.outputs))
+			if err != nil {
+				t.Fatal(err)
+			}
+			got := ""
+			if r := s.CARotation(inventory.Cluster{Kafka: &inventory.Kafka{TLS: &inventory.TLS{Authority: string(c.finished) + root}}}, " --stack lab"); r != nil {
+				got = r.String() + "; " + r.Next
+			}
+			if (got == "") != (c.want == "") || !strings.HasPrefix(got, c.step) || !strings.HasSuffix(got, c.want) {
+				t.Errorf("got %q, want %q ... %q", got, c.step, c.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,29 @@
+package encryption
+
+import (
+	"errors"
+	"slices"
+
+	"weir/provision/certificate"
+	"weir/provision/kafka"
+)
+
+var errPhaseUnfinished = errors.New("the CA rotation cannot continue: some brokers have not restarted for its previous step\n" +
+	"hint: run ops up to finish that step")
+
+// skipsRotationPhase reports whether a running broker is more than one phase behind the declared CA rotation. It would
+// reject the brokers that restart before it, or be rejected by them.
+func (e Encryption) skipsRotationPhase(now map[string]kafka.Login) bool {
+	if e.Spec.TLS == nil {
+		return false
+	}
+	signer := certificate.Bundle(e.Spec.TLS.Authority).Signer()
+	rotating := slices.ContainsFunc(e.Was, func(was kafka.Spec) bool {
+		if was.TLS == nil {
+			return false
+		}
+		earlier := certificate.Bundle(was.TLS.Authority)
+		return earlier.Phase() != certificate.Dropped && earlier.Signer() == signer && was.TLS.Authority != e.Spec.TLS.Authority
+	})
+	return rotating && e.strange(now)
+}
