@@ -196,7 +196,7 @@ func TestATopicsPlanIsWhatTheClusterWouldBeAsked(t *testing.T) {
 	if err := update(topic(4, 3, object{"cleanup.policy": text("compact")})); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := steps(), []string{"change topic t (set cleanup.policy=compact)", "change topic t (unset retention.ms)", "change topic t (raise to 4 partitions)"}; !slices.Equal(got, want) {
+	if got, want := steps(), []string{"change topic t (set cleanup.policy=compact)", "change topic t (unset retention.ms, was 1)", "change topic t (raise to 4 partitions)"}; !slices.Equal(got, want) {
 		t.Errorf("change: got %q, want %q", got, want)
 	}
 	if note := planned(t, file)["Topic it"].Note; !strings.Contains(note, "keys map to other partitions") {

@@ -228,7 +228,7 @@ func (t Topic) change(ctx context.Context, admin *cluster.Admin, want kafka.Topi
 	if err := admin.Change(ctx, want.Name, c); err != nil {
 		return true, err
 	}
-	done(ctx, began, changes(want.Name, c)...)
+	done(ctx, began, changes(is, c)...)
 	return true, nil
 }
 
@@ -315,10 +315,10 @@ func creation(t kafka.Topic) machine.Step {
 }
 
 // changes returns the steps of a change, in the order in which they are made.
-func changes(name string, c kafka.TopicChange) []machine.Step {
+func changes(current kafka.Topic, c kafka.TopicChange) []machine.Step {
 	var steps []machine.Step
-	for _, part := range c.Parts() {
-		steps = append(steps, topicStep(machine.Change, name, part))
+	for _, part := range c.Parts(current.Config) {
+		steps = append(steps, topicStep(machine.Change, current.Name, part))
 	}
 	return steps
 }
@@ -388,7 +388,7 @@ func (t Topic) previewChange(ctx context.Context, want, is TopicArgs) error {
 	if len(c.Refused) > 0 {
 		plan.Unknown = "it cannot be changed to what is declared: the error says why"
 	}
-	planCluster(ctx, plan, is.Unreachable, append(changes(want.Name, c), moved...)...)
+	planCluster(ctx, plan, is.Unreachable, append(changes(found, c), moved...)...)
 	if len(c.Refused) > 0 {
 		return errors.New(strings.Join(c.Refused, "; "))
 	}

@@ -26,6 +26,8 @@ type Stack struct {
 	// DeleteData says that somebody confirmed that data may go, where deleteData
 	// was applied; else it stays whatever was applied.
 	DeleteData bool
+	// AllowRevert is true if the operator confirmed that an outdated stack file may undo later changes.
+	AllowRevert bool
 	// Rest says which command completes or removes what an earlier run left unfinished.
 	Rest Rest
 	// Onlooking has a Plan neither wait for a run that changes the stack nor touch its state.

@@ -251,11 +251,11 @@ func (s *Stack) LastFile(ctx context.Context) ([]byte, error) {
 		return nil, fmt.Errorf("the state at %s has the last config of stack %s; have Pulumi write the file: eval \"$(bin/ops env --stack %[2]s)\"; pulumi config refresh --stack %[2]s",
 			s.Project.BackendURL(s.Name), s.Name)
 	}
-	last, err := s.Place.LastChange(ctx)
-	if err != nil || last.Config == nil {
+	last, err := s.Place.History(ctx, 1)
+	if err != nil || len(last) == 0 || last[0].Config == nil {
 		return nil, err
 	}
-	return stack.FileOf(last.Config, s.stateSalt())
+	return stack.FileOf(last[0].Config, s.stateSalt())
 }
 
 // clusterIDFile holds the Kafka cluster's id as it was first seen, or as it was

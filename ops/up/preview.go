@@ -93,7 +93,14 @@ func (a commands) preview(ctx context.Context, s *drive.Stack, scripts bool, wat
 	defer progress.Beat("checking the machines")()
 	s = s.With()
 	s.Onlooking = true
-	return a.plan(ctx, s, progress, scripts, watch)
+	d, changes, err := a.plan(ctx, s, progress, scripts, watch)
+	if changes.Any() {
+		if warning := a.Typed(revertWarning(ctx, s)); warning != "" {
+			a.Console.Warn(warning)
+			d.Warnings = append(d.Warnings, warning)
+		}
+	}
+	return d, changes, err
 }
 
 // plan returns the plan of the engine and the provider; also where there is an error, as far as it
@@ -117,18 +124,6 @@ func (a commands) plan(ctx context.Context, s *drive.Stack, progress *ui.Progres
 	}
 	d := heard.Document(s.Name, plans)
 	d.Complete(a.Typed)
-	if changes.Any() {
-		newer := s.Unpulled(ctx)
-		if newer != "" {
-			newer += ": this plan takes back what that commit added to the stack file; git pull first"
-		} else if gone, why := neverHere(ctx, s, d); gone != "" {
-			newer = why + ", and this plan removes it: a colleague may have added it; git pull first, and ask who did it: bin/ops runs"
-		}
-		if newer != "" {
-			a.Console.Warn(newer)
-			d.Warnings = append(d.Warnings, newer)
-		}
-	}
 	if failed != nil {
 		d.Error = failed.Error()
 	}

@@ -122,7 +122,7 @@ func (r *run) ask(ctx context.Context) (err error) {
 	if !r.changes.Any() {
 		return nil
 	}
-	if err := cmp.Or(r.refuseNewRemovals(), r.refuseStale(ctx)); err != nil {
+	if err := cmp.Or(r.refuseNewRemovals(), r.refuseReverts(ctx)); err != nil {
 		return err
 	}
 	if err := r.refuseFinal(r.stack, r.confirmed, r.planned); err != nil {
@@ -179,38 +179,6 @@ func (r *run) refuseNewRemovals() error {
 		}
 	}
 	return nil
-}
-
-// refuseStale returns an error if the plan removes what a colleague may have added, and no question is asked.
-func (r *run) refuseStale(ctx context.Context) error {
-	i := slices.IndexFunc(r.planned.Resources, func(one plan.Resource) bool { return one.Action == plan.Remove })
-	if i < 0 || !r.confirmed && r.Console.Interactive {
-		return nil
-	}
-	gone := r.planned.Resources[i].Type + " " + r.planned.Resources[i].Name
-	why := r.stack.Unpulled(ctx)
-	if why == "" {
-		if gone, why = neverHere(ctx, r.stack.Stack, r.planned); gone == "" {
-			return nil
-		}
-	}
-	return fmt.Errorf("nothing was changed: %s, and %s would be removed: git pull first; bin/ops runs names who changed the stack; to remove it all the same, run bin/ops up at a terminal, without --yes", why, gone)
-}
-
-// neverHere returns a resource that a plan removes and that this branch has never had in the stack file, and says so.
-func neverHere(ctx context.Context, s *drive.Stack, d plan.Document) (gone, why string) {
-	var written []string
-	for _, r := range d.Resources {
-		// Others have no name there, or follow from another section.
-		if r.Action == plan.Remove && slices.Contains([]string{"Topic", "User", "Host"}, r.Type) && !stack.Implied(r.Name) {
-			written = append(written, r.Name)
-		}
-	}
-	never := s.NeverHere(ctx, written...)
-	if len(never) == 0 {
-		return "", ""
-	}
-	return never[0], "the stack file has had " + never[0] + " in no commit of this branch"
 }
 
 // change makes the changes that were planned. What an interrupted run left half-way is in the stack's

@@ -104,14 +104,8 @@ func (r *run) empty(ctx context.Context) error {
 	if len(leaving) == 0 || !r.mayMove() || len(r.outdated) > 0 {
 		return nil // another run may have added them
 	}
-	var machines []string
-	for machine, id := range r.were {
-		if slices.Contains(leaving, id) {
-			machines = append(machines, machine)
-		}
-	}
-	if !r.asks() && (r.stack.Unpulled(ctx) != "" || len(r.stack.NeverHere(ctx, machines...)) > 0) {
-		return nil // a colleague may have: the plan says so
+	if err := r.refuseReverts(ctx); err != nil {
+		return err
 	}
 	for machine, id := range r.were {
 		if now, stays := declared.Kafka.Brokers[machine]; stays && now != id {

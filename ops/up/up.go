@@ -34,7 +34,7 @@ func With(ctx context.Context, a *app.App, confirmed bool, more func(*drive.Opti
 }
 
 func (a commands) upCommand() *cobra.Command {
-	var yes, skipVerify, yesDeleteData, yesFinish, yesClose, claim bool
+	var yes, skipVerify, yesDeleteData, yesFinish, yesClose, claim, allowRevert bool
 	var giveUp, acceptKeys []string
 	c := &cobra.Command{
 		Use:   "up",
@@ -75,7 +75,7 @@ be undone. It does not without a terminal, or with --yes: run it again then, wit
 			if err := a.Review(c.Context(), s); err != nil {
 				return err
 			}
-			s.DeleteData = yesDeleteData
+			s.DeleteData, s.AllowRevert = yesDeleteData, allowRevert
 			s.Stack = s.With(func(o *drive.Options) { o.GiveUp, o.Finish, o.CloseAnyway = giveUp, yesFinish, yesClose })
 			return a.LogEngineRun(c.Context(), s.Stack, func(stack *drive.Stack) error {
 				return a.up(c.Context(), s.Using(stack), yes || yesDeleteData || yesFinish || yesClose, !skipVerify)
@@ -89,6 +89,7 @@ be undone. It does not without a terminal, or with --yes: run it again then, wit
 	c.Flags().StringSliceVar(&giveUp, "give-up", nil, "`topics` that may start empty when a broker has lost its data and no other has a copy: their records are lost")
 	c.Flags().StringSliceVar(&acceptKeys, "accept-key", nil, "`fingerprints` of host keys that you have compared with those of the machines that are new")
 	c.Flags().BoolVar(&claim, "claim", false, "take over containers of this stack's name, with their data, whose own project is lost")
+	c.Flags().BoolVar(&allowRevert, "allow-revert", false, "apply the stack file even if this checkout is out of date and would undo a later change")
 	a.withoutFlag(c)
 	c.Flags().BoolVar(&skipVerify, "no-verify", false, "do not verify the cluster afterwards")
 	return c

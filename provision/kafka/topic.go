@@ -89,14 +89,21 @@ func Compare(want, is Topic) TopicChange {
 // their number, and existing records stay where they are.
 const KeysMove = "with more partitions, keys map to other partitions: new records of a key are no longer in order with its earlier ones, and a compacted topic keeps both"
 
-// Parts tells what is done, in a few words each, in the order of Change.
-func (c TopicChange) Parts() []string {
+// Parts describes each operation, in the order in which Change applies them. Settings that have a value in previous
+// are shown with it.
+func (c TopicChange) Parts(previous map[string]string) []string {
+	was := func(key string) string {
+		if value, ok := previous[key]; ok {
+			return ", was " + value
+		}
+		return ""
+	}
 	var parts []string
 	for _, k := range slices.Sorted(maps.Keys(c.Set)) {
-		parts = append(parts, "set "+k+"="+c.Set[k])
+		parts = append(parts, "set "+k+"="+c.Set[k]+was(k))
 	}
 	for _, k := range c.Unset {
-		parts = append(parts, "unset "+k)
+		parts = append(parts, "unset "+k+was(k))
 	}
 	if c.Partitions > 0 {
 		parts = append(parts, fmt.Sprintf("raise to %d partitions", c.Partitions))
@@ -105,7 +112,7 @@ func (c TopicChange) Parts() []string {
 }
 
 // String tells the change in one line, for a person.
-func (c TopicChange) String() string { return strings.Join(append(c.Parts(), c.Refused...), "; ") }
+func (c TopicChange) String() string { return strings.Join(append(c.Parts(nil), c.Refused...), "; ") }
 
 // settings have the types of topic settings: these are the same in all versions that have
 // them.

@@ -129,15 +129,6 @@ func (c cloud) Stacks(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-func (c cloud) LastChange(ctx context.Context) (Change, error) {
-	out, err := c.CLI.Ask(ctx, "stack", "history", "--stack", c.Name, "--json", "--page-size", "1")
-	var last []Change
-	if err == nil {
-		err = json.Unmarshal([]byte(out), &last)
-	}
-	return append(last, Change{})[0], err
-}
-
 // free fails with the CLI's error where another run has the stack's lock: a stack that is renamed to its own name is
 // locked first, and refused then.
 func (c cloud) free(ctx context.Context) error {

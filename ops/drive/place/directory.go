@@ -103,21 +103,6 @@ func (d directory) Remove(ctx context.Context) error {
 
 func (d directory) Stacks(context.Context) ([]string, error) { return Names(d.Dir, d.Project), nil }
 
-func (d directory) LastChange(context.Context) (last Change, err error) {
-	files, err := filepath.Glob(filepath.Join(d.HistoryDir(), "*.history.json")) // their names have the time
-	if err != nil || len(files) == 0 {
-		return last, err
-	}
-	text, err := os.ReadFile(slices.Max(files))
-	if err == nil {
-		err = json.Unmarshal(text, &last)
-	}
-	if seconds, ok := last.StartTime.(float64); ok {
-		last.StartTime = time.Unix(int64(seconds), 0).Format(time.RFC3339)
-	}
-	return last, err
-}
-
 // Lock takes the lock of Pulumi's file backend, after other runs have ended. A run that finds another lock beside its own
 // gives way, as Pulumi does, and tries again.
 func (d directory) Lock(ctx context.Context) (release func(), err error) {

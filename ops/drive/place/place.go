@@ -4,7 +4,6 @@ package place
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -56,8 +55,8 @@ type Place interface {
 	// Unlock removes all locks. A run that lives would go on without one.
 	Unlock(ctx context.Context) error
 
-	// LastChange returns the last entry of the stack's history.
-	LastChange(ctx context.Context) (Change, error)
+	// History returns the latest entries of the stack's history, newest first.
+	History(ctx context.Context, limit int) ([]Change, error)
 	// Stacks returns the names of the project's stacks that have a state at this place.
 	Stacks(ctx context.Context) ([]string, error)
 
@@ -93,17 +92,6 @@ func At(s Stack) Place {
 
 // errNone says that a place has no state of the stack.
 var errNone = errors.New("the stack has no state")
-
-// Change is an entry of a stack's history.
-type Change struct {
-	StartTime   any // a text from the CLI, and seconds in a file
-	Environment struct {
-		Head   string `json:"git.head"`
-		Author string `json:"git.author"`
-	}
-	// Config is that of the stack file. The CLI writes it in another form.
-	Config json.RawMessage
-}
 
 // StateFile returns the file in which Pulumi's file backend keeps a stack's state.
 func StateFile(dir, project, stack string) string {

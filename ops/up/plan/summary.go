@@ -42,13 +42,7 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 				w.line(2, w.style.Bad("not looked at: ")+table.Clean(m.Unreachable))
 			}
 		}
-		if r.Type == "User" && r.Action == Change { // what a user may do is read before it is agreed to
-			for _, m := range r.Machines {
-				for _, s := range m.Steps {
-					w.step(2, "", s)
-				}
-			}
-		}
+		w.sensitiveChanges(2, r)
 	}
 	_, err := io.WriteString(to, w.out.String())
 	return err

@@ -1,0 +1,80 @@
+package revert
+
+import (
+	"context"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// repository reads the Git history of one stack file. It caches results, because many settings share a commit.
+type repository struct {
+	dir, name string
+	ancestors map[string]bool
+	versions  map[string]settings
+	recent    map[time.Time][]string
+}
+
+// open returns nil if the file is not tracked by Git, or if the clone is shallow and so cannot tell ancestors.
+func open(ctx context.Context, file string) *repository {
+	r := &repository{
+		dir: filepath.Dir(file), name: "./" + filepath.Base(file),
+		ancestors: map[string]bool{}, versions: map[string]settings{}, recent: map[time.Time][]string{},
+	}
+	if shallow, err := r.git(ctx, "rev-parse", "--is-shallow-repository"); err != nil || strings.TrimSpace(shallow) != "false" {
+		return nil
+	}
+	if _, err := r.git(ctx, "cat-file", "-e", "HEAD:"+r.name); err != nil {
+		return nil
+	}
+	return r
+}
+
+func (r *repository) git(ctx context.Context, args ...string) (string, error) {
+	cmd := exec.CommandContext(ctx, "git", args...)
+	cmd.Dir = r.dir
+	out, err := cmd.Output()
+	return string(out), err
+}
+
+// objectName matches a SHA-1 or SHA-256 object name. Commit ids come from a shared backend and are not trusted.
+var objectName = regexp.MustCompile(`^[0-9a-f]{40,64}$`)
+
+// contains reports whether a commit is HEAD or one of its ancestors.
+func (r *repository) contains(ctx context.Context, commit string) bool {
+	found, cached := r.ancestors[commit]
+	if !cached && objectName.MatchString(commit) {
+		_, err := r.git(ctx, "merge-base", "--is-ancestor", commit, "HEAD")
+		found = err == nil
+		r.ancestors[commit] = found
+	}
+	return found
+}
+
+// at returns the settings in a commit. They are empty if the file is missing or invalid there.
+func (r *repository) at(ctx context.Context, commit string) settings {
+	s, cached := r.versions[commit]
+	if !cached {
+		if text, err := r.git(ctx, "show", commit+":"+r.name); err == nil {
+			s, _ = parseFile([]byte(text))
+		}
+		r.versions[commit] = s
+	}
+	return s
+}
+
+// since returns the commit that was the tip of the branch at a given time, and the later commits that changed the file.
+func (r *repository) since(ctx context.Context, t time.Time) []string {
+	commits, cached := r.recent[t]
+	if !cached {
+		seconds := strconv.FormatInt(t.Unix(), 10)
+		tip, _ := r.git(ctx, "rev-list", "-1", "--first-parent", "--min-age="+seconds, "HEAD")
+		later, _ := r.git(ctx, "rev-list", "--max-age="+seconds, "HEAD", "--", r.name)
+		commits = strings.Fields(tip + later)
+		r.recent[t] = commits
+	}
+	return commits
+}
