@@ -123,7 +123,8 @@ func (e *engine) adopt(ctx context.Context, s Spec, where place) (*container.Ins
 	name := containerName(s.Stack, s.Name)
 	endpoint := found.NetworkSettings.Networks[networkName(s.Stack)]
 	if endpoint == nil {
-		return nil, &ForeignError{Kind: "container", Name: name, Reason: "is not in network " + networkName(s.Stack), Fix: "remove it"}
+		return nil, &ForeignError{Kind: "container", Name: name, Reason: "is not in network " + networkName(s.Stack),
+			Fix: fmt.Sprintf("reconnect it: docker network connect --ip %s %s %s", where.address, networkName(s.Stack), name)}
 	}
 	if at := fixedAddress(endpoint); at != where.address {
 		return nil, &ForeignError{Kind: "container", Name: name, Reason: fmt.Sprintf("has address %s, not %s", at, where.address),

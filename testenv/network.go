@@ -85,7 +85,7 @@ func (e *engine) findNetwork(ctx context.Context, name string) (*network.Network
 func checkNetwork(n network.Network, s Spec, where place) error {
 	if n.Labels[labelStack] != s.Stack {
 		return &ForeignError{Kind: "network", Name: n.Name, Reason: "was not made by weir",
-			Fix: "remove it, or give the stack another name"}
+			Fix: "give the stack another name, or remove the network if nothing uses it"}
 	}
 	var subnets []string
 	for _, c := range n.IPAM.Config {

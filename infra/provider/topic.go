@@ -284,7 +284,7 @@ func observedConfig(declared, is map[string]string) map[string]string {
 func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) (infer.DeleteResponse, error) {
 	a := req.State.TopicArgs
 	if why := t.keeps(a); why != "" {
-		warn(ctx, fmt.Sprintf("topic %s is no longer declared and stays with its messages: %s; to delete it now: bin/ops topic delete %s", a.Name, why, a.Name))
+		warn(ctx, fmt.Sprintf("topic %s is no longer declared and stays with its messages: %s; to manage it again, add it back to the stack file; to delete it: bin/ops topic delete %s", a.Name, why, a.Name))
 		return infer.DeleteResponse{}, nil
 	}
 	t.hide(ctx, a)

@@ -48,7 +48,7 @@ func usually() map[reflect.Type]Change {
 // settings that are [weir/provision/machine.Fixed].
 func Changes() map[string]Change {
 	rows := map[string]Change{
-		"Config.name":       {Refused, "`ops down` under the old name, then `ops up`: data on machines of your own is used again"},
+		"Config.name":       {Refused, "keep the name, or accept downtime: `ops down` under the old name, then `ops up`, which reuses the data on your own machines"},
 		"Config.machines":   {Steps, "a broker leaves once it has no replicas: `ops topic reassign --remove-broker ID`"},
 		"Config.ssh":        {Live, ""},
 		"Config.containers": {Refused, remade},

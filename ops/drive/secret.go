@@ -192,7 +192,9 @@ func (s *Stack) ResetSecrets(ctx context.Context) (names, kept []string, err err
 	suffix := time.Now().UTC().Format(".20060102T150405.sealed") // an earlier copy stays
 	if !s.opens(s.stateSalt()) {
 		if s.Place.OnlyCLI() {
-			return nil, nil, fmt.Errorf("the state of stack %s at %s cannot be read without the passphrase: remove it there first: pulumi stack rm --force --preserve-config", s.Name, s.Project.BackendURL(s.Name))
+			return nil, nil, fmt.Errorf("the state of stack %s at %s cannot be read without the passphrase\n"+
+				"hint: copy .weir/passphrase from a colleague or a backup; if it is lost, save the state with pulumi stack export, "+
+				"remove it with pulumi stack rm --force --preserve-config, and run this command again", s.Name, s.Project.BackendURL(s.Name))
 		}
 		saved := s.Place.StateFile()
 		if err := os.Rename(saved, saved+suffix); err != nil {

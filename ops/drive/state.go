@@ -234,11 +234,12 @@ func (s *Stack) saved() (state.State, error) {
 
 // PutBack says how to replace a damaged state.
 func (s *Stack) PutBack() string {
-	file, anew := s.Place.StateFile(), "give it up, and the next ops up makes a new one from the machines: bin/ops down --forget --stack "+s.Name
-	if _, err := os.Stat(file + ".bak"); err != nil {
-		return anew
+	file := s.Place.StateFile()
+	restore := "restore " + remote.Quote(file) + " from a backup"
+	if _, err := os.Stat(file + ".bak"); err == nil {
+		restore = fmt.Sprintf("put back the state from before its last change: cp %s %s", remote.Quote(file+".bak"), remote.Quote(file))
 	}
-	return fmt.Sprintf("put back the state from before its last change: cp %s %s; or %s", remote.Quote(file+".bak"), remote.Quote(file), anew)
+	return restore + "; or discard the state, which touches no machine, and let ops up rebuild it: bin/ops down --forget --stack " + s.Name
 }
 
 // LastFile returns the stack file as the last run had it, without comments; nil where no run has changed anything. It is

@@ -135,8 +135,9 @@ func (e Ensemble) apart(serving []Answer) error {
 			others = append(others, a.Member)
 		}
 	}
-	return backoff.Permanent(fmt.Errorf("%s serves alone, and %s as another ensemble: joined, one would lose its data. "+
-		"Where %s began empty, run on each of them: systemctl stop %s && mv %s %[5]s.aside; then run this again",
+	return backoff.Permanent(fmt.Errorf("%s serves alone, and %s as another ensemble: joined, one would lose its data\n"+
+		"hint: check which of the two ensembles has Kafka's data (/brokers/topics), and back up both data directories; "+
+		"only if %s started empty, run on each of them: systemctl stop %s && mv %s %[5]s.aside; then run this again",
 		serving[i].Member.Machine, names(others), names(others), Unit, remote.Quote(e.Spec.dataDirs()[0])))
 }
 
