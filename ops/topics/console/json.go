@@ -17,6 +17,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"weir/ops/internal/date"
 	"weir/provision/problem"
 )
 
@@ -72,7 +73,7 @@ func (c content) or(other []byte) []byte {
 	return other
 }
 
-// moment is a time in RFC 3339, or in milliseconds since 1970.
+// moment is an ISO 8601 time with its UTC offset, or milliseconds since 1970.
 type moment struct{ time.Time }
 
 // UnmarshalJSON takes both.
@@ -81,7 +82,10 @@ func (m *moment) UnmarshalJSON(text []byte) error {
 		m.Time = time.UnixMilli(n)
 		return nil
 	}
-	if json.Unmarshal(text, &m.Time) != nil {
+	var quoted string
+	_ = json.Unmarshal(text, &quoted) // other JSON leaves it empty, which is not a time
+	var ok bool
+	if m.Time, ok = date.ParseWithOffset(quoted); !ok {
 		return fmt.Errorf(`%s is not a time; write "2026-01-02T15:04:05Z", or milliseconds since 1970`, short(text))
 	}
 	return nil

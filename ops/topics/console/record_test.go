@@ -126,6 +126,8 @@ func TestRecordsOfOtherToolsAreRead(t *testing.T) {
 		{"a value that is an object", `{"key":"1","value":{"status": "paid", "sum": 1.10}}`, `1={"status":"paid","sum":1.10}`},
 		{"a number as key", `{"key":1,"value":"a"}`, "1=a"},
 		{"a time in milliseconds", `{"key":"1","value":"a","time":1603987358147}`, "1=a at 1603987358147"},
+		{"a time with a space", `{"key":"a","value":"1","time":"2026-03-04 10:00:00Z"}`, "a=1 at 1772618400000"},
+		{"an offset without a colon", `{"key":"b","value":"2","time":"2026-03-04T10:00:00+0000"}`, "b=2 at 1772618400000"},
 		{"kcat -J", `{"topic":"t","partition":0,"offset":3,"tstype":"create","ts":1603987358147,"broker":1,"headers":["h","x","n",null],"key":"1","payload":"a"}`, "1=a at 1603987358147 h:x n:null"},
 		{"a tombstone of kcat", `{"topic":"t","key":"1","payload":null}`, "1=(null)"},
 		{"rpk topic consume", "{\n  \"topic\": \"t\",\n  \"key\": \"1\",\n  \"value\": \"a}\",\n  \"headers\": [\n    {\n      \"key\": \"h\",\n      \"value\": \"x\"\n    }\n  ],\n  \"timestamp\": 1603987358147,\n  \"partition\": 0,\n  \"offset\": 1\n}",
