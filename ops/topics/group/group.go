@@ -202,6 +202,9 @@ func committedOf(b *sarama.Broker, group string) (map[topic.Partition]shared, er
 	all := map[topic.Partition]shared{}
 	for name, partitions := range answer.Blocks {
 		for id, block := range partitions {
+			if block.Err != sarama.ErrNoError {
+				return nil, fmt.Errorf("partition %s-%d: %w", name, id, block.Err)
+			}
 			all[topic.Partition{Topic: name, ID: id}] = shared{block.Offset, -1}
 		}
 	}

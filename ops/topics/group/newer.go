@@ -2,6 +2,7 @@ package group
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/IBM/sarama"
@@ -81,6 +82,13 @@ func shareOffsets(ctx context.Context, s *connect.Session, address, name string)
 		}
 		for _, t := range g.Topics {
 			for _, p := range t.Partitions {
+				code := sarama.KError(p.ErrorCode)
+				if code == sarama.ErrUnknownTopicOrPartition {
+					continue // the topic was deleted
+				}
+				if code != sarama.ErrNoError {
+					return nil, fmt.Errorf("partition %s-%d: %w", t.Topic, p.Partition, code)
+				}
 				all[topic.Partition{Topic: t.Topic, ID: p.Partition}] = shared{p.StartOffset, p.Lag}
 			}
 		}

@@ -126,7 +126,11 @@ func deleteRules(b *sarama.Broker, principal string, acls []access.ACL) error {
 	}
 	var errs []error
 	for i, gone := range answer.FilterResponses {
-		if err := refused(gone.Err, gone.ErrMsg); err != nil && i < len(acls) {
+		err := refused(gone.Err, gone.ErrMsg)
+		for _, match := range gone.MatchingAcls {
+			err = errors.Join(err, refused(match.Err, match.ErrMsg))
+		}
+		if err != nil && i < len(acls) {
 			errs = append(errs, fmt.Errorf("%s: %w", acls[i], err))
 		}
 	}

@@ -3,6 +3,8 @@ package cluster
 import (
 	"fmt"
 	"testing"
+
+	"weir/provision/broker"
 )
 
 func TestFurtherPartitionsGoToBrokersWithFewest(t *testing.T) {
@@ -24,6 +26,7 @@ func TestFurtherPartitionsGoToBrokersWithFewest(t *testing.T) {
 		{"racks apart", View{
 			Brokers: map[int32]string{0: "a", 1: "b", 2: "c", 3: "d"}, Racks: map[int32]string{0: "x", 1: "x", 2: "y", 3: "y"}, Partitions: of([]int32{0, 2}),
 		}, 3, "[[1 3] [2 0] [3 1]]"},
+		{"a cordoned broker gets none", View{Brokers: three, Cordons: map[int32]broker.Cordon{2: {All: true}}, Partitions: of([]int32{0, 1})}, 2, "[[1 0] [0 1]]"},
 		{"a broker is away", View{Brokers: map[int32]string{0: "a", 1: "b"}, Partitions: of([]int32{0, 1, 2})}, 1, "[]"},
 	} {
 		if got := fmt.Sprint(c.view.more("t", c.more)); got != c.want {

@@ -160,7 +160,7 @@ func ViewOf(m *sarama.MetadataResponse) (View, error) {
 		for _, p := range t.Partitions {
 			// A partition's own error repeats what leader and ISR say.
 			v.Partitions = append(v.Partitions, Partition{
-				Topic: t.Name, ID: p.ID, Leader: p.Leader, Replicas: p.Replicas, ISR: p.Isr, MinISR: 1,
+				Topic: t.Name, ID: p.ID, TopicID: t.Uuid, Leader: p.Leader, Replicas: p.Replicas, ISR: p.Isr, MinISR: 1,
 			})
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/IBM/sarama"
 
 	"weir/provision/broker"
-	"weir/provision/timeout"
 )
 
 // debuggingReplica has a broker tell the offsets of its own log, although it does
@@ -198,14 +197,11 @@ func (a *Admin) arrange(ctx context.Context, partitions []Partition) error {
 		if err != nil {
 			return err
 		}
-		request := &sarama.AlterPartitionReassignmentsRequest{TimeoutMs: int32(timeout.Of(ctx, requestTimeout).Milliseconds())}
+		var assignments []broker.Assignment
 		for _, p := range partitions {
-			request.AddBlock(p.Topic, p.ID, p.Replicas)
+			assignments = append(assignments, broker.Assignment{Topic: p.Topic, Partition: p.ID, Replicas: p.Replicas})
 		}
-		answer, err := controller.AlterPartitionReassignments(request)
-		if err == nil && answer.ErrorCode != sarama.ErrNoError {
-			err = answer.ErrorCode
-		}
-		return err
+		results, err := a.access.Reassign(ctx, controller.Addr(), assignments)
+		return errors.Join(err, results.Err())
 	})
 }

@@ -144,6 +144,7 @@ func (a *Admin) Change(ctx context.Context, name string, c kafka.TopicChange) er
 		if err != nil {
 			return err
 		}
+		a.ReadCordons(ctx, &v)
 		added := v.more(name, int(c.Partitions)-len(v.Of(name)))
 		return a.change(ctx, fmt.Sprintf("raising topic %s to %d partitions", name, c.Partitions), func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 			return admin.CreatePartitions(name, c.Partitions, added, only)
@@ -276,14 +277,14 @@ func (v View) more(topic string, partitions int) [][]int32 {
 			factor = max(factor, i+1)
 		}
 	}
-	if factor == 0 || factor > len(v.Brokers) {
+	if factor == 0 || factor > len(v.Assignable()) {
 		return nil
 	}
 	var added [][]int32
 	for range partitions {
 		var to []int32
 		for range factor {
-			free := slices.DeleteFunc(slices.Sorted(maps.Keys(v.Brokers)), func(id int32) bool { return slices.Contains(to, id) })
+			free := slices.DeleteFunc(v.Assignable(), func(id int32) bool { return slices.Contains(to, id) })
 			id := slices.MinFunc(free, func(a, b int32) int {
 				first := 0
 				if len(to) == 0 {

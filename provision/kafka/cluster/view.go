@@ -26,6 +26,8 @@ type View struct {
 	Brokers map[int32]string `json:"brokers"`
 	// Racks has the racks of the brokers that have one, by id.
 	Racks map[int32]string `json:"racks,omitempty"`
+	// Cordons has the cordon of each broker, after [Admin.ReadCordons].
+	Cordons map[int32]broker.Cordon `json:"-"`
 	// Partitions has the partitions of all topics, internal ones included, by topic and id.
 	Partitions []Partition `json:"partitions"`
 }
@@ -223,6 +225,8 @@ func (p Partition) Expendable() bool { return p.OfReceipt() && len(p.Replicas) =
 type Partition struct {
 	Topic string `json:"topic"`
 	ID    int32  `json:"id"`
+	// TopicID changes when the topic is recreated. It is zero before Kafka 2.8.
+	TopicID [16]byte `json:"-"`
 	// Leader is -1 where there is none.
 	Leader int32 `json:"leader"`
 	// Replicas has all assigned brokers, the preferred leader first.

@@ -74,7 +74,8 @@ func (p *Probe) create(ctx context.Context, v cluster.View) error {
 	without := func(brokers, others []int32) []int32 {
 		return slices.DeleteFunc(brokers, func(id int32) bool { return slices.Contains(others, id) })
 	}
-	brokers := without(slices.Sorted(maps.Keys(v.Brokers)), p.Spare)
+	p.Admin.ReadCordons(ctx, &v)
+	brokers := without(v.Assignable(), p.Spare)
 	if min(like.replicas, len(brokers)) == 1 {
 		brokers = without(brokers, p.Bare)
 	}
