@@ -7,6 +7,7 @@ import (
 
 	"weir/ops/connect"
 	"weir/ops/drive/state"
+	"weir/provision/broker"
 	"weir/provision/timeout"
 )
 
@@ -30,6 +31,8 @@ type Status struct {
 	Monitoring *Monitoring `json:"monitoring,omitempty"`
 	Topics     []Topic     `json:"topics"`
 	Jobs       []Job       `json:"jobs"`
+	// Reassignments lists the partitions whose replicas are moving.
+	Reassignments []Reassignment `json:"reassignments,omitempty"`
 	// Away describes what is declared and was not found at work.
 	Away []string `json:"away"`
 	// Back describes machines that left while they were off, and answer again.
@@ -52,7 +55,11 @@ func Collect(ctx context.Context, s *connect.Session) Status {
 	var wg sync.WaitGroup
 	wg.Go(func() { st.Machines = Machines(ctx, s) })
 	wg.Go(func() { st.ZooKeeper = Ensemble(ctx, s) })
-	wg.Go(func() { st.Kafka, st.Topics = Brokers(ctx, s) })
+	var reassignments []broker.Reassignment
+	wg.Go(func() {
+		st.Kafka, st.Topics = Brokers(ctx, s)
+		reassignments = listReassignments(ctx, s, st.Kafka, st.Topics)
+	})
 	var kept shares
 	wg.Go(func() { kept = askShares(ctx, s) })
 	wg.Go(func() { st.HDFS = fileSystem(ctx, s) })
@@ -68,6 +75,7 @@ func Collect(ctx context.Context, s *connect.Session) Status {
 			st.Kafka.Brokers[i].fillShare(kept)
 		}
 	}
+	st.Reassignments = reassignmentsOf(reassignments, st.Kafka, kept.disks)
 	st.seeControllers()
 	st.Monitoring.checkExporter(st.Machines)
 	st.Away, st.LittleSpace = st.away(), st.littleSpace()

@@ -37,6 +37,9 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 		}
 		blocks = append(blocks, brokerBlock(*s.Kafka, style), topicBlock(s, style))
 	}
+	if len(s.Reassignments) > 0 {
+		blocks = append(blocks, reassignmentBlock(s.Reassignments, style))
+	}
 	if s.HDFS != nil {
 		fmt.Fprintln(&out, s.HDFS.text())
 		blocks = append(blocks, fileSystemBlock(*s.HDFS, style))
