@@ -186,7 +186,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, was []*KafkaArgs, leavin
 		}
 		for _, b := range old.Brokers {
 			if l, ok := leaving[b.Machine]; ok {
-				leavers[b.Machine] = rolling.Leaver{ID: b.ID, Address: old.ClientAddress(b), Replaced: l.Replaced}
+				leavers[b.Machine] = rolling.Leaver{ID: b.ID, Address: old.ClientAddress(b), Replaced: l.Replaced, DrainedFirst: slices.Contains(env.DrainedFirst, b.ID)}
 			}
 		}
 	}

@@ -228,6 +228,8 @@ type Options struct {
 	PassOver bool
 	// MovesLater says that ops changes topics' numbers of replicas after this run.
 	MovesLater bool
+	// DrainedFirst lists brokers that a preview treats as empty, because up drains them before it plans.
+	DrainedFirst []int32
 	// GiveUp are topics whose only copies may be lost with a broker's data.
 	GiveUp []string
 	// Renew requests new keys and certificates for all nodes.

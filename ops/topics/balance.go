@@ -48,7 +48,7 @@ same command.`,
 }
 
 func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run reassign.Run, empty []string, k *app.Consent, f app.Format) error {
-	end, err := begin(ctx, filepath.Dir(string(logs)), &run, k)
+	end, err := a.begin(ctx, filepath.Dir(string(logs)), &run, k)
 	if err != nil {
 		return err
 	}
@@ -57,6 +57,11 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 	if err != nil {
 		return err
 	}
+	view, err := fullView(ctx, run.Session)
+	if err != nil {
+		return err
+	}
+	reassign.MarkCordoned(view, disks)
 	for machine, id := range run.Session.Cluster.Kafka.Brokers {
 		if _, answers := disks[id]; !answers {
 			a.Console.Warn(fmt.Sprintf("broker %d on %s is not in the cluster now: its disks stay as they are", id, machine))
@@ -84,6 +89,7 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 	}
 	return a.LogRun(ctx, logs, name, func(log *runlog.Log) error {
 		log.Hide(run.Session.Cluster.Secrets()...)
+		defer a.Console.NewProgress().Beat("moving replicas")()
 		run.Step = app.LogSteps(log)
 		return run.DoDisks(ctx, moves)
 	})

@@ -16,6 +16,7 @@ import (
 	"weir/ops/topics/topic"
 	"weir/ops/ui/table"
 	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
 	"weir/provision/runlog"
 )
 
@@ -44,7 +45,7 @@ When it is interrupted, what was moved stays. To continue, run the same command.
 	f.add(c, quietThrottle, "limit of what a broker sends or receives for it, in `MiB` a second; 0 for none", "how many partitions move at a time")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.moving(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
-			end, err := begin(c.Context(), filepath.Dir(string(logs)), &run, k)
+			end, err := a.begin(c.Context(), filepath.Dir(string(logs)), &run, k)
 			if err != nil {
 				return err
 			}
@@ -55,11 +56,13 @@ When it is interrupted, what was moved stays. To continue, run the same command.
 			}
 			if len(moves) == 0 {
 				run.Told("nothing to move: the brokers use about the same part of their disks")
+				a.showWarnings(d)
 				return a.forPrograms(*format, d)
 			}
 			if err := a.Show(*format, d, func(w io.Writer, style table.Style) error { return reassign.WriteLevel(w, d, run.Rate, style) }); err != nil {
 				return err
 			}
+			a.showWarnings(d)
 			a.AnnounceReceipt(run.Session.Cluster.Kafka)
 			if ok, err := a.Confirm(k, "move "+table.Count(len(moves), "partition")); !ok {
 				return err
@@ -79,17 +82,22 @@ func (a commands) level(ctx context.Context, run reassign.Run, w reassign.Leveli
 	if err != nil {
 		return nil, d, err
 	}
+	return levelView(ctx, run, view, w)
+}
+
+func levelView(ctx context.Context, run reassign.Run, view cluster.View, w reassign.Leveling) ([]reassign.Move, reassign.Document, error) {
 	sizes, _ := topic.Sizes(ctx, run.Session, view.Brokers) // the plan refuses where one does not tell
+	reassign.MarkCordoned(view, sizes)
 	w.Declared = slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))
-	moves, err = reassign.Level(view, sizes, w)
-	return moves, reassign.Show(view, moves, sizes), err
+	moves, err := reassign.Level(view, sizes, w)
+	return moves, showPlan(view, moves, sizes, w.Remove), err
 }
 
 // Wanted decides whether moves are made that Share or Empty has planned. They are made at rate bytes a second.
 type Wanted func(d reassign.Document, rate int64) (bool, error)
 
-// Outlook returns what brokers will get that are yet to join. Their disks count as large as the others are in the mean.
-func Outlook(ctx context.Context, a *app.App, joining []int32) (d reassign.Document, rate int64, err error) {
+// Outlook plans the moves to brokers that are yet to join, given as their racks by id. It assumes disks of average size.
+func Outlook(ctx context.Context, a *app.App, joining map[int32]string) (d reassign.Document, rate int64, err error) {
 	c, bounds := commands{a}, unflagged(quietThrottle)
 	err = c.moving(ctx, bounds, app.Table, func(_ runlog.Dir, _ string, run reassign.Run) error {
 		view, err := fullView(ctx, run.Session)
@@ -104,10 +112,12 @@ func Outlook(ctx context.Context, a *app.App, joining []int32) (d reassign.Docum
 			}
 		}
 		disk.UsableBytes = disk.TotalBytes
-		for _, id := range joining {
+		for id, rack := range joining {
+			view.SetRack(id, rack)
 			view.Brokers[id], sizes[id] = "", topic.Disk{Dirs: []topic.Dir{disk}}
 		}
-		moves, err := reassign.Level(view, sizes, reassign.Leveling{To: joining})
+		reassign.MarkCordoned(view, sizes)
+		moves, err := reassign.Level(view, sizes, reassign.Leveling{To: slices.Collect(maps.Keys(joining))})
 		d, rate = reassign.Show(view, moves, sizes), run.Rate
 		return err
 	})
@@ -128,20 +138,43 @@ func Empty(ctx context.Context, a *app.App, leaving []int32, wanted Wanted) erro
 		if err != nil {
 			return nil, reassign.Document{}, err
 		}
-		k := run.Session.Cluster.Kafka
-		moves, err := reassign.Plan(view, reassign.Wish{Remove: leaving, Kafka: kafka.Assume(k.Version), Declared: slices.Collect(maps.Values(k.Brokers))})
-		if err != nil || len(moves) == 0 { // it says why they cannot leave
-			return nil, reassign.Document{}, err
-		}
-		return c.level(ctx, run, reassign.Leveling{Remove: leaving})
+		return planDrain(ctx, run, view, leaving)
 	})
+}
+
+// PreviewDrain returns the plan that Empty would carry out, and its throttle in bytes per second. It changes nothing.
+func PreviewDrain(ctx context.Context, a *app.App, leaving []int32) (d reassign.Document, rate int64, err error) {
+	err = commands{a}.moving(ctx, unflagged(quietThrottle), app.Table, func(_ runlog.Dir, _ string, run reassign.Run) error {
+		view, err := fullView(ctx, run.Session)
+		if err != nil {
+			return err
+		}
+		rate = run.Rate
+		_, d, err = planDrain(ctx, run, view, leaving)
+		return err
+	})
+	return d, rate, err
+}
+
+// planDrain plans the moves that take all replicas off the leaving brokers, by the free space of the others.
+func planDrain(ctx context.Context, run reassign.Run, view cluster.View, leaving []int32) ([]reassign.Move, reassign.Document, error) {
+	k := run.Session.Cluster.Kafka
+	wish := reassign.Wish{Remove: stillKnown(view, leaving), Kafka: kafka.Assume(k.Version), Declared: slices.Collect(maps.Values(k.Brokers))}
+	if wish.Drained(view) {
+		return nil, reassign.Document{}, nil
+	}
+	if _, err := reassign.Plan(view, wish); err != nil { // it explains why the brokers cannot leave
+		return nil, reassign.Document{}, err
+	}
+	return levelView(ctx, run, view, reassign.Leveling{Remove: leaving})
 }
 
 // planned plans moves, and makes them if that is wanted. emptied lists brokers that are to hold none.
 func planned(ctx context.Context, a *app.App, emptied []int32, wanted Wanted, plan func(commands, reassign.Run) ([]reassign.Move, reassign.Document, error)) error {
 	c, bounds := commands{a}, unflagged(quietThrottle)
 	return c.moving(ctx, bounds, app.Table, func(logs runlog.Dir, _ string, run reassign.Run) error {
-		end, err := begin(ctx, filepath.Dir(string(logs)), &run, &app.Consent{}) // which ends what an earlier run left
+		run.Drain = emptied
+		end, err := c.begin(ctx, filepath.Dir(string(logs)), &run, nil) // which ends what an earlier run left
 		if err != nil {
 			return err
 		}
@@ -153,7 +186,14 @@ func planned(ctx context.Context, a *app.App, emptied []int32, wanted Wanted, pl
 		if yes, err := wanted(d, run.Rate); err != nil || !yes {
 			return err
 		}
-		if err := c.move(ctx, run, moves, emptied, a.Log()); err != nil {
+		var remaining planner
+		if len(emptied) > 0 {
+			remaining = func(ctx context.Context, view cluster.View) ([]reassign.Move, error) {
+				moves, _, err := planDrain(ctx, run, view, emptied)
+				return moves, err
+			}
+		}
+		if err := c.move(ctx, run, moves, remaining, a.Log()); err != nil {
 			return fmt.Errorf("move replicas: %w", err)
 		}
 		return nil
@@ -180,6 +220,6 @@ func EndLeft(ctx context.Context, a *app.App) error {
 			return err
 		}
 		run.Log = log
-		return errors.Join(run.Idle(ctx, left), log.Close())
+		return errors.Join(run.ResumeIfIdle(ctx, left), log.Close())
 	})
 }

@@ -20,10 +20,7 @@ import (
 	"weir/provision/inventory"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
-	"weir/provision/receipt/probe"
-	"weir/provision/rollout"
 	"weir/provision/runlog"
-	"weir/provision/timeout"
 )
 
 // The default limits of a move: half of a gigabit of network and disk, and few partitions, so
@@ -71,7 +68,7 @@ func (a commands) moving(ctx context.Context, f moveFlags, output app.Format, do
 	}
 	run := reassign.Run{
 		Session: s, Rate: int64(f.throttle) << 20, Batch: f.batch,
-		Told: a.Say, Live: a.Console.Progress,
+		Told: a.Say, Live: a.Console.Progress, Warn: a.Console.Warn,
 	}
 	if !f.counted() {
 		run.Small = reassign.SmallBatch
@@ -93,15 +90,20 @@ func (a commands) reassignTopicsCommand() *cobra.Command {
 brokers will hold, asks, and moves the replicas in batches, with a throttle. However it ends,
 it removes the throttles that it set, and no others.
 
-When it is interrupted, it cancels the current batch; what was moved before stays. After a
-kill, the next run waits for the moves under way and removes their throttles. To continue, run
-the same command.
-It does not start while another tool is moving replicas.
+An interrupt cancels the current batch and keeps earlier ones. After a kill, the next run waits
+for the moves in progress and removes their throttles. To continue, run the same command. It
+does not start while another tool is reassigning partitions.
 
-With --remove-broker and without topics, all topics move, Kafka's internal ones too.
+It reports the lag of each batch. If the throttle is too low for the write rate, it warns and
+names one that would work. Deleted topics are skipped, moves to a broker that stays down are
+cancelled, and cordoned brokers get no replicas.
 
---remove-throttles moves nothing. It removes throttles that others left behind, as
-kafka-reassign-partitions.sh does without --verify, once no replica is moving.`,
+With --remove-broker and without topics, all topics move, Kafka's internal ones too. From
+Kafka 4.3, the broker is cordoned during the drain. Partitions that land on it anyway move too.
+
+--remove-throttles moves nothing. Once no reassignment is in progress, it removes throttles that
+others left behind, as kafka-reassign-partitions.sh does without --verify. It keeps cordons, and
+throttles that the stack file declares.`,
 		Example: `  ops topic reassign clicks --to 0,1,2,3
   ops topic reassign --remove-broker 3 --throttle 20
   ops topic reassign clicks --replication-factor 3 --dry-run`,
@@ -141,9 +143,9 @@ kafka-reassign-partitions.sh does without --verify, once no replica is moving.`,
 }
 
 // begin opens the record of moves in dir, and completes what an earlier run left. A dry run does
-// neither.
-func begin(ctx context.Context, dir string, run *reassign.Run, k *app.Consent) (end func() error, err error) {
-	if k.DryRun {
+// neither. k is nil for the moves of ops up, which never cancel those of other tools.
+func (a commands) begin(ctx context.Context, dir string, run *reassign.Run, k *app.Consent) (end func() error, err error) {
+	if k != nil && k.DryRun {
 		return func() error { return nil }, nil
 	}
 	log, left, err := reassign.OpenLog(dir)
@@ -151,7 +153,18 @@ func begin(ctx context.Context, dir string, run *reassign.Run, k *app.Consent) (
 		return nil, err
 	}
 	run.Log = log
-	if err := run.Left(ctx, left); err != nil {
+	const activity = "checking for reassignments in progress"
+	endBeat := a.Console.NewProgress().Beat(activity)
+	defer func() { endBeat() }()
+	var confirm func(string) (bool, error)
+	if k != nil {
+		confirm = func(action string) (bool, error) {
+			endBeat() // it would write over the prompt
+			defer func() { endBeat = a.Console.NewProgress().Beat(activity) }()
+			return a.Confirm(k, action)
+		}
+	}
+	if err := run.Resume(ctx, left, confirm); err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
 	return log.Close, nil
@@ -159,7 +172,8 @@ func begin(ctx context.Context, dir string, run *reassign.Run, k *app.Consent) (
 
 // reassign plans a move of replicas, asks, and runs it.
 func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, run reassign.Run, w reassign.Wish, k *app.Consent, f app.Format) error {
-	end, err := begin(ctx, filepath.Dir(string(logs)), &run, k)
+	run.Drain = w.Remove
+	end, err := a.begin(ctx, filepath.Dir(string(logs)), &run, k)
 	if err != nil {
 		return err
 	}
@@ -175,9 +189,11 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 	}
 	if len(moves) == 0 {
 		run.Told("nothing to move: the replicas are already placed like that")
-		return a.forPrograms(f, reassign.Show(view, moves, nil))
+		d := showPlan(view, moves, nil, w.Remove)
+		a.showWarnings(d)
+		return a.forPrograms(f, d)
 	}
-	if err := a.showMoves(ctx, run.Session, view, moves, f); err != nil {
+	if err := a.showMoves(ctx, run, view, moves, f); err != nil {
 		return err
 	}
 	for _, t := range newReplicationFactor(run.Session.Cluster, moves, w) {
@@ -194,7 +210,7 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 	}
 	return a.LogRun(ctx, logs, name, func(log *runlog.Log) error {
 		log.Hide(run.Session.Cluster.Secrets()...)
-		return a.move(ctx, run, moves, w.Remove, log)
+		return a.move(ctx, run, moves, remainderOf(w), log)
 	})
 }
 
@@ -229,33 +245,16 @@ func (a commands) warnFewer(ctx context.Context, s *connect.Session, moves []rea
 	return err
 }
 
-// move moves the replicas. emptied lists brokers that are to hold none.
-func (a commands) move(ctx context.Context, run reassign.Run, moves []reassign.Move, emptied []int32, log *runlog.Log) error {
-	admin, err := run.Session.Admin(ctx)
-	if err != nil {
-		return err
-	}
-	defer admin.Close() //nolint:errcheck // all is said
-	return a.WithReceipt(ctx, run.Session.Cluster.Kafka, admin, emptied, log, run.Told, func(w *probe.Probe) error {
-		run.Witness, run.Step = w, app.LogSteps(log)
-		if levels, err := admin.Finalised(ctx); err == nil && levels[kafka.MetadataVersion] >= kafka.CordonLevel {
-			run.Cordon = emptied
-		}
-		if err := run.Do(ctx, moves); err != nil {
-			return err
-		}
-		return a.lead(ctx, run.Session, moves)
-	})
-}
-
-// fullView returns a view with the topics' min.insync.replicas.
+// fullView returns a view with the topics' min.insync.replicas and the brokers' cordons.
 func fullView(ctx context.Context, s *connect.Session) (cluster.View, error) {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return cluster.View{}, err
 	}
 	defer admin.Close()
-	return admin.View(ctx)
+	view, err := admin.View(ctx)
+	admin.ReadCordons(ctx, &view)
+	return view, err
 }
 
 // forPrograms prints data as JSON or YAML. People were told in words.
@@ -266,9 +265,10 @@ func (a commands) forPrograms(f app.Format, data any) error {
 	return a.Show(f, data, nil)
 }
 
-func (a commands) showMoves(ctx context.Context, s *connect.Session, view cluster.View, moves []reassign.Move, f app.Format) error {
-	sizes, _ := topic.Sizes(ctx, s, view.Brokers) // of those that tell; the plan needs none
-	d := reassign.Show(view, moves, sizes)
+func (a commands) showMoves(ctx context.Context, run reassign.Run, view cluster.View, moves []reassign.Move, f app.Format) error {
+	sizes, _ := topic.Sizes(ctx, run.Session, view.Brokers) // of those that tell; the plan needs none
+	d := showPlan(view, moves, sizes, run.Drain)
+	defer a.showWarnings(d)
 	return a.Show(f, d, func(w io.Writer, style table.Style) error { return reassign.Write(w, d, style) })
 }
 
@@ -284,44 +284,12 @@ func newReplicationFactor(c inventory.Cluster, moves []reassign.Move, w reassign
 	return names
 }
 
-// lead elects the preferred leaders of the moved partitions.
-func (a commands) lead(ctx context.Context, s *connect.Session, moves []reassign.Move) error {
-	admin, err := s.Admin(ctx)
-	if err != nil {
-		return err
-	}
-	defer admin.Close()
-	var view cluster.View
-	err = rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error {
-		if view, err = admin.View(ctx); err != nil {
-			return err
-		}
-		// The broker that is asked may not have learnt of the last moves yet.
-		if i := slices.IndexFunc(moves, func(m reassign.Move) bool { return !m.Done(view) }); i >= 0 {
-			return fmt.Errorf("partition %s has moved, and the brokers do not report it yet", moves[i])
-		}
-		return nil
-	}, nil)
-	if err != nil {
-		return err
-	}
-	elect := map[string][]int32{}
-	for name, ids := range view.Unpreferred() {
-		for _, id := range ids {
-			if slices.ContainsFunc(moves, func(m reassign.Move) bool { return m.Topic == name && m.ID == id }) {
-				elect[name] = append(elect[name], id)
-			}
-		}
-	}
-	return admin.Elect(ctx, elect)
-}
-
 // ChangeReplicas moves replicas until topics have as many as the stack declares, as ops topic reassign
 // does without options. The person has confirmed it. Its steps belong to the run under way.
 func ChangeReplicas(ctx context.Context, a *app.App, names []string) error {
 	c, bounds := commands{a}, unflagged(defaultThrottle)
 	return c.moving(ctx, bounds, app.Table, func(logs runlog.Dir, _ string, run reassign.Run) error {
-		end, err := begin(ctx, filepath.Dir(string(logs)), &run, &app.Consent{})
+		end, err := c.begin(ctx, filepath.Dir(string(logs)), &run, nil)
 		if err != nil {
 			return err
 		}
@@ -334,6 +302,7 @@ func ChangeReplicas(ctx context.Context, a *app.App, names []string) error {
 		if err != nil || len(moves) == 0 {
 			return err
 		}
+		c.showWarnings(reassign.Show(view, moves, nil))
 		return c.move(ctx, run, moves, nil, a.Log())
 	})
 }
@@ -360,7 +329,7 @@ func toDeclared(view cluster.View, run reassign.Run, names []string) (moves []re
 
 // removeThrottles removes throttles that other tools left.
 func (a commands) removeThrottles(ctx context.Context, dir string, run reassign.Run, k *app.Consent, f app.Format) error {
-	end, err := begin(ctx, dir, &run, k)
+	end, err := a.begin(ctx, dir, &run, k)
 	if err != nil {
 		return err
 	}

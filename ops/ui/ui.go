@@ -158,8 +158,9 @@ func readLine(r io.Reader) (string, error) {
 	}
 }
 
-// Progress says how something stands, where somebody watches.
+// Progress reports progress: immediately on a terminal, and otherwise with the next line of [Progress.Beat].
 func (c *Console) Progress(text string) {
+	c.last.set("", text, c.Now())
 	if c.Live {
 		c.line(c.ErrStyle.Faint(text))
 	}

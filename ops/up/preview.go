@@ -54,7 +54,7 @@ is shown all the same.
 				a.Console.Warn(run + ": what is shown here can change until it has ended")
 			}
 			watch, preflight := a.beginPreflight(c.Context(), s, "would not begin")
-			d, changes, err := a.preview(c.Context(), s.Stack, scripts, watch)
+			d, changes, err := a.previewWithDrain(c.Context(), s, scripts, watch)
 			err = errors.Join(preflight(changes, err), err)
 			shown = d.Stack != ""
 			d.Error = a.Typed(d.Error)

@@ -18,6 +18,7 @@ import (
 	"weir/ops/topics"
 	"weir/ops/topics/reassign"
 	"weir/ops/ui"
+	"weir/ops/up/plan"
 	"weir/provision/kafka"
 	"weir/provision/phrase"
 	"weir/provision/receipt/probe"
@@ -93,9 +94,8 @@ func joining(s *app.Opened, were map[string]int32) []int32 {
 	return without(declared.Kafka.Brokers, were)
 }
 
-// empty moves replicas off brokers that the stack file no longer has, if that is wanted. If not, the plan refuses to remove
-// them, and names the command.
-func (r *run) empty(ctx context.Context) error {
+// leaving returns the brokers that the stack file no longer has, if this run may drain them.
+func (r *run) leaving(ctx context.Context) []int32 {
 	declared := r.stack.Config.Inventory(r.stack.Project.Root)
 	if declared.Kafka == nil {
 		return nil
@@ -116,12 +116,61 @@ func (r *run) empty(ctx context.Context) error {
 		r.Console.Note(fmt.Sprintf("%s to leave while others join: add the new machines first, run bin/ops up, and take the old ones out after that", named(leaving)))
 		return nil
 	}
+	return leaving
+}
+
+// empty drains the brokers that leave, if that is wanted. If not, the plan refuses to remove them, and names the command.
+func (r *run) empty(ctx context.Context) error {
+	leaving := r.leaving(ctx)
+	if len(leaving) == 0 {
+		return nil
+	}
 	return r.moved(ctx, topics.Empty(ctx, r.App, leaving, func(d reassign.Document, rate int64) (bool, error) {
-		if err := reassign.WriteLevel(r.Console.Err, d, rate, r.Console.ErrStyle); err != nil || !r.asks() {
+		if err := r.showMoves(d, rate); err != nil || !r.asks() {
 			return err == nil, err
 		}
 		return r.progress.Confirm(fmt.Sprintf("%s to leave: move the data to the other brokers first?", named(leaving)))
 	}), "the replicas stay")
+}
+
+// showMoves prints a plan of moves with its warnings.
+func (r *run) showMoves(d reassign.Document, rate int64) error {
+	err := reassign.WriteLevel(r.Console.Err, d, rate, r.Console.ErrStyle)
+	for _, warning := range d.Warnings {
+		r.Console.Warn(warning)
+	}
+	return err
+}
+
+// previewWithDrain is like preview, but includes the drain with which up would begin. The rest is then planned as if the
+// leaving brokers were already empty.
+func (a commands) previewWithDrain(ctx context.Context, s *app.Opened, scripts bool, watch drive.Observer) (plan.Document, drive.Changes, error) {
+	drain := a.previewDrain(ctx, s)
+	if drain == nil {
+		return a.preview(ctx, s.Stack, scripts, watch)
+	}
+	d, changes, err := a.preview(ctx, s.Stack.With(func(o *drive.Options) { o.DrainedFirst = drain.Brokers }), scripts, watch)
+	d.Drain, d.Warnings = drain, append(d.Warnings, drain.Plan.Warnings...)
+	for _, warning := range drain.Plan.Warnings {
+		a.Console.Warn(warning)
+	}
+	return d, changes, err
+}
+
+// previewDrain returns the drain that up would carry out, or nil.
+func (a commands) previewDrain(ctx context.Context, s *app.Opened) *plan.Drain {
+	leaving := (&run{commands: a, stack: s, were: brokersOf(ctx, s)}).leaving(ctx)
+	if len(leaving) == 0 {
+		return nil
+	}
+	d, rate, err := topics.PreviewDrain(ctx, a.App, leaving)
+	if err != nil {
+		a.Console.Warn("cannot drain the brokers that leave: " + err.Error())
+	}
+	if err != nil || len(d.Moves) == 0 {
+		return nil
+	}
+	return &plan.Drain{Brokers: leaving, Throttle: rate, Plan: d}
 }
 
 // share gives brokers that have joined their part of the data, if that is wanted.
@@ -139,7 +188,7 @@ func (r *run) share(ctx context.Context) error {
 		return r.shared()
 	}
 	err := topics.Share(ctx, r.App, r.joined, func(d reassign.Document, rate int64) (bool, error) {
-		if err := reassign.WriteLevel(r.Console.Err, d, rate, r.Console.ErrStyle); err != nil || r.balance() == stack.AlwaysBalance {
+		if err := r.showMoves(d, rate); err != nil || r.balance() == stack.AlwaysBalance {
 			return err == nil, err
 		}
 		return r.progress.Confirm(fmt.Sprintf("%s joined: move a part of the data there?", named(r.joined)))
@@ -184,7 +233,7 @@ func (r *run) moved(ctx context.Context, err error, then string) error {
 	if err == nil || ctx.Err() != nil || drive.IsInterrupted(err) || errors.Is(err, ui.ErrInterrupted) || errors.As(err, new(*probe.LostError)) {
 		return err
 	}
-	r.Console.Warn(fmt.Sprintf("%v: %s", err, then))
+	r.Console.Warn(fmt.Sprintf("%v\n%s", err, then))
 	return nil
 }
 
@@ -194,7 +243,13 @@ func (a commands) outlook(ctx context.Context, s *app.Opened) {
 	if len(ids) == 0 || s.Config.Kafka.Balance == stack.NeverBalance {
 		return
 	}
-	d, rate, err := topics.Outlook(ctx, a.App, ids)
+	racks, declared := map[int32]string{}, s.Config.Inventory(s.Project.Root).Kafka.Brokers
+	for _, m := range s.Config.Machines {
+		if id, isBroker := declared[m.Name]; isBroker && slices.Contains(ids, id) {
+			racks[id] = m.Rack
+		}
+	}
+	d, rate, err := topics.Outlook(ctx, a.App, racks)
 	if err != nil {
 		a.Console.Warn("how the data will be shared is not known: " + err.Error())
 		return

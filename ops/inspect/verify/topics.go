@@ -210,7 +210,8 @@ func judgeThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 	}
 	for _, topic := range slices.Sorted(maps.Keys(s.topics)) {
 		for _, k := range broker.TopicThrottles {
-			if value := s.topics[topic].inForce[k]; value != "" {
+			declared := slices.ContainsFunc(c.Topics, func(t inventory.Topic) bool { return t.Name == topic && t.Config[k] != "" })
+			if value := s.topics[topic].inForce[k]; value != "" && !declared {
 				add(strings.Join(brokerMachines(c), ", "), "topic "+topic, k+"="+observe.Word(value))
 			}
 		}

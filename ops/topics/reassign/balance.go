@@ -83,6 +83,7 @@ func empty(id int32, d topic.Disk, leaves []string) (moves []DiskMove, err error
 
 // shares tracks what the disks of a broker would hold while a plan is made.
 type shares struct {
+	// dirs are the log directories that accept replicas.
 	dirs []string
 	// held and room are the bytes in use and free by disk; -1 if the broker does not report
 	// them.
@@ -98,8 +99,11 @@ func sharesOf(d topic.Disk) shares {
 		if dir.Error == "" {
 			s.held[dir.Path], s.room[dir.Path] = 0, dir.UsableBytes
 		}
+		if dir.Error == "" && !dir.Cordoned {
+			s.dirs = append(s.dirs, dir.Path)
+		}
 	}
-	s.dirs = slices.Sorted(maps.Keys(s.held))
+	slices.Sort(s.dirs)
 	s.replicas = slices.SortedFunc(maps.Keys(d.Partitions), func(a, b topic.Partition) int { return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID)) })
 	for _, p := range s.replicas {
 		r := d.Partitions[p]

@@ -27,7 +27,7 @@ func (r Run) DoDisks(ctx context.Context, moves []DiskMove) error {
 		name := fmt.Sprintf("batch %d of %d", i+1, len(batches))
 		started := time.Now()
 		if err := r.disks(ctx, name, batch); err != nil {
-			return fmt.Errorf("%s: %w; what was moved stays, and the same command continues from there", name, err)
+			return batchError(name, err)
 		}
 		r.Step(machine.Event{Step: stepOf(batch), Took: time.Since(started)})
 		done += len(batch)
@@ -46,7 +46,8 @@ func (r Run) disks(ctx context.Context, name string, moves []DiskMove) error {
 			record.Throttles = append(record.Throttles, t)
 		}
 	}
-	if err := foreign(ctx, r.Session, record.Throttles); err != nil {
+	var err error
+	if record.Throttles, err = r.claim(ctx, record.Throttles); err != nil {
 		return err
 	}
 	if err := r.Log.Write(record); err != nil {
@@ -124,46 +125,30 @@ func (r Run) send(ctx context.Context, moves []DiskMove, dir func(DiskMove) stri
 	}, nil)
 }
 
-// waitDisks looks at a batch until the copies have taken the replicas' place. It ends where
-// nothing comes nearer for too long.
+// waitDisks waits until the future logs have replaced the current ones.
 func (r Run) waitDisks(ctx context.Context, name string, moves []DiskMove) error {
-	began, best, moved := time.Now(), standing{done: -1}, time.Now()
-	for {
+	return r.await(ctx, name, r.Rate, func(ctx context.Context) (batchStatus, error) {
 		disks, err := Disks(ctx, r.Session)
-		is := standingOf(disks, moves)
-		switch {
-		case err != nil: // asked again: a broker may be restarting
-		case is.done == len(moves):
-			return nil
-		default:
-			r.live(name, is, len(moves), began)
-			if is.done > best.done || is.have > best.have {
-				best, moved = is, time.Now()
-			}
-		}
-		if time.Since(moved) > timeout.Of(ctx, stallTimeout) {
-			return errors.Join(fmt.Errorf("nothing was copied for %s: is a disk full or broken? What is being copied continues without a throttle", stallTimeout), err)
-		}
-		if err := pause(ctx, poll); err != nil {
-			return err
-		}
-	}
+		return diskStatus(disks, moves), err
+	})
 }
 
-// standingOf says how far copies are. One that is gone has taken the replica's place, or the
-// topic was deleted.
-func standingOf(disks map[int32]topic.Disk, moves []DiskMove) (is standing) {
+// diskStatus returns the state of moves between log directories. A replica that is gone belonged to a deleted topic.
+func diskStatus(disks map[int32]topic.Disk, moves []DiskMove) batchStatus {
+	status := batchStatus{total: len(moves), disks: disks}
 	for _, m := range moves {
-		now, there := disks[m.Broker].Partitions[m.partition()]
-		copied, copying := disks[m.Broker].Copies[m.partition()]
-		is.need += now.Bytes
-		switch {
-		case copying:
-			is.have += min(copied.Bytes, now.Bytes)
-		case !there || now.Dir == m.To:
-			is.done++
-			is.have += now.Bytes
+		d, live := disks[m.Broker]
+		replica, exists := d.Partitions[m.partition()]
+		if _, copying := d.Copies[m.partition()]; live && !copying && (!exists || replica.Dir == m.To) {
+			continue
 		}
+		if !live {
+			status.blocker = fmt.Sprintf("broker %d is down", m.Broker)
+		}
+		source := logKey{m.partition(), m.Broker, false}
+		status.pending++
+		status.copies = append(status.copies, replicaCopy{source, logKey{m.partition(), m.Broker, true}})
+		status.flows = append(status.flows, flow{source, quota{m.Broker, broker.DiskRate}, 1})
 	}
-	return is
+	return status
 }

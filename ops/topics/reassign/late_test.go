@@ -20,7 +20,7 @@ func oneBroker(t *testing.T, answers map[string]sarama.MockResponse) (*connect.S
 	server := sarama.NewMockBroker(t, 1)
 	t.Cleanup(server.Close)
 	var keys []sarama.ApiVersionsResponseKey
-	for key, newest := range map[int16]int16{3: 7, 32: 2, 44: 0, 45: 0, 46: 0} { // metadata, settings, moves
+	for key, newest := range map[int16]int16{3: 7, 32: 2, 35: 1, 44: 0, 45: 0, 46: 0} { // metadata, settings, moves
 		keys = append(keys, sarama.ApiVersionsResponseKey{ApiKey: key, MaxVersion: newest})
 	}
 	answers["ApiVersionsRequest"] = sarama.NewMockApiVersionsResponse(t).SetApiKeys(keys)
@@ -75,7 +75,7 @@ func TestThrottlesAreRemovedFromABrokerThatTellsThemLate(t *testing.T) {
 	if n := asked[*sarama.IncrementalAlterConfigsRequest](server); n != 2 {
 		t.Errorf("the settings were changed %d times, want set and removed", n)
 	}
-	if err := foreign(t.Context(), s, all); err != nil {
+	if _, err := (Run{Session: s, Log: &Log{}}).claim(t.Context(), all); err != nil {
 		t.Errorf("for the next batch: %v", err)
 	}
 }
@@ -103,7 +103,7 @@ func TestABatchThatTheControllerTakesLateGoesOn(t *testing.T) {
 		"ListPartitionReassignmentsRequest":  sarama.NewMockWrapper(under),
 	})
 	moves := []Move{{Topic: "t", From: []int32{1}, To: []int32{2}}}
-	if err := (Run{Session: s}).begin(t.Context(), moves); err != nil {
+	if started, _, err := (Run{Session: s}).start(t.Context(), moves); err != nil || len(started) != 1 {
 		t.Errorf("a batch that is under way: %v", err)
 	}
 	if n := asked[*sarama.AlterPartitionReassignmentsRequest](server); n != 1 {

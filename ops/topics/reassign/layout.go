@@ -77,6 +77,16 @@ func (l *layout) add(p cluster.Partition, replicas int) {
 	l.of[p.Topic].parts = append(l.of[p.Topic].parts, one)
 }
 
+// moves returns the partitions whose replicas the layout changes.
+func (l *layout) moves() (moves []Move) {
+	for _, p := range l.parts {
+		if !slices.Equal(p.from, p.to) {
+			moves = append(moves, Move{Topic: p.Topic, ID: p.ID, From: p.from, To: p.to, topicID: p.TopicID})
+		}
+	}
+	return moves
+}
+
 // place brings a partition to its number of replicas.
 func (l *layout) place(p *part) {
 	for len(p.to) > p.want {

@@ -12,9 +12,9 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Leftover returns the throttles of all brokers and topics, whoever set them, and what keeps new partitions off a whole broker. If no replica
-// moves, they are left over, for example by kafka-reassign-partitions.sh without --verify, and
-// slow every replica that catches up.
+// Leftover returns the throttles of all brokers and topics, whoever set them, except for those that the stack file
+// declares. If no replica moves, they are left over, for example by kafka-reassign-partitions.sh without --verify, and slow
+// every replica that catches up. Cordons are not included, because an operator may have set them on purpose.
 func Leftover(ctx context.Context, s *connect.Session) ([]Throttle, error) {
 	view, err := s.View(ctx)
 	if err != nil {
@@ -23,22 +23,19 @@ func Leftover(ctx context.Context, s *connect.Session) ([]Throttle, error) {
 	all := []Throttle{}
 	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
 		var group []Throttle
-		for _, name := range append(slices.Clone(broker.BrokerThrottles), broker.Cordoned) {
+		for _, name := range broker.BrokerThrottles {
 			group = append(group, Throttle{Broker: id, Name: name})
 		}
 		made, err := now(ctx, s, group)
 		if err != nil {
 			return nil, err
 		}
-		if made[broker.Cordoned] != allDisks {
-			delete(made, broker.Cordoned) // some disks alone are somebody's choice
-		}
 		for _, name := range slices.Sorted(maps.Keys(made)) {
 			all = append(all, Throttle{Broker: id, Name: name, Value: made[name]})
 		}
 	}
 	ofTopics, err := connect.AskAny(ctx, s, view.Brokers, func(b *sarama.Broker) ([]Throttle, error) { return topicThrottles(b, view) })
-	return append(all, ofTopics...), err
+	return append(all, slices.DeleteFunc(ofTopics, func(t Throttle) bool { return declared(s.Cluster, t) })...), err
 }
 
 // topicThrottles asks for those of all topics at once.

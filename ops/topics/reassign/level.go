@@ -3,7 +3,6 @@ package reassign
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -50,7 +49,7 @@ func Level(v cluster.View, disks map[int32]topic.Disk, w Leveling) ([]Move, erro
 			return nil, v.NoTopic(name)
 		}
 	}
-	l := &leveler{layout: layout{targets: slices.DeleteFunc(slices.Sorted(maps.Keys(v.Brokers)), leaves), racks: v.Racks, of: map[string]*ofTopic{}, replicas: newTally(), leads: newTally()}, loads: map[int32]*load{}}
+	l := &leveler{layout: layout{targets: slices.DeleteFunc(v.Assignable(), leaves), racks: v.Racks, of: map[string]*ofTopic{}, replicas: newTally(), leads: newTally()}, loads: map[int32]*load{}}
 	for _, id := range l.targets {
 		d, told := disks[id]
 		if !told {
@@ -66,6 +65,12 @@ func Level(v cluster.View, disks map[int32]topic.Disk, w Leveling) ([]Move, erro
 		if strings.HasPrefix(p.Topic, cluster.ReceiptPrefix) {
 			continue // it goes with the change that made it
 		}
+		if pinned(v, p, slices.ContainsFunc(p.Replicas, leaves)) {
+			for _, id := range p.Replicas {
+				l.replicas.add(p.Topic, id, 1)
+			}
+			continue
+		}
 		l.addSized(p, disks, len(w.Topics) == 0 || slices.Contains(w.Topics, p.Topic))
 	}
 	if len(w.Remove) > 0 {
@@ -78,20 +83,14 @@ func Level(v cluster.View, disks map[int32]topic.Disk, w Leveling) ([]Move, erro
 		l.keepChosen()
 		l.spreadLeads()
 	}
-	var moves []Move
-	for _, p := range l.parts {
-		if !slices.Equal(p.from, p.to) {
-			moves = append(moves, Move{Topic: p.Topic, ID: p.ID, From: p.from, To: p.to})
-		}
-	}
-	return moves, nil
+	return l.moves(), nil
 }
 
 // load counts the bytes that a broker holds, and those that it has room for.
 type load struct {
 	held, room float64
-	// least is the room of its fullest disk: a broker chooses the disk of a new replica by their number, and not by room.
-	least float64
+	// dirs are the log directories that accept new replicas; none if the broker does not report their sizes.
+	dirs []logDir
 	// gets says that it may get replicas.
 	gets  bool
 	parts []*part
@@ -105,14 +104,34 @@ func loadOf(d topic.Disk) *load {
 	for _, r := range d.Partitions {
 		l.held += float64(r.Bytes)
 	}
-	l.least = math.Inf(1)
+	replicas := map[string]int{}
+	for _, r := range d.Partitions {
+		replicas[r.Dir]++
+	}
 	for _, dir := range d.Dirs {
-		if dir.TotalBytes > 0 {
+		if dir.TotalBytes > 0 && !dir.Cordoned {
 			room := max(0, float64(dir.UsableBytes)-(1-fullest)*float64(dir.TotalBytes))
-			l.room, l.least = l.room+room, min(l.least, room)
+			l.room, l.dirs = l.room+room, append(l.dirs, logDir{replicas[dir.Path], room})
 		}
 	}
 	return l
+}
+
+// logDir tracks one log directory while a plan is made.
+type logDir struct {
+	replicas int
+	room     float64
+}
+
+// nextDir returns the log directory that the next replica lands in, or nil if none is known. Kafka picks the one with the
+// fewest replicas, whatever its free space (LogManager.nextLogDirs). Among equals, the plan assumes the fullest.
+func (b *load) nextDir() (next *logDir) {
+	for i, dir := range b.dirs {
+		if next == nil || cmp.Or(cmp.Compare(dir.replicas, next.replicas), cmp.Compare(dir.room, next.room)) < 0 {
+			next = &b.dirs[i]
+		}
+	}
+	return next
 }
 
 // size holds the bytes of a partition's replicas, by broker.
@@ -147,8 +166,11 @@ func (l *leveler) addSized(p cluster.Partition, disks map[int32]topic.Disk, chos
 	l.sized[one] = s
 }
 
-// takes says that a replica of a size fits on each of the broker's disks.
-func (b *load) takes(bytes float64) bool { return bytes <= min(b.room, b.least) }
+// takes reports whether a new replica fits in the log directory that Kafka would choose for it.
+func (b *load) takes(bytes float64) bool {
+	dir := b.nextDir()
+	return bytes <= b.room && (dir == nil || bytes <= dir.room)
+}
 
 // capacity returns the bytes that the broker can hold, with those that it holds.
 func (b *load) capacity() float64 { return b.held + b.room }
@@ -221,7 +243,10 @@ func (l *leveler) refill() error {
 
 // add notes a replica that the broker gets.
 func (b *load) add(made float64) {
-	b.held, b.room, b.least = b.held+made, b.room-made, b.least-made
+	b.held, b.room = b.held+made, b.room-made
+	if dir := b.nextDir(); dir != nil {
+		dir.replicas, dir.room = dir.replicas+1, dir.room-made
+	}
 }
 
 // share is the part of its disks that a broker uses, compared with the mean.

@@ -1,10 +1,10 @@
 // Package reassign moves replicas between brokers: it plans, shows, throttles,
 // assigns in batches, waits, and takes its throttles away again.
 //
-// What it guarantees: throttles that it set are removed however a run ends, and no others. A
-// run that is interrupted takes back the batch that is under way. A run that was killed is
-// resumed by the next one. Moves that other tools began are left alone. A plan is a pure
-// function of the state of the cluster.
+// It guarantees that the throttles and cordons that it set, and no others, are removed however
+// a run ends. An interrupted run cancels its current batch, and a killed run is resumed by the
+// next one. Reassignments of other tools are cancelled only after a confirmation. A plan is a
+// pure function of the state of the cluster.
 package reassign
 
 import (
@@ -12,8 +12,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
+	"weir/ops/topics/topic"
+	"weir/ops/ui/table"
+	"weir/provision/broker"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 )
@@ -48,6 +50,8 @@ type Move struct {
 	// From and To are all of its replicas, the preferred leader first.
 	From []int32 `json:"from"`
 	To   []int32 `json:"to"`
+	// topicID tells the planned topic from a later one with the same name. It is zero if unknown.
+	topicID [16]byte
 }
 
 func (m Move) String() string { return fmt.Sprintf("%s-%d", m.Topic, m.ID) }
@@ -57,12 +61,63 @@ func (m Move) Added() []int32 {
 	return slices.DeleteFunc(slices.Clone(m.To), func(id int32) bool { return slices.Contains(m.From, id) })
 }
 
+func (m Move) partition() topic.Partition { return topic.Partition{Topic: m.Topic, ID: m.ID} }
+
+// find returns the partition of the move. exists is false if its topic was deleted or recreated.
+func (m Move) find(v cluster.View) (p cluster.Partition, exists bool) {
+	i := slices.IndexFunc(v.Partitions, func(p cluster.Partition) bool { return p.ID == m.ID && p.Topic == m.Topic })
+	if i < 0 || m.topicID != [16]byte{} && m.topicID != v.Partitions[i].TopicID {
+		return p, false
+	}
+	return v.Partitions[i], true
+}
+
+const reasonDeleted = "its topic was deleted"
+
+// obsolete returns why the move no longer applies, or "".
+func (m Move) obsolete(v cluster.View) string {
+	switch p, exists := m.find(v); {
+	case !exists && len(v.Of(m.Topic)) > 0:
+		return "its topic was recreated"
+	case !exists:
+		return reasonDeleted
+	case !slices.Equal(p.Replicas, m.From) && !slices.Equal(p.Replicas, m.To):
+		return "its replicas changed after the plan was made"
+	}
+	return ""
+}
+
+// PendingIn reports whether v shows the partition as it was before or during the move.
+func (m Move) PendingIn(v cluster.View) bool {
+	p, exists := m.find(v)
+	during := slices.Concat(m.From, m.Added())
+	return exists && !slices.Equal(p.Replicas, m.To) &&
+		(slices.Equal(p.Replicas, m.From) || slices.Equal(slices.Sorted(slices.Values(p.Replicas)), slices.Sorted(slices.Values(during))))
+}
+
+// selects reports whether the wish applies to a partition.
+func (w Wish) selects(p cluster.Partition) bool {
+	return len(w.Topics) == 0 && !p.OfReceipt() || slices.Contains(w.Topics, p.Topic)
+}
+
+// violatedBy reports whether a partition must change to satisfy the wish.
+func (w Wish) violatedBy(p cluster.Partition) bool {
+	return w.Replicas > 0 && w.Replicas != len(p.Replicas) || slices.ContainsFunc(p.Replicas, func(id int32) bool {
+		return slices.Contains(w.Remove, id) || len(w.To) > 0 && !slices.Contains(w.To, id)
+	})
+}
+
+// Drained reports whether the brokers of Remove hold no replica of the wish's topics.
+func (w Wish) Drained(v cluster.View) bool {
+	return !slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool {
+		return w.selects(p) && slices.ContainsFunc(p.Replicas, func(id int32) bool { return slices.Contains(w.Remove, id) })
+	})
+}
+
 // Plan says which partitions move where, by topic and id: as few as the wish
 // needs. Brokers that gain are those that have the fewest replicas.
 func Plan(v cluster.View, w Wish) ([]Move, error) {
-	chosen := v.With(func(p cluster.Partition) bool {
-		return len(w.Topics) == 0 && !strings.HasPrefix(p.Topic, cluster.ReceiptPrefix) || slices.Contains(w.Topics, p.Topic)
-	})
+	chosen := v.With(func(p cluster.Partition) bool { return w.selects(p) && !pinned(v, p, w.violatedBy(p)) })
 	targets, err := w.check(v, chosen)
 	if err != nil {
 		return nil, err
@@ -81,13 +136,7 @@ func Plan(v cluster.View, w Wish) ([]Move, error) {
 	} else {
 		l.spreadLost()
 	}
-	var moves []Move
-	for _, p := range l.parts {
-		if !slices.Equal(p.from, p.to) {
-			moves = append(moves, Move{Topic: p.Topic, ID: p.ID, From: p.from, To: p.to})
-		}
-	}
-	return moves, nil
+	return l.moves(), nil
 }
 
 // check returns the brokers that may keep replicas.
@@ -125,8 +174,14 @@ func (w Wish) check(v cluster.View, chosen []cluster.Partition) ([]int32, error)
 	if w.Replicas < 0 {
 		return nil, fmt.Errorf("replication factor %d: want 1 or more", w.Replicas)
 	}
+	cordoned := slices.DeleteFunc(slices.Clone(targets), func(id int32) bool { return !v.Cordoned(id) })
+	targets = slices.DeleteFunc(targets, v.Cordoned)
 	for _, p := range chosen {
 		if need := cmp.Or(w.Replicas, len(p.Replicas)); need > len(targets) {
+			if need <= len(targets)+len(cordoned) {
+				return nil, Unready{hintedError{fmt.Errorf("partition %s needs %s, and broker %d is cordoned", p, table.Count(need, "broker"), cordoned[0]),
+					fmt.Sprintf("if the cordon is no longer needed: ops config set broker %d --unset %s", cordoned[0], broker.Cordoned)}}
+			}
 			err := fmt.Errorf("partition %s needs %d brokers, and %d are left: %v", p, need, len(targets), targets)
 			if len(targets) > 0 {
 				err = fmt.Errorf("%w; to keep fewer copies: --replication-factor %d", err, len(targets))

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/google/renameio/v2"
@@ -26,6 +27,10 @@ func (r Record) empty() bool { return len(r.Moves)+len(r.Throttles) == 0 }
 type Log struct {
 	file *os.File
 	path string
+	// batch is the record of the current batch.
+	batch Record
+	// held are the settings that stay on record across batches: the cordons of a drain, and failed removals.
+	held []Throttle
 }
 
 // BusyError says that another run on this computer holds the record.
@@ -71,11 +76,23 @@ func OpenLog(dir string) (*Log, Record, error) {
 		l.Close()
 		return nil, Record{}, fmt.Errorf("read what the last reassignment left, %s: %w; check the throttles that it names, then remove it", path, err)
 	}
+	l.batch = r
 	return l, r, nil
 }
 
-// Write keeps what is under way; an empty record leaves no file.
+// hold replaces some of the held settings with others.
+func (l *Log) hold(released, held []Throttle) error {
+	isReleased := func(t Throttle) bool { return slices.Contains(released, t) }
+	l.held = append(slices.DeleteFunc(l.held, isReleased), held...)
+	return l.Write(Record{Moves: l.batch.Moves, Throttles: slices.DeleteFunc(slices.Clone(l.batch.Throttles), isReleased)})
+}
+
+func (l *Log) holds(t Throttle) bool { return slices.Contains(l.held, t) }
+
+// Write replaces the record of the current batch. If that is empty and no setting is held, the file is removed.
 func (l *Log) Write(r Record) error {
+	l.batch = r
+	r.Throttles = slices.Concat(r.Throttles, l.held)
 	if r.empty() {
 		err := os.Remove(l.path)
 		if errors.Is(err, fs.ErrNotExist) {

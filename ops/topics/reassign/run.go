@@ -8,11 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/IBM/sarama"
 	"github.com/cenkalti/backoff/v5"
 
 	"weir/ops/connect"
-	"weir/ops/topics/topic"
 	"weir/ops/ui/table"
 	"weir/provision/fleet"
 	"weir/provision/kafka/cluster"
@@ -22,11 +20,13 @@ import (
 )
 
 const (
-	// poll is the interval at which a batch is checked; each look asks every broker.
+	// poll is the interval at which a batch is checked; each check queries every broker.
 	poll = time.Second
-	// stallTimeout limits the time without progress. A move never ends if its throttle is
-	// below the rate of new writes, or if its broker died.
+	// stallTimeout limits the time during which the lag of a batch does not decrease.
 	stallTimeout = 5 * time.Minute
+	// brokerDownTimeout is how long a target broker may be down before the moves to it are cancelled. It allows for a
+	// restart, because a cancelled move loses its progress.
+	brokerDownTimeout = time.Minute
 	// settleTimeout bounds the wait until the controller has taken a request.
 	settleTimeout = 30 * time.Second
 	// beginTimeout bounds the wait until it has begun a batch: hundreds of partitions
@@ -44,99 +44,143 @@ type Run struct {
 	// bytes, where that is not 0.
 	Batch int
 	Small int64
-	// Cordon lists brokers that get no new partitions meanwhile, as they are emptied. The cluster must know how.
-	Cordon []int32
+	// Drain lists the brokers that the run drains.
+	Drain []int32
 	// Witness uses the cluster meanwhile: the next batch waits for it.
 	Witness fleet.Witness
 	// Step is called after each batch that was moved.
 	Step func(machine.Event)
-	// Told is called with what was done, Live with the progress of a batch.
-	Told func(string)
-	Live func(string)
+	// Told is called with results, Live with the progress of a batch, and Warn if a batch stalls.
+	Told, Live, Warn func(string)
 }
 
-// Left finishes what an earlier run left. It waits for moves that are still under way, and then
-// removes the throttles. Moves that another tool began are an error.
-func (r Run) Left(ctx context.Context, record Record) error {
-	under, err := r.underWay(ctx)
-	if err != nil {
-		return err
-	}
-	ours := map[topic.Partition]bool{}
-	for _, m := range record.Moves {
-		ours[topic.Partition{Topic: m.Topic, ID: m.ID}] = true
-	}
-	var others []string
-	for at := range under {
-		if !ours[at] {
-			others = append(others, fmt.Sprintf("%s-%d", at.Topic, at.ID))
+// Do moves batch by batch and returns the moves that completed. It skips partitions that were deleted, recreated or
+// reassigned since they were planned. Cancelling ctx cancels the current batch; earlier batches stay.
+func (r Run) Do(ctx context.Context, moves []Move) (completed []Move, err error) {
+	began := time.Now()
+	batches := batches(moves, r.Batch, r.Small, r.sizes(ctx))
+	r.Witness.Begin(ctx, "")
+	for i, batch := range batches {
+		name := fmt.Sprintf("batch %d of %d", i+1, len(batches))
+		started := time.Now()
+		r.Witness.Mark(rollout.Event{Step: rollout.Step(name), Phase: rollout.Started})
+		moved, err := r.batch(ctx, name, batch)
+		completed = append(completed, moved...)
+		if err == nil && len(moved) > 0 {
+			r.Step(machine.Event{Step: stepOf(moved), Took: time.Since(started)})
+			err = rollout.Wait(ctx, timeout.Of(ctx, stallTimeout), r.Witness.Holds, nil)
+		}
+		if err != nil {
+			return completed, batchError(name, err)
+		}
+		if len(moved) > 0 {
+			r.Told(fmt.Sprintf("%s moved, %s of %d", name, table.Count(len(completed), "partition"), len(moves)))
 		}
 	}
-	if len(others) > 0 {
-		slices.Sort(others)
-		return fmt.Errorf("another tool, or ops on another computer, is moving replicas of %s: wait until they are copied; kafka-reassign-partitions.sh --list shows the progress", strings.Join(others, ", "))
-	}
-	if record.empty() {
-		return nil
-	}
-	if record.Throttles, err = r.reachable(ctx, record.Throttles); err != nil {
-		return err
-	}
-	if len(under) > 0 {
-		r.Told(fmt.Sprintf("resuming a run that was cut off: %s under way", table.Count(len(under), "partition")))
-		moves := slices.DeleteFunc(slices.Clone(record.Moves), func(m Move) bool {
-			_, moving := under[topic.Partition{Topic: m.Topic, ID: m.ID}]
-			return !moving
-		})
-		return r.finish(ctx, "the run before", Record{Moves: moves, Throttles: record.Throttles})
-	}
-	if n := len(record.Throttles); n > 0 {
-		r.Told(fmt.Sprintf("removing %s that a run before left", table.Count(n, "throttle")))
-	}
-	return r.finish(ctx, "the run before", Record{Throttles: record.Throttles})
+	r.Live(fmt.Sprintf("all moved in %s", table.Seconds(time.Since(began).Seconds())))
+	return completed, nil
 }
 
-// reachable returns the throttles without those of brokers that are away, and says how these are removed later.
-func (r Run) reachable(ctx context.Context, all []Throttle) ([]Throttle, error) {
-	view, err := r.view(ctx)
-	if err != nil {
+// hintedError is an error that comes with its own next step.
+type hintedError struct {
+	err  error
+	hint string
+}
+
+func (e hintedError) Error() string { return e.err.Error() + "\nhint: " + e.hint }
+func (e hintedError) Unwrap() error { return e.err }
+
+// batchError names the batch that failed, and adds the default next step unless err has one.
+func batchError(name string, err error) error {
+	err = fmt.Errorf("%s: %w", name, err)
+	if errors.As(err, new(hintedError)) {
+		return err
+	}
+	return hintedError{err, "completed moves are kept; run the same command to continue"}
+}
+
+// stepOf returns a batch as a step for the log of a run.
+func stepOf[M fmt.Stringer](moves []M) machine.Step {
+	return machine.Step{Phase: machine.Finish, Action: machine.Change, Kind: machine.Replicas, Target: strings.Join(names(moves), ", ")}
+}
+
+func names[T fmt.Stringer](items []T) (all []string) {
+	for _, item := range items {
+		all = append(all, item.String())
+	}
+	return all
+}
+
+// batch throttles, moves, waits, and removes the throttles however that ends.
+func (r Run) batch(ctx context.Context, name string, moves []Move) (completed []Move, err error) {
+	view, moves, err := r.prepare(ctx, moves)
+	if err != nil || len(moves) == 0 {
 		return nil, err
 	}
-	var away []string
-	all = slices.DeleteFunc(slices.Clone(all), func(t Throttle) bool {
-		_, there := view.Brokers[t.Broker]
-		if t.Topic != "" || there {
-			return false
+	record := Record{Moves: moves}
+	if r.Rate > 0 {
+		if record.Throttles, err = r.claim(ctx, throttles(moves, r.Rate, view.Brokers)); err != nil {
+			return nil, err
 		}
-		away = append(away, t.String())
-		return true
-	})
-	if len(away) > 0 {
-		r.Told(strings.Join(away, ", ") + ": not removed, as the broker is away; once it is back: ops topic reassign --remove-throttles")
 	}
-	return all, nil
-}
-
-// Idle finishes what an earlier run left if no replica moves any more.
-func (r Run) Idle(ctx context.Context, record Record) error {
-	under, err := r.underWay(ctx)
-	if err != nil || len(under) > 0 {
-		return err
+	if err := r.Log.Write(record); err != nil {
+		return nil, err
 	}
-	return r.Left(ctx, record)
+	err = r.settle(ctx, record, func() error {
+		if err := set(ctx, r.Session, record.Throttles); err != nil {
+			return err
+		}
+		started, rejected, err := r.start(ctx, moves)
+		if err == nil { // accepted moves keep their throttles until they complete
+			completed, err = r.waitMoves(ctx, name, started, r.Rate)
+		}
+		return errors.Join(rejected, err)
+	}, func() error { return r.cancel(ctx, moves) })
+	return completed, err
 }
 
-func (r Run) finish(ctx context.Context, name string, record Record) error {
-	return r.settle(ctx, record,
-		func() error { return r.wait(ctx, name, record.Moves) }, func() error { return r.takeBack(ctx, record.Moves) })
+// prepare drops the moves that no longer apply, and waits until the target brokers of the others are up.
+func (r Run) prepare(ctx context.Context, planned []Move) (view cluster.View, moves []Move, err error) {
+	err = rollout.Wait(ctx, timeout.Of(ctx, brokerDownTimeout), func(context.Context) error {
+		if view, err = r.view(ctx); err != nil {
+			return backoff.Permanent(err)
+		}
+		moves = slices.DeleteFunc(slices.Clone(planned), func(m Move) bool { return m.obsolete(view) != "" })
+		for _, m := range moves {
+			if down := downBrokers(view, m.To); len(down) > 0 {
+				return hintedError{fmt.Errorf("cannot move %s: broker %d is down", m, down[0]), brokerDownHint}
+			}
+		}
+		return nil
+	}, nil)
+	if err != nil {
+		return view, nil, err
+	}
+	for _, m := range planned {
+		if reason := m.obsolete(view); reason != "" {
+			r.skip(m, reason)
+		}
+	}
+	return view, moves, nil
 }
 
-// settle waits for moves, takes them back where ctx ends, and removes throttles
-// in every case. What goes on nevertheless stays on record.
-func (r Run) settle(ctx context.Context, record Record, wait, takeBack func() error) error {
+const brokerDownHint = "ops status shows why the broker is down; run the same command once it is back"
+
+func (r Run) skip(m Move, reason string) { r.Told(fmt.Sprintf("skipped %s: %s", m, reason)) }
+
+// downBrokers returns the brokers among ids that are not live.
+func downBrokers(v cluster.View, ids []int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { _, live := v.Brokers[id]; return live })
+}
+
+var errInterrupted = errors.New("interrupted: cancelling the moves under way")
+
+// settle runs wait, calls cancel after an interrupt, and removes the throttles in every case. After an error the moves stay on
+// record, because some may still be in progress.
+func (r Run) settle(ctx context.Context, record Record, wait, cancel func() error) error {
 	err := wait()
 	if ctx.Err() != nil {
-		err = takeBack()
+		err = cancel()
 	}
 	var rest Record
 	if err != nil {
@@ -145,283 +189,24 @@ func (r Run) settle(ctx context.Context, record Record, wait, takeBack func() er
 	if ctx.Err() != nil {
 		err = errors.Join(errInterrupted, err)
 	}
-	var failed error
-	rest.Throttles, failed = remove(ctx, r.Session, record.Throttles)
-	return errors.Join(err, failed, r.Log.Write(rest))
+	return errors.Join(err, r.release(ctx, record.Throttles), r.Log.Write(rest))
 }
 
-// Do moves batch by batch. Where ctx ends, the batch that is under way is taken
-// back; what was moved stays.
-func (r Run) Do(ctx context.Context, moves []Move) error {
-	began := time.Now()
-	batches, done := batches(moves, r.Batch, r.Small, r.sizes(ctx)), 0
-	r.Witness.Begin(ctx, "")
-	for i, batch := range batches {
-		name := fmt.Sprintf("batch %d of %d", i+1, len(batches))
-		started := time.Now()
-		r.Witness.Mark(rollout.Event{Step: rollout.Step(name), Phase: rollout.Started})
-		err := r.batch(ctx, name, batch)
-		if err == nil {
-			r.Step(machine.Event{Step: stepOf(batch), Took: time.Since(started)})
-			err = rollout.Wait(ctx, timeout.Of(ctx, stallTimeout), r.Witness.Holds, nil)
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w; what was moved stays, and the same command continues from there", name, err)
-		}
-		done += len(batch)
-		r.Told(fmt.Sprintf("%s moved, %s of %d", name, table.Count(done, "partition"), len(moves)))
-	}
-	r.Live(fmt.Sprintf("all moved in %s", table.Seconds(time.Since(began).Seconds())))
-	return nil
-}
-
-// stepOf returns a batch as a step for the log of a run.
-func stepOf[M fmt.Stringer](moves []M) machine.Step {
-	var names []string
-	for _, m := range moves {
-		names = append(names, m.String())
-	}
-	return machine.Step{Phase: machine.Finish, Action: machine.Change, Kind: machine.Replicas, Target: strings.Join(names, ", ")}
-}
-
-// batch throttles, moves, waits, and takes the throttles away however that ends.
-func (r Run) batch(ctx context.Context, name string, moves []Move) error {
-	view, err := r.view(ctx)
-	if err != nil {
-		return err
-	}
-	moves = slices.DeleteFunc(slices.Clone(moves), func(m Move) bool {
-		other := m.outdated(view)
-		if other {
-			r.Told(m.String() + " stays: it has other replicas than when this was planned")
-		}
-		return other
-	})
-	record := Record{Moves: moves}
-	if r.Rate > 0 {
-		record.Throttles = throttles(moves, r.Rate, view.Brokers)
-		if err := foreign(ctx, r.Session, record.Throttles); err != nil {
-			return err
-		}
-	}
-	cordons, err := r.cordons(ctx, view)
-	if err != nil {
-		return err
-	}
-	record.Throttles = append(record.Throttles, cordons...)
-	if err := r.Log.Write(record); err != nil {
-		return err
-	}
-	err = set(ctx, r.Session, record.Throttles)
-	if err == nil {
-		err = r.begin(ctx, moves)
-	}
-	if err != nil && ctx.Err() == nil {
-		// What the controller has begun of it is waited for by the next run.
-		left, failed := remove(ctx, r.Session, record.Throttles)
-		return errors.Join(err, failed, r.Log.Write(Record{Moves: moves, Throttles: left}))
-	}
-	return r.finish(ctx, name, record)
-}
-
-// view asks for the cluster's state until there is an answer: a busy cluster may need longer
-// than one request waits, and that is no reason to end a move that has run for minutes.
+// view fetches the metadata and retries on errors: a busy cluster may need longer than one request
+// waits, which must not abort a move that has run for minutes.
 func (r Run) view(ctx context.Context) (view cluster.View, err error) {
 	err = rollout.Wait(ctx, timeout.Of(ctx, stallTimeout), func(ctx context.Context) error {
-		view, err = r.Session.View(ctx)
+		view, err = r.viewOnce(ctx)
 		return err
 	}, nil)
 	return view, err
 }
 
-var errInterrupted = errors.New("interrupted: cancelling the moves under way")
-
-// assign tells the controller the replicas of partitions; nil takes a move back.
-// It answers for each, in a way that the library hides: what it did is looked at.
-func (r Run) assign(ctx context.Context, moves []Move, replicas func(Move) []int32) error {
-	address, err := r.Session.FrontAddress(ctx)
-	if err != nil {
-		return err
-	}
-	_, err = connect.Ask(ctx, r.Session, address, func(b *sarama.Broker) (struct{}, error) {
-		request := &sarama.AlterPartitionReassignmentsRequest{TimeoutMs: int32(timeout.Of(ctx, settleTimeout).Milliseconds())}
-		for _, m := range moves {
-			request.AddBlock(m.Topic, m.ID, replicas(m))
-		}
-		answer, err := b.AlterPartitionReassignments(request)
-		if err == nil && answer.ErrorCode != sarama.ErrNoError {
-			err = answer.ErrorCode
-		}
-		return struct{}{}, err
-	})
-	return err
-}
-
-// begin sends the moves to the controller. A controller that needs longer than a request waits
-// still carries them out: only those that it has not begun are sent again.
-func (r Run) begin(ctx context.Context, moves []Move) error {
-	return rollout.Wait(ctx, timeout.Of(ctx, beginTimeout), func(ctx context.Context) error {
-		// What is sent is carried out: an interrupt waits for the answer.
-		err := r.assign(context.WithoutCancel(ctx), moves, func(m Move) []int32 { return m.To })
-		if err == nil || refused(err) {
-			return backoff.Permanent(err)
-		}
-		left, unknown := r.waiting(ctx, moves)
-		if unknown == nil && len(left) == 0 {
-			return nil
-		}
-		moves = left
-		return err
-	}, nil)
-}
-
-// refused says that the controller has answered and will not do it. Without an answer in
-// time, it may have.
-func refused(err error) bool {
-	var code sarama.KError
-	return errors.As(err, &code) && code != sarama.ErrRequestTimedOut && code != sarama.ErrNotController
-}
-
-// waiting returns the moves that are neither under way nor done; all where that is not known.
-func (r Run) waiting(ctx context.Context, moves []Move) ([]Move, error) {
-	under, err := r.underWay(ctx)
-	if err != nil {
-		return moves, err
-	}
+// viewOnce rejects the empty metadata of a broker that has just started, in which every topic would look deleted.
+func (r Run) viewOnce(ctx context.Context) (cluster.View, error) {
 	view, err := r.Session.View(ctx)
-	if err != nil {
-		return moves, err
+	if err == nil && len(view.Brokers) == 0 {
+		err = errors.New("the metadata lists no brokers")
 	}
-	return slices.DeleteFunc(slices.Clone(moves), func(m Move) bool {
-		return under[topic.Partition{Topic: m.Topic, ID: m.ID}] || m.Done(view)
-	}), nil
-}
-
-// takeBack cancels what is still under way of a batch.
-func (r Run) takeBack(ctx context.Context, moves []Move) error {
-	return rollout.Wait(context.WithoutCancel(ctx), timeout.Of(ctx, settleTimeout), func(ctx context.Context) error {
-		under, err := r.underWay(ctx)
-		if err != nil {
-			return fmt.Errorf("it is not known whether moves continue: %w", err)
-		}
-		going := slices.DeleteFunc(slices.Clone(moves), func(m Move) bool {
-			return !under[topic.Partition{Topic: m.Topic, ID: m.ID}]
-		})
-		if len(going) == 0 {
-			return nil
-		}
-		if err := r.assign(ctx, going, func(Move) []int32 { return nil }); err != nil {
-			return fmt.Errorf("%s not cancelled: %w", table.Count(len(going), "move"), err)
-		}
-		return fmt.Errorf("%s still under way after they were cancelled", table.Count(len(going), "move"))
-	}, nil)
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	return timeout.Pause(ctx, d)
-}
-
-// underWay returns all partitions whose replicas move, whoever moves them.
-func (r Run) underWay(ctx context.Context) (map[topic.Partition]bool, error) {
-	moving, err := r.Session.Reassigning(ctx)
-	under := map[topic.Partition]bool{}
-	for name, partitions := range moving {
-		for _, id := range partitions {
-			under[topic.Partition{Topic: name, ID: id}] = true
-		}
-	}
-	return under, err
-}
-
-// standing is the progress of a batch.
-type standing struct {
-	done int
-	// have and need are the bytes of replicas that are made.
-	have, need int64
-}
-
-// live shows how a batch of so many partitions stands.
-func (r Run) live(name string, is standing, all int, began time.Time) {
-	r.Live(fmt.Sprintf("%s: %d of %s, %s of %s, %s", name, is.done, table.Count(all, "partition"),
-		table.Bytes(is.have), table.Bytes(is.need), table.Seconds(time.Since(began).Seconds())))
-}
-
-// wait looks at a batch until it is moved, with all replicas in sync. It ends
-// where nothing comes nearer for too long.
-func (r Run) wait(ctx context.Context, name string, moves []Move) error {
-	began, best, moved := time.Now(), standing{done: -1}, time.Now()
-	var last error
-	for {
-		is, err := r.look(ctx, moves)
-		switch {
-		case err != nil:
-			last = err // asked again: a broker may be restarting
-		case is.done == len(moves):
-			return nil
-		default:
-			last = nil
-			r.live(name, is, len(moves), began)
-			if is.done > best.done || is.have > best.have {
-				best, moved = is, time.Now()
-			}
-		}
-		if time.Since(moved) > stallTimeout {
-			text := fmt.Sprintf("nothing moved for %s: is a broker down, or the throttle below the rate of new writes? The moves continue without a throttle", stallTimeout)
-			if last != nil {
-				return fmt.Errorf("%s: %w", text, last)
-			}
-			return errors.New(text)
-		}
-		if err := pause(ctx, poll); err != nil {
-			return err
-		}
-	}
-}
-
-// look says how a batch stands.
-func (r Run) look(ctx context.Context, moves []Move) (standing, error) {
-	var is standing
-	under, err := r.underWay(ctx)
-	if err != nil {
-		return is, err
-	}
-	view, err := r.Session.View(ctx)
-	if err != nil {
-		return is, err
-	}
-	sizes, _ := topic.Sizes(ctx, r.Session, view.Brokers)
-	for _, m := range moves {
-		at := topic.Partition{Topic: m.Topic, ID: m.ID}
-		i := slices.IndexFunc(view.Partitions, func(p cluster.Partition) bool { return p.Topic == m.Topic && p.ID == m.ID })
-		if i < 0 {
-			is.done++ // deleted meanwhile: nothing is left to move
-			continue
-		}
-		p := view.Partitions[i]
-		if !under[at] && moved(p, m) {
-			is.done++
-		}
-		for _, id := range m.Added() {
-			is.need += sizes[p.Leader].Partitions[at].Bytes
-			is.have += min(sizes[id].Partitions[at].Bytes, sizes[p.Leader].Partitions[at].Bytes)
-		}
-	}
-	return is, nil
-}
-
-// moved says that a partition has the replicas that it was to get, all in sync.
-func moved(p cluster.Partition, m Move) bool {
-	return slices.Equal(p.Replicas, m.To) && len(p.ISR) == len(p.Replicas)
-}
-
-// outdated says that somebody else has changed the partition's replicas since the plan was made.
-func (m Move) outdated(v cluster.View) bool {
-	return slices.ContainsFunc(v.Of(m.Topic), func(p cluster.Partition) bool {
-		return p.ID == m.ID && !slices.Equal(p.Replicas, m.From) && !slices.Equal(p.Replicas, m.To)
-	})
-}
-
-// Done says that a view shows the partition as it was to become, or no longer.
-func (m Move) Done(v cluster.View) bool {
-	return !slices.ContainsFunc(v.Of(m.Topic), func(p cluster.Partition) bool { return p.ID == m.ID && !moved(p, m) })
+	return view, err
 }

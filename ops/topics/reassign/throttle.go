@@ -10,8 +10,9 @@ import (
 
 	"weir/ops/connect"
 	"weir/ops/topics/config"
+	"weir/ops/ui/table"
 	"weir/provision/broker"
-	"weir/provision/kafka/cluster"
+	"weir/provision/inventory"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
 )
@@ -68,27 +69,6 @@ func throttles(moves []Move, rate int64, registered map[int32]string) []Throttle
 	return all
 }
 
-// allDisks is the value of broker.Cordoned for a whole broker.
-const allDisks = "*"
-
-// cordons keep new partitions off the brokers to empty. Somebody else's stay as they are.
-func (r Run) cordons(ctx context.Context, view cluster.View) (all []Throttle, err error) {
-	for _, id := range r.Cordon {
-		if _, registered := view.Brokers[id]; !registered {
-			continue
-		}
-		one := Throttle{Broker: id, Name: broker.Cordoned, Value: allDisks}
-		made, err := now(ctx, r.Session, []Throttle{one})
-		if err != nil {
-			return nil, err
-		}
-		if made[one.Name] == "" {
-			all = append(all, one)
-		}
-	}
-	return all, nil
-}
-
 // now returns a subject's own throttles, by name, as far as group has them.
 func now(ctx context.Context, s *connect.Session, group []Throttle) (map[string]string, error) {
 	own, names := "broker", make([]string, len(group))
@@ -108,28 +88,54 @@ func now(ctx context.Context, s *connect.Session, group []Throttle) (map[string]
 	return made, err
 }
 
-// foreign names the throttles that are set already, by somebody else.
-func foreign(ctx context.Context, s *connect.Session, wanted []Throttle) error {
-	var names []string
+// current is like now, but retries on errors.
+func current(ctx context.Context, s *connect.Session, group []Throttle) (values map[string]string, err error) {
+	err = rollout.Wait(ctx, timeout.Of(ctx, settleTimeout), func(ctx context.Context) error {
+		if values, err = now(ctx, s, group); topicDeleted(err) {
+			return nil
+		}
+		return err
+	}, nil)
+	return values, err
+}
+
+// allReplicas is the value of a topic's throttled replicas that covers all of them.
+const allReplicas = "*"
+
+// claim returns the wanted throttles that the run must set, and later remove. A topic's wildcard already covers
+// the moves and stays in place. Any other existing value belongs to someone else and is an error.
+func (r Run) claim(ctx context.Context, wanted []Throttle) (ours []Throttle, err error) {
+	var conflicts []string
+	hint := "if they are left over, ops topic reassign --remove-throttles removes them; --throttle 0 moves under the existing ones"
 	for _, group := range bySubject(wanted) {
-		var made map[string]string
-		err := rollout.Wait(ctx, timeout.Of(ctx, settleTimeout), func(ctx context.Context) (err error) {
-			made, err = now(ctx, s, group)
-			return err
-		}, nil)
+		existing, err := current(ctx, r.Session, group)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for _, t := range group {
-			if value, is := made[t.Name]; is {
-				names = append(names, fmt.Sprintf("%s is %s", t, value))
+			found := t
+			found.Value = existing[t.Name]
+			switch {
+			case found.Value == "" || r.Log.holds(found):
+				ours = append(ours, t)
+			case found.Value == allReplicas:
+			default:
+				conflicts = append(conflicts, fmt.Sprintf("%s is %s", t, table.Clean(found.Value)))
+				if declared(r.Session.Cluster, t) {
+					hint = `declare "*" as the throttled replicas in the stack file, or move under the existing throttles with --throttle 0`
+				}
 			}
 		}
 	}
-	if len(names) == 0 {
-		return nil
+	if len(conflicts) > 0 {
+		return nil, hintedError{fmt.Errorf("throttles are set that are not this run's: %s", strings.Join(conflicts, ", ")), hint}
 	}
-	return fmt.Errorf("throttles are set that are not this run's: %s; remove them (ops topic reassign --remove-throttles), or move without a throttle of our own: --throttle 0", strings.Join(names, ", "))
+	return ours, nil
+}
+
+// declared reports whether the stack file gives the setting a value.
+func declared(c inventory.Cluster, t Throttle) bool {
+	return slices.ContainsFunc(c.Topics, func(d inventory.Topic) bool { return d.Name == t.Topic && d.Config[t.Name] != "" })
 }
 
 // bySubject returns the throttles of each topic and broker, in their order. Those of one

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -11,7 +12,6 @@ import (
 
 	"weir/ops/connect"
 	"weir/ops/topics/config"
-	"weir/provision/kafka"
 	"weir/provision/parallel"
 	"weir/provision/rollout"
 	"weir/provision/timeout"
@@ -40,6 +40,9 @@ const toldTimeout = 15 * time.Second
 func told(ctx context.Context, s *connect.Session, group []Throttle, set bool) error {
 	return rollout.Wait(ctx, timeout.Of(ctx, toldTimeout), func(ctx context.Context) error {
 		made, err := now(ctx, s, group)
+		if topicDeleted(err) {
+			return backoff.Permanent(err)
+		}
 		if err != nil {
 			return err
 		}
@@ -57,26 +60,57 @@ func told(ctx context.Context, s *connect.Session, group []Throttle, set bool) e
 func set(ctx context.Context, s *connect.Session, all []Throttle) error {
 	ctx = context.WithoutCancel(ctx)
 	_, err := each(all, func(group []Throttle) error {
-		change := config.Change{Set: map[string]string{}}
-		for _, t := range group {
-			change.Set[t.Name] = t.Value
+		err := setGroup(ctx, s, group)
+		if group[0].Topic != "" && errors.As(err, new(*rollout.WaitError)) {
+			err = setGroup(ctx, s, group) // the topic may have been recreated without them
 		}
-		err := rollout.Wait(ctx, timeout.Of(ctx, settleTimeout), func(ctx context.Context) error { // twice is as good as once
-			err := config.Alter(ctx, s, group[0].subject(), change, false)
-			if refused(err) {
-				return backoff.Permanent(err)
-			}
-			return err
-		}, nil)
-		if err == nil {
-			err = told(ctx, s, group, true)
-		}
-		if err != nil {
+		if err != nil && !topicDeleted(err) {
 			return fmt.Errorf("set the throttles of %s: %w", group[0].subject(), err)
 		}
 		return nil
 	})
 	return err
+}
+
+// setGroup sets the throttles of one subject and waits until they are reported.
+func setGroup(ctx context.Context, s *connect.Session, group []Throttle) error {
+	change := config.Change{Set: map[string]string{}}
+	for _, t := range group {
+		change.Set[t.Name] = t.Value
+	}
+	err := rollout.Wait(ctx, timeout.Of(ctx, settleTimeout), func(ctx context.Context) error { // the request is idempotent
+		err := config.Alter(ctx, s, group[0].subject(), change, false)
+		if refused(err) {
+			return backoff.Permanent(err)
+		}
+		return err
+	}, nil)
+	if err != nil {
+		return err
+	}
+	return told(ctx, s, group, true)
+}
+
+// release removes throttles and cordons of the run. Settings that cannot be removed now stay on record for a later run. A
+// broker that is down is not an error: only the broker itself accepts changes to its settings.
+func (r Run) release(ctx context.Context, all []Throttle) error {
+	if len(all) == 0 {
+		return nil
+	}
+	view, unknown := r.viewOnce(context.WithoutCancel(ctx))
+	var reachable, deferred []Throttle
+	for _, t := range all {
+		if _, live := view.Brokers[t.Broker]; live || t.Topic != "" || unknown != nil {
+			reachable = append(reachable, t)
+		} else if slices.Contains(slices.Collect(maps.Values(r.Session.Cluster.Kafka.Brokers)), t.Broker) {
+			deferred = append(deferred, t)
+		} // otherwise the broker has left the cluster
+	}
+	for _, group := range bySubject(deferred) {
+		r.Told(fmt.Sprintf("broker %d is down and keeps its throttle or cordon; the next ops up removes that once the broker is back", group[0].Broker))
+	}
+	left, err := remove(ctx, r.Session, reachable)
+	return errors.Join(err, r.Log.hold(all, append(left, deferred...)))
 }
 
 // removeTimeout bounds the removal of a run's throttles, also after an interrupt.
@@ -89,7 +123,7 @@ func remove(ctx context.Context, s *connect.Session, all []Throttle) (left []Thr
 	defer cancel()
 	return each(all, func(group []Throttle) error {
 		err := removeOf(ctx, s, group)
-		if errors.Is(err, kafka.ErrNoTopic) { // deleted meanwhile, with its settings
+		if topicDeleted(err) { // deleted meanwhile, with its settings
 			return nil
 		}
 		if err != nil {

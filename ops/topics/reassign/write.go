@@ -18,6 +18,8 @@ type Document struct {
 	Brokers []Load `json:"brokers"`
 	// Bytes are to be copied, as far as the brokers tell.
 	Bytes int64 `json:"bytes"`
+	// Warnings describe side effects of the plan, such as a worse rack spread.
+	Warnings []string `json:"warnings,omitempty"`
 	// busiest has the most bytes that one broker sends or receives.
 	busiest int64
 }
@@ -39,7 +41,7 @@ type Load struct {
 
 // Show returns a plan with its result for each broker.
 func Show(v cluster.View, moves []Move, sizes map[int32]topic.Disk) Document {
-	d := Document{Moves: append([]Move{}, moves...)}
+	d := Document{Moves: append([]Move{}, moves...), Warnings: rackWarnings(v.Racks, moves)}
 	loads := map[int32]*Load{}
 	of := func(id int32) *Load {
 		if loads[id] == nil {
@@ -94,20 +96,31 @@ func Show(v cluster.View, moves []Move, sizes map[int32]topic.Disk) Document {
 	return d
 }
 
-// Write writes a plan for people.
-func Write(w io.Writer, d Document, style table.Style) error {
+// WriteMoves writes the old and new replicas of each partition that moves.
+func WriteMoves(w io.Writer, d Document, style table.Style) error {
+	t := movesTable(d, style)
+	_, err := t.WriteTo(w)
+	return err
+}
+
+func movesTable(d Document, style table.Style) table.Table {
 	t := table.Table{Style: style}
 	t.Head("PARTITION", "REPLICAS", "WILL BE")
 	for _, m := range d.Moves {
 		t.Row(m.String(), topic.IDs(m.From), topic.IDs(m.To))
 	}
+	return t
+}
+
+// Write writes a plan as tables.
+func Write(w io.Writer, d Document, style table.Style) error {
 	b := table.Table{Style: style}
 	b.Head("BROKER", "REPLICAS", "WHILE", "AFTER", "SHOULD LEAD", "AFTER")
 	for _, l := range d.Brokers {
 		b.Row(strconv.Itoa(int(l.Broker)), strconv.Itoa(l.Before), strconv.Itoa(l.During), strconv.Itoa(l.After),
 			strconv.Itoa(l.LeadsBefore), strconv.Itoa(l.LeadsAfter))
 	}
-	return writeBoth(w, t, b, d.Bytes)
+	return writeBoth(w, movesTable(d, style), b, d.Bytes)
 }
 
 // writeBoth writes the moves, what they come to, and the bytes to copy.

@@ -135,6 +135,8 @@ type Dir struct {
 	TotalBytes  int64  `json:"totalBytes"`
 	UsableBytes int64  `json:"usableBytes"`
 	Error       string `json:"error,omitempty"`
+	// Cordoned is true if the directory accepts no new replicas. Only the planning of moves sets it.
+	Cordoned bool `json:"-"`
 }
 
 // Sizes asks each broker what it keeps.

@@ -25,6 +25,8 @@ type Document struct {
 	// Resources lists those that would change. Kinds change one after the other, in the order
 	// of this list; resources of one kind change at the same time.
 	Resources []Resource `json:"resources"`
+	// Drain is set if up first moves the replicas off brokers that leave.
+	Drain *Drain `json:"drain,omitempty"`
 	// Away names the machines of the cluster that did not answer: whether something is to change there is not
 	// known.
 	Away []string `json:"away,omitempty"`

@@ -18,7 +18,9 @@ import (
 // asked for: those of a first install are some 800 lines.
 func Write(to io.Writer, d Document, style table.Style, all bool) error {
 	w := writer{style: style, seen: map[string]string{}, all: all}
+	w.out.WriteString(d.Drain.text(style))
 	w.summary(d)
+	w.out.WriteString(d.Drain.movesText(style))
 	for _, r := range d.Resources {
 		w.out.WriteString("\n")
 		w.resource(r)
@@ -45,7 +47,7 @@ func WriteMarkdown(to io.Writer, d Document, all bool) error {
 		out.WriteString("`ops up` would change nothing, and stop:\n\n" + fenced(d.Error))
 	}
 	if d.Error == "" || len(d.Resources) > 0 {
-		out.WriteString(fenced(short.String()))
+		out.WriteString(fenced(d.Drain.text(table.Style{}) + short.String()))
 	}
 	for _, w := range d.Warnings {
 		out.WriteString(fenced("warning: " + w))

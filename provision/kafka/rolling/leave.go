@@ -26,6 +26,8 @@ type Leaver struct {
 	// Replaced says that another machine takes its place, with its id: its
 	// replicas are rebuilt there.
 	Replaced bool
+	// DrainedFirst is true in a preview if the broker will be drained before the change.
+	DrainedFirst bool
 }
 
 const (
@@ -72,7 +74,7 @@ func (r Roll) holding(v cluster.View, silent []string) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
 		l := r.Leaving[machine]
 		held := v.With(func(p cluster.Partition) bool { return slices.Contains(p.Replicas, l.ID) && !p.OfReceipt() })
-		if l.Replaced || len(held) == 0 {
+		if l.Replaced || l.DrainedFirst || len(held) == 0 {
 			continue
 		}
 		var names []string

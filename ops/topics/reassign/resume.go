@@ -1,0 +1,111 @@
+package reassign
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"weir/ops/ui/table"
+	"weir/provision/broker"
+	"weir/provision/phrase"
+)
+
+// Resume completes the record of an earlier run. It cancels moves to brokers that are down or being drained, waits
+// for the other moves, and removes the throttles and cordons.
+//
+// Reassignments of other tools are an error, except for those to a drained broker that is down. They can never complete,
+// and are cancelled if confirm is set and agrees.
+func (r Run) Resume(ctx context.Context, record Record, confirm func(action string) (bool, error)) error {
+	o, err := r.observe(ctx)
+	if err != nil {
+		return err
+	}
+	if err := r.clearOthers(ctx, o, record, confirm); err != nil || record.empty() {
+		return err
+	}
+	var active, futile []Move
+	for _, m := range record.Moves {
+		switch {
+		case !o.inProgress(m):
+		case o.canCancel(m) && (o.state(m) == targetDown || slices.ContainsFunc(m.Added(), r.drains)):
+			futile = append(futile, m)
+		default:
+			active = append(active, m)
+		}
+	}
+	if len(futile) > 0 {
+		if err := r.cancel(ctx, futile); err != nil {
+			return err
+		}
+		r.Told(fmt.Sprintf("cancelled the earlier move of %s: its target broker is down or being drained", phrase.Few(names(futile), maxNamed)))
+	}
+	if len(active) == 0 {
+		return r.settle(ctx, record, func() error { return nil }, func() error { return nil })
+	}
+	r.Told(fmt.Sprintf("resuming a run that was cut off: %s under way", table.Count(len(active), "partition")))
+	return r.settle(ctx, record, func() error {
+		_, err := r.waitMoves(ctx, "earlier run", active, record.rate())
+		return err
+	}, func() error { return r.cancel(ctx, active) })
+}
+
+// ResumeIfIdle removes the throttles and cordons of an earlier run if no reassignment is in progress.
+func (r Run) ResumeIfIdle(ctx context.Context, record Record) error {
+	active, err := r.Session.Reassignments(ctx)
+	if err != nil || len(active) > 0 {
+		return err
+	}
+	return r.Resume(ctx, record, nil)
+}
+
+func (r Run) drains(id int32) bool { return slices.Contains(r.Drain, id) }
+
+// clearOthers returns an error unless all reassignments that are not on record could be cancelled; see [Run.Resume].
+func (r Run) clearOthers(ctx context.Context, o observation, record Record, confirm func(string) (bool, error)) error {
+	others := maps.Clone(o.reassignments)
+	for _, m := range record.Moves {
+		delete(others, m.partition())
+	}
+	var running, stuck []Move
+	var down []int32
+	for _, other := range slices.SortedFunc(maps.Values(others), func(a, b broker.Reassignment) int { return strings.Compare(a.String(), b.String()) }) {
+		m := Move{Topic: other.Topic, ID: other.Partition, From: other.Original(), To: other.Target()}
+		if ids := downBrokers(o.view, other.Adding); len(ids) > 0 {
+			stuck, down = append(stuck, m), append(down, ids[0])
+		} else {
+			running = append(running, m)
+		}
+	}
+	if len(running) > 0 {
+		return hintedError{fmt.Errorf("another tool, or ops on another host, is reassigning %s", phrase.Few(names(running), maxNamed)), "wait until that has finished; ops status shows the progress"}
+	}
+	for i, id := range down {
+		if confirm == nil || !r.drains(id) {
+			return hintedError{fmt.Errorf("another tool is reassigning %s to broker %d, which is down", stuck[i], id),
+				fmt.Sprintf("start the broker; if it is lost for good, ops topic reassign --remove-broker %d cancels the move", id)}
+		}
+	}
+	if len(stuck) == 0 {
+		return nil
+	}
+	list := phrase.Few(names(stuck), maxNamed)
+	if ok, err := confirm("cancel another tool's move of " + list + " to a broker that is down"); !ok {
+		return err
+	}
+	if err := r.cancel(ctx, stuck); err != nil {
+		return err
+	}
+	r.Told(fmt.Sprintf("cancelled another tool's move of %s: its target broker is down", list))
+	return nil
+}
+
+// rate returns the replication throttle on record in bytes per second, or 0.
+func (r Record) rate() (rate int64) {
+	if i := slices.IndexFunc(r.Throttles, func(t Throttle) bool { return t.Name == broker.LeaderRate }); i >= 0 {
+		rate, _ = strconv.ParseInt(r.Throttles[i].Value, 10, 64)
+	}
+	return rate
+}
