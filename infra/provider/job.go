@@ -2,6 +2,7 @@ package provider
 
 import (
 	"context"
+	"net"
 	"path/filepath"
 	"strings"
 	"time"
@@ -156,7 +157,8 @@ func (l *JobLogin) identify(ctx context.Context, e *Env, was *JobLogin) error {
 	for _, b := range l.Brokers {
 		machine := []remote.Runner{e.Fleet.Pool.On(b.Connection.host(b.Machine))}
 		if id, err := login.NewOperator(keyHolders([]BrokerRef{b}, machine)...).Identity(ctx); err == nil {
-			text, err := id.PEM()
+			host, _, _ := net.SplitHostPort(b.Address) // an invalid address matches no certificate
+			text, err := id.PEM(host)
 			l.Identity = &text
 			return err
 		}

@@ -300,7 +300,11 @@ func confirm(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Hos
 	}
 	var dialer remote.Dialer = remote.Via(&net.Dialer{}, ways...)
 	if found.Kafka.WithDefaults().LoginFrom() != "" {
-		dialer = login.Own(dialer, strconv.Itoa(found.Kafka.Listeners[0].Port), machines...)
+		own := login.Own(dialer, strconv.Itoa(found.Kafka.Listeners[0].Port), machines...)
+		if problems := own.StoreProblems(ctx); len(problems) > 0 {
+			return problems, nil
+		}
+		dialer = own
 	}
 	version, _ := kafka.LookUp(found.Kafka.Version) // Judge has refused what is not in the table
 	admin, err := cluster.NewAdmin(found.Kafka.Bootstrap(), version.In(found.Kafka.Mode), dialer, nil)

@@ -101,7 +101,7 @@ func decryptPKCS8(der []byte, password string) (crypto.Signer, error) {
 }
 
 // decrypt3DES decrypts a key that was encrypted with PBE-SHA1-3DES, the usual choice for Kafka because Java 17 reads no
-// PBES2 key from a PEM file. The PKCS #8 library lacks it, and the PKCS #12 library does not export it.
+// PBES2 key from a PEM file. The PKCS #8 library does not implement it, and the PKCS #12 library does not export it.
 func decrypt3DES(parameters, data []byte, password string) (crypto.Signer, error) {
 	const keyID, ivID, keyBytes, maxIterations = 1, 2, 24, 10_000_000
 	var p struct {

@@ -2,6 +2,7 @@ package certificate
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
@@ -18,7 +19,7 @@ var (
 
 // DecodePEM returns the blocks of a PEM file as editors and shells leave it: with a byte-order mark, in UTF-16 (PowerShell),
 // with any line ending, indented, or concatenated from files without a final newline. Unlike [pem.Decode], it reports a damaged
-// block instead of skipping it.
+// block; it still returns the intact ones.
 func DecodePEM(text []byte) (blocks []*pem.Block, err error) {
 	if text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text); err != nil {
 		return nil, err
@@ -37,11 +38,12 @@ func DecodePEM(text []byte) (blocks []*pem.Block, err error) {
 			block, _ = pem.Decode(fmt.Appendf(nil, "%s\n%s\n%s\n", text[match[0]:match[1]], body, rest[end[0]:end[1]]))
 		}
 		if block == nil {
-			return nil, fmt.Errorf("PEM block %d (%s) is truncated or damaged", begun, kind)
+			err = cmp.Or(err, fmt.Errorf("PEM block %d (%s) is truncated or damaged", begun, kind))
+			continue
 		}
 		blocks = append(blocks, block)
 	}
-	return blocks, nil
+	return blocks, err
 }
 
 // ParseAll returns the certificates of a PEM file in their order, and ignores its other blocks.

@@ -59,13 +59,13 @@ func Foreign(dir, file, command string) (authority Pair, chain string, err error
 		}
 	}
 	if !all[issuer].IsCA {
-		return Pair{}, "", fmt.Errorf("%s: %q is not a CA certificate: its basic constraints lack CA:TRUE", file, all[issuer].Subject)
+		return Pair{}, "", fmt.Errorf("%s: %q is not a CA certificate: its basic constraints do not have CA:TRUE", file, all[issuer].Subject)
 	}
 	authority.Certificate = encode("CERTIFICATE", all[issuer].Raw)
 	return authority, encodeAll(slices.Delete(all, issuer, issuer+1)), nil
 }
 
-// Unavailable reports whether [Foreign] failed only because this host lacks the file or its passphrase. A run that issues no
+// Unavailable reports whether [Foreign] failed only because this host does not have the file or its passphrase. A run that issues no
 // certificate needs neither.
 func Unavailable(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrNoPassword)

@@ -48,7 +48,7 @@ func read(t *testing.T, dir, name string) string {
 	return string(text)
 }
 
-// issueFrom does what a preview does with the file issuer.pem.
+// issueFrom loads issuer.pem, checks it and issues a certificate, like a preview.
 func issueFrom(dir, command, address string, mutual bool) (Pair, error) {
 	ca, chain, err := Foreign(dir, "issuer.pem", command)
 	if err == nil {
@@ -89,10 +89,10 @@ func TestCheckCA(t *testing.T) {
 	}{
 		{"usable", "issuer issuer 90 keyUsage=keyCertSign", ip, true, ""},
 		{"expired", "issuer issuer -1", ip, true, `the CA "CN=issuer" expired at`},
-		{"no keyCertSign", "issuer issuer 90 keyUsage=digitalSignature", ip, true, "lacks keyCertSign"},
-		{"serverAuth only", "issuer issuer 90 extendedKeyUsage=serverAuth", ip, true, "lacks the extended key usage clientAuth"},
+		{"no keyCertSign", "issuer issuer 90 keyUsage=digitalSignature", ip, true, "does not include keyCertSign"},
+		{"serverAuth only", "issuer issuer 90 extendedKeyUsage=serverAuth", ip, true, "does not have the extended key usage clientAuth"},
 		{"serverAuth only without mTLS", "issuer issuer 90 extendedKeyUsage=serverAuth", ip, false, ""},
-		{"clientAuth only", "issuer issuer 90 extendedKeyUsage=clientAuth", ip, false, "lacks the extended key usage serverAuth"},
+		{"clientAuth only", "issuer issuer 90 extendedKeyUsage=clientAuth", ip, false, "does not have the extended key usage serverAuth"},
 		{"other network", "issuer issuer 90 'nameConstraints=critical,permitted;IP:10.0.0.0/255.0.0.0'", ip, true, "do not permit 192.0.2.1"},
 		{"permitted network", "issuer issuer 90 'nameConstraints=critical,permitted;IP:192.0.2.0/255.255.255.0'", ip, true, ""},
 		{"permitted domain", "issuer issuer 90 'nameConstraints=permitted;DNS:example.org'", name, true, ""},
@@ -161,7 +161,7 @@ openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES -in issuer.key -passout pass:example -out
 	}
 }
 
-func TestIssueBroker_ValidatesWhatACommandSigns(t *testing.T) {
+func TestIssueBroker_ValidatesSignerOutput(t *testing.T) {
 	dir := runPKI(t, `issuer issuer 900; issuer other 900
 echo extendedKeyUsage=serverAuth >server.ext; echo extendedKeyUsage=clientAuth >client.ext; echo keyUsage=keyEncipherment >usage.ext`)
 	const sign = "openssl x509 -req -CA issuer.crt -CAkey issuer.key -copy_extensions copy "
@@ -172,11 +172,11 @@ echo extendedKeyUsage=serverAuth >server.ext; echo extendedKeyUsage=clientAuth >
 	}{
 		{"usable", sign, true, ""},
 		{"chain in reverse with a stray CA", "cat root.crt other.crt issuer.crt issuer.crt; " + sign, true, ""},
-		{"no clientAuth", sign + "-extfile server.ext", true, "kafka.tls.sign: the certificate for 192.0.2.1 lacks the extended key usage clientAuth"},
+		{"no clientAuth", sign + "-extfile server.ext", true, "kafka.tls.sign: the certificate for 192.0.2.1 does not have the extended key usage clientAuth"},
 		{"no clientAuth without mTLS", sign + "-extfile server.ext", false, ""},
-		{"no serverAuth", sign + "-extfile client.ext", true, "lacks the extended key usage serverAuth"},
-		{"no digitalSignature", sign + "-extfile usage.ext", true, "lacks the key usage digitalSignature"},
-		{"no SAN", sign + "-copy_extensions none", true, "lacks the subject alternative name 192.0.2.1"},
+		{"no serverAuth", sign + "-extfile client.ext", true, "does not have the extended key usage serverAuth"},
+		{"no digitalSignature", sign + "-extfile usage.ext", true, "does not have the key usage digitalSignature"},
+		{"no SAN", sign + "-copy_extensions none", true, "does not have the subject alternative name 192.0.2.1"},
 		{"expired", sign + "-days -1", true, "expired at"},
 		{"SHA-1", sign + "-sha1", true, "SHA-1"},
 		{"another CA", strings.ReplaceAll(sign, "issuer", "other"), true, `is issued by "CN=other"`},
@@ -192,7 +192,7 @@ echo extendedKeyUsage=serverAuth >server.ext; echo extendedKeyUsage=clientAuth >
 	}
 	t.Run("user without clientAuth", func(t *testing.T) {
 		_, err := Pair{read(t, dir, "issuer.crt"), keyCommand + sign + "-extfile server.ext"}.In(dir).IssueUser("shop", time.Now())
-		wantError(t, err, "user shop lacks the extended key usage clientAuth")
+		wantError(t, err, "user shop does not have the extended key usage clientAuth")
 	})
 }
 

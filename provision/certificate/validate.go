@@ -47,9 +47,9 @@ func checkIssuer(ca *x509.Certificate, below int, needs Needs, now time.Time) er
 	}
 	switch {
 	case ca.Version >= 3 && !ca.IsCA:
-		return errors.New("cannot sign certificates: its basic constraints lack CA:TRUE")
+		return errors.New("cannot sign certificates: its basic constraints do not have CA:TRUE")
 	case ca.KeyUsage != 0 && ca.KeyUsage&x509.KeyUsageCertSign == 0:
-		return errors.New("cannot sign certificates: its key usage lacks keyCertSign")
+		return errors.New("cannot sign certificates: its key usage does not include keyCertSign")
 	case ca.BasicConstraintsValid && ca.MaxPathLen >= 0 && below > ca.MaxPathLen:
 		return fmt.Errorf("allows %d intermediate CAs below it (pathlen), but the chain has %d", ca.MaxPathLen, below)
 	}
@@ -77,9 +77,9 @@ func checkValidity(c *x509.Certificate, now time.Time) error {
 func checkUsages(c *x509.Certificate, server, client bool) error {
 	switch {
 	case server && !Allows(c, x509.ExtKeyUsageServerAuth):
-		return errors.New("lacks the extended key usage serverAuth, which brokers need to accept connections")
+		return errors.New("does not have the extended key usage serverAuth, which brokers need to accept connections")
 	case client && !Allows(c, x509.ExtKeyUsageClientAuth):
-		return errors.New("lacks the extended key usage clientAuth, which nodes, jobs and ops need to authenticate to a secured cluster")
+		return errors.New("does not have the extended key usage clientAuth, which nodes, jobs and ops need to authenticate to a secured cluster")
 	}
 	return nil
 }
@@ -144,10 +144,10 @@ func (p Pair) checkLeaf(cas, address string, client bool, now time.Time) error {
 		return err
 	}
 	if leaf.KeyUsage != 0 && leaf.KeyUsage&x509.KeyUsageDigitalSignature == 0 {
-		return errors.New("lacks the key usage digitalSignature")
+		return errors.New("does not have the key usage digitalSignature")
 	}
 	if host, _, _ := strings.Cut(address, "%"); address != "" && leaf.VerifyHostname(host) != nil {
-		return fmt.Errorf("lacks the subject alternative name %s, which was in the request", host)
+		return fmt.Errorf("does not have the subject alternative name %s, which was in the request", host)
 	}
 	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: p.above(), CurrentTime: now}
 	options.Roots.AppendCertsFromPEM([]byte(cas))

@@ -1,8 +1,6 @@
 package login
 
 import (
-	"bytes"
-	"crypto"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -11,11 +9,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/pavlo-v-chernykh/keystore-go/v4"
-	"github.com/youmark/pkcs8"
-	"software.sslmate.com/src/go-pkcs12"
-
 	"weir/provision/broker"
+	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/properties"
 )
@@ -28,6 +23,7 @@ type Identity struct {
 	Own       tls.Certificate
 	Authority *x509.CertPool
 	trusted   []*x509.Certificate
+	keyFile   string
 	// AnyName accepts the certificate of another host that the authority has signed.
 	AnyName bool
 	// Password holds its user and password for SASL; the mechanism is empty where it has none.
@@ -59,36 +55,37 @@ func newIdentity(settings, files map[string]string) (id Identity, err error) {
 	}
 	name, named := settings["ssl.endpoint.identification.algorithm"]
 	id.AnyName = named && name == ""
-	file, text := settings[keyStore], files[settings[keyStore]]
-	if file == "" { // the texts may be in the settings themselves (KIP-651)
-		file, text = "ssl.keystore.key", strings.TrimSpace(settings["ssl.keystore.key"]+"\n"+settings["ssl.keystore.certificate.chain"])
-	}
-	if text != "" || settings[keyStore] != "" {
-		if id.Own, err = keyIn([]byte(text), settings["ssl.keystore.password"], settings["ssl.key.password"]); err != nil {
-			return id, fmt.Errorf("the broker's certificate, %s: %w", file, err)
-		}
-	} else if protocol == "" {
-		return id, errors.New("the broker's file names no certificate")
-	}
-	if file, text = settings[trustStore], files[settings[trustStore]]; file == "" {
+	file, text := settings[trustStore], files[settings[trustStore]]
+	if file == "" { // the PEM text may be in the settings themselves (KIP-651)
 		file, text = "ssl.truststore.certificates", settings["ssl.truststore.certificates"]
 	}
 	if text != "" || settings[trustStore] != "" {
-		id.trusted, err = trustIn([]byte(text), settings["ssl.truststore.password"])
-		if err != nil || len(id.trusted) == 0 {
-			return id, fmt.Errorf("%s, by which the broker knows others, has no certificate that can be read: %w", file, errors.Join(err, errEmpty))
+		if id.trusted, err = readTrustStore([]byte(text), settings["ssl.truststore.password"]); err != nil {
+			return id, &StoreError{File: file, Err: err}
 		}
 		id.Authority = x509.NewCertPool()
 		for _, c := range id.trusted {
 			id.Authority.AddCert(c)
 		}
 	}
+	if id.keyFile, text = settings[keyStore], files[settings[keyStore]]; id.keyFile == "" {
+		id.keyFile, text = "ssl.keystore.key", strings.TrimSpace(settings["ssl.keystore.key"]+"\n"+settings["ssl.keystore.certificate.chain"])
+	}
+	if text != "" || settings[keyStore] != "" {
+		entries, err := readKeyStore([]byte(text), settings["ssl.keystore.password"], settings["ssl.key.password"])
+		if err != nil {
+			return id, &StoreError{File: id.keyFile, Err: err}
+		}
+		id.Own = chooseKey(entries, id.Authority)
+	} else if protocol == "" {
+		return id, errors.New("the broker's file names no certificate")
+	}
 	return id, nil
 }
 
 // PEM returns the identity as weir's jobs read it: the key, its certificate, those that are trusted, and a block LOGIN with what is
-// no certificate, in JSON.
-func (id Identity) PEM() (string, error) {
+// no certificate, in JSON. host is the address of the broker that it was read from.
+func (id Identity) PEM(host string) (string, error) {
 	var text strings.Builder
 	block := func(kind string, content []byte) { _ = pem.Encode(&text, &pem.Block{Type: kind, Bytes: content}) } // which never fails
 	if id.Own.PrivateKey != nil {
@@ -104,7 +101,7 @@ func (id Identity) PEM() (string, error) {
 	for _, c := range id.trusted {
 		block("TRUSTED CERTIFICATE", c.Raw)
 	}
-	more, err := json.Marshal(rest{id.AnyName || id.unnamed(), id.Password.Mechanism, id.Password.Password, id.Plain, id.Password.User})
+	more, err := json.Marshal(rest{id.AnyName || id.unnamed(host), id.Password.Mechanism, id.Password.Password, id.Plain, id.Password.User})
 	block(loginBlock, more)
 	return text.String(), err
 }
@@ -121,13 +118,10 @@ type rest struct {
 	User      string `json:"user"`
 }
 
-// unnamed reports whether the servers' certificates have their names in the subject alone, where Go does not look.
-func (id Identity) unnamed() bool {
-	if len(id.Own.Certificate) == 0 {
-		return false
-	}
-	c, err := x509.ParseCertificate(id.Own.Certificate[0])
-	return err == nil && len(c.DNSNames)+len(c.IPAddresses) == 0
+// unnamed reports whether jobs cannot verify host names, because the brokers' certificates match theirs only by Java's rules.
+func (id Identity) unnamed(host string) bool {
+	c := id.Own.Leaf
+	return c != nil && (len(c.DNSNames)+len(c.IPAddresses) == 0 || c.VerifyHostname(host) != nil && certificate.MatchHost(c, host) == nil)
 }
 
 // JavaSettings returns an identity, as [Identity.PEM] writes it, as the settings of a Java client.
@@ -175,115 +169,4 @@ func JavaSettings(text string) (properties.File, error) {
 		add("ssl.endpoint.identification.algorithm", "")
 	}
 	return properties.File{{Settings: all}}, nil
-}
-
-var errEmpty = errors.New("it is missing or empty, or its password is wrong")
-
-// jks begins Java's older key stores.
-var jks = []byte{0xfe, 0xed, 0xfe, 0xed}
-
-// keyIn reads the only key of a key store, in PEM, PKCS #12 or JKS, whatever it is called: Java tries them, too.
-func keyIn(text []byte, password, keyPassword string) (pair tls.Certificate, err error) {
-	if keyPassword == "" {
-		keyPassword = password
-	}
-	switch {
-	case len(text) == 0:
-		return pair, errEmpty
-	case bytes.Contains(text, []byte("-----BEGIN ENCRYPTED PRIVATE KEY")):
-		return encryptedPair(text, keyPassword)
-	case bytes.Contains(text, []byte("-----BEGIN")):
-		return tls.X509KeyPair(text, text)
-	case bytes.HasPrefix(text, jks):
-		return jksPair(text, password, keyPassword)
-	}
-	key, leaf, chain, err := pkcs12.DecodeChain(text, password)
-	if err != nil {
-		return pair, err
-	}
-	all := append([]*x509.Certificate{leaf}, chain...)
-	for i, c := range all { // the key's own may be anywhere among them
-		if public, ok := c.PublicKey.(interface{ Equal(crypto.PublicKey) bool }); ok && public.Equal(key.(crypto.Signer).Public()) {
-			all[0], all[i] = all[i], all[0]
-		}
-	}
-	return pairOf(key, all), nil
-}
-
-func pairOf(key crypto.PrivateKey, chain []*x509.Certificate) tls.Certificate {
-	pair := tls.Certificate{PrivateKey: key, Leaf: chain[0]}
-	for _, c := range chain {
-		pair.Certificate = append(pair.Certificate, c.Raw)
-	}
-	return pair
-}
-
-func encryptedPair(text []byte, password string) (pair tls.Certificate, err error) {
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" {
-			pair.Certificate = append(pair.Certificate, block.Bytes)
-		} else if pair.PrivateKey, err = pkcs8.ParsePKCS8PrivateKey(block.Bytes, []byte(password)); err != nil {
-			return pair, err
-		}
-	}
-	if len(pair.Certificate) == 0 {
-		return pair, errEmpty
-	}
-	return pair, nil
-}
-
-func jksPair(text []byte, password, keyPassword string) (pair tls.Certificate, err error) {
-	store := keystore.New(keystore.WithOrderedAliases())
-	if err := store.Load(bytes.NewReader(text), []byte(password)); err != nil {
-		return pair, err
-	}
-	for _, alias := range store.Aliases() {
-		if !store.IsPrivateKeyEntry(alias) {
-			continue
-		}
-		entry, err := store.GetPrivateKeyEntry(alias, []byte(keyPassword))
-		if err != nil {
-			return pair, err
-		}
-		for _, c := range entry.CertificateChain {
-			pair.Certificate = append(pair.Certificate, c.Content)
-		}
-		pair.PrivateKey, err = x509.ParsePKCS8PrivateKey(entry.PrivateKey)
-		return pair, err
-	}
-	return pair, errEmpty
-}
-
-// trustIn returns the certificates of a trust store.
-func trustIn(text []byte, password string) (all []*x509.Certificate, err error) {
-	switch {
-	case bytes.Contains(text, []byte("-----BEGIN")):
-		for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-			if c, err := x509.ParseCertificate(block.Bytes); err == nil { // what is none is passed over, as by Go
-				all = append(all, c)
-			}
-		}
-		return all, nil
-	case bytes.HasPrefix(text, jks):
-		store := keystore.New(keystore.WithOrderedAliases())
-		if err = store.Load(bytes.NewReader(text), []byte(password)); password == "" && len(store.Aliases()) > 0 {
-			err = nil // without a password, Java does not check either whether somebody changed the file
-		}
-		for _, alias := range store.Aliases() {
-			if entry, none := store.GetTrustedCertificateEntry(alias); none == nil {
-				if c, err := x509.ParseCertificate(entry.Certificate.Content); err == nil {
-					all = append(all, c)
-				}
-			}
-		}
-		return all, err
-	}
-	if all, err = pkcs12.DecodeTrustStore(text, password); err == nil {
-		return all, nil
-	}
-	_, own, chain, bad := pkcs12.DecodeChain(text, password) // a key store in its place: Java trusts what is in there, too
-	if bad != nil {
-		return nil, err
-	}
-	return append(chain, own), nil
 }

@@ -5,7 +5,9 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/pem"
+	"net"
 	"strings"
 	"testing"
 	"time"
@@ -78,6 +80,15 @@ func TestKeyStoresOfEachFormAreRead(t *testing.T) {
 		settings["ssl.keystore.password"], settings["ssl.truststore.password"] = "wrong", "wrong"
 		if _, err := newIdentity(settings, map[string]string{"/own": files[0], "/trust": files[1]}); name != "PEM" && (err == nil || strings.Contains(err.Error(), "PRIVATE")) {
 			t.Errorf("%s: with a wrong password got %v", name, err)
+		}
+	}
+}
+
+func TestIdentity_JobsSkipNamesOnlyIfGoCannotMatchThem(t *testing.T) {
+	id := Identity{Own: tls.Certificate{Leaf: &x509.Certificate{Subject: pkix.Name{CommonName: "k1.example.org"}, IPAddresses: []net.IP{{192, 0, 2, 1}}}}}
+	for host, want := range map[string]bool{"k1.example.org": true, "192.0.2.1": false, "k2.example.org": false} {
+		if got := id.unnamed(host); got != want {
+			t.Errorf("%s: got %t, want %t", host, got, want)
 		}
 	}
 }

@@ -2,13 +2,16 @@ package login
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
-	"software.sslmate.com/src/go-pkcs12"
-
+	"weir/provision/certificate"
 	"weir/provision/kafka"
+	"weir/provision/parallel"
+	"weir/provision/problem"
 	"weir/provision/remote"
 )
 
@@ -45,8 +48,60 @@ func CheckStores(ctx context.Context, r remote.Runner, settings map[string]strin
 		if !complete {
 			continue
 		}
-		if _, err := newIdentity(client, files); errors.Is(err, pkcs12.ErrIncorrectPassword) || err != nil && strings.Contains(err.Error(), "invalid digest") {
+		if _, err := newIdentity(client, files); errors.Is(err, errStorePassword) {
 			return fmt.Errorf("machine %s: listener %s: %w; nothing was changed: correct the password", r.Machine(), l.Name, err)
+		}
+	}
+	return nil
+}
+
+// StoreProblems returns the key stores and trust stores that keep the dialer from connecting, although Kafka uses them. Without
+// it they would be reported as brokers that are unreachable. Other failures are left to the connection attempt.
+func (d Dialer) StoreProblems(ctx context.Context) (problems problem.List) {
+	type result struct {
+		machine string
+		id      Identity
+		err     error
+	}
+	reported := map[[2]string]bool{}
+	add := func(machine, text string) {
+		if key := [2]string{machine, text}; !reported[key] {
+			reported[key] = true
+			problems.Add(machine, "%s", text)
+		}
+	}
+	for _, o := range []*Operator{d.Operator, d.Controllers} {
+		results := parallel.Map(o.machines, func(m Machine) result {
+			id, err := m.identity(ctx)
+			return result{m.Machine(), id, err}
+		})
+		readable := slices.ContainsFunc(results, func(r result) bool { return r.err == nil }) // one identity is enough
+		for _, r := range results {
+			if unreadable, is := errors.AsType[*StoreError](r.err); is && !readable {
+				add(r.machine, unreadable.Error()+"; "+convertStore)
+			} else if c := r.id.sha1Certificate(); c != nil {
+				add(r.machine, fmt.Sprintf("the certificate %q in %s is signed with SHA-1, which weir does not accept; reissue it with SHA-256, restart the node, and run again", c.Subject, r.id.keyFile))
+			}
+		}
+	}
+	return problems
+}
+
+// convertStore is the remedy for a store that only Java can read.
+const convertStore = "convert it with keytool -importkeystore -deststoretype PKCS12 (a PEM key: openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES), restart the node, and run again"
+
+// sha1Certificate returns the first certificate of the identity's chain whose SHA-1 signature would have to be verified, or nil.
+func (id Identity) sha1Certificate() *x509.Certificate {
+	for _, der := range id.Own.Certificate {
+		c, err := x509.ParseCertificate(der)
+		if err != nil || slices.ContainsFunc(id.trusted, c.Equal) || slices.Equal(c.RawIssuer, c.RawSubject) {
+			break
+		}
+		if certificate.SignedWithSHA1(c) {
+			return c
+		}
+		if slices.ContainsFunc(id.trusted, func(ca *x509.Certificate) bool { return slices.Equal(c.RawIssuer, ca.RawSubject) }) {
+			break
 		}
 	}
 	return nil
