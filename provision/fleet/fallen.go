@@ -88,7 +88,7 @@ func (w *fallen) or(ctx context.Context, shut error) error {
 	for _, name := range slices.Sorted(maps.Keys(w.targets)) {
 		for _, v := range w.targets[name].State.Services {
 			is, unseen := unit.Look(ctx, w.fleet.Pool.On(w.targets[name].Host), v.Unit)
-			if unseen != nil || v.Stopped || v.AtBoot {
+			if unseen != nil || v.Stopped || v.AtBoot || v.Auxiliary {
 				continue
 			}
 			if _, known := w.before[name+v.Unit]; !known {

@@ -75,7 +75,7 @@ func (c *cures) fell(ctx context.Context, name string) bool {
 	}
 	for _, v := range c.targets[name].State.Services {
 		is, err := unit.Look(ctx, c.fleet.Pool.On(c.targets[name].Host), v.Unit)
-		if err != nil || v.Stopped || v.AtBoot {
+		if err != nil || v.Stopped || v.AtBoot || v.Auxiliary {
 			continue
 		}
 		before, known := c.restarts[name+v.Unit]

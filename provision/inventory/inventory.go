@@ -120,6 +120,11 @@ type HDFS struct {
 	Home string `json:"home"`
 }
 
+// UsesTLS reports whether any listener of the cluster is encrypted.
+func (k Kafka) UsesTLS() bool {
+	return k.TLS != nil || slices.ContainsFunc(k.Listeners, func(l Listener) bool { return strings.HasSuffix(l.Protocol, "SSL") })
+}
+
 // ForClients is the address, host:port, that clients without TLS have for a broker: of one that
 // was asked by the brokers' own listener, and advertises that.
 func (k Kafka) ForClients(address string) string {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"weir/provision/address"
+	"weir/provision/kafka/storecheck"
 	"weir/provision/machine"
 	"weir/provision/remote"
 	"weir/provision/systemd"
@@ -54,18 +55,34 @@ func (p peer) renewed() (settings []string) {
 	return settings
 }
 
-// renewal copies key stores that are new, and has the running servers read them: Kafka does that when it is told the
+// renewal copies key stores that are new and valid, and has the running servers read them: Kafka does that when it is told the
 // file's name again. The setting is deleted at once, or it would hide what server.properties says.
 const renewal = `#!/bin/sh
 # Written by weir; changes by hand are undone.
-# Copies the certificates of the Kafka servers to where their user can read them, and has running servers take new ones.
-# With "copy", servers are told by the next run.
+# Validates the key stores and trust stores of the Kafka nodes, copies them to where the nodes' user can read them, and has
+# running nodes reload them. A file that is rejected never replaces its copy. With "copy", the reload is left to the next run.
 set -u
 export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin KAFKA_HEAP_OPTS=-Xmx128m
-mode=${1:-} status=0
+umask 022
+mode=${1:-} status=0 unchecked=
+mkdir -p %[2]s
+exec 9<%[2]s
+flock 9
+%[4]svalidate() { # SOURCE FILE...: puts the accepted stores below $work/accepted. Java runs only if one of the files has changed
+  if [ "$(sha256sum -- "$@" 2>&1)" = "$(cat %[2]s/validated 2>/dev/null)" ]; then return; fi
+  (umask 077; sha256sum -- "$@" >"$work/sums" 2>&1)
+  store_check refresh "$1" >"$work/findings"
+  case $? in
+  0) if [ ! -s "$work/findings" ]; then [ -d "$work/accepted" ] || mv "$work/sums" %[2]s/validated; return; fi ;;
+  %[5]d) unchecked=yes; echo 'Java has no module jdk.compiler: the stores are copied without validation' >&2; return ;;
+  esac
+  sed 's/^new./rejected: /' "$work/findings" >&2
+  [ "$mode" = copy ] || status=1
+}
 take() { # COPY FILE...
   copy=$1
   shift
+  if [ -e "$work/accepted$copy" ]; then set -- "$work/accepted$copy"; elif [ -e "$copy" ] && [ -z "$unchecked" ]; then return; fi
   mkdir -p "${copy%%/*}"
   if ! (umask 077; cat -- "$@" >"$copy.new") || [ ! -s "$copy.new" ]; then
     rm -f "$copy.new"
@@ -147,13 +164,13 @@ func (s Spec) renewAll(states map[string]machine.State) {
 	}
 	for name, state := range states {
 		s.renews(&state, servers[name])
+		state.Precheck = s.storePrecheck(servers[name])
 		states[name] = state
 	}
 }
 
 // renews does that for one machine.
 func (s Spec) renews(state *machine.State, servers []peer) {
-	script := fmt.Sprintf(renewal, s.Layout.User, storeCopies, s.Release.Link())
 	copies := map[string]bool{}
 	var tells string
 	for _, p := range servers {
@@ -169,13 +186,52 @@ func (s Spec) renews(state *machine.State, servers []peer) {
 	if len(copies) == 0 {
 		return
 	}
+	checker := machine.File{Path: s.Layout.ConfigDir + "/" + storecheck.SourceFile, Owner: "root", Group: "root", Mode: 0o644, Content: storecheck.Source()}
+	// A new password or store type changes what the copies must be, so they are refreshed before a node restarts with it.
+	inputs := append([]string{checker.Path}, s.storeSettings(*state)...)
+	watches := slices.Clone(inputs)
+	var takes string
 	for _, file := range slices.Sorted(maps.Keys(copies)) {
 		sources := strings.Split(strings.TrimPrefix(file, storeCopies), ",")
-		script += "take " + remote.QuoteAll(append([]string{file}, sources...)...) + "\n"
+		takes += "take " + remote.QuoteAll(append([]string{file}, sources...)...) + "\n"
+		inputs = append(append(inputs, file), sources...)
 		state.Requires.Files = append(state.Requires.Files, sources...)
 	}
-	program := machine.File{Path: s.Layout.ConfigDir + "/certificates.sh", Owner: "root", Group: "root", Mode: 0o755, Content: script + tells + "exit $status\n"}
+	script := fmt.Sprintf(renewal, s.Layout.User, storeCopies, s.Release.Link(), StoreChecker(s.Release.Link()).Function(), storecheck.NoCompiler) +
+		"validate " + remote.QuoteAll(inputs...) + "\n" + takes + tells + "exit $status\n"
+	program := machine.File{Path: s.Layout.ConfigDir + "/certificates.sh", Owner: "root", Group: "root", Mode: 0o755, Content: script}
 	unit := machine.File{Path: machine.UnitDir + "/" + CertificatesUnit, Owner: "root", Group: "root", Mode: 0o644, Content: fmt.Sprintf(certificatesUnit, program.Path)}
-	state.Files = append(state.Files, program, unit)
-	state.Services = slices.Insert(state.Services, 0, machine.Service{Unit: CertificatesUnit, Watches: []string{program.Path, unit.Path}})
+	state.Files = append(state.Files, checker, program, unit)
+	state.Services = slices.Insert(state.Services, 0, machine.Service{Unit: CertificatesUnit, Watches: append(watches, program.Path, unit.Path), Auxiliary: true})
+}
+
+// storeSettings returns the paths of the machine's files that determine how its nodes load their stores.
+func (s Spec) storeSettings(state machine.State) (paths []string) {
+	all := append(StoreChecker("").Units, s.ConfigFile(), s.ControllerFile(), s.secretsFile())
+	for _, f := range state.Files {
+		if slices.Contains(all, f.Path) {
+			paths = append(paths, f.Path)
+		}
+	}
+	return paths
+}
+
+// StoreChecker returns the checker for the key stores of a machine's nodes. home is the directory of their Kafka release.
+func StoreChecker(home string) storecheck.Checker {
+	return storecheck.Checker{Home: home, Copies: storeCopies, Units: []string{machine.UnitDir + "/" + Unit, machine.UnitDir + "/" + ControllerUnit}}
+}
+
+// storePrecheck returns the validation of a machine's stores, or nil if none of the nodes uses TLS.
+func (s Spec) storePrecheck(nodes []peer) *machine.Precheck {
+	usesTLS := func(p peer) bool {
+		return s.TLS != nil && p.lines[keyKey] != "" || slices.ContainsFunc(p.listeners, Listener.Encrypted)
+	}
+	if !slices.ContainsFunc(nodes, usesTLS) {
+		return nil
+	}
+	check := machine.Precheck{Script: StoreChecker(s.Release.Dir()).Precheck()}
+	if s.TLS != nil {
+		check.Guards = []string{s.keyFile(), s.trustFile()}
+	}
+	return &check
 }

@@ -100,13 +100,15 @@ func (s Step) String() string {
 	return t
 }
 
+func (s Step) auxiliary() bool { return s.service != nil && s.service.Auxiliary }
+
 // Empty says that the machine is as it should be.
 func (p Plan) Empty() bool { return len(p.Steps) == 0 }
 
 // Interrupts says that a service that is running now will be stopped or restarted.
 func (p Plan) Interrupts() bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {
-		return (s.Action == Restart || s.Action == Stop) && !s.down
+		return (s.Action == Restart || s.Action == Stop) && !s.down && !s.auxiliary()
 	})
 }
 
@@ -115,7 +117,7 @@ func (p Plan) Interrupts() bool {
 func (p Plan) Falling() (units []string) {
 	for _, s := range p.Steps {
 		switch {
-		case s.Action != Restart && s.Action != Stop:
+		case s.Action != Restart && s.Action != Stop, s.auxiliary():
 		case !s.falls:
 			return nil
 		default:
@@ -137,7 +139,7 @@ func (p Plan) Down() Plan {
 // Starts says that a service will be started, or started again.
 func (p Plan) Starts() bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {
-		return s.Kind == "service" && (s.Action == Restart || s.Action == Start)
+		return s.Kind == "service" && (s.Action == Restart || s.Action == Start) && !s.auxiliary()
 	})
 }
 

@@ -48,6 +48,8 @@ type Service struct {
 	// Trial says how new files of the service are tried before anything is stopped; nil
 	// tries nothing.
 	Trial *Trial
+	// Auxiliary marks a helper that serves no clients. Gates ignore it, and it starts and restarts without them.
+	Auxiliary bool
 }
 
 // End stops a unit, and waits until it has ended. With kill, the unit is not given time for that.

@@ -29,6 +29,8 @@ type State struct {
 
 	// Requires are conditions that are checked before anything is changed.
 	Requires Requirements
+	// Precheck validates the new files before any service is touched; nil checks nothing.
+	Precheck *Precheck
 }
 
 // Requirements lists what a machine must offer before it is changed.

@@ -61,14 +61,15 @@ func (e *TrialError) Error() string {
 
 func (e *TrialError) Unwrap() error { return e.Err }
 
-// Try tries the services that the plan starts with new files. The plan's stage must be done. It
-// stops nothing, and its error is a *TrialError where a service would not start.
+// Try runs the plan's precheck, and tries the services that the plan starts with new files. The plan's
+// stage must be done. It stops nothing, and its error is a *TrialError where a service would not start.
 func Try(ctx context.Context, r remote.Runner, p Plan) error {
-	text := tryScript(p)
-	if text == "" {
-		return nil
+	precheck, err := precheckScript(p)
+	for _, script := range []remote.Script{{Step: "try", Text: tryScript(p), Root: true}, precheck} {
+		if err == nil && script.Text != "" {
+			_, err = r.Run(ctx, script)
+		}
 	}
-	_, err := r.Run(ctx, remote.Script{Step: "try", Text: text, Root: true})
 	// A trial that was cut off says nothing about the files.
 	if ended, ok := errors.AsType[*remote.CommandError](err); ok && ended.ExitCode >= 0 && ctx.Err() == nil {
 		return &TrialError{Machine: p.Machine, Err: err}

@@ -23,7 +23,7 @@ func TestOptionsThatMakeNoSenseAreUsageErrors(t *testing.T) {
 		o    Options
 		want string
 	}{
-		{"an unknown check", Options{Only: []string{"everything"}}, `no check "everything"; there are: machines, zookeeper, brokers, listeners, access, partitions, topics, console, probe, replicas, groups, hdfs, disk, clock, limits, spark, jobs`},
+		{"an unknown check", Options{Only: []string{"everything"}}, `no check "everything"; there are: machines, zookeeper, brokers, listeners, access, keystores, partitions, topics, console, probe, replicas, groups, hdfs, disk, clock, limits, spark, jobs`},
 		{"an unknown check to skip", Options{Skip: []string{"x"}}, `no check "x"`},
 		{"nothing left", Options{Only: []string{"jobs"}, Skip: []string{"jobs"}}, "leave no check"},
 		{"a timeout in the past", Options{Timeout: -time.Second}, "-1s"},

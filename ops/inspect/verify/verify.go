@@ -81,6 +81,7 @@ const (
 	ofZooKeeper declared = "ZooKeeper"
 	ofKafka     declared = "Kafka"
 	ofSecurity  declared = "closed Kafka"
+	ofTLS       declared = "TLS listener"
 	ofHDFS      declared = "HDFS"
 	ofSpark     declared = "Spark"
 	ofJobs      declared = "job"
@@ -94,6 +95,8 @@ func (d declared) in(c inventory.Cluster) bool {
 		return c.Kafka != nil
 	case ofSecurity:
 		return c.Kafka != nil && c.Kafka.Closed()
+	case ofTLS:
+		return c.Kafka != nil && c.Kafka.UsesTLS()
 	case ofHDFS:
 		return c.HDFS != nil
 	case ofSpark:
@@ -119,6 +122,7 @@ func checks() []check {
 		{"brokers", "the declared brokers, one cluster, one controller, one version", brokersLimit, ofKafka, checkBrokers},
 		{"listeners", "advertised listeners, reached from here and from each other", listenersLimit, ofKafka, checkListeners},
 		{"access", "who has no key is refused, users are let in", accessLimit, ofSecurity, checkAccess},
+		{"keystores", "every node could restart with its key stores", keyStoresLimit, ofTLS, checkKeyStores},
 		{"partitions", "leaders and replicas, internal topics too", partitionsLimit, ofKafka, checkPartitions},
 		{Topics, "topics as declared, preferred leaders", topicsLimit, ofKafka, checkTopics},
 		{"console", "console round trip between two machines", consoleLimit, ofKafka, checkConsole},

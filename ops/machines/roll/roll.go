@@ -283,6 +283,9 @@ type Observers struct {
 // Run carries out a plan. It stops at the first server that does not come back,
 // and before the next one.
 func Run(ctx context.Context, f *fleet.Fleet, s *connect.Session, p Plan, o Options, tell Observers) error {
+	if err := checkKeyStores(ctx, s, p); err != nil {
+		return err
+	}
 	for _, part := range p.Parts { // before the first restart: a kill may come any time
 		tell.Began(part.began)
 	}

@@ -43,7 +43,7 @@ const startLimit = 2 * time.Minute
 // StartClosed starts a broker that ends with the test. Go and Java must be installed.
 func StartClosed(t *testing.T) ClosedBroker {
 	t.Helper()
-	dir, ports, software := t.TempDir(), freePorts(t), software(t)
+	dir, ports, software := t.TempDir(), freePorts(t), Software(t, "4.4.0")
 	authority, err := certificate.NewAuthority("test", time.Now())
 	must(t, err)
 	own, err := authority.Issue("127.0.0.1", time.Now())
@@ -113,8 +113,8 @@ func (c ClosedBroker) answers(t *testing.T, log string) {
 	}
 }
 
-// software returns a directory with Kafka's files.
-func software(t *testing.T) string {
+// Software returns a directory with the files of a Kafka release.
+func Software(t *testing.T, version string) string {
 	t.Helper()
 	root, err := filepath.Abs(".")
 	must(t, err)
@@ -124,7 +124,7 @@ func software(t *testing.T) string {
 		}
 		root = filepath.Dir(root)
 	}
-	return run(t, "go", "run", root+"/provision/release/linked", "kafka", "4.4.0")
+	return run(t, "go", "run", root+"/provision/release/linked", "kafka", version)
 }
 
 func freePorts(t *testing.T) (ports [3]int) {
