@@ -187,7 +187,7 @@ func (s Spec) renews(state *machine.State, servers []peer) {
 		return
 	}
 	checker := machine.File{Path: s.Layout.ConfigDir + "/" + storecheck.SourceFile, Owner: "root", Group: "root", Mode: 0o644, Content: storecheck.Source()}
-	// A new password or store type changes what the copies must be, so they are refreshed before a node restarts with it.
+	// A new password or store type changes the content of the copies, so they are refreshed before a node restarts with it.
 	inputs := append([]string{checker.Path}, s.storeSettings(*state)...)
 	watches := slices.Clone(inputs)
 	var takes string
@@ -229,7 +229,7 @@ func (s Spec) storePrecheck(nodes []peer) *machine.Precheck {
 	if !slices.ContainsFunc(nodes, usesTLS) {
 		return nil
 	}
-	check := machine.Precheck{Script: StoreChecker(s.Release.Dir()).Precheck()}
+	check := machine.Precheck{Script: StoreChecker("").Precheck()}
 	if s.TLS != nil {
 		check.Guards = []string{s.keyFile(), s.trustFile()}
 	}

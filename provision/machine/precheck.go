@@ -13,8 +13,8 @@ import (
 type Precheck struct {
 	// Guards are the paths of files that a running service reloads, so that no restart would test them.
 	Guards []string
-	// Script finds the new files below the directory $staged, at their own paths. To refuse the plan, it prints the reason to
-	// standard error and exits with a status other than 0.
+	// Script finds the new files below the directory $staged, at their own paths, and the release that is to run in $release.
+	// To refuse the plan, it prints the reason to standard error and exits with a status other than 0.
 	Script string
 }
 
@@ -47,7 +47,11 @@ func precheckScript(p Plan) (remote.Script, error) {
 			return remote.Script{}, err
 		}
 	}
-	return remote.Script{Step: "check the new files", Text: stageFiles + "(\n" + check.Script + ")\n", Root: true, Stdin: &files}, w.Close()
+	release := ""
+	if len(p.desired.Releases) > 0 {
+		release = p.desired.Releases[0].Dir()
+	}
+	return remote.Script{Step: "check the new files", Text: stageFiles + "release=" + remote.Quote(release) + "\n(\n" + check.Script + ")\n", Root: true, Stdin: &files}, w.Close()
 }
 
 func (c *Precheck) guards(s Step) bool {

@@ -43,12 +43,31 @@ final class Node {
     });
   }
 
-  /** Returns the TLS listeners that a node serves or connects to, or none if the machine does not have the unit. */
-  static List<Listener> listeners(String unit, Path staged, String copies) throws IOException {
-    return Files.exists(resolve(staged, unit)) ? new Node(unit, staged, copies).listeners() : List.of();
+  /** Returns the nodes of the units that the machine has. Files under staged, which may be null, override the files on disk. */
+  static List<Node> read(List<String> units, Path staged, String copies) throws IOException {
+    List<Node> all = new ArrayList<>();
+    for (String unit : units) {
+      if (Files.exists(resolve(staged, unit))) {
+        all.add(new Node(unit, staged, copies));
+      }
+    }
+    return all;
   }
 
-  private List<Listener> listeners() {
+  /** Returns every store that is a copy, as a file to pass on unchanged. Plugins and OAuth have stores that no listener loads. */
+  List<Store> allCopies() {
+    List<Store> all = new ArrayList<>();
+    for (String key : properties.stringPropertyNames()) {
+      Store store = new Store(this, Map.of("ssl.keystore.location", get(key, ""), "ssl.truststore.location", get(key, "")), key.contains("keystore"));
+      if (store.isCopy()) {
+        all.add(store);
+      }
+    }
+    return all;
+  }
+
+  /** Returns the TLS listeners that the node serves or connects to. */
+  List<Listener> listeners() {
     AbstractConfig config = new AbstractConfig(new ConfigDef().withClientSslSupport(), properties, false);
     Map<String, String> protocols = pairs("listener.security.protocol.map", ":");
     Map<String, String> served = pairs("listeners", "://");

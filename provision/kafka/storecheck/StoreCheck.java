@@ -47,9 +47,10 @@ public final class StoreCheck {
   }
 
   private void plan() throws Exception {
-    List<Listener> next = listeners(work.resolve("staged"));
+    List<Node> nodes = Node.read(units, work.resolve("staged"), copies);
+    List<Listener> next = listeners(nodes);
     Set<String> causes = new TreeSet<>();
-    next = using(next, candidates(next, causes));
+    next = using(next, candidates(nodes, next, causes));
     if (causes.isEmpty()) {
       causes.addAll(fatal(next));
     }
@@ -60,9 +61,10 @@ public final class StoreCheck {
   }
 
   private void verify() throws Exception {
-    List<Listener> installed = listeners(null);
+    List<Node> nodes = Node.read(units, null, copies);
+    List<Listener> installed = listeners(nodes);
     Set<String> rejected = new TreeSet<>();
-    Map<String, Path> renewed = candidates(installed, rejected);
+    Map<String, Path> renewed = candidates(nodes, installed, rejected);
     installed = using(installed, takeFirstCopies(renewed));
     report("installed", fatal(installed));
     if (!renewed.isEmpty()) {
@@ -76,9 +78,10 @@ public final class StoreCheck {
    * that it signed, this run takes the trust store and the next run the key store.
    */
   private void refresh() throws Exception {
-    List<Listener> installed = listeners(null);
+    List<Node> nodes = Node.read(units, null, copies);
+    List<Listener> installed = listeners(nodes);
     Set<String> rejected = new TreeSet<>();
-    Map<String, Path> renewed = candidates(installed, rejected);
+    Map<String, Path> renewed = candidates(nodes, installed, rejected);
     Map<String, Path> accepted = takeFirstCopies(renewed);
     installed = using(installed, accepted);
     Set<String> causes = renewed.isEmpty() ? Set.of() : regressions(installed, using(installed, renewed));
@@ -99,26 +102,24 @@ public final class StoreCheck {
     report("new", rejected);
   }
 
-  /** Returns the TLS listeners of all nodes. Files under staged, which may be null, take the place of those on disk. */
-  private List<Listener> listeners(Path staged) throws IOException {
+  private static List<Listener> listeners(List<Node> nodes) {
     List<Listener> all = new ArrayList<>();
-    for (String unit : units) {
-      all.addAll(Node.listeners(unit, staged, copies));
-    }
+    nodes.forEach(node -> all.addAll(node.listeners()));
     return all;
   }
 
   private List<Listener> installedIfReadable() {
     try {
-      return listeners(null);
+      return listeners(Node.read(units, null, copies));
     } catch (IOException | RuntimeException e) {
       return List.of(); // the plan is about to rewrite the damaged configuration
     }
   }
 
   /** Converts the source files of each copy, and returns the results that differ from the copy, by the path of the copy. */
-  private Map<String, Path> candidates(List<Listener> listeners, Set<String> rejected) throws IOException {
+  private Map<String, Path> candidates(List<Node> nodes, List<Listener> listeners, Set<String> rejected) throws IOException {
     Map<String, Store> stores = new TreeMap<>();
+    nodes.forEach(node -> node.allCopies().forEach(store -> stores.put(store.location, store)));
     listeners.forEach(l -> stores.put(l.trust.location, l.trust));
     listeners.forEach(l -> stores.put(l.key.location, l.key)); // a file that is both is converted as a key store
     Map<String, Path> changed = new TreeMap<>();

@@ -55,7 +55,7 @@ type Checker struct {
 	Home string
 	// Copies is the directory in which weir keeps copies of the user's own stores.
 	Copies string
-	// Units are the paths of the nodes' unit files. Those that a machine does not have are ignored.
+	// Units are the paths of the nodes' unit files. A file that the machine does not have is ignored.
 	Units []string
 }
 
@@ -84,24 +84,27 @@ store_check() { # MODE SOURCE: prints the findings, and fails only if it could n
 
 // Function returns shell code that creates the private directory $work, and defines store_check MODE SOURCE-FILE. StoreCheck.java
 // describes the modes and the output.
-func (c Checker) Function() string {
+func (c Checker) Function() string { return c.function(remote.Quote(c.Home)) }
+
+// function takes the directory of the release as a shell word.
+func (c Checker) function(home string) string {
 	var names []string
 	for _, unit := range c.Units {
 		names = append(names, path.Base(unit))
 	}
-	return fmt.Sprintf(function, CacheDir, remote.Quote(c.Home), remote.QuoteAll(names...), remote.Quote(c.Copies), remote.QuoteAll(c.Units...), NoCompiler)
+	return fmt.Sprintf(function, CacheDir, home, remote.QuoteAll(names...), remote.Quote(c.Copies), remote.QuoteAll(c.Units...), NoCompiler)
 }
 
 // script brings its own source, so that it also works on a machine that an earlier version of weir set up.
-func (c Checker) script(mode string) string {
-	return "export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\numask 022\n" + c.Function() +
+func (c Checker) script(mode, home string) string {
+	return "export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\numask 022\n" + c.function(home) +
 		fmt.Sprintf("cat >\"$work/%[1]s\" <<'END_OF_SOURCE'\n%[2]sEND_OF_SOURCE\ncheck() { store_check %[3]s \"$work/%[1]s\"; }\n", SourceFile, Source(), mode)
 }
 
-// Precheck returns the script of a [machine.Precheck]. It refuses only for a finding: if the checker itself fails, the gates
-// still protect the cluster, and verify reports the failure.
+// Precheck returns the script of a [machine.Precheck], which uses the plan's release instead of Home. It refuses only for a
+// finding: if the checker itself fails, the gates still protect the cluster, and verify reports the failure.
 func (c Checker) Precheck() string {
-	return c.script("plan") + `ln -s "$staged" "$work/staged"
+	return c.script("plan", `"$release"`) + `ln -s "$staged" "$work/staged"
 check >"$work/findings" || exit 0
 [ -s "$work/findings" ] || exit 0
 cut -f2- "$work/findings" | head -n 10 | cut -c1-1000 >&2
@@ -125,7 +128,7 @@ const maxReportBytes = 256 << 10
 
 // Verify checks that the machine's nodes could restart with the files that are on disk now. It changes none of them.
 func (c Checker) Verify(ctx context.Context, r remote.Runner) (report Report, err error) {
-	text := c.script("verify") + fmt.Sprintf("check || { [ $? = %d ] && echo unsupported; } || exit 1\necho end\n", NoCompiler)
+	text := c.script("verify", remote.Quote(c.Home)) + fmt.Sprintf("check || { [ $? = %d ] && echo unsupported; } || exit 1\necho end\n", NoCompiler)
 	result, err := r.Run(ctx, remote.Script{Step: "check key stores", Text: text, Root: true, Limit: maxReportBytes})
 	if err != nil {
 		return report, err

@@ -37,7 +37,7 @@ rewrite() { name=$1; shift; openssl "$@" -in $name.key -out rewritten; mv rewrit
 [ -e root.crt ] || { ca root; ca other; cp root.crt trust.pem; issue peer; }
 `
 
-// host runs a machine's scripts on this computer, with the real Kafka jars and with its system directories below dir.
+// host runs a machine's scripts locally, with the real Kafka jars and with its system directories below dir.
 type host struct {
 	*testing.T
 	dir   string
@@ -170,7 +170,7 @@ func (h *host) precheck() string {
 	return ""
 }
 
-// want checks that the output has all parts, or is empty if there are none.
+// want checks that the output has all parts, or that it is empty if no part is given.
 func (h *host) want(output string, parts ...string) {
 	h.Helper()
 	if len(parts) == 0 && output != "" {
@@ -203,10 +203,12 @@ func convertsKeys(h *host) {
 		}
 		first, renewal = first+"issue "+name+"\n", renewal+"(n="+name+"; "+forms[name]+")\n"
 	}
-	h.shell(first)
+	h.spec.Config["remote.log.metadata.common.client.ssl.truststore.location"] = h.dir + "/plugin.jks"
+	h.shell(first + "echo first >plugin.jks")
 	h.install()
-	h.shell(renewal)
+	h.shell(renewal + "echo renewed >plugin.jks")
 	h.want(h.renew())
+	h.want(h.copyOf(h.dir+"/plugin.jks"), "renewed")
 	for name := range forms {
 		source, err := os.ReadFile(h.dir + "/" + name + ".crt")
 		h.must(err)
