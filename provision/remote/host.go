@@ -94,12 +94,12 @@ func Reason(err error) string {
 	var found []string
 	longest := time.Duration(0)
 	roots(err, func(root error) {
-		if late, is := root.(*timeout.Error); is {
+		if late, is := timeoutOf(root); is {
 			longest = max(longest, late.After)
 		}
 	})
 	roots(err, func(root error) {
-		if late, is := root.(*timeout.Error); is && late.After < longest {
+		if late, is := timeoutOf(root); is && late.After < longest {
 			return
 		}
 		if text := rootText(root); !slices.Contains(found, text) {
@@ -111,6 +111,15 @@ func Reason(err error) string {
 		found = slices.DeleteFunc(found, func(text string) bool { return text == cancelled })
 	}
 	return strings.Join(found, ", ")
+}
+
+// timeoutOf returns the timeout that a root cause stands for, also if it is an SSH connection's.
+func timeoutOf(root error) (*timeout.Error, bool) {
+	if unreachable, ok := root.(*UnreachableError); ok {
+		return errors.AsType[*timeout.Error](unreachable.Err)
+	}
+	late, ok := root.(*timeout.Error)
+	return late, ok
 }
 
 // AllRefused says that the connection was refused on every way.

@@ -38,6 +38,8 @@ func TestAReasonIsSaidOnce(t *testing.T) {
 		{"a time that is over, however it is told", errors.Join(context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT), "no answer in time"},
 		{"two ways that took too long", errors.Join(timeout.Late(context.Background(), time.Second), timeout.Late(context.Background(), 3*time.Second)),
 			"no answer within 3s; to wait longer: --slow 3, or WEIR_SLOW=3"},
+		{"a direct dial and an SSH connection that timed out", errors.Join(timeout.Late(context.Background(), time.Second), &UnreachableError{Err: timeout.Late(context.Background(), 3*time.Second)}),
+			"no answer within 3s; to wait longer: --slow 3, or WEIR_SLOW=3"},
 		{"the others were only cancelled", errors.Join(context.Canceled, off("a")), "no route to host"},
 		{"all were cancelled", context.Canceled, "context canceled"},
 		{"a refusal of the machine's in its own words", &ConnectError{Err: &AuthError{User: "anna", Err: errors.New("ssh: no")}},
