@@ -73,11 +73,12 @@ func (d diagnosed) awaitLeader(t *testing.T, old int) int {
 	return status.Kafka.Controller
 }
 
-// failover drops the packets between the active controller and the given addresses, or all addresses.
+// failover drops the packets between the active controller and the given machines, or all hosts.
 // It returns the new leader.
 func (d diagnosed) failover(t *testing.T, peers ...string) int {
 	t.Helper()
 	old := d.awaitLeader(t, -1)
+	peers = slices.DeleteFunc(slices.Clone(peers), func(address string) bool { return address == d.machines[old].Address })
 	if err := d.machines[old].Cut(t.Context(), peers...); err != nil {
 		t.Fatal(err)
 	}
@@ -87,6 +88,10 @@ func (d diagnosed) failover(t *testing.T, peers ...string) int {
 	if took := time.Since(cut); took > failoverLimit {
 		t.Errorf("status named the new leader after %s, want at most %s", took, failoverLimit)
 	}
+	eventually(t, "status reports the broker that is cut off", func() bool {
+		r, _ := d.ops(t.Context(), "status", "--stack", diagnosedStack) // retried on failure
+		return strings.Contains(r.stdout, fmt.Sprintf("broker %d on %s", old, d.machines[old].Name))
+	})
 	doctor := d.run(t, 10, "doctor")
 	wantAll(t, doctor, fmt.Sprintf("node %d is the active controller", leader))
 	wantNone(t, doctor+d.run(t, 10, "verify", "--only", "machines,brokers"), kafkacluster.NoLeader, "is unknown", "broker -1", "ops up", "start their")
@@ -140,9 +145,10 @@ func TestSoakDiagnosis(t *testing.T) {
 	})
 	t.Run("crash loop during up", func(t *testing.T) {
 		d.awaitLeader(t, -1)
-		const dropIn = "/run/systemd/system/" + exporterUnit + ".d"
-		on(t, d.machines[monitored], "mkdir "+dropIn+" && printf '[Service]\\nExecStartPre=\\n' >"+dropIn+"/private.conf && "+
-			"mount --make-rprivate / && systemctl daemon-reload && systemctl restart "+exporterUnit)
+		// Without nsenter the unit cannot share /run, and the exporter crashes for lack of credentials.
+		on(t, d.machines[monitored], "mv /usr/bin/nsenter /root && mount --make-rprivate / && systemctl restart "+exporterUnit)
+		undo(t, d.machines[monitored], "mv /root/nsenter /usr/bin")
+		wantAll(t, d.run(t, 10, "verify", "--only", "machines", "--exit-when-healthy", "--interval", "1s", "--timeout", "20s"), exporterUnit)
 		d.declare(t, "{name: orders, partitions: 3}, {name: added, partitions: 1}")
 		out := d.run(t, 10, "up", "--yes")
 		wantAll(t, out, exporterUnit, "most alerts cannot fire")
