@@ -78,6 +78,8 @@ func paragraphs(message string) []string {
 		case strings.TrimSpace(line) == "":
 		case len(all) > 0 && strings.HasPrefix(line, " "):
 			all[len(all)-1] += "\n  " + line // below the one that it belongs to
+		case len(all) > 0 && strings.HasPrefix(line, "hint: "): // sorting must not separate it from its error
+			all[len(all)-1] += "\n  " + line
 		default:
 			all = append(all, line)
 		}

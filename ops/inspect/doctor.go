@@ -78,6 +78,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	defer s.Close() //nolint:errcheck // it was only asked
 	r.Machines(ctx, s, explain)
 	reached := r.Conclude().Well
+	r.LostQuorum(ctx, s)
 	r.Cluster(ctx, s)
 	if reached { // else it would say the same once more
 		found := status.Collect(ctx, s)

@@ -10,6 +10,7 @@ import (
 	"weir/ops/app"
 	"weir/ops/inspect"
 	"weir/ops/machines"
+	"weir/ops/quorum"
 	"weir/ops/stacks"
 	"weir/ops/tests"
 	"weir/ops/topics"
@@ -29,7 +30,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 		commands []*cobra.Command
 	}{
 		{"Stack files", stacks.Commands(a)},
-		{"Changes to the cluster", up.Commands(a)},
+		{"Changes to the cluster", append(up.Commands(a), quorum.Commands(a)...)},
 		{"State of the cluster", inspect.Commands(a)},
 		{"Topics, groups, records and settings", topics.Commands(a)},
 		{"Users and their rights", access.Commands(a)},

@@ -16,7 +16,7 @@ var mentioned = regexp.MustCompile(`(?:\bbin/)?\bops ([a-z][a-z -]*[a-z])(?:[^;:
 
 // Commands that take a stack. Those of the first list take an inventory file too.
 var (
-	aboutMachines = []string{"status", "verify", "topic", "balance", "group", "config", "acl", "describe", "console", "roll", "logs", "ssh", "exec", "job", "bench", "top", "open", "fault"}
+	aboutMachines = []string{"status", "verify", "topic", "balance", "group", "config", "acl", "describe", "console", "roll", "logs", "ssh", "exec", "job", "bench", "top", "open", "fault", "quorum"}
 	aboutStacks   = []string{"up", "preview", "drift", "refresh", "down", "user", "migrate", "runs", "env", "secret", "adopt", "recover", "preflight", "doctor", "support-bundle", "inventory", "certificate", "state"}
 )
 

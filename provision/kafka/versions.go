@@ -70,6 +70,8 @@ const (
 	OAuthAllowList
 	// OAuthClaims: a listener that validates tokens with a JWKS requires an expected issuer and audience (4.4).
 	OAuthClaims
+	// QuorumRecovery marks the versions on which package recovery is tested. It writes to their metadata log.
+	QuorumRecovery
 	// CordonedLogDirs: log directories can be closed to new replicas (KIP-1066, 4.3), once metadata.version is CordonLevel.
 	CordonedLogDirs
 )
@@ -138,7 +140,7 @@ const (
 	features0_8 = ZooKeeperMode
 	features3_9 = ZooKeeperMode | KRaftMode | Listeners | NamedListeners | BrokerClients | Compaction |
 		AdminProtocol | Transactions | IncrementalConfig | ElectLeaders | TopicDeletion | CappedMinISR | Racks
-	features4_3 = features3_9&^ZooKeeperMode | MovedTools | ClusterMinISR | ListedToMetadata | MovableControllers | OAuthAllowList | CordonedLogDirs
+	features4_3 = features3_9&^ZooKeeperMode | MovedTools | ClusterMinISR | ListedToMetadata | MovableControllers | OAuthAllowList | CordonedLogDirs | QuorumRecovery
 	features4_4 = features4_3 | HostNetworks | OAuthClaims
 )
 

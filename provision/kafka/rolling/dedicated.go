@@ -1,6 +1,7 @@
 package rolling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -174,13 +175,38 @@ func (s Dedicated) MayStart(ctx context.Context, starts []rollout.Start) (later 
 	if err != nil || !all.Begun {
 		return nil, err
 	}
-	if err := s.mayForget(ctx, slices.Concat(brokers, controllers), starts); err != nil || len(s.serving(starts)) == 0 {
+	if err := s.mayForget(ctx, slices.Concat(brokers, controllers), starts); err != nil {
 		return nil, err
+	}
+	if slices.ContainsFunc(controllers, func(d storage.MetadataDir) bool { return d.Restored }) {
+		return s.stoppedBrokers(starts), nil // their data can be checked only once the restored controller runs
+	}
+	majority := func() (bool, error) { return s.Quorum.nodes().CheckMajority(controllers) }
+	if _, lacking := majority(); lacking != nil {
+		// With a leader, the quorum is growing or has been recovered.
+		if _, err := s.Quorum.Admin.View(ctx); err != nil {
+			if err := s.checkMajority(starts, majority); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if len(s.serving(starts)) == 0 {
+		return nil, nil
 	}
 	if err := s.mayUpgrade(ctx); err != nil {
 		return nil, err
 	}
-	return s.mayReturn(ctx, s.serving(starts), storage.Unformatted(brokers), func() (bool, error) { return s.Quorum.nodes().CheckMajority(controllers) })
+	return s.mayReturn(ctx, s.serving(starts), storage.Unformatted(brokers), majority)
+}
+
+// stoppedBrokers returns the machines among starts whose broker is not running.
+func (s Dedicated) stoppedBrokers(starts []rollout.Start) (machines []string) {
+	for _, start := range s.serving(starts) {
+		if !start.Runs {
+			machines = append(machines, start.Machine)
+		}
+	}
+	return machines
 }
 
 // held judges what the machines hold.
@@ -191,8 +217,8 @@ func (s Dedicated) held(ctx context.Context, starts ...rollout.Start) (f storage
 	if brokers, err = s.nodes().Dirs(ctx, starts...); err != nil {
 		return f, nil, nil, &rollout.UnansweredError{Err: err}
 	}
-	if f, err = s.Quorum.nodes().Form(controllers); err == nil && !f.Begun {
-		err = s.Quorum.mayBegin(ctx)
+	if f, err = s.Quorum.nodes().Form(controllers); !f.Begun {
+		err = cmp.Or(s.Quorum.mayBegin(ctx), storage.CheckControllersLost(controllers, brokers), err)
 	}
 	if err != nil {
 		return f, nil, nil, err

@@ -1,12 +1,20 @@
 package rolling
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"weir/provision/health"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/kafkatest"
+	"weir/provision/kafka/storage"
+	"weir/provision/remote/remotetest"
 	"weir/provision/rollout"
 )
 
@@ -60,8 +68,8 @@ func TestDataOfADeletedClusterIsNamedAtOnce(t *testing.T) {
 			}
 			if text := fmt.Sprint(err) + said; c.refused || c.warned {
 				for _, part := range []string{
-					"is on m3 alone, in /var/lib/weir/kafka; m1, m2: none",
-					"as root on m3: systemctl stop weir-kafka.service && mv -T /var/lib/weir/kafka /var/lib/weir/kafka.old && rm -f /etc/weir/kafka/server.properties",
+					"is only on m3, in /var/lib/weir/kafka\nhint: bring back the disks of m1, m2",
+					"bin/ops quorum recover --lost m1 --lost m2 --dry-run",
 				} {
 					if !strings.Contains(text, part) {
 						t.Errorf("got %q, want %q in it", text, part)
@@ -73,4 +81,45 @@ func TestDataOfADeletedClusterIsNamedAtOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The brokers have their data, so only the controllers show that the quorum is lost.
+func TestDedicatedMayStart_PointsToQuorumRecovery(t *testing.T) {
+	s := kafkatest.Dedicated().WithDefaults()
+	dir, own := s.Layout.DataDir, storage.ControllerDisk(s, nil).Dir
+	const id = "IXGgHbwnR6K2_FnNpOhgJA"
+	for _, c := range []struct{ name, survivor, want string }{
+		{"one controller survives", "installed\n", "ops quorum recover --lost m4 --lost m5"},
+		{"a recovery is unfinished", "installed\nrecovering\tm4 m5\n", "resume it with bin/ops quorum recover --lost m4 --lost m5"},
+		{"the metadata was restored to a reinstalled machine", "restored\n", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			got := ""
+			admin, err := cluster.NewAdmin(nil, kafka.Assume(kafka.Newest).In(kafka.KRaft), refusingDialer{}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			roll := Roll{Admin: admin, Brokers: map[string]int32{}, Disks: map[string]storage.Disk{}, Warn: func(_ string, f health.Findings) { got += f.Err().Error() }}
+			for _, name := range []string{"m1", "m2", "m3", "m4", "m5"} {
+				controller := "installed\n"
+				if name == "m1" {
+					controller = holdingOf(own, id, 3001, "records\t"+own+"\n"+c.survivor)
+				}
+				m := remotetest.New(name).On(remotetest.Contains("set -f -- "+own), remotetest.Stdout(controller))
+				roll.Disks[name] = storage.Disk{Machine: m, Dir: dir}
+			}
+			if _, err := NewDedicated(s, roll, nil).MayStart(t.Context(), []rollout.Start{{Machine: "m4"}, {Machine: "m5"}}); err != nil {
+				got += err.Error()
+			}
+			if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+type refusingDialer struct{}
+
+func (refusingDialer) DialContext(context.Context, string, string) (net.Conn, error) {
+	return nil, syscall.ECONNREFUSED
 }

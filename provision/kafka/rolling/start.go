@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"weir/provision/health"
 	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
 	"weir/provision/kafka/loss"
+	"weir/provision/kafka/storage"
 	"weir/provision/rollout"
 	"weir/provision/unit"
 )
@@ -79,13 +79,22 @@ func (r Roll) mayReturn(ctx context.Context, starts []rollout.Start, bare []stri
 	if _, unanswered := errors.AsType[*rollout.UnansweredError](err); !unanswered {
 		return later, err
 	}
-	switch sure, lacking := majority(); {
-	case sure:
-		return nil, lacking
-	case lacking != nil && r.Warn != nil:
-		r.Warn(starts[0].Machine, health.Findings{{Subject: "cluster metadata", Found: lacking.Error()}})
+	if err := r.checkMajority(starts, majority); err != nil {
+		return nil, err
 	}
 	return postponed(err, starts, bare, func() bool { return r.othersRun(ctx, starts) })
+}
+
+// checkMajority returns an error if the controllers certainly lack a majority, and warns if they may.
+func (r Roll) checkMajority(starts []rollout.Start, majority func() (sure bool, err error)) error {
+	sure, err := majority()
+	if sure {
+		return err
+	}
+	if err != nil && r.Warn != nil {
+		r.Warn(starts[0].Machine, health.Findings{{Subject: "cluster metadata", Found: err.Error()}})
+	}
+	return nil
 }
 
 // postponed returns the brokers that wait, as they lack their data, for others that start with theirs, or are about to
@@ -103,7 +112,7 @@ func postponed(unanswered error, starts []rollout.Start, bare []string, othersRu
 	case len(later) < len(starts) || silent && othersRun():
 		return later, nil
 	case !silent:
-		unanswered = fmt.Errorf("%w; a majority of the cluster's controllers must have their data: put back that of %s, or of a machine that is off", unanswered, strings.Join(later, " or "))
+		unanswered = fmt.Errorf("%w; a majority of the cluster's controllers must have their data\nhint: start any machine that is off, or %s", unanswered, storage.LostQuorumHint(later))
 	}
 	return nil, unanswered
 }
@@ -164,7 +173,7 @@ func (r Roll) MayStop(ctx context.Context, machine string, runs bool) error {
 }
 
 // errNoMetadata keeps a cluster from being begun anew while the machines with its metadata may be off.
-var errNoMetadata = errors.New("no machine that answers has the cluster's metadata: nothing was formatted; start those that are off")
+var errNoMetadata = errors.New("no reachable machine has the cluster's metadata: nothing was formatted\nhint: start the machines that are off; if they are lost for good, see " + storage.RecoveryManual)
 
 // mayStartSparing fails, too, where the machines that are left alone may be the only ones with the metadata.
 func (r Roll) mayStartSparing(ctx context.Context, starts []rollout.Start) ([]string, error) {

@@ -50,7 +50,7 @@ func TestBrokersWithTheirDataStartFirstWhereTheStateIsNotTold(t *testing.T) {
 		want   string
 	}{
 		{"one has its data, and gives the majority back", leaderless, starts, nil, true, []string{"m4"}, ""},
-		{"none has", leaderless, starts, []string{"m2"}, true, nil, "put back that of m2 or m4"},
+		{"none has", leaderless, starts, []string{"m2"}, true, nil, "bring back the disks of m2, m4"},
 		{"none has, and another broker is about to answer", silent, starts, []string{"m2"}, true, []string{"m2", "m4"}, ""},
 		{"none has, and no other runs", silent, starts, []string{"m2"}, false, nil, "refused"},
 	} {

@@ -37,7 +37,7 @@ func formed(nodes []MetadataDir, began func(cluster string) bool) (Formation, er
 	var lost []string
 	holders := map[string][]MetadataDir{} // by cluster
 	for _, n := range nodes {
-		errs = append(errs, n.foreign())
+		errs = append(errs, n.Check(), n.checkNoRecovery())
 		f.Begun = f.Begun || n.Records
 		if cluster := cmp.Or(n.Cluster, n.leaves); cluster != "" {
 			if holders[cluster] == nil {
@@ -56,7 +56,7 @@ func formed(nodes []MetadataDir, began func(cluster string) bool) (Formation, er
 	case len(holders) > 1:
 		errs = append(errs, differ(holders))
 	case !f.Begun && len(lost) > 0:
-		errs = append(errs, fmt.Errorf("no machine has the cluster's metadata, and %s had it: nothing was formatted; mount the disks again; to start over and lose all topics: ops down, then ops up", strings.Join(lost, ", ")))
+		errs = append(errs, fmt.Errorf("no machine has the cluster's metadata, and %s had it: nothing was formatted\nhint: mount the disks again; if they are lost for good, see %s", strings.Join(lost, ", "), RecoveryManual))
 	case !f.Begun && len(f.Unformatted) > 0 && f.Cluster != "" && !began(f.Cluster):
 		errs = append(errs, fmt.Errorf("cluster %s was begun with other machines, or addresses, and not finished: set them back, and change them once it runs", f.Cluster))
 	}
@@ -66,22 +66,16 @@ func formed(nodes []MetadataDir, began func(cluster string) bool) (Formation, er
 // differ returns the error for machines with data of different clusters, as where a server
 // was used before.
 func differ(holders map[string][]MetadataDir) error {
-	var all, commands []string
+	var all []string
 	for id, nodes := range holders {
-		var machines []string
+		var places []string
 		for _, n := range nodes {
-			machines = append(machines, n.Machine)
-			commands = append(commands, n.moveCommand())
+			places = append(places, n.Machine+":"+n.data)
 		}
-		has := " has that of "
-		if len(machines) > 1 {
-			has = " have that of "
-		}
-		all = append(all, strings.Join(machines, " and ")+has+id)
+		all = append(all, id+" in "+strings.Join(places, " and "))
 	}
 	slices.Sort(all)
-	return fmt.Errorf("the machines hold data of different clusters: %s; nothing was formatted; on each machine whose data is no longer needed, as root: %s (where a disk is mounted there, mount an empty one instead)",
-		strings.Join(all, ", "), strings.Join(slices.Compact(slices.Sorted(slices.Values(commands))), ", or "))
+	return fmt.Errorf("the machines hold data of different clusters (%s); nothing was formatted\nhint: check the addresses and the mounted disks; %s", strings.Join(all, ", "), foreignDataHint)
 }
 
 // newCluster chooses the id of a cluster that begins with these voters. Its last bytes
@@ -147,7 +141,7 @@ func Unformatted(nodes []MetadataDir) (bare []string) {
 func (f Formation) CheckBrokers(brokers []MetadataDir) error {
 	var errs []error
 	for _, b := range brokers {
-		err := b.foreign()
+		err := b.Check()
 		if is := cmp.Or(b.Cluster, b.leaves); err == nil && is != "" && is != f.Cluster {
 			err = fmt.Errorf("machine %s: its broker has data of cluster %s, and %s: nothing was formatted; mount the controllers' disks again, or name the machines that have them", b.Machine, is, f.whose())
 		}

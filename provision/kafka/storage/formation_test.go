@@ -39,9 +39,9 @@ func TestWhoIsFormatted(t *testing.T) {
 		{"a disk that was lost", []MetadataDir{has("a", "X", true), has("b", "X", true), lost("c")}, voters, Formation{Cluster: "X", Begun: true, Unformatted: []string{"c"}}, ""},
 		{"all are to have other directories", []MetadataDir{moves("a"), moves("b"), moves("c")}, voters, Formation{Cluster: "X", Begun: true, Unformatted: []string{"a", "b", "c"}}, ""},
 		{"all disks that were lost", []MetadataDir{lost("a"), lost("b"), lost("c")}, voters, Formation{Unformatted: []string{"a", "b", "c"}}, "mount the disks"},
-		{"two clusters", []MetadataDir{has("a", "X", true), has("b", "Y", true)}, voters, Formation{Begun: true, Cluster: "Y"}, "a has that of X, b has that of Y"},
+		{"two clusters", []MetadataDir{has("a", "X", true), has("b", "Y", true)}, voters, Formation{Begun: true, Cluster: "Y"}, "X in a:/srv/kafka, Y in b:/srv/kafka"},
 		{"a reused server", []MetadataDir{has("a", "X", true), has("b", "X", true), has("c", "Y", true)}, voters, Formation{Begun: true, Cluster: "Y"},
-			"a and b have that of X, c has that of Y; nothing was formatted; on each machine whose data is no longer needed, as root: mv -T /srv/kafka /srv/kafka.old ("},
+			"(X in a:/srv/kafka and b:/srv/kafka, Y in c:/srv/kafka); nothing was formatted\nhint: check the addresses"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := form(c.nodes, c.voters)

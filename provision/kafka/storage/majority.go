@@ -16,27 +16,27 @@ func (n Nodes) CheckMajority(dirs []MetadataDir) (sure bool, err error) {
 	if len(dirs) < len(n.Formats) {
 		return false, nil // those that were not looked at may have the rest
 	}
-	var has, lack, places, commands, voters []string
+	var has, lack, places, voters []string
 	cluster := ""
 	for _, d := range dirs {
+		if d.Restored { // it is the only voter
+			return false, nil
+		}
 		of := cmp.Or(d.Cluster, d.leaves)
 		if of == "" {
 			lack = append(lack, d.Machine)
 			continue
 		}
 		cluster = of
-		has, places, commands = append(has, d.Machine), append(places, d.data), append(commands, d.moveCommand())
+		has, places = append(has, d.Machine), append(places, d.data)
 		voters = append(voters, n.Formats[d.Machine].Voter)
 	}
 	slices.Sort(voters)
 	if len(has) == 0 || len(has) > len(lack) || beganWith(cluster, strings.Join(voters, ",")) { // they are all that it had
 		return false, nil
 	}
-	on, others := phrase.Few(has, named), phrase.Few(lack, named)
-	return beganWith(cluster, strings.Join(n.voters(), ",")), fmt.Errorf("data of cluster %s is on %s alone, in %s; %s: none. "+
-		"If that cluster is gone, move it away, as root on %[2]s: %[5]s (where a disk is mounted there, mount an empty one instead). "+
-		"If not, mount the disks that %[4]s should have, or list the machines with its other data in the stack file, or, if %[2]s had all of it, start Kafka there. Then run this again",
-		cluster, on, strings.Join(unique(places), " or "), others, strings.Join(unique(commands), ", or "))
+	return beganWith(cluster, strings.Join(n.voters(), ",")), fmt.Errorf("the controllers have no majority: the metadata of cluster %s is only on %s, in %s\nhint: %s",
+		cluster, phrase.Few(has, named), strings.Join(unique(places), " or "), LostQuorumHint(lack))
 }
 
 // named is the number of machines that a message names.

@@ -1,14 +1,12 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
-	"weir/provision/kafka"
 	"weir/provision/remote"
 )
 
@@ -33,8 +31,10 @@ type MetadataDir struct {
 	// Records says that it has metadata, installed that it was formatted once: its
 	// server.properties is written after that.
 	Records, Installed bool
-	// config is that file, and unit the service that reads it; empty where it is not Installed.
-	config, unit string
+	// Recovering lists the lost machines, separated by spaces, while the directory has a [RecoveryFile].
+	Recovering string
+	// Restored is true if a quorum recovery copied the metadata log here, and Kafka is not installed yet.
+	Restored bool
 	// StaticQuorum says that its server.properties names all controllers.
 	StaticQuorum bool
 	// behind is a directory that has the metadata and is not the first of several, where
@@ -65,6 +65,8 @@ for d in "$@"; do
     id=$(value 'node\.id' "$m")
     if [ -z "$id" ] && [ -n "$roles" ]; then id=$(value 'broker\.id' "$m"); fi # it came from ZooKeeper
     printf 'formatted\t%%s\t%%s\t%%s\t%%s\n' "$d" "$(value 'cluster\.id' "$m")" "$id" "$(value 'directory\.id' "$m")"
+    if [ -f "$d/` + RecoveryFile + `" ]; then printf 'recovering\t%%s\n' "$(head -n 1 -- "$d/` + RecoveryFile + `")"; fi
+    if [ -z "$roles" ] && [ -f "$d/__cluster_metadata-0/leader-epoch-checkpoint" ] && [ ! -f "$d/__cluster_metadata-0/quorum-state" ]; then echo restored; fi
   else # a format that was cut off leaves these
     strange=$(ls "$d" 2>/dev/null | grep -vE '^(__cluster_metadata-0|bootstrap\.checkpoint.*|meta\.properties\..*)$' | head -n 3 | tr -c '[:graph:]' ' ')
     if [ -n "$strange" ]; then printf 'strange\t%%s\t%%s\n' "$d" "$strange"; fi
@@ -119,7 +121,11 @@ func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 				n.behind = f[1]
 			}
 		case f[0] == "installed":
-			n.Installed, n.config, n.unit = true, d.Config, cmp.Or(d.Unit, kafka.Unit)
+			n.Installed = true
+		case f[0] == "recovering" && len(f) == 2:
+			n.Recovering = f[1]
+		case f[0] == "restored":
+			n.Restored = true
 		case f[0] == "listed":
 			n.StaticQuorum = true
 		}
@@ -135,44 +141,24 @@ func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 // less.
 const keeperBytes = 64 << 10
 
-// foreign says why its directory is not this cluster's to use; nil where it is.
-func (n MetadataDir) foreign() error {
+// Check returns an error if the directory holds anything that this node must not use.
+func (n MetadataDir) Check() error {
 	switch {
 	case n.behind != "":
 		return fmt.Errorf("machine %s: its cluster metadata is in %s, which has to be the first of kafka.dataDirs: mount its disks in the order of the other machines', or, where all have it there, write it first", n.Machine, n.behind)
 	case !n.Formatted && n.Records && n.leaves == "": // with data of topics beside it
 		return fmt.Errorf("machine %s: it has cluster metadata, but no meta.properties that says which cluster it belongs to: nothing was formatted; put that file back", n.Machine)
 	case n.strange != "":
-		n.config = "" // it tells that the server had data: a disk may not be mounted
-		return fmt.Errorf("machine %s: %s, and no cluster's data: nothing was formatted; %s", n.Machine, n.strange, n.moveAway())
+		return fmt.Errorf("machine %s: %s, and no cluster's data: nothing was formatted\nhint: check that the right disk is mounted; %s", n.Machine, n.strange, foreignDataHint)
 	case !n.Formatted:
 		return nil
 	case n.as == "":
 		return fmt.Errorf("machine %s: its data is of a cluster with ZooKeeper; to migrate that, keep the section zookeeper beside kafka.mode: kraft: docs/upgrades.md", n.Machine)
 	case n.as != strconv.Itoa(int(n.ID)):
-		return fmt.Errorf("machine %s: its data is that of node %s, and it is to be node %d; write that id, or correct the address; if the data is no longer needed, %s", n.Machine, n.as, n.ID, n.moveAway())
+		return fmt.Errorf("machine %s: its data belongs to node %s, but it is declared as node %d\nhint: correct the id or the address in the stack file; %s", n.Machine, n.as, n.ID, foreignDataHint)
 	}
 	return nil
 }
 
-// moveAway says how to have the machine's directories empty and keep what is in them. Another
-// path in the stack file would be that of all machines.
-func (n MetadataDir) moveAway() string {
-	return fmt.Sprintf("move it away, as root on %s: %s (where a disk is mounted there, mount an empty one instead)", n.Machine, n.moveCommand())
-}
-
-// moveCommand stops the server and renames its directories. Its configuration goes too: beside an empty directory, it
-// says that the data was lost.
-func (n MetadataDir) moveCommand() string {
-	var commands []string
-	if n.unit != "" {
-		commands = append(commands, "systemctl stop "+n.unit)
-	}
-	for dir := range strings.SplitSeq(n.data, ",") {
-		commands = append(commands, "mv -T "+remote.QuoteAll(dir, dir+".old"))
-	}
-	if n.config != "" {
-		commands = append(commands, "rm -f "+remote.Quote(n.config))
-	}
-	return strings.Join(commands, " && ")
-}
+// foreignDataHint points to the manual instead of printing a command, because the data may be the last copy of a cluster.
+const foreignDataHint = "if the data is no longer needed, see " + RecoveryManual + "#data-of-another-cluster"

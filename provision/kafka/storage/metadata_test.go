@@ -5,9 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"weir/provision/kafka"
 	"weir/provision/kafka/kafkatest"
-	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
 
@@ -31,14 +29,16 @@ func TestWhatAMachineHoldsOfTheMetadata(t *testing.T) {
 			MetadataDir{Records: true, behind: "second"}, "which has to be the first of kafka.dataDirs"},
 		{"it has two disks", []string{ours, "second/meta.properties cluster.id=AAA\nnode.id=3\n"}, MetadataDir{Formatted: true, Cluster: "AAA", as: "3", Directory: "DDD"}, ""},
 		{"a format that was cut off", []string{"data/__cluster_metadata-0/0.checkpoint x"}, MetadataDir{}, ""},
+		{"restored by a quorum recovery", []string{ours, "data/__cluster_metadata-0/0.log x", "data/__cluster_metadata-0/leader-epoch-checkpoint"},
+			MetadataDir{Formatted: true, Cluster: "AAA", as: "3", Directory: "DDD", Records: true, Restored: true}, ""},
 		{"its disk is gone", []string{"server.properties process.roles=broker,controller\n"}, MetadataDir{Installed: true}, ""},
 		{"it is to have another directory", []string{"old/meta.properties cluster.id=AAA\nnode.id=3\n", "old/__cluster_metadata-0/0.log x", "server.properties process.roles=broker,controller\nlog.dirs=DIR/old\n"},
 			MetadataDir{leaves: "AAA", Records: true, Installed: true}, ""},
-		{"another node's", []string{"data/meta.properties cluster.id=AAA\nnode.id=4\n"}, MetadataDir{Formatted: true, Cluster: "AAA", as: "4"}, "if the data is no longer needed, move it away, as root on m1: mv -T DATA DATA.old ("},
+		{"another node's", []string{"data/meta.properties cluster.id=AAA\nnode.id=4\n"}, MetadataDir{Formatted: true, Cluster: "AAA", as: "4"}, "hint: correct the id or the address"},
 		{"a broker's with ZooKeeper", []string{"data/meta.properties version=0\nbroker.id=3\ncluster.id=AAA\n"}, MetadataDir{Formatted: true, Cluster: "AAA"}, "a cluster with ZooKeeper"},
 		{"a broker's that came from ZooKeeper", []string{"data/meta.properties version=0\nbroker.id=3\ncluster.id=AAA\n", "server.properties process.roles=broker\n"},
 			MetadataDir{Formatted: true, Cluster: "AAA", as: "3", Installed: true}, ""},
-		{"somebody's files", []string{"data/thesis.txt x"}, MetadataDir{strange: "data holds thesis.txt"}, "data holds thesis.txt, and no cluster's data: nothing was formatted; move it away, as root on m1: mv -T DATA DATA.old ("},
+		{"somebody's files", []string{"data/thesis.txt x"}, MetadataDir{strange: "data holds thesis.txt"}, "data holds thesis.txt, and no cluster's data: nothing was formatted\nhint: check that the right disk is mounted"},
 		{"metadata of nobody knows whom", []string{"data/__cluster_metadata-0/0.log x"}, MetadataDir{Records: true}, "no meta.properties"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -66,38 +66,13 @@ func TestWhatAMachineHoldsOfTheMetadata(t *testing.T) {
 				t.Errorf("data in %s, want a directory of this machine", got.data)
 			}
 			c.want.data = got.data
-			if c.want.Installed {
-				c.want.config, c.want.unit = disk.Config, kafka.Unit
-			}
-			c.refused = strings.NewReplacer("DATA.old", remote.Quote(dir+"/data.old"), "DATA", remote.Quote(dir+"/data")).Replace(c.refused)
 			if got != c.want {
 				t.Errorf("got %+v, want %+v", got, c.want)
 			}
-			err = got.foreign()
+			err = got.Check()
 			if (err != nil) != (c.refused != "") || err != nil && !strings.Contains(err.Error(), c.refused) {
 				t.Errorf("got %v, want %q", err, c.refused)
 			}
 		})
-	}
-}
-
-// A server.properties beside an empty directory would say that the cluster lost its metadata.
-func TestAMachineIsAsNewOnceItsDataIsMovedAway(t *testing.T) {
-	machine, dir := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"})), filepath.Join(t.TempDir(), "it's")
-	kafkatest.Write(t, dir, "data/meta.properties cluster.id=AAA\nnode.id=3\n", "data/__cluster_metadata-0/0.log x", "server.properties process.roles=broker,controller\n")
-	disk := Disk{Machine: machine, Dir: dir + "/data", Config: dir + "/server.properties"}
-	was, err := disk.Metadata(t.Context(), 3)
-	if err != nil || !was.Records {
-		t.Fatalf("got %+v, %v; want the metadata", was, err)
-	}
-	command, stops := strings.CutPrefix(was.moveCommand(), "systemctl stop weir-kafka.service && ") // this computer's services are not the test's
-	if !stops {
-		t.Fatalf("got %q, want the server to be stopped first", command)
-	}
-	if _, err := machine.Run(t.Context(), remote.Script{Step: "move the data away", Text: command}); err != nil {
-		t.Fatal(err)
-	}
-	if is, err := disk.Metadata(t.Context(), 3); err != nil || is != (MetadataDir{Machine: "m1", ID: 3}) {
-		t.Errorf("got %+v, %v; want nothing there", is, err)
 	}
 }

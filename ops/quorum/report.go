@@ -1,0 +1,95 @@
+package quorum
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"weir/ops/ui/table"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/recovery"
+	"weir/provision/kafka/storage"
+)
+
+// describe returns the plan as text: the nodes, the partitions at risk, and the steps.
+func describe(p *recovery.Plan, style table.Style) string {
+	var out strings.Builder
+	nodes := table.Table{Style: style}
+	nodes.Head("NODE", "STATE", "METADATA")
+	for _, n := range p.Nodes {
+		switch {
+		case !n.Lost:
+			nodes.Row(n.String(), "survivor", fmt.Sprintf("epoch %d, offset %d", n.Log.Epoch, n.Log.EndOffset))
+		case n.Unreachable != nil:
+			nodes.BadRow(n.String(), "lost", "unknown: the machine is unreachable and must not return with its disk")
+		case n.HasMetadata():
+			nodes.BadRow(n.String(), "lost", "outdated")
+		default:
+			nodes.BadRow(n.String(), "lost", "none")
+		}
+	}
+	_, _ = nodes.WriteTo(&out) // a strings.Builder never fails
+	describeRisk(&out, p, style)
+	out.WriteString("\nSteps:")
+	for i, step := range steps(p) {
+		fmt.Fprintf(&out, "\n  %d. %s", i+1, step)
+	}
+	return out.String()
+}
+
+func describeRisk(out *strings.Builder, p *recovery.Plan, style table.Style) {
+	atRisk := p.AtRisk()
+	fmt.Fprintf(out, "\n%d of %s at risk according to the metadata of %s.\n", len(atRisk), table.Count(p.Partitions(), "partition"), p.Source)
+	rows := table.Table{Style: style, Indent: "  "}
+	for _, d := range atRisk {
+		risk := "no replica survives: all records are lost"
+		switch {
+		case len(d.Surviving) > 0:
+			risk = "the surviving replicas " + cluster.IDs(d.Surviving) + " were out of sync: newer records are lost"
+			if len(d.CopyOn) > 0 {
+				risk += "; save the copy on " + strings.Join(d.CopyOn, ", ") + " first, because it will be truncated"
+			}
+		case len(d.CopyOn) > 0:
+			risk = "the only copies are on " + strings.Join(d.CopyOn, ", ")
+		}
+		rows.BadRow(d.String(), risk)
+	}
+	_, _ = rows.WriteTo(out) // a strings.Builder never fails
+	out.WriteString("That metadata may be outdated: anything that only the lost machines had is lost too.\n")
+}
+
+func steps(p *recovery.Plan) []string {
+	var all []string
+	switch p.Phase {
+	case recovery.RestoreQuorum:
+		all = append(all, "back up the metadata on every survivor, and stop the lost nodes")
+		if p.Seed != p.Source {
+			all = append(all, fmt.Sprintf("copy the metadata log of %s to %s", p.Source, p.Seed))
+		}
+		if p.NeedsInstall() {
+			return append(all, fmt.Sprintf("make %s the only voter", p.Seed), "leave installing and starting the lost nodes to the next up")
+		}
+		all = append(all, fmt.Sprintf("restart %s as the only voter", p.Seed), "elect a survivor for every partition that has one")
+	case recovery.ElectLeaders:
+		all = append(all, fmt.Sprintf("resume the interrupted recovery, in which %s is the only voter", p.Seed), "elect a survivor for every partition that has one")
+	default:
+		all = append(all, "keep the voter set, because the survivors are a majority of it")
+	}
+	all = append(all, "format and start the lost nodes, add the controllers as voters, and wait for the replicas")
+	for _, n := range p.Remaining() {
+		all = append(all, fmt.Sprintf("leave %s to the next up: %v", n, n.CanRejoin()))
+	}
+	return all
+}
+
+// summarize returns the result of a successful run and the next step.
+func summarize(p *recovery.Plan, cluster string, took time.Duration) string {
+	if p.NeedsInstall() {
+		return fmt.Sprintf("cluster %s: the metadata is restored to %s\nnext: bin/ops up installs and starts the controllers", cluster, p.Seed)
+	}
+	text := fmt.Sprintf("cluster %s: the quorum was recovered in %s\n", cluster, table.Seconds(took.Seconds()))
+	if len(p.Remaining()) > 0 {
+		return text + "next: repair or replace the remaining machines (" + storage.RecoveryManual + "), then run bin/ops up"
+	}
+	return text + "next: restart your clients (" + storage.RecoveryManual + "), then run bin/ops verify"
+}

@@ -1,0 +1,147 @@
+// Package recovery restores a KRaft quorum after a majority of its voters lost their metadata.
+//
+// Kafka has no tool that overrides the voter set (KIP-1347 proposes one). A recovery takes the most complete
+// surviving copy of the metadata log and appends a VotersRecord that makes one controller, the seed, the only voter.
+// Surviving brokers then take over every partition that they hold. Only after that are the lost nodes formatted and
+// started: Kafka may otherwise elect an empty broker as the last known leader, and the survivors would truncate
+// their logs to match it.
+//
+// [Cluster.Plan] inspects the machines without changing them, and [Plan.Run] carries out the result.
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"weir/provision/address"
+	"weir/provision/broker"
+	"weir/provision/inventory"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/storage"
+	"weir/provision/parallel"
+	"weir/provision/remote"
+)
+
+// Cluster describes the declared nodes of a KRaft cluster and how to reach them.
+type Cluster struct {
+	name    string
+	version kafka.Version
+	// home is the directory of the current Kafka release on every machine.
+	home      string
+	backupDir string
+	nodes     []Node
+	dialer    remote.Dialer
+}
+
+// Node is a Kafka process: a broker, a controller, or both.
+type Node struct {
+	Machine            string
+	ID                 int32
+	Broker, Controller bool
+
+	host string
+	// brokerAddress is the host:port at which weir reaches the broker.
+	brokerAddress string
+	disk          storage.Disk
+}
+
+func (n Node) String() string {
+	role := "node"
+	switch {
+	case !n.Controller:
+		role = "broker"
+	case !n.Broker:
+		role = "controller"
+	}
+	return fmt.Sprintf("%s %d on %s", role, n.ID, n.Machine)
+}
+
+// backupDir holds the archives of the metadata on every surviving machine.
+const backupDir = "/var/lib/weir/metadata-backup"
+
+// New returns the cluster of an inventory. on returns the connection to a machine, and dialer connects and
+// authenticates to brokers.
+func New(c inventory.Cluster, on func(machine string) remote.Runner, dialer remote.Dialer) (Cluster, error) {
+	k := c.Kafka
+	if k == nil || kafka.Mode(k.Mode) != kafka.KRaft || c.ZooKeeper != nil {
+		return Cluster{}, errors.New("quorum recovery supports only KRaft clusters that have no ZooKeeper\nhint: see " + storage.RecoveryManual)
+	}
+	version := kafka.Assume(k.Version)
+	version.Name = k.Version
+	out := Cluster{name: c.Name, version: version.In(kafka.KRaft), home: k.Home, backupDir: backupDir, dialer: dialer}
+	for _, m := range c.Machines {
+		if id, ok := k.Brokers[m.Name]; ok {
+			out.nodes = append(out.nodes, Node{
+				Machine: m.Name, ID: id, Broker: true, Controller: k.Controllers == nil, host: m.Address, brokerAddress: address.WithPort(m.Address, k.Port),
+				disk: storage.Disk{Machine: on(m.Name), Dir: k.DataDir, More: k.MoreDataDirs, Config: k.ConfigFile, Unit: k.Unit},
+			})
+		}
+		if q := k.Controllers; q.Has(m.Name) {
+			out.nodes = append(out.nodes, Node{
+				Machine: m.Name, ID: q.Members[m.Name], Controller: true, host: m.Address,
+				disk: storage.Disk{Machine: on(m.Name), Dir: q.DataDir, Config: q.ConfigFile, Unit: q.Unit},
+			})
+		}
+	}
+	return out, nil
+}
+
+// SupportedVersions returns the Kafka versions whose quorum can be recovered.
+func SupportedVersions() []string {
+	return slices.DeleteFunc(kafka.Supported(), func(name string) bool { return !kafka.Assume(name).Features.Has(kafka.QuorumRecovery) })
+}
+
+func checkVersion(version string) error {
+	if supported := SupportedVersions(); !slices.Contains(supported, version) {
+		return fmt.Errorf("quorum recovery supports Kafka %s, not %s\nhint: see %s", strings.Join(supported, " and "), remote.Plain(version), storage.RecoveryManual)
+	}
+	return nil
+}
+
+// Machines returns the names of the machines that have a node, in inventory order.
+func (c Cluster) Machines() []string {
+	var names []string
+	for _, n := range c.nodes {
+		names = append(names, n.Machine)
+	}
+	return slices.Compact(names)
+}
+
+// leaderTimeout bounds a DescribeQuorum request. A broker holds the request while the quorum has no leader.
+const leaderTimeout = 4 * time.Second
+
+// quorum returns the quorum as its leader describes it, or nil if no broker reaches a leader.
+func (c Cluster) quorum(ctx context.Context) *broker.Quorum {
+	access := broker.Access{Client: "weir", Version: c.version.Protocol, Negotiates: true, Dialer: c.dialer, Answer: leaderTimeout}
+	responses := parallel.Map(c.nodes, func(n Node) *broker.Quorum {
+		if !n.Broker {
+			return nil
+		}
+		if q, err := access.DescribeQuorum(ctx, n.brokerAddress); err == nil {
+			return &q
+		}
+		return nil
+	})
+	for _, q := range responses {
+		if q != nil && hasMajority(*q) {
+			return q
+		}
+	}
+	return nil
+}
+
+// hasMajority reports whether most voters follow the leader. A leader that has just lost its followers responds
+// for a few more seconds before it resigns.
+func hasMajority(q broker.Quorum) bool {
+	return 2*len(filter(q.Voters, cluster.Follows)) > len(q.Voters)
+}
+
+// filter returns the items for which keep is true.
+func filter[T any](items []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !keep(item) })
+}

@@ -1,0 +1,34 @@
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"weir/provision/kafka/storage"
+)
+
+// Diagnose reports a lost quorum or an unfinished recovery, with the next step. Both results are empty if it finds
+// neither, or cannot inspect the machines.
+func (c Cluster) Diagnose(ctx context.Context) (problem, fix string) {
+	nodes, err := c.inspect(ctx)
+	if err != nil {
+		return "", ""
+	}
+	for _, n := range nodes {
+		if n.dir.Recovering != "" {
+			return "a quorum recovery has not finished", storage.RecoverCommand(strings.Fields(n.dir.Recovering)) + " resumes it"
+		}
+	}
+	missing := filter(nodes, func(n *NodeState) bool { return !n.HasMetadata() })
+	lost, controllers := filter(missing, isController), filter(nodes, isController)
+	if len(missing) == len(nodes) || 2*len(lost) < len(controllers) || c.quorum(ctx) != nil {
+		return "", ""
+	}
+	if slices.ContainsFunc(nodes, func(n *NodeState) bool { return n.dir.Restored }) {
+		return "the metadata was restored to a controller that is not installed yet", "bin/ops up installs and starts it"
+	}
+	return fmt.Sprintf("the quorum is lost: %d of %d controllers are unreachable or have no metadata (%s)", len(lost), len(controllers), strings.Join(machinesOf(lost), ", ")),
+		storage.LostQuorumHint(machinesOf(missing))
+}

@@ -1,0 +1,188 @@
+package recovery
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"weir/provision/kafka/storage"
+	"weir/provision/parallel"
+	"weir/provision/remote"
+)
+
+// NodeState is the result of inspecting a node's machine.
+type NodeState struct {
+	Node
+	// Lost is true if the node is rebuilt instead of being used as a survivor.
+	Lost bool
+	// Unreachable is the connection error if the machine could not be inspected.
+	Unreachable error
+	// Log is the node's copy of the metadata log. It is read only on survivors.
+	Log MetadataLog
+
+	dir storage.MetadataDir
+	installation
+}
+
+// HasMetadata reports whether the node has a formatted directory with a metadata log.
+func (n *NodeState) HasMetadata() bool { return n.dir.Formatted && n.dir.Records }
+
+// Installed reports whether the node's service and configuration are on the machine.
+func (n *NodeState) Installed() bool { return n.dir.Installed && n.user != "" }
+
+// installation describes a node's service and the files of its metadata log.
+type installation struct {
+	// user runs the service, and userHome is that user's home directory.
+	user, userHome string
+	// release is the Kafka version that the service runs.
+	release string
+	// config is the content of the node's properties file.
+	config string
+	// segments and snapshots are sorted by offset.
+	segments, snapshots []logFile
+	// electionEpoch is the epoch in the quorum-state file, which can be higher than any epoch in the log.
+	electionEpoch int32
+}
+
+// logFile is a segment or snapshot of the metadata log.
+type logFile struct {
+	name string
+	size int64
+	// offset is a segment's base offset or a snapshot's end offset. Only snapshots have an epoch.
+	offset int64
+	epoch  int32
+}
+
+// prelude starts every script of this package.
+const prelude = "set -eu\nexport LC_ALL=C PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\n"
+
+// metadataLogDir is the directory of the metadata log within a node's first data directory.
+const metadataLogDir = "__cluster_metadata-0"
+
+const installationScript = prelude + `unit=%s config=%s home=%s log=%s
+user=$(systemctl show --property=User --value "$unit" 2>/dev/null || true)
+if [ -n "$user" ]; then printf 'user %%s %%s\n' "$user" "$(getent passwd "$user" | cut -d: -f6)"; fi
+for jar in "$home"/libs/kafka-clients-[0-9]*.jar; do
+  if [ -f "$jar" ]; then jar=${jar##*/kafka-clients-}; echo "release ${jar%%.jar}"; fi
+done
+if [ -f "$config" ]; then echo "config $(base64 -w 0 -- "$config")"; fi
+for f in "$log"/*.log "$log"/*.checkpoint; do
+  if [ -f "$f" ]; then echo "file ${f##*/} $(stat -c %%s -- "$f")"; fi
+done
+if [ -f "$log/quorum-state" ]; then echo "epoch $(sed -n 's/.*"leaderEpoch":\([0-9]*\).*/\1/p' "$log/quorum-state")"; fi
+`
+
+// maxInstallationBytes is enough for a properties file and thousands of file names.
+const maxInstallationBytes = 4 << 20
+
+var logFileName = regexp.MustCompile(`^(\d{20})(?:\.log|-(\d{10})\.checkpoint)$`)
+
+func (n Node) logDir() string { return n.disk.Dir + "/" + metadataLogDir }
+
+func (c Cluster) readInstallation(ctx context.Context, n Node) (installation, error) {
+	text := fmt.Sprintf(installationScript, remote.Quote(n.disk.Unit), remote.Quote(n.disk.Config), remote.Quote(c.home), remote.Quote(n.logDir()))
+	res, err := n.disk.Machine.Run(ctx, remote.Script{Step: "inspect the Kafka installation", Text: text, Root: true, Limit: maxInstallationBytes})
+	if err != nil {
+		return installation{}, err
+	}
+	var in installation
+	for line := range strings.Lines(string(res.Stdout)) {
+		if err := in.parse(strings.Fields(line)); err != nil {
+			return in, fmt.Errorf("%s: unexpected output %.80q: %w", n, line, err)
+		}
+	}
+	return in, nil
+}
+
+func (in *installation) parse(fields []string) error {
+	if len(fields) < 2 {
+		return nil
+	}
+	switch key, value, last := fields[0], fields[1], fields[len(fields)-1]; key {
+	case "user":
+		in.user, in.userHome = value, last
+	case "release":
+		in.release = value
+	case "config":
+		content, err := base64.StdEncoding.DecodeString(value)
+		in.config = string(content)
+		return err
+	case "epoch":
+		epoch, err := strconv.ParseInt(value, 10, 32)
+		in.electionEpoch = int32(epoch)
+		return err
+	case "file":
+		return in.addFile(value, last)
+	}
+	return nil
+}
+
+func (in *installation) addFile(name, size string) error {
+	match := logFileName.FindStringSubmatch(name)
+	if match == nil {
+		return nil
+	}
+	bytes, sizeErr := strconv.ParseInt(size, 10, 64)
+	offset, offsetErr := strconv.ParseInt(match[1], 10, 64)
+	file := logFile{name: name, size: bytes, offset: offset}
+	if match[2] == "" {
+		in.segments = append(in.segments, file)
+		return errors.Join(sizeErr, offsetErr)
+	}
+	epoch, epochErr := strconv.ParseInt(match[2], 10, 32)
+	file.epoch = int32(epoch)
+	in.snapshots = append(in.snapshots, file)
+	return errors.Join(sizeErr, offsetErr, epochErr)
+}
+
+// activeSegment returns the newest segment, or the zero value if there is none.
+func (in installation) activeSegment() logFile {
+	if len(in.segments) == 0 {
+		return logFile{}
+	}
+	return in.segments[len(in.segments)-1]
+}
+
+// inspect reads the data directory and installation of every node. An unreachable machine is not an error.
+func (c Cluster) inspect(ctx context.Context) ([]*NodeState, error) {
+	var states []*NodeState
+	for _, n := range c.nodes {
+		states = append(states, &NodeState{Node: n})
+	}
+	return states, parallel.Each(states, func(n *NodeState) (err error) {
+		if n.dir, err = n.disk.Metadata(ctx, n.ID); err == nil {
+			n.installation, err = c.readInstallation(ctx, n.Node)
+		}
+		if _, unreachable := errors.AsType[*remote.ConnectError](err); unreachable && ctx.Err() == nil {
+			n.Unreachable = err
+			return nil
+		}
+		return err
+	})
+}
+
+func isController(n *NodeState) bool { return n.Controller }
+func isBroker(n *NodeState) bool     { return n.Broker }
+func isLost(n *NodeState) bool       { return n.Lost }
+func isSurvivor(n *NodeState) bool   { return !n.Lost }
+
+func machinesOf(nodes []*NodeState) []string {
+	var names []string
+	for _, n := range nodes {
+		names = append(names, n.Machine)
+	}
+	return slices.Compact(names)
+}
+
+func idsOf(nodes []*NodeState) []int32 {
+	var ids []int32
+	for _, n := range nodes {
+		ids = append(ids, n.ID)
+	}
+	return ids
+}

@@ -1,0 +1,299 @@
+package recovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"weir/provision/address"
+	"weir/provision/broker"
+	"weir/provision/kafka"
+	"weir/provision/kafka/storage"
+	"weir/provision/parallel"
+	"weir/provision/properties"
+	"weir/provision/remote"
+	"weir/provision/timeout"
+)
+
+// Phase is the point from which a recovery runs.
+type Phase int
+
+const (
+	// RestoreQuorum is the start: the voter set has yet to be replaced.
+	RestoreQuorum Phase = iota
+	// ElectLeaders resumes a recovery that has replaced the voter set.
+	ElectLeaders
+	// Rejoin only brings the lost nodes back, because the survivors are a majority of the voters.
+	Rejoin
+	// Done means that there is nothing to recover.
+	Done
+)
+
+// Plan is the result of inspecting a cluster for a recovery.
+type Plan struct {
+	Phase Phase
+	Nodes []*NodeState
+	// Source has the most complete metadata log. Seed is the controller that becomes the only voter; it is nil
+	// from the Rejoin phase on.
+	Source, Seed *NodeState
+
+	cluster Cluster
+	// named lists the machines that the user declared lost.
+	named    []string
+	degraded []DegradedPartition
+	// listener and port identify the controller listener.
+	listener string
+	port     uint16
+}
+
+// Plan inspects all nodes and decides how to recover from the loss of the named machines. It changes nothing, and
+// returns an error if the recovery is unsupported or unsafe.
+func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
+	if err := checkVersion(c.version.Name); err != nil {
+		return nil, err
+	}
+	nodes, err := c.inspect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p := &Plan{cluster: c, Nodes: nodes, named: filter(c.Machines(), func(m string) bool { return slices.Contains(lost, m) })}
+	if err := p.classify(); err != nil {
+		return nil, err
+	}
+	err = parallel.Each(p.survivors(), func(n *NodeState) (err error) {
+		n.Log, err = c.readLog(ctx, n)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	p.Source = slices.MaxFunc(p.survivors(), compareSources)
+	if err := p.readControllerListener(); err != nil {
+		return nil, err
+	}
+	if resumed, err := p.resume(ctx); resumed || err != nil {
+		return p, err
+	}
+	if err := p.choosePhase(ctx, c.quorum(ctx)); err != nil {
+		return nil, err
+	}
+	p.degraded = degradedPartitions(p.Source.Log.partitions, idsOf(filter(p.survivors(), isBroker)))
+	return p, p.findCopies(ctx)
+}
+
+func (p *Plan) survivors() []*NodeState { return filter(p.Nodes, isSurvivor) }
+
+func (p *Plan) isNamed(n *NodeState) bool { return slices.Contains(p.named, n.Machine) }
+
+// Partitions returns the number of partitions in the most complete metadata log.
+func (p *Plan) Partitions() int { return len(p.Source.Log.partitions) }
+
+// classify marks the nodes without metadata as lost, and checks that the user named all of them.
+func (p *Plan) classify() error {
+	var errs []error
+	for _, n := range p.Nodes {
+		n.Lost = !n.HasMetadata()
+		switch {
+		case !n.Lost || p.isNamed(n):
+		case n.Unreachable != nil:
+			errs = append(errs, fmt.Errorf("%s is unreachable and may have newer metadata: %w\nhint: bring it back, or add --lost %s if it is gone for good", n, n.Unreachable, n.Machine))
+		default:
+			errs = append(errs, fmt.Errorf("%s has no metadata in %s\nhint: mount its disk, or add --lost %s if the disk is gone for good", n, n.disk.Dir, n.Machine))
+		}
+	}
+	if len(errs) > 0 {
+		return errors.Join(errs...)
+	}
+	brokers := filter(p.survivors(), isBroker)
+	if len(brokers) == 0 {
+		return errors.New("no broker has its data, so there are no records to recover\nhint: mount the disks, or see " + storage.RecoveryManual)
+	}
+	for _, n := range p.Nodes {
+		errs = append(errs, n.checkUsable(brokers[0]))
+	}
+	return errors.Join(errs...)
+}
+
+// checkUsable returns an error if the node's data belongs elsewhere, or if it is a survivor that could not be restarted.
+func (n *NodeState) checkUsable(reference *NodeState) error {
+	switch {
+	case !n.dir.Formatted:
+		return nil
+	case n.dir.Cluster != reference.dir.Cluster:
+		return fmt.Errorf("%s has data of cluster %s, but %s has data of cluster %s\nhint: check which disks are mounted",
+			n, remote.Plain(n.dir.Cluster), reference, remote.Plain(reference.dir.Cluster))
+	case n.Lost || n.dir.Check() != nil:
+		return n.dir.Check()
+	case !n.Installed() && n.dir.Restored:
+		return fmt.Errorf("the metadata is already restored to %s, where Kafka is not installed yet\nhint: bin/ops up installs and starts it", n)
+	case !n.Installed():
+		return fmt.Errorf("%s has metadata, but Kafka is not installed there\nhint: see %s", n, storage.RecoveryManual)
+	case len(storage.Unformatted([]storage.MetadataDir{n.dir})) > 0:
+		return fmt.Errorf("%s could not restart, because one of %s is not formatted\nhint: mount the missing disk", n, strings.Join(n.disk.More, ", "))
+	}
+	return checkVersion(n.release)
+}
+
+// compareSources orders nodes by their logs. A controller wins a tie, because its log need not be copied.
+func compareSources(a, b *NodeState) int {
+	return cmp.Or(a.Log.compare(b.Log), compareBool(a.Controller, b.Controller))
+}
+
+func compareBool(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// readControllerListener finds the listener through which the nodes reach the controllers, and refuses a static quorum.
+func (p *Plan) readControllerListener() error {
+	config, err := properties.Parse(p.Source.config)
+	if err != nil {
+		return fmt.Errorf("%s: %s: %w", p.Source, p.Source.disk.Config, err)
+	}
+	if config[kafka.VotersKey] != "" || len(p.Source.Log.voters) == 0 {
+		return fmt.Errorf("quorum recovery needs a dynamic quorum (%s=1), but this cluster has a static one\nhint: see %s", kafka.KRaftVersion, storage.RecoveryManual)
+	}
+	first := func(key string) string {
+		value, _, _ := strings.Cut(config[key], ",")
+		return strings.TrimSpace(value)
+	}
+	_, port, splitErr := net.SplitHostPort(first(kafka.BootstrapControllersKey))
+	number, parseErr := strconv.ParseUint(port, 10, 16)
+	if err := cmp.Or(splitErr, parseErr); err != nil {
+		return fmt.Errorf("%s: invalid %s: %w", p.Source, kafka.BootstrapControllersKey, err)
+	}
+	p.listener, p.port = strings.ToUpper(first("controller.listener.names")), uint16(number)
+	return nil
+}
+
+// resume continues from the checkpoint of an interrupted recovery, if there is one. A checkpoint whose VotersRecord
+// never reached the log does not count.
+func (p *Plan) resume(ctx context.Context) (bool, error) {
+	for _, seed := range filter(p.survivors(), func(n *NodeState) bool { return n.dir.Recovering != "" }) {
+		saved, err := readCheckpoint(ctx, seed.Node)
+		if err != nil {
+			return false, err
+		}
+		if seed.Log.Epoch < saved.Epoch {
+			continue
+		}
+		p.Phase, p.Seed, p.degraded = ElectLeaders, seed, saved.Degraded
+		for _, n := range p.Nodes {
+			n.Lost = n.Lost || n != seed && slices.Contains(saved.Lost, n.ID)
+		}
+		return true, nil
+	}
+	return false, nil
+}
+
+// choosePhase decides whether the voter set must be replaced. live is the quorum if it has a leader.
+func (p *Plan) choosePhase(ctx context.Context, live *broker.Quorum) error {
+	controllers := filter(p.Nodes, isController)
+	if live == nil {
+		for _, n := range filter(controllers, p.isNamed) {
+			if !n.Lost {
+				return fmt.Errorf("%s still has its metadata in %s, so it is not lost\nhint: omit --lost %s; if the metadata is corrupt, see %s", n, n.disk.Dir, n.Machine, storage.RecoveryManual)
+			}
+		}
+		if !p.survivorsHaveMajority() {
+			return errors.Join(p.checkLostAreDown(ctx), p.chooseSeed())
+		}
+	}
+	if 2*len(filter(controllers, p.isNamed)) < len(controllers) {
+		return errors.New("the quorum is not lost: a majority of the controllers still has the metadata\nhint: bin/ops up starts stopped nodes and rebuilds empty ones")
+	}
+	p.Phase = Rejoin
+	if live != nil && len(live.Voters) == len(controllers) && !slices.ContainsFunc(p.Nodes, isLost) {
+		p.Phase = Done
+	}
+	return nil
+}
+
+func (p *Plan) survivorsHaveMajority() bool {
+	voters := p.Source.Log.voters
+	surviving := filter(p.survivors(), func(n *NodeState) bool { return slices.Contains(voters, voterKey{n.ID, n.dir.Directory}) })
+	return 2*len(surviving) > len(voters)
+}
+
+// dialTimeout bounds the attempt to connect to a lost controller.
+const dialTimeout = 5 * time.Second
+
+// checkLostAreDown returns an error if a lost controller still accepts connections although SSH does not work, so
+// that it cannot be stopped.
+func (p *Plan) checkLostAreDown(ctx context.Context) error {
+	ctx, cancel := timeout.Limit(ctx, dialTimeout)
+	defer cancel()
+	return parallel.Each(filter(p.Nodes, func(n *NodeState) bool { return n.Controller && n.Unreachable != nil }), func(n *NodeState) error {
+		dialer, ok := p.Source.disk.Machine.(remote.Dialer) // the survivor's view of the network is the one that matters
+		if !ok {
+			dialer = p.cluster.dialer
+		}
+		at := address.WithPort(n.host, int(p.port))
+		conn, err := dialer.DialContext(ctx, "tcp", at)
+		if err != nil {
+			return nil //nolint:nilerr // the controller is down, as the user said
+		}
+		_ = conn.Close() // nothing was sent
+		return fmt.Errorf("%s is unreachable over SSH but still listens on %s, and could form a second quorum\nhint: restore SSH access, or power the machine off", n, at)
+	})
+}
+
+// chooseSeed picks the surviving controller with the best log, or else a lost one whose machine is reachable.
+func (p *Plan) chooseSeed() error {
+	// On a machine without Kafka, ops up would have to start an empty broker together with the seed.
+	candidates := filter(p.Nodes, func(n *NodeState) bool {
+		sharesMachine := slices.ContainsFunc(p.Nodes, func(b *NodeState) bool { return b.Broker && b.Machine == n.Machine })
+		return n.Controller && n.Unreachable == nil && (n.Installed() || !sharesMachine)
+	})
+	if len(candidates) == 0 {
+		return errors.New("no controller's machine can take the metadata: each is unreachable, or shares a reinstalled machine with a broker\n" +
+			"hint: bring back one controller's machine at its old address, with an empty disk if necessary")
+	}
+	p.Seed = slices.MaxFunc(candidates, func(a, b *NodeState) int {
+		return cmp.Or(compareBool(!a.Lost, !b.Lost), a.Log.compare(b.Log), compareBool(a.Installed(), b.Installed()))
+	})
+	if !p.Seed.Installed() {
+		return nil
+	}
+	return checkVersion(p.Seed.release)
+}
+
+// CanRejoin returns nil if the recovery can format and start the node. Otherwise the error explains why that is left to
+// ops up.
+func (n *NodeState) CanRejoin() error {
+	switch {
+	case n.Unreachable != nil:
+		return errors.New("the machine is unreachable")
+	case !n.Installed():
+		return errors.New("the machine has no Kafka installation")
+	case n.dir.Check() != nil:
+		return fmt.Errorf("%s contains unexpected files", n.disk.Dir)
+	}
+	return nil
+}
+
+// rejoining returns the nodes that the recovery brings back, including those that an interrupted run started.
+func (p *Plan) rejoining() []*NodeState {
+	return filter(p.Nodes, func(n *NodeState) bool { return n != p.Seed && (n.Lost || p.isNamed(n)) && n.CanRejoin() == nil })
+}
+
+// Remaining returns the lost nodes that the recovery leaves to ops up.
+func (p *Plan) Remaining() []*NodeState {
+	return filter(p.Nodes, func(n *NodeState) bool {
+		return n.Lost && (p.NeedsInstall() || n != p.Seed && n.CanRejoin() != nil)
+	})
+}
+
+// NeedsInstall reports whether the seed's machine has no Kafka. The recovery then ends once the metadata is there.
+func (p *Plan) NeedsInstall() bool { return p.Seed != nil && !p.Seed.Installed() }

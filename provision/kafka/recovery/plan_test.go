@@ -1,0 +1,192 @@
+package recovery
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+
+	"weir/provision/inventory"
+	"weir/provision/kafka/cluster"
+	"weir/provision/remote"
+	"weir/provision/remote/remotetest"
+)
+
+// fakeNode describes what a machine reports about its node. The zero value is an installed node with an empty disk.
+type fakeNode struct {
+	// end is the end offset of the metadata log; the node has none if it is 0.
+	end, epoch               int
+	unreachable, uninstalled bool
+	release, config          string
+	checkpoint               string
+	partitionDir             string
+	voters                   []int32
+}
+
+func (n fakeNode) runner(name string, id int32, voters []int32) remote.Runner {
+	m := remotetest.New(name)
+	if n.unreachable {
+		return m.On(remotetest.Any(), remotetest.Unreachable(errors.New("no route to host")))
+	}
+	const segment = "00000000000000000000.log"
+	var dir, installation, partitions string
+	if !n.uninstalled {
+		config := "controller.listener.names=CONTROLLER\ncontroller.quorum.bootstrap.servers=h:9093\n" + n.config
+		dir = "installed\n"
+		installation = "user kafka /home/kafka\nrelease 4.4.0\nrelease " + n.release + "\nconfig " + base64.StdEncoding.EncodeToString([]byte(config)) + "\n"
+	}
+	if n.end > 0 {
+		dir += fmt.Sprintf("formatted\t/data\tCLUSTER\t%d\t%s\nrecords\t/data\n", id, directoryOf(id))
+		installation += "file " + segment + " 72\n"
+	}
+	if n.checkpoint != "" {
+		dir += "recovering\tm2 m3\n"
+	}
+	if n.partitionDir != "" {
+		partitions = "stays\t/data\t" + n.partitionDir + "\n"
+	}
+	if n.voters != nil {
+		voters = n.voters
+	}
+	dump := "Dumping " + segment + "\n" + votersOutput(0, voters...) + payloadOutput(1, "TOPIC", `"name":"t","topicId":"A"`) +
+		payloadOutput(2, "PARTITION", `"partitionId":0,"topicId":"A","replicas":[1,2,3],"isr":[1,2,3]`) +
+		payloadOutput(3, "PARTITION", `"partitionId":1,"topicId":"A","replicas":[1,2,3],"isr":[2,3]`) +
+		payloadOutput(4, "PARTITION", `"partitionId":2,"topicId":"A","replicas":[1,2,3],"isr":[3],"eligibleLeaderReplicas":[1]`) +
+		payloadOutput(5, "PARTITION", `"partitionId":3,"topicId":"A","replicas":[2,3],"isr":[2,3]`) + batchOutput(int64(n.end-1), max(n.epoch, 1), 0)
+	return m.On(remotetest.Step("inspect the Kafka installation"), remotetest.Stdout(installation)).
+		On(remotetest.Step("read the metadata log"), remotetest.Stdout(dump)).
+		On(remotetest.Step("read the recovery checkpoint"), remotetest.Stdout(n.checkpoint)).
+		On(remotetest.Contains("list stays"), remotetest.Stdout(partitions)).
+		On(remotetest.Contains("meta.properties"), remotetest.Stdout(dir))
+}
+
+// fakeNetwork refuses all connections except those to one address.
+type fakeNetwork struct{ listening string }
+
+func (n fakeNetwork) DialContext(_ context.Context, _, address string) (net.Conn, error) {
+	if address != n.listening {
+		return nil, errors.New("connection refused")
+	}
+	conn, _ := net.Pipe()
+	return conn, nil
+}
+
+// fakeCluster has node N on machine mN. The first three are brokers, and any others are dedicated controllers.
+func fakeCluster(t *testing.T, version, listening string, nodes ...fakeNode) Cluster {
+	t.Helper()
+	k := &inventory.Kafka{Version: version, Mode: "kraft", Brokers: map[string]int32{}, DataDir: "/data", Port: 9092}
+	c, voters := inventory.Cluster{Kafka: k}, []int32{1, 2, 3}
+	if len(nodes) > 3 {
+		k.Controllers, voters = &inventory.Controllers{Members: map[string]int32{}, DataDir: "/data"}, []int32{4, 5, 6}
+	}
+	runners := map[string]remote.Runner{}
+	for i, n := range nodes {
+		id, name := int32(i+1), fmt.Sprint("m", i+1)
+		c.Machines, runners[name] = append(c.Machines, inventory.Machine{Name: name, Address: name}), n.runner(name, id, voters)
+		if i < 3 {
+			k.Brokers[name] = id
+		} else {
+			k.Controllers.Members[name] = id
+		}
+	}
+	out, err := New(c, func(name string) remote.Runner { return runners[name] }, fakeNetwork{listening})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+func TestPlan(t *testing.T) {
+	type nodes = []fakeNode
+	ok, empty, gone := fakeNode{end: 50}, fakeNode{}, fakeNode{unreachable: true}
+	const checkpoint = `{"epoch":1001,"lost":[2,3],"degraded":[{"topic":"saved","id":0}]}`
+	for _, c := range []struct {
+		name  string
+		nodes nodes
+		lost  string
+		want  string
+	}{
+		{"two disks lost", nodes{ok, empty, empty}, "m2 m3", "phase 0 source m1 seed m1 risk [t-1 t-3] give up [t] remaining []"},
+		{"machines gone", nodes{ok, gone, {uninstalled: true}}, "m2 m3", "phase 0 source m1 seed m1 risk [t-1 t-3] give up [t] remaining [m2 m3]"},
+		{"only copy on another disk", nodes{ok, {partitionDir: "t-3"}, empty}, "m2 m3", "risk [t-1 t-3] give up [] "},
+		{"controller is up to date", nodes{ok, ok, ok, empty, ok, empty}, "m4 m6", "phase 0 source m5 seed m5 risk []"},
+		{"controller lags behind a broker", nodes{ok, {end: 60}, ok, empty, ok, empty}, "m4 m6", "source m2 seed m5"},
+		{"epoch beats offset", nodes{{end: 40, epoch: 2}, {end: 60}, ok, empty, ok, empty}, "m4 m6", "source m1 seed m5"},
+		{"all controllers lost", nodes{ok, ok, ok, gone, {uninstalled: true}, empty}, "m4 m5 m6", "source m1 seed m6 risk [] give up [] remaining [m4 m5]"},
+		{"all controllers reinstalled", nodes{ok, ok, ok, gone, {uninstalled: true}, gone}, "m4 m5 m6", "seed m5 risk [] give up [] remaining [m4 m5 m6]"},
+		{"interrupted after the voter set was replaced", nodes{{end: 51, epoch: 1001, checkpoint: checkpoint}, empty, empty}, "m2 m3", "phase 1 source m1 seed m1 risk [saved-0]"},
+		{"interrupted just before that", nodes{{end: 50, checkpoint: checkpoint}, empty, empty}, "m2 m3", "phase 0 source m1 seed m1 risk [t-1 t-3]"},
+		{"interrupted after the elections", nodes{{end: 90, voters: []int32{1}}, empty, empty}, "m2 m3", "phase 2 source m1 seed none"},
+
+		{"unreachable machine not named", nodes{ok, empty, gone}, "m2", "node 3 on m3 is unreachable and may have newer metadata"},
+		{"empty machine not named", nodes{ok, empty, empty}, "m2", "add --lost m3"},
+		{"named machine has metadata", nodes{ok, ok, empty}, "m2 m3", "node 2 on m2 still has its metadata"},
+		{"minority lost", nodes{ok, ok, empty}, "m3", "the quorum is not lost"},
+		{"everything lost", nodes{empty, empty, empty}, "m1 m2 m3", "no broker has its data"},
+		{"no controller reachable", nodes{ok, ok, ok, gone, gone, gone}, "m4 m5 m6", "no controller's machine can take the metadata"},
+		{"survivor runs an old release", nodes{{end: 50, release: "3.9.2"}, empty, empty}, "m2 m3", "supports Kafka 4.3.2 and 4.4.0, not 3.9.2"},
+		{"static quorum in the file", nodes{{end: 50, config: "controller.quorum.voters=1@h:9093"}, empty, empty}, "m2 m3", "needs a dynamic quorum"},
+		{"no voter set in the log", nodes{{end: 50, voters: []int32{}}, empty, empty}, "m2 m3", "needs a dynamic quorum"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			p, err := fakeCluster(t, "4.4.0", "", c.nodes...).Plan(t.Context(), strings.Fields(c.lost))
+			got := fmt.Sprint(err)
+			if err == nil {
+				seed := "none"
+				if p.Seed != nil {
+					seed = p.Seed.Machine
+				}
+				got = fmt.Sprintf("phase %d source %s seed %s risk %v give up %v remaining %v", p.Phase, p.Source.Machine, seed, p.AtRisk(), p.givenUpTopics(), machinesOf(p.Remaining()))
+			}
+			if !strings.Contains(got, c.want) {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+func TestPlan_RefusesUnsupportedVersion(t *testing.T) {
+	_, err := fakeCluster(t, "3.9.2", "", fakeNode{end: 50}, fakeNode{}, fakeNode{}).Plan(t.Context(), []string{"m2", "m3"})
+	if err == nil || !strings.Contains(err.Error(), "not 3.9.2") {
+		t.Errorf("got %v, want a refusal that names the version", err)
+	}
+}
+
+func TestPlan_RefusesLostControllerThatStillListens(t *testing.T) {
+	_, err := fakeCluster(t, "4.4.0", "m3:9093", fakeNode{end: 50}, fakeNode{}, fakeNode{unreachable: true}).Plan(t.Context(), []string{"m2", "m3"})
+	if err == nil || !strings.Contains(err.Error(), "could form a second quorum") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestDiagnose(t *testing.T) {
+	ok, empty := fakeNode{end: 50}, fakeNode{}
+	for _, c := range []struct {
+		name  string
+		nodes []fakeNode
+		want  string
+	}{
+		{"one disk lost", []fakeNode{ok, ok, empty}, ""},
+		{"never installed", []fakeNode{empty, empty, empty}, ""},
+		{"majority lost", []fakeNode{ok, empty, {unreachable: true}}, "ops quorum recover --lost m2 --lost m3 --dry-run"},
+		{"unfinished recovery", []fakeNode{{end: 50, checkpoint: "{}"}, empty, empty}, "ops quorum recover --lost m2 --lost m3 resumes it"},
+	} {
+		if _, fix := fakeCluster(t, "4.4.0", "", c.nodes...).Diagnose(t.Context()); !strings.Contains(fix, c.want) || (fix == "") != (c.want == "") {
+			t.Errorf("%s: got %q, want %q", c.name, fix, c.want)
+		}
+	}
+}
+
+func TestChooseLeader(t *testing.T) {
+	p := cluster.Partition{Replicas: []int32{1, 2, 3}}
+	copies := map[int32]cluster.Copy{1: {End: 10}, 2: {End: 20}, 3: {End: 30}}
+	for want, inSync := range map[int32][]int32{1: {1}, 2: {1, 2}, 3: nil} {
+		if got := chooseLeader(p, slices.Clone(inSync), copies); got != want {
+			t.Errorf("in sync %v: got broker %d, want %d", inSync, got, want)
+		}
+	}
+}

@@ -1,0 +1,167 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"weir/provision/address"
+	"weir/provision/kafka"
+	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/loss"
+	"weir/provision/kafka/rolling"
+	"weir/provision/kafka/storage"
+	"weir/provision/layout"
+	"weir/provision/parallel"
+	"weir/provision/remote"
+	"weir/provision/rollout"
+)
+
+// startLost formats and starts the lost nodes. Brokers must pass the same data loss check as in ops up.
+func (r *run) startLost(ctx context.Context) error {
+	pending := filter(r.rejoining(), isLost)
+	return r.wait(ctx, "the lost nodes to be safe to start", nil, func(ctx context.Context) error {
+		var starts []rollout.Start
+		for _, n := range filter(pending, isBroker) {
+			starts = append(starts, rollout.Start{Machine: n.Machine})
+		}
+		later, err := r.lossCheck().MayStart(ctx, starts)
+		if err != nil {
+			return err
+		}
+		waits := func(n *NodeState) bool { return n.Broker && slices.Contains(later, n.Machine) }
+		ready := slices.DeleteFunc(slices.Clone(pending), waits)
+		if err := parallel.Each(ready, func(n *NodeState) error { return r.format(ctx, n) }); err != nil {
+			return err
+		}
+		if err := r.start(ctx, ready); err != nil {
+			return err
+		}
+		if pending = filter(pending, waits); len(pending) > 0 {
+			return fmt.Errorf("other brokers must first lead the partitions of %s", strings.Join(later, ", "))
+		}
+		return nil
+	})
+}
+
+// members returns the nodes that run at the end of the recovery.
+func (p *Plan) members() []*NodeState {
+	remaining := p.Remaining()
+	return filter(p.Nodes, func(n *NodeState) bool { return !slices.Contains(remaining, n) })
+}
+
+func (r *run) lossCheck() loss.Check {
+	brokers := r.storageNodes(filter(r.members(), isBroker))
+	return loss.Check{Admin: r.admin, Brokers: brokers.IDs, Disks: brokers.Disks, GivenUp: r.givenUpTopics()}
+}
+
+// storageNodes describes nodes for formatting, from the files on their machines. Each machine may occur only once.
+func (r *run) storageNodes(nodes []*NodeState) storage.Nodes {
+	all := storage.Nodes{Admin: r.admin, IDs: map[string]int32{}, Disks: map[string]storage.Disk{}}
+	all.Formats = map[string]storage.Format{}
+	tool := r.cluster.home + "/bin/kafka-storage.sh"
+	for _, n := range nodes {
+		tempDir := layout.Default(kafka.Component).TempDir
+		if !n.Broker {
+			tempDir = kafka.Spec{}.ControllerLayout().TempDir
+		}
+		all.IDs[n.Machine], all.Disks[n.Machine] = n.ID, n.disk
+		all.Formats[n.Machine] = storage.Format{
+			User: n.user, Tool: tool, InUse: tool, TempDir: tempDir, Properties: n.config,
+			Voter: fmt.Sprintf("%d@%s", n.ID, address.WithPort(n.host, int(r.port))), Listener: r.listener,
+		}
+	}
+	return all
+}
+
+// format prepares the node's empty directories. A controller gets a new directory id and starts as an observer, so
+// two empty controllers can never elect each other.
+func (r *run) format(ctx context.Context, n *NodeState) error {
+	dirs := []storage.MetadataDir{n.dir}
+	if len(storage.Unformatted(dirs)) == 0 {
+		return nil
+	}
+	var options []string
+	if n.Controller {
+		options = []string{"--no-initial-controllers"}
+	}
+	nodes := r.storageNodes([]*NodeState{n})
+	options, err := nodes.Join(ctx, dirs, options...)
+	if err != nil {
+		return err
+	}
+	// A freshly mounted disk belongs to root.
+	text := prelude + fmt.Sprintf("install -d -m 0750 -o %[1]s -g %[1]s -- %s\n", remote.Quote(n.user), remote.QuoteAll(n.disk.Dirs()...))
+	if _, err := n.disk.Machine.Run(ctx, remote.Script{Step: "create the data directories", Text: text, Root: true}); err != nil {
+		return err
+	}
+	if err := nodes.Format(ctx, []string{n.Machine}, r.Source.dir.Cluster, options...); err != nil {
+		return err
+	}
+	r.Step(n.Machine, "formatted "+strings.Join(n.disk.Dirs(), ", "))
+	return nil
+}
+
+// addVoters adds every running controller to the quorum. That includes survivors other than the seed.
+func (r *run) addVoters(ctx context.Context) error {
+	controllers := r.storageNodes(filter(r.members(), isController))
+	roll := rolling.Roll{Admin: r.admin, Brokers: controllers.IDs, Disks: controllers.Disks, Formatting: controllers.Formatting}
+	err := r.wait(ctx, "the controllers to become voters", filter(r.rejoining(), isLost), func(ctx context.Context) error {
+		v, err := r.admin.View(ctx)
+		if err != nil {
+			return err
+		}
+		if err := roll.GiveVotes(ctx, v); err != nil {
+			return err
+		}
+		for _, n := range filter(r.members(), isController) {
+			if !v.Follows(n.ID) {
+				return fmt.Errorf("%s is not a voter yet", n)
+			}
+		}
+		return nil
+	})
+	if err == nil {
+		r.Step("cluster", "the quorum has "+kafka.Count(int64(len(controllers.IDs)), "voter"))
+	}
+	return err
+}
+
+// awaitReplicas waits until the rebuilt brokers have caught up, and then restores the preferred leaders. Copying can
+// take hours and continues without weir, so a timeout is only a warning.
+func (r *run) awaitReplicas(ctx context.Context) error {
+	brokers := filter(r.members(), isBroker)
+	var v cluster.View
+	err := r.wait(ctx, "the replicas to catch up", filter(r.rejoining(), isLost), func(ctx context.Context) (err error) {
+		if v, err = r.admin.View(ctx); err != nil {
+			return err
+		}
+		// An offline partition with a replica on a machine that is still missing may never get a leader.
+		expected := cluster.View{Partitions: v.With(func(p cluster.Partition) bool {
+			return !p.Offline() || len(intersect(p.Replicas, idsOf(brokers))) == len(p.Replicas)
+		})}
+		for _, n := range brokers {
+			if _, unfenced := v.Brokers[n.ID]; !unfenced {
+				return fmt.Errorf("%s is still fenced", n)
+			}
+			if err := expected.CheckReplicas(n.ID, n.String()).Err(); err != nil {
+				return err
+			}
+		}
+		return r.admin.Elect(ctx, v.Unpreferred())
+	})
+	if _, timedOut := errors.AsType[*rollout.WaitError](err); timedOut {
+		r.Warn(err.Error() + "; replication continues, and bin/ops status shows its progress")
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	r.Step("cluster", "the replicas on all running brokers are in sync")
+	if offline := v.With(cluster.Partition.Offline); len(offline) > 0 {
+		r.Warn(fmt.Sprintf("no leader for %s, such as %s; bin/ops verify lists them", kafka.Count(int64(len(offline)), "partition"), offline[0]))
+	}
+	return nil
+}

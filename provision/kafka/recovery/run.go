@@ -1,0 +1,164 @@
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cenkalti/backoff/v5"
+
+	"weir/provision/kafka/cluster"
+	"weir/provision/machine"
+	"weir/provision/parallel"
+	"weir/provision/remote"
+	"weir/provision/rollout"
+	"weir/provision/unit"
+)
+
+// Options configure a run. The callbacks are required, and may be called concurrently.
+type Options struct {
+	// Timeout bounds each wait for the cluster.
+	Timeout time.Duration
+	// Step is called after each completed step, and Waiting with the reason for a wait.
+	Step    func(machine, text string)
+	Waiting func(reason string)
+	// Warn reports a problem that does not fail the recovery.
+	Warn func(text string)
+	// Locked returns an error if the caller no longer holds the machines' locks.
+	Locked func() error
+}
+
+// run is a plan in progress.
+type run struct {
+	*Plan
+	Options
+	admin *cluster.Admin
+}
+
+// Run carries out the plan. If it fails or is killed, a new plan continues from the same point.
+func (p *Plan) Run(ctx context.Context, o Options) error {
+	var bootstrap []string
+	for _, n := range filter(p.survivors(), isBroker) {
+		bootstrap = append(bootstrap, n.brokerAddress)
+	}
+	admin, err := cluster.NewAdmin(bootstrap, p.cluster.version, p.cluster.dialer, nil)
+	if err != nil {
+		return err
+	}
+	defer admin.Close() //nolint:errcheck // all requests have completed
+	r := &run{Plan: p, Options: o, admin: admin}
+	for _, step := range r.steps() {
+		if err := o.Locked(); err != nil {
+			return err
+		}
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *run) steps() []func(context.Context) error {
+	type steps = []func(context.Context) error
+	restore := steps{r.backUp, r.checkUnchanged, r.stopLost, r.stopSeed, r.checkUnchanged, r.replaceVoters}
+	elect := steps{r.startSurvivors, r.electSurvivors, r.removeCheckpoints}
+	rejoin := steps{r.startLost, r.addVoters, r.awaitReplicas}
+	switch {
+	case r.Phase == Done:
+		return nil
+	case r.Phase == Rejoin:
+		return slices.Concat(steps{r.stopLost, r.startSurvivors, r.removeCheckpoints}, rejoin)
+	case r.Phase == ElectLeaders:
+		return slices.Concat(steps{r.stopLost}, elect, rejoin)
+	case r.NeedsInstall():
+		return restore
+	}
+	return slices.Concat(restore, elect, rejoin)
+}
+
+// stopLost stops the lost nodes, which may be crash-looping or still running on deleted files.
+func (r *run) stopLost(ctx context.Context) error {
+	return parallel.Each(filter(r.Nodes, func(n *NodeState) bool { return n.Lost && n.Installed() }), func(n *NodeState) error { return r.stop(ctx, n) })
+}
+
+func (r *run) stopSeed(ctx context.Context) error {
+	if r.Seed.Lost {
+		return nil
+	}
+	return r.stop(ctx, r.Seed)
+}
+
+// stop kills a node, because a controlled shutdown waits for a controller.
+func (r *run) stop(ctx context.Context, n *NodeState) error {
+	const kill = true
+	if err := machine.End(ctx, n.disk.Machine, n.disk.Unit, kill); err != nil {
+		return err
+	}
+	r.Step(n.Machine, fmt.Sprintf("stopped node %d", n.ID))
+	return nil
+}
+
+// startSurvivors starts the seed and every survivor that is stopped, and waits until the surviving brokers serve.
+func (r *run) startSurvivors(ctx context.Context) error {
+	nodes := filter(r.Nodes, func(n *NodeState) bool { return !n.Lost || n == r.Seed })
+	if err := r.start(ctx, nodes); err != nil {
+		return err
+	}
+	// Other survivors may have been crash-looping for lack of a quorum, so only the seed's restarts mean failure.
+	seed := filter(nodes, func(n *NodeState) bool { return n == r.Seed })
+	err := r.wait(ctx, "the surviving brokers to reach a controller", seed, func(ctx context.Context) error {
+		for _, n := range filter(nodes, isBroker) {
+			if err := r.admin.Answers(ctx, n.ID); err != nil {
+				return err
+			}
+		}
+		_, err := r.admin.View(ctx)
+		return err
+	})
+	if err == nil {
+		r.Step("cluster", "the quorum has a leader")
+	}
+	return err
+}
+
+func (r *run) start(ctx context.Context, nodes []*NodeState) error {
+	return parallel.Each(nodes, func(n *NodeState) error {
+		name := remote.Quote(n.disk.Unit)
+		res, err := n.disk.Machine.Run(ctx, remote.Script{
+			Step: "start " + n.disk.Unit, Root: true,
+			Text: prelude + fmt.Sprintf("if ! systemctl is-active --quiet %[1]s; then systemctl start %[1]s; echo started; fi\n", name),
+		})
+		if err == nil && len(res.Stdout) > 0 {
+			r.Step(n.Machine, fmt.Sprintf("started node %d", n.ID))
+		}
+		return err
+	})
+}
+
+// removeCheckpoints lets ops up change the cluster again.
+func (r *run) removeCheckpoints(ctx context.Context) error {
+	nodes := filter(r.Nodes, func(n *NodeState) bool { return n == r.Seed || n.dir.Recovering != "" })
+	return parallel.Each(nodes, func(n *NodeState) error { return removeCheckpoint(ctx, n.Node) })
+}
+
+// wait polls condition until it returns nil. It fails early if one of the watched nodes is in a crash loop.
+func (r *run) wait(ctx context.Context, what string, watched []*NodeState, condition func(context.Context) error) error {
+	r.Waiting("waiting for " + what)
+	err := rollout.Wait(ctx, r.Timeout, func(ctx context.Context) error {
+		err := condition(ctx)
+		if err == nil {
+			return nil
+		}
+		for _, n := range watched {
+			if process, lookErr := unit.Look(ctx, n.disk.Machine, n.disk.Unit); lookErr == nil && process.Fallen() != "" {
+				return backoff.Permanent(fmt.Errorf("%s keeps crashing: %s", n, process.Fallen()))
+			}
+		}
+		return err
+	}, func(err error) { r.Waiting(fmt.Sprintf("waiting for %s: %v", what, err)) })
+	if err != nil {
+		return fmt.Errorf("waiting for %s: %w", what, err)
+	}
+	return nil
+}
