@@ -104,9 +104,6 @@ func (r *run) leaving(ctx context.Context) []int32 {
 	if len(leaving) == 0 || !r.mayMove() || len(r.outdated) > 0 {
 		return nil // another run may have added them
 	}
-	if err := r.refuseReverts(ctx); err != nil {
-		return err
-	}
 	for machine, id := range r.were {
 		if now, stays := declared.Kafka.Brokers[machine]; stays && now != id {
 			return nil // the ids have shifted: the plan says how to write them out
@@ -124,6 +121,9 @@ func (r *run) empty(ctx context.Context) error {
 	leaving := r.leaving(ctx)
 	if len(leaving) == 0 {
 		return nil
+	}
+	if err := r.refuseReverts(ctx); err != nil {
+		return err
 	}
 	return r.moved(ctx, topics.Empty(ctx, r.App, leaving, func(d reassign.Document, rate int64) (bool, error) {
 		if err := r.showMoves(d, rate); err != nil || !r.asks() {
