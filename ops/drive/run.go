@@ -223,13 +223,26 @@ func (s *Stack) failure(ctx context.Context, op operation, rec *record, err erro
 	case !rec.begun && errors.As(s.CheckSecrets(ctx), &sealed): // the engine names no secret
 		e.Messages = []string{sealed.Error() + "; " + sealed.Fix()}
 	case len(rec.errors) > 0:
-		slices.Sort(e.Messages) // what fails at the same time is told in any order
+		e.Messages = sortMessages(e.Messages)
 	case byCLI && said.Said != "":
 		e.Messages = []string{cause(said.Said)}
 	default:
 		e.Messages = []string{cause(err.Error())}
 	}
 	return e
+}
+
+// sortMessages sorts error lines, because concurrent failures arrive in any order. Hints follow all causes.
+func sortMessages(lines []string) []string {
+	var causes, hints []string
+	for _, line := range slices.Sorted(slices.Values(lines)) {
+		if strings.HasPrefix(line, "hint: ") {
+			hints = append(hints, line)
+		} else {
+			causes = append(causes, line)
+		}
+	}
+	return append(causes, hints...)
 }
 
 // IsInterrupted says whether an error is that of a run stopped on request.
