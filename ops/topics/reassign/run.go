@@ -64,6 +64,7 @@ func (r Run) Do(ctx context.Context, moves []Move) (completed []Move, err error)
 		name := fmt.Sprintf("batch %d of %d", i+1, len(batches))
 		started := time.Now()
 		r.Witness.Mark(rollout.Event{Step: rollout.Step(name), Phase: rollout.Started})
+		r.Live(name + ": starting")
 		moved, err := r.batch(ctx, name, batch)
 		completed = append(completed, moved...)
 		if err == nil && len(moved) > 0 {
@@ -175,16 +176,17 @@ func downBrokers(v cluster.View, ids []int32) []int32 {
 
 var errInterrupted = errors.New("interrupted: cancelling the moves under way")
 
-// settle runs wait, calls cancel after an interrupt, and removes the throttles in every case. After an error the moves stay on
-// record, because some may still be in progress.
+// settle runs wait, calls cancel after an interrupt, and removes the throttles in every case. Moves stay on record
+// only while they may be in progress, so that a later reassignment by another tool is not mistaken for ours.
 func (r Run) settle(ctx context.Context, record Record, wait, cancel func() error) error {
 	err := wait()
 	if ctx.Err() != nil {
 		err = cancel()
 	}
 	var rest Record
-	if err != nil {
-		rest.Moves = record.Moves
+	if err != nil && len(record.Moves) > 0 {
+		o, unknown := r.observe(context.WithoutCancel(ctx))
+		rest.Moves = slices.DeleteFunc(slices.Clone(record.Moves), func(m Move) bool { return unknown == nil && !o.inProgress(m) })
 	}
 	if ctx.Err() != nil {
 		err = errors.Join(errInterrupted, err)
