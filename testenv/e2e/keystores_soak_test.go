@@ -16,10 +16,10 @@ import (
 // storeFiles defines shell functions that issue a broker's files in /etc/pki/kafka, readable only by root.
 const storeFiles = `set -e; umask 077; mkdir -p /etc/pki/kafka; cd /etc/pki/kafka
 [ -e ca.pem ] || openssl req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.pem -subj /CN=Example-Root -days 900 2>/dev/null
-issue() { # DAYS
+issue() { # DAYS [OPTION]
   echo "subjectAltName=IP:$(hostname -I | cut -d' ' -f1)" >leaf.ext
   openssl req -newkey rsa:2048 -nodes -keyout broker.key -subj /CN=broker 2>/dev/null |
-    openssl x509 -req -CA ca.pem -CAkey ca.key -days "$1" -extfile leaf.ext -out broker.crt 2>/dev/null
+    openssl x509 -req -CA ca.pem -CAkey ca.key -days "$@" -extfile leaf.ext -out broker.crt 2>/dev/null
 }
 rewrite() { openssl "$@" -in broker.key -out rewritten 2>/dev/null; printf %s "$(cat rewritten)" >broker.key; }
 `
@@ -177,7 +177,7 @@ func TestSoakAdoptReadsKeyStoresAsKafkaDoes(t *testing.T) {
 	}
 	on(t, m, storeFiles+"{ openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES -in broker.key -passout pass:example; cat broker.crt; } >store")
 	adopt(0, "--dry-run")
-	on(t, m, storeFiles+"{ cat broker.key; openssl x509 -in broker.crt -CA ca.pem -CAkey ca.key -sha1; } >store")
+	on(t, m, storeFiles+"issue 100 -sha1; cat broker.key broker.crt >store")
 	wantAll(t, adopt(1, "--dry-run"), "/etc/pki/kafka/store is signed with SHA-1")
 	on(t, m, storeFiles+"cp new.p12 store")
 	wantAll(t, adopt(0, "--yes"), "is healthy")

@@ -24,16 +24,14 @@ func checkKeyStores(ctx context.Context, c *subject, r *record) {
 	r.doing("loading the key stores on the machines")
 	k := c.cluster.Kafka
 	var wg sync.WaitGroup
-	machines := 0
 	for _, m := range c.cluster.Machines {
 		if _, broker := k.Brokers[m.Name]; broker || k.Controllers != nil && k.Controllers.Has(m.Name) {
-			machines++
 			r.on(m.Name)
 			wg.Go(func() { c.keyStoresOf(ctx, m.Name, r) })
 		}
 	}
 	wg.Wait()
-	r.sum("key stores and trust stores of %d machines", machines)
+	r.sum("no key store or trust store would prevent a restart")
 }
 
 func (c *subject) keyStoresOf(ctx context.Context, machine string, r *record) {
@@ -53,7 +51,6 @@ func (c *subject) keyStoresOf(ctx context.Context, machine string, r *record) {
 		return
 	}
 	c.answered.Store(true)
-	r.note("%s: Kafka's TLS code has checked its stores", machine)
 	if found.Unsupported {
 		r.warn("key stores on " + machine + " are not validated, because its Java runtime does not have the module jdk.compiler")
 	}

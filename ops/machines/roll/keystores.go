@@ -41,7 +41,7 @@ func checkKeyStores(ctx context.Context, s *connect.Session, p Plan) error {
 		return fmt.Errorf("machine %s would not rejoin: %s", name, strings.Join(causes, "; "))
 	})
 	if err != nil {
-		return fmt.Errorf("nothing was restarted: %w\nhint: ops verify --only keystores shows the next step", err)
+		return fmt.Errorf("nothing was restarted: %w\nhint: correct the store that ops verify --only keystores reports", err)
 	}
 	return nil
 }
