@@ -3,48 +3,48 @@ package exporter
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"net"
 	"strconv"
 	"sync"
-	"time"
 )
 
 // certificates asks each broker for its certificate. No data is sent, so that any certificate may be read.
-func (w *watcher) certificates() map[string]time.Time {
-	ends := map[string]time.Time{}
+func (w *watcher) certificates() map[string]*x509.Certificate {
+	all := map[string]*x509.Certificate{}
 	if w.settings.TLSPort == 0 {
-		return ends
+		return all
 	}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, b := range w.brokers {
 		wg.Go(func() {
 			host, _, _ := net.SplitHostPort(b.Is)
-			if end := certificateEnds(net.JoinHostPort(host, strconv.Itoa(w.settings.TLSPort))); !end.IsZero() {
+			if c := serverCertificate(net.JoinHostPort(host, strconv.Itoa(w.settings.TLSPort))); c != nil {
 				mu.Lock()
 				defer mu.Unlock()
-				ends[b.Machine] = end
+				all[b.Machine] = c
 			}
 		})
 	}
 	wg.Wait()
-	return ends
+	return all
 }
 
-// certificateEnds returns when the certificate of a server ends, or zero where it shows none. One that wants a
+// serverCertificate returns the certificate of a server, or nil if it presents none. One that wants a
 // certificate from its clients shows its own first.
-func certificateEnds(address string) (end time.Time) {
+func serverCertificate(address string) (leaf *x509.Certificate) {
 	ctx, cancel := context.WithTimeout(context.Background(), answerLimit)
 	defer cancel()
 	dialer := tls.Dialer{Config: &tls.Config{
 		InsecureSkipVerify: true, //nolint:gosec // an expired one is what is looked for
 		VerifyConnection: func(s tls.ConnectionState) error {
-			end = s.PeerCertificates[0].NotAfter
+			leaf = s.PeerCertificates[0]
 			return nil
 		},
 	}}
 	if conn, err := dialer.DialContext(ctx, "tcp", address); err == nil {
 		_ = conn.Close()
 	}
-	return end
+	return leaf
 }

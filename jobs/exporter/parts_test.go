@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
-	"time"
 )
 
 // serving returns the address of a server with one answer.
@@ -41,10 +40,10 @@ func TestTheMasterTellsOfItsWorkers(t *testing.T) {
 func TestTheEndOfAnyCertificateIsRead(t *testing.T) {
 	s := httptest.NewTLSServer(http.NotFoundHandler())
 	defer s.Close()
-	if got, want := certificateEnds(s.Listener.Addr().String()), s.Certificate().NotAfter; !got.Equal(want) {
-		t.Errorf("got %s, want %s", got, want)
+	if got := serverCertificate(s.Listener.Addr().String()); !got.Equal(s.Certificate()) {
+		t.Errorf("got %v, want the server's certificate", got)
 	}
-	if got := certificateEnds("127.0.0.1:1"); !got.Equal(time.Time{}) {
-		t.Errorf("no server has a certificate until %s", got)
+	if got := serverCertificate("127.0.0.1:1"); got != nil {
+		t.Errorf("no server has a certificate until %s", got.NotAfter)
 	}
 }

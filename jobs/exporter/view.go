@@ -1,6 +1,7 @@
 package exporter
 
 import (
+	"crypto/x509"
 	"sync/atomic"
 	"time"
 
@@ -14,8 +15,8 @@ type View struct {
 	Brokers, Members map[string]bool
 	// Behind counts by machine the replicas that are not in sync.
 	Behind map[string]int
-	// Certificates says by machine when that of its broker ends.
-	Certificates map[string]time.Time
+	// Certificates holds the certificate of each broker, by machine.
+	Certificates map[string]*x509.Certificate
 	// Cluster is nil where no broker answers.
 	Cluster *Cluster
 	Lags    []Lag
@@ -55,18 +56,19 @@ func metric(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	brokerUp        = metric("broker_up", "1 where the declared broker answers.", "instance")
-	memberUp        = metric("quorum_member_up", "1 where a declared member of ZooKeeper or of the controllers takes part.", "instance")
-	partitions      = metric("partitions", "Partitions of all topics.")
-	offline         = metric("partitions_offline", "Partitions without a leader.")
-	underReplicated = metric("partitions_under_replicated", "Partitions with replicas that are not in sync.")
-	replicasBehind  = metric("replicas_behind", "Replicas on a broker that are not in sync.", "instance")
-	certificateEnd  = metric("certificate_end_timestamp_seconds", "When a broker's certificate ends.", "instance")
-	controllerKnown = metric("controller_known", "1 where the cluster has a controller.")
-	lagRecords      = metric("group_lag_records", "Records that a group has not read.", "group", "topic")
-	lagSeconds      = metric("group_lag_seconds", "Age of the oldest record that a group has not read.", "group", "topic")
-	diskSize        = metric("disk_size_bytes", "Size of the file system with a broker's data.", "instance", "directory")
-	diskFree        = metric("disk_free_bytes", "What is free of it for the broker.", "instance", "directory")
+	brokerUp         = metric("broker_up", "1 where the declared broker answers.", "instance")
+	memberUp         = metric("quorum_member_up", "1 where a declared member of ZooKeeper or of the controllers takes part.", "instance")
+	partitions       = metric("partitions", "Partitions of all topics.")
+	offline          = metric("partitions_offline", "Partitions without a leader.")
+	underReplicated  = metric("partitions_under_replicated", "Partitions with replicas that are not in sync.")
+	replicasBehind   = metric("replicas_behind", "Replicas on a broker that are not in sync.", "instance")
+	certificateStart = metric("certificate_start_timestamp_seconds", "Start of the validity period of a broker's certificate.", "instance")
+	certificateEnd   = metric("certificate_end_timestamp_seconds", "When a broker's certificate ends.", "instance")
+	controllerKnown  = metric("controller_known", "1 where the cluster has a controller.")
+	lagRecords       = metric("group_lag_records", "Records that a group has not read.", "group", "topic")
+	lagSeconds       = metric("group_lag_seconds", "Age of the oldest record that a group has not read.", "group", "topic")
+	diskSize         = metric("disk_size_bytes", "Size of the file system with a broker's data.", "instance", "directory")
+	diskFree         = metric("disk_free_bytes", "What is free of it for the broker.", "instance", "directory")
 )
 
 // Describe tells nothing: the series are those of the cluster.
@@ -90,8 +92,9 @@ func (s shown) Collect(out chan<- prometheus.Metric) {
 	for machine, n := range v.Behind {
 		gauge(replicasBehind, float64(n), machine)
 	}
-	for machine, end := range v.Certificates {
-		gauge(certificateEnd, float64(end.Unix()), machine)
+	for machine, c := range v.Certificates {
+		gauge(certificateStart, float64(c.NotBefore.Unix()), machine)
+		gauge(certificateEnd, float64(c.NotAfter.Unix()), machine)
 	}
 	if c := v.Cluster; c != nil {
 		gauge(partitions, float64(c.Partitions))

@@ -294,22 +294,22 @@ func (s *Session) dialTLS(ctx context.Context, network, address string) (net.Con
 	return login.Secure(ctx, conn, host, s.tls)
 }
 
-// CertificateEnds connects to a broker as clients with TLS do, by one of
-// [inventory.Cluster.BootstrapTLS], and returns when its certificate ends.
-func (s *Session) CertificateEnds(ctx context.Context, address string) (end time.Time, err error) {
+// VerifiedCertificate connects to a broker as clients with TLS do, by one of
+// [inventory.Cluster.BootstrapTLS], and returns its certificate.
+func (s *Session) VerifiedCertificate(ctx context.Context, address string) (*x509.Certificate, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
-		return end, err
+		return nil, err
 	}
 	conn, err := s.reach(host).DialContext(ctx, "tcp", address)
 	if err != nil {
-		return end, err
+		return nil, err
 	}
 	if conn, err = login.Secure(ctx, conn, host, s.tls); err != nil {
-		return end, err
+		return nil, err
 	}
 	defer conn.Close() //nolint:errcheck // nothing was sent
-	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0].NotAfter, nil
+	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0], nil
 }
 
 // Shown returns the certificate that a server shows at an address, whoever has signed it.

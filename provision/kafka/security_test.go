@@ -47,7 +47,7 @@ func TestControllersOfAClosedClusterHaveCertificates(t *testing.T) {
 	for _, name := range []string{"m1", "m4"} {
 		key := kafkatest.File(t, states[name], "broker-"+certificate.Mark("the authority")+".pem")
 		services := states[name].Services
-		if last := services[len(services)-1]; key.Content != "key and certificate of "+name || !slices.Contains(last.Watches, key.Path) || name == "m1" && slices.Contains(services[0].Watches, key.Path) {
+		if last := services[slices.IndexFunc(services, func(v machine.Service) bool { return v.Unit == kafka.ControllerUnit })]; key.Content != "key and certificate of "+name || !slices.Contains(last.Watches, key.Path) || name == "m1" && slices.Contains(services[0].Watches, key.Path) {
 			t.Errorf("%s: got %+v, watched %v; want a certificate of its own, which controllers alone restart for", name, key, last.Watches)
 		}
 		if err := states[name].Validate(); err != nil {

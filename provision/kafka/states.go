@@ -46,6 +46,7 @@ func (s Spec) states() map[string]machine.State {
 		s.addControllers(states)
 	}
 	s.renewAll(states)
+	s.trackRaftCertificates(states)
 	return states
 }
 

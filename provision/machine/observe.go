@@ -71,6 +71,7 @@ func ObserveScript(s State) string {
 	observeReleases(&b, s)
 	observeServices(&b, s)
 	observeDropIns(&b, s)
+	observeRaft(&b, s)
 	observeServers(&b, s)
 	observeSysctls(&b, s)
 	observeSpace(&b, s)

@@ -31,7 +31,7 @@ func parseObserved(s State, out []byte) (Observed, error) {
 	}
 	steps := []func(State, answer, *Observed) error{
 		readFacts, readManifests, readPackages, readUsers, readPaths, readContents,
-		readLinks, readUnmanaged, readReleases, readServices, readDropIns, readOutdated, readLacks, readWithout, readListeners, readServers, readSysctls, readSpace, readJava,
+		readLinks, readUnmanaged, readReleases, readServices, readDropIns, readOutdated, readRaft, readLacks, readWithout, readListeners, readServers, readSysctls, readSpace, readJava,
 	}
 	for _, read := range steps {
 		if err := read(s, a, &o); err != nil {

@@ -73,6 +73,8 @@ type Step struct {
 	Diff string `json:"diff,omitempty"`
 	// Secret says that a content is not shown.
 	Secret bool `json:"secret,omitempty"`
+	// Scheduled marks a restart that is due although the stack file has not changed; Detail gives the reason.
+	Scheduled bool `json:"scheduled,omitempty"`
 
 	manifest string
 	keeps    bool      // a file's content is right: only owner and mode are set

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"weir/provision/properties"
+	"weir/provision/raftcert"
 	"weir/provision/remote"
 	"weir/provision/reply"
 )
@@ -48,6 +49,9 @@ type Service struct {
 	// Trial says how new files of the service are tried before anything is stopped; nil
 	// tries nothing.
 	Trial *Trial
+	// RaftConfig is the properties file of a Kafka node whose controller listener uses TLS. The node is restarted before
+	// the certificate that its Raft client loaded expires.
+	RaftConfig string
 	// Auxiliary marks a helper that serves no clients. Gates ignore it, and it starts and restarts without them.
 	Auxiliary bool
 }
@@ -85,6 +89,8 @@ type ObservedService struct {
 	// systemd runs the unit with one, be it still there or not.
 	DropIns    []string
 	DropInRead bool
+	// Raft is set for a running service with RaftConfig.
+	Raft raftcert.Report
 }
 
 // Up says that the unit runs, or is about to.
@@ -397,6 +403,9 @@ func (d *differ) services() {
 			add(Restart, "started before "+strings.Join(is.Outdated, ", ")+" was last written")
 		case is.DropInRead:
 			add(Restart, "had drop-ins")
+		case d.raftRestartReason(v) != "":
+			add(Restart, d.raftRestartReason(v))
+			d.steps[len(d.steps)-1].Scheduled = true
 		}
 	}
 }
@@ -523,6 +532,9 @@ func (s ObservedService) Words(want Service) string {
 	}
 	if s.RestartPending || len(s.Outdated) > 0 {
 		words = append(words, "restart pending")
+	}
+	if reason := s.Raft.RestartReason(); reason != "" {
+		words = append(words, "restart due: "+reason)
 	}
 	if s.NeedReload {
 		words = append(words, "unit changed on disk")

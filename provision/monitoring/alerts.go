@@ -1,6 +1,11 @@
 package monitoring
 
-import "time"
+import (
+	"fmt"
+	"time"
+
+	"weir/provision/certificate"
+)
 
 // Alert is a condition that a person should know of.
 type Alert struct {
@@ -38,6 +43,13 @@ const (
 // usedSpace is the used part of each broker's disks.
 const usedSpace = `(1 - sum by (instance) (weir_disk_free_bytes) / sum by (instance) (weir_disk_size_bytes))`
 
+// expiresSoon returns the seconds left for each certificate that has reached the alert threshold. prefix selects a pair
+// of metrics with the validity period.
+func expiresSoon(prefix string) string {
+	t, start, end := certificate.AlertThreshold(), prefix+"_start_timestamp_seconds", prefix+"_end_timestamp_seconds"
+	return fmt.Sprintf("%[2]s - time() < clamp_max((%[2]s - %[1]s) / %[3]d, %[4]d * 86400)", start, end, t.Divisor, t.Max/(24*time.Hour))
+}
+
 // Alerts are all alerts, the worst first. What the exporter says of a cluster holds for brokers that
 // show no metrics yet, too. Where a series is missing, MetricsMissing fires.
 var Alerts = []Alert{
@@ -72,6 +84,12 @@ var Alerts = []Alert{
 		Next:  `ops logs --service kafka {{ $labels.instance }}`,
 	},
 	{
+		// The delay covers the interval at which a restarted node is recorded.
+		Name: "RaftCertificateExpires", When: expiresSoon("weir_raft_certificate"), For: time.Minute, Severity: Critical,
+		Means: `{{ $labels.unit }} on {{ $labels.instance }} must restart within {{ $value | humanizeDuration }}: its Raft client keeps the certificate that it started with, and cannot reconnect once that expires.`,
+		Next:  `ops up`,
+	},
+	{
 		// What was seen for less than three hours foretells nothing.
 		Name: "DiskFills", Severity: Critical, For: 10 * time.Minute,
 		When:  `weir_disk_free_bytes / weir_disk_size_bytes < 0.15 or (predict_linear(weir_disk_free_bytes[6h], 86400) < 0 and weir_disk_free_bytes offset 3h)`,
@@ -101,9 +119,14 @@ var Alerts = []Alert{
 		Next:  `ops verify --only spark`,
 	},
 	{
-		Name: "CertificateExpires", When: `weir_certificate_end_timestamp_seconds - time() < 21 * 86400`, For: 0, Severity: Warning,
-		Means: `The certificate of the broker on {{ $labels.instance }} ends within 21 days: clients with TLS refuse it then.`,
+		Name: "CertificateExpires", When: expiresSoon("weir_certificate"), For: 0, Severity: Warning,
+		Means: `The certificate of the broker on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}: TLS clients reject it then.`,
 		Next:  `ops up, or renew it where it comes from`,
+	},
+	{
+		Name: "RaftTrustStoreChanged", When: `weir_raft_truststore_changed > 0`, For: time.Hour, Severity: Warning,
+		Means: `{{ $labels.unit }} on {{ $labels.instance }} must restart: its Raft client keeps the trust store that it started with, and rejects controllers with certificates of a new CA.`,
+		Next:  `ops up`,
 	},
 	{
 		// For each broker, as some are behind all the time while one after the other restarts.

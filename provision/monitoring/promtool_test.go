@@ -96,7 +96,19 @@ var causes = []cause{
 	{alert: "HdfsBlocksMissing", series: `weir_hdfs_blocks_missing`, bad: 4, value: "4"},
 	{alert: "HdfsBlocksUnderReplicated", series: `weir_hdfs_blocks_under_replicated`, others: []series{{"weir_hdfs_datanodes", "3x1000"}}, bad: 4},
 	{alert: "SparkWorkerMissing", series: `weir_spark_workers`, good: 3, bad: 2},
-	{alert: "CertificateExpires", series: `weir_certificate_end_timestamp_seconds{instance="a"}`, good: 100 * 86400, bad: 10 * 86400, labels: onA},
+	{ // valid for five years
+		alert: "CertificateExpires", series: `weir_certificate_end_timestamp_seconds{instance="a"}`, good: 22 * 86400, bad: 20 * 86400, value: "19d 23h 30m 30s", labels: onA,
+		others: []series{{`weir_certificate_start_timestamp_seconds{instance="a"}`, "-155000000x1000"}},
+	},
+	{ // valid for about 32 days
+		alert: "CertificateExpires", series: `weir_certificate_end_timestamp_seconds{instance="a"}`, good: 7 * 86400, bad: 4 * 86400, value: "3d 23h 30m 30s", labels: onA,
+		others: []series{{`weir_certificate_start_timestamp_seconds{instance="a"}`, "-2250000x1000"}},
+	},
+	{
+		alert: "RaftCertificateExpires", series: `weir_raft_certificate_end_timestamp_seconds{instance="a",unit="u"}`, good: 7 * 86400, bad: 4 * 86400, value: "3d 23h 29m 30s",
+		others: []series{{`weir_raft_certificate_start_timestamp_seconds{instance="a",unit="u"}`, "-2250000x1000"}}, labels: map[string]string{"instance": "a", "unit": "u"},
+	},
+	{alert: "RaftTrustStoreChanged", series: `weir_raft_truststore_changed{instance="a",unit="u"}`, bad: 1, labels: map[string]string{"instance": "a", "unit": "u"}},
 	{alert: "ReplicasBehind", series: `weir_replicas_behind{instance="a"}`, bad: 7, value: "7", labels: onA},
 	{alert: "QuorumMemberMissing", series: `weir_quorum_member_up{instance="a"}`, good: 1, labels: onA},
 	{alert: "LagGrows", series: `weir_group_lag_seconds{group="billing",topic="orders"}`, bad: 70, rises: true, value: "25m 40s", labels: map[string]string{"group": "billing", "topic": "orders"}},

@@ -13,7 +13,7 @@ func TestTheReferenceOfAlertsIsUpToDate(t *testing.T) {
 	b.WriteString("<!-- Generated from the alerts; go test ./provision/monitoring -run Reference -update rewrites it. -->\n\n" +
 		"# Alerts\n\n[Monitoring](../monitoring.md) says how to get them. Critical means that somebody must act now.\n\n" +
 		"| Alert | It means | Next | Its condition, and for how long |\n|---|---|---|---|\n")
-	labels := strings.NewReplacer("{{ $value }}", "N", "{{ $value | humanizeDuration }}", "TIME", "{{ $labels.instance }}", "MACHINE",
+	labels := strings.NewReplacer("{{ $value }}", "N", "{{ $value | humanizeDuration }}", "TIME", "{{ $labels.instance }}", "MACHINE", "{{ $labels.unit }}", "UNIT",
 		"{{ $labels.directory }}", "DIRECTORY", "{{ $labels.group }}", "GROUP", "{{ $labels.topic }}", "TOPIC", "{{ $labels.job }}", "JOB")
 	for _, a := range Alerts {
 		condition := "`" + strings.ReplaceAll(a.When, "|", "\\|") + "`"

@@ -11,6 +11,7 @@ import (
 	"weir/provision/address"
 	"weir/provision/machine"
 	"weir/provision/problem"
+	"weir/provision/raftcert"
 	"weir/provision/systemd"
 )
 
@@ -134,7 +135,7 @@ func service(description string, command ...string) systemd.Service {
 func (s Spec) exporter(m Machine) systemd.Service {
 	unit := service("Metrics of machine "+m.Name, nodeExporter().Provides, "--web.listen-address="+address.WithPort(m.Listen, MachinePort),
 		"--collector.disable-defaults", "--collector.cpu", "--collector.diskstats", "--collector.filesystem", "--collector.loadavg",
-		"--collector.meminfo", "--collector.netdev", "--collector.uname")
+		"--collector.meminfo", "--collector.netdev", "--collector.uname", "--collector.textfile", "--collector.textfile.directory="+raftcert.MetricsDir)
 	unit.Reads = slices.Clone(m.Disks)
 	return unit
 }

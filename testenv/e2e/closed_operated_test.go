@@ -17,8 +17,9 @@ import (
 // further option.
 func (c closed) operated(t *testing.T) {
 	t.Helper()
+	wantAll(t, c.mustOps(t, 0, "status", "--stack", closedStack).stdout, "RESTART BY")
 	for _, command := range []string{
-		"status", "drift", "topic create tried --yes", "topic alter tried --config retention.ms=3600000 --yes", "topic describe tried",
+		"drift", "topic create tried --yes", "topic alter tried --config retention.ms=3600000 --yes", "topic describe tried",
 		"topic reassign tried --to 0,1 --replication-factor 2 --yes", "topic elect tried --yes", "config get topic tried", "config set topic tried max.message.bytes=2000000 --yes",
 		"group list", "describe broker 0", "doctor", "inventory", "bench producer --records 1000 --yes",
 	} {

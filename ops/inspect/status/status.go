@@ -33,6 +33,8 @@ type Status struct {
 	Jobs       []Job       `json:"jobs"`
 	// Reassignments lists the partitions whose replicas are moving.
 	Reassignments []Reassignment `json:"reassignments,omitempty"`
+	// RaftCertificates has the restart deadline of each running node whose controller listener uses TLS.
+	RaftCertificates []RaftCertificate `json:"raftCertificates,omitempty"`
 	// Away describes what is declared and was not found at work.
 	Away []string `json:"away"`
 	// Back describes machines that left while they were off, and answer again.
@@ -60,6 +62,7 @@ func Collect(ctx context.Context, s *connect.Session) Status {
 		st.Kafka, st.Topics = Brokers(ctx, s)
 		reassignments = listReassignments(ctx, s, st.Kafka, st.Topics)
 	})
+	wg.Go(func() { st.RaftCertificates, _ = RaftCertificates(ctx, s) }) // Machines reports unreachable machines
 	var kept shares
 	wg.Go(func() { kept = askShares(ctx, s) })
 	wg.Go(func() { st.HDFS = fileSystem(ctx, s) })

@@ -35,6 +35,9 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 		if len(s.Kafka.Controllers) > 0 {
 			blocks = append(blocks, controllerBlock(s.Kafka.Controllers, style))
 		}
+		if len(s.RaftCertificates) > 0 {
+			blocks = append(blocks, raftBlock(s.RaftCertificates, style))
+		}
 		blocks = append(blocks, brokerBlock(*s.Kafka, style), topicBlock(s, style))
 	}
 	if len(s.Reassignments) > 0 {

@@ -2,6 +2,7 @@ package verify
 
 import (
 	"context"
+	"crypto/x509"
 	"fmt"
 	"sync"
 	"time"
@@ -9,16 +10,15 @@ import (
 	"weir/ops/inspect/status"
 	"weir/ops/inspect/verify/report"
 	"weir/provision/address"
+	"weir/provision/certificate"
 	"weir/provision/kafka"
 	"weir/provision/timeout"
 )
 
-// renewed is the time before its end at which a certificate should have been replaced: any up
-// of the last year does so.
-const renewed = 60 * 24 * time.Hour
-
-// lastPart of its life is when a shorter certificate should have been replaced.
-const lastPart = 6
+// overdue reports whether a certificate should have been renewed by now.
+func overdue(c *x509.Certificate) bool {
+	return certificate.ValidityOf(c).Reached(certificate.OverdueThreshold(), time.Now())
+}
 
 // certificates connects to each registered broker as clients with TLS do.
 func (c *subject) certificates(ctx context.Context, registered map[string]status.Broker, r *record) {
@@ -35,11 +35,11 @@ func (c *subject) certificates(ctx context.Context, registered map[string]status
 		wg.Go(func() {
 			address := c.cluster.Kafka.WithTLS(b.Address)
 			f := report.Finding{Machine: b.Machine, Expected: "a certificate that clients can trust", Next: "ops up"}
-			switch end, err := c.CertificateEnds(ctx, address); {
+			switch shown, err := c.VerifiedCertificate(ctx, address); {
 			case err != nil:
 				f.Found = fmt.Sprintf("its broker cannot be reached with TLS at %s: %v", address, err)
-			case time.Until(end) < renewed:
-				f.Found = fmt.Sprintf("the certificate of its broker ends on %s", end.Format(time.DateOnly))
+			case overdue(shown):
+				f.Found = fmt.Sprintf("the certificate of its broker ends on %s", shown.NotAfter.Format(time.DateOnly))
 			default:
 				return
 			}
@@ -73,7 +73,7 @@ func (c *subject) ownCertificates(ctx context.Context, r *record) {
 				switch shown, err := c.Shown(ctx, address.WithPort(m.Address, l.Port)); {
 				case err != nil:
 					f.Found = fmt.Sprintf("its listener %s shows no certificate: %v", l.Name, err)
-				case time.Until(shown.NotAfter) < min(renewed, shown.NotAfter.Sub(shown.NotBefore)/lastPart):
+				case overdue(shown):
 					f.Found = fmt.Sprintf("the certificate of its listener %s ends in %d days, on %s", l.Name, int(time.Until(shown.NotAfter)/(24*time.Hour)), shown.NotAfter.Format(time.DateOnly))
 				default:
 					return

@@ -29,7 +29,8 @@ const (
 )
 
 // checkListeners passes if brokers advertise the declared addresses, and each can be reached from
-// this computer and from every broker's machine.
+// this computer and from every broker's machine. No certificate is overdue for renewal, including
+// the certificates that the Raft clients loaded at startup.
 func checkListeners(ctx context.Context, c *subject, r *record) {
 	r.doing("asking a broker for the listeners")
 	a, err := c.heard(ctx, time.Time{})
@@ -57,6 +58,7 @@ func checkListeners(ctx context.Context, c *subject, r *record) {
 		wg.Go(func() { ways[i] = c.from(ctx, name, used, r) })
 	}
 	wg.Go(func() { c.certificates(ctx, advertised, r) })
+	wg.Go(func() { c.raftCertificates(ctx, r) })
 	wg.Wait()
 	total := 0
 	for _, n := range ways {

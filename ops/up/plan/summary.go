@@ -34,6 +34,11 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 			w.line(2, "note: nothing of it is left on its machines: it is installed again, and starts empty unless its data is still there")
 		}
 		for _, m := range r.Machines {
+			for _, s := range m.Steps {
+				if s.Scheduled {
+					w.line(2, table.Clean(fmt.Sprintf("%s on %s restarts because %s", s.Target, m.Machine, s.Detail)))
+				}
+			}
 			if m.Later != "" {
 				w.line(2, table.Clean(m.Machine)+" waits: "+table.Clean(m.Later))
 			}

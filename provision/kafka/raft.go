@@ -1,0 +1,32 @@
+package kafka
+
+import (
+	"slices"
+
+	"weir/provision/machine"
+	"weir/provision/raftcert"
+)
+
+// trackRaftCertificates marks every node for a restart before the certificate of its Raft client expires, and adds the
+// service that records those certificates. No node watches these files, so adding them restarts nothing.
+func (s Spec) trackRaftCertificates(states map[string]machine.State) {
+	if s.Mode != KRaft || !s.ControllerListener().Encrypted() {
+		return
+	}
+	configs := map[string]string{Unit: s.ConfigFile(), ControllerUnit: s.ControllerFile()}
+	for name, state := range states {
+		for i, v := range state.Services {
+			state.Services[i].RaftConfig = configs[v.Unit]
+		}
+		recorder := machine.File{Path: s.Layout.ConfigDir + "/raft-certificates.sh", Owner: "root", Group: "root", Mode: 0o755, Content: raftcert.Recorder(state.RaftNodes())}
+		unit := machine.File{Path: machine.UnitDir + "/" + raftcert.Unit, Owner: "root", Group: "root", Mode: 0o644, Content: raftcert.UnitFile(recorder.Path)}
+		state.Files = append(state.Files, recorder, unit)
+		// It starts before CertificatesUnit, whose restart can replace a store.
+		at := slices.IndexFunc(state.Services, func(v machine.Service) bool { return v.Unit == CertificatesUnit })
+		if at < 0 {
+			at = len(state.Services)
+		}
+		state.Services = slices.Insert(state.Services, at, machine.Service{Unit: raftcert.Unit, Watches: []string{unit.Path}, Auxiliary: true})
+		states[name] = state
+	}
+}

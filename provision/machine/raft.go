@@ -1,0 +1,45 @@
+package machine
+
+import (
+	"strings"
+
+	"weir/provision/raftcert"
+)
+
+// RaftNodes returns the services that have a Raft client with TLS.
+func (s State) RaftNodes() (nodes []raftcert.Node) {
+	for _, v := range s.Services {
+		if v.RaftConfig != "" {
+			nodes = append(nodes, raftcert.Node{Unit: v.Unit, Config: v.RaftConfig})
+		}
+	}
+	return nodes
+}
+
+func observeRaft(b *strings.Builder, s State) {
+	if nodes := s.RaftNodes(); len(nodes) > 0 {
+		b.WriteString("echo @raft\n" + raftcert.Script(nodes) + "\n")
+	}
+}
+
+func readRaft(s State, a answer, o *Observed) error {
+	reports := raftcert.Parse(a["raft"])
+	for _, n := range s.RaftNodes() {
+		if is := o.Services[n.Unit]; is.Running() {
+			is.Raft = reports[n.Unit]
+			o.Services[n.Unit] = is
+		}
+	}
+	return nil
+}
+
+// raftRestartReason includes a key store that this plan replaces, so that renewal and restart happen in the same run.
+func (d *differ) raftRestartReason(v Service) string {
+	report := d.is.Services[v.Unit].Raft
+	for _, f := range d.want.Files {
+		if f.Path == report.KeyStore && d.changed[f.Path] {
+			report = report.WithKeyStore(f.Content)
+		}
+	}
+	return report.RestartReason()
+}
