@@ -44,8 +44,10 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 	if brokers := c.BootstrapTLS(); len(brokers) > 0 && !c.Kafka.Closed() {
 		fmt.Fprintf(out, "the same with TLS   %s (certificate: bin/ops certificate%s > ca.pem)\n", strings.Join(brokers, ","), option)
 	}
-	if r := s.State().CARotation(c, option); r != nil {
-		fmt.Fprintf(out, "CA rotation         %s\nnext                %s\n", r, r.Next)
+	if c.Kafka != nil && c.Kafka.TLS != nil {
+		if r := s.State().CARotation(c, option); r != nil {
+			fmt.Fprintf(out, "CA rotation         %s\nnext                %s\n", r, r.Next)
+		}
 	}
 	for _, j := range c.Jobs {
 		if j.Kind == stack.Popularity {
