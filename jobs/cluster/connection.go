@@ -1,12 +1,14 @@
 package cluster
 
 import (
+	"context"
 	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net"
+	"time"
 
 	"github.com/IBM/sarama"
 )
@@ -92,13 +94,13 @@ func (d *capturing) Dial(network, address string) (c net.Conn, err error) {
 		c, err = (&net.Dialer{Timeout: n.DialTimeout, KeepAlive: n.KeepAlive, LocalAddr: n.LocalAddr}).Dial(network, address)
 	}
 	if err == nil && n.TLS.Enable {
-		c, err = encrypt(c, address, n.TLS.Config)
+		c, err = encrypt(c, address, n.TLS.Config, n.ReadTimeout)
 	}
 	d.conn = c
 	return c, err
 }
 
-func encrypt(c net.Conn, address string, config *tls.Config) (net.Conn, error) {
+func encrypt(c net.Conn, address string, config *tls.Config, timeout time.Duration) (net.Conn, error) {
 	if config == nil {
 		config = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
@@ -107,7 +109,9 @@ func encrypt(c net.Conn, address string, config *tls.Config) (net.Conn, error) {
 		config.ServerName, _, _ = net.SplitHostPort(address)
 	}
 	encrypted := tls.Client(c, config)
-	if err := encrypted.Handshake(); err != nil {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	if err := encrypted.HandshakeContext(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return encrypted, nil
