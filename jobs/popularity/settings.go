@@ -162,7 +162,8 @@ func (s *Settings) state() string {
 	if s.Store == "" {
 		return s.StateDir
 	}
-	if u, err := url.Parse(s.Store); err == nil {
+	if u, err := url.Parse(s.Store); err == nil && u.Scheme != "" {
+		u.RawQuery = "" // libpq also accepts password and sslpassword as parameters
 		return u.Redacted()
 	}
 	return "in PostgreSQL"
