@@ -371,6 +371,7 @@ func (c Config) Warnings() problem.List {
 				warnings.Add("users", "have the secret %s%s, which has no effect: with kafka.listeners, passwords are not weir's (docs/adopt.md)", keyPassword, name)
 			}
 		}
+		warnings = append(warnings, plaintextSecrets("kafka", c.Kafka.JVMOptions)...)
 		warnings = append(warnings, unread(c.Kafka)...)
 		warnings = append(warnings, tooMany(c.Kafka)...)
 		warnings = append(warnings, c.needingAll()...)
@@ -379,6 +380,7 @@ func (c Config) Warnings() problem.List {
 	if c.Kafka != nil && c.ZooKeeper != nil {
 		warnings = append(warnings, misplaced(c.ZooKeeper, c.Kafka.Version)...)
 		warnings = append(warnings, hasty(c.ZooKeeper)...)
+		warnings = append(warnings, plaintextSecrets("zookeeper", c.ZooKeeper.JVMOptions)...)
 	}
 	warnings = append(warnings, c.mistyped()...)
 	warnings = append(warnings, c.open()...)

@@ -11,6 +11,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/kafka/jaas"
 	"weir/provision/problem"
+	"weir/provision/properties"
 	"weir/provision/systemd"
 )
 
@@ -41,7 +42,7 @@ func (j *judge) jvm(what string, servers []Server) (heap, options string) {
 // options returns the options and system properties that weir passes on. One that it cannot pass on is a
 // problem where it may change what the server does; else it is reported as a difference.
 func (j *judge) options(what string, s Server) []string {
-	var keep, properties []string
+	var keep, systemProperties []string
 	file, _ := jaas.ParseFile(s.JAAS) // withJAAS reports errors
 	inlined := file.Properties()
 	for _, word := range s.Options {
@@ -60,13 +61,13 @@ func (j *judge) options(what string, s Server) []string {
 			j.differs("%s: -D%s is now derived from the OAuth settings", what, key)
 		case isProperty && !hasReader(key):
 			j.differs("%s: -D%s is omitted, because neither Java nor Kafka reads it", what, key)
-		case isProperty && sensitive(key, value):
+		case isProperty && properties.Sensitive(key, value):
 			j.add(s.Machine, "%s has a secret in -D%s, and jvmOptions is not encrypted\nhint: remove the option, restart that server, and run again", s.Java, key)
 		case isProperty && passable(word) && !ofKeys(name):
-			properties = append(properties, word)
+			systemProperties = append(systemProperties, word)
 		case isProperty:
 			j.add(s.Machine, "%s is started with -D%s, which weir cannot pass on: take it out, restart it, and run again", s.Java, key)
-		case sensitiveValue.MatchString(word):
+		case properties.ContainsSecret(word):
 			j.differs("%s: the option %s=[secret] is omitted", what, key)
 		case goneOption.MatchString(word):
 			j.differs("%s: the option %s, which newer Java does not know, is left out", what, word)
@@ -79,9 +80,9 @@ func (j *judge) options(what string, s Server) []string {
 	// Options are a version's: another Java might refuse to start with them.
 	if m := j.machines[s.Machine]; m.Java != s.Program {
 		j.differs("%s on %s runs %s, the unit %s; JVM options are left out", what, s.Machine, s.Program, cmp.Or(m.Java, "the Java that is installed"))
-		return properties
+		return systemProperties
 	}
-	return append(keep, properties...)
+	return append(keep, systemProperties...)
 }
 
 // readProperties are the prefixes of the system properties that Java, Kafka, ZooKeeper and their
