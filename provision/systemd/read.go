@@ -26,7 +26,8 @@ func Read(text string) (Service, error) {
 			}
 			s.Command = words
 		case PeersKey:
-			s.Peers = strings.Fields(value)[1:] // the first is the machine itself
+			peers := strings.Fields(value)
+			s.Peers = peers[min(1, len(peers)):] // the first is the machine itself
 		case "Environment":
 			words, err := split(value)
 			if err != nil {

@@ -41,3 +41,9 @@ func TestAUnitThatWasCutOffIsAnError(t *testing.T) {
 		}
 	}
 }
+
+func TestRead_EmptyPeerList(t *testing.T) {
+	if s, err := Read(PeersKey + "=\n"); err != nil || len(s.Peers) > 0 {
+		t.Errorf("got peers %q, %v; want none", s.Peers, err)
+	}
+}
