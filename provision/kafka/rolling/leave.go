@@ -83,7 +83,7 @@ func (r Roll) holding(v cluster.View, silent []string) error {
 		}
 		next := fmt.Sprintf("move them first (bin/ops topic reassign --remove-broker %d, or kafka-reassign-partitions.sh on a machine), with the machine in the config until that is done", l.ID)
 		if slices.Contains(silent, machine) {
-			next = fmt.Sprintf("it does not answer: where it is lost, put another machine in its place, with replaces: %s, or move them with kafka-reassign-partitions.sh", machine)
+			next = fmt.Sprintf("it does not answer: if it is lost, add a machine with replaces: %s, or move its replicas with bin/ops topic reassign --remove-broker %d", machine, l.ID)
 		}
 		return fmt.Errorf("broker %d on %s still holds replicas, of %s; %s", l.ID, machine, kafka.List(names), next)
 	}
