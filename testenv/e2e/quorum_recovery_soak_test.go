@@ -338,6 +338,10 @@ func TestSoakQuorumRecovery_Dedicated(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+		eventually(t, "doctor reports the lost quorum", func() bool {
+			r, _ := d.ops(t.Context(), "doctor", "--stack", d.stack)
+			return strings.Contains(r.all(), "--lost q3 --lost q4")
+		})
 		wantAll(t, d.must(t, recoverArgs("q3", "q4")...), "the machine is unreachable", "the quorum has 2 voters")
 		late.check(t)
 		d.must(t, "up", "--yes", "--no-verify")
