@@ -186,7 +186,7 @@ func (s Spec) renews(state *machine.State, servers []peer) {
 	if len(copies) == 0 {
 		return
 	}
-	checker := machine.File{Path: s.Layout.ConfigDir + "/" + storecheck.SourceFile, Owner: "root", Group: "root", Mode: 0o644, Content: storecheck.Source()}
+	checker := machine.File{Path: s.Layout.ConfigDir + "/" + storecheck.SourceFile, Owner: "root", Group: "root", Mode: 0o644, Content: storecheck.Source(), NoDiff: true}
 	// A new password or store type changes the content of the copies, so they are refreshed before a node restarts with it.
 	inputs := append([]string{checker.Path}, s.storeSettings(*state)...)
 	watches := slices.Clone(inputs)

@@ -10,6 +10,7 @@ import (
 
 	"weir/provision/kafka"
 	"weir/provision/kafka/kafkatest"
+	"weir/provision/machine"
 	"weir/testenv/golden"
 )
 
@@ -49,6 +50,11 @@ func TestListenersOfSomebodysOwn(t *testing.T) {
 		golden.Compare(t, "own/"+name, f.Content)
 		if secret := name == "secrets.properties"; f.Secret != secret || !secret && strings.Contains(f.Content, `password="`) {
 			t.Errorf("%s: secret is %t, want that of secrets alone\n%s", name, f.Secret, f.Content)
+		}
+	}
+	for _, step := range machine.Explain(machine.Diff("m1", states["m1"], machine.Observed{}), machine.Observed{}).Steps {
+		if strings.HasSuffix(step.Target, ".java") && step.Diff != "" {
+			t.Errorf("the plan prints the source code in %s", step.Target)
 		}
 	}
 	if err := states["m1"].Validate(); err != nil {

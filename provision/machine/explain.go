@@ -63,7 +63,7 @@ func fileText(f File, is Observed) string {
 	old, exists := is.Files[f.Path]
 	regular := strings.HasPrefix(old.Kind, "regular")
 	switch {
-	case f.Secret, f.Once && exists && regular, exists && old.SHA256 == Digest(f.Content):
+	case f.Secret, f.NoDiff, f.Once && exists && regular, exists && old.SHA256 == Digest(f.Content):
 		return ""
 	case !exists, !regular:
 		return unified(f.Path, "", f.Content)

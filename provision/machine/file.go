@@ -20,6 +20,8 @@ type File struct {
 	Content      string
 	// Secret keeps the content out of every plan, log and plain state.
 	Secret bool
+	// NoDiff keeps the lines out of plans. It is for long source code that does not depend on the stack.
+	NoDiff bool
 	// Live are keys of a properties file whose values a service takes while it
 	// runs: it is restarted only where another key changes, or one of these goes.
 	Live []string
