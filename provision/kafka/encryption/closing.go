@@ -126,8 +126,8 @@ func (e Encryption) way(now map[string]kafka.Login) ([]fleet.Step, error) {
 }
 
 // errOtherAuthority: brokers that ask for certificates would not know each other meanwhile.
-var errOtherAuthority = errors.New("the brokers have certificates that the stack's state does not know, as when it was restored from an old copy: " +
-	"have weir make a new one from what the machines have: ops down --forget, which touches no machine, and then ops up")
+var errOtherAuthority = errors.New("the brokers have certificates that the stack's state does not know, as when it was restored from an old copy\n" +
+	"hint: restore the latest state; if there is none, run ops down --forget, which touches no machine, and ops up rebuilds it")
 
 // strange reports whether running brokers have certificates of another authority than the declared one.
 func (e Encryption) strange(now map[string]kafka.Login) bool {
