@@ -11,16 +11,20 @@ import (
 func TestTheReferenceOfAlertsIsUpToDate(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("<!-- Generated from the alerts; go test ./provision/monitoring -run Reference -update rewrites it. -->\n\n" +
-		"# Alerts\n\n[Monitoring](../monitoring.md) says how to get them. Critical means that somebody must act now.\n\n" +
-		"| Alert | It means | Next | Its condition, and for how long |\n|---|---|---|---|\n")
+		"# Alerts\n\n[Monitoring](../monitoring.md) describes how to receive them. A critical alert requires immediate action.\n\n" +
+		"| Alert | Meaning | Next step | Condition and duration |\n|---|---|---|---|\n")
 	labels := strings.NewReplacer("{{ $value }}", "N", "{{ $value | humanizeDuration }}", "TIME", "{{ $labels.instance }}", "MACHINE", "{{ $labels.unit }}", "UNIT",
-		"{{ $labels.directory }}", "DIRECTORY", "{{ $labels.group }}", "GROUP", "{{ $labels.topic }}", "TOPIC", "{{ $labels.job }}", "JOB")
+		"{{ $labels.directory }}", "DIRECTORY", "{{ $labels.group }}", "GROUP", "{{ $labels.topic }}", "TOPIC", "{{ $labels.job }}", "JOB",
+		"{{ $labels.listener }}", "LISTENER", "{{ $value | humanizePercentage }}", "PERCENT")
 	for _, a := range Alerts {
 		condition := "`" + strings.ReplaceAll(a.When, "|", "\\|") + "`"
 		if a.For > 0 {
 			condition += ", " + strings.TrimSuffix(a.For.String(), "0s")
 		}
 		fmt.Fprintf(&b, "| %s, %s | %s | `%s` | %s |\n", a.Name, a.Severity, labels.Replace(a.Means), labels.Replace(a.Next), condition)
+	}
+	if strings.Contains(b.String(), "{{") {
+		t.Error("the reference contains a template action; add a placeholder for it")
 	}
 	golden.File(t, "../../docs/reference/alerts.md", b.String())
 }
