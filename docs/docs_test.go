@@ -44,7 +44,7 @@ var (
 	fence   = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
 )
 
-func TestLinksLeadSomewhere(t *testing.T) {
+func TestDocs_LinksResolve(t *testing.T) {
 	for page, text := range pages(t) {
 		for _, found := range link.FindAllStringSubmatch(fence.ReplaceAllString(text, ""), -1) {
 			to, anchor, _ := strings.Cut(found[1], "#")
@@ -65,12 +65,12 @@ func TestLinksLeadSomewhere(t *testing.T) {
 }
 
 // where names something that code declares, and the file.
-var where = regexp.MustCompile("`([\\w.]+)`\\s+in\\s+`([\\w./-]+\\.go)`")
+var codeRef = regexp.MustCompile("`([\\w.]+)`\\s+in\\s+`([\\w./-]+\\.go)`")
 
-func TestWhatPagesPointAtInCodeIsThere(t *testing.T) {
+func TestDocs_MentionedIdentifiersExist(t *testing.T) {
 	found := 0
 	for page, text := range pages(t) {
-		for _, to := range where.FindAllStringSubmatch(text, -1) {
+		for _, to := range codeRef.FindAllStringSubmatch(text, -1) {
 			found++
 			name, file := to[1][strings.LastIndex(to[1], ".")+1:], to[2]
 			declared := regexp.MustCompile(`(?m)^(func|type|var|const) (\([^)]*\) )?` + name + `\b`)
@@ -94,7 +94,7 @@ func anchors(text string) []string {
 	return names
 }
 
-func TestExamplesOfStackFilesAreValid(t *testing.T) {
+func TestDocs_ExampleStackFilesAreValid(t *testing.T) {
 	examples := 0
 	for page, text := range pages(t) {
 		for _, block := range fence.FindAllStringSubmatch(text, -1) {
@@ -128,7 +128,7 @@ func code(text string) string {
 }
 
 // A removal needs ops and the provider, not the jobs, which take minutes to build.
-func TestMakeDownBuildsNoJobs(t *testing.T) {
+func TestMakeDown_DoesNotBuildJobs(t *testing.T) {
 	c := exec.Command("make", "--no-print-directory", "-C", "..", "-n", "down", "YES=1")
 	c.Env = append(os.Environ(), "MAKEFLAGS=") // those of a make that runs this test
 	out, err := c.CombinedOutput()
@@ -137,8 +137,8 @@ func TestMakeDownBuildsNoJobs(t *testing.T) {
 	}
 }
 
-// TestTargetsAndVerbsExist checks the commands that pages tell people to type.
-func TestTargetsAndVerbsExist(t *testing.T) {
+// TestDocs_MakeTargetsAndCommandsExist checks the commands that pages tell people to type.
+func TestDocs_MakeTargetsAndCommandsExist(t *testing.T) {
 	makefile, reference := read(t, "../Makefile"), read(t, "reference/ops.md")
 	typed := regexp.MustCompile(`(?m)(?:^ *|&& |\$\()(?:bin/)?(make|ops) ([a-z]+(?:-[a-z]+)*)`)
 	for page, text := range pages(t) {
@@ -153,8 +153,8 @@ func TestTargetsAndVerbsExist(t *testing.T) {
 	}
 }
 
-// TestTheMapNamesEveryPackage compares the map with the directories that hold code of the product.
-func TestTheMapNamesEveryPackage(t *testing.T) {
+// TestContributing_ListsEveryPackage compares the map with the directories that hold code of the product.
+func TestContributing_ListsEveryPackage(t *testing.T) {
 	text := read(t, "../CONTRIBUTING.md")
 	for _, part := range []string{"infra", "provision", "jobs", "ops"} {
 		_, table, found := strings.Cut(text, "\n| `"+part+"/` |")
@@ -172,11 +172,11 @@ func TestTheMapNamesEveryPackage(t *testing.T) {
 }
 
 // make deletes the data of a stack only if DELETE_DATA names the stack that it removes.
-func TestMakeDeletesDataOnlyOfTheStackThatIsNamed(t *testing.T) {
+func TestMakeDown_DeleteDataRequiresStackName(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		args    []string
-		says    string
+		want    string
 		refuses bool
 	}{
 		{"by default", nil, "bin/ops down --stack prod", false},
@@ -190,16 +190,16 @@ func TestMakeDeletesDataOnlyOfTheStackThatIsNamed(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), "make", args...)
 			cmd.Env = append(os.Environ(), "MAKEFLAGS=", "YES=", "DELETE_DATA=") // of a make that runs this
 			out, err := cmd.CombinedOutput()
-			said := regexp.MustCompile(`(?m)^.*`+regexp.QuoteMeta(c.says)+` *$`).Match(out) || c.refuses && strings.Contains(string(out), c.says)
-			if (err != nil) != c.refuses || !said {
-				t.Errorf("make %s: %v, want refused: %t, and %q:\n%s", strings.Join(args, " "), err, c.refuses, c.says, out)
+			matched := regexp.MustCompile(`(?m)^.*`+regexp.QuoteMeta(c.want)+` *$`).Match(out) || c.refuses && strings.Contains(string(out), c.want)
+			if (err != nil) != c.refuses || !matched {
+				t.Errorf("make %s: %v, want refused: %t, and %q:\n%s", strings.Join(args, " "), err, c.refuses, c.want, out)
 			}
 		})
 	}
 }
 
 // make up was asked for by who typed it.
-func TestMakeUpDoesNotAsk(t *testing.T) {
+func TestMakeUp_DoesNotPrompt(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "make", "--dry-run", "--directory", "..", "--assume-old", "build", "--assume-old", "setup", "up", "STACK=prod")
 	cmd.Env = append(os.Environ(), "MAKEFLAGS=")
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "bin/ops up --stack prod --yes\n") {

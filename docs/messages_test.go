@@ -18,8 +18,8 @@ var (
 	joined = regexp.MustCompile(`" \+\s*"`)
 )
 
-// TestMessagesThatAreExplainedExist looks for the messages of the troubleshooting page in the code.
-func TestMessagesThatAreExplainedExist(t *testing.T) {
+// TestTroubleshooting_MessagesExistInSource looks for the messages of the troubleshooting page in the code.
+func TestTroubleshooting_MessagesExistInSource(t *testing.T) {
 	_, table, found := strings.Cut(read(t, "troubleshooting.md"), "\n## Messages\n")
 	table, _, _ = strings.Cut(table, "\n## ")
 	rows := message.FindAllStringSubmatch(table, -1)

@@ -47,9 +47,9 @@ var reasons = map[string]string{
 	"auto.leader.rebalance.enable":             "partitions return to their preferred leaders",
 }
 
-// TestTheReferenceOfSettingsIsUpToDate makes the page from the files that weir writes for a
+// TestSettingsReference_IsUpToDate makes the page from the files that weir writes for a
 // cluster of three.
-func TestTheReferenceOfSettingsIsUpToDate(t *testing.T) {
+func TestSettingsReference_IsUpToDate(t *testing.T) {
 	var page strings.Builder
 	listed := map[string]bool{}
 	fmt.Fprint(&page, "<!-- Generated from provision's golden files; go test ./docs -run Reference -update rewrites it. -->\n\n"+

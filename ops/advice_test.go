@@ -25,20 +25,20 @@ var advised = regexp.MustCompile("(?m)(\\bbin/|^|[ ({])ops ([a-z][^;:,()`\"'\n#%
 // comment matches the comment in a line of a shell script.
 var comment = regexp.MustCompile(`(?m)(^|\s)#.*$`)
 
-// TestCommandsThatAreAdvisedExist reads every text of the product's code, and what pages
+// TestSuggestedCommandsExist reads every text of the product's code, and what pages
 // show as code, and looks each command up in the program itself, with its options.
-func TestCommandsThatAreAdvisedExist(t *testing.T) {
+func TestSuggestedCommandsExist(t *testing.T) {
 	root := root.New(&app.App{Console: app.NewConsole(nil, io.Discard, io.Discard)})
 	root.InitDefaultHelpFlag()
 	count := 0
-	for place, text := range advice(t) {
+	for place, text := range userFacingText(t) {
 		for _, found := range advised.FindAllStringSubmatch(text, -1) {
 			words := strings.Fields(found[2])
 			if _, _, err := root.Find(words[:1]); err != nil && found[1] != "bin/" {
 				continue // it is ops that a sentence is about
 			}
 			count++
-			if wrong := unknown(root, words); wrong != "" {
+			if wrong := checkCommandLine(root, words); wrong != "" {
 				t.Errorf("%s advises %q: %s", place, "ops "+found[2], wrong)
 			}
 		}
@@ -49,7 +49,7 @@ func TestCommandsThatAreAdvisedExist(t *testing.T) {
 }
 
 // unknown says which word of a command line ops does not know.
-func unknown(c *cobra.Command, words []string) string {
+func checkCommandLine(c *cobra.Command, words []string) string {
 	for _, word := range words {
 		name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
 		name = strings.TrimRight(name, "].|")
@@ -76,7 +76,7 @@ func unknown(c *cobra.Command, words []string) string {
 }
 
 // advice returns the texts that the product may show to people, by their place.
-func advice(t *testing.T) map[string]string {
+func userFacingText(t *testing.T) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
 	for _, dir := range []string{"../ops", "../infra", "../provision", "../jobs", "../testenv"} {

@@ -44,7 +44,7 @@ import (
 )
 
 // The page is generated from the comments of the types, so that it stays up to date.
-func TestTheDocumentsReferenceIsUpToDate(t *testing.T) {
+func TestJSONReferenceIsUpToDate(t *testing.T) {
 	w := documentWriter{t: t, comments: map[string]map[string]string{}, seen: map[reflect.Type]bool{}}
 	fmt.Fprint(&w.page, "<!-- Generated from the types; go test ./ops -run Reference -update rewrites it. -->\n\n"+
 		"# JSON documents\n\nWhat `-o json` and `ops inventory` print, and what the demo's jobs write. Fields are only ever added; one that is empty may be missing.\n")
@@ -63,7 +63,7 @@ func TestTheDocumentsReferenceIsUpToDate(t *testing.T) {
 		{"ops group list -o json", group.List{}}, {"ops group describe GROUP -o json", group.Description{}},
 		{"ops group lag -o json, an array of", group.Description{}}, {"ops group reset GROUP -o json, an array of", group.Move{}},
 		{"ops config get -o json, an array of", config.Setting{}},
-		{"ops user list -o json, an array of", rights.User{}}, {"ops acl list -o json, an array of", rights.Right{}},
+		{"ops user list -o json, an array of", rights.User{}}, {"ops acl list -o json, an array of", rights.Binding{}},
 		{"ops describe broker ID -o json", describe.Broker{}}, {"ops describe controller MACHINE -o json", describe.Controller{}},
 		{"ops describe topic TOPIC -o json", describe.Topic{}}, {"ops describe group GROUP -o json", group.Description{}}, {"ops describe job NAME -o json", describe.Job{}},
 		{"ops top -o json", web.Top{}},
@@ -84,22 +84,22 @@ func TestTheDocumentsReferenceIsUpToDate(t *testing.T) {
 	golden.File(t, "../docs/reference/json.md", w.page.String())
 }
 
-func TestEveryCommandThatPrintsJSONIsInTheReference(t *testing.T) {
+func TestJSONReference_CoversEveryCommand(t *testing.T) {
 	page, err := os.ReadFile("../docs/reference/json.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var look func(c *cobra.Command)
-	look = func(c *cobra.Command) {
-		for _, below := range c.Commands() {
-			look(below)
+	var visit func(c *cobra.Command)
+	visit = func(c *cobra.Command) {
+		for _, sub := range c.Commands() {
+			visit(sub)
 		}
 		if c.LocalNonPersistentFlags().Lookup("output") != nil && !strings.Contains(string(page), "\n## "+c.CommandPath()+" ") &&
 			!strings.Contains(string(page), "\n## "+c.Parent().CommandPath()+" -o json") {
 			t.Errorf("%s -o json has no section", c.CommandPath())
 		}
 	}
-	look(root.New(&app.App{Console: &ui.Console{}}))
+	visit(root.New(&app.App{Console: &ui.Console{}}))
 }
 
 type documentWriter struct {
@@ -115,7 +115,7 @@ func (w *documentWriter) write(t reflect.Type) {
 		return
 	}
 	w.seen[t] = true
-	fmt.Fprintf(&w.page, "\n### %s\n\n%s\n\n| Field | Is | |\n|---|---|---|\n", title(t), plain.Replace(w.comment(t, t.Name())))
+	fmt.Fprintf(&w.page, "\n### %s\n\n%s\n\n| Field | Is | |\n|---|---|---|\n", title(t), markdownEscaper.Replace(w.comment(t, t.Name())))
 	w.fields(t)
 }
 
@@ -130,7 +130,7 @@ func (w *documentWriter) fields(t reflect.Type) {
 		case f.Anonymous && name == "":
 			w.fields(f.Type)
 		case f.IsExported() && name != "" && name != "-":
-			fmt.Fprintf(&w.page, "| `%s` | %s | %s |\n", name, w.kind(f.Type), plain.Replace(w.comment(t, t.Name()+"."+f.Name)))
+			fmt.Fprintf(&w.page, "| `%s` | %s | %s |\n", name, w.kind(f.Type), markdownEscaper.Replace(w.comment(t, t.Name()+"."+f.Name)))
 		}
 	}
 }
@@ -184,7 +184,7 @@ func (w *documentWriter) parse(dir string) map[string]string {
 		}
 		ast.Inspect(tree, func(n ast.Node) bool {
 			if d, ok := n.(*ast.GenDecl); ok && d.Tok == token.TYPE {
-				note(found, d)
+				collectComments(found, d)
 			}
 			return true
 		})
@@ -193,7 +193,7 @@ func (w *documentWriter) parse(dir string) map[string]string {
 }
 
 // note keeps the comments of types; fields that share one each have it.
-func note(found map[string]string, d *ast.GenDecl) {
+func collectComments(found map[string]string, d *ast.GenDecl) {
 	for _, s := range d.Specs {
 		spec := s.(*ast.TypeSpec)
 		found[spec.Name.Name] = oneLine(d.Doc, spec.Doc)

@@ -31,6 +31,6 @@ func main() {
 	case drive.StackProgram:
 		pulumi.Run(stack.Program)
 	default:
-		os.Exit(root.Main(subnet.Here))
+		os.Exit(root.Main(subnet.Local))
 	}
 }

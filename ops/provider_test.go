@@ -14,7 +14,7 @@ import (
 	"weir/provision/programs"
 )
 
-func TestAProviderEndsWithItsEngine(t *testing.T) {
+func TestProvider_ExitsWithEngine(t *testing.T) {
 	engine, err := net.Listen("tcp", "127.0.0.1:0") // it accepts, and never says a word
 	if err != nil {
 		t.Fatal(err)
@@ -23,32 +23,32 @@ func TestAProviderEndsWithItsEngine(t *testing.T) {
 	// The shell is in the engine's place: it tells the provider's process and waits.
 	cmd := exec.Command("sh", "-c", `"$0" "$1" >/dev/null & echo $!; wait`, programs.Provider, engine.Addr().String())
 	cmd.Env = append(os.Environ(), "HOME="+t.TempDir())
-	said, err := cmd.StdoutPipe()
+	stdout, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	line, err := bufio.NewReader(said).ReadString('\n')
+	line, err := bufio.NewReader(stdout).ReadString('\n')
 	pid, err2 := strconv.Atoi(strings.TrimSpace(line))
 	if err != nil || err2 != nil {
 		t.Fatalf("got %q, %v: no process", line, err)
 	}
-	runs := func() bool { // a zombie does not, whoever is to take note of its end
+	running := func() bool { // a zombie does not, whoever is to take note of its end
 		stat, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 		return err == nil && !strings.Contains(string(stat), ") Z ")
 	}
 	t.Cleanup(func() { _ = syscall.Kill(pid, syscall.SIGKILL) })
 	time.Sleep(1500 * time.Millisecond) // it is to end with the engine, and not before
-	if !runs() {
+	if !running() {
 		t.Fatal("the provider ended before its engine")
 	}
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	_ = cmd.Wait()
-	for end := time.Now().Add(20 * time.Second); runs(); time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(20 * time.Second); running(); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("the provider works on 20 s after its engine was killed")
 		}

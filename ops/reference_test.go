@@ -19,7 +19,7 @@ import (
 const reference = "../docs/reference/ops.md"
 
 // The reference is generated from the commands' own help, so that it stays up to date.
-func TestTheReferenceIsUpToDate(t *testing.T) {
+func TestCommandReferenceIsUpToDate(t *testing.T) {
 	t.Setenv("PULUMI_STACK", "") // a default of this computer's
 	t.Setenv("PULUMI_HOME", t.TempDir())
 	root := root.New(&app.App{Console: app.NewConsole(strings.NewReader(""), io.Discard, io.Discard)})
@@ -29,15 +29,15 @@ func TestTheReferenceIsUpToDate(t *testing.T) {
 }
 
 // plain keeps texts from being read as Markdown.
-var plain = strings.NewReplacer("<", `\<`, "|", `\|`)
+var markdownEscaper = strings.NewReplacer("<", `\<`, "|", `\|`)
 
 func writeReference(to io.Writer, root *cobra.Command) {
 	fmt.Fprintf(to, "<!-- Generated from the commands; go test ./ops -run Reference -update rewrites it. -->\n\n")
-	fmt.Fprintf(to, "# ops\n\n%s\n\n", plain.Replace(root.Long))
+	fmt.Fprintf(to, "# ops\n\n%s\n\n", markdownEscaper.Replace(root.Long))
 	for _, g := range root.Groups() {
 		fmt.Fprintf(to, "| %s | |\n|---|---|\n", g.ID)
-		for _, c := range below(root) {
-			if subject(c) == g.ID {
+		for _, c := range descendants(root) {
+			if groupOf(c) == g.ID {
 				fmt.Fprintf(to, "| [%s](#%s) | %s |\n", c.CommandPath(), strings.ReplaceAll(c.CommandPath(), " ", "-"), c.Short)
 			}
 		}
@@ -45,21 +45,21 @@ func writeReference(to io.Writer, root *cobra.Command) {
 	}
 	fmt.Fprint(to, "Options of every command:\n\n")
 	writeFlags(to, root.PersistentFlags())
-	for _, c := range below(root) {
+	for _, c := range descendants(root) {
 		writeCommand(to, c)
 	}
 }
 
 // below returns a command's commands, each followed by its own.
-func below(c *cobra.Command) (all []*cobra.Command) {
+func descendants(c *cobra.Command) (all []*cobra.Command) {
 	for _, sub := range c.Commands() {
-		all = append(append(all, sub), below(sub)...)
+		all = append(append(all, sub), descendants(sub)...)
 	}
 	return all
 }
 
 // subject returns the group of a command, or of the one that it belongs to.
-func subject(c *cobra.Command) string {
+func groupOf(c *cobra.Command) string {
 	for c.GroupID == "" && c.HasParent() {
 		c = c.Parent()
 	}
@@ -72,11 +72,11 @@ func writeCommand(to io.Writer, c *cobra.Command) {
 	if text == "" {
 		text = c.Short + "."
 	}
-	fmt.Fprintf(to, "\n## %s\n\n%s\n\n```\n%s\n```\n", c.CommandPath(), plain.Replace(text), c.UseLine())
+	fmt.Fprintf(to, "\n## %s\n\n%s\n\n```\n%s\n```\n", c.CommandPath(), markdownEscaper.Replace(text), c.UseLine())
 	if c.Example != "" {
 		fmt.Fprintf(to, "\nExamples:\n\n```\n%s\n```\n", c.Example)
 	}
-	if own := c.NonInheritedFlags(); hasOwn(own) {
+	if own := c.NonInheritedFlags(); hasVisibleFlags(own) {
 		fmt.Fprintln(to)
 		writeFlags(to, own)
 	}
@@ -93,7 +93,7 @@ func writeFlags(to io.Writer, flags *pflag.FlagSet) {
 		if f.Shorthand != "" {
 			name = "-" + f.Shorthand + ", " + name
 		}
-		fmt.Fprintf(to, "| `%s` | %s | %s |\n", name, shownDefault(f), plain.Replace(usage))
+		fmt.Fprintf(to, "| `%s` | %s | %s |\n", name, shownDefault(f), markdownEscaper.Replace(usage))
 	})
 }
 
@@ -107,7 +107,7 @@ func shownDefault(f *pflag.Flag) string {
 }
 
 // hasOwn says whether there are options besides --help.
-func hasOwn(flags *pflag.FlagSet) (own bool) {
+func hasVisibleFlags(flags *pflag.FlagSet) (own bool) {
 	flags.VisitAll(func(f *pflag.Flag) { own = own || !f.Hidden && f.Name != "help" })
 	return own
 }

@@ -20,7 +20,7 @@ const (
 	// seconds for several machines on a busy computer.
 	bootTimeout = 90 * time.Second
 	// greetTimeout bounds one try to log in, so that a lost packet costs no more.
-	greetTimeout = 30 * time.Second
+	loginTimeout = 30 * time.Second
 	// bootPoll is the interval at which a login is tried.
 	bootPoll = 50 * time.Millisecond
 	// consoleLines is the number of lines of the console that an error shows.
@@ -46,13 +46,13 @@ func (e *BootError) Unwrap() error { return e.Err }
 
 // boot starts a container in any state, and returns when root can log in with the
 // client key, the machine has the host key, and its systemd has booted.
-func (e *engine) boot(ctx context.Context, s Spec, where place, c container.InspectResponse, k keys, progress func(string)) error {
+func (e *engine) boot(ctx context.Context, s Spec, netCfg netConfig, c container.InspectResponse, k keys, progress func(string)) error {
 	if c.State.Paused {
 		if _, err := e.api.ContainerUnpause(ctx, c.ID, client.ContainerUnpauseOptions{}); err != nil {
 			return fmt.Errorf("unpause: %w", err)
 		}
 	}
-	if c.State.Running && greet(ctx, where, k) == nil {
+	if c.State.Running && tryLogin(ctx, netCfg, k) == nil {
 		return nil
 	}
 	ok, err := e.hasKeys(ctx, c.ID, k)
@@ -73,18 +73,18 @@ func (e *engine) boot(ctx context.Context, s Spec, where place, c container.Insp
 			return err
 		}
 	}
-	if err := e.await(ctx, where, c.ID, k); err != nil {
+	if err := e.waitForLogin(ctx, netCfg, c.ID, k); err != nil {
 		return &BootError{Machine: s.Name, Err: err, Console: e.console(ctx, c.ID)}
 	}
 	return nil
 }
 
 // await polls until a login succeeds, and ends early when the container does.
-func (e *engine) await(ctx context.Context, where place, id string, k keys) error {
+func (e *engine) waitForLogin(ctx context.Context, netCfg netConfig, id string, k keys) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, bootTimeout, fmt.Errorf("no login within %s", bootTimeout))
 	defer cancel()
 	for {
-		err := greet(ctx, where, k)
+		err := tryLogin(ctx, netCfg, k)
 		if err == nil {
 			return nil
 		}
@@ -101,10 +101,10 @@ func (e *engine) await(ctx context.Context, where place, id string, k keys) erro
 // greet logs in as root and waits until systemd has booted. Neither an open
 // port nor sshd's banner says that: a login is refused while a machine boots or
 // shuts down.
-func greet(ctx context.Context, where place, k keys) error {
-	ctx, cancel := context.WithTimeout(ctx, greetTimeout)
+func tryLogin(ctx context.Context, netCfg netConfig, k keys) error {
+	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
-	address := net.JoinHostPort(where.address.String(), "22")
+	address := net.JoinHostPort(netCfg.address.String(), "22")
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return err
@@ -126,7 +126,7 @@ func greet(ctx context.Context, where place, k keys) error {
 	if err != nil {
 		return err
 	}
-	return booted(session.Output(awaitBoot))
+	return checkBooted(session.Output(awaitBoot))
 }
 
 // awaitBoot prints systemd's state once it has booted, or after 10 s. Not
@@ -144,7 +144,7 @@ echo "$state"`
 // booted interprets the output of awaitBoot. A machine that was used before may have units that
 // fail, or that wait for other machines. They are not this package's business, so "degraded" is
 // accepted, and so is "starting" after all that time.
-func booted(output []byte, err error) error {
+func checkBooted(output []byte, err error) error {
 	switch state := strings.TrimSpace(string(output)); state {
 	case "running", "degraded", "starting":
 		return nil

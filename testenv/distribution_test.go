@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestADistributionsImageIsItsOwn(t *testing.T) {
+func TestDistribution_HasSeparateImage(t *testing.T) {
 	ubuntu, err := distributionOf("ubuntu")
 	if err != nil {
 		t.Fatal(err)

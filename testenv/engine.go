@@ -38,14 +38,14 @@ type engine struct {
 // reaper removes everything that the process made when it ends, while machines are
 // to be kept, and needs an image from a registry; only the exact word "true" turns
 // it off. Its log would go to stderr, where it is not wanted.
-var prepareLibrary = sync.OnceFunc(func() {
+var configureTestcontainers = sync.OnceFunc(func() {
 	_ = os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true")
 	tclog.SetDefault(tclog.NewNoopLogger())
 })
 
 // open connects to the engine; the error is ErrNoEngine when there is none.
 func open(ctx context.Context) (*engine, error) {
-	prepareLibrary()
+	configureTestcontainers()
 	tc, err := testcontainers.NewDockerProvider(
 		testcontainers.WithLogger(tclog.NewNoopLogger()), testcontainers.WithDefaultBridgeNetwork(testcontainers.Bridge))
 	if err != nil {

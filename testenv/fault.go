@@ -35,7 +35,7 @@ func (e *ExecError) Error() string {
 // SSH; everything else uses SSH.
 func (m Machine) Exec(ctx context.Context, command ...string) (string, error) {
 	var output string
-	err := m.engine(ctx, func(e *engine, id string) (err error) {
+	err := m.withContainer(ctx, func(e *engine, id string) (err error) {
 		output, err = e.exec(ctx, id, command...)
 		return err
 	})
@@ -45,7 +45,7 @@ func (m Machine) Exec(ctx context.Context, command ...string) (string, error) {
 // Pause freezes all processes of the machine: its peers see a machine that
 // keeps its connections and says nothing. Unpause ends it.
 func (m Machine) Pause(ctx context.Context) error {
-	return m.engine(ctx, func(e *engine, id string) error {
+	return m.withContainer(ctx, func(e *engine, id string) error {
 		_, err := e.api.ContainerPause(ctx, id, client.ContainerPauseOptions{})
 		return err
 	})
@@ -53,7 +53,7 @@ func (m Machine) Pause(ctx context.Context) error {
 
 // Unpause resumes the paused processes.
 func (m Machine) Unpause(ctx context.Context) error {
-	return m.engine(ctx, func(e *engine, id string) error {
+	return m.withContainer(ctx, func(e *engine, id string) error {
 		_, err := e.api.ContainerUnpause(ctx, id, client.ContainerUnpauseOptions{})
 		return err
 	})
@@ -61,7 +61,7 @@ func (m Machine) Unpause(ctx context.Context) error {
 
 // Stop shuts the machine down in order; its data stays. Ensure starts it again.
 func (m Machine) Stop(ctx context.Context) error {
-	return m.engine(ctx, func(e *engine, id string) error {
+	return m.withContainer(ctx, func(e *engine, id string) error {
 		_, err := e.api.ContainerStop(ctx, id, client.ContainerStopOptions{})
 		return err
 	})
@@ -69,7 +69,7 @@ func (m Machine) Stop(ctx context.Context) error {
 
 // Kill pulls the plug: all processes end at once. Ensure starts it again.
 func (m Machine) Kill(ctx context.Context) error {
-	return m.engine(ctx, func(e *engine, id string) error {
+	return m.withContainer(ctx, func(e *engine, id string) error {
 		_, err := e.api.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGKILL"})
 		return err
 	})
@@ -77,7 +77,7 @@ func (m Machine) Kill(ctx context.Context) error {
 
 // Start starts a stopped or killed machine without waiting for it to boot.
 func (m Machine) Start(ctx context.Context) error {
-	return m.engine(ctx, func(e *engine, id string) error {
+	return m.withContainer(ctx, func(e *engine, id string) error {
 		_, err := e.api.ContainerStart(ctx, id, client.ContainerStartOptions{})
 		return err
 	})
@@ -86,7 +86,7 @@ func (m Machine) Start(ctx context.Context) error {
 // Console returns the end of the machine's console, without control sequences.
 func (m Machine) Console(ctx context.Context) (string, error) {
 	var text string
-	err := m.engine(ctx, func(e *engine, id string) error {
+	err := m.withContainer(ctx, func(e *engine, id string) error {
 		text = e.console(ctx, id)
 		return nil
 	})
@@ -133,7 +133,7 @@ func (m Machine) Heal(ctx context.Context) error {
 }
 
 // engine calls do with the machine's container.
-func (m Machine) engine(ctx context.Context, do func(e *engine, id string) error) error {
+func (m Machine) withContainer(ctx context.Context, do func(e *engine, id string) error) error {
 	e, err := open(ctx)
 	if err != nil {
 		return err

@@ -71,7 +71,7 @@ func (e *engine) ensureImage(ctx context.Context, d distribution, progress func(
 	ctx, cancel := context.WithTimeoutCause(ctx, imageTimeout, fmt.Errorf("no image after %s", imageTimeout))
 	defer cancel()
 	build, how := e.imageFromPackages, d.name+"'s packages, as no container registry answers"
-	if e.registryAnswers(ctx, d.base) {
+	if e.registryReachable(ctx, d.base) {
 		build, how = e.imageFromRegistry, d.base
 	}
 	report(progress, "building the machines' image %s from %s (once, a minute or two)", ref, how)
@@ -113,7 +113,7 @@ func (e *engine) hasImage(ctx context.Context, ref string) (bool, error) {
 	return err == nil, err
 }
 
-func (e *engine) registryAnswers(ctx context.Context, baseImage string) bool {
+func (e *engine) registryReachable(ctx context.Context, baseImage string) bool {
 	if ok, err := e.hasImage(ctx, baseImage); ok && err == nil {
 		return true // nothing to ask for
 	}

@@ -22,7 +22,7 @@ func (m Machine) IPv6(ctx context.Context) (string, error) {
 	bytes := prefix.Addr().As16()
 	bytes[15] = own.AsSlice()[len(own.AsSlice())-1]
 	address := netip.AddrFrom16(bytes)
-	return address.String(), m.engine(ctx, func(e *engine, id string) error { return e.join6(ctx, m, id, prefix, address) })
+	return address.String(), m.withContainer(ctx, func(e *engine, id string) error { return e.join6(ctx, m, id, prefix, address) })
 }
 
 // prefix6 returns the stack's own prefix: a unique local one (RFC 4193), whose 40

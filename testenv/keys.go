@@ -48,7 +48,7 @@ type keys struct {
 
 // prepareKeys makes the keys that are missing, and the files that list them.
 // The stack's lock must be held.
-func prepareKeys(s Spec, where place) (keys, error) {
+func prepareKeys(s Spec, netCfg netConfig) (keys, error) {
 	dir := filepath.Join(s.KeysDir, machinesDir, s.Name)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return keys{}, fmt.Errorf("keys of machine %s: %w", s.Name, err)
@@ -61,9 +61,9 @@ func prepareKeys(s Spec, where place) (keys, error) {
 	if err != nil {
 		return keys{}, fmt.Errorf("host key of machine %s: %w", s.Name, err)
 	}
-	err = writeFile(filepath.Join(dir, addressFile), []byte(where.address.String()+"\n"), 0o644)
+	err = writeFile(filepath.Join(dir, addressFile), []byte(netCfg.address.String()+"\n"), 0o644)
 	if err == nil {
-		err = writeLists(s.KeysDir)
+		err = writeClientConfig(s.KeysDir)
 	}
 	if err != nil {
 		return keys{}, fmt.Errorf("keys directory of stack %s: %w", s.Stack, err)
@@ -106,7 +106,7 @@ func newKey(comment string) ([]byte, error) {
 
 // writeLists writes known_hosts and ssh_config for all machines of the
 // directory, in the order of their names.
-func writeLists(dir string) error {
+func writeClientConfig(dir string) error {
 	absolute, err := filepath.Abs(dir) // ssh is started in any directory
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func Unlist(ctx context.Context, s Spec) error {
 		err = os.Remove(file)
 	}
 	if err == nil {
-		err = writeLists(s.KeysDir)
+		err = writeClientConfig(s.KeysDir)
 	}
 	if err != nil {
 		return fmt.Errorf("keys directory of stack %s: %w", s.Stack, err)

@@ -37,7 +37,7 @@ type Machine struct {
 // does not belong to this Spec, a BootError if the machine does not come up, or an
 // error in the Spec; with a wrong Spec nothing is changed.
 func Ensure(ctx context.Context, s Spec, progress func(string)) (Machine, error) {
-	where, err := s.parse()
+	netCfg, err := s.parse()
 	if err != nil {
 		return Machine{}, err
 	}
@@ -57,11 +57,11 @@ func Ensure(ctx context.Context, s Spec, progress func(string)) (Machine, error)
 	if err != nil {
 		return Machine{}, fmt.Errorf("machine %s: %w", s.Name, err)
 	}
-	found, k, err := e.settle(ctx, s, where, image)
+	found, k, err := e.ensureContainer(ctx, s, netCfg, image)
 	if err != nil {
 		return Machine{}, fmt.Errorf("machine %s: %w", s.Name, err)
 	}
-	if err := e.boot(ctx, s, where, found, k, progress); err != nil {
+	if err := e.boot(ctx, s, netCfg, found, k, progress); err != nil {
 		return Machine{}, fmt.Errorf("machine %s: %w", s.Name, err)
 	}
 	return s.machine(found, k), nil
@@ -81,7 +81,7 @@ func (s Spec) machine(c container.InspectResponse, k keys) Machine {
 
 // settle returns the machine's container in its stack's network, and makes it if
 // there is none. Two runs must not do this at once; it is quick.
-func (e *engine) settle(ctx context.Context, s Spec, where place, image string) (container.InspectResponse, keys, error) {
+func (e *engine) ensureContainer(ctx context.Context, s Spec, netCfg netConfig, image string) (container.InspectResponse, keys, error) {
 	none := container.InspectResponse{}
 	release, err := lock(ctx, "stack-"+s.Stack)
 	if err != nil {
@@ -91,31 +91,31 @@ func (e *engine) settle(ctx context.Context, s Spec, where place, image string) 
 	if err := e.checkOwner(ctx, s); err != nil {
 		return none, keys{}, err
 	}
-	found, err := e.adopt(ctx, s, where)
+	found, err := e.adopt(ctx, s, netCfg)
 	if err != nil {
 		return none, keys{}, err
 	}
-	k, err := prepareKeys(s, where)
+	k, err := prepareKeys(s, netCfg)
 	if err != nil {
 		return none, keys{}, err
 	}
-	if err := e.ensureNetwork(ctx, s, where); err != nil {
+	if err := e.ensureNetwork(ctx, s, netCfg); err != nil {
 		return none, keys{}, err
 	}
 	if found == nil {
-		if err := e.vacant(ctx, s, where); err != nil {
+		if err := e.checkAddressFree(ctx, s, netCfg); err != nil {
 			return none, keys{}, err
 		}
-		if found, err = e.create(ctx, s, where, image); err != nil {
+		if found, err = e.create(ctx, s, netCfg, image); err != nil {
 			return none, keys{}, err
 		}
 	}
-	return *found, k, e.reconnect(ctx, s, where, *found)
+	return *found, k, e.reconnect(ctx, s, netCfg, *found)
 }
 
 // adopt returns the machine's container, or nil if there is none, or one that is
 // half removed. A container that belongs to somebody else is an error.
-func (e *engine) adopt(ctx context.Context, s Spec, where place) (*container.InspectResponse, error) {
+func (e *engine) adopt(ctx context.Context, s Spec, netCfg netConfig) (*container.InspectResponse, error) {
 	found, err := e.find(ctx, s.Stack, s.Name)
 	if found == nil || err != nil {
 		return nil, err
@@ -124,10 +124,10 @@ func (e *engine) adopt(ctx context.Context, s Spec, where place) (*container.Ins
 	endpoint := found.NetworkSettings.Networks[networkName(s.Stack)]
 	if endpoint == nil {
 		return nil, &ForeignError{Kind: "container", Name: name, Reason: "is not in network " + networkName(s.Stack),
-			Fix: fmt.Sprintf("reconnect it: docker network connect --ip %s %s %s", where.address, networkName(s.Stack), name)}
+			Fix: fmt.Sprintf("reconnect it: docker network connect --ip %s %s %s", netCfg.address, networkName(s.Stack), name)}
 	}
-	if at := fixedAddress(endpoint); at != where.address {
-		return nil, &ForeignError{Kind: "container", Name: name, Reason: fmt.Sprintf("has address %s, not %s", at, where.address),
+	if at := fixedAddress(endpoint); at != netCfg.address {
+		return nil, &ForeignError{Kind: "container", Name: name, Reason: fmt.Sprintf("has address %s, not %s", at, netCfg.address),
 			Fix: "remove the machine first, or give it its old address"}
 	}
 	if status := found.State.Status; status == container.StateDead || status == container.StateRemoving {
@@ -138,15 +138,15 @@ func (e *engine) adopt(ctx context.Context, s Spec, where place) (*container.Ins
 
 // vacant returns an error if another machine of the stack has the address: a container keeps its
 // name, and only its removal, with all its data, makes the address free.
-func (e *engine) vacant(ctx context.Context, s Spec, where place) error {
+func (e *engine) checkAddressFree(ctx context.Context, s Spec, netCfg netConfig) error {
 	all, err := e.containers(ctx, labelStack+"="+s.Stack)
 	if err != nil {
 		return err
 	}
 	for _, c := range all {
 		name := containerName(s.Stack, c.Labels[labelMachine])
-		if at := c.NetworkSettings.Networks[networkName(s.Stack)]; at != nil && fixedAddress(at) == where.address && name != containerName(s.Stack, s.Name) {
-			return &ForeignError{Kind: "container", Name: name, Reason: "has address " + where.address.String(),
+		if at := c.NetworkSettings.Networks[networkName(s.Stack)]; at != nil && fixedAddress(at) == netCfg.address && name != containerName(s.Stack, s.Name) {
+			return &ForeignError{Kind: "container", Name: name, Reason: "has address " + netCfg.address.String(),
 				Fix: fmt.Sprintf("a container cannot be renamed; give %s another address, or leave it out until %s is removed", s.Name, c.Labels[labelMachine])}
 		}
 	}
@@ -178,16 +178,16 @@ func (e *engine) find(ctx context.Context, stack, name string) (*container.Inspe
 	return &res.Container, nil
 }
 
-func (e *engine) create(ctx context.Context, s Spec, where place, image string) (*container.InspectResponse, error) {
+func (e *engine) create(ctx context.Context, s Spec, netCfg netConfig, image string) (*container.InspectResponse, error) {
 	_, err := e.tc.CreateContainer(ctx, testcontainers.ContainerRequest{
 		Image:              image,
 		Name:               containerName(s.Stack, s.Name),
 		Labels:             withLabel(s.labels(), labelMachine, s.Name),
 		Networks:           []string{networkName(s.Stack)},
 		ConfigModifier:     s.configure,
-		HostConfigModifier: func(h *container.HostConfig) { s.host(h, e.cgroupV2) },
+		HostConfigModifier: func(h *container.HostConfig) { s.configureHost(h, e.cgroupV2) },
 		EndpointSettingsModifier: func(endpoints map[string]*network.EndpointSettings) {
-			endpoints[networkName(s.Stack)] = where.endpoint()
+			endpoints[networkName(s.Stack)] = netCfg.endpoint()
 		},
 	})
 	if errdefs.IsConflict(err) { // another user's run was faster
@@ -196,20 +196,20 @@ func (e *engine) create(ctx context.Context, s Spec, where place, image string) 
 	if err != nil {
 		return nil, fmt.Errorf("create container: %w", err)
 	}
-	found, err := e.adopt(ctx, s, where)
+	found, err := e.adopt(ctx, s, netCfg)
 	if err == nil && found == nil {
 		err = fmt.Errorf("container %s was removed while it was being made", containerName(s.Stack, s.Name))
 	}
 	return found, err
 }
 
-func (where place) endpoint() *network.EndpointSettings {
-	return &network.EndpointSettings{IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: where.address}}
+func (netCfg netConfig) endpoint() *network.EndpointSettings {
+	return &network.EndpointSettings{IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: netCfg.address}}
 }
 
 // reconnect puts a stopped container into the stack's network again when that
 // was removed and made anew in the meantime (docker network prune does so).
-func (e *engine) reconnect(ctx context.Context, s Spec, where place, c container.InspectResponse) error {
+func (e *engine) reconnect(ctx context.Context, s Spec, netCfg netConfig, c container.InspectResponse) error {
 	name := networkName(s.Stack)
 	current, err := e.findNetwork(ctx, name)
 	if err != nil || current == nil || c.State.Running {
@@ -222,7 +222,7 @@ func (e *engine) reconnect(ctx context.Context, s Spec, where place, c container
 	if err != nil && !errdefs.IsNotFound(err) {
 		return fmt.Errorf("leave the network that is gone: %w", err)
 	}
-	_, err = e.api.NetworkConnect(ctx, current.ID, client.NetworkConnectOptions{Container: c.ID, EndpointConfig: where.endpoint()})
+	_, err = e.api.NetworkConnect(ctx, current.ID, client.NetworkConnectOptions{Container: c.ID, EndpointConfig: netCfg.endpoint()})
 	if err != nil {
 		return fmt.Errorf("join network %s again: %w", name, err)
 	}
@@ -235,11 +235,11 @@ const stopTimeout = time.Minute
 
 // start shares the root mount and becomes systemd, which does so itself on a machine. In a container it
 // leaves the mount as the engine made it, which is private, and its services get no credentials.
-const start = "mount --make-rshared /; exec /lib/systemd/systemd"
+const initCommand = "mount --make-rshared /; exec /lib/systemd/systemd"
 
 // configure sets the options that systemd needs as the first process.
 func (s Spec) configure(c *container.Config) {
-	c.Cmd = []string{"/bin/sh", "-c", start}
+	c.Cmd = []string{"/bin/sh", "-c", initCommand}
 	c.Hostname = s.Name
 	c.Tty = true // systemd writes its console there
 	c.StopSignal = "SIGRTMIN+3"
@@ -249,7 +249,7 @@ func (s Spec) configure(c *container.Config) {
 
 // host sets a container's rights and limits. Not "privileged": that also takes
 // the computer's devices, and fails where root itself lacks a capability.
-func (s Spec) host(h *container.HostConfig, cgroupV2 bool) {
+func (s Spec) configureHost(h *container.HostConfig, cgroupV2 bool) {
 	h.NetworkMode = container.NetworkMode(networkName(s.Stack))
 	h.CapAdd = []string{"SYS_ADMIN", "NET_ADMIN"} // mounts and units; cutting networks
 	h.SecurityOpt = []string{"seccomp=unconfined", "apparmor=unconfined"}

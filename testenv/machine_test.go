@@ -127,7 +127,7 @@ func dial(t *testing.T, m Machine, user string) *ssh.Client {
 	c, err := ssh.Dial("tcp", address, &ssh.ClientConfig{
 		User: user, Auth: []ssh.AuthMethod{ssh.PublicKeys(signer)},
 		HostKeyCallback: known.HostKeyCallback(), HostKeyAlgorithms: known.HostKeyAlgorithms(address),
-		Timeout: greetTimeout,
+		Timeout: loginTimeout,
 	})
 	if err != nil {
 		t.Fatalf("dial %s as %s: %v", m.Name, user, err)
@@ -135,7 +135,7 @@ func dial(t *testing.T, m Machine, user string) *ssh.Client {
 	return c
 }
 
-func TestAMachineIsASmallServer(t *testing.T) {
+func TestMachine_BehavesLikeServer(t *testing.T) {
 	sweep(t)
 	ctx := testContext(t)
 	m := ensure(t, ctx, testSpec(t.TempDir(), 1))
@@ -162,7 +162,7 @@ func TestAMachineIsASmallServer(t *testing.T) {
 	}
 }
 
-func TestThreeMachinesAtOnceThenAgain(t *testing.T) {
+func TestEnsure_ConcurrentAndIdempotent(t *testing.T) {
 	sweep(t)
 	ctx := testContext(t)
 	keysDir := t.TempDir()
@@ -249,13 +249,13 @@ func cutAndHeal(t *testing.T, ctx context.Context, m [3]Machine) {
 	}
 }
 
-func TestEnsureAdoptsAMachineInEveryState(t *testing.T) {
+func TestEnsure_ReusesMachineInAnyState(t *testing.T) {
 	sweep(t)
 	ctx := testContext(t)
 	keysDir := t.TempDir()
 	spec := testSpec(keysDir, 1)
 
-	halfMade(t, ctx, spec)
+	createWithoutStart(t, ctx, spec)
 	first := ensure(t, ctx, spec)
 	id := run(t, first, "root", "echo kept > /root/data; cat /etc/machine-id")
 
@@ -306,14 +306,14 @@ func TestEnsureAdoptsAMachineInEveryState(t *testing.T) {
 }
 
 // halfMade leaves the remains of a run that is killed between making and starting a container.
-func halfMade(t *testing.T, ctx context.Context, s Spec) {
+func createWithoutStart(t *testing.T, ctx context.Context, s Spec) {
 	t.Helper()
 	e := testEngine(t, ctx)
-	where, err := s.parse()
+	netCfg, err := s.parse()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := e.settle(ctx, s, where, debian.imageRef()); err != nil {
+	if _, _, err := e.ensureContainer(ctx, s, netCfg, debian.imageRef()); err != nil {
 		t.Fatal(err)
 	}
 	if status, err := Inspect(ctx, s.Stack, s.Name); !status.Exists || status.Running || status.Address != s.Address || err != nil {
@@ -342,7 +342,7 @@ func removeTestNetwork(ctx context.Context) error {
 }
 
 // Nobody logs in before its services start.
-func TestServicesGetTheirCredentialsAfterAPowerCut(t *testing.T) {
+func TestMachine_SystemdCredentialsWorkAfterPowerLoss(t *testing.T) {
 	sweep(t)
 	ctx := testContext(t)
 	m := ensure(t, ctx, testSpec(t.TempDir(), 1))
@@ -364,7 +364,7 @@ func TestServicesGetTheirCredentialsAfterAPowerCut(t *testing.T) {
 	}
 }
 
-func TestARootlessEngineIsRefusedAtOnce(t *testing.T) {
+func TestEnsure_RejectsRootlessEngine(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "docker.sock")
 	listener, err := net.Listen("unix", socket)
 	if err != nil {
@@ -387,7 +387,7 @@ func TestARootlessEngineIsRefusedAtOnce(t *testing.T) {
 	}
 }
 
-func TestAMachineThatDoesNotBootShowsItsConsole(t *testing.T) {
+func TestEnsure_BootErrorIncludesConsole(t *testing.T) {
 	sweep(t)
 	ctx := testContext(t)
 	spec := testSpec(t.TempDir(), 1)
@@ -411,12 +411,12 @@ func TestAMachineThatDoesNotBootShowsItsConsole(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotOursIsRefusedAndLeftAlone(t *testing.T) {
+func TestEnsure_RejectsForeignContainersAndNetworks(t *testing.T) {
 	sweep(t)
 	ctx := testContext(t)
 	e := testEngine(t, ctx)
 	spec := testSpec(filepath.Join(t.TempDir(), "keys"), 1)
-	where, err := spec.parse()
+	netCfg, err := spec.parse()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -460,7 +460,7 @@ func TestWhatIsNotOursIsRefusedAndLeftAlone(t *testing.T) {
 		refused(t, err, "container", "was not made by weir")
 	})
 	t.Run("our own at another address or in another subnet", func(t *testing.T) {
-		if _, _, err := e.settle(ctx, spec, where, debian.imageRef()); err != nil {
+		if _, _, err := e.ensureContainer(ctx, spec, netCfg, debian.imageRef()); err != nil {
 			t.Fatal(err)
 		}
 		moved := spec
@@ -486,16 +486,16 @@ func TestWhatIsNotOursIsRefusedAndLeftAlone(t *testing.T) {
 	})
 }
 
-func TestOrphansAreSweptAndTheLivingAreNot(t *testing.T) {
+func TestSweepOrphans_RemovesOnlyOrphans(t *testing.T) {
 	sweep(t)
 	ctx := testContext(t)
 	e := testEngine(t, ctx)
 	spec := testSpec(t.TempDir(), 1)
-	where, err := spec.parse()
+	netCfg, err := spec.parse()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := e.settle(ctx, spec, where, debian.imageRef()); err != nil {
+	if _, _, err := e.ensureContainer(ctx, spec, netCfg, debian.imageRef()); err != nil {
 		t.Fatal(err)
 	}
 	host, _ := os.Hostname()
@@ -522,7 +522,7 @@ func TestOrphansAreSweptAndTheLivingAreNot(t *testing.T) {
 		"another computer's process":             {"elsewhere/0/1/1", false},
 		"what is no owner":                       {"x", false},
 	} {
-		if got := ended(test.owner); got != test.want {
+		if got := ownerExited(test.owner); got != test.want {
 			t.Errorf("%s (%s): ended = %t, want %t", name, test.owner, got, test.want)
 		}
 	}

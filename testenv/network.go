@@ -14,20 +14,20 @@ import (
 
 // ensureNetwork makes the stack's network, or adopts it. The stack's lock must
 // be held: the engine of old accepts two networks of one name.
-func (e *engine) ensureNetwork(ctx context.Context, s Spec, where place) error {
+func (e *engine) ensureNetwork(ctx context.Context, s Spec, netCfg netConfig) error {
 	name := networkName(s.Stack)
 	found, err := e.findNetwork(ctx, name)
 	if err != nil {
 		return err
 	}
 	if found != nil {
-		return checkNetwork(*found, s, where)
+		return checkNetwork(*found, s, netCfg)
 	}
 	_, err = e.api.NetworkCreate(ctx, name, client.NetworkCreateOptions{
 		Driver: "bridge",
 		Labels: s.labels(),
 		IPAM: &network.IPAM{Config: []network.IPAMConfig{
-			{Subnet: where.subnet, Gateway: where.gateway},
+			{Subnet: netCfg.subnet, Gateway: netCfg.gateway},
 		}},
 	})
 	if err == nil {
@@ -35,10 +35,10 @@ func (e *engine) ensureNetwork(ctx context.Context, s Spec, where place) error {
 	}
 	// Another user's run, which takes another lock, may have been faster.
 	if found, findErr := e.findNetwork(ctx, name); findErr == nil && found != nil {
-		return errors.Join(e.checkOwner(ctx, s), checkNetwork(*found, s, where))
+		return errors.Join(e.checkOwner(ctx, s), checkNetwork(*found, s, netCfg))
 	}
-	if taken := e.taken(ctx, where.subnet); taken != nil {
-		reason := "has the subnet " + where.subnet.String()
+	if taken := e.overlappingNetwork(ctx, netCfg.subnet); taken != nil {
+		reason := "has the subnet " + netCfg.subnet.String()
 		if dir := taken.Labels[labelProject]; dir != "" {
 			reason += ", for the project in " + dir
 		}
@@ -47,13 +47,13 @@ func (e *engine) ensureNetwork(ctx context.Context, s Spec, where place) error {
 	}
 	if errdefs.IsPermissionDenied(err) || errdefs.IsInternal(err) || errdefs.IsInvalidArgument(err) {
 		return fmt.Errorf("network %s: subnet %s: %w: if another network has it, choose another subnet for stack %s, under containers",
-			name, where.subnet, err, s.Stack)
+			name, netCfg.subnet, err, s.Stack)
 	}
 	return fmt.Errorf("network %s: %w", name, err)
 }
 
 // taken returns the engine's network that has addresses of a subnet; nil if there is none.
-func (e *engine) taken(ctx context.Context, subnet netip.Prefix) *network.Network {
+func (e *engine) overlappingNetwork(ctx context.Context, subnet netip.Prefix) *network.Network {
 	list, err := e.api.NetworkList(ctx, client.NetworkListOptions{})
 	if err != nil {
 		return nil // the caller has the engine's first error
@@ -82,19 +82,19 @@ func (e *engine) findNetwork(ctx context.Context, name string) (*network.Network
 	return nil, nil
 }
 
-func checkNetwork(n network.Network, s Spec, where place) error {
+func checkNetwork(n network.Network, s Spec, netCfg netConfig) error {
 	if n.Labels[labelStack] != s.Stack {
 		return &ForeignError{Kind: "network", Name: n.Name, Reason: "was not made by weir",
 			Fix: "give the stack another name, or remove the network if nothing uses it"}
 	}
 	var subnets []string
 	for _, c := range n.IPAM.Config {
-		if c.Subnet == where.subnet {
+		if c.Subnet == netCfg.subnet {
 			return nil
 		}
 		subnets = append(subnets, c.Subnet.String())
 	}
-	return &ForeignError{Kind: "network", Name: n.Name, Reason: fmt.Sprintf("has subnet %v, not %s", subnets, where.subnet),
+	return &ForeignError{Kind: "network", Name: n.Name, Reason: fmt.Sprintf("has subnet %v, not %s", subnets, netCfg.subnet),
 		Fix: fmt.Sprintf("give all machines of stack %s the same subnet, or remove the stack first", s.Stack)}
 }
 

@@ -16,7 +16,7 @@ func owner() string {
 
 // ended reports whether the named process is known to have ended. Of another
 // host's processes nothing is known, so theirs is false.
-func ended(name string) bool {
+func ownerExited(name string) bool {
 	parts := strings.Split(name, "/")
 	host, _ := os.Hostname()
 	if len(parts) != 4 || parts[0] != host {

@@ -41,7 +41,7 @@ func (s Spec) CheckOwner(ctx context.Context) error {
 }
 
 // letIn has containers with a key that they accept. Their file takes a tenth of a second to read, and each machine asks.
-var letIn sync.Map
+var authorizedKeyCache sync.Map
 
 func (e *engine) checkOwner(ctx context.Context, s Spec) error {
 	if s.Project == "" {
@@ -57,8 +57,8 @@ func (e *engine) checkOwner(ctx context.Context, s Spec) error {
 		return err
 	}
 	for _, c := range all {
-		lets := [2]string{c.ID, string(key)}
-		if _, in := letIn.Load(lets); in || ours(c.Labels, project) {
+		cacheKey := [2]string{c.ID, string(key)}
+		if _, in := authorizedKeyCache.Load(cacheKey); in || sameProject(c.Labels, project) {
 			continue
 		}
 		accepted, err := e.readFile(ctx, c.ID, "/"+authorizedKeysFile)
@@ -69,14 +69,14 @@ func (e *engine) checkOwner(ctx context.Context, s Spec) error {
 		case key == nil || !bytes.Contains(accepted, key):
 			return s.foreign("container", containerName(s.Stack, c.Labels[labelMachine]), c.Labels, all)
 		default:
-			letIn.Store(lets, true)
+			authorizedKeyCache.Store(cacheKey, true)
 		}
 	}
 	if len(all) > 0 {
 		return nil
 	}
 	n, err := e.findNetwork(ctx, networkName(s.Stack))
-	if err != nil || n == nil || n.Labels[labelProject] == "" || ours(n.Labels, project) {
+	if err != nil || n == nil || n.Labels[labelProject] == "" || sameProject(n.Labels, project) {
 		return err
 	}
 	return s.foreign("network", n.Name, n.Labels, nil)
@@ -157,7 +157,7 @@ func (s Spec) projectLabels() map[string]string {
 	return map[string]string{labelProject: dir, labelInode: inode(dir)}
 }
 
-func ours(labels, project map[string]string) bool {
+func sameProject(labels, project map[string]string) bool {
 	return labels[labelProject] == project[labelProject] && labels[labelInode] == project[labelInode]
 }
 
@@ -179,8 +179,8 @@ func (s Spec) foreign(kind, name string, labels map[string]string, all []contain
 	dir := labels[labelProject]
 	e := &ForeignError{Kind: kind, Name: name, Reason: "belongs to the project in " + dir}
 	_, err := os.Stat(dir)
-	hidden := err != nil && !errors.Is(err, fs.ErrNotExist) // another user's, who may be at work on it
-	if dir != "" && (hidden || inode(dir) == labels[labelInode]) {
+	inaccessible := err != nil && !errors.Is(err, fs.ErrNotExist) // another user's, who may be at work on it
+	if dir != "" && (inaccessible || inode(dir) == labels[labelInode]) {
 		e.Project = dir
 		e.Fix = fmt.Sprintf("use another stack here (bin/ops init NAME --containers 3), or remove this one there, with its data: bin/ops down --stack %s", s.Stack)
 		return e
@@ -194,12 +194,12 @@ func (s Spec) foreign(kind, name string, labels map[string]string, all []contain
 	if len(all) > 0 {
 		e.Fix += "; if that project is lost, this takes the stack over, with its data: bin/ops up --claim"
 	}
-	e.Fix += "; and this removes it, with its data: " + s.removal(all)
+	e.Fix += "; and this removes it, with its data: " + s.removalCommand(all)
 	return e
 }
 
 // removal returns the commands that remove the stack without its project.
-func (s Spec) removal(all []container.Summary) string {
+func (s Spec) removalCommand(all []container.Summary) string {
 	commands := "docker network rm " + networkName(s.Stack)
 	if len(all) == 0 {
 		return commands

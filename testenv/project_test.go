@@ -20,14 +20,14 @@ func specIn(dir string) Spec {
 }
 
 // made makes the container of a machine, with its keys, and does not start it.
-func made(t *testing.T, ctx context.Context, s Spec) {
+func createWithKeys(t *testing.T, ctx context.Context, s Spec) {
 	t.Helper()
 	e := testEngine(t, ctx)
-	where, err := s.parse()
+	netCfg, err := s.parse()
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, k, err := e.settle(ctx, s, where, debian.imageRef())
+	c, k, err := e.ensureContainer(ctx, s, netCfg, debian.imageRef())
 	if err == nil {
 		err = e.installKeys(ctx, c.ID, k)
 	}
@@ -43,7 +43,7 @@ func rename(t *testing.T, from, to string) {
 	}
 }
 
-func TestAMachineBelongsToTheProjectThatMadeIt(t *testing.T) {
+func TestCheckOwner_MachineBelongsToCreatingProject(t *testing.T) {
 	sweep(t)
 	ctx := testContext(t)
 	parent := t.TempDir()
@@ -60,18 +60,18 @@ func TestAMachineBelongsToTheProjectThatMadeIt(t *testing.T) {
 		}
 	}
 	// wantForeign returns how the message says that the machine is removed.
-	wantForeign := func(what string, s Spec, project, says string) string {
+	wantForeign := func(what string, s Spec, project, wantMsg string) string {
 		t.Helper()
 		_, err := Ensure(ctx, s, nil)
 		foreign := (*ForeignError)(nil)
-		if !errors.As(err, &foreign) || foreign.Project != project || !strings.Contains(err.Error(), says) {
-			t.Fatalf("%s: got %v, want a ForeignError of project %q that says %q", what, err, project, says)
+		if !errors.As(err, &foreign) || foreign.Project != project || !strings.Contains(err.Error(), wantMsg) {
+			t.Fatalf("%s: got %v, want a ForeignError of project %q that says %q", what, err, project, wantMsg)
 		}
 		_, removal, _ := strings.Cut(foreign.Fix, "removes it, with its data: ")
 		return removal
 	}
 
-	made(t, ctx, specIn(first))
+	createWithKeys(t, ctx, specIn(first))
 	wantOwn("the project that made it", specIn(first))
 	wantForeign("another project", specIn(second), first, "weir-testenv-m1 exists already and belongs to the project in "+first)
 	if err := os.RemoveAll(specIn(first).KeysDir); err != nil {
@@ -82,7 +82,7 @@ func TestAMachineBelongsToTheProjectThatMadeIt(t *testing.T) {
 	if _, err := Sweep(ctx, testStack); err != nil {
 		t.Fatal(err)
 	}
-	made(t, ctx, specIn(first))
+	createWithKeys(t, ctx, specIn(first))
 	rename(t, first, moved)
 	wantOwn("a project that was moved", specIn(moved))
 	rename(t, second, first)
@@ -96,7 +96,7 @@ func TestAMachineBelongsToTheProjectThatMadeIt(t *testing.T) {
 }
 
 // A colleague's home directory may be closed to others: his project is not lost.
-func TestAProjectThatCannotBeSeenIsNotLost(t *testing.T) {
+func TestForeignError_InaccessibleProjectCannotBeClaimed(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -112,13 +112,13 @@ func TestAProjectThatCannotBeSeenIsNotLost(t *testing.T) {
 }
 
 // A program that names no project, and earlier versions of weir, make machines without an owner's label.
-func TestAMachineWithoutALabelBelongsToWhoHasItsKey(t *testing.T) {
+func TestCheckOwner_UnlabeledMachineBelongsToKeyHolder(t *testing.T) {
 	sweep(t)
 	ctx := testContext(t)
 	with, without := specIn(t.TempDir()), specIn(t.TempDir())
 	unlabelled := with
 	unlabelled.Project = ""
-	made(t, ctx, unlabelled)
+	createWithKeys(t, ctx, unlabelled)
 	if err := with.CheckOwner(ctx); err != nil {
 		t.Errorf("who has the key: got %v, want that it owns the machine", err)
 	}

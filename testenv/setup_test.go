@@ -10,16 +10,16 @@ import (
 
 // computer is a directory with all the programs that a script can find. Each of
 // them is made up, and records that it was called.
-type computer struct {
+type fakeHost struct {
 	t   *testing.T
 	bin string
 }
 
 // newComputer returns one with the tools of every Linux, a good Go and Git, a user
 // who is not root, and nothing else.
-func newComputer(t *testing.T) computer {
+func newFakeHost(t *testing.T) fakeHost {
 	t.Helper()
-	c := computer{t, t.TempDir()}
+	c := fakeHost{t, t.TempDir()}
 	for _, tool := range []string{"cat", "cut", "dirname", "expr", "flock", "mkdir", "mv", "printf", "rm", "rmdir", "sed", "sha256sum", "tail", "tar", "timeout", "true"} {
 		path, err := exec.LookPath(tool)
 		if err != nil {
@@ -29,15 +29,15 @@ func newComputer(t *testing.T) computer {
 			t.Fatal(err)
 		}
 	}
-	c.has("go", "echo go1.26.8")
-	c.has("git", "")
-	c.has("make", "")
-	c.has("uname", "echo Linux")
-	c.has("id", `[ "$1" = -u ] && echo 1000 || echo somebody`)
+	c.stub("go", "echo go1.26.8")
+	c.stub("git", "")
+	c.stub("make", "")
+	c.stub("uname", "echo Linux")
+	c.stub("id", `[ "$1" = -u ] && echo 1000 || echo somebody`)
 	return c
 }
 
-func (c computer) has(program, body string) {
+func (c fakeHost) stub(program, body string) {
 	c.t.Helper()
 	script := "#!/bin/sh\necho " + program + ` "$@" >>` + c.bin + "/calls\n" + body + "\n"
 	if err := os.WriteFile(filepath.Join(c.bin, program), []byte(script), 0o755); err != nil {
@@ -47,7 +47,7 @@ func (c computer) has(program, body string) {
 
 // setup runs the script of a copy of the tree, and returns what it printed,
 // whether it succeeded, and which made-up programs it called.
-func (c computer) setup(arguments ...string) (output string, ok bool, calls string) {
+func (c fakeHost) setup(arguments ...string) (output string, ok bool, calls string) {
 	c.t.Helper()
 	root := filepath.Join(c.bin, "tree")
 	for _, path := range []string{"testenv/setup.sh", "testenv/image", ".ci/tools/pulumi/go.mod"} {
@@ -70,27 +70,27 @@ func (c computer) setup(arguments ...string) (output string, ok bool, calls stri
 }
 
 // changes lists the calls that would change a computer.
-var changes = []string{"apt-get", "sudo env", "sudo sh", "sudo apt-get", "systemctl", "dockerd", "make", "changed the tree"}
+var mutatingCalls = []string{"apt-get", "sudo env", "sudo sh", "sudo apt-get", "systemctl", "dockerd", "make", "changed the tree"}
 
-func TestSetupStopsWithOneMessageBeforeItChangesAnything(t *testing.T) {
+func TestSetup_FailsBeforeChangingHost(t *testing.T) {
 	for _, test := range []struct {
 		name  string
-		make  func(c computer)
+		make  func(c fakeHost)
 		wants []string
 	}{
-		{"no Go", func(c computer) { _ = os.Remove(filepath.Join(c.bin, "go")) }, []string{"Go is missing"}},
-		{"an old Go", func(c computer) { c.has("go", "echo go1.19.8") }, []string{"Go is too old: this is go1.19.8"}},
-		{"a Go one version too old", func(c computer) { c.has("go", "echo go1.25.9") }, []string{"Go is too old"}},
-		{"an old Go on macOS is told of Go first", func(c computer) { c.has("go", "echo go1.19"); c.has("uname", "echo Darwin") }, []string{"Go is too old"}},
-		{"macOS", func(c computer) { c.has("uname", "echo Darwin") }, []string{"need Linux", "virtual machine"}},
-		{"another system", func(c computer) { c.has("uname", "echo FreeBSD") }, []string{"this is FreeBSD"}},
-		{"no Git", func(c computer) { _ = os.Remove(filepath.Join(c.bin, "git")) }, []string{"Git is missing", "apt-get install git"}},
-		{"no apt-get", func(computer) {}, []string{"no apt-get", "docker.io iptables", "maven"}},
-		{"neither root nor sudo", func(c computer) { c.has("apt-get", "") }, []string{"root or sudo", "docker.io iptables", "maven", "apt-get install -y docker.io iptables", "usermod -aG docker somebody"}},
-		{"sudo that asks, and no terminal", func(c computer) { c.has("apt-get", ""); c.has("sudo", "exit 1") }, []string{"sudo asks for a password"}},
+		{"no Go", func(c fakeHost) { _ = os.Remove(filepath.Join(c.bin, "go")) }, []string{"Go is missing"}},
+		{"an old Go", func(c fakeHost) { c.stub("go", "echo go1.19.8") }, []string{"Go is too old: this is go1.19.8"}},
+		{"a Go one version too old", func(c fakeHost) { c.stub("go", "echo go1.25.9") }, []string{"Go is too old"}},
+		{"an old Go on macOS is told of Go first", func(c fakeHost) { c.stub("go", "echo go1.19"); c.stub("uname", "echo Darwin") }, []string{"Go is too old"}},
+		{"macOS", func(c fakeHost) { c.stub("uname", "echo Darwin") }, []string{"need Linux", "virtual machine"}},
+		{"another system", func(c fakeHost) { c.stub("uname", "echo FreeBSD") }, []string{"this is FreeBSD"}},
+		{"no Git", func(c fakeHost) { _ = os.Remove(filepath.Join(c.bin, "git")) }, []string{"Git is missing", "apt-get install git"}},
+		{"no apt-get", func(fakeHost) {}, []string{"no apt-get", "docker.io iptables", "maven"}},
+		{"neither root nor sudo", func(c fakeHost) { c.stub("apt-get", "") }, []string{"root or sudo", "docker.io iptables", "maven", "apt-get install -y docker.io iptables", "usermod -aG docker somebody"}},
+		{"sudo that asks, and no terminal", func(c fakeHost) { c.stub("apt-get", ""); c.stub("sudo", "exit 1") }, []string{"sudo asks for a password"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			c := newComputer(t)
+			c := newFakeHost(t)
 			test.make(c)
 			output, ok, calls := c.setup()
 			if ok || strings.Count(output, "weir:") != 1 {
@@ -101,7 +101,7 @@ func TestSetupStopsWithOneMessageBeforeItChangesAnything(t *testing.T) {
 					t.Errorf("got %q, want it to say %q", output, want)
 				}
 			}
-			for _, change := range changes {
+			for _, change := range mutatingCalls {
 				for call := range strings.Lines(calls) {
 					if strings.HasPrefix(call, change) {
 						t.Errorf("it called %q", call)
@@ -112,10 +112,10 @@ func TestSetupStopsWithOneMessageBeforeItChangesAnything(t *testing.T) {
 	}
 }
 
-func TestSetupSaysWhatItWouldInstall(t *testing.T) {
-	c := newComputer(t)
-	c.has("apt-get", "")
-	c.has("sudo", "")
+func TestSetup_CheckListsMissingPackages(t *testing.T) {
+	c := newFakeHost(t)
+	c.stub("apt-get", "")
+	c.stub("sudo", "")
 	output, ok, calls := c.setup("--check")
 	want := `weir needs, and would install:
   docker.io iptables: the Docker engine, from the distribution
@@ -131,25 +131,25 @@ func TestSetupSaysWhatItWouldInstall(t *testing.T) {
 	}
 }
 
-func TestSetupForMachinesOfYourOwnNeedsNoEngine(t *testing.T) {
+func TestSetup_OwnFlagDoesNotRequireDocker(t *testing.T) {
 	for _, system := range []string{"Linux", "Darwin"} {
-		c := newComputer(t)
-		c.has("uname", "echo "+system)
-		c.has("mvn", "")
+		c := newFakeHost(t)
+		c.stub("uname", "echo "+system)
+		c.stub("mvn", "")
 		if output, ok, calls := c.setup("--own"); !ok || !strings.Contains(output, "has all it needs") || strings.Contains(calls, "docker") {
 			t.Errorf("%s: succeeded %v, said %q and called\n%s", system, ok, output, calls)
 		}
 	}
 }
 
-func TestSetupInstallsWhatIsMissingAndThenHasNothingToDo(t *testing.T) {
-	c := newComputer(t)
+func TestSetup_InstallsMissingPackagesOnce(t *testing.T) {
+	c := newFakeHost(t)
 	// apt-get installs the programs of its packages; Docker then answers, and
 	// has neither the image nor a registry.
-	c.has("sudo", `[ "$1" != -n ] || shift
+	c.stub("sudo", `[ "$1" != -n ] || shift
 exec "$@"`)
-	c.has("env", `shift; exec "$@"`)
-	c.has("apt-get", `PATH=/usr/bin:/bin
+	c.stub("env", `shift; exec "$@"`)
+	c.stub("apt-get", `PATH=/usr/bin:/bin
 case "$*" in *install*) for p in "$@"; do
 	case $p in docker.io) p=docker ;; maven) p=mvn ;; mmdebstrap) ;; *) continue ;; esac
 	printf '#!/bin/sh\n[ "$1" = info ]\n' >`+c.bin+`/$p; chmod +x `+c.bin+`/$p
@@ -170,11 +170,11 @@ done;; esac`)
 
 // whenCalled returns a shell command that waits, for some seconds at most, until
 // another made-up program is called.
-func (c computer) whenCalled(call string) string {
+func (c fakeHost) whenCalled(call string) string {
 	return `PATH=/usr/bin:/bin; i=0; until grep -q "` + call + `" ` + c.bin + `/calls; do i=$((i + 1)); [ $i -lt 100 ] || exit 1; sleep 0.1; done; `
 }
 
-func TestSetupCompilesWhilePackagesAreInstalled(t *testing.T) {
+func TestSetup_BuildsWhileInstallingPackages(t *testing.T) {
 	for _, test := range []struct {
 		name, build string
 		ok          bool
@@ -184,14 +184,14 @@ func TestSetupCompilesWhilePackagesAreInstalled(t *testing.T) {
 		{"that fails", "echo no such package >&2; exit 1", false, "no such package"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			c := newComputer(t)
-			c.has("sudo", `[ "$1" != -n ] || shift
+			c := newFakeHost(t)
+			c.stub("sudo", `[ "$1" != -n ] || shift
 exec "$@"`)
-			c.has("docker", "")
-			c.has("env", `shift; exec "$@"`)
+			c.stub("docker", "")
+			c.stub("env", `shift; exec "$@"`)
 			// Each waits for the other to have begun.
-			c.has("apt-get", c.whenCalled("^make .*build")+`printf '#!/bin/sh\n' >`+c.bin+`/mvn; chmod +x `+c.bin+`/mvn`)
-			c.has("make", c.whenCalled("^apt-get .*install")+test.build)
+			c.stub("apt-get", c.whenCalled("^make .*build")+`printf '#!/bin/sh\n' >`+c.bin+`/mvn; chmod +x `+c.bin+`/mvn`)
+			c.stub("make", c.whenCalled("^apt-get .*install")+test.build)
 			if output, ok, calls := c.setup(); ok != test.ok || !strings.Contains(output, test.wants) {
 				t.Errorf("got %t, %q after %q; want %t, %q", ok, output, calls, test.ok, test.wants)
 			}

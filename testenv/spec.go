@@ -59,14 +59,14 @@ func network6Name(stack string) string        { return "weir6-" + stack }
 func containerName(stack, name string) string { return "weir-" + stack + "-" + name }
 
 // place holds a machine's address and subnet: a Spec's texts, parsed.
-type place struct {
+type netConfig struct {
 	subnet  netip.Prefix
 	gateway netip.Addr
 	address netip.Addr
 }
 
 // parse checks a Spec as a whole and reports every problem in it.
-func (s Spec) parse() (place, error) {
+func (s Spec) parse() (netConfig, error) {
 	var errs []error
 	for what, name := range map[string]string{"stack": s.Stack, "machine": s.Name} {
 		if !namePattern.MatchString(name) {
@@ -79,31 +79,31 @@ func (s Spec) parse() (place, error) {
 	if s.MemoryMB < 0 || s.MemoryMB > 0 && s.MemoryMB < minMemoryMB {
 		errs = append(errs, fmt.Errorf("memory %d MB: want 0 (no limit) or at least %d", s.MemoryMB, minMemoryMB))
 	}
-	where, err := parsePlace(s.Subnet, s.Address)
+	netCfg, err := parseNetConfig(s.Subnet, s.Address)
 	if err := errors.Join(append(errs, err)...); err != nil {
-		return place{}, fmt.Errorf("machine %q of stack %q: %w", s.Name, s.Stack, err)
+		return netConfig{}, fmt.Errorf("machine %q of stack %q: %w", s.Name, s.Stack, err)
 	}
-	return where, nil
+	return netCfg, nil
 }
 
 // minMemoryMB is the memory that systemd and sshd need to boot at all.
 const minMemoryMB = 64
 
-func parsePlace(subnet, address string) (place, error) {
+func parseNetConfig(subnet, address string) (netConfig, error) {
 	prefix, err := netip.ParsePrefix(subnet)
 	if err != nil || !prefix.Addr().Is4() || prefix.Bits() > 29 {
-		return place{}, fmt.Errorf("subnet %q: want an IPv4 prefix with room for machines, such as 10.89.7.0/24", subnet)
+		return netConfig{}, fmt.Errorf("subnet %q: want an IPv4 prefix with room for machines, such as 10.89.7.0/24", subnet)
 	}
 	prefix = prefix.Masked()
-	where := place{subnet: prefix, gateway: prefix.Addr().Next()}
-	where.address, err = netip.ParseAddr(address)
+	netCfg := netConfig{subnet: prefix, gateway: prefix.Addr().Next()}
+	netCfg.address, err = netip.ParseAddr(address)
 	switch {
 	case err != nil:
-		return place{}, fmt.Errorf("address %q: want an IPv4 address in %s", address, prefix)
-	case !prefix.Contains(where.address):
-		return place{}, fmt.Errorf("address %s is not in subnet %s", address, prefix)
-	case where.address == prefix.Addr(), where.address == where.gateway, !prefix.Contains(where.address.Next()):
-		return place{}, fmt.Errorf("address %s: the first two addresses of %s and its last are taken (network, computer, broadcast)", address, prefix)
+		return netConfig{}, fmt.Errorf("address %q: want an IPv4 address in %s", address, prefix)
+	case !prefix.Contains(netCfg.address):
+		return netConfig{}, fmt.Errorf("address %s is not in subnet %s", address, prefix)
+	case netCfg.address == prefix.Addr(), netCfg.address == netCfg.gateway, !prefix.Contains(netCfg.address.Next()):
+		return netConfig{}, fmt.Errorf("address %s: the first two addresses of %s and its last are taken (network, computer, broadcast)", address, prefix)
 	}
-	return where, nil
+	return netCfg, nil
 }

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-func TestASpecIsCheckedAsAWhole(t *testing.T) {
+func TestSpec_Validation(t *testing.T) {
 	good := Spec{Stack: "local", Name: "weir-1", Subnet: "10.89.7.0/24", Address: "10.89.7.11", KeysDir: ".weir/local"}
 	for _, test := range []struct {
 		name  string
@@ -54,39 +54,39 @@ func TestASpecIsCheckedAsAWhole(t *testing.T) {
 	}
 }
 
-func TestAContainersRightsFollowTheCgroupVersion(t *testing.T) {
+func TestHostConfig_DependsOnCgroupVersion(t *testing.T) {
 	for _, test := range []struct {
 		v2   bool
 		bind string
 	}{{false, "/sys/fs/cgroup:/sys/fs/cgroup:ro"}, {true, "/sys/fs/cgroup:/sys/fs/cgroup:rw"}} {
 		var h container.HostConfig
-		Spec{Stack: "s", Name: "m", MemoryMB: 512}.host(&h, test.v2)
+		Spec{Stack: "s", Name: "m", MemoryMB: 512}.configureHost(&h, test.v2)
 		if !slices.Equal(h.Binds, []string{test.bind}) || h.CgroupnsMode != container.CgroupnsModeHost || h.Privileged {
 			t.Errorf("version 2 %t: binds %q, namespace %q, privileged %t", test.v2, h.Binds, h.CgroupnsMode, h.Privileged)
 		}
-		Spec{Stack: "s", Name: "m", Shared: "/home/me/cache"}.host(&h, test.v2)
+		Spec{Stack: "s", Name: "m", Shared: "/home/me/cache"}.configureHost(&h, test.v2)
 		if want := []string{test.bind, "/home/me/cache:/var/cache/weir"}; !slices.Equal(h.Binds, want) {
 			t.Errorf("binds %q, want %q", h.Binds, want)
 		}
-		Spec{Stack: "s", Name: "m", MemoryMB: 512}.host(&h, test.v2)
+		Spec{Stack: "s", Name: "m", MemoryMB: 512}.configureHost(&h, test.v2)
 		if h.Memory != 512<<20 || h.MemorySwap != h.Memory {
 			t.Errorf("memory %d, with swap %d, want 512 MiB and no swap", h.Memory, h.MemorySwap)
 		}
 	}
 }
 
-func TestKeysAreMadeOnceAndListed(t *testing.T) {
+func TestPrepareKeys_GeneratesKeysOnceAndWritesSSHConfig(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a b", "local") // a path may hold spaces
 	spec := Spec{Stack: "local", Subnet: "10.89.7.0/24", KeysDir: dir}
 	prepare := func(name, address string) keys {
 		t.Helper()
 		s := spec
 		s.Name, s.Address = name, address
-		where, err := s.parse()
+		netCfg, err := s.parse()
 		if err != nil {
 			t.Fatal(err)
 		}
-		k, err := prepareKeys(s, where)
+		k, err := prepareKeys(s, netCfg)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -166,16 +166,16 @@ func TestKeysAreMadeOnceAndListed(t *testing.T) {
 	})
 }
 
-func TestALockIsHeldByOneAtATime(t *testing.T) {
+func TestLock_MutualExclusion(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	var group sync.WaitGroup
 	var mu sync.Mutex
-	holders, most := 0, 0
+	holders, maxHolders := 0, 0
 	count := func(d int) {
 		mu.Lock()
 		defer mu.Unlock()
 		holders += d
-		most = max(most, holders)
+		maxHolders = max(maxHolders, holders)
 	}
 	for range 8 {
 		group.Go(func() {
@@ -191,8 +191,8 @@ func TestALockIsHeldByOneAtATime(t *testing.T) {
 		})
 	}
 	group.Wait()
-	if most != 1 {
-		t.Errorf("%d held the lock at once", most)
+	if maxHolders != 1 {
+		t.Errorf("%d held the lock at once", maxHolders)
 	}
 	release, err := lock(t.Context(), "one")
 	if err != nil {

@@ -61,14 +61,14 @@ func StateAt(ctx context.Context, address string) (string, error) {
 		}
 		for _, endpoint := range c.NetworkSettings.Networks {
 			if fixedAddress(endpoint).String() == address || endpoint.IPAddress.String() == address {
-				return power(c.State), nil
+				return stateName(c.State), nil
 			}
 		}
 	}
 	return "missing", nil
 }
 
-func power(s container.ContainerState) string {
+func stateName(s container.ContainerState) string {
 	switch s {
 	case container.StateRunning:
 		return "running"
@@ -136,12 +136,12 @@ func SweepOrphans(ctx context.Context) (removed []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	orphans := slices.DeleteFunc(found, func(c container.Summary) bool { return !ended(c.Labels[labelOwner]) })
+	orphans := slices.DeleteFunc(found, func(c container.Summary) bool { return !ownerExited(c.Labels[labelOwner]) })
 	removed, err = e.removeAll(ctx, orphans)
 	networks, listErr := e.api.NetworkList(ctx, client.NetworkListOptions{Filters: client.Filters{}.Add("label", labelOwner)})
 	errs := []error{err, listErr}
 	for _, n := range networks.Items {
-		if !ended(n.Labels[labelOwner]) {
+		if !ownerExited(n.Labels[labelOwner]) {
 			continue
 		}
 		gone, err := e.removeStackNetwork(ctx, n.Labels[labelStack])

@@ -41,8 +41,8 @@ func fill(to reflect.Value, values map[string]reflect.Value) {
 			fill(into, values)
 			continue
 		}
-		v, there := values[strings.ToLower(f.Name)]
-		if !there || !f.IsExported() || !into.IsZero() {
+		v, ok := values[strings.ToLower(f.Name)]
+		if !ok || !f.IsExported() || !into.IsZero() {
 			continue
 		}
 		if into.Kind() == reflect.Pointer && into.Type().Elem().Kind() == v.Kind() && v.CanConvert(into.Type().Elem()) {
@@ -67,22 +67,22 @@ func inputOf(v reflect.Value) any {
 	case v.Kind() == reflect.Bool:
 		return pulumi.Bool(v.Bool())
 	}
-	if m, ok := as[map[string]string](v); ok {
+	if m, ok := convert[map[string]string](v); ok {
 		return pulumi.ToStringMap(m)
 	}
-	if s, ok := as[[]string](v); ok {
+	if s, ok := convert[[]string](v); ok {
 		return pulumi.ToStringArray(s)
 	}
-	if n, ok := as[[]int](v); ok {
+	if n, ok := convert[[]int](v); ok {
 		return pulumi.ToIntArray(n)
 	}
 	return nil
 }
 
-func as[T any](v reflect.Value) (T, bool) {
+func convert[T any](v reflect.Value) (T, bool) {
 	if t := reflect.TypeFor[T](); v.Kind() == t.Kind() && v.CanConvert(t) {
 		return v.Convert(t).Interface().(T), true
 	}
-	var none T
-	return none, false
+	var zero T
+	return zero, false
 }

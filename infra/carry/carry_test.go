@@ -18,7 +18,7 @@ type (
 	}
 )
 
-func TestSettingsOfTheSameNameAreCopied(t *testing.T) {
+func TestOver_CopiesFieldsByName(t *testing.T) {
 	port, heap := 9092, "512m"
 	from := struct {
 		JVMOptions, Mode, Empty, Kept string

@@ -38,10 +38,10 @@ type Runs struct {
 // runsHere returns the Runs for these options. It keeps logs only in a
 // project with a directory .weir, which ops makes. WEIR_ROOT names the project if that is not
 // above the provider's program, for example if bin is a link.
-func runsHere(o Options) *Runs {
+func newRuns(o Options) *Runs {
 	r := &Runs{Log: o.Log, Plans: o.Plans, Scripts: o.Scripts}
-	if dir, err := projectHere(); err == nil {
-		if info, missing := os.Stat(filepath.Join(dir, workDir)); missing == nil && info.IsDir() {
+	if dir, err := findProjectDir(); err == nil {
+		if info, statErr := os.Stat(filepath.Join(dir, workDir)); statErr == nil && info.IsDir() {
 			r.Root = dir
 		}
 	}
@@ -49,13 +49,13 @@ func runsHere(o Options) *Runs {
 }
 
 // projectHere returns the directory of the project that the engine runs.
-func projectHere() (dir string, err error) {
+func findProjectDir() (dir string, err error) {
 	dir = os.Getenv("WEIR_ROOT")
 	if dir == "" {
 		dir, err = os.Getwd()
 	}
 	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if _, missing := os.Stat(filepath.Join(dir, "Pulumi.yaml")); missing == nil {
+		if _, statErr := os.Stat(filepath.Join(dir, "Pulumi.yaml")); statErr == nil {
 			return dir, nil
 		}
 	}
@@ -63,7 +63,7 @@ func projectHere() (dir string, err error) {
 }
 
 // logOf returns the log for changes of a stack; nil where there is none.
-func (r *Runs) logOf(stack string) (*runlog.Log, error) {
+func (r *Runs) logFor(stack string) (*runlog.Log, error) {
 	if r == nil {
 		return nil, nil
 	}
@@ -75,7 +75,7 @@ func (r *Runs) logOf(stack string) (*runlog.Log, error) {
 	case r.Log != "":
 		r.log, err = runlog.Open(r.Log)
 	case r.Root != "" && !strings.HasPrefix(stack, "."):
-		r.log, err = runlog.In(r.Root, stack).Begin(runlog.Begin{Stack: stack, Command: runlog.Typed, Version: Version}.Me(), time.Now)
+		r.log, err = runlog.In(r.Root, stack).Begin(runlog.Begin{Stack: stack, Command: runlog.PulumiCommand, Version: Version}.WithCurrentProcess(), time.Now)
 	}
 	return r.log, err
 }
@@ -104,7 +104,7 @@ func (r *Runs) close() error {
 }
 
 // account records the work on one resource. The zero account records nothing.
-type account struct {
+type recorder struct {
 	log      *runlog.Log
 	plans    *runlog.Log
 	scripts  bool
@@ -112,42 +112,42 @@ type account struct {
 	stack    string
 }
 
-type accountKey struct{}
+type recorderKey struct{}
 
 // accountOf returns the account of the request that ctx belongs to.
-func accountOf(ctx context.Context) account {
-	a, _ := ctx.Value(accountKey{}).(account)
+func recorderFrom(ctx context.Context) recorder {
+	a, _ := ctx.Value(recorderKey{}).(recorder)
 	return a
 }
 
 // open opens the account of one request. That it cannot be is warned of: a run
 // without a log is better than none.
-func (r *Runs) open(ctx context.Context, urn resource.URN, changes bool) (context.Context, account) {
-	a := account{resource: urn.Type().Name().String() + " " + urn.Name(), stack: urn.Stack().String(), scripts: r != nil && r.Scripts}
+func (r *Runs) open(ctx context.Context, urn resource.URN, changes bool) (context.Context, recorder) {
+	a := recorder{resource: urn.Type().Name().String() + " " + urn.Name(), stack: urn.Stack().String(), scripts: r != nil && r.Scripts}
 	var err error
 	if changes {
-		a.log, err = r.logOf(urn.Stack().String())
+		a.log, err = r.logFor(urn.Stack().String())
 	} else {
 		a.plans, err = r.plansLog()
 	}
 	if err != nil {
 		p.GetLogger(ctx).Warning("this run is not logged: " + err.Error())
 	}
-	return context.WithValue(ctx, accountKey{}, a), a
+	return context.WithValue(ctx, recorderKey{}, a), a
 }
 
 // accounted has each request of the engine open an account: only here, above
 // infer, is it known which resource of which stack a request is about.
-func accounted(provider p.Provider, runs *Runs) p.Provider {
+func withRecording(provider p.Provider, runs *Runs) p.Provider {
 	read, create, update, remove := provider.Read, provider.Create, provider.Update, provider.Delete
 	provider.Read = func(ctx context.Context, req p.ReadRequest) (p.ReadResponse, error) {
 		ctx, a := runs.open(ctx, req.Urn, false)
-		a.hideInputs(req.Inputs, req.Properties)
+		a.redactInputs(req.Inputs, req.Properties)
 		return read(ctx, req)
 	}
 	provider.Create = func(ctx context.Context, req p.CreateRequest) (res p.CreateResponse, err error) {
 		runs.work(ctx, req.Urn, machine.Create, req.DryRun, func(ctx context.Context) (*p.InitializationFailed, error) {
-			accountOf(ctx).hideInputs(req.Properties)
+			recorderFrom(ctx).redactInputs(req.Properties)
 			res, err = create(ctx, req)
 			return res.PartialState, err
 		})
@@ -155,7 +155,7 @@ func accounted(provider p.Provider, runs *Runs) p.Provider {
 	}
 	provider.Update = func(ctx context.Context, req p.UpdateRequest) (res p.UpdateResponse, err error) {
 		runs.work(ctx, req.Urn, machine.Change, req.DryRun, func(ctx context.Context) (*p.InitializationFailed, error) {
-			accountOf(ctx).hideInputs(req.Inputs, req.State)
+			recorderFrom(ctx).redactInputs(req.Inputs, req.State)
 			res, err = update(ctx, req)
 			return res.PartialState, err
 		})
@@ -163,7 +163,7 @@ func accounted(provider p.Provider, runs *Runs) p.Provider {
 	}
 	provider.Delete = func(ctx context.Context, req p.DeleteRequest) (err error) {
 		runs.work(ctx, req.Urn, machine.Remove, false, func(ctx context.Context) (*p.InitializationFailed, error) {
-			accountOf(ctx).hideInputs(req.Properties)
+			recorderFrom(ctx).redactInputs(req.Properties)
 			err = remove(ctx, req)
 			return nil, err
 		})
@@ -177,13 +177,13 @@ func accounted(provider p.Provider, runs *Runs) p.Provider {
 func (r *Runs) work(ctx context.Context, urn resource.URN, action machine.Action, preview bool, do func(context.Context) (*p.InitializationFailed, error)) {
 	request := ctx // it ends with the connection to the engine, and not when that is interrupted
 	ctx, a := r.open(ctx, urn, !preview)
-	began := time.Now()
+	start := time.Now()
 	a.write(runlog.Entry{Work: &runlog.Work{Action: action}})
 	partial, err := do(ctx)
 	if request.Err() != nil {
 		return
 	}
-	ended := runlog.Work{Action: action, Ended: true, Seconds: runlog.Seconds(time.Since(began))}
+	ended := runlog.Work{Action: action, Ended: true, Seconds: runlog.Seconds(time.Since(start))}
 	switch {
 	case err != nil:
 		ended.Error = err.Error()
@@ -193,29 +193,29 @@ func (r *Runs) work(ctx context.Context, urn resource.URN, action machine.Action
 	a.write(runlog.Entry{Work: &ended})
 }
 
-func (a account) write(e runlog.Entry) {
+func (a recorder) write(e runlog.Entry) {
 	e.Resource = a.resource
 	a.log.Write(e)
 }
 
-func (a account) plan(plan runlog.Plan) {
+func (a recorder) plan(plan runlog.Plan) {
 	a.plans.Write(runlog.Entry{Resource: a.resource, Plan: &plan})
 }
 
-func (a account) step(ev machine.Event) {
+func (a recorder) step(ev machine.Event) {
 	a.write(runlog.Entry{Step: &runlog.Step{Machine: ev.Machine, Step: ev.Step, Seconds: runlog.Seconds(ev.Took)}})
 }
 
-func (a account) failed(err error) {
+func (a recorder) failed(err error) {
 	for _, f := range runlog.Failures(err) {
 		a.write(runlog.Entry{Failure: &f})
 	}
 }
 
 // hide masks the secrets of targets in everything that is logged after this call.
-func (a account) hide(ts targets) {
+func (a recorder) redact(ts targets) {
 	for _, t := range ts {
-		a.hideHost(t.Host)
+		a.redactHost(t.Host)
 		for _, f := range t.State.Files {
 			if f.Secret {
 				a.log.Hide(f.Content)
@@ -225,29 +225,29 @@ func (a account) hide(ts targets) {
 	}
 }
 
-func (a account) hideHost(h remote.Host) {
-	a.hideTexts(h.PrivateKey, h.Passphrase, h.Password, h.SudoPassword)
+func (a recorder) redactHost(h remote.Host) {
+	a.redactStrings(h.PrivateKey, h.Passphrase, h.Password, h.SudoPassword)
 	if h.Jump != nil {
-		a.hideHost(*h.Jump)
+		a.redactHost(*h.Jump)
 	}
 }
 
-func (a account) hideBrokers(brokers []BrokerRef) {
+func (a recorder) redactBrokers(brokers []BrokerRef) {
 	for _, b := range brokers {
-		a.hideHost(b.Connection.host(b.Machine))
+		a.redactHost(b.Connection.host(b.Machine))
 	}
 }
 
 // hideInputs masks what a program has marked as secret, also in the form that it has in a unit.
-func (a account) hideInputs(inputs ...property.Map) {
+func (a recorder) redactInputs(inputs ...property.Map) {
 	for _, m := range inputs {
-		for _, text := range ownSecrets(property.New(m), false) {
-			a.hideTexts(text, strings.TrimPrefix(systemd.CommandLine([]string{"", text}), `"" `))
+		for _, text := range programSecrets(property.New(m), false) {
+			a.redactStrings(text, strings.TrimPrefix(systemd.CommandLine([]string{"", text}), `"" `))
 		}
 	}
 }
 
-func (a account) hideTexts(secrets ...string) {
+func (a recorder) redactStrings(secrets ...string) {
 	a.log.Hide(secrets...)
 	a.plans.Hide(secrets...)
 }

@@ -21,7 +21,7 @@ import (
 )
 
 // looked returns the connection to a server that inspects this computer and changes nothing.
-func looked(s *remotetest.Server) property.Value {
+func connectionTo(s *remotetest.Server) property.Value {
 	h := s.Host()
 	return property.New(object{
 		"address": text(h.Address), "port": property.New(float64(h.Port)), "privateKey": text(h.PrivateKey), "hostKey": text(h.HostKey),
@@ -29,7 +29,7 @@ func looked(s *remotetest.Server) property.Value {
 }
 
 // planned returns the plans that a preview left, by resource; removals have a minus.
-func planned(t *testing.T, file string) map[string]runlog.Plan {
+func readPlans(t *testing.T, file string) map[string]runlog.Plan {
 	t.Helper()
 	entries, _, err := runlog.Read(file)
 	if err != nil {
@@ -51,27 +51,27 @@ func planned(t *testing.T, file string) map[string]runlog.Plan {
 
 // bareHost returns a host that needs nothing but files and directories.
 func bareHost(t *testing.T, way property.Value) object {
-	declaration := declared(t, "Host")
+	declaration := validInputs(t, "Host")
 	declaration["connection"], declaration["java"] = way, property.New(false)
 	return declaration
 }
 
 // mayBeUnfit accepts that this computer, which is looked at, was booted without
 // systemd: the plan is the same.
-func mayBeUnfit(t *testing.T, err error) {
+func ignoreMissingSystemd(t *testing.T, err error) {
 	t.Helper()
 	if err != nil && !strings.Contains(err.Error(), "systemd does not run there") {
 		t.Fatal(err)
 	}
 }
 
-func TestAPreviewHandsOutThePlan(t *testing.T) {
+func TestPreview_WritesPlan(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "plans")
 	s := serveTo(t, &Runs{Plans: file, Scripts: true})
-	inputs := sound(t, "Host", bareHost(t, looked(remotetest.Start(t, remotetest.Config{Name: "m1"}))), property.Map{})
+	inputs := mustCheck(t, "Host", bareHost(t, connectionTo(remotetest.Start(t, remotetest.Config{Name: "m1"}))), property.Map{})
 	_, err := s.Create(p.CreateRequest{Urn: urn("Host"), Properties: inputs, DryRun: true})
-	mayBeUnfit(t, err)
-	plan := planned(t, file)["Host it"]
+	ignoreMissingSystemd(t, err)
+	plan := readPlans(t, file)["Host it"]
 	if len(plan.Machines) != 1 || plan.Machines[0].Machine != "m1" || plan.Machines[0].Unreachable != "" {
 		t.Fatalf("got %+v, want a plan for m1", plan)
 	}
@@ -88,44 +88,44 @@ func TestAPreviewHandsOutThePlan(t *testing.T) {
 	}
 }
 
-func TestAPreviewSaysWhatItDoesNotKnow(t *testing.T) {
+func TestPreview_ReportsUnreachableAndUnknown(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "plans")
 	s := serveTo(t, &Runs{Plans: file})
-	gone := sound(t, "Host", bareHost(t, unreachable(t)), property.Map{})
+	gone := mustCheck(t, "Host", bareHost(t, unreachable(t)), property.Map{})
 	if _, err := s.Update(p.UpdateRequest{ID: "it", Urn: urn("Host"), State: gone, OldInputs: gone, Inputs: gone, DryRun: true}); err != nil {
 		t.Fatal(err)
 	}
-	if m := planned(t, file)["Host it"].Machines; len(m) != 1 || !strings.Contains(m[0].Unreachable, "m1") {
+	if m := readPlans(t, file)["Host it"].Machines; len(m) != 1 || !strings.Contains(m[0].Unreachable, "m1") {
 		t.Errorf("of a machine that does not answer: got %+v, want why", m)
 	}
 	unknown := bareHost(t, unreachable(t))
 	unknown["cluster"] = property.New(property.Computed)
-	if _, err := s.Create(p.CreateRequest{Urn: urn("Host"), Properties: sound(t, "Host", unknown, property.Map{}), DryRun: true}); err != nil {
+	if _, err := s.Create(p.CreateRequest{Urn: urn("Host"), Properties: mustCheck(t, "Host", unknown, property.Map{}), DryRun: true}); err != nil {
 		t.Fatal(err)
 	}
-	if plan := planned(t, file)["Host it"]; plan.Unknown == "" || len(plan.Machines) > 0 {
+	if plan := readPlans(t, file)["Host it"]; plan.Unknown == "" || len(plan.Machines) > 0 {
 		t.Errorf("while an input is unknown: got %+v, want that said", plan)
 	}
 	container := bareHost(t, property.New(unreachable(t).AsMap().Set("container", property.New(true))))
-	if _, err := s.Create(p.CreateRequest{Urn: urn("Host"), Properties: sound(t, "Host", container, property.Map{}), DryRun: true}); err != nil {
+	if _, err := s.Create(p.CreateRequest{Urn: urn("Host"), Properties: mustCheck(t, "Host", container, property.Map{}), DryRun: true}); err != nil {
 		t.Fatal(err)
 	}
-	if m := planned(t, file)["Host it"].Machines; len(m) != 1 || m[0].Assumed == "" || len(m[0].Steps) == 0 {
+	if m := readPlans(t, file)["Host it"].Machines; len(m) != 1 || m[0].Assumed == "" || len(m[0].Steps) == 0 {
 		t.Errorf("of a container that is yet to be made: got %+v, want the steps for a new one", m)
 	}
 }
 
-func TestAContainerThatIsMadeAnewIsPreviewedAsEmpty(t *testing.T) {
+func TestPreview_AssumesRecreatedContainerIsEmpty(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "plans")
 	s := serveTo(t, &Runs{Plans: file})
 	way := unreachable(t).AsMap()
-	known := sound(t, "Host", bareHost(t, property.New(way.Set("container", property.New(true)))), property.Map{})
+	known := mustCheck(t, "Host", bareHost(t, property.New(way.Set("container", property.New(true)))), property.Map{})
 	look := func() fleet.MachinePlan {
 		t.Helper()
 		if _, err := s.Update(p.UpdateRequest{ID: "it", Urn: urn("Host"), State: known, OldInputs: known, Inputs: known, DryRun: true}); err != nil {
 			t.Fatal(err)
 		}
-		return planned(t, file)["Host it"].Machines[0]
+		return readPlans(t, file)["Host it"].Machines[0]
 	}
 	if m := look(); m.Unreachable == "" || m.Assumed != "" {
 		t.Errorf("of one that may be stopped: got %+v, want that it does not answer", m)
@@ -141,29 +141,29 @@ func TestAContainerThatIsMadeAnewIsPreviewedAsEmpty(t *testing.T) {
 	}
 }
 
-func TestALookHandsOutWhatARemovalWouldDo(t *testing.T) {
+func TestRead_WritesRemovalPlan(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "plans")
 	s := serveTo(t, &Runs{Plans: file})
-	inputs := sound(t, "Job", func() object {
-		declaration := declared(t, "Job")
-		declaration["connection"] = looked(remotetest.Start(t, remotetest.Config{Name: "m1"}))
+	inputs := mustCheck(t, "Job", func() object {
+		declaration := validInputs(t, "Job")
+		declaration["connection"] = connectionTo(remotetest.Start(t, remotetest.Config{Name: "m1"}))
 		return declaration
 	}(), property.Map{})
 	if _, err := s.Read(p.ReadRequest{ID: "it", Urn: urn("Job"), Properties: stored("Job", inputs), Inputs: inputs}); err != nil {
 		t.Fatal(err)
 	}
-	plan, ok := planned(t, file)["-Job it"]
+	plan, ok := readPlans(t, file)["-Job it"]
 	if !ok || len(plan.Machines) != 1 || !strings.Contains(plan.Note, "stays on machine") {
 		t.Errorf("got %+v, want a removal that keeps the data", plan)
 	}
 }
 
-func TestATopicsPlanIsWhatTheClusterWouldBeAsked(t *testing.T) {
+func TestTopicPreview_ListsClusterSteps(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "plans")
 	s := serveTo(t, &Runs{Plans: file})
-	there := makingTopics(t, sarama.ErrNoError) // which has another topic alone
+	there := mockCreateTopics(t, sarama.ErrNoError) // which has another topic alone
 	topic := func(partitions, replicas float64, config object) property.Map {
-		broker := property.New(object{"machine": text("m1"), "address": text(there.Addr()), "connection": way("127.0.0.1")})
+		broker := property.New(object{"machine": text("m1"), "address": text(there.Addr()), "connection": connectionAt("127.0.0.1")})
 		return property.NewMap(object{
 			"name": text("t"), "brokers": list(broker, broker, broker), "partitions": property.New(partitions),
 			"replicationFactor": property.New(replicas), "config": property.New(config),
@@ -171,7 +171,7 @@ func TestATopicsPlanIsWhatTheClusterWouldBeAsked(t *testing.T) {
 	}
 	is := topic(3, 3, object{"retention.ms": text("1")})
 	steps := func() (lines []string) {
-		for _, s := range planned(t, file)["Topic it"].Machines[0].Steps {
+		for _, s := range readPlans(t, file)["Topic it"].Machines[0].Steps {
 			lines = append(lines, s.String())
 		}
 		return lines
@@ -199,22 +199,22 @@ func TestATopicsPlanIsWhatTheClusterWouldBeAsked(t *testing.T) {
 	if got, want := steps(), []string{"change topic t (set cleanup.policy=compact)", "change topic t (unset retention.ms, was 1)", "change topic t (raise to 4 partitions)"}; !slices.Equal(got, want) {
 		t.Errorf("change: got %q, want %q", got, want)
 	}
-	if note := planned(t, file)["Topic it"].Note; !strings.Contains(note, "keys map to other partitions") {
+	if note := readPlans(t, file)["Topic it"].Note; !strings.Contains(note, "keys map to other partitions") {
 		t.Errorf("more partitions: got the note %q, want what becomes of keys", note)
 	}
-	if err := update(topic(3, 3, object{"cleanup.policy": text("compact")})); err != nil || planned(t, file)["Topic it"].Note != "" {
-		t.Errorf("as many partitions: error %v, and the note %q, want none", err, planned(t, file)["Topic it"].Note)
+	if err := update(topic(3, 3, object{"cleanup.policy": text("compact")})); err != nil || readPlans(t, file)["Topic it"].Note != "" {
+		t.Errorf("as many partitions: error %v, and the note %q, want none", err, readPlans(t, file)["Topic it"].Note)
 	}
 	if err := update(topic(3, 2, object{})); err == nil || !strings.Contains(err.Error(), "replication factor 3, declared is 2") {
 		t.Errorf("what is refused: got %v, want the refusal before anything is touched", err)
 	}
-	if planned(t, file)["Topic it"].Unknown == "" {
+	if readPlans(t, file)["Topic it"].Unknown == "" {
 		t.Error("the plan of what is refused says that there is nothing to do")
 	}
 }
 
 // A cluster without a majority of its controllers answers no question about users.
-func TestRightsAreNotNewBecauseTheClusterDoesNotTell(t *testing.T) {
+func TestUserPreview_DoesNotPlanExistingACLsWhenClusterIsUnreachable(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "plans")
 	s := serveTo(t, &Runs{Plans: file})
 	off := sarama.NewMockBroker(t, 1)
@@ -223,7 +223,7 @@ func TestRightsAreNotNewBecauseTheClusterDoesNotTell(t *testing.T) {
 	rights := list(property.New(object{"resource": text("topic"), "name": text("orders"), "operation": text("Write")}))
 	inputs := property.NewMap(object{
 		"name": text("shop"), "rights": rights,
-		"brokers": list(property.New(object{"machine": text("m1"), "address": text(address), "connection": way("127.0.0.1")})),
+		"brokers": list(property.New(object{"machine": text("m1"), "address": text(address), "connection": connectionAt("127.0.0.1")})),
 	})
 	made := inputs.Set("applied", property.New(object{"rights": rights}))
 	for name, c := range map[string]struct {
@@ -233,7 +233,7 @@ func TestRightsAreNotNewBecauseTheClusterDoesNotTell(t *testing.T) {
 		if _, err := s.Update(p.UpdateRequest{ID: "shop", Urn: urn("User"), State: c.state, OldInputs: inputs, Inputs: inputs, DryRun: true}); err != nil {
 			t.Fatal(err)
 		}
-		m := planned(t, file)["User it"].Machines
+		m := readPlans(t, file)["User it"].Machines
 		if len(m) != 1 || len(m[0].Steps) != c.steps || (m[0].Unreachable != "") != (c.steps == 0) {
 			t.Errorf("%s: got %+v, want %d steps, and else why they are not known", name, m, c.steps)
 		}
@@ -241,7 +241,7 @@ func TestRightsAreNotNewBecauseTheClusterDoesNotTell(t *testing.T) {
 }
 
 // entriesOf returns the only run that is kept, and its entries.
-func entriesOf(t *testing.T, d runlog.Dir) (runlog.Run, []runlog.Entry) {
+func lastRun(t *testing.T, d runlog.Dir) (runlog.Run, []runlog.Entry) {
 	t.Helper()
 	run, entries, err := d.Find(runlog.Last)
 	if err != nil {
@@ -250,7 +250,7 @@ func entriesOf(t *testing.T, d runlog.Dir) (runlog.Run, []runlog.Entry) {
 	return run, entries
 }
 
-func TestWorkIsLoggedWithItsFailures(t *testing.T) {
+func TestRuns_LogsFailedOperation(t *testing.T) {
 	root := t.TempDir()
 	given, err := runlog.In(root, "given").Begin(runlog.Begin{Stack: "given", Command: "up"}, time.Now)
 	if err != nil {
@@ -262,15 +262,15 @@ func TestWorkIsLoggedWithItsFailures(t *testing.T) {
 		command string
 	}{
 		"to the log of ops":            {&Runs{Log: given.Path(), Root: root}, runlog.In(root, "given"), "up"},
-		"to one of its own when typed": {&Runs{Root: root}, runlog.In(root, "test"), runlog.Typed},
+		"to one of its own when typed": {&Runs{Root: root}, runlog.In(root, "test"), runlog.PulumiCommand},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := serveTo(t, c.runs)
-			inputs := sound(t, "Host", bareHost(t, unreachable(t)), property.Map{})
+			inputs := mustCheck(t, "Host", bareHost(t, unreachable(t)), property.Map{})
 			if _, err := s.Create(p.CreateRequest{Urn: urn("Host"), Properties: inputs}); err == nil {
 				t.Fatal("a host that is not there was created")
 			}
-			run, entries := entriesOf(t, c.dir)
+			run, entries := lastRun(t, c.dir)
 			var work []runlog.Work
 			var failures []runlog.Failure
 			for _, e := range entries {
@@ -297,7 +297,7 @@ func TestWorkIsLoggedWithItsFailures(t *testing.T) {
 	}
 }
 
-func TestWorkWhoseEngineWasKilledIsCutOff(t *testing.T) {
+func TestRuns_MarksRunCutOffWhenEngineIsKilled(t *testing.T) {
 	root := t.TempDir()
 	runs := &Runs{Root: root}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -308,24 +308,24 @@ func TestWorkWhoseEngineWasKilledIsCutOff(t *testing.T) {
 	if err := runs.close(); err != nil {
 		t.Fatal(err)
 	}
-	if run, _ := entriesOf(t, runlog.In(root, "test")); run.Outcome != runlog.CutOff {
+	if run, _ := lastRun(t, runlog.In(root, "test")); run.Outcome != runlog.CutOff {
 		t.Errorf("got %+v, want it %s", run, runlog.CutOff)
 	}
 }
 
-func TestALogThatCannotBeHadStopsNoWork(t *testing.T) {
+func TestRuns_UnwritableLogIsNotFatal(t *testing.T) {
 	s := serveTo(t, &Runs{Log: "/dev/null/log", Plans: "/dev/null/plans"})
-	inputs := sound(t, "Host", bareHost(t, looked(remotetest.Start(t, remotetest.Config{Name: "m1"}))), property.Map{})
+	inputs := mustCheck(t, "Host", bareHost(t, connectionTo(remotetest.Start(t, remotetest.Config{Name: "m1"}))), property.Map{})
 	_, err := s.Create(p.CreateRequest{Urn: urn("Host"), Properties: inputs, DryRun: true})
-	mayBeUnfit(t, err)
+	ignoreMissingSystemd(t, err)
 }
 
-func TestAWaitIsLoggedOnceForEachReason(t *testing.T) {
+func TestGates_LogsEachWaitReasonOnce(t *testing.T) {
 	log, err := runlog.Dir(t.TempDir()).Begin(runlog.Begin{}, time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	tell := runlog.Gates(account{log: log, resource: "Kafka kafka"}.write)
+	tell := runlog.Gates(recorder{log: log, resource: "Kafka kafka"}.write)
 	for _, ev := range []rollout.Event{
 		{Step: rollout.Switch, Phase: rollout.Finished, Machine: "m1"},
 		{Step: rollout.After, Phase: rollout.Started, Machine: "m1"},
@@ -352,10 +352,10 @@ func TestAWaitIsLoggedOnceForEachReason(t *testing.T) {
 	}
 }
 
-func TestAMarkedTopicIsWarnedOfWithACommandThatWorks(t *testing.T) {
-	said := TopicArgs{Name: "t", ZooKeeper: []string{"10.0.0.1:2181"}}.doomed("/admin/delete_topics/t")
+func TestPendingDeletionWarning_IncludesShellCommand(t *testing.T) {
+	warning := TopicArgs{Name: "t", ZooKeeper: []string{"10.0.0.1:2181"}}.pendingDeletionWarning("/admin/delete_topics/t")
 	want := "on a machine: echo 'delete /admin/delete_topics/t' | /opt/weir/kafka/current/bin/zookeeper-shell.sh 10.0.0.1:2181"
-	if !strings.HasSuffix(said, want) {
-		t.Errorf("got %q, want it to end with %q", said, want)
+	if !strings.HasSuffix(warning, want) {
+		t.Errorf("got %q, want it to end with %q", warning, want)
 	}
 }

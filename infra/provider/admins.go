@@ -31,11 +31,11 @@ type admins struct {
 // zookeeper are the ensemble's client addresses, and chroot is the cluster's path
 // in there: versions whose brokers take no such requests are asked and changed there.
 func (e *Env) admin(version kafka.Version, brokers []BrokerRef, zookeeper []string, chroot string) (*cluster.Admin, error) {
-	return e.adminBy(version, brokers, zookeeper, chroot, nil)
+	return e.adminVia(version, brokers, zookeeper, chroot, nil)
 }
 
 // adminBy is like admin, with a way to the brokers of its own where changing is not nil.
-func (e *Env) adminBy(version kafka.Version, brokers []BrokerRef, zookeeper []string, chroot string, changing *login.Changing) (*cluster.Admin, error) {
+func (e *Env) adminVia(version kafka.Version, brokers []BrokerRef, zookeeper []string, chroot string, changing *login.TransitionDialer) (*cluster.Admin, error) {
 	text, err := json.Marshal([]any{version.Name, version.Protocol.String(), version.Features, brokers, zookeeper, chroot})
 	if err != nil {
 		return nil, err
@@ -62,49 +62,49 @@ func (e *Env) adminBy(version kafka.Version, brokers []BrokerRef, zookeeper []st
 
 // adminOf returns the administrative client of a cluster that may be closed or opened by this change.
 // choose, where it is not nil, looks for the listener that all brokers have.
-func (e *Env) adminOf(version kafka.Version, k *KafkaArgs, was []*KafkaArgs) (admin *cluster.Admin, choose func(context.Context), err error) {
+func (e *Env) adminForChange(version kafka.Version, k *KafkaArgs, previous []*KafkaArgs) (admin *cluster.Admin, choose func(context.Context), err error) {
 	spec := k.Spec()
 	secured := spec // which brokers have, or had, a listener for certificates
-	stays := len(was) > 0
-	for _, before := range was {
+	unchanged := len(previous) > 0
+	for _, before := range previous {
 		old := before.Spec()
 		if old.Security != nil && secured.Security == nil {
 			secured = old
 		}
-		stays = stays && (old.Security == nil) == (spec.Security == nil) && (old.Security == nil || old.Security.Stage == spec.Security.Stage)
+		unchanged = unchanged && (old.Security == nil) == (spec.Security == nil) && (old.Security == nil || old.Security.Stage == spec.Security.Stage)
 	}
 	refs := brokerRefs(k.Brokers, spec)
-	if secured.Security == nil || stays {
+	if secured.Security == nil || unchanged {
 		admin, err = e.admin(version, refs, k.ZooKeeper, spec.Chroot)
 		return admin, nil, err
 	}
-	changing := &login.Changing{
+	changing := &login.TransitionDialer{
 		Open: strconv.Itoa(spec.Listeners[0].Port), Secured: strconv.Itoa(secured.TLS.BrokersPort),
 		Controllers: [2]string{strconv.Itoa(kafka.DefaultControllerPort), strconv.Itoa(kafka.DefaultControllersPort)},
 	}
 	for _, b := range k.Brokers {
 		changing.Brokers = append(changing.Brokers, b.Address)
 	}
-	admin, err = e.adminBy(version, brokerRefs(k.Brokers, secured), k.ZooKeeper, spec.Chroot, changing)
+	admin, err = e.adminVia(version, brokerRefs(k.Brokers, secured), k.ZooKeeper, spec.Chroot, changing)
 	return admin, changing.Choose, err
 }
 
-func (e *Env) newAdmin(version kafka.Version, brokers []BrokerRef, zookeeper []string, chroot string, changing *login.Changing) (*cluster.Admin, error) {
+func (e *Env) newAdmin(version kafka.Version, brokers []BrokerRef, zookeeper []string, chroot string, changing *login.TransitionDialer) (*cluster.Admin, error) {
 	var bootstrap []string
 	var machines []remote.Runner
 	for _, b := range brokers {
 		bootstrap, machines = append(bootstrap, b.Address), append(machines, e.Fleet.Pool.On(b.Connection.host(b.Machine)))
 	}
-	dialer := e.way(brokers)
-	if closed := keyHolders(brokers, machines); len(closed) > 0 {
+	dialer := e.brokerDialer(brokers)
+	if sources := credentialSources(brokers, machines); len(sources) > 0 {
 		_, port, err := net.SplitHostPort(brokers[0].Address)
 		if err != nil {
 			return nil, err
 		}
-		if path.Base(closed[0].Config) == kafka.LoginFile {
-			return cluster.NewAdmin(bootstrap, version, login.Own(dialer, port, closed...), nil)
+		if path.Base(sources[0].Config) == kafka.LoginFile {
+			return cluster.NewAdmin(bootstrap, version, login.NewCustomDialer(dialer, port, sources...), nil)
 		}
-		operator := login.Dialer{Dialer: dialer, Operator: login.NewOperator(closed...), Ports: []string{port, strconv.Itoa(kafka.DefaultControllersPort)}}
+		operator := login.Dialer{Dialer: dialer, Operator: login.NewOperator(sources...), Ports: []string{port, strconv.Itoa(kafka.DefaultControllersPort)}}
 		if dialer = operator; changing != nil {
 			changing.Dialer, dialer = operator, changing
 		}
@@ -116,7 +116,7 @@ func (e *Env) newAdmin(version kafka.Version, brokers []BrokerRef, zookeeper []s
 }
 
 // keyHolders returns the machines by whose certificates weir logs in; none if the cluster is open.
-func keyHolders(brokers []BrokerRef, machines []remote.Runner) (all []login.Machine) {
+func credentialSources(brokers []BrokerRef, machines []remote.Runner) (all []login.Machine) {
 	for i, b := range brokers {
 		if b.Properties != nil {
 			all = append(all, login.Machine{Runner: machines[i], Config: *b.Properties})
@@ -126,14 +126,14 @@ func keyHolders(brokers []BrokerRef, machines []remote.Runner) (all []login.Mach
 }
 
 // way returns a dialer to the brokers: direct, or through the machines' SSH connections.
-func (e *Env) way(brokers []BrokerRef) remote.Dialer {
-	var ways []remote.Dialer
+func (e *Env) brokerDialer(brokers []BrokerRef) remote.Dialer {
+	var tunnels []remote.Dialer
 	var hosts []remote.Host
 	for _, b := range brokers {
 		h := b.Connection.host(b.Machine)
-		hosts, ways = append(hosts, h), append(ways, e.Fleet.Pool.On(h))
+		hosts, tunnels = append(hosts, h), append(tunnels, e.Fleet.Pool.On(h))
 	}
-	return remote.Via(remote.Direct(e.dialer(), nil, hosts...), ways...)
+	return remote.Via(remote.Direct(e.dialer(), nil, hosts...), tunnels...)
 }
 
 // Close ends the connections to brokers and machines, and the accounts of them.

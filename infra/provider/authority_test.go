@@ -14,12 +14,12 @@ import (
 )
 
 // Clients trust the authority, which is gone with the state unless it is kept with the data.
-func TestAnAuthorityOutlivesTheState(t *testing.T) {
+func TestCA_SurvivesLossOfState(t *testing.T) {
 	root := t.TempDir()
 	server := serveTo(t, &Runs{Root: root})
 	check := func(before property.Map) property.Map {
 		t.Helper()
-		inputs := declared(t, "Kafka")
+		inputs := validInputs(t, "Kafka")
 		inputs["mode"], inputs["release"], inputs["tls"] = text("kraft"), property.New(object{"version": text("4.4.0")}), property.New(object{})
 		delete(inputs, "zookeeper")
 		res, err := server.Check(p.CheckRequest{Urn: urn("Kafka"), Inputs: property.NewMap(inputs), State: before})
@@ -53,9 +53,9 @@ func TestAnAuthorityOutlivesTheState(t *testing.T) {
 }
 
 // A stack's state may be lost, and with it the certificates: machines have them.
-func TestCertificatesAreTakenFromTheMachines(t *testing.T) {
+func TestCertify_RecoversCertificatesFromMachines(t *testing.T) {
 	now := time.Now()
-	old, err := certificate.NewAuthority("test", now)
+	old, err := certificate.NewCA("test", now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,14 +83,14 @@ func TestCertificatesAreTakenFromTheMachines(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			inputs := declared(t, "Kafka")
+			inputs := validInputs(t, "Kafka")
 			inputs["cluster"], inputs["configDir"] = text(c.cluster), text(dir)
 			inputs["mode"], inputs["release"], inputs["tls"] = text("kraft"), property.New(object{"version": text("4.4.0")}), property.New(object{})
 			inputs["security"] = property.New(object{})
-			inputs["brokers"] = list(property.New(server("m1", 0, address).AsMap().Set("connection", looked(m))))
+			inputs["brokers"] = list(property.New(server("m1", 0, address).AsMap().Set("connection", connectionTo(m))))
 			delete(inputs, "zookeeper")
-			first := sound(t, "Kafka", inputs, property.Map{})
-			next := sound(t, "Kafka", inputs, first)
+			first := mustCheck(t, "Kafka", inputs, property.Map{})
+			next := mustCheck(t, "Kafka", inputs, first)
 			authority, issued := first.Get(authorityKey).AsMap(), first.Get(certificatesKey).AsMap().Get("m1").AsMap()
 			if taken := issued.Get("certificate").AsString() == own.Certificate && issued.Get("privateKey").AsString() == own.Key; taken != c.taken {
 				t.Errorf("the broker keeps its certificate: %t, want %t", taken, c.taken)
@@ -109,7 +109,7 @@ func TestCertificatesAreTakenFromTheMachines(t *testing.T) {
 	}
 }
 
-func TestAnAuthorityGoesWithTheData(t *testing.T) {
+func TestCA_DeletedOnlyWithData(t *testing.T) {
 	for _, deletes := range []bool{false, true} {
 		e := &Env{Runs: &Runs{Root: t.TempDir()}}
 		k := KafkaArgs{Cluster: "test", Authority: &Certificate{"a certificate", "its key"}}
@@ -117,7 +117,7 @@ func TestAnAuthorityGoesWithTheData(t *testing.T) {
 		if err := e.storeAuthority(k.Cluster, *k.Authority); err != nil {
 			t.Fatal(err)
 		}
-		if err := e.parted(&k); err != nil {
+		if err := e.releaseCA(&k); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := os.Stat(e.authorityFile("test")); (err == nil) == deletes {

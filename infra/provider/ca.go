@@ -50,7 +50,7 @@ func (k *KafkaArgs) companyCA(e *Env, was *KafkaArgs, now time.Time) (ca *Certif
 		return nil, "", nil
 	}
 	file := *k.TLS.Authority
-	declared, chain, err := certificate.Foreign(e.root(), file, value(k.TLS.Sign))
+	declared, chain, err := certificate.LoadExternalCA(e.root(), file, value(k.TLS.Sign))
 	same := was.Authority != nil && was.Authority.pair().Kept() && was.TLS != nil && value(was.TLS.Authority) == file
 	if same && certificate.Unavailable(err) { // a colleague has the file, which is only needed to issue certificates
 		if e.CAPhase == certificate.Dropped {
@@ -85,7 +85,7 @@ func (k *KafkaArgs) generatedCA(ctx context.Context, e *Env, was *KafkaArgs, now
 			warn(ctx, "the key of the cluster's CA is lost, so weir creates a new CA")
 		}
 	}
-	created, err := certificate.NewAuthority(k.Cluster, now)
+	created, err := certificate.NewCA(k.Cluster, now)
 	return &Certificate{created.Certificate, created.Key}, err
 }
 

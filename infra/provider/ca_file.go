@@ -33,7 +33,7 @@ func (e *Env) storedAuthority(cluster string) (*Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	stored := certificateIn(string(text))
+	stored := parseCertificateFile(string(text))
 	if err := stored.pair().Check(); err != nil {
 		return nil, fmt.Errorf("%s, by whose authority clients know the brokers: %w; restore it, or remove it to have a new one, which all clients then need", file, err)
 	}
@@ -83,13 +83,13 @@ func (e *Env) syncAuthorityFile(k *KafkaArgs) error {
 func (k *Kafka) Delete(ctx context.Context, req infer.DeleteRequest[KafkaState]) (infer.DeleteResponse, error) {
 	res, err := k.lifecycle.Delete(ctx, req)
 	if err == nil {
-		err = k.env.parted(&req.State.KafkaArgs)
+		err = k.env.releaseCA(&req.State.KafkaArgs)
 	}
 	return res, err
 }
 
 // parted keeps the authority of brokers that are gone, or removes it with their data.
-func (e *Env) parted(k *KafkaArgs) error {
+func (e *Env) releaseCA(k *KafkaArgs) error {
 	if k.Authority == nil {
 		return nil
 	}
@@ -106,7 +106,7 @@ func (e *Env) parted(k *KafkaArgs) error {
 }
 
 // certificateIn reads a file with a key and its certificate.
-func certificateIn(text string) Certificate {
+func parseCertificateFile(text string) Certificate {
 	at := max(0, strings.Index(text, "-----BEGIN CERTIFICATE"))
 	return Certificate{Certificate: text[at:], PrivateKey: text[:at]}
 }

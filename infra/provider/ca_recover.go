@@ -41,7 +41,7 @@ func (k *KafkaArgs) recoverCertificates(ctx context.Context, e *Env, company *Ce
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		nodes[s.Machine], found = certificateIn(f.Own), append(found, bundle)
+		nodes[s.Machine], found = parseCertificateFile(f.Own), append(found, bundle)
 		return nil
 	})
 	if err != nil || len(found) == 0 {

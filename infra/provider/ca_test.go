@@ -31,9 +31,9 @@ type caStack struct {
 // newCAStack creates a cluster. Its directory has two company CAs with different roots: a/kept.pem and b/kept.pem.
 func newCAStack(t *testing.T, tls object) *caStack {
 	t.Helper()
-	s := &caStack{T: t, dir: t.TempDir(), inputs: declared(t, "Kafka")}
+	s := &caStack{T: t, dir: t.TempDir(), inputs: validInputs(t, "Kafka")}
 	for _, name := range []string{"a", "b"} {
-		c := exec.Command("sh", "-c", "mkdir "+name+"; cd "+name+"\n"+strings.ReplaceAll(company, "Company", name))
+		c := exec.Command("sh", "-c", "mkdir "+name+"; cd "+name+"\n"+strings.ReplaceAll(corporateCAScript, "Company", name))
 		c.Dir = s.dir
 		if out, err := c.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
@@ -48,7 +48,7 @@ func newCAStack(t *testing.T, tls object) *caStack {
 
 func (s *caStack) check(o Options) (property.Map, error) {
 	s.Helper()
-	pool := remote.NewPool(remote.WithDialer(remotetest.Here{}))
+	pool := remote.NewPool(remote.WithDialer(remotetest.LoopbackDialer{}))
 	defer pool.Close()
 	provider, err := New(&Env{Fleet: &fleet.Fleet{Pool: pool}, Store: &release.Store{Dir: s.TempDir()}, Runs: &Runs{Root: s.dir}, Options: o})
 	if err != nil {
@@ -79,7 +79,7 @@ func (s *caStack) up(o Options) KafkaArgs {
 }
 
 func (s *caStack) args() KafkaArgs {
-	k, _ := before[KafkaArgs](s.state)
+	k, _ := decodePrevious[KafkaArgs](s.state)
 	return k
 }
 
@@ -216,7 +216,7 @@ func TestCARotation_Refusals(t *testing.T) {
 func TestCARotation_StartedByAnEarlierVersion(t *testing.T) {
 	s := newCAStack(t, companyTLS("a"))
 	moved := s.args()
-	old, err := certificate.NewAuthority("test", time.Now())
+	old, err := certificate.NewCA("test", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -253,7 +253,7 @@ func TestCARotation_SurvivesALostState(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				s.inputs["configDir"], s.inputs["brokers"] = text(dir), list(property.New(server("m1", 0, "10.0.0.1").AsMap().Set("connection", looked(m))))
+				s.inputs["configDir"], s.inputs["brokers"] = text(dir), list(property.New(server("m1", 0, "10.0.0.1").AsMap().Set("connection", connectionTo(m))))
 				s.state = property.Map{}
 				if got := s.up(Options{}); *got.Authority != *want.Authority || got.Certificates["m1"] != want.Certificates["m1"] {
 					t.Errorf("phase %s: the recovered CA or certificate differs", want.Authority.bundle().Phase())

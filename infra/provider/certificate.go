@@ -102,7 +102,7 @@ func (s *KafkaSecurity) spec() *kafka.Security {
 
 // open keeps a cluster that was open so until its clients have moved: the change ends before the
 // open ports are closed, and jobs of the cluster move after it.
-func (s *KafkaSecurity) open(was *KafkaArgs) {
+func (s *KafkaSecurity) keepOpen(was *KafkaArgs) {
 	if s == nil || len(was.Brokers) == 0 {
 		return
 	}
@@ -122,10 +122,10 @@ func (k *KafkaArgs) certified() servers {
 }
 
 func (k *KafkaArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
-	was, _ := before[KafkaArgs](inputs)
+	was, _ := decodePrevious[KafkaArgs](inputs)
 	// It stays where TLS is taken out: clients trust it, and TLS may come back.
 	k.Authority, k.Certificates = was.Authority, nil
-	k.Security.open(&was)
+	k.Security.keepOpen(&was)
 	if k.TLS == nil {
 		return nil
 	}

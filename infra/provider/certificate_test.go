@@ -10,9 +10,9 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 )
 
-func TestBrokersKeepTheirCertificates(t *testing.T) {
+func TestCertify_KeepsValidBrokerCertificates(t *testing.T) {
 	inputs := func(tls bool, servers ...property.Value) object {
-		o := declared(t, "Kafka")
+		o := validInputs(t, "Kafka")
 		o["mode"], o["release"] = text("kraft"), property.New(object{"version": text("4.4.0")})
 		delete(o, "zookeeper")
 		o["brokers"] = list(servers...)
@@ -22,7 +22,7 @@ func TestBrokersKeepTheirCertificates(t *testing.T) {
 		return o
 	}
 	m1, m2 := server("m1", 0, "10.0.0.1"), server("m2", 1, "10.0.0.2")
-	first := sound(t, "Kafka", inputs(true, m1, m2), property.Map{})
+	first := mustCheck(t, "Kafka", inputs(true, m1, m2), property.Map{})
 	certificates := func(m property.Map) property.Map { return m.Get(certificatesKey).AsMap() }
 	if certificates(first).Len() != 2 {
 		t.Fatalf("got %v; want a certificate for each broker", first.Get(certificatesKey))
@@ -32,28 +32,28 @@ func TestBrokersKeepTheirCertificates(t *testing.T) {
 			t.Errorf("a key is no secret: %v", of)
 		}
 	}
-	renamed := sound(t, "Kafka", inputs(true, property.New(m1.AsMap().Set("machine", text("m9")).Set("replaces", text("m1"))), m2), first)
+	renamed := mustCheck(t, "Kafka", inputs(true, property.New(m1.AsMap().Set("machine", text("m9")).Set("replaces", text("m1"))), m2), first)
 	if !certificates(renamed).Get("m9").Equals(certificates(first).Get("m1")) {
 		t.Error("a machine that only has another name got another certificate, for which its broker restarts")
 	}
-	again := sound(t, "Kafka", inputs(true, m1, server("m2", 1, "10.0.0.3")), first)
+	again := mustCheck(t, "Kafka", inputs(true, m1, server("m2", 1, "10.0.0.3")), first)
 	if !again.Get(authorityKey).Equals(first.Get(authorityKey)) || !certificates(again).Get("m1").Equals(certificates(first).Get("m1")) {
 		t.Error("what was good was made anew")
 	}
 	if certificates(again).Get("m2").Equals(certificates(first).Get("m2")) {
 		t.Error("m2 has another address, and the certificate of the first")
 	}
-	off := sound(t, "Kafka", inputs(false, m1, m2), first)
+	off := mustCheck(t, "Kafka", inputs(false, m1, m2), first)
 	if !off.Get(certificatesKey).IsNull() {
 		t.Error("brokers without TLS have certificates")
 	}
-	if on := sound(t, "Kafka", inputs(true, m1, m2), off); !on.Get(authorityKey).Equals(first.Get(authorityKey)) {
+	if on := mustCheck(t, "Kafka", inputs(true, m1, m2), off); !on.Get(authorityKey).Equals(first.Get(authorityKey)) {
 		t.Error("clients trust the first authority, and there is another when TLS comes back")
 	}
 }
 
 // company is an authority of a company's, whose issuing certificate a root has signed.
-const company = `set -e
+const corporateCAScript = `set -e
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 900 -subj "/CN=Company Root" -keyout root.key -out root.pem
 openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=Company Issuer" -keyout issuer.key -out issuer.csr
 printf 'basicConstraints=critical,CA:TRUE,pathlen:0\nkeyUsage=critical,keyCertSign\n' >issuer.ext
@@ -64,15 +64,15 @@ printf '#!/bin/sh\nopenssl x509 -req -CA issuer.pem -CAkey issuer.key -CAcreates
 chmod +x sign
 `
 
-func TestACompanysAuthoritySignsTheCertificates(t *testing.T) {
+func TestCertify_SignsWithUserSuppliedCA(t *testing.T) {
 	dir := t.TempDir()
-	c := exec.Command("sh", "-c", company)
+	c := exec.Command("sh", "-c", corporateCAScript)
 	c.Dir = dir
 	if out, err := c.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	inputs := func(tls object) object {
-		o := declared(t, "Kafka")
+		o := validInputs(t, "Kafka")
 		o["mode"], o["release"], o["tls"] = text("kraft"), property.New(object{"version": text("4.4.0")}), property.New(tls)
 		delete(o, "zookeeper")
 		o["brokers"] = list(server("m1", 0, "10.0.0.1"))
@@ -92,7 +92,7 @@ func TestACompanysAuthoritySignsTheCertificates(t *testing.T) {
 	for name, tls := range map[string]object{
 		"a key in the file": {"authority": text("kept.pem")}, "a command": {"authority": text("both.pem"), "sign": text("./sign 2>/dev/null")},
 	} {
-		first := soundTo(t, runs, "Kafka", inputs(tls), property.Map{})
+		first := mustCheckWith(t, runs, "Kafka", inputs(tls), property.Map{})
 		if issuer := issuerOf(first); issuer != "Company Issuer" || strings.Count(certificateOf(first), "BEGIN") != 2 {
 			t.Errorf("%s: signed by %q; want the company's, and its certificate with it:\n%s", name, issuer, certificateOf(first))
 		}
@@ -101,7 +101,7 @@ func TestACompanysAuthoritySignsTheCertificates(t *testing.T) {
 				t.Errorf("%s: the company's key is in the state", name)
 			}
 		}
-		if again := soundTo(t, runs, "Kafka", inputs(tls), first); certificateOf(again) != certificateOf(first) {
+		if again := mustCheckWith(t, runs, "Kafka", inputs(tls), first); certificateOf(again) != certificateOf(first) {
 			t.Errorf("%s: a good certificate was made anew", name)
 		}
 	}

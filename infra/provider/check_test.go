@@ -20,23 +20,23 @@ func list(items ...property.Value) property.Value { return property.New(items) }
 func text(s string) property.Value { return property.New(s) }
 
 // way returns the connection of a machine at an address.
-func way(address string) property.Value {
+func connectionAt(address string) property.Value {
 	return property.New(object{"address": text(address), "privateKey": text("a key"), "hostKey": text("ssh-ed25519 AAAA")})
 }
 
 // server returns one member or broker as a program declares it.
 func server(machine string, id float64, address string) property.Value {
-	return property.New(object{"machine": text(machine), "id": property.New(id), "address": text(address), "connection": way(address)})
+	return property.New(object{"machine": text(machine), "id": property.New(id), "address": text(address), "connection": connectionAt(address)})
 }
 
 // declared returns sound inputs of each kind.
-func declared(t *testing.T, kind string) object {
+func validInputs(t *testing.T, kind string) object {
 	t.Helper()
 	inputs := map[string]object{
-		"Host":      {"machine": text("m1"), "connection": way("10.0.0.1")},
+		"Host":      {"machine": text("m1"), "connection": connectionAt("10.0.0.1")},
 		"ZooKeeper": {"members": list(server("m1", 1, "10.0.0.1"), server("m2", 2, "10.0.0.2"))},
 		"Kafka":     {"brokers": list(server("m1", 0, "10.0.0.1"), server("m2", 1, "10.0.0.2")), "zookeeper": list(text("10.0.0.1:2181"))},
-		"Job":       {"name": text("producer"), "machine": text("m1"), "connection": way("10.0.0.1"), "binary": text(aProgram(t))},
+		"Job":       {"name": text("producer"), "machine": text("m1"), "connection": connectionAt("10.0.0.1"), "binary": text(fakeBinary(t))},
 	}[kind]
 	inputs["cluster"] = text("test")
 	return inputs
@@ -62,13 +62,13 @@ func checkedBy(t *testing.T, server integration.Server, kind string, inputs obje
 }
 
 // sound is like checked, for inputs that must be accepted.
-func sound(t *testing.T, kind string, inputs object, before property.Map) property.Map {
+func mustCheck(t *testing.T, kind string, inputs object, before property.Map) property.Map {
 	t.Helper()
-	return soundTo(t, nil, kind, inputs, before)
+	return mustCheckWith(t, nil, kind, inputs, before)
 }
 
 // soundTo is like sound, for a provider of a project.
-func soundTo(t *testing.T, runs *Runs, kind string, inputs object, before property.Map) property.Map {
+func mustCheckWith(t *testing.T, runs *Runs, kind string, inputs object, before property.Map) property.Map {
 	t.Helper()
 	res := checkedBy(t, serveTo(t, runs), kind, inputs, before)
 	if len(res.Failures) > 0 {
@@ -101,7 +101,7 @@ func at(v property.Value, path ...string) property.Value {
 	return v
 }
 
-func TestCheckRendersWhatEachMachineShouldBe(t *testing.T) {
+func TestCheck_ComputesDesiredMachineState(t *testing.T) {
 	for _, c := range []struct {
 		kind     string
 		machines []string
@@ -114,7 +114,7 @@ func TestCheckRendersWhatEachMachineShouldBe(t *testing.T) {
 		{"Job", []string{"m1"}, []string{"/etc/systemd/system/weir-job-producer.service"}, true},
 	} {
 		t.Run(c.kind, func(t *testing.T) {
-			inputs := sound(t, c.kind, declared(t, c.kind), property.Map{})
+			inputs := mustCheck(t, c.kind, validInputs(t, c.kind), property.Map{})
 			machines := inputs.Get(machinesKey).AsMap()
 			if machines.Len() != len(c.machines) {
 				t.Errorf("machines: got %v, want %q", machines, c.machines)
@@ -135,23 +135,23 @@ func TestCheckRendersWhatEachMachineShouldBe(t *testing.T) {
 	}
 }
 
-func TestADigestFollowsWhatIsRun(t *testing.T) {
-	inputs := declared(t, "Job")
-	before := sound(t, "Job", inputs, property.Map{})
+func TestCheck_DigestChangesWithBinary(t *testing.T) {
+	inputs := validInputs(t, "Job")
+	before := mustCheck(t, "Job", inputs, property.Map{})
 	if err := os.WriteFile(inputs["binary"].AsString(), []byte("another program"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	after := sound(t, "Job", inputs, before)
+	after := mustCheck(t, "Job", inputs, before)
 	if before.Get("digest").Equals(after.Get("digest")) || before.Get(machinesKey).Equals(after.Get(machinesKey)) {
 		t.Errorf("a changed binary must change the digest and what the machine should be, got %v twice", after.Get("digest"))
 	}
 }
 
-func TestCheckNamesThePropertyThatIsWrong(t *testing.T) {
+func TestCheck_ReportsInvalidProperty(t *testing.T) {
 	for _, c := range []struct {
-		name, kind, key string
-		value           property.Value
-		property, says  string
+		name, kind, key      string
+		value                property.Value
+		property, wantReason string
 	}{
 		{"a host whose machine is no text", "Host", "machine", property.New(7.0), "machine", "string"},
 		{"a kernel setting that cannot be", "Host", "os", property.New(object{"swappiness": text("much")}), "os.swappiness", "0 to 100"},
@@ -168,32 +168,32 @@ func TestCheckNamesThePropertyThatIsWrong(t *testing.T) {
 		{"a job's binary that is not there", "Job", "binary", text("/nowhere/program"), "binary", "/nowhere/program"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inputs := declared(t, c.kind)
+			inputs := validInputs(t, c.kind)
 			inputs[c.key] = c.value
 			failures := checked(t, c.kind, inputs, property.Map{}).Failures
 			if !slices.ContainsFunc(failures, func(f p.CheckFailure) bool {
-				return strings.HasPrefix(f.Property, c.property) && strings.Contains(f.Property+": "+f.Reason, c.says)
+				return strings.HasPrefix(f.Property, c.property) && strings.Contains(f.Property+": "+f.Reason, c.wantReason)
 			}) {
-				t.Errorf("got %+v, want one of %s that says %q", failures, c.property, c.says)
+				t.Errorf("got %+v, want one of %s that says %q", failures, c.property, c.wantReason)
 			}
 		})
 	}
 }
 
-func TestWhileAnInputIsUnknownTheMachinesOfBeforeAreKept(t *testing.T) {
+func TestCheck_UnknownInputKeepsPreviousMachines(t *testing.T) {
 	for _, kind := range []string{"Host", "ZooKeeper", "Kafka", "Job"} {
 		t.Run(kind, func(t *testing.T) {
-			inputs := declared(t, kind)
-			before := sound(t, kind, inputs, property.Map{})
+			inputs := validInputs(t, kind)
+			before := mustCheck(t, kind, inputs, property.Map{})
 			inputs["cluster"] = property.New(property.Computed)
-			after := sound(t, kind, inputs, before)
+			after := mustCheck(t, kind, inputs, before)
 			if !after.Get("cluster").IsComputed() {
 				t.Errorf("cluster: got %v, want it to stay unknown", after.Get("cluster"))
 			}
 			if got, want := after.Get(machinesKey), before.Get(machinesKey); !got.Equals(want) {
 				t.Errorf("machines:\n got %v\nwant %v", got, want)
 			}
-			first := sound(t, kind, inputs, property.Map{})
+			first := mustCheck(t, kind, inputs, property.Map{})
 			if machines := first.Get(machinesKey); !machines.IsNull() {
 				t.Errorf("of a resource that is not there yet: got %v, want no machines", machines)
 			}
@@ -201,18 +201,18 @@ func TestWhileAnInputIsUnknownTheMachinesOfBeforeAreKept(t *testing.T) {
 	}
 }
 
-func TestWhileAnInputIsUnknownAPreviewAsksNoMachine(t *testing.T) {
+func TestPreview_UnknownInputSkipsMachines(t *testing.T) {
 	for _, kind := range []string{"Host", "ZooKeeper", "Kafka", "Job"} {
 		t.Run(kind, func(t *testing.T) {
-			inputs := declared(t, kind)
-			before := sound(t, kind, inputs, property.Map{})
+			inputs := validInputs(t, kind)
+			before := mustCheck(t, kind, inputs, property.Map{})
 			inputs["cluster"] = property.New(property.Computed)
 			s := serve(t)
-			if _, err := s.Create(p.CreateRequest{Urn: urn(kind), Properties: sound(t, kind, inputs, property.Map{}), DryRun: true}); err != nil {
+			if _, err := s.Create(p.CreateRequest{Urn: urn(kind), Properties: mustCheck(t, kind, inputs, property.Map{}), DryRun: true}); err != nil {
 				t.Errorf("create: %v", err)
 			}
 			if _, err := s.Update(p.UpdateRequest{
-				ID: "it", Urn: urn(kind), State: stored(kind, before), OldInputs: before, Inputs: sound(t, kind, inputs, before), DryRun: true,
+				ID: "it", Urn: urn(kind), State: stored(kind, before), OldInputs: before, Inputs: mustCheck(t, kind, inputs, before), DryRun: true,
 			}); err != nil {
 				t.Errorf("update: %v", err)
 			}
@@ -220,7 +220,7 @@ func TestWhileAnInputIsUnknownAPreviewAsksNoMachine(t *testing.T) {
 	}
 }
 
-func TestSecretsOfAConnectionStaySecret(t *testing.T) {
+func TestCheck_MarksConnectionSecrets(t *testing.T) {
 	connection := object{"address": text("10.0.0.1"), "jump": property.New(object{
 		"address": text("10.0.0.9"), "privateKey": text("k"), "passphrase": text("p"), "password": text("w"),
 	})}
@@ -228,9 +228,9 @@ func TestSecretsOfAConnectionStaySecret(t *testing.T) {
 	for _, key := range secrets {
 		connection[key] = text("not for the eye")
 	}
-	inputs := declared(t, "Host")
+	inputs := validInputs(t, "Host")
 	inputs["connection"] = property.New(connection)
-	got := sound(t, "Host", inputs, property.Map{}).Get("connection")
+	got := mustCheck(t, "Host", inputs, property.Map{}).Get("connection")
 	for _, key := range secrets {
 		if !at(got, key).Secret() {
 			t.Errorf("connection.%s is not secret", key)

@@ -8,7 +8,7 @@ import (
 
 // Clients of an open cluster have to move before it closes: the first change leaves it open, and the
 // next closes it, once a refresh has found nobody.
-func TestAClusterThatWasOpenClosesWhenItsClientsHaveMoved(t *testing.T) {
+func TestKafkaSecurity_EnforcedAfterClientsMigrate(t *testing.T) {
 	yes, no := true, false
 	with := func(s *KafkaSecurity) KafkaArgs { return KafkaArgs{Brokers: make([]KafkaBroker, 3), Security: s} }
 	for _, c := range []struct {
@@ -23,7 +23,7 @@ func TestAClusterThatWasOpenClosesWhenItsClientsHaveMoved(t *testing.T) {
 		{"it is closed", with(&KafkaSecurity{}), kafka.Closed},
 	} {
 		now := KafkaSecurity{}
-		now.open(&c.was)
+		now.keepOpen(&c.was)
 		if got := now.spec().Stage; got != c.want {
 			t.Errorf("%s: got stage %d, want %d", c.name, got, c.want)
 		}

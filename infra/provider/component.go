@@ -55,10 +55,10 @@ func (*onMachines) software() *software        { return nil }
 
 // targetsOf returns the machines of a component with their states, unless these are wrong.
 func targetsOf[N interface{ place() (string, Connection) }](
-	nodes []N, states map[string]machine.State, wrong error,
+	nodes []N, states map[string]machine.State, stateErr error,
 ) (targets, error) {
-	if wrong != nil {
-		return nil, wrong
+	if stateErr != nil {
+		return nil, stateErr
 	}
 	ts := targets{}
 	for _, n := range nodes {
@@ -69,9 +69,9 @@ func targetsOf[N interface{ place() (string, Connection) }](
 }
 
 // only returns the one machine of a component with its state, unless that is wrong.
-func (c Connection) only(state machine.State, wrong error) (targets, error) {
-	if wrong != nil {
-		return nil, wrong
+func (c Connection) singleTarget(state machine.State, stateErr error) (targets, error) {
+	if stateErr != nil {
+		return nil, stateErr
 	}
 	return targets{state.Machine: {Host: c.host(state.Machine), State: state}}, nil
 }
@@ -83,7 +83,7 @@ func check[A any, C interface {
 	*A
 	component
 }](ctx context.Context, e *Env, req infer.CheckRequest) (infer.CheckResponse[A], error) {
-	inputs := sameHeaps(withTexts(req.NewInputs), req.OldInputs)
+	inputs := preserveHeapSpelling(stringifyConfig(req.NewInputs), req.OldInputs)
 	unknown := property.New(inputs).HasComputed()
 	for _, key := range []string{machinesKey, retiredKey, authorityKey, certificatesKey, secretKey} {
 		inputs = inputs.Delete(key)
@@ -97,13 +97,13 @@ func check[A any, C interface {
 	}
 	// The digest is part of what should be; what is wrong without it comes first.
 	if _, err := C(&a).targets(); err != nil {
-		return infer.CheckResponse[A]{Inputs: a, Failures: failed(problemsOf(err))}, nil
+		return infer.CheckResponse[A]{Inputs: a, Failures: checkFailures(problemsOf(err))}, nil
 	}
 	if problems := retire[A, C](C(&a).nodeIDs(), req.OldInputs); len(problems) > 0 {
-		return infer.CheckResponse[A]{Inputs: a, Failures: failed(problems)}, nil
+		return infer.CheckResponse[A]{Inputs: a, Failures: checkFailures(problems)}, nil
 	}
-	if problems := kept[A](C(&a), req.OldInputs); len(problems) > 0 {
-		return infer.CheckResponse[A]{Inputs: a, Failures: failed(problems)}, nil
+	if problems := checkImmutable[A](C(&a), req.OldInputs); len(problems) > 0 {
+		return infer.CheckResponse[A]{Inputs: a, Failures: checkFailures(problems)}, nil
 	}
 	if c, ok := any(C(&a)).(certified); ok {
 		if err := c.certify(ctx, e, req.OldInputs); err != nil {
@@ -117,17 +117,17 @@ func check[A any, C interface {
 	}
 	ts, err := C(&a).targets()
 	if err != nil {
-		return infer.CheckResponse[A]{Inputs: a, Failures: failed(problemsOf(err))}, nil
+		return infer.CheckResponse[A]{Inputs: a, Failures: checkFailures(problemsOf(err))}, nil
 	}
 	shown := make(map[string]Shown, len(ts))
-	was, _ := before[A](req.OldInputs)
+	was, _ := decodePrevious[A](req.OldInputs)
 	for name, t := range ts {
-		should, last := showState(t.State), (*C(&was).shown())[name]
+		desired, last := showState(t.State), (*C(&was).shown())[name]
 		// As far as is known, there is nothing to change. A container is started, or made anew, in the same run.
-		if last.Unreachable != nil && !t.Host.Container && last.same(should) {
-			should.Unreachable = last.Unreachable
+		if last.Unreachable != nil && !t.Host.Container && last.equal(desired) {
+			desired.Unreachable = last.Unreachable
 		}
-		shown[name] = should
+		shown[name] = desired
 	}
 	*C(&a).shown() = shown
 	return infer.CheckResponse[A]{Inputs: a}, nil
@@ -136,11 +136,11 @@ func check[A any, C interface {
 // before returns the arguments that inputs from before held; known is false where there are none, or none
 // that are sound. DefaultCheck gets a context of its own: with that of Check, infer would take the marks of
 // secrets from these inputs, and not from the new ones.
-func before[A any](inputs property.Map) (was A, known bool) {
+func decodePrevious[A any](inputs property.Map) (was A, known bool) {
 	was, failures, err := infer.DefaultCheck[A](context.Background(), inputs)
 	if inputs.Len() == 0 || err != nil || len(failures) > 0 {
-		var none A
-		return none, false
+		var zero A
+		return zero, false
 	}
 	return was, true
 }
@@ -150,13 +150,13 @@ const machinesKey = "machines"
 
 // problemsOf returns the problems that an error lists, or the error as one.
 func problemsOf(err error) problem.List {
-	if wrong, ok := errors.AsType[*problem.Error](err); ok {
-		return wrong.Problems
+	if stateErr, ok := errors.AsType[*problem.Error](err); ok {
+		return stateErr.Problems
 	}
 	return problem.List{{Message: err.Error()}}
 }
 
-func failed(problems problem.List) []p.CheckFailure {
+func checkFailures(problems problem.List) []p.CheckFailure {
 	failures := make([]p.CheckFailure, len(problems))
 	for i, pr := range problems {
 		failures[i] = p.CheckFailure{Property: propertyOf(pr.Path), Reason: pr.Message}
@@ -178,7 +178,7 @@ func propertyOf(path string) string {
 // undecided says that Check could not compute what the machines should be, as
 // something is known only once other resources are there. A preview then has
 // nothing to ask the machines about.
-func undecided(c component) bool {
+func hasUnknowns(c component) bool {
 	s := c.software()
 	return *c.shown() == nil || s != nil && *s.digest == nil
 }
@@ -193,7 +193,7 @@ func (e *Env) read(ctx context.Context, c component, earlier ...component) (seen
 		return seen, err
 	}
 	all := append([]component{c}, earlier...)
-	everywhere, err := mayBeOn(all)
+	allMachines, err := allTargets(all)
 	if err != nil {
 		return seen, err
 	}
@@ -202,26 +202,26 @@ func (e *Env) read(ctx context.Context, c component, earlier ...component) (seen
 	}
 	last := *c.shown()
 	now := make(map[string]Shown, len(ts))
-	may := possible(all)
-	others := make(chan []map[string]fleet.Sight, 1)
-	go func() { others <- e.lookForEach(ctx, ts, may[1:]) }()
-	sights := e.Fleet.Look(ctx, everywhere)
-	looks := append([]map[string]fleet.Sight{sights}, <-others...)
-	if a := accountOf(ctx); a.plans != nil {
-		a.hide(everywhere)
-		a.plan(runlog.Plan{Removal: true, Note: e.dataNote(everywhere, all), Plan: fleet.PlanRemoval(everywhere, sights, e.dataGoes(all...))})
+	candidates := possibleStates(all)
+	others := make(chan []map[string]fleet.Observation, 1)
+	go func() { others <- e.inspectEach(ctx, ts, candidates[1:]) }()
+	observations := e.Fleet.Observe(ctx, allMachines)
+	observationsByState := append([]map[string]fleet.Observation{observations}, <-others...)
+	if a := recorderFrom(ctx); a.plans != nil {
+		a.redact(allMachines)
+		a.plan(runlog.Plan{Removal: true, Note: e.dataNote(allMachines, all), Plan: fleet.PlanRemoval(allMachines, observations, e.dataGoes(all...))})
 	}
 	for name := range ts {
-		sight := sights[name]
-		if sight.Err == nil {
-			now[name] = showObserved(ts[name].State, sight.Observed)
-			seen.note(name, byHand(name, may, looks))
+		observation := observations[name]
+		if observation.Err == nil {
+			now[name] = showObserved(ts[name].State, observation.Observed)
+			seen.addDrift(name, manualDrift(name, candidates, observationsByState))
 			continue
 		}
 		if ctx.Err() != nil {
 			return seen, ctx.Err()
 		}
-		reason := sight.Err.Error()
+		reason := observation.Err.Error()
 		warn(ctx, reason)
 		known := last[name]
 		known.Unreachable = &reason
@@ -233,9 +233,9 @@ func (e *Env) read(ctx context.Context, c component, earlier ...component) (seen
 
 // sameHeaps returns the inputs with heaps written as before where they are the same size: 1g after
 // 1024m would change the units, and restart every server.
-func sameHeaps(now, before property.Map) property.Map {
+func preserveHeapSpelling(now, previous property.Map) property.Map {
 	for _, key := range []string{"heap", "controllerHeap"} {
-		is, was := now.Get(key), before.Get(key)
+		is, was := now.Get(key), previous.Get(key)
 		if !is.IsString() || !was.IsString() {
 			continue
 		}
@@ -247,59 +247,59 @@ func sameHeaps(now, before property.Map) property.Map {
 }
 
 // traveller is a component whose changes can pass through states that are not declared.
-type traveller interface {
+type transitional interface {
 	// between returns its machines in each of these states.
 	between() []targets
 }
 
 // possible returns the states that the machines may be in, the declared one first: after an
 // unfinished change, some may be in the previous state, or in between.
-func possible(declared []component) []targets {
-	var may []targets
+func possibleStates(declared []component) []targets {
+	var candidates []targets
 	for _, c := range declared {
 		ts, _ := c.targets() // which mayBeOn found sound
-		may = append(may, ts)
-		if t, ok := c.(traveller); ok && len(declared) > 1 {
-			may = append(may, t.between()...)
+		candidates = append(candidates, ts)
+		if t, ok := c.(transitional); ok && len(declared) > 1 {
+			candidates = append(candidates, t.between()...)
 		}
 	}
-	return may
+	return candidates
 }
 
 // lookForEach looks at the machines of ts once for each of the states: a look finds only what
 // its state names.
-func (e *Env) lookForEach(ctx context.Context, ts targets, states []targets) []map[string]fleet.Sight {
-	return parallel.Map(states, func(state targets) map[string]fleet.Sight {
+func (e *Env) inspectEach(ctx context.Context, ts targets, states []targets) []map[string]fleet.Observation {
+	return parallel.Map(states, func(state targets) map[string]fleet.Observation {
 		there := targets{}
 		for name, t := range ts { // by the login of today
 			if was, on := state[name]; on {
 				there[name] = fleet.Target{Host: t.Host, State: was.State}
 			}
 		}
-		return e.Fleet.Look(ctx, there)
+		return e.Fleet.Observe(ctx, there)
 	})
 }
 
 // byHand returns the differences between a machine and the closest of its possible states.
 // While a change is unfinished, it leaves out differences in the list of what weir owns: the
 // change made them, not a person.
-func byHand(name string, may []targets, seen []map[string]fleet.Sight) []machine.Difference {
-	var least []machine.Difference
-	for i, ts := range may {
+func manualDrift(name string, candidates []targets, seen []map[string]fleet.Observation) []machine.Difference {
+	var closest []machine.Difference
+	for i, ts := range candidates {
 		t, there := ts[name]
-		sight := seen[i][name]
-		if !there || sight.Err != nil {
+		observation := seen[i][name]
+		if !there || observation.Err != nil {
 			continue
 		}
-		found := machine.Drift(t.State, sight.Observed)
-		if len(may) > 1 {
+		found := machine.Drift(t.State, observation.Observed)
+		if len(candidates) > 1 {
 			found = slices.DeleteFunc(found, func(d machine.Difference) bool { return d.Found == machine.OtherThings })
 		}
-		if i == 0 || len(found) < len(least) {
-			least = found
+		if i == 0 || len(found) < len(closest) {
+			closest = found
 		}
 	}
-	return least
+	return closest
 }
 
 // apply makes the machines what they should be and reports each step.
@@ -308,9 +308,9 @@ func (e *Env) apply(ctx context.Context, c component, change fleet.Change) error
 	if err != nil {
 		return err
 	}
-	a := accountOf(ctx)
-	a.hide(ts)
-	change.Step, change.Gate = steps(ctx), gates(ctx)
+	a := recorderFrom(ctx)
+	a.redact(ts)
+	change.Step, change.Gate = stepReporter(ctx), gateReporter(ctx)
 	left := change.Left
 	change.Left = func(l *fleet.LeftError) {
 		if left == nil {
@@ -329,17 +329,17 @@ func (e *Env) apply(ctx context.Context, c component, change fleet.Change) error
 // remove takes a component off the machines that it may be on, by its latest
 // arguments and by earlier ones.
 func (e *Env) remove(ctx context.Context, all ...component) error {
-	ts, err := mayBeOn(all)
+	ts, err := allTargets(all)
 	if err != nil {
 		return err
 	}
-	a := accountOf(ctx)
-	a.hide(ts)
+	a := recorderFrom(ctx)
+	a.redact(ts)
 	var left func(*fleet.LeftError)
 	if e.PassOver {
 		left = func(l *fleet.LeftError) { warn(ctx, l.Error()) }
 	}
-	err = e.Fleet.Remove(ctx, ts, e.dataGoes(all...), steps(ctx), left)
+	err = e.Fleet.Remove(ctx, ts, e.dataGoes(all...), stepReporter(ctx), left)
 	a.failed(err)
 	return err
 }
@@ -369,47 +369,47 @@ func (e *Env) dataNote(ts targets, all []component) string {
 // warn tells a person what is hardly meant, and the log.
 func warn(ctx context.Context, text string) {
 	p.GetLogger(ctx).Warning(text)
-	accountOf(ctx).write(runlog.Entry{Warning: text})
+	recorderFrom(ctx).write(runlog.Entry{Warning: text})
 }
 
 // steps tells a person what was done, a line a step.
-func steps(ctx context.Context) func(machine.Event) {
-	log, a := p.GetLogger(ctx), accountOf(ctx)
+func stepReporter(ctx context.Context) func(machine.Event) {
+	log, a := p.GetLogger(ctx), recorderFrom(ctx)
 	return func(ev machine.Event) {
 		a.step(ev)
-		log.Info(fmt.Sprintf("%s: %s [%s]", cmp.Or(ev.Machine, theCluster), ev.Step, ev.Took.Round(timeUnit)))
+		log.Info(fmt.Sprintf("%s: %s [%s]", cmp.Or(ev.Machine, clusterLabel), ev.Step, ev.Took.Round(timeUnit)))
 	}
 }
 
 // theCluster stands for the machine's name in steps that change the cluster as a whole.
-const theCluster = "cluster"
+const clusterLabel = "cluster"
 
 // silence is the time after which a closed gate is reported: a broker that starts on a busy
 // machine takes as long.
-const silence = 30 * time.Second
+const gateReportInterval = 30 * time.Second
 
 // gates tells a person what a roll waited for. That it waits is shown only
 // while it does, and told where it takes long; that a gate opened at once is not
 // worth a line.
-func gates(ctx context.Context) func(rollout.Event) {
-	log, tell := p.GetLogger(ctx), runlog.Gates(accountOf(ctx).write)
-	told := time.Duration(0)
+func gateReporter(ctx context.Context) func(rollout.Event) {
+	log, logEvent := p.GetLogger(ctx), runlog.Gates(recorderFrom(ctx).write)
+	lastReported := time.Duration(0)
 	return func(ev rollout.Event) {
-		tell(ev)
-		where := cmp.Or(ev.Machine, theCluster)
+		logEvent(ev)
+		subject := cmp.Or(ev.Machine, clusterLabel)
 		if ev.Phase == rollout.Started {
-			told = 0
+			lastReported = 0
 		}
 		switch {
 		case ev.Phase == rollout.Started:
-			log.InfoStatus(fmt.Sprintf("%s: %s", where, ev.Step.Doing()))
-		case ev.Phase == rollout.Waiting && ev.Took-told > silence:
-			told = ev.Took
-			log.Info(fmt.Sprintf("%s: %s: %s [%s]", where, ev.Step, ev.Reason(), ev.Took.Round(timeUnit)))
+			log.InfoStatus(fmt.Sprintf("%s: %s", subject, ev.Step.Doing()))
+		case ev.Phase == rollout.Waiting && ev.Took-lastReported > gateReportInterval:
+			lastReported = ev.Took
+			log.Info(fmt.Sprintf("%s: %s: %s [%s]", subject, ev.Step, ev.Reason(), ev.Took.Round(timeUnit)))
 		case ev.Phase == rollout.Waiting:
-			log.InfoStatus(fmt.Sprintf("%s: %s: %s", where, ev.Step, ev.Reason()))
+			log.InfoStatus(fmt.Sprintf("%s: %s: %s", subject, ev.Step, ev.Reason()))
 		case ev.Phase == rollout.Finished && ev.Step != rollout.Switch && ev.Took > time.Second:
-			log.Info(fmt.Sprintf("%s: %s [%s]", where, ev.Step, ev.Took.Round(timeUnit)))
+			log.Info(fmt.Sprintf("%s: %s [%s]", subject, ev.Step, ev.Took.Round(timeUnit)))
 		}
 	}
 }

@@ -116,7 +116,7 @@ const workDir = ".weir"
 // moved took its keys along, while its state has their old place.
 func (m MachineArgs) checkOwner(ctx context.Context) error {
 	if _, err := os.Stat(m.KeysDir); errors.Is(err, fs.ErrNotExist) {
-		if root, err := projectHere(); err == nil {
+		if root, err := findProjectDir(); err == nil {
 			m.KeysDir = filepath.Join(root, workDir, filepath.Base(m.KeysDir))
 		}
 	}
@@ -124,7 +124,7 @@ func (m MachineArgs) checkOwner(ctx context.Context) error {
 }
 
 // notOurs reports whether an error says that a container belongs to another project.
-func notOurs(err error) bool { return errors.As(err, new(*testenv.ForeignError)) }
+func isForeign(err error) bool { return errors.As(err, new(*testenv.ForeignError)) }
 
 // Check adds that the machine should run.
 func (Machine) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[MachineArgs], error) {
@@ -132,7 +132,7 @@ func (Machine) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckRe
 	power := running
 	a.Power = &power
 	if err == nil && len(failures) == 0 && !property.New(req.NewInputs).HasComputed() {
-		failures = keptContainer(a, req.OldInputs)
+		failures = checkContainerImmutable(a, req.OldInputs)
 	}
 	return infer.CheckResponse[MachineArgs]{Inputs: a, Failures: failures}, err
 }
@@ -141,37 +141,37 @@ func (Machine) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckRe
 func (m Machine) Create(ctx context.Context, req infer.CreateRequest[MachineArgs]) (infer.CreateResponse[MachineState], error) {
 	res := infer.CreateResponse[MachineState]{ID: req.Name, Output: req.Inputs.state()}
 	if req.DryRun {
-		m.env.containers.note(req.Inputs.Address, makes)
+		m.env.containers.setPlan(req.Inputs.Address, planCreate)
 	}
 	err := m.ensure(ctx, req.Inputs, m.step(machine.Create, req.Inputs, "at "+req.Inputs.Address), req.DryRun)
-	return res, m.halfway(ctx, &res.Output, err)
+	return res, m.partialFailure(ctx, &res.Output, err)
 }
 
 // Update starts a machine that was stopped, its data kept.
 func (m Machine) Update(ctx context.Context, req infer.UpdateRequest[MachineArgs, MachineState]) (infer.UpdateResponse[MachineState], error) {
 	res := infer.UpdateResponse[MachineState]{Output: req.Inputs.state()}
 	if req.DryRun {
-		m.env.containers.note(req.Inputs.Address, starts)
+		m.env.containers.setPlan(req.Inputs.Address, planStart)
 	}
 	err := m.ensure(ctx, req.Inputs, m.step(machine.Start, req.Inputs, "is "+value(req.State.Power)), req.DryRun)
-	return res, m.halfway(ctx, &res.Output, err)
+	return res, m.partialFailure(ctx, &res.Output, err)
 }
 
 // halfway keeps a machine that exists although there was an error: the engine would forget it,
 // and it would never be removed. A container of another stack is not kept.
-func (Machine) halfway(ctx context.Context, s *MachineState, err error) error {
-	if err == nil || notOurs(err) {
+func (Machine) partialFailure(ctx context.Context, s *MachineState, err error) error {
+	if err == nil || isForeign(err) {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), engineTimeout) // an interrupt is an error too
 	defer cancel()
-	status, unknown := testenv.Inspect(ctx, s.Stack, s.Machine)
-	if unknown != nil || !status.Exists || status.Address != s.Address {
+	status, inspectErr := testenv.Inspect(ctx, s.Stack, s.Machine)
+	if inspectErr != nil || !status.Exists || status.Address != s.Address {
 		return err
 	}
 	power := unready
 	s.Power = &power
-	return unfinished(err.Error())
+	return unfinishedError(err.Error())
 }
 
 func (m Machine) step(a machine.Action, args MachineArgs, detail string) machine.Step {
@@ -183,7 +183,7 @@ func (m Machine) plan(ctx context.Context, a MachineArgs, removal bool, step mac
 		Machines: []fleet.MachinePlan{{Plan: machine.Plan{Machine: a.Machine, Steps: []machine.Step{step}}}},
 		Order:    fleet.Order{AtOnce: []string{a.Machine}},
 	}}
-	accountOf(ctx).plan(plan)
+	recorderFrom(ctx).plan(plan)
 }
 
 // ensure carries out one step that brings the machine up.
@@ -192,19 +192,19 @@ func (m Machine) ensure(ctx context.Context, a MachineArgs, step machine.Step, p
 		m.plan(ctx, a, false, step)
 		return nil
 	}
-	log, began := p.GetLogger(ctx), time.Now()
+	log, start := p.GetLogger(ctx), time.Now()
 	_, err := testenv.Ensure(ctx, a.spec(), func(step string) { log.Info(strings.TrimPrefix(step, "machine ")) })
-	m.account(ctx, a, step, began, err)
+	m.record(ctx, a, step, start, err)
 	return err
 }
 
 // account tells the log what became of a step.
-func (Machine) account(ctx context.Context, a MachineArgs, step machine.Step, began time.Time, err error) {
+func (Machine) record(ctx context.Context, a MachineArgs, step machine.Step, start time.Time, err error) {
 	if err != nil {
-		accountOf(ctx).failed(err)
+		recorderFrom(ctx).failed(err)
 		return
 	}
-	accountOf(ctx).step(machine.Event{Machine: a.Machine, Step: step, Took: time.Since(began)})
+	recorderFrom(ctx).step(machine.Event{Machine: a.Machine, Step: step, Took: time.Since(start)})
 }
 
 // Read asks the container engine. If a machine does not exist, the ID is empty, and the next up
@@ -216,7 +216,7 @@ func (m Machine) Read(ctx context.Context, req infer.ReadRequest[MachineArgs, Ma
 	if err != nil || !status.Exists {
 		return gone, err
 	}
-	if err := a.checkOwner(ctx); notOurs(err) {
+	if err := a.checkOwner(ctx); isForeign(err) {
 		warn(ctx, err.Error())
 		return gone, nil
 	} else if err != nil {
@@ -235,11 +235,11 @@ func (m Machine) Read(ctx context.Context, req infer.ReadRequest[MachineArgs, Ma
 
 // Delete removes the machine with everything in it, unless it belongs to another project.
 func (m Machine) Delete(ctx context.Context, req infer.DeleteRequest[MachineState]) (infer.DeleteResponse, error) {
-	began := time.Now()
+	start := time.Now()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removalTimeout) // the container engine goes on, too
 	defer cancel()
 	err := req.State.checkOwner(ctx)
-	if notOurs(err) { // the machine of this state was removed by hand, and another project has its name now
+	if isForeign(err) { // the machine of this state was removed by hand, and another project has its name now
 		warn(ctx, err.Error())
 		return infer.DeleteResponse{}, nil
 	}
@@ -251,7 +251,7 @@ func (m Machine) Delete(ctx context.Context, req infer.DeleteRequest[MachineStat
 			warn(ctx, left.Error())
 		}
 	}
-	m.account(ctx, req.State.MachineArgs, m.removal(req.State.MachineArgs), began, err)
+	m.record(ctx, req.State.MachineArgs, m.removal(req.State.MachineArgs), start, err)
 	return infer.DeleteResponse{}, err
 }
 
@@ -270,11 +270,11 @@ type containers struct {
 type containerPlan int
 
 const (
-	makes containerPlan = iota + 1
-	starts
+	planCreate containerPlan = iota + 1
+	planStart
 )
 
-func (c *containers) note(address string, plan containerPlan) {
+func (c *containers) setPlan(address string, plan containerPlan) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.planned == nil {
@@ -290,15 +290,15 @@ func (c *containers) plan(address string) containerPlan {
 }
 
 // unmade reports whether the container of a broker is yet to be made.
-func (e *Env) unmade(brokers []BrokerRef) bool {
+func (e *Env) pendingCreation(brokers []BrokerRef) bool {
 	return slices.ContainsFunc(brokers, func(b BrokerRef) bool {
-		return value(b.Connection.Container) && e.containers.plan(b.Connection.Address) == makes
+		return value(b.Connection.Container) && e.containers.plan(b.Connection.Address) == planCreate
 	})
 }
 
 // state returns the state of the container at an address, for [remote.Present].
 func (c *containers) state(ctx context.Context, address string) string {
-	if c.plan(address) == makes {
+	if c.plan(address) == planCreate {
 		return "yet to be made"
 	}
 	return containerAt(ctx, address)
@@ -308,11 +308,11 @@ func (c *containers) state(ctx context.Context, address string) string {
 // longer declared as one: it would be removed with all that is in it. The other is a fixed
 // setting that changes together with the place of its file: the file with the old value would
 // not be looked at.
-func kept[A any, C interface {
+func checkImmutable[A any, C interface {
 	*A
 	component
 }](now C, inputs property.Map) problem.List {
-	was, known := before[A](inputs)
+	was, known := decodePrevious[A](inputs)
 	if !known {
 		return nil
 	}
@@ -324,10 +324,10 @@ func kept[A any, C interface {
 		if !stays {
 			continue
 		}
-		if made := old.Host.Container; made != has[name].Host.Container {
-			problems.Add("connection.container", "was %t for %s: a machine of your own cannot become a container, nor the reverse; set it back, or list the new machine by a name of its own", made, name)
+		if wasContainer := old.Host.Container; wasContainer != has[name].Host.Container {
+			problems.Add("connection.container", "was %t for %s: a machine of your own cannot become a container, nor the reverse; set it back, or list the new machine by a name of its own", wasContainer, name)
 		}
-		if key := movedAlong(has[name].State, old.State); key != "" {
+		if key := changedWhileMoved(has[name].State, old.State); key != "" {
 			problems.Add("configDir", "is changed together with %s; change one after the other, each in a run of its own", key)
 			break
 		}
@@ -336,31 +336,31 @@ func kept[A any, C interface {
 }
 
 // movedAlong returns a fixed setting that changes together with the place of its file, or "".
-func movedAlong(now, was machine.State) string {
-	is := machine.Observed{
+func changedWhileMoved(now, was machine.State) string {
+	observed := machine.Observed{
 		Manifests: map[string]machine.Manifest{now.Component: {}}, Files: map[string]machine.ObservedFile{},
 		Services: map[string]machine.ObservedService{},
 	}
 	for _, v := range now.Services {
-		is.Services[v.Unit] = machine.ObservedService{Active: "active", Sub: "running"}
+		observed.Services[v.Unit] = machine.ObservedService{Active: "active", Sub: "running"}
 	}
 	for _, f := range now.Files {
 		for _, old := range was.Files {
 			if old.Path != f.Path && path.Base(old.Path) == path.Base(f.Path) {
-				is.Files[f.Path] = machine.ObservedFile{Known: true, Content: old.Content}
+				observed.Files[f.Path] = machine.ObservedFile{Known: true, Content: old.Content}
 			}
 		}
 	}
-	for _, m := range machine.Moves(now, is) {
+	for _, m := range machine.Moves(now, observed) {
 		return m.Key
 	}
 	return ""
 }
 
 // keptContainer refuses what a container cannot be given once it is made.
-func keptContainer(now MachineArgs, before property.Map) []p.CheckFailure {
-	const anew = "remove the stack first, with all that is in it: ops down"
-	another := "replace it: give the machine another name, and add replaces: " + now.Machine
+func checkContainerImmutable(now MachineArgs, before property.Map) []p.CheckFailure {
+	const recreateHint = "remove the stack first, with all that is in it: ops down"
+	replaceHint := "replace it: give the machine another name, and add replaces: " + now.Machine
 	var failures []p.CheckFailure
 	for _, f := range []struct {
 		property string
@@ -368,8 +368,8 @@ func keptContainer(now MachineArgs, before property.Map) []p.CheckFailure {
 		or       string
 	}{
 		{"machine", property.New(now.Machine), "declare the other container as a resource of its own"},
-		{"stack", property.New(now.Stack), anew}, {"subnet", property.New(now.Subnet), anew}, {"address", property.New(now.Address), another},
-		{"memory", property.New(float64(value(now.Memory))), another},
+		{"stack", property.New(now.Stack), recreateHint}, {"subnet", property.New(now.Subnet), recreateHint}, {"address", property.New(now.Address), replaceHint},
+		{"memory", property.New(float64(value(now.Memory))), replaceHint},
 	} {
 		was, known := before.GetOk(f.property)
 		if !known && f.property == "memory" {

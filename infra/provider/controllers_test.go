@@ -18,7 +18,7 @@ func withControllers(ids map[string]int) *KafkaArgs {
 	return k
 }
 
-func TestControllersThatLeave(t *testing.T) {
+func TestDepartingControllers(t *testing.T) {
 	three := map[string]int{"a": 11, "b": 12, "c": 13}
 	for _, c := range []struct {
 		name    string
@@ -35,8 +35,8 @@ func TestControllersThatLeave(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			now, was := withControllers(c.now), []*KafkaArgs{withControllers(three)}
-			err := sameControllers(now.Spec(), was)
-			leaving, other := controllersOf(now, was)
+			err := checkControllerMode(now.Spec(), was)
+			leaving, other := departingControllers(now, was)
 			if err == nil {
 				err = other
 			}

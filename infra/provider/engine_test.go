@@ -18,7 +18,7 @@ import (
 
 // stackOf returns a stack of one program, driven by Pulumi's own engine, which looks at the
 // machines first, as the project has it.
-func stackOf(t *testing.T, declare pulumi.RunFunc) auto.Stack {
+func newStack(t *testing.T, declare pulumi.RunFunc) auto.Stack {
 	t.Helper()
 	root, err := filepath.Abs("../..")
 	if err != nil {
@@ -83,7 +83,7 @@ func runUp(t *testing.T, s auto.Stack) (string, error) {
 }
 
 // aProgram returns the path of a program for a job.
-func aProgram(t *testing.T) string {
+func fakeBinary(t *testing.T) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "weir-producer")
 	if err := os.WriteFile(binary, []byte("a program"), 0o755); err != nil {
@@ -103,30 +103,30 @@ func jobOn(m *jobHost, binary string) *weir.JobArgs {
 	}
 }
 
-func TestTheEngineGoesOnWithAChangeThatFailedHalfWay(t *testing.T) {
+func TestEngine_RecoversFromPartialFailure(t *testing.T) {
 	t.Parallel()
 	first, second := startJobHost(t, "m1"), startJobHost(t, "m2")
-	binary := aProgram(t)
+	binary := fakeBinary(t)
 	at := first
-	s := stackOf(t, func(ctx *pulumi.Context) error {
+	s := newStack(t, func(ctx *pulumi.Context) error {
 		_, err := weir.NewJob(ctx, "producer", jobOn(at, binary))
 		return err
 	})
 	up := func() (string, error) { return runUp(t, s) }
-	if said, err := up(); err != nil {
-		t.Fatal(err, said)
+	if output, err := up(); err != nil {
+		t.Fatal(err, output)
 	}
 	at, second.broken = second, jobUnit
-	if said, err := up(); err == nil || !second.runs {
-		t.Fatalf("the job was to be started on m2 and fail: %v\n%s", err, said)
+	if output, err := up(); err == nil || !second.runs {
+		t.Fatalf("the job was to be started on m2 and fail: %v\n%s", err, output)
 	}
 	at, second.broken = first, ""
-	said, err := up()
+	output, err := up()
 	if err != nil {
-		t.Fatal(err, said)
+		t.Fatal(err, output)
 	}
 	if !second.stopped() || first.stopped() {
-		t.Errorf("with the old declaration: m2 was told to stop the job %t, m1 %t; want m2 alone; it said:\n%s", second.stopped(), first.stopped(), said)
+		t.Errorf("with the old declaration: m2 was told to stop the job %t, m1 %t; want m2 alone; it said:\n%s", second.stopped(), first.stopped(), output)
 	}
 	state := stateOf(t, s)
 	for _, unwanted := range []string{"initErrors", "unfinished", "PRIVATE KEY"} {
@@ -138,7 +138,7 @@ func TestTheEngineGoesOnWithAChangeThatFailedHalfWay(t *testing.T) {
 
 // Commands read the program's output as a description of the cluster. A failed run must not add
 // to it what it failed to do.
-func TestAnUpThatFailsLeavesTheDescriptionOfWhatIs(t *testing.T) {
+func TestEngine_FailedUpdateKeepsStackOutput(t *testing.T) {
 	t.Parallel()
 	m := startJobHost(t, "m1")
 	h := m.Host()
@@ -146,7 +146,7 @@ func TestAnUpThatFailsLeavesTheDescriptionOfWhatIs(t *testing.T) {
 	if err := os.WriteFile(keys, []byte(h.PrivateKey), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s := stackOf(t, stack.ProgramIn(t.TempDir()))
+	s := newStack(t, stack.ProgramIn(t.TempDir()))
 	up := func(name string) (string, error) {
 		t.Helper()
 		config := fmt.Sprintf(`{"name": %q, "machines": [{"name": "m1", "address": %q, "port": %d, "hostKey": %q}], "ssh": {"privateKeyFile": %q}}`,
@@ -157,8 +157,8 @@ func TestAnUpThatFailsLeavesTheDescriptionOfWhatIs(t *testing.T) {
 		if err := os.WriteFile(file, []byte(salt+"config:\n  weir:cluster: "+config+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		said, err := runUp(t, s)
-		t.Log(said)
+		output, err := runUp(t, s)
+		t.Log(output)
 		return outputOf(t, s), err
 	}
 	was, err := up("first")

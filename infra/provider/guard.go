@@ -38,9 +38,9 @@ type guarded struct {
 }
 
 // guardBrokers asks the cluster itself.
-func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, was []*KafkaArgs, leaving map[string]fleet.Leaver) (guarded, error) {
+func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*KafkaArgs, leaving map[string]fleet.Leaver) (guarded, error) {
 	spec := k.Spec()
-	roll, choose, err := k.roll(ctx, env, was, leaving)
+	roll, choose, err := k.roll(ctx, env, previous, leaving)
 	if err != nil {
 		return guarded{}, err
 	}
@@ -53,54 +53,54 @@ func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, was []*KafkaArgs,
 		}
 	}
 	listeners := encryption.Encryption{Spec: spec, Choose: choose, CloseAnyway: env.CloseAnyway}
-	for _, before := range was {
+	for _, before := range previous {
 		listeners.Was = append(listeners.Was, before.Spec())
 	}
 	g := guarded{emptied: emptied(roll.Disks), probe: k.probe(ctx, roll)}
 	if spec.HasDedicated() {
-		leaving, err := controllersOf(k, was)
+		leaving, err := departingControllers(k, previous)
 		if err != nil {
 			return guarded{}, err
 		}
 		g.Guard = guardDedicated(rolling.NewDedicated(spec, roll, leaving), listeners)
 		return g, nil
 	}
-	way := migration.NewMigration(spec, roll)
-	way.Finish, way.Tell = env.Finish, steps(ctx)
-	g.Guard = guardCombined(roll, way, listeners)
+	migrator := migration.NewMigration(spec, roll)
+	migrator.Finish, migrator.Tell = env.Finish, stepReporter(ctx)
+	g.Guard = guardCombined(roll, migrator, listeners)
 	return g, nil
 }
 
 // guardCombined returns the guard of brokers that are the controllers too, or that have ZooKeeper.
-func guardCombined(roll rolling.Roll, way migration.Migration, listeners encryption.Encryption) fleet.Guard {
+func guardCombined(roll rolling.Roll, migrator migration.Migration, listeners encryption.Encryption) fleet.Guard {
 	g := roll.Guard()
-	g.Agreed, g.MayBeNew, g.Order, g.Foretell = way.Agreed, way.MayBeNew, way.Order, foretelling(roll)
+	g.Agreed, g.MayBeNew, g.Order, g.Foretell = migrator.CheckConfirmed, migrator.MayBeNew, migrator.Order, finalStepsPlanner(roll)
 	g.MayStart = func(ctx context.Context, starts []rollout.Start) ([]string, error) {
-		if err := way.MayBegin(ctx, starts); err != nil {
+		if err := migrator.MayBegin(ctx, starts); err != nil {
 			return nil, err
 		}
 		return roll.MayStart(ctx, starts)
 	}
 	g.Healthy = func(ctx context.Context) error {
-		if err := way.Tidy(ctx); err != nil {
+		if err := migrator.Tidy(ctx); err != nil {
 			return err
 		}
 		return roll.Finish(ctx)
 	}
-	g.Without = func(ctx context.Context, away []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
-		waits := waitForSteps(ctx, g, plans)
+	g.Without = func(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
+		deferred := deferForMultiStep(ctx, g, plans)
 		for name, p := range plans {
-			if waits[name] == nil && (p.Interrupts() || p.Starts()) {
+			if deferred[name] == nil && (p.Interrupts() || p.Starts()) {
 				if err := roll.MayStop(ctx, name, p.Interrupts()); err != nil {
-					waits[name] = err
+					deferred[name] = err
 				}
 			}
 		}
-		return guardSparing(roll, away, waits), waits
+		return guardSkipping(roll, unreachable, deferred), deferred
 	}
 	listeners.Roll, listeners.Part, listeners.Whole = roll, roll.Guard(), g
 	g.Steps = func(ctx context.Context) ([]fleet.Step, error) {
-		steps, err := way.Steps(ctx)
+		steps, err := migrator.Steps(ctx)
 		if len(steps) > 0 || err != nil {
 			return steps, err
 		}
@@ -112,15 +112,15 @@ func guardCombined(roll rolling.Roll, way migration.Migration, listeners encrypt
 // guardDedicated returns the guard of brokers and dedicated controllers.
 func guardDedicated(gates rolling.Dedicated, listeners encryption.Encryption) fleet.Guard {
 	g := gates.Guard()
-	g.Foretell = foretelling(gates.Roll)
-	g.Without = func(ctx context.Context, away []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
-		waits := waitForSteps(ctx, g, plans)
+	g.Foretell = finalStepsPlanner(gates.Roll)
+	g.Without = func(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
+		deferred := deferForMultiStep(ctx, g, plans)
 		for name, p := range plans {
-			if waits[name] == nil && (p.Interrupts() || p.Starts()) { // a machine may have a broker, a controller or both
-				waits[name] = errors.New("brokers and controllers need each other")
+			if deferred[name] == nil && (p.Interrupts() || p.Starts()) { // a machine may have a broker, a controller or both
+				deferred[name] = errors.New("brokers and controllers need each other")
 			}
 		}
-		return guardSparing(gates.Roll, away, waits), waits
+		return guardSkipping(gates.Roll, unreachable, deferred), deferred
 	}
 	listeners.Roll, listeners.Part, listeners.Whole = gates.Roll, gates.Guard(), g
 	g.Steps = listeners.Steps
@@ -128,40 +128,40 @@ func guardDedicated(gates rolling.Dedicated, listeners encryption.Encryption) fl
 }
 
 // errInSteps keeps brokers from changing listeners, authority or metadata while a machine is off.
-var errInSteps = errors.New("they change in several steps, which need all machines")
+var errMultiStep = errors.New("they change in several steps, which need all machines")
 
 // waitForSteps has all machines wait that a change in several steps concerns.
-func waitForSteps(ctx context.Context, g fleet.Guard, plans map[string]machine.Plan) map[string]error {
-	waits := map[string]error{}
+func deferForMultiStep(ctx context.Context, g fleet.Guard, plans map[string]machine.Plan) map[string]error {
+	deferred := map[string]error{}
 	if len(plans) == 0 {
-		return waits
+		return deferred
 	}
 	steps, err := g.Steps(ctx)
 	if err == nil && len(steps) > 0 {
-		err = errInSteps
+		err = errMultiStep
 	}
 	if err != nil {
 		for name := range plans {
-			waits[name] = err
+			deferred[name] = err
 		}
 	}
-	return waits
+	return deferred
 }
 
 // guardSparing returns the guard of a change that leaves machines alone: those that are away, and those that wait for them.
-func guardSparing(roll rolling.Roll, away []string, waits map[string]error) fleet.Guard {
-	roll = roll.Spare(append(slices.Collect(maps.Keys(waits)), away...))
+func guardSkipping(roll rolling.Roll, unreachable []string, deferred map[string]error) fleet.Guard {
+	roll = roll.Excluding(append(slices.Collect(maps.Keys(deferred)), unreachable...))
 	g := roll.Guard()
-	g.Foretell = foretelling(roll)
+	g.Foretell = finalStepsPlanner(roll)
 	return g
 }
 
 // roll returns the gates of the brokers, and what looks for the listener by which all can be asked.
-func (k *KafkaArgs) roll(ctx context.Context, env *Env, was []*KafkaArgs, leaving map[string]fleet.Leaver) (rolling.Roll, func(context.Context), error) {
+func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, leaving map[string]fleet.Leaver) (rolling.Roll, func(context.Context), error) {
 	spec := k.Spec()
-	version, upgraded, err := versionSince(spec, was)
+	version, upgraded, err := versionSince(spec, previous)
 	if err == nil {
-		err = sameControllers(spec, was)
+		err = checkControllerMode(spec, previous)
 	}
 	if err != nil {
 		return rolling.Roll{}, nil, err
@@ -170,7 +170,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, was []*KafkaArgs, leavin
 	if spec.Phase() == kafka.Migrated { // some brokers may not be KRaft's yet
 		mode = kafka.ZooKeeper
 	}
-	admin, choose, err := env.adminOf(version.In(mode), k, was)
+	admin, choose, err := env.adminForChange(version.In(mode), k, previous)
 	if err != nil {
 		return rolling.Roll{}, nil, err
 	}
@@ -178,10 +178,10 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, was []*KafkaArgs, leavin
 	for _, b := range spec.Brokers {
 		brokers[b.Machine] = b.ID
 	}
-	leavers, withdrawn := map[string]rolling.Leaver{}, kafka.Overruling(spec)
-	for _, before := range slices.Backward(was) { // the latest has the last word
+	leavers, withdrawn := map[string]rolling.Leaver{}, kafka.ShadowingKeys(spec)
+	for _, before := range slices.Backward(previous) { // the latest has the last word
 		old := before.Spec()
-		for id, settings := range kafka.Withdrawn(old, spec) {
+		for id, settings := range kafka.RemovedDynamic(old, spec) {
 			withdrawn[id] = slices.Compact(slices.Sorted(slices.Values(append(withdrawn[id], settings...))))
 		}
 		for _, b := range old.Brokers {
@@ -190,30 +190,30 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, was []*KafkaArgs, leavin
 			}
 		}
 	}
-	tell := func(name string, all []machine.Step) {
+	report := func(name string, all []machine.Step) {
 		for _, step := range all {
-			steps(ctx)(machine.Event{Machine: name, Step: step})
+			stepReporter(ctx)(machine.Event{Machine: name, Step: step})
 		}
 	}
-	var told sync.Map // what is waited for is looked at again and again
+	var warned sync.Map // what is waited for is looked at again and again
 	return rolling.Roll{
-		Admin: admin, Brokers: brokers, Leaving: leavers, Disks: k.disksSince(env, was), GivenUp: env.GiveUp, Stack: accountOf(ctx).stack,
+		Admin: admin, Brokers: brokers, Leaving: leavers, Disks: k.disksSince(env, previous), GivenUp: env.GiveUp, Stack: recorderFrom(ctx).stack,
 		Warn: func(machine string, f health.Findings) {
 			text := machine + ": " + f.Err().Error()
-			if _, again := told.LoadOrStore(text, true); !again {
+			if _, again := warned.LoadOrStore(text, true); !again {
 				warn(ctx, text)
 			}
 		},
 		Formatting: storage.Formatting{Formats: storage.Formats(spec), Random: rand.Reader, Formatted: func(name, dir, cluster string) {
-			tell(name, []machine.Step{{Phase: machine.Switch, Action: machine.Create, Kind: "metadata", Target: dir, Detail: "of cluster " + cluster}})
+			report(name, []machine.Step{{Phase: machine.Switch, Action: machine.Create, Kind: "metadata", Target: dir, Detail: "of cluster " + cluster}})
 		}},
 		Settings: rolling.Settings{
 			Dynamic: kafka.Dynamic(spec), Withdrawn: withdrawn, Renewals: kafka.Renewals(spec),
-			Reconfigured: func(name string, settings map[string]string) { tell(name, settingSteps(settings)) },
-			TakenBack:    func(name string, settings []string) { tell(name, withdrawalSteps(settings)) },
+			Reconfigured: func(name string, settings map[string]string) { report(name, settingSteps(settings)) },
+			TakenBack:    func(name string, settings []string) { report(name, withdrawalSteps(settings)) },
 		},
-		Levels: rolling.Levels{Upgraded: upgraded, Finalise: k.raises(env), Raised: func(levels []kafka.Level) {
-			tell("", levelSteps(levels))
+		Levels: rolling.Levels{Upgraded: upgraded, Finalise: k.raisesLevels(env), Raised: func(levels []kafka.Level) {
+			report("", levelSteps(levels))
 			for _, l := range levels {
 				warn(ctx, "a feature level was raised, which cannot be undone: "+l.String())
 			}
@@ -222,8 +222,8 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, was []*KafkaArgs, leavin
 }
 
 // running returns the gates of the brokers while nothing changes.
-func (k *KafkaArgs) running(ctx context.Context, env *Env, was []*KafkaArgs) (rolling.Roll, error) {
-	roll, _, err := k.roll(ctx, env, was, nil)
+func (k *KafkaArgs) running(ctx context.Context, env *Env, previous []*KafkaArgs) (rolling.Roll, error) {
+	roll, _, err := k.roll(ctx, env, previous, nil)
 	if spec := k.Spec(); err == nil && spec.HasDedicated() {
 		roll = rolling.NewDedicated(spec, roll, nil).Roll
 	}
@@ -231,10 +231,10 @@ func (k *KafkaArgs) running(ctx context.Context, env *Env, was []*KafkaArgs) (ro
 }
 
 // disksSince returns the data directories of the brokers, with those that they had before.
-func (k *KafkaArgs) disksSince(env *Env, was []*KafkaArgs) map[string]storage.Disk {
+func (k *KafkaArgs) disksSince(env *Env, previous []*KafkaArgs) map[string]storage.Disk {
 	here := k.disks(env)
 	disks := maps.Clone(here)
-	for _, before := range slices.Backward(was) { // the latest has the last word
+	for _, before := range slices.Backward(previous) { // the latest has the last word
 		for name, d := range before.disks(env) {
 			if now, stays := here[name]; stays {
 				now.Was = d.Dirs()
@@ -248,7 +248,7 @@ func (k *KafkaArgs) disksSince(env *Env, was []*KafkaArgs) map[string]storage.Di
 }
 
 // foretelling says what the end of a change tells the running brokers.
-func foretelling(r rolling.Roll) func(context.Context, []string) (map[string][]machine.Step, error) {
+func finalStepsPlanner(r rolling.Roll) func(context.Context, []string) (map[string][]machine.Step, error) {
 	return func(ctx context.Context, restarted []string) (map[string][]machine.Step, error) {
 		outdated, err := r.Outdated(ctx, restarted)
 		all := map[string][]machine.Step{}
@@ -258,15 +258,15 @@ func foretelling(r rolling.Roll) func(context.Context, []string) (map[string][]m
 		if err != nil {
 			return all, err
 		}
-		outlived, err := r.Outlived(ctx)
-		for name, settings := range outlived {
+		obsolete, err := r.StaleOverrides(ctx)
+		for name, settings := range obsolete {
 			all[name] = append(all[name], withdrawalSteps(settings)...)
 		}
 		if err != nil {
 			return all, err
 		}
 		if len(restarted) > 0 {
-			if err := r.MayMoveList(ctx); err != nil {
+			if err := r.CheckQuorumConversion(ctx); err != nil {
 				return all, err
 			}
 		}
@@ -279,14 +279,14 @@ func foretelling(r rolling.Roll) func(context.Context, []string) (map[string][]m
 }
 
 // errOtherControllers keeps brokers from looking for the metadata where it is not.
-var errOtherControllers = errors.New("nothing was changed: who keeps the metadata of a cluster that is there does not change between brokers and controllers of their own; " +
+var errControllerModeChanged = errors.New("nothing was changed: who keeps the metadata of a cluster that is there does not change between brokers and controllers of their own; " +
 	"set kafka.controllers back; a cluster with the other is a new one, to which the topics are copied")
 
 // sameControllers refuses to go from controllers that are brokers to others, and back.
-func sameControllers(now kafka.Spec, was []*KafkaArgs) error {
-	for _, before := range was {
+func checkControllerMode(now kafka.Spec, previous []*KafkaArgs) error {
+	for _, before := range previous {
 		if before.Spec().HasDedicated() != now.HasDedicated() {
-			return errOtherControllers
+			return errControllerModeChanged
 		}
 	}
 	return nil
@@ -294,11 +294,11 @@ func sameControllers(now kafka.Spec, was []*KafkaArgs) error {
 
 // controllersOf returns the previous controllers that are no longer declared, by machine. Their
 // ids go to no other machine while they may still run.
-func controllersOf(now *KafkaArgs, was []*KafkaArgs) (map[string]rolling.Leaver, error) {
+func departingControllers(now *KafkaArgs, previous []*KafkaArgs) (map[string]rolling.Leaver, error) {
 	leaving := map[string]rolling.Leaver{}
-	for _, before := range slices.Backward(was) { // the latest has the last word
+	for _, before := range slices.Backward(previous) { // the latest has the last word
 		spec := before.Spec()
-		if err := enoughStay(now, before); err != nil {
+		if err := checkControllerOverlap(now, before); err != nil {
 			return nil, err
 		}
 		for _, c := range before.Controllers {
@@ -320,16 +320,16 @@ func controllersOf(now *KafkaArgs, was []*KafkaArgs) (map[string]rolling.Leaver,
 
 // enoughStay refuses to change so many controllers at once that running brokers would not find
 // the leader any more: until they restart, they look for it where the controllers were.
-func enoughStay(now, before *KafkaArgs) error {
-	stay := 0
+func checkControllerOverlap(now, before *KafkaArgs) error {
+	retained := 0
 	for _, c := range before.Controllers {
 		if slices.ContainsFunc(now.Controllers, func(n KafkaController) bool { return n.Address == c.Address }) {
-			stay++
+			retained++
 		}
 	}
-	if need := min(rolling.KnownControllers, len(before.Controllers), len(now.Controllers)); stay < need {
+	if need := min(rolling.KnownControllers, len(before.Controllers), len(now.Controllers)); retained < need {
 		return fmt.Errorf("nothing was changed: of the %d controllers that there are, %d would stay, and running brokers look for them where they were: leave %d of them in the list, run ops up, and change the others after that",
-			len(before.Controllers), stay, need)
+			len(before.Controllers), retained, need)
 	}
 	return nil
 }
@@ -348,11 +348,11 @@ func (k *KafkaArgs) probe(ctx context.Context, r rolling.Roll) *probe.Probe {
 			bare = append(bare, r.Brokers[name])
 		}
 	}
-	return &probe.Probe{Admin: r.Admin, Off: !or(k.Receipt, true), Spare: spare, Bare: bare, Brokers: r.Brokers, Warn: func(text string) { warn(ctx, text) }}
+	return &probe.Probe{Admin: r.Admin, Off: !valueOr(k.Receipt, true), Spare: spare, Bare: bare, Brokers: r.Brokers, Warn: func(text string) { warn(ctx, text) }}
 }
 
 // applyWatched is like apply, with a receipt if the change disturbs running brokers.
-func (e *Env) applyWatched(ctx context.Context, c component, change fleet.Change, w *probe.Probe) error {
+func (e *Env) applyWithProbe(ctx context.Context, c component, change fleet.Change, w *probe.Probe) error {
 	if w == nil {
 		return e.apply(ctx, c, change)
 	}
@@ -363,12 +363,12 @@ func (e *Env) applyWatched(ctx context.Context, c component, change fleet.Change
 	err := e.apply(ctx, c, change)
 	r, lost := w.End(context.WithoutCancel(ctx))
 	if r != nil {
-		accountOf(ctx).write(runlog.Entry{Receipt: r})
+		recorderFrom(ctx).write(runlog.Entry{Receipt: r})
 		p.GetLogger(ctx).Info("receipt: " + r.String())
 	}
 	if err == nil && lost != nil {
 		err = lost
-		accountOf(ctx).failed(err)
+		recorderFrom(ctx).failed(err)
 	}
 	return err
 }
@@ -385,7 +385,7 @@ func (g guarded) notes(order fleet.Order, v cluster.View) string {
 		machines = append(machines, t.Machine)
 	}
 	if order.Unknown == "" && g.probe != nil && g.probe.Begins(v, machines) {
-		all = append(all, probe.Foretell(len(g.probe.Brokers)))
+		all = append(all, probe.Describe(len(g.probe.Brokers)))
 	}
 	return strings.Join(all, "; ")
 }

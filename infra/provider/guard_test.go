@@ -12,17 +12,17 @@ import (
 )
 
 // A guard that leaves out a question of its component goes on unasked.
-func TestGuardsAskAllThatTheirComponentsCan(t *testing.T) {
+func TestGuard_IncludesAllComponentChecks(t *testing.T) {
 	for _, component := range []interface{ Guard() fleet.Guard }{
 		zookeeper.Ensemble{}, rolling.Roll{}, rolling.Dedicated{}, hdfs.FileSystem{}, spark.Workers{}, spark.Restarts{},
 	} {
 		guard := reflect.ValueOf(component.Guard())
-		for part, asks := range guard.Fields() {
+		for part, check := range guard.Fields() {
 			m := reflect.ValueOf(component).MethodByName(part.Name)
 			if _, dedicated := component.(rolling.Dedicated); dedicated && part.Name == "Admit" {
 				continue // its After gives the vote, before it asks for the broker
 			}
-			if m.IsValid() && m.Type() == part.Type && asks.IsNil() {
+			if m.IsValid() && m.Type() == part.Type && check.IsNil() {
 				t.Errorf("%T has %s, and its guard leaves it out", component, part.Name)
 			}
 		}

@@ -7,7 +7,7 @@ import (
 
 // The file system may still be where it was declared before: by the last change, or by one before that
 // did not finish.
-func TestAFileSystemIsLookedForWhereItWas(t *testing.T) {
+func TestHdfs_TracksFormerDataDirs(t *testing.T) {
 	on := func(dirs ...string) *HdfsArgs {
 		m := HdfsServer{Machine: "m1", Address: "10.0.0.1"}
 		return &HdfsArgs{Cluster: "test", NameNode: m, DataNodes: []HdfsServer{m}, DataDirs: dirs}

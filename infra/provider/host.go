@@ -67,8 +67,8 @@ func (h *HostArgs) targets() (targets, error) {
 	var problems problem.List
 	settings := h.OS.settings()
 	settings.Validate("os", &problems)
-	return h.Connection.only(host.State(host.Spec{
-		Cluster: h.Cluster, Machine: h.Machine, Architecture: value(h.Architecture), Java: or(h.Java, true), OS: settings,
+	return h.Connection.singleTarget(host.State(host.Spec{
+		Cluster: h.Cluster, Machine: h.Machine, Architecture: value(h.Architecture), Java: valueOr(h.Java, true), OS: settings,
 	}), problems.Err())
 }
 
@@ -147,9 +147,9 @@ func value[T any](p *T) T {
 }
 
 // or returns the value that p points to, or a default if p is nil.
-func or[T any](p *T, otherwise T) T {
+func valueOr[T any](p *T, fallback T) T {
 	if p == nil {
-		return otherwise
+		return fallback
 	}
 	return *p
 }

@@ -82,7 +82,7 @@ func (j *JobArgs) spec() job.Spec {
 	return s.WithDefaults()
 }
 
-func (j *JobArgs) targets() (targets, error) { return j.Connection.only(job.State(j.spec())) }
+func (j *JobArgs) targets() (targets, error) { return j.Connection.singleTarget(job.State(j.spec())) }
 
 // JobLogin has the certificate by which a job logs in.
 type JobLogin struct {
@@ -139,7 +139,7 @@ func (l *JobLogin) certify(ctx context.Context, e *Env, was *JobLogin) error {
 		return nil
 	}
 	if len(l.Brokers) > 0 {
-		return l.identify(ctx, e, was)
+		return l.fetchIdentity(ctx, e, was)
 	}
 	now := time.Now()
 	if was != nil && was.Certificate != nil && was.Certificate.pair().Identifies(string(l.Authority.bundle().Issuers()), l.User, now) {
@@ -153,10 +153,10 @@ func (l *JobLogin) certify(ctx context.Context, e *Env, was *JobLogin) error {
 
 // identify reads what the first broker logs in with, as each may have a certificate of its own. While it does not answer, what was
 // known last is kept, or another one's is taken. There is none before the brokers are there.
-func (l *JobLogin) identify(ctx context.Context, e *Env, was *JobLogin) error {
+func (l *JobLogin) fetchIdentity(ctx context.Context, e *Env, was *JobLogin) error {
 	for _, b := range l.Brokers {
 		machine := []remote.Runner{e.Fleet.Pool.On(b.Connection.host(b.Machine))}
-		if id, err := login.NewOperator(keyHolders([]BrokerRef{b}, machine)...).Identity(ctx); err == nil {
+		if id, err := login.NewOperator(credentialSources([]BrokerRef{b}, machine)...).Identity(ctx); err == nil {
 			host, _, _ := net.SplitHostPort(b.Address) // an invalid address matches no certificate
 			text, err := id.PEM(host)
 			l.Identity = &text
@@ -171,12 +171,12 @@ func (l *JobLogin) identify(ctx context.Context, e *Env, was *JobLogin) error {
 }
 
 func (j *JobArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
-	was, _ := before[JobArgs](inputs)
+	was, _ := decodePrevious[JobArgs](inputs)
 	return j.Login.certify(ctx, e, was.Login)
 }
 
 func (j *SparkJobArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
-	was, _ := before[SparkJobArgs](inputs)
+	was, _ := decodePrevious[SparkJobArgs](inputs)
 	return j.Login.certify(ctx, e, was.Login)
 }
 

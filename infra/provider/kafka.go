@@ -32,15 +32,15 @@ func newKafka(env *Env) *Kafka {
 		state: func(a KafkaArgs, seen Seen) KafkaState {
 			return KafkaState{KafkaArgs: a, Seen: seen, Bootstrap: a.Spec().Bootstrap(), Trust: a.trust()}
 		},
-		args:  func(s *KafkaState) *KafkaArgs { return &s.KafkaArgs },
-		guard: guardBrokers,
-		hint:  hintOpen,
-		look:  lookAtBrokers,
+		args:    func(s *KafkaState) *KafkaArgs { return &s.KafkaArgs },
+		guard:   guardBrokers,
+		hint:    unsecuredWarning,
+		inspect: inspectBrokers,
 		done: func(ctx context.Context, env *Env, k *KafkaArgs) {
 			if err := env.syncAuthorityFile(k); err != nil {
 				warn(ctx, err.Error())
 			}
-			keepClasses(ctx, env, k)
+			archiveClasses(ctx, env, k)
 		},
 	}}
 }
@@ -143,7 +143,7 @@ func (k *KafkaArgs) all() servers {
 
 func (k *KafkaArgs) nodeIDs() *nodeIDs { return k.servers().nodeIDs("brokers", &k.Retired) }
 
-func (k *KafkaArgs) software() *software { return k.Release.of(kafka.Component, &k.Digest) }
+func (k *KafkaArgs) software() *software { return k.Release.forComponent(kafka.Component, &k.Digest) }
 
 // Spec returns the specification of the brokers' and controllers' machines.
 func (k *KafkaArgs) Spec() kafka.Spec {
@@ -154,11 +154,11 @@ func (k *KafkaArgs) Spec() kafka.Spec {
 		s.Listeners = []kafka.Listener{{Name: kafka.Plaintext, Protocol: kafka.Plaintext, Port: *k.Port}}
 	}
 	if len(k.Listeners) > 0 {
-		var own []kafka.Listener
+		var custom []kafka.Listener
 		for _, l := range k.Listeners {
-			own = append(own, kafka.Listener(l))
+			custom = append(custom, kafka.Listener(l))
 		}
-		s.Listen(own)
+		s.Listen(custom)
 	}
 	s.TLS = k.tls()
 	s.Security = k.Security.spec()
@@ -187,7 +187,7 @@ func (k *KafkaArgs) targets() (targets, error) {
 }
 
 // hintOpen says what everybody should know who brings up brokers without a lock.
-func hintOpen(k *KafkaArgs) string {
+func unsecuredWarning(k *KafkaArgs) string {
 	if !k.Spec().Open() {
 		return ""
 	}
@@ -205,9 +205,9 @@ func hintOpen(k *KafkaArgs) string {
 
 // versionSince returns the declared version, limited to what brokers of the previous versions
 // understand, and whether some may still run another one.
-func versionSince(now kafka.Spec, was []*KafkaArgs) (version kafka.Version, upgraded bool, err error) {
+func versionSince(now kafka.Spec, previous []*KafkaArgs) (version kafka.Version, upgraded bool, err error) {
 	version, _ = kafka.LookUp(now.Version) // Validate has refused what is not in the table
-	for _, before := range was {
+	for _, before := range previous {
 		old := before.Spec()
 		if err := now.Moved(old); err != nil && len(old.Brokers) > 0 {
 			return version, true, err
@@ -216,22 +216,22 @@ func versionSince(now kafka.Spec, was []*KafkaArgs) (version kafka.Version, upgr
 			continue
 		}
 		if old.Mode != now.Mode || (len(old.ZooKeeper) > 0) != (len(now.ZooKeeper) > 0) {
-			return version, true, fmt.Errorf("%w; write kafka.version: %s, run ops up, and change it then", errTwoWays, old.Version)
+			return version, true, fmt.Errorf("%w; write kafka.version: %s, run ops up, and change it then", errVersionAndMode, old.Version)
 		}
 		if v, _ := kafka.LookUp(old.Version); version.Protocol.IsAtLeast(v.Protocol) {
 			version.Protocol = v.Protocol
 		}
 		upgraded = true
 	}
-	return version, upgraded || len(was) == 0, nil
+	return version, upgraded || len(previous) == 0, nil
 }
 
 // errTwoWays refuses two changes at once that can each be rolled back: together they could not
 // be.
-var errTwoWays = errors.New("nothing was changed: kafka.version changes together with who keeps the metadata")
+var errVersionAndMode = errors.New("nothing was changed: kafka.version changes together with who keeps the metadata")
 
 // keepClasses has the brokers start faster next time. They start without it as well.
-func keepClasses(ctx context.Context, env *Env, k *KafkaArgs) {
+func archiveClasses(ctx context.Context, env *Env, k *KafkaArgs) {
 	spec := k.Spec()
 	var wg sync.WaitGroup
 	for _, b := range k.Brokers {
@@ -300,17 +300,17 @@ func brokerRefs(brokers []KafkaBroker, spec kafka.Spec) []BrokerRef {
 }
 
 // lookAtBrokers notes what running brokers have otherwise than declared.
-func lookAtBrokers(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
-	lookAtSettings(ctx, env, k, seen)
-	lookAtLevels(ctx, env, k)
-	lookAtClients(ctx, env, k) // last: it says that the ports may close
+func inspectBrokers(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
+	inspectDynamicConfigs(ctx, env, k, seen)
+	inspectFeatureLevels(ctx, env, k)
+	inspectAnonymousClients(ctx, env, k) // last: it says that the ports may close
 }
 
 // lookAtLevels notes the feature levels that this run will raise. Nobody declares them, so the
 // engine sees a difference and changes the cluster even if nothing else differs.
-func lookAtLevels(ctx context.Context, env *Env, k *KafkaArgs) {
+func inspectFeatureLevels(ctx context.Context, env *Env, k *KafkaArgs) {
 	k.Levels = nil
-	if !k.raises(env) {
+	if !k.raisesLevels(env) {
 		return
 	}
 	roll, err := k.running(ctx, env, []*KafkaArgs{k})
@@ -318,7 +318,7 @@ func lookAtLevels(ctx context.Context, env *Env, k *KafkaArgs) {
 		warn(ctx, err.Error())
 		return
 	}
-	ctx, cancel := timeout.LimitTo(ctx, topicLook, noBroker)
+	ctx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
 	defer cancel()
 	levels, err := roll.Raises(ctx)
 	if err != nil {
@@ -333,7 +333,7 @@ func lookAtLevels(ctx context.Context, env *Env, k *KafkaArgs) {
 }
 
 // raises says that somebody agreed to raise the feature levels.
-func (k *KafkaArgs) raises(env *Env) bool { return env.Finish || value(k.RaiseLevels) }
+func (k *KafkaArgs) raisesLevels(env *Env) bool { return env.Finish || value(k.RaiseLevels) }
 
 func levelSteps(levels []kafka.Level) []machine.Step {
 	var all []machine.Step
@@ -349,7 +349,7 @@ func levelSteps(levels []kafka.Level) []machine.Step {
 // lookAtSettings notes the settings that running brokers have otherwise than in their
 // server.properties. It asks the brokers whose machine has answered: a stopped broker is
 // reported as a service.
-func lookAtSettings(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
+func inspectDynamicConfigs(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
 	roll, err := k.running(ctx, env, nil)
 	if err != nil {
 		warn(ctx, err.Error())
@@ -359,15 +359,15 @@ func lookAtSettings(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
 	if len(roll.Dynamic) == 0 || len(roll.Brokers) == 0 {
 		return
 	}
-	ctx, cancel := timeout.LimitTo(ctx, topicLook, noBroker)
+	ctx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
 	defer cancel()
 	found, err := roll.Drift(ctx, k.Spec())
-	var silent *cluster.SilentError
-	if err != nil && !errors.As(err, &silent) {
+	var unresponsive *cluster.UnreachableError
+	if err != nil && !errors.As(err, &unresponsive) {
 		warn(ctx, err.Error())
 	}
 	for name, differences := range found {
-		seen.note(name, differences)
+		seen.addDrift(name, differences)
 		m := k.Machines[name]
 		m.Settings = map[string]string{}
 		for _, d := range differences {
@@ -378,11 +378,11 @@ func lookAtSettings(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
 }
 
 // mostClients are named, of those that a closed cluster would refuse.
-const mostClients = 5
+const maxListedClients = 5
 
 // lookAtClients warns of who still uses the open ports of a cluster that is to close. Once nobody does,
 // the next change closes them.
-func lookAtClients(ctx context.Context, env *Env, k *KafkaArgs) {
+func inspectAnonymousClients(ctx context.Context, env *Env, k *KafkaArgs) {
 	if k.Security == nil || !value(k.Security.Open) {
 		return
 	}
@@ -391,25 +391,25 @@ func lookAtClients(ctx context.Context, env *Env, k *KafkaArgs) {
 		warn(ctx, err.Error())
 		return
 	}
-	ctx, cancel := timeout.LimitTo(ctx, topicLook, "no machine answered within")
+	ctx, cancel := timeout.LimitTo(ctx, describeTimeout, "no machine answered within")
 	defer cancel()
-	left, err := encryption.Encryption{Spec: k.Spec(), Roll: roll}.Left(ctx)
+	remaining, err := encryption.Encryption{Spec: k.Spec(), Roll: roll}.UnauthenticatedClients(ctx)
 	if err != nil {
 		warn(ctx, err.Error())
 		return
 	}
-	if len(left) == 0 || env.CloseAnyway {
+	if len(remaining) == 0 || env.CloseAnyway {
 		no := false
 		k.Security.Open = &no
 		return
 	}
-	warn(ctx, "the cluster still serves everybody, as clients without a key may be connected: "+phrase.Few(left, mostClients)+
+	warn(ctx, "the cluster still serves everybody, as clients without a key may be connected: "+phrase.Few(remaining, maxListedClients)+
 		"; move them to the ports of a closed cluster, and run ops up again, or close it all the same with --yes-close")
 }
 
 func (k *KafkaArgs) between() []targets {
 	var all []targets
-	for _, states := range kafka.Between(k.Spec()) {
+	for _, states := range kafka.IntermediateStates(k.Spec()) {
 		ts, _ := targetsOf(k.servers(), states, nil)
 		all = append(all, ts)
 	}

@@ -9,38 +9,38 @@ import (
 )
 
 // made returns a container machine as a program declares it.
-func made() object {
+func machineInputs() object {
 	return object{
 		"stack": text("s"), "machine": text("m1"), "subnet": text("10.0.0.0/24"), "address": text("10.0.0.1"), "keysDir": text("/keys"),
 	}
 }
 
-func TestWhatCannotBeChangedIsRefusedByCheck(t *testing.T) {
-	made := made()
-	host := declared(t, "Host")
-	host["connection"] = contained(host["connection"])
+func TestCheck_RejectsImmutableChanges(t *testing.T) {
+	container := machineInputs()
+	host := validInputs(t, "Host")
+	host["connection"] = asContainer(host["connection"])
 	for _, c := range []struct {
 		name, kind string
 		was        object
 		change     object
 		refused    string
 	}{
-		{"a container's subnet", "Machine", made, object{"subnet": text("10.0.0.0/16")}, "subnet: is fixed once container m1 is made"},
-		{"a container's name", "Machine", made, object{"machine": text("m2")}, "machine: is fixed once container m1 is made"},
-		{"a container's address", "Machine", made, object{"address": text("10.0.0.2")}, "address: is fixed"},
-		{"a container's stack", "Machine", made, object{"stack": text("t")}, "stack: is fixed"},
-		{"a container's memory", "Machine", made, object{"memory": property.New(512.0)}, "memory: is fixed"},
-		{"where a container's keys are", "Machine", made, object{"keysDir": text("/other")}, ""},
-		{"a container that is no longer called one", "Host", host, object{"connection": way("10.0.0.1")}, "connection.container: was true for m1"},
-		{"a port, along with its file's directory", "ZooKeeper", declared(t, "ZooKeeper"), object{
+		{"a container's subnet", "Machine", container, object{"subnet": text("10.0.0.0/16")}, "subnet: is fixed once container m1 is made"},
+		{"a container's name", "Machine", container, object{"machine": text("m2")}, "machine: is fixed once container m1 is made"},
+		{"a container's address", "Machine", container, object{"address": text("10.0.0.2")}, "address: is fixed"},
+		{"a container's stack", "Machine", container, object{"stack": text("t")}, "stack: is fixed"},
+		{"a container's memory", "Machine", container, object{"memory": property.New(512.0)}, "memory: is fixed"},
+		{"where a container's keys are", "Machine", container, object{"keysDir": text("/other")}, ""},
+		{"a container that is no longer called one", "Host", host, object{"connection": connectionAt("10.0.0.1")}, "connection.container: was true for m1"},
+		{"a port, along with its file's directory", "ZooKeeper", validInputs(t, "ZooKeeper"), object{
 			"clientPort": property.New(2182.0), "configDir": text("/srv/zookeeper/conf"),
 		}, "configDir: is changed together with zookeeper.clientPort"},
-		{"a file's directory alone", "ZooKeeper", declared(t, "ZooKeeper"), object{"configDir": text("/srv/zookeeper/conf")}, ""},
-		{"a path in ZooKeeper, along with its file's directory", "Kafka", declared(t, "Kafka"), object{
+		{"a file's directory alone", "ZooKeeper", validInputs(t, "ZooKeeper"), object{"configDir": text("/srv/zookeeper/conf")}, ""},
+		{"a path in ZooKeeper, along with its file's directory", "Kafka", validInputs(t, "Kafka"), object{
 			"chroot": text("/kafka"), "configDir": text("/srv/kafka/conf"),
 		}, "configDir: is changed together with kafka.chroot"},
 	} {
-		before := sound(t, c.kind, c.was, property.Map{})
+		before := mustCheck(t, c.kind, c.was, property.Map{})
 		now := maps.Clone(c.was)
 		maps.Copy(now, c.change)
 		var got []string
@@ -54,6 +54,6 @@ func TestWhatCannotBeChangedIsRefusedByCheck(t *testing.T) {
 }
 
 // contained returns a connection to a machine that weir makes.
-func contained(connection property.Value) property.Value {
+func asContainer(connection property.Value) property.Value {
 	return property.New(connection.AsMap().Set("container", property.New(true)))
 }

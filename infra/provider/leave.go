@@ -33,7 +33,7 @@ type nodeIDs struct {
 	retired *[]Retired
 }
 
-func (r *nodeIDs) gaveUp() []nodeid.Node {
+func (r *nodeIDs) retiredNodes() []nodeid.Node {
 	var all []nodeid.Node
 	for _, s := range *r.retired {
 		all = append(all, nodeid.Node{ID: s.ID, Machine: s.Machine})
@@ -42,8 +42,8 @@ func (r *nodeIDs) gaveUp() []nodeid.Node {
 }
 
 // since returns the changes of ids compared with the previous ids.
-func (r *nodeIDs) since(was *nodeIDs) nodeid.Change {
-	return nodeid.Change{At: r.at, Was: was.nodes, Retired: was.gaveUp(), Now: r.nodes}
+func (r *nodeIDs) since(previous *nodeIDs) nodeid.Change {
+	return nodeid.Change{At: r.at, Was: previous.nodes, Retired: previous.retiredNodes(), Now: r.nodes}
 }
 
 // retire refuses ids that would go to another machine by accident, and notes
@@ -52,11 +52,11 @@ func retire[A any, C interface {
 	*A
 	component
 }](now *nodeIDs, inputs property.Map) problem.List {
-	was, known := before[A](inputs)
+	previous, known := decodePrevious[A](inputs)
 	if now == nil || !known {
 		return nil
 	}
-	change := now.since(C(&was).nodeIDs())
+	change := now.since(C(&previous).nodeIDs())
 	now.retire(change)
 	return change.Check()
 }
@@ -75,22 +75,22 @@ func (r *nodeIDs) retire(change nodeid.Change) {
 func leaving[A any, C interface {
 	*A
 	component
-}](e *Env, now *A, was ...*A) (map[string]fleet.Leaver, error) {
+}](e *Env, now *A, previous ...*A) (map[string]fleet.Leaver, error) {
 	all := map[string]fleet.Leaver{}
-	if len(was) == 0 {
+	if len(previous) == 0 {
 		return all, nil
 	}
-	here, err := C(now).targets()
+	current, err := C(now).targets()
 	if err != nil {
 		return nil, err
 	}
-	before := components[A, C](was)
-	there, err := mayBeOn(before)
+	before := components[A, C](previous)
+	former, err := allTargets(before)
 	if err != nil {
 		return nil, err
 	}
-	for name, t := range there {
-		if _, stays := here[name]; !stays && !reached(here, t.Host) {
+	for name, t := range former {
+		if _, stays := current[name]; !stays && !containsHost(current, t.Host) {
 			all[name] = fleet.Leaver{Target: t, Replaced: replaced(C(now), before, name), DeleteData: e.dataGoes(before...)}
 		}
 	}
@@ -99,13 +99,13 @@ func leaving[A any, C interface {
 
 // replaced says that another machine takes the place of one that leaves. Where
 // machines have no ids, the component itself moves.
-func replaced(now component, was []component, name string) bool {
+func replaced(now component, previous []component, name string) bool {
 	r := now.nodeIDs()
-	return r == nil || slices.ContainsFunc(was, func(w component) bool { return r.since(w.nodeIDs()).Kept(name) })
+	return r == nil || slices.ContainsFunc(previous, func(w component) bool { return r.since(w.nodeIDs()).Kept(name) })
 }
 
 // reached says that one of the machines is that host.
-func reached(ts targets, h remote.Host) bool {
+func containsHost(ts targets, h remote.Host) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(ts)), func(t fleet.Target) bool { return sameHost(t.Host, h) })
 }
 

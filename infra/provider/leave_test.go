@@ -8,30 +8,30 @@ import (
 )
 
 // heir returns a server that takes the place of another machine.
-func heir(machine string, id float64, address, replaces string) property.Value {
+func replacement(machine string, id float64, address, replaces string) property.Value {
 	return property.New(server(machine, id, address).AsMap().Set("replaces", text(replaces)))
 }
 
-func TestAnIdIsRememberedWhenItsMachineLeaves(t *testing.T) {
+func TestCheck_RetiresIDOfRemovedMachine(t *testing.T) {
 	for kind, key := range map[string]string{"Kafka": "brokers", "ZooKeeper": "members"} {
 		t.Run(kind, func(t *testing.T) {
 			with := func(servers ...property.Value) object {
-				in := declared(t, kind)
+				in := validInputs(t, kind)
 				in[key] = list(servers...)
 				return in
 			}
 			m1, m2, m3 := server("m1", 1, "10.0.0.1"), server("m2", 2, "10.0.0.2"), server("m3", 3, "10.0.0.3")
-			first := sound(t, kind, with(m1, m2, m3), property.Map{})
+			first := mustCheck(t, kind, with(m1, m2, m3), property.Map{})
 			if got := first.Get(retiredKey); !got.IsNull() {
 				t.Errorf("at first: got retired ids %v, want none", got)
 			}
-			second := sound(t, kind, with(m1, m2), first)
+			second := mustCheck(t, kind, with(m1, m2), first)
 			retired := second.Get(retiredKey)
 			if !retired.IsArray() || retired.AsArray().Len() != 1 || at(retired.AsArray().Get(0), "machine").AsString() != "m3" {
 				t.Fatalf("once m3 has left: got retired ids %v, want that of m3", retired)
 			}
 			// Long after, it is still known.
-			third := sound(t, kind, with(m1, m2), second)
+			third := mustCheck(t, kind, with(m1, m2), second)
 			if again := third.Get(retiredKey); !again.Equals(retired) {
 				t.Errorf("a change later: got %v, want %v", again, retired)
 			}
@@ -39,8 +39,8 @@ func TestAnIdIsRememberedWhenItsMachineLeaves(t *testing.T) {
 			if len(res.Failures) != 1 || !strings.Contains(res.Failures[0].Reason, "was that of m3") {
 				t.Errorf("another machine with that id: got %+v, want it refused", res.Failures)
 			}
-			sound(t, kind, with(m1, m2, heir("m4", 3, "10.0.0.4", "m3")), third)
-			back := sound(t, kind, with(m1, m2, m3), third)
+			mustCheck(t, kind, with(m1, m2, replacement("m4", 3, "10.0.0.4", "m3")), third)
+			back := mustCheck(t, kind, with(m1, m2, m3), third)
 			if got := back.Get(retiredKey); !got.IsNull() {
 				t.Errorf("once m3 is back: got %v, want none retired", got)
 			}
@@ -48,7 +48,7 @@ func TestAnIdIsRememberedWhenItsMachineLeaves(t *testing.T) {
 	}
 }
 
-func TestMachinesThatLeaveAreThoseOfBefore(t *testing.T) {
+func TestLeaving_ReturnsRemovedMachines(t *testing.T) {
 	conn := func(address string) Connection { return Connection{Address: address} }
 	was := &KafkaArgs{Cluster: "test", ZooKeeper: []string{"10.0.0.1:2181"}, Brokers: []KafkaBroker{
 		{Server: Server{Machine: "m1", ID: 0, Address: "10.0.0.1", Connection: conn("10.0.0.1")}},

@@ -10,35 +10,35 @@ import (
 )
 
 // inVersion returns the declaration of brokers of a version, with an ensemble if one is named.
-func inVersion(version, mode string, ensemble ...string) *KafkaArgs {
+func kafkaArgs(version, mode string, ensemble ...string) *KafkaArgs {
 	return &KafkaArgs{Cluster: "c", Mode: &mode, ZooKeeper: ensemble, JavaService: JavaService{Release: &Release{Version: &version}}}
 }
 
-func TestBrokersOfBothVersionsUnderstandWhatIsAsked(t *testing.T) {
+func TestVersionSince_UsesOldestProtocol(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		now      *KafkaArgs
 		was      []*KafkaArgs
-		speaks   sarama.KafkaVersion
+		protocol sarama.KafkaVersion
 		upgraded bool
 		err      error
 	}{
-		{"an upgrade", inVersion("4.4.0", "kraft"), []*KafkaArgs{inVersion("3.9.2", "kraft")}, sarama.V3_9_2_0, true, nil},
-		{"on the way back", inVersion("3.9.2", "kraft"), []*KafkaArgs{inVersion("4.4.0", "kraft")}, sarama.V3_9_2_0, true, nil},
-		{"one that was interrupted", inVersion("4.4.0", "kraft"), []*KafkaArgs{inVersion("4.4.0", "kraft"), inVersion("3.9.2", "kraft")}, sarama.V3_9_2_0, true, nil},
-		{"the same version", inVersion("4.4.0", "kraft"), []*KafkaArgs{inVersion("4.4.0", "kraft")}, sarama.V4_3_1_0, false, nil},
-		{"nobody knows what runs", inVersion("4.4.0", "kraft"), nil, sarama.V4_3_1_0, true, nil},
-		{"the metadata moves too", inVersion("4.4.0", "kraft"), []*KafkaArgs{inVersion("3.9.2", "zookeeper", "a:2181")}, sarama.V4_3_1_0, true, errTwoWays},
-		{"the ensemble goes too", inVersion("4.4.0", "kraft"), []*KafkaArgs{inVersion("3.9.2", "kraft", "a:2181")}, sarama.V4_3_1_0, true, errTwoWays},
+		{"an upgrade", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "kraft")}, sarama.V3_9_2_0, true, nil},
+		{"on the way back", kafkaArgs("3.9.2", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft")}, sarama.V3_9_2_0, true, nil},
+		{"one that was interrupted", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft"), kafkaArgs("3.9.2", "kraft")}, sarama.V3_9_2_0, true, nil},
+		{"the same version", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("4.4.0", "kraft")}, sarama.V4_3_1_0, false, nil},
+		{"nobody knows what runs", kafkaArgs("4.4.0", "kraft"), nil, sarama.V4_3_1_0, true, nil},
+		{"the metadata moves too", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "zookeeper", "a:2181")}, sarama.V4_3_1_0, true, errVersionAndMode},
+		{"the ensemble goes too", kafkaArgs("4.4.0", "kraft"), []*KafkaArgs{kafkaArgs("3.9.2", "kraft", "a:2181")}, sarama.V4_3_1_0, true, errVersionAndMode},
 	} {
 		version, upgraded, err := versionSince(c.now.Spec(), c.was)
-		if version.Protocol != c.speaks || upgraded != c.upgraded || !errors.Is(err, c.err) {
-			t.Errorf("%s: got protocol %s, upgraded %t, error %v; want %s, %t, %v", c.name, version.Protocol, upgraded, err, c.speaks, c.upgraded, c.err)
+		if version.Protocol != c.protocol || upgraded != c.upgraded || !errors.Is(err, c.err) {
+			t.Errorf("%s: got protocol %s, upgraded %t, error %v; want %s, %t, %v", c.name, version.Protocol, upgraded, err, c.protocol, c.upgraded, c.err)
 		}
 	}
 }
 
-func TestRaisingALevelIsShownAsFinal(t *testing.T) {
+func TestLevelSteps_MarkedIrreversible(t *testing.T) {
 	steps := levelSteps([]kafka.Level{{Feature: "metadata.version", Is: 21, Can: 33}})
 	if len(steps) != 1 || steps[0].String() != "change feature level metadata.version (from 21 to 33, for good)" {
 		t.Errorf("got %v", steps)

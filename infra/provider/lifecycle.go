@@ -31,11 +31,11 @@ type lifecycle[A any, C interface {
 	args  func(*S) *A
 	// guard returns the conditions of a change; nil if machines do not need each other. It is
 	// given the previous arguments, the latest first, and those of their machines that leave.
-	guard func(ctx context.Context, env *Env, now *A, was []*A, leaving map[string]fleet.Leaver) (guarded, error)
+	guard func(ctx context.Context, env *Env, now *A, previous []*A, leaving map[string]fleet.Leaver) (guarded, error)
 	// hint returns a warning for each change, or ""; it may be nil.
 	hint func(*A) string
 	// look looks at the cluster itself after the machines; it may be nil.
-	look func(ctx context.Context, env *Env, a *A, seen *Seen)
+	inspect func(ctx context.Context, env *Env, a *A, seen *Seen)
 	// done does what is left after a successful change; it may be nil.
 	done func(ctx context.Context, env *Env, a *A)
 }
@@ -58,11 +58,11 @@ func (l lifecycle[A, C, S]) Check(ctx context.Context, req infer.CheckRequest) (
 func (l lifecycle[A, C, S]) Create(ctx context.Context, req infer.CreateRequest[A]) (infer.CreateResponse[S], error) {
 	res := infer.CreateResponse[S]{ID: req.Name, Output: l.state(req.Inputs, Seen{})}
 	if req.DryRun {
-		return res, l.preview(ctx, &req.Inputs, nil, expected{})
+		return res, l.preview(ctx, &req.Inputs, nil, previewContext{})
 	}
 	begun, _, err := l.apply(ctx, &req.Inputs, nil, nil)
 	if begun && err != nil {
-		res.Output, err = l.halfway(req.Inputs, nil, err)
+		res.Output, err = l.partialFailure(req.Inputs, nil, err)
 	}
 	return res, err
 }
@@ -71,27 +71,27 @@ func (l lifecycle[A, C, S]) Create(ctx context.Context, req infer.CreateRequest[
 // do to all of them, even where one cannot be reached. Once a machine was changed,
 // a failure keeps both what was declared now and what was before.
 func (l lifecycle[A, C, S]) Update(ctx context.Context, req infer.UpdateRequest[A, S]) (infer.UpdateResponse[S], error) {
-	was, err := l.known(&req.State)
+	previous, err := l.appliedArgs(&req.State)
 	if err == nil && !req.DryRun {
-		err = remember[A, C](&req.Inputs, was[0])
+		err = retireSinceApply[A, C](&req.Inputs, previous[0])
 	}
 	res := infer.UpdateResponse[S]{Output: l.state(req.Inputs, Seen{})}
 	if err != nil {
 		return res, err
 	}
 	if req.DryRun {
-		return res, l.preview(ctx, &req.Inputs, was, expected{anyMayBeMissing: true, known: *C(was[0]).shown(), lost: req.State.seen().Lost})
+		return res, l.preview(ctx, &req.Inputs, previous, previewContext{anyMayBeMissing: true, known: *C(previous[0]).shown(), lost: req.State.seen().Lost})
 	}
-	begun, not, err := l.apply(ctx, &req.Inputs, was, req.State.seen().Lost)
+	begun, omitted, err := l.apply(ctx, &req.Inputs, previous, req.State.seen().Lost)
 	switch {
 	case begun && err != nil:
-		res.Output, err = l.halfway(req.Inputs, was, err)
+		res.Output, err = l.partialFailure(req.Inputs, previous, err)
 	case err == nil:
-		res.Output, err = l.waiting(req.Inputs, was, req.State.seen(), not.later)
+		res.Output, err = l.deferredState(req.Inputs, previous, req.State.seen(), omitted.deferred)
 	}
 	seen := res.Output.seen()
-	if len(not.lost) > 0 { // an empty list would be a difference
-		seen.Lost = not.lost
+	if len(omitted.lost) > 0 { // an empty list would be a difference
+		seen.Lost = omitted.lost
 	}
 	res.Output = l.state(req.Inputs, seen)
 	return res, err
@@ -99,43 +99,43 @@ func (l lifecycle[A, C, S]) Update(ctx context.Context, req infer.UpdateRequest[
 
 // undone lists the machines that a change left out: those whose part waits, with the reason, and those that left while
 // they could not be reached.
-type undone struct {
-	later map[string]string
-	lost  []LostMachine
+type skipped struct {
+	deferred map[string]string
+	lost     []LostMachine
 }
 
-func (l lifecycle[A, C, S]) preview(ctx context.Context, a *A, was []*A, x expected) error {
-	if undecided(C(a)) {
-		accountOf(ctx).plan(runlog.Plan{Unknown: "what its machines should be is known only once other resources are there"})
+func (l lifecycle[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x previewContext) error {
+	if hasUnknowns(C(a)) {
+		recorderFrom(ctx).plan(runlog.Plan{Unknown: "what its machines should be is known only once other resources are there"})
 		return nil
 	}
 	var err error
-	if x.leaving, err = leaving[A, C](l.env, a, was...); err != nil {
+	if x.leaving, err = leaving[A, C](l.env, a, previous...); err != nil {
 		return err
 	}
-	x.had = had[A, C](a, was)
+	x.had = installedOn[A, C](a, previous)
 	if l.guard != nil {
-		x.guard = func(ctx context.Context) (guarded, error) { return l.guard(ctx, l.env, a, was, x.leaving) }
+		x.guard = func(ctx context.Context) (guarded, error) { return l.guard(ctx, l.env, a, previous, x.leaving) }
 	}
 	return l.env.preview(ctx, C(a), x)
 }
 
 // apply says whether it had begun to change machines when it ended. lost are the machines that left before, and
 // could not be reached then.
-func (l lifecycle[A, C, S]) apply(ctx context.Context, a *A, was []*A, lost []LostMachine) (begun bool, not undone, err error) {
-	not = undone{map[string]string{}, lost}
-	leaving, err := leaving[A, C](l.env, a, was...)
+func (l lifecycle[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost []LostMachine) (begun bool, omitted skipped, err error) {
+	omitted = skipped{map[string]string{}, lost}
+	leaving, err := leaving[A, C](l.env, a, previous...)
 	if err != nil {
-		return false, not, err
+		return false, omitted, err
 	}
-	if not.lost, err = l.env.removeLost(ctx, C(a), lost); err != nil {
-		return false, not, err
+	if omitted.lost, err = l.env.removeLost(ctx, C(a), lost); err != nil {
+		return false, omitted, err
 	}
 	change := fleet.Change{
 		Leaving: leaving, Begun: func() { begun = true },
-		Had: had[A, C](a, was), Later: func(machine string, why error) { not.later[machine] = why.Error() },
+		Had: installedOn[A, C](a, previous), Later: func(machine string, reason error) { omitted.deferred[machine] = reason.Error() },
 		Left: func(e *fleet.LeftError) {
-			not.lost = append(without(not.lost, e.Machine), lostMachine(e, leaving[e.Machine].Target))
+			omitted.lost = append(without(omitted.lost, e.Machine), lostMachine(e, leaving[e.Machine].Target))
 		},
 	}
 	if l.hint != nil && l.hint(a) != "" {
@@ -143,22 +143,22 @@ func (l lifecycle[A, C, S]) apply(ctx context.Context, a *A, was []*A, lost []Lo
 	}
 	var g guarded
 	if l.guard != nil {
-		if g, err = l.guard(ctx, l.env, a, was, leaving); err != nil {
-			return false, not, err
+		if g, err = l.guard(ctx, l.env, a, previous, leaving); err != nil {
+			return false, omitted, err
 		}
 	}
 	change.Guard = g.Guard
-	err = l.env.applyWatched(ctx, C(a), change, g.probe)
-	if err == nil && l.done != nil && len(not.later) == 0 {
+	err = l.env.applyWithProbe(ctx, C(a), change, g.probe)
+	if err == nil && l.done != nil && len(omitted.deferred) == 0 {
 		l.done(ctx, l.env, a)
 	}
-	return begun, not, err
+	return begun, omitted, err
 }
 
 // Read looks at the machines. Where the last change failed half way, or a machine that answers lacks its
 // part, that is said each time: the engine then has the next up go on with it, whatever differs.
 func (l lifecycle[A, C, S]) Read(ctx context.Context, req infer.ReadRequest[A, S]) (infer.ReadResponse[A, S], error) {
-	known, err := l.known(&req.State)
+	known, err := l.appliedArgs(&req.State)
 	if err != nil {
 		return infer.ReadResponse[A, S]{}, err
 	}
@@ -170,20 +170,20 @@ func (l lifecycle[A, C, S]) Read(ctx context.Context, req infer.ReadRequest[A, S
 	}
 	last := req.State.seen()
 	back := make(chan []LostMachine, 1)
-	go func() { back <- l.env.answering(ctx, last.Lost) }()
+	go func() { back <- l.env.reachableAgain(ctx, last.Lost) }()
 	seen, err := l.env.read(ctx, C(&a), components[A, C](known[1:])...)
-	if err == nil && l.look != nil && len(known) == 1 { // else what was told last is nobody's drift
-		l.look(ctx, l.env, &a, &seen)
+	if err == nil && l.inspect != nil && len(known) == 1 { // else what was told last is nobody's drift
+		l.inspect(ctx, l.env, &a, &seen)
 	}
 	seen.Unfinished, seen.Before, seen.Waiting, seen.Lost = last.Unfinished, last.Before, last.Waiting, last.Lost
-	switch now, back := lacking(last, *C(&a).shown()), <-back; {
+	switch now, back := reachableDeferred(last, *C(&a).shown()), <-back; {
 	case err != nil:
 	case len(back) > 0:
-		err = unfinished(fmt.Sprintf("machine %s left while it could not be reached, and answers again: its part of the cluster is still there", back[0].Machine))
+		err = unfinishedError(fmt.Sprintf("machine %s left while it could not be reached, and answers again: its part of the cluster is still there", back[0].Machine))
 	case last.Unfinished != nil:
-		err = unfinished(*last.Unfinished)
+		err = unfinishedError(*last.Unfinished)
 	case len(now) > 0:
-		err = unfinished("a part of an earlier change is left for " + strings.Join(now, ", "))
+		err = unfinishedError("a part of an earlier change is left for " + strings.Join(now, ", "))
 	}
 	return infer.ReadResponse[A, S]{ID: req.ID, Inputs: a, State: l.state(a, seen)}, err
 }
@@ -191,17 +191,17 @@ func (l lifecycle[A, C, S]) Read(ctx context.Context, req infer.ReadRequest[A, S
 // Delete stops what runs and removes its files; data stays unless the arguments
 // said deleteData.
 func (l lifecycle[A, C, S]) Delete(ctx context.Context, req infer.DeleteRequest[S]) (infer.DeleteResponse, error) {
-	known, err := l.known(&req.State)
+	known, err := l.appliedArgs(&req.State)
 	if err != nil {
 		return infer.DeleteResponse{}, err
 	}
-	away, err := l.env.removeLost(ctx, C(known[0]), req.State.seen().Lost)
+	unreachable, err := l.env.removeLost(ctx, C(known[0]), req.State.seen().Lost)
 	if err != nil {
 		return infer.DeleteResponse{}, err
 	}
-	for _, m := range away {
+	for _, m := range unreachable {
 		if len(m.Services) > 0 {
-			warn(ctx, fmt.Sprintf("machine %s left while it could not be reached, and still is away: weir forgets it now%s", m.Machine, m.byHand()))
+			warn(ctx, fmt.Sprintf("machine %s left while it could not be reached, and still is away: weir forgets it now%s", m.Machine, m.manualStopHint()))
 		}
 	}
 	return infer.DeleteResponse{}, l.env.remove(ctx, components[A, C](known)...)
@@ -210,35 +210,37 @@ func (l lifecycle[A, C, S]) Delete(ctx context.Context, req infer.DeleteRequest[
 // halfway returns the state to store after a change that failed half-way, with the error that
 // has the engine store it. The state holds the arguments declared now and the previous ones.
 // The engine keeps the previous inputs (OnResourceStepPost in pulumi/pkg/v3/engine/update.go).
-func (l lifecycle[A, C, S]) halfway(now A, was []*A, cause error) (S, error) {
-	why := whyUnfinished(cause)
-	seen := Seen{Unfinished: &why}
-	all, err := declarations[A, C](append([]*A{&now}, was...))
+func (l lifecycle[A, C, S]) partialFailure(now A, previous []*A, cause error) (S, error) {
+	reason := unfinishedReason(cause)
+	seen := Seen{Unfinished: &reason}
+	all, err := encodeArgs[A, C](append([]*A{&now}, previous...))
 	if err != nil {
 		return l.state(now, seen), errors.Join(cause, err)
 	}
 	seen.Before = all[1:]
-	return l.state(now, seen), unfinished(why)
+	return l.state(now, seen), unfinishedError(reason)
 }
 
 // whyUnfinished returns the reason that each look shows. If somebody stopped the run, that is
 // the reason, not what a gate was doing at the time.
-func whyUnfinished(cause error) string {
+func unfinishedReason(cause error) string {
 	if !errors.Is(cause, context.Canceled) {
 		return cause.Error()
 	}
-	why := "it was interrupted"
+	reason := "it was interrupted"
 	if stopped, ok := errors.AsType[*rollout.Error](cause); ok && len(stopped.Pending) > 0 {
-		why += " with " + strings.Join(stopped.Pending, ", ") + " still to change"
+		reason += " with " + strings.Join(stopped.Pending, ", ") + " still to change"
 	}
-	return why
+	return reason
 }
 
-func unfinished(why string) error { return infer.ResourceInitFailedError{Reasons: []string{why}} }
+func unfinishedError(reason string) error {
+	return infer.ResourceInitFailedError{Reasons: []string{reason}}
+}
 
 // known returns the arguments that a component's machines may have been set up by: those
 // applied last, and the previous ones if that change did not finish.
-func (l lifecycle[A, C, S]) known(s *S) ([]*A, error) {
+func (l lifecycle[A, C, S]) appliedArgs(s *S) ([]*A, error) {
 	all := []*A{l.args(s)}
 	for _, before := range (*s).seen().Before {
 		var a A
@@ -252,7 +254,7 @@ func (l lifecycle[A, C, S]) known(s *S) ([]*A, error) {
 
 // declarations returns the arguments as they are stored, each once, without the computed input
 // "machines".
-func declarations[A any, C interface {
+func encodeArgs[A any, C interface {
 	*A
 	component
 }](args []*A) ([]map[string]any, error) {
@@ -272,15 +274,15 @@ func declarations[A any, C interface {
 
 // remember notes the ids that are given up since the last apply. Check does so too, but knows
 // only the inputs: without a refresh, those are from before a failed change.
-func remember[A any, C interface {
+func retireSinceApply[A any, C interface {
 	*A
 	component
-}](now, was *A) error {
+}](now, previous *A) error {
 	r := C(now).nodeIDs()
 	if r == nil {
 		return nil
 	}
-	change := r.since(C(was).nodeIDs())
+	change := r.since(C(previous).nodeIDs())
 	r.retire(change)
 	return change.Check().Err()
 }
@@ -298,7 +300,7 @@ func components[A any, C interface {
 
 // mayBeOn returns the machines that a component may be on, the latest arguments first. A
 // machine that was renamed since has its new name.
-func mayBeOn(all []component) (targets, error) {
+func allTargets(all []component) (targets, error) {
 	found := targets{}
 	for _, c := range all {
 		ts, err := c.targets()
@@ -306,7 +308,7 @@ func mayBeOn(all []component) (targets, error) {
 			return nil, err
 		}
 		for name, t := range ts {
-			if _, known := found[name]; !known && !reached(found, t.Host) {
+			if _, known := found[name]; !known && !containsHost(found, t.Host) {
 				found[name] = t
 			}
 		}
@@ -315,35 +317,35 @@ func mayBeOn(all []component) (targets, error) {
 }
 
 // had returns the machines that the component is on, by the address that they had: another one may be wrong.
-func had[A any, C interface {
+func installedOn[A any, C interface {
 	*A
 	component
-}](now *A, was []*A) map[string]bool {
+}](now *A, previous []*A) map[string]bool {
 	all := map[string]bool{}
-	here, _ := C(now).targets()
-	there, _ := mayBeOn(components[A, C](was)) // [leaving] has checked both
-	for name, t := range there {
-		all[name] = sameHost(here[name].Host, t.Host)
+	current, _ := C(now).targets()
+	former, _ := allTargets(components[A, C](previous)) // [leaving] has checked both
+	for name, t := range former {
+		all[name] = sameHost(current[name].Host, t.Host)
 	}
 	return all
 }
 
 // waiting returns the state to store after a change that passed over some machines. It also holds what was
 // declared before, by which these may still be. last is what was known before the change.
-func (l lifecycle[A, C, S]) waiting(now A, was []*A, last Seen, later map[string]string) (S, error) {
+func (l lifecycle[A, C, S]) deferredState(now A, previous []*A, last Seen, later map[string]string) (S, error) {
 	waited := func(name string) bool { _, waits := last.Waiting[name]; return waits }
-	if len(was) == 1 { // else a machine may be as any of them
+	if len(previous) == 1 { // else a machine may be as any of them
 		maps.DeleteFunc(later, func(name, _ string) bool {
-			return !waited(name) && (*C(was[0]).shown())[name].same((*C(&now).shown())[name])
+			return !waited(name) && (*C(previous[0]).shown())[name].equal((*C(&now).shown())[name])
 		})
 	}
 	if len(later) == 0 {
 		return l.state(now, Seen{}), nil
 	}
 	if last.Unfinished == nil && !slices.ContainsFunc(slices.Collect(maps.Keys(later)), func(name string) bool { return !waited(name) }) {
-		was = was[1:] // the last change has not got to these machines
+		previous = previous[1:] // the last change has not got to these machines
 	}
-	all, err := declarations[A, C](append([]*A{&now}, was...))
+	all, err := encodeArgs[A, C](append([]*A{&now}, previous...))
 	if err != nil {
 		return l.state(now, Seen{Waiting: later}), errors.Join(errors.New("what the machines were before cannot be stored"), err)
 	}
@@ -351,13 +353,13 @@ func (l lifecycle[A, C, S]) waiting(now A, was []*A, last Seen, later map[string
 }
 
 // lacking returns the machines that lack a part of an earlier change, and answer.
-func lacking(last Seen, machines map[string]Shown) []string {
+func reachableDeferred(last Seen, machines map[string]Shown) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(last.Waiting)), func(name string) bool { return machines[name].Unreachable != nil })
 }
 
 // replacing has the engine remove a job before it makes the one that replaces it: two of them would send
 // or count the same messages.
-func replacing(provider p.Provider) p.Provider {
+func withDeleteBeforeReplace(provider p.Provider) p.Provider {
 	diff := provider.Diff
 	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
 		res, err := diff(ctx, req)

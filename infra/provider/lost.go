@@ -43,26 +43,26 @@ func (m LostMachine) target() fleet.Target {
 }
 
 // lostLook limits the wait for machines that may never answer again.
-const lostLook = 2 * time.Second
+const lostDialTimeout = 2 * time.Second
 
 // answering returns the machines that can be reached again, and those in whose place another one answers.
-func (e *Env) answering(ctx context.Context, lost []LostMachine) (back []LostMachine) {
-	ctx, cancel := context.WithTimeout(ctx, lostLook)
+func (e *Env) reachableAgain(ctx context.Context, lost []LostMachine) (reachable []LostMachine) {
+	ctx, cancel := context.WithTimeout(ctx, lostDialTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	_ = parallel.Each(lost, func(m LostMachine) error {
-		if _, err := e.Fleet.Pool.Get(ctx, m.target().Host); err == nil || anotherMachine(err) {
+		if _, err := e.Fleet.Pool.Get(ctx, m.target().Host); err == nil || isDifferentHost(err) {
 			mu.Lock()
 			defer mu.Unlock()
-			back = append(back, m)
+			reachable = append(reachable, m)
 		}
 		return nil
 	})
-	return back
+	return reachable
 }
 
 // anotherMachine says by the host key that the machine at an address is not the one that was there, or was installed anew.
-func anotherMachine(err error) bool {
+func isDifferentHost(err error) bool {
 	_, other := errors.AsType[*remote.HostKeyError](err)
 	return other
 }
@@ -70,29 +70,29 @@ func anotherMachine(err error) bool {
 // removeLost removes the component from machines that left while they were off and answer again: a broker
 // there would take records of its successor's place. Data stays there, as no plan has named it. It returns those that are
 // still to be tidied. Machines that are declared again, or that another cluster has now, are left alone.
-func (e *Env) removeLost(ctx context.Context, c component, lost []LostMachine) (away []LostMachine, err error) {
-	here, err := c.targets()
+func (e *Env) removeLost(ctx context.Context, c component, lost []LostMachine) (pending []LostMachine, err error) {
+	declared, err := c.targets()
 	if err != nil || len(lost) == 0 {
 		return lost, err
 	}
-	away = undeclared(here, lost)
-	for _, m := range e.answering(ctx, away) {
-		err := e.Fleet.Remove(ctx, targets{m.Machine: m.target()}, false, steps(ctx), nil)
+	pending = undeclared(declared, lost)
+	for _, m := range e.reachableAgain(ctx, pending) {
+		err := e.Fleet.Remove(ctx, targets{m.Machine: m.target()}, false, stepReporter(ctx), nil)
 		if ctx.Err() != nil {
-			return away, err
+			return pending, err
 		}
-		_, anothers := errors.AsType[*machine.Refusal](err)
-		if err == nil || anothers || anotherMachine(err) {
-			away = without(away, m.Machine)
+		_, foreign := errors.AsType[*machine.Refusal](err)
+		if err == nil || foreign || isDifferentHost(err) {
+			pending = without(pending, m.Machine)
 			continue
 		}
-		warn(ctx, fmt.Sprintf("machine %s left while it could not be reached, and what is left there cannot be removed: %v%s", m.Machine, err, m.byHand()))
+		warn(ctx, fmt.Sprintf("machine %s left while it could not be reached, and what is left there cannot be removed: %v%s", m.Machine, err, m.manualStopHint()))
 	}
-	return away, nil
+	return pending, nil
 }
 
 // byHand continues a message with the command that stops what starts on the machine when it boots.
-func (m LostMachine) byHand() string {
+func (m LostMachine) manualStopHint() string {
 	if len(m.Services) == 0 {
 		return ""
 	}
@@ -100,17 +100,17 @@ func (m LostMachine) byHand() string {
 }
 
 // undeclared returns those that are not declared again.
-func undeclared(here targets, lost []LostMachine) []LostMachine {
-	return slices.DeleteFunc(slices.Clone(lost), func(m LostMachine) bool { return reached(here, m.target().Host) })
+func undeclared(declared targets, lost []LostMachine) []LostMachine {
+	return slices.DeleteFunc(slices.Clone(lost), func(m LostMachine) bool { return containsHost(declared, m.target().Host) })
 }
 
 // planLost returns what removeLost would do.
-func (e *Env) planLost(ctx context.Context, here targets, lost []LostMachine) []fleet.MachinePlan {
-	back := targets{}
-	for _, m := range e.answering(ctx, undeclared(here, lost)) {
-		back[m.Machine] = m.target()
+func (e *Env) planLost(ctx context.Context, declared targets, lost []LostMachine) []fleet.MachinePlan {
+	reachable := targets{}
+	for _, m := range e.reachableAgain(ctx, undeclared(declared, lost)) {
+		reachable[m.Machine] = m.target()
 	}
-	all := fleet.PlanRemoval(back, e.Fleet.Look(ctx, back), false).Machines
+	all := fleet.PlanRemoval(reachable, e.Fleet.Observe(ctx, reachable), false).Machines
 	return slices.DeleteFunc(all, func(m fleet.MachinePlan) bool { return m.Refused+m.Unreachable != "" })
 }
 

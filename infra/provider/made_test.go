@@ -8,10 +8,10 @@ import (
 	"weir/provision/remote"
 )
 
-func TestAContainerThatIsYetToBeMadeIsNotAsked(t *testing.T) {
+func TestDialer_SkipsContainerPendingCreation(t *testing.T) {
 	h := remote.Host{Name: "weir-1", Address: "127.0.0.5", Container: true}
 	env := &Env{}
-	env.containers.note(h.Address, makes)
+	env.containers.setPlan(h.Address, planCreate)
 	_, err := remote.Direct(env.dialer(), nil, h).DialContext(t.Context(), "tcp", h.Address+":22")
 	if _, gone := errors.AsType[*remote.NoContainerError](err); !gone || !strings.Contains(err.Error(), "yet to be made") {
 		t.Errorf("got %v, want it said that it is yet to be made", err)

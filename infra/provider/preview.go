@@ -20,7 +20,7 @@ import (
 )
 
 // expected says what a preview may find of a component's machines.
-type expected struct {
+type previewContext struct {
 	// anyMayBeMissing says that those which do not answer are passed over, as
 	// the refresh before has told of them; else only containers are.
 	anyMayBeMissing bool
@@ -38,13 +38,13 @@ type expected struct {
 
 // preview says, without changing anything, what apply would do, and why it
 // would refuse.
-func (e *Env) preview(ctx context.Context, c component, x expected) error {
-	a := accountOf(ctx)
+func (e *Env) preview(ctx context.Context, c component, x previewContext) error {
+	a := recorderFrom(ctx)
 	ts, err := c.targets()
 	if err != nil {
 		return err
 	}
-	a.hide(ts)
+	a.redact(ts)
 	change := fleet.Change{Leaving: x.leaving, Had: x.had}
 	var g guarded
 	if x.guard != nil {
@@ -66,12 +66,12 @@ func (e *Env) preview(ctx context.Context, c component, x expected) error {
 		err = errors.Join(err, plan.Script(ctx, e.Fleet.Holder, e.packs(c.software())))
 	}
 	plan.Machines = append(plan.Machines, e.planLost(ctx, ts, x.lost)...)
-	a.plan(runlog.Plan{Plan: plan, Note: strings.Join(slices.DeleteFunc([]string{g.notes(plan.Order, g.view(ctx, plan.Order)), staysOn(x.leaving)}, func(note string) bool { return note == "" }), "; ")})
+	a.plan(runlog.Plan{Plan: plan, Note: strings.Join(slices.DeleteFunc([]string{g.notes(plan.Order, g.view(ctx, plan.Order)), retainedDataNote(x.leaving)}, func(note string) bool { return note == "" }), "; ")})
 	return err
 }
 
 // staysOn says which data machines that leave keep.
-func staysOn(leaving map[string]fleet.Leaver) string {
+func retainedDataNote(leaving map[string]fleet.Leaver) string {
 	var kept []string
 	for _, name := range slices.Sorted(maps.Keys(leaving)) {
 		for _, d := range leaving[name].State.Directories {
@@ -87,7 +87,7 @@ func staysOn(leaving map[string]fleet.Leaver) string {
 }
 
 // arrange finds the order of a roll and shows it. Its error is the reason why there is none.
-func (x expected) arrange(ctx context.Context, plan *fleet.Plan, g fleet.Guard) error {
+func (x previewContext) arrange(ctx context.Context, plan *fleet.Plan, g fleet.Guard) error {
 	if later := plan.Later(); len(later) > 0 && len(x.leaving) == 0 { // these are left alone
 		if g.Without == nil {
 			return nil
@@ -124,7 +124,7 @@ func orderText(o fleet.Order) string {
 const missingTimeout = 2 * time.Second
 
 // absent returns the machines that may be missing and do not answer, with the reason.
-func (e *Env) absent(ctx context.Context, ts targets, x expected) map[string]fleet.Absent {
+func (e *Env) absent(ctx context.Context, ts targets, x previewContext) map[string]fleet.Absent {
 	absent := map[string]fleet.Absent{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -133,7 +133,7 @@ func (e *Env) absent(ctx context.Context, ts targets, x expected) map[string]fle
 			continue
 		}
 		wg.Go(func() {
-			err := e.answers(ctx, t.Host)
+			err := e.checkReachable(ctx, t.Host)
 			if err == nil {
 				return
 			}
@@ -142,9 +142,9 @@ func (e *Env) absent(ctx context.Context, ts targets, x expected) map[string]fle
 			last, seen := x.known[name]
 			absent[name] = fleet.Absent{Why: cmp.Or(value(last.Unreachable), err.Error())}
 			switch plan := e.containers.plan(t.Host.Address); {
-			case plan == starts:
+			case plan == planStart:
 				absent[name] = fleet.Absent{Why: "its container is stopped: up starts it first, and looks then at what else to change there", Starts: true}
-			case t.Host.Container && (!seen || plan == makes):
+			case t.Host.Container && (!seen || plan == planCreate):
 				absent[name] = fleet.Absent{
 					Why: "the container is yet to be made: these are the steps for a new one", Taken: newContainer(t.State),
 				}
@@ -165,7 +165,7 @@ func newContainer(s machine.State) *machine.Observed {
 	return &o
 }
 
-func (e *Env) answers(ctx context.Context, h remote.Host) error {
+func (e *Env) checkReachable(ctx context.Context, h remote.Host) error {
 	ctx, cancel := timeout.Limit(ctx, missingTimeout)
 	defer cancel()
 	_, err := e.Fleet.Pool.Get(ctx, h)

@@ -62,7 +62,7 @@ func (e *Env) dialer() remote.Dialer { return remote.Present(&net.Dialer{}, e.co
 // New builds the provider around its connections to machines.
 func New(env *Env) (p.Provider, error) {
 	provider, err := inferred(env)
-	return accounted(replacing(withSecrets(described(provider))), env.Runs), err
+	return withRecording(withDeleteBeforeReplace(withSecrets(withSchema(provider))), env.Runs), err
 }
 
 // inferred builds the provider from the types of its resources.
@@ -93,7 +93,7 @@ func inferred(env *Env) (p.Provider, error) {
 var schema []byte
 
 // described has the provider show that schema.
-func described(provider p.Provider) p.Provider {
+func withSchema(provider p.Provider) p.Provider {
 	provider.GetSchema = func(context.Context, p.GetSchemaRequest) (p.GetSchemaResponse, error) {
 		var all map[string]any
 		if err := json.Unmarshal(schema, &all); err != nil {
@@ -112,13 +112,13 @@ func open(o Options) (p.Provider, *Env, error) {
 	if err != nil {
 		return p.Provider{}, nil, err
 	}
-	env := &Env{Store: &release.Store{Dir: dir, Sources: release.DefaultSources()}, Runs: runsHere(o), Options: o}
-	env.Fleet = &fleet.Fleet{Pool: remote.NewPool(remote.WithDialer(env.dialer()), remote.WithPinned(o.Pinned)), Holder: runlog.Begin{}.Me().Holder()}
+	env := &Env{Store: &release.Store{Dir: dir, Sources: release.DefaultSources()}, Runs: newRuns(o), Options: o}
+	env.Fleet = &fleet.Fleet{Pool: remote.NewPool(remote.WithDialer(env.dialer()), remote.WithPinned(o.Pinned)), Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
 	provider, err := New(env)
 	if len(o.Pinned) > 0 {
 		provider = ignoreLogins(provider)
 	}
-	return patient(provider, max(o.Slow, 1)), env, err
+	return withTimeoutFactor(provider, max(o.Slow, 1)), env, err
 }
 
 // Run serves the provider to the engine that has started this process, until it is told to stop.
@@ -136,10 +136,10 @@ func Run(ctx context.Context) error {
 		return err
 	}
 	defer env.Close()
-	ended := make(chan error, 1)
-	go func() { ended <- provider.Run(ctx, Name, Version) }()
+	done := make(chan error, 1)
+	go func() { done <- provider.Run(ctx, Name, Version) }()
 	select {
-	case err := <-ended:
+	case err := <-done:
 		return err
 	case <-orphaned():
 		return errNoEngine
@@ -147,11 +147,11 @@ func Run(ctx context.Context) error {
 }
 
 // maxMessage limits the size of a message from the engine, in bytes; it is the limit of Pulumi's own providers.
-const maxMessage = 400 << 20
+const maxMessageBytes = 400 << 20
 
 // Serve serves the provider on a port of this computer, until it is closed, to an engine that attaches to it. The end of
 // ctx interrupts what it does, once the engine says so.
-func Serve(ctx context.Context, o Options) (port int, end func() error, err error) {
+func Serve(ctx context.Context, o Options) (port int, stop func() error, err error) {
 	provider, env, err := open(o)
 	if err != nil {
 		return 0, nil, err
@@ -164,11 +164,11 @@ func Serve(ctx context.Context, o Options) (port int, end func() error, err erro
 	if err != nil {
 		return 0, nil, errors.Join(err, env.Close())
 	}
-	served := grpc.NewServer(grpc.UnaryInterceptor(intercept(ctx)), grpc.MaxRecvMsgSize(maxMessage))
-	pulumirpc.RegisterResourceProviderServer(served, server)
-	go served.Serve(listener) //nolint:errcheck // it ends with the listener
+	grpcServer := grpc.NewServer(grpc.UnaryInterceptor(intercept(ctx)), grpc.MaxRecvMsgSize(maxMessageBytes))
+	pulumirpc.RegisterResourceProviderServer(grpcServer, server)
+	go grpcServer.Serve(listener) //nolint:errcheck // it ends with the listener
 	return listener.Addr().(*net.TCPAddr).Port, func() error {
-		served.Stop()
+		grpcServer.Stop()
 		return env.Close()
 	}, nil
 }
@@ -177,7 +177,7 @@ func Serve(ctx context.Context, o Options) (port int, end func() error, err erro
 // also sends it when it no longer needs the provider, and may attach again. It turns a panic into an error, so that
 // the engine saves what was done before.
 func intercept(run context.Context) grpc.UnaryServerInterceptor {
-	return func(ctx context.Context, request any, call *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (answer any, err error) {
+	return func(ctx context.Context, request any, call *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (resp any, err error) {
 		defer func() {
 			if r := recover(); r != nil {
 				err = fmt.Errorf("the provider panicked: %v\n%s", r, debug.Stack())
@@ -196,7 +196,7 @@ var errNoEngine = errors.New("the engine has ended: what was under way is given 
 // engineLook is the interval at which a provider checks that its engine still runs. Pulumi's
 // own health check notices its end after up to five minutes, in which machines would be
 // changed.
-const engineLook = time.Second
+const enginePollInterval = time.Second
 
 // orphaned returns a channel that is closed when the process that started this one has ended.
 func orphaned() <-chan struct{} {
@@ -204,7 +204,7 @@ func orphaned() <-chan struct{} {
 	go func() {
 		defer close(gone)
 		for os.Getppid() == parent {
-			time.Sleep(engineLook)
+			time.Sleep(enginePollInterval)
 		}
 	}()
 	return gone
@@ -246,7 +246,7 @@ type Options struct {
 
 // withTexts returns inputs whose settings are texts: programs in YAML have numbers and booleans there, as
 // stack files do.
-func withTexts(inputs property.Map) property.Map {
+func stringifyConfig(inputs property.Map) property.Map {
 	const key = "config"
 	given, ok := inputs.GetOk(key)
 	if !ok || !given.IsMap() {
@@ -266,6 +266,6 @@ func withTexts(inputs property.Map) property.Map {
 
 // patient has each request wait so many times longer than usual for an answer of a
 // machine or broker.
-func patient(provider p.Provider, factor float64) p.Provider {
+func withTimeoutFactor(provider p.Provider, factor float64) p.Provider {
 	return requests.Wrap(provider, func(ctx context.Context) context.Context { return timeout.With(ctx, factor) })
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // nobody returns a port of this computer that no process listens on.
-func nobody(t *testing.T) int {
+func unusedPort(t *testing.T) int {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -35,7 +35,7 @@ func unreachable(t *testing.T) property.Value {
 		t.Fatal(err)
 	}
 	return property.New(object{
-		"address": text("127.0.0.1"), "port": property.New(float64(nobody(t))),
+		"address": text("127.0.0.1"), "port": property.New(float64(unusedPort(t))),
 		"privateKey": text(key), "hostKey": text(remotetest.AuthorizedKeys(hostKey)),
 	})
 }
@@ -44,7 +44,7 @@ func unreachable(t *testing.T) property.Value {
 // reached is tried again, and well below what a person would wait.
 const readTimeout = 15 * time.Second
 
-func TestAMachineThatCannotBeReachedKeepsWhatWasKnownOfIt(t *testing.T) {
+func TestRead_UnreachableMachineKeepsLastKnownState(t *testing.T) {
 	for kind, address := range map[string]func(*testing.T, object){
 		"Host": func(t *testing.T, in object) { in["connection"] = unreachable(t) },
 		"Job":  func(t *testing.T, in object) { in["connection"] = unreachable(t) },
@@ -56,9 +56,9 @@ func TestAMachineThatCannotBeReachedKeepsWhatWasKnownOfIt(t *testing.T) {
 	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			declaration := declared(t, kind)
+			declaration := validInputs(t, kind)
 			address(t, declaration)
-			inputs := sound(t, kind, declaration, property.Map{})
+			inputs := mustCheck(t, kind, declaration, property.Map{})
 			began := time.Now()
 			res, err := serve(t).Read(p.ReadRequest{ID: "it", Urn: urn(kind), Properties: stored(kind, inputs), Inputs: inputs})
 			if err != nil {
@@ -84,11 +84,11 @@ func TestAMachineThatCannotBeReachedKeepsWhatWasKnownOfIt(t *testing.T) {
 
 // A refresh stores what is read: within a list, too, the text of a secret must not
 // be in it, and the next up must not find it changed.
-func TestSecretsStaySecretWhereMachinesAreRead(t *testing.T) {
+func TestRead_PreservesSecretMarkers(t *testing.T) {
 	for kind, at := range map[string]string{"Host": "", "Kafka": "brokers", "ZooKeeper": "members"} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			declaration := declared(t, kind)
+			declaration := validInputs(t, kind)
 			declaration["connection"] = unreachable(t)
 			if at != "" {
 				declaration[at] = list(property.New(object{
@@ -96,7 +96,7 @@ func TestSecretsStaySecretWhereMachinesAreRead(t *testing.T) {
 				}))
 				delete(declaration, "connection")
 			}
-			inputs := sound(t, kind, declaration, property.Map{})
+			inputs := mustCheck(t, kind, declaration, property.Map{})
 			res, err := serve(t).Read(p.ReadRequest{ID: "it", Urn: urn(kind), Properties: stored(kind, inputs), Inputs: inputs})
 			if err != nil {
 				t.Fatal(err)
@@ -114,14 +114,14 @@ func TestSecretsStaySecretWhereMachinesAreRead(t *testing.T) {
 	}
 }
 
-func TestAMachineThatAnswersAgainIsNoLongerUnreachable(t *testing.T) {
+func TestRead_ClearsUnreachableWhenMachineRecovers(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{Name: "m1"}) // it looks at this computer and changes nothing
 	h := server.Host()
-	declaration := declared(t, "Host")
+	declaration := validInputs(t, "Host")
 	declaration["connection"] = property.New(object{
 		"address": text(h.Address), "port": property.New(float64(h.Port)), "privateKey": text(h.PrivateKey), "hostKey": text(h.HostKey),
 	})
-	inputs := sound(t, "Host", declaration, property.Map{})
+	inputs := mustCheck(t, "Host", declaration, property.Map{})
 	was := inputs.Get(machinesKey).AsMap()
 	last := property.New(was.Get("m1").AsMap().Set("unreachable", text("it was off")))
 	inputs = inputs.Set(machinesKey, property.New(was.Set("m1", last)))

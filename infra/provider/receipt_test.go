@@ -27,7 +27,7 @@ func rollOf(t *testing.T, version string) rolling.Roll {
 	return rolling.Roll{Admin: admin, Brokers: map[string]int32{"a": 1, "b": 2}}
 }
 
-func TestAPreviewSaysWhatWillBeWritten(t *testing.T) {
+func TestNotes_AnnouncesCanaryWrites(t *testing.T) {
 	restarts := fleet.Order{OneByOne: []rollout.Turn{{Machine: "a"}}}
 	off := false
 	probed := func(version string, receipt *bool) guarded {
@@ -55,7 +55,7 @@ func TestAPreviewSaysWhatWillBeWritten(t *testing.T) {
 	}
 }
 
-func TestAPreviewSaysWhichBrokersBeginWithoutTheirData(t *testing.T) {
+func TestNotes_ListsBrokersThatLoseLogDirs(t *testing.T) {
 	g := guarded{probe: new(KafkaArgs).probe(t.Context(), rollOf(t, "3.9.2")), emptied: emptied(map[string]storage.Disk{
 		"a": {Dir: "/new", Was: []string{"/old", "/older"}}, "b": {Dir: "/old", More: []string{"/new"}, Was: []string{"/old"}}, "c": {Dir: "/new"},
 	})}
@@ -67,7 +67,7 @@ func TestAPreviewSaysWhichBrokersBeginWithoutTheirData(t *testing.T) {
 	}
 }
 
-func TestNothingIsWrittenToBrokersThatLeaveOrLoseTheirData(t *testing.T) {
+func TestProbe_AvoidsDepartingAndEmptiedBrokers(t *testing.T) {
 	r := rollOf(t, "3.9.2")
 	r.Leaving = map[string]rolling.Leaver{"c": {ID: 3}}
 	r.Disks = map[string]storage.Disk{"a": {Dir: "/new", Was: []string{"/old"}, Loses: true}, "b": {Dir: "/old", Was: []string{"/old"}}, "c": {Dir: "/old"}}

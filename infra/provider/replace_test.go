@@ -12,7 +12,7 @@ import (
 )
 
 // With a change of the name alone, nothing would know of the old one any more.
-func TestWhatGetsAnotherNameIsReplaced(t *testing.T) {
+func TestDiff_RenameForcesReplacement(t *testing.T) {
 	for _, kind := range []string{"Job", "SparkJob", "Topic", "User"} {
 		was := property.NewMap(object{"name": text("old")})
 		res, err := serve(t).Diff(p.DiffRequest{ID: "it", Urn: urn(kind), State: was, OldInputs: was, Inputs: was.Set("name", text("new"))})
@@ -22,18 +22,18 @@ func TestWhatGetsAnotherNameIsReplaced(t *testing.T) {
 	}
 }
 
-func TestAJobWithAnotherNameStartsOnceTheOldOneIsStopped(t *testing.T) {
+func TestJob_RenameStopsOldJobFirst(t *testing.T) {
 	t.Parallel()
-	m, binary, name := startJobHost(t, "m1"), aProgram(t), "producer"
-	s := stackOf(t, func(ctx *pulumi.Context) error {
+	m, binary, name := startJobHost(t, "m1"), fakeBinary(t), "producer"
+	s := newStack(t, func(ctx *pulumi.Context) error {
 		job := jobOn(m, binary)
 		job.Name = pulumi.String(name)
 		_, err := weir.NewJob(ctx, "it", job)
 		return err
 	})
 	for _, name = range []string{"producer", "renamed"} {
-		if said, err := runUp(t, s); err != nil {
-			t.Fatal(err, said)
+		if output, err := runUp(t, s); err != nil {
+			t.Fatal(err, output)
 		}
 	}
 	all := strings.Join(m.changes, "")

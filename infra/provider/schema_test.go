@@ -45,7 +45,7 @@ func serve(t *testing.T) integration.Server {
 // serveTo is like serve, for a provider that records in runs what it does.
 func serveTo(t *testing.T, runs *Runs) integration.Server {
 	t.Helper()
-	pool := remote.NewPool(remote.WithDialer(remotetest.Here{}))
+	pool := remote.NewPool(remote.WithDialer(remotetest.LoopbackDialer{}))
 	t.Cleanup(func() { _ = pool.Close() })
 	provider, err := New(&Env{Fleet: &fleet.Fleet{Pool: pool, Holder: "a test"}, Store: &release.Store{Dir: t.TempDir()}, Runs: runs})
 	if err != nil {
@@ -127,7 +127,7 @@ func (all comments) of(name, field string) string {
 	return ""
 }
 
-func TestTheSchemaIsUpToDate(t *testing.T) {
+func TestSchemaIsUpToDate(t *testing.T) {
 	provider, err := inferred(&Env{})
 	if err != nil {
 		t.Fatal(err)
@@ -180,7 +180,7 @@ func TestTheSchemaIsUpToDate(t *testing.T) {
 	}
 }
 
-func TestTheTypedResourcesAreGeneratedFromTheSchema(t *testing.T) {
+func TestGeneratedSDK_MatchesSchema(t *testing.T) {
 	if *update {
 		t.Skip("the generator runs next")
 	}

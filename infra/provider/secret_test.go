@@ -16,11 +16,11 @@ import (
 
 // A job has a password among its arguments, which are in its unit, too. Whatever becomes of its changes,
 // neither the state nor the logs have the text.
-func TestASecretOfAProgramIsNowhereInTheClear(t *testing.T) {
+func TestSecrets_NeverStoredInPlaintext(t *testing.T) {
 	t.Parallel()
-	m, binary := startJobHost(t, "m1"), aProgram(t)
+	m, binary := startJobHost(t, "m1"), fakeBinary(t)
 	args := []string{"--store=postgres://u%40x:hunter1@db/x"}
-	s := stackOf(t, func(ctx *pulumi.Context) error {
+	s := newStack(t, func(ctx *pulumi.Context) error {
 		job := jobOn(m, binary)
 		job.Args = pulumi.ToSecret(pulumi.ToStringArray(args)).(pulumi.StringArrayOutput)
 		_, err := weir.NewJob(ctx, "producer", job)
@@ -32,8 +32,8 @@ func TestASecretOfAProgramIsNowhereInTheClear(t *testing.T) {
 	}
 	up := func() {
 		t.Helper()
-		if said, err := runUp(t, s); (err != nil) != (m.broken != "") {
-			t.Fatal(err, said)
+		if output, err := runUp(t, s); (err != nil) != (m.broken != "") {
+			t.Fatal(err, output)
 		}
 	}
 	for _, step := range []struct {
@@ -76,10 +76,10 @@ func TestASecretOfAProgramIsNowhereInTheClear(t *testing.T) {
 }
 
 // ops looks for machines in the state. What is around a text with a secret can be read there.
-func TestMachinesOfAJobWithASecretCanBeRead(t *testing.T) {
-	declaration := declared(t, "Job")
+func TestSecrets_MachinesStayReadable(t *testing.T) {
+	declaration := validInputs(t, "Job")
 	declaration["args"] = list(text("--password=hunter2").WithSecret(true))
-	machine := sound(t, "Job", declaration, property.Map{}).Get(machinesKey).AsMap().Get("m1")
+	machine := mustCheck(t, "Job", declaration, property.Map{}).Get(machinesKey).AsMap().Get("m1")
 	if unit := at(machine, "files", "/etc/systemd/system/"+jobUnit, "content"); !unit.Secret() || !strings.Contains(unit.AsString(), "hunter2") {
 		t.Errorf("the unit is %v, want it secret", unit)
 	}
@@ -89,12 +89,12 @@ func TestMachinesOfAJobWithASecretCanBeRead(t *testing.T) {
 }
 
 // Earlier versions stored inputs without the marks that the program gave them.
-func TestAMarkAloneIsNoChange(t *testing.T) {
-	declaration := declared(t, "Job")
+func TestDiff_IgnoresSecretMarkers(t *testing.T) {
+	declaration := validInputs(t, "Job")
 	declaration["args"] = list(text("--password=hunter2"))
-	was := sound(t, "Job", declaration, property.Map{})
+	was := mustCheck(t, "Job", declaration, property.Map{})
 	declaration["args"] = declaration["args"].WithSecret(true)
-	now := sound(t, "Job", declaration, was)
+	now := mustCheck(t, "Job", declaration, was)
 	if !now.Get("args").HasSecrets() {
 		t.Fatalf("the arguments are %v, want them secret", now.Get("args"))
 	}
@@ -105,10 +105,10 @@ func TestAMarkAloneIsNoChange(t *testing.T) {
 }
 
 // infer marks the whole list of members if there is a password for one of them.
-func TestMachinesWithAPasswordKeepTheirNames(t *testing.T) {
+func TestSecrets_PasswordDoesNotHideMachineNames(t *testing.T) {
 	way := unreachable(t).AsMap().Set("password", text("hunter2"))
 	member := property.New(object{"machine": text("db-1"), "id": property.New(1.0), "address": text("127.0.0.1"), "connection": property.New(way)})
-	inputs := sound(t, "ZooKeeper", object{"cluster": text("test"), "members": list(member)}, property.Map{})
+	inputs := mustCheck(t, "ZooKeeper", object{"cluster": text("test"), "members": list(member)}, property.Map{})
 	state := stored("ZooKeeper", inputs).Set("members", inputs.Get("members").WithSecret(true))
 	plans := filepath.Join(t.TempDir(), "plans")
 	res, err := serveTo(t, &Runs{Plans: plans}).Read(p.ReadRequest{ID: "it", Urn: urn("ZooKeeper"), Inputs: inputs, Properties: state})
@@ -125,7 +125,7 @@ func TestMachinesWithAPasswordKeepTheirNames(t *testing.T) {
 }
 
 // A colleague's files are elsewhere, and his agent has the key: that is nothing to change.
-func TestHowSomebodyLogsInIsNoChange(t *testing.T) {
+func TestDiff_IgnoresSSHCredentials(t *testing.T) {
 	server := func(address, key string) property.Map {
 		way := property.New(property.NewMap(object{"address": text(address), "privateKeyFile": text(key), "user": text("root")}))
 		return property.NewMap(object{"brokers": list(property.New(property.NewMap(object{"connection": way})))})

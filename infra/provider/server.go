@@ -63,7 +63,7 @@ type JavaService struct {
 }
 
 func (j *JavaService) service(software machine.Release) jvm.Service {
-	s := jvm.Service{Layout: layout.Own(value(j.User), value(j.ConfigDir), value(j.DataDir)), Release: software}
+	s := jvm.Service{Layout: layout.Custom(value(j.User), value(j.ConfigDir), value(j.DataDir)), Release: software}
 	carry.Over(&s, j)
 	return s
 }
@@ -107,9 +107,9 @@ func (s *software) release() machine.Release {
 }
 
 // of returns Kafka's release for a component: it holds ZooKeeper too and serves both.
-func (r *Release) of(component string, digest **string) *software {
+func (r *Release) forComponent(component string, digest **string) *software {
 	r = &Release{Version: value(r).Version, Archive: value(r).Archive, SHA256: value(r).SHA256}
-	version := or(r.Version, kafka.DefaultVersion)
+	version := valueOr(r.Version, kafka.DefaultVersion)
 	return &software{
 		name: kafka.ReleaseName, version: version, root: "/opt/weir/" + component, property: "release", digest: digest,
 		lock: func() (release.Lock, error) {

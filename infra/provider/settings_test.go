@@ -14,7 +14,7 @@ import (
 )
 
 // toldOtherwise returns a broker with a dynamic setting that differs from its file.
-func toldOtherwise(t *testing.T) *sarama.MockBroker {
+func brokerWithDrift(t *testing.T) *sarama.MockBroker {
 	t.Helper()
 	broker := sarama.NewMockBroker(t, 0)
 	t.Cleanup(broker.Close)
@@ -34,15 +34,15 @@ func toldOtherwise(t *testing.T) *sarama.MockBroker {
 	return broker
 }
 
-func TestWhatARunningBrokerWasToldOtherwiseIsDrift(t *testing.T) {
-	broker := toldOtherwise(t)
-	declaration := declared(t, "Kafka")
+func TestRead_ReportsDynamicConfigDrift(t *testing.T) {
+	broker := brokerWithDrift(t)
+	declaration := validInputs(t, "Kafka")
 	declaration["port"] = property.New(float64(portOf(t, broker.Addr())))
 	declaration["brokers"] = list(property.New(object{
 		"machine": text("m1"), "id": property.New(0.0), "address": text("127.0.0.1"),
-		"connection": looked(remotetest.Start(t, remotetest.Config{Name: "m1"})),
+		"connection": connectionTo(remotetest.Start(t, remotetest.Config{Name: "m1"})),
 	}))
-	inputs := sound(t, "Kafka", declaration, property.Map{})
+	inputs := mustCheck(t, "Kafka", declaration, property.Map{})
 	res, err := serve(t).Read(p.ReadRequest{ID: "it", Urn: urn("Kafka"), Properties: stored("Kafka", inputs), Inputs: inputs})
 	if err != nil {
 		t.Fatal(err)

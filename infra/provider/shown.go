@@ -41,11 +41,11 @@ type Shown struct {
 }
 
 // same compares what is known of a machine with what it should be, whether or not it answers.
-func (s Shown) same(as Shown) bool {
-	return slices.Equal(s.Packages, as.Packages) && slices.Equal(s.Users, as.Users) && slices.Equal(s.Unmanaged, as.Unmanaged) &&
-		maps.Equal(s.Directories, as.Directories) && maps.Equal(s.Files, as.Files) && maps.Equal(s.Releases, as.Releases) &&
-		maps.Equal(s.Services, as.Services) && maps.Equal(s.Sysctls, as.Sysctls) && maps.Equal(s.Settings, as.Settings) &&
-		value(s.Manifest) == value(as.Manifest)
+func (s Shown) equal(other Shown) bool {
+	return slices.Equal(s.Packages, other.Packages) && slices.Equal(s.Users, other.Users) && slices.Equal(s.Unmanaged, other.Unmanaged) &&
+		maps.Equal(s.Directories, other.Directories) && maps.Equal(s.Files, other.Files) && maps.Equal(s.Releases, other.Releases) &&
+		maps.Equal(s.Services, other.Services) && maps.Equal(s.Sysctls, other.Sysctls) && maps.Equal(s.Settings, other.Settings) &&
+		value(s.Manifest) == value(other.Manifest)
 }
 
 // ShownFile is a file with its content; a secret's content is only its digest.
@@ -108,8 +108,8 @@ func showObserved(s machine.State, o machine.Observed) Shown {
 		}
 	}
 	for _, f := range s.AllFiles() {
-		if is, ok := o.Files[f.Path]; ok {
-			v.Files[f.Path] = ShownFile{Content: observedContent(f, is), Mode: kind(is.Entry, "regular file", "regular empty file") + mode(is.Mode, is.Owner, is.Group)}
+		if observed, ok := o.Files[f.Path]; ok {
+			v.Files[f.Path] = ShownFile{Content: observedContent(f, observed), Mode: kind(observed.Entry, "regular file", "regular empty file") + mode(observed.Mode, observed.Owner, observed.Group)}
 		}
 	}
 	for _, r := range s.Releases {
@@ -155,16 +155,16 @@ func desiredContent(f machine.File) string {
 	return properties.Masked(f.Content)
 }
 
-func observedContent(f machine.File, is machine.ObservedFile) string {
+func observedContent(f machine.File, observed machine.ObservedFile) string {
 	switch {
 	case f.Secret:
-		return "secret, sha256:" + is.SHA256
+		return "secret, sha256:" + observed.SHA256
 	case f.Once:
 		return "written once"
-	case is.Known && utf8.ValidString(is.Content): // the engine takes nothing else
-		return properties.Masked(is.Content)
+	case observed.Known && utf8.ValidString(observed.Content): // the engine takes nothing else
+		return properties.Masked(observed.Content)
 	}
-	return fmt.Sprintf("%d bytes, sha256:%s", is.Size, is.SHA256)
+	return fmt.Sprintf("%d bytes, sha256:%s", observed.Size, observed.SHA256)
 }
 
 func observedRelease(r machine.Release, o machine.Observed) string {
@@ -172,27 +172,27 @@ func observedRelease(r machine.Release, o machine.Observed) string {
 	if !ok {
 		return ""
 	}
-	is, ok := o.Releases[r.Dir()]
+	observed, ok := o.Releases[r.Dir()]
 	switch {
 	case link != r.Dir():
 		return "current is " + link
 	case !ok:
 		return ""
-	case is.Altered:
-		return strings.TrimSpace(releaseText(r.Version, is.Digest) + ", altered by hand " + machine.Several(is.Changes))
+	case observed.Altered:
+		return strings.TrimSpace(releaseText(r.Version, observed.Digest) + ", altered by hand " + machine.Several(observed.Changes))
 	}
-	return releaseText(r.Version, is.Digest)
+	return releaseText(r.Version, observed.Digest)
 }
 
 // showSysctls leaves out what cannot be set: a container's kernel is shared, and
 // some kernels lack a setting.
 func showSysctls(s machine.State, o machine.Observed, shown map[string]string) {
 	for _, c := range s.Sysctls {
-		is, ok := o.Sysctls[c.Key]
+		observed, ok := o.Sysctls[c.Key]
 		if o.Facts.Container || !ok {
-			is = c.Value
+			observed = c.Value
 		}
-		shown[c.Key] = is
+		shown[c.Key] = observed
 	}
 }
 
@@ -229,7 +229,7 @@ type Difference struct {
 }
 
 // note keeps what differs on a machine.
-func (s *Seen) note(machineName string, differences []machine.Difference) {
+func (s *Seen) addDrift(machineName string, differences []machine.Difference) {
 	if len(differences) == 0 {
 		return
 	}

@@ -83,10 +83,10 @@ const secretKey = "secret"
 
 // certify makes the secret once: with another one, nothing that runs would be reached.
 func (s *SparkArgs) certify(_ context.Context, _ *Env, inputs property.Map) error {
-	was, _ := before[SparkArgs](inputs)
+	was, _ := decodePrevious[SparkArgs](inputs)
 	if s.Secret = was.Secret; s.Secret == nil {
-		made := rand.Text() + rand.Text()
-		s.Secret = &made
+		generated := rand.Text() + rand.Text()
+		s.Secret = &generated
 	}
 	return nil
 }
@@ -196,4 +196,6 @@ func (j *SparkJobArgs) Spec() spark.Job {
 	return spec.WithDefaults()
 }
 
-func (j *SparkJobArgs) targets() (targets, error) { return j.Connection.only(spark.JobState(j.Spec())) }
+func (j *SparkJobArgs) targets() (targets, error) {
+	return j.Connection.singleTarget(spark.JobState(j.Spec()))
+}

@@ -9,13 +9,13 @@ import (
 	"weir/provision/timeout"
 )
 
-func TestEveryRequestIsAsPatientAsTheProvider(t *testing.T) {
-	heard := map[string]float64{}
-	hear := func(request string) func(context.Context) { // what a request's work would wait by
-		return func(ctx context.Context) { heard[request] = timeout.Factor(ctx) }
+func TestWithTimeoutFactor_AppliesToEveryRequest(t *testing.T) {
+	factors := map[string]float64{}
+	recordFactor := func(request string) func(context.Context) { // what a request's work would wait by
+		return func(ctx context.Context) { factors[request] = timeout.Factor(ctx) }
 	}
-	read, remove := hear("read"), hear("delete")
-	provider := patient(p.Provider{
+	read, remove := recordFactor("read"), recordFactor("delete")
+	provider := withTimeoutFactor(p.Provider{
 		Read: func(ctx context.Context, _ p.ReadRequest) (p.ReadResponse, error) {
 			read(ctx)
 			return p.ReadResponse{}, nil
@@ -24,7 +24,7 @@ func TestEveryRequestIsAsPatientAsTheProvider(t *testing.T) {
 	}, 3)
 	_, _ = provider.Read(t.Context(), p.ReadRequest{})
 	_ = provider.Delete(t.Context(), p.DeleteRequest{})
-	if heard["read"] != 3 || heard["delete"] != 3 {
-		t.Errorf("got %v, want 3 for both", heard)
+	if factors["read"] != 3 || factors["delete"] != 3 {
+		t.Errorf("got %v, want 3 for both", factors)
 	}
 }

@@ -85,7 +85,7 @@ const topicTimeout = 2 * time.Minute
 
 // topicLook bounds a look at a topic: running brokers answer within milliseconds, and a person
 // who looks at a cluster that is down should learn that soon.
-const topicLook = 8 * time.Second
+const describeTimeout = 8 * time.Second
 
 // noBroker begins the error when topicLook has passed.
 const noBroker = "no broker answered within"
@@ -114,22 +114,22 @@ func (t TopicArgs) topic() (declared kafka.Topic) {
 }
 
 func (t TopicArgs) admin(e *Env) (*cluster.Admin, error) {
-	version, _ := kafka.LookUp(or(t.KafkaVersion, kafka.DefaultVersion)) // Check has refused what is not in the table
+	version, _ := kafka.LookUp(valueOr(t.KafkaVersion, kafka.DefaultVersion)) // Check has refused what is not in the table
 	return e.admin(version, t.Brokers, t.ZooKeeper, value(t.Chroot))
 }
 
 // Check validates the topic.
 func (Topic) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[TopicArgs], error) {
-	a, failures, err := infer.DefaultCheck[TopicArgs](ctx, withTexts(req.NewInputs))
+	a, failures, err := infer.DefaultCheck[TopicArgs](ctx, stringifyConfig(req.NewInputs))
 	if err == nil && len(failures) == 0 && !req.NewInputs.Get("name").HasComputed() {
-		failures = failed(validateTopic(a))
+		failures = checkFailures(validateTopic(a))
 	}
 	a.Unreachable = nil
 	return infer.CheckResponse[TopicArgs]{Inputs: a, Failures: failures}, err
 }
 
 func validateTopic(a TopicArgs) problem.List {
-	version := or(a.KafkaVersion, kafka.DefaultVersion)
+	version := valueOr(a.KafkaVersion, kafka.DefaultVersion)
 	problems := kafka.ValidateTopic(a.topic(), len(a.Brokers), version)
 	if _, ok := kafka.LookUp(version); !ok {
 		problems.Add("kafkaVersion", "%q is not known; write one of %v", value(a.KafkaVersion), kafka.Supported())
@@ -159,12 +159,12 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 // are in sync; a setting counts at once, also while a broker is away. Once the cluster was told
 // something, a failure keeps what is declared: the topic is there, and by it.
 func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) {
-	t.hide(ctx, a)
+	t.redact(ctx, a)
 	begun := false
 	defer func() {
-		accountOf(ctx).failed(err)
+		recorderFrom(ctx).failed(err)
 		if err != nil && begun {
-			err = unfinished(err.Error())
+			err = unfinishedError(err.Error())
 		}
 	}()
 	admin, err := a.admin(t.env)
@@ -172,9 +172,9 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) 
 		return err
 	}
 	err = rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error {
-		told, err := t.make(ctx, admin, a)
-		begun = begun || told
-		if err != nil && !starting(err) {
+		modified, err := t.createOrUpdate(ctx, admin, a)
+		begun = begun || modified
+		if err != nil && !brokersStarting(err) {
 			return backoff.Permanent(err)
 		}
 		return err
@@ -191,44 +191,44 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) 
 
 // starting says that brokers may yet start for which a topic waits: none answers, or
 // there are fewer than it has replicas, although that many are declared.
-func starting(err error) bool {
+func brokersStarting(err error) bool {
 	return errors.Is(err, sarama.ErrOutOfBrokers) || errors.Is(err, sarama.ErrInvalidReplicationFactor)
 }
 
 // make creates the topic, or changes the one that is there. told says that the
 // cluster did so, or may have.
-func (t Topic) make(ctx context.Context, admin *cluster.Admin, a TopicArgs) (told bool, err error) {
-	began := time.Now()
+func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin, a TopicArgs) (modified bool, err error) {
+	start := time.Now()
 	err = admin.Create(ctx, a.topic())
 	if errors.Is(err, sarama.ErrTopicAlreadyExists) {
 		return t.change(ctx, admin, a.topic(), a.KafkaVersion)
 	}
 	if err == nil {
-		done(ctx, began, creation(a.topic()))
+		reportSteps(ctx, start, topicCreateStep(a.topic()))
 	}
 	return err == nil || errors.Is(err, sarama.ErrRequestTimedOut), err // the controller goes on after that
 }
 
-func (t Topic) change(ctx context.Context, admin *cluster.Admin, want kafka.Topic, version *string) (told bool, err error) {
-	is, err := admin.Describe(ctx, want.Name)
+func (t Topic) change(ctx context.Context, admin *cluster.Admin, want kafka.Topic, version *string) (modified bool, err error) {
+	current, err := admin.Describe(ctx, want.Name)
 	if err != nil {
 		return false, err
 	}
-	if t.movesLater(version) {
-		want.ReplicationFactor = is.ReplicationFactor
+	if t.reassignsLater(version) {
+		want.ReplicationFactor = current.ReplicationFactor
 	}
-	c := kafka.Compare(want, is)
+	c := kafka.Compare(want, current)
 	if len(c.Refused) > 0 {
 		return false, problem.List{{Message: c.String()}}.Err()
 	}
 	if c.Empty() {
 		return false, nil
 	}
-	began := time.Now()
+	start := time.Now()
 	if err := admin.Change(ctx, want.Name, c); err != nil {
 		return true, err
 	}
-	done(ctx, began, changes(is, c)...)
+	reportSteps(ctx, start, topicChangeSteps(current, c)...)
 	return true, nil
 }
 
@@ -243,9 +243,9 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 	if err != nil {
 		return infer.ReadResponse[TopicArgs, TopicState]{}, err
 	}
-	look, cancel := timeout.LimitTo(ctx, topicLook, noBroker)
+	describeCtx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
 	defer cancel()
-	is, err := admin.Describe(look, a.Name)
+	current, err := admin.Describe(describeCtx, a.Name)
 	switch {
 	case errors.Is(err, kafka.ErrNoTopic):
 		return infer.ReadResponse[TopicArgs, TopicState]{}, nil
@@ -257,11 +257,11 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 		a.Unreachable = &reason
 	default:
 		a.Unreachable = nil
-		if mark, err := admin.Mark(look, a.Name); err == nil && mark != "" {
-			warn(ctx, a.doomed(mark))
+		if mark, err := admin.Mark(describeCtx, a.Name); err == nil && mark != "" {
+			warn(ctx, a.pendingDeletionWarning(mark))
 		}
-		state.note(a.Name, kafka.Drift(state.Applied.topic(a.Name), is))
-		a.Partitions, a.ReplicationFactor, a.Config = int(is.Partitions), int(is.ReplicationFactor), observedConfig(a.Config, is.Config)
+		state.addDrift(a.Name, kafka.Drift(state.Applied.topic(a.Name), current))
+		a.Partitions, a.ReplicationFactor, a.Config = int(current.Partitions), int(current.ReplicationFactor), observedConfig(a.Config, current.Config)
 	}
 	t.planRemoval(ctx, a)
 	state.TopicArgs = a
@@ -270,34 +270,34 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 
 // observedConfig keeps settings, and that there are none, written the way they were
 // declared: what is the same to Kafka must not look like a change.
-func observedConfig(declared, is map[string]string) map[string]string {
-	if len(is) == 0 {
+func observedConfig(declared, current map[string]string) map[string]string {
+	if len(current) == 0 {
 		if declared == nil {
 			return nil
 		}
 		return map[string]string{}
 	}
-	return kafka.AsWritten(declared, is)
+	return kafka.AsWritten(declared, current)
 }
 
 // Delete removes the topic where deleteData was set, and else leaves it.
 func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) (infer.DeleteResponse, error) {
 	a := req.State.TopicArgs
-	if why := t.keeps(a); why != "" {
-		warn(ctx, fmt.Sprintf("topic %s is no longer declared and stays with its messages: %s; to manage it again, add it back to the stack file; to delete it: bin/ops topic delete %s", a.Name, why, a.Name))
+	if reason := t.retentionReason(a); reason != "" {
+		warn(ctx, fmt.Sprintf("topic %s is no longer declared and stays with its messages: %s; to manage it again, add it back to the stack file; to delete it: bin/ops topic delete %s", a.Name, reason, a.Name))
 		return infer.DeleteResponse{}, nil
 	}
-	t.hide(ctx, a)
+	t.redact(ctx, a)
 	admin, err := a.admin(t.env)
 	if err != nil {
 		return infer.DeleteResponse{}, err
 	}
-	began := time.Now()
+	start := time.Now()
 	if err := admin.Delete(ctx, a.Name); err != nil {
-		accountOf(ctx).failed(err)
+		recorderFrom(ctx).failed(err)
 		return infer.DeleteResponse{}, err
 	}
-	done(ctx, began, removal(a.Name))
+	reportSteps(ctx, start, topicDeleteStep(a.Name))
 	return infer.DeleteResponse{}, nil
 }
 
@@ -306,7 +306,7 @@ func topicStep(a machine.Action, name, detail string) machine.Step {
 	return machine.Step{Phase: machine.Switch, Action: a, Kind: "topic", Target: name, Detail: detail}
 }
 
-func creation(t kafka.Topic) machine.Step {
+func topicCreateStep(t kafka.Topic) machine.Step {
 	parts := []string{fmt.Sprintf("%d partitions", t.Partitions), fmt.Sprintf("%d replicas", t.ReplicationFactor)}
 	for _, k := range slices.Sorted(maps.Keys(t.Config)) {
 		parts = append(parts, k+"="+t.Config[k])
@@ -315,7 +315,7 @@ func creation(t kafka.Topic) machine.Step {
 }
 
 // changes returns the steps of a change, in the order in which they are made.
-func changes(current kafka.Topic, c kafka.TopicChange) []machine.Step {
+func topicChangeSteps(current kafka.Topic, c kafka.TopicChange) []machine.Step {
 	var steps []machine.Step
 	for _, part := range c.Parts(current.Config) {
 		steps = append(steps, topicStep(machine.Change, current.Name, part))
@@ -323,57 +323,57 @@ func changes(current kafka.Topic, c kafka.TopicChange) []machine.Step {
 	return steps
 }
 
-func removal(name string) machine.Step {
+func topicDeleteStep(name string) machine.Step {
 	return topicStep(machine.Remove, name, "with its messages")
 }
 
 // planCluster tells the plan of what the cluster itself is asked to do.
 func planCluster(ctx context.Context, plan runlog.Plan, unreachable *string, steps ...machine.Step) {
 	plan.Machines = []fleet.MachinePlan{{Plan: machine.Plan{Steps: steps}, Unreachable: value(unreachable)}}
-	accountOf(ctx).plan(plan)
+	recorderFrom(ctx).plan(plan)
 }
 
 // previewCreation shows what Create would do. A topic that is not in the state may exist; it is
 // then changed to what is declared. If no broker answers, as before the first up, the topic is
 // assumed to be new.
 func (t Topic) previewCreation(ctx context.Context, want TopicArgs) error {
-	is, err := t.there(ctx, want)
+	current, err := t.describe(ctx, want)
 	if err == nil {
 		found := want
-		found.Partitions, found.ReplicationFactor, found.Config = int(is.Partitions), int(is.ReplicationFactor), is.Config
+		found.Partitions, found.ReplicationFactor, found.Config = int(current.Partitions), int(current.ReplicationFactor), current.Config
 		return t.previewChange(ctx, want, found)
 	}
-	t.hide(ctx, want)
+	t.redact(ctx, want)
 	var plan runlog.Plan
 	if !errors.Is(err, kafka.ErrNoTopic) {
 		plan.Note = "an existing topic of that name is adopted"
 	}
-	planCluster(ctx, plan, nil, creation(want.topic()))
+	planCluster(ctx, plan, nil, topicCreateStep(want.topic()))
 	return ctx.Err()
 }
 
 // there returns the topic as it is in the cluster. Brokers in containers that do not exist yet
 // are not asked.
-func (t Topic) there(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
-	if t.env.unmade(a.Brokers) {
+func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
+	if t.env.pendingCreation(a.Brokers) {
 		return kafka.Topic{}, errors.New("a broker's container is yet to be made")
 	}
 	admin, err := a.admin(t.env)
 	if err != nil {
 		return kafka.Topic{}, err
 	}
-	look, cancel := timeout.LimitTo(ctx, topicLook, noBroker)
+	describeCtx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
 	defer cancel()
-	return admin.Describe(look, a.Name)
+	return admin.Describe(describeCtx, a.Name)
 }
 
 // previewChange shows what Update would do to a topic that was just looked at, and what it
 // would refuse.
-func (t Topic) previewChange(ctx context.Context, want, is TopicArgs) error {
-	t.hide(ctx, want)
-	declared, found := want.topic(), is.topic()
+func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error {
+	t.redact(ctx, want)
+	declared, found := want.topic(), current.topic()
 	var moved []machine.Step
-	if declared.ReplicationFactor != found.ReplicationFactor && t.movesLater(want.KafkaVersion) {
+	if declared.ReplicationFactor != found.ReplicationFactor && t.reassignsLater(want.KafkaVersion) {
 		moved = append(moved, machine.Step{
 			Phase: machine.Finish, Action: machine.Change, Kind: machine.Replicas, Target: want.Name,
 			Detail: fmt.Sprintf("from %d to %d a partition, with a throttle, after all other changes", found.ReplicationFactor, declared.ReplicationFactor),
@@ -388,7 +388,7 @@ func (t Topic) previewChange(ctx context.Context, want, is TopicArgs) error {
 	if len(c.Refused) > 0 {
 		plan.Unknown = "it cannot be changed to what is declared: the error says why"
 	}
-	planCluster(ctx, plan, is.Unreachable, append(changes(found, c), moved...)...)
+	planCluster(ctx, plan, current.Unreachable, append(topicChangeSteps(found, c), moved...)...)
 	if len(c.Refused) > 0 {
 		return errors.New(strings.Join(c.Refused, "; "))
 	}
@@ -397,18 +397,18 @@ func (t Topic) previewChange(ctx context.Context, want, is TopicArgs) error {
 
 // movesLater says that ops changes the number of replicas after this run, which takes brokers of a
 // version whose replicas it can move.
-func (t Topic) movesLater(version *string) bool {
-	return t.env.MovesLater && kafka.Assume(or(version, kafka.DefaultVersion)).Features.Has(kafka.ReplicaMoves)
+func (t Topic) reassignsLater(version *string) bool {
+	return t.env.MovesLater && kafka.Assume(valueOr(version, kafka.DefaultVersion)).Features.Has(kafka.ReplicaMoves)
 }
 
 // keeps returns the reason why a topic that is no longer declared stays, or "" if it is deleted
 // with its messages.
-func (t Topic) keeps(a TopicArgs) string {
-	own := func(b BrokerRef) bool { return !value(b.Connection.Container) }
+func (t Topic) retentionReason(a TopicArgs) string {
+	notContainer := func(b BrokerRef) bool { return !value(b.Connection.Container) }
 	switch {
 	case !value(a.DeleteData):
 		return "deleteData was not set"
-	case t.env.KeepData && slices.ContainsFunc(a.Brokers, own):
+	case t.env.KeepData && slices.ContainsFunc(a.Brokers, notContainer):
 		return unconfirmed
 	}
 	return ""
@@ -416,33 +416,33 @@ func (t Topic) keeps(a TopicArgs) string {
 
 // planRemoval shows what Delete would do.
 func (t Topic) planRemoval(ctx context.Context, a TopicArgs) {
-	t.hide(ctx, a)
-	if why := t.keeps(a); why != "" {
-		planCluster(ctx, runlog.Plan{Removal: true, Note: "the topic stays with its messages: " + why}, a.Unreachable)
+	t.redact(ctx, a)
+	if reason := t.retentionReason(a); reason != "" {
+		planCluster(ctx, runlog.Plan{Removal: true, Note: "the topic stays with its messages: " + reason}, a.Unreachable)
 		return
 	}
 	plan := runlog.Plan{Removal: true}
-	if v := kafka.Assume(or(a.KafkaVersion, kafka.DefaultVersion)); !v.Features.Has(kafka.TopicDeletion) {
+	if v := kafka.Assume(valueOr(a.KafkaVersion, kafka.DefaultVersion)); !v.Features.Has(kafka.TopicDeletion) {
 		plan.Note = "Kafka " + v.Name + " deletes topics only where delete.topic.enable is true"
 	}
-	planCluster(ctx, plan, a.Unreachable, removal(a.Name))
+	planCluster(ctx, plan, a.Unreachable, topicDeleteStep(a.Name))
 }
 
 // doomed warns of a deletion that was asked for before the topic was declared. The shell of
 // ZooKeeper 3.4.6 passes over a command among its arguments (ZOOKEEPER-1897), and reads it.
-func (t TopicArgs) doomed(mark string) string {
+func (t TopicArgs) pendingDeletionWarning(mark string) string {
 	return fmt.Sprintf("topic %s is marked for deletion, and goes with its messages once delete.topic.enable is true; to keep it, take the mark away first, on a machine: echo %s | %s",
 		t.Name, remote.Quote("delete "+mark), remote.QuoteAll(registry.ToolDir+"/zookeeper-shell.sh", t.ZooKeeper[0]))
 }
 
-func (t Topic) hide(ctx context.Context, a TopicArgs) {
-	accountOf(ctx).hideBrokers(a.Brokers)
+func (t Topic) redact(ctx context.Context, a TopicArgs) {
+	recorderFrom(ctx).redactBrokers(a.Brokers)
 }
 
 // done reports that the cluster has carried out steps that began at a time.
-func done(ctx context.Context, since time.Time, list ...machine.Step) {
-	tell := steps(ctx)
+func reportSteps(ctx context.Context, since time.Time, list ...machine.Step) {
+	report := stepReporter(ctx)
 	for _, s := range list {
-		tell(machine.Event{Step: s, Took: time.Since(since)})
+		report(machine.Event{Step: s, Took: time.Since(since)})
 	}
 }

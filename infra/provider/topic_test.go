@@ -17,10 +17,10 @@ import (
 
 // A topic that was made exists even if its replicas do not get in sync. An engine that forgot
 // it would never remove it.
-func TestATopicThatWasMadeAndIsNotReadyIsKept(t *testing.T) {
+func TestTopicCreate_KeepsUnreadyTopicInState(t *testing.T) {
 	for name, c := range map[string]struct {
-		answer sarama.KError
-		kept   bool
+		code sarama.KError
+		kept bool
 	}{
 		"it was made":            {sarama.ErrNoError, true},
 		"the cluster refused it": {sarama.ErrInvalidConfig, false},
@@ -29,7 +29,7 @@ func TestATopicThatWasMadeAndIsNotReadyIsKept(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			res, err := serveUntil(ctx, t).Create(p.CreateRequest{Urn: urn("Topic"), Properties: topicAt(makingTopics(t, c.answer))})
+			res, err := serveUntil(ctx, t).Create(p.CreateRequest{Urn: urn("Topic"), Properties: topicAt(mockCreateTopics(t, c.code))})
 			if err == nil || (res.PartialState != nil) != c.kept {
 				t.Fatalf("got %v and a state %v, want an error, and the topic kept: %t", err, res.PartialState, c.kept)
 			}
@@ -42,7 +42,7 @@ func TestATopicThatWasMadeAndIsNotReadyIsKept(t *testing.T) {
 
 // makingTopics returns a broker that answers the creation of a topic with this error, and never
 // lists the topic.
-func makingTopics(t *testing.T, answer sarama.KError) *sarama.MockBroker {
+func mockCreateTopics(t *testing.T, code sarama.KError) *sarama.MockBroker {
 	t.Helper()
 	broker := sarama.NewMockBroker(t, 1)
 	t.Cleanup(broker.Close)
@@ -53,7 +53,7 @@ func makingTopics(t *testing.T, answer sarama.KError) *sarama.MockBroker {
 		"MetadataRequest":        sarama.NewMockMetadataResponse(t).SetController(1).SetBroker(broker.Addr(), 1).SetLeader("other", 0, 1),
 		"DescribeConfigsRequest": sarama.NewMockDescribeConfigsResponse(t),
 		"CreateTopicsRequest": sarama.NewMockSequence(&sarama.CreateTopicsResponse{
-			Version: 4, TopicErrors: map[string]*sarama.TopicError{"t": {Err: answer}},
+			Version: 4, TopicErrors: map[string]*sarama.TopicError{"t": {Err: code}},
 		}),
 	})
 	return broker
@@ -62,7 +62,7 @@ func makingTopics(t *testing.T, answer sarama.KError) *sarama.MockBroker {
 func topicAt(broker *sarama.MockBroker) property.Map {
 	return property.NewMap(object{
 		"name": text("t"), "partitions": property.New(1.0), "replicationFactor": property.New(1.0),
-		"brokers": list(property.New(object{"machine": text("m1"), "address": text(broker.Addr()), "connection": way("127.0.0.1")})),
+		"brokers": list(property.New(object{"machine": text("m1"), "address": text(broker.Addr()), "connection": connectionAt("127.0.0.1")})),
 	})
 }
 
@@ -82,28 +82,28 @@ func serveUntil(ctx context.Context, t *testing.T) integration.Server {
 }
 
 // An up after an interrupted one finds the brokers declared, and starting.
-func TestATopicWaitsForBrokersThatStart(t *testing.T) {
-	for answer, again := range map[sarama.KError]bool{sarama.ErrInvalidReplicationFactor: true, sarama.ErrInvalidConfig: false} {
+func TestTopicCreate_RetriesWhileBrokersStart(t *testing.T) {
+	for code, again := range map[sarama.KError]bool{sarama.ErrInvalidReplicationFactor: true, sarama.ErrInvalidConfig: false} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		broker := makingTopics(t, answer)
+		broker := mockCreateTopics(t, code)
 		if _, err := serveUntil(ctx, t).Create(p.CreateRequest{Urn: urn("Topic"), Properties: topicAt(broker)}); err == nil {
-			t.Errorf("%v: the topic was made", answer)
+			t.Errorf("%v: the topic was made", code)
 		}
 		cancel()
-		asked := 0
+		requests := 0
 		for _, exchange := range broker.History() {
 			if _, creation := exchange.Request.(*sarama.CreateTopicsRequest); creation {
-				asked++
+				requests++
 			}
 		}
-		if (asked > 1) != again {
-			t.Errorf("%v: asked %d times, want more than once: %t", answer, asked, again)
+		if (requests > 1) != again {
+			t.Errorf("%v: asked %d times, want more than once: %t", code, requests, again)
 		}
 	}
 }
 
 // A yes for all changes, and a run without a terminal, are no yes for data.
-func TestATopicGoesOnlyWhereThatWasAppliedAndConfirmed(t *testing.T) {
+func TestTopicDelete_RequiresDeleteDataAndConfirmation(t *testing.T) {
 	yes := true
 	for _, c := range []struct {
 		name                      string
@@ -121,7 +121,7 @@ func TestATopicGoesOnlyWhereThatWasAppliedAndConfirmed(t *testing.T) {
 		if !c.own {
 			a.Brokers[0].Connection.Container = &yes
 		}
-		if why := (Topic{&Env{Options: Options{KeepData: c.keep}}}).keeps(a); (why != "") != c.stays {
+		if why := (Topic{&Env{Options: Options{KeepData: c.keep}}}).retentionReason(a); (why != "") != c.stays {
 			t.Errorf("%s: got %q, want that it stays %t", c.name, why, c.stays)
 		}
 	}

@@ -34,20 +34,20 @@ type jobHost struct {
 
 	mu sync.Mutex
 	// broken fails each change whose script contains this text, after its last step.
-	broken  string
-	runs    bool
-	changes []string
-	looks   string // all scripts that only looked
+	broken      string
+	runs        bool
+	changes     []string
+	inspections string // all scripts that only looked
 }
 
 func startJobHost(t *testing.T, name string) *jobHost {
 	t.Helper()
 	m := &jobHost{Server: remotetest.Start(t, remotetest.Config{Name: name})}
-	m.Play(m.answer)
+	m.Play(m.serve)
 	return m
 }
 
-func (m *jobHost) answer(channel ssh.Channel, _ <-chan struct{}) {
+func (m *jobHost) serve(channel ssh.Channel, _ <-chan struct{}) {
 	const held = "  p=$2\ndone\n" // ends the script of the lock, whose input stays open
 	var script strings.Builder
 	chunk := make([]byte, 32<<10)
@@ -58,9 +58,9 @@ func (m *jobHost) answer(channel ssh.Channel, _ <-chan struct{}) {
 			break
 		}
 	}
-	said, code := m.say(script.String())
-	_, _ = channel.Write([]byte(said))
-	if said == "locked\n" {
+	output, code := m.respond(script.String())
+	_, _ = channel.Write([]byte(output))
+	if output == "locked\n" {
 		_, _ = io.Copy(io.Discard, channel) // until the lock is given back
 	}
 	_, _ = channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Code uint32 }{code}))
@@ -68,14 +68,14 @@ func (m *jobHost) answer(channel ssh.Channel, _ <-chan struct{}) {
 
 var progress = regexp.MustCompile(`(?m)^echo ((?:begin|done) [0-9]+)$`)
 
-func (m *jobHost) say(script string) (said string, code uint32) {
+func (m *jobHost) respond(script string) (output string, code uint32) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
 	case strings.Contains(script, "weir/holder"):
 		return "locked\n", 0
 	case strings.Contains(script, "echo @facts"):
-		m.looks += script
+		m.inspections += script
 		service := "LoadState=not-found\nActiveState=inactive\n"
 		if m.runs {
 			service = "LoadState=loaded\nActiveState=active\nSubState=running\nUnitFileState=enabled\n"
@@ -84,13 +84,13 @@ func (m *jobHost) say(script string) (said string, code uint32) {
 	}
 	m.changes = append(m.changes, script)
 	for _, line := range progress.FindAllStringSubmatch(script, -1) {
-		said += line[1] + "\n"
+		output += line[1] + "\n"
 	}
 	m.runs = m.runs || strings.Contains(script, jobUnit)
 	if m.broken != "" && strings.Contains(script, m.broken) {
-		return said, 1
+		return output, 1
 	}
-	return said, 0
+	return output, 0
 }
 
 // stopped says that the machine was told to stop the job.
@@ -143,15 +143,15 @@ func (e *engine) refresh(s interface {
 	e.inputs, e.outputs = res.Inputs, res.Properties
 }
 
-func TestWhatAChangeThatFailedHalfWayStartedIsStopped(t *testing.T) {
+func TestUpdate_StopsServiceStartedByFailedChange(t *testing.T) {
 	for name, refreshed := range map[string]bool{"a refresh before each change": true, "no refresh": false} {
 		t.Run(name, func(t *testing.T) {
 			first, second := startJobHost(t, "m1"), startJobHost(t, "m2")
 			s := serve(t)
-			declaration := declared(t, "Job")
+			declaration := validInputs(t, "Job")
 			on := func(m *jobHost, name string, before property.Map) property.Map {
-				declaration["machine"], declaration["connection"] = text(name), looked(m.Server)
-				return sound(t, "Job", declaration, before)
+				declaration["machine"], declaration["connection"] = text(name), connectionTo(m.Server)
+				return mustCheck(t, "Job", declaration, before)
 			}
 			was := on(first, "m1", property.Map{})
 			created, err := s.Create(p.CreateRequest{Urn: urn("Job"), Properties: was})
@@ -189,12 +189,12 @@ func TestWhatAChangeThatFailedHalfWayStartedIsStopped(t *testing.T) {
 	}
 }
 
-func TestAChangeThatWasRefusedLeavesTheStateAsItWas(t *testing.T) {
+func TestUpdate_RejectedChangeKeepsState(t *testing.T) {
 	s := serve(t)
-	inputs := sound(t, "Job", declared(t, "Job"), property.Map{})
-	declaration := declared(t, "Job")
+	inputs := mustCheck(t, "Job", validInputs(t, "Job"), property.Map{})
+	declaration := validInputs(t, "Job")
 	declaration["connection"] = unreachable(t)
-	res, err := s.Update(p.UpdateRequest{ID: "it", Urn: urn("Job"), State: stored("Job", inputs), OldInputs: inputs, Inputs: sound(t, "Job", declaration, inputs)})
+	res, err := s.Update(p.UpdateRequest{ID: "it", Urn: urn("Job"), State: stored("Job", inputs), OldInputs: inputs, Inputs: mustCheck(t, "Job", declaration, inputs)})
 	if err == nil || res.PartialState != nil {
 		t.Errorf("got %v and a state %v, want the error alone", err, res.PartialState)
 	}
@@ -202,7 +202,7 @@ func TestAChangeThatWasRefusedLeavesTheStateAsItWas(t *testing.T) {
 
 // brokersOf returns the arguments of brokers that do not run.
 func brokersOf(t *testing.T, ids map[string]float64) object {
-	declaration, all := declared(t, "Kafka"), []property.Value{}
+	declaration, all := validInputs(t, "Kafka"), []property.Value{}
 	for _, name := range slices.Sorted(maps.Keys(ids)) {
 		all = append(all, property.New(object{
 			"machine": text(name), "id": property.New(ids[name]), "address": text("10.0.0." + name[1:]), "connection": unreachable(t),
@@ -212,18 +212,18 @@ func brokersOf(t *testing.T, ids map[string]float64) object {
 	return declaration
 }
 
-func TestTheIdsOfAChangeThatFailedHalfWayAreRemembered(t *testing.T) {
+func TestCheck_RetiresIDsOfFailedChange(t *testing.T) {
 	t.Parallel()
 	old := brokersOf(t, map[string]float64{"m1": 0})
-	was := sound(t, "Kafka", old, property.Map{})
+	was := mustCheck(t, "Kafka", old, property.Map{})
 	more := brokersOf(t, map[string]float64{"m1": 0, "m2": 1})
-	now := sound(t, "Kafka", more, was)
-	e := &engine{t: t, kind: "Kafka", inputs: was, outputs: halfwayOf(t, was, now), unfinished: true}
+	now := mustCheck(t, "Kafka", more, was)
+	e := &engine{t: t, kind: "Kafka", inputs: was, outputs: partialFailureState(t, was, now), unfinished: true}
 	e.refresh(serve(t))
 	if key := at(e.outputs.Get("before").AsArray().Get(0).AsMap().Get("brokers").AsArray().Get(0), "connection", "privateKey"); !key.Secret() {
 		t.Error("the keys of before are in the state in the clear")
 	}
-	back := sound(t, "Kafka", old, e.inputs)
+	back := mustCheck(t, "Kafka", old, e.inputs)
 	retired := back.Get(retiredKey)
 	if !retired.IsArray() || at(retired.AsArray().Get(0), "machine").AsString() != "m2" {
 		t.Fatalf("with the old declaration: got retired ids %v, want that of m2", retired)
@@ -236,12 +236,12 @@ func TestTheIdsOfAChangeThatFailedHalfWayAreRemembered(t *testing.T) {
 
 // halfwayOf returns the state that Update stores after a change of brokers that failed
 // half-way.
-func halfwayOf(t *testing.T, was, now property.Map) property.Map {
+func partialFailureState(t *testing.T, was, now property.Map) property.Map {
 	t.Helper()
 	k := newKafka(&Env{})
 	before, _, err1 := infer.DefaultCheck[KafkaArgs](t.Context(), was)
 	after, _, err2 := infer.DefaultCheck[KafkaArgs](t.Context(), now)
-	state, err := k.halfway(after, []*KafkaArgs{&before}, errors.New("it fell"))
+	state, err := k.partialFailure(after, []*KafkaArgs{&before}, errors.New("it fell"))
 	if err1 != nil || err2 != nil || !errors.As(err, &infer.ResourceInitFailedError{}) {
 		t.Fatal(err1, err2, err)
 	}
@@ -252,7 +252,7 @@ func halfwayOf(t *testing.T, was, now property.Map) property.Map {
 	return resource.FromResourcePropertyValue(resource.NewProperty(resource.NewPropertyMapFromMap(text))).AsMap()
 }
 
-func TestWhatAnInterruptedChangeLeftIsTold(t *testing.T) {
+func TestUnfinishedReason_ListsPendingMachines(t *testing.T) {
 	stopped := &rollout.Error{Machine: "b", Pending: []string{"b", "c"}, Err: errors.Join(context.Canceled, errors.New("look: stopped"))}
 	for _, c := range []struct {
 		cause error
@@ -262,7 +262,7 @@ func TestWhatAnInterruptedChangeLeftIsTold(t *testing.T) {
 		{context.Canceled, "it was interrupted"},
 		{errors.New("the disk is full"), "the disk is full"},
 	} {
-		if got := whyUnfinished(c.cause); got != c.want {
+		if got := unfinishedReason(c.cause); got != c.want {
 			t.Errorf("%v: got %q, want %q", c.cause, got, c.want)
 		}
 	}
@@ -285,15 +285,15 @@ func filesOf(s machine.State) machine.Observed {
 
 // differs returns the differences that count as changed by hand on a machine that may be in any
 // of the declared states.
-func differs(is machine.Observed, declared ...component) []machine.Difference {
-	may := possible(declared)
-	seen := slices.Repeat([]map[string]fleet.Sight{{"m1": {Observed: is}}}, len(may))
-	return byHand("m1", may, seen)
+func driftFrom(is machine.Observed, declared ...component) []machine.Difference {
+	may := possibleStates(declared)
+	seen := slices.Repeat([]map[string]fleet.Observation{{"m1": {Observed: is}}}, len(may))
+	return manualDrift("m1", may, seen)
 }
 
 // A look finds only what it asks for. So it also asks for what a machine may still have from
 // before, with the login that is declared now.
-func TestWhatAMachineMayStillHaveIsLookedFor(t *testing.T) {
+func TestInspectEach_CoversPreviousStates(t *testing.T) {
 	m := startJobHost(t, "m1")
 	pool := remote.NewPool()
 	t.Cleanup(func() { pool.Close() })
@@ -305,14 +305,14 @@ func TestWhatAMachineMayStillHaveIsLookedFor(t *testing.T) {
 		}}}
 	}
 	former := []targets{having("/etc/weir/before", remote.Host{Name: "m1"}), {}}
-	seen := env.lookForEach(t.Context(), having("/etc/weir/now", m.Host()), former)
-	if err := seen[0]["m1"].Err; err != nil || !strings.Contains(m.looks, "/etc/weir/before") || len(seen[1]) > 0 {
-		t.Errorf("got %v, %d looks where it was not; it was asked\n%s", err, len(seen[1]), m.looks)
+	seen := env.inspectEach(t.Context(), having("/etc/weir/now", m.Host()), former)
+	if err := seen[0]["m1"].Err; err != nil || !strings.Contains(m.inspections, "/etc/weir/before") || len(seen[1]) > 0 {
+		t.Errorf("got %v, %d looks where it was not; it was asked\n%s", err, len(seen[1]), m.inspections)
 	}
 }
 
 // A migration passes through states that are not declared. An interrupted one is no drift.
-func TestAMachineInTheMiddleOfAMigrationIsNoDrift(t *testing.T) {
+func TestDrift_IgnoresMigrationPhases(t *testing.T) {
 	digest, kraft := strings.Repeat("0", 64), "kraft"
 	before := &KafkaArgs{
 		Cluster: "test", ZooKeeper: []string{"10.0.0.1:2181"}, JavaService: JavaService{Digest: &digest},
@@ -325,7 +325,7 @@ func TestAMachineInTheMiddleOfAMigrationIsNoDrift(t *testing.T) {
 		t.Fatal("a migration has no phases")
 	}
 	for i, ts := range phases {
-		for _, d := range differs(filesOf(ts["m1"].State), &now, before) {
+		for _, d := range driftFrom(filesOf(ts["m1"].State), &now, before) {
 			if d.Kind == "file" {
 				t.Errorf("phase %d: %s is called changed by hand", i+1, d.Target)
 			}
@@ -334,7 +334,7 @@ func TestAMachineInTheMiddleOfAMigrationIsNoDrift(t *testing.T) {
 }
 
 // A machine that is still as the previous declaration said was not changed by hand.
-func TestAMachineThatIsAsItWasDeclaredBeforeIsNoDrift(t *testing.T) {
+func TestDrift_IgnoresPreviousDeclaration(t *testing.T) {
 	digest := strings.Repeat("0", 64)
 	declare := func(heap string) *KafkaArgs {
 		return &KafkaArgs{
@@ -356,10 +356,10 @@ func TestAMachineThatIsAsItWasDeclaredBeforeIsNoDrift(t *testing.T) {
 		}
 		return n
 	}
-	if n := files(differs(is, now)); n == 0 {
+	if n := files(driftFrom(is, now)); n == 0 {
 		t.Error("another heap is no difference: this test shows nothing")
 	}
-	if n := files(differs(is, now, before)); n != 0 {
+	if n := files(driftFrom(is, now, before)); n != 0 {
 		t.Errorf("%d files are called changed by hand, which are as they were declared before", n)
 	}
 }

@@ -114,7 +114,7 @@ var (
 func (g *UserGrant) Annotate(a infer.Annotator) { a.SetToken("index", "UserGrant") }
 
 func (r Right) acl() access.ACL {
-	return access.ACL{Resource: r.Resource, Name: r.Name, Prefix: value(r.Prefix), Operation: r.Operation, Deny: value(r.Deny), Host: or(r.Host, access.Anywhere)}
+	return access.ACL{Resource: r.Resource, Name: r.Name, Prefix: value(r.Prefix), Operation: r.Operation, Deny: value(r.Deny), Host: valueOr(r.Host, access.Anywhere)}
 }
 
 func (u UserArgs) grant() *UserGrant { return &UserGrant{u.Rights, u.Quotas} }
@@ -132,7 +132,7 @@ func (g *UserGrant) user() (u access.User) {
 }
 
 // and returns what one of the two has.
-func (g *UserGrant) and(other *UserGrant) *UserGrant {
+func (g *UserGrant) union(other *UserGrant) *UserGrant {
 	if g == nil {
 		return other
 	}
@@ -154,38 +154,38 @@ func (u UserArgs) shared() bool {
 }
 
 // given returns what a change gives a user: where others do too, what was there before is theirs.
-func (u UserArgs) given(was *UserGrant, is access.User) *UserGrant {
-	all, before := u.grant(), was.user()
+func (u UserArgs) ownedGrant(previous *UserGrant, current access.User) *UserGrant {
+	all, before := u.grant(), previous.user()
 	if !u.shared() {
 		return all
 	}
 	all.Rights = slices.DeleteFunc(slices.Clone(all.Rights), func(r Right) bool {
-		return slices.Contains(is.ACLs, r.acl()) && !slices.Contains(before.ACLs, r.acl())
+		return slices.Contains(current.ACLs, r.acl()) && !slices.Contains(before.ACLs, r.acl())
 	})
 	all.Quotas = maps.Clone(all.Quotas)
 	maps.DeleteFunc(all.Quotas, func(name string, limit float64) bool {
 		_, ours := before.Quotas[name]
-		return is.Quotas[name] == limit && !ours
+		return current.Quotas[name] == limit && !ours
 	})
 	return all
 }
 
 // going returns what a user loses who is no longer declared: everything, or what was given here where others give, too.
-func (u UserArgs) going(s UserState, is access.User) access.User {
+func (u UserArgs) revocable(s UserState, current access.User) access.User {
 	if !u.shared() {
-		return is
+		return current
 	}
 	given := s.Applied.user()
-	is.ACLs = slices.DeleteFunc(slices.Clone(is.ACLs), func(a access.ACL) bool { return !slices.Contains(given.ACLs, a) })
-	is.Quotas, is.Passwords = maps.Clone(is.Quotas), nil
-	maps.DeleteFunc(is.Quotas, func(name string, _ float64) bool { _, ours := given.Quotas[name]; return !ours })
-	return is
+	current.ACLs = slices.DeleteFunc(slices.Clone(current.ACLs), func(a access.ACL) bool { return !slices.Contains(given.ACLs, a) })
+	current.Quotas, current.Passwords = maps.Clone(current.Quotas), nil
+	maps.DeleteFunc(current.Quotas, func(name string, _ float64) bool { _, ours := given.Quotas[name]; return !ours })
+	return current
 }
 
 func (u UserArgs) principal() string { return access.Principal(u.Name) }
 
 func (u UserArgs) admin(e *Env) (*cluster.Admin, error) {
-	version, _ := kafka.LookUp(or(u.KafkaVersion, kafka.DefaultVersion)) // Check has refused what is not in the table
+	version, _ := kafka.LookUp(valueOr(u.KafkaVersion, kafka.DefaultVersion)) // Check has refused what is not in the table
 	return e.admin(version.In(kafka.KRaft), u.Brokers, nil, "")
 }
 
@@ -193,16 +193,16 @@ func (u UserArgs) admin(e *Env) (*cluster.Admin, error) {
 func (u User) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[UserArgs], error) {
 	a, failures, err := infer.DefaultCheck[UserArgs](ctx, req.NewInputs)
 	a.Unreachable, a.Refused, a.Rotated = nil, nil, nil
-	if was, known := req.OldInputs.GetOk("rotated"); known && was.IsString() {
-		text := was.AsString()
+	if previous, known := req.OldInputs.GetOk("rotated"); known && previous.IsString() {
+		text := previous.AsString()
 		a.Rotated = &text
 	}
 	if at := u.env.Rotate[a.Name]; at != "" {
 		a.Rotated = &at
 	}
 	for i, r := range a.Rights {
-		if host := or(r.Host, access.Anywhere); host != access.Anywhere {
-			if err := access.ValidateHost(host, kafka.Assume(or(a.KafkaVersion, kafka.DefaultVersion)).Features.Has(kafka.HostNetworks)); err != nil {
+		if host := valueOr(r.Host, access.Anywhere); host != access.Anywhere {
+			if err := access.ValidateHost(host, kafka.Assume(valueOr(a.KafkaVersion, kafka.DefaultVersion)).Features.Has(kafka.HostNetworks)); err != nil {
 				failures = append(failures, p.CheckFailure{Property: fmt.Sprintf("rights[%d].host", i), Reason: err.Error()})
 			}
 			host = access.Host(host)
@@ -229,14 +229,14 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 	if state.Applied == nil {
 		state.Applied = a.grant()
 	}
-	u.hide(ctx, a, state.Login)
+	u.redact(ctx, a, state.Login)
 	admin, err := a.admin(u.env)
 	if err != nil {
 		return infer.ReadResponse[UserArgs, UserState]{}, err
 	}
-	look, cancel := timeout.LimitTo(ctx, topicLook, noBroker)
+	describeCtx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
 	defer cancel()
-	is, err := admin.User(look, a.Name)
+	current, err := admin.User(describeCtx, a.Name)
 	switch {
 	case ctx.Err() != nil:
 		return infer.ReadResponse[UserArgs, UserState]{}, ctx.Err()
@@ -245,18 +245,18 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 		warn(ctx, reason)
 		a.Unreachable = &reason
 	default:
-		a.Unreachable, a.Refused = nil, u.refusal(look, a, state.Login, is)
-		state.note(a.Name, a.drift(state.Applied, is))
-		a.keep(is)
+		a.Unreachable, a.Refused = nil, u.passwordProblem(describeCtx, a, state.Login, current)
+		state.addDrift(a.Name, a.drift(state.Applied, current))
+		a.retainObserved(current)
 	}
-	planCluster(ctx, runlog.Plan{Removal: true}, a.Unreachable, userRemoval(a.Name, a.going(state, is))...)
+	planCluster(ctx, runlog.Plan{Removal: true}, a.Unreachable, userRemoval(a.Name, a.revocable(state, current))...)
 	state.UserArgs = a
 	return infer.ReadResponse[UserArgs, UserState]{ID: req.ID, Inputs: a, State: state}, nil
 }
 
 // drift lists what is not as it was applied.
-func (u UserArgs) drift(applied *UserGrant, is access.User) []machine.Difference {
-	all := access.Missing(u.Name, applied.user(), is)
+func (u UserArgs) drift(applied *UserGrant, current access.User) []machine.Difference {
+	all := access.Missing(u.Name, applied.user(), current)
 	if u.Refused != nil {
 		all = append(all, machine.Difference{Kind: "password", Target: u.Name, Found: *u.Refused, Expected: "that it is accepted"})
 	}
@@ -264,11 +264,11 @@ func (u UserArgs) drift(applied *UserGrant, is access.User) []machine.Difference
 }
 
 // keep leaves of the declared rights and quotas what the cluster has: the next up restores the rest.
-func (u *UserArgs) keep(is access.User) {
-	u.Rights = slices.DeleteFunc(slices.Clone(u.Rights), func(r Right) bool { return !slices.Contains(is.ACLs, r.acl()) })
+func (u *UserArgs) retainObserved(current access.User) {
+	u.Rights = slices.DeleteFunc(slices.Clone(u.Rights), func(r Right) bool { return !slices.Contains(current.ACLs, r.acl()) })
 	quotas := maps.Clone(u.Quotas)
 	for name := range quotas {
-		if limit, set := is.Quotas[name]; set {
+		if limit, set := current.Quotas[name]; set {
 			quotas[name] = limit
 		} else {
 			delete(quotas, name)
@@ -277,11 +277,11 @@ func (u *UserArgs) keep(is access.User) {
 	u.Quotas = quotas
 }
 
-func (u User) hide(ctx context.Context, a UserArgs, l *UserLogin) {
-	accountOf(ctx).hideBrokers(a.Brokers)
-	accountOf(ctx).hideTexts(value(a.Password))
+func (u User) redact(ctx context.Context, a UserArgs, l *UserLogin) {
+	recorderFrom(ctx).redactBrokers(a.Brokers)
+	recorderFrom(ctx).redactStrings(value(a.Password))
 	if l != nil {
-		accountOf(ctx).hideTexts(l.Password)
+		recorderFrom(ctx).redactStrings(l.Password)
 	}
 }
 
@@ -290,7 +290,7 @@ func userStep(a machine.Action, kind, name, detail string) machine.Step {
 	return machine.Step{Phase: machine.Switch, Action: a, Kind: kind, Target: name, Detail: detail}
 }
 
-func rightSteps(name string, b access.Batch) []machine.Step {
+func aclSteps(name string, b access.Batch) []machine.Step {
 	action, steps := machine.Create, []machine.Step(nil)
 	if b.Delete {
 		action = machine.Remove
@@ -312,59 +312,59 @@ func quotaSteps(name string, c access.QuotaChange) (steps []machine.Step) {
 }
 
 // userRemoval returns the steps that remove a user, rights first.
-func userRemoval(name string, is access.User) (steps []machine.Step) {
-	for _, b := range access.Removal(is.ACLs) {
-		steps = append(steps, rightSteps(name, b)...)
+func userRemoval(name string, current access.User) (steps []machine.Step) {
+	for _, b := range access.Removal(current.ACLs) {
+		steps = append(steps, aclSteps(name, b)...)
 	}
-	for _, mechanism := range is.Passwords {
+	for _, mechanism := range current.Passwords {
 		steps = append(steps, userStep(machine.Remove, "password", name, mechanism))
 	}
-	return append(steps, quotaSteps(name, access.PlanQuotas(is.Quotas, is.Quotas, nil))...)
+	return append(steps, quotaSteps(name, access.PlanQuotas(current.Quotas, current.Quotas, nil))...)
 }
 
 // preview shows what apply would do. If the cluster does not tell, that is not known of a user who was made. Before the
 // first up, the user is assumed to be new.
-func (u User) preview(ctx context.Context, a UserArgs, was UserState) error {
-	u.hide(ctx, a, was.Login)
-	is, note, unless := access.User{}, "an existing user of that name keeps passwords and rights that were given by hand", ""
-	if !u.env.unmade(a.Brokers) {
-		found, err := u.look(ctx, a)
-		if err != nil && was.Applied != nil {
-			why := err.Error()
-			planCluster(ctx, runlog.Plan{}, &why)
+func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error {
+	u.redact(ctx, a, previous.Login)
+	current, note, unless := access.User{}, "an existing user of that name keeps passwords and rights that were given by hand", ""
+	if !u.env.pendingCreation(a.Brokers) {
+		found, err := u.describe(ctx, a)
+		if err != nil && previous.Applied != nil {
+			reason := err.Error()
+			planCluster(ctx, runlog.Plan{}, &reason)
 			return ctx.Err()
 		}
 		if err == nil {
-			is, note = found, ""
-			if err := u.takesNetworks(ctx, a, is); err != nil && !u.env.Finish { // which raises the levels first
+			current, note = found, ""
+			if err := u.checkSubnetACLs(ctx, a, current); err != nil && !u.env.Finish { // which raises the levels first
 				return err
 			}
-		} else if was.Login != nil || a.Password != nil { // the data that a down leaves has the users' passwords
+		} else if previous.Login != nil || a.Password != nil { // the data that a down leaves has the users' passwords
 			unless = "unless it works already"
 		} else {
 			unless = "unless two work already"
 		}
 	}
 	var steps []machine.Step
-	next, told, err := u.password(ctx, a, was, is)
+	next, mustSet, err := u.password(ctx, a, previous, current)
 	if err != nil {
 		return err
 	}
-	if told {
+	if mustSet {
 		steps = append(steps, userStep(machine.Create, "password", a.Name, cmp.Or(unless, next.Mechanism)))
 	}
-	before, want := was.Applied.user(), a.grant().user()
-	steps = append(steps, quotaSteps(a.Name, access.PlanQuotas(is.Quotas, before.Quotas, want.Quotas))...)
-	for _, b := range access.Plan(is.ACLs, before.ACLs, want.ACLs) {
-		steps = append(steps, rightSteps(a.Name, b)...)
+	before, want := previous.Applied.user(), a.grant().user()
+	steps = append(steps, quotaSteps(a.Name, access.PlanQuotas(current.Quotas, before.Quotas, want.Quotas))...)
+	for _, b := range access.Plan(current.ACLs, before.ACLs, want.ACLs) {
+		steps = append(steps, aclSteps(a.Name, b)...)
 	}
-	planCluster(ctx, runlog.Plan{Note: note}, was.Unreachable, steps...)
+	planCluster(ctx, runlog.Plan{Note: note}, previous.Unreachable, steps...)
 	return ctx.Err()
 }
 
 // takesNetworks fails where rights are new, and for networks that the cluster does not compare yet.
-func (u User) takesNetworks(ctx context.Context, a UserArgs, is access.User) error {
-	fresh := slices.DeleteFunc(a.grant().user().ACLs, func(acl access.ACL) bool { return !acl.IsNetwork() || slices.Contains(is.ACLs, acl) })
+func (u User) checkSubnetACLs(ctx context.Context, a UserArgs, current access.User) error {
+	fresh := slices.DeleteFunc(a.grant().user().ACLs, func(acl access.ACL) bool { return !acl.IsNetwork() || slices.Contains(current.ACLs, acl) })
 	if len(fresh) == 0 {
 		return nil
 	}
@@ -373,22 +373,22 @@ func (u User) takesNetworks(ctx context.Context, a UserArgs, is access.User) err
 		return err
 	}
 	levels, err := admin.Finalised(ctx)
-	if is := levels["metadata.version"]; err == nil && is < kafka.HostNetworksLevel {
+	if current := levels["metadata.version"]; err == nil && current < kafka.HostNetworksLevel {
 		err = fmt.Errorf("user %s: rights from networks, such as %s, need the feature levels of Kafka 4.4 (metadata.version %d, and it is %d): "+
-			"write single addresses under hosts until the upgrade is finished by ops up --yes-finish", a.Name, fresh[0].Host, kafka.HostNetworksLevel, is)
+			"write single addresses under hosts until the upgrade is finished by ops up --yes-finish", a.Name, fresh[0].Host, kafka.HostNetworksLevel, current)
 	}
 	return err
 }
 
 // look returns what the cluster has of a user now.
-func (u User) look(ctx context.Context, a UserArgs) (access.User, error) {
+func (u User) describe(ctx context.Context, a UserArgs) (access.User, error) {
 	admin, err := a.admin(u.env)
 	if err != nil {
 		return access.User{}, err
 	}
-	look, cancel := timeout.LimitTo(ctx, topicLook, noBroker)
+	describeCtx, cancel := timeout.LimitTo(ctx, describeTimeout, noBroker)
 	defer cancel()
-	return admin.User(look, a.Name)
+	return admin.User(describeCtx, a.Name)
 }
 
 // Create makes the user, or adopts one of that name.
@@ -417,33 +417,33 @@ const userTimeout = time.Minute
 // errTwoPasswords is access.ErrTwoPasswords with what to do. known says that one of them is in the state.
 func errTwoPasswords(name string, known bool) error {
 	if !known {
-		return fmt.Errorf("no password of user %s is known here, and %w: both stay; to get a new one, %s", name, access.ErrTwoPasswords, access.EndUnused(name))
+		return fmt.Errorf("no password of user %s is known here, and %w: both stay; to get a new one, %s", name, access.ErrTwoPasswords, access.RevokeUnusedHint(name))
 	}
 	return fmt.Errorf("user %s needs a new password, and %w: end the old one, once no client uses it: ops user password %[1]s --end-old", name, access.ErrTwoPasswords)
 }
 
 // password returns the login that a user has from now on, and whether the cluster must be told of it. A new
 // password leaves the old one alone.
-func (u User) password(ctx context.Context, a UserArgs, was UserState, is access.User) (next *UserLogin, told bool, err error) {
+func (u User) password(ctx context.Context, a UserArgs, previous UserState, current access.User) (next *UserLogin, mustSet bool, err error) {
 	if a.PasswordPort == nil {
 		return nil, false, nil
 	}
-	if l := was.Login; l != nil && (a.Password == nil || *a.Password == l.Password) && (a.Password != nil || value(a.Rotated) <= l.Since) {
-		return l, was.Refused != nil || !slices.Contains(is.Passwords, l.Mechanism), nil
+	if l := previous.Login; l != nil && (a.Password == nil || *a.Password == l.Password) && (a.Password != nil || value(a.Rotated) <= l.Since) {
+		return l, previous.Refused != nil || !slices.Contains(current.Passwords, l.Mechanism), nil
 	}
-	next = &UserLogin{Password: or(a.Password, access.NewPassword()), Since: or(a.Rotated, time.Now().UTC().Format(time.RFC3339))}
-	for _, next.Mechanism = range is.Passwords { // as of an up whose end the state does not know
-		if a.Password != nil && u.enters(ctx, a, *next) == nil {
+	next = &UserLogin{Password: valueOr(a.Password, access.NewPassword()), Since: valueOr(a.Rotated, time.Now().UTC().Format(time.RFC3339))}
+	for _, next.Mechanism = range current.Passwords { // as of an up whose end the state does not know
+		if a.Password != nil && u.authenticate(ctx, a, *next) == nil {
 			return next, false, nil
 		}
 	}
-	taken := is.Passwords
-	if was.Login != nil { // also where the broker that was asked has lost it
-		taken = append(slices.Clone(taken), was.Login.Mechanism)
+	taken := current.Passwords
+	if previous.Login != nil { // also where the broker that was asked has lost it
+		taken = append(slices.Clone(taken), previous.Login.Mechanism)
 	}
-	if next.Mechanism, err = access.Free(taken); err != nil {
-		err = errTwoPasswords(a.Name, was.Login != nil)
-		if was.Login == nil && u.env.Rotate[a.Name] == "" { // clients go on with the passwords that they have
+	if next.Mechanism, err = access.FreeMechanism(taken); err != nil {
+		err = errTwoPasswords(a.Name, previous.Login != nil)
+		if previous.Login == nil && u.env.Rotate[a.Name] == "" { // clients go on with the passwords that they have
 			warn(ctx, err.Error())
 			return nil, false, nil
 		}
@@ -453,7 +453,7 @@ func (u User) password(ctx context.Context, a UserArgs, was UserState, is access
 }
 
 // enters logs in as the user to each broker that serves. One that is off knows the password before it serves again.
-func (u User) enters(ctx context.Context, a UserArgs, l UserLogin) error {
+func (u User) authenticate(ctx context.Context, a UserArgs, l UserLogin) error {
 	admin, err := a.admin(u.env)
 	if err != nil {
 		return err
@@ -462,15 +462,15 @@ func (u User) enters(ctx context.Context, a UserArgs, l UserLogin) error {
 	if err != nil {
 		return err
 	}
-	version := kafka.Assume(or(a.KafkaVersion, kafka.DefaultVersion))
-	how := broker.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: u.env.way(a.Brokers), Answer: topicLook}
+	version := kafka.Assume(valueOr(a.KafkaVersion, kafka.DefaultVersion))
+	client := broker.Access{Client: "weir", Version: version.Protocol, Negotiates: version.Negotiates, Dialer: u.env.brokerDialer(a.Brokers), Answer: describeTimeout}
 	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
 		host, _, err := net.SplitHostPort(view.Brokers[id])
 		if err != nil {
 			return err
 		}
 		address := net.JoinHostPort(host, strconv.Itoa(value(a.PasswordPort)))
-		if err := how.LogIn(ctx, address, broker.Login{User: a.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: value(a.Authority)}); err != nil {
+		if err := client.LogIn(ctx, address, broker.Login{User: a.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: value(a.Authority)}); err != nil {
 			return err
 		}
 	}
@@ -479,104 +479,104 @@ func (u User) enters(ctx context.Context, a UserArgs, l UserLogin) error {
 
 // refusal returns why a user needs a password: the cluster refuses the one that is known, or there is none, and place
 // for one. It is nil where the cluster cannot be asked.
-func (u User) refusal(ctx context.Context, a UserArgs, l *UserLogin, is access.User) *string {
-	why := "the cluster refuses it"
+func (u User) passwordProblem(ctx context.Context, a UserArgs, l *UserLogin, current access.User) *string {
+	reason := "the cluster refuses it"
 	switch {
 	case a.PasswordPort == nil:
 		return nil
 	case l == nil:
-		if _, err := access.Free(is.Passwords); err != nil {
+		if _, err := access.FreeMechanism(current.Passwords); err != nil {
 			return nil
 		}
-		why = "none is known here"
-	case !errors.Is(u.enters(ctx, a, *l), broker.ErrWrongPassword):
+		reason = "none is known here"
+	case !errors.Is(u.authenticate(ctx, a, *l), broker.ErrWrongPassword):
 		return nil
 	}
-	return &why
+	return &reason
 }
 
 // apply makes the user what is declared, and waits until each broker knows it. Once the cluster was told
 // something, a failure keeps what is declared, and what was to go.
-func (u User) apply(ctx context.Context, a UserArgs, was UserState) (state UserState, err error) {
-	state = UserState{UserArgs: a, Login: was.Login, Applied: a.grant()}
-	u.hide(ctx, a, was.Login)
+func (u User) apply(ctx context.Context, a UserArgs, previous UserState) (state UserState, err error) {
+	state = UserState{UserArgs: a, Login: previous.Login, Applied: a.grant()}
+	u.redact(ctx, a, previous.Login)
 	begun := false
 	defer func() {
-		accountOf(ctx).failed(err)
+		recorderFrom(ctx).failed(err)
 		if err != nil && begun {
-			state.Applied = was.Applied.and(state.Applied)
-			err = unfinished(err.Error())
+			state.Applied = previous.Applied.union(state.Applied)
+			err = unfinishedError(err.Error())
 		}
 	}()
-	admin, is, err := u.begin(ctx, a)
+	admin, current, err := u.awaitUser(ctx, a)
 	if err != nil {
 		return state, err
 	}
-	state.Applied = a.given(was.Applied, is)
-	if err := u.takesNetworks(ctx, a, is); err != nil {
+	state.Applied = a.ownedGrant(previous.Applied, current)
+	if err := u.checkSubnetACLs(ctx, a, current); err != nil {
 		return state, err
 	}
-	next, told, err := u.password(ctx, a, was, is)
+	next, mustSet, err := u.password(ctx, a, previous, current)
 	if err != nil {
 		return state, err
 	}
-	u.hide(ctx, a, next)
+	u.redact(ctx, a, next)
 	begun, state.Login = true, next
-	if told {
-		began := time.Now()
+	if mustSet {
+		start := time.Now()
 		if err := admin.SetPassword(ctx, a.Name, access.Password{Mechanism: next.Mechanism, Text: next.Password}); err != nil {
 			return state, err
 		}
-		done(ctx, began, userStep(machine.Create, "password", a.Name, next.Mechanism))
+		reportSteps(ctx, start, userStep(machine.Create, "password", a.Name, next.Mechanism))
 	}
-	before, want := was.Applied.user(), a.grant().user()
-	if err := changeQuotas(ctx, admin, a.Name, access.PlanQuotas(is.Quotas, before.Quotas, want.Quotas)); err != nil {
+	before, want := previous.Applied.user(), a.grant().user()
+	if err := changeQuotas(ctx, admin, a.Name, access.PlanQuotas(current.Quotas, before.Quotas, want.Quotas)); err != nil {
 		return state, err
 	}
-	if err := changeRights(ctx, admin, a.Name, access.Plan(is.ACLs, before.ACLs, want.ACLs)); err != nil {
+	if err := changeACLs(ctx, admin, a.Name, access.Plan(current.ACLs, before.ACLs, want.ACLs)); err != nil {
 		return state, err
 	}
 	return state, rollout.Wait(ctx, timeout.Of(ctx, userTimeout), func(ctx context.Context) error {
-		if err := admin.EachJudgesBy(ctx, a.principal(), want.ACLs); err != nil || next == nil {
+		if err := admin.CheckACLsPropagated(ctx, a.principal(), want.ACLs); err != nil || next == nil {
 			return err
 		}
-		return u.enters(ctx, a, *next)
+		return u.authenticate(ctx, a, *next)
 	}, nil)
 }
 
 // begin returns what the cluster has of the user, once its brokers have started.
-func (u User) begin(ctx context.Context, a UserArgs) (admin *cluster.Admin, is access.User, err error) {
+func (u User) awaitUser(ctx context.Context, a UserArgs) (admin *cluster.Admin, current access.User, err error) {
 	if admin, err = a.admin(u.env); err != nil {
-		return nil, is, err
+		return nil, current, err
 	}
 	err = rollout.Wait(ctx, timeout.Of(ctx, userTimeout), func(ctx context.Context) (err error) {
-		if is, err = admin.User(ctx, a.Name); err != nil && !starting(err) {
+		if current, err = admin.User(ctx, a.Name); err != nil && !brokersStarting(err) {
 			return backoff.Permanent(err)
 		}
 		return err
 	}, nil)
-	return admin, is, err
+	return admin, current, err
 }
 
 func changeQuotas(ctx context.Context, admin *cluster.Admin, name string, c access.QuotaChange) error {
 	if c.Empty() {
 		return nil
 	}
-	began := time.Now()
+	start := time.Now()
 	if err := admin.ChangeQuotas(ctx, name, c); err != nil {
 		return err
 	}
-	done(ctx, began, quotaSteps(name, c)...)
+	reportSteps(ctx, start, quotaSteps(name, c)...)
 	return nil
 }
 
-func changeRights(ctx context.Context, admin *cluster.Admin, name string, plan []access.Batch) error {
+func changeACLs(ctx context.Context, admin *cluster.Admin, name string, plan []access.Batch) error {
 	for _, b := range plan {
-		began := time.Now()
+		start := time.Now()
 		if err := admin.ChangeRules(ctx, access.Principal(name), b); err != nil {
 			return err
 		}
-		done(ctx, began, rightSteps(name, b)...)
+		reportSteps(ctx, start, aclSteps(name, b)...)
 	}
 	return nil
 }
@@ -584,22 +584,22 @@ func changeRights(ctx context.Context, admin *cluster.Admin, name string, plan [
 // Delete removes the rights first, so that open connections can do nothing, and then the password.
 func (u User) Delete(ctx context.Context, req infer.DeleteRequest[UserState]) (_ infer.DeleteResponse, err error) {
 	a := req.State.UserArgs
-	u.hide(ctx, a, req.State.Login)
-	defer func() { accountOf(ctx).failed(err) }()
-	admin, is, err := u.begin(ctx, a)
+	u.redact(ctx, a, req.State.Login)
+	defer func() { recorderFrom(ctx).failed(err) }()
+	admin, current, err := u.awaitUser(ctx, a)
 	if err != nil && !errors.Is(err, cluster.ErrOpenCluster) { // it was opened just before
 		return infer.DeleteResponse{}, err
 	}
-	is = a.going(req.State, is)
-	if err := changeRights(ctx, admin, a.Name, access.Removal(is.ACLs)); err != nil {
+	current = a.revocable(req.State, current)
+	if err := changeACLs(ctx, admin, a.Name, access.Removal(current.ACLs)); err != nil {
 		return infer.DeleteResponse{}, err
 	}
-	for _, mechanism := range is.Passwords {
-		began := time.Now()
-		if err := admin.EndPassword(ctx, a.Name, mechanism); err != nil {
+	for _, mechanism := range current.Passwords {
+		start := time.Now()
+		if err := admin.RevokePassword(ctx, a.Name, mechanism); err != nil {
 			return infer.DeleteResponse{}, err
 		}
-		done(ctx, began, userStep(machine.Remove, "password", a.Name, mechanism))
+		reportSteps(ctx, start, userStep(machine.Remove, "password", a.Name, mechanism))
 	}
-	return infer.DeleteResponse{}, changeQuotas(ctx, admin, a.Name, access.PlanQuotas(is.Quotas, is.Quotas, nil))
+	return infer.DeleteResponse{}, changeQuotas(ctx, admin, a.Name, access.PlanQuotas(current.Quotas, current.Quotas, nil))
 }

@@ -25,29 +25,29 @@ import (
 )
 
 // userOf is a user of a running closed broker, as the engine makes and changes it.
-type userOf struct {
+type userFixture struct {
 	t     *testing.T
-	b     kafkatest.ClosedBroker
+	b     kafkatest.SecuredBroker
 	env   *Env
 	args  UserArgs
 	state UserState
 }
 
-func (u *userOf) must(err error) {
+func (u *userFixture) must(err error) {
 	u.t.Helper()
 	if err != nil {
 		u.t.Fatal(err)
 	}
 }
 
-func (u *userOf) update() {
+func (u *userFixture) update() {
 	u.t.Helper()
 	res, err := (User{u.env}).Update(u.t.Context(), infer.UpdateRequest[UserArgs, UserState]{Inputs: u.args, State: u.state})
 	u.must(err)
 	u.state = res.Output
 }
 
-func (u *userOf) read() infer.ReadResponse[UserArgs, UserState] {
+func (u *userFixture) read() infer.ReadResponse[UserArgs, UserState] {
 	u.t.Helper()
 	res, err := (User{u.env}).Read(u.t.Context(), infer.ReadRequest[UserArgs, UserState]{ID: u.args.Name, Inputs: u.args, State: u.state})
 	u.must(err)
@@ -55,7 +55,7 @@ func (u *userOf) read() infer.ReadResponse[UserArgs, UserState] {
 }
 
 // enters returns whether the broker lets the user in with a login.
-func (u *userOf) enters(l *UserLogin) bool {
+func (u *userFixture) canAuthenticate(l *UserLogin) bool {
 	u.t.Helper()
 	err := u.b.Admin.Access().LogIn(u.t.Context(), u.b.Passwords, broker.Login{User: u.args.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: u.b.Authority})
 	if err != nil && !errors.Is(err, broker.ErrWrongPassword) {
@@ -64,7 +64,7 @@ func (u *userOf) enters(l *UserLogin) bool {
 	return err == nil
 }
 
-func (u *userOf) is() access.User {
+func (u *userFixture) describe() access.User {
 	u.t.Helper()
 	is, err := u.b.Admin.User(u.t.Context(), u.args.Name)
 	u.must(err)
@@ -75,14 +75,14 @@ func right(operation, topic string) Right {
 	return Right{Resource: access.Topic, Name: topic, Operation: operation}
 }
 
-func TestTheLifeOfAUser(t *testing.T) {
+func TestUser_Lifecycle(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a broker")
 	}
-	b := kafkatest.StartClosed(t)
+	b := kafkatest.StartSecured(t)
 	pool := remote.NewPool()
 	t.Cleanup(func() { _ = pool.Close() })
-	u := &userOf{t: t, b: b, env: &Env{Fleet: &fleet.Fleet{Pool: pool}}}
+	u := &userFixture{t: t, b: b, env: &Env{Fleet: &fleet.Fleet{Pool: pool}}}
 	_, port, _ := net.SplitHostPort(b.Passwords)
 	passwords, _ := strconv.Atoi(port)
 	version := "4.4.0"
@@ -95,12 +95,12 @@ func TestTheLifeOfAUser(t *testing.T) {
 	u.must(err)
 	u.state = made.Output
 	first := u.state.Login
-	if is := u.is(); len(is.ACLs) != 2 || is.Quotas["producer_byte_rate"] != 1e6 || !u.enters(first) {
+	if is := u.describe(); len(is.ACLs) != 2 || is.Quotas["producer_byte_rate"] != 1e6 || !u.canAuthenticate(first) {
 		t.Fatalf("got %+v", is)
 	}
 
-	byHand := right(access.Read, "secrets").acl()
-	u.must(b.Admin.ChangeRules(t.Context(), "User:shop", access.Batch{ACLs: []access.ACL{byHand}}))
+	manualACL := right(access.Read, "secrets").acl()
+	u.must(b.Admin.ChangeRules(t.Context(), "User:shop", access.Batch{ACLs: []access.ACL{manualACL}}))
 	u.must(b.Admin.ChangeRules(t.Context(), "User:shop", access.Batch{Delete: true, ACLs: []access.ACL{right(access.Write, "orders").acl()}}))
 	u.must(b.Admin.SetPassword(t.Context(), "shop", access.Password{Mechanism: first.Mechanism, Text: "by hand"}))
 	seen := u.read()
@@ -110,7 +110,7 @@ func TestTheLifeOfAUser(t *testing.T) {
 	u.state = seen.State
 	u.args.Rights = []Right{right(access.Write, "orders")} // prices is taken out
 	u.update()
-	if is := u.is(); !slices.Equal(is.ACLs, []access.ACL{right(access.Write, "orders").acl(), byHand}) || !u.enters(first) {
+	if is := u.describe(); !slices.Equal(is.ACLs, []access.ACL{right(access.Write, "orders").acl(), manualACL}) || !u.canAuthenticate(first) {
 		t.Errorf("got %+v; want what is declared, what somebody gave by hand, and the password as it was", is)
 	}
 
@@ -121,7 +121,7 @@ func TestTheLifeOfAUser(t *testing.T) {
 	u.args.Rotated = checked.Inputs.Rotated
 	u.update()
 	second := u.state.Login
-	if first.Password == second.Password || !u.enters(first) || !u.enters(second) {
+	if first.Password == second.Password || !u.canAuthenticate(first) || !u.canAuthenticate(second) {
 		t.Error("after a rotation, the old and the new password do not both work")
 	}
 	u.update() // as by a second run of the same ops user password
@@ -133,23 +133,23 @@ func TestTheLifeOfAUser(t *testing.T) {
 	if _, err := (User{u.env}).Update(t.Context(), infer.UpdateRequest[UserArgs, UserState]{Inputs: u.args, State: u.state}); err == nil {
 		t.Error("a third password took the place of one that works")
 	}
-	u.must(b.Admin.EndPassword(t.Context(), "shop", first.Mechanism))
-	u.settled("the old password", func(is access.User) bool { return len(is.Passwords) == 1 })
+	u.must(b.Admin.RevokePassword(t.Context(), "shop", first.Mechanism))
+	u.awaitRemoval("the old password", func(is access.User) bool { return len(is.Passwords) == 1 })
 	u.update()
-	if u.state.Login.Password != given || !u.enters(second) {
+	if u.state.Login.Password != given || !u.canAuthenticate(second) {
 		t.Errorf("got %+v; want the password that was given beside the last one", u.state.Login)
 	}
 
 	_, err = (User{u.env}).Delete(t.Context(), infer.DeleteRequest[UserState]{State: u.state})
 	u.must(err)
-	u.settled("the user", func(is access.User) bool { return len(is.ACLs)+len(is.Passwords)+len(is.Quotas) == 0 })
+	u.awaitRemoval("the user", func(is access.User) bool { return len(is.ACLs)+len(is.Passwords)+len(is.Quotas) == 0 })
 }
 
 // settled waits until brokers have learned that something is gone, which takes them a moment.
-func (u *userOf) settled(what string, gone func(access.User) bool) {
+func (u *userFixture) awaitRemoval(what string, gone func(access.User) bool) {
 	u.t.Helper()
-	for deadline := time.Now().Add(settling); ; time.Sleep(50 * time.Millisecond) {
-		is := u.is()
+	for deadline := time.Now().Add(propagationTimeout); ; time.Sleep(50 * time.Millisecond) {
+		is := u.describe()
 		if gone(is) {
 			return
 		}
@@ -160,10 +160,10 @@ func (u *userOf) settled(what string, gone func(access.User) bool) {
 }
 
 // settling is far above the time in which a busy broker learns of a change.
-const settling = time.Minute
+const propagationTimeout = time.Minute
 
 // A program of somebody's own learns in the preview what is missing.
-func TestAUserWithoutWhatItNeedsIsRefused(t *testing.T) {
+func TestUserCheck_RejectsMissingInputs(t *testing.T) {
 	for name, c := range map[string]struct {
 		inputs object
 		want   []string
@@ -189,27 +189,27 @@ func TestAUserWithoutWhatItNeedsIsRefused(t *testing.T) {
 }
 
 // The state of a stack can be lost. Who has the old password goes on then.
-func TestAUserWhoIsThereKeepsHisPassword(t *testing.T) {
+func TestUser_KeepsExistingPassword(t *testing.T) {
 	port := 1
 	a := UserArgs{Name: "shop", PasswordPort: &port}
 	is := access.User{Passwords: []string{access.SCRAM512}}
-	if next, told, err := (User{&Env{}}).password(t.Context(), a, UserState{}, is); err != nil || !told || next.Mechanism != access.SCRAM256 {
+	if next, mustSet, err := (User{&Env{}}).password(t.Context(), a, UserState{}, is); err != nil || !mustSet || next.Mechanism != access.SCRAM256 {
 		t.Errorf("with one password: got %+v, %v", next, err)
 	}
-	if why := (User{&Env{}}).refusal(t.Context(), a, nil, is); why == nil {
+	if why := (User{&Env{}}).passwordProblem(t.Context(), a, nil, is); why == nil {
 		t.Error("once there is place for a password, the next up makes none")
 	}
 	is.Passwords = access.Mechanisms()
-	if next, told, err := (User{&Env{}}).password(t.Context(), a, UserState{}, is); err != nil || told || next != nil {
+	if next, mustSet, err := (User{&Env{}}).password(t.Context(), a, UserState{}, is); err != nil || mustSet || next != nil {
 		t.Errorf("with two passwords: got %+v, %v, want that both stay", next, err)
 	}
-	if why := (User{&Env{}}).refusal(t.Context(), a, nil, is); why != nil {
+	if why := (User{&Env{}}).passwordProblem(t.Context(), a, nil, is); why != nil {
 		t.Errorf("with two passwords, each up would change the user: %s", *why)
 	}
 	declared, text := a, "a password of the stack file"
 	declared.Password = &text
 	env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
-	if next, told, err := (User{env}).password(t.Context(), declared, UserState{}, is); err != nil || told || next != nil {
+	if next, mustSet, err := (User{env}).password(t.Context(), declared, UserState{}, is); err != nil || mustSet || next != nil {
 		t.Errorf("with two passwords and a declared one: got %+v, %v, want that both stay", next, err)
 	}
 	asked := User{&Env{Options: Options{Rotate: map[string]string{"shop": "2999-01-01T00:00:00Z"}}}}
@@ -219,7 +219,7 @@ func TestAUserWhoIsThereKeepsHisPassword(t *testing.T) {
 }
 
 // A rule in another form would deny nothing, as brokers compare addresses letter by letter.
-func TestHostsOfRightsAreAsBrokersWriteThem(t *testing.T) {
+func TestUserCheck_NormalizesACLHosts(t *testing.T) {
 	for _, c := range []struct{ version, host, want string }{
 		{"4.4.0", "fd00:63::1", "fd00:63:0:0:0:0:0:1"}, {"4.4.0", "10.0.0.5/24", "10.0.0.0/24"}, {"3.9.2", "10.0.0.0/24", ""}, {"4.4.0", "shop.example", ""},
 	} {
@@ -237,7 +237,7 @@ func TestHostsOfRightsAreAsBrokersWriteThem(t *testing.T) {
 	}
 }
 
-func TestAUserWithTwoUnknownPasswordsIsToldHowToEndOne(t *testing.T) {
+func TestErrTwoPasswords_SuggestsRevokeCommand(t *testing.T) {
 	const want = "ops user password shop --end-old=SCRAM-SHA-256, or =SCRAM-SHA-512; then run ops up"
 	if got := errTwoPasswords("shop", false).Error(); !strings.HasSuffix(got, want) {
 		t.Errorf("got %q, want the command %q", got, want)
@@ -245,7 +245,7 @@ func TestAUserWithTwoUnknownPasswordsIsToldHowToEndOne(t *testing.T) {
 }
 
 // After a down, the brokers are off, and their data has the users' passwords.
-func TestAPreviewSaysWhetherAPasswordIsMadeForCertain(t *testing.T) {
+func TestUserPreview_MarksConditionalPasswordCreation(t *testing.T) {
 	port, container := 9096, true
 	for name, c := range map[string]struct {
 		made  bool
@@ -259,7 +259,7 @@ func TestAPreviewSaysWhetherAPasswordIsMadeForCertain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			env := &Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
 			if !c.made {
-				env.containers.note("127.0.0.1", makes)
+				env.containers.setPlan("127.0.0.1", planCreate)
 			}
 			hangsUp := brokertest.Listen(t, func([]byte) []byte { return nil })
 			file := filepath.Join(t.TempDir(), "plans")
@@ -267,12 +267,12 @@ func TestAPreviewSaysWhetherAPasswordIsMadeForCertain(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			ctx := context.WithValue(t.Context(), accountKey{}, account{plans: plans, resource: "User shop"})
+			ctx := context.WithValue(t.Context(), recorderKey{}, recorder{plans: plans, resource: "User shop"})
 			a := UserArgs{Name: "shop", PasswordPort: &port, Brokers: []BrokerRef{{Machine: "m1", Address: hangsUp, Connection: Connection{Address: "127.0.0.1", Container: &container}}}}
 			if err := errors.Join((User{env}).preview(ctx, a, UserState{Login: c.login}), plans.Close()); err != nil {
 				t.Fatal(err)
 			}
-			steps := planned(t, file)["User shop"].Machines[0].Steps
+			steps := readPlans(t, file)["User shop"].Machines[0].Steps
 			if len(steps) != 1 || steps[0].Kind != "password" || steps[0].Detail != c.want {
 				t.Errorf("got %+v, want a password, %s", steps, c.want)
 			}

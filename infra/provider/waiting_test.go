@@ -17,30 +17,30 @@ import (
 )
 
 // A machine is off while its declaration changes, and comes back.
-func TestAChangeForAMachineThatIsOffIsRememberedUntilItIsBack(t *testing.T) {
+func TestUpdate_DefersChangeUntilMachineIsReachable(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{Name: "m1"}) // it looks at this computer and changes nothing
-	declaration := declared(t, "Host")
-	on := looked(server)
-	declaration["connection"] = property.New(on.AsMap().Set("port", property.New(float64(nobody(t)))))
-	was := sound(t, "Host", declaration, property.Map{})
+	declaration := validInputs(t, "Host")
+	on := connectionTo(server)
+	declaration["connection"] = property.New(on.AsMap().Set("port", property.New(float64(unusedPort(t)))))
+	was := mustCheck(t, "Host", declaration, property.Map{})
 	e := &engine{t: t, kind: "Host", inputs: was, outputs: stored("Host", was)}
 	s := serve(t)
 
 	e.refresh(s)
-	same := sound(t, "Host", declaration, e.inputs)
+	same := mustCheck(t, "Host", declaration, e.inputs)
 	if !same.Equals(e.inputs) {
 		t.Errorf("nothing changes, and the engine would change\n%v\nto\n%v", e.inputs, same)
 	}
 
 	declaration["os"] = property.New(object{"swappiness": text("10")})
-	if err := e.update(s, sound(t, "Host", declaration, e.inputs)); err != nil || e.unfinished {
+	if err := e.update(s, mustCheck(t, "Host", declaration, e.inputs)); err != nil || e.unfinished {
 		t.Fatalf("got %v, unfinished %t; want that what depends on the machine's host goes on", err, e.unfinished)
 	}
 	if why := at(e.outputs.Get("waiting"), "m1"); !why.IsString() || e.outputs.Get("before").AsArray().Len() != 1 {
 		t.Errorf("got %v; want that m1 waits, and what it was before", e.outputs)
 	}
 	e.refresh(s)
-	if same := sound(t, "Host", declaration, e.inputs); e.unfinished || !same.Equals(e.inputs) {
+	if same := mustCheck(t, "Host", declaration, e.inputs); e.unfinished || !same.Equals(e.inputs) {
 		t.Errorf("while it is off, unfinished is %t, and the engine would change\n%v\nto\n%v", e.unfinished, e.inputs, same)
 	}
 
@@ -53,14 +53,14 @@ func TestAChangeForAMachineThatIsOffIsRememberedUntilItIsBack(t *testing.T) {
 }
 
 // gate is a way to a server, which can be shut and opened again.
-type gate struct {
+type tcpProxy struct {
 	t        *testing.T
 	to       string
 	port     int
 	listener net.Listener
 }
 
-func (g *gate) open() {
+func (g *tcpProxy) start() {
 	g.t.Helper()
 	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", g.port))
 	if err != nil {
@@ -84,16 +84,16 @@ func (g *gate) open() {
 	}()
 }
 
-func (g *gate) shut() { _ = g.listener.Close() }
+func (g *tcpProxy) stop() { _ = g.listener.Close() }
 
-func TestTheEngineChangesWhatDependsOnAMachineThatIsOff(t *testing.T) {
+func TestEngine_UpdatesDependentsOfUnreachableMachine(t *testing.T) {
 	t.Parallel()
 	first, second := startJobHost(t, "m1"), startJobHost(t, "m2")
-	g := &gate{t: t, to: net.JoinHostPort(first.Host().Address, strconv.Itoa(first.Host().Port))}
-	g.open()
-	defer func() { g.shut() }()
-	binary := aProgram(t)
-	s := stackOf(t, func(ctx *pulumi.Context) error {
+	g := &tcpProxy{t: t, to: net.JoinHostPort(first.Host().Address, strconv.Itoa(first.Host().Port))}
+	g.start()
+	defer func() { g.stop() }()
+	binary := fakeBinary(t)
+	s := newStack(t, func(ctx *pulumi.Context) error {
 		args := jobOn(first, binary)
 		way := args.Connection.(weir.ConnectionArgs)
 		way.Address, way.Port = pulumi.String("127.0.0.1"), pulumi.Int(g.port)
@@ -107,37 +107,37 @@ func TestTheEngineChangesWhatDependsOnAMachineThatIsOff(t *testing.T) {
 	})
 	up := func(what string) (ofFirst, ofSecond int) {
 		t.Helper()
-		if said, err := runUp(t, s); err != nil {
-			t.Fatal(what, err, said)
+		if output, err := runUp(t, s); err != nil {
+			t.Fatal(what, err, output)
 		}
 		return first.changed(), second.changed()
 	}
 	was, others := up("all machines answer")
-	g.shut()
+	g.stop()
 	if err := os.WriteFile(binary, []byte("another program"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	if now, changed := up("m1 is off"); now != was || changed == others || !strings.Contains(string(stateOf(t, s)), `"waiting"`) {
 		t.Errorf("m1 is off: it was changed %d times, then %d, and m2 %d, then %d; want m2 alone changed; the state is\n%s", was, now, others, changed, stateOf(t, s))
 	}
-	g.open()
+	g.start()
 	if now, _ := up("m1 is back"); now == was || strings.Contains(string(stateOf(t, s)), `"waiting"`) {
 		t.Errorf("m1 is back: it was changed %d times, then %d; the state is\n%s", was, now, stateOf(t, s))
 	}
 }
 
 // A job moves while its machine is off. What is there would go on when the machine boots again.
-func TestAMachineThatLeftWhileItWasOffIsTidiedOnceItAnswers(t *testing.T) {
+func TestEngine_CleansUpLostMachineOnceReachable(t *testing.T) {
 	for what, another := range map[string]bool{"it is back": false, "another machine has its address": true} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()
 			first, second, third := startJobHost(t, "m1"), startJobHost(t, "m2"), startJobHost(t, "m3")
 			address := func(m *jobHost) string { return net.JoinHostPort(m.Host().Address, strconv.Itoa(m.Host().Port)) }
-			g := &gate{t: t, to: address(first)}
-			g.open()
-			defer func() { g.shut() }()
-			binary, on := aProgram(t), first
-			s := stackOf(t, func(ctx *pulumi.Context) error {
+			g := &tcpProxy{t: t, to: address(first)}
+			g.start()
+			defer func() { g.stop() }()
+			binary, on := fakeBinary(t), first
+			s := newStack(t, func(ctx *pulumi.Context) error {
 				args := jobOn(on, binary)
 				if on == first {
 					way := args.Connection.(weir.ConnectionArgs)
@@ -149,14 +149,14 @@ func TestAMachineThatLeftWhileItWasOffIsTidiedOnceItAnswers(t *testing.T) {
 			})
 			up := func(what string) (state string) {
 				t.Helper()
-				if said, err := runUp(t, s); err != nil {
-					t.Fatal(what, err, said)
+				if output, err := runUp(t, s); err != nil {
+					t.Fatal(what, err, output)
 				}
 				return string(stateOf(t, s))
 			}
 			up("the job is on m1")
 			was := first.changed()
-			g.shut()
+			g.stop()
 			on = second
 			if state := up("m1 is off"); first.changed() != was || second.changed() == 0 || !strings.Contains(state, `"lost"`) {
 				t.Fatalf("m1 is off: it was changed %d times, then %d, and m2 %d; want the job on m2, and m1 remembered in the state\n%s", was, first.changed(), second.changed(), state[strings.Index(state, "index:Job"):])
@@ -167,7 +167,7 @@ func TestAMachineThatLeftWhileItWasOffIsTidiedOnceItAnswers(t *testing.T) {
 			if another {
 				g.to = address(third)
 			}
-			g.open()
+			g.start()
 			state := up("its address answers")
 			if strings.Contains(state, `"lost"`) {
 				t.Errorf("m1 is still remembered:\n%s", state)

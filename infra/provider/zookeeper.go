@@ -66,7 +66,9 @@ func (z *ZooKeeperArgs) servers() (all servers) {
 
 func (z *ZooKeeperArgs) nodeIDs() *nodeIDs { return z.servers().nodeIDs("members", &z.Retired) }
 
-func (z *ZooKeeperArgs) software() *software { return z.Release.of(zookeeper.Component, &z.Digest) }
+func (z *ZooKeeperArgs) software() *software {
+	return z.Release.forComponent(zookeeper.Component, &z.Digest)
+}
 
 // Spec returns the specification of the members' machines.
 func (z *ZooKeeperArgs) Spec() zookeeper.Spec {

@@ -25,21 +25,21 @@ type Change struct {
 }
 
 const (
-	stopBoth    = "stop the brokers, then the ensemble, on all machines, and run `ops up`"
-	stopBrokers = "stop the brokers on all machines, and run `ops up`"
-	remade      = "remove the container first, with all that is in it"
-	jobAnew     = "the job is restarted"
-	workersAnew = "the workers restart one by one"
+	stopBoth          = "stop the brokers, then the ensemble, on all machines, and run `ops up`"
+	stopBrokers       = "stop the brokers on all machines, and run `ops up`"
+	recreateContainer = "remove the container first, with all that is in it"
+	jobRestarts       = "the job is restarted"
+	workersRestart    = "the workers restart one by one"
 )
 
 // usually says what a change of a key does that has no row of its own in Changes, by its section.
-func usually() map[reflect.Type]Change {
+func sectionDefaults() map[reflect.Type]Change {
 	return map[reflect.Type]Change{
 		reflect.TypeFor[SSH](): {Live, ""}, reflect.TypeFor[Jump](): {Live, ""}, reflect.TypeFor[OS](): {Live, ""},
 		reflect.TypeFor[ZooKeeper](): {Rolls, ""}, reflect.TypeFor[Kafka](): {Rolls, ""}, reflect.TypeFor[TLS](): {Rolls, ""},
 		reflect.TypeFor[Security](): {Rolls, ""}, reflect.TypeFor[Release](): {Rolls, ""}, reflect.TypeFor[Monitoring](): {Live, ""},
 		reflect.TypeFor[User](): {Live, ""}, reflect.TypeFor[ACL](): {Live, ""},
-		reflect.TypeFor[Job](): {Live, jobAnew}, reflect.TypeFor[HTTP](): {Live, jobAnew},
+		reflect.TypeFor[Job](): {Live, jobRestarts}, reflect.TypeFor[HTTP](): {Live, jobRestarts},
 	}
 }
 
@@ -51,7 +51,7 @@ func Changes() map[string]Change {
 		"Config.name":       {Refused, "keep the name, or accept downtime: `ops down` under the old name, then `ops up`, which reuses the data on your own machines"},
 		"Config.machines":   {Steps, "a broker leaves once it has no replicas: `ops topic reassign --remove-broker ID`"},
 		"Config.ssh":        {Live, ""},
-		"Config.containers": {Refused, remade},
+		"Config.containers": {Refused, recreateContainer},
 		"Config.java":       {Live, ""},
 		"Config.os":         {Live, ""},
 		"Config.zookeeper":  {Steps, "its keys are below"},
@@ -64,7 +64,7 @@ func Changes() map[string]Change {
 		"Config.jobs":       {Live, ""},
 
 		"Machine.name":         {Live, "with `replaces`, where the machine has an id"},
-		"Machine.address":      {Rolls, "one machine an `up`; refused for a container: " + remade},
+		"Machine.address":      {Rolls, "one machine an `up`; refused for a container: " + recreateContainer},
 		"Machine.container":    {Refused, "list the new machine by a name of its own"},
 		"Machine.replaces":     {Steps, ""},
 		"Machine.sshAddress":   {Live, ""},
@@ -74,8 +74,8 @@ func Changes() map[string]Change {
 		"Machine.architecture": {Live, ""},
 		"Machine.rack":         {Rolls, "the brokers; `ops topic reassign TOPIC --to` their ids then spreads what is there"},
 
-		"Containers.subnet": {Refused, remade},
-		"Containers.memory": {Refused, remade},
+		"Containers.subnet": {Refused, recreateContainer},
+		"Containers.memory": {Refused, recreateContainer},
 		"Java.install":      {Live, "a Java that was installed stays"},
 
 		"ZooKeeper.members":      {Steps, "ids that are there stay"},
@@ -125,8 +125,8 @@ func Changes() map[string]Change {
 		"HDFS.deleteData":     {Live, ""},
 		"Spark.master":        {Live, "the master moves, and jobs restart"},
 		"Spark.workers":       {Live, "executors move to the workers that stay"},
-		"Spark.cores":         {Live, workersAnew},
-		"Spark.memory":        {Live, workersAnew},
+		"Spark.cores":         {Live, workersRestart},
+		"Spark.memory":        {Live, workersRestart},
 		"Spark.checkpointDir": {Live, "copy what is there first, or jobs begin anew"},
 		"Spark.config":        {Live, "the master and the workers restart one by one"},
 
@@ -142,7 +142,7 @@ func Changes() map[string]Change {
 		"Job.name":    {Live, "another name is another job, which starts from the beginning"},
 		"Job.machine": {Live, "the job moves, and leaves its directory behind"},
 	}
-	for section, change := range usually() {
+	for section, change := range sectionDefaults() {
 		for _, f := range fieldsOf(section) {
 			if key := section.Name() + "." + f.Tag.Get("yaml"); rows[key] == (Change{}) {
 				rows[key] = change

@@ -34,7 +34,7 @@ func keysOf(t reflect.Type, found map[string]bool) {
 	}
 }
 
-func TestEveryKeySaysWhatAChangeOfItDoes(t *testing.T) {
+func TestChanges_CoversEveryKey(t *testing.T) {
 	keys, rows := map[string]bool{}, stack.Changes()
 	keysOf(reflect.TypeFor[stack.Config](), keys)
 	for key := range keys {
@@ -132,7 +132,7 @@ func serving(s machine.State) machine.Observed {
 }
 
 // Brokers of another mode would start without any topic.
-func TestAClusterKeepsItsMode(t *testing.T) {
+func TestModeChange_IsRefused(t *testing.T) {
 	with := statesOf(t, threeServers)
 	without := statesOf(t, strings.Replace(strings.Replace(threeServers, "    zookeeper: {}\n", "", 1), "kafka: {}", "kafka: {mode: kraft}", 1))
 	for _, c := range []struct {
@@ -157,7 +157,7 @@ func TestAClusterKeepsItsMode(t *testing.T) {
 }
 
 // The table and the components must say the same of each key.
-func TestAChangeDoesWhatItsRowSays(t *testing.T) {
+func TestChanges_MatchesComponentBehavior(t *testing.T) {
 	was := statesOf(t, threeServers)
 	for key, value := range stacktest.Others() {
 		got := stack.Live

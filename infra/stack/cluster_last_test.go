@@ -14,7 +14,7 @@ config:
 `
 
 // Pulumi adds its lines at the end, where people add topics.
-func TestAFileEndsWithItsCluster(t *testing.T) {
+func TestClusterLast_MovesSecretsAboveCluster(t *testing.T) {
 	const (
 		secret = "  weir:sudoPassword:\n    secure: v1:def\n  weir:password.shop-1:\n    secure: v1:ghi\n"
 		salt   = "encryptionsalt: v1:abc=:v1:x/y+z\n"
@@ -40,7 +40,7 @@ func TestAFileEndsWithItsCluster(t *testing.T) {
 	}
 }
 
-func TestWhatIsAddedBelowPulumisLinesIsNamed(t *testing.T) {
+func TestParseFile_ReportsLinesAppendedAfterSecrets(t *testing.T) {
 	for _, c := range []struct{ file, want string }{
 		{withTopic + "encryptionsalt: v1:abc\n      - name: clicks\n", "line 8: encryptionsalt: this line stands below encryptionsalt, which is no part of config: move the line encryptionsalt to the top"},
 		{"encryptionsalt: v1:abc\n  weir:cluster:\n    machines: []\n", "line 2: encryptionsalt: this line stands below encryptionsalt, as the line config: is missing above it"},

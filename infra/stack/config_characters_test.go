@@ -7,7 +7,7 @@ import (
 	"weir/infra/stack"
 )
 
-func TestACharacterThatNobodySeesIsNamedWithItsLine(t *testing.T) {
+func TestParseFile_ReportsInvisibleCharacters(t *testing.T) {
 	const good = "config:\n  weir:cluster:\n    machines:\n      - {name: a, address: 10.0.0.1}\n    ssh: {agent: true, insecureIgnoreHostKey: true}\n"
 	for _, c := range []struct{ name, old, now, want string }{
 		{"a tab", "    machines:", "\tmachines:", "line 3 has a tab in front"},

@@ -59,18 +59,18 @@ func (c *checker) timing(z *ZooKeeper) {
 	c.port("zookeeper.peerPort", &z.PeerPort, defaults.PeerPort)
 	c.port("zookeeper.electionPort", &z.ElectionPort, defaults.ElectionPort)
 	for _, f := range []struct {
-		path      string
-		value     *int
-		byDefault int
+		path         string
+		value        *int
+		defaultValue int
 	}{
 		{"zookeeper.tickTime", &z.TickTime, defaults.TickTime}, {"zookeeper.initLimit", &z.InitLimit, defaults.InitLimit},
 		{"zookeeper.syncLimit", &z.SyncLimit, defaults.SyncLimit},
 	} {
 		if *f.value == 0 && !c.broken[f.path] {
-			*f.value = f.byDefault
+			*f.value = f.defaultValue
 		}
 		if *f.value < 0 {
-			c.add(f.path, "is %d; write a number above 0, or leave it out for %d", *f.value, f.byDefault)
+			c.add(f.path, "is %d; write a number above 0, or leave it out for %d", *f.value, f.defaultValue)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func (c *checker) kafka() {
 	c.version(k)
 	c.mode(k)
 	c.balance(k)
-	c.ownListeners(k)
+	c.customListeners(k)
 	c.port("kafka.port", &k.Port, defaultKafkaPort)
 	if k.TLS != nil {
 		c.port("kafka.tls.port", &k.TLS.Port, kafka.DefaultTLSPort)
@@ -119,11 +119,11 @@ func (c *checker) kafka() {
 	}
 	ids(c, "kafka.brokers", k.Brokers, 0, math.MaxInt32)
 	ids(c, "kafka.controllers", k.Controllers, 0, math.MaxInt32)
-	c.samePort()
+	c.portConflicts()
 }
 
 // ownListeners checks what package kafka says in other words, and has kafka.port name the brokers' own.
-func (c *checker) ownListeners(k *Kafka) {
+func (c *checker) customListeners(k *Kafka) {
 	if len(k.Listeners) == 0 {
 		return
 	}
@@ -143,7 +143,7 @@ func (c *checker) ownListeners(k *Kafka) {
 func (c *checker) secrets(k *Kafka) {
 	for i, name := range k.Secrets {
 		at := fmt.Sprintf("kafka.secrets[%d]", i)
-		if _, twice := k.Config[name]; twice {
+		if _, duplicate := k.Config[name]; duplicate {
 			c.add(at, "%s is under kafka.config, too; leave it out there", name)
 		}
 		if c.config.KafkaSecrets != nil && !c.config.KafkaSecrets[name].Set() {
@@ -179,7 +179,7 @@ func numbered[N int | int32](machines []Machine, first N) map[string]N {
 }
 
 // samePort finds the clashes that the config itself can make.
-func (c *checker) samePort() {
+func (c *checker) portConflicts() {
 	z, k := c.config.ZooKeeper, c.config.Kafka
 	if len(k.Listeners) > 0 { // which package kafka compares
 		return
@@ -336,7 +336,7 @@ func (c *checker) settings(path string, settings Settings, owned map[string]stri
 }
 
 // oneTooMany says why an even number of voters is hardly meant.
-func oneTooMany(n int, voters string) string {
+func evenVotersWarning(n int, voters string) string {
 	if n == 2 {
 		return "2 " + voters + ": nobody leads the cluster while one of them is away, as at each restart; leave one out or add one"
 	}
@@ -347,14 +347,14 @@ func oneTooMany(n int, voters string) string {
 func (c Config) Warnings() problem.List {
 	var warnings problem.List
 	if k := c.Kafka; k != nil && len(k.Controllers) > 0 && len(k.Controllers)%2 == 0 {
-		warnings.Add("kafka.controllers", "%s", oneTooMany(len(k.Controllers), "controllers"))
+		warnings.Add("kafka.controllers", "%s", evenVotersWarning(len(k.Controllers), "controllers"))
 	} else if k != nil && k.Mode == string(kafka.KRaft) && len(k.Brokers)%2 == 0 && len(k.Controllers) == 0 {
-		warnings.Add("kafka.brokers", "%s", oneTooMany(len(k.Brokers), "brokers, all controllers too"))
+		warnings.Add("kafka.brokers", "%s", evenVotersWarning(len(k.Brokers), "brokers, all controllers too"))
 	}
 	if z := c.ZooKeeper; z != nil && len(z.Members)%2 == 0 {
-		warnings.Add("zookeeper.members", "%s", oneTooMany(len(z.Members), "members"))
+		warnings.Add("zookeeper.members", "%s", evenVotersWarning(len(z.Members), "members"))
 	}
-	for _, note := range c.notFollowed() {
+	for _, note := range c.ignoredSSHOptions() {
 		warnings.Add("ssh.config", "%s", note)
 	}
 	if c.SSH.InsecureIgnoreHostKey {
@@ -372,18 +372,18 @@ func (c Config) Warnings() problem.List {
 			}
 		}
 		warnings = append(warnings, plaintextSecrets("kafka", c.Kafka.JVMOptions)...)
-		warnings = append(warnings, unread(c.Kafka)...)
-		warnings = append(warnings, tooMany(c.Kafka)...)
-		warnings = append(warnings, c.needingAll()...)
-		warnings = append(warnings, c.keyless()...)
+		warnings = append(warnings, ineffectiveSettingWarnings(c.Kafka)...)
+		warnings = append(warnings, replicaCountWarnings(c.Kafka)...)
+		warnings = append(warnings, c.minISRWarnings()...)
+		warnings = append(warnings, c.compactedTopicWarnings()...)
 	}
 	if c.Kafka != nil && c.ZooKeeper != nil {
-		warnings = append(warnings, misplaced(c.ZooKeeper, c.Kafka.Version)...)
-		warnings = append(warnings, hasty(c.ZooKeeper)...)
+		warnings = append(warnings, zookeeperSettingWarnings(c.ZooKeeper, c.Kafka.Version)...)
+		warnings = append(warnings, sessionTimeoutWarnings(c.ZooKeeper)...)
 		warnings = append(warnings, plaintextSecrets("zookeeper", c.ZooKeeper.JVMOptions)...)
 	}
-	warnings = append(warnings, c.mistyped()...)
-	warnings = append(warnings, c.open()...)
+	warnings = append(warnings, c.topicTypoWarnings()...)
+	warnings = append(warnings, c.hdfsAccessWarnings()...)
 	for i, t := range c.Topics {
 		if k := c.Kafka; k != nil && t.ImpliedBy == "" && t.ReplicationFactor == 1 && len(k.Brokers) > 1 {
 			warnings.Add(fmt.Sprintf("topics[%d].replicationFactor", i), "is 1: the loss of one broker loses messages; write 2 or 3")

@@ -31,7 +31,7 @@ func (d *decoder) value(path string, n *yaml.Node, into reflect.Value) {
 		d.problems.Add(path, "is nested too deeply; does an alias contain itself?")
 		return
 	}
-	n = target(n)
+	n = resolveAlias(n)
 	if u, ok := into.Addr().Interface().(encoding.TextUnmarshaler); ok && n.Kind == yaml.ScalarNode {
 		d.text(path, n, u)
 		return
@@ -87,7 +87,7 @@ func (d *decoder) mapping(path string, n *yaml.Node, into reflect.Value) {
 	m := reflect.MakeMap(into.Type())
 	d.pairs(path, n, func(key, value *yaml.Node) {
 		at := join(path, key.Value)
-		if passed := passedOn(key); passed != key.Value {
+		if passed := pulumiKey(key); passed != key.Value {
 			d.problems.Add(at, "is %s, which Pulumi passes on as %s; write it in quotes: %q", key.Value, passed, key.Value)
 			return
 		}
@@ -105,7 +105,7 @@ func (d *decoder) mapping(path string, n *yaml.Node, into reflect.Value) {
 }
 
 // passedOn returns a name as Pulumi passes it on where it is a key: YAML reads 007 as the number 7.
-func passedOn(key *yaml.Node) string {
+func pulumiKey(key *yaml.Node) string {
 	var read any
 	if key.Decode(&read) != nil {
 		return key.Value
@@ -154,14 +154,14 @@ func entriesTo(n *yaml.Node, depth int) (all []*yaml.Node) {
 		key, value := n.Content[i], n.Content[i+1]
 		if key.ShortTag() != "!!merge" {
 			all, has[key.Value] = append(all, key, value), true
-		} else if target(value).Kind == yaml.SequenceNode {
-			others = append(others, target(value).Content...)
+		} else if resolveAlias(value).Kind == yaml.SequenceNode {
+			others = append(others, resolveAlias(value).Content...)
 		} else {
 			others = append(others, value)
 		}
 	}
 	for _, other := range others {
-		if other = target(other); other.Kind != yaml.MappingNode || depth == 0 {
+		if other = resolveAlias(other); other.Kind != yaml.MappingNode || depth == 0 {
 			continue
 		}
 		for more := entriesTo(other, depth-1); len(more) > 0; more = more[2:] {
@@ -174,7 +174,7 @@ func entriesTo(n *yaml.Node, depth int) (all []*yaml.Node) {
 }
 
 // target returns the node that an alias stands for, or else the node itself.
-func target(n *yaml.Node) *yaml.Node {
+func resolveAlias(n *yaml.Node) *yaml.Node {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
@@ -221,7 +221,7 @@ func (d *decoder) octal(path string, n *yaml.Node) bool {
 
 // setting keeps a value, or a list of values, as it is written: what it means is the program's to say.
 func (d *decoder) setting(path string, n *yaml.Node, into reflect.Value) {
-	n = target(n)
+	n = resolveAlias(n)
 	if into.Kind() == reflect.Slice && n.Kind == yaml.SequenceNode {
 		into.Set(reflect.MakeSlice(into.Type(), len(n.Content), len(n.Content)))
 		for i, item := range n.Content {

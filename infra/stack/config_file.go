@@ -38,8 +38,8 @@ func parseFile(src Source, file []byte) (Config, problem.List) {
 		Config yaml.Node `yaml:"config"`
 	}
 	if err := yaml.Unmarshal(file, &doc); err != nil {
-		problems.Add("", "Pulumi.%s.yaml cannot be read: %s", src.Stack, explained(file, err.Error()))
-		return Config{}, append(problems, characters(file, true)...)
+		problems.Add("", "Pulumi.%s.yaml cannot be read: %s", src.Stack, explainSyntaxError(file, err.Error()))
+		return Config{}, append(problems, characterProblems(file, true)...)
 	}
 	var cluster *yaml.Node
 	src.Passwords, src.KafkaSecrets = map[string]Secret{}, map[string]Secret{}
@@ -67,17 +67,17 @@ func parseFile(src Source, file []byte) (Config, problem.List) {
 		} else {
 			problems.Add(namespace+keyCluster, "is missing; write it, or have `ops init` write it")
 		}
-		return Config{}, append(problems, characters(file, false)...)
+		return Config{}, append(problems, characterProblems(file, false)...)
 	}
 	config, found := parseNode(src, cluster)
 	if len(found) == 0 {
-		config, found = arriving(src, config, file)
+		config, found = roundTrip(src, config, file)
 	}
 	for i, p := range found {
 		found[i].Line = lineOf(cluster, p.Path)
 	}
 	if problems = append(problems, found...); len(problems) > 0 {
-		problems = append(problems, characters(file, false)...)
+		problems = append(problems, characterProblems(file, false)...)
 	}
 	return config, problems
 }
@@ -100,7 +100,7 @@ func misspeltConfig(file []byte) (problems problem.List) {
 // if that is the whole cluster.
 func lineOf(n *yaml.Node, path string) (line int) {
 	for found := true; found && path != ""; {
-		n = target(n)
+		n = resolveAlias(n)
 		found = false
 		content := n.Content
 		if n.Kind == yaml.MappingNode {
@@ -138,7 +138,7 @@ func Located(file []byte, found problem.List) problem.List {
 
 // mistakes explains the errors that yaml.v3 reports for common mistakes. The error often names
 // the line before the section.
-var mistakes = map[string]string{
+var syntaxHints = map[string]string{
 	"did not find expected key":                      "keys of one section begin in the same column",
 	"did not find expected '-' indicator":            "entries of one list begin in the same column",
 	"did not find expected ',' or '}'":               "a comma or a closing brace is missing",
@@ -147,26 +147,26 @@ var mistakes = map[string]string{
 }
 
 // explained adds the cause of a mistake, and the line that has it.
-func explained(file []byte, why string) string {
-	for mistake, cause := range mistakes {
+func explainSyntaxError(file []byte, msg string) string {
+	for mistake, cause := range syntaxHints {
 		switch {
-		case !strings.HasSuffix(why, mistake):
-		case bytes.Count(file, []byte("\n")) > longFile:
-			return why + "; " + cause
+		case !strings.HasSuffix(msg, mistake):
+		case bytes.Count(file, []byte("\n")) > maxReparseLines:
+			return msg + "; " + cause
 		default:
-			return fmt.Sprintf("yaml: line %d: %s; %s", firstWith(file, mistake), mistake, cause)
+			return fmt.Sprintf("yaml: line %d: %s; %s", firstLineWith(file, mistake), mistake, cause)
 		}
 	}
-	return why
+	return msg
 }
 
 // longFile is the largest number of lines of a file that is parsed again and again to find a
 // mistake.
-const longFile = 1000
+const maxReparseLines = 1000
 
 // firstWith returns the number of the first lines of a file that together have a mistake, while
 // one line fewer has not.
-func firstWith(file []byte, mistake string) int {
+func firstLineWith(file []byte, mistake string) int {
 	lines := bytes.SplitAfter(bytes.TrimSuffix(file, []byte("\n")), []byte("\n"))
 	n := len(lines)
 	for ; n > 1; n-- {
@@ -187,7 +187,7 @@ func Besides(file []byte) (lines []byte, declared bool, err error) {
 		return nil, false, conflict
 	}
 	if err := yaml.Unmarshal(file, &doc); err != nil {
-		return nil, false, errors.Join(err, characters(file, true).Err())
+		return nil, false, errors.Join(err, characterProblems(file, true).Err())
 	}
 	config := doc["config"]
 	others := &yaml.Node{Kind: yaml.MappingNode}
@@ -236,7 +236,7 @@ func clusterIn(file []byte) (cluster *yaml.Node, err error) {
 // Pulumi lets a person leave out.
 func configPairs(config *yaml.Node) func(yield func(string, *yaml.Node) bool) {
 	return func(yield func(string, *yaml.Node) bool) {
-		config = target(config)
+		config = resolveAlias(config)
 		if config.Kind != yaml.MappingNode {
 			return
 		}
@@ -326,12 +326,12 @@ const maxCharacters = 5
 
 // characters finds what a person cannot see in a file that is wrong somewhere. What is
 // wrong only where YAML cannot read the file is left out where it can.
-func characters(file []byte, unreadable bool) problem.List {
+func characterProblems(file []byte, unreadable bool) problem.List {
 	var problems problem.List
 	number := 0
 	for line := range bytes.Lines(bytes.TrimPrefix(file, []byte("\ufeff"))) { // which YAML takes at the beginning
 		number++
-		if what := character(line, unreadable); what != "" {
+		if what := characterProblem(line, unreadable); what != "" {
 			problems.Add("", "line %d has %s", number, what)
 		}
 		if len(problems) == maxCharacters {
@@ -341,7 +341,7 @@ func characters(file []byte, unreadable bool) problem.List {
 	return problems
 }
 
-func character(line []byte, unreadable bool) string {
+func characterProblem(line []byte, unreadable bool) string {
 	for i := 0; i < len(line); {
 		r, size := utf8.DecodeRune(line[i:])
 		if r == utf8.RuneError && size == 1 {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestWhatAFileHoldsBesideItsCluster(t *testing.T) {
+func TestBesides_ReturnsEverythingExceptCluster(t *testing.T) {
 	for _, c := range []struct {
 		name, file, lines string
 		declared          bool
@@ -30,7 +30,7 @@ func TestWhatAFileHoldsBesideItsCluster(t *testing.T) {
 	}
 }
 
-func TestAMistakeOfFormIsNamedWithItsLine(t *testing.T) {
+func TestParseFile_ReportsSyntaxErrorLine(t *testing.T) {
 	for file, want := range map[string]string{
 		"encryptionsalt: x\nconfg:\n  weir:cluster:\n    machines: []\n":                                                                                      "line 2: confg: is not a known key; did you mean config?",
 		"config:\n  weir:cluster:\n  machines: []\n":                                                                                                          "weir:machines: belongs below weir:cluster; indent it more than that",

@@ -123,7 +123,7 @@ func (c Config) completed(h remote.Host) (_ remote.Host, notes []string, err err
 
 // notFollowed lists the settings of the OpenSSH configuration that weir does not follow, each
 // once.
-func (c Config) notFollowed() []string {
+func (c Config) ignoredSSHOptions() []string {
 	var all []string
 	for _, m := range c.Machines {
 		if m.Container {
@@ -243,11 +243,11 @@ func (c *checker) specs() {
 	}
 	if c.config.ZooKeeper != nil {
 		spec := c.config.ZooKeeperSpec()
-		c.found("zookeeper", zookeeper.Validate(spec), func(_ string, i int) string { return spec.Members[i].Machine })
+		c.addSpecProblems("zookeeper", zookeeper.Validate(spec), func(_ string, i int) string { return spec.Members[i].Machine })
 	}
 	if c.config.Kafka != nil {
 		spec := c.config.KafkaSpec()
-		c.found("kafka", kafka.Validate(spec), func(list string, i int) string {
+		c.addSpecProblems("kafka", kafka.Validate(spec), func(list string, i int) string {
 			if list == "controllers" {
 				return spec.Controllers[i].Machine
 			}
@@ -258,19 +258,19 @@ func (c *checker) specs() {
 		c.fileSystem()
 	}
 	if c.config.Spark != nil {
-		c.found("spark", spark.Validate(c.config.SparkSpec()), nil)
+		c.addSpecProblems("spark", spark.Validate(c.config.SparkSpec()), nil)
 	}
 }
 
 // ofServer is the path of what one server is declared with.
-var ofServer = regexp.MustCompile(`^(members|brokers|controllers|dataNodes)\[(\d+)\](.+)$`)
+var serverPath = regexp.MustCompile(`^(members|brokers|controllers|dataNodes)\[(\d+)\](.+)$`)
 
 // moreDirs is the path of a directory of data that is not the first.
 var moreDirs = regexp.MustCompile(`^moreDataDirs\[(\d+)\]$`)
 
 // ofLayout returns the key under which a part of a component's layout was written: data
 // directories can be in a list.
-func (c *checker) ofLayout(section, path string) string {
+func (c *checker) layoutKey(section, path string) string {
 	if parts := moreDirs.FindStringSubmatch(path); parts != nil {
 		i, _ := strconv.Atoi(parts[1])
 		return fmt.Sprintf("dataDirs[%d]", i+1)
@@ -283,10 +283,10 @@ func (c *checker) ofLayout(section, path string) string {
 
 // found adds a component's problems under the keys of the config: a server's id stands beside
 // the name of its machine, and all else that is wrong with it is wrong with the machine.
-func (c *checker) found(section string, problems problem.List, machine func(list string, index int) string) {
+func (c *checker) addSpecProblems(section string, problems problem.List, machine func(list string, index int) string) {
 	for _, p := range problems {
-		path := section + "." + c.ofLayout(section, strings.TrimPrefix(p.Path, "layout."))
-		if parts := ofServer.FindStringSubmatch(p.Path); parts != nil {
+		path := section + "." + c.layoutKey(section, strings.TrimPrefix(p.Path, "layout."))
+		if parts := serverPath.FindStringSubmatch(p.Path); parts != nil {
 			i, _ := strconv.Atoi(parts[2])
 			name := machine(parts[1], i)
 			at := slices.IndexFunc(c.config.Machines, func(m Machine) bool { return m.Name == name })
@@ -312,7 +312,7 @@ func (c Config) Subjects(root string) ([]preflight.Subject, error) {
 		{c.Kafka != nil, func() (map[string]machine.State, error) { return kafka.States(c.KafkaSpec()) }},
 		{c.HDFS != nil, func() (map[string]machine.State, error) { return hdfs.States(c.HDFSSpec()) }},
 		{c.Spark != nil, func() (map[string]machine.State, error) { return spark.States(c.SparkSpec()) }},
-		{c.shows(), func() (map[string]machine.State, error) { return c.agents().States(), nil }},
+		{c.exportsKafkaMetrics(), func() (map[string]machine.State, error) { return c.agents().States(), nil }},
 		{c.Monitoring != nil, func() (map[string]machine.State, error) { return c.MonitoringSpec().States(), nil }},
 	} {
 		if !one.declared {
@@ -342,7 +342,7 @@ func (c Config) Subjects(root string) ([]preflight.Subject, error) {
 			}
 			s.States = append(s.States, state)
 		}
-		if c.shows() && m.Name == c.monitoringHome() {
+		if c.exportsKafkaMetrics() && m.Name == c.monitoringHome() {
 			state, err := job.State(c.jobSpec(c.exporter(), []int{monitoring.ExporterPort}))
 			if err != nil {
 				return nil, err

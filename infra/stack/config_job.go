@@ -106,7 +106,7 @@ func (c Config) JobBinaries(root string) map[string]string {
 		}
 		binaries[c.jobProgram(j)] = c.jobBinary(root, j)
 	}
-	if c.shows() {
+	if c.exportsKafkaMetrics() {
 		binaries[c.jobProgram(c.exporter())] = c.jobBinary(root, c.exporter())
 	}
 	return binaries
@@ -114,12 +114,12 @@ func (c Config) JobBinaries(root string) map[string]string {
 
 // jobFlags returns the program's flags: those that follow from the cluster, then those under
 // args, which must not repeat the others.
-func (c Config) jobFlags(index int, cluster inventory.Cluster) (flags []string, taken problem.List) {
+func (c Config) jobFlags(index int, cluster inventory.Cluster) (flags []string, reserved problem.List) {
 	j := c.Jobs[index]
 	managed := c.managedFlags(index, cluster)
 	for _, key := range slices.Sorted(maps.Keys(j.Args)) {
 		if _, ours := managed[key]; ours {
-			taken.Add(join(fmt.Sprintf("jobs[%d].args", index), key), "is set by weir; leave it out")
+			reserved.Add(join(fmt.Sprintf("jobs[%d].args", index), key), "is set by weir; leave it out")
 		}
 	}
 	for _, set := range []map[string]string{managed, j.Args} {
@@ -127,7 +127,7 @@ func (c Config) jobFlags(index int, cluster inventory.Cluster) (flags []string, 
 			flags = append(flags, "--"+key+"="+set[key])
 		}
 	}
-	return flags, taken
+	return flags, reserved
 }
 
 // managedFlags returns the flags that weir sets itself.
@@ -211,11 +211,11 @@ func (c Config) jobState(index int) (machine.State, error) {
 
 const (
 	// checkLimit is for a program that reads its flags: some milliseconds.
-	checkLimit = 10 * time.Second
+	checkTimeout = 10 * time.Second
 	// refusedUsage is the exit code of a program that refuses its flags.
-	refusedUsage = 2
+	exitUsage = 2
 	// mostRefusal bounds what is shown of its last line.
-	mostRefusal = 1000
+	maxFlagErrorBytes = 1000
 )
 
 // CheckJobs has the jobs' programs read their flags, before anything is declared: a service with
@@ -224,8 +224,8 @@ func (c Config) CheckJobs(ctx context.Context, root string) problem.List {
 	var problems problem.List
 	cluster := c.Inventory(root)
 	for i, j := range c.Jobs {
-		flags, taken := c.jobFlags(i, cluster)
-		if problems = append(problems, taken...); len(taken) > 0 {
+		flags, reserved := c.jobFlags(i, cluster)
+		if problems = append(problems, reserved...); len(reserved) > 0 {
 			continue
 		}
 		if j.Kind == OnSpark { // Java takes seconds to say what is wrong with flags
@@ -238,20 +238,20 @@ func (c Config) CheckJobs(ctx context.Context, root string) problem.List {
 			continue
 		}
 		if sent := c.jobBinary(root, j); !Readable(sent) {
-			problems.Add(fmt.Sprintf("jobs[%d]", i), "its program %s is missing: run make build", typed(root, sent))
+			problems.Add(fmt.Sprintf("jobs[%d]", i), "its program %s is missing: run make build", displayPath(root, sent))
 			continue
 		}
 		program := c.localBinary(root, j)
-		if err := refusal(ctx, program, flags); err != nil {
+		if err := checkFlags(ctx, program, flags); err != nil {
 			help := " " + filepath.Base(program) + " --help"
-			problems.Add(j.argsPath(i, err.Error()), "%s", strings.Replace(err.Error(), help, " "+typed(root, program)+" --help", 1))
+			problems.Add(j.argsPath(i, err.Error()), "%s", strings.Replace(err.Error(), help, " "+displayPath(root, program)+" --help", 1))
 		}
 	}
 	return problems
 }
 
 // typed returns a program's path as people type it in the project's directory.
-func typed(root, program string) string {
+func displayPath(root, program string) string {
 	if here, err := filepath.Rel(root, program); err == nil {
 		return here
 	}
@@ -259,10 +259,10 @@ func typed(root, program string) string {
 }
 
 // argsPath leads to the flag of which a program speaks, or to all of them.
-func (j Job) argsPath(index int, said string) string {
+func (j Job) argsPath(index int, message string) string {
 	at := fmt.Sprintf("jobs[%d].args", index)
 	for _, key := range slices.Sorted(maps.Keys(j.Args)) {
-		if regexp.MustCompile("--" + regexp.QuoteMeta(key) + `([^a-zA-Z0-9-]|$)`).MatchString(said) {
+		if regexp.MustCompile("--" + regexp.QuoteMeta(key) + `([^a-zA-Z0-9-]|$)`).MatchString(message) {
 			return join(at, key)
 		}
 	}
@@ -282,26 +282,26 @@ func (c Config) localBinary(root string, j Job) string {
 // refusal returns the reason why a program refuses flags. It returns nil if the program accepts
 // them, and also if that cannot be checked here: the program does not run on this computer, or
 // is too old to check.
-func refusal(ctx context.Context, program string, flags []string) error {
-	ctx, cancel := context.WithTimeout(ctx, checkLimit)
+func checkFlags(ctx context.Context, program string, flags []string) error {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	run := func(flags ...string) (said string, refused bool) {
+	run := func(flags ...string) (message string, refused bool) {
 		var out bytes.Buffer
 		c := exec.CommandContext(ctx, program, append([]string{"--check"}, flags...)...)
 		c.Stderr, c.WaitDelay = &out, time.Second
 		var exit *exec.ExitError
-		refused = errors.As(c.Run(), &exit) && exit.ExitCode() == refusedUsage
+		refused = errors.As(c.Run(), &exit) && exit.ExitCode() == exitUsage
 		lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 		return lines[len(lines)-1], refused
 	}
-	said, refused := run(flags...)
+	message, refused := run(flags...)
 	if !refused {
 		return nil
 	}
 	if _, old := run(); old {
 		return nil
 	}
-	return errors.New(said[:min(len(said), mostRefusal)])
+	return errors.New(message[:min(len(message), maxFlagErrorBytes)])
 }
 
 // firstMetricsPort is the first job's; each further job has the next that is free.
@@ -310,9 +310,9 @@ const firstMetricsPort = 9401
 // metricsPorts lets jobs that the stack has keep the ports of their metrics: with another port, a job
 // restarts. One that is about to be removed has its port until then.
 func (c *checker) metricsPorts() {
-	taken := map[int]bool{}
+	reserved := map[int]bool{}
 	for _, port := range c.src.JobPorts {
-		taken[port] = true
+		reserved[port] = true
 	}
 	next := firstMetricsPort
 	for i := range c.config.Jobs {
@@ -320,10 +320,10 @@ func (c *checker) metricsPorts() {
 		if j.metricsPort = c.src.JobPorts[j.Name]; j.metricsPort != 0 {
 			continue
 		}
-		for taken[next] {
+		for reserved[next] {
 			next++
 		}
-		j.metricsPort, taken[next] = next, true
+		j.metricsPort, reserved[next] = next, true
 	}
 }
 
@@ -337,13 +337,13 @@ func (c Config) metricsAddress(index int) string {
 }
 
 // ownState returns the file with a stack's state where that is kept in the project.
-func ownState(root, project, stack string) string {
+func localStateFile(root, project, stack string) string {
 	return filepath.Join(root, workDir, "state", ".pulumi", "stacks", project, stack+".json")
 }
 
 // JobPorts is like PortsIn, for a state in the project in root, whatever that is called.
 func JobPorts(root, stack string) map[string]int {
-	files, _ := filepath.Glob(ownState(root, "*", stack))
+	files, _ := filepath.Glob(localStateFile(root, "*", stack))
 	if len(files) != 1 {
 		return nil
 	}
@@ -392,7 +392,7 @@ func PortsIn(state string) map[string]int {
 }
 
 // usualGroup is the consumer group of a calculator whose args name none.
-const usualGroup = "user-behavior-topic-message-consumer-group"
+const defaultGroup = "user-behavior-topic-message-consumer-group"
 
 // jobRights returns what a job must be allowed: no more than its kind and topics need.
 func (c Config) jobRights(index int) access.Rights {
@@ -402,11 +402,11 @@ func (c Config) jobRights(index int) access.Rights {
 	case j.Kind == Popularity: // after a stop it reads which dead letters have arrived
 		other, _ := c.comparedWith(j)
 		return access.Rights{
-			Read: present(j.Topic, j.SnapshotTopic, j.DeadLetterTopic, other), Write: []string{j.SnapshotTopic, j.DeadLetterTopic},
-			Groups: []string{cmp.Or(j.Args["group"], usualGroup)}, Transactions: []string{"weir-popularity/" + j.SnapshotTopic + "/*"},
+			Read: nonEmpty(j.Topic, j.SnapshotTopic, j.DeadLetterTopic, other), Write: []string{j.SnapshotTopic, j.DeadLetterTopic},
+			Groups: []string{cmp.Or(j.Args["group"], defaultGroup)}, Transactions: []string{"weir-popularity/" + j.SnapshotTopic + "/*"},
 		}
 	case j.Jar != "": // somebody's own program, which may do both
-		return access.Rights{Read: present(j.Topic), Write: present(j.Topic), Groups: sparkGroups()}
+		return access.Rights{Read: nonEmpty(j.Topic), Write: nonEmpty(j.Topic), Groups: sparkGroups()}
 	default:
 		return access.Rights{Read: []string{j.Topic}, Write: []string{j.SnapshotTopic, j.DeadLetterTopic}, Groups: sparkGroups()}
 	}
@@ -418,7 +418,7 @@ func exporterRights() access.Rights {
 }
 
 // present leaves out the names that a job does not have.
-func present(topics ...string) []string {
+func nonEmpty(topics ...string) []string {
 	return slices.DeleteFunc(topics, func(name string) bool { return name == "" })
 }
 

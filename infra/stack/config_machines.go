@@ -33,7 +33,7 @@ func (c *checker) machines() {
 		m, path := &c.config.Machines[i], fmt.Sprintf("machines[%d]", i)
 		c.machineName(path, m.Name)
 		c.unique(path+".name", m.Name, i, names)
-		typed := m.Address
+		original := m.Address
 		m.Address = c.address(path+".address", m.Address)
 		c.unique(path+".address", m.Address, i, addresses)
 		c.replaces(path+".replaces", m.Replaces)
@@ -45,10 +45,10 @@ func (c *checker) machines() {
 			c.container(path, *m)
 			continue
 		}
-		if m.SSHAddress == "" && strings.EqualFold(typed, m.Address) && typed != m.Address && c.config.SSH.Config != "" {
-			m.SSHAddress = typed // Host entries tell capitals apart
+		if m.SSHAddress == "" && strings.EqualFold(original, m.Address) && original != m.Address && c.config.SSH.Config != "" {
+			m.SSHAddress = original // Host entries tell capitals apart
 		}
-		c.ownMachine(path, m)
+		c.existingMachine(path, m)
 		c.unique(path+".sshAddress", sshEndpoint(*m), i, logins)
 	}
 }
@@ -144,7 +144,7 @@ func (c *checker) container(path string, m Machine) {
 	}
 }
 
-func (c *checker) ownMachine(path string, m *Machine) {
+func (c *checker) existingMachine(path string, m *Machine) {
 	if m.SSHAddress != "" {
 		m.SSHAddress = c.alias(path+".sshAddress", m.SSHAddress)
 	}

@@ -45,10 +45,10 @@ func (c *checker) monitoring() {
 }
 
 // shows says that brokers and controllers show metrics.
-func (c Config) shows() bool { return c.Monitoring != nil && c.Kafka != nil }
+func (c Config) exportsKafkaMetrics() bool { return c.Monitoring != nil && c.Kafka != nil }
 
 // listens returns the address of a machine at which it shows metrics.
-func (c Config) listens(m Machine) string {
+func (c Config) metricsListenAddress(m Machine) string {
 	if c.Kafka != nil {
 		return cmp.Or(c.Kafka.Bind, m.Address)
 	}
@@ -77,7 +77,7 @@ func (c Config) MonitoringSpec() monitoring.Spec {
 		brokers, disks = c.Kafka.Brokers, c.disks()
 	}
 	for _, one := range c.Machines {
-		watched := monitoring.Machine{Name: one.Name, Address: one.Address, Listen: c.listens(one)}
+		watched := monitoring.Machine{Name: one.Name, Address: one.Address, Listen: c.metricsListenAddress(one)}
 		if _, broker := brokers[one.Name]; broker {
 			watched.Disks = disks
 		}
@@ -152,14 +152,14 @@ func (c Config) agents() monitoring.Agents {
 	a := monitoring.Agents{Cluster: c.Name, Release: machine.Release{
 		Name: monitoring.AgentName, Version: monitoring.AgentVersion, Root: softwareRoot + monitoring.AgentComponent,
 	}}
-	if !c.shows() {
+	if !c.exportsKafkaMetrics() {
 		return a
 	}
 	if lock, err := monitoring.AgentRelease(); err == nil {
 		a.Release.Digest, _ = lock.Digest() // without it the release is not looked for
 	}
 	for _, m := range c.Machines {
-		node := monitoring.Node{Machine: m.Name, Listen: c.listens(m)}
+		node := monitoring.Node{Machine: m.Name, Listen: c.metricsListenAddress(m)}
 		if _, ok := c.Kafka.Brokers[m.Name]; ok {
 			node.Units = append(node.Units, kafka.Unit)
 		}
@@ -190,9 +190,9 @@ func (c Config) exporterFlags() []string {
 	}
 	home := Machine{Address: c.addressOf(c.monitoringHome())}
 	flags := []string{
-		"--brokers=" + strings.Join(brokers, ","), "--members=" + strings.Join(c.keepers(spec), ","),
+		"--brokers=" + strings.Join(brokers, ","), "--members=" + strings.Join(c.quorumMembers(spec), ","),
 		"--interval=" + cmp.Or(time.Duration(c.Monitoring.Interval), monitoring.DefaultInterval).String(),
-		"--" + metricsFlag + "=" + address.WithPort(c.listens(home), monitoring.ExporterPort),
+		"--" + metricsFlag + "=" + address.WithPort(c.metricsListenAddress(home), monitoring.ExporterPort),
 	}
 	if spec.TLS != nil {
 		flags = append(flags, fmt.Sprintf("--tls-port=%d", spec.TLS.Port))
@@ -213,7 +213,7 @@ func (c Config) exporterFlags() []string {
 
 // keepers returns who keeps the cluster's metadata: controllers by their ids, ZooKeeper's members by their
 // addresses.
-func (c Config) keepers(spec kafka.Spec) (all []string) {
+func (c Config) quorumMembers(spec kafka.Spec) (all []string) {
 	controllers, _ := spec.RunningControllers()
 	for _, one := range controllers {
 		all = append(all, fmt.Sprintf("%s=%d", one.Machine, one.ID))
@@ -244,7 +244,7 @@ func (d *declaration) metrics() (err error) {
 			Machine: pulumi.String(n.Machine), Listen: pulumi.String(n.Listen), Units: pulumi.ToStringArray(n.Units), Connection: d.connection(n.Machine),
 		})
 	}
-	d.agents, err = weir.NewMetrics(d.ctx, "metrics", &weir.MetricsArgs{Cluster: pulumi.String(a.Cluster), Nodes: nodes}, d.with(a.Nodes[0].Machine, d.hosts...)...)
+	d.agents, err = weir.NewMetrics(d.ctx, "metrics", &weir.MetricsArgs{Cluster: pulumi.String(a.Cluster), Nodes: nodes}, d.options(a.Nodes[0].Machine, d.hosts...)...)
 	if err == nil {
 		d.all = append(d.all, d.agents.URN())
 	}
@@ -273,7 +273,7 @@ func (d *declaration) monitoring() error {
 		targets = append(targets, weir.ScrapeTargetArgs{Job: pulumi.String(t.Job), Machine: pulumi.String(t.Machine), Address: pulumi.String(t.Address)})
 	}
 	args.Nodes, args.Targets = nodes, targets
-	watched, err := weir.NewMonitoring(d.ctx, "monitoring", args, d.with(s.Home, d.hosts...)...)
+	watched, err := weir.NewMonitoring(d.ctx, "monitoring", args, d.options(s.Home, d.hosts...)...)
 	if err != nil {
 		return err
 	}

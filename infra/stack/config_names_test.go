@@ -12,7 +12,7 @@ import (
 )
 
 // closed is a stack file with a NAME at one place.
-const closed = `config:
+const securedStack = `config:
   weir:cluster:
     machines: [{name: a, address: 172.30.77.11, container: true, rack: r}]
     kafka: {mode: kraft, tls: {}, security: {}, config: {x: 1}}
@@ -21,7 +21,7 @@ const closed = `config:
 `
 
 // A name arrives as it is written, or is refused with the quotes that it needs.
-func TestANameIsNeverMadeAnother(t *testing.T) {
+func TestParseFile_NeverCoercesNames(t *testing.T) {
 	names := []string{"007", "7", "1.10", "0x1F", "12e3", "1_000", "12:30", "no", "Yes", "on", "y", "True", "true", "~", "null", "=", "2026-01-02", ".5", "0b11", "orders"}
 	for place, c := range map[string]struct {
 		old, with string
@@ -41,32 +41,32 @@ func TestANameIsNeverMadeAnother(t *testing.T) {
 	} {
 		for _, name := range names {
 			read := func(written string) (string, error) {
-				config, err := stack.ParseFile(source("demo"), []byte(strings.Replace(closed, c.old, strings.ReplaceAll(c.with, "NAME", written), 1)))
+				config, err := stack.ParseFile(source("demo"), []byte(strings.Replace(securedStack, c.old, strings.ReplaceAll(c.with, "NAME", written), 1)))
 				if err != nil {
 					return "", err
 				}
 				return c.got(config), nil
 			}
-			plain, refused := read(name)
-			quoted, never := read(fmt.Sprintf("%q", name))
+			plain, plainErr := read(name)
+			quoted, quotedErr := read(fmt.Sprintf("%q", name))
 			switch {
-			case never == nil && quoted != name:
+			case quotedErr == nil && quoted != name:
 				t.Errorf("%s, %q: became %s", place, name, quoted)
-			case refused == nil && plain != name:
+			case plainErr == nil && plain != name:
 				t.Errorf("%s, %s: became %s without a word", place, name, plain)
-			case refused != nil && never == nil && !strings.Contains(refused.Error(), fmt.Sprintf("write it in quotes: %q", name)):
-				t.Errorf("%s, %s: got %v, want that it needs quotes", place, name, refused)
+			case plainErr != nil && quotedErr == nil && !strings.Contains(plainErr.Error(), fmt.Sprintf("write it in quotes: %q", name)):
+				t.Errorf("%s, %s: got %v, want that it needs quotes", place, name, plainErr)
 			}
 		}
 	}
-	_, err := stack.ParseFile(source("demo"), []byte(strings.Replace(closed, "{u:", "{007:", 1)))
+	_, err := stack.ParseFile(source("demo"), []byte(strings.Replace(securedStack, "{u:", "{007:", 1)))
 	if want := `line 6: users.007: is 007, which Pulumi passes on as 7; write it in quotes: "007"`; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }
 
 // A mapping that is merged adds the keys that are missing, as in Pulumi's reader.
-func TestMergeKeysAreMerged(t *testing.T) {
+func TestParseFile_ExpandsMergeKeys(t *testing.T) {
 	const file = `common: &ssh {user: admin, agent: true}
 config:
   weir:cluster:
@@ -95,17 +95,17 @@ config:
 	if !reflect.DeepEqual(config.Topics, want) || config.SSH.User != "root" || !config.SSH.Agent {
 		t.Errorf("got %+v and %+v, want %+v, and root with an agent", config.Topics, config.SSH, want)
 	}
-	for wrong, says := range map[string]string{
+	for wrong, wantErr := range map[string]string{
 		strings.Replace(file, "partitions: 12", "partition: 12", 1): "line 9: topics[1].partition: is not a known key; did you mean partitions?",
 		strings.Replace(file, "<<: *t, name", "<<: 5, name", 1):     "map merge requires map or sequence of maps as the value",
 	} {
-		if _, err := stack.ParseFile(source("demo"), []byte(wrong)); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("got %v, want %s", err, says)
+		if _, err := stack.ParseFile(source("demo"), []byte(wrong)); err == nil || !strings.Contains(err.Error(), wantErr) {
+			t.Errorf("got %v, want %s", err, wantErr)
 		}
 	}
 }
 
-func TestAMergeConflictIsNamedWithItsLines(t *testing.T) {
+func TestParseFile_ReportsMergeConflictLines(t *testing.T) {
 	const file = `config:
   weir:cluster:
     machines:

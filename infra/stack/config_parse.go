@@ -76,7 +76,7 @@ func parseNode(src Source, node *yaml.Node) (Config, problem.List) {
 	c := Config{Secrets: src.Secrets, Passwords: src.Passwords, KafkaSecrets: src.KafkaSecrets}
 	d := decoder{grouped: map[string]string{}}
 	d.value("", node, reflect.ValueOf(&c).Elem())
-	c.leaveOut(src.Without)
+	c.exclude(src.Without)
 	check := checker{src: src, config: &c, problems: d.problems, broken: map[string]bool{}}
 	for _, p := range d.problems {
 		check.broken[p.Path] = true
@@ -97,7 +97,7 @@ type checker struct {
 
 func (c *checker) all() {
 	c.name()
-	c.ownLogin()
+	c.loginFallbacks()
 	c.machines()
 	c.ssh()
 	c.containers()
@@ -145,9 +145,9 @@ var label = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 func isLabel(s string) bool { return label.MatchString(s) }
 
 // port sets a default and checks the range.
-func (c *checker) port(path string, port *int, byDefault int) {
+func (c *checker) port(path string, port *int, defaultPort int) {
 	if *port == 0 && !c.broken[path] {
-		*port = byDefault
+		*port = defaultPort
 	}
 	if *port < 0 || *port > 65535 {
 		c.add(path, "is %d; write a port, 1 to 65535", *port)

@@ -7,8 +7,8 @@ import (
 	"weir/infra/stack"
 )
 
-func TestTopicsThatRefuseWritesWhileABrokerIsAwayAreWarnedOf(t *testing.T) {
-	for _, c := range []struct{ name, config, topic, jobs, line, says string }{
+func TestWarnings_TopicNeedsAllReplicas(t *testing.T) {
+	for _, c := range []struct{ name, config, topic, jobs, line, want string }{
 		{"three replicas", "{}", "{name: clicks}", "", "", ""},
 		{"two replicas, which both are needed", "{}", "{name: clicks, replicationFactor: 2}", "", "line 6: topics[0]: ",
 			"needs all of its 2 replicas in sync for a write with acks=all: it refuses such writes while one of their brokers is away, as in each restart; set min.insync.replicas=1 there under config, or write needsAllReplicas: true"},
@@ -36,14 +36,14 @@ func TestTopicsThatRefuseWritesWhileABrokerIsAwayAreWarnedOf(t *testing.T) {
 		if warned := stack.Located(file, config.Warnings()); len(warned) > 0 {
 			got = warned[0].String()
 		}
-		if !strings.HasPrefix(got, c.line) || !strings.Contains(got, c.says) || c.says == "" && got != "" {
-			t.Errorf("%s: got %q, want %q with %q", c.name, got, c.line, c.says)
+		if !strings.HasPrefix(got, c.line) || !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q with %q", c.name, got, c.line, c.want)
 		}
 	}
 }
 
-func TestAProducerWhoseTopicRefusesItsMessagesIsWarnedOf(t *testing.T) {
-	for _, c := range []struct{ brokers, topic, says string }{
+func TestWarnings_ProducerOnCompactedTopic(t *testing.T) {
+	for _, c := range []struct{ brokers, topic, want string }{
 		{"", "", ""},
 		{"", "{cleanup.policy: delete}", ""},
 		{"", `{cleanup.policy: "delete, compact"}`, `line 5: topics[0].config["cleanup.policy"]: is delete, compact, with which topic clicks refuses messages without a key: those of job writer (jobs[0]) have none, and it stops; write delete`},
@@ -65,8 +65,8 @@ func TestAProducerWhoseTopicRefusesItsMessagesIsWarnedOf(t *testing.T) {
 		if warned := stack.Located(file, config.Warnings()); len(warned) > 0 {
 			got = warned.Err().Error()
 		}
-		if !strings.HasPrefix(got, c.says) || c.says == "" && got != "" {
-			t.Errorf("brokers %s, topic %s: got %q, want %q", c.brokers, c.topic, got, c.says)
+		if !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("brokers %s, topic %s: got %q, want %q", c.brokers, c.topic, got, c.want)
 		}
 	}
 }

@@ -69,13 +69,13 @@ const (
 )
 
 // PasswordOf returns the user whose password a secret key is for; "" if it is for something else.
-func PasswordOf(key string) string { return after(keyPassword, key) }
+func PasswordOf(key string) string { return afterPrefix(keyPassword, key) }
 
 // SettingOf returns the setting of Kafka whose value a secret key is for; "" if it is for something else.
-func SettingOf(key string) string { return after(keyKafka, key) }
+func SettingOf(key string) string { return afterPrefix(keyKafka, key) }
 
-func after(begins, key string) string {
-	name, _ := strings.CutPrefix(key, begins)
+func afterPrefix(prefix, key string) string {
+	name, _ := strings.CutPrefix(key, prefix)
 	if name == key {
 		return ""
 	}

@@ -17,14 +17,14 @@ import (
 )
 
 // unread warns of broker settings that Kafka does not read from its file.
-func unread(k *Kafka) problem.List {
+func ineffectiveSettingWarnings(k *Kafka) problem.List {
 	var warnings problem.List
 	release := configdef.Of(k.Version)
 	for _, name := range slices.Sorted(maps.Keys(k.Config)) {
 		at := fmt.Sprintf("kafka.config[%q]", name)
 		near := release.Near(configdef.Broker, name)
 		own := len(k.Listeners) > 0
-		switch secures := !own && kafka.SecuresListeners(name); {
+		switch secures := !own && kafka.IsSecuritySetting(name); {
 		case !own && strings.Contains(name, "sasl."):
 			warnings.Add(at, "has no effect: weir sets up no listener with SASL")
 		case secures && k.TLS == nil && k.Mode == string(kafka.KRaft):
@@ -43,23 +43,23 @@ func unread(k *Kafka) problem.List {
 
 // leastSession is the shortest session that brokers ask ZooKeeper for by default, in
 // milliseconds: 6 s before Kafka 2.5, and 18 s since.
-const leastSession = 6000
+const minSessionMillis = 6000
 
 // hasty warns of sessions that end before a broker has paused: ZooKeeper grants 20 ticks at most.
-func hasty(z *ZooKeeper) problem.List {
+func sessionTimeoutWarnings(z *ZooKeeper) problem.List {
 	var warnings problem.List
-	most, at := 20*z.TickTime, "zookeeper.tickTime"
+	maxTimeout, at := 20*z.TickTime, "zookeeper.tickTime"
 	if n, err := strconv.Atoi(strings.TrimSpace(z.Config["maxSessionTimeout"])); err == nil {
-		most, at = n, `zookeeper.config["maxSessionTimeout"]`
+		maxTimeout, at = n, `zookeeper.config["maxSessionTimeout"]`
 	}
-	if most < leastSession {
-		warnings.Add(at, "ends the sessions of brokers after %d ms: they drop out of the cluster at each pause, and writes are refused; leave it out", most)
+	if maxTimeout < minSessionMillis {
+		warnings.Add(at, "ends the sessions of brokers after %d ms: they drop out of the cluster at each pause, and writes are refused; leave it out", maxTimeout)
 	}
 	return warnings
 }
 
 // tooMany warns of numbers of replicas that the brokers do not have, or cannot spare.
-func tooMany(k *Kafka) problem.List {
+func replicaCountWarnings(k *Kafka) problem.List {
 	var warnings problem.List
 	number := func(name string) int {
 		n, _ := strconv.Atoi(strings.TrimSpace(k.Config[name])) // what is no number is refused elsewhere
@@ -76,7 +76,7 @@ func tooMany(k *Kafka) problem.List {
 }
 
 // misplaced warns of settings of ZooKeeper that are Kafka's, or misspelt.
-func misplaced(z *ZooKeeper, version string) problem.List {
+func zookeeperSettingWarnings(z *ZooKeeper, version string) problem.List {
 	var warnings problem.List
 	release := configdef.Of(version)
 	for _, name := range slices.Sorted(maps.Keys(z.Config)) {
@@ -84,7 +84,7 @@ func misplaced(z *ZooKeeper, version string) problem.List {
 		near := configdef.Ensemble.Near(configdef.ZooKeeper, name)
 		switch {
 		case configdef.Ensemble.Knows(configdef.ZooKeeper, name):
-		case strings.Contains(name, ".") && !kafka.SecuresListeners(name) && release.Knows(configdef.Broker, name):
+		case strings.Contains(name, ".") && !kafka.IsSecuritySetting(name) && release.Knows(configdef.Broker, name):
 			warnings.Add(at, "is a setting of Kafka; write it under kafka.config")
 		case near != "":
 			warnings.Add(at, "is not a setting of ZooKeeper%s", near)
@@ -96,7 +96,7 @@ func misplaced(z *ZooKeeper, version string) problem.List {
 // arriving returns a config as the program gets it from Pulumi, which reads YAML's numbers and
 // dates, and passes 3.0 on as 3: so Pulumi itself is asked. Settings that would reach the
 // cluster with another meaning than they are written with are problems.
-func arriving(src Source, written Config, file []byte) (Config, problem.List) {
+func roundTrip(src Source, written Config, file []byte) (Config, problem.List) {
 	var problems problem.List
 	const name = "weir"
 	project := &workspace.Project{Name: name}
@@ -144,44 +144,44 @@ func (c *checker) grouped(written map[string]string) {
 }
 
 // settingsOf holds the settings at one place of the config.
-type settingsOf struct {
+type settingsSection struct {
 	values Settings
 	// textual reports whether a setting is read as text; nil if that is unknown.
 	textual func(name string) bool
 }
 
 // settings returns all settings that are passed on as they are written, by their place.
-func (c Config) settings() map[string]settingsOf {
-	all := map[string]settingsOf{}
+func (c Config) settings() map[string]settingsSection {
+	all := map[string]settingsSection{}
 	if c.ZooKeeper != nil {
-		all["zookeeper.config"] = settingsOf{values: c.ZooKeeper.Config}
+		all["zookeeper.config"] = settingsSection{values: c.ZooKeeper.Config}
 	}
 	if c.Spark != nil {
-		all["spark.config"] = settingsOf{values: c.Spark.Config}
+		all["spark.config"] = settingsSection{values: c.Spark.Config}
 	}
 	if c.Kafka != nil {
 		release := configdef.Of(c.Kafka.Version)
 		textual := func(name string) bool { return release.Textual(configdef.Broker, name) }
-		all["kafka.config"], all["kafka.controllerConfig"] = settingsOf{c.Kafka.Config, textual}, settingsOf{c.Kafka.ControllerConfig, textual}
+		all["kafka.config"], all["kafka.controllerConfig"] = settingsSection{c.Kafka.Config, textual}, settingsSection{c.Kafka.ControllerConfig, textual}
 		for i, t := range c.Topics {
-			all[fmt.Sprintf("topics[%d].config", i)] = settingsOf{t.Config, func(name string) bool { return release.Textual(configdef.Topic, name) }}
+			all[fmt.Sprintf("topics[%d].config", i)] = settingsSection{t.Config, func(name string) bool { return release.Textual(configdef.Topic, name) }}
 		}
 	}
 	for i, j := range c.Jobs {
-		all[fmt.Sprintf("jobs[%d].args", i)] = settingsOf{values: j.Args}
-		all[fmt.Sprintf("jobs[%d].config", i)] = settingsOf{values: j.Config}
+		all[fmt.Sprintf("jobs[%d].args", i)] = settingsSection{values: j.Args}
+		all[fmt.Sprintf("jobs[%d].config", i)] = settingsSection{values: j.Config}
 		arguments := Settings{}
 		for n, text := range j.Arguments {
 			arguments[strconv.Itoa(n)] = text
 		}
-		all[fmt.Sprintf("jobs[%d].arguments", i)] = settingsOf{arguments, func(string) bool { return true }}
+		all[fmt.Sprintf("jobs[%d].arguments", i)] = settingsSection{arguments, func(string) bool { return true }}
 	}
 	return all
 }
 
 // same says that a setting means the same in both spellings: a number or a boolean,
 // where it is not read as text.
-func (s settingsOf) same(name, a, b string) bool {
+func (s settingsSection) same(name, a, b string) bool {
 	if s.textual != nil && s.textual(name) {
 		return false
 	}

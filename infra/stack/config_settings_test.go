@@ -9,7 +9,7 @@ import (
 )
 
 // settled is a stack file with one line of settings at each place that has some.
-const settled = `config:
+const settingsTemplate = `config:
   weir:cluster:
     machines: [{name: a, address: 10.0.0.1, hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJ1Ch8H0KzGZCr0Wq0Yx3z8dHqfQ8N3hTjAQgqkHk4Vv}]
     ssh: {agent: true}
@@ -19,8 +19,8 @@ const settled = `config:
     jobs: [{name: p, kind: producer, machine: a, topic: t, args: {ARGS}}]
 `
 
-func TestASettingArrivesAsItIsWrittenOrIsRefused(t *testing.T) {
-	for _, c := range []struct{ name, place, setting, says string }{
+func TestParseFile_RejectsSettingsThatPulumiAlters(t *testing.T) {
+	for _, c := range []struct{ name, place, setting, want string }{
 		{"a version that Pulumi shortens", "KAFKA", "inter.broker.protocol.version: 3.0",
 			`kafka.config["inter.broker.protocol.version"]: is 3.0, which Pulumi passes on as 3; write it in quotes: "3.0"`},
 		{"the same in quotes", "KAFKA", `inter.broker.protocol.version: "3.0"`, ""},
@@ -42,10 +42,10 @@ func TestASettingArrivesAsItIsWrittenOrIsRefused(t *testing.T) {
 		{"a date for ZooKeeper", "ZOOKEEPER", "x: 2026-01-02", `zookeeper.config["x"]: is 2026-01-02`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			file := strings.NewReplacer(c.place, c.setting, "ZOOKEEPER", "", "KAFKA", "", "TOPIC", "", "ARGS", "").Replace(settled)
+			file := strings.NewReplacer(c.place, c.setting, "ZOOKEEPER", "", "KAFKA", "", "TOPIC", "", "ARGS", "").Replace(settingsTemplate)
 			_, err := stack.ParseFile(source("demo"), []byte(file))
-			if err == nil && c.says != "" || err != nil && (c.says == "" || !strings.Contains(err.Error(), c.says)) {
-				t.Errorf("got %v, want %q", err, c.says)
+			if err == nil && c.want != "" || err != nil && (c.want == "" || !strings.Contains(err.Error(), c.want)) {
+				t.Errorf("got %v, want %q", err, c.want)
 			}
 		})
 	}
@@ -53,9 +53,9 @@ func TestASettingArrivesAsItIsWrittenOrIsRefused(t *testing.T) {
 
 // Who reads the file has to know the cluster as the program declares it: one that differs
 // is brought up again and again.
-func TestAFileIsReadAsTheProgramGetsIt(t *testing.T) {
+func TestParseFile_NormalizesSettingsLikePulumi(t *testing.T) {
 	const settings = "min.cleanable.dirty.ratio: 0.50, preallocate: TRUE, retention.ms: 604_800_000"
-	file := strings.NewReplacer("ZOOKEEPER", "", "KAFKA", "", "TOPIC", settings, "ARGS", "").Replace(settled)
+	file := strings.NewReplacer("ZOOKEEPER", "", "KAFKA", "", "TOPIC", settings, "ARGS", "").Replace(settingsTemplate)
 	c, err := stack.ParseFile(source("demo"), []byte(file))
 	if err != nil {
 		t.Fatal(err)
@@ -66,32 +66,32 @@ func TestAFileIsReadAsTheProgramGetsIt(t *testing.T) {
 	}
 }
 
-func TestABrokerSettingThatDoesNothingIsWarnedOf(t *testing.T) {
-	for setting, says := range map[string]string{
+func TestWarnings_IneffectiveBrokerSetting(t *testing.T) {
+	for setting, want := range map[string]string{
 		"log.retention.huors: 48":                    `kafka.config["log.retention.huors"]: is not a setting of Kafka 3.9.2; did you mean log.retention.hours?`,
 		"leader.replication.throttled.rate: 1000000": "has no effect in the file; to limit a reassignment, use: ops topic reassign --throttle",
 		"ssl.keystore.location: /etc/keys.p12":       "has no effect: with ZooKeeper, no listener has TLS",
 		"my.own.metrics.reporter.address: here":      "",
 	} {
-		file := strings.NewReplacer("ZOOKEEPER", "", "KAFKA", setting, "TOPIC", "", "ARGS", "").Replace(settled)
+		file := strings.NewReplacer("ZOOKEEPER", "", "KAFKA", setting, "TOPIC", "", "ARGS", "").Replace(settingsTemplate)
 		c, err := stack.ParseFile(source("demo"), []byte(file))
 		if err != nil {
 			t.Fatal(err)
 		}
-		var said []string
+		var warnings []string
 		for _, w := range c.Warnings() {
 			if strings.HasPrefix(w.Path, "kafka.config") {
-				said = append(said, w.String())
+				warnings = append(warnings, w.String())
 			}
 		}
-		if got := strings.Join(said, "; "); !strings.Contains(got, says) || says == "" && got != "" {
-			t.Errorf("%s: got %q, want %q", setting, got, says)
+		if got := strings.Join(warnings, "; "); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", setting, got, want)
 		}
 	}
 }
 
-func TestMoreReplicasThanBrokersCanSpareAreWarnedOf(t *testing.T) {
-	for setting, says := range map[string]string{
+func TestWarnings_TooManyReplicasForBrokerCount(t *testing.T) {
+	for setting, want := range map[string]string{
 		"min.insync.replicas: 3":        `kafka.config["min.insync.replicas"]: is 3, and there are 3 brokers: while one restarts, writes with acks=all are refused; write 2`,
 		"min.insync.replicas: 2":        "",
 		"default.replication.factor: 5": `kafka.config["default.replication.factor"]: is 5, and there are 3 brokers: no topic can be made with it; write 3`,
@@ -109,30 +109,30 @@ func TestMoreReplicasThanBrokersCanSpareAreWarnedOf(t *testing.T) {
 		if warned := c.Warnings(); len(warned) > 0 {
 			got = warned.Err().Error()
 		}
-		if got != says {
-			t.Errorf("%s: got %q, want %q", setting, got, says)
+		if got != want {
+			t.Errorf("%s: got %q, want %q", setting, got, want)
 		}
 	}
 }
 
-func TestASettingThatZooKeeperDoesNotKnowIsWarnedOf(t *testing.T) {
-	for setting, says := range map[string]string{
+func TestWarnings_UnknownZooKeeperSetting(t *testing.T) {
+	for setting, want := range map[string]string{
 		"log.retention.hours: 48":      `zookeeper.config["log.retention.hours"]: is a setting of Kafka; write it under kafka.config`,
 		"maxSessionTimeout: 5000":      `zookeeper.config["maxSessionTimeout"]: ends the sessions of brokers after 5000 ms`,
 		"autopurge.purgeIntervall: 24": `zookeeper.config["autopurge.purgeIntervall"]: is not a setting of ZooKeeper; did you mean autopurge.purgeInterval?`,
 	} {
-		file := strings.NewReplacer("ZOOKEEPER", setting+", maxClientCnxns: 90", "KAFKA", "", "TOPIC", "", "ARGS", "").Replace(settled)
+		file := strings.NewReplacer("ZOOKEEPER", setting+", maxClientCnxns: 90", "KAFKA", "", "TOPIC", "", "ARGS", "").Replace(settingsTemplate)
 		c, err := stack.ParseFile(source("demo"), []byte(file))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := c.Warnings().Err(); got == nil || !strings.Contains(got.Error(), says) || strings.Contains(got.Error(), "maxClientCnxns") {
-			t.Errorf("got %v, want %s alone", got, says)
+		if got := c.Warnings().Err(); got == nil || !strings.Contains(got.Error(), want) || strings.Contains(got.Error(), "maxClientCnxns") {
+			t.Errorf("got %v, want %s alone", got, want)
 		}
 	}
 }
 
-func TestTwoBrokersWithoutZooKeeperAreWarnedOf(t *testing.T) {
+func TestWarnings_TwoNodeKRaftQuorum(t *testing.T) {
 	file := "config:\n  weir:cluster:\n    machines: [{name: a, address: 10.0.0.1}, {name: b, address: 10.0.0.2}]\n    ssh: {agent: true, insecureIgnoreHostKey: true}\n    kafka: {mode: kraft}\n"
 	config, err := stack.ParseFile(stack.Source{Stack: "prod"}, []byte(file))
 	if err != nil {

@@ -55,7 +55,7 @@ func (c Config) SparkSpec() spark.Spec {
 		spec.Hadoop["fs.defaultFS"] = fs.URI()
 	}
 	for _, m := range c.Machines {
-		if m.Name == s.Master || slices.Contains(s.Workers, m.Name) || c.drives(m.Name) {
+		if m.Name == s.Master || slices.Contains(s.Workers, m.Name) || c.runsDriver(m.Name) {
 			spec.Nodes = append(spec.Nodes, jvm.Node{Machine: m.Name, Address: m.Address})
 		}
 	}
@@ -63,7 +63,7 @@ func (c Config) SparkSpec() spark.Spec {
 }
 
 // drives says that a machine has the driver of a job.
-func (c Config) drives(machine string) bool {
+func (c Config) runsDriver(machine string) bool {
 	return slices.ContainsFunc(c.Jobs, func(j Job) bool { return j.Kind == OnSpark && j.Machine == machine })
 }
 
@@ -93,7 +93,7 @@ func (d *declaration) spark() (err error) {
 	}
 	args := &weir.SparkArgs{Nodes: nodes}
 	carry.Over(args, s)
-	d.workers, err = weir.NewSpark(d.ctx, "spark", args, d.with(s.Master, needs...)...)
+	d.workers, err = weir.NewSpark(d.ctx, "spark", args, d.options(s.Master, needs...)...)
 	if err == nil {
 		d.all = append(d.all, d.workers.URN())
 	}
@@ -102,8 +102,8 @@ func (d *declaration) spark() (err error) {
 
 // What weir's own program on Spark is called, and its main class.
 const (
-	ownJar   = "weir-popularity-spark.jar"
-	ownClass = "weir.popularity.WebPagePopularityValueCalculator"
+	builtinJar   = "weir-popularity-spark.jar"
+	builtinClass = "weir.popularity.WebPagePopularityValueCalculator"
 )
 
 // jobOnSpark checks what only jobs of that kind have.
@@ -174,7 +174,7 @@ func (c Config) SparkJob(index int, flags []string) spark.Job {
 		}
 	}
 	if j.Jar == "" {
-		job.Class, job.Args = ownClass, flags
+		job.Class, job.Args = builtinClass, flags
 	}
 	return job.WithDefaults()
 }
@@ -195,8 +195,8 @@ func (d *declaration) sparkJob(index int, flags []string) (pulumi.Resource, erro
 	}
 	s.Cores, s.Memory, s.DriverMemory = j.Cores, j.Memory, j.DriverMemory // without their defaults
 	carry.Over(args, s)
-	return weir.NewSparkJob(d.ctx, j.Name, args, d.with(j.Machine, append(d.declared[:len(d.declared):len(d.declared)], d.workers)...)...)
+	return weir.NewSparkJob(d.ctx, j.Name, args, d.options(j.Machine, append(d.declared[:len(d.declared):len(d.declared)], d.workers)...)...)
 }
 
 // sparkJar is the path of weir's own program on Spark, below the directories that hold jobs.
-var sparkJar = filepath.Join("jobs", ownJar)
+var sparkJar = filepath.Join("jobs", builtinJar)

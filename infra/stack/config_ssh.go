@@ -38,30 +38,30 @@ var UsualKeys = []string{"id_ed25519", "id_ecdsa", "id_rsa"}
 
 // ownLogin passes over a file below ~ that somebody lacks who shares the stack file. He logs in by the secret key, if the stack
 // has one, and else as ssh does: by his configuration, or by his usual key.
-func (c *checker) ownLogin() {
+func (c *checker) loginFallbacks() {
 	s := &c.config.SSH
-	lacks := func(file string) bool {
+	missing := func(file string) bool {
 		rest, own := strings.CutPrefix(file, "~/")
 		return own && c.src.Home != "" && c.src.Exists != nil && !c.src.Exists(filepath.Join(c.src.Home, rest))
 	}
-	if s.Jump == nil && lacks(s.KnownHosts) {
+	if s.Jump == nil && missing(s.KnownHosts) {
 		s.KnownHosts = "" // up shows the machines' keys, and asks
 	}
-	const usualConfig = "~/.ssh/config"
-	noConfig, noKey := lacks(s.Config), lacks(s.PrivateKeyFile)
-	if noKey && lacks(s.PassphraseFile) {
+	const defaultConfig = "~/.ssh/config"
+	noConfig, noKey := missing(s.Config), missing(s.PrivateKeyFile)
+	if noKey && missing(s.PassphraseFile) {
 		s.PassphraseFile = "" // that key's
 	}
 	switch {
 	case noKey && c.config.Secrets.SSHPrivateKey.Set():
 		s.PrivateKeyFile = ""
-	case noKey && s.Config == "" && !lacks(usualConfig):
-		s.User, s.Config, s.PrivateKeyFile = cmp.Or(s.User, defaultSSHUser), usualConfig, ""
+	case noKey && s.Config == "" && !missing(defaultConfig):
+		s.User, s.Config, s.PrivateKeyFile = cmp.Or(s.User, defaultSSHUser), defaultConfig, ""
 	case noKey && s.Config != "" && !noConfig:
 		s.PrivateKeyFile = ""
 	case noKey || noConfig && s.PrivateKeyFile == "" && !s.Agent && !c.config.Secrets.SSHPrivateKey.Set() && !c.config.Secrets.SSHPassword.Set():
 		for _, name := range UsualKeys {
-			if key := "~/.ssh/" + name; !lacks(key) {
+			if key := "~/.ssh/" + name; !missing(key) {
 				s.PrivateKeyFile = key
 				if noConfig {
 					s.Config = ""
@@ -101,7 +101,7 @@ func (c *checker) authentication() {
 	s, secrets := c.config.SSH, c.config.Secrets
 	switch {
 	case s.file != nil:
-		c.completions()
+		c.resolvedHosts()
 	case s.PrivateKeyFile == "" && !s.Agent && !secrets.SSHPrivateKey.Set() && !secrets.SSHPassword.Set():
 		c.add("ssh", "has no way to log in; write privateKeyFile: ~/.ssh/id_ed25519, or agent: true, "+
 			"or set the secret weir:sshPrivateKey or weir:sshPassword")
@@ -109,7 +109,7 @@ func (c *checker) authentication() {
 }
 
 // completions checks what the OpenSSH configuration makes of each machine.
-func (c *checker) completions() {
+func (c *checker) resolvedHosts() {
 	for i, m := range c.config.Machines {
 		if m.Container {
 			continue

@@ -29,7 +29,7 @@ func withSSHConfig(t *testing.T, text, machines, ssh string) (stack.Config, erro
 	return stack.Parse(src)
 }
 
-func TestAnSSHConfigSaysWhatTheStackDoesNot(t *testing.T) {
+func TestSSHConfig_FillsInMissingSettings(t *testing.T) {
 	const text = "Host db-*\n  HostName %h.example.org\n  Port 2200\n  User fams\n  ProxyJump gate\nHost gate\n  User guest\n"
 	for name, test := range map[string]struct {
 		machine, ssh string
@@ -64,7 +64,7 @@ func TestAnSSHConfigSaysWhatTheStackDoesNot(t *testing.T) {
 	}
 }
 
-func TestAnSSHConfigThatCannotBeFollowedIsAProblemOfItsMachine(t *testing.T) {
+func TestSSHConfig_ReportsUnsupportedDirectives(t *testing.T) {
 	const machines = "{name: a, address: 10.0.0.1}, {name: b, address: 10.0.0.2}"
 	_, err := withSSHConfig(t, "Host 10.0.0.2\n  ProxyCommand nc %h %p\n", machines, "")
 	if err == nil || !strings.Contains(err.Error(), "machines[1]: cannot be reached as ssh.config says") || !strings.Contains(err.Error(), "use ProxyJump") {
@@ -87,9 +87,9 @@ func TestAnSSHConfigThatCannotBeFollowedIsAProblemOfItsMachine(t *testing.T) {
 	}
 }
 
-// TestNamesOfAnSSHConfigAreKeptAsTyped holds for machines and jump hosts; what is no
+// TestSSHConfig_PreservesHostAliases holds for machines and jump hosts; what is no
 // name of an ssh_config stays a DNS name, in small letters.
-func TestNamesOfAnSSHConfigAreKeptAsTyped(t *testing.T) {
+func TestSSHConfig_PreservesHostAliases(t *testing.T) {
 	const text = "Host RepOne rep_two\n  HostName 10.0.0.2\nHost Gate_1\n  HostName 10.0.0.9\nHost *\n  HostName 10.0.0.3\n"
 	for name, test := range map[string]struct{ machine, ssh, address, jumps string }{
 		"with capitals":                {"{name: a, address: 10.0.0.1, sshAddress: RepOne}", "", "10.0.0.2", ""},
@@ -117,7 +117,7 @@ func TestNamesOfAnSSHConfigAreKeptAsTyped(t *testing.T) {
 	}
 }
 
-func TestAPinnedKeyMayHaveWhatSSHKeyscanPrints(t *testing.T) {
+func TestHostKey_AcceptsSSHKeyscanOutput(t *testing.T) {
 	const key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIDS3WBtK0ldLUQxQp29VqPgvT9z6mVuUYyHzWXcm9Ktd"
 	for text, taken := range map[string]bool{
 		"# 10.0.0.1:22 SSH-2.0-OpenSSH_9.2p1\n10.0.0.1 " + key: true,
@@ -133,7 +133,7 @@ func TestAPinnedKeyMayHaveWhatSSHKeyscanPrints(t *testing.T) {
 	}
 }
 
-func TestTwoReadingsOfAConfigAreEqualOnceOneIsUsed(t *testing.T) {
+func TestConfigEqual_IgnoresParsedSSHConfig(t *testing.T) {
 	read := func(machine string) stack.Config {
 		c, err := withSSHConfig(t, "Host *\n  User fams\n", machine, ", privateKeyFile: /etc/hostname, knownHosts: /etc/hostname")
 		if err != nil {
@@ -153,7 +153,7 @@ func TestTwoReadingsOfAConfigAreEqualOnceOneIsUsed(t *testing.T) {
 }
 
 // On another computer, ~/.ssh/known_hosts may be missing.
-func TestAMissingFileOfKnownHostsIsAsAnEmptyOne(t *testing.T) {
+func TestParse_TreatsMissingKnownHostsAsEmpty(t *testing.T) {
 	src := source("demo")
 	src.Home, src.Exists = t.TempDir(), func(path string) bool { return strings.HasSuffix(path, "id_ed25519") }
 	src.Cluster = []byte("machines: [{name: a, address: 10.0.0.1}]\nssh: {privateKeyFile: ~/.ssh/id_ed25519, knownHosts: ~/.ssh/known_hosts}\n")

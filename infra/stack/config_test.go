@@ -61,7 +61,7 @@ func outcome(t *testing.T, name string, text []byte) string {
 	return b.String()
 }
 
-func TestAFileThatIsNotThereIsAProblem(t *testing.T) {
+func TestParse_RejectsMissingFile(t *testing.T) {
 	src := source("demo")
 	src.Exists = func(path string) bool { return path == "/home/fams/.ssh/known_hosts" }
 	src.Cluster = []byte(`{"machines": [{"name": "a", "address": "10.0.0.1"}],
@@ -74,7 +74,7 @@ func TestAFileThatIsNotThereIsAProblem(t *testing.T) {
 }
 
 // Who shares the file logs in as ssh has him do.
-func TestAKeyThatAColleagueLacksIsPassedOver(t *testing.T) {
+func TestParse_FallsBackWhenKeyFileIsMissing(t *testing.T) {
 	config := filepath.Join(t.TempDir(), ".ssh", "config")
 	if err := os.Mkdir(filepath.Dir(config), 0o700); err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestAKeyThatAColleagueLacksIsPassedOver(t *testing.T) {
 }
 
 // A team's people have key files, and its pipeline the secret key.
-func TestTheSecretKeyIsForWhoLacksTheFile(t *testing.T) {
+func TestParse_UsesSecretKeyWhenKeyFileIsMissing(t *testing.T) {
 	for has, want := range map[string]remote.Host{
 		"/home/fams/.ssh/id_ed25519": {PrivateKeyFile: "/home/fams/.ssh/id_ed25519"},
 		"":                           {PrivateKey: "a key"},
@@ -134,7 +134,7 @@ func TestTheSecretKeyIsForWhoLacksTheFile(t *testing.T) {
 	}
 }
 
-func TestAPathBelowHomeNeedsAHome(t *testing.T) {
+func TestParse_TildePathRequiresHome(t *testing.T) {
 	src := source("demo")
 	src.Home = ""
 	src.Cluster = []byte(`{machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, knownHosts: ~/.ssh/known_hosts}}`)
@@ -144,7 +144,7 @@ func TestAPathBelowHomeNeedsAHome(t *testing.T) {
 	}
 }
 
-func TestParseRefusesWhatIsNoConfig(t *testing.T) {
+func TestParse_RejectsMalformedInput(t *testing.T) {
 	for name, text := range map[string]string{
 		"nothing":        " \n",
 		"a broken text":  "{",
@@ -162,7 +162,7 @@ func TestParseRefusesWhatIsNoConfig(t *testing.T) {
 	}
 }
 
-func TestTopicsWithOneNameAreRefusedInPlainWords(t *testing.T) {
+func TestParse_RejectsCollidingTopicNames(t *testing.T) {
 	for other, want := range map[string]string{
 		"my.topic": `topics[1].name: is "my.topic", as is a topic before it; remove one of the two`,
 		"my_topic": `topics[1].name: is "my_topic", which Kafka cannot tell apart from "my.topic" before it; write another`,
@@ -175,7 +175,7 @@ func TestTopicsWithOneNameAreRefusedInPlainWords(t *testing.T) {
 	}
 }
 
-func TestANumberWithAZeroInFrontIsNotTakenForAnother(t *testing.T) {
+func TestParse_RejectsOctalNumbers(t *testing.T) {
 	for text, want := range map[string]string{
 		"partitions: 10": "", "partitions: 0x10": "", `config: {retention.ms: "010"}`: "",
 		"partitions: 010": "topics[0].partitions: is 010, which YAML takes for an octal number; write it without the 0 in front",
@@ -189,7 +189,7 @@ func TestANumberWithAZeroInFrontIsNotTakenForAnother(t *testing.T) {
 	}
 }
 
-func TestTheStackNameStandsInForTheClusters(t *testing.T) {
+func TestParse_ClusterNameDefaultsToStackName(t *testing.T) {
 	for name, want := range map[string]string{"demo": "", "My_Stack": "name: is missing"} {
 		src := source(name)
 		src.Cluster = []byte(`machines: [{name: a, address: 172.30.77.11, container: true}]`)
@@ -203,7 +203,7 @@ func TestTheStackNameStandsInForTheClusters(t *testing.T) {
 	}
 }
 
-func TestNoFormShowsASecret(t *testing.T) {
+func TestSecret_RedactedInAllFormats(t *testing.T) {
 	const text = "correct horse"
 	c := stack.Config{Secrets: stack.Secrets{SSHPassword: stack.NewSecret(text)}}
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%d"} {

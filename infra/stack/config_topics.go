@@ -46,7 +46,7 @@ func (c *checker) topics() {
 		t, path := &c.config.Topics[i], fmt.Sprintf("topics[%d]", i)
 		c.topicDefaults(path, t)
 		c.topic(path, *t)
-		c.alike(path+".name", t.Name, seen)
+		c.nameCollision(path+".name", t.Name, seen)
 	}
 }
 
@@ -79,7 +79,7 @@ func (c *checker) topic(path string, t Topic) {
 
 // alike refuses two names that differ only by . and _: Kafka's metrics cannot
 // tell them apart, and its tools refuse them too.
-func (c *checker) alike(path, name string, seen map[string]string) {
+func (c *checker) nameCollision(path, name string, seen map[string]string) {
 	folded := strings.ReplaceAll(name, ".", "_")
 	switch other, ok := seen[folded]; {
 	case ok && other == name:
@@ -161,14 +161,14 @@ func (c *checker) jobKind(path string, j *Job, calculators map[string]string) {
 		}
 		calculators[results] = j.Name
 		j.SnapshotTopic, j.DeadLetterTopic = results+snapshotSuffix, results+deadLetterSuffix
-		c.imply(path, *j)
+		c.addOutputTopics(path, *j)
 	case "":
 		c.add(path+".kind", "is missing; write %s, %s or %s", Producer, Popularity, OnSpark)
 	default:
 		c.add(path+".kind", "is %q; write %s, %s or %s", j.Kind, Producer, Popularity, OnSpark)
 	}
 	if j.Interval == 0 && !c.broken[path+".interval"] {
-		j.Interval = usualInterval(j.Kind)
+		j.Interval = defaultInterval(j.Kind)
 	}
 	if d := time.Duration(j.Interval); d != 0 && (d < minInterval || d > maxInterval) {
 		c.add(path+".interval", "is %v; write %v to %v", d, minInterval, maxInterval)
@@ -185,7 +185,7 @@ func (j Job) results() string {
 }
 
 // usualInterval returns the default interval of a kind of job.
-func usualInterval(kind string) Duration {
+func defaultInterval(kind string) Duration {
 	if kind != Producer {
 		return Duration(2 * time.Second)
 	}
@@ -194,7 +194,7 @@ func usualInterval(kind string) Duration {
 
 // imply adds the topics that a calculator writes, as replicated as what it
 // reads, unless they are declared.
-func (c *checker) imply(path string, j Job) {
+func (c *checker) addOutputTopics(path string, j Job) {
 	var replication int16
 	for _, t := range c.config.Topics {
 		if t.Name == j.Topic {
@@ -228,16 +228,16 @@ func (j Job) outputs(replication int16) []Topic {
 
 // needingAll warns of topics that refuse writes whenever one of their brokers is away, unless the
 // file says that this is meant.
-func (c Config) needingAll() problem.List {
-	k, byDefault := c.Kafka, c.brokers().MinInsyncReplicas
+func (c Config) minISRWarnings() problem.List {
+	k, defaultMinISR := c.Kafka, c.brokers().MinInsyncReplicas
 	version := kafka.Assume(k.Version)
-	warnings := k.internalNeedingAll(version, c.KafkaSpec().MinInsyncReplicas())
-	if len(k.Brokers) > 1 && byDefault >= len(k.Brokers) { // tooMany names the cause
-		byDefault = 0
+	warnings := k.internalMinISRWarnings(version, c.KafkaSpec().MinInsyncReplicas())
+	if len(k.Brokers) > 1 && defaultMinISR >= len(k.Brokers) { // tooMany names the cause
+		defaultMinISR = 0
 	}
 	for i, t := range c.Topics {
 		declared := kafka.Topic{ReplicationFactor: t.ReplicationFactor, Config: t.Config}
-		if t.NeedsAllReplicas || !declared.NeedsAll(version, byDefault) {
+		if t.NeedsAllReplicas || !declared.NeedsAll(version, defaultMinISR) {
 			continue
 		}
 		path, where := fmt.Sprintf("topics[%d]", i), "there under config"
@@ -252,17 +252,17 @@ func (c Config) needingAll() problem.List {
 
 // internalNeedingAll does the same for the topics in which Kafka keeps offsets and
 // transactions. byDefault applies to both where the config has no value.
-func (k Kafka) internalNeedingAll(version kafka.Version, byDefault int) problem.List {
+func (k Kafka) internalMinISRWarnings(version kafka.Version, defaultMinISR int) problem.List {
 	var warnings problem.List
 	for _, t := range []struct{ topic, replicas, minISR, refuses string }{
 		{"__consumer_offsets", "offsets.topic.replication.factor", "min.insync.replicas", "consumers cannot commit offsets"},
 		{"__transaction_state", "transaction.state.log.replication.factor", "transaction.state.log.min.isr", "no transaction can begin or end"},
 	} {
-		number := func(name string, otherwise int) int {
+		number := func(name string, fallback int) int {
 			n, _ := strconv.Atoi(strings.TrimSpace(k.Config[name])) // what is no number is refused elsewhere
-			return cmp.Or(n, otherwise)
+			return cmp.Or(n, fallback)
 		}
-		replicas, minISR := number(t.replicas, min(defaultReplication, len(k.Brokers))), number(t.minISR, byDefault)
+		replicas, minISR := number(t.replicas, min(defaultReplication, len(k.Brokers))), number(t.minISR, defaultMinISR)
 		if !version.NeedsAll(minISR, replicas) || t.minISR == "min.insync.replicas" && minISR >= len(k.Brokers) { // which tooMany names
 			continue
 		}
@@ -277,7 +277,7 @@ func (k Kafka) internalNeedingAll(version kafka.Version, byDefault int) problem.
 }
 
 // keyless warns of producers whose topic refuses their messages: these have no key.
-func (c Config) keyless() problem.List {
+func (c Config) compactedTopicWarnings() problem.List {
 	var warnings problem.List
 	for i, j := range c.Jobs {
 		at := slices.IndexFunc(c.Topics, func(t Topic) bool { return t.Name == j.Topic })

@@ -19,8 +19,8 @@ import (
 
 // users leaves to package access what a user's name and rights can be.
 func (c *checker) users() {
-	if len(c.config.Users) > 0 && !c.config.closed() {
-		c.add("users", "are for closed clusters: everybody may do everything in this one; %s", c.toClose())
+	if len(c.config.Users) > 0 && !c.config.secured() {
+		c.add("users", "are for closed clusters: everybody may do everything in this one; %s", c.enableAuthHint())
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.config.Users)) {
@@ -29,7 +29,7 @@ func (c *checker) users() {
 			c.add(path, "%v", err)
 		}
 		networks := kafka.Assume(c.config.Kafka.Version).Features.Has(kafka.HostNetworks)
-		for _, p := range access.Validate(u.rights(), u.Quotas, networks) {
+		for _, p := range access.Validate(u.accessRights(), u.Quotas, networks) {
 			c.add(path+"."+p.Path, "%s", p.Message)
 		}
 	}
@@ -45,7 +45,7 @@ func (c *checker) users() {
 }
 
 // toClose says how a cluster becomes one that refuses who has no rights.
-func (c *checker) toClose() string {
+func (c *checker) enableAuthHint() string {
 	switch {
 	case c.config.ZooKeeper != nil:
 		return "leave users out until it has been migrated from ZooKeeper to KRaft (docs/upgrades.md); then it can be closed"
@@ -56,14 +56,14 @@ func (c *checker) toClose() string {
 }
 
 // closed says that brokers refuse who has no rights.
-func (c Config) closed() bool { return c.Kafka != nil && (c.Kafka.Security != nil || c.authorizes()) }
+func (c Config) secured() bool { return c.Kafka != nil && (c.Kafka.Security != nil || c.authorizes()) }
 
 // authorizes says the same of a cluster with listeners of somebody's own. Passwords are not weir's there.
 func (c Config) authorizes() bool {
 	return c.Kafka != nil && len(c.Kafka.Listeners) > 0 && c.Kafka.Config["authorizer.class.name"] != ""
 }
 
-func (u User) rights() access.Rights {
+func (u User) accessRights() access.Rights {
 	r := access.Rights{Write: u.Write, Read: u.Read, Groups: u.Groups}
 	for _, a := range u.ACLs {
 		r.Rules = append(r.Rules, access.Rules(a))
@@ -72,7 +72,7 @@ func (u User) rights() access.Rights {
 }
 
 // mistyped warns of rights to topics that are not declared, and nearly have the name of one that is.
-func (c Config) mistyped() (warnings problem.List) {
+func (c Config) topicTypoWarnings() (warnings problem.List) {
 	var topics []string
 	declared := map[string]bool{}
 	for _, t := range c.Topics {
@@ -106,11 +106,11 @@ type Login struct {
 
 // grants returns who is given which rights in a closed cluster: users, and those that the jobs log in as.
 func (c Config) grants() (all []inventory.User) {
-	if !c.closed() {
+	if !c.secured() {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Users)) {
-		all = append(all, inventory.User{Name: name, Password: !c.authorizes(), ACLs: c.Users[name].rights().ACLs()})
+		all = append(all, inventory.User{Name: name, Password: !c.authorizes(), ACLs: c.Users[name].accessRights().ACLs()})
 	}
 	if c.authorizes() { // jobs log in as brokers
 		return all
@@ -129,7 +129,7 @@ func (d *declaration) users() error {
 	logins := pulumi.Map{}
 	for _, u := range d.cfg.grants() {
 		args := &weir.UserArgs{
-			Brokers: d.brokerRefs(), KafkaVersion: pulumi.String(d.cfg.Kafka.Version), Name: pulumi.String(u.Name), Rights: rights(u.ACLs),
+			Brokers: d.brokerRefs(), KafkaVersion: pulumi.String(d.cfg.Kafka.Version), Name: pulumi.String(u.Name), Rights: aclInputs(u.ACLs),
 		}
 		if u.Password {
 			args.PasswordPort, args.Authority = pulumi.IntPtr(d.cfg.Kafka.Security.Port), d.brokers.Trust
@@ -164,7 +164,7 @@ func loginsOf(known map[string]any) map[string]Login {
 	return all
 }
 
-func rights(acls []access.ACL) weir.RightArray {
+func aclInputs(acls []access.ACL) weir.RightArray {
 	var all weir.RightArray
 	for _, a := range acls {
 		r := weir.RightArgs{Resource: pulumi.String(a.Resource), Name: pulumi.String(a.Name), Prefix: flag(a.Prefix), Operation: pulumi.String(a.Operation), Deny: flag(a.Deny)}

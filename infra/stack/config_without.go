@@ -9,7 +9,7 @@ import (
 
 // leaveOut takes machines out of a config that was read and has no defaults yet. What else names them is
 // found to be wrong by the checks.
-func (c *Config) leaveOut(names []string) {
+func (c *Config) exclude(names []string) {
 	named := func(name string) bool { return slices.Contains(names, name) }
 	c.Machines = slices.DeleteFunc(c.Machines, func(m Machine) bool { return named(m.Name) })
 	if k := c.Kafka; k != nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAConfigIsReadWithoutAMachine(t *testing.T) {
+func TestWithout_ExcludesMachine(t *testing.T) {
 	file := func(more string) []byte {
 		return []byte(`config:
   weir:cluster:
@@ -50,7 +50,7 @@ func TestAConfigIsReadWithoutAMachine(t *testing.T) {
 	}
 }
 
-func TestLeavingOutMachinesMovesNoServerToOthers(t *testing.T) {
+func TestWithout_DoesNotRelocateServers(t *testing.T) {
 	const machines = `config:
   weir:cluster:
     name: shop

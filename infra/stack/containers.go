@@ -29,8 +29,8 @@ func containersOf(root, cluster string) testenv.Spec {
 }
 
 // PrepareImage builds the image of containers where it is missing, as the first machine does. say is called with what is built.
-func PrepareImage(ctx context.Context, say func(string)) error {
-	_, err := testenv.EnsureImage(ctx, say)
+func PrepareImage(ctx context.Context, report func(string)) error {
+	_, err := testenv.EnsureImage(ctx, report)
 	return err
 }
 
@@ -83,14 +83,14 @@ func Faults() []string { return []string{Kill, Pause, Cut, Heal} }
 
 // Fault breaks a machine that is a container, or heals it. Its data stays.
 func Fault(ctx context.Context, cluster, machine, fault string) error {
-	is, err := testenv.Inspect(ctx, cluster, machine)
+	status, err := testenv.Inspect(ctx, cluster, machine)
 	if err != nil {
 		return err
 	}
-	if !is.Exists {
+	if !status.Exists {
 		return fmt.Errorf("machine %s is no container of cluster %s: faults are for containers alone", machine, cluster)
 	}
-	m := testenv.Machine{Stack: cluster, Name: machine, Address: is.Address}
+	m := testenv.Machine{Stack: cluster, Name: machine, Address: status.Address}
 	switch fault {
 	case Kill:
 		return m.Kill(ctx)
@@ -99,18 +99,18 @@ func Fault(ctx context.Context, cluster, machine, fault string) error {
 	case Cut:
 		return m.Cut(ctx)
 	case Heal:
-		return heal(ctx, m, is)
+		return heal(ctx, m, status)
 	}
 	return fmt.Errorf("there is no fault %q, only %v", fault, Faults())
 }
 
-func heal(ctx context.Context, m testenv.Machine, is testenv.Status) error {
+func heal(ctx context.Context, m testenv.Machine, status testenv.Status) error {
 	switch {
-	case is.Paused:
+	case status.Paused:
 		if err := m.Unpause(ctx); err != nil {
 			return err
 		}
-	case !is.Running:
+	case !status.Running:
 		return m.Start(ctx) // which also ends a cut
 	}
 	return m.Heal(ctx)

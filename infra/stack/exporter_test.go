@@ -11,7 +11,7 @@ import (
 )
 
 // Who watches a closed cluster sees everything, and reads and writes nothing.
-func TestTheExporterOfAClosedClusterMayOnlySee(t *testing.T) {
+func TestExporter_HasOnlyDescribeACLs(t *testing.T) {
 	config, err := stack.ParseFile(source("test"), []byte(`{"config": {"weir:cluster": {
 		"machines": [{"name": "a", "address": "10.0.0.1"}], "ssh": {"agent": true, "insecureIgnoreHostKey": true},
 		"kafka": {"version": "4.4.0", "mode": "kraft", "tls": {}, "security": {}}, "monitoring": {}}}}`))

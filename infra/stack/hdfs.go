@@ -47,7 +47,7 @@ func (c *checker) hdfs() {
 // fileSystem asks the component about what only it knows.
 func (c *checker) fileSystem() {
 	spec := c.config.HDFSSpec()
-	c.found("hdfs", hdfs.Validate(spec), func(_ string, i int) string { return spec.DataNodes[i].Machine })
+	c.addSpecProblems("hdfs", hdfs.Validate(spec), func(_ string, i int) string { return spec.DataNodes[i].Machine })
 }
 
 // HDFSSpec returns the specification of the file system's machines; c.HDFS must not be nil.
@@ -76,7 +76,7 @@ func (c Config) HDFSSpec() hdfs.Spec {
 }
 
 // open warns of a file system that everybody can use who reaches its machines.
-func (c Config) open() (warnings problem.List) {
+func (c Config) hdfsAccessWarnings() (warnings problem.List) {
 	if c.HDFS != nil && !c.HDFSSpec().Closed() {
 		warnings.Add("hdfs", "takes connections from anywhere, as some machines have names instead of IP addresses: "+
 			"whoever reaches its ports can read and delete all files; write IP addresses, or have a firewall close them (docs/spark.md)")
@@ -98,7 +98,7 @@ func (d *declaration) hdfs() (err error) {
 	}
 	args := &weir.HdfsArgs{Cluster: pulumi.String(s.Cluster), NameNode: server(s.NameNode), DataNodes: dataNodes, Clients: texts(s.Clients)}
 	carry.Over(args, d.cfg.HDFS)
-	d.fileSystem, err = weir.NewHdfs(d.ctx, "hdfs", args, d.with(s.NameNode.Machine, d.hosts...)...)
+	d.fileSystem, err = weir.NewHdfs(d.ctx, "hdfs", args, d.options(s.NameNode.Machine, d.hosts...)...)
 	if err == nil {
 		d.all = append(d.all, d.fileSystem.URN())
 	}

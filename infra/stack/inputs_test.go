@@ -60,7 +60,7 @@ func examples(t *testing.T) map[string]string {
 // machines, by type and name.
 func declare(t *testing.T, name, cluster, root string) map[string]property.Map {
 	t.Helper()
-	d := declaring{inputs: map[string]property.Map{}}
+	d := resourceRecorder{inputs: map[string]property.Map{}}
 	err := pulumi.RunErr(stack.ProgramIn(root), pulumi.WithMocks("weir", name, &d), func(info *pulumi.RunInfo) {
 		info.Config = map[string]string{"weir:cluster": cluster}
 	})
@@ -72,7 +72,7 @@ func declare(t *testing.T, name, cluster, root string) map[string]property.Map {
 
 // A stack that an earlier version brought up has these inputs in its state: another one
 // is a change of the cluster, to be shown and made.
-func TestTheResourcesHaveTheInputsThatTheyHad(t *testing.T) {
+func TestProgram_ResourceInputsAreStable(t *testing.T) {
 	for name, cluster := range examples(t) {
 		inputs := declare(t, name, cluster, "/project")
 		for kind, servers := range map[string]string{"weir:index:ZooKeeper zookeeper": "members", "weir:index:Kafka kafka": "brokers", "weir:index:Hdfs hdfs": "dataNodes"} {
@@ -97,7 +97,7 @@ func TestTheResourcesHaveTheInputsThatTheyHad(t *testing.T) {
 
 // Preflight and inventory are made from the specs of the config, the machines from those
 // that the provider makes of the resources' inputs.
-func TestTheProviderHasTheSpecsOfTheConfig(t *testing.T) {
+func TestProgram_ProviderSpecsMatchConfig(t *testing.T) {
 	for name, cluster := range examples(t) {
 		t.Run(name, func(t *testing.T) {
 			config, err := stack.Parse(stack.Source{Stack: name, Root: "/project", Home: "/home/fams", Cluster: []byte(cluster)})

@@ -8,7 +8,7 @@ import (
 )
 
 // An inventory that was written by hand names the services and directories of a default stack.
-func TestAnInventoryWithoutPlacesHasThoseOfADefaultStack(t *testing.T) {
+func TestInventory_DefaultPathsMatchStackDefaults(t *testing.T) {
 	c, err := stack.ParseFile(stack.Source{Stack: "s", Root: t.TempDir()}, []byte(`config:
   weir:cluster:
     machines: [{name: m1, address: 172.30.77.11, container: true}]

@@ -30,7 +30,7 @@ func WriteJar(t *testing.T, file string, entries map[string]string) string {
 	return file
 }
 
-func TestAJarHasTheClassOfItsJob(t *testing.T) {
+func TestCheckJar_ValidatesMainClass(t *testing.T) {
 	jar := func(entries map[string]string) string {
 		return WriteJar(t, filepath.Join(t.TempDir(), "forum.jar"), entries)
 	}
@@ -41,9 +41,9 @@ func TestAJarHasTheClassOfItsJob(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		name      string
-		job       Job
-		key, says string
+		name         string
+		job          Job
+		key, wantErr string
 	}{
 		{"a class in the jar", Job{Jar: plain, Class: "forum.Main"}, "", ""},
 		{"a class that the jar names", Job{Jar: named}, "", ""},
@@ -54,8 +54,8 @@ func TestAJarHasTheClassOfItsJob(t *testing.T) {
 		{"no jar", Job{Jar: text}, "jar", "is no jar"},
 	} {
 		key, err := c.job.checkJar()
-		if key != c.key || (err == nil) != (c.says == "") || err != nil && !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: got %q, %v; want %q, %q", c.name, key, err, c.key, c.says)
+		if key != c.key || (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+			t.Errorf("%s: got %q, %v; want %q, %q", c.name, key, err, c.key, c.wantErr)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"weir/infra/stack"
 )
 
-func TestArgsThatAProgramRefusesAreFoundBeforeAnythingIsDeclared(t *testing.T) {
+func TestProgram_RejectsInvalidJobArgsBeforeDeclaring(t *testing.T) {
 	const picky = `#!/bin/sh
 [ "$1" = --check ] || exit 9
 case "$*" in *--pages=none*) echo usage >&2; echo "weir-producer: --pages none: want a number; see weir-producer --help" >&2; exit 2;; esac`
@@ -37,7 +37,7 @@ echo "flag provided but not defined: -check" >&2; exit 2`
 					t.Fatal(err)
 				}
 			}
-			d := declaring{inputs: map[string]property.Map{}}
+			d := resourceRecorder{inputs: map[string]property.Map{}}
 			err := pulumi.RunErr(stack.ProgramIn(root), pulumi.WithMocks("weir", "test", &d), func(info *pulumi.RunInfo) {
 				cluster := strings.Replace(declaredCluster, `"topic": "t"}`, `"topic": "t", "args": {"pages": "`+c.pages+`"}}`, 1)
 				info.Config = map[string]string{"weir:cluster": cluster}

@@ -26,7 +26,7 @@ func writeState(t *testing.T, file string) {
 	}
 }
 
-func TestAProgramKeepsThePortsOfJobsWhereverTheStateIs(t *testing.T) {
+func TestProgram_KeepsJobPortsForAnyStateLocation(t *testing.T) {
 	root, shared := t.TempDir(), filepath.Join(t.TempDir(), "test.json")
 	program := filepath.Join(root, "bin", "jobs", "linux-"+runtime.GOARCH, "weir-producer")
 	if err := errors.Join(os.MkdirAll(filepath.Dir(program), 0o755), os.WriteFile(program, []byte("#!/bin/sh\n"), 0o755)); err != nil {
@@ -41,7 +41,7 @@ func TestAProgramKeepsThePortsOfJobsWhereverTheStateIs(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			writeState(t, c.state)
-			d := declaring{inputs: map[string]property.Map{}}
+			d := resourceRecorder{inputs: map[string]property.Map{}}
 			err := pulumi.RunErr(c.run, pulumi.WithMocks("weir", "test", &d), func(info *pulumi.RunInfo) {
 				info.Config = map[string]string{"weir:cluster": strings.Replace(declaredCluster, `"name": "producer"`, `"name": "second"`, 1)}
 			})
@@ -56,7 +56,7 @@ func TestAProgramKeepsThePortsOfJobsWhereverTheStateIs(t *testing.T) {
 }
 
 // A job restarts if the port of its metrics changes.
-func TestAJobKeepsItsPortWhenAnotherIsRemoved(t *testing.T) {
+func TestJobPorts_StableWhenAnotherJobIsRemoved(t *testing.T) {
 	states := t.TempDir()
 	writeState(t, filepath.Join(states, "demo.json"))
 	for _, c := range []struct {

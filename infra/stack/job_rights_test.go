@@ -7,13 +7,13 @@ import (
 	"weir/infra/stack"
 )
 
-const closedWithJobs = `{machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, insecureIgnoreHostKey: true},
+const securedWithJobs = `{machines: [{name: a, address: 10.0.0.1}], ssh: {agent: true, insecureIgnoreHostKey: true},
 kafka: {mode: kraft, version: 4.4.0, tls: {}, security: {}}, topics: [{name: clicks}],
 jobs: [{name: p, kind: producer, machine: a, topic: clicks}, {name: c, kind: popularity, machine: a, topic: clicks, args: {group: counters}}]}`
 
-func TestJobsMayDoNoMoreThanTheyNeed(t *testing.T) {
+func TestJobs_GetMinimalACLs(t *testing.T) {
 	src := source("test")
-	src.Cluster = []byte(closedWithJobs)
+	src.Cluster = []byte(securedWithJobs)
 	config, err := stack.Parse(src)
 	if err != nil {
 		t.Fatal(err)
@@ -27,12 +27,12 @@ func TestJobsMayDoNoMoreThanTheyNeed(t *testing.T) {
 	}
 	users := config.Inventory("/project").Users
 	for _, u := range users {
-		var may []string
+		var acls []string
 		for _, a := range u.ACLs {
-			may = append(may, a.String())
+			acls = append(acls, a.String())
 		}
-		if !slices.Equal(may, want[u.Name]) || u.Password {
-			t.Errorf("%s: got %q, want %q, and no password", u.Name, may, want[u.Name])
+		if !slices.Equal(acls, want[u.Name]) || u.Password {
+			t.Errorf("%s: got %q, want %q, and no password", u.Name, acls, want[u.Name])
 		}
 	}
 	if len(users) != len(want) {

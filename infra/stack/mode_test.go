@@ -7,7 +7,7 @@ import (
 	"weir/provision/kafka"
 )
 
-func TestTheModeIsWrittenWhereItStands(t *testing.T) {
+func TestWithMode_EditsInPlace(t *testing.T) {
 	for _, c := range []struct{ name, file, want string }{
 		{"in a line of its own", "config:\n  weir:cluster:\n    kafka:\n      mode: kraft # since May\n      port: 9092\n", "config:\n  weir:cluster:\n    kafka:\n      mode: zookeeper # since May\n      port: 9092\n"},
 		{"among others", "config:\n  weir:cluster:\n    kafka: {mode: kraft, heap: 1g}\n", "config:\n  weir:cluster:\n    kafka: {mode: zookeeper, heap: 1g}\n"},

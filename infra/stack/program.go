@@ -120,7 +120,7 @@ func declare(ctx *pulumi.Context, root, state string, without []string) (*Resour
 // `ops up` see the same.
 func load(ctx *pulumi.Context, root, state string, without []string) (Config, error) {
 	c := config.New(ctx, "weir") // whatever the project is called
-	ports := PortsIn(cmp.Or(state, ownState(root, ctx.Project(), ctx.Stack())))
+	ports := PortsIn(cmp.Or(state, localStateFile(root, ctx.Project(), ctx.Stack())))
 	src := Source{Stack: ctx.Stack(), Root: root, Cluster: []byte(c.Get(keyCluster)), Exists: Readable, JobPorts: ports, Without: without}
 	src.Home, _ = os.UserHomeDir() // without one, a path with ~ is a problem of its own
 	for _, key := range SecretKeys() {
@@ -169,10 +169,10 @@ type declaration struct {
 	root    string
 	cluster inventory.Cluster
 
-	hosts    []pulumi.Resource
-	made     map[string]pulumi.Resource // the containers, by machine
-	ensemble *weir.ZooKeeper
-	brokers  *weir.Kafka
+	hosts      []pulumi.Resource
+	containers map[string]pulumi.Resource // the containers, by machine
+	ensemble   *weir.ZooKeeper
+	brokers    *weir.Kafka
 	// agents is nil where brokers show no metrics.
 	agents *weir.Metrics
 	// fileSystem is nil where there is none.
@@ -186,16 +186,16 @@ type declaration struct {
 // with returns the options of a resource on a machine that waits for others. The resource is
 // deleted with its container: nothing needs to be removed from a machine that is removed as a
 // whole.
-func (d *declaration) with(machine string, depends ...pulumi.Resource) []pulumi.ResourceOption {
+func (d *declaration) options(machine string, depends ...pulumi.Resource) []pulumi.ResourceOption {
 	opts := []pulumi.ResourceOption{pulumi.DependsOn(depends)}
-	if container, ok := d.made[machine]; ok {
+	if container, ok := d.containers[machine]; ok {
 		opts = append(opts, pulumi.DeletedWith(container))
 	}
 	return opts
 }
 
 func (d *declaration) machines() error {
-	d.made = map[string]pulumi.Resource{}
+	d.containers = map[string]pulumi.Resource{}
 	for _, m := range d.cfg.Machines {
 		var depends []pulumi.Resource
 		if m.Container {
@@ -207,13 +207,13 @@ func (d *declaration) machines() error {
 			if err != nil {
 				return err
 			}
-			d.made[m.Name], depends = container, []pulumi.Resource{container}
+			d.containers[m.Name], depends = container, []pulumi.Resource{container}
 		}
 		host, err := weir.NewHost(d.ctx, m.Name, &weir.HostArgs{
 			Cluster: pulumi.String(d.cfg.Name), Machine: pulumi.String(m.Name),
 			Connection: d.connection(m.Name), Architecture: pulumi.String(m.architecture()),
 			Java: pulumi.Bool(d.cfg.Java.Wanted()), Os: d.os(),
-		}, d.with(m.Name, depends...)...)
+		}, d.options(m.Name, depends...)...)
 		if err != nil {
 			return err
 		}
@@ -236,7 +236,7 @@ func (d *declaration) zookeeper() (err error) {
 	args := &weir.ZooKeeperArgs{Cluster: pulumi.String(s.Cluster), Members: members, Release: d.release(), DeleteData: pulumi.Bool(d.deleteData())}
 	carry.Over(args, s)
 	carry.Over(args, s.Layout)
-	d.ensemble, err = weir.NewZooKeeper(d.ctx, "zookeeper", args, d.with(s.Members[0].Machine, d.hosts...)...)
+	d.ensemble, err = weir.NewZooKeeper(d.ctx, "zookeeper", args, d.options(s.Members[0].Machine, d.hosts...)...)
 	if err == nil {
 		d.all = append(d.all, d.ensemble.URN())
 	}
@@ -281,12 +281,12 @@ func (d *declaration) kafka() (err error) {
 	} else { // a stack without them has no other inputs than before
 		s.ControllerDataDir, s.ControllerHeap = "", ""
 	}
-	var own weir.KafkaListenerArray
+	var custom weir.KafkaListenerArray
 	for _, l := range s.Listened() {
-		own = append(own, weir.KafkaListenerArgs{Name: pulumi.String(l.Name), Protocol: pulumi.String(l.Protocol), Port: pulumi.Int(l.Port)})
+		custom = append(custom, weir.KafkaListenerArgs{Name: pulumi.String(l.Name), Protocol: pulumi.String(l.Protocol), Port: pulumi.Int(l.Port)})
 	}
-	if len(own) > 0 {
-		args.Listeners = own
+	if len(custom) > 0 {
+		args.Listeners = custom
 	}
 	if len(s.Secrets) > 0 {
 		args.Secrets = pulumi.ToSecret(pulumi.ToStringMap(s.Secrets)).(pulumi.StringMapOutput)
@@ -302,7 +302,7 @@ func (d *declaration) kafka() (err error) {
 	s.Mode = kafka.Mode(d.cluster.Kafka.Mode) // empty for its old default: so older stacks see no change
 	carry.Over(args, s)
 	carry.Over(args, s.Layout)
-	d.brokers, err = weir.NewKafka(d.ctx, "kafka", args, d.with(s.Brokers[0].Machine, needs...)...)
+	d.brokers, err = weir.NewKafka(d.ctx, "kafka", args, d.options(s.Brokers[0].Machine, needs...)...)
 	if err == nil {
 		d.all = append(d.all, d.brokers.URN())
 	}
@@ -382,7 +382,7 @@ func (d *declaration) job(j Job, ports []int, flags []string, depends ...pulumi.
 		Connection: d.connection(j.Machine), Binary: pulumi.String(d.cfg.jobBinary(d.root, j)), Args: pulumi.ToStringArray(flags), Login: d.login(j),
 	}
 	carry.Over(args, d.cfg.jobSpec(j, ports))
-	program, err := weir.NewJob(d.ctx, j.Name, args, d.with(j.Machine, depends...)...)
+	program, err := weir.NewJob(d.ctx, j.Name, args, d.options(j.Machine, depends...)...)
 	if err == nil {
 		d.all = append(d.all, program.URN())
 	}

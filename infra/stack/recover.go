@@ -49,7 +49,7 @@ type Recovered struct {
 // What leaves no trace on a machine cannot be told: java.install, os.skipChecks,
 // adopt, deleteData, kafka.receipt, kafka.balance, kafka.raiseLevels and kafka.release.
 func Recover(all []Remains, lost []Machine) (Recovered, problem.List) {
-	r := recovery{found: Recovered{Reached: map[string]string{}}, texts: map[string]Remains{}, lost: lost}
+	r := recovery{found: Recovered{Reached: map[string]string{}}, remains: map[string]Remains{}, lost: lost}
 	r.machines(all)
 	if len(r.problems) == 0 {
 		r.servers()
@@ -72,9 +72,9 @@ type recovery struct {
 	problems problem.List
 	// names are the machines that answered, as a person named them; texts is what
 	// they have, by name.
-	names []string
-	texts map[string]Remains
-	lost  []Machine
+	names   []string
+	remains map[string]Remains
+	lost    []Machine
 	// addresses holds the addresses at which machines reach each other, by name.
 	addresses map[string]string
 	// members and brokers are the addresses that the servers' files list, in order.
@@ -95,8 +95,8 @@ func (r *recovery) note(format string, args ...any) {
 func (r *recovery) machines(all []Remains) {
 	clusters := map[string][]string{}
 	for _, m := range all {
-		name, cluster := r.who(m)
-		switch other, known := r.texts[name]; {
+		name, cluster := r.identify(m)
+		switch other, known := r.remains[name]; {
 		case cluster == "":
 			continue
 		case known:
@@ -104,7 +104,7 @@ func (r *recovery) machines(all []Remains) {
 			continue
 		}
 		clusters[cluster] = append(clusters[cluster], name)
-		r.names, r.texts[name], r.found.Reached[name] = append(r.names, name), m, m.Address
+		r.names, r.remains[name], r.found.Reached[name] = append(r.names, name), m, m.Address
 		r.found.Config.Name = cluster
 	}
 	if len(clusters) > 1 {
@@ -115,15 +115,15 @@ func (r *recovery) machines(all []Remains) {
 		r.add("", "these are machines of several clusters: %s; name those of one", strings.Join(parts, "; "))
 	}
 	for _, m := range r.lost {
-		if _, known := r.texts[m.Name]; known {
-			r.add(m.Name, "is said to be lost, and answers at %s: leave one of the two out", r.texts[m.Name].Address)
+		if _, known := r.remains[m.Name]; known {
+			r.add(m.Name, "is said to be lost, and answers at %s: leave one of the two out", r.remains[m.Name].Address)
 		}
 	}
 }
 
 // who returns the names of the machine and its cluster, from its manifests. If they hold two
 // names, the host's counts: a rename that was interrupted had reached only the host.
-func (r *recovery) who(m Remains) (name, cluster string) {
+func (r *recovery) identify(m Remains) (name, cluster string) {
 	at := cmp.Or(m.Name, m.Address)
 	for _, component := range slices.Sorted(maps.Keys(m.Damaged)) {
 		r.add(at, "%s cannot be trusted: it %s; put it back as it was, or write the stack file by hand and have ops up write it again",
@@ -156,7 +156,7 @@ func (r *recovery) order() {
 		byAddress[address] = name
 	}
 	var names []string
-	for _, address := range merged(r.members, r.brokers, r.controllers, r.clients) {
+	for _, address := range mergeOrders(r.members, r.brokers, r.controllers, r.clients) {
 		if name := byAddress[address]; name != "" {
 			names = append(names, name)
 		}
@@ -168,7 +168,7 @@ func (r *recovery) order() {
 	}
 	for _, name := range names {
 		m := Machine{Name: name, Address: cmp.Or(r.addresses[name], r.found.Reached[name]), Rack: r.racks[name]}
-		if a := r.texts[name].Facts.Architecture; a != runtime.GOARCH {
+		if a := r.remains[name].Facts.Architecture; a != runtime.GOARCH {
 			m.Architecture = a // of a lost machine there is none
 		}
 		r.found.Config.Machines = append(r.found.Config.Machines, m)
@@ -176,7 +176,7 @@ func (r *recovery) order() {
 }
 
 // merged returns an order that agrees with that of each list, if possible.
-func merged(lists ...[]string) []string {
+func mergeOrders(lists ...[]string) []string {
 	var all []string
 	for {
 		lists = slices.DeleteFunc(slices.Clone(lists), func(l []string) bool { return len(l) == 0 })
@@ -201,16 +201,16 @@ func merged(lists ...[]string) []string {
 func (r *recovery) os() {
 	all, defaults := make([]OS, len(r.names)), OS{}
 	for i, name := range r.names {
-		carry.Over(&all[i], host.Read(r.texts[name].Texts))
+		carry.Over(&all[i], host.Read(r.remains[name].Texts))
 	}
 	carry.Over(&defaults, host.OS{}.WithDefaults())
-	r.found.Config.OS = less(agreed(r, "os", r.names, all), defaults)
+	r.found.Config.OS = omitDefaults(consensus(r, "os", r.names, all), defaults)
 }
 
 // agreed returns, for each key, the value with which most machines were set up. After an
 // interrupted change, some machines still have the value from before. Other values are noted.
 // all has a section for each of the machines.
-func agreed[T any](r *recovery, at string, machines []string, all []T) T {
+func consensus[T any](r *recovery, at string, machines []string, all []T) T {
 	var section T
 	into := reflect.ValueOf(&section).Elem()
 	for _, f := range fieldsOf(into.Type()) {
@@ -223,7 +223,7 @@ func agreed[T any](r *recovery, at string, machines []string, all []T) T {
 			into.FieldByIndex(f.Index).Set(reflect.ValueOf(r.settings(key, machines, values)))
 			continue
 		}
-		if value := r.most(key, machines, values); value != nil {
+		if value := r.mostCommon(key, machines, values); value != nil {
 			into.FieldByIndex(f.Index).Set(reflect.ValueOf(value))
 		}
 	}
@@ -245,7 +245,7 @@ func (r *recovery) settings(at string, machines []string, all []any) Settings {
 				values[i] = value
 			}
 		}
-		if value := r.most(fmt.Sprintf("%s[%q]", at, key), machines, values); value != nil {
+		if value := r.mostCommon(fmt.Sprintf("%s[%q]", at, key), machines, values); value != nil {
 			settings[key] = value.(string)
 		}
 	}
@@ -254,24 +254,24 @@ func (r *recovery) settings(at string, machines []string, all []any) Settings {
 
 // most returns the value that most machines have, that of the first where as many have
 // another; nil stands for a setting that is not there.
-func (r *recovery) most(at string, machines []string, values []any) any {
-	who := map[string][]string{}
+func (r *recovery) mostCommon(at string, machines []string, values []any) any {
+	machinesByValue := map[string][]string{}
 	var shown []string
 	best := 0
 	for i, v := range values {
 		text := show(v)
-		if who[text] == nil {
+		if machinesByValue[text] == nil {
 			shown = append(shown, text)
 		}
-		who[text] = append(who[text], machines[i])
-		if len(who[text]) > len(who[show(values[best])]) {
+		machinesByValue[text] = append(machinesByValue[text], machines[i])
+		if len(machinesByValue[text]) > len(machinesByValue[show(values[best])]) {
 			best = i
 		}
 	}
 	if len(shown) > 1 {
 		var parts []string
 		for _, text := range shown {
-			parts = append(parts, text+" on "+strings.Join(who[text], ", "))
+			parts = append(parts, text+" on "+strings.Join(machinesByValue[text], ", "))
 		}
 		r.note("%s is %s: a change of it was cut off; %s is taken, and ops up gives it to all", at, strings.Join(parts, " and "), show(values[best]))
 	}
@@ -286,8 +286,8 @@ func show(value any) string {
 }
 
 // less returns a section without the values that equal the defaults.
-func less[T any](section, byDefault T) T {
-	is, other := reflect.ValueOf(&section).Elem(), reflect.ValueOf(byDefault)
+func omitDefaults[T any](section, defaults T) T {
+	is, other := reflect.ValueOf(&section).Elem(), reflect.ValueOf(defaults)
 	for _, f := range fieldsOf(is.Type()) {
 		if value := is.FieldByIndex(f.Index); reflect.DeepEqual(value.Interface(), other.FieldByIndex(f.Index).Interface()) {
 			value.SetZero()

@@ -30,12 +30,12 @@ func (r *recovery) jobs() {
 	}
 	var all []listed
 	for _, m := range r.found.Config.Machines {
-		for component := range r.texts[m.Name].Manifests {
+		for component := range r.remains[m.Name].Manifests {
 			name, ok := strings.CutPrefix(component, jobComponent)
 			if !ok || name == exporterJob && r.found.Config.Monitoring != nil {
 				continue
 			}
-			j, port, err := readJob(name, r.texts[m.Name].Texts)
+			j, port, err := readJob(name, r.remains[m.Name].Texts)
 			if err != nil {
 				r.add(m.Name, "job %s: %v", name, err)
 				continue
@@ -93,7 +93,7 @@ func (j *Job) readFlags(flags []string) error {
 		return err
 	}
 	j.Topic = j.Args[topicFlag]
-	if j.Interval = Duration(interval); j.Interval == usualInterval(j.Kind) {
+	if j.Interval = Duration(interval); j.Interval == defaultInterval(j.Kind) {
 		j.Interval = 0
 	}
 	return nil

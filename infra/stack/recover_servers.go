@@ -36,7 +36,7 @@ func (r *recovery) servers() {
 	r.kafka()
 	r.fileSystem()
 	known := slices.Collect(maps.Values(r.addresses))
-	all := merged(r.members, r.brokers, r.controllers)
+	all := mergeOrders(r.members, r.brokers, r.controllers)
 	for _, address := range all {
 		if !slices.Contains(known, address) {
 			r.add("", "%s belongs to the cluster too (%s), and was not named: name that machine as well; if it is lost for good, say so: --lost NAME=%s", address, r.roles(address), address)
@@ -67,8 +67,8 @@ func (r *recovery) roles(address string) string {
 func (r *recovery) ensemble() {
 	var names, lists []string
 	var all []ZooKeeper
-	for _, name := range r.with(zookeeper.Component) {
-		s, id, err := zookeeper.Read(r.texts[name].Texts)
+	for _, name := range r.machinesWith(zookeeper.Component) {
+		s, id, err := zookeeper.Read(r.remains[name].Texts)
 		if err != nil {
 			r.add(name, "%v", err)
 			continue
@@ -83,7 +83,7 @@ func (r *recovery) ensemble() {
 		}
 		var z ZooKeeper
 		carry.Over(&z, s)
-		z.User, z.ConfigDir, z.DataDir = places(s.Layout, zookeeper.Component)
+		z.User, z.ConfigDir, z.DataDir = layoutOverrides(s.Layout, zookeeper.Component)
 		names, all, lists = append(names, name), append(all, z), append(lists, strings.Join(list, " "))
 	}
 	if len(all) == 0 {
@@ -91,7 +91,7 @@ func (r *recovery) ensemble() {
 	}
 	var defaults ZooKeeper
 	carry.Over(&defaults, zookeeper.Spec{}.WithDefaults())
-	z := less(agreed(r, "zookeeper", names, all), defaults)
+	z := omitDefaults(consensus(r, "zookeeper", names, all), defaults)
 	r.withoutSecrets("zookeeper.config", z.Config)
 	r.members = r.list("the members of the ensemble", names, lists)
 	r.found.Config.ZooKeeper = &z
@@ -102,12 +102,12 @@ func (r *recovery) kafka() {
 	var all []Kafka
 	var controllers Kafka // what is declared of them
 	releases := map[string]bool{}
-	for _, name := range r.with(kafka.Component) {
-		m := r.texts[name]
-		if s, alone, ok := kafka.ReadController(m.Texts); ok {
+	for _, name := range r.machinesWith(kafka.Component) {
+		m := r.remains[name]
+		if s, controllerOnly, ok := kafka.ReadController(m.Texts); ok {
 			controllers = Kafka{ControllerDataDir: s.ControllerDataDir, ControllerHeap: s.ControllerHeap, ControllerConfig: s.ControllerConfig}
 			r.addresses[name], r.controllerIDs[name] = s.Controllers[0].Address, s.Controllers[0].ID
-			if alone {
+			if controllerOnly {
 				continue
 			}
 		}
@@ -141,7 +141,7 @@ func (r *recovery) kafka() {
 				r.addresses[name], r.brokerIDs[name], r.racks[name] = b.Address, b.ID, b.Rack
 			}
 		}
-		k.User, k.ConfigDir, k.DataDir = places(s.Layout, kafka.Component)
+		k.User, k.ConfigDir, k.DataDir = layoutOverrides(s.Layout, kafka.Component)
 		if len(s.Layout.MoreDataDirs) > 0 {
 			k.DataDir, k.DataDirs = "", s.Layout.DataDirs()
 		}
@@ -155,13 +155,13 @@ func (r *recovery) kafka() {
 	if len(all) == 0 {
 		return
 	}
-	k := less(agreed(r, "kafka", names, all), Kafka{Version: kafka.DefaultVersion, Mode: string(kafka.ZooKeeper), Port: defaultKafkaPort})
+	k := omitDefaults(consensus(r, "kafka", names, all), Kafka{Version: kafka.DefaultVersion, Mode: string(kafka.ZooKeeper), Port: defaultKafkaPort})
 	if k.TLS != nil {
-		tls := less(*k.TLS, TLS{Port: kafka.DefaultTLSPort, BrokersPort: kafka.DefaultBrokersPort})
+		tls := omitDefaults(*k.TLS, TLS{Port: kafka.DefaultTLSPort, BrokersPort: kafka.DefaultBrokersPort})
 		k.TLS = &tls
 	}
 	if k.Security != nil {
-		security := less(*k.Security, Security{Port: kafka.DefaultPasswordsPort})
+		security := omitDefaults(*k.Security, Security{Port: kafka.DefaultPasswordsPort})
 		k.Security = &security
 	}
 	r.withoutSecrets("kafka.config", k.Config)
@@ -191,9 +191,9 @@ func (r *recovery) release(inUse map[string]bool, version string) {
 }
 
 // with returns the machines that have a component.
-func (r *recovery) with(component string) []string {
+func (r *recovery) machinesWith(component string) []string {
 	return slices.DeleteFunc(slices.Clone(r.names), func(name string) bool {
-		_, has := r.texts[name].Manifests[component]
+		_, has := r.remains[name].Manifests[component]
 		return !has
 	})
 }
@@ -204,13 +204,13 @@ func (r *recovery) list(what string, names, lists []string) []string {
 	for i, l := range lists {
 		values[i] = l
 	}
-	return strings.Fields(r.most(what, names, values).(string))
+	return strings.Fields(r.mostCommon(what, names, values).(string))
 }
 
 // places returns the parts of a layout that differ from the default.
-func places(l layout.Layout, component string) (user, configDir, dataDir string) {
+func layoutOverrides(l layout.Layout, component string) (user, configDir, dataDir string) {
 	d := layout.Default(component)
-	l = less(l, d)
+	l = omitDefaults(l, d)
 	return l.User, l.ConfigDir, l.DataDir
 }
 
@@ -242,7 +242,7 @@ func (r *recovery) ids() {
 	}
 	c.Kafka.Brokers, c.Kafka.Controllers = unnumbered(c.Machines, r.brokerIDs, 0), r.controllerIDs
 	for i, m := range c.Machines {
-		if _, answers := r.texts[m.Name]; !answers && slices.Contains(r.brokers, m.Address) {
+		if _, reachable := r.remains[m.Name]; !reachable && slices.Contains(r.brokers, m.Address) {
 			r.found.Lost = append(r.found.Lost, m.Name)
 			r.rackOfLost(&c.Machines[i])
 		}
@@ -264,8 +264,8 @@ func (r *recovery) fileSystem() {
 	var all []HDFS
 	var lists []string
 	h := HDFS{}
-	for _, name := range r.with(hdfs.Component) {
-		is, err := hdfs.Read(r.texts[name].Texts)
+	for _, name := range r.machinesWith(hdfs.Component) {
+		is, err := hdfs.Read(r.remains[name].Texts)
 		if err != nil {
 			r.add(name, "%v", err)
 			continue
@@ -283,7 +283,7 @@ func (r *recovery) fileSystem() {
 	if len(all) == 0 {
 		return
 	}
-	shared := agreed(r, "hdfs", names, all)
+	shared := consensus(r, "hdfs", names, all)
 	h.Replication, h.DataDirs = shared.Replication, shared.DataDirs
 	r.clients = r.list("the machines that may connect to HDFS", names, lists)
 	r.found.Config.HDFS = &h
@@ -304,7 +304,7 @@ func (r *recovery) withoutDefaults() {
 		r.note("the NameNode of HDFS was on none of these machines: name its machine too, or write hdfs.nameNode")
 	}
 	slices.SortFunc(h.DataNodes, func(a, b string) int { return cmp.Compare(slices.Index(machines, a), slices.Index(machines, b)) })
-	*h = less(*h, HDFS{NameNode: machines[0], Replication: d.Replication, NameNodeHeap: d.Heap, DataNodeHeap: d.DataNodeHeap})
+	*h = omitDefaults(*h, HDFS{NameNode: machines[0], Replication: d.Replication, NameNodeHeap: d.Heap, DataNodeHeap: d.DataNodeHeap})
 	if slices.Equal(h.DataNodes, machines) {
 		h.DataNodes = nil
 	}
@@ -352,13 +352,13 @@ func unnumbered[N int | int32](machines []Machine, of map[string]N, first N) map
 
 // monitoring recovers the section about monitoring. Its job is no part of those that people declare.
 func (r *recovery) monitoring() {
-	names := r.with(monitoring.Component)
+	names := r.machinesWith(monitoring.Component)
 	if len(names) == 0 {
 		return
 	}
 	found := &Monitoring{}
 	for _, name := range names {
-		s, home, err := monitoring.Read(r.texts[name].Texts)
+		s, home, err := monitoring.Read(r.remains[name].Texts)
 		if err != nil {
 			r.add(name, "%v", err)
 		}
@@ -382,9 +382,9 @@ func (r *recovery) spark() {
 	var names, workers []string
 	var all []Spark
 	found := Spark{}
-	for _, name := range r.with(spark.Component) {
-		found.CheckpointDir = cmp.Or(found.CheckpointDir, spark.CheckpointDir(r.texts[name].Texts))
-		s, master, worker, err := spark.Read(r.texts[name].Texts)
+	for _, name := range r.machinesWith(spark.Component) {
+		found.CheckpointDir = cmp.Or(found.CheckpointDir, spark.CheckpointDir(r.remains[name].Texts))
+		s, master, worker, err := spark.Read(r.remains[name].Texts)
 		if err != nil {
 			r.add(name, "%v", err)
 			continue
@@ -402,7 +402,7 @@ func (r *recovery) spark() {
 	if r.found.Config.HDFS != nil && strings.HasPrefix(found.CheckpointDir, "hdfs://") && strings.HasSuffix(found.CheckpointDir, hdfs.SparkDir) {
 		found.CheckpointDir = "" // as it is by default
 	}
-	agreed := agreed(r, "spark", names, all)
+	agreed := consensus(r, "spark", names, all)
 	found.Cores, found.Memory, found.Config = agreed.Cores, agreed.Memory, agreed.Config
 	r.withoutSecrets("spark.config", found.Config)
 	machines := r.found.Config.Machines
@@ -410,14 +410,14 @@ func (r *recovery) spark() {
 		found.Master = ""
 	}
 	if len(workers) < len(machines) {
-		slices.SortFunc(workers, func(a, b string) int { return r.place(a) - r.place(b) })
+		slices.SortFunc(workers, func(a, b string) int { return r.machineIndex(a) - r.machineIndex(b) })
 		found.Workers = workers
 	}
 	r.found.Config.Spark = &found
 }
 
 // place returns the index of a machine.
-func (r *recovery) place(name string) int {
+func (r *recovery) machineIndex(name string) int {
 	return slices.IndexFunc(r.found.Config.Machines, func(m Machine) bool { return m.Name == name })
 }
 
@@ -429,16 +429,16 @@ func readSparkJob(name string, unit systemd.Service, texts map[string]string) (J
 		return Job{}, 0, err
 	}
 	j := Job{Name: name, Kind: OnSpark, Cores: s.Cores, Memory: s.Memory, DriverMemory: s.DriverMemory, Config: s.Config}
-	usual := spark.Job{}.WithDefaults()
-	if j.Cores == usual.Cores {
+	defaults := spark.Job{}.WithDefaults()
+	if j.Cores == defaults.Cores {
 		j.Cores = 0
 	}
-	for value, byDefault := range map[*string]string{&j.Memory: usual.Memory, &j.DriverMemory: usual.DriverMemory} {
+	for value, byDefault := range map[*string]string{&j.Memory: defaults.Memory, &j.DriverMemory: defaults.DriverMemory} {
 		if *value == byDefault {
 			*value = ""
 		}
 	}
-	if s.Class != ownClass {
+	if s.Class != builtinClass {
 		j.Jar, j.Class, j.Arguments = spark.JarPlace, s.Class, s.Args
 		return j, firstMetricsPort + s.Number, nil
 	}
@@ -454,7 +454,7 @@ func (c Config) WithTopics(found []kafka.Topic) (_ Config, missing []string) {
 	if brokers == 0 {
 		brokers = len(c.Machines)
 	}
-	usual := int16(min(defaultReplication, brokers))
+	defaults := int16(min(defaultReplication, brokers))
 	c.Topics = nil
 	for _, t := range found {
 		declared := Topic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: t.ReplicationFactor, Config: Settings{}}
@@ -469,7 +469,7 @@ func (c Config) WithTopics(found []kafka.Topic) (_ Config, missing []string) {
 		if declared.Partitions == 1 {
 			declared.Partitions = 0
 		}
-		if declared.ReplicationFactor == usual {
+		if declared.ReplicationFactor == defaults {
 			declared.ReplicationFactor = 0
 		}
 		c.Topics = append(c.Topics, declared)
@@ -521,7 +521,7 @@ func (c Config) WithUsers(rules []access.Rule, passwords map[string][]string) Co
 		acls[name] = nil
 	}
 	for _, r := range rules {
-		if name, is := access.UserIn(r.Principal); is {
+		if name, is := access.ParsePrincipal(r.Principal); is {
 			acls[name] = append(acls[name], r.ACL)
 		}
 	}

@@ -25,7 +25,7 @@ import (
 
 // withoutWays returns the cluster of a stack file with the simplest login to its machines, and
 // without settings that leave no trace on them.
-func withoutWays(t *testing.T, file string) string {
+func recoverableCluster(t *testing.T, file string) string {
 	t.Helper()
 	var doc struct {
 		Config struct {
@@ -75,7 +75,7 @@ func projectWithJobs(t *testing.T) string {
 }
 
 // hidden matches settings of Kafka that are references to secrets on a machine, and that nobody is shown.
-var hidden = regexp.MustCompile(`(?m)^((?:ssl|listener\.name)\S+)=\[secret [0-9a-f]+\]$`)
+var maskedSecret = regexp.MustCompile(`(?m)^((?:ssl|listener\.name)\S+)=\[secret [0-9a-f]+\]$`)
 
 // installed returns the machines as an up of a cluster leaves them, the last first.
 func installed(t *testing.T, config stack.Config, made map[string]property.Map) []stack.Remains {
@@ -101,7 +101,7 @@ func installed(t *testing.T, config stack.Config, made map[string]property.Map) 
 				manifest.Files = append(manifest.Files, path)
 				r.Texts[path] = f.AsMap().Get("content").AsString()
 				if strings.Contains(r.Texts[path], "\nconfig.providers=weir") {
-					r.Texts[path] = hidden.ReplaceAllString(r.Texts[path], "$1=$${weir:/etc/weir/kafka/secrets.properties:$1}")
+					r.Texts[path] = maskedSecret.ReplaceAllString(r.Texts[path], "$1=$${weir:/etc/weir/kafka/secrets.properties:$1}")
 				}
 			}
 			for name, text := range has.AsMap().Get("releases").AsMap().All {
@@ -152,7 +152,7 @@ func recovered(t *testing.T, found stack.Recovered, topics []stack.Topic) (stack
 }
 
 // says returns the inventory of a cluster, without the connections to its machines.
-func says(t *testing.T, c stack.Config) string {
+func inventoryJSON(t *testing.T, c stack.Config) string {
 	t.Helper()
 	cluster := c.Inventory("/project")
 	if cluster.Kafka != nil {
@@ -170,7 +170,7 @@ func says(t *testing.T, c stack.Config) string {
 	return string(text)
 }
 
-func TestAClustersMachinesTellWhatWasDeclared(t *testing.T) {
+func TestRecover_RoundTrip(t *testing.T) {
 	files := map[string]string{"a preflight's": `{"config": {"weir:cluster": ` + declaredCluster + `}}`}
 	read := func(name, pattern string) {
 		paths, err := filepath.Glob(pattern)
@@ -213,7 +213,7 @@ func TestAClustersMachinesTellWhatWasDeclared(t *testing.T) {
 			continue // a file of mistakes
 		}
 		tried++
-		t.Run(name, func(t *testing.T) { wantSameAgain(t, root, withoutWays(t, file)) })
+		t.Run(name, func(t *testing.T) { checkRoundTrip(t, root, recoverableCluster(t, file)) })
 	}
 	if tried < 40 {
 		t.Errorf("%d stack files were tried, want all that can be read", tried)
@@ -261,11 +261,11 @@ const securedMachines = `config:
 // stack's state was lost.
 var certificates = regexp.MustCompile(`(?s)-[0-9a-f]{8}\.(pem|key)|secret, sha256:[0-9a-f]{64}|authenticate.secret=\[secret [0-9a-f]{8}\]|-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----`)
 
-func uncertified(machines property.Map) string {
+func withoutCertificates(machines property.Map) string {
 	return certificates.ReplaceAllString(fmt.Sprint(machines), "")
 }
 
-func wantSameAgain(t *testing.T, root, cluster string) {
+func checkRoundTrip(t *testing.T, root, cluster string) {
 	before, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(cluster)})
 	if err != nil {
 		t.Fatal(err)
@@ -277,12 +277,12 @@ func wantSameAgain(t *testing.T, root, cluster string) {
 	}
 	found.Config = withUsersOf(found.Config, before)
 	after, text := recovered(t, found, before.Topics)
-	if a, b := says(t, before), says(t, after); a != b {
+	if a, b := inventoryJSON(t, before), inventoryJSON(t, after); a != b {
 		t.Errorf("it was\n%s\nand would be\n%s\nby\n%s", a, b, text)
 	}
-	again := rendered(t, root, withoutWays(t, text))
+	again := rendered(t, root, recoverableCluster(t, text))
 	for token, machines := range made {
-		if now := again[token]; uncertified(machines) != uncertified(now) {
+		if now := again[token]; withoutCertificates(machines) != withoutCertificates(now) {
 			t.Errorf("%s would be another, by\n%s\nit was  %v\nand would be %v", token, text, machines, now)
 		}
 	}
@@ -309,7 +309,7 @@ func withUsersOf(c, running stack.Config) stack.Config {
 // three returns the machines of threeMachines, as an up leaves them.
 func three(t *testing.T) ([]stack.Remains, stack.Config) {
 	t.Helper()
-	root, cluster := projectWithJobs(t), withoutWays(t, threeMachines)
+	root, cluster := projectWithJobs(t), recoverableCluster(t, threeMachines)
 	config, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(cluster)})
 	if err != nil {
 		t.Fatal(err)
@@ -325,7 +325,7 @@ func rename(m stack.Remains, cluster, name string) {
 	}
 }
 
-func TestWhatMachinesLeaveOpenIsSaidByName(t *testing.T) {
+func TestRecover_ReportsProblemsByMachine(t *testing.T) {
 	for _, c := range []struct {
 		name, want string
 		change     func(all []stack.Remains) ([]stack.Remains, []stack.Machine)
@@ -379,7 +379,7 @@ func TestWhatMachinesLeaveOpenIsSaidByName(t *testing.T) {
 	}
 }
 
-func TestALostMachineKeepsItsPlaceAndItsIDs(t *testing.T) {
+func TestRecover_LostMachineKeepsPositionAndIDs(t *testing.T) {
 	all, before := three(t)
 	found, problems := stack.Recover(all[1:], []stack.Machine{{Name: "new", Address: "10.0.0.3"}})
 	if len(problems) > 0 {
@@ -407,7 +407,7 @@ func names(c stack.Config) []string {
 }
 
 // An interrupted change leaves machines with two declarations.
-func TestWhatMostMachinesHaveIsTakenAndTheRestIsTold(t *testing.T) {
+func TestRecover_UsesMajorityValueAndNotesConflict(t *testing.T) {
 	all, before := three(t)
 	const file = "/etc/weir/kafka/server.properties"
 	all[2].Texts[file] = strings.Replace(all[2].Texts[file], "log.retention.hours=168", "log.retention.hours=9", 1)
@@ -423,11 +423,11 @@ func TestWhatMostMachinesHaveIsTakenAndTheRestIsTold(t *testing.T) {
 	}
 }
 
-func TestSecretsAreNotWritten(t *testing.T) {
+func TestRecover_OmitsSecrets(t *testing.T) {
 	root := projectWithJobs(t)
 	file := stacktest.Change(t, threeMachines, map[string]string{"Kafka.config": `{ssl.keystore.password: hidden1, log.retention.hours: 9}`})
 	file = strings.Replace(file, "keep-minutes: 3h", "store: postgres://fams:hidden2@db/pages", 1)
-	cluster := withoutWays(t, file)
+	cluster := recoverableCluster(t, file)
 	config, err := stack.Parse(stack.Source{Stack: "test", Root: root, Cluster: []byte(cluster)})
 	if err != nil {
 		t.Fatal(err)

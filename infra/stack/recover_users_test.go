@@ -9,7 +9,7 @@ import (
 	"weir/provision/kafka/access"
 )
 
-func TestUsersAreReadBackFromTheCluster(t *testing.T) {
+func TestWithUsers_RecoversACLsAndQuotas(t *testing.T) {
 	shop := stack.User{Write: []string{"orders"}, Read: []string{"prices.*"}, ACLs: []stack.ACL{{Allow: []string{"Write"}, TransactionalIDs: []string{"shop"}, Hosts: []string{"10.0.0.7"}}}}
 	rights := access.Rights{Write: shop.Write, Read: shop.Read, Rules: []access.Rules{access.Rules(shop.ACLs[0])}}
 	var rules []access.Rule

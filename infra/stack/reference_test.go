@@ -18,7 +18,7 @@ import (
 
 // The reference of the stack file is generated from the comments of the Go types. A key without
 // a comment fails the test, and so does an outdated page.
-func TestTheConfigReferenceIsUpToDate(t *testing.T) {
+func TestConfigReferenceIsUpToDate(t *testing.T) {
 	s := schema{structs: map[string]*ast.StructType{}, docs: map[string]string{}, words: map[string]string{}, notes: notes()}
 	for _, file := range []string{"config.go", "config_secret.go"} {
 		s.read(t, file)
@@ -153,13 +153,13 @@ func (s *schema) section(t *testing.T, name string) string {
 		if key(f) == "-" {
 			continue
 		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", key(f), s.kind(f.Type), s.written(s.text(t, name, f), keys), changed(name+"."+key(f)))
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", key(f), s.kind(f.Type), s.yamlNames(s.text(t, name, f), keys), changeEffect(name+"."+key(f)))
 	}
 	return b.String()
 }
 
 // changed describes what a change of a key does to a running cluster.
-func changed(key string) string {
+func changeEffect(key string) string {
 	row := stack.Changes()[key]
 	return strings.TrimSuffix(string(row.How)+": "+row.Note, ": ")
 }
@@ -169,21 +169,21 @@ func changed(key string) string {
 func (s *schema) text(t *testing.T, of string, f *ast.Field) string {
 	t.Helper()
 	name := of + "." + f.Names[0].Name
-	said := strings.TrimSpace(oneLine(f.Doc) + " " + oneLine(f.Comment))
+	doc := strings.TrimSpace(oneLine(f.Doc) + " " + oneLine(f.Comment))
 	if note, ok := s.notes[name]; ok {
 		delete(s.notes, name)
-		if said == "" {
+		if doc == "" {
 			return note
 		}
-		return strings.TrimSuffix(said, ".") + ". " + note
+		return strings.TrimSuffix(doc, ".") + ". " + note
 	}
-	if typed, ok := f.Type.(*ast.Ident); ok && said == "" {
-		said = s.docs[typed.Name]
+	if typed, ok := f.Type.(*ast.Ident); ok && doc == "" {
+		doc = s.docs[typed.Name]
 	}
-	if said == "" {
+	if doc == "" {
 		t.Errorf("%s has no comment: it is the reference's text", name)
 	}
-	return said
+	return doc
 }
 
 func key(f *ast.Field) string {
@@ -198,7 +198,7 @@ var (
 )
 
 // written puts the keys' and the constants' spelling where a comment has Go's.
-func (s *schema) written(doc string, keys map[string]string) string {
+func (s *schema) yamlNames(doc string, keys map[string]string) string {
 	return word.ReplaceAllStringFunc(doc, func(w string) string {
 		if to, ok := keys[w]; ok && !products[w] && to != "-" {
 			return "`" + to + "`"

@@ -39,11 +39,11 @@ func (c Config) KafkaSpec() kafka.Spec {
 	}
 	carry.Over(&spec, k)
 	if len(k.Listeners) > 0 {
-		var own []kafka.Listener
+		var custom []kafka.Listener
 		for _, l := range k.Listeners {
-			own = append(own, kafka.Listener(l))
+			custom = append(custom, kafka.Listener(l))
 		}
-		spec.Listen(own)
+		spec.Listen(custom)
 	}
 	for _, name := range k.Secrets {
 		if spec.Secrets == nil {
@@ -81,14 +81,14 @@ func (c Config) KafkaSpec() kafka.Spec {
 
 // service returns the settings that an ensemble has in common with brokers, except the release.
 func (z ZooKeeper) service() jvm.Service {
-	s := jvm.Service{Layout: layout.Own(z.User, z.ConfigDir, z.DataDir)}
+	s := jvm.Service{Layout: layout.Custom(z.User, z.ConfigDir, z.DataDir)}
 	carry.Over(&s, z)
 	return s
 }
 
 // service returns the same settings of the brokers.
 func (k Kafka) service() jvm.Service {
-	s := jvm.Service{Layout: layout.Own(k.User, k.ConfigDir, k.DataDir).On(k.DataDirs...)}
+	s := jvm.Service{Layout: layout.Custom(k.User, k.ConfigDir, k.DataDir).On(k.DataDirs...)}
 	carry.Over(&s, k)
 	return s
 }
@@ -128,7 +128,7 @@ func (c Config) Releases() ([]release.Lock, error) {
 	for _, one := range []struct {
 		declared bool
 		lock     func() (release.Lock, error)
-	}{{c.Kafka != nil, c.KafkaRelease}, {c.HDFS != nil, hdfs.Release}, {c.Spark != nil, spark.Release}, {c.shows(), monitoring.AgentRelease}} {
+	}{{c.Kafka != nil, c.KafkaRelease}, {c.HDFS != nil, hdfs.Release}, {c.Spark != nil, spark.Release}, {c.exportsKafkaMetrics(), monitoring.AgentRelease}} {
 		if !one.declared {
 			continue
 		}

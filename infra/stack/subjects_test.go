@@ -45,7 +45,7 @@ const declaredCluster = `{
 
 // A preflight makes states of the config itself, the provider of the resources' inputs.
 // They must come to the same, or a preflight asks about a cluster that is never built.
-func TestAPreflightIsAboutWhatTheProviderBuilds(t *testing.T) {
+func TestSubjects_MatchProviderStates(t *testing.T) {
 	root := t.TempDir()
 	for _, program := range []string{"weir-producer", "weir-exporter"} {
 		file := filepath.Join(root, "bin", "jobs", "linux-amd64", program)
@@ -64,26 +64,26 @@ func TestAPreflightIsAboutWhatTheProviderBuilds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var asked []string
+	var checked []string
 	for _, s := range subjects {
 		for _, state := range s.States {
 			for _, f := range state.AllFiles() {
 				if f.Once {
 					f.Content = "written once"
 				}
-				asked = append(asked, s.Host.Name+" "+f.Path+"\n"+comparable(f.Path, f.Content))
+				checked = append(checked, s.Host.Name+" "+f.Path+"\n"+comparable(f.Path, f.Content))
 			}
 			for _, d := range state.Directories {
-				asked = append(asked, s.Host.Name+" "+d.Path)
+				checked = append(checked, s.Host.Name+" "+d.Path)
 			}
 		}
 	}
 	if taken := slices.ContainsFunc(subjects[1].States[1].Services, func(v machine.Service) bool { return v.Takeover != nil }); !taken {
 		t.Error("a server that is to be taken over would be refused for the ports that it holds")
 	}
-	slices.Sort(asked)
-	if built := built(t, root); !slices.Equal(asked, built) {
-		t.Errorf("a preflight asks about\n%s\n\nand the provider builds\n%s", strings.Join(asked, "\n"), strings.Join(built, "\n"))
+	slices.Sort(checked)
+	if built := built(t, root); !slices.Equal(checked, built) {
+		t.Errorf("a preflight asks about\n%s\n\nand the provider builds\n%s", strings.Join(checked, "\n"), strings.Join(built, "\n"))
 	}
 }
 
@@ -110,7 +110,7 @@ func built(t *testing.T, root string) []string {
 // name.
 func rendered(t *testing.T, root, cluster string) map[string]property.Map {
 	t.Helper()
-	d := declaring{inputs: map[string]property.Map{}}
+	d := resourceRecorder{inputs: map[string]property.Map{}}
 	err := pulumi.RunErr(stack.ProgramIn(root), pulumi.WithMocks("weir", "test", &d), func(info *pulumi.RunInfo) {
 		info.Config = map[string]string{"weir:cluster": cluster, "weir:kafka.ssl.keystore.password": "x", "weir:kafka.listener.name.broker.scram-sha-512.sasl.jaas.config": "y"}
 	})
@@ -139,12 +139,12 @@ func comparable(path, content string) string {
 
 // declaring keeps the inputs of the resources on machines that a program
 // declares, by type and name.
-type declaring struct {
+type resourceRecorder struct {
 	mu     sync.Mutex
 	inputs map[string]property.Map
 }
 
-func (d *declaring) NewResource(args pulumi.MockResourceArgs) (string, resource.PropertyMap, error) {
+func (d *resourceRecorder) NewResource(args pulumi.MockResourceArgs) (string, resource.PropertyMap, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if kind, ours := strings.CutPrefix(args.TypeToken, "weir:index:"); ours && kind != "Topic" && kind != "User" {
@@ -153,11 +153,11 @@ func (d *declaring) NewResource(args pulumi.MockResourceArgs) (string, resource.
 	return args.Name, args.Inputs, nil
 }
 
-func (*declaring) Call(pulumi.MockCallArgs) (resource.PropertyMap, error) { return nil, nil }
+func (*resourceRecorder) Call(pulumi.MockCallArgs) (resource.PropertyMap, error) { return nil, nil }
 
 func serve(t *testing.T) integration.Server {
 	t.Helper()
-	pool := remote.NewPool(remote.WithDialer(remotetest.Here{}))
+	pool := remote.NewPool(remote.WithDialer(remotetest.LoopbackDialer{}))
 	t.Cleanup(func() { _ = pool.Close() })
 	made, err := provider.New(&provider.Env{Fleet: &fleet.Fleet{Pool: pool, Holder: "a test"}, Store: &release.Store{Dir: t.TempDir()}})
 	if err != nil {

@@ -22,7 +22,7 @@ import (
 // out; a section without keys, as zookeeper, is there all the same.
 func (c Config) Sections() ([]byte, error) {
 	c.Name, c.Machines, c.SSH, c.Containers = "", nil, SSH{}, Containers{}
-	n := written(reflect.ValueOf(c))
+	n := toNode(reflect.ValueOf(c))
 	if len(n.Content) == 0 {
 		return nil, nil
 	}
@@ -47,7 +47,7 @@ func (c Config) Sections() ([]byte, error) {
 }
 
 // written returns a value of a config in the form that it has in YAML.
-func written(v reflect.Value) *yaml.Node {
+func toNode(v reflect.Value) *yaml.Node {
 	if m, ok := v.Interface().(encoding.TextMarshaler); ok {
 		value, _ := m.MarshalText() // those of a config never fail
 		return scalar(string(value))
@@ -68,18 +68,18 @@ func written(v reflect.Value) *yaml.Node {
 	}
 	switch v.Kind() {
 	case reflect.Pointer:
-		return written(v.Elem())
+		return toNode(v.Elem())
 	case reflect.Struct:
-		return structure(v)
+		return structNode(v)
 	case reflect.Map:
 		if k := v.Type().Elem().Kind(); k == reflect.Struct || k == reflect.Float64 {
-			return named(v)
+			return sortedMapNode(v)
 		}
-		return numbers(v)
+		return idMapNode(v)
 	case reflect.Slice:
 		n := &yaml.Node{Kind: yaml.SequenceNode}
 		for i := range v.Len() {
-			n.Content = append(n.Content, written(v.Index(i)))
+			n.Content = append(n.Content, toNode(v.Index(i)))
 		}
 		return n
 	}
@@ -94,11 +94,11 @@ func scalar(value any) *yaml.Node {
 	return n
 }
 
-func structure(v reflect.Value) *yaml.Node {
+func structNode(v reflect.Value) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.MappingNode}
 	for _, field := range fieldsOf(v.Type()) {
 		if f := v.FieldByIndex(field.Index); !f.IsZero() && !isEmpty(f) {
-			n.Content = append(n.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: field.Tag.Get("yaml")}, written(f))
+			n.Content = append(n.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: field.Tag.Get("yaml")}, toNode(f))
 		}
 	}
 	return n
@@ -109,12 +109,12 @@ func isEmpty(v reflect.Value) bool {
 }
 
 // named writes a mapping in the order of its keys.
-func named(v reflect.Value) *yaml.Node {
+func sortedMapNode(v reflect.Value) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.MappingNode}
 	keys := v.MapKeys()
 	slices.SortFunc(keys, func(a, b reflect.Value) int { return cmp.Compare(a.String(), b.String()) })
 	for _, key := range keys {
-		value := written(v.MapIndex(key))
+		value := toNode(v.MapIndex(key))
 		value.Style = yaml.FlowStyle
 		n.Content = append(n.Content, scalar(key.String()), value)
 	}
@@ -122,23 +122,23 @@ func named(v reflect.Value) *yaml.Node {
 }
 
 // numbers writes ids by machine on a line, in their order.
-func numbers(v reflect.Value) *yaml.Node {
+func idMapNode(v reflect.Value) *yaml.Node {
 	keys := v.MapKeys()
 	slices.SortFunc(keys, func(a, b reflect.Value) int { return cmp.Compare(v.MapIndex(a).Int(), v.MapIndex(b).Int()) })
 	n := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
 	for _, key := range keys {
-		n.Content = append(n.Content, scalar(key.String()), written(v.MapIndex(key)))
+		n.Content = append(n.Content, scalar(key.String()), toNode(v.MapIndex(key)))
 	}
 	return n
 }
 
 // mostDigits is the largest number of digits of a number that Pulumi passes on as it is
 // written.
-const mostDigits = 15
+const maxExactDigits = 15
 
 // plain writes a setting without quotes where it stays what it is.
 func plain(value string) *yaml.Node {
-	if i, err := strconv.Atoi(value); err == nil && strconv.Itoa(i) == value && len(value) <= mostDigits {
+	if i, err := strconv.Atoi(value); err == nil && strconv.Itoa(i) == value && len(value) <= maxExactDigits {
 		return scalar(i)
 	}
 	if value == "true" || value == "false" {
@@ -158,7 +158,7 @@ func WithMode(file []byte, mode kafka.Mode) ([]byte, error) {
 		return nil, err
 	}
 	if is := child(child(cluster, "kafka"), "mode"); is != nil {
-		return replaced(file, is, string(mode))
+		return replaceScalar(file, is, string(mode))
 	}
 	return nil, errNoMode
 }
@@ -174,7 +174,7 @@ func child(of *yaml.Node, key string) *yaml.Node {
 }
 
 // replaced writes a word in the place of another, which stands where the node says.
-func replaced(file []byte, is *yaml.Node, word string) ([]byte, error) {
+func replaceScalar(file []byte, is *yaml.Node, word string) ([]byte, error) {
 	lines := strings.SplitAfter(string(file), "\n")
 	if is.Line < 1 || is.Line > len(lines) {
 		return nil, errNoMode
@@ -232,7 +232,7 @@ func WithUser(file []byte, name string, u User) ([]byte, error) {
 	if cluster == nil || cluster.Kind != yaml.MappingNode || cluster.Style == yaml.FlowStyle {
 		return nil, errors.New("the section weir:cluster is missing, or written in braces")
 	}
-	declared := written(reflect.ValueOf(u))
+	declared := toNode(reflect.ValueOf(u))
 	declared.Style = yaml.FlowStyle
 	text, err := yaml.Marshal(&yaml.Node{Kind: yaml.MappingNode, Content: []*yaml.Node{scalar(name), declared}})
 	if err != nil {
@@ -242,17 +242,17 @@ func WithUser(file []byte, name string, u User) ([]byte, error) {
 	users := child(cluster, "users")
 	switch {
 	case users == nil:
-		at := section(cluster)
+		at := usersPosition(cluster)
 		space := strings.Repeat(" ", at.Column-1)
-		return inserted(file, at.Line, space+"users:\n"+space+"  "+line), nil
+		return insertLines(file, at.Line, space+"users:\n"+space+"  "+line), nil
 	case users.Kind == yaml.MappingNode && users.Style != yaml.FlowStyle:
-		return inserted(file, users.Content[0].Line, strings.Repeat(" ", users.Content[0].Column-1)+line), nil
+		return insertLines(file, users.Content[0].Line, strings.Repeat(" ", users.Content[0].Column-1)+line), nil
 	}
 	return nil, fmt.Errorf("users is written in braces: add this to it: %s", line)
 }
 
 // section returns the key before which a section users is written: jobs or topics, or else the last.
-func section(cluster *yaml.Node) *yaml.Node {
+func usersPosition(cluster *yaml.Node) *yaml.Node {
 	for i := 0; i+1 < len(cluster.Content); i += 2 {
 		if slices.Contains([]string{"topics", "jobs"}, cluster.Content[i].Value) {
 			return cluster.Content[i]
@@ -262,7 +262,7 @@ func section(cluster *yaml.Node) *yaml.Node {
 }
 
 // inserted returns a text with more lines before one, and before the comments above that.
-func inserted(file []byte, before int, more string) []byte {
+func insertLines(file []byte, before int, more string) []byte {
 	lines := strings.SplitAfter(string(file), "\n")
 	at := before - 1
 	for at > 0 && strings.HasPrefix(strings.TrimSpace(lines[at-1]), "#") {
@@ -272,21 +272,21 @@ func inserted(file []byte, before int, more string) []byte {
 }
 
 // sealed has the secrets of a Pulumi.<stack>.yaml.
-type sealed struct {
+type encryptedConfig struct {
 	Salt   string `yaml:"encryptionsalt"`
 	Config map[string]yaml.Node
 }
 
 // readSealed returns nothing of a file that cannot be read.
-func readSealed(file []byte) (s sealed) {
+func readEncryptedConfig(file []byte) (s encryptedConfig) {
 	if yaml.Unmarshal(file, &s) != nil {
-		return sealed{}
+		return encryptedConfig{}
 	}
 	return s
 }
 
 // secret returns an encrypted value, or nothing.
-func (s sealed) secret(key string) string {
+func (s encryptedConfig) secret(key string) string {
 	node, found := s.Config[namespace+key]
 	if !found {
 		node = s.Config[key]
@@ -303,7 +303,7 @@ func WithSalt(file []byte, salt string) []byte {
 	if config := configLine.FindSubmatchIndex(file); config != nil {
 		at = config[2]
 	}
-	if with := withLines(file, at, "encryptionsalt: "+salt); readSealed(with).Salt == salt {
+	if with := withLines(file, at, "encryptionsalt: "+salt); readEncryptedConfig(with).Salt == salt {
 		return with
 	}
 	return file
@@ -312,7 +312,7 @@ func WithSalt(file []byte, salt string) []byte {
 // WithSecret returns a Pulumi.<stack>.yaml with a secret that Pulumi has set in a copy. That copy has lost empty
 // lines, and its comments may stand elsewhere: it is only used where config is written in braces.
 func WithSecret(file, saved []byte, key string) []byte {
-	was, is, with := readSealed(file), readSealed(saved), file
+	was, is, with := readEncryptedConfig(file), readEncryptedConfig(saved), file
 	if was.Salt == "" && is.Salt != "" {
 		with = WithSalt(file, is.Salt)
 	}
@@ -321,7 +321,7 @@ func WithSecret(file, saved []byte, key string) []byte {
 	} else {
 		with = withSecretLines(with, key, is.secret(key))
 	}
-	if got := readSealed(with); got.Salt != is.Salt || got.secret(key) != is.secret(key) {
+	if got := readEncryptedConfig(with); got.Salt != is.Salt || got.secret(key) != is.secret(key) {
 		return ClusterLast(saved)
 	}
 	return with
@@ -331,7 +331,7 @@ func WithSecret(file, saved []byte, key string) []byte {
 // those that are written in another form than Pulumi's and weir's.
 func WithoutSecrets(file []byte) (without []byte, names, left []string) {
 	secrets := func(text []byte) (all []string) {
-		s := readSealed(text)
+		s := readEncryptedConfig(text)
 		for key := range s.Config {
 			if short := strings.TrimPrefix(key, namespace); s.secret(short) != "" {
 				all = append(all, short)

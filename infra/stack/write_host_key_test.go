@@ -2,7 +2,7 @@ package stack
 
 import "testing"
 
-func TestAHostKeyIsWrittenAtItsMachine(t *testing.T) {
+func TestWithHostKeys_AddsKeyToMachineEntry(t *testing.T) {
 	const file = `config:
   weir:cluster:
     machines: # three

@@ -18,7 +18,7 @@ func FileOf(config []byte, salt string) ([]byte, error) {
 	}
 	for key, cluster := range configPairs(doc.Content[0]) {
 		if key == keyCluster && cluster.Kind == yaml.MappingNode {
-			inOrder(cluster, reflect.TypeFor[Config]())
+			sortKeys(cluster, reflect.TypeFor[Config]())
 		}
 	}
 	unfold(doc.Content[0], 0)
@@ -33,14 +33,14 @@ func FileOf(config []byte, salt string) ([]byte, error) {
 }
 
 // inOrder puts the keys of a section, and of those in it, into the order in which people write them.
-func inOrder(n *yaml.Node, section reflect.Type) {
+func sortKeys(n *yaml.Node, section reflect.Type) {
 	for section.Kind() == reflect.Pointer {
 		section = section.Elem()
 	}
 	switch {
 	case n.Kind == yaml.SequenceNode && section.Kind() == reflect.Slice, n.Kind == yaml.MappingNode && section.Kind() == reflect.Map:
 		for _, child := range n.Content {
-			inOrder(child, section.Elem())
+			sortKeys(child, section.Elem())
 		}
 	case n.Kind == yaml.MappingNode && section.Kind() == reflect.Struct:
 		was := n.Content
@@ -48,7 +48,7 @@ func inOrder(n *yaml.Node, section reflect.Type) {
 		for _, f := range fieldsOf(section) {
 			for i := 0; i < len(was); i += 2 {
 				if was[i].Value == f.Tag.Get("yaml") {
-					inOrder(was[i+1], f.Type)
+					sortKeys(was[i+1], f.Type)
 					n.Content = append(n.Content, was[i], was[i+1])
 					was = slices.Delete(was, i, i+2)
 				}

@@ -15,7 +15,7 @@ import (
 )
 
 // Pulumi keeps the config of each run: a stack file that was lost means the same when it is written from that.
-func TestALostFileIsWrittenAsPulumiHasIt(t *testing.T) {
+func TestFileOf_RebuildsEquivalentStackFile(t *testing.T) {
 	files, err := filepath.Glob("testdata/config/*.yaml")
 	if err != nil {
 		t.Fatal(err)

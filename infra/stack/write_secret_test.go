@@ -2,7 +2,7 @@ package stack
 
 import "testing"
 
-func TestASecretIsWrittenWhereItBelongs(t *testing.T) {
+func TestWithSecret_PreservesLayout(t *testing.T) {
 	const (
 		salt  = "encryptionsalt: v1:abc\n"
 		saved = salt + "config:\n  weir:cluster: {}\n  weir:sudoPassword:\n    secure: v1:new\n"

@@ -7,7 +7,7 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-func TestAUserIsAddedAndAllElseStays(t *testing.T) {
+func TestWithUser_PreservesRestOfFile(t *testing.T) {
 	shop := User{Write: []string{"orders"}, Read: []string{"prices.*", "*"}, Groups: []string{"shop.*"}}
 	const head = "config:\n  weir:cluster:\n    machines: # three\n      - {name: a, address: 10.0.0.1}\n"
 	const line = "shop: {write: [orders], read: [prices.*, '*'], groups: [shop.*]}\n"

@@ -3,7 +3,7 @@ package behavior
 import "math"
 
 // tens are the powers of ten.
-var tens = [...]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11}
+var pow10 = [...]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11}
 
 // appendPlain appends a float from 1e-3 to below 1e7 with the fewest digits that distinguish it
 // from its neighbours, at least one of them after the point. strconv does so for all floats,
@@ -25,7 +25,7 @@ func appendPlain(dst []byte, f float32) []byte {
 		finer++ // below a power of two, steps are half as long
 	}
 	digits := finer*1233>>12 + 1 // log10(2) is 1233/4096, for so few
-	step := tens[digits]         // in units of 2^-places of the last digit
+	step := pow10[digits]        // in units of 2^-places of the last digit
 	exact := (steps & (1<<places - 1)) * step
 	if digits > 1 {
 		short := (exact>>places + 5) / 10

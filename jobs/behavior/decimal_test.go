@@ -9,32 +9,32 @@ import (
 
 // plain is the range of the floats that are printed without an exponent, 0
 // excluded, as bits: it includes the first one, and not the second.
-var plain = [2]uint32{math.Float32bits(1e-3), math.Float32bits(1e7)}
+var plainRange = [2]uint32{math.Float32bits(1e-3), math.Float32bits(1e7)}
 
-func TestStaysArePrintedAsByStrconv(t *testing.T) {
+func TestAppendPlain_MatchesStrconv(t *testing.T) {
 	const prime = 101 // of these, so that all last bits come up
-	samePlain(t, plain[0], plain[1], prime)
+	checkPlain(t, plainRange[0], plainRange[1], prime)
 	for power := uint32(118); power <= 150; power++ { // 2^-9 to 2^23, and what is near
-		samePlain(t, power<<23-1000, power<<23+1000, 1)
+		checkPlain(t, power<<23-1000, power<<23+1000, 1)
 	}
 	for places := 1; places <= 7; places++ { // and near short decimals
 		for n := range 100 {
 			near := math.Float32bits(float32(float64(1+n) / math.Pow10(places)))
-			if plain[0]+10 < near {
-				samePlain(t, near-10, near+10, 1)
+			if plainRange[0]+10 < near {
+				checkPlain(t, near-10, near+10, 1)
 			}
 		}
 	}
 }
 
 // samePlain compares appendPlain with strconv for every so-manieth float.
-func samePlain(t *testing.T, from, to, step uint32) {
+func checkPlain(t *testing.T, from, to, step uint32) {
 	t.Helper()
-	var space [2][32]byte
+	var buf [2][32]byte
 	for bits := from; bits < to; bits += step {
 		f := math.Float32frombits(bits)
-		got := string(appendPlain(space[0][:0], f))
-		want := string(strconv.AppendFloat(space[1][:0], float64(f), 'f', -1, 32))
+		got := string(appendPlain(buf[0][:0], f))
+		want := string(strconv.AppendFloat(buf[1][:0], float64(f), 'f', -1, 32))
 		if !strings.Contains(want, ".") {
 			want += ".0"
 		}

@@ -71,8 +71,8 @@ func appendFloat(dst []byte, f float32) []byte {
 
 func appendExponent(dst []byte, f float32) []byte {
 	// Go prints d.ddde-04 or de-04 where Java prints d.dddE-4 and d.0E-4.
-	var space [24]byte
-	text := strconv.AppendFloat(space[:0], float64(f), 'e', -1, 32)
+	var buf [24]byte
+	text := strconv.AppendFloat(buf[:0], float64(f), 'e', -1, 32)
 	digits, exponent, _ := bytes.Cut(text, []byte{'e'})
 	dst = append(dst, digits...)
 	if len(digits) == 1 {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAVisitIsPrintedAsByTheArticlesMachine(t *testing.T) {
+func TestAppendVisit_MatchesJavaFormat(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		stay float32

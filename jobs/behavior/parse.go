@@ -53,7 +53,7 @@ func (e *ParseError) Error() string {
 // a newline, and allocates nothing for a good message; the error of a bad one
 // is a *ParseError. The page of the result is part of line.
 func Parse(line []byte) (Message, error) {
-	if m, ok := quick(line); ok {
+	if m, ok := parseFast(line); ok {
 		return m, nil
 	}
 	if len(line) == 0 {
@@ -90,7 +90,7 @@ func (m *Message) parseFields(clicks, stay, score []byte) (reason Reason) {
 		return reason
 	}
 	var ok bool
-	if m.Like, ok = like(score); !ok {
+	if m.Like, ok = parseLike(score); !ok {
 		return ReasonLike
 	}
 	return ""

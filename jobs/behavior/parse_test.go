@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestParseReadsGoodMessages(t *testing.T) {
+func TestParse_ValidMessages(t *testing.T) {
 	for _, c := range []struct{ name, line, want string }{
 		{"the article's example", "page37|5|1.5119122|-1", "page37 5 1511912200 -1"},
 		{"an exponent as Java prints it", "p|1|4.5E-4|1", "p 1 450000 1"},
@@ -38,7 +38,7 @@ func TestParseReadsGoodMessages(t *testing.T) {
 	}
 }
 
-func TestParseNamesTheReason(t *testing.T) {
+func TestParse_ReportsReason(t *testing.T) {
 	for _, c := range []struct {
 		name, line string
 		want       Reason
@@ -125,7 +125,7 @@ func BenchmarkParse(b *testing.B) {
 	}
 }
 
-func TestParseAllocatesNothing(t *testing.T) {
+func TestParse_DoesNotAllocate(t *testing.T) {
 	line := []byte("page37|5|1.5119122E-3|-1")
 	if n := testing.AllocsPerRun(1000, func() { _, _ = Parse(line) }); n != 0 {
 		t.Errorf("Parse(%q) allocates %v times, want 0", line, n)

@@ -190,14 +190,14 @@ func (p Popularity) Shifted(digits int) string {
 
 // decimalString renders n units of 10^-digits with at least `least` fraction
 // digits and no trailing zeros beyond them.
-func decimalString(n *big.Int, digits, least int) string {
+func decimalString(n *big.Int, digits, minDigits int) string {
 	sign := ""
 	if n.Sign() < 0 {
 		sign = "-"
 	}
 	text := fmt.Sprintf("%0*s", digits+1, new(big.Int).Abs(n).String())
 	whole, fraction := text[:len(text)-digits], text[len(text)-digits:]
-	for len(fraction) > least && fraction[len(fraction)-1] == '0' {
+	for len(fraction) > minDigits && fraction[len(fraction)-1] == '0' {
 		fraction = fraction[:len(fraction)-1]
 	}
 	if fraction == "" {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestPopularityOfTheArticlesExample(t *testing.T) {
+func TestPopularity_ArticleExample(t *testing.T) {
 	m, err := Parse([]byte("page001.html|1|0.5|1"))
 	if err != nil {
 		t.Fatal(err)
@@ -18,13 +18,13 @@ func TestPopularityOfTheArticlesExample(t *testing.T) {
 	}
 }
 
-func TestPopularityEqualsRationalArithmetic(t *testing.T) {
-	draw := rand.New(rand.NewPCG(7, 8))
+func TestPopularity_MatchesBigRat(t *testing.T) {
+	rng := rand.New(rand.NewPCG(7, 8))
 	previous, previousExact := Popularity{}, new(big.Rat)
 	for range 5000 {
-		w := Weights{draw.Int64N(2*maxWeight) - maxWeight, draw.Int64N(2*maxWeight) - maxWeight, draw.Int64N(2*maxWeight) - maxWeight}
-		s := randomSums(draw)
-		if draw.IntN(10) == 0 {
+		w := Weights{rng.Int64N(2*maxWeight) - maxWeight, rng.Int64N(2*maxWeight) - maxWeight, rng.Int64N(2*maxWeight) - maxWeight}
+		s := randomSums(rng)
+		if rng.IntN(10) == 0 {
 			s.StayNano, s.Clicks, s.Like = Uint128{math.MaxUint64, math.MaxUint64}, math.MaxInt64, math.MinInt64
 		}
 		got, want := w.Popularity(s), exact(w, s)
@@ -38,14 +38,14 @@ func TestPopularityEqualsRationalArithmetic(t *testing.T) {
 	}
 }
 
-func TestPopularitiesAreAddedAndMultipliedExactlyOrNotAtAll(t *testing.T) {
-	draw := rand.New(rand.NewPCG(9, 8))
+func TestPopularity_PlusAndTimesAreExactOrReportOverflow(t *testing.T) {
+	rng := rand.New(rand.NewPCG(9, 8))
 	fits := map[bool]int{}
 	limit := new(big.Int).Lsh(big.NewInt(1), 191)
 	for range 20_000 {
-		word := func() uint64 { return draw.Uint64() >> draw.IntN(64) >> (draw.IntN(2) * 63) }
+		word := func() uint64 { return rng.Uint64() >> rng.IntN(64) >> (rng.IntN(2) * 63) }
 		p, q, n := Popularity{word(), word(), word()}, Popularity{word(), word(), word()}, int64(word())
-		if n == 0 || draw.IntN(2) == 0 {
+		if n == 0 || rng.IntN(2) == 0 {
 			p, n = Popularity{0, p.mid, p.lo}.negate(), -n
 		}
 		a, b := units(p), units(q)
@@ -83,7 +83,7 @@ func exact(w Weights, s Sums) *big.Rat {
 	return sum.Add(sum, new(big.Rat).Mul(rational(w.like), new(big.Rat).SetInt64(s.Like)))
 }
 
-func TestPopularityIsPrintedAsAnExactDecimal(t *testing.T) {
+func TestPopularity_StringIsExact(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		sums Sums
@@ -103,7 +103,7 @@ func TestPopularityIsPrintedAsAnExactDecimal(t *testing.T) {
 	}
 }
 
-func TestPopularityAllocatesNothing(t *testing.T) {
+func TestPopularity_DoesNotAllocate(t *testing.T) {
 	w, s := Article(), Sums{N: 9, Clicks: 7, Like: -2, StayNano: Uint128{3, 4}}
 	var p Popularity
 	if n := testing.AllocsPerRun(100, func() { p = w.Popularity(s) }); n != 0 || p == (Popularity{}) {

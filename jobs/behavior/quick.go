@@ -2,13 +2,13 @@ package behavior
 
 // power[n] is 10 to the power of 9-n: the factor that converts n digits after the
 // point to units of 1e-9.
-var power = [...]int64{1e9, 1e8, 1e7, 1e6, 1e5, 1e4, 1e3, 1e2, 10, 1}
+var fractionScale = [...]int64{1e9, 1e8, 1e7, 1e6, 1e5, 1e4, 1e3, 1e2, 10, 1}
 
 // quick parses in one pass the form that nearly all messages have: a page id in
 // ASCII, digits, a stay with at most nine digits after the point and no exponent.
 // It returns false for all others, good and bad: Parse then reads them field by
 // field. It takes a third of the time.
-func quick(line []byte) (m Message, ok bool) {
+func parseFast(line []byte) (m Message, ok bool) {
 	i := 0
 	for i < len(line) && line[i] != '|' {
 		if line[i] < 0x20 || line[i] >= 0x7f {
@@ -20,22 +20,22 @@ func quick(line []byte) (m Message, ok bool) {
 		return m, false
 	}
 	m.Page = line[:i:i]
-	if m.Clicks, i = whole(line, i+1, MaxClicks); i == len(line) || line[i] != '|' {
+	if m.Clicks, i = scanUint(line, i+1, MaxClicks); i == len(line) || line[i] != '|' {
 		return m, false
 	}
-	if m.StayNano, i = fixed(line, i+1); i == len(line) || line[i] != '|' {
+	if m.StayNano, i = scanFixed(line, i+1); i == len(line) || line[i] != '|' {
 		return m, false
 	}
-	m.Like, ok = like(line[i+1:])
+	m.Like, ok = parseLike(line[i+1:])
 	return m, ok
 }
 
 // whole parses digits from an index on and returns the number and the index after
 // them: the line's length if there are no digits, or the number is too large.
-func whole(line []byte, i int, most int64) (n int64, end int) {
+func scanUint(line []byte, i int, limit int64) (n int64, end int) {
 	start := i
 	for ; i < len(line) && line[i]-'0' <= 9; i++ {
-		if n = n*10 + int64(line[i]-'0'); n > most {
+		if n = n*10 + int64(line[i]-'0'); n > limit {
 			return 0, len(line)
 		}
 	}
@@ -47,26 +47,26 @@ func whole(line []byte, i int, most int64) (n int64, end int) {
 
 // fixed parses a number like whole, but with digits after a point, and returns it
 // in units of 1e-9.
-func fixed(line []byte, i int) (n int64, end int) {
-	n, i = whole(line, i, MaxStayMinutes)
+func scanFixed(line []byte, i int) (n int64, end int) {
+	n, i = scanUint(line, i, MaxStayMinutes)
 	if i == len(line) || line[i] != '.' {
 		return n * NanoPerMinute, i
 	}
 	start := i + 1
 	var fraction int64
 	for i = start; i < len(line) && line[i]-'0' <= 9; i++ {
-		if i-start == len(power)-1 {
+		if i-start == len(fractionScale)-1 {
 			return 0, len(line)
 		}
 		fraction = fraction*10 + int64(line[i]-'0')
 	}
-	if n = n*NanoPerMinute + fraction*power[i-start]; n > maxStay {
+	if n = n*NanoPerMinute + fraction*fractionScale[i-start]; n > maxStay {
 		return 0, len(line)
 	}
 	return n, i
 }
 
-func like(s []byte) (int64, bool) {
+func parseLike(s []byte) (int64, bool) {
 	switch {
 	case len(s) == 1 && s[0] == '1':
 		return 1, true

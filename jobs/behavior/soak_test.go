@@ -4,4 +4,6 @@ package behavior
 
 import "testing"
 
-func TestSoakEveryStayIsPrintedAsByStrconv(t *testing.T) { samePlain(t, plain[0], plain[1], 1) }
+func TestAppendPlain_MatchesStrconvForAllFloats_Soak(t *testing.T) {
+	checkPlain(t, plainRange[0], plainRange[1], 1)
+}

@@ -9,15 +9,15 @@ import (
 	"testing"
 )
 
-func TestAddRefusesToOverflowAndLeavesTheSum(t *testing.T) {
-	most := Uint128{math.MaxUint64, math.MaxUint64}
+func TestSumsAdd_LeavesReceiverUnchangedOnOverflow(t *testing.T) {
+	maxUint128 := Uint128{math.MaxUint64, math.MaxUint64}
 	for _, c := range []struct {
 		name string
 		a, b Sums
 	}{
 		{"messages", Sums{N: math.MaxInt64}, Sums{N: 1}},
 		{"clicks", Sums{Clicks: math.MaxInt64}, Sums{Clicks: 1}},
-		{"stay", Sums{StayNano: most}, Sums{StayNano: Uint128{Lo: 1}}},
+		{"stay", Sums{StayNano: maxUint128}, Sums{StayNano: Uint128{Lo: 1}}},
 		{"likes", Sums{Like: math.MaxInt64}, Sums{Like: 1}},
 		{"dislikes", Sums{Like: math.MinInt64}, Sums{Like: -1}},
 	} {
@@ -30,10 +30,10 @@ func TestAddRefusesToOverflowAndLeavesTheSum(t *testing.T) {
 	}
 }
 
-func TestSubGivesBackWhatWasAdded(t *testing.T) {
-	draw := rand.New(rand.NewPCG(1, 2))
+func TestSumsSub_InvertsAdd(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
 	for range 1000 {
-		a, b := randomSums(draw), randomSums(draw)
+		a, b := randomSums(rng), randomSums(rng)
 		sum := a
 		if err := sum.Add(b); err != nil {
 			t.Fatal(err)
@@ -47,11 +47,11 @@ func TestSubGivesBackWhatWasAdded(t *testing.T) {
 	}
 }
 
-func TestSumsDoNotDependOnTheOrderOfMessages(t *testing.T) {
-	draw := rand.New(rand.NewPCG(3, 4))
+func TestSums_IndependentOfMessageOrder(t *testing.T) {
+	rng := rand.New(rand.NewPCG(3, 4))
 	messages := make([]Sums, 5000)
 	for i := range messages {
-		messages[i] = SumsOf(Message{Clicks: draw.Int64N(6), StayNano: draw.Int64N(5 * NanoPerMinute), Like: draw.Int64N(3) - 1})
+		messages[i] = SumsOf(Message{Clicks: rng.Int64N(6), StayNano: rng.Int64N(5 * NanoPerMinute), Like: rng.Int64N(3) - 1})
 	}
 	total := func() (s Sums) {
 		for _, m := range messages {
@@ -63,7 +63,7 @@ func TestSumsDoNotDependOnTheOrderOfMessages(t *testing.T) {
 	}
 	want := total()
 	for range 5 {
-		draw.Shuffle(len(messages), func(i, j int) { messages[i], messages[j] = messages[j], messages[i] })
+		rng.Shuffle(len(messages), func(i, j int) { messages[i], messages[j] = messages[j], messages[i] })
 		if got := total(); got != want {
 			t.Fatalf("shuffled sum %+v, want %+v", got, want)
 		}
@@ -71,11 +71,11 @@ func TestSumsDoNotDependOnTheOrderOfMessages(t *testing.T) {
 }
 
 // The article's running sums are floating point numbers.
-func TestFloatSumsDependOnTheirOrder(t *testing.T) {
-	draw := rand.New(rand.NewPCG(3, 4))
+func TestFloatSums_DependOnOrder(t *testing.T) {
+	rng := rand.New(rand.NewPCG(3, 4))
 	parts := make([]float64, 5000)
 	for i := range parts {
-		parts[i] = 0.8*float64(draw.Int64N(6)) + 0.8*5*draw.Float64() + float64(draw.Int64N(3)-1)
+		parts[i] = 0.8*float64(rng.Int64N(6)) + 0.8*5*rng.Float64() + float64(rng.Int64N(3)-1)
 	}
 	sums := map[float64]bool{}
 	for range 5 {
@@ -84,19 +84,19 @@ func TestFloatSumsDependOnTheirOrder(t *testing.T) {
 			sum += p
 		}
 		sums[sum] = true
-		draw.Shuffle(len(parts), func(i, j int) { parts[i], parts[j] = parts[j], parts[i] })
+		rng.Shuffle(len(parts), func(i, j int) { parts[i], parts[j] = parts[j], parts[i] })
 	}
 	if len(sums) == 1 {
 		t.Errorf("five orders of addition gave one sum, %v: then exact sums are not needed", sums)
 	}
 }
 
-func TestSumsSurviveTheirPublishedForm(t *testing.T) {
-	draw := rand.New(rand.NewPCG(5, 6))
+func TestSums_JSONRoundTrip(t *testing.T) {
+	rng := rand.New(rand.NewPCG(5, 6))
 	for range 1000 {
-		want := randomSums(draw)
+		want := randomSums(rng)
 		var published Sums
-		if draw.IntN(2) == 0 {
+		if rng.IntN(2) == 0 {
 			want.StayNano.Hi = 0
 		}
 		text, err := json.Marshal(want)
@@ -112,12 +112,12 @@ func TestSumsSurviveTheirPublishedForm(t *testing.T) {
 	}
 }
 
-func TestCountingMessagesIsAddingTheirSums(t *testing.T) {
-	draw := rand.New(rand.NewPCG(9, 10))
+func TestSumsCount_MatchesAdd(t *testing.T) {
+	rng := rand.New(rand.NewPCG(9, 10))
 	clicks, stay, like := new(big.Int), new(big.Int), new(big.Int)
 	var counted, added Sums
 	for n := range int64(2000) {
-		m := Message{Clicks: draw.Int64N(MaxClicks + 1), StayNano: draw.Int64N(maxStay + 1), Like: draw.Int64N(3) - 1}
+		m := Message{Clicks: rng.Int64N(MaxClicks + 1), StayNano: rng.Int64N(maxStay + 1), Like: rng.Int64N(3) - 1}
 		if n%2 == 0 {
 			m.Clicks, m.StayNano = MaxClicks, maxStay // 64 bits do not hold 20000 of these
 		}
@@ -140,17 +140,17 @@ func TestCountingMessagesIsAddingTheirSums(t *testing.T) {
 	}
 }
 
-func TestAddIsTheSumOfWholeNumbers(t *testing.T) {
-	draw := rand.New(rand.NewPCG(11, 12))
+func TestSumsAdd_MatchesBigInt(t *testing.T) {
+	rng := rand.New(rand.NewPCG(11, 12))
 	fits := func(n *big.Int) bool { return n.IsInt64() }
 	for range 5000 {
-		a, b := randomSums(draw), randomSums(draw)
+		a, b := randomSums(rng), randomSums(rng)
 		for _, s := range []*Sums{&a, &b} { // near the limits as often as not
-			if draw.IntN(2) == 0 {
-				s.Clicks, s.StayNano.Hi = math.MaxInt64-draw.Int64N(1<<40), math.MaxUint64-draw.Uint64N(1<<40)
+			if rng.IntN(2) == 0 {
+				s.Clicks, s.StayNano.Hi = math.MaxInt64-rng.Int64N(1<<40), math.MaxUint64-rng.Uint64N(1<<40)
 			}
-			if draw.IntN(2) == 0 {
-				s.Like = math.MinInt64 + draw.Int64N(1<<40)
+			if rng.IntN(2) == 0 {
+				s.Like = math.MinInt64 + rng.Int64N(1<<40)
 			}
 		}
 		sum := func(x, y int64) *big.Int { return new(big.Int).Add(big.NewInt(x), big.NewInt(y)) }
@@ -167,7 +167,7 @@ func TestAddIsTheSumOfWholeNumbers(t *testing.T) {
 	}
 }
 
-func TestUint128RefusesWhatIsNotOne(t *testing.T) {
+func TestUint128_UnmarshalRejectsInvalidInput(t *testing.T) {
 	for _, text := range []string{`"1"`, "-1", "1.5", "1e3", "340282366920938463463374607431768211456", "null"} {
 		var u Uint128
 		if err := u.UnmarshalJSON([]byte(text)); err == nil {
@@ -176,19 +176,19 @@ func TestUint128RefusesWhatIsNotOne(t *testing.T) {
 	}
 }
 
-func randomSums(draw *rand.Rand) Sums {
+func randomSums(rng *rand.Rand) Sums {
 	return Sums{
-		N: draw.Int64() >> 1, Clicks: draw.Int64() >> 1, Like: draw.Int64N(1<<62) - 1<<61,
-		StayNano: Uint128{draw.Uint64() >> 1, draw.Uint64()},
+		N: rng.Int64() >> 1, Clicks: rng.Int64() >> 1, Like: rng.Int64N(1<<62) - 1<<61,
+		StayNano: Uint128{rng.Uint64() >> 1, rng.Uint64()},
 	}
 }
 
 func rational(w int64) *big.Rat { return big.NewRat(w, 1_000_000_000) }
 
-func TestArithmeticOf128BitsEqualsThatOfBigIntegers(t *testing.T) {
-	draw := rand.New(rand.NewPCG(9, 10))
+func TestUint128_ArithmeticMatchesBigInt(t *testing.T) {
+	rng := rand.New(rand.NewPCG(9, 10))
 	edge := func() uint64 { // ends of the range come often
-		return []uint64{0, 1, math.MaxUint64, math.MaxUint64 - 1, draw.Uint64(), draw.Uint64() >> draw.IntN(64)}[draw.IntN(6)]
+		return []uint64{0, 1, math.MaxUint64, math.MaxUint64 - 1, rng.Uint64(), rng.Uint64() >> rng.IntN(64)}[rng.IntN(6)]
 	}
 	for range 20_000 {
 		a, b := Uint128{edge(), edge()}, Uint128{edge(), edge()}

@@ -50,12 +50,12 @@ func Config(clientID string, v Version) *sarama.Config {
 // that were never sent.
 //
 // Old brokers do not support idempotence: retries may leave duplicates there.
-func ProducerConfig(clientID string, v Version, bound time.Duration) *sarama.Config {
+func ProducerConfig(clientID string, v Version, timeout time.Duration) *sarama.Config {
 	c := Config(clientID, v)
-	retries := int(bound/maxBackoff) + 10 // the first ten take less than maxBackoff each
+	retries := int(timeout/maxBackoff) + 10 // the first ten take less than maxBackoff each
 	c.Metadata.Retry.Max = retries
 	c.Metadata.Retry.BackoffFunc = Backoff
-	c.Metadata.Timeout = bound
+	c.Metadata.Timeout = timeout
 	c.Producer.Idempotent = !v.Old()
 	c.Producer.RequiredAcks = sarama.WaitForAll
 	c.Net.MaxOpenRequests = 1 // demanded by idempotence; keeps the order

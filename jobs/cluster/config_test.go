@@ -13,7 +13,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-func TestBackoffDoublesUpToASecond(t *testing.T) {
+func TestBackoff_DoublesUpToOneSecond(t *testing.T) {
 	for retries, want := range []time.Duration{100, 100, 200, 400, 800, 1000, 1000} {
 		if got := Backoff(retries, 0); got != want*time.Millisecond {
 			t.Errorf("retry %d: %s, want %s", retries, got, want*time.Millisecond)
@@ -24,7 +24,7 @@ func TestBackoffDoublesUpToASecond(t *testing.T) {
 	}
 }
 
-func TestBrokersSplitsABootstrapList(t *testing.T) {
+func TestBrokers_SplitsBootstrapList(t *testing.T) {
 	got, ok := Brokers("a:1, [::1]:2")
 	if want := []string{"a:1", "[::1]:2"}; !ok || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, ok, want)
@@ -36,7 +36,7 @@ func TestBrokersSplitsABootstrapList(t *testing.T) {
 	}
 }
 
-func TestProducerConfigRetriesForAtLeastItsBound(t *testing.T) {
+func TestProducerConfig_RetriesCoverTimeout(t *testing.T) {
 	const bound = 2 * time.Minute
 	c := ProducerConfig("test", Version{}, bound)
 	if err := c.Validate(); err != nil {
@@ -54,7 +54,7 @@ func TestProducerConfigRetriesForAtLeastItsBound(t *testing.T) {
 	}
 }
 
-func TestAwaitListensToItsContext(t *testing.T) {
+func TestAwait_HonorsContext(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func TestAwaitListensToItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var log strings.Builder
 	time.AfterFunc(50*time.Millisecond, cancel)
-	err = Await(ctx, slog.New(slog.NewTextHandler(&log, nil)), Config("test", Version{}), []string{address}, Need{Topic: "t"})
+	err = Await(ctx, slog.New(slog.NewTextHandler(&log, nil)), Config("test", Version{}), []string{address}, RequiredTopic{Topic: "t"})
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want that it was cancelled", err)
 	}
@@ -75,14 +75,14 @@ func TestAwaitListensToItsContext(t *testing.T) {
 	}
 }
 
-func TestAMissingTopicsErrorHasTheCommand(t *testing.T) {
+func TestMissingTopicError_IncludesCreateCommand(t *testing.T) {
 	err := &MissingTopicError{Topic: "t", Waited: time.Minute, Create: "kafka-topics.sh --create", Err: sarama.ErrUnknownTopicOrPartition}
 	if text := err.Error(); !strings.Contains(text, "kafka-topics.sh --create") || !errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
 		t.Error(text)
 	}
 }
 
-func TestATopicsMetadataIsRead(t *testing.T) {
+func TestTopic_FillFromMetadata(t *testing.T) {
 	var topic Topic
 	err := topic.fill(&sarama.TopicMetadata{
 		Uuid: sarama.Uuid{1}, Partitions: []*sarama.PartitionMetadata{{ID: 2}, {ID: 0}},

@@ -25,7 +25,7 @@ type Connection struct {
 // Dial connects to the broker at an address.
 func Dial(address string, config *sarama.Config) (*Connection, error) {
 	own := *config
-	capture := &capturing{config: config}
+	capture := &capturingDialer{config: config}
 	own.Net.Proxy.Enable, own.Net.Proxy.Dialer, own.Net.TLS.Enable = true, capture, false
 	broker, err := Connect(address, &own)
 	if err != nil {
@@ -48,16 +48,16 @@ func Connect(address string, config *sarama.Config) (*sarama.Broker, error) {
 }
 
 // Frame reads an answer of at most so many bytes into memory that room returns.
-func (c *Connection) Frame(most int, room func(size int) []byte) ([]byte, error) {
+func (c *Connection) Frame(maxBytes int, alloc func(size int) []byte) ([]byte, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(c, size[:]); err != nil {
 		return nil, err
 	}
 	n := binary.BigEndian.Uint32(size[:])
-	if int64(n) > int64(most) {
-		return nil, fmt.Errorf("an answer of %d bytes, want at most %d", n, most)
+	if int64(n) > int64(maxBytes) {
+		return nil, fmt.Errorf("an answer of %d bytes, want at most %d", n, maxBytes)
 	}
-	frame := room(int(n))
+	frame := alloc(int(n))
 	_, err := io.ReadFull(c, frame)
 	return frame, err
 }
@@ -80,13 +80,13 @@ func (c *Connection) Newest(key, oldest, newest int16) (int16, error) {
 }
 
 // capturing dials as the library would and keeps the connection.
-type capturing struct {
+type capturingDialer struct {
 	config *sarama.Config
 	conn   net.Conn
 }
 
 // Dial implements proxy.Dialer.
-func (d *capturing) Dial(network, address string) (c net.Conn, err error) {
+func (d *capturingDialer) Dial(network, address string) (c net.Conn, err error) {
 	n := d.config.Net
 	if n.Proxy.Enable {
 		c, err = n.Proxy.Dialer.Dial(network, address)
@@ -94,13 +94,13 @@ func (d *capturing) Dial(network, address string) (c net.Conn, err error) {
 		c, err = (&net.Dialer{Timeout: n.DialTimeout, KeepAlive: n.KeepAlive, LocalAddr: n.LocalAddr}).Dial(network, address)
 	}
 	if err == nil && n.TLS.Enable {
-		c, err = encrypt(c, address, n.TLS.Config, n.ReadTimeout)
+		c, err = handshakeTLS(c, address, n.TLS.Config, n.ReadTimeout)
 	}
 	d.conn = c
 	return c, err
 }
 
-func encrypt(c net.Conn, address string, config *tls.Config, timeout time.Duration) (net.Conn, error) {
+func handshakeTLS(c net.Conn, address string, config *tls.Config, timeout time.Duration) (net.Conn, error) {
 	if config == nil {
 		config = &tls.Config{MinVersion: tls.VersionTLS12}
 	}

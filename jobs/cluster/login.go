@@ -18,16 +18,16 @@ import (
 const (
 	// credentials is systemd's variable for the directory with a service's secrets, which no other
 	// service can read.
-	credentials = "CREDENTIALS_DIRECTORY"
+	credentialsEnv = "CREDENTIALS_DIRECTORY"
 	// credential is the file in there with a job's private key, its certificate, and that of the
 	// authority that signed the brokers' certificates, all in PEM.
-	credential = "kafka.pem"
+	credentialFile = "kafka.pem"
 )
 
 // LogIn has a client log in to the brokers by the certificate or the password that systemd hands to the job. Without
 // one, it connects to an open cluster.
-func LogIn(c *sarama.Config) error {
-	dir := os.Getenv(credentials)
+func ConfigureAuth(c *sarama.Config) error {
+	dir := os.Getenv(credentialsEnv)
 	if dir == "" {
 		return nil
 	}
@@ -36,13 +36,13 @@ func LogIn(c *sarama.Config) error {
 	if _, err := os.ReadDir(dir); err != nil {
 		return fmt.Errorf("systemd did not pass the job's credentials: %w\nhint: /run must be a shared mount; check it with findmnt -o TARGET,PROPAGATION /run", err)
 	}
-	file := filepath.Join(dir, credential)
+	file := filepath.Join(dir, credentialFile)
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err == nil {
-		err = logIn(c, text)
+		err = applyCredentials(c, text)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", file, err)
@@ -51,16 +51,16 @@ func LogIn(c *sarama.Config) error {
 }
 
 // identity holds the settings of the block LOGIN. In a file without one, the job trusts the certificates that follow its own.
-type identity struct {
+type authSettings struct {
 	Plain, AnyName            bool
 	Mechanism, User, Password string
 }
 
-func logIn(c *sarama.Config, text []byte) error {
-	var id identity
+func applyCredentials(c *sarama.Config, text []byte) error {
+	var id authSettings
 	var key []byte
 	var chain, trusted [][]byte
-	said := false
+	hasSettings := false
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		switch block.Type {
 		case "CERTIFICATE":
@@ -68,7 +68,7 @@ func logIn(c *sarama.Config, text []byte) error {
 		case "TRUSTED CERTIFICATE":
 			trusted = append(trusted, block.Bytes)
 		case "LOGIN":
-			said = true
+			hasSettings = true
 			if err := json.Unmarshal(block.Bytes, &id); err != nil {
 				return err
 			}
@@ -76,17 +76,17 @@ func logIn(c *sarama.Config, text []byte) error {
 			key = block.Bytes
 		}
 	}
-	if !said && (key == nil || len(chain) == 0) {
+	if !hasSettings && (key == nil || len(chain) == 0) {
 		return errors.New("it has no key with a certificate")
 	}
-	if !said && len(trusted) == 0 {
+	if !hasSettings && len(trusted) == 0 {
 		chain, trusted = chain[:1], chain[1:]
 	}
 	if id.Mechanism != "" {
 		s := &c.Net.SASL
 		s.Enable, s.Handshake, s.Version = true, true, sarama.SASLHandshakeV1
 		s.User, s.Password, s.Mechanism = id.User, id.Password, sarama.SASLMechanism(id.Mechanism)
-		s.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &conversation{mechanism: id.Mechanism} }
+		s.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &scramClient{mechanism: id.Mechanism} }
 	}
 	if id.Plain {
 		return nil
@@ -103,20 +103,20 @@ func logIn(c *sarama.Config, text []byte) error {
 		t.RootCAs = x509.NewCertPool()
 	}
 	for _, der := range trusted {
-		authority, err := x509.ParseCertificate(der)
+		ca, err := x509.ParseCertificate(der)
 		if err != nil {
 			return err
 		}
-		t.RootCAs.AddCert(authority)
+		t.RootCAs.AddCert(ca)
 	}
 	if id.AnyName {
 		t.InsecureSkipVerify = true //nolint:gosec // VerifyConnection does it, but for the name
 		t.VerifyConnection = func(s tls.ConnectionState) error {
-			above := x509.NewCertPool()
+			intermediates := x509.NewCertPool()
 			for _, c := range s.PeerCertificates[1:] {
-				above.AddCert(c)
+				intermediates.AddCert(c)
 			}
-			_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: t.RootCAs, Intermediates: above})
+			_, err := s.PeerCertificates[0].Verify(x509.VerifyOptions{Roots: t.RootCAs, Intermediates: intermediates})
 			return err
 		}
 	}
@@ -125,13 +125,13 @@ func logIn(c *sarama.Config, text []byte) error {
 }
 
 // conversation logs in by SCRAM, as the client library wants it.
-type conversation struct {
+type scramClient struct {
 	mechanism string
 	*scram.ClientConversation
 }
 
 // Begin implements sarama.SCRAMClient.
-func (c *conversation) Begin(user, password, authorization string) error {
+func (c *scramClient) Begin(user, password, authorization string) error {
 	hash := scram.SHA512
 	if c.mechanism == sarama.SASLTypeSCRAMSHA256 {
 		hash = scram.SHA256

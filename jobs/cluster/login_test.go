@@ -17,7 +17,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-func TestAJobLogsInByWhatSystemdHandsToIt(t *testing.T) {
+func TestConfigureAuth_UsesSystemdCredentials(t *testing.T) {
 	for _, c := range []struct {
 		name, dir, text, want string
 		secured               bool
@@ -26,16 +26,16 @@ func TestAJobLogsInByWhatSystemdHandsToIt(t *testing.T) {
 		{"credentials of another kind", t.TempDir(), "", "", false},
 		{"credentials that systemd failed to mount", filepath.Join(t.TempDir(), "missing"), "", "shared mount", false},
 		{"a file without a key", t.TempDir(), "garbage", "kafka.pem", false},
-		{"a key and certificates", t.TempDir(), login(t), "", true},
+		{"a key and certificates", t.TempDir(), credentialsPEM(t), "", true},
 	} {
-		t.Setenv(credentials, c.dir)
+		t.Setenv(credentialsEnv, c.dir)
 		if c.text != "" {
-			if err := os.WriteFile(filepath.Join(c.dir, credential), []byte(c.text), 0o400); err != nil {
+			if err := os.WriteFile(filepath.Join(c.dir, credentialFile), []byte(c.text), 0o400); err != nil {
 				t.Fatal(err)
 			}
 		}
 		config := sarama.NewConfig()
-		err := LogIn(config)
+		err := ConfigureAuth(config)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "garbage")) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.want)
 		}
@@ -46,15 +46,15 @@ func TestAJobLogsInByWhatSystemdHandsToIt(t *testing.T) {
 }
 
 // login returns the file of a job: its key and certificate, and the authority's certificate.
-func login(t *testing.T) string {
+func credentialsPEM(t *testing.T) string {
 	t.Helper()
-	authorityKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	caKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	authority := &x509.Certificate{SerialNumber: big.NewInt(1), IsCA: true, BasicConstraintsValid: true, NotAfter: time.Now().Add(time.Hour)}
-	signed := func(is *x509.Certificate, key *ecdsa.PrivateKey) string {
-		der, err := x509.CreateCertificate(rand.Reader, is, authority, key.Public(), authorityKey)
+	ca := &x509.Certificate{SerialNumber: big.NewInt(1), IsCA: true, BasicConstraintsValid: true, NotAfter: time.Now().Add(time.Hour)}
+	signed := func(template *x509.Certificate, key *ecdsa.PrivateKey) string {
+		der, err := x509.CreateCertificate(rand.Reader, template, ca, key.Public(), caKey)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -68,19 +68,19 @@ func login(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	own := signed(&x509.Certificate{SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "job"}, NotAfter: authority.NotAfter}, key)
-	return string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})) + own + signed(authority, authorityKey)
+	own := signed(&x509.Certificate{SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "job"}, NotAfter: ca.NotAfter}, key)
+	return string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})) + own + signed(ca, caKey)
 }
 
-func TestAJobLogsInAsBrokersDoWithAPassword(t *testing.T) {
+func TestConfigureAuth_SCRAMPassword(t *testing.T) {
 	dir := t.TempDir()
-	t.Setenv(credentials, dir)
+	t.Setenv(credentialsEnv, dir)
 	text := pem.EncodeToMemory(&pem.Block{Type: "LOGIN", Bytes: []byte(`{"plain":true,"mechanism":"SCRAM-SHA-256","user":"admin","password":"p\"w"}`)})
-	if err := os.WriteFile(filepath.Join(dir, credential), text, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, credentialFile), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c := sarama.NewConfig()
-	if err := LogIn(c); err != nil {
+	if err := ConfigureAuth(c); err != nil {
 		t.Fatal(err)
 	}
 	if s := c.Net.SASL; c.Net.TLS.Enable || !s.Enable || s.User != "admin" || s.Password != `p"w` || s.Mechanism != sarama.SASLTypeSCRAMSHA256 {

@@ -9,7 +9,7 @@ import (
 
 // words has what libraries say where a broker refuses a job, and what a person understands. Among texts
 // that begin alike, the longest comes first.
-var words = strings.NewReplacer(
+var authErrorMessages = strings.NewReplacer(
 	"remote error: tls: unknown certificate authority", "the broker refuses the job's certificate, which is of another authority",
 	"remote error: tls: unknown certificate", "the broker refuses the job's certificate, which has expired or is of another authority",
 	"remote error: tls: bad certificate", "the broker refuses the job's certificate, which has expired or is of another authority",
@@ -25,9 +25,9 @@ var words = strings.NewReplacer(
 // PlainLog has a log say in plain words why a broker refuses a job.
 func PlainLog(_ []string, a slog.Attr) slog.Attr {
 	if err, ok := a.Value.Any().(error); ok {
-		a.Value = slog.StringValue(words.Replace(err.Error()))
+		a.Value = slog.StringValue(authErrorMessages.Replace(err.Error()))
 	} else if a.Value.Kind() == slog.KindString {
-		a.Value = slog.StringValue(words.Replace(a.Value.String()))
+		a.Value = slog.StringValue(authErrorMessages.Replace(a.Value.String()))
 	}
 	return a
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-func TestALogSaysWhyABrokerRefusesAJob(t *testing.T) {
+func TestPlainLog_RewritesAuthErrors(t *testing.T) {
 	var out strings.Builder
 	log := slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{ReplaceAttr: PlainLog}))
 	log.Error("stopped", "error", fmt.Errorf("ask b:1 about topic t: %w", sarama.ErrTopicAuthorizationFailed))

@@ -49,7 +49,7 @@ func (e *MissingTopicError) Error() string {
 func (e *MissingTopicError) Unwrap() error { return e.Err }
 
 // Need is a topic that a job cannot work without.
-type Need struct {
+type RequiredTopic struct {
 	Topic string
 	// Options are further options for its creation, besides name and servers, such
 	// as "--partitions 3 --replication-factor 3".
@@ -58,13 +58,13 @@ type Need struct {
 
 // Await waits until all topics exist and have partitions, up to AwaitLimit. It
 // says what it is waiting for, once a topic and reason.
-func Await(ctx context.Context, log *slog.Logger, c *sarama.Config, brokers []string, needs ...Need) error {
+func Await(ctx context.Context, log *slog.Logger, c *sarama.Config, brokers []string, needs ...RequiredTopic) error {
 	started := time.Now()
 	ctx, cancel := context.WithTimeoutCause(ctx, AwaitLimit, context.DeadlineExceeded)
 	defer cancel()
 	// Fails at once instead of retrying inside the library, which would neither
 	// listen to ctx nor say what it waits for.
-	c = impatient(c)
+	c = withoutRetries(c)
 	for _, need := range needs {
 		if err := await(ctx, log, c, brokers, need); err != nil {
 			if errors.Is(context.Cause(ctx), context.Canceled) {
@@ -80,23 +80,23 @@ func Await(ctx context.Context, log *slog.Logger, c *sarama.Config, brokers []st
 	return nil
 }
 
-func impatient(c *sarama.Config) *sarama.Config {
+func withoutRetries(c *sarama.Config) *sarama.Config {
 	once := *c
 	once.Metadata.Retry.Max = 0
 	once.Metadata.Timeout = 0
 	return &once
 }
 
-func await(ctx context.Context, log *slog.Logger, c *sarama.Config, brokers []string, need Need) error {
-	said := ""
+func await(ctx context.Context, log *slog.Logger, c *sarama.Config, brokers []string, need RequiredTopic) error {
+	lastLogged := ""
 	for {
-		err := Look(c, brokers, need.Topic)
+		err := Probe(c, brokers, need.Topic)
 		if err == nil {
 			return nil
 		}
-		if err.Error() != said {
-			said = err.Error()
-			log.Warn("waiting for a topic", "topic", need.Topic, "because", said, "limit", AwaitLimit)
+		if err.Error() != lastLogged {
+			lastLogged = err.Error()
+			log.Warn("waiting for a topic", "topic", need.Topic, "because", lastLogged, "limit", AwaitLimit)
 		}
 		select {
 		case <-ctx.Done():
@@ -107,8 +107,8 @@ func await(ctx context.Context, log *slog.Logger, c *sarama.Config, brokers []st
 }
 
 // Look asks once whether a topic can be used.
-func Look(c *sarama.Config, brokers []string, topic string) error {
-	client, err := sarama.NewClient(brokers, impatient(c))
+func Probe(c *sarama.Config, brokers []string, topic string) error {
+	client, err := sarama.NewClient(brokers, withoutRetries(c))
 	if err != nil {
 		return err
 	}

@@ -10,24 +10,24 @@ import (
 )
 
 // topicAt answers as a broker that knows a topic, or says why not.
-func topicAt(broker *sarama.MockBroker, why sarama.KError) *sarama.MetadataResponse {
+func metadataResponse(broker *sarama.MockBroker, code sarama.KError) *sarama.MetadataResponse {
 	r := &sarama.MetadataResponse{Version: sarama.NewMetadataRequest(mockConfig().Version, nil).Version}
 	r.AddBroker(broker.Addr(), broker.BrokerID())
-	if why != sarama.ErrNoError {
-		r.AddTopic("t", why)
+	if code != sarama.ErrNoError {
+		r.AddTopic("t", code)
 		return r
 	}
 	r.AddTopicPartition("t", 0, broker.BrokerID(), nil, nil, nil, sarama.ErrNoError)
 	return r
 }
 
-func TestADescriptionIsAskedForUntilABrokerHasIt(t *testing.T) {
+func TestAwaitDescription_RetriesUntilTopicExists(t *testing.T) {
 	broker := sarama.NewMockBroker(t, 1)
 	defer broker.Close()
-	answers := sarama.NewMockSequence(
-		topicAt(broker, sarama.ErrLeaderNotAvailable), topicAt(broker, sarama.ErrUnknownTopicOrPartition),
-		topicAt(broker, sarama.ErrNoError))
-	broker.SetHandlerByMap(map[string]sarama.MockResponse{"MetadataRequest": answers})
+	responses := sarama.NewMockSequence(
+		metadataResponse(broker, sarama.ErrLeaderNotAvailable), metadataResponse(broker, sarama.ErrUnknownTopicOrPartition),
+		metadataResponse(broker, sarama.ErrNoError))
+	broker.SetHandlerByMap(map[string]sarama.MockResponse{"MetadataRequest": responses})
 	client, err := sarama.NewClient([]string{broker.Addr()}, mockConfig())
 	if err != nil {
 		t.Fatal(err)
@@ -39,11 +39,11 @@ func TestADescriptionIsAskedForUntilABrokerHasIt(t *testing.T) {
 	}
 }
 
-func TestADescriptionIsNotWaitedForOnceTheProgramStops(t *testing.T) {
+func TestAwaitDescription_StopsOnCancel(t *testing.T) {
 	broker := sarama.NewMockBroker(t, 1)
 	defer broker.Close()
-	answers := sarama.NewMockSequence(topicAt(broker, sarama.ErrLeaderNotAvailable))
-	broker.SetHandlerByMap(map[string]sarama.MockResponse{"MetadataRequest": answers})
+	responses := sarama.NewMockSequence(metadataResponse(broker, sarama.ErrLeaderNotAvailable))
+	broker.SetHandlerByMap(map[string]sarama.MockResponse{"MetadataRequest": responses})
 	client, err := sarama.NewClient([]string{broker.Addr()}, mockConfig())
 	if err != nil {
 		t.Fatal(err)

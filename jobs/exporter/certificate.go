@@ -34,7 +34,7 @@ func (w *watcher) certificates() map[string]*x509.Certificate {
 // serverCertificate returns the certificate of a server, or nil if it presents none. One that wants a
 // certificate from its clients shows its own first.
 func serverCertificate(address string) (leaf *x509.Certificate) {
-	ctx, cancel := context.WithTimeout(context.Background(), answerLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	dialer := tls.Dialer{Config: &tls.Config{
 		InsecureSkipVerify: true, //nolint:gosec // an expired one is what is looked for

@@ -16,14 +16,14 @@ func (w *watcher) exchange(address string, request kmsg.Request) (kmsg.Response,
 		return nil, err
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(answerLimit)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
 		return nil, err
 	}
-	const first, mostAnswer, header = 1, 1 << 20, 5 // a correlation id, and no tagged fields
-	if _, err := conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID(w.config.ClientID)).AppendRequest(nil, request, first)); err != nil {
+	const correlationID, maxResponseBytes, header = 1, 1 << 20, 5 // a correlation id, and no tagged fields
+	if _, err := conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID(w.config.ClientID)).AppendRequest(nil, request, correlationID)); err != nil {
 		return nil, err
 	}
-	body, err := conn.Frame(mostAnswer, func(size int) []byte { return make([]byte, size) })
+	body, err := conn.Frame(maxResponseBytes, func(size int) []byte { return make([]byte, size) })
 	if err != nil {
 		return nil, err
 	}
@@ -43,11 +43,11 @@ func (w *watcher) disks(alive []*broker) (all []Disk) {
 		return &kmsg.DescribeLogDirsRequest{Version: diskVersion, Topics: []kmsg.DescribeLogDirsRequestTopic{{Topic: "-"}}}
 	}
 	for _, b := range alive {
-		answer, err := w.exchange(b.Is, request())
+		resp, err := w.exchange(b.Is, request())
 		if err != nil {
 			continue
 		}
-		for _, dir := range answer.(*kmsg.DescribeLogDirsResponse).Dirs {
+		for _, dir := range resp.(*kmsg.DescribeLogDirsResponse).Dirs {
 			if dir.TotalBytes > 0 {
 				all = append(all, Disk{b.Machine, dir.Dir, dir.TotalBytes, dir.UsableBytes})
 			}

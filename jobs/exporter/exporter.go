@@ -40,7 +40,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 func Run(ctx context.Context, s Settings, log *slog.Logger) error {
 	var latest atomic.Pointer[View]
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(shown{&latest})
+	registry.MustRegister(collector{&latest})
 	page, err := program.Serve(s.MetricsAddress, registry, func() error { return health(latest.Load(), s.Interval) }, log)
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func Run(ctx context.Context, s Settings, log *slog.Logger) error {
 	ticker := time.NewTicker(s.Interval)
 	defer ticker.Stop()
 	for {
-		latest.Store(w.look(time.Now()))
+		latest.Store(w.poll(time.Now()))
 		select {
 		case <-ctx.Done():
 			return nil
@@ -68,7 +68,7 @@ func health(v *View, interval time.Duration) error {
 	switch {
 	case v == nil:
 		return errors.New("nothing was seen yet")
-	case time.Since(v.Taken) > 2*interval+lookLimit:
+	case time.Since(v.Taken) > 2*interval+maxPollTime:
 		return fmt.Errorf("the last look was %s ago", time.Since(v.Taken).Round(time.Second))
 	}
 	return nil

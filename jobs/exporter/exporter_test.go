@@ -12,10 +12,10 @@ import (
 	"weir/jobs/program"
 )
 
-func TestAgeOfARecordFollowsTheEnds(t *testing.T) {
+func TestOffsetHistory_EstimatesRecordAge(t *testing.T) {
 	start := time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
 	at := func(minutes int) time.Time { return start.Add(time.Duration(minutes) * time.Minute) }
-	var e ends
+	var e offsetHistory
 	for minute, end := range []int64{100, 100, 200, 200, 300} {
 		e.add(at(minute), end)
 	}
@@ -30,42 +30,42 @@ func TestAgeOfARecordFollowsTheEnds(t *testing.T) {
 		{"it stands since the first", 100, 3 * time.Minute},
 		{"it stands for longer than was looked", 50, 4 * time.Minute},
 	} {
-		if got := e.behind(at(4), c.offset); got != c.want {
+		if got := e.age(at(4), c.offset); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}
 	e.add(at(5), 10) // the topic was made anew
-	if got := e.behind(at(6), 5); got != time.Minute {
+	if got := e.age(at(6), 5); got != time.Minute {
 		t.Errorf("a new topic: got %s, want 1m", got)
 	}
 }
 
-func TestTheAgeGoesOnAfterABrokerWasAway(t *testing.T) {
+func TestOffsetHistory_SurvivesBrokerOutage(t *testing.T) {
 	start, p, other := time.Now(), partition{"orders", 0}, partition{"clicks", 0}
-	w := &watcher{ends: map[partition]*ends{}}
-	w.remember(start, map[partition]int64{p: 100, other: 1})
-	w.remember(start.Add(time.Minute), map[partition]int64{other: 1})
-	w.remember(start.Add(2*time.Minute), map[partition]int64{p: 100, other: 1})
-	if got := w.ends[p].behind(start.Add(2*time.Minute), 50); got != 2*time.Minute {
+	w := &watcher{ends: map[partition]*offsetHistory{}}
+	w.recordEndOffsets(start, map[partition]int64{p: 100, other: 1})
+	w.recordEndOffsets(start.Add(time.Minute), map[partition]int64{other: 1})
+	w.recordEndOffsets(start.Add(2*time.Minute), map[partition]int64{p: 100, other: 1})
+	if got := w.ends[p].age(start.Add(2*time.Minute), 50); got != 2*time.Minute {
 		t.Errorf("got %s, want 2m", got)
 	}
-	w.remember(start.Add(2*keepUnseen), map[partition]int64{other: 1})
+	w.recordEndOffsets(start.Add(2*keepUnseen), map[partition]int64{other: 1})
 	if w.ends[p] != nil {
 		t.Error("a partition that is gone is remembered for ever")
 	}
 }
 
-func TestEndsAreBoundedAndStillTellTheTime(t *testing.T) {
+func TestOffsetHistory_StaysAccurateWhenDownsampled(t *testing.T) {
 	start := time.Now()
-	var e ends
-	for i := range 10 * mostEnds {
+	var e offsetHistory
+	for i := range 10 * maxSamples {
 		e.add(start.Add(time.Duration(i)*time.Second), int64(i))
 	}
-	if len(e) > mostEnds {
-		t.Errorf("%d ends are kept, want at most %d", len(e), mostEnds)
+	if len(e) > maxSamples {
+		t.Errorf("%d ends are kept, want at most %d", len(e), maxSamples)
 	}
-	now, offset := start.Add(10*mostEnds*time.Second), int64(10*mostEnds-1000)
-	if got := e.behind(now, offset); got < 990*time.Second || got > 1010*time.Second {
+	now, offset := start.Add(10*maxSamples*time.Second), int64(10*maxSamples-1000)
+	if got := e.age(now, offset); got < 990*time.Second || got > 1010*time.Second {
 		t.Errorf("a record of 1000 s ago counts as %s old", got)
 	}
 }
@@ -109,14 +109,14 @@ func brokers(t *testing.T) Settings {
 	return Settings{Brokers: []Server{{"a", b.Addr()}, {"b", "127.0.0.1:1"}}, Interval: time.Second, MetricsAddress: "127.0.0.1:0"}
 }
 
-func TestGroupsAreBehindWhetherOrNotTheyRun(t *testing.T) {
+func TestLag_CoversActiveAndInactiveGroups(t *testing.T) {
 	w, err := newWatcher(brokers(t))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer w.close()
-	w.look(time.Now().Add(-time.Minute))
-	v := w.look(time.Now())
+	w.poll(time.Now().Add(-time.Minute))
+	v := w.poll(time.Now())
 	if !v.Brokers["a"] || v.Brokers["b"] {
 		t.Errorf("got brokers %v, want a alone", v.Brokers)
 	}
@@ -143,7 +143,7 @@ func TestGroupsAreBehindWhetherOrNotTheyRun(t *testing.T) {
 	}
 }
 
-func TestFlagsThatCannotBeAreRefused(t *testing.T) {
+func TestFlags_RejectsInvalidValues(t *testing.T) {
 	for flags, want := range map[string]int{
 		"--brokers=a=10.0.0.1:9092,b=[fd00::1]:9092 --members=a=3001": program.ExitOK,
 		"": program.ExitUsage, "--brokers=10.0.0.1:9092": program.ExitUsage, "--brokers=a=10.0.0.1": program.ExitUsage,
@@ -155,16 +155,16 @@ func TestFlagsThatCannotBeAreRefused(t *testing.T) {
 	}
 }
 
-func TestMetricsAreThereFromTheFirstLookOn(t *testing.T) {
+func TestRun_ServesMetricsAfterFirstPoll(t *testing.T) {
 	s := brokers(t)
 	s.MetricsAddress = "127.0.0.1:19393"
 	go func() { _ = Run(t.Context(), s, program.Logger(io.Discard)) }()
 	deadline := time.Now().Add(10 * time.Second)
 	for {
 		text := ""
-		if answer, err := http.Get("http://" + s.MetricsAddress + "/metrics"); err == nil {
-			body, _ := io.ReadAll(answer.Body)
-			answer.Body.Close()
+		if resp, err := http.Get("http://" + s.MetricsAddress + "/metrics"); err == nil {
+			body, _ := io.ReadAll(resp.Body)
+			resp.Body.Close()
 			text = string(body)
 		}
 		if strings.Contains(text, `weir_broker_up{instance="b"} 0`) && strings.Contains(text, `weir_group_lag_records{group="billing",topic="orders"} 80`) {

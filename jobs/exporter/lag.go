@@ -23,7 +23,7 @@ type committed map[partition]int64
 // these read.
 func (w *watcher) lags(now time.Time, alive []*broker, metadata *sarama.MetadataResponse) (all []Lag) {
 	groups := map[string]committed{}
-	for _, theirs := range each(w, alive, func(_ *broker, conn *sarama.Broker) (map[string]committed, error) { return groupsOf(conn, w.config) }) {
+	for _, theirs := range queryAll(w, alive, func(_ *broker, conn *sarama.Broker) (map[string]committed, error) { return groupsOf(conn, w.config) }) {
 		for name, offsets := range theirs {
 			groups[name] = offsets
 		}
@@ -35,9 +35,9 @@ func (w *watcher) lags(now time.Time, alive []*broker, metadata *sarama.Metadata
 		}
 	}
 	starts, newest := w.offsets(alive, metadata, read)
-	w.remember(now, newest)
-	w.forgetNext(newest)
-	ctx, cancel := context.WithTimeout(context.Background(), answerLimit)
+	w.recordEndOffsets(now, newest)
+	w.pruneNext(newest)
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	for name, offsets := range groups {
 		topics := map[string]*Lag{}
@@ -52,7 +52,7 @@ func (w *watcher) lags(now time.Time, alive []*broker, metadata *sarama.Metadata
 				topics[p.topic] = lag
 			}
 			offset = max(offset, starts[p]) // what retention has removed cannot be read
-			records, age := w.unread(ctx, now, stretch{p, offset, end})
+			records, age := w.unread(ctx, now, offsetRange{p, offset, end})
 			lag.Records += records
 			lag.Behind = max(lag.Behind, age)
 		}
@@ -73,12 +73,12 @@ func groupsOf(b *sarama.Broker, config *sarama.Config) (map[string]committed, er
 	}
 	groups := map[string]committed{}
 	for name := range list.Groups {
-		answer, err := b.FetchOffset(sarama.NewOffsetFetchRequest(config.Version, name, nil))
+		resp, err := b.FetchOffset(sarama.NewOffsetFetchRequest(config.Version, name, nil))
 		if err != nil {
 			return nil, err
 		}
 		offsets := committed{}
-		for topic, blocks := range answer.Blocks {
+		for topic, blocks := range resp.Blocks {
 			if topic == cluster.CheckTopic { // a check that was cut off has left its group
 				continue
 			}
@@ -92,11 +92,11 @@ func groupsOf(b *sarama.Broker, config *sarama.Config) (map[string]committed, er
 			groups[name] = offsets
 		}
 	}
-	return groups, leaveOutUnread(b, groups)
+	return groups, dropUnassigned(b, groups)
 }
 
 // leaveOutUnread removes the topics that a running group has given up: Kafka keeps their offsets.
-func leaveOutUnread(b *sarama.Broker, groups map[string]committed) error {
+func dropUnassigned(b *sarama.Broker, groups map[string]committed) error {
 	if len(groups) == 0 {
 		return nil
 	}
@@ -104,11 +104,11 @@ func leaveOutUnread(b *sarama.Broker, groups map[string]committed) error {
 	for name := range groups {
 		request.Groups = append(request.Groups, name)
 	}
-	answer, err := b.DescribeGroups(request)
+	resp, err := b.DescribeGroups(request)
 	if err != nil {
 		return err
 	}
-	for _, g := range answer.Groups {
+	for _, g := range resp.Groups {
 		reads := map[string]bool{}
 		for _, m := range g.Members {
 			if assigned, err := m.GetMemberAssignment(); err == nil && assigned != nil {
@@ -141,7 +141,7 @@ func (w *watcher) offsets(alive []*broker, metadata *sarama.MetadataResponse, re
 	}
 	starts, ends = map[partition]int64{}, map[partition]int64{}
 	for when, into := range map[int64]map[partition]int64{sarama.OffsetOldest: starts, sarama.OffsetNewest: ends} {
-		answers := each(w, alive, func(b *broker, conn *sarama.Broker) (*sarama.OffsetResponse, error) {
+		responses := queryAll(w, alive, func(b *broker, conn *sarama.Broker) (*sarama.OffsetResponse, error) {
 			request := sarama.NewOffsetRequest(w.config.Version)
 			for _, p := range ledBy[b.id] {
 				request.AddBlock(p.topic, p.id, when, 1)
@@ -151,8 +151,8 @@ func (w *watcher) offsets(alive []*broker, metadata *sarama.MetadataResponse, re
 			}
 			return conn.GetAvailableOffsets(request)
 		})
-		for _, answer := range answers {
-			for topic, blocks := range answer.Blocks {
+		for _, resp := range responses {
+			for topic, blocks := range resp.Blocks {
 				for id, block := range blocks {
 					if block.Err == sarama.ErrNoError && len(block.Offsets) > 0 {
 						into[partition{topic, id}] = block.Offsets[0]

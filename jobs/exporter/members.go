@@ -14,17 +14,17 @@ import (
 )
 
 // behindLimit is the time after which a controller that has not had all of the metadata counts as missing.
-const behindLimit = 10 * time.Second
+const maxVoterLag = 10 * time.Second
 
 // askMembers finds out who of the declared members keeps the metadata. Controllers are known by their
 // ids, members of ZooKeeper by their addresses.
-func (w *watcher) askMembers(v *View, alive []*broker) {
+func (w *watcher) checkMembers(v *View, alive []*broker) {
 	v.Members = map[string]bool{}
 	if len(w.settings.Members) == 0 {
 		return
 	}
 	if _, err := strconv.Atoi(w.settings.Members[0].Is); err != nil {
-		w.askEnsemble(v)
+		w.checkEnsemble(v)
 		return
 	}
 	for _, b := range alive {
@@ -44,7 +44,7 @@ func (w *watcher) askMembers(v *View, alive []*broker) {
 	}
 }
 
-func (w *watcher) askEnsemble(v *View) {
+func (w *watcher) checkEnsemble(v *View) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, m := range w.settings.Members {
@@ -60,31 +60,31 @@ func (w *watcher) askEnsemble(v *View) {
 
 // servesZooKeeper says that a member takes part in an ensemble: without a majority it has no mode.
 func servesZooKeeper(address string) bool {
-	conn, err := net.DialTimeout("tcp", address, answerLimit)
+	conn, err := net.DialTimeout("tcp", address, requestTimeout)
 	if err != nil {
 		return false
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(answerLimit)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
 		return false
 	}
 	if _, err := io.WriteString(conn, "srvr"); err != nil {
 		return false
 	}
-	const mostAnswer = 64 << 10
-	answer, err := io.ReadAll(io.LimitReader(conn, mostAnswer))
-	return err == nil && bytes.Contains(answer, []byte("\nMode: "))
+	const maxResponseBytes = 64 << 10
+	resp, err := io.ReadAll(io.LimitReader(conn, maxResponseBytes))
+	return err == nil && bytes.Contains(resp, []byte("\nMode: "))
 }
 
 // quorum asks a broker for the controllers: who leads, and which voters follow.
 func (w *watcher) quorum(address string) (leader int32, voters map[int32]bool, err error) {
-	answer, err := w.exchange(address, &kmsg.DescribeQuorumRequest{Version: 1, Topics: []kmsg.DescribeQuorumRequestTopic{
+	resp, err := w.exchange(address, &kmsg.DescribeQuorumRequest{Version: 1, Topics: []kmsg.DescribeQuorumRequestTopic{
 		{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}},
 	}})
 	if err != nil {
 		return -1, nil, err
 	}
-	return votersOf(answer.(*kmsg.DescribeQuorumResponse))
+	return votersOf(resp.(*kmsg.DescribeQuorumResponse))
 }
 
 func votersOf(r *kmsg.DescribeQuorumResponse) (leader int32, voters map[int32]bool, err error) {
@@ -104,7 +104,7 @@ func votersOf(r *kmsg.DescribeQuorumResponse) (leader int32, voters map[int32]bo
 	}
 	voters = map[int32]bool{}
 	for _, v := range p.CurrentVoters {
-		voters[v.ReplicaID] = v.ReplicaID == p.LeaderID || v.LastCaughtUpTimestamp > now-behindLimit.Milliseconds()
+		voters[v.ReplicaID] = v.ReplicaID == p.LeaderID || v.LastCaughtUpTimestamp > now-maxVoterLag.Milliseconds()
 	}
 	return p.LeaderID, voters, nil
 }

@@ -23,14 +23,14 @@ type FileSystem struct {
 type Spark struct{ Workers, Cores, Used int }
 
 var (
-	hdfsNodes    = metric("hdfs_datanodes", "DataNodes of HDFS that send heartbeats.")
-	hdfsMissing  = metric("hdfs_blocks_missing", "Blocks of HDFS without a copy.")
-	hdfsFew      = metric("hdfs_blocks_under_replicated", "Blocks of HDFS with too few copies.")
-	hdfsSize     = metric("hdfs_size_bytes", "Size of HDFS.")
-	hdfsFree     = metric("hdfs_free_bytes", "What is free of it.")
-	sparkWorkers = metric("spark_workers", "Workers that Spark's master hears of.")
-	sparkCores   = metric("spark_cores", "Their processors.")
-	sparkUsed    = metric("spark_cores_used", "Those that jobs have.")
+	hdfsNodes           = metric("hdfs_datanodes", "DataNodes of HDFS that send heartbeats.")
+	hdfsMissing         = metric("hdfs_blocks_missing", "Blocks of HDFS without a copy.")
+	hdfsUnderReplicated = metric("hdfs_blocks_under_replicated", "Blocks of HDFS with too few copies.")
+	hdfsSize            = metric("hdfs_size_bytes", "Size of HDFS.")
+	hdfsFree            = metric("hdfs_free_bytes", "What is free of it.")
+	sparkWorkers        = metric("spark_workers", "Workers that Spark's master hears of.")
+	sparkCores          = metric("spark_cores", "Their processors.")
+	sparkUsed           = metric("spark_cores_used", "Those that jobs have.")
 )
 
 func (f *FileSystem) collect(gauge func(*prometheus.Desc, float64, ...string)) {
@@ -39,7 +39,7 @@ func (f *FileSystem) collect(gauge func(*prometheus.Desc, float64, ...string)) {
 	}
 	gauge(hdfsNodes, float64(f.Nodes))
 	gauge(hdfsMissing, float64(f.Missing))
-	gauge(hdfsFew, float64(f.Few))
+	gauge(hdfsUnderReplicated, float64(f.Few))
 	gauge(hdfsSize, float64(f.Size))
 	gauge(hdfsFree, float64(f.Free))
 }
@@ -54,20 +54,20 @@ func (s *Spark) collect(gauge func(*prometheus.Desc, float64, ...string)) {
 }
 
 // askNameNode returns nil where there is no answer: an alert is about that.
-func askNameNode(address string) *FileSystem {
-	var answer struct {
+func queryNameNode(address string) *FileSystem {
+	var resp struct {
 		Beans []struct {
 			LiveNodes                            *string
 			MissingBlocks, UnderReplicatedBlocks *int64
 			CapacityTotal, CapacityRemaining     *int64
 		}
 	}
-	if address == "" || get("http://"+address+"/jmx?qry=Hadoop:service=NameNode,name=*", &answer) != nil {
+	if address == "" || get("http://"+address+"/jmx?qry=Hadoop:service=NameNode,name=*", &resp) != nil {
 		return nil
 	}
 	var f FileSystem
-	told := false
-	for _, b := range answer.Beans {
+	ready := false
+	for _, b := range resp.Beans {
 		for from, to := range map[*int64]*int64{b.MissingBlocks: &f.Missing, b.UnderReplicatedBlocks: &f.Few, b.CapacityTotal: &f.Size, b.CapacityRemaining: &f.Free} {
 			if from != nil {
 				*to = *from
@@ -75,28 +75,28 @@ func askNameNode(address string) *FileSystem {
 		}
 		if b.LiveNodes != nil {
 			var live map[string]json.RawMessage
-			told = json.Unmarshal([]byte(*b.LiveNodes), &live) == nil
+			ready = json.Unmarshal([]byte(*b.LiveNodes), &live) == nil
 			f.Nodes = len(live)
 		}
 	}
-	if !told { // it is starting
+	if !ready { // it is starting
 		return nil
 	}
 	return &f
 }
 
-func askMaster(address string) *Spark {
-	var answer struct {
+func querySparkMaster(address string) *Spark {
+	var resp struct {
 		Workers []struct {
 			State            string
 			Cores, CoresUsed int
 		}
 	}
-	if address == "" || get("http://"+address+"/json/", &answer) != nil {
+	if address == "" || get("http://"+address+"/json/", &resp) != nil {
 		return nil
 	}
 	var s Spark
-	for _, w := range answer.Workers {
+	for _, w := range resp.Workers {
 		if strings.EqualFold(w.State, "ALIVE") {
 			s.Workers, s.Cores, s.Used = s.Workers+1, s.Cores+w.Cores, s.Used+w.CoresUsed
 		}
@@ -106,17 +106,17 @@ func askMaster(address string) *Spark {
 
 // get decodes what a server answers in JSON.
 func get(url string, into any) error {
-	const mostAnswer = 8 << 20
-	ctx, cancel := context.WithTimeout(context.Background(), answerLimit)
+	const maxResponseBytes = 8 << 20
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return err
 	}
-	answer, err := http.DefaultClient.Do(request)
+	resp, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	return json.NewDecoder(io.LimitReader(answer.Body, mostAnswer)).Decode(into)
+	defer resp.Body.Close()
+	return json.NewDecoder(io.LimitReader(resp.Body, maxResponseBytes)).Decode(into)
 }

@@ -49,7 +49,7 @@ type Disk struct {
 }
 
 // shown gives Prometheus the last view.
-type shown struct{ latest *atomic.Pointer[View] }
+type collector struct{ latest *atomic.Pointer[View] }
 
 func metric(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("weir_"+name, help, labels, nil)
@@ -72,10 +72,10 @@ var (
 )
 
 // Describe tells nothing: the series are those of the cluster.
-func (shown) Describe(chan<- *prometheus.Desc) {}
+func (collector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
-func (s shown) Collect(out chan<- prometheus.Metric) {
+func (s collector) Collect(out chan<- prometheus.Metric) {
 	v := s.latest.Load()
 	if v == nil {
 		return
@@ -84,10 +84,10 @@ func (s shown) Collect(out chan<- prometheus.Metric) {
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 	}
 	for machine, up := range v.Brokers {
-		gauge(brokerUp, number(up), machine)
+		gauge(brokerUp, boolToFloat(up), machine)
 	}
 	for machine, up := range v.Members {
-		gauge(memberUp, number(up), machine)
+		gauge(memberUp, boolToFloat(up), machine)
 	}
 	for machine, n := range v.Behind {
 		gauge(replicasBehind, float64(n), machine)
@@ -100,7 +100,7 @@ func (s shown) Collect(out chan<- prometheus.Metric) {
 		gauge(partitions, float64(c.Partitions))
 		gauge(offline, float64(c.Offline))
 		gauge(underReplicated, float64(c.UnderReplicated))
-		gauge(controllerKnown, number(c.Controller))
+		gauge(controllerKnown, boolToFloat(c.Controller))
 	}
 	v.HDFS.collect(gauge)
 	v.Spark.collect(gauge)
@@ -114,7 +114,7 @@ func (s shown) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-func number(yes bool) float64 {
+func boolToFloat(yes bool) float64 {
 	if yes {
 		return 1
 	}

@@ -14,9 +14,9 @@ import (
 
 const (
 	// answerLimit bounds each answer of a broker. One that needs longer does not serve its clients either.
-	answerLimit = 5 * time.Second
+	requestTimeout = 5 * time.Second
 	// lookLimit is above the time that a look takes where a broker answers nothing.
-	lookLimit = 30 * time.Second
+	maxPollTime = 30 * time.Second
 )
 
 // watcher looks at a cluster again and again, with the same connections.
@@ -24,8 +24,8 @@ type watcher struct {
 	settings Settings
 	config   *sarama.Config
 	brokers  []*broker
-	ends     map[partition]*ends
-	next     map[stretch]int64 // the offsets of the first records
+	ends     map[partition]*offsetHistory
+	next     map[offsetRange]int64 // the offsets of the first records
 }
 
 // broker is a declared broker, and the connection to it while it answers.
@@ -37,11 +37,11 @@ type broker struct {
 
 func newWatcher(s Settings) (*watcher, error) {
 	config := cluster.Config("weir-exporter", s.Version)
-	if err := cluster.LogIn(config); err != nil {
+	if err := cluster.ConfigureAuth(config); err != nil {
 		return nil, err
 	}
-	config.Net.DialTimeout, config.Net.ReadTimeout, config.Net.WriteTimeout = answerLimit, answerLimit, answerLimit
-	w := &watcher{settings: s, config: config, ends: map[partition]*ends{}, next: map[stretch]int64{}}
+	config.Net.DialTimeout, config.Net.ReadTimeout, config.Net.WriteTimeout = requestTimeout, requestTimeout, requestTimeout
+	w := &watcher{settings: s, config: config, ends: map[partition]*offsetHistory{}, next: map[offsetRange]int64{}}
 	for _, one := range s.Brokers {
 		w.brokers = append(w.brokers, &broker{Server: one, id: -1})
 	}
@@ -63,73 +63,73 @@ func (b *broker) drop() {
 
 // ask sends a broker requests, and connects first where that is needed. A connection that broke, as
 // each restart breaks one, is made anew at once.
-func ask[T any](w *watcher, b *broker, f func(*sarama.Broker) (T, error)) (answer T, err error) {
-	for again := b.conn != nil; ; again = false {
+func withConn[T any](w *watcher, b *broker, f func(*sarama.Broker) (T, error)) (resp T, err error) {
+	for retry := b.conn != nil; ; retry = false {
 		if b.conn == nil {
 			if b.conn, err = cluster.Connect(b.Is, w.config); err != nil {
 				b.conn = nil
-				return answer, err
+				return resp, err
 			}
 		}
-		answer, err = f(b.conn)
-		var refused sarama.KError
-		if err == nil || errors.As(err, &refused) {
-			return answer, err
+		resp, err = f(b.conn)
+		var kafkaErr sarama.KError
+		if err == nil || errors.As(err, &kafkaErr) {
+			return resp, err
 		}
 		b.drop()
-		if !again {
-			return answer, err
+		if !retry {
+			return resp, err
 		}
 	}
 }
 
 // each asks several brokers at once. Those that do not answer are missing.
-func each[T any](w *watcher, brokers []*broker, f func(*broker, *sarama.Broker) (T, error)) map[*broker]T {
-	answers := map[*broker]T{}
+func queryAll[T any](w *watcher, brokers []*broker, f func(*broker, *sarama.Broker) (T, error)) map[*broker]T {
+	responses := map[*broker]T{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, b := range brokers {
 		wg.Go(func() {
-			answer, err := ask(w, b, func(conn *sarama.Broker) (T, error) { return f(b, conn) })
+			resp, err := withConn(w, b, func(conn *sarama.Broker) (T, error) { return f(b, conn) })
 			if err == nil {
 				mu.Lock()
 				defer mu.Unlock()
-				answers[b] = answer
+				responses[b] = resp
 			}
 		})
 	}
 	wg.Wait()
-	return answers
+	return responses
 }
 
 // look asks the whole cluster.
-func (w *watcher) look(now time.Time) *View {
+func (w *watcher) poll(now time.Time) *View {
 	v := &View{Taken: now, Brokers: map[string]bool{}}
-	answers := each(w, w.brokers, func(_ *broker, conn *sarama.Broker) (*sarama.MetadataResponse, error) {
+	responses := queryAll(w, w.brokers, func(_ *broker, conn *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return conn.GetMetadata(sarama.NewMetadataRequest(w.config.Version, nil))
 	})
 	var alive []*broker
 	var metadata *sarama.MetadataResponse
 	for _, b := range w.brokers {
-		answer, up := answers[b]
+		resp, up := responses[b]
 		v.Brokers[b.Machine] = up
 		if !up {
 			continue
 		}
 		alive = append(alive, b)
-		if metadata == nil || len(answer.Brokers) > len(metadata.Brokers) { // one that is starting knows few
-			metadata = answer
+		if metadata == nil || len(resp.Brokers) > len(metadata.Brokers) { // one that is starting knows few
+			metadata = resp
 		}
 	}
 	if metadata != nil {
 		w.identify(metadata)
-		v.Cluster, v.Behind = clusterOf(metadata), w.behind(metadata)
+		v.Cluster, v.Behind = clusterOf(metadata), w.outOfSync(metadata)
 		v.Lags = w.lags(now, alive, metadata)
 		v.Disks = w.disks(alive)
 	}
-	w.askMembers(v, alive)
+	w.checkMembers(v, alive)
 	v.Certificates = w.certificates()
-	v.HDFS, v.Spark = askNameNode(w.settings.NameNode), askMaster(w.settings.Master)
+	v.HDFS, v.Spark = queryNameNode(w.settings.NameNode), querySparkMaster(w.settings.Master)
 	return v
 }
 
@@ -154,7 +154,7 @@ func (w *watcher) identify(metadata *sarama.MetadataResponse) {
 }
 
 // behind counts the replicas of each declared broker that are not in sync.
-func (w *watcher) behind(metadata *sarama.MetadataResponse) map[string]int {
+func (w *watcher) outOfSync(metadata *sarama.MetadataResponse) map[string]int {
 	counts := map[string]int{}
 	for _, b := range w.brokers {
 		if b.id < 0 {

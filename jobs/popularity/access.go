@@ -21,7 +21,7 @@ const TokenVariable = "WEIR_HTTP_TOKEN"
 
 // shortestToken is the minimum length of a token: a random one of that length
 // cannot be guessed.
-const shortestToken = 20
+const minTokenLength = 20
 
 // checkHTTP returns an error if the page would be open to other machines and no setting
 // says who may read it.
@@ -46,7 +46,7 @@ func (s *Settings) checkHTTP() error {
 // file, which only its owner can read.
 func readToken(file string, getenv func(string) string) (string, error) {
 	if token := getenv(TokenVariable); token != "" {
-		return longEnough(token, "$"+TokenVariable)
+		return checkTokenLength(token, "$"+TokenVariable)
 	}
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
@@ -54,7 +54,7 @@ func readToken(file string, getenv func(string) string) (string, error) {
 		if err != nil {
 			return "", fmt.Errorf("read the page's token: %w", err)
 		}
-		return longEnough(strings.TrimSpace(string(text)), file)
+		return checkTokenLength(strings.TrimSpace(string(text)), file)
 	}
 	if err != nil {
 		return "", fmt.Errorf("make the page's token: %w", err)
@@ -67,9 +67,9 @@ func readToken(file string, getenv func(string) string) (string, error) {
 	return token, nil
 }
 
-func longEnough(token, where string) (string, error) {
-	if len(token) < shortestToken {
-		return "", fmt.Errorf("the page's token in %s has %d characters: want at least %d random ones", where, len(token), shortestToken)
+func checkTokenLength(token, source string) (string, error) {
+	if len(token) < minTokenLength {
+		return "", fmt.Errorf("the page's token in %s has %d characters: want at least %d random ones", source, len(token), minTokenLength)
 	}
 	return token, nil
 }

@@ -14,7 +14,7 @@ import (
 	"weir/jobs/program"
 )
 
-func TestTheTokenIsMadeOnceForNobodyElseToRead(t *testing.T) {
+func TestReadToken_CreatesPrivateFileOnce(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "token")
 	none := func(string) string { return "" }
 	first, err := readToken(file, none)
@@ -22,7 +22,7 @@ func TestTheTokenIsMadeOnceForNobodyElseToRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, err := readToken(file, none)
-	if err != nil || again != first || len(first) < shortestToken {
+	if err != nil || again != first || len(first) < minTokenLength {
 		t.Errorf("got %q and then %q, %v", first, again, err)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
@@ -39,23 +39,23 @@ func TestTheTokenIsMadeOnceForNobodyElseToRead(t *testing.T) {
 	}
 }
 
-func TestThePageHasAnAddressOfItsOwn(t *testing.T) {
+func TestServeWeb_AppliesAccessModeOnHTTPAddress(t *testing.T) {
 	for access, code := range map[string]int{"": 200, accessPublic: 200, accessToken: 401} {
-		metrics, err := program.Serve("127.0.0.1:0", prometheus.NewRegistry(), func() error { return nil }, quiet())
+		metrics, err := program.Serve("127.0.0.1:0", prometheus.NewRegistry(), func() error { return nil }, discardLogger())
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer metrics.Close()
-		var said strings.Builder
-		c := calculator{log: program.Logger(&said), settings: Settings{
+		var logs strings.Builder
+		c := calculator{log: program.Logger(&logs), settings: Settings{
 			Topic: "t", Weights: testWeights, Views: view.Settings{Zone: time.UTC, HalfLife: time.Hour},
 			HTTPAddress: "127.0.0.1:0", HTTPAccess: access, HTTPTokenFile: filepath.Join(t.TempDir(), "token"),
 		}}
-		closePage, err := c.show(metrics)
+		closePage, err := c.serveWeb(metrics)
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, address, _ := strings.Cut(said.String(), "address=")
+		_, address, _ := strings.Cut(logs.String(), "address=")
 		address, _, _ = strings.Cut(address, " ")
 		r, err := http.Get("http://" + address + "/")
 		if err != nil {
@@ -65,8 +65,8 @@ func TestThePageHasAnAddressOfItsOwn(t *testing.T) {
 		if r.StatusCode != code {
 			t.Errorf("access %q: got %d, want %d", access, r.StatusCode, code)
 		}
-		if token, err := os.ReadFile(c.settings.HTTPTokenFile); err == nil && strings.Contains(said.String(), strings.TrimSpace(string(token))) {
-			t.Errorf("the log says the token: %s", said.String())
+		if token, err := os.ReadFile(c.settings.HTTPTokenFile); err == nil && strings.Contains(logs.String(), strings.TrimSpace(string(token))) {
+			t.Errorf("the log says the token: %s", logs.String())
 		}
 		if err := closePage(); err != nil {
 			t.Error(err)

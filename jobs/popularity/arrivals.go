@@ -8,13 +8,13 @@ import (
 
 // arrivals holds the publications that reached their topic and are not yet noted in
 // the state. Its zero value is ready to use, by several goroutines.
-type arrivals struct {
+type ackedOffsets struct {
 	mu   sync.Mutex
 	next map[int32]int64 // up to which offset, by partition
 }
 
 // note takes the marker of one that arrived.
-func (a *arrivals) note(m snapshot.Marker) {
+func (a *ackedOffsets) record(m snapshot.Marker) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.next == nil {
@@ -24,7 +24,7 @@ func (a *arrivals) note(m snapshot.Marker) {
 }
 
 // take returns them, once.
-func (a *arrivals) take() map[int32]int64 {
+func (a *ackedOffsets) take() map[int32]int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	next := a.next

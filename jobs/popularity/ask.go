@@ -11,14 +11,14 @@ import (
 
 // reply holds the most popular pages of a view, and the time of the commit that
 // they are from.
-type reply struct {
+type rankResult struct {
 	ranking   store.Ranking
 	committed time.Time
 	err       error
 	ready     chan struct{} // closed when the pages are ranked
 }
 
-func (r *reply) isReady() bool {
+func (r *rankResult) isReady() bool {
 	select {
 	case <-r.ready:
 		return true
@@ -28,22 +28,22 @@ func (r *reply) isReady() bool {
 }
 
 // ask has a question answered between two commits, by the goroutine that owns the ledger.
-func ask[T any](ctx context.Context, e *engine, question func(context.Context) (T, error)) (answer T, err error) {
+func runQuery[T any](ctx context.Context, e *engine, query func(context.Context) (T, error)) (answer T, err error) {
 	type result struct {
 		answer T
 		err    error
 	}
-	answered := make(chan result, 1) // who asked may have gone
+	results := make(chan result, 1) // who asked may have gone
 	select {
-	case e.questions <- func(ctx context.Context) {
-		answer, err := question(ctx)
-		answered <- result{answer, err}
+	case e.queries <- func(ctx context.Context) {
+		answer, err := query(ctx)
+		results <- result{answer, err}
 	}:
 	case <-ctx.Done():
 		return answer, ctx.Err()
 	}
 	select {
-	case r := <-answered:
+	case r := <-results:
 		return r.answer, r.err
 	case <-ctx.Done():
 		return answer, ctx.Err()
@@ -52,7 +52,7 @@ func ask[T any](ctx context.Context, e *engine, question func(context.Context) (
 
 // standing returns the most popular pages of a view, and how current they are.
 func (e *engine) standing(ctx context.Context, v view.View) (web.Standing, error) {
-	r, err := ask(ctx, e, func(ctx context.Context) (*reply, error) { return e.answer(ctx, v), nil })
+	r, err := runQuery(ctx, e, func(ctx context.Context) (*rankResult, error) { return e.cachedRanking(ctx, v), nil })
 	if err != nil {
 		return web.Standing{}, err
 	}
@@ -61,47 +61,47 @@ func (e *engine) standing(ctx context.Context, v view.View) (web.Standing, error
 	case <-ctx.Done():
 		return web.Standing{}, ctx.Err()
 	}
-	return ask(ctx, e, func(context.Context) (web.Standing, error) { return e.currency(*r, time.Now()), r.err })
+	return runQuery(ctx, e, func(context.Context) (web.Standing, error) { return e.withFreshness(*r, time.Now()), r.err })
 }
 
 // answer ranks a view once an interval, however many ask. The counting waits for a ranking of its own
 // sums, and not for the store's, which may take longer than the interval.
-func (e *engine) answer(ctx context.Context, v view.View) *reply {
-	if r, known := e.answers[v.Name]; known {
+func (e *engine) cachedRanking(ctx context.Context, v view.View) *rankResult {
+	if r, known := e.rankings[v.Name]; known {
 		return r
 	}
-	r := &reply{committed: time.Unix(0, e.lastTick.Load()), ready: make(chan struct{})}
-	e.answers[v.Name] = r
+	r := &rankResult{committed: time.Unix(0, e.lastTick.Load()), ready: make(chan struct{})}
+	e.rankings[v.Name] = r
 	rank := func(ranking store.Ranking, err error) {
-		ranking.Pages = v.Shown(ranking.Pages)
+		ranking.Pages = v.Filter(ranking.Pages)
 		r.ranking, r.err = ranking, err
 		close(r.ready)
 	}
 	if shared, ok := e.shared(); ok {
-		go func() { rank(shared.Rank(ctx, web.MostPages, e.settings.Weights, v.Plan)) }()
+		go func() { rank(shared.Rank(ctx, web.MaxPages, e.settings.Weights, v.Plan)) }()
 	} else {
-		rank(e.ledger.Rank(web.MostPages, e.settings.Weights, v.Plan))
+		rank(e.ledger.Rank(web.MaxPages, e.settings.Weights, v.Plan))
 	}
 	return r
 }
 
 // silence limits the time without an answer from the leaders: they answer four times a
 // second, and another broker leads a few seconds after one died.
-const silence = 10 * time.Second
+const staleAfter = 10 * time.Second
 
 // currency returns a reply with the time up to which it is complete: the moment at which
 // all leaders had reported their ends, or the time of its commit if that is earlier.
-func (e *engine) currency(r reply, now time.Time) web.Standing {
+func (e *engine) withFreshness(r rankResult, now time.Time) web.Standing {
 	s := web.Standing{Ranking: r.ranking, AsOf: r.committed}
 	for partition, next := range r.ranking.Offsets {
-		last := e.others.end(partition)
+		last := e.others.logEnd(partition)
 		if f := e.followers[partition]; f != nil {
-			last = end{f.reader.HighWater(), f.reader.Heard()}
+			last = logEnd{f.reader.HighWater(), f.reader.LastResponse()}
 		}
 		s.Lag += max(last.offset-next, 0)
-		s.Stale = s.Stale || now.Sub(last.heard) > silence
-		if last.heard.Before(s.AsOf) {
-			s.AsOf = last.heard
+		s.Stale = s.Stale || now.Sub(last.reportedAt) > staleAfter
+		if last.reportedAt.Before(s.AsOf) {
+			s.AsOf = last.reportedAt
 		}
 	}
 	return s
@@ -112,7 +112,7 @@ func (e *engine) history(ctx context.Context, page string) (store.History, error
 	if shared, ok := e.ledger.store.(store.Ranker); ok { // it knows what others count
 		return shared.History(ctx, page, e.settings.Weights, view.Recent().Plan)
 	}
-	return ask(ctx, e, func(context.Context) (store.History, error) {
+	return runQuery(ctx, e, func(context.Context) (store.History, error) {
 		return e.ledger.History(page, e.settings.Weights, view.Recent().Plan)
 	})
 }

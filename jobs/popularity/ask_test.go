@@ -18,18 +18,18 @@ import (
 	"weir/jobs/program"
 )
 
-func TestWhoAsksOnTheSameMachineIsToldWhatIsPopular(t *testing.T) {
+func TestServeWeb_ServesRankingOnLoopbackOnly(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0)
 	apply(t, l, 0, chunkOf(t, 0, "page1|1|1.5|1", "page2|5|0|0", "page1|0|0|1"))
 	commit(t, l)
 	s := Settings{Topic: "t", Weights: testWeights, Views: view.Settings{Zone: time.UTC, HalfLife: time.Hour}}
-	e := &engine{settings: s, ledger: l, questions: make(chan func(context.Context)), answers: map[string]*reply{}}
+	e := &engine{settings: s, ledger: l, queries: make(chan func(context.Context)), rankings: map[string]*rankResult{}}
 	go func() {
-		for answer := range e.questions {
-			answer(t.Context())
+		for query := range e.queries {
+			query(t.Context())
 		}
 	}()
-	defer close(e.questions)
+	defer close(e.queries)
 	for _, c := range []struct {
 		name, address string
 		ready         bool
@@ -41,17 +41,17 @@ func TestWhoAsksOnTheSameMachineIsToldWhatIsPopular(t *testing.T) {
 		{"where other machines reach it", "0.0.0.0:0", true, 404, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			page, err := program.Serve(c.address, prometheus.NewRegistry(), func() error { return nil }, quiet())
+			page, err := program.Serve(c.address, prometheus.NewRegistry(), func() error { return nil }, discardLogger())
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer page.Close()
-			calculator := calculator{settings: s, log: quiet()}
+			calculator := calculator{settings: s, log: discardLogger()}
 			if c.ready {
 				e.lastTick.Store(1)
 				calculator.engine.Store(e)
 			}
-			if _, err := calculator.show(page); err != nil {
+			if _, err := calculator.serveWeb(page); err != nil {
 				t.Fatal(err)
 			}
 			_, port, err := net.SplitHostPort(page.Address())
@@ -72,27 +72,27 @@ func TestWhoAsksOnTheSameMachineIsToldWhatIsPopular(t *testing.T) {
 }
 
 // busy is a store that instances share, whose rankings take until the test ends them.
-type busy struct {
+type blockingRanker struct {
 	store.Store
 	store.Ranker
 	begun, end chan struct{}
 }
 
-func (b busy) Rank(context.Context, int, behavior.Weights, store.Plan) (store.Ranking, error) {
+func (b blockingRanker) Rank(context.Context, int, behavior.Weights, store.Plan) (store.Ranking, error) {
 	b.begun <- struct{}{}
 	<-b.end
 	return store.Ranking{Pages: []store.Scored{{Page: "page1"}}}, nil
 }
 
-func TestCountingGoesOnWhileADatabaseRanksPages(t *testing.T) {
-	b := busy{begun: make(chan struct{}), end: make(chan struct{})}
-	e := &engine{ledger: NewLedger(b, store.Identity{}, Keep{}, testNow), partitions: []int32{0}, questions: make(chan func(context.Context)), answers: map[string]*reply{}}
+func TestEngine_DatabaseRankingDoesNotBlockCounting(t *testing.T) {
+	b := blockingRanker{begun: make(chan struct{}), end: make(chan struct{})}
+	e := &engine{ledger: NewLedger(b, store.Identity{}, Keep{}, testNow), partitions: []int32{0}, queries: make(chan func(context.Context)), rankings: map[string]*rankResult{}}
 	go func() {
-		for answer := range e.questions {
-			answer(t.Context())
+		for query := range e.queries {
+			query(t.Context())
 		}
 	}()
-	defer close(e.questions)
+	defer close(e.queries)
 	ranked := make(chan string)
 	go func() {
 		s, err := e.standing(t.Context(), view.View{})
@@ -101,7 +101,7 @@ func TestCountingGoesOnWhileADatabaseRanksPages(t *testing.T) {
 	<-b.begun
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
-	if _, err := ask(ctx, e, func(context.Context) (int, error) { return 0, nil }); err != nil {
+	if _, err := runQuery(ctx, e, func(context.Context) (int, error) { return 0, nil }); err != nil {
 		t.Errorf("the counting waits: %v", err)
 	}
 	close(b.end)

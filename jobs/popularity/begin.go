@@ -28,7 +28,7 @@ const rebuildAdvice = "to recount what the topic still holds, run it once with -
 
 // begin brings the store to where counting can begin or go on: a new state gets
 // its identity and first offsets, an old one is checked against the topic.
-func begin(ctx context.Context, s store.Store, topic, snapshots cluster.Topic, g group, rebuild bool, log *slog.Logger) (store.Identity, error) {
+func initState(ctx context.Context, s store.Store, topic, snapshots cluster.Topic, g group, rebuild bool, log *slog.Logger) (store.Identity, error) {
 	identity, found, err := s.Identity(ctx)
 	if err != nil {
 		return identity, err
@@ -37,7 +37,7 @@ func begin(ctx context.Context, s store.Store, topic, snapshots cluster.Topic, g
 	var mirrored map[int32]int64
 	if found {
 		// Before the positions are read: other instances go on with both.
-		mirrored = g.glance(ctx, topic.Partitions)
+		mirrored = g.tryCommitted(ctx, topic.Partitions)
 		positions, err = lastPositions(ctx, s, &identity, topic, snapshots, mirrored)
 	} else {
 		identity = store.Identity{
@@ -87,14 +87,14 @@ func lastPositions(ctx context.Context, s store.Store, identity *store.Identity,
 			"use the program that wrote it, or " + rebuildAdvice,
 		}
 	}
-	if err := sameTopic(*identity, topic); err != nil {
+	if err := checkSameTopic(*identity, topic); err != nil {
 		return nil, err
 	}
 	positions, err := s.Positions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := covers(positions, topic); err != nil {
+	if err := checkPartitions(positions, topic); err != nil {
 		return nil, err
 	}
 	switch {
@@ -112,7 +112,7 @@ func lastPositions(ctx context.Context, s store.Store, identity *store.Identity,
 
 // sameTopic refuses a state that counts another topic. An id that one side does
 // not know is not compared.
-func sameTopic(id store.Identity, topic cluster.Topic) error {
+func checkSameTopic(id store.Identity, topic cluster.Topic) error {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	what := ""
 	switch {
@@ -129,7 +129,7 @@ func sameTopic(id store.Identity, topic cluster.Topic) error {
 }
 
 // covers refuses a topic that lacks partitions the state has counted.
-func covers(positions map[int32]store.Position, topic cluster.Topic) error {
+func checkPartitions(positions map[int32]store.Position, topic cluster.Topic) error {
 	for _, partition := range slices.Sorted(maps.Keys(positions)) {
 		if !slices.Contains(topic.Partitions, partition) {
 			return &RefusalError{
@@ -150,7 +150,7 @@ func firstPositions(ctx context.Context, topic cluster.Topic, g group, rebuild b
 			return nil, err
 		}
 		if len(committed) > 0 {
-			return nil, lostState(g, committed)
+			return nil, lostStateError(g, committed)
 		}
 	}
 	positions := map[int32]store.Position{}
@@ -164,7 +164,7 @@ func firstPositions(ctx context.Context, topic cluster.Topic, g group, rebuild b
 	return positions, nil
 }
 
-func lostState(g group, committed map[int32]int64) error {
+func lostStateError(g group, committed map[int32]int64) error {
 	partition := slices.Min(slices.Collect(maps.Keys(committed)))
 	return &RefusalError{
 		fmt.Sprintf("the state is missing, but group %s has counted topic %s before (partition %d up to offset %d)",

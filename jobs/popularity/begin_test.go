@@ -13,7 +13,7 @@ import (
 )
 
 // mirroring returns a group whose offsets a broker keeps: one of partition 0 of topic t.
-func mirroring(t *testing.T, offset int64) (group, *sarama.MockBroker) {
+func mockGroup(t *testing.T, offset int64) (group, *sarama.MockBroker) {
 	t.Helper()
 	b := sarama.NewMockBroker(t, 1)
 	t.Cleanup(b.Close)
@@ -34,7 +34,7 @@ func mirroring(t *testing.T, offset int64) (group, *sarama.MockBroker) {
 	return group{client, "g", "t"}, b
 }
 
-func TestAStateFromABackupIsPublishedUnderAnIdOfItsOwn(t *testing.T) {
+func TestInitState_RestoredStateIsPublishedUnderNewID(t *testing.T) {
 	topic, snapshots := cluster.Topic{Name: "t", Partitions: []int32{0}}, cluster.Topic{Name: "s", ID: "s"}
 	position := store.Position{Epoch: 4, First: 1, Next: 9, Published: 9, Announced: true}
 	for _, c := range []struct {
@@ -43,7 +43,7 @@ func TestAStateFromABackupIsPublishedUnderAnIdOfItsOwn(t *testing.T) {
 		restored bool
 	}{{"the group was told as much", 9, false}, {"the group is behind", 7, false}, {"the group was told more", 12, true}} {
 		t.Run(c.name, func(t *testing.T) {
-			s, err := disk.Open(t.TempDir(), false, quiet())
+			s, err := disk.Open(t.TempDir(), false, discardLogger())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -52,8 +52,8 @@ func TestAStateFromABackupIsPublishedUnderAnIdOfItsOwn(t *testing.T) {
 			if err := s.Begin(t.Context(), was, map[int32]store.Position{0: position}); err != nil {
 				t.Fatal(err)
 			}
-			g, b := mirroring(t, c.mirrored)
-			id, err := begin(t.Context(), s, topic, snapshots, g, false, quiet())
+			g, b := mockGroup(t, c.mirrored)
+			id, err := initState(t.Context(), s, topic, snapshots, g, false, discardLogger())
 			positions, problem := s.Positions(t.Context())
 			if err := errors.Join(err, problem); err != nil {
 				t.Fatal(err)
@@ -65,13 +65,13 @@ func TestAStateFromABackupIsPublishedUnderAnIdOfItsOwn(t *testing.T) {
 			if later := id.Published() > was.State; later != c.restored || id.State != was.State || positions[0] != want {
 				t.Errorf("published as %s, was %s, at %+v; want a later id: %v, and %+v", id.Published(), was.State, positions[0], c.restored, want)
 			}
-			told := false // once is enough: the next start finds nothing
+			offsetsReset := false // once is enough: the next start finds nothing
 			for _, r := range b.History() {
 				_, commits := r.Request.(*sarama.OffsetCommitRequest)
-				told = told || commits
+				offsetsReset = offsetsReset || commits
 			}
-			if told != c.restored {
-				t.Errorf("the group was told where the state is: %v, want %v", told, c.restored)
+			if offsetsReset != c.restored {
+				t.Errorf("the group was told where the state is: %v, want %v", offsetsReset, c.restored)
 			}
 		})
 	}

@@ -23,13 +23,13 @@ func BenchmarkAMillionPages(b *testing.B) {
 		batches    = 100 // a partition and commit
 		size       = 10_000
 	)
-	draw := rand.New(rand.NewPCG(1, 2))
+	rng := rand.New(rand.NewPCG(1, 2))
 	var sent [partitions][][]byte
 	values := make([]string, size)
 	for p := range sent {
 		for range batches {
 			for i := range values {
-				values[i] = fmt.Sprintf("page%d|%d|%.7f|%d", draw.IntN(million), draw.IntN(10), 5*draw.Float32(), draw.IntN(3)-1)
+				values[i] = fmt.Sprintf("page%d|%d|%.7f|%d", rng.IntN(million), rng.IntN(10), 5*rng.Float32(), rng.IntN(3)-1)
 			}
 			sent[p] = append(sent[p], fetchtest.Values(0, 1000, values...).Bytes())
 		}
@@ -58,15 +58,15 @@ func BenchmarkAMillionPages(b *testing.B) {
 	for range 3 { // until nearly all pages are there
 		round()
 	}
-	before := processorTime(b)
+	before := cpuTime(b)
 	for b.Loop() {
 		round()
 	}
-	b.ReportMetric(float64(processorTime(b)-before)/float64(b.N*partitions*batches*size), "cpu-ns/message")
+	b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N*partitions*batches*size), "cpu-ns/message")
 }
 
 // processorTime returns the processor time that this process has used.
-func processorTime(t testing.TB) time.Duration {
+func cpuTime(t testing.TB) time.Duration {
 	t.Helper()
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
@@ -86,7 +86,7 @@ func BenchmarkRestore(b *testing.B) {
 	values := make([]string, size)
 	for from := int64(0); from < million; from += size {
 		for i := range values {
-			values[i] = manyText(from + int64(i))
+			values[i] = millionRecord(from + int64(i))
 		}
 		apply(b, l, 0, chunkOf(b, from, values...))
 	}
@@ -96,11 +96,11 @@ func BenchmarkRestore(b *testing.B) {
 		if err := l.store.Close(b.Context()); err != nil {
 			b.Fatal(err)
 		}
-		before = processorTime(b)
+		before = cpuTime(b)
 		if l, err = openKeeping(dir, Keep{}, testNow); err != nil {
 			b.Fatal(err)
 		}
-		restored += processorTime(b) - before
+		restored += cpuTime(b) - before
 	}
 	_ = l.store.Close(b.Context())
 	b.ReportMetric(float64(restored)/float64(b.N*million), "cpu-ns/page")

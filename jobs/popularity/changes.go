@@ -10,7 +10,7 @@ import (
 
 // unknown is the value of changes.from if an earlier run made some of the changes: the
 // store has the changed pages, but not what was added to each.
-const unknown = -1
+const unknownOffset = -1
 
 // changes records which pages of a partition were committed and not yet handed to
 // the publisher, and what was added to each since the last time that they were.
@@ -38,7 +38,7 @@ func (c *changes) load(slot int, sums behavior.Sums, changed int64, p store.Posi
 	}
 	c.before[slot] = sums
 	if changed > c.since {
-		c.from = unknown
+		c.from = unknownOffset
 	}
 }
 
@@ -61,7 +61,7 @@ type change struct {
 
 // HasNews reports whether something was committed since the last publication, or nothing was ever
 // published: an earlier state's marker would then be mistaken for this one's.
-func (l *Ledger) HasNews(partition int32) bool {
+func (l *Ledger) HasUnpublished(partition int32) bool {
 	shard := l.shards[partition]
 	return !shard.changes.announced || shard.changes.from != shard.position.Next
 }
@@ -107,7 +107,7 @@ func (p publication) messages(emit func(key string, value []byte) error) error {
 		page := snapshot.Page{
 			State: p.marker.State, Epoch: p.marker.Epoch, From: p.marker.From, Next: p.marker.NextOffset, Sums: c.sums,
 		}
-		if p.marker.From != unknown {
+		if p.marker.From != unknownOffset {
 			page.Added = &c.added
 		}
 		value, err := page.Encode()

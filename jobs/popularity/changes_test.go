@@ -40,7 +40,7 @@ func (r *reader) read(t *testing.T, p publication, atMost int) {
 	}
 }
 
-const all = 1 << 30
+const noLimit = 1 << 30
 
 // check compares the reader's view of partition 0, and its last publication, with
 // recounts.
@@ -54,7 +54,7 @@ func (r *reader) check(t *testing.T, next int64) {
 		return
 	}
 	last, added := r.complete[len(r.complete)-1], map[string]behavior.Sums{}
-	if last.From == unknown {
+	if last.From == unknownOffset {
 		return
 	}
 	for id, page := range last.News {
@@ -65,7 +65,7 @@ func (r *reader) check(t *testing.T, next int64) {
 	}
 }
 
-func TestPublicationsEqualARecountAcrossCommitsRestartsAndCuts(t *testing.T) {
+func TestPublish_MatchesRecountAcrossRestartsAndCrashes(t *testing.T) {
 	dir := t.TempDir()
 	var r reader
 	next := int64(0)
@@ -79,7 +79,7 @@ func TestPublicationsEqualARecountAcrossCommitsRestartsAndCuts(t *testing.T) {
 				continue // the publisher is busy: two commits become one publication
 			}
 			p := l.publish(0)
-			r.read(t, p, all)
+			r.read(t, p, noLimit)
 			r.check(t, next)
 			if run%2 == 0 {
 				l.Published(0, next) // and noted by the next commit, if it comes
@@ -94,19 +94,19 @@ func TestPublicationsEqualARecountAcrossCommitsRestartsAndCuts(t *testing.T) {
 	}
 }
 
-func TestOnlyPagesThatChangedArePublished(t *testing.T) {
+func TestPublish_IncludesOnlyChangedPages(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0)
 	var r reader
 	apply(t, l, 0, chunkOf(t, 0, "a|1|1|1", "b|1|1|1", "c|1|1|1"))
 	commit(t, l)
-	r.read(t, l.publish(0), all)
+	r.read(t, l.publish(0), noLimit)
 	apply(t, l, 0, chunkOf(t, 3, "b|1|1|1"))
 	commit(t, l)
-	r.read(t, l.publish(0), all)
+	r.read(t, l.publish(0), noLimit)
 	if r.messages != 4+2 {
 		t.Errorf("%d messages, want three pages and one, with a marker each", r.messages)
 	}
-	if l.HasNews(0) {
+	if l.HasUnpublished(0) {
 		t.Error("there is news right after it was published")
 	}
 	if last := r.complete[len(r.complete)-1]; last.Pages != 3 || last.Changes != 1 || last.From != 3 || last.Total.N != 4 {
@@ -114,7 +114,7 @@ func TestOnlyPagesThatChangedArePublished(t *testing.T) {
 	}
 }
 
-func TestWhatWasPublishedBeforeAStartIsNotPublishedAgain(t *testing.T) {
+func TestPublish_DoesNotRepublishAfterRestart(t *testing.T) {
 	dir := t.TempDir()
 	reopen := func(l *Ledger) *Ledger {
 		t.Helper()
@@ -133,13 +133,13 @@ func TestWhatWasPublishedBeforeAStartIsNotPublishedAgain(t *testing.T) {
 	l.Published(0, 2)
 	commit(t, l)
 	l = reopen(l)
-	if l.HasNews(0) {
+	if l.HasUnpublished(0) {
 		t.Error("there is news although all is published")
 	}
 	apply(t, l, 0, chunkOf(t, 2, "b|1|1|1"))
 	commit(t, l)
 	l = reopen(l)
-	if p := l.publish(0); p.marker.From != unknown || len(p.pages) != 1 || string(p.names.of(p.pages[0].slot)) != "b" || p.pages[0].sums.N != 2 {
+	if p := l.publish(0); p.marker.From != unknownOffset || len(p.pages) != 1 || string(p.names.of(p.pages[0].slot)) != "b" || p.pages[0].sums.N != 2 {
 		t.Errorf("one page changed since: got %+v", p)
 	}
 }

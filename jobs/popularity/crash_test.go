@@ -22,9 +22,9 @@ var server postgrestest.Server
 func TestMain(m *testing.M) {
 	if dir := os.Getenv(crashDirectory); dir != "" {
 		if os.Getenv(crashMillion) != "" {
-			countMillionForEver(dir)
+			countMillionForever(dir)
 		}
-		countForEver(dir)
+		countForever(dir)
 	}
 	code := m.Run()
 	server.Stop()
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 
 // countForEver counts made-up partitions and commits as often as it can. It
 // never returns: it panics or is killed.
-func countForEver(dir string) {
+func countForever(dir string) {
 	l, err := openLedger(dir, 0, 1, 2)
 	for err == nil {
 		for partition := range int32(3) {
@@ -63,9 +63,9 @@ func countSome(s *Shard) error {
 	return s.Apply(chunk)
 }
 
-// TestAKilledCalculatorNeitherLosesNorCountsTwice kills a child at many moments
+// TestCrash_CountsExactlyOnce kills a child at many moments
 // of its commits and recounts what it left.
-func TestAKilledCalculatorNeitherLosesNorCountsTwice(t *testing.T) {
+func TestCrash_CountsExactlyOnce(t *testing.T) {
 	const kills = 12
 	dir := t.TempDir()
 	var before [3]int64
@@ -113,8 +113,8 @@ func countAndKill(t *testing.T, dir string, after time.Duration, env ...string) 
 	if _, err := out.Read(make([]byte, 1)); err != nil {
 		t.Fatalf("the child did not commit: %v", err)
 	}
-	moment := time.NewTimer(after)
-	<-moment.C
+	timer := time.NewTimer(after)
+	<-timer.C
 	if err := child.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}

@@ -21,8 +21,8 @@ type delivery[T any] struct {
 	failures prometheus.Counter
 	log      *slog.Logger
 	// handed counts the items that were handed over, dealt those that are done with.
-	handed int64
-	dealt  atomic.Int64
+	submitted int64
+	completed atomic.Int64
 }
 
 func newDelivery[T any](name string, deliver func(context.Context, T) error, failures prometheus.Counter, log *slog.Logger) *delivery[T] {
@@ -42,12 +42,12 @@ func newLatest[T any](name string, deliver func(context.Context, T) error, failu
 
 // update hands the latest thing over, to a delivery made by newLatest. All that is
 // handed over must come from one goroutine.
-func (c *delivery[T]) update(thing T) {
+func (c *delivery[T]) update(item T) {
 	select {
 	case <-c.in:
 	default:
 	}
-	c.in <- thing // there is room
+	c.in <- item // there is room
 }
 
 // run delivers until the last thing is delivered or ctx is cancelled.
@@ -55,31 +55,31 @@ func (c *delivery[T]) run(ctx context.Context) {
 	defer close(c.done)
 	for {
 		select {
-		case thing, open := <-c.in:
+		case item, open := <-c.in:
 			if !open {
 				return
 			}
-			c.insist(ctx, thing)
-			c.dealt.Add(1)
+			c.deliverWithRetry(ctx, item)
+			c.completed.Add(1)
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-func (c *delivery[T]) insist(ctx context.Context, thing T) {
-	said := ""
+func (c *delivery[T]) deliverWithRetry(ctx context.Context, item T) {
+	lastLogged := ""
 	for attempt := 1; ; attempt++ {
-		err := c.deliver(ctx, thing)
+		err := c.deliver(ctx, item)
 		if err == nil {
-			if said != "" {
+			if lastLogged != "" {
 				c.log.Info("delivered again", "what", c.name)
 			}
 			return
 		}
 		c.failures.Inc()
-		if err.Error() != said {
-			said = err.Error()
+		if err.Error() != lastLogged {
+			lastLogged = err.Error()
 			c.log.Warn("cannot deliver, retrying", "what", c.name, "error", err)
 		}
 		if cluster.Pause(ctx, attempt) != nil {
@@ -90,10 +90,10 @@ func (c *delivery[T]) insist(ctx context.Context, thing T) {
 
 // offer hands a thing over if the delivery is idle. As with give and settled, the
 // caller is one goroutine.
-func (c *delivery[T]) offer(thing T) bool {
+func (c *delivery[T]) offer(item T) bool {
 	select {
-	case c.in <- thing:
-		c.handed++
+	case c.in <- item:
+		c.submitted++
 		return true
 	default:
 		return false
@@ -101,20 +101,20 @@ func (c *delivery[T]) offer(thing T) bool {
 }
 
 // give hands a thing over once the delivery is idle.
-func (c *delivery[T]) give(thing T) {
-	c.in <- thing
-	c.handed++
+func (c *delivery[T]) submit(item T) {
+	c.in <- item
+	c.submitted++
 }
 
 // settled reports whether everything that was offered or given has been delivered:
 // the next offer is then taken, at once or soon.
-func (c *delivery[T]) settled() bool { return c.dealt.Load() == c.handed }
+func (c *delivery[T]) idle() bool { return c.completed.Load() == c.submitted }
 
 // last hands over the last thing and waits until it is delivered or ctx ends;
 // it says which.
-func (c *delivery[T]) last(ctx context.Context, thing T) bool {
+func (c *delivery[T]) flush(ctx context.Context, item T) bool {
 	select {
-	case c.in <- thing:
+	case c.in <- item:
 		close(c.in)
 	case <-ctx.Done():
 		return false

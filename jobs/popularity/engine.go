@@ -20,7 +20,7 @@ import (
 
 // stopLimit limits how long a stopping calculator tries to publish its last commit.
 // The commit itself is durable by then.
-const stopLimit = 20 * time.Second
+const stopTimeout = 20 * time.Second
 
 // engine moves records from readers through the ledger to the publisher.
 type engine struct {
@@ -28,38 +28,38 @@ type engine struct {
 	client    sarama.Client
 	publisher *publisher
 	ledger    *Ledger
-	meters    *meters
+	meters    *metrics
 	log       *slog.Logger
 	stdout    io.Writer
 
-	partitions []int32 // of the topic
-	followers  map[int32]*follower
-	tops       *delivery[snapshot.Top]
-	snapshots  *delivery[[]publication]
-	letters    *delivery[struct{}]
-	mirror     *delivery[map[int32]int64]
-	arrived    arrivals
+	partitions  []int32 // of the topic
+	followers   map[int32]*follower
+	tops        *delivery[snapshot.Top]
+	snapshots   *delivery[[]publication]
+	deadLetters *delivery[struct{}]
+	mirror      *delivery[map[int32]int64]
+	acked       ackedOffsets
 	// stopTombstones ends the writing of tombstones; nil while there is none.
 	stopTombstones atomic.Pointer[context.CancelFunc]
 	lastPublish    time.Time
 	lastTick       atomic.Int64 // UnixNano
-	questions      chan func(context.Context)
-	answers        map[string]*reply // by view: since the last interval, or not ready yet
-	others         others
+	queries        chan func(context.Context)
+	rankings       map[string]*rankResult // by view: since the last interval, or not ready yet
+	others         remotePartitions
 	// delivering counts the deliveries that run.
 	delivering sync.WaitGroup
 }
 
-func newEngine(s Settings, partitions []int32, client sarama.Client, l *Ledger, o *publisher, g group, m *meters, stdout io.Writer, log *slog.Logger) *engine {
+func newEngine(s Settings, partitions []int32, client sarama.Client, l *Ledger, o *publisher, g group, m *metrics, stdout io.Writer, log *slog.Logger) *engine {
 	failures := m.failures.WithLabelValues
 	e := &engine{
 		settings: s, client: client, publisher: o, ledger: l, meters: m, log: log, stdout: stdout,
 		partitions: partitions, followers: map[int32]*follower{},
-		lastPublish: time.Now(), questions: make(chan func(context.Context)), answers: map[string]*reply{},
+		lastPublish: time.Now(), queries: make(chan func(context.Context)), rankings: map[string]*rankResult{},
 	}
 	e.tops = newLatest("top", func(_ context.Context, top snapshot.Top) error { return o.publishTop(top) }, failures("snapshots"), log)
 	e.snapshots = newDelivery("snapshots", e.publish, failures("snapshots"), log)
-	e.letters = newDelivery("dead letters", func(ctx context.Context, _ struct{}) error { return o.empty(ctx, l) }, failures("dead-letters"), log)
+	e.deadLetters = newDelivery("dead letters", func(ctx context.Context, _ struct{}) error { return o.drainOutbox(ctx, l) }, failures("dead-letters"), log)
 	e.mirror = newDelivery("group offsets", g.mirror, failures("group-offsets"), log)
 	return e
 }
@@ -73,7 +73,7 @@ func (e *engine) publish(ctx context.Context, all []publication) error {
 		return err
 	}
 	for _, p := range all {
-		e.arrived.note(p.marker)
+		e.acked.record(p.marker)
 	}
 	return nil
 }
@@ -85,14 +85,14 @@ func (e *engine) publish(ctx context.Context, all []publication) error {
 func (e *engine) run(ctx context.Context, progress *Progress) error {
 	delivering, stopDelivering := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopDelivering()
-	defer e.forget()
+	defer e.deleteMetrics()
 	e.delivering.Go(func() { e.tops.run(delivering) })
 	e.delivering.Go(func() { e.snapshots.run(delivering) })
-	e.delivering.Go(func() { e.letters.run(delivering) })
+	e.delivering.Go(func() { e.deadLetters.run(delivering) })
 	e.delivering.Go(func() { e.mirror.run(delivering) })
 
 	reading, readingCtx := errgroup.WithContext(ctx)
-	failed := e.share(readingCtx, reading, progress)
+	failed := e.rebalance(readingCtx, reading, progress)
 	if failed == nil && e.ledger.Pages() > 0 { // who waits for a result after a restart has one at once
 		failed = e.tick(readingCtx, time.Now())
 	}
@@ -115,7 +115,7 @@ func (e *engine) run(ctx context.Context, progress *Progress) error {
 }
 
 // forget deletes the metrics of all partitions: other instances may count them from now on.
-func (e *engine) forget() {
+func (e *engine) deleteMetrics() {
 	for partition := range e.followers {
 		e.meters.forget(partition)
 	}
@@ -130,22 +130,22 @@ func (e *engine) close() error {
 
 // linger returns a context that ends a while after ctx. Who is stopped in the middle of a
 // question to the store would leave its last commit unpublished.
-func linger(ctx context.Context, while time.Duration) (context.Context, context.CancelFunc) {
-	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
+func withGracePeriod(ctx context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
+	graceCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
 		select {
-		case <-longer.Done():
-		case <-time.After(while):
+		case <-graceCtx.Done():
+		case <-time.After(grace):
 			cancel()
 		}
 	})
-	return longer, func() { stop(); cancel() }
+	return graceCtx, func() { stop(); cancel() }
 }
 
 // tickUntil commits every interval until ctx ends. It is the one goroutine that
 // uses the ledger.
 func (e *engine) tickUntil(ctx context.Context, reading *errgroup.Group, topic <-chan []int32) error {
-	working, cancel := linger(ctx, stopLimit)
+	working, cancel := withGracePeriod(ctx, stopTimeout)
 	defer cancel()
 	ticker, sharing := time.NewTicker(e.settings.Interval), time.NewTicker(shareInterval)
 	defer ticker.Stop()
@@ -157,13 +157,13 @@ func (e *engine) tickUntil(ctx context.Context, reading *errgroup.Group, topic <
 			return nil
 		case e.partitions = <-topic:
 		case <-sharing.C:
-			err = e.share(ctx, reading, new(Progress))
-		case <-e.ledger.hurry:
+			err = e.rebalance(ctx, reading, new(Progress))
+		case <-e.ledger.commitNow:
 			err = e.commit(ctx)
-		case answer := <-e.questions:
-			answer(ctx)
+		case query := <-e.queries:
+			query(ctx)
 		case now := <-ticker.C:
-			maps.DeleteFunc(e.answers, func(_ string, r *reply) bool { return r.isReady() })
+			maps.DeleteFunc(e.rankings, func(_ string, r *rankResult) bool { return r.isReady() })
 			err = e.tick(working, now)
 		}
 		if err != nil {
@@ -174,29 +174,29 @@ func (e *engine) tickUntil(ctx context.Context, reading *errgroup.Group, topic <
 
 // tick commits the counts, prints the top and hands the rest to the deliveries.
 func (e *engine) tick(ctx context.Context, now time.Time) error {
-	top, err := e.result(ctx, now)
+	top, err := e.commitAndRank(ctx, now)
 	if err != nil {
 		return err
 	}
 	e.tops.update(top) // whatever else is on its way: people wait for it
-	e.offerNews(now)
+	e.offerSnapshots(now)
 	if e.ledger.waiting.Load() > 0 {
-		e.letters.offer(struct{}{})
+		e.deadLetters.offer(struct{}{})
 	}
 	e.mirror.offer(e.offsets())
-	e.judge(time.Since(now))
+	e.warnIfSlow(time.Since(now))
 	return nil
 }
 
 // judge warns of a tick that took too long: results come later than they should.
-func (e *engine) judge(took time.Duration) {
+func (e *engine) warnIfSlow(took time.Duration) {
 	if took > e.settings.Interval {
 		e.log.Warn("an interval's work took longer than the interval", "took", took, "interval", e.settings.Interval)
 	}
 }
 
 // result commits and prints the top, which it returns as it is published.
-func (e *engine) result(ctx context.Context, now time.Time) (snapshot.Top, error) {
+func (e *engine) commitAndRank(ctx context.Context, now time.Time) (snapshot.Top, error) {
 	if err := e.commit(ctx); err != nil {
 		return snapshot.Top{}, err
 	}
@@ -214,7 +214,7 @@ func (e *engine) result(ctx context.Context, now time.Time) (snapshot.Top, error
 // store gives up if it gets no answer any more.
 func (e *engine) commit(ctx context.Context) error {
 	started := time.Now()
-	for partition, next := range e.arrived.take() {
+	for partition, next := range e.acked.take() {
 		e.ledger.Published(partition, next)
 	}
 	done, err := e.ledger.Commit(context.WithoutCancel(ctx))
@@ -234,20 +234,20 @@ func (e *engine) commit(ctx context.Context) error {
 
 // offerNews hands the changes over if the delivery is idle; sums are copied only
 // then, and otherwise add up for the next time.
-func (e *engine) offerNews(now time.Time) {
-	if now.Sub(e.lastPublish) < e.settings.SnapshotInterval || !e.snapshots.settled() {
+func (e *engine) offerSnapshots(now time.Time) {
+	if now.Sub(e.lastPublish) < e.settings.SnapshotInterval || !e.snapshots.idle() {
 		return
 	}
 	e.lastPublish = now
 	if all := e.publications(); len(all) > 0 {
-		e.snapshots.give(all) // an idle delivery takes it at once
+		e.snapshots.submit(all) // an idle delivery takes it at once
 	}
 }
 
 // publications returns the changes of all partitions that have some.
 func (e *engine) publications() (all []publication) {
 	for _, partition := range e.ledger.Partitions() {
-		if e.ledger.HasNews(partition) {
+		if e.ledger.HasUnpublished(partition) {
 			all = append(all, e.ledger.publish(partition))
 		}
 	}
@@ -281,28 +281,28 @@ func (e *engine) offsets() map[int32]int64 {
 // finish commits the last counts, prints and publishes them, and records in the
 // state that they are published.
 func (e *engine) finish(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, stopLimit)
+	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
-	top, err := e.result(ctx, time.Now())
+	top, err := e.commitAndRank(ctx, time.Now())
 	if err != nil {
 		return err
 	}
-	delivered := e.snapshots.last(ctx, e.publications())
-	delivered = e.tops.last(ctx, top) && delivered
-	delivered = e.letters.last(ctx, struct{}{}) && delivered
-	delivered = e.mirror.last(ctx, e.offsets()) && delivered
+	delivered := e.snapshots.flush(ctx, e.publications())
+	delivered = e.tops.flush(ctx, top) && delivered
+	delivered = e.deadLetters.flush(ctx, struct{}{}) && delivered
+	delivered = e.mirror.flush(ctx, e.offsets()) && delivered
 	if !delivered {
-		e.log.Warn("the last commit is stored but not published; the next run does that", "waited", stopLimit)
+		e.log.Warn("the last commit is stored but not published; the next run does that", "waited", stopTimeout)
 	}
 	return e.commit(ctx)
 }
 
 // healthyDelay limits how much later than its interval a commit may be before the
 // calculator reports itself as unhealthy.
-const healthyDelay = 15 * time.Second
+const maxCommitDelay = 15 * time.Second
 
 func (e *engine) health() error {
-	if age := time.Since(time.Unix(0, e.lastTick.Load())); age > e.settings.Interval+healthyDelay {
+	if age := time.Since(time.Unix(0, e.lastTick.Load())); age > e.settings.Interval+maxCommitDelay {
 		return fmt.Errorf("the last commit is %s old", age.Round(time.Second))
 	}
 	return nil

@@ -19,21 +19,21 @@ const (
 	// coordinator has received no request for it for a week
 	// (transactional.id.expiration.ms). It would then give the next owner a different
 	// producer id, which does not fence off this owner.
-	identityLife = 24 * time.Hour
+	identityTTL = 24 * time.Hour
 	// fenceLimit limits how long messages wait for an identity: longer than electing a
 	// coordinator takes. If there is none by then, there may never be one, as on a single
 	// broker whose transaction state topic requires three replicas.
-	fenceLimit = 30 * time.Second
+	fenceTimeout = 30 * time.Second
 	// fenceRetry is the time after which an identity is requested again in that case.
 	fenceRetry = time.Hour
 	// fencedBytes bounds a batch before it is compressed: brokers take 1 MB by default
 	// (message.max.bytes).
-	fencedBytes = 900_000
+	maxFencedBatchBytes = 900_000
 	// fencedTimeout limits how long a leader waits for its followers.
-	fencedTimeout = 8 * time.Second
+	produceTimeout = 8 * time.Second
 	// fencedProduce is the version of the produce request that all brokers with
 	// producer ids support or have supported; the library lowers it for old ones.
-	fencedProduce = 7
+	produceVersion = 7
 )
 
 // fence makes leaders refuse the messages that an earlier owner of an input partition
@@ -55,10 +55,10 @@ type fence struct {
 	log    *slog.Logger
 	now    func() time.Time
 
-	mu sync.Mutex
-	of map[int32]*identity
+	mu         sync.Mutex
+	identities map[int32]*identity
 	// missing is the time since which no identity is available; zero while one is.
-	missing time.Time
+	unavailableSince time.Time
 }
 
 // identity is the producer id, epoch and sequence number under which messages about
@@ -67,13 +67,13 @@ type identity struct {
 	id       int64
 	epoch    int16
 	sequence int32     // of the next message
-	until    time.Time // it is used no longer
+	expires  time.Time // it is used no longer
 	// none tells that the cluster gave no identity: messages are sent without fencing.
-	none bool
+	unfenced bool
 }
 
 func newFence(client sarama.Client, topic string, owner store.Owner, log *slog.Logger) *fence {
-	return &fence{client: client, topic: topic, owner: owner, log: log, now: time.Now, of: map[int32]*identity{}}
+	return &fence{client: client, topic: topic, owner: owner, log: log, now: time.Now, identities: map[int32]*identity{}}
 }
 
 // forget drops the identity of a partition that is released: who takes it again needs
@@ -81,7 +81,7 @@ func newFence(client sarama.Client, topic string, owner store.Owner, log *slog.L
 func (f *fence) forget(partition int32) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	delete(f.of, partition)
+	delete(f.identities, partition)
 }
 
 // identify returns the identity for an input partition. It gets one first and then asks
@@ -90,32 +90,32 @@ func (f *fence) forget(partition int32) {
 func (f *fence) identify(ctx context.Context, partition int32) (*identity, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if i := f.of[partition]; i != nil && f.now().Before(i.until) {
+	if i := f.identities[partition]; i != nil && f.now().Before(i.expires) {
 		return i, nil
 	}
-	i, err := f.ask(partition)
+	i, err := f.initProducerID(partition)
 	if err != nil {
-		if f.missing.IsZero() {
-			f.missing = f.now()
+		if f.unavailableSince.IsZero() {
+			f.unavailableSince = f.now()
 		}
-		if !errors.Is(err, sarama.ErrTransactionalIDAuthorizationFailed) && f.now().Sub(f.missing) < fenceLimit {
+		if !errors.Is(err, sarama.ErrTransactionalIDAuthorizationFailed) && f.now().Sub(f.unavailableSince) < fenceTimeout {
 			return nil, err
 		}
 		f.log.Warn("an instance that is suspended while it publishes may leave old sums of a page in the snapshot topic until the page changes",
 			"topic", f.topic, "because", err)
-		i = &identity{none: true, until: f.now().Add(fenceRetry)}
+		i = &identity{unfenced: true, expires: f.now().Add(fenceRetry)}
 	} else {
-		f.missing = time.Time{}
+		f.unavailableSince = time.Time{}
 	}
 	if err := f.owner.Owns(ctx, partition); err != nil {
 		return nil, err
 	}
-	f.of[partition] = i
+	f.identities[partition] = i
 	return i, nil
 }
 
 // ask gets the next epoch of a partition's producer id.
-func (f *fence) ask(partition int32) (*identity, error) {
+func (f *fence) initProducerID(partition int32) (*identity, error) {
 	name := fmt.Sprintf("weir-popularity/%s/%d", f.topic, partition)
 	broker, err := f.client.TransactionCoordinator(name)
 	if err != nil {
@@ -130,7 +130,7 @@ func (f *fence) ask(partition int32) (*identity, error) {
 		_ = f.client.RefreshTransactionCoordinator(name) // it may have moved; the next attempt tells
 		return nil, fmt.Errorf("get a producer id for %s: %w", name, err)
 	}
-	return &identity{id: r.ProducerID, epoch: r.ProducerEpoch, until: f.now().Add(identityLife)}, nil
+	return &identity{id: r.ProducerID, epoch: r.ProducerEpoch, expires: f.now().Add(identityTTL)}, nil
 }
 
 // send sends messages about one input partition, in their order, to a partition of the
@@ -139,7 +139,7 @@ func (f *fence) ask(partition int32) (*identity, error) {
 // those that are still on their way.
 func (f *fence) send(ctx context.Context, partition, to int32, messages batch) (fenced bool, err error) {
 	i, err := f.identify(ctx, partition)
-	if err != nil || i.none {
+	if err != nil || i.unfenced {
 		return err != nil, err
 	}
 	for len(messages) > 0 && err == nil {
@@ -172,7 +172,7 @@ func recordsOf(messages *batch) (records []*sarama.Record, err error) {
 			}
 		}
 		const overhead = 32 // at most, of a record without headers
-		if size += len(r.Key) + len(r.Value) + overhead; size > fencedBytes && len(records) > 0 {
+		if size += len(r.Key) + len(r.Value) + overhead; size > maxFencedBatchBytes && len(records) > 0 {
 			break
 		}
 		records = append(records, r)
@@ -188,7 +188,7 @@ func (f *fence) produce(i *identity, to int32, records []*sarama.Record) error {
 		return fmt.Errorf("find the leader: %w", err)
 	}
 	now := f.now()
-	request := &sarama.ProduceRequest{RequiredAcks: sarama.WaitForAll, Timeout: int32(fencedTimeout.Milliseconds()), Version: fencedProduce}
+	request := &sarama.ProduceRequest{RequiredAcks: sarama.WaitForAll, Timeout: int32(produceTimeout.Milliseconds()), Version: produceVersion}
 	request.AddBatch(f.topic, to, &sarama.RecordBatch{
 		Version: 2, Codec: sarama.CompressionLZ4, CompressionLevel: sarama.CompressionLevelDefault,
 		LastOffsetDelta: int32(len(records) - 1), FirstTimestamp: now, MaxTimestamp: now,

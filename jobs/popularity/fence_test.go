@@ -18,21 +18,21 @@ import (
 )
 
 // deed is a database that records the owner of a partition.
-type deed struct {
-	lost  error
-	asked func()
+type fakeOwner struct {
+	lost       error
+	requestLog func()
 }
 
-func (d *deed) Owns(context.Context, int32) error {
-	if d.asked != nil {
-		d.asked()
+func (d *fakeOwner) Owns(context.Context, int32) error {
+	if d.requestLog != nil {
+		d.requestLog()
 	}
 	return d.lost
 }
 
 // gatekeeper returns a broker that gives producer ids to transactional producers and
 // accepts messages for topic s, or refuses one of both.
-func gatekeeper(t *testing.T, identify, produce sarama.KError) (*sarama.MockBroker, *fence, *bytes.Buffer) {
+func mockFence(t *testing.T, identify, produce sarama.KError) (*sarama.MockBroker, *fence, *bytes.Buffer) {
 	t.Helper()
 	b := sarama.NewMockBroker(t, 1)
 	t.Cleanup(b.Close)
@@ -54,12 +54,12 @@ func gatekeeper(t *testing.T, identify, produce sarama.KError) (*sarama.MockBrok
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = client.Close() })
-	var said bytes.Buffer
-	return b, newFence(client, "s", &deed{}, slog.New(slog.NewTextHandler(&said, nil))), &said
+	var logs bytes.Buffer
+	return b, newFence(client, "s", &fakeOwner{}, slog.New(slog.NewTextHandler(&logs, nil))), &logs
 }
 
 // asked returns the requests that a broker received, of the kinds that matter here.
-func asked(b *sarama.MockBroker) (all []string) {
+func requestLog(b *sarama.MockBroker) (all []string) {
 	for _, r := range b.History() {
 		switch r.Request.(type) {
 		case *sarama.InitProducerIDRequest:
@@ -71,96 +71,96 @@ func asked(b *sarama.MockBroker) (all []string) {
 	return all
 }
 
-func news(keys ...string) (all batch) {
+func batchWithKeys(keys ...string) (all batch) {
 	for _, key := range keys {
 		all = append(all, &sarama.ProducerMessage{Key: sarama.StringEncoder(key), Metadata: int32(0)})
 	}
 	return all
 }
 
-func wantAsked(t *testing.T, b *sarama.MockBroker, want ...string) {
+func wantRequests(t *testing.T, b *sarama.MockBroker, want ...string) {
 	t.Helper()
-	if got := asked(b); !slices.Equal(got, want) {
+	if got := requestLog(b); !slices.Equal(got, want) {
 		t.Errorf("the broker was asked to %v, want %v", got, want)
 	}
 }
 
-func TestAnIdentityIsThereBeforeItIsAskedWhoseAPartitionIs(t *testing.T) {
-	b, f, _ := gatekeeper(t, sarama.ErrNoError, sarama.ErrNoError)
-	f.owner = &deed{asked: func() { wantAsked(t, b, "identify") }}
+func TestFence_InitsProducerIDBeforeCheckingOwnership(t *testing.T) {
+	b, f, _ := mockFence(t, sarama.ErrNoError, sarama.ErrNoError)
+	f.owner = &fakeOwner{requestLog: func() { wantRequests(t, b, "identify") }}
 	for range 2 { // the second time both are known
-		if fenced, err := f.send(t.Context(), 0, 0, news("a", "b")); err != nil || !fenced {
+		if fenced, err := f.send(t.Context(), 0, 0, batchWithKeys("a", "b")); err != nil || !fenced {
 			t.Fatalf("fenced: %t, %v", fenced, err)
 		}
 	}
-	wantAsked(t, b, "identify", "produce", "produce")
-	if i := f.of[0]; i.id != 7 || i.sequence != 4 {
+	wantRequests(t, b, "identify", "produce", "produce")
+	if i := f.identities[0]; i.id != 7 || i.sequence != 4 {
 		t.Errorf("got %+v, want id 7, and 4 as the next number", i)
 	}
 	f.forget(0)
-	f.owner = &deed{lost: &store.LostError{Reason: "another has it"}}
-	if _, err := f.send(t.Context(), 0, 0, news("a")); !errors.As(err, new(*store.LostError)) {
+	f.owner = &fakeOwner{lost: &store.LostError{Reason: "another has it"}}
+	if _, err := f.send(t.Context(), 0, 0, batchWithKeys("a")); !errors.As(err, new(*store.LostError)) {
 		t.Errorf("got %v, want that the partition is another's", err)
 	}
-	wantAsked(t, b, "identify", "produce", "produce", "identify")
+	wantRequests(t, b, "identify", "produce", "produce", "identify")
 }
 
-func TestWhatWasRefusedIsSentUnderALaterIdentity(t *testing.T) {
-	b, f, _ := gatekeeper(t, sarama.ErrNoError, sarama.ErrInvalidProducerEpoch)
+func TestFence_BumpsEpochAfterProduceError(t *testing.T) {
+	b, f, _ := mockFence(t, sarama.ErrNoError, sarama.ErrInvalidProducerEpoch)
 	for range 2 {
-		if _, err := f.send(t.Context(), 0, 0, news("a")); !errors.Is(err, sarama.ErrInvalidProducerEpoch) {
+		if _, err := f.send(t.Context(), 0, 0, batchWithKeys("a")); !errors.Is(err, sarama.ErrInvalidProducerEpoch) {
 			t.Fatalf("got %v, want the broker's refusal", err)
 		}
 	}
-	wantAsked(t, b, "identify", "produce", "identify", "produce")
+	wantRequests(t, b, "identify", "produce", "identify", "produce")
 }
 
-func TestAnIdentityIsRenewedBeforeTheClusterForgetsIt(t *testing.T) {
-	b, f, _ := gatekeeper(t, sarama.ErrNoError, sarama.ErrNoError)
+func TestFence_RenewsIdentityBeforeItExpires(t *testing.T) {
+	b, f, _ := mockFence(t, sarama.ErrNoError, sarama.ErrNoError)
 	now := time.Now()
 	f.now = func() time.Time { return now }
-	for _, later := range []time.Duration{0, identityLife - time.Second, time.Second} {
+	for _, later := range []time.Duration{0, identityTTL - time.Second, time.Second} {
 		now = now.Add(later)
-		if _, err := f.send(t.Context(), 0, 0, news("a")); err != nil {
+		if _, err := f.send(t.Context(), 0, 0, batchWithKeys("a")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	wantAsked(t, b, "identify", "produce", "produce", "identify", "produce")
+	wantRequests(t, b, "identify", "produce", "produce", "identify", "produce")
 }
 
 // Publishing works without identities too, if the cluster gives none.
-func TestNewsIsSentUnfencedWhereTheClusterGivesNoIdentity(t *testing.T) {
+func TestFence_FallsBackToUnfencedWithoutProducerID(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		why  sarama.KError
 		wait time.Duration
 	}{
 		{"the right to one is missing", sarama.ErrTransactionalIDAuthorizationFailed, 0},
-		{"there is no coordinator for long", sarama.ErrConsumerCoordinatorNotAvailable, fenceLimit},
+		{"there is no coordinator for long", sarama.ErrConsumerCoordinatorNotAvailable, fenceTimeout},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			b, f, said := gatekeeper(t, c.why, sarama.ErrNoError)
+			b, f, logs := mockFence(t, c.why, sarama.ErrNoError)
 			now := time.Now()
 			f.now = func() time.Time { return now }
 			if c.wait > 0 {
-				if _, err := f.send(t.Context(), 0, 0, news("a")); !errors.Is(err, c.why) {
+				if _, err := f.send(t.Context(), 0, 0, batchWithKeys("a")); !errors.Is(err, c.why) {
 					t.Fatalf("got %v, want that it is tried again", err)
 				}
 				now = now.Add(c.wait)
 			}
-			if fenced, err := f.send(t.Context(), 0, 0, news("a")); fenced || err != nil {
+			if fenced, err := f.send(t.Context(), 0, 0, batchWithKeys("a")); fenced || err != nil {
 				t.Errorf("fenced: %t, %v; want neither", fenced, err)
 			}
-			if slices.Contains(asked(b), "produce") || strings.Count(said.String(), "may leave old sums") != 1 {
-				t.Errorf("asked for %v, said %q", asked(b), said)
+			if slices.Contains(requestLog(b), "produce") || strings.Count(logs.String(), "may leave old sums") != 1 {
+				t.Errorf("asked for %v, said %q", requestLog(b), logs)
 			}
 		})
 	}
 }
 
-func TestABatchHoldsWhatABrokerTakes(t *testing.T) {
-	large := sarama.ByteEncoder(make([]byte, fencedBytes/2))
-	messages := news("a", "b", "c", "d")
+func TestRecordsOf_RespectsMaxBatchSize(t *testing.T) {
+	large := sarama.ByteEncoder(make([]byte, maxFencedBatchBytes/2))
+	messages := batchWithKeys("a", "b", "c", "d")
 	messages[1].Value, messages[2].Value = large, large
 	for _, want := range []int{2, 2} {
 		records, err := recordsOf(&messages)

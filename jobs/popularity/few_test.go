@@ -12,12 +12,12 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// TestSumsOfFewMessagesAreExactAtTheLimits counts messages at the limits, more of
+// TestPageTally_ExactBeyond64Bits counts messages at the limits, more of
 // them than 64 bits hold, besides others.
-func TestSumsOfFewMessagesAreExactAtTheLimits(t *testing.T) {
-	draw := rand.New(rand.NewPCG(1, 2))
-	most := behavior.Message{Clicks: behavior.MaxClicks, StayNano: behavior.MaxStayMinutes * behavior.NanoPerMinute, Like: -1}
-	var f few
+func TestPageTally_ExactBeyond64Bits(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	largest := behavior.Message{Clicks: behavior.MaxClicks, StayNano: behavior.MaxStayMinutes * behavior.NanoPerMinute, Like: -1}
+	var f pageTally
 	for round := range 3 { // it is emptied each time
 		want := map[uint32]behavior.Sums{}
 		count := func(slot uint32, m behavior.Message) {
@@ -27,15 +27,15 @@ func TestSumsOfFewMessagesAreExactAtTheLimits(t *testing.T) {
 			s.Count(m)
 			want[slot] = s
 		}
-		for range 2*mostFew + 1 + round {
-			count(7, most)
-			m := most
+		for range 2*maxCompactMessages + 1 + round {
+			count(7, largest)
+			m := largest
 			m.Like = 1
 			count(70, m)
-			count(uint32(draw.IntN(500)), behavior.Message{Clicks: draw.Int64N(9), StayNano: draw.Int64N(1e12), Like: draw.Int64N(3) - 1})
+			count(uint32(rng.IntN(500)), behavior.Message{Clicks: rng.Int64N(9), StayNano: rng.Int64N(1e12), Like: rng.Int64N(3) - 1})
 		}
 		got := map[uint32]behavior.Sums{}
-		if err := f.drain(func(s *some) error {
+		if err := f.drain(func(s *sumsBatch) error {
 			for i, slot := range s.slots[:s.n] {
 				if _, again := got[slot]; again {
 					t.Errorf("slot %d is visited twice", slot)
@@ -55,15 +55,15 @@ func TestSumsOfFewMessagesAreExactAtTheLimits(t *testing.T) {
 	}
 }
 
-// TestLookingUpManyTogetherIsLookingUpEach looks up new pages, known ones and the
+// TestIndex_BatchLookupMatchesSingleLookups looks up new pages, known ones and the
 // same one twice at once, in tables that must grow meanwhile.
-func TestLookingUpManyTogetherIsLookingUpEach(t *testing.T) {
-	draw := rand.New(rand.NewPCG(3, 4))
+func TestIndex_BatchLookupMatchesSingleLookups(t *testing.T) {
+	rng := rand.New(rand.NewPCG(3, 4))
 	x, known := newIndex(0), map[string]uint32{}
 	for range 2000 {
-		pages := make([][]byte, draw.IntN(together+1))
+		pages := make([][]byte, rng.IntN(lookupBatchSize+1))
 		for i := range pages {
-			pages[i] = []byte(strings.Repeat("p", draw.IntN(3)) + fmt.Sprint(draw.IntN(1+draw.IntN(30_000))))
+			pages[i] = []byte(strings.Repeat("p", rng.IntN(3)) + fmt.Sprint(rng.IntN(1+rng.IntN(30_000))))
 		}
 		slots := make([]uint32, len(pages))
 		if err := x.slots(pages, slots); err != nil {
@@ -82,8 +82,8 @@ func TestLookingUpManyTogetherIsLookingUpEach(t *testing.T) {
 	}
 }
 
-// TestOnlyBlocksWithAChangeAreStored checks the blocks that a commit is given.
-func TestOnlyBlocksWithAChangeAreStored(t *testing.T) {
+// TestCommit_StoresOnlyDirtyBlocks checks the blocks that a commit is given.
+func TestCommit_StoresOnlyDirtyBlocks(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0)
 	var values []string
 	for i := range 2*store.BlockPages + 1 {
@@ -95,26 +95,26 @@ func TestOnlyBlocksWithAChangeAreStored(t *testing.T) {
 	apply(t, l, 0, chunkOf(t, next, "page3|1|1|0", "page70|1|1|0", "page3|1|1|0", "page64|1|1|0"))
 	d, names := l.Shard(0).take(true)
 	l.Shard(0).names = names
-	given := &commitSpy{Commit: l.store.NewCommit()}
-	if err := l.merge(given, l.Shard(0), d); err != nil {
+	spy := &commitSpy{Commit: l.store.NewCommit()}
+	if err := l.merge(spy, l.Shard(0), d); err != nil {
 		t.Fatal(err)
 	}
-	if want := "0+64 dirty 8 new false, 64+64 dirty 41 new false"; strings.Join(given.blocks, ", ") != want {
-		t.Errorf("blocks %v, want %s", given.blocks, want)
+	if want := "0+64 dirty 8 new false, 64+64 dirty 41 new false"; strings.Join(spy.blocks, ", ") != want {
+		t.Errorf("blocks %v, want %s", spy.blocks, want)
 	}
-	if err := given.Apply(t.Context()); err != nil {
+	if err := spy.Apply(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	next = l.Shard(0).Next()
 	apply(t, l, 0, chunkOf(t, next, "new|1|1|0"))
 	d, names = l.Shard(0).take(true)
 	l.Shard(0).names = names
-	given = &commitSpy{Commit: l.store.NewCommit()}
-	if err := errors.Join(l.merge(given, l.Shard(0), d), given.Apply(t.Context())); err != nil {
+	spy = &commitSpy{Commit: l.store.NewCommit()}
+	if err := errors.Join(l.merge(spy, l.Shard(0), d), spy.Apply(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	if want := "128+2 dirty 2 new true"; strings.Join(given.blocks, ", ") != want {
-		t.Errorf("blocks %v, want %s", given.blocks, want)
+	if want := "128+2 dirty 2 new true"; strings.Join(spy.blocks, ", ") != want {
+		t.Errorf("blocks %v, want %s", spy.blocks, want)
 	}
 }
 

@@ -30,8 +30,8 @@ type follower struct {
 
 // share takes partitions that are ours to count, and releases those that others
 // are to count.
-func (e *engine) share(ctx context.Context, reading *errgroup.Group, progress *Progress) error {
-	working, cancel := linger(ctx, stopLimit)
+func (e *engine) rebalance(ctx context.Context, reading *errgroup.Group, progress *Progress) error {
+	working, cancel := withGracePeriod(ctx, stopTimeout)
 	defer cancel()
 	taken, surplus, err := e.ledger.store.Share(working, e.partitions)
 	if err != nil {
@@ -43,7 +43,7 @@ func (e *engine) share(ctx context.Context, reading *errgroup.Group, progress *P
 		}
 	}
 	if len(taken) == 0 {
-		e.noteOthers()
+		e.updateOthers()
 		return nil
 	}
 	started := time.Now()
@@ -60,7 +60,7 @@ func (e *engine) share(ctx context.Context, reading *errgroup.Group, progress *P
 		e.log.Info("partition taken", "partition", partition, "epoch", position.Epoch, "offset", position.Next, "pages", position.Pages)
 		e.follow(ctx, reading, partition)
 	}
-	e.noteOthers()
+	e.updateOthers()
 	e.log.Info("state loaded", "state", e.ledger.identity.State, "partitions", len(e.ledger.shards), "pages", e.ledger.Pages(),
 		"took", time.Since(started).Round(time.Millisecond))
 	return nil
@@ -75,9 +75,9 @@ func (e *engine) release(ctx context.Context, partition int32) error {
 	if err := e.commit(ctx); err != nil {
 		return err
 	}
-	e.endTombstones()
-	e.settle(ctx)
-	e.tellLast(ctx, partition)
+	e.cancelTombstones()
+	e.awaitDeliveries(ctx)
+	e.publishFinal(ctx, partition)
 	e.publisher.forget(partition)
 	if err := e.ledger.store.Release(ctx, partition); err != nil {
 		return err
@@ -92,28 +92,28 @@ func (e *engine) release(ctx context.Context, partition int32) error {
 
 // tellLast publishes the committed sums of a partition that is released. Its next owner
 // would do that, but all instances may end before one takes it.
-func (e *engine) tellLast(ctx context.Context, partition int32) {
-	if !e.snapshots.settled() || !e.ledger.HasNews(partition) {
+func (e *engine) publishFinal(ctx context.Context, partition int32) {
+	if !e.snapshots.idle() || !e.ledger.HasUnpublished(partition) {
 		return
 	}
-	if news := e.ledger.publish(partition); !news.first { // else pages of earlier states are looked for, which takes long
-		e.snapshots.give([]publication{news})
-		e.settle(ctx)
+	if pub := e.ledger.publish(partition); !pub.first { // else pages of earlier states are looked for, which takes long
+		e.snapshots.submit([]publication{pub})
+		e.awaitDeliveries(ctx)
 	}
 }
 
 // settle waits until no snapshot message and no dead letter is on its way. If one
 // arrived after those of the next owner, a page would look newer than it is, or a
 // letter would come twice.
-func (e *engine) settle(ctx context.Context) {
-	const look = 10 * time.Millisecond
-	ctx, cancel := context.WithTimeout(ctx, closeLimit)
+func (e *engine) awaitDeliveries(ctx context.Context) {
+	const pollInterval = 10 * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
 	defer cancel()
-	for !e.snapshots.settled() || !e.letters.settled() {
+	for !e.snapshots.idle() || !e.deadLetters.idle() {
 		select {
-		case <-time.After(look):
+		case <-time.After(pollInterval):
 		case <-ctx.Done():
-			e.log.Warn("a partition is released while news of it is on its way", "waited", closeLimit)
+			e.log.Warn("a partition is released while news of it is on its way", "waited", closeTimeout)
 			return
 		}
 	}
@@ -123,7 +123,7 @@ func (e *engine) settle(ctx context.Context) {
 func (e *engine) follow(ctx context.Context, reading *errgroup.Group, partition int32) {
 	shard := e.ledger.Shard(partition)
 	own, stop := context.WithCancel(ctx)
-	f := &follower{fetch.NewReader(e.client, shard.place(e.settings.Topic), e.log), stop, make(chan struct{})}
+	f := &follower{fetch.NewReader(e.client, shard.fetchPosition(e.settings.Topic), e.log), stop, make(chan struct{})}
 	e.followers[partition] = f
 	chunks := make(chan fetch.Chunk, 1) // the next chunk is fetched while one is counted
 	reading.Go(func() error {
@@ -185,7 +185,7 @@ func (e *engine) watch(ctx context.Context, partitions chan<- []int32) error {
 		if err != nil {
 			continue // the readers say what is wrong
 		}
-		if err := sameTopic(e.ledger.identity, topic); err != nil {
+		if err := checkSameTopic(e.ledger.identity, topic); err != nil {
 			return err
 		}
 		if slices.Equal(topic.Partitions, known) {

@@ -9,8 +9,8 @@ import (
 	"weir/jobs/popularity/store/disk"
 )
 
-func TestWhatWasCountedIsPublishedBeforeAPartitionIsReleased(t *testing.T) {
-	s, err := disk.Open(t.TempDir(), false, quiet())
+func TestRelease_PublishesPendingCounts(t *testing.T) {
+	s, err := disk.Open(t.TempDir(), false, discardLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -19,20 +19,20 @@ func TestWhatWasCountedIsPublishedBeforeAPartitionIsReleased(t *testing.T) {
 	if err := l.Take(t.Context(), map[int32]store.Position{0: {}}, new(Progress)); err != nil {
 		t.Fatal(err)
 	}
-	var told []int64 // up to which offset
-	e := &engine{ledger: l, publisher: &publisher{sure: map[int32]bool{}}, meters: newMeters(), log: quiet(), followers: map[int32]*follower{}}
+	var published []int64 // up to which offset
+	e := &engine{ledger: l, publisher: &publisher{verified: map[int32]bool{}}, meters: newMetrics(), log: discardLogger(), followers: map[int32]*follower{}}
 	e.snapshots = newDelivery("snapshots", func(_ context.Context, all []publication) error {
 		for _, p := range all {
-			told = append(told, p.marker.NextOffset)
+			published = append(published, p.marker.NextOffset)
 		}
 		return nil
-	}, counter(), quiet())
-	e.letters = newDelivery("dead letters", func(context.Context, struct{}) error { return nil }, counter(), quiet())
+	}, counter(), discardLogger())
+	e.deadLetters = newDelivery("dead letters", func(context.Context, struct{}) error { return nil }, counter(), discardLogger())
 	go e.snapshots.run(t.Context())
 
 	apply(t, l, 0, chunkOf(t, 0, "page1|1|1|1"))
 	commit(t, l)
-	e.snapshots.give(e.publications())
+	e.snapshots.submit(e.publications())
 	apply(t, l, 0, chunkOf(t, 1, "page1|1|1|1", "page2|1|1|1"))
 
 	counted := make(chan struct{})
@@ -41,7 +41,7 @@ func TestWhatWasCountedIsPublishedBeforeAPartitionIsReleased(t *testing.T) {
 	if err := e.release(t.Context(), 0); err != nil {
 		t.Fatal(err)
 	}
-	if want := []int64{1, 3}; !slices.Equal(told, want) {
-		t.Errorf("published up to the offsets %v, want %v", told, want)
+	if want := []int64{1, 3}; !slices.Equal(published, want) {
+		t.Errorf("published up to the offsets %v, want %v", published, want)
 	}
 }

@@ -28,7 +28,7 @@ func (g group) mirror(_ context.Context, next map[int32]int64) error {
 		return fmt.Errorf("find the coordinator of group %s: %w", g.name, err)
 	}
 	request := &sarama.OffsetCommitRequest{
-		Version:                 g.either(2, 1),
+		Version:                 g.requestVersion(2, 1),
 		ConsumerGroup:           g.name,
 		ConsumerGroupGeneration: sarama.GroupGenerationUndefined,
 		RetentionTime:           -1, // the broker's
@@ -54,11 +54,11 @@ func (g group) mirror(_ context.Context, next map[int32]int64) error {
 
 // either returns one version of a request for today's brokers, and another for old
 // ones. Their version 1 is the first that keeps offsets in Kafka itself.
-func (g group) either(today, old int16) int16 {
+func (g group) requestVersion(current, legacy int16) int16 {
 	if cluster.Old(g.client.Config()) {
-		return old
+		return legacy
 	}
-	return today
+	return current
 }
 
 // committed returns the group's offsets for the partitions that have one. It
@@ -67,7 +67,7 @@ func (g group) committed(ctx context.Context, partitions []int32) (map[int32]int
 	ctx, cancel := context.WithTimeout(ctx, cluster.AwaitLimit)
 	defer cancel()
 	for attempt := 1; ; attempt++ {
-		offsets, err := g.ask(partitions)
+		offsets, err := g.fetchOffsets(partitions)
 		if err == nil {
 			return offsets, nil
 		}
@@ -83,12 +83,12 @@ func (g group) committed(ctx context.Context, partitions []int32) (map[int32]int
 
 // glanceLimit limits how long a start waits for the group's offsets if it can do
 // without them.
-const glanceLimit = 10 * time.Second
+const tryCommittedTimeout = 10 * time.Second
 
 // glance returns the committed offsets for callers that can do without them: nil if
 // they are not available.
-func (g group) glance(ctx context.Context, partitions []int32) map[int32]int64 {
-	ctx, cancel := context.WithTimeout(ctx, glanceLimit)
+func (g group) tryCommitted(ctx context.Context, partitions []int32) map[int32]int64 {
+	ctx, cancel := context.WithTimeout(ctx, tryCommittedTimeout)
 	defer cancel()
 	offsets, err := g.committed(ctx, partitions)
 	if err != nil {
@@ -97,12 +97,12 @@ func (g group) glance(ctx context.Context, partitions []int32) map[int32]int64 {
 	return offsets
 }
 
-func (g group) ask(partitions []int32) (map[int32]int64, error) {
+func (g group) fetchOffsets(partitions []int32) (map[int32]int64, error) {
 	coordinator, err := g.client.Coordinator(g.name)
 	if err != nil {
 		return nil, err
 	}
-	request := &sarama.OffsetFetchRequest{Version: g.either(5, 1), ConsumerGroup: g.name}
+	request := &sarama.OffsetFetchRequest{Version: g.requestVersion(5, 1), ConsumerGroup: g.name}
 	for _, partition := range partitions {
 		request.AddPartition(g.topic, partition)
 	}

@@ -20,7 +20,7 @@ func (l *Ledger) History(page string, weights behavior.Weights, plan store.Plan)
 		}
 		for i, span := range h.Spans {
 			for bucket := span.From; bucket < span.Until; bucket++ {
-				if err := score(&h.Popularities[i], weights, shard.of(span.Width).of[bucket][slot], span.Factor); err != nil {
+				if err := addScore(&h.Popularities[i], weights, shard.seriesFor(span.Width).buckets[bucket][slot], span.Factor); err != nil {
 					return h, err
 				}
 			}
@@ -37,6 +37,6 @@ func (s *Shard) slot(page string) (uint32, bool) {
 }
 
 // of returns the series of a width.
-func (s *Shard) of(w store.Width) *series {
+func (s *Shard) seriesFor(w store.Width) *series {
 	return s.series[slices.IndexFunc(s.series, func(kept *series) bool { return kept.width == w })]
 }

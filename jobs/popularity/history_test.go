@@ -9,7 +9,7 @@ import (
 	"weir/jobs/popularity/view"
 )
 
-func TestAPagesHistoryIsItsVisitsByMinute(t *testing.T) {
+func TestHistory_ReturnsPopularityPerMinute(t *testing.T) {
 	const last = 1000
 	l, err := openKeeping(t.TempDir(), Keep{Minutes: time.Hour}, func() time.Time { return time.Unix(last*60, 0) }, 0, 1)
 	if err != nil {
@@ -37,23 +37,23 @@ func TestAPagesHistoryIsItsVisitsByMinute(t *testing.T) {
 
 // For a partition that another instance counts, the lag follows from the end that
 // its leader reports.
-func TestLagIsThatOfTheWholeTopic(t *testing.T) {
+func TestLag_CoversWholeTopic(t *testing.T) {
 	now := time.Unix(1000, 0)
 	e := &engine{followers: map[int32]*follower{}, partitions: []int32{0, 1}}
-	e.noteOthers()
+	e.updateOthers()
 	if got := fmt.Sprint(e.others.list()); got != "[0 1]" {
 		t.Errorf("others count %s", got)
 	}
-	r := reply{ranking: store.Ranking{Offsets: map[int32]int64{0: 5, 1: 7}}, committed: now.Add(-time.Second)}
-	e.others.note(0, end{9, now.Add(-3 * time.Second)})
-	if s := e.currency(r, now); !s.Stale || !s.AsOf.IsZero() {
+	r := rankResult{ranking: store.Ranking{Offsets: map[int32]int64{0: 5, 1: 7}}, committed: now.Add(-time.Second)}
+	e.others.setEnd(0, logEnd{9, now.Add(-3 * time.Second)})
+	if s := e.withFreshness(r, now); !s.Stale || !s.AsOf.IsZero() {
 		t.Errorf("a partition of which nothing is known counts as current: %+v", s)
 	}
-	e.others.note(1, end{8, now})
-	if s := e.currency(r, now); s.Stale || s.Lag != 5 || !s.AsOf.Equal(now.Add(-3*time.Second)) {
+	e.others.setEnd(1, logEnd{8, now})
+	if s := e.withFreshness(r, now); s.Stale || s.Lag != 5 || !s.AsOf.Equal(now.Add(-3*time.Second)) {
 		t.Errorf("got %+v, want a lag of 5 as of three seconds ago", s)
 	}
-	if s := e.currency(r, now.Add(silence)); !s.Stale {
+	if s := e.withFreshness(r, now.Add(staleAfter)); !s.Stale {
 		t.Error("leaders that say nothing any more are not noticed")
 	}
 }

@@ -21,9 +21,9 @@ type index struct {
 	seed maphash.Seed
 	// places is a hash table with linear probing, at most half full: the hash
 	// above, 1 + the place of the page's entry in the names below; 0 where nothing is.
-	places []uint64
-	names  names
-	limit  int // bytes of names
+	table []uint64
+	names names
+	limit int // bytes of names
 }
 
 // names holds page ids by slot. A copy stays valid while more are added: the bytes
@@ -56,15 +56,15 @@ func (n names) header(at uint32) uint64 { return binary.LittleEndian.Uint64(n.te
 
 func (n names) len() int { return len(n.starts) }
 
-const fewestPlaces = 64
+const minTableSize = 64
 
 // newIndex returns an index with room for so many pages; it can grow.
 func newIndex(pages int64) *index {
-	places := int64(fewestPlaces)
+	places := int64(minTableSize)
 	for places < 2*pages {
 		places *= 2
 	}
-	x := &index{seed: maphash.MakeSeed(), places: make([]uint64, places), limit: math.MaxUint32}
+	x := &index{seed: maphash.MakeSeed(), table: make([]uint64, places), limit: math.MaxUint32}
 	x.names.starts = make([]uint32, 0, pages)
 	return x
 }
@@ -79,7 +79,7 @@ func (x *index) find(page []byte, hash uint32) (uint32, error) {
 	if known {
 		return slot, nil
 	}
-	return x.grow(page, hash, at)
+	return x.insert(page, hash, at)
 }
 
 // known returns the slot of a page that has one.
@@ -90,9 +90,9 @@ func (x *index) known(page []byte) (slot uint32, known bool) {
 
 // probe looks a page up; at is its place in the table, or the one that it would take.
 func (x *index) probe(page []byte, hash uint32) (slot, at uint32, known bool) {
-	mask := uint32(len(x.places) - 1)
-	for at = hash & mask; x.places[at] != 0; at = (at + 1) & mask {
-		if place := x.places[at]; uint32(place>>32) == hash {
+	mask := uint32(len(x.table) - 1)
+	for at = hash & mask; x.table[at] != 0; at = (at + 1) & mask {
+		if place := x.table[at]; uint32(place>>32) == hash {
 			if slot, same := x.names.entry(uint32(place) - 1); bytes.Equal(same, page) {
 				return slot, at, true
 			}
@@ -103,20 +103,20 @@ func (x *index) probe(page []byte, hash uint32) (slot, at uint32, known bool) {
 
 // together is the number of pages that are looked up at once: more than a processor
 // can wait for at a time, and few enough to fit in its nearest cache.
-const together = 64
+const lookupBatchSize = 64
 
 // slots writes the slots of up to `together` pages. Each step is done for all of
 // them before the next one, as the processor then need not wait for one page's
 // memory before it asks for that of the others.
 func (x *index) slots(pages [][]byte, slots []uint32) error {
-	var hashes [together]uint32
-	var places, headers [together]uint64
-	mask := uint32(len(x.places) - 1)
+	var hashes [lookupBatchSize]uint32
+	var places, headers [lookupBatchSize]uint64
+	mask := uint32(len(x.table) - 1)
 	for i, page := range pages {
 		hashes[i] = x.hash(page)
 	}
 	for i := range pages {
-		places[i] = x.places[hashes[i]&mask]
+		places[i] = x.table[hashes[i]&mask]
 	}
 	for i := range pages {
 		if places[i] != 0 {
@@ -140,7 +140,7 @@ func (x *index) slots(pages [][]byte, slots []uint32) error {
 }
 
 // grow gives the page the next slot; its place in the table is free.
-func (x *index) grow(page []byte, hash, at uint32) (uint32, error) {
+func (x *index) insert(page []byte, hash, at uint32) (uint32, error) {
 	slot, start := uint32(x.names.len()), len(x.names.text)
 	if start+entryHeader+len(page) > x.limit { // and so there are not more slots either
 		return 0, fmt.Errorf("page ids of more than %d bytes in one partition (%d pages) are more than one process can count", x.limit, slot)
@@ -148,26 +148,26 @@ func (x *index) grow(page []byte, hash, at uint32) (uint32, error) {
 	x.names.text = binary.LittleEndian.AppendUint64(x.names.text, uint64(len(page))<<32|uint64(slot))
 	x.names.text = append(x.names.text, page...)
 	x.names.starts = append(x.names.starts, uint32(start))
-	x.places[at] = uint64(hash)<<32 | uint64(start+1)
-	if 2*x.names.len() > len(x.places) {
-		x.spread()
+	x.table[at] = uint64(hash)<<32 | uint64(start+1)
+	if 2*x.names.len() > len(x.table) {
+		x.rehash()
 	}
 	return slot, nil
 }
 
 // spread doubles the table.
-func (x *index) spread() {
-	old := x.places
-	x.places = make([]uint64, 2*len(old))
-	mask := uint32(len(x.places) - 1)
+func (x *index) rehash() {
+	old := x.table
+	x.table = make([]uint64, 2*len(old))
+	mask := uint32(len(x.table) - 1)
 	for _, place := range old {
 		if place == 0 {
 			continue
 		}
 		at := uint32(place>>32) & mask
-		for x.places[at] != 0 {
+		for x.table[at] != 0 {
 			at = (at + 1) & mask
 		}
-		x.places[at] = place
+		x.table[at] = place
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAnIndexNumbersPagesAsTheyCome(t *testing.T) {
+func TestIndex_AssignsSlotsInInsertionOrder(t *testing.T) {
 	x := newIndex(0)
 	for round := range 2 { // the second finds what the first made
 		for i := range 10_000 {
@@ -22,7 +22,7 @@ func TestAnIndexNumbersPagesAsTheyCome(t *testing.T) {
 	}
 }
 
-func TestPagesThatAreAlikeHaveSlotsOfTheirOwn(t *testing.T) {
+func TestIndex_SimilarPagesGetDistinctSlots(t *testing.T) {
 	x := newIndex(0)
 	seen := map[uint32]string{}
 	for _, page := range []string{"a", "aa", "ab", "a\xc2\xa0", strings.Repeat("a", 1024), strings.Repeat("a", 1023)} {
@@ -42,7 +42,7 @@ func TestPagesThatAreAlikeHaveSlotsOfTheirOwn(t *testing.T) {
 	}
 }
 
-func TestNamesThatWereCopiedStayWhileMoreCome(t *testing.T) {
+func TestNames_CopyStaysValidAfterInserts(t *testing.T) {
 	x := newIndex(0)
 	if _, err := x.slot([]byte("first")); err != nil {
 		t.Fatal(err)
@@ -58,7 +58,7 @@ func TestNamesThatWereCopiedStayWhileMoreCome(t *testing.T) {
 	}
 }
 
-func TestLookingUpAKnownPageAllocatesNothing(t *testing.T) {
+func TestIndex_LookupDoesNotAllocate(t *testing.T) {
 	x, page := newIndex(0), []byte("page1")
 	if n := testing.AllocsPerRun(1000, func() {
 		if _, err := x.slot(page); err != nil {

@@ -37,9 +37,9 @@ type Ledger struct {
 	totals []behavior.Sums
 	// touched has no meaning: the sums that are added to it are then in the
 	// processor's cache.
-	touched int64
+	prefetchSink int64
 	// hurry tells that a shard needs a commit before the next interval.
-	hurry chan struct{}
+	commitNow chan struct{}
 	// waiting counts the dead letters in the outbox, waitingBytes those of their values;
 	// outbox is held while some are counted or taken out.
 	waiting, waitingBytes atomic.Int64
@@ -50,7 +50,7 @@ type Ledger struct {
 func NewLedger(s store.Store, identity store.Identity, keep Keep, now func() time.Time) *Ledger {
 	return &Ledger{
 		store: s, identity: identity, keep: keep, now: now,
-		shards: map[int32]*Shard{}, pages: newIndex(0), hurry: make(chan struct{}, 1),
+		shards: map[int32]*Shard{}, pages: newIndex(0), commitNow: make(chan struct{}, 1),
 	}
 }
 
@@ -61,18 +61,18 @@ func (l *Ledger) Take(ctx context.Context, taken map[int32]store.Position, progr
 		return nil
 	}
 	if l.Pages() == 0 { // room for what is loaded, at once
-		most := int64(0)
+		maxPages := int64(0)
 		for _, position := range taken {
-			most = max(most, position.Pages)
+			maxPages = max(maxPages, position.Pages)
 		}
-		l.pages = newIndex(most)
+		l.pages = newIndex(maxPages)
 	}
 	loading, ctx := errgroup.WithContext(ctx)
 	loading.SetLimit(runtime.GOMAXPROCS(0))
 	for partition, position := range taken {
-		shard := newShard(partition, position, l.keep, l.now, l.hurry)
+		shard := newShard(partition, position, l.keep, l.now, l.commitNow)
 		if s, ok := l.store.(store.Bounded); ok {
-			shard.most = s.CommitSums()
+			shard.cellLimit = s.CommitSums()
 		}
 		l.shards[partition] = shard
 		progress.expect(position.Pages)
@@ -173,7 +173,7 @@ func (l *Ledger) Commit(ctx context.Context) (Committed, error) {
 		shard := l.shards[partition]
 		d, names := shard.take(l.waiting.Load() < maxOutbox && l.waitingBytes.Load() < maxOutboxBytes)
 		if d == nil {
-			if err := shard.note(change); err != nil {
+			if err := shard.storePublished(change); err != nil {
 				return Committed{}, err
 			}
 			continue
@@ -200,8 +200,8 @@ func (l *Ledger) merge(change store.Commit, shard *Shard, d *delta) error {
 	if err := l.identify(shard); err != nil {
 		return err
 	}
-	add := func(some *some) error { return l.add(shard, some, d.next) }
-	if err := d.few.drain(add); err != nil {
+	add := func(b *sumsBatch) error { return l.add(shard, b, d.next) }
+	if err := d.pageTally.drain(add); err != nil {
 		return err
 	}
 	if err := d.tally.visit(add); err != nil {
@@ -226,20 +226,20 @@ func (l *Ledger) merge(change store.Commit, shard *Shard, d *delta) error {
 	p := &shard.position
 	p.Next, p.LeaderEpoch, p.Latest = d.next, d.leaderEpoch, d.latest
 	p.Pages = int64(len(shard.sums))
-	p.MinutesFrom, p.QuartersFrom, p.HoursFrom = shard.of(store.Minute).from, shard.of(store.Quarter).from, shard.of(store.Hour).from
-	shard.noted, shard.announced = p.Published, p.Announced
+	p.MinutesFrom, p.QuartersFrom, p.HoursFrom = shard.seriesFor(store.Minute).from, shard.seriesFor(store.Quarter).from, shard.seriesFor(store.Hour).from
+	shard.storedPublished, shard.announced = p.Published, p.Announced
 	return change.Position(shard.partition, *p)
 }
 
 // add adds to pages' sums: their partition's, and those of all partitions.
-func (l *Ledger) add(shard *Shard, some *some, next int64) error {
-	for _, slot := range some.slots[:some.n] { // so that all are waited for at once
-		l.touched += shard.sums[slot].N + l.totals[shard.ids[slot]].N
+func (l *Ledger) add(shard *Shard, b *sumsBatch, next int64) error {
+	for _, slot := range b.slots[:b.n] { // so that all are waited for at once
+		l.prefetchSink += shard.sums[slot].N + l.totals[shard.ids[slot]].N
 	}
-	for i, slot := range some.slots[:some.n] {
-		err := shard.add(slot, &some.sums[i], next)
+	for i, slot := range b.slots[:b.n] {
+		err := shard.add(slot, &b.sums[i], next)
 		if err == nil {
-			err = l.totals[shard.ids[slot]].Add(some.sums[i])
+			err = l.totals[shard.ids[slot]].Add(b.sums[i])
 		}
 		if err != nil {
 			return fmt.Errorf("partition %d page %q: %w", shard.partition, shard.names.of(slot), err)
@@ -261,7 +261,7 @@ func (s *Shard) mergeSeries(change store.Commit, series *series, d *delta) error
 	cells := int32(series.width.Duration().Milliseconds() / s.width) // one bucket has so many of the cells'
 	for i := range d.cells {
 		c := &d.cells[i]
-		if c.bucket == timeless {
+		if c.bucket == noBucket {
 			continue
 		}
 		page := s.names.of(c.slot)
@@ -279,21 +279,21 @@ func (s *Shard) mergeSeries(change store.Commit, series *series, d *delta) error
 }
 
 // note stores how far the partition is published, where nothing else is new.
-func (s *Shard) note(change store.Commit) error {
-	if s.noted == s.position.Published && s.announced == s.position.Announced {
+func (s *Shard) storePublished(change store.Commit) error {
+	if s.storedPublished == s.position.Published && s.announced == s.position.Announced {
 		return nil
 	}
-	s.noted, s.announced = s.position.Published, s.position.Announced
+	s.storedPublished, s.announced = s.position.Published, s.position.Announced
 	return change.Position(s.partition, s.position)
 }
 
 // identify gives ids in the ledger to the pages of a shard that have none.
 func (l *Ledger) identify(shard *Shard) error {
-	var pages [together][]byte
-	var ids [together]uint32
+	var pages [lookupBatchSize][]byte
+	var ids [lookupBatchSize]uint32
 	for len(shard.ids) < len(shard.sums) {
 		from := len(shard.ids)
-		n := min(together, len(shard.sums)-from)
+		n := min(lookupBatchSize, len(shard.sums)-from)
 		for i := range n {
 			pages[i] = shard.names.of(uint32(from + i))
 		}

@@ -17,7 +17,7 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-func TestSumsEqualARecountAcrossCommitsAndRestarts(t *testing.T) {
+func TestLedger_MatchesRecountAcrossCommitsAndRestarts(t *testing.T) {
 	dir := t.TempDir()
 	const end = 500
 	for next := int64(0); next < end; {
@@ -49,7 +49,7 @@ func TestSumsEqualARecountAcrossCommitsAndRestarts(t *testing.T) {
 	}
 }
 
-func TestBadRecordsAreCountedAndKept(t *testing.T) {
+func TestLedger_QueuesInvalidRecordsAsDeadLetters(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 2)
 	long := strings.Repeat("x", store.MaxLetterBytes+5)
 	apply(t, l, 2, chunkOf(t, 0, "p|1|1|1", "nonsense", "", "p|-1|1|1", long))
@@ -73,7 +73,7 @@ func TestBadRecordsAreCountedAndKept(t *testing.T) {
 	}
 }
 
-func TestBadRecordsWaitWhereTheOutboxIsFull(t *testing.T) {
+func TestLedger_FullOutboxPausesPartitionsWithInvalidRecords(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0, 1)
 	for next, full := range []struct {
 		what  *atomic.Int64
@@ -93,7 +93,7 @@ func TestBadRecordsWaitWhereTheOutboxIsFull(t *testing.T) {
 	}
 }
 
-func TestOffsetsMoveEvenWhereNoRecordIsSeen(t *testing.T) {
+func TestLedger_AdvancesOffsetPastGaps(t *testing.T) {
 	dir := t.TempDir()
 	l := newLedger(t, dir, 0)
 	chunk := chunkOf(t, 0, "p|1|1|1")
@@ -108,7 +108,7 @@ func TestOffsetsMoveEvenWhereNoRecordIsSeen(t *testing.T) {
 	}
 }
 
-func TestGapsAndOverlapsAreRefused(t *testing.T) {
+func TestApply_RejectsGapsAndOverlaps(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0)
 	apply(t, l, 0, records(t, 0, 0, 5))
 	for name, from := range map[string]int64{"overlap": 4, "gap": 6} {
@@ -118,7 +118,7 @@ func TestGapsAndOverlapsAreRefused(t *testing.T) {
 	}
 }
 
-func TestAChunkThatFailsHalfwayIsNeverCommitted(t *testing.T) {
+func TestCommit_SkipsPartiallyAppliedChunk(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0)
 	apply(t, l, 0, chunkOf(t, 0, "p|1|1|1"))
 	shard := l.Shard(0)
@@ -131,7 +131,7 @@ func TestAChunkThatFailsHalfwayIsNeverCommitted(t *testing.T) {
 	}
 }
 
-func TestASumThatDoesNotFitStopsTheCommit(t *testing.T) {
+func TestCommit_FailsOnOverflow(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0)
 	apply(t, l, 0, chunkOf(t, 0, "p|1|1|1"))
 	commit(t, l)
@@ -142,7 +142,7 @@ func TestASumThatDoesNotFitStopsTheCommit(t *testing.T) {
 	}
 }
 
-func TestTopOrdersByPopularityThenPage(t *testing.T) {
+func TestTop_OrdersByPopularityThenPageID(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0, 1)
 	apply(t, l, 0, chunkOf(t, 0, "b|1|0|0", "a|1|0|0", "worst|0|0|-1", "best|1|0.5|1"))
 	apply(t, l, 1, chunkOf(t, 0, "c|0|1|0", "best|0|1e-9|0"))
@@ -165,7 +165,7 @@ func TestTopOrdersByPopularityThenPage(t *testing.T) {
 	}
 }
 
-func TestEpochsRiseAndAreWrittenWithEachCommit(t *testing.T) {
+func TestLedger_EpochIncreasesWithEachRun(t *testing.T) {
 	dir := t.TempDir()
 	for run := int64(1); run <= 3; run++ {
 		l := newLedger(t, dir, 0)
@@ -196,7 +196,7 @@ func eachKeep(t *testing.T, test func(t *testing.T, l *Ledger)) {
 	}
 }
 
-func TestCountingKnownPagesAllocatesNothing(t *testing.T) {
+func TestShard_CountingKnownPagesDoesNotAllocate(t *testing.T) {
 	eachKeep(t, func(t *testing.T, l *Ledger) {
 		shard, chunk := l.Shard(0), chunkOf(t, 0, "page1|1|1.5E-3|1", "page2|1|1|0")
 		if n := testing.AllocsPerRun(1000, func() {
@@ -210,7 +210,7 @@ func TestCountingKnownPagesAllocatesNothing(t *testing.T) {
 }
 
 // The allocations of a chunk and of a commit do not grow with their messages.
-func TestReadingCountingAndCommittingAllocateNothingPerMessage(t *testing.T) {
+func TestLedger_NoAllocationsPerMessage(t *testing.T) {
 	const messages = 20_000
 	eachKeep(t, func(t *testing.T, l *Ledger) {
 		values := make([]string, messages)
@@ -235,12 +235,12 @@ func TestReadingCountingAndCommittingAllocateNothingPerMessage(t *testing.T) {
 	})
 }
 
-func TestAStateWhosePagesAreNotThoseThatItSaysIsRefused(t *testing.T) {
+func TestLoad_RejectsDuplicateOrMiscountedPages(t *testing.T) {
 	for _, c := range []struct {
-		name  string
-		pages []string
-		says  int64
-		want  string
+		name     string
+		pages    []string
+		declared int64
+		want     string
 	}{
 		{"one twice", []string{"a", "b", "a"}, 3, `has page "a" twice`},
 		{"too few", []string{"a", "b"}, 3, "has 2 pages, and says that it has 3"},
@@ -254,7 +254,7 @@ func TestAStateWhosePagesAreNotThoseThatItSaysIsRefused(t *testing.T) {
 				pages = append(pages, store.Page{ID: id, Sums: behavior.Sums{N: 1}, Changed: 3})
 			}
 			change := l.store.NewCommit()
-			err := change.Position(0, store.Position{Next: 3, Pages: c.says})
+			err := change.Position(0, store.Position{Next: 3, Pages: c.declared})
 			for _, b := range store.Blocks(pages...) {
 				err = errors.Join(err, change.Block(0, b))
 			}

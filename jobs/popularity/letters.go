@@ -24,10 +24,10 @@ const (
 	// clockSlack limits how far two clocks may differ: that of a machine on which
 	// an earlier run stored a letter may have been ahead of the one that stamped
 	// the letter in its topic.
-	clockSlack = 10 * time.Minute
+	maxClockSkew = 10 * time.Minute
 	// searchLimit bounds the search for letters that arrived already, among all that
 	// came since the oldest that waits.
-	searchLimit = 10 * time.Minute
+	searchTimeout = 10 * time.Minute
 )
 
 // sendLimit returns how many letters to send at a time: if all that wait are too large together, as
@@ -46,7 +46,7 @@ func sendLimit(waitingBytes int64) int {
 // dead-letter topic first, so that each letter arrives once. There is one
 // exception: a request of a killed run may still be on its way while the next run
 // looks. The duplicate then has the same key.
-func (o *publisher) empty(ctx context.Context, l *Ledger) error {
+func (o *publisher) drainOutbox(ctx context.Context, l *Ledger) error {
 	for {
 		limit := sendLimit(l.waitingBytes.Load())
 		letters, err := l.store.Outbox(ctx, limit)
@@ -59,66 +59,68 @@ func (o *publisher) empty(ctx context.Context, l *Ledger) error {
 		}
 		messages := make([]*sarama.ProducerMessage, 0, len(missing))
 		for _, letter := range missing {
-			messages = append(messages, o.letter(letter))
+			messages = append(messages, o.deadLetterMessage(letter))
 		}
-		if err := first(o.producer.SendMessages(messages)); err != nil {
-			o.doubt()
+		if err := firstError(o.producer.SendMessages(messages)); err != nil {
+			o.resetVerified()
 			return fmt.Errorf("send to %s: %w", o.deadLetterTopic, err)
 		}
 		if err := l.Delivered(ctx, letters); err != nil {
-			o.doubt()
+			o.resetVerified()
 			return err
 		}
 		if len(letters) < limit { // all that an earlier owner may have sent was among them
-			o.trust(letters)
+			o.markVerified(letters)
 		}
 	}
 }
 
 // doubt records that letters of any partition may have arrived.
-func (o *publisher) doubt() {
+func (o *publisher) resetVerified() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	clear(o.sure)
+	clear(o.verified)
 }
 
 // forget records the same for a partition whose letters another owner may send.
 func (o *publisher) forget(partition int32) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	delete(o.sure, partition)
+	delete(o.verified, partition)
 }
 
 // trust records that the letters which will be in the outbox for these letters'
 // partitions were never sent.
-func (o *publisher) trust(letters []store.DeadLetter) {
+func (o *publisher) markVerified(letters []store.DeadLetter) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, d := range letters {
-		o.sure[d.Partition] = true
+		o.verified[d.Partition] = true
 	}
 }
 
 // doubtful returns the letters that may have arrived already.
-func (o *publisher) doubtful(letters []store.DeadLetter) []store.DeadLetter {
+func (o *publisher) unverified(letters []store.DeadLetter) []store.DeadLetter {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(letters), func(d store.DeadLetter) bool { return o.sure[d.Partition] })
+	return slices.DeleteFunc(slices.Clone(letters), func(d store.DeadLetter) bool { return o.verified[d.Partition] })
 }
 
 // place returns a bad record's place in the input topic, which is its letter's key.
-func place(partition int32, offset int64) string { return fmt.Sprintf("%d/%d", partition, offset) }
+func deadLetterKey(partition int32, offset int64) string {
+	return fmt.Sprintf("%d/%d", partition, offset)
+}
 
 const topicHeader = "weir-topic"
 
 // letter returns a dead letter as a message.
-func (o *publisher) letter(d store.DeadLetter) *sarama.ProducerMessage {
+func (o *publisher) deadLetterMessage(d store.DeadLetter) *sarama.ProducerMessage {
 	header := func(key, value string) sarama.RecordHeader {
 		return sarama.RecordHeader{Key: []byte(key), Value: []byte(value)}
 	}
 	m := &sarama.ProducerMessage{
 		Topic: o.deadLetterTopic,
-		Key:   sarama.StringEncoder(place(d.Partition, d.Offset)),
+		Key:   sarama.StringEncoder(deadLetterKey(d.Partition, d.Offset)),
 		// Never nil: in a compacted topic that would delete the letter.
 		Value: sarama.ByteEncoder(append([]byte{}, d.Value...)),
 		Headers: []sarama.RecordHeader{
@@ -132,15 +134,15 @@ func (o *publisher) letter(d store.DeadLetter) *sarama.ProducerMessage {
 	if d.Size > len(d.Value) {
 		m.Headers = append(m.Headers, header("weir-cut-from-bytes", strconv.Itoa(d.Size)))
 	}
-	if o.old {
-		m.Value, m.Headers = sarama.ByteEncoder(enclosed(m.Headers, d.Value)), nil
+	if o.legacy {
+		m.Value, m.Headers = sarama.ByteEncoder(envelope(m.Headers, d.Value)), nil
 	}
 	return m
 }
 
 // enclosed returns a letter for a topic whose messages have no headers: an object
 // with the contents of the headers, and the value in base64, as it may not be text.
-func enclosed(headers []sarama.RecordHeader, value []byte) []byte {
+func envelope(headers []sarama.RecordHeader, value []byte) []byte {
 	all := map[string]string{valueField: base64.StdEncoding.EncodeToString(value)}
 	for _, h := range headers {
 		all[string(h.Key)] = string(h.Value)
@@ -156,40 +158,40 @@ func topicOf(r *fetch.Record) string {
 	if topic := r.Header(topicHeader); topic != nil {
 		return string(topic)
 	}
-	var enclosed map[string]string
-	if json.Unmarshal(r.Value, &enclosed) != nil {
+	var envelope map[string]string
+	if json.Unmarshal(r.Value, &envelope) != nil {
 		return ""
 	}
-	return enclosed[topicHeader]
+	return envelope[topicHeader]
 }
 
 // missing returns the letters that the dead-letter topic does not hold.
 func (o *publisher) missing(ctx context.Context, letters []store.DeadLetter) ([]store.DeadLetter, error) {
-	doubtful := o.doubtful(letters)
+	doubtful := o.unverified(letters)
 	if len(doubtful) == 0 {
 		return letters, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, searchLimit)
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 	since := doubtful[0].Kept
 	arrived := map[string]bool{} // by the keys of those that are looked for
 	for _, d := range doubtful {
 		since = min(since, d.Kept)
-		arrived[place(d.Partition, d.Offset)] = false
+		arrived[deadLetterKey(d.Partition, d.Offset)] = false
 	}
-	since -= clockSlack.Milliseconds()
+	since -= maxClockSkew.Milliseconds()
 	partitions, err := o.client.Partitions(o.deadLetterTopic)
 	for _, partition := range partitions {
 		err = errors.Join(err, o.search(ctx, partition, since, arrived))
 	}
 	return slices.DeleteFunc(slices.Clone(letters), func(d store.DeadLetter) bool {
-		return arrived[place(d.Partition, d.Offset)]
+		return arrived[deadLetterKey(d.Partition, d.Offset)]
 	}), err
 }
 
 // search notes which letters a partition holds, from a time on.
 func (o *publisher) search(ctx context.Context, partition int32, since int64, arrived map[string]bool) error {
-	if o.old {
+	if o.legacy {
 		since = sarama.OffsetOldest // there are no times to look for
 	}
 	return o.read(ctx, o.deadLetterTopic, partition, since, func(r *fetch.Record) {

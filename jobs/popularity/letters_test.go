@@ -15,29 +15,29 @@ import (
 )
 
 // documents returns records that are no messages, and larger than a letter may be.
-func documents(n int) []string {
+func oversizedRecords(n int) []string {
 	return slices.Repeat([]string{strings.Repeat("x", store.MaxLetterBytes+1)}, n)
 }
 
 // allocated returns how many bytes something allocates: the least of some times, as the store writes
 // beside it.
-func allocated(t *testing.T, something func() error) uint64 {
+func allocated(t *testing.T, fn func() error) uint64 {
 	t.Helper()
-	least := uint64(math.MaxUint64)
+	minBytes := uint64(math.MaxUint64)
 	for range 5 {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		if err := something(); err != nil {
+		if err := fn(); err != nil {
 			t.Fatal(err)
 		}
 		runtime.ReadMemStats(&after)
-		least = min(least, after.TotalAlloc-before.TotalAlloc)
+		minBytes = min(minBytes, after.TotalAlloc-before.TotalAlloc)
 	}
-	return least
+	return minBytes
 }
 
-func TestLettersThatWaitAreCountedWithoutTheirValues(t *testing.T) {
-	onDisk, err := disk.Open(t.TempDir(), false, quiet())
+func TestCountLetters_DoesNotLoadValues(t *testing.T) {
+	onDisk, err := disk.Open(t.TempDir(), false, discardLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestLettersThatWaitAreCountedWithoutTheirValues(t *testing.T) {
 				}
 			}
 			const letters = 20
-			apply(t, l, 0, chunkOf(t, 0, documents(letters)...))
+			apply(t, l, 0, chunkOf(t, 0, oversizedRecords(letters)...))
 			commit(t, l)
 			check(letters)
 			var some []store.DeadLetter
@@ -82,12 +82,12 @@ func TestLettersThatWaitAreCountedWithoutTheirValues(t *testing.T) {
 }
 
 // parcels is a producer that notes how many bytes it is given at a time.
-type parcels struct {
+type sizeRecorder struct {
 	sarama.SyncProducer
 	bytes []int
 }
 
-func (p *parcels) SendMessages(all []*sarama.ProducerMessage) error {
+func (p *sizeRecorder) SendMessages(all []*sarama.ProducerMessage) error {
 	bytes := 0
 	for _, m := range all {
 		bytes += m.Value.Length()
@@ -96,14 +96,14 @@ func (p *parcels) SendMessages(all []*sarama.ProducerMessage) error {
 	return nil
 }
 
-func TestLargeLettersAreSentFewAtATime(t *testing.T) {
+func TestDrainOutbox_LimitsBytesPerSend(t *testing.T) {
 	const letters = 100
 	l := newLedger(t, t.TempDir(), 0)
-	apply(t, l, 0, chunkOf(t, 0, documents(letters)...))
+	apply(t, l, 0, chunkOf(t, 0, oversizedRecords(letters)...))
 	commit(t, l)
-	var sent parcels
-	o := &publisher{producer: &sent, sure: map[int32]bool{0: true}}
-	if err := o.empty(t.Context(), l); err != nil {
+	var sent sizeRecorder
+	o := &publisher{producer: &sent, verified: map[int32]bool{0: true}}
+	if err := o.drainOutbox(t.Context(), l); err != nil {
 		t.Fatal(err)
 	}
 	total := 0

@@ -16,7 +16,7 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-func TestMainRefusesBadUsageWithExitCode2(t *testing.T) {
+func TestCommandLine_InvalidUsageExitsWithCode2(t *testing.T) {
 	for _, c := range []struct{ name, args, want string }{
 		{"a server without a port", "--bootstrap-server here", "host:port"},
 		{"two weights", "--weights 1,2", "three decimals"},
@@ -38,16 +38,16 @@ func TestMainRefusesBadUsageWithExitCode2(t *testing.T) {
 		{"an argument", "here", "unexpected argument"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			var out, problems bytes.Buffer
-			code := Main(t.Context(), strings.Fields(c.args), &out, &problems)
-			if code != 2 || !strings.Contains(problems.String(), c.want) {
-				t.Errorf("%s: exit %d, stderr %q; want 2 and %q", c.args, code, &problems, c.want)
+			var out, stderr bytes.Buffer
+			code := Main(t.Context(), strings.Fields(c.args), &out, &stderr)
+			if code != 2 || !strings.Contains(stderr.String(), c.want) {
+				t.Errorf("%s: exit %d, stderr %q; want 2 and %q", c.args, code, &stderr, c.want)
 			}
 		})
 	}
 }
 
-func TestTheTopIsPrintedInTheArticlesLines(t *testing.T) {
+func TestPrintTop_MatchesArticleFormat(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0)
 	apply(t, l, 0, chunkOf(t, 0, "page37|5|1.5119122|-1", "page001.html|1|0.5|1"))
 	commit(t, l)
@@ -67,7 +67,7 @@ Time: 1795408203148 ms
 	}
 }
 
-func TestAStateOfAnotherTopicIsRefused(t *testing.T) {
+func TestCheckSameTopic_RejectsStateOfAnotherTopic(t *testing.T) {
 	id := store.Identity{ClusterID: "c", Topic: "t", TopicID: "i"}
 	for _, c := range []struct {
 		name  string
@@ -81,7 +81,7 @@ func TestAStateOfAnotherTopicIsRefused(t *testing.T) {
 		{"a later topic of the same name", cluster.Topic{ClusterID: "c", Name: "t", ID: "j"}, "which was deleted"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			err := sameTopic(id, c.topic)
+			err := checkSameTopic(id, c.topic)
 			var refusal *RefusalError
 			if c.want == "" && err != nil {
 				t.Fatal(err)
@@ -93,26 +93,26 @@ func TestAStateOfAnotherTopicIsRefused(t *testing.T) {
 	}
 }
 
-func TestATopicWithoutACountedPartitionIsRefused(t *testing.T) {
+func TestCheckPartitions_RejectsMissingPartition(t *testing.T) {
 	l := map[int32]store.Position{0: {}, 3: {}}
-	if err := covers(l, cluster.Topic{Name: "t", Partitions: []int32{0, 1, 3}}); err != nil {
+	if err := checkPartitions(l, cluster.Topic{Name: "t", Partitions: []int32{0, 1, 3}}); err != nil {
 		t.Error(err)
 	}
-	if err := covers(l, cluster.Topic{Name: "t", Partitions: []int32{0, 1, 2}}); err == nil || !strings.Contains(err.Error(), "partition 3") {
+	if err := checkPartitions(l, cluster.Topic{Name: "t", Partitions: []int32{0, 1, 2}}); err == nil || !strings.Contains(err.Error(), "partition 3") {
 		t.Errorf("got %v, want a refusal that names partition 3", err)
 	}
 }
 
-func TestALostStateIsRefusedWithTheOffsetThatShowsIt(t *testing.T) {
-	err := lostState(group{name: "g", topic: "t"}, map[int32]int64{2: 7, 1: 5})
+func TestLostStateError_IncludesCommittedOffset(t *testing.T) {
+	err := lostStateError(group{name: "g", topic: "t"}, map[int32]int64{2: 7, 1: 5})
 	if text := err.Error(); !strings.Contains(text, "group g") || !strings.Contains(text, "partition 1 up to offset 5") {
 		t.Error(text)
 	}
 }
 
-func TestADeadLetterCarriesWhereItCameFrom(t *testing.T) {
+func TestDeadLetterMessage_IncludesOrigin(t *testing.T) {
 	o := &publisher{deadLetterTopic: "t.dead-letter", inputTopic: "t"}
-	m := o.letter(store.DeadLetter{Partition: 2, Offset: 41, Time: 1000, Reason: behavior.ReasonStay, Size: 9})
+	m := o.deadLetterMessage(store.DeadLetter{Partition: 2, Offset: 41, Time: 1000, Reason: behavior.ReasonStay, Size: 9})
 	key, _ := m.Key.Encode()
 	value, _ := m.Value.Encode()
 	if m.Topic != "t.dead-letter" || string(key) != "2/41" || value == nil {
@@ -134,80 +134,80 @@ func TestADeadLetterCarriesWhereItCameFrom(t *testing.T) {
 
 func counter() prometheus.Counter { return prometheus.NewCounter(prometheus.CounterOpts{Name: "n"}) }
 
-func TestADeliveryTriesAgainAndTakesNothingMeanwhile(t *testing.T) {
+func TestDelivery_RejectsOffersWhileRetrying(t *testing.T) {
 	attempts, release := make(chan int), make(chan error)
-	c := newDelivery("things", func(_ context.Context, thing int) error { attempts <- thing; return <-release }, counter(), quiet())
+	c := newDelivery("things", func(_ context.Context, item int) error { attempts <- item; return <-release }, counter(), discardLogger())
 	go c.run(t.Context())
-	c.give(1)
+	c.submit(1)
 	<-attempts
-	if c.settled() || c.offer(2) {
+	if c.idle() || c.offer(2) {
 		t.Error("a busy delivery took another thing")
 	}
 	release <- errors.New("no")
-	if thing := <-attempts; thing != 1 {
-		t.Errorf("tried again with %d, want 1", thing)
+	if item := <-attempts; item != 1 {
+		t.Errorf("tried again with %d, want 1", item)
 	}
 	release <- nil
 	go func() { <-attempts; release <- nil }()
-	if !c.last(t.Context(), 3) {
+	if !c.flush(t.Context(), 3) {
 		t.Error("the last thing was not delivered")
 	}
 }
 
-func TestADeliveryIsSettledOnceAllIsDelivered(t *testing.T) {
+func TestDelivery_IdleAfterAllItemsAreDelivered(t *testing.T) {
 	attempts, release := make(chan int), make(chan error)
-	c := newDelivery("things", func(_ context.Context, thing int) error { attempts <- thing; return <-release }, counter(), quiet())
-	if !c.settled() {
+	c := newDelivery("things", func(_ context.Context, item int) error { attempts <- item; return <-release }, counter(), discardLogger())
+	if !c.idle() {
 		t.Error("nothing was given, and something is on its way")
 	}
 	go c.run(t.Context())
-	c.give(1)
+	c.submit(1)
 	<-attempts
-	if c.settled() || c.offer(2) {
+	if c.idle() || c.offer(2) {
 		t.Error("what is being delivered counts as delivered")
 	}
 	release <- nil
-	for deadline := time.Now().Add(10 * time.Second); !c.settled(); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(10 * time.Second); !c.idle(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("what was delivered is still on its way")
 		}
 	}
 }
 
-func TestLettersAreLookedForUntilTheirPartitionIsTrusted(t *testing.T) {
-	o := &publisher{sure: map[int32]bool{}}
+func TestDeadLetters_CheckedForDuplicatesUntilVerified(t *testing.T) {
+	o := &publisher{verified: map[int32]bool{}}
 	letters := []store.DeadLetter{{Partition: 1, Offset: 1}, {Partition: 2, Offset: 1}}
 	want := func(what string, n int) {
 		t.Helper()
-		if got := o.doubtful(letters); len(got) != n {
+		if got := o.unverified(letters); len(got) != n {
 			t.Errorf("%s: %d letters may have arrived, want %d", what, len(got), n)
 		}
 	}
 	want("after a start", 2)
-	o.trust(letters[:1])
+	o.markVerified(letters[:1])
 	want("one partition's were all sent", 1)
 	o.forget(1)
 	want("it was given to another instance", 2)
-	o.trust(letters)
+	o.markVerified(letters)
 	want("all were sent", 0)
-	o.doubt()
+	o.resetVerified()
 	want("after an error", 2)
 }
 
-func TestATickThatTakesTooLongIsWarnedOf(t *testing.T) {
+func TestEngine_WarnsAboutSlowTick(t *testing.T) {
 	var out bytes.Buffer
 	e := &engine{settings: Settings{Interval: time.Second}, log: slog.New(slog.NewTextHandler(&out, nil))}
-	e.judge(time.Second)
+	e.warnIfSlow(time.Second)
 	if out.Len() > 0 {
 		t.Errorf("warned of an interval's time: %s", &out)
 	}
-	e.judge(1500 * time.Millisecond)
+	e.warnIfSlow(1500 * time.Millisecond)
 	if !strings.Contains(out.String(), "took longer than the interval") || !strings.Contains(out.String(), "took=1.5s interval=1s") {
 		t.Errorf("said %q", &out)
 	}
 }
 
-func TestProgressSaysHowFarItGot(t *testing.T) {
+func TestProgress_String(t *testing.T) {
 	var p Progress
 	want := func(text string) {
 		t.Helper()
@@ -223,40 +223,40 @@ func TestProgressSaysHowFarItGot(t *testing.T) {
 	want("restoring: 1 of 4 pages, 25%, and 1 sums of minutes and hours")
 }
 
-func TestADeliveryOfTheLatestLeavesOutWhatIsOldByThen(t *testing.T) {
+func TestLatestDelivery_LeavesOutSupersededItems(t *testing.T) {
 	delivered, release := make(chan int), make(chan error)
-	c := newLatest("things", func(_ context.Context, thing int) error { delivered <- thing; return <-release }, counter(), quiet())
+	c := newLatest("things", func(_ context.Context, item int) error { delivered <- item; return <-release }, counter(), discardLogger())
 	go c.run(t.Context())
 	c.update(1)
 	<-delivered
-	for thing := 2; thing <= 4; thing++ { // it is busy, and does not hold us up
-		c.update(thing)
+	for item := 2; item <= 4; item++ { // it is busy, and does not hold us up
+		c.update(item)
 	}
 	release <- nil
-	if thing := <-delivered; thing != 4 {
-		t.Errorf("the latest was 4, it delivers %d", thing)
+	if item := <-delivered; item != 4 {
+		t.Errorf("the latest was 4, it delivers %d", item)
 	}
 	go func() { release <- nil }()
 	go func() { <-delivered; release <- nil }()
-	if !c.last(t.Context(), 5) {
+	if !c.flush(t.Context(), 5) {
 		t.Error("the last thing was not delivered")
 	}
 }
 
-func TestADeliveryThatCannotDeliverDoesNotHoldUpTheEnd(t *testing.T) {
-	c := newDelivery("things", func(context.Context, int) error { return errors.New("no") }, counter(), quiet())
+func TestDelivery_FailuresDoNotBlockShutdown(t *testing.T) {
+	c := newDelivery("things", func(context.Context, int) error { return errors.New("no") }, counter(), discardLogger())
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	go c.run(ctx)
-	if c.last(ctx, 1) && ctx.Err() == nil {
+	if c.flush(ctx, 1) && ctx.Err() == nil {
 		t.Error("delivered what cannot be delivered")
 	}
 }
 
-func TestReadingWaitsForRoomUntilACommit(t *testing.T) {
+func TestAwaitRoom_BlocksUntilCommit(t *testing.T) {
 	for name, bad := range map[string][]string{
 		"many bad records":  make([]string, maxLetters),
-		"large bad records": documents(100),
+		"large bad records": oversizedRecords(100),
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(t, t.TempDir(), 0)
@@ -268,7 +268,7 @@ func TestReadingWaitsForRoomUntilACommit(t *testing.T) {
 				t.Fatalf("did not wait: %v", err)
 			case <-time.After(20 * time.Millisecond):
 			}
-			<-l.hurry
+			<-l.commitNow
 			commit(t, l)
 			if err := <-waited; err != nil {
 				t.Error(err)
@@ -277,14 +277,14 @@ func TestReadingWaitsForRoomUntilACommit(t *testing.T) {
 	}
 }
 
-func TestAnEndThatDoesNotComeIsNotWaitedFor(t *testing.T) {
+func TestCallWithTimeout_AbandonsBlockedCall(t *testing.T) {
 	never := make(chan struct{})
 	defer close(never)
-	if ended, err := within(10*time.Millisecond, func() error { <-never; return nil }); ended || err != nil {
+	if ended, err := callWithTimeout(10*time.Millisecond, func() error { <-never; return nil }); ended || err != nil {
 		t.Errorf("ended: %t, %v; want that it did not", ended, err)
 	}
 	problem := errors.New("no")
-	if ended, err := within(time.Minute, func() error { return problem }); !ended || !errors.Is(err, problem) {
+	if ended, err := callWithTimeout(time.Minute, func() error { return problem }); !ended || !errors.Is(err, problem) {
 		t.Errorf("ended: %t, %v; want that it did, with its error", ended, err)
 	}
 }

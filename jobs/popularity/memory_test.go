@@ -75,7 +75,7 @@ func bytesInDeltas(pages int) float64 {
 	return float64(used) / float64(pages)
 }
 
-func TestMemoryIsBoundedByPagesAndBuckets(t *testing.T) {
+func TestMemory_StaysWithinDocumentedFigures(t *testing.T) {
 	// The figures in the comment of the package.
 	for _, stated := range []struct {
 		pages                int
@@ -92,8 +92,8 @@ func TestMemoryIsBoundedByPagesAndBuckets(t *testing.T) {
 			page, inBucket, kept := bytesPerPage(t, stated.pages), bytesPerBucket(t, stated.pages), bytesInDeltas(stated.pages)
 			t.Logf("%.0f bytes a page, %.0f in each bucket, and %.0f where there are any", page, inBucket, kept)
 			// Tables that grow are half empty, and other tests leave something too.
-			most := func(bytes float64) float64 { return 1.5*bytes + 64<<10/float64(stated.pages) }
-			if page > most(stated.page) || inBucket > most(stated.inBucket) || kept > most(stated.kept) {
+			limit := func(bytes float64) float64 { return 1.5*bytes + 64<<10/float64(stated.pages) }
+			if page > limit(stated.page) || inBucket > limit(stated.inBucket) || kept > limit(stated.kept) {
 				t.Errorf("%.0f bytes a page, %.0f in each bucket and %.0f where there are any are more than is stated: %+v", page, inBucket, kept, stated)
 			}
 		})

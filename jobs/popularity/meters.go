@@ -7,7 +7,7 @@ import (
 )
 
 // meters holds the calculator's Prometheus metrics.
-type meters struct {
+type metrics struct {
 	registry *prometheus.Registry
 	records  prometheus.Counter
 	bad      *prometheus.CounterVec
@@ -22,14 +22,14 @@ type meters struct {
 	ready    prometheus.Gauge
 }
 
-func newMeters() *meters {
+func newMetrics() *metrics {
 	gauge := func(name, help string) prometheus.Gauge {
 		return prometheus.NewGauge(prometheus.GaugeOpts{Name: name, Help: help})
 	}
 	byPartition := func(name, help string) *prometheus.GaugeVec {
 		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, []string{"partition"})
 	}
-	m := &meters{
+	m := &metrics{
 		registry: prometheus.NewRegistry(),
 		records: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "weir_popularity_records_total", Help: "Records counted and committed, bad ones included."}),
@@ -55,7 +55,7 @@ func newMeters() *meters {
 }
 
 // committed records the results of a commit.
-func (m *meters) committed(done Committed, l *Ledger) {
+func (m *metrics) committed(done Committed, l *Ledger) {
 	m.records.Add(float64(done.Records))
 	for reason, n := range done.Bad {
 		m.bad.WithLabelValues(string(reason)).Add(float64(n))
@@ -70,14 +70,14 @@ func (m *meters) committed(done Committed, l *Ledger) {
 }
 
 // partition records a partition's offsets; highWater is 0 where it is not known.
-func (m *meters) partition(id int32, next, highWater int64) {
+func (m *metrics) partition(id int32, next, highWater int64) {
 	name := strconv.Itoa(int(id))
 	m.next.WithLabelValues(name).Set(float64(next))
 	m.lag.WithLabelValues(name).Set(float64(max(highWater-next, 0)))
 }
 
 // forget deletes the metrics of a partition that is no longer ours.
-func (m *meters) forget(id int32) {
+func (m *metrics) forget(id int32) {
 	name := strconv.Itoa(int(id))
 	m.next.DeleteLabelValues(name)
 	m.lag.DeleteLabelValues(name)

@@ -20,28 +20,28 @@ const million = 1_000_000
 
 // restoreMost limits how long it may take to load a state of a million pages on a
 // busy computer; the benchmark measures it on an idle one.
-const restoreMost = 30 * time.Second
+const maxRestoreTime = 30 * time.Second
 
 // manyText returns the record at an offset of a partition with a million pages: any
 // million consecutive offsets have each page once.
-func manyText(offset int64) string {
+func millionRecord(offset int64) string {
 	const step = 7919 // has no factor in common with million
 	return fmt.Sprintf("page%d|%d|%d.%09d|%d", offset*step%million, offset%5, offset%4, offset*1_234_567%1e9, offset%3-1)
 }
 
 // countMillionForEver counts and commits as often as it can, and never returns.
 // Until all pages are there a commit has many, then few.
-func countMillionForEver(dir string) {
+func countMillionForever(dir string) {
 	l, err := openKeeping(dir, Keep{}, testNow, 0)
 	for err == nil {
 		shard := l.Shard(0)
-		few := int64(10_000)
+		chunkSize := int64(10_000)
 		if shard.Next() < million {
-			few *= 10
+			chunkSize *= 10
 		}
 		var values []string
-		for offset := shard.Next(); offset < shard.position.Next+few; offset++ {
-			values = append(values, manyText(offset))
+		for offset := shard.Next(); offset < shard.position.Next+chunkSize; offset++ {
+			values = append(values, millionRecord(offset))
 		}
 		chunk, parsed := newChunk(shard.Next(), values...)
 		if err = parsed; err == nil {
@@ -77,7 +77,7 @@ func killMillion(t *testing.T, kills int) {
 			t.Fatalf("kill %d: it went from offset %d to %d", kill, counted, next)
 		}
 		for ; counted < next; counted++ {
-			m, err := behavior.Parse([]byte(manyText(counted)))
+			m, err := behavior.Parse([]byte(millionRecord(counted)))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -100,12 +100,12 @@ func killMillion(t *testing.T, kills int) {
 		}
 	}
 	t.Logf("%d kills, counted to offset %d; %d pages were back in memory within %s", kills, counted, million, slowest.Round(time.Millisecond))
-	if slowest > restoreMost {
-		t.Errorf("a state of %d pages took %s to be loaded, want at most %s", million, slowest, restoreMost)
+	if slowest > maxRestoreTime {
+		t.Errorf("a state of %d pages took %s to be loaded, want at most %s", million, slowest, maxRestoreTime)
 	}
 }
 
-func TestAMillionPagesSurviveKills(t *testing.T) {
+func TestCrash_MillionPages(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes a GB and some seconds")
 	}

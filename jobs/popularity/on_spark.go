@@ -18,7 +18,7 @@ import (
 
 // sparkRecent limits the age of the rankings that are looked for at the start: a job on Spark
 // publishes one every few seconds.
-const sparkRecent = time.Minute
+const sparkLookback = time.Minute
 
 // followSpark keeps the last ranking that a job on Spark has published, until ctx ends.
 func (c *calculator) followSpark(ctx context.Context) {
@@ -43,7 +43,7 @@ func (c *calculator) readSpark(ctx context.Context) error {
 		return err
 	}
 	defer consumer.Close()
-	from, err := c.client.GetOffset(c.settings.SparkTopic, 0, time.Now().Add(-sparkRecent).UnixMilli())
+	from, err := c.client.GetOffset(c.settings.SparkTopic, 0, time.Now().Add(-sparkLookback).UnixMilli())
 	if err != nil {
 		return err
 	}
@@ -79,21 +79,21 @@ func (c *calculator) readSpark(ctx context.Context) error {
 
 // published returns the last ranking that a job on Spark has published, and how
 // current it is.
-func (e *engine) published(ctx context.Context, top *snapshot.Top) (web.Standing, error) {
+func (e *engine) sparkStanding(ctx context.Context, top *snapshot.Top) (web.Standing, error) {
 	if top == nil {
 		return web.Standing{}, fmt.Errorf("the job on Spark has published nothing on topic %s yet", e.settings.SparkTopic)
 	}
-	r := reply{ranking: store.Ranking{Offsets: top.Offsets}, committed: time.UnixMilli(top.Time)}
+	r := rankResult{ranking: store.Ranking{Offsets: top.Offsets}, committed: time.UnixMilli(top.Time)}
 	for _, p := range top.Pages {
 		r.ranking.Pages = append(r.ranking.Pages, store.Scored{
-			Page: p.Page, Popularity: exact(p.Popularity), Clicks: exact(p.Clicks), Stay: exact(p.Stay), Likes: exact(p.Likes),
+			Page: p.Page, Popularity: parsePopularity(p.Popularity), Clicks: parsePopularity(p.Clicks), Stay: parsePopularity(p.Stay), Likes: parsePopularity(p.Likes),
 		})
 	}
-	return ask(ctx, e, func(context.Context) (web.Standing, error) { return e.currency(r, time.Now()), nil })
+	return runQuery(ctx, e, func(context.Context) (web.Standing, error) { return e.withFreshness(r, time.Now()), nil })
 }
 
 // exact parses a popularity as it is published. It returns 0 for any other text.
-func exact(decimal string) behavior.Popularity {
+func parsePopularity(decimal string) behavior.Popularity {
 	const digits = 18 // those of a weight and of minutes
 	whole, fraction, _ := strings.Cut(decimal, ".")
 	p, _ := behavior.PopularityOf(whole + fraction + strings.Repeat("0", max(0, digits-len(fraction))))

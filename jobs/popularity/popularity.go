@@ -94,7 +94,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	log := program.Logger(stderr)
 	fmt.Fprintf(stderr, "weir-popularity %s: topic %s at %v, every %s, top %d, weights %s, state %s, snapshots to %s, metrics on %s\n",
-		program.Version(), s.Topic, s.Brokers, s.Interval, s.Top, s.Weights, s.state(), s.SnapshotTopic, s.MetricsAddress)
+		program.Version(), s.Topic, s.Brokers, s.Interval, s.Top, s.Weights, s.stateLocation(), s.SnapshotTopic, s.MetricsAddress)
 	if err := Run(ctx, s, stdout, log); err != nil {
 		log.Error("stopped", "error", err)
 		return program.ExitError
@@ -107,23 +107,23 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 // counting would give wrong sums. If a shared store is out of reach, or has given
 // our partitions to others, Run starts over from the stored state.
 func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) error {
-	c := calculator{settings: s, stdout: stdout, log: log, meters: newMeters()}
+	c := calculator{settings: s, stdout: stdout, log: log, meters: newMetrics()}
 	page, err := program.Serve(s.MetricsAddress, c.meters.registry, c.health, log)
 	if err != nil {
 		return err
 	}
 	defer page.Close()
-	closePage, err := c.show(page)
+	closePage, err := c.serveWeb(page)
 	if err != nil {
 		return err
 	}
 	defer closePage() //nolint:errcheck // it is read from alone
 	config := cluster.Config(clientID, s.Version)
-	if err := cluster.LogIn(config); err != nil {
+	if err := cluster.ConfigureAuth(config); err != nil {
 		return err
 	}
-	if err := cluster.Await(ctx, log, config, s.Brokers, s.needs()...); err != nil {
-		return stopped(ctx, err)
+	if err := cluster.Await(ctx, log, config, s.Brokers, s.requiredTopics()...); err != nil {
+		return ignoreCanceled(ctx, err)
 	}
 	if c.client, err = sarama.NewClient(s.Brokers, config); err != nil {
 		return fmt.Errorf("connect to %v: %w", s.Brokers, err)
@@ -139,7 +139,7 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 		err := c.count(ctx)
 		var lost *store.LostError
 		if !errors.As(err, &lost) || ctx.Err() != nil {
-			return stopped(ctx, err)
+			return ignoreCanceled(ctx, err)
 		}
 		log.Warn("starting over from what is stored", "because", err)
 		if time.Since(started) > cluster.AwaitLimit {
@@ -157,7 +157,7 @@ type calculator struct {
 	client   sarama.Client
 	stdout   io.Writer
 	log      *slog.Logger
-	meters   *meters
+	meters   *metrics
 	engine   atomic.Pointer[engine]
 	progress atomic.Pointer[Progress]
 	// onSpark is the last ranking of a job on Spark.
@@ -168,7 +168,7 @@ type calculator struct {
 func (c *calculator) count(ctx context.Context) (err error) {
 	c.engine.Store(nil)
 	c.progress.Store(new(Progress))
-	c.settings.Rebuild = c.settings.Rebuild || request.Open(".", request.Rebuild)
+	c.settings.Rebuild = c.settings.Rebuild || request.Pending(".", request.Rebuild)
 	s := c.settings
 	topic, err := cluster.AwaitDescription(ctx, c.client, s.Topic)
 	if err != nil {
@@ -183,12 +183,12 @@ func (c *calculator) count(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() {
-		closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeLimit)
+		closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 		defer cancel()
 		err = errors.Join(err, state.Close(closing))
 	}()
 	g := group{c.client, s.Group, s.Topic}
-	identity, err := begin(ctx, state, topic, snapshots, g, s.Rebuild, c.log)
+	identity, err := initState(ctx, state, topic, snapshots, g, s.Rebuild, c.log)
 	if err != nil {
 		return err
 	}
@@ -205,11 +205,11 @@ func (c *calculator) count(ctx context.Context) (err error) {
 	}
 	e := newEngine(s, topic.Partitions, c.client, NewLedger(state, identity, s.Keep, time.Now), out, g, c.meters, c.stdout, c.log)
 	defer func() {
-		closed, problem := within(closeLimit, e.close)
+		closed, closeErr := callWithTimeout(closeTimeout, e.close)
 		if !closed {
-			c.log.Warn("sending did not end and is abandoned; what was not delivered is sent again", "waited", closeLimit)
+			c.log.Warn("sending did not end and is abandoned; what was not delivered is sent again", "waited", closeTimeout)
 		}
-		err = errors.Join(err, problem)
+		err = errors.Join(err, closeErr)
 	}()
 	c.engine.Store(e)
 	return e.run(ctx, c.progress.Load())
@@ -218,7 +218,7 @@ func (c *calculator) count(ctx context.Context) (err error) {
 // closeLimit bounds giving partitions back, as a lease ends by itself, and the end
 // of sending: nothing is on its way by then that anybody waits for, and the library
 // waits for ever for messages that it lost count of when a broker died.
-const closeLimit = 5 * time.Second
+const closeTimeout = 5 * time.Second
 
 func (c *calculator) open(ctx context.Context) (store.Store, error) {
 	s := c.settings
@@ -236,7 +236,7 @@ func (c *calculator) open(ctx context.Context) (store.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := state.Weigh(ctx, s.Weights); err != nil {
+	if err := state.SetWeights(ctx, s.Weights); err != nil {
 		c.log.Warn("who queries the database sees no popularities, or those of other weights", "error", err)
 	}
 	return state, nil
@@ -255,7 +255,7 @@ func (c *calculator) health() error {
 }
 
 // stopped makes an error of being cancelled no error: that is how a calculator ends.
-func stopped(ctx context.Context, err error) error {
+func ignoreCanceled(ctx context.Context, err error) error {
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		return nil
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // sendBound limits how long one attempt to send may take; deliveries try again.
-const sendBound = 30 * time.Second
+const sendTimeout = 30 * time.Second
 
 // publisher sends the calculator's messages to the cluster.
 type publisher struct {
@@ -25,10 +25,10 @@ type publisher struct {
 	deadLetterTopic string
 	inputTopic      string
 	// old tells that the brokers support neither headers nor timestamps.
-	old bool
+	legacy bool
 	// sure holds the partitions of which no letter in the outbox has arrived.
-	mu   sync.Mutex
-	sure map[int32]bool
+	mu       sync.Mutex
+	verified map[int32]bool
 	// fence is nil if no other process can own a partition, and if the brokers do not support it.
 	fence *fence
 }
@@ -36,8 +36,8 @@ type publisher struct {
 // newPublisher connects. Sending is idempotent, so that order is kept and the
 // library's own retries repeat nothing.
 func newPublisher(s Settings) (*publisher, error) {
-	config := cluster.ProducerConfig(clientID, s.Version, sendBound)
-	if err := cluster.LogIn(config); err != nil {
+	config := cluster.ProducerConfig(clientID, s.Version, sendTimeout)
+	if err := cluster.ConfigureAuth(config); err != nil {
 		return nil, err
 	}
 	config.Producer.Compression = sarama.CompressionLZ4 // snapshots are repetitive text
@@ -46,7 +46,7 @@ func newPublisher(s Settings) (*publisher, error) {
 	}
 	config.Producer.Partitioner = func(topic string) sarama.Partitioner {
 		if topic == s.SnapshotTopic {
-			return byInput{}
+			return inputPartitioner{}
 		}
 		return sarama.NewHashPartitioner(topic)
 	}
@@ -59,7 +59,7 @@ func newPublisher(s Settings) (*publisher, error) {
 		return nil, errors.Join(fmt.Errorf("connect to %v for sending: %w", s.Brokers, err), client.Close())
 	}
 	return &publisher{
-		client: client, producer: producer, old: s.Version.Old(), sure: map[int32]bool{},
+		client: client, producer: producer, legacy: s.Version.Old(), verified: map[int32]bool{},
 		snapshotTopic: s.SnapshotTopic, deadLetterTopic: s.DeadLetterTopic, inputTopic: s.Topic,
 	}, nil
 }
@@ -81,9 +81,9 @@ func awaitPublisher(ctx context.Context, s Settings) (*publisher, error) {
 }
 
 // within waits for something to end, up to a limit; it says whether it ended.
-func within(limit time.Duration, end func() error) (ended bool, err error) {
+func callWithTimeout(limit time.Duration, fn func() error) (finished bool, err error) {
 	done := make(chan error, 1)
-	go func() { done <- end() }()
+	go func() { done <- fn() }()
 	select {
 	case err := <-done:
 		return true, err
@@ -96,13 +96,13 @@ func (o *publisher) close() error { return errors.Join(o.producer.Close(), o.cli
 
 // byInput keeps all snapshot messages of an input partition in one partition,
 // and so in order, also where somebody gave the snapshot topic more than one.
-type byInput struct{}
+type inputPartitioner struct{}
 
-func (byInput) Partition(m *sarama.ProducerMessage, partitions int32) (int32, error) {
+func (inputPartitioner) Partition(m *sarama.ProducerMessage, partitions int32) (int32, error) {
 	return m.Metadata.(int32) % partitions, nil
 }
 
-func (byInput) RequiresConsistency() bool { return true }
+func (inputPartitioner) RequiresConsistency() bool { return true }
 
 // newTop returns a top in its published form, with the offsets at which it was made.
 func (l *Ledger) newTop(now time.Time, top []Ranked, offsets map[int32]int64, s Settings) snapshot.Top {
@@ -123,12 +123,12 @@ const sendBatch = 10_000
 
 // mostTop bounds a published top: brokers take a message of 1 MB by default
 // (message.max.bytes), with its key and header.
-const mostTop = 1_000_000
+const maxTopBytes = 1_000_000
 
 // publishTop sends a top: as many of its pages as fit into a message.
 func (o *publisher) publishTop(top snapshot.Top) error {
 	value, err := top.Encode()
-	for err == nil && len(value) > mostTop && len(top.Pages) > 0 {
+	for err == nil && len(value) > maxTopBytes && len(top.Pages) > 0 {
 		top.Pages = top.Pages[:len(top.Pages)/2]
 		value, err = top.Encode()
 	}
@@ -149,40 +149,40 @@ func (o *publisher) publish(ctx context.Context, all []publication) error {
 			return err
 		}
 	}
-	return o.tell(ctx, waiting)
+	return o.sendFenced(ctx, waiting)
 }
 
 // tell sends messages about input partitions in such a way that none of an earlier owner
 // arrives after them.
-func (o *publisher) tell(ctx context.Context, news batch) error {
+func (o *publisher) sendFenced(ctx context.Context, msgs batch) error {
 	if o.fence == nil {
-		return o.send(news)
+		return o.send(msgs)
 	}
 	partitions, err := o.client.Partitions(o.snapshotTopic)
-	for len(news) > 0 && err == nil {
-		about, n := news[0].Metadata, 1
-		for n < len(news) && news[n].Metadata == about {
+	for len(msgs) > 0 && err == nil {
+		input, n := msgs[0].Metadata, 1
+		for n < len(msgs) && msgs[n].Metadata == input {
 			n++
 		}
 		var to int32
-		if to, err = (byInput{}).Partition(news[0], int32(len(partitions))); err == nil {
-			err = o.tellOf(ctx, about.(int32), to, news[:n])
+		if to, err = (inputPartitioner{}).Partition(msgs[0], int32(len(partitions))); err == nil {
+			err = o.sendPartition(ctx, input.(int32), to, msgs[:n])
 		}
-		news = news[n:]
+		msgs = msgs[n:]
 	}
 	return err
 }
 
 // tellOf sends news of one input partition to a partition of the topic.
-func (o *publisher) tellOf(ctx context.Context, partition, to int32, news batch) error {
-	fenced, err := o.fence.send(ctx, partition, to, news)
+func (o *publisher) sendPartition(ctx context.Context, partition, to int32, msgs batch) error {
+	fenced, err := o.fence.send(ctx, partition, to, msgs)
 	switch {
 	case err != nil:
 		return fmt.Errorf("publish to %s: %w", o.snapshotTopic, err)
 	case fenced:
 		return nil
 	}
-	return o.send(news)
+	return o.send(msgs)
 }
 
 // batch is messages that are sent together.
@@ -196,7 +196,7 @@ func (o *publisher) add(ctx context.Context, b *batch, partition int32, key stri
 	}
 	err := ctx.Err()
 	if err == nil {
-		err = o.tell(ctx, *b)
+		err = o.sendFenced(ctx, *b)
 	}
 	*b = (*b)[:0]
 	return err
@@ -213,14 +213,14 @@ func (o *publisher) message(partition int32, key string, value []byte) *sarama.P
 }
 
 func (o *publisher) send(batch []*sarama.ProducerMessage) error {
-	if err := first(o.producer.SendMessages(batch)); err != nil {
+	if err := firstError(o.producer.SendMessages(batch)); err != nil {
 		return fmt.Errorf("publish to %s: %w", o.snapshotTopic, err)
 	}
 	return nil
 }
 
 // first unpacks the library's list of errors, one a message.
-func first(err error) error {
+func firstError(err error) error {
 	var all sarama.ProducerErrors
 	if errors.As(err, &all) && len(all) > 0 {
 		return fmt.Errorf("%d messages: %w", len(all), all[0].Err)

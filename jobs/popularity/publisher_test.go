@@ -28,7 +28,7 @@ func sink(t *testing.T, topic string) *sarama.MockBroker {
 
 // A calculator that fails while it publishes must be able to start over: the library
 // panics if a producer is closed while something is handed to it.
-func TestNothingIsClosedUnderADeliveryThatPublishes(t *testing.T) {
+func TestEngineClose_WaitsForInFlightDelivery(t *testing.T) {
 	b := sink(t, "s")
 	p := publication{}
 	pages := newIndex(0)
@@ -39,20 +39,20 @@ func TestNothingIsClosedUnderADeliveryThatPublishes(t *testing.T) {
 		}
 		p.pages = append(p.pages, change{slot: slot, sums: behavior.Sums{N: 1}})
 	}
-	p.names, p.marker.From = pages.names, unknown
+	p.names, p.marker.From = pages.names, unknownOffset
 	for round := range 5 {
 		o, err := newPublisher(Settings{Brokers: []string{b.Addr()}, SnapshotTopic: "s", DeadLetterTopic: "d", Topic: "t"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		e := &engine{publisher: o}
-		e.snapshots = newDelivery("snapshots", o.publish, counter(), quiet())
+		e.snapshots = newDelivery("snapshots", o.publish, counter(), discardLogger())
 		ctx, stop := context.WithCancel(t.Context())
 		e.delivering.Go(func() { e.snapshots.run(ctx) })
-		e.snapshots.give([]publication{p})
+		e.snapshots.submit([]publication{p})
 		time.Sleep(time.Duration(round) * 10 * time.Millisecond) // any moment is one to fail at
 		stop()
-		if closed, err := within(closeLimit, e.close); !closed || err != nil {
+		if closed, err := callWithTimeout(closeTimeout, e.close); !closed || err != nil {
 			t.Fatalf("round %d: closed: %t, %v", round, closed, err)
 		}
 	}

@@ -18,37 +18,37 @@ func (l *Ledger) Rank(k int, weights behavior.Weights, plan store.Plan) (store.R
 	scores, counts := make([]behavior.Popularity, len(l.totals)), make([]bool, len(l.totals))
 	err = l.visit(spans, func(id uint32, sums behavior.Sums, factor int64) error {
 		counts[id] = true
-		return score(&scores[id], weights, sums, factor)
+		return addScore(&scores[id], weights, sums, factor)
 	})
 	if err != nil {
 		return r, err
 	}
 	top := l.highest(k, func(id int) (behavior.Popularity, bool) { return scores[id], counts[id] })
 	clear(counts) // from here on it tells the few that are in the top, which is quicker than the map
-	places := map[uint32]*store.Scored{}
+	byID := map[uint32]*store.Scored{}
 	r.Pages = make([]store.Scored, len(top))
 	for i, c := range top {
 		r.Pages[i] = store.Scored{Page: string(c.page), Popularity: c.popularity}
-		places[c.id], counts[c.id] = &r.Pages[i], true
+		byID[c.id], counts[c.id] = &r.Pages[i], true
 	}
 	clicks, stay, likes := weights.Parts()
 	return r, l.visit(spans, func(id uint32, sums behavior.Sums, factor int64) error {
 		if !counts[id] {
 			return nil
 		}
-		p := places[id]
-		if err := score(&p.Clicks, clicks, sums, factor); err != nil {
+		p := byID[id]
+		if err := addScore(&p.Clicks, clicks, sums, factor); err != nil {
 			return err
 		}
-		if err := score(&p.Stay, stay, sums, factor); err != nil {
+		if err := addScore(&p.Stay, stay, sums, factor); err != nil {
 			return err
 		}
-		return score(&p.Likes, likes, sums, factor)
+		return addScore(&p.Likes, likes, sums, factor)
 	})
 }
 
 // score adds the popularity of some sums to another one, multiplied by a factor.
-func score(to *behavior.Popularity, weights behavior.Weights, sums behavior.Sums, factor int64) error {
+func addScore(to *behavior.Popularity, weights behavior.Weights, sums behavior.Sums, factor int64) error {
 	more, ok := weights.Popularity(sums).Times(factor)
 	if ok {
 		*to, ok = to.Plus(more)
@@ -63,8 +63,8 @@ func score(to *behavior.Popularity, weights behavior.Weights, sums behavior.Sums
 func (l *Ledger) kept() (k store.Kept) {
 	for _, shard := range l.shards {
 		k.Add(store.Position{
-			Latest: shard.position.Latest, MinutesFrom: shard.of(store.Minute).from,
-			QuartersFrom: shard.of(store.Quarter).from, HoursFrom: shard.of(store.Hour).from,
+			Latest: shard.position.Latest, MinutesFrom: shard.seriesFor(store.Minute).from,
+			QuartersFrom: shard.seriesFor(store.Quarter).from, HoursFrom: shard.seriesFor(store.Hour).from,
 		})
 	}
 	return k
@@ -95,9 +95,9 @@ func (l *Ledger) visit(spans []store.Span, visit func(id uint32, sums behavior.S
 }
 
 func (s *Shard) visit(span store.Span, visit func(id uint32, sums behavior.Sums, factor int64) error) error {
-	series := s.of(span.Width)
+	series := s.seriesFor(span.Width)
 	for bucket := span.From; bucket < span.Until; bucket++ {
-		for slot, sums := range series.of[bucket] {
+		for slot, sums := range series.buckets[bucket] {
 			if err := visit(s.ids[slot], sums, span.Factor); err != nil {
 				return err
 			}

@@ -23,12 +23,12 @@ import (
 
 // The sums in memory and those in a database that instances share give every view the same
 // digits, and those of a plain count where that is easy to make.
-func TestMemoryAndDatabaseRankAlike(t *testing.T) {
+func TestRank_MemoryMatchesDatabase(t *testing.T) {
 	keep := Keep{Minutes: 3 * time.Hour, Quarters: view.LongestDay, Hours: 60 * time.Hour}
 	india := time.FixedZone("India", int((5*time.Hour + 30*time.Minute).Seconds())) // days begin inside an hour of UTC
 	latest := time.Date(2026, 10, 25, 13, 20, 0, 0, india)
 	clock := func() time.Time { return latest }
-	onDisk, err := disk.Open(t.TempDir(), false, quiet())
+	onDisk, err := disk.Open(t.TempDir(), false, discardLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,9 +51,9 @@ func TestMemoryAndDatabaseRankAlike(t *testing.T) {
 		ledgers = append(ledgers, l)
 	}
 	today := map[string]*big.Rat{}
-	draw := rand.New(rand.NewPCG(5, 5))
+	rng := rand.New(rand.NewPCG(5, 5))
 	for partition := range int32(2) {
-		chunk := drawn(t, draw, latest, today)
+		chunk := randomChunk(t, rng, latest, today)
 		for _, l := range ledgers {
 			apply(t, l, partition, chunk)
 			commit(t, l)
@@ -69,7 +69,7 @@ func TestMemoryAndDatabaseRankAlike(t *testing.T) {
 			t.Errorf("%s: the database has %v\n%+v, want\n%+v", v.Name, err, theirs, ours)
 		}
 		for _, p := range ours.Pages {
-			if sum := plus(t, p.Clicks.String(), p.Stay.String(), p.Likes.String()); sum.Cmp(plus(t, p.Popularity.String())) != 0 {
+			if sum := sumDecimals(t, p.Clicks.String(), p.Stay.String(), p.Likes.String()); sum.Cmp(sumDecimals(t, p.Popularity.String())) != 0 {
 				t.Errorf("%s: the parts of %+v are %s", v.Name, p, sum)
 			}
 		}
@@ -96,7 +96,7 @@ func wantQueried(t *testing.T, shared *postgres.Store, url string, l *Ledger) {
 	for _, weights := range []string{"1,1,1", testWeights.String()} { // the last ones are in force
 		w, err := behavior.ParseWeights(weights)
 		if err == nil {
-			err = shared.Weigh(t.Context(), w)
+			err = shared.SetWeights(t.Context(), w)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -115,7 +115,7 @@ func wantQueried(t *testing.T, shared *postgres.Store, url string, l *Ledger) {
 	var page, popularity string
 	i := 0
 	if _, err := pgx.ForEachRow(rows, []any{&page, &popularity}, func() error {
-		if want[i].Page != page || plus(t, popularity).Cmp(plus(t, want[i].Popularity.String())) != 0 {
+		if want[i].Page != page || sumDecimals(t, popularity).Cmp(sumDecimals(t, want[i].Popularity.String())) != 0 {
 			t.Errorf("place %d: the query has %s with %s, want %v", i+1, page, popularity, want[i])
 		}
 		i++
@@ -127,18 +127,18 @@ func wantQueried(t *testing.T, shared *postgres.Store, url string, l *Ledger) {
 
 // drawn returns a chunk of visits of the last two and a half days, in random order. It
 // adds the popularity of the last day's visits to today, by page.
-func drawn(t *testing.T, draw *rand.Rand, latest time.Time, today map[string]*big.Rat) fetch.Chunk {
+func randomChunk(t *testing.T, rng *rand.Rand, latest time.Time, today map[string]*big.Rat) fetch.Chunk {
 	t.Helper()
 	batch := fetchtest.Batch{Last: 999}
 	for offset := range int64(1000) {
-		at := latest.Add(-time.Duration(draw.Int64N(int64(59 * time.Hour))))
+		at := latest.Add(-time.Duration(rng.Int64N(int64(59 * time.Hour))))
 		switch {
 		case offset == 0:
 			at = latest // so that what is kept is known from here on
 		case offset%3 == 0:
-			at = latest.Add(-time.Duration(draw.Int64N(int64(time.Hour))))
+			at = latest.Add(-time.Duration(rng.Int64N(int64(time.Hour))))
 		}
-		page, clicks, stay, like := fmt.Sprintf("page%d", draw.IntN(30)), draw.IntN(6), draw.IntN(10_000), draw.IntN(3)-1
+		page, clicks, stay, like := fmt.Sprintf("page%d", rng.IntN(30)), rng.IntN(6), rng.IntN(10_000), rng.IntN(3)-1
 		batch.Records = append(batch.Records, fetchtest.Record{
 			Offset: offset, Time: at.UnixMilli(), Value: fmt.Appendf(nil, "%s|%d|%d.%03d|%d", page, clicks, stay/1000, stay%1000, like),
 		})
@@ -157,7 +157,7 @@ func drawn(t *testing.T, draw *rand.Rand, latest time.Time, today map[string]*bi
 }
 
 // plus adds up decimals.
-func plus(t *testing.T, decimals ...string) *big.Rat {
+func sumDecimals(t *testing.T, decimals ...string) *big.Rat {
 	t.Helper()
 	sum := new(big.Rat)
 	for _, text := range decimals {
@@ -184,7 +184,7 @@ func wantRanked(t *testing.T, got []store.Scored, want map[string]*big.Rat) {
 		return strings.Compare(a, b)
 	})
 	for i, p := range got {
-		if p.Page != pages[i] || plus(t, p.Popularity.String()).Cmp(want[pages[i]]) != 0 {
+		if p.Page != pages[i] || sumDecimals(t, p.Popularity.String()).Cmp(want[pages[i]]) != 0 {
 			t.Errorf("place %d: got %s with %s, want %s with %s", i+1, p.Page, p.Popularity, pages[i], want[pages[i]].FloatString(9))
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"weir/jobs/popularity/store/disk"
 )
 
-func quiet() *slog.Logger { return slog.New(slog.DiscardHandler) }
+func discardLogger() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
 // text returns the record at an offset of a made-up partition: every seventh is
 // bad. Sums over them are known from the offsets alone.
@@ -105,7 +105,7 @@ func openLedger(dir string, partitions ...int32) (*Ledger, error) {
 
 func openKeeping(dir string, keep Keep, now func() time.Time, partitions ...int32) (*Ledger, error) {
 	ctx := context.Background()
-	s, err := disk.Open(dir, false, quiet())
+	s, err := disk.Open(dir, false, discardLogger())
 	if err != nil {
 		return nil, err
 	}

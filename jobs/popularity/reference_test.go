@@ -15,7 +15,7 @@ import (
 )
 
 // The reference is the program's own description, so that it is never out of date.
-func TestTheReferenceIsUpToDate(t *testing.T) {
+func TestReferenceIsUpToDate(t *testing.T) {
 	var s Settings
 	var page bytes.Buffer
 	flags := program.NewFlags("weir-popularity", &page)
@@ -33,7 +33,7 @@ func TestTheReferenceIsUpToDate(t *testing.T) {
 	requests(t, &page)
 	fmt.Fprint(&page, "\n## Metrics\n\n`--metrics-address` has them at `/metrics`, and at `/healthy` whether the calculator works: 503 while the\n"+
 		"state is loaded, and if a commit is 15 s late.\n\n")
-	program.MetricsTable(&page, newMeters().registry)
+	program.MetricsTable(&page, newMetrics().registry)
 	golden.File(t, "../../docs/reference/weir-popularity.md", page.String())
 }
 

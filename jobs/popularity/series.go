@@ -11,7 +11,7 @@ import (
 
 // timeless is the bucket of messages that count in no other: they are too old for
 // all kept buckets, or from the future.
-const timeless = math.MinInt32
+const noBucket = math.MinInt32
 
 // Keep determines which sums are kept besides those of all time.
 type Keep struct {
@@ -24,14 +24,14 @@ type Keep struct {
 }
 
 // longest bounds what may be kept: about two years, as long as a visit may last.
-const longest = 17_520 * time.Hour
+const maxRetention = 17_520 * time.Hour
 
 func (k Keep) check(window time.Duration) error {
 	switch {
-	case k.Minutes < 0 || k.Minutes > longest || k.Minutes%time.Minute != 0:
-		return fmt.Errorf("--keep-minutes %s: want whole minutes, 0 to %s", k.Minutes, longest)
-	case k.Hours < 0 || k.Hours > longest || k.Hours%time.Hour != 0:
-		return fmt.Errorf("--keep-hours %s: want whole hours, 0 to %s", k.Hours, longest)
+	case k.Minutes < 0 || k.Minutes > maxRetention || k.Minutes%time.Minute != 0:
+		return fmt.Errorf("--keep-minutes %s: want whole minutes, 0 to %s", k.Minutes, maxRetention)
+	case k.Hours < 0 || k.Hours > maxRetention || k.Hours%time.Hour != 0:
+		return fmt.Errorf("--keep-hours %s: want whole hours, 0 to %s", k.Hours, maxRetention)
 	case window < 0 || window > 0 && k.width(window) == 0:
 		return fmt.Errorf("--window %s: want whole minutes up to --keep-minutes %s, or whole hours up to --keep-hours %s", window, k.Minutes, k.Hours)
 	}
@@ -73,12 +73,12 @@ type series struct {
 	width store.Width
 	keep  int32 // how many buckets
 	// from is the first bucket that is kept. It and all later ones are complete.
-	from int32
-	of   map[int32]map[uint32]behavior.Sums // by bucket and slot
+	from    int32
+	buckets map[int32]map[uint32]behavior.Sums // by bucket and slot
 }
 
 func newSeries(width store.Width, keep time.Duration, from int32) *series {
-	return &series{width: width, keep: int32(keep / width.Duration()), from: from, of: map[int32]map[uint32]behavior.Sums{}}
+	return &series{width: width, keep: int32(keep / width.Duration()), from: from, buckets: map[int32]map[uint32]behavior.Sums{}}
 }
 
 // bucket returns the number of the bucket that contains a time.
@@ -90,9 +90,9 @@ func (s *series) advance(latest int64) bool {
 	if from <= s.from {
 		return false
 	}
-	for b := range s.of {
+	for b := range s.buckets {
 		if b < from {
-			delete(s.of, b)
+			delete(s.buckets, b)
 		}
 	}
 	s.from = from
@@ -105,20 +105,20 @@ func (s *series) add(b int32, slot uint32, sums behavior.Sums) (behavior.Sums, b
 	if b < s.from || s.keep == 0 {
 		return sums, false, nil
 	}
-	if s.of[b] == nil {
-		s.of[b] = map[uint32]behavior.Sums{}
+	if s.buckets[b] == nil {
+		s.buckets[b] = map[uint32]behavior.Sums{}
 	}
-	all := s.of[b][slot]
+	all := s.buckets[b][slot]
 	if err := all.Add(sums); err != nil {
 		return all, false, fmt.Errorf("in the %s from %s: %w", s.width, s.width.Start(b).Format(time.RFC3339), err)
 	}
-	s.of[b][slot] = all
+	s.buckets[b][slot] = all
 	return all, true, nil
 }
 
 // entries returns the number of sums.
 func (s *series) entries() (n int) {
-	for _, pages := range s.of {
+	for _, pages := range s.buckets {
 		n += len(pages)
 	}
 	return n

@@ -18,7 +18,7 @@ const (
 )
 
 // keeping opens a ledger that keeps something, at a time; close it before the next.
-func keeping(t *testing.T, dir string, keep Keep, now int64) *Ledger {
+func ledgerAt(t *testing.T, dir string, keep Keep, now int64) *Ledger {
 	t.Helper()
 	l, err := openKeeping(dir, keep, func() time.Time { return time.UnixMilli(now) }, 0, 1)
 	if err != nil {
@@ -32,7 +32,7 @@ func keeping(t *testing.T, dir string, keep Keep, now int64) *Ledger {
 func counts(l *Ledger, width store.Width) map[string]int64 {
 	shard := l.Shard(0)
 	found := map[string]int64{}
-	for b, pages := range shard.of(width).of {
+	for b, pages := range shard.seriesFor(width).buckets {
 		for slot, sums := range pages {
 			found[fmt.Sprintf("%s@%d", shard.names.of(slot), b)] = sums.N
 		}
@@ -56,8 +56,8 @@ func recountBuckets(all []visit, width int64, keep int64) map[string]int64 {
 	return found
 }
 
-func TestBucketsEqualARecountWhateverTheOrderOfTimestamps(t *testing.T) {
-	draw := rand.New(rand.NewPCG(1, 2))
+func TestBuckets_MatchRecountWithOutOfOrderTimestamps(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
 	for _, c := range []struct {
 		name string
 		// late limits how much older than the clock a visit may be; the clock
@@ -75,12 +75,12 @@ func TestBucketsEqualARecountWhateverTheOrderOfTimestamps(t *testing.T) {
 			var all []visit
 			clock := 10 * hour
 			for range 4 { // runs
-				l := keeping(t, dir, keep, clock+1000*hour)
+				l := ledgerAt(t, dir, keep, clock+1000*hour)
 				for range 5 { // commits
 					var some []visit
 					for range 40 {
-						clock += draw.Int64N(c.step)
-						some = append(some, visit{clock - draw.Int64N(c.late), fmt.Sprintf("p%d", draw.IntN(4))})
+						clock += rng.Int64N(c.step)
+						some = append(some, visit{clock - rng.Int64N(c.late), fmt.Sprintf("p%d", rng.IntN(4))})
 					}
 					apply(t, l, 0, visits(t, int64(len(all)), some...))
 					all = append(all, some...)
@@ -96,7 +96,7 @@ func TestBucketsEqualARecountWhateverTheOrderOfTimestamps(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			stored := keeping(t, dir, keep, clock+1000*hour)
+			stored := ledgerAt(t, dir, keep, clock+1000*hour)
 			if got, want := counts(stored, store.Minute), recountBuckets(all, minute, 7); !maps.Equal(got, want) {
 				t.Errorf("after the last start: got %v, want %v", got, want)
 			}
@@ -104,7 +104,7 @@ func TestBucketsEqualARecountWhateverTheOrderOfTimestamps(t *testing.T) {
 	}
 }
 
-func TestWhatIsKeptCanBeChanged(t *testing.T) {
+func TestBuckets_RetentionCanChangeBetweenRuns(t *testing.T) {
 	dir := t.TempDir()
 	next := int64(0)
 	for _, c := range []struct {
@@ -120,7 +120,7 @@ func TestWhatIsKeptCanBeChanged(t *testing.T) {
 		{"hours again, but not the one that nobody looked at", Keep{Hours: 2 * time.Hour}, 6*hour + 1, "map[]", "map[]"},
 		{"the next one", Keep{Hours: 2 * time.Hour}, 7 * hour, "map[]", "map[p@7:1]"},
 	} {
-		l := keeping(t, dir, c.keep, c.time)
+		l := ledgerAt(t, dir, c.keep, c.time)
 		apply(t, l, 0, visits(t, next, visit{c.time, "p"}))
 		next++
 		commit(t, l)
@@ -137,9 +137,9 @@ func TestWhatIsKeptCanBeChanged(t *testing.T) {
 }
 
 // A program that knows no quarters of an hour leaves them out of what it writes.
-func TestQuartersAreKeptFromTheNextOneOnBehindAProgramWithoutThem(t *testing.T) {
+func TestBuckets_QuartersStartAtNextBoundaryAfterUpgrade(t *testing.T) {
 	dir, keep := t.TempDir(), Keep{Hours: 2 * time.Hour, Quarters: time.Hour}
-	l := keeping(t, dir, keep, 5*hour)
+	l := ledgerAt(t, dir, keep, 5*hour)
 	apply(t, l, 0, visits(t, 0, visit{5 * hour, "p"}))
 	commit(t, l)
 	older := l.Position(0)
@@ -150,7 +150,7 @@ func TestQuartersAreKeptFromTheNextOneOnBehindAProgramWithoutThem(t *testing.T) 
 	if err := l.store.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	l = keeping(t, dir, keep, 5*hour)
+	l = ledgerAt(t, dir, keep, 5*hour)
 	if got, want := l.kept().QuartersFrom, int32(5*4+1); got != want {
 		t.Errorf("after an older program, quarters are kept from %d on, want %d", got, want)
 	}
@@ -161,8 +161,8 @@ func TestQuartersAreKeptFromTheNextOneOnBehindAProgramWithoutThem(t *testing.T) 
 	}
 }
 
-func TestAWrongClockDoesNotEmptyTheBuckets(t *testing.T) {
-	l := keeping(t, t.TempDir(), testKeep, 10*hour)
+func TestBuckets_FutureTimestampDoesNotExpireBuckets(t *testing.T) {
+	l := ledgerAt(t, t.TempDir(), testKeep, 10*hour)
 	apply(t, l, 0, visits(t, 0, visit{10 * hour, "p"}, visit{11*hour + 1, "future"}, visit{11 * hour, "ahead"}))
 	done := commit(t, l)
 	if got := fmt.Sprint(counts(l, store.Hour)); done.Future != 1 || got != "map[ahead@11:1 p@10:1]" {
@@ -173,8 +173,8 @@ func TestAWrongClockDoesNotEmptyTheBuckets(t *testing.T) {
 	}
 }
 
-func TestARecordWithoutATimestampCountsWhenItCame(t *testing.T) {
-	l := keeping(t, t.TempDir(), testKeep, 10*hour)
+func TestBuckets_MissingTimestampUsesArrivalTime(t *testing.T) {
+	l := ledgerAt(t, t.TempDir(), testKeep, 10*hour)
 	chunk := visits(t, 0, visit{-1, "p"})
 	apply(t, l, 0, chunk)
 	commit(t, l)
@@ -183,8 +183,8 @@ func TestARecordWithoutATimestampCountsWhenItCame(t *testing.T) {
 	}
 }
 
-func TestTheTopOfAWindow(t *testing.T) {
-	l := keeping(t, t.TempDir(), Keep{Minutes: 30 * time.Minute, Hours: 5 * time.Hour}, 10*hour)
+func TestTop_Window(t *testing.T) {
+	l := ledgerAt(t, t.TempDir(), Keep{Minutes: 30 * time.Minute, Hours: 5 * time.Hour}, 10*hour)
 	apply(t, l, 0, visits(t, 0, visit{9 * hour, "old"}, visit{9 * hour, "old"}, visit{10*hour - 2*minute, "p"}, visit{10 * hour, "q"}))
 	apply(t, l, 1, visits(t, 0, visit{9*hour + 50*minute, "q"}))
 	commit(t, l)

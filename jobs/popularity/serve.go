@@ -15,7 +15,7 @@ import (
 
 // show adds the popular pages to the metrics' page, and serves another page for other
 // machines if the settings ask for one. It returns a function that closes that.
-func (c *calculator) show(metrics *program.Page) (closePage func() error, err error) {
+func (c *calculator) serveWeb(metrics *program.HTTPServer) (closePage func() error, err error) {
 	s, pages := c.settings, c.web()
 	if s.HTTPAddress != "" && s.HTTPAccess == accessToken {
 		token, err := readToken(s.HTTPTokenFile, os.Getenv)
@@ -37,7 +37,7 @@ func (c *calculator) show(metrics *program.Page) (closePage func() error, err er
 	if s.HTTPAccess == "" {
 		open.Handle("/", pages.Local())
 	} else {
-		open.Handle("/", pages.Open())
+		open.Handle("/", pages.Remote())
 	}
 	c.log.Info("popular pages are shown", "address", open.Address(), "access", s.HTTPAccess)
 	return open.Close, nil
@@ -57,17 +57,17 @@ func (c *calculator) web() *web.Server {
 		Topic: s.Topic, Version: program.Version(), Weights: s.Weights, Views: views, Interval: s.Interval,
 		Healthy: c.health, Link: s.PageLink, Frames: s.Frames,
 		Rank: func(ctx context.Context, v view.View) (web.Standing, error) {
-			e, err := c.counting()
+			e, err := c.readyEngine()
 			if err != nil {
 				return web.Standing{}, err
 			}
 			if v.Name == view.OnSpark {
-				return e.published(ctx, c.onSpark.Load())
+				return e.sparkStanding(ctx, c.onSpark.Load())
 			}
 			return e.standing(ctx, v)
 		},
 		History: func(ctx context.Context, page string) (store.History, error) {
-			e, err := c.counting()
+			e, err := c.readyEngine()
 			if err != nil {
 				return store.History{}, err
 			}
@@ -77,7 +77,7 @@ func (c *calculator) web() *web.Server {
 }
 
 // counting returns the engine, once it has a result.
-func (c *calculator) counting() (*engine, error) {
+func (c *calculator) readyEngine() (*engine, error) {
 	if e := c.engine.Load(); e != nil && e.lastTick.Load() != 0 {
 		return e, nil
 	}

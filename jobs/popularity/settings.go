@@ -115,16 +115,16 @@ func (s *Settings) read(bootstrap, version, weights string) (err error) {
 }
 
 // longestHalfLife needs sums of eighty days.
-const longestHalfLife = 240 * time.Hour
+const maxHalfLife = 240 * time.Hour
 
 func (s *Settings) readViews(zone string) (err error) {
 	if s.Views.Zone, err = time.LoadLocation(zone); err != nil {
 		return fmt.Errorf("--time-zone %q: want one such as Asia/Shanghai or UTC", zone)
 	}
-	if l := s.Views.HalfLife; l < time.Hour || l > longestHalfLife || l%time.Hour != 0 {
-		return fmt.Errorf("--half-life %s: want whole hours, 1 to %d", l, longestHalfLife/time.Hour)
+	if l := s.Views.HalfLife; l < time.Hour || l > maxHalfLife || l%time.Hour != 0 {
+		return fmt.Errorf("--half-life %s: want whole hours, 1 to %d", l, maxHalfLife/time.Hour)
 	}
-	if s.Keep.Hours > 0 && s.Views.Divides(time.Now()) {
+	if s.Keep.Hours > 0 && s.Views.SplitsUTCHour(time.Now()) {
 		s.Keep.Quarters = view.LongestDay
 	}
 	return nil
@@ -141,7 +141,7 @@ func (s *Settings) readLinks(link, frames string) (err error) {
 }
 
 func (s *Settings) check() error {
-	const shortest = 10 * time.Millisecond // a synced commit takes a few
+	const minInterval = 10 * time.Millisecond // a synced commit takes a few
 	switch {
 	case s.Topic == "" || s.Group == "" || s.StateDir == "":
 		return errors.New("--topic, --group and --state-dir: want a name each")
@@ -149,8 +149,8 @@ func (s *Settings) check() error {
 		return errors.New("--store: want postgres://user@host/database, or nothing and --state-dir")
 	case s.SnapshotTopic == s.Topic || s.DeadLetterTopic == s.Topic || s.SnapshotTopic == s.DeadLetterTopic:
 		return errors.New("--topic, --snapshot-topic and --dead-letter-topic: want three different topics")
-	case s.Interval < shortest:
-		return fmt.Errorf("--interval %s: want at least %s", s.Interval, shortest)
+	case s.Interval < minInterval:
+		return fmt.Errorf("--interval %s: want at least %s", s.Interval, minInterval)
 	case s.Top < 1:
 		return fmt.Errorf("--top %d: want at least 1", s.Top)
 	}
@@ -158,7 +158,7 @@ func (s *Settings) check() error {
 }
 
 // state returns the place of the state, without a password.
-func (s *Settings) state() string {
+func (s *Settings) stateLocation() string {
 	if s.Store == "" {
 		return s.StateDir
 	}
@@ -170,9 +170,9 @@ func (s *Settings) state() string {
 }
 
 // needs returns the topics that the calculator cannot work without.
-func (s *Settings) needs() []cluster.Need {
+func (s *Settings) requiredTopics() []cluster.RequiredTopic {
 	const compacted = "--partitions 1 --replication-factor 3 --config cleanup.policy=compact"
-	return []cluster.Need{
+	return []cluster.RequiredTopic{
 		{Topic: s.Topic, Options: "--partitions 3 --replication-factor 3"},
 		{Topic: s.SnapshotTopic, Options: compacted},
 		{Topic: s.DeadLetterTopic, Options: compacted},

@@ -11,7 +11,7 @@ func TestSettings_StateHidesPassword(t *testing.T) {
 		"postgres://db/pages?user=app&password=hunter2",
 		"host=db password=hunter2",
 	} {
-		if got := (&Settings{Store: store}).state(); strings.Contains(got, "hunter2") {
+		if got := (&Settings{Store: store}).stateLocation(); strings.Contains(got, "hunter2") {
 			t.Errorf("state of %q is %q, which shows the password", store, got)
 		}
 	}

@@ -30,7 +30,7 @@ const maxCells = 1 << 20
 // futureLimit limits how far a timestamp may be ahead of our clock. Beyond it the
 // sender's clock is wrong, and one such record must not make all buckets expire: it
 // counts in the sums of all time only.
-const futureLimit = time.Hour
+const maxFutureSkew = time.Hour
 
 // Shard counts one input partition. Apply and AwaitRoom belong to the goroutine
 // that reads the partition, everything else to the one that commits; what they
@@ -47,19 +47,19 @@ type Shard struct {
 	total    behavior.Sums   // of all pages
 	changes  changes
 	// noted and announced are the stored values of position's Published and Announced.
-	noted     int64
-	announced bool
-	series    []*series // of what is kept by time, the widest last
+	storedPublished int64
+	announced       bool
+	series          []*series // of what is kept by time, the widest last
 
 	// hurry asks for an early commit, once too many sums wait for one.
-	hurry chan<- struct{}
-	most  int
-	width int64 // of the cells' buckets, in milliseconds
-	now   func() time.Time
+	commitNow chan<- struct{}
+	cellLimit int
+	width     int64 // of the cells' buckets, in milliseconds
+	now       func() time.Time
 	// arrived is the time at which the chunk that is being counted arrived, in
 	// milliseconds since 1970.
 	arrived int64
-	read    messages
+	pending messageBatch
 
 	mu    sync.Mutex
 	index *index
@@ -70,19 +70,19 @@ type Shard struct {
 }
 
 // messages holds messages that were read and are not counted yet.
-type messages struct {
+type messageBatch struct {
 	n       int
-	all     [together]behavior.Message
-	pages   [together][]byte
-	slots   [together]uint32
-	buckets [together]int32
+	all     [lookupBatchSize]behavior.Message
+	pages   [lookupBatchSize][]byte
+	slots   [lookupBatchSize]uint32
+	buckets [lookupBatchSize]int32
 }
 
 // delta holds the sums of a partition's records since the last commit: in cells
 // where buckets are kept, and otherwise by page.
 type delta struct {
 	tally
-	few
+	pageTally
 	letters     []store.DeadLetter
 	letterBytes int64 // of their values
 	// next is the first offset not in the delta.
@@ -103,11 +103,11 @@ func newDelta() *delta { return &delta{taken: make(chan struct{})} }
 
 // full reports whether a commit of it would store as many letters or sums as one should. Sums by
 // page alone are limited only for a store that wants few: others write them in a second.
-func (d *delta) full(most int) bool {
+func (d *delta) full(cellLimit int) bool {
 	if len(d.letters) >= maxLetters || d.letterBytes >= maxLettersBytes {
 		return true
 	}
-	return len(d.cells) >= most || most < maxCells && min(d.records, int64(len(d.pages))) >= int64(most)
+	return len(d.cells) >= cellLimit || cellLimit < maxCells && min(d.records, int64(len(d.pages))) >= int64(cellLimit)
 }
 
 // reset makes it follow another, which ended at an offset and an event time. Its
@@ -120,16 +120,16 @@ func (d *delta) reset(next, latest int64, floor int32) {
 	d.taken = make(chan struct{})
 }
 
-func newShard(partition int32, position store.Position, keep Keep, now func() time.Time, hurry chan<- struct{}) *Shard {
+func newShard(partition int32, position store.Position, keep Keep, now func() time.Time, commitNow chan<- struct{}) *Shard {
 	s := &Shard{
-		partition: partition, position: position, noted: position.Published, announced: position.Announced,
+		partition: partition, position: position, storedPublished: position.Published, announced: position.Announced,
 		index: newIndex(position.Pages), changes: newChanges(position),
 		series: []*series{
 			newSeries(store.Minute, keep.Minutes, position.MinutesFrom),
 			newSeries(store.Quarter, keep.Quarters, position.Quarters()),
 			newSeries(store.Hour, keep.Hours, position.HoursFrom),
 		},
-		width: keep.finest(), now: now, hurry: hurry, most: maxCells,
+		width: keep.finest(), now: now, commitNow: commitNow, cellLimit: maxCells,
 		delta: newDelta(), spare: newDelta(),
 	}
 	for _, series := range s.series {
@@ -151,7 +151,7 @@ func (s *Shard) floor() int32 {
 }
 
 // keeps reports whether there are sums by bucket.
-func (s *Shard) keeps() bool {
+func (s *Shard) keepsBuckets() bool {
 	return slices.ContainsFunc(s.series, func(kept *series) bool { return kept.keep > 0 })
 }
 
@@ -161,12 +161,12 @@ func (s *Shard) load(ctx context.Context, from store.Store, progress *Progress) 
 	s.grow(pages)
 	loaded, waiting, text := 0, 0, []byte(nil)
 	index := func() error { // gives those that wait their slots
-		if err := s.index.slots(s.read.pages[:waiting], s.read.slots[:waiting]); err != nil {
+		if err := s.index.slots(s.pending.pages[:waiting], s.pending.slots[:waiting]); err != nil {
 			return err
 		}
-		for i, slot := range s.read.slots[:waiting] {
+		for i, slot := range s.pending.slots[:waiting] {
 			if int(slot) != loaded-waiting+i {
-				return fmt.Errorf("partition %d: the state has page %q twice", s.partition, s.read.pages[i])
+				return fmt.Errorf("partition %d: the state has page %q twice", s.partition, s.pending.pages[i])
 			}
 		}
 		waiting, text = 0, text[:0]
@@ -182,8 +182,8 @@ func (s *Shard) load(ctx context.Context, from store.Store, progress *Progress) 
 		loaded++
 		start := len(text)
 		text = append(text, page...) // where it moves, those before stay where they were
-		s.read.pages[waiting] = text[start:]
-		if waiting++; waiting == together {
+		s.pending.pages[waiting] = text[start:]
+		if waiting++; waiting == lookupBatchSize {
 			if err := index(); err != nil {
 				return err
 			}
@@ -256,8 +256,8 @@ func (s *Shard) store(change store.Commit) error {
 }
 
 // place returns the position at which to continue reading.
-func (s *Shard) place(topic string) fetch.Place {
-	p := fetch.Place{Topic: topic, Partition: s.partition, Next: s.position.Next, LeaderEpoch: s.position.LeaderEpoch}
+func (s *Shard) fetchPosition(topic string) fetch.Position {
+	p := fetch.Position{Topic: topic, Partition: s.partition, Next: s.position.Next, LeaderEpoch: s.position.LeaderEpoch}
 	if p.Next == s.position.First { // no record was read
 		p.LeaderEpoch = -1
 	}
@@ -284,13 +284,13 @@ func (s *Shard) Apply(chunk fetch.Chunk) error {
 }
 
 func (s *Shard) countAll(chunk fetch.Chunk) error {
-	s.read.n = 0
+	s.pending.n = 0
 	records := chunk.Records()
 	for records.Next() {
-		if err := s.hear(&records.Record); err != nil {
+		if err := s.parseRecord(&records.Record); err != nil {
 			return err
 		}
-		if s.read.n == together {
+		if s.pending.n == lookupBatchSize {
 			if err := s.count(); err != nil {
 				return err
 			}
@@ -304,16 +304,16 @@ func (s *Shard) countAll(chunk fetch.Chunk) error {
 
 // hear reads a record; it is counted together with the next few. A record without a
 // value is a tombstone of a compacted topic, and no message.
-func (s *Shard) hear(record *fetch.Record) error {
+func (s *Shard) parseRecord(record *fetch.Record) error {
 	if record.Value == nil {
 		return nil
 	}
 	s.delta.records++
 	message, err := behavior.Parse(record.Value)
 	if err != nil {
-		return s.keep(record, err)
+		return s.addDeadLetter(record, err)
 	}
-	r := &s.read
+	r := &s.pending
 	r.all[r.n], r.pages[r.n], r.buckets[r.n] = message, message.Page, s.bucket(record.Time)
 	r.n++
 	return nil
@@ -321,13 +321,13 @@ func (s *Shard) hear(record *fetch.Record) error {
 
 // count counts the messages that were read.
 func (s *Shard) count() error {
-	r := &s.read
+	r := &s.pending
 	slots := r.slots[:r.n]
 	if err := s.index.slots(r.pages[:r.n], slots); err != nil {
 		return err
 	}
 	r.n = 0
-	if s.keeps() {
+	if s.keepsBuckets() {
 		for i, slot := range slots {
 			s.delta.cell(slot, r.buckets[i]).sums.Count(r.all[i])
 		}
@@ -348,20 +348,20 @@ func (s *Shard) bucket(t int64) int32 {
 		t = s.arrived
 	}
 	if t > d.latest {
-		if t > s.arrived+futureLimit.Milliseconds() {
+		if t > s.arrived+maxFutureSkew.Milliseconds() {
 			d.future++
-			return timeless
+			return noBucket
 		}
 		d.latest = t
 	}
 	if b := bucket(t, s.width); b >= d.floor {
 		return b
 	}
-	return timeless
+	return noBucket
 }
 
 // keep makes a dead letter of a record that is no message.
-func (s *Shard) keep(record *fetch.Record, err error) error {
+func (s *Shard) addDeadLetter(record *fetch.Record, err error) error {
 	var bad *behavior.ParseError
 	if !errors.As(err, &bad) {
 		return err
@@ -384,13 +384,13 @@ func (s *Shard) keep(record *fetch.Record, err error) error {
 func (s *Shard) AwaitRoom(ctx context.Context) error {
 	for {
 		s.mu.Lock()
-		full, taken := s.delta.full(s.most), s.delta.taken
+		full, taken := s.delta.full(s.cellLimit), s.delta.taken
 		s.mu.Unlock()
 		if !full {
 			return nil
 		}
 		select {
-		case s.hurry <- struct{}{}:
+		case s.commitNow <- struct{}{}:
 		default: // somebody has asked already
 		}
 		select {

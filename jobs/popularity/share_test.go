@@ -83,11 +83,11 @@ func (i *instance) count(records int64) error {
 	return nil
 }
 
-// TestInstancesThatShareADatabaseNeitherLoseNorCountTwice has three instances
+// TestSharedDatabase_InstancesCountExactlyOnce has three instances
 // count, commit, hand over, be suspended and be killed in random order.
-func TestInstancesThatShareADatabaseNeitherLoseNorCountTwice(t *testing.T) {
+func TestSharedDatabase_InstancesCountExactlyOnce(t *testing.T) {
 	url := server.URL(t)
-	draw := rand.New(rand.NewPCG(1, 2))
+	rng := rand.New(rand.NewPCG(1, 2))
 	partitions := []int32{0, 1, 2, 3}
 	instances := []*instance{{name: "a", url: url}, {name: "b", url: url}, {name: "c", url: url}}
 	control, err := pgx.Connect(t.Context(), url)
@@ -100,11 +100,11 @@ func TestInstancesThatShareADatabaseNeitherLoseNorCountTwice(t *testing.T) {
 	}
 	fenced := 0
 	for range 400 {
-		i := instances[draw.IntN(len(instances))]
+		i := instances[rng.IntN(len(instances))]
 		var err error
-		switch what := draw.IntN(20); {
+		switch what := rng.IntN(20); {
 		case what < 8:
-			err = i.count(1 + draw.Int64N(20))
+			err = i.count(1 + rng.Int64N(20))
 		case what < 13:
 			_, err = i.ledger.Commit(t.Context())
 		case what < 18:
@@ -124,7 +124,7 @@ func TestInstancesThatShareADatabaseNeitherLoseNorCountTwice(t *testing.T) {
 					other.start(t)
 				}
 			}
-			if err = errors.Join(err, i.count(1+draw.Int64N(5))); err == nil { // less than its heirs, or more
+			if err = errors.Join(err, i.count(1+rng.Int64N(5))); err == nil { // less than its heirs, or more
 				_, err = i.ledger.Commit(t.Context())
 			}
 		default: // killed: nothing is given back
@@ -141,49 +141,49 @@ func TestInstancesThatShareADatabaseNeitherLoseNorCountTwice(t *testing.T) {
 	if fenced == 0 {
 		t.Error("nobody was fenced: the test shows nothing")
 	}
-	heir := &instance{name: "heir", url: url}
-	heir.start(t)
+	successor := &instance{name: "heir", url: url}
+	successor.start(t)
 	if _, err := control.Exec(t.Context(), `DELETE FROM weir_member`); err != nil {
 		t.Fatal(err)
 	}
-	if err := heir.share(t.Context(), partitions); err != nil {
+	if err := successor.share(t.Context(), partitions); err != nil {
 		t.Fatal(err)
 	}
 	total := int64(0)
 	for _, p := range partitions {
-		next := heir.ledger.Position(p).Next
+		next := successor.ledger.Position(p).Next
 		want, _ := recount(t, p, 0, next)
-		if got := pagesOf(heir.ledger, p); !maps.Equal(got, want) {
+		if got := pagesOf(successor.ledger, p); !maps.Equal(got, want) {
 			t.Errorf("partition %d to offset %d: got %v, want %v", p, next, got, want)
 		}
 		total += next
 	}
 	t.Logf("%d records, fenced %d times", total, fenced)
 
-	ours := top(t, heir.ledger, 5, 0)
-	theirs, offsets, err := topOf(t.Context(), heir.state, 5, testWeights, testKeep, 0)
+	ours := top(t, successor.ledger, 5, 0)
+	theirs, offsets, err := topOf(t.Context(), successor.state, 5, testWeights, testKeep, 0)
 	if err != nil || fmt.Sprint(theirs) != fmt.Sprint(ours) || len(offsets) != len(partitions) {
 		t.Errorf("the database's top is %v, %v; ours %v", theirs, err, ours)
 	}
-	ours = top(t, heir.ledger, 5, 2*time.Minute)
-	if theirs, _, err = topOf(t.Context(), heir.state, 5, testWeights, testKeep, 2*time.Minute); err != nil || fmt.Sprint(theirs) != fmt.Sprint(ours) {
+	ours = top(t, successor.ledger, 5, 2*time.Minute)
+	if theirs, _, err = topOf(t.Context(), successor.state, 5, testWeights, testKeep, 2*time.Minute); err != nil || fmt.Sprint(theirs) != fmt.Sprint(ours) {
 		t.Errorf("the database's top of two minutes is %v, %v; ours %v", theirs, err, ours)
 	}
 }
 
 // frugal is a store that wants small commits.
-type frugal struct{ store.Store }
+type smallCommitStore struct{ store.Store }
 
-func (frugal) CommitSums() int { return 10 }
+func (smallCommitStore) CommitSums() int { return 10 }
 
-func TestWhoCatchesUpWaitsForACommitOnceThereIsEnoughForOne(t *testing.T) {
+func TestAwaitRoom_RespectsStoreCommitLimit(t *testing.T) {
 	for _, keep := range []Keep{{}, {Minutes: time.Hour}} {
-		s, err := disk.Open(t.TempDir(), false, quiet())
+		s, err := disk.Open(t.TempDir(), false, discardLogger())
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer s.Close(t.Context())
-		l := NewLedger(frugal{s}, store.Identity{State: "s"}, keep, testNow)
+		l := NewLedger(smallCommitStore{s}, store.Identity{State: "s"}, keep, testNow)
 		if err := l.Take(t.Context(), map[int32]store.Position{0: {}}, new(Progress)); err != nil {
 			t.Fatal(err)
 		}

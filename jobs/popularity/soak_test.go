@@ -4,4 +4,4 @@ package popularity
 
 import "testing"
 
-func TestSoakAMillionPagesSurviveKills(t *testing.T) { killMillion(t, 100) }
+func TestCrash_MillionPages_Soak(t *testing.T) { killMillion(t, 100) }

@@ -12,10 +12,10 @@ import (
 	"weir/jobs/popularity/store/disk"
 )
 
-func TestWhatIsUnderWayMayEndAfterAStop(t *testing.T) {
+func TestWithGracePeriod_DelaysCancellation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
-		working, done := linger(ctx, time.Minute)
+		working, done := withGracePeriod(ctx, time.Minute)
 		defer done()
 		stop()
 		time.Sleep(time.Minute - 1)
@@ -31,22 +31,22 @@ func TestWhatIsUnderWayMayEndAfterAStop(t *testing.T) {
 }
 
 // halted is a store in which a partition cannot be read to its end.
-type halted struct{ store.Store }
+type interruptedStore struct{ store.Store }
 
-func (h halted) Pages(_ context.Context, partition int32, page func([]byte, behavior.Sums, int64) error) error {
+func (h interruptedStore) Pages(_ context.Context, partition int32, page func([]byte, behavior.Sums, int64) error) error {
 	if partition == 1 {
 		return errors.Join(page([]byte("p"), behavior.Sums{N: 1, Clicks: 1}, 1), context.Canceled)
 	}
 	return nil
 }
 
-func TestAPartitionThatIsHalfLoadedIsNotCounted(t *testing.T) {
-	s, err := disk.Open(t.TempDir(), false, quiet())
+func TestTake_DropsPartiallyLoadedPartition(t *testing.T) {
+	s, err := disk.Open(t.TempDir(), false, discardLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close(t.Context())
-	l := NewLedger(halted{s}, store.Identity{State: "s"}, Keep{}, testNow)
+	l := NewLedger(interruptedStore{s}, store.Identity{State: "s"}, Keep{}, testNow)
 	if err := l.Take(t.Context(), map[int32]store.Position{0: {}}, new(Progress)); err != nil {
 		t.Fatal(err)
 	}

@@ -16,14 +16,14 @@ import (
 
 // tombstonesLimit limits the search for pages of earlier states: enough for tens of
 // millions. Publications wait for it, once in a state's life.
-const tombstonesLimit = time.Minute
+const tombstonesTimeout = time.Minute
 
 // remnants holds the pages of earlier states in the snapshot topic, by input
 // partition. Its keys are the partitions that are searched.
-type remnants map[int32]map[string]bool
+type stalePages map[int32]map[string]bool
 
 // see takes the topic's next message; the last one of a page counts.
-func (r remnants) see(m snapshot.Message, state string) {
+func (r stalePages) observe(m snapshot.Message, state string) {
 	pages, wanted := r[m.Partition]
 	switch {
 	case !wanted || m.PageID == "":
@@ -38,40 +38,40 @@ func (r remnants) see(m snapshot.Message, state string) {
 // published for the first time: its own pages follow. Readers skip those that stay,
 // but nothing else would ever delete them.
 func (o *publisher) writeTombstones(ctx context.Context, all []publication) error {
-	left := remnants{}
+	stale := stalePages{}
 	state := ""
 	for _, p := range all {
 		if p.first {
-			left[p.marker.Partition], state = map[string]bool{}, p.marker.State
+			stale[p.marker.Partition], state = map[string]bool{}, p.marker.State
 		}
 	}
-	if len(left) == 0 {
+	if len(stale) == 0 {
 		return nil
 	}
-	if err := cmp.Or(o.look(ctx, left, state), ctx.Err()); err != nil {
+	if err := cmp.Or(o.scanStalePages(ctx, stale, state), ctx.Err()); err != nil {
 		return fmt.Errorf("look for pages of earlier states in %s: %w", o.snapshotTopic, err)
 	}
 	var waiting batch
-	for _, partition := range slices.Sorted(maps.Keys(left)) {
-		for _, page := range slices.Sorted(maps.Keys(left[partition])) {
+	for _, partition := range slices.Sorted(maps.Keys(stale)) {
+		for _, page := range slices.Sorted(maps.Keys(stale[partition])) {
 			if err := o.add(ctx, &waiting, partition, snapshot.PageKey(partition, page), nil); err != nil {
 				return err
 			}
 		}
 	}
-	return o.tell(ctx, waiting)
+	return o.sendFenced(ctx, waiting)
 }
 
 // look reads the snapshot topic, where messages of an input partition are in one
 // partition: see byInput.
-func (o *publisher) look(ctx context.Context, left remnants, state string) error {
+func (o *publisher) scanStalePages(ctx context.Context, stale stalePages, state string) error {
 	partitions, err := o.client.Partitions(o.snapshotTopic)
 	for i, partition := range partitions {
 		if err == nil {
 			err = o.read(ctx, o.snapshotTopic, partition, sarama.OffsetOldest, func(r *fetch.Record) {
 				m, err := snapshot.Decode(r.Key, r.Value)
 				if err == nil && int(m.Partition)%len(partitions) == i { // others stay
-					left.see(m, state)
+					stale.observe(m, state)
 				}
 			})
 		}
@@ -80,7 +80,7 @@ func (o *publisher) look(ctx context.Context, left remnants, state string) error
 }
 
 // endTombstones ends the search and the writing, where they are under way.
-func (e *engine) endTombstones() {
+func (e *engine) cancelTombstones() {
 	if stop := e.stopTombstones.Load(); stop != nil {
 		(*stop)()
 	}
@@ -90,7 +90,7 @@ func (e *engine) endTombstones() {
 // topic cannot be read, for example without the right to, and if a partition is
 // released: its next owner's pages must not be deleted.
 func (e *engine) tombstonesOnce(ctx context.Context, all []publication) error {
-	bounded, cancel := context.WithTimeout(ctx, tombstonesLimit)
+	bounded, cancel := context.WithTimeout(ctx, tombstonesTimeout)
 	defer cancel()
 	e.stopTombstones.Store(&cancel)
 	defer e.stopTombstones.Store(nil)

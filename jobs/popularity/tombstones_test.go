@@ -14,7 +14,7 @@ import (
 
 // holding returns a broker whose topic s has one partition with some messages, and so
 // many more that it never sends.
-func holding(t *testing.T, more int64, messages ...[2]string) *sarama.MockBroker {
+func brokerWithMessages(t *testing.T, more int64, messages ...[2]string) *sarama.MockBroker {
 	t.Helper()
 	b := sarama.NewMockBroker(t, 1)
 	t.Cleanup(b.Close)
@@ -43,12 +43,12 @@ func holding(t *testing.T, more int64, messages ...[2]string) *sarama.MockBroker
 }
 
 // posted records the messages that are sent.
-type posted struct {
+type recordingProducer struct {
 	sarama.SyncProducer
 	messages []*sarama.ProducerMessage
 }
 
-func (p *posted) SendMessages(all []*sarama.ProducerMessage) error {
+func (p *recordingProducer) SendMessages(all []*sarama.ProducerMessage) error {
 	p.messages = append(p.messages, all...)
 	return nil
 }
@@ -66,7 +66,7 @@ func encoded(t *testing.T, p publication) (all [][2]string) {
 	return all
 }
 
-func TestAStateThatWasPutAsideIsTakenBackFromReaders(t *testing.T) {
+func TestTombstones_DeletePagesOfReplacedState(t *testing.T) {
 	earlier := newLedger(t, t.TempDir(), 0, 1)
 	earlier.identity.State = "1"
 	var held [][2]string
@@ -81,19 +81,19 @@ func TestAStateThatWasPutAsideIsTakenBackFromReaders(t *testing.T) {
 	l.identity.State = "2"
 	apply(t, l, 0, chunkOf(t, 0, "kept|1|1|1")) // and partition 1 is empty by now
 	commit(t, l)
-	b := holding(t, 0, held...)
+	b := brokerWithMessages(t, 0, held...)
 	o, err := newPublisher(Settings{Brokers: []string{b.Addr()}, SnapshotTopic: "s", DeadLetterTopic: "d", Topic: "t"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer o.close()
-	sent := &posted{SyncProducer: o.producer}
+	sent := &recordingProducer{SyncProducer: o.producer}
 	o.producer = sent
-	e := &engine{ledger: l, publisher: o, log: quiet()}
+	e := &engine{ledger: l, publisher: o, log: discardLogger()}
 	if err := e.publish(t.Context(), e.publications()); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := e.arrived.take(), map[int32]int64{0: 1, 1: 0}; !maps.Equal(got, want) || len(e.arrived.take()) > 0 {
+	if got, want := e.acked.take(), map[int32]int64{0: 1, 1: 0}; !maps.Equal(got, want) || len(e.acked.take()) > 0 {
 		t.Errorf("publications up to %v arrived, want %v once", got, want)
 	}
 
@@ -131,10 +131,10 @@ func TestAStateThatWasPutAsideIsTakenBackFromReaders(t *testing.T) {
 	}
 }
 
-func TestAnEmptyPartitionIsAnnouncedOnce(t *testing.T) {
+func TestPublish_AnnouncesEmptyPartitionOnce(t *testing.T) {
 	dir := t.TempDir()
 	l := newLedger(t, dir, 0)
-	if !l.HasNews(0) {
+	if !l.HasUnpublished(0) {
 		t.Fatal("a new state has nothing to say of its partition")
 	}
 	if p := l.publish(0); !p.first || len(p.pages) != 0 || p.marker.Pages != 0 {
@@ -146,7 +146,7 @@ func TestAnEmptyPartitionIsAnnouncedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	l = newLedger(t, dir, 0)
-	if l.HasNews(0) {
+	if l.HasUnpublished(0) {
 		t.Error("it is announced again after a start")
 	}
 	apply(t, l, 0, chunkOf(t, 0, "a|1|1|1"))
@@ -156,29 +156,29 @@ func TestAnEmptyPartitionIsAnnouncedOnce(t *testing.T) {
 	}
 }
 
-func TestTombstonesEndWhereAPartitionIsReleased(t *testing.T) {
+func TestTombstones_CanceledWhenPartitionIsReleased(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		more    int64
 		deleted int
 	}{{"it stays", 0, 1}, {"it is released while the topic is read", 9, 0}} {
 		t.Run(c.name, func(t *testing.T) {
-			b := holding(t, c.more, [2]string{"0/old", `{"state":"1","from":0,"next":1,"sums":{},"added":{}}`})
+			b := brokerWithMessages(t, c.more, [2]string{"0/old", `{"state":"1","from":0,"next":1,"sums":{},"added":{}}`})
 			o, err := newPublisher(Settings{Brokers: []string{b.Addr()}, SnapshotTopic: "s", DeadLetterTopic: "d", Topic: "t"})
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer o.close()
-			sent := &posted{SyncProducer: o.producer}
+			sent := &recordingProducer{SyncProducer: o.producer}
 			o.producer = sent
-			e := &engine{publisher: o, log: quiet()}
-			news := []publication{{first: true, marker: snapshot.Marker{Position: snapshot.Position{State: "2"}}}}
+			e := &engine{publisher: o, log: discardLogger()}
+			pubs := []publication{{first: true, marker: snapshot.Marker{Position: snapshot.Position{State: "2"}}}}
 			if c.more > 0 {
-				time.AfterFunc(50*time.Millisecond, e.endTombstones)
+				time.AfterFunc(50*time.Millisecond, e.cancelTombstones)
 			}
 			start := time.Now()
-			if err := e.tombstonesOnce(t.Context(), news); err != nil || news[0].first || time.Since(start) > tombstonesLimit/2 {
-				t.Errorf("%v after %s, to be tried again: %v; want that it is done with at once", err, time.Since(start), news[0].first)
+			if err := e.tombstonesOnce(t.Context(), pubs); err != nil || pubs[0].first || time.Since(start) > tombstonesTimeout/2 {
+				t.Errorf("%v after %s, to be tried again: %v; want that it is done with at once", err, time.Since(start), pubs[0].first)
 			}
 			if len(sent.messages) != c.deleted {
 				t.Errorf("%d pages are deleted, want %d", len(sent.messages), c.deleted)

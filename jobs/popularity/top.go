@@ -19,7 +19,7 @@ type Ranked struct {
 }
 
 // contender is a page that may be among the top: its id in the ledger's memory.
-type contender struct {
+type candidate struct {
 	id         uint32
 	page       []byte
 	popularity behavior.Popularity
@@ -47,22 +47,22 @@ func (l *Ledger) Top(k int, weights behavior.Weights, window time.Duration) ([]R
 }
 
 // highest returns the k most popular of the pages that count, in order.
-func (l *Ledger) highest(k int, popularity func(id int) (p behavior.Popularity, counts bool)) []contender {
+func (l *Ledger) highest(k int, popularity func(id int) (p behavior.Popularity, counts bool)) []candidate {
 	k = min(k, len(l.totals))
-	top := make([]contender, 0, 2*k)
+	top := make([]candidate, 0, 2*k)
 	sorted := false // the first k are the highest so far
 	for id := range l.totals {
 		p, counts := popularity(id)
-		c := contender{uint32(id), l.pages.names.of(uint32(id)), p}
-		if !counts || sorted && before(top[k-1], c) < 0 {
+		c := candidate{uint32(id), l.pages.names.of(uint32(id)), p}
+		if !counts || sorted && compareCandidates(top[k-1], c) < 0 {
 			continue
 		}
 		if top = append(top, c); len(top) == 2*k {
-			slices.SortFunc(top, before)
+			slices.SortFunc(top, compareCandidates)
 			top, sorted = top[:k], true
 		}
 	}
-	slices.SortFunc(top, before)
+	slices.SortFunc(top, compareCandidates)
 	return top[:min(k, len(top))]
 }
 
@@ -79,7 +79,7 @@ func (l *Ledger) window(window time.Duration) ([]behavior.Sums, error) {
 	from := until - int32(window/width.Duration()) + 1
 	totals := make([]behavior.Sums, len(l.totals))
 	for _, shard := range l.shards {
-		for b, pages := range shard.of(width).of {
+		for b, pages := range shard.seriesFor(width).buckets {
 			if b < from || b > until {
 				continue
 			}
@@ -110,6 +110,6 @@ func topOf(ctx context.Context, shared store.Ranker, k int, weights behavior.Wei
 }
 
 // before orders by popularity, falling, then by page id.
-func before(a, b contender) int {
+func compareCandidates(a, b candidate) int {
 	return cmp.Or(b.popularity.Compare(a.popularity), bytes.Compare(a.page, b.page))
 }

@@ -14,7 +14,7 @@ import (
 	"weir/jobs/popularity/snapshot"
 )
 
-func TestATopHasThePagesThatThereAreHoweverManyAreAskedFor(t *testing.T) {
+func TestTop_ReturnsPrefixOfFullRankingForAnyK(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0)
 	random := rand.New(rand.NewPCG(1, 0))
 	var values []string
@@ -40,14 +40,14 @@ func TestATopHasThePagesThatThereAreHoweverManyAreAskedFor(t *testing.T) {
 	}
 }
 
-func TestAPublishedTopFitsIntoAMessage(t *testing.T) {
-	sent := &posted{}
+func TestPublishTop_TruncatesToMaxMessageSize(t *testing.T) {
+	sent := &recordingProducer{}
 	o := &publisher{producer: sent, snapshotTopic: "s"}
-	most := snapshot.Top{}
+	oversized := snapshot.Top{}
 	for i := range 50_000 {
-		most.Pages = append(most.Pages, snapshot.Ranked{Page: fmt.Sprintf("page%d", i), Popularity: "12345.678901234"})
+		oversized.Pages = append(oversized.Pages, snapshot.Ranked{Page: fmt.Sprintf("page%d", i), Popularity: "12345.678901234"})
 	}
-	if err := o.publishTop(most); err != nil {
+	if err := o.publishTop(oversized); err != nil {
 		t.Fatal(err)
 	}
 	value, _ := sent.messages[0].Value.Encode()
@@ -57,7 +57,7 @@ func TestAPublishedTopFitsIntoAMessage(t *testing.T) {
 	}
 }
 
-func TestADeletionInTheInputIsNoBadRecord(t *testing.T) {
+func TestApply_IgnoresInputTombstones(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0)
 	b := fetchtest.Values(0, 1000, "a|1|1|1", "", "b|1|1|1", "c|1|1|1")
 	b.Records[2].Value = nil

@@ -21,7 +21,7 @@ func BenchmarkGenerator(b *testing.B) {
 	}
 }
 
-func TestAMessageIsDrawnWithoutAnAllocation(t *testing.T) {
+func TestGenerator_DoesNotAllocate(t *testing.T) {
 	shape := Article()
 	shape.Zipf, shape.Bad, shape.Late = 1.1, 0.1, 0.1
 	g, text := NewGenerator(shape, 7), make([]byte, 0, 100)

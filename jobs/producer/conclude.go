@@ -8,7 +8,7 @@ import (
 )
 
 // conclude writes manifest and report.
-func (p *session) conclude(took time.Duration, stdout io.Writer) error {
+func (p *session) writeResults(took time.Duration, stdout io.Writer) error {
 	s := p.settings
 	r := Report{
 		Format: 1, Run: s.Run, Topic: s.Topic, Throughput: s.Throughput.String(), ResentBatches: resent(p.writers),
@@ -37,7 +37,7 @@ func (p *session) writeManifest() error {
 	}
 	var unknown []int64
 	for _, w := range p.writers {
-		unknown = append(unknown, w.Handed()-w.Acknowledged())
+		unknown = append(unknown, w.Submitted()-w.Acknowledged())
 	}
 	if err := m.fill(p.score, unknown); err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 )
 
 // lane accepts the batches for a partition: a send.Writer.
-type lane interface {
+type partitionWriter interface {
 	Free() <-chan *send.Batch
 	Busy() bool
 	Send(b *send.Batch)
@@ -18,7 +18,7 @@ type lane interface {
 // feeder fills a batch for each partition. It passes a batch on when it is full, or
 // when it has waited for the linger and need not wait for other batches.
 type feeder struct {
-	lanes   []lane
+	writers []partitionWriter
 	filling []*send.Batch // of each partition; nil for none
 	linger  time.Duration
 	// now is the time when the clock was last read: reading it for each message
@@ -28,10 +28,10 @@ type feeder struct {
 	sent  func(messages int)
 }
 
-func newFeeder[L lane](lanes []L, linger time.Duration, sent func(int)) *feeder {
-	f := &feeder{filling: make([]*send.Batch, len(lanes)), linger: linger, now: time.Now(), timer: time.NewTimer(0), sent: sent}
-	for _, l := range lanes {
-		f.lanes = append(f.lanes, l)
+func newFeeder[L partitionWriter](writers []L, linger time.Duration, sent func(int)) *feeder {
+	f := &feeder{filling: make([]*send.Batch, len(writers)), linger: linger, now: time.Now(), timer: time.NewTimer(0), sent: sent}
+	for _, l := range writers {
+		f.writers = append(f.writers, l)
 	}
 	f.timer.Stop()
 	return f
@@ -44,9 +44,9 @@ func (f *feeder) add(ctx context.Context, i int, r send.Record) error {
 		if b.Add(r, f.now) {
 			return nil
 		}
-		f.pass(i)
+		f.submit(i)
 	}
-	b, err := f.take(ctx, f.lanes[i].Free())
+	b, err := f.take(ctx, f.writers[i].Free())
 	if err != nil {
 		return err
 	}
@@ -63,16 +63,16 @@ func (f *feeder) take(ctx context.Context, free <-chan *send.Batch) (*send.Batch
 	default:
 	}
 	for {
-		f.look()
-		pause, any := f.flush(f.linger)
+		f.refreshNow()
+		pause, pending := f.flush(f.linger)
 		var timer <-chan time.Time
-		if any {
+		if pending {
 			f.timer.Reset(pause)
 			timer = f.timer.C
 		}
 		select {
 		case b := <-free:
-			f.look()
+			f.refreshNow()
 			return b, nil
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
@@ -82,33 +82,33 @@ func (f *feeder) take(ctx context.Context, free <-chan *send.Batch) (*send.Batch
 }
 
 // look looks at the clock.
-func (f *feeder) look() { f.now = time.Now() }
+func (f *feeder) refreshNow() { f.now = time.Now() }
 
 // pass hands the i-th partition's batch over.
-func (f *feeder) pass(i int) {
+func (f *feeder) submit(i int) {
 	f.sent(f.filling[i].Len())
-	f.lanes[i].Send(f.filling[i])
+	f.writers[i].Send(f.filling[i])
 	f.filling[i] = nil
 }
 
 // flush hands over the batches that have waited for so long, and returns when to
 // look again; false if none waits.
-func (f *feeder) flush(age time.Duration) (next time.Duration, any bool) {
+func (f *feeder) flush(age time.Duration) (next time.Duration, pending bool) {
 	for i, b := range f.filling {
 		if b == nil {
 			continue
 		}
 		left := age - f.now.Sub(b.Begun())
-		if left <= 0 && !f.lanes[i].Busy() {
-			f.pass(i)
+		if left <= 0 && !f.writers[i].Busy() {
+			f.submit(i)
 			continue
 		}
 		left = max(left, busyPause)
-		if !any || left < next {
-			next, any = left, true
+		if !pending || left < next {
+			next, pending = left, true
 		}
 	}
-	return next, any
+	return next, pending
 }
 
 // busyPause is the pause before a busy partition is looked at again: about the time
@@ -118,13 +118,13 @@ const busyPause = time.Millisecond
 // wait waits until a time, and meanwhile hands over batches that have waited for the linger.
 func (f *feeder) wait(ctx context.Context, until time.Time) error {
 	for {
-		f.look()
-		next, any := f.flush(f.linger)
+		f.refreshNow()
+		next, pending := f.flush(f.linger)
 		pause := until.Sub(f.now)
 		if pause <= 0 {
 			return nil
 		}
-		if any {
+		if pending {
 			pause = min(pause, next)
 		}
 		f.timer.Reset(pause)
@@ -140,10 +140,10 @@ func (f *feeder) wait(ctx context.Context, until time.Time) error {
 func (f *feeder) close() {
 	for i, b := range f.filling {
 		if b != nil {
-			f.pass(i)
+			f.submit(i)
 		}
 	}
-	for _, l := range f.lanes {
+	for _, l := range f.writers {
 		l.Close()
 	}
 }

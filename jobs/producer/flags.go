@@ -14,7 +14,7 @@ const (
 	// defaultBound is above the time that a three-node cluster needs to elect
 	// leaders after losing a machine (18 s of session, then the election),
 	// several times over.
-	defaultBound = 2 * time.Minute
+	defaultDeliveryTimeout = 2 * time.Minute
 	// A batch is sent when it is this old or this large: small enough a delay
 	// not to be seen, large enough for full speed.
 	defaultLinger    = 5 * time.Millisecond
@@ -24,7 +24,7 @@ const (
 )
 
 // words holds the flags that must be parsed.
-type words struct {
+type rawFlags struct {
 	bootstrap, version, acks, codec, throughput string
 	idempotence                                 bool
 }
@@ -32,7 +32,7 @@ type words struct {
 // flags declares the command line; check turns raw values into settings and
 // reports the first that is wrong.
 func (s *Settings) flags(f *program.Flags) (check func() error) {
-	var w words
+	var w rawFlags
 	f.StringVar(&w.bootstrap, "bootstrap-server", "127.0.0.1:9092", "brokers to start from, `host:port,...`")
 	f.StringVar(&w.version, "kafka-version", "", "the brokers' `version`, where they do not tell it: before 0.10, such as 0.8.2.1")
 	f.StringVar(&s.Topic, "topic", "user-behavior-topic", "topic to send to")
@@ -46,7 +46,7 @@ func (s *Settings) flags(f *program.Flags) (check func() error) {
 	return func() error { return s.read(w) }
 }
 
-func (s *Settings) paceFlags(f *program.Flags, w *words) {
+func (s *Settings) paceFlags(f *program.Flags, w *rawFlags) {
 	f.StringVar(&w.throughput, "throughput", "", "`rate` in messages per second: "+throughputForms)
 	f.DurationVar(&s.Interval, "interval", 5*time.Second, "pause between rounds; 0 for none")
 	f.Int64Var(&s.Rounds, "rounds", 0, "stop after this many rounds; 0 for never")
@@ -68,14 +68,14 @@ func (s *Settings) messageFlags(f *program.Flags) {
 	f.StringVar(&s.Run, "run-id", "", "`name` of a run that is resumed where it ended, also after a kill; its messages carry it in the header weir-run")
 }
 
-func (s *Settings) deliveryFlags(f *program.Flags, w *words) {
+func (s *Settings) deliveryFlags(f *program.Flags, w *rawFlags) {
 	f.StringVar(&w.acks, "acks", "all", "acknowledgements to wait for: all, 1 or 0")
 	f.BoolVar(&w.idempotence, "idempotence", true, "with --acks all: no duplicate and no other order, whatever fails")
 	f.StringVar(&w.codec, "compression-type", "none", "`codec`: none, gzip, snappy, lz4 or zstd")
 	f.DurationVar(&s.Linger, "linger", defaultLinger, "how long a batch waits to be filled")
 	f.IntVar(&s.BatchSize, "batch-size", defaultBatchSize, "most `bytes` of a batch, before compression")
 	f.IntVar(&s.BufferMemory, "buffer-memory", defaultBufferMemory, "most `bytes` of all batches that are filled or on their way")
-	f.DurationVar(&s.Bound, "delivery-timeout", defaultBound, "a message not acknowledged by then ends the program with exit code 1")
+	f.DurationVar(&s.Bound, "delivery-timeout", defaultDeliveryTimeout, "a message not acknowledged by then ends the program with exit code 1")
 	f.Func("producer-props", "`settings` as kafka-producer-perf-test.sh takes them, NAME=VALUE ...: "+propNames(), func(text string) error {
 		return setProps(f.FlagSet, text)
 	})

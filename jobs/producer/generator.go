@@ -40,11 +40,11 @@ func Article() Shape {
 // every machine and in every run; it does not depend on when or how the
 // messages are sent. Next allocates nothing.
 type Generator struct {
-	shape Shape
-	dice  dice
-	draw  *rand.Rand // the same, for what is seldom drawn
-	zipf  *zipf      // nil where all pages are alike
-	left  int        // messages of the round
+	shape    Shape
+	fastRand fastRand
+	rng      *rand.Rand // the same, for what is seldom drawn
+	zipf     *zipf      // nil where all pages are alike
+	left     int        // messages of the round
 }
 
 // stream separates this use of a seed from any other use of the same number.
@@ -53,7 +53,7 @@ const stream = 0x77656972 // "weir"
 // NewGenerator returns a generator at the start of the seed's sequence.
 func NewGenerator(shape Shape, seed uint64) *Generator {
 	source := rand.NewPCG(seed, stream)
-	g := &Generator{shape: shape, dice: dice{source}, draw: rand.New(source)}
+	g := &Generator{shape: shape, fastRand: fastRand{source}, rng: rand.New(source)}
 	if shape.Zipf > 0 {
 		g.zipf = newZipf(shape.Pages, shape.Zipf)
 	}
@@ -63,39 +63,39 @@ func NewGenerator(shape Shape, seed uint64) *Generator {
 // Next draws the next message.
 func (g *Generator) Next() Visit {
 	if g.left == 0 {
-		g.left = 2 + g.dice.below(g.shape.MaxMessages)
+		g.left = 2 + g.fastRand.intN(g.shape.MaxMessages)
 	}
 	g.left--
 	v := Visit{
 		Page:      g.page(),
-		Clicks:    1 + g.dice.below(g.shape.MaxClicks),
+		Clicks:    1 + g.fastRand.intN(g.shape.MaxClicks),
 		Stay:      g.stay(),
-		Like:      1 - g.dice.below(3),
+		Like:      1 - g.fastRand.intN(3),
 		EndsRound: g.left == 0,
 	}
 	// A share of 0 draws nothing, so that the sequence stays the same.
-	if g.shape.Bad > 0 && g.draw.Float64() < g.shape.Bad {
-		v.Flaw = 1 + flaw(g.dice.below(flaws))
+	if g.shape.Bad > 0 && g.rng.Float64() < g.shape.Bad {
+		v.Flaw = 1 + flaw(g.fastRand.intN(numFlaws))
 	}
-	if g.shape.Late > 0 && g.draw.Float64() < g.shape.Late {
-		v.Late = time.Duration(g.draw.Int64N(int64(g.shape.LateBy)))
+	if g.shape.Late > 0 && g.rng.Float64() < g.shape.Late {
+		v.Late = time.Duration(g.rng.Int64N(int64(g.shape.LateBy)))
 	}
 	return v
 }
 
 func (g *Generator) page() int {
 	if g.zipf != nil {
-		return 1 + g.zipf.draw(g.dice.Uint64())
+		return 1 + g.zipf.draw(g.fastRand.Uint64())
 	}
-	return 1 + g.dice.below(g.shape.Pages)
+	return 1 + g.fastRand.intN(g.shape.Pages)
 }
 
 // stay returns a whole part plus a fraction in [0,1), as the article adds them. In
 // 32 bits the sum can be rounded up to the limit itself, which is excluded.
 func (g *Generator) stay() float32 {
 	bound := float32(g.shape.MaxStay)
-	whole := float32(g.dice.below(g.shape.MaxStay))
-	fraction := float32(g.dice.Uint64()>>40) / (1 << 24)
+	whole := float32(g.fastRand.intN(g.shape.MaxStay))
+	fraction := float32(g.fastRand.Uint64()>>40) / (1 << 24)
 	if stay := whole + fraction; stay < bound {
 		return stay
 	}
@@ -104,10 +104,10 @@ func (g *Generator) stay() float32 {
 
 // dice draws the same numbers as rand.Rand, without the interface between it and
 // its source: a message takes six draws.
-type dice struct{ *rand.PCG }
+type fastRand struct{ *rand.PCG }
 
 // below does the same as rand.Rand.IntN, for n above 0.
-func (d dice) below(n int) int {
+func (d fastRand) intN(n int) int {
 	if n&(n-1) == 0 {
 		return int(d.Uint64() & uint64(n-1))
 	}

@@ -22,7 +22,7 @@ func text(g *Generator, rounds int) string {
 	return b.String()
 }
 
-func TestOneSeedGivesOneSequenceForEver(t *testing.T) {
+func TestGenerator_SequenceIsStable(t *testing.T) {
 	got := text(NewGenerator(Article(), 7), 20)
 	golden.File(t, "testdata/seed-7.txt", got)
 	if other := text(NewGenerator(Article(), 8), 20); other == got {
@@ -30,7 +30,7 @@ func TestOneSeedGivesOneSequenceForEver(t *testing.T) {
 	}
 }
 
-func TestZipfBadAndLateMessagesHaveOneSequenceToo(t *testing.T) {
+func TestGenerator_SequenceIsStableWithZipfBadAndLate(t *testing.T) {
 	shape := Article()
 	shape.Pages, shape.Zipf, shape.Bad, shape.Late = 1_000_000, 1.1, 0.1, 0.1
 	g := NewGenerator(shape, 7)
@@ -42,12 +42,12 @@ func TestZipfBadAndLateMessagesHaveOneSequenceToo(t *testing.T) {
 	golden.File(t, "testdata/seed-7-zipf.txt", b.String())
 }
 
-func TestDiceDrawWhatTheLibraryDraws(t *testing.T) {
-	d, library := dice{rand.NewPCG(7, stream)}, rand.New(rand.NewPCG(7, stream))
+func TestFastRand_MatchesStandardLibrary(t *testing.T) {
+	d, library := fastRand{rand.NewPCG(7, stream)}, rand.New(rand.NewPCG(7, stream))
 	for i := range 100_000 {
 		// All sizes; the largest are refused now and then, and drawn again.
 		n := 1 + int(rand.Uint64()>>(1+i%63))
-		if got, want := d.below(n), library.IntN(n); got != want {
+		if got, want := d.intN(n), library.IntN(n); got != want {
 			t.Fatalf("draw %d below %d is %d, want %d", i, n, got, want)
 		}
 	}

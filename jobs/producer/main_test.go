@@ -13,7 +13,7 @@ import (
 	"weir/jobs/program"
 )
 
-func TestMainRefusesBadUsageWithExitCode2(t *testing.T) {
+func TestCommandLine_InvalidUsageExitsWithCode2(t *testing.T) {
 	for _, c := range []struct {
 		name, args, want string
 	}{
@@ -40,10 +40,10 @@ func TestMainRefusesBadUsageWithExitCode2(t *testing.T) {
 		{"a setting that is wrong", "--producer-props linger.ms=soon", "linger.ms:"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			var out, problems bytes.Buffer
-			code := Main(t.Context(), strings.Fields(c.args), &out, &problems)
-			if code != 2 || !strings.Contains(problems.String(), c.want) {
-				t.Errorf("%s: exit %d, stderr %q; want 2 and %q", c.args, code, &problems, c.want)
+			var out, stderr bytes.Buffer
+			code := Main(t.Context(), strings.Fields(c.args), &out, &stderr)
+			if code != 2 || !strings.Contains(stderr.String(), c.want) {
+				t.Errorf("%s: exit %d, stderr %q; want 2 and %q", c.args, code, &stderr, c.want)
 			}
 		})
 	}
@@ -53,16 +53,16 @@ func TestMainRefusesBadUsageWithExitCode2(t *testing.T) {
 func parse(t *testing.T, args string) Settings {
 	t.Helper()
 	var s Settings
-	var problems bytes.Buffer
-	flags := program.NewFlags("weir-producer", &problems)
+	var stderr bytes.Buffer
+	flags := program.NewFlags("weir-producer", &stderr)
 	check := s.flags(flags)
-	if code, done := flags.Read(joinProps(strings.Fields(args)), &problems, check); done {
-		t.Fatalf("%s: exit code %d\n%s", args, code, &problems)
+	if code, done := flags.Read(joinProps(strings.Fields(args)), &stderr, check); done {
+		t.Fatalf("%s: exit code %d\n%s", args, code, &stderr)
 	}
 	return s
 }
 
-func TestACommandLineOfKafkasToolIsUnderstood(t *testing.T) {
+func TestFlags_AcceptsPerfTestCommandLine(t *testing.T) {
 	s := parse(t, "--topic t --num-records 5000 --throughput -1 --producer-props bootstrap.servers=a:1,b:2 acks=all linger.ms=7 "+
 		"batch.size=16384 compression.type=lz4 enable.idempotence=true buffer.memory=1000000 delivery.timeout.ms=9000 --quiet")
 	if s.Records != 5000 || s.Throughput.Mode != Unlimited || len(s.Brokers) != 2 || s.Acks != sarama.WaitForAll || !s.Idempotent ||
@@ -72,7 +72,7 @@ func TestACommandLineOfKafkasToolIsUnderstood(t *testing.T) {
 	}
 }
 
-func TestSettingsOfKafkasProducerMayBeOneArgumentOrSeveral(t *testing.T) {
+func TestFlags_ProducerPropsAsOneOrSeveralArguments(t *testing.T) {
 	for _, args := range []string{
 		"--producer-props acks=1 linger.ms=7", "-producer-props=acks=1 linger.ms=7", "--producer-props acks=1 --producer-props linger.ms=7",
 	} {
@@ -82,7 +82,7 @@ func TestSettingsOfKafkasProducerMayBeOneArgumentOrSeveral(t *testing.T) {
 	}
 }
 
-func TestSettingsOfKafkasProducerMayBeInAFile(t *testing.T) {
+func TestFlags_ProducerConfigFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "producer.properties")
 	if err := os.WriteFile(path, []byte("# ours\n\nacks = 1\nlinger.ms=7\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -93,14 +93,14 @@ func TestSettingsOfKafkasProducerMayBeInAFile(t *testing.T) {
 	if err := os.WriteFile(path, []byte("security.protocol=SSL\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var out, problems bytes.Buffer
-	code := Main(t.Context(), []string{"--producer.config", path}, &out, &problems)
-	if code != 2 || !strings.Contains(problems.String(), "security.protocol is not known here") || !strings.Contains(problems.String(), path) {
-		t.Errorf("a setting that is not known: exit %d, %q; want 2, its name and that of the file", code, &problems)
+	var out, stderr bytes.Buffer
+	code := Main(t.Context(), []string{"--producer.config", path}, &out, &stderr)
+	if code != 2 || !strings.Contains(stderr.String(), "security.protocol is not known here") || !strings.Contains(stderr.String(), path) {
+		t.Errorf("a setting that is not known: exit %d, %q; want 2, its name and that of the file", code, &stderr)
 	}
 }
 
-func TestOnlyWhatAllReplicasAcknowledgeIsIdempotent(t *testing.T) {
+func TestFlags_IdempotenceRequiresAcksAll(t *testing.T) {
 	for args, want := range map[string]bool{"": true, "--acks 1": false, "--acks 0": false, "--idempotence=false": false} {
 		if s := parse(t, args); s.Idempotent != want {
 			t.Errorf("%q: idempotent is %v, want %v", args, s.Idempotent, want)
@@ -108,7 +108,7 @@ func TestOnlyWhatAllReplicasAcknowledgeIsIdempotent(t *testing.T) {
 	}
 }
 
-func TestASeedIsDrawnAndThatOfARunFollowsFromItsName(t *testing.T) {
+func TestFlags_SeedIsRandomOrDerivedFromRunID(t *testing.T) {
 	a, b := parse(t, ""), parse(t, "")
 	if a.Seed == 0 || a.Seed == b.Seed {
 		t.Errorf("drew %d, then %d", a.Seed, b.Seed)
@@ -119,9 +119,9 @@ func TestASeedIsDrawnAndThatOfARunFollowsFromItsName(t *testing.T) {
 	}
 }
 
-func TestMainTellsItsVersion(t *testing.T) {
-	var out, problems bytes.Buffer
-	if code := Main(t.Context(), []string{"--version"}, &out, &problems); code != 0 || !strings.HasPrefix(out.String(), "weir-producer ") {
+func TestCommandLine_PrintsVersion(t *testing.T) {
+	var out, stderr bytes.Buffer
+	if code := Main(t.Context(), []string{"--version"}, &out, &stderr); code != 0 || !strings.HasPrefix(out.String(), "weir-producer ") {
 		t.Errorf("exit %d, %q", code, &out)
 	}
 }

@@ -52,7 +52,7 @@ type ManifestPartition struct {
 
 // fill adds up the figures of the partitions, once their writers have ended;
 // unknown holds the number of messages without an answer, by partition.
-func (m *Manifest) fill(s *score, unknown []int64) error {
+func (m *Manifest) fill(s *stats, unknown []int64) error {
 	m.Pages = map[string]behavior.Sums{}
 	for i, t := range s.partitions {
 		if t.err != nil {
@@ -96,8 +96,8 @@ func syncDirectory(path string) error {
 		return err
 	}
 	err = dir.Sync()
-	if closed := dir.Close(); err == nil {
-		err = closed
+	if closeErr := dir.Close(); err == nil {
+		err = closeErr
 	}
 	return err
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // meters holds the producer's Prometheus metrics.
-type meters struct {
+type metrics struct {
 	registry *prometheus.Registry
 	sent     prometheus.Counter
 	acked    prometheus.Counter
@@ -18,11 +18,11 @@ type meters struct {
 	lastAck  prometheus.Gauge
 }
 
-func newMeters() *meters {
+func newMetrics() *metrics {
 	counter := func(name, help string) prometheus.Counter {
 		return prometheus.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
 	}
-	m := &meters{
+	m := &metrics{
 		registry: prometheus.NewRegistry(),
 		sent:     counter("weir_producer_messages_sent_total", "Messages handed over for sending."),
 		acked:    counter("weir_producer_messages_acknowledged_total", "Messages that the cluster acknowledged."),
@@ -37,9 +37,9 @@ func newMeters() *meters {
 	return m
 }
 
-func (m *meters) handOver(messages int) { m.sent.Add(float64(messages)) }
+func (m *metrics) recordSent(messages int) { m.sent.Add(float64(messages)) }
 
-func (m *meters) acknowledge(messages, bytes int, now time.Time) {
+func (m *metrics) recordAcked(messages, bytes int, now time.Time) {
 	m.acked.Add(float64(messages))
 	m.bytes.Add(float64(bytes))
 	m.batches.Inc()
@@ -47,7 +47,7 @@ func (m *meters) acknowledge(messages, bytes int, now time.Time) {
 }
 
 // watch adds metrics that are computed only when they are read.
-func (m *meters) watch(writers []*send.Writer, s *score) {
+func (m *metrics) watch(writers []*send.Writer, s *stats) {
 	m.registry.MustRegister(
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "weir_producer_batches_resent_total",
@@ -56,7 +56,7 @@ func (m *meters) watch(writers []*send.Writer, s *score) {
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "weir_producer_oldest_unacknowledged_seconds",
 			Help: "How long the oldest message without an acknowledgement has waited; 0 where there is none.",
-		}, func() float64 { return longest(writers, time.Now()).Seconds() }),
+		}, func() float64 { return longestWait(writers, time.Now()).Seconds() }),
 		latencyCollector{s, prometheus.NewDesc("weir_producer_latency_seconds",
 			"From when messages were due to their acknowledgement, since the start.", nil, nil)},
 	)
@@ -64,7 +64,7 @@ func (m *meters) watch(writers []*send.Writer, s *score) {
 
 // latencyCollector shows the latencies as a summary.
 type latencyCollector struct {
-	score *score
+	score *stats
 	desc  *prometheus.Desc
 }
 
@@ -89,9 +89,9 @@ func resent(writers []*send.Writer) (batches int64) {
 }
 
 // longest returns how long the oldest message has waited for its acknowledgement.
-func longest(writers []*send.Writer, now time.Time) (wait time.Duration) {
+func longestWait(writers []*send.Writer, now time.Time) (wait time.Duration) {
 	for _, w := range writers {
-		if since, any := w.Waiting(); any {
+		if since, ok := w.Waiting(); ok {
 			wait = max(wait, now.Sub(since))
 		}
 	}

@@ -73,7 +73,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	log := program.Logger(stderr)
 	fmt.Fprintf(stderr, "weir-producer %s: topic %s at %v, %d pages, %s, seed %d, metrics on %s\n",
-		program.Version(), s.Topic, s.Brokers, s.Shape.Pages, s.pace(), s.Seed, s.MetricsAddress)
+		program.Version(), s.Topic, s.Brokers, s.Shape.Pages, s.describeRate(), s.Seed, s.MetricsAddress)
 	if err := Run(ctx, s, stdout, log); err != nil {
 		log.Error("stopped", "error", err)
 		return program.ExitError
@@ -82,7 +82,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 }
 
 // pace describes in words how fast messages are sent.
-func (s *Settings) pace() string {
+func (s *Settings) describeRate() string {
 	switch s.Throughput.Mode {
 	case Rounds:
 		return fmt.Sprintf("a round every %s", s.Interval)
@@ -96,7 +96,7 @@ func (s *Settings) pace() string {
 // nil error says that every message sent was acknowledged. With Acks 0 the
 // cluster does not answer, and nothing is promised.
 func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) error {
-	m := newMeters()
+	m := newMetrics()
 	var current atomic.Pointer[session]
 	page, err := program.Serve(s.MetricsAddress, m.registry, func() error { return health(current.Load()) }, log)
 	if err != nil {
@@ -105,7 +105,7 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 	defer page.Close()
 	p, err := open(ctx, s, m, log)
 	if err != nil {
-		return stopped(ctx, err)
+		return ignoreCanceled(ctx, err)
 	}
 	defer p.client.Close()
 	current.Store(p)
@@ -114,20 +114,20 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 
 // healthyDelay limits how long an acknowledgement may take before the producer
 // reports itself as unhealthy: longer than a broker's controlled shutdown takes.
-const healthyDelay = 15 * time.Second
+const maxAckDelay = 15 * time.Second
 
 func health(p *session) error {
 	if p == nil {
 		return errors.New("waiting for the topic")
 	}
-	if wait := longest(p.writers, time.Now()); wait > healthyDelay {
+	if wait := longestWait(p.writers, time.Now()); wait > maxAckDelay {
 		return fmt.Errorf("a message has not been acknowledged for %s", wait.Round(time.Second))
 	}
 	return nil
 }
 
 // stopped makes an error of being cancelled no error: that is how a producer ends.
-func stopped(ctx context.Context, err error) error {
+func ignoreCanceled(ctx context.Context, err error) error {
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		return nil
 	}

@@ -11,11 +11,11 @@ import (
 )
 
 // errEnough means that a limit of the settings is reached.
-var errEnough = errors.New("enough")
+var errLimitReached = errors.New("enough")
 
 // lookEvery is the number of messages after which an unlimited producer reads the
 // clock again: about ten microseconds.
-const lookEvery = 64
+const clockCheckEvery = 64
 
 // production draws messages, waits until each is due, and feeds it to its
 // partition.
@@ -27,17 +27,17 @@ type production struct {
 	begin     func(time.Time) // is told when the first message is sent
 	out       *bufio.Writer   // nil where nothing is printed
 
-	schedule *schedule // nil where there is none
-	start    time.Time // what due times count from; zero before the first message
-	due      time.Duration
-	stamped  time.Duration // the due time that stamp is for
-	stamp    int64         // in milliseconds since 1970
-	number   int64         // of the next message
-	lane     int           // where it goes to
-	round    int64         // how many have ended
-	inRound  int64
-	text     []byte
-	header   []byte
+	schedule  *schedule // nil where there is none
+	start     time.Time // what due times count from; zero before the first message
+	due       time.Duration
+	stamped   time.Duration // the due time that stamp is for
+	stamp     int64         // in milliseconds since 1970
+	number    int64         // of the next message
+	partition int           // where it goes to
+	round     int64         // how many have ended
+	inRound   int64
+	text      []byte
+	header    []byte
 }
 
 func newProduction(s Settings, f *feeder, run *resumption, begin func(time.Time), out *bufio.Writer) *production {
@@ -54,12 +54,12 @@ func (p *production) produce(ctx context.Context) error {
 	defer p.flush()
 	if d := p.settings.Duration; d > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, d, errEnough)
+		ctx, cancel = context.WithTimeoutCause(ctx, d, errLimitReached)
 		defer cancel()
 	}
 	for {
 		err := p.next(ctx)
-		if errors.Is(err, errEnough) {
+		if errors.Is(err, errLimitReached) {
 			return nil
 		}
 		if err != nil {
@@ -71,9 +71,9 @@ func (p *production) produce(ctx context.Context) error {
 // next deals with one message.
 func (p *production) next(ctx context.Context) error {
 	if n := p.settings.Records; n > 0 && p.number >= n {
-		return errors.Join(p.endRound(), errEnough)
+		return errors.Join(p.endRound(), errLimitReached)
 	}
-	if p.number%lookEvery == 0 && ctx.Err() != nil {
+	if p.number%clockCheckEvery == 0 && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	v := p.generator.Next()
@@ -87,14 +87,14 @@ func (p *production) next(ctx context.Context) error {
 		return err
 	}
 	p.number++
-	if p.lane++; p.lane == len(p.feeder.lanes) {
-		p.lane = 0
+	if p.partition++; p.partition == len(p.feeder.writers) {
+		p.partition = 0
 	}
 	if !v.EndsRound {
 		return nil
 	}
 	if p.round++; p.round == p.settings.Rounds {
-		return errors.Join(p.endRound(), errEnough)
+		return errors.Join(p.endRound(), errLimitReached)
 	}
 	return p.pause(ctx)
 }
@@ -107,8 +107,8 @@ func (p *production) countRest(ctx context.Context) error {
 	if p.run == nil {
 		return nil
 	}
-	for ; p.number <= p.run.most && p.run.wrong == nil; p.number++ {
-		if p.number%lookEvery == 0 && ctx.Err() != nil {
+	for ; p.number <= p.run.maxLast && p.run.mismatch == nil; p.number++ {
+		if p.number%clockCheckEvery == 0 && ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		p.text = p.generator.Next().AppendText(p.text[:0])
@@ -116,7 +116,7 @@ func (p *production) countRest(ctx context.Context) error {
 			_ = p.run.count(p.number, p.text) // the run keeps its error
 		}
 	}
-	return p.run.wrong
+	return p.run.mismatch
 }
 
 func (p *production) send(ctx context.Context, v Visit) error {
@@ -128,7 +128,7 @@ func (p *production) send(ctx context.Context, v Visit) error {
 		p.header = p.run.appendHeader(p.header[:0], p.number)
 		record.Header = p.header
 	}
-	if err := p.feeder.add(ctx, p.lane, record); err != nil {
+	if err := p.feeder.add(ctx, p.partition, record); err != nil {
 		return err
 	}
 	p.inRound++
@@ -153,7 +153,7 @@ func (p *production) millis(late time.Duration) int64 {
 // await waits until the next message is due.
 func (p *production) await(ctx context.Context) error {
 	if p.start.IsZero() {
-		p.feeder.look()
+		p.feeder.refreshNow()
 		p.start = p.feeder.now
 		p.begin(p.start)
 	}
@@ -164,8 +164,8 @@ func (p *production) await(ctx context.Context) error {
 			return p.feeder.wait(ctx, due)
 		}
 		return nil
-	case p.number%lookEvery == 0 || p.settings.Throughput.Mode == Rounds:
-		p.feeder.look()
+	case p.number%clockCheckEvery == 0 || p.settings.Throughput.Mode == Rounds:
+		p.feeder.refreshNow()
 		p.feeder.flush(p.settings.Linger)
 		p.due = p.feeder.now.Sub(p.start)
 		return nil
@@ -183,7 +183,7 @@ func (p *production) pause(ctx context.Context) error {
 	if err := p.endRound(); err != nil {
 		return err
 	}
-	p.feeder.look()
+	p.feeder.refreshNow()
 	return p.feeder.wait(ctx, p.feeder.now.Add(p.settings.Interval))
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // ditch is a lane that records the messages that are sent, and when.
-type ditch struct {
+type fakeWriter struct {
 	values []string
 	at     []time.Time
 	sizes  []int
@@ -23,14 +23,14 @@ type ditch struct {
 	closed bool
 }
 
-func (d *ditch) Busy() bool { return d.busy }
-func (d *ditch) Close()     { d.closed = true }
-func (d *ditch) Free() <-chan *send.Batch {
+func (d *fakeWriter) Busy() bool { return d.busy }
+func (d *fakeWriter) Close()     { d.closed = true }
+func (d *fakeWriter) Free() <-chan *send.Batch {
 	free := make(chan *send.Batch, 1)
 	free <- send.NewBatch(1 << 10)
 	return free
 }
-func (d *ditch) Send(b *send.Batch) {
+func (d *fakeWriter) Send(b *send.Batch) {
 	d.sizes = append(d.sizes, b.Len())
 	for i := range b.Len() {
 		d.values = append(d.values, string(b.Value(i)))
@@ -40,25 +40,25 @@ func (d *ditch) Send(b *send.Batch) {
 
 // made returns the messages that a production with these settings hands over to
 // three partitions, and its printed output.
-func made(t *testing.T, s Settings, run *resumption) (ditches []*ditch, printed string, err error) {
+func runProduction(t *testing.T, s Settings, run *resumption) (writers []*fakeWriter, printed string, err error) {
 	t.Helper()
-	ditches = []*ditch{{}, {}, {}}
+	writers = []*fakeWriter{{}, {}, {}}
 	var out bytes.Buffer
-	f := newFeeder(ditches, s.Linger, func(int) {})
+	f := newFeeder(writers, s.Linger, func(int) {})
 	p := newProduction(s, f, run, func(time.Time) {}, bufio.NewWriter(&out))
 	err = p.produce(t.Context())
 	f.close()
-	return ditches, out.String(), err
+	return writers, out.String(), err
 }
 
 // merged returns the messages of all partitions in the order of their numbers.
-func merged(ditches []*ditch) (values []string) {
+func merged(writers []*fakeWriter) (values []string) {
 	for i := 0; ; i++ {
-		d := ditches[i%len(ditches)]
-		if i/len(ditches) == len(d.values) {
+		d := writers[i%len(writers)]
+		if i/len(writers) == len(d.values) {
 			return values
 		}
-		values = append(values, d.values[i/len(ditches)])
+		values = append(values, d.values[i/len(writers)])
 	}
 }
 
@@ -79,8 +79,8 @@ func throughput(t *testing.T, text string) Throughput {
 	return parsed
 }
 
-func TestRoundsArePrintedAsTheArticlePrintsThem(t *testing.T) {
-	ditches, printed, err := made(t, settings(func(s *Settings) { s.Rounds = 2 }), nil)
+func TestProduction_PrintsRoundsInArticleFormat(t *testing.T) {
+	writers, printed, err := runProduction(t, settings(func(s *Settings) { s.Rounds = 2 }), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,32 +91,32 @@ func TestRoundsArePrintedAsTheArticlePrintsThem(t *testing.T) {
 	if len(lines) != 8 || lines[4] != "4 user behavior messages produced." || lines[7] != "2 user behavior messages produced." {
 		t.Fatalf("printed:\n%s", printed)
 	}
-	if got, want := merged(ditches), append(lines[:4:4], lines[5:7]...); !slices.Equal(got, want) {
+	if got, want := merged(writers), append(lines[:4:4], lines[5:7]...); !slices.Equal(got, want) {
 		t.Errorf("sent\n%q\nprinted\n%q", got, want)
 	}
-	if !ditches[0].closed {
+	if !writers[0].closed {
 		t.Error("the partitions were not told that nothing follows")
 	}
 }
 
-func TestANumberOfMessagesEndsInTheMiddleOfARound(t *testing.T) {
-	ditches, printed, err := made(t, settings(func(s *Settings) { s.Records = 5 }), nil)
-	if err != nil || len(merged(ditches)) != 5 {
-		t.Fatalf("sent %q, %v; want 5 messages", merged(ditches), err)
+func TestProduction_RecordLimitStopsMidRound(t *testing.T) {
+	writers, printed, err := runProduction(t, settings(func(s *Settings) { s.Records = 5 }), nil)
+	if err != nil || len(merged(writers)) != 5 {
+		t.Fatalf("sent %q, %v; want 5 messages", merged(writers), err)
 	}
 	if !strings.HasSuffix(printed, "\n1 user behavior messages produced.\n") {
 		t.Errorf("printed\n%s", printed)
 	}
 }
 
-func TestMessagesAreTheSameHoweverFastTheyAreSent(t *testing.T) {
+func TestProduction_MessagesIndependentOfRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		rounds, _, err := made(t, settings(func(s *Settings) { s.Records, s.Interval = 100, time.Second }), nil)
+		rounds, _, err := runProduction(t, settings(func(s *Settings) { s.Records, s.Interval = 100, time.Second }), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, text := range []string{"-1", "500", "0..100/5s", "10+100/1s/3s"} {
-			other, _, err := made(t, settings(func(s *Settings) { s.Records, s.Throughput = 100, throughput(t, text) }), nil)
+			other, _, err := runProduction(t, settings(func(s *Settings) { s.Records, s.Throughput = 100, throughput(t, text) }), nil)
 			if err != nil || !slices.Equal(merged(other), merged(rounds)) {
 				t.Errorf("throughput %s: %v; other messages than in rounds", text, err)
 			}
@@ -124,17 +124,17 @@ func TestMessagesAreTheSameHoweverFastTheyAreSent(t *testing.T) {
 	})
 }
 
-func TestScheduledMessagesLeaveWithinTheLingerOfTheirTime(t *testing.T) {
+func TestProduction_SendsWithinLingerOfDueTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const linger = 30 * time.Millisecond
 		start := time.Now()
-		ditches, _, err := made(t, settings(func(s *Settings) {
+		writers, _, err := runProduction(t, settings(func(s *Settings) {
 			s.Records, s.Throughput, s.Linger = 60, throughput(t, "100"), linger
 		}), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for i, d := range ditches {
+		for i, d := range writers {
 			for j, at := range d.at {
 				due := time.Duration(3*j+i) * 10 * time.Millisecond
 				if late := at.Sub(start) - due; late < 0 || late > linger {
@@ -145,10 +145,10 @@ func TestScheduledMessagesLeaveWithinTheLingerOfTheirTime(t *testing.T) {
 	})
 }
 
-func TestABatchFillsUpWhileItsPartitionIsBusy(t *testing.T) {
+func TestFeeder_KeepsFillingBatchWhileWriterIsBusy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		busy, idle := &ditch{busy: true}, &ditch{}
-		f := newFeeder([]*ditch{busy, idle}, 0, func(int) {})
+		busy, idle := &fakeWriter{busy: true}, &fakeWriter{}
+		f := newFeeder([]*fakeWriter{busy, idle}, 0, func(int) {})
 		p := newProduction(settings(func(s *Settings) { s.Records, s.Throughput = 40, throughput(t, "1000") }), f, nil, func(time.Time) {}, nil)
 		time.AfterFunc(30*time.Millisecond, func() { busy.busy = false })
 		if err := p.produce(t.Context()); err != nil {
@@ -161,24 +161,24 @@ func TestABatchFillsUpWhileItsPartitionIsBusy(t *testing.T) {
 	})
 }
 
-func TestADurationEndsAProductionThatWaits(t *testing.T) {
+func TestProduction_DurationInterruptsPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		_, _, err := made(t, settings(func(s *Settings) { s.Duration, s.Interval = 7*time.Second, 5*time.Second }), nil)
+		_, _, err := runProduction(t, settings(func(s *Settings) { s.Duration, s.Interval = 7*time.Second, 5*time.Second }), nil)
 		if took := time.Since(start); err != nil || took != 7*time.Second {
 			t.Errorf("%v after %s, want no error after 7s", err, took)
 		}
 	})
 }
 
-func TestAProductionEndsWithItsContext(t *testing.T) {
+func TestProduction_StopsOnCancel(t *testing.T) {
 	for _, text := range []string{"", "-1", "100"} {
 		ctx, cancel := context.WithCancelCause(t.Context())
-		enough := errors.New("the partition is gone")
-		cancel(enough)
-		f := newFeeder([]*ditch{{}}, 0, func(int) {})
+		cause := errors.New("the partition is gone")
+		cancel(cause)
+		f := newFeeder([]*fakeWriter{{}}, 0, func(int) {})
 		p := newProduction(settings(func(s *Settings) { s.Throughput = throughput(t, text) }), f, nil, func(time.Time) {}, nil)
-		if err := p.produce(ctx); !errors.Is(err, enough) {
+		if err := p.produce(ctx); !errors.Is(err, cause) {
 			t.Errorf("throughput %q: ended with %v, want the context's cause", text, err)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // The reference is the program's own description, so that it is never out of date.
-func TestTheReferenceIsUpToDate(t *testing.T) {
+func TestReferenceIsUpToDate(t *testing.T) {
 	var s Settings
 	var page bytes.Buffer
 	flags := program.NewFlags("weir-producer", &page)
@@ -21,8 +21,8 @@ func TestTheReferenceIsUpToDate(t *testing.T) {
 	fmt.Fprintf(&page, "\n## What it does\n\n%s", golden.PackageDoc(t, "."))
 	fmt.Fprint(&page, "\n## Metrics\n\n`--metrics-address` has them at `/metrics`, and at `/healthy` whether the producer works: 503 if a\n"+
 		"message has waited 15 s.\n\n")
-	m := newMeters()
-	m.watch(nil, newScore(nil, false, m))
+	m := newMetrics()
+	m.watch(nil, newStats(nil, false, m))
 	program.MetricsTable(&page, m.registry)
 	golden.File(t, "../../docs/reference/weir-producer.md", page.String())
 }

@@ -53,7 +53,7 @@ func latencyOf(h *hdrhistogram.Histogram) Latency {
 func millis(units float64) float64 { return units * float64(latencyUnit) / float64(time.Millisecond) }
 
 // fill sums up the score of a time.
-func (r *Report) fill(s *score, took time.Duration) {
+func (r *Report) fill(s *stats, took time.Duration) {
 	for _, t := range s.partitions {
 		t.mu.Lock()
 		r.Messages += t.latencies.TotalCount()
@@ -82,7 +82,7 @@ func (r Report) String() string {
 const progressInterval = 5 * time.Second
 
 // tellProgress prints that tool's lines until ctx ends.
-func tellProgress(ctx context.Context, s *score, out io.Writer) {
+func printProgress(ctx context.Context, s *stats, out io.Writer) {
 	ticker := time.NewTicker(progressInterval)
 	defer ticker.Stop()
 	for {
@@ -102,5 +102,5 @@ func (i interval) over(took time.Duration) string {
 	}
 	ms := func(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 	return fmt.Sprintf("%d records sent, %.1f records/sec (%.2f MB/sec), %.1f ms avg latency, %.1f ms max latency.",
-		i.messages, float64(i.messages)/took.Seconds(), float64(i.bytes)/mebibyte/took.Seconds(), ms(mean), ms(i.mostDelay))
+		i.messages, float64(i.messages)/took.Seconds(), float64(i.bytes)/mebibyte/took.Seconds(), ms(mean), ms(i.maxDelay))
 }

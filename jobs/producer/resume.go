@@ -20,12 +20,12 @@ import (
 // receives its messages in order: its last message tells which ones it has. The
 // messages are drawn again from the beginning, and those that exist are counted.
 type resumption struct {
-	run    string
-	last   []int64  // the last message in each partition; -1 for none
-	values [][]byte // what it says
-	most   int64    // the largest of last
-	found  func(partition int, value []byte)
-	wrong  error // that the topic holds other messages
+	run      string
+	last     []int64  // the last message in each partition; -1 for none
+	values   [][]byte // what it says
+	maxLast  int64    // the largest of last
+	found    func(partition int, value []byte)
+	mismatch error // that the topic holds other messages
 }
 
 // A MismatchError says that a topic holds a run that began with other settings.
@@ -40,39 +40,39 @@ func (e *MismatchError) Error() string {
 
 // takeOver makes this process the run's only one and finds how far it has come.
 func takeOver(ctx context.Context, client sarama.Client, run string, writers []*send.Writer, log *slog.Logger) (*resumption, error) {
-	r := &resumption{run: run, last: make([]int64, len(writers)), values: make([][]byte, len(writers)), most: -1}
+	r := &resumption{run: run, last: make([]int64, len(writers)), values: make([][]byte, len(writers)), maxLast: -1}
 	group, ctx := errgroup.WithContext(ctx)
 	for i, w := range writers {
 		group.Go(func() error {
 			if err := w.TakeOver(ctx, client); err != nil {
 				return err
 			}
-			found, err := w.Last(ctx, client, r.mine, patient(log, i))
+			found, err := w.Last(ctx, client, r.matches, searchProgress(log, i))
 			if err != nil {
 				return err
 			}
-			return r.note(i, found)
+			return r.setLast(i, found)
 		})
 	}
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
 	for _, last := range r.last {
-		r.most = max(r.most, last)
+		r.maxLast = max(r.maxLast, last)
 	}
-	if r.most >= 0 {
-		log.Info("going on with a run", "run", run, "after", r.most)
+	if r.maxLast >= 0 {
+		log.Info("going on with a run", "run", run, "after", r.maxLast)
 	}
 	return r, nil
 }
 
 // patient returns a function that reports the progress of a long search.
-func patient(log *slog.Logger, partition int) func(int64) {
-	const often = 10 * time.Second
-	next := time.Now().Add(often)
+func searchProgress(log *slog.Logger, partition int) func(int64) {
+	const logInterval = 10 * time.Second
+	next := time.Now().Add(logInterval)
 	return func(offset int64) {
 		if now := time.Now(); now.After(next) {
-			next = now.Add(often)
+			next = now.Add(logInterval)
 			log.Info("still looking for the run's messages", "partition", partition, "from-offset", offset)
 		}
 	}
@@ -87,12 +87,12 @@ func (r *resumption) appendHeader(dst []byte, number int64) []byte {
 }
 
 // mine reports whether a header belongs to this run.
-func (r *resumption) mine(header []byte) bool {
+func (r *resumption) matches(header []byte) bool {
 	return len(header) > len(r.run) && string(header[:len(r.run)]) == r.run && header[len(r.run)] == '/'
 }
 
 // note records the last record found in the i-th partition; nil is none.
-func (r *resumption) note(i int, found *send.Found) error {
+func (r *resumption) setLast(i int, found *send.Found) error {
 	r.last[i] = -1
 	if found == nil {
 		return nil
@@ -113,7 +113,7 @@ func (r *resumption) note(i int, found *send.Found) error {
 
 // has reports whether a message is in the topic. A nil resumption has no messages.
 func (r *resumption) has(number int64) bool {
-	return r != nil && number <= r.most && number <= r.last[number%int64(len(r.last))]
+	return r != nil && number <= r.maxLast && number <= r.last[number%int64(len(r.last))]
 }
 
 // count counts a message that is in the topic, and compares the last one of each
@@ -121,8 +121,8 @@ func (r *resumption) has(number int64) bool {
 func (r *resumption) count(number int64, value []byte) error {
 	i := int(number % int64(len(r.last)))
 	if number == r.last[i] && !bytes.Equal(value, r.values[i]) {
-		r.wrong = &MismatchError{r.run, fmt.Sprintf("message %d is %q, and is %q by these settings", number, r.values[i], value)}
-		return r.wrong
+		r.mismatch = &MismatchError{r.run, fmt.Sprintf("message %d is %q, and is %q by these settings", number, r.values[i], value)}
+		return r.mismatch
 	}
 	r.found(i, value)
 	return nil

@@ -12,10 +12,10 @@ import (
 )
 
 // begun returns a run of three partitions that hold so many messages each.
-func begun(t *testing.T, all []*ditch, held ...int) (r *resumption, counted *[]string) {
+func partialRun(t *testing.T, all []*fakeWriter, held ...int) (r *resumption, counted *[]string) {
 	t.Helper()
 	counted = new([]string)
-	r = &resumption{run: "r", last: make([]int64, 3), values: make([][]byte, 3), most: -1}
+	r = &resumption{run: "r", last: make([]int64, 3), values: make([][]byte, 3), maxLast: -1}
 	r.found = func(_ int, value []byte) { *counted = append(*counted, string(value)) }
 	for i, n := range held {
 		var found *send.Found
@@ -23,23 +23,23 @@ func begun(t *testing.T, all []*ditch, held ...int) (r *resumption, counted *[]s
 			number := int64(3*(n-1) + i)
 			found = &send.Found{Offset: 1, Header: r.appendHeader(nil, number), Value: []byte(all[i].values[n-1])}
 		}
-		if err := r.note(i, found); err != nil {
+		if err := r.setLast(i, found); err != nil {
 			t.Fatal(err)
 		}
-		r.most = max(r.most, r.last[i])
+		r.maxLast = max(r.maxLast, r.last[i])
 	}
 	return r, counted
 }
 
-func TestARunGoesOnBehindWhatEachPartitionHolds(t *testing.T) {
+func TestResume_ContinuesAfterLastMessageOfEachPartition(t *testing.T) {
 	s := settings(func(s *Settings) { s.Records, s.Throughput = 300, throughput(t, "-1") })
-	all, _, err := made(t, s, nil)
+	all, _, err := runProduction(t, s, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, held := range [][]int{{0, 0, 0}, {40, 40, 40}, {50, 0, 3}, {0, 7, 100}, {100, 100, 100}} {
-		r, counted := begun(t, all, held...)
-		rest, _, err := made(t, s, r)
+		r, counted := partialRun(t, all, held...)
+		rest, _, err := runProduction(t, s, r)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,16 +54,16 @@ func TestARunGoesOnBehindWhatEachPartitionHolds(t *testing.T) {
 	}
 }
 
-func TestARunWithOtherSettingsIsRefused(t *testing.T) {
+func TestResume_RejectsDifferentSettings(t *testing.T) {
 	s := settings(func(s *Settings) { s.Records, s.Throughput = 300, throughput(t, "-1") })
-	all, _, err := made(t, s, nil)
+	all, _, err := runProduction(t, s, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, _ := begun(t, all, 9, 9, 9)
+	r, _ := partialRun(t, all, 9, 9, 9)
 	s.Seed++
 	var mismatch *MismatchError
-	if _, _, err := made(t, s, r); !errors.As(err, &mismatch) || !strings.Contains(err.Error(), "message 24 is") {
+	if _, _, err := runProduction(t, s, r); !errors.As(err, &mismatch) || !strings.Contains(err.Error(), "message 24 is") {
 		t.Errorf("got %v, want that message 24 is another by another seed", err)
 	}
 	for _, c := range []struct{ name, header, want string }{
@@ -71,24 +71,24 @@ func TestARunWithOtherSettingsIsRefused(t *testing.T) {
 		{"a message of another partition", "r/3/13", "message 13 is in partition number 0"},
 		{"a header of somebody else", "r/3/x", `the header at offset 5 is "r/3/x"`},
 	} {
-		if err := r.note(0, &send.Found{Offset: 5, Header: []byte(c.header)}); !errors.As(err, &mismatch) || !strings.Contains(err.Error(), c.want) {
+		if err := r.setLast(0, &send.Found{Offset: 5, Header: []byte(c.header)}); !errors.As(err, &mismatch) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want that %s", c.name, err, c.want)
 		}
 	}
 }
 
-func TestAHeaderBelongsToOneRun(t *testing.T) {
+func TestResume_HeaderMatchesOnlyItsRun(t *testing.T) {
 	r := &resumption{run: "night"}
 	for header, want := range map[string]bool{"night/3/1": true, "nightly/3/1": false, "nigh/3/1": false, "night": false, "": false} {
-		if got := r.mine([]byte(header)); got != want {
+		if got := r.matches([]byte(header)); got != want {
 			t.Errorf("%q belongs to run night: %v, want %v", header, got, want)
 		}
 	}
 }
 
-func TestWhatARunHasIsCountedHoweverSoonAProcessEnds(t *testing.T) {
+func TestResume_CountsAllExistingMessagesAfterEarlyStop(t *testing.T) {
 	s := settings(func(s *Settings) { s.Records, s.Throughput = 600, throughput(t, "-1") })
-	all, _, err := made(t, s, nil)
+	all, _, err := runProduction(t, s, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,10 +109,10 @@ func TestWhatARunHasIsCountedHoweverSoonAProcessEnds(t *testing.T) {
 		{"by a stop before a message that is drawn", soon, func(s *Settings) { s.Throughput = throughput(t, "1") }, []int{0, 200, 200}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r, counted := begun(t, all, c.held...)
+			r, counted := partialRun(t, all, c.held...)
 			s := s
 			c.change(&s)
-			p := newProduction(s, newFeeder([]*ditch{{}, {}, {}}, s.Linger, func(int) {}), r, func(time.Time) {}, nil)
+			p := newProduction(s, newFeeder([]*fakeWriter{{}, {}, {}}, s.Linger, func(int) {}), r, func(time.Time) {}, nil)
 			_ = p.produce(c.ctx)
 			if err := p.countRest(t.Context()); err != nil {
 				t.Fatal(err)
@@ -122,9 +122,9 @@ func TestWhatARunHasIsCountedHoweverSoonAProcessEnds(t *testing.T) {
 			}
 		})
 	}
-	r, _ := begun(t, all, 200, 200, 200)
+	r, _ := partialRun(t, all, 200, 200, 200)
 	s.Records, s.Seed = 100, s.Seed+1
-	p := newProduction(s, newFeeder([]*ditch{{}, {}, {}}, s.Linger, func(int) {}), r, func(time.Time) {}, nil)
+	p := newProduction(s, newFeeder([]*fakeWriter{{}, {}, {}}, s.Linger, func(int) {}), r, func(time.Time) {}, nil)
 	var mismatch *MismatchError
 	if err := errors.Join(p.produce(t.Context()), p.countRest(t.Context())); !errors.As(err, &mismatch) {
 		t.Errorf("got %v, want that the topic holds other messages", err)

@@ -17,7 +17,7 @@ import (
 
 // pretender returns a broker that accepts all messages for topic t with three
 // partitions, and keeps none.
-func pretender(t *testing.T, code sarama.KError) *sarama.MockBroker {
+func mockBroker(t *testing.T, code sarama.KError) *sarama.MockBroker {
 	t.Helper()
 	b := sarama.NewMockBroker(t, 1)
 	t.Cleanup(b.Close)
@@ -49,8 +49,8 @@ func readJSON(t *testing.T, path string, value any) {
 	}
 }
 
-func TestARunWritesDownExactlyWhatItPrinted(t *testing.T) {
-	b, dir := pretender(t, sarama.ErrNoError), t.TempDir()
+func TestRun_ManifestMatchesPrintedMessages(t *testing.T) {
+	b, dir := mockBroker(t, sarama.ErrNoError), t.TempDir()
 	s := parse(t, "--topic t --metrics-address 127.0.0.1:0 --rounds 50 --interval 1ms --seed 7 --bootstrap-server "+b.Addr()+
 		" --manifest "+dir+"/m.json --report "+dir+"/r.json")
 	var out bytes.Buffer
@@ -69,7 +69,7 @@ func TestARunWritesDownExactlyWhatItPrinted(t *testing.T) {
 		t.Errorf("%d messages printed; the manifest says %+v", n, m)
 	}
 	var pages []string
-	for page := range slowly(t, values) {
+	for page := range referenceTotals(t, values) {
 		pages = append(pages, page)
 	}
 	for _, page := range pages {
@@ -84,8 +84,8 @@ func TestARunWritesDownExactlyWhatItPrinted(t *testing.T) {
 	}
 }
 
-func TestAStoppedProducerStillWritesItsManifest(t *testing.T) {
-	b, dir := pretender(t, sarama.ErrNoError), t.TempDir()
+func TestRun_WritesManifestOnShutdown(t *testing.T) {
+	b, dir := mockBroker(t, sarama.ErrNoError), t.TempDir()
 	s := parse(t, "--topic t --metrics-address 127.0.0.1:0 --throughput 1000 --bootstrap-server "+b.Addr()+" --manifest "+dir+"/m.json")
 	ctx, stop := context.WithCancel(t.Context())
 	time.AfterFunc(300*time.Millisecond, stop)
@@ -103,8 +103,8 @@ func TestAStoppedProducerStillWritesItsManifest(t *testing.T) {
 	}
 }
 
-func TestARefusalEndsTheProducerAndTheManifestSaysSo(t *testing.T) {
-	b, dir := pretender(t, sarama.ErrTopicAuthorizationFailed), t.TempDir()
+func TestRun_AuthorizationFailureIsFatalAndRecordedInManifest(t *testing.T) {
+	b, dir := mockBroker(t, sarama.ErrTopicAuthorizationFailed), t.TempDir()
 	s := parse(t, "--topic t --metrics-address 127.0.0.1:0 --throughput -1 --bootstrap-server "+b.Addr()+" --manifest "+dir+"/m.json")
 	if err := os.WriteFile(filepath.Join(dir, "m.json"), []byte("of an earlier process"), 0o600); err != nil {
 		t.Fatal(err)
@@ -120,13 +120,13 @@ func TestARefusalEndsTheProducerAndTheManifestSaysSo(t *testing.T) {
 	}
 }
 
-func TestMetricsShowWhatPrometheusIsPromised(t *testing.T) {
-	m := newMeters()
-	s := newScore([]int32{0}, false, m)
+func TestMetrics_NamesAndValues(t *testing.T) {
+	m := newMetrics()
+	s := newStats([]int32{0}, false, m)
 	m.watch(nil, s)
 	start := time.Now()
 	s.begin(start)
-	m.handOver(3)
+	m.recordSent(3)
 	s.acknowledged(0, batchOf([]string{"a", "b"}, 0), start.Add(time.Second))
 	families, err := m.registry.Gather()
 	if err != nil {

@@ -15,8 +15,8 @@ type Throughput struct {
 	Mode Mode
 	// pieces follow each other; they begin again after the last where repeat is
 	// set, and the last goes on for ever where it is not.
-	pieces []piece
-	repeat bool
+	segments []segment
+	repeat   bool
 }
 
 // Mode determines when messages are due.
@@ -33,7 +33,7 @@ const (
 )
 
 // piece is a period in which the rate changes evenly from one value to another.
-type piece struct {
+type segment struct {
 	from, to float64 // messages per second
 	length   float64 // seconds; math.Inf for ever
 }
@@ -61,12 +61,12 @@ func ParseThroughput(s string) (Throughput, error) {
 	case s == "-1":
 		t.Mode = Unlimited
 	case ramp:
-		t.pieces, err = parseRamp(low, high, times)
+		t.segments, err = parseRamp(low, high, times)
 	case burst:
 		t.repeat = true
-		t.pieces, err = parseBurst(base, peak, times)
+		t.segments, err = parseBurst(base, peak, times)
 	default:
-		t.pieces, err = parseConstant(s)
+		t.segments, err = parseConstant(s)
 	}
 	if err != nil {
 		return wrong(err)
@@ -74,15 +74,15 @@ func ParseThroughput(s string) (Throughput, error) {
 	return t, nil
 }
 
-func parseConstant(s string) ([]piece, error) {
+func parseConstant(s string) ([]segment, error) {
 	rate, err := parseRate(s)
 	if err == nil && rate == 0 {
 		err = fmt.Errorf("nothing would ever be sent")
 	}
-	return []piece{{rate, rate, math.Inf(1)}}, err
+	return []segment{{rate, rate, math.Inf(1)}}, err
 }
 
-func parseRamp(low, high, length string) ([]piece, error) {
+func parseRamp(low, high, length string) ([]segment, error) {
 	from, err := parseRate(low)
 	if err != nil {
 		return nil, err
@@ -95,10 +95,10 @@ func parseRamp(low, high, length string) ([]piece, error) {
 		return nil, err
 	}
 	seconds, err := parseLength(length)
-	return []piece{{from, to, seconds}, {to, to, math.Inf(1)}}, err
+	return []segment{{from, to, seconds}, {to, to, math.Inf(1)}}, err
 }
 
-func parseBurst(base, peak, times string) ([]piece, error) {
+func parseBurst(base, peak, times string) ([]segment, error) {
 	low, err := parseRate(base)
 	if err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func parseBurst(base, peak, times string) ([]piece, error) {
 	if err == nil && period <= length {
 		err = fmt.Errorf("a burst of %s every %s leaves nothing between", first, second)
 	}
-	return []piece{{high, high, length}, {low, low, period - length}}, err
+	return []segment{{high, high, length}, {low, low, period - length}}, err
 }
 
 func parseRate(s string) (float64, error) {
@@ -156,7 +156,7 @@ func (t Throughput) schedule() *schedule { return &schedule{throughput: t} }
 // next returns when the next message is due, after the start.
 func (s *schedule) next() time.Duration {
 	for {
-		p := s.throughput.pieces[s.at]
+		p := s.throughput.segments[s.at]
 		if within := s.n - s.before; within < p.count() {
 			s.n++
 			return time.Duration((s.began + p.when(within)) * float64(time.Second))
@@ -164,7 +164,7 @@ func (s *schedule) next() time.Duration {
 		s.before += p.count()
 		s.began += p.length
 		s.at++
-		if s.at == len(s.throughput.pieces) {
+		if s.at == len(s.throughput.segments) {
 			s.at = 0 // only what repeats comes to its end
 		}
 	}
@@ -172,7 +172,7 @@ func (s *schedule) next() time.Duration {
 
 // count returns the number of messages due in the piece; a fraction of one is added
 // to the next piece.
-func (p piece) count() float64 {
+func (p segment) count() float64 {
 	if math.IsInf(p.length, 1) {
 		return p.length
 	}
@@ -181,7 +181,7 @@ func (p piece) count() float64 {
 
 // when returns the time in the piece by which n messages are due: the solution of
 // from*t + slope*t*t/2 = n, in the form that also serves a slope of 0.
-func (p piece) when(n float64) float64 {
+func (p segment) when(n float64) float64 {
 	if n == 0 {
 		return 0
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestMessagesAreDueAsTheThroughputSays(t *testing.T) {
+func TestSchedule_DueTimes(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		name, throughput string
@@ -48,7 +48,7 @@ func TestMessagesAreDueAsTheThroughputSays(t *testing.T) {
 	}
 }
 
-func TestLongSchedulesDoNotDrift(t *testing.T) {
+func TestSchedule_DoesNotDrift(t *testing.T) {
 	parsed, err := ParseThroughput("0+3/1s/7s") // a third of a second is no number
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +62,7 @@ func TestLongSchedulesDoNotDrift(t *testing.T) {
 	}
 }
 
-func TestThroughputsThatCannotBe(t *testing.T) {
+func TestParseThroughput_RejectsInvalidInput(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"fast", `"fast" is not a rate`},
 		{"-2", `"-2" is not a rate`},

@@ -14,22 +14,22 @@ import (
 // count as an hour.
 const (
 	latencyUnit   = time.Microsecond
-	mostLatency   = int64(time.Hour / latencyUnit)
+	maxLatency    = int64(time.Hour / latencyUnit)
 	latencyDigits = 3
 )
 
 func newLatencies() *hdrhistogram.Histogram {
-	return hdrhistogram.New(1, mostLatency, latencyDigits)
+	return hdrhistogram.New(1, maxLatency, latencyDigits)
 }
 
 // score collects the figures of acknowledged messages.
-type score struct {
-	partitions []*tally
-	meters     *meters
+type stats struct {
+	partitions []*partitionStats
+	meters     *metrics
 }
 
 // tally holds the figures of one partition.
-type tally struct {
+type partitionStats struct {
 	id int32
 
 	mu        sync.Mutex
@@ -45,21 +45,21 @@ type tally struct {
 
 // interval holds the figures since the previous interval.
 type interval struct {
-	messages, bytes    int64
-	latency, mostDelay time.Duration // the sum, and the largest
+	messages, bytes   int64
+	latency, maxDelay time.Duration // the sum, and the largest
 }
 
 // newScore returns a score for partitions; it keeps pages' sums where asked to.
-func newScore(partitions []int32, pages bool, m *meters) *score {
-	s := &score{meters: m}
+func newStats(partitions []int32, pages bool, m *metrics) *stats {
+	s := &stats{meters: m}
 	for _, id := range partitions {
-		s.partitions = append(s.partitions, &tally{id: id, latencies: newLatencies(), sums: newSums(pages), first: -1, last: -1})
+		s.partitions = append(s.partitions, &partitionStats{id: id, latencies: newLatencies(), sums: newSums(pages), first: -1, last: -1})
 	}
 	return s
 }
 
 // begin sets the time from which messages' due times count.
-func (s *score) begin(start time.Time) {
+func (s *stats) begin(start time.Time) {
 	for _, t := range s.partitions {
 		t.mu.Lock()
 		t.start = start
@@ -68,7 +68,7 @@ func (s *score) begin(start time.Time) {
 }
 
 // found counts a message that an earlier process of the run has sent.
-func (s *score) found(partition int, value []byte) {
+func (s *stats) found(partition int, value []byte) {
 	t := s.partitions[partition]
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -76,15 +76,15 @@ func (s *score) found(partition int, value []byte) {
 }
 
 // acknowledged counts a batch of the i-th partition.
-func (s *score) acknowledged(i int, b *send.Batch, now time.Time) {
+func (s *stats) acknowledged(i int, b *send.Batch, now time.Time) {
 	s.partitions[i].acknowledged(b, now)
-	s.meters.acknowledge(b.Len(), b.Size(), now)
+	s.meters.recordAcked(b.Len(), b.Size(), now)
 }
 
-func (t *tally) acknowledged(b *send.Batch, now time.Time) {
+func (t *partitionStats) acknowledged(b *send.Batch, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.time(b, now.Sub(t.start))
+	t.recordLatencies(b, now.Sub(t.start))
 	t.bytes += int64(b.Size())
 	t.recent.messages += int64(b.Len())
 	t.recent.bytes += int64(b.Size())
@@ -100,36 +100,36 @@ func (t *tally) acknowledged(b *send.Batch, now time.Time) {
 }
 
 // add counts a message by its text, as a calculator will read it.
-func (t *tally) add(value []byte) {
+func (t *partitionStats) add(value []byte) {
 	if err := t.sums.add(value); err != nil && t.err == nil {
 		t.err = err
 	}
 }
 
 // time notes how late the messages arrived; many are due at the same moment.
-func (t *tally) time(b *send.Batch, arrived time.Duration) {
+func (t *partitionStats) recordLatencies(b *send.Batch, arrived time.Duration) {
 	for i := 0; i < b.Len(); {
 		due, n := b.Due(i), 1
 		for i+n < b.Len() && b.Due(i+n) == due {
 			n++
 		}
 		took := max(0, arrived-due)
-		_ = t.latencies.RecordValues(min(int64(took/latencyUnit), mostLatency), int64(n)) // it is in range
+		_ = t.latencies.RecordValues(min(int64(took/latencyUnit), maxLatency), int64(n)) // it is in range
 		t.recent.latency += took * time.Duration(n)
-		t.recent.mostDelay = max(t.recent.mostDelay, took)
+		t.recent.maxDelay = max(t.recent.maxDelay, took)
 		i += n
 	}
 }
 
 // interval returns the figures since the last call.
-func (s *score) interval() interval {
+func (s *stats) interval() interval {
 	var all interval
 	for _, t := range s.partitions {
 		t.mu.Lock()
 		all.messages += t.recent.messages
 		all.bytes += t.recent.bytes
 		all.latency += t.recent.latency
-		all.mostDelay = max(all.mostDelay, t.recent.mostDelay)
+		all.maxDelay = max(all.maxDelay, t.recent.maxDelay)
 		t.recent = interval{}
 		t.mu.Unlock()
 	}
@@ -137,7 +137,7 @@ func (s *score) interval() interval {
 }
 
 // latencies returns the latencies of all partitions.
-func (s *score) latencies() *hdrhistogram.Histogram {
+func (s *stats) latencies() *hdrhistogram.Histogram {
 	all := newLatencies()
 	for _, t := range s.partitions {
 		t.mu.Lock()

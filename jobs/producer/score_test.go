@@ -25,7 +25,7 @@ func batchOf(values []string, due ...int) *send.Batch {
 }
 
 // slowly adds messages up in the plainest way there is.
-func slowly(t *testing.T, values []string) map[string]string {
+func referenceTotals(t *testing.T, values []string) map[string]string {
 	t.Helper()
 	type sums struct {
 		n, clicks, like int
@@ -55,7 +55,7 @@ func slowly(t *testing.T, values []string) map[string]string {
 	return text
 }
 
-func TestTheManifestHasTheExactSumsOfWhatWasAcknowledged(t *testing.T) {
+func TestManifest_HasExactTotalsOfAcknowledgedMessages(t *testing.T) {
 	shape := Article()
 	shape.Bad, shape.Pages = 0.1, 20
 	g := NewGenerator(shape, 3)
@@ -63,7 +63,7 @@ func TestTheManifestHasTheExactSumsOfWhatWasAcknowledged(t *testing.T) {
 	for range 3000 {
 		values = append(values, string(g.Next().AppendText(nil)))
 	}
-	s := newScore([]int32{0, 1}, true, newMeters())
+	s := newStats([]int32{0, 1}, true, newMetrics())
 	for _, value := range values[:1000] {
 		s.found(1, []byte(value))
 	}
@@ -88,7 +88,7 @@ func TestTheManifestHasTheExactSumsOfWhatWasAcknowledged(t *testing.T) {
 	if read.Acknowledged != 3000 || read.Unknown != 7 || read.Seed != 1<<63 || read.Partitions[1].Acknowledged != 2500 || read.Shape != shape {
 		t.Errorf("read %+v", read)
 	}
-	want := slowly(t, values)
+	want := referenceTotals(t, values)
 	good := int64(0)
 	for page, sums := range read.Pages {
 		good += sums.N
@@ -102,8 +102,8 @@ func TestTheManifestHasTheExactSumsOfWhatWasAcknowledged(t *testing.T) {
 	}
 }
 
-func TestLatenciesCountFromWhenMessagesWereDue(t *testing.T) {
-	s := newScore([]int32{0}, false, newMeters())
+func TestLatency_MeasuredFromDueTime(t *testing.T) {
+	s := newStats([]int32{0}, false, newMetrics())
 	start := time.Now()
 	s.begin(start)
 	// Ten messages, due 100 ms apart, acknowledged all at once after 1 s: the
@@ -128,7 +128,7 @@ func TestLatenciesCountFromWhenMessagesWereDue(t *testing.T) {
 	}
 }
 
-func TestAFileIsReplacedAsAWhole(t *testing.T) {
+func TestWriteJSON_ReplacesFileAtomically(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "f.json")
 	for _, value := range []int{1, 2} {

@@ -22,12 +22,12 @@ import (
 // drainLimit limits how long a stopping producer waits for acknowledgements: below
 // the 60 s after which a job's service is killed, so that the manifest is still
 // written, and above a leader election.
-const drainLimit = 45 * time.Second
+const drainTimeout = 45 * time.Second
 
-var errDrain = fmt.Errorf("no answer within %s of stopping", drainLimit)
+var errDrain = fmt.Errorf("no answer within %s of stopping", drainTimeout)
 
 var errUncounted = fmt.Errorf("the run has more messages than could be counted within %s of stopping: no manifest is written; "+
-	"start it again and let it run for longer", drainLimit)
+	"start it again and let it run for longer", drainTimeout)
 
 // session is a connected producer.
 type session struct {
@@ -35,21 +35,21 @@ type session struct {
 	client   sarama.Client
 	topic    cluster.Topic
 	writers  []*send.Writer // in the order of their partitions' ids
-	score    *score
-	meters   *meters
+	score    *stats
+	meters   *metrics
 	log      *slog.Logger
 }
 
 // open waits for the topic and makes a writer for each of its partitions.
-func open(ctx context.Context, s Settings, m *meters, log *slog.Logger) (_ *session, err error) {
-	if err := clear(s.Manifest, s.Report); err != nil {
+func open(ctx context.Context, s Settings, m *metrics, log *slog.Logger) (_ *session, err error) {
+	if err := removeFiles(s.Manifest, s.Report); err != nil {
 		return nil, err
 	}
 	config := send.Config("weir-producer", s.Version)
-	if err := cluster.LogIn(config); err != nil {
+	if err := cluster.ConfigureAuth(config); err != nil {
 		return nil, err
 	}
-	need := cluster.Need{Topic: s.Topic, Options: "--partitions 3 --replication-factor 3"}
+	need := cluster.RequiredTopic{Topic: s.Topic, Options: "--partitions 3 --replication-factor 3"}
 	if err := cluster.Await(ctx, log, config, s.Brokers, need); err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func open(ctx context.Context, s Settings, m *meters, log *slog.Logger) (_ *sess
 	if p.topic, err = cluster.AwaitDescription(ctx, p.client, s.Topic); err != nil {
 		return nil, errors.Join(err, p.client.Close())
 	}
-	p.score = newScore(p.topic.Partitions, s.Manifest != "", m)
+	p.score = newStats(p.topic.Partitions, s.Manifest != "", m)
 	for i, id := range p.topic.Partitions {
 		p.writers = append(p.writers, send.NewWriter(p.client, id, p.options(i)))
 	}
@@ -70,7 +70,7 @@ func open(ctx context.Context, s Settings, m *meters, log *slog.Logger) (_ *sess
 
 // clear removes the files that an earlier process has written: they could be
 // mistaken for this one's.
-func clear(paths ...string) error {
+func removeFiles(paths ...string) error {
 	for _, path := range paths {
 		if path == "" {
 			continue
@@ -83,13 +83,13 @@ func clear(paths ...string) error {
 }
 
 // mostBatches of a partition are those in flight and as many again.
-const mostBatches = 10
+const maxBatches = 10
 
 func (p *session) options(i int) send.Options {
 	s := p.settings
 	return send.Options{
 		Topic: s.Topic, Run: s.Run, Acks: s.Acks, Idempotent: s.Idempotent, Ordered: s.Version.Old(), Codec: s.Codec, Bound: s.Bound, Log: p.log,
-		BatchSize: s.BatchSize, Batches: max(2, min(mostBatches, s.BufferMemory/s.BatchSize/len(p.topic.Partitions))),
+		BatchSize: s.BatchSize, Batches: max(2, min(maxBatches, s.BufferMemory/s.BatchSize/len(p.topic.Partitions))),
 		Acknowledged: func(b *send.Batch, now time.Time) { p.score.acknowledged(i, b, now) },
 	}
 }
@@ -100,7 +100,7 @@ func (p *session) run(ctx context.Context, stdout io.Writer) error {
 	if p.settings.Run != "" {
 		var err error
 		if run, err = takeOver(ctx, p.client, p.settings.Run, p.writers, p.log); err != nil {
-			return stopped(ctx, err)
+			return ignoreCanceled(ctx, err)
 		}
 		run.found = p.score.found
 	}
@@ -109,14 +109,14 @@ func (p *session) run(ctx context.Context, stdout io.Writer) error {
 		start = at
 		p.score.begin(at)
 	}
-	f := newFeeder(p.writers, p.settings.Linger, p.meters.handOver)
+	f := newFeeder(p.writers, p.settings.Linger, p.meters.recordSent)
 	production := newProduction(p.settings, f, run, begin, p.printer(stdout))
 	err := p.produce(ctx, production, stdout)
 	took := time.Duration(0)
 	if !start.IsZero() {
 		took = time.Since(start)
 	}
-	err = errors.Join(stopped(ctx, err), p.conclude(took, stdout))
+	err = errors.Join(ignoreCanceled(ctx, err), p.writeResults(took, stdout))
 	if err == nil {
 		p.log.Info("stopped", "messages", p.acknowledged(), "acknowledged", "all")
 	}
@@ -145,7 +145,7 @@ func (p *session) produce(ctx context.Context, production *production, stdout io
 	// Only who stops it waits no longer than that: records have their own bound.
 	defer context.AfterFunc(ctx, func() {
 		select {
-		case <-time.After(drainLimit):
+		case <-time.After(drainTimeout):
 			end(errDrain)
 		case <-alive.Done():
 		}
@@ -153,10 +153,10 @@ func (p *session) produce(ctx context.Context, production *production, stdout io
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	defer context.AfterFunc(alive, func() { stop(context.Cause(alive)) })()
-	var telling sync.WaitGroup
-	telling.Go(func() {
+	var progress sync.WaitGroup
+	progress.Go(func() {
 		if p.settings.Throughput.Mode != Rounds && !p.settings.Quiet {
-			tellProgress(alive, p.score, stdout)
+			printProgress(alive, p.score, stdout)
 		}
 	})
 	err := production.produce(ctx)
@@ -165,14 +165,14 @@ func (p *session) produce(ctx context.Context, production *production, stdout io
 		err = cmp.Or(p.countRest(ctx, production), err)
 	}
 	delivered := group.Wait()
-	telling.Wait()
+	progress.Wait()
 	return cmp.Or(delivered, err)
 }
 
 // countRest makes the manifest cover everything that the topic holds of the run; if
 // that is not known, no manifest is written.
 func (p *session) countRest(ctx context.Context, production *production) error {
-	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), drainLimit, errUncounted)
+	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), drainTimeout, errUncounted)
 	defer cancel()
 	err := production.countRest(ctx)
 	if err != nil {

@@ -51,7 +51,7 @@ type Settings struct {
 var runForm = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 
 // read converts the flags that are words into settings, and reports the first that is wrong.
-func (s *Settings) read(w words) (err error) {
+func (s *Settings) read(w rawFlags) (err error) {
 	var ok bool
 	if s.Brokers, ok = cluster.Brokers(w.bootstrap); !ok {
 		return fmt.Errorf("--bootstrap-server %q: want host:port, several separated by commas", w.bootstrap)
@@ -95,22 +95,22 @@ func (s *Settings) chooseSeed() {
 
 func (s *Settings) checkShape() error {
 	// A whole part of at most 2^20 leaves a 32-bit float room for a fraction.
-	const most, mostStay, mostZipf = 1 << 30, 1_000_000, 10
-	share := func(f float64) bool { return f >= 0 && f <= 1 }
+	const upper, maxStay, maxZipf = 1 << 30, 1_000_000, 10
+	isFraction := func(f float64) bool { return f >= 0 && f <= 1 }
 	switch h := s.Shape; {
-	case h.Pages < 1 || h.Pages > most:
-		return fmt.Errorf("--pages %d: want 1 to %d", h.Pages, most)
-	case !(h.Zipf >= 0 && h.Zipf <= mostZipf):
-		return fmt.Errorf("--zipf %v: want 0 to %d", h.Zipf, mostZipf)
+	case h.Pages < 1 || h.Pages > upper:
+		return fmt.Errorf("--pages %d: want 1 to %d", h.Pages, upper)
+	case !(h.Zipf >= 0 && h.Zipf <= maxZipf):
+		return fmt.Errorf("--zipf %v: want 0 to %d", h.Zipf, maxZipf)
 	case h.Zipf > 0 && h.Pages > maxZipfPages:
 		return fmt.Errorf("--pages %d: want at most %d with --zipf", h.Pages, maxZipfPages)
-	case h.MaxMessages < 1 || h.MaxMessages > mostStay:
-		return fmt.Errorf("--max-messages %d: want 1 to %d", h.MaxMessages, mostStay)
+	case h.MaxMessages < 1 || h.MaxMessages > maxStay:
+		return fmt.Errorf("--max-messages %d: want 1 to %d", h.MaxMessages, maxStay)
 	case h.MaxClicks < 1 || h.MaxClicks > 1_000_000_000:
 		return fmt.Errorf("--max-clicks %d: want 1 to 1000000000", h.MaxClicks)
-	case h.MaxStay < 1 || h.MaxStay > mostStay:
-		return fmt.Errorf("--max-stay %d: want 1 to %d", h.MaxStay, mostStay)
-	case !share(h.Bad) || !share(h.Late):
+	case h.MaxStay < 1 || h.MaxStay > maxStay:
+		return fmt.Errorf("--max-stay %d: want 1 to %d", h.MaxStay, maxStay)
+	case !isFraction(h.Bad) || !isFraction(h.Late):
 		return fmt.Errorf("--bad %v, --late %v: want shares from 0 to 1", h.Bad, h.Late)
 	case h.LateBy <= 0:
 		return fmt.Errorf("--late-by %s: want more than 0", h.LateBy)
@@ -137,14 +137,14 @@ func (s *Settings) checkRun() error {
 func (s *Settings) checkDelivery() error {
 	// The minimum holds a page of the longest name with its numbers; the maximum is
 	// the brokers' default limit (message.max.bytes), less the batch's header.
-	const least, most = 1 << 10, 1_000_000
+	const lower, upper = 1 << 10, 1_000_000
 	switch {
 	case s.Version.Old() && s.Codec != sarama.CompressionNone:
 		return fmt.Errorf("--compression-type %s: want none for a Kafka as old as --kafka-version says", s.Codec)
 	case s.Version.Old() && s.Shape.Late > 0:
 		return errors.New("--late: needs Kafka 0.10: older records have no timestamps")
-	case s.BatchSize < least || s.BatchSize > most:
-		return fmt.Errorf("--batch-size %d: want %d to %d", s.BatchSize, least, most)
+	case s.BatchSize < lower || s.BatchSize > upper:
+		return fmt.Errorf("--batch-size %d: want %d to %d", s.BatchSize, lower, upper)
 	case s.BufferMemory < s.BatchSize:
 		return fmt.Errorf("--buffer-memory %d: want at least --batch-size, %d", s.BufferMemory, s.BatchSize)
 	case s.Linger < 0 || s.Linger >= s.Bound:

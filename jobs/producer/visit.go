@@ -28,16 +28,16 @@ type Visit struct {
 type flaw uint8
 
 const (
-	empty flaw = iota + 1
-	cut
-	nameless
-	countless
-	negative
-	unmeasured
-	backwards
-	undecided
+	flawEmpty flaw = iota + 1
+	flawMissingFields
+	flawNoPage
+	flawBadClicks
+	flawNegativeClicks
+	flawBadStay
+	flawNegativeStay
+	flawBadLike
 
-	flaws = int(undecided)
+	numFlaws = int(flawBadLike)
 )
 
 // AppendText appends the message's text.
@@ -52,19 +52,19 @@ func (v Visit) AppendText(dst []byte) []byte {
 // appendFlawed appends to dst, which page goes on from.
 func (v Visit) appendFlawed(dst, page []byte) []byte {
 	switch v.Flaw {
-	case empty:
+	case flawEmpty:
 		return dst
-	case cut:
+	case flawMissingFields:
 		return strconv.AppendInt(append(page, '|'), int64(v.Clicks), 10)
-	case nameless:
+	case flawNoPage:
 		return behavior.AppendVisit(dst, v.Clicks, v.Stay, v.Like)
-	case countless:
+	case flawBadClicks:
 		return append(page, "|many|1.0|0"...)
-	case negative:
+	case flawNegativeClicks:
 		return behavior.AppendVisit(page, -v.Clicks, v.Stay, v.Like)
-	case unmeasured:
+	case flawBadStay:
 		return append(page, "|1|long|0"...)
-	case backwards:
+	case flawNegativeStay:
 		return append(page, "|1|-1.0|0"...)
 	default:
 		return behavior.AppendVisit(page, v.Clicks, v.Stay, 2)

@@ -9,7 +9,7 @@ import (
 	"weir/jobs/behavior"
 )
 
-func TestMessagesStayWithinTheArticlesBounds(t *testing.T) {
+func TestGenerator_StaysWithinArticleBounds(t *testing.T) {
 	shape := Article()
 	g := NewGenerator(shape, 1)
 	sizes, pages, clicks, likes, size := map[int]int{}, map[int]int{}, map[int]int{}, map[int]int{}, 0
@@ -44,7 +44,7 @@ func TestMessagesStayWithinTheArticlesBounds(t *testing.T) {
 	}
 }
 
-func TestBadMessagesAreRefusedForEveryReasonThereIs(t *testing.T) {
+func TestGenerator_InvalidMessagesCoverEveryReason(t *testing.T) {
 	shape := Article()
 	shape.Bad = 0.25
 	g := NewGenerator(shape, 1)
@@ -62,16 +62,16 @@ func TestBadMessagesAreRefusedForEveryReasonThereIs(t *testing.T) {
 			bad++
 		}
 	}
-	if len(reasons) != flaws || math.Abs(float64(bad)/n-shape.Bad) > 0.01 {
-		t.Errorf("%d of %d are bad, for the reasons %v; want a quarter, for %d reasons", bad, n, reasons, flaws)
+	if len(reasons) != numFlaws || math.Abs(float64(bad)/n-shape.Bad) > 0.01 {
+		t.Errorf("%d of %d are bad, for the reasons %v; want a quarter, for %d reasons", bad, n, reasons, numFlaws)
 	}
 }
 
-func TestLateMessagesAreInThePast(t *testing.T) {
+func TestGenerator_BackdatesLateMessages(t *testing.T) {
 	shape := Article()
 	shape.Late, shape.LateBy = 0.1, time.Minute
 	g := NewGenerator(shape, 1)
-	late, most := 0, time.Duration(0)
+	late, maxLate := 0, time.Duration(0)
 	for range 10_000 {
 		v := g.Next()
 		if v.Late < 0 || v.Late >= time.Minute {
@@ -80,14 +80,14 @@ func TestLateMessagesAreInThePast(t *testing.T) {
 		if v.Late > 0 {
 			late++
 		}
-		most = max(most, v.Late)
+		maxLate = max(maxLate, v.Late)
 	}
-	if late < 900 || late > 1100 || most < 50*time.Second {
-		t.Errorf("%d of 10000 are late, by up to %s; want a tenth, by up to a minute", late, most)
+	if late < 900 || late > 1100 || maxLate < 50*time.Second {
+		t.Errorf("%d of 10000 are late, by up to %s; want a tenth, by up to a minute", late, maxLate)
 	}
 }
 
-func TestZipfChoosesPagesByTheirRank(t *testing.T) {
+func TestZipf_MatchesExpectedDistribution(t *testing.T) {
 	const pages, draws = 50, 2_000_000
 	for _, exponent := range []float64{0.5, 1, 1.5, 3} {
 		shape := Article()
@@ -110,7 +110,7 @@ func TestZipfChoosesPagesByTheirRank(t *testing.T) {
 	}
 }
 
-func TestZipfsTableHoldsTheMostPages(t *testing.T) {
+func TestZipf_SupportsMaxPages(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes a second")
 	}

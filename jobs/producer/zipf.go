@@ -16,7 +16,7 @@ type zipf struct{ columns []column }
 
 // column is a page and another one: a draw that falls here is for the page
 // itself below the limit, and else for the other.
-type column struct{ below, other uint32 }
+type column struct{ threshold, alias uint32 }
 
 // newZipf makes the table for n pages, at most maxZipfPages.
 func newZipf(n int, exponent float64) *zipf {
@@ -42,7 +42,7 @@ func newZipf(n int, exponent float64) *zipf {
 	for len(light) > 0 && len(heavy) > 0 {
 		small, large := light[len(light)-1], heavy[len(heavy)-1]
 		light = light[:len(light)-1]
-		z.columns[small] = column{share(weights[small], total), large}
+		z.columns[small] = column{fraction32(weights[small], total), large}
 		if weights[large] -= total - weights[small]; weights[large] < total {
 			heavy, light = heavy[:len(heavy)-1], append(light, large)
 		}
@@ -51,7 +51,7 @@ func newZipf(n int, exponent float64) *zipf {
 }
 
 // share returns part/whole in units of 2^-32; part is less than whole.
-func share(part, whole uint64) uint32 {
+func fraction32(part, whole uint64) uint32 {
 	q, _ := bits.Div64(part>>32, part<<32, whole)
 	return uint32(q)
 }
@@ -59,8 +59,8 @@ func share(part, whole uint64) uint32 {
 // draw turns 64 random bits into a page, from 0.
 func (z *zipf) draw(random uint64) int {
 	i, _ := bits.Mul64(random&^math.MaxUint32, uint64(len(z.columns)))
-	if c := z.columns[i]; uint32(random) >= c.below {
-		return int(c.other)
+	if c := z.columns[i]; uint32(random) >= c.threshold {
+		return int(c.alias)
 	}
 	return int(i)
 }

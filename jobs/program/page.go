@@ -24,7 +24,7 @@ const (
 )
 
 // Page serves HTTP: that of Serve /metrics (Prometheus) and /healthy (200 "ok", or 503 and why).
-type Page struct {
+type HTTPServer struct {
 	listener net.Listener
 	server   *http.Server
 	mux      *http.ServeMux
@@ -32,45 +32,45 @@ type Page struct {
 
 // Serve starts the page on host:port; port 0 takes a free one. healthy returns
 // nil or what is wrong, and must be safe to call at any time.
-func Serve(address string, metrics prometheus.Gatherer, healthy func() error, log *slog.Logger) (*Page, error) {
-	page, err := Listen(address, log)
+func Serve(address string, metrics prometheus.Gatherer, healthy func() error, log *slog.Logger) (*HTTPServer, error) {
+	srv, err := Listen(address, log)
 	if err != nil {
 		return nil, fmt.Errorf("serve metrics: %w; choose another --metrics-address", err)
 	}
-	page.Handle("GET /metrics", promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
-	page.Handle("GET /healthy", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	srv.Handle("GET /metrics", promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
+	srv.Handle("GET /healthy", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if err := healthy(); err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
 		fmt.Fprintln(w, "ok")
 	}))
-	return page, nil
+	return srv, nil
 }
 
 // Listen starts a page that has nothing yet, with limits for slow and greedy clients.
-func Listen(address string, log *slog.Logger) (*Page, error) {
+func Listen(address string, log *slog.Logger) (*HTTPServer, error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, err
 	}
 	mux := http.NewServeMux()
-	page := &Page{listener, &http.Server{
+	srv := &HTTPServer{listener, &http.Server{
 		Handler: mux, ReadHeaderTimeout: readTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: maxHeader,
 	}, mux}
 	go func() {
-		if err := page.server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("a page stopped", "address", page.Address(), "error", err)
+		if err := srv.server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+			log.Error("a page stopped", "address", srv.Address(), "error", err)
 		}
 	}()
-	return page, nil
+	return srv, nil
 }
 
 // Handle serves something more. It may be called at any time.
-func (p *Page) Handle(pattern string, h http.Handler) { p.mux.Handle(pattern, h) }
+func (p *HTTPServer) Handle(pattern string, h http.Handler) { p.mux.Handle(pattern, h) }
 
 // Address returns the address at which the page is served, host:port.
-func (p *Page) Address() string { return p.listener.Addr().String() }
+func (p *HTTPServer) Address() string { return p.listener.Addr().String() }
 
 // Close stops serving at once.
-func (p *Page) Close() error { return p.server.Close() }
+func (p *HTTPServer) Close() error { return p.server.Close() }

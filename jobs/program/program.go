@@ -96,16 +96,16 @@ func (f *Flags) parse(args []string) error {
 	f.SetOutput(io.Discard)
 	f.Usage = func() {}
 	numbers := map[*flag.Flag]flag.Value{}
-	f.VisitAll(func(one *flag.Flag) {
-		if g, ok := one.Value.(flag.Getter); ok && whole(g.Get()) {
-			numbers[one], one.Value = one.Value, decimal{one.Value}
+	f.VisitAll(func(fl *flag.Flag) {
+		if g, ok := fl.Value.(flag.Getter); ok && isInteger(g.Get()) {
+			numbers[fl], fl.Value = fl.Value, decimal{fl.Value}
 		}
 	})
 	defer func() {
 		f.SetOutput(out)
 		f.Usage = usage
-		for one, value := range numbers {
-			one.Value = value
+		for fl, value := range numbers {
+			fl.Value = value
 		}
 	}()
 	return f.Parse(args)
@@ -120,7 +120,7 @@ func (d decimal) Set(text string) error {
 	return d.Value.Set(leadingZeros.ReplaceAllString(text, "$1$2"))
 }
 
-func whole(value any) bool {
+func isInteger(value any) bool {
 	switch value.(type) {
 	case int, int64, uint, uint64:
 		return true
@@ -131,26 +131,26 @@ func whole(value any) bool {
 // Table writes all flags as a table in Markdown, for the reference.
 func (f *Flags) Table(w io.Writer) {
 	fmt.Fprint(w, "| Flag | Default | |\n|---|---|---|\n")
-	f.VisitAll(func(one *flag.Flag) {
-		kind, usage := flag.UnquoteUsage(one)
-		name := "`--" + one.Name + "`"
+	f.VisitAll(func(fl *flag.Flag) {
+		kind, usage := flag.UnquoteUsage(fl)
+		name := "`--" + fl.Name + "`"
 		if kind != "" {
-			name = "`--" + one.Name + " " + strings.ToUpper(kind) + "`"
+			name = "`--" + fl.Name + " " + strings.ToUpper(kind) + "`"
 		}
-		fmt.Fprintf(w, "| %s | %s | %s |\n", name, one.DefValue, usage)
+		fmt.Fprintf(w, "| %s | %s | %s |\n", name, fl.DefValue, usage)
 	})
 }
 
 // described takes a metric's parts from its description, which has no methods for them.
-var described = regexp.MustCompile(`fqName: "([^"]*)", help: "([^"]*)".*variableLabels: \{([^}]*)\}`)
+var descPattern = regexp.MustCompile(`fqName: "([^"]*)", help: "([^"]*)".*variableLabels: \{([^}]*)\}`)
 
 // MetricsTable writes all metrics as a table in Markdown, for the reference.
 func MetricsTable(w io.Writer, metrics prometheus.Collector) {
 	all := make(chan *prometheus.Desc)
 	go func() { metrics.Describe(all); close(all) }()
 	var rows []string
-	for one := range all {
-		parts := described.FindStringSubmatch(one.String())
+	for fl := range all {
+		parts := descPattern.FindStringSubmatch(fl.String())
 		if parts[3] != "" {
 			parts[3] = "`" + parts[3] + "`"
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-func TestReadDecidesHowAProgramEnds(t *testing.T) {
+func TestRead_ExitCodes(t *testing.T) {
 	for _, c := range []struct {
 		name, args     string
 		check          error
@@ -44,7 +44,7 @@ func TestReadDecidesHowAProgramEnds(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongWithAFlagStandsBehindTheUsage(t *testing.T) {
+func TestRead_PrintsErrorAfterUsage(t *testing.T) {
 	for _, args := range []string{"--m", "--n x"} {
 		var stderr bytes.Buffer
 		f := NewFlags("prog", &stderr)
@@ -58,13 +58,13 @@ func TestWhatIsWrongWithAFlagStandsBehindTheUsage(t *testing.T) {
 	}
 }
 
-func TestThePageServesMetricsAndHealth(t *testing.T) {
+func TestServe_MetricsAndHealth(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	counter := prometheus.NewCounter(prometheus.CounterOpts{Name: "weir_test_total"})
 	registry.MustRegister(counter)
 	counter.Inc()
-	var trouble error
-	page, err := Serve("127.0.0.1:0", registry, func() error { return trouble }, slog.New(slog.DiscardHandler))
+	var healthErr error
+	page, err := Serve("127.0.0.1:0", registry, func() error { return healthErr }, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func TestThePageServesMetricsAndHealth(t *testing.T) {
 	if code, body := get("/healthy"); code != 200 || body != "ok\n" {
 		t.Errorf("healthy: %d %s", code, body)
 	}
-	trouble = errors.New("no commit yet")
+	healthErr = errors.New("no commit yet")
 	if code, body := get("/healthy"); code != 503 || !strings.Contains(body, "no commit yet") {
 		t.Errorf("unhealthy: %d %s", code, body)
 	}
@@ -97,7 +97,7 @@ func TestThePageServesMetricsAndHealth(t *testing.T) {
 	}
 }
 
-func TestANumberMayHaveZerosInFront(t *testing.T) {
+func TestRead_LeadingZerosAreNotOctal(t *testing.T) {
 	f := NewFlags("prog", io.Discard)
 	n := f.Int64("n", 0, "a number")
 	for text, want := range map[string]int64{"010": 10, "08": 8, "0": 0, "-07": -7, "0x10": 16} {

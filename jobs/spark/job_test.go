@@ -62,10 +62,10 @@ spark.blockManager.port %d
 		"--state-dir", j.dir + "/state", "--store", j.store, "--interval", "500ms", "--results-interval", "1s", "--max-offsets-per-trigger", "5000"}, args...)
 	c := exec.Command("java", args...)
 	c.Env = append(os.Environ(), "SPARK_HOME="+j.home, "SPARK_LOCAL_IP=127.0.0.1", "PGPASSWORD="+postgrestest.Password)
-	problems := filepath.Join(j.dir, run+".stderr")
-	c.Stdout, c.Stderr = file(t, filepath.Join(j.dir, run+".stdout")), file(t, problems)
+	stderrPath := filepath.Join(j.dir, run+".stderr")
+	c.Stdout, c.Stderr = file(t, filepath.Join(j.dir, run+".stdout")), file(t, stderrPath)
 	t.Cleanup(func() {
-		if text, _ := os.ReadFile(problems); t.Failed() {
+		if text, _ := os.ReadFile(stderrPath); t.Failed() {
 			t.Logf("the job's %s run said: %s", run, text)
 		}
 	})
@@ -73,7 +73,7 @@ spark.blockManager.port %d
 }
 
 // refused starts the job with arguments that are wrong.
-func (j job) refused(t *testing.T) {
+func (j job) checkUsageErrors(t *testing.T) {
 	t.Helper()
 	for _, c := range []struct{ name, args, want string }{
 		{"a server without a port", "--bootstrap-server here", "want host:port"},

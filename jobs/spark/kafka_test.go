@@ -23,12 +23,12 @@ const timeout = 6 * time.Minute
 // run runs a command and returns its output.
 func run(t *testing.T, name string, args ...string) string {
 	t.Helper()
-	var problems bytes.Buffer
+	var stderr bytes.Buffer
 	c := exec.CommandContext(t.Context(), name, args...)
-	c.Stderr = &problems
+	c.Stderr = &stderr
 	out, err := c.Output()
 	if err != nil {
-		t.Fatalf("%s %s: %v\n%s%s", name, strings.Join(args, " "), err, out, &problems)
+		t.Fatalf("%s %s: %v\n%s%s", name, strings.Join(args, " "), err, out, &stderr)
 	}
 	return strings.TrimSpace(string(out))
 }
@@ -137,9 +137,9 @@ func file(t *testing.T, name string) *os.File {
 }
 
 // until waits until something holds; what says what that is.
-func until(t *testing.T, what string, holds func() bool) {
+func waitFor(t *testing.T, what string, cond func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(timeout); !holds(); time.Sleep(500 * time.Millisecond) {
+	for deadline := time.Now().Add(timeout); !cond(); time.Sleep(500 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("within %s not: %s", timeout, what)
 		}
@@ -152,7 +152,7 @@ func connect(t *testing.T, address string) (client sarama.Client) {
 	config.Version = sarama.V2_6_0_0
 	config.Producer.Return.Successes = true
 	config.Producer.Partitioner = sarama.NewManualPartitioner
-	until(t, "the broker answers", func() (ok bool) {
+	waitFor(t, "the broker answers", func() (ok bool) {
 		var err error
 		client, err = sarama.NewClient([]string{address}, config)
 		return err == nil

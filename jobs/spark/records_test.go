@@ -47,12 +47,12 @@ func record(r *rand.Rand) []byte {
 	case 5, 6, 7, 8: // one strange field
 		fields := strings.Split(string(visit), "|")
 		i := r.IntN(len(fields))
-		fields[i] = draw(r, [][]string{pages, clicks, stays, likes}[i])
+		fields[i] = pick(r, [][]string{pages, clicks, stays, likes}[i])
 		return []byte(strings.Join(fields, "|"))
 	case 9: // several
-		return []byte(strings.Join([]string{draw(r, pages), draw(r, clicks), draw(r, stays), draw(r, likes)}, "|"))
+		return []byte(strings.Join([]string{pick(r, pages), pick(r, clicks), pick(r, stays), pick(r, likes)}, "|"))
 	}
 	return visit
 }
 
-func draw(r *rand.Rand, from []string) string { return from[r.IntN(len(from))] }
+func pick(r *rand.Rand, from []string) string { return from[r.IntN(len(from))] }

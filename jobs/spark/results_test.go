@@ -74,7 +74,7 @@ func written(t *testing.T, j job, want map[string]total) (rows map[string]total)
 		return n
 	}
 	last := ""
-	until(t, "Parquet has all visits", func() bool {
+	waitFor(t, "Parquet has all visits", func() bool {
 		files, err := filepath.Glob(j.dir + "/state/results/time=*/*.parquet")
 		if err != nil || len(files) == 0 || slices.Max(files) == last {
 			return false
@@ -103,27 +103,27 @@ func written(t *testing.T, j job, want map[string]total) (rows map[string]total)
 }
 
 // same reports the first few differences.
-func same[V comparable](t *testing.T, what string, got, want map[string]V) {
+func wantEqual[V comparable](t *testing.T, what string, got, want map[string]V) {
 	t.Helper()
 	all := maps.Clone(got)
 	maps.Copy(all, want)
-	const most = 10
+	const maxReported = 10
 	different := 0
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		if got[key] == want[key] {
 			continue
 		}
-		if different++; different <= most {
+		if different++; different <= maxReported {
 			t.Errorf("%s: %q is %v, want %v", what, key, got[key], want[key])
 		}
 	}
-	if different > most {
+	if different > maxReported {
 		t.Errorf("%s: %d of %d are different", what, different, len(all))
 	}
 }
 
 // shown returns the ten pages that the calculator in Go shows by a view; none while it cannot.
-func shown(t *testing.T, address, view string) []web.Page {
+func fetchTop(t *testing.T, address, view string) []web.Page {
 	t.Helper()
 	r, err := http.Get("http://" + address + "/v1/top?view=" + view)
 	if err != nil {

@@ -16,37 +16,37 @@ import (
 
 // The job is killed at random moments. Once the topic of its results is deleted meanwhile, and
 // made anew.
-func TestSoakTheSparkJobIsKilledAgainAndAgain(t *testing.T) {
+func TestSoak_SparkJobSurvivesRepeatedKills(t *testing.T) {
 	rounds, err := strconv.Atoi(cmp.Or(os.Getenv("WEIR_SOAK_ROUNDS"), "5"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	tr := newTrial(t)
+	tr := newFixture(t)
 	for round := range rounds {
 		tr.send(t, 2000+tr.random.IntN(6000))
 		before := tr.published(t, 0)
 		p := tr.start(t, fmt.Sprint("round-", round))
-		until(t, "another batch is published", func() bool { return tr.published(t, 0) > before })
+		waitFor(t, "another batch is published", func() bool { return tr.published(t, 0) > before })
 		time.Sleep(time.Duration(tr.random.IntN(5000)) * time.Millisecond)
 		p.kill()
 		if round == 0 {
-			remakeResults(t, tr.client)
+			recreateSnapshotTopic(t, tr.client)
 		}
 	}
 	tr.start(t, "last")
 	tr.compare(t, "last")
 }
 
-func TestSoakAMissingTopicIsNamed(t *testing.T) {
-	tr := newTrial(t)
+func TestSoak_SparkJobReportsMissingTopic(t *testing.T) {
+	tr := newFixture(t)
 	code := tr.start(t, "missing", "--dead-letter-topic", "nowhere").exitCode(t)
-	said, err := os.ReadFile(tr.dir + "/missing.stderr")
-	if err != nil || code != 1 || !strings.Contains(string(said), "topic nowhere does not exist") {
-		t.Errorf("exit code %d, %v; want 1, and the topic named in: %s", code, err, said)
+	stderr, err := os.ReadFile(tr.dir + "/missing.stderr")
+	if err != nil || code != 1 || !strings.Contains(string(stderr), "topic nowhere does not exist") {
+		t.Errorf("exit code %d, %v; want 1, and the topic named in: %s", code, err, stderr)
 	}
 }
 
-func remakeResults(t *testing.T, client sarama.Client) {
+func recreateSnapshotTopic(t *testing.T, client sarama.Client) {
 	t.Helper()
 	admin, err := sarama.NewClusterAdminFromClient(client)
 	if err != nil {
@@ -55,5 +55,5 @@ func remakeResults(t *testing.T, client sarama.Client) {
 	if err := admin.DeleteTopic("spark.popularity"); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the topic is made anew", func() bool { return admin.CreateTopic("spark.popularity", &compacted, false) == nil })
+	waitFor(t, "the topic is made anew", func() bool { return admin.CreateTopic("spark.popularity", &compacted, false) == nil })
 }

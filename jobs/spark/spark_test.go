@@ -27,15 +27,15 @@ const (
 
 // The job is killed while it counts. After its second start it must have printed, published and
 // stored exactly what the calculator in Go has.
-func TestTheSparkJobCountsAsTheCalculatorDoes(t *testing.T) {
+func TestSparkJob_MatchesGoCalculator(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it starts Spark twice, and Kafka: a minute")
 	}
-	tr := newTrial(t)
-	tr.refused(t)
+	tr := newFixture(t)
+	tr.checkUsageErrors(t)
 	tr.send(t, 20_000)
 	first := tr.start(t, "first")
-	until(t, "a batch is published", func() bool { return tr.published(t, 0) > 0 })
+	waitFor(t, "a batch is published", func() bool { return tr.published(t, 0) > 0 })
 	first.kill()
 	if counted(t, tr.client, "spark.popularity") {
 		t.Fatal("all was counted before the job was killed")
@@ -52,7 +52,7 @@ func TestTheSparkJobCountsAsTheCalculatorDoes(t *testing.T) {
 }
 
 // trial is a job with a broker, a database and visits.
-type trial struct {
+type fixture struct {
 	job
 	database *postgrestest.Server
 	results  string // the database's address for the tests
@@ -60,9 +60,9 @@ type trial struct {
 	random   *rand.Rand
 }
 
-func newTrial(t *testing.T) trial {
+func newFixture(t *testing.T) fixture {
 	t.Helper()
-	tr := trial{random: rand.New(rand.NewPCG(seed, seed)), database: &postgrestest.Server{Port: port(t)}}
+	tr := fixture{random: rand.New(rand.NewPCG(seed, seed)), database: &postgrestest.Server{Port: port(t)}}
 	t.Cleanup(tr.database.Stop)
 	tr.results = tr.database.URL(t)
 	tr.dir = t.TempDir()
@@ -75,13 +75,13 @@ func newTrial(t *testing.T) trial {
 	return tr
 }
 
-func (tr trial) send(t *testing.T, n int) {
+func (tr fixture) send(t *testing.T, n int) {
 	t.Helper()
 	send(t, tr.client, tr.random, n)
 }
 
 // published is up to which offset a partition's sums are published; 0 where they are not whole.
-func (tr trial) published(t *testing.T, partition int32) int64 {
+func (tr fixture) published(t *testing.T, partition int32) int64 {
 	t.Helper()
 	v, _ := view(t, tr.client, "spark.popularity")
 	s, _ := v.Snapshot(partition)
@@ -90,27 +90,27 @@ func (tr trial) published(t *testing.T, partition int32) int64 {
 
 // compare waits until a run of the job has counted all, and compares all of its results with those
 // of the calculator in Go.
-func (tr trial) compare(t *testing.T, run string) {
+func (tr fixture) compare(t *testing.T, run string) {
 	t.Helper()
 	page := startCalculator(t, tr.job)
 	for _, of := range []string{"go", "spark"} {
-		until(t, "all is counted in "+of, func() bool { return counted(t, tr.client, of+".popularity") })
+		waitFor(t, "all is counted in "+of, func() bool { return counted(t, tr.client, of+".popularity") })
 	}
-	until(t, "both print the same", func() bool {
+	waitFor(t, "both print the same", func() bool {
 		top := printed(t, filepath.Join(tr.dir, "go.stdout"))
 		return strings.Count(top, "\n") == 12 && top == printed(t, filepath.Join(tr.dir, run+".stdout"))
 	})
-	until(t, "the page shows the same", func() bool {
-		top := shown(t, page, "all-time")
-		return len(top) == 10 && slices.Equal(top, shown(t, page, "spark"))
+	waitFor(t, "the page shows the same", func() bool {
+		top := fetchTop(t, page, "all-time")
+		return len(top) == 10 && slices.Equal(top, fetchTop(t, page, "spark"))
 	})
 	want := compareTopics(t, tr.client)
-	same(t, "the sums in PostgreSQL", stored(t, tr.results), want)
-	var refusal bytes.Buffer
-	if code := calculate(t.Context(), t, tr.brokers, io.Discard, &refusal, "--store", tr.results); code != 1 || !strings.Contains(refusal.String(), "the state has format 0") {
-		t.Errorf("the calculator in Go ended with %d on the job's tables, want that it refuses them: %s", code, &refusal)
+	wantEqual(t, "the sums in PostgreSQL", stored(t, tr.results), want)
+	var stderr bytes.Buffer
+	if code := calculate(t.Context(), t, tr.brokers, io.Discard, &stderr, "--store", tr.results); code != 1 || !strings.Contains(stderr.String(), "the state has format 0") {
+		t.Errorf("the calculator in Go ended with %d on the job's tables, want that it refuses them: %s", code, &stderr)
 	}
-	same(t, "the sums in Parquet", written(t, tr.job, totals(t, want)), totals(t, want))
+	wantEqual(t, "the sums in Parquet", written(t, tr.job, totals(t, want)), totals(t, want))
 }
 
 // compareTopics compares both calculators' topics and returns the sums of all pages by their keys.
@@ -125,7 +125,7 @@ func compareTopics(t *testing.T, client sarama.Client) (sums map[string]behavior
 		if len(w.Pages) < 100 {
 			t.Errorf("partition %d has %d pages, want at least a producer's 100", partition, len(w.Pages))
 		}
-		same(t, fmt.Sprintf("the sums of partition %d", partition), g.Pages, w.Pages)
+		wantEqual(t, fmt.Sprintf("the sums of partition %d", partition), g.Pages, w.Pages)
 		for page, s := range w.Pages {
 			sums[snapshot.PageKey(partition, page)] = s
 		}
@@ -133,7 +133,7 @@ func compareTopics(t *testing.T, client sarama.Client) (sums map[string]behavior
 	if !slices.Equal(gotTop.Pages, wantTop.Pages) || gotTop.Weights != wantTop.Weights {
 		t.Errorf("the top is %v, want %v", gotTop, wantTop)
 	}
-	same(t, "what the publications added", added(t, client, "spark.popularity"), sums)
-	same(t, "the dead letters", letters(t, client, "spark.dead-letter"), letters(t, client, "go.dead-letter"))
+	wantEqual(t, "what the publications added", added(t, client, "spark.popularity"), sums)
+	wantEqual(t, "the dead letters", deadLetters(t, client, "spark.dead-letter"), deadLetters(t, client, "go.dead-letter"))
 	return sums
 }

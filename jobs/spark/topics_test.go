@@ -118,7 +118,7 @@ func counted(t *testing.T, client sarama.Client, snapshots string) bool {
 }
 
 // letters are the dead letters of a topic by key: their headers and values.
-func letters(t *testing.T, client sarama.Client, topic string) map[string]string {
+func deadLetters(t *testing.T, client sarama.Client, topic string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	for _, m := range read(t, client, topic) {
@@ -149,12 +149,12 @@ func added(t *testing.T, client sarama.Client, topic string) map[string]behavior
 			t.Errorf("partition %d: a publication begins at %d, and the one before ended at %d", p.Partition, p.From, next[p.Partition])
 		}
 		next[p.Partition] = p.NextOffset
-		for page, news := range p.News {
+		for page, changed := range p.News {
 			key := snapshot.PageKey(p.Partition, page)
 			sums := all[key]
-			if news.Added == nil {
-				sums = news.Sums
-			} else if err := sums.Add(*news.Added); err != nil {
+			if changed.Added == nil {
+				sums = changed.Sums
+			} else if err := sums.Add(*changed.Added); err != nil {
 				t.Fatal(err)
 			}
 			all[key] = sums

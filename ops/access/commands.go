@@ -26,7 +26,7 @@ func Commands(a *app.App) []*cobra.Command {
 	acl := &cobra.Command{Use: "acl", Short: "List who may do what, and delete what nobody declared"}
 	return []*cobra.Command{
 		app.Subcommands(user, c.listUsersCommand(), c.addUserCommand(), c.passwordCommand(), c.deleteUserCommand()),
-		app.Subcommands(acl, c.listRightsCommand(), c.deleteRightsCommand()),
+		app.Subcommands(acl, c.listACLsCommand(), c.deleteACLsCommand()),
 	}
 }
 
@@ -34,10 +34,10 @@ func (a commands) listUsersCommand() *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List users: how they log in, how many rights they have", Args: cobra.NoArgs}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.WithSession(c.Context(), app.LookTimeout, func(ctx context.Context, s *connect.Session) error {
+		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
 			all, err := rights.Users(ctx, s)
 			if err == nil {
-				all, err = rights.Tried(ctx, s, all)
+				all, err = rights.CheckPasswords(ctx, s, all)
 			}
 			if err != nil {
 				return err
@@ -72,12 +72,12 @@ there goes with the lines in the file, and ops up.`,
 			case all[i].OfBrokers:
 				return exit.Usage(fmt.Errorf("the brokers log in to each other as %s, and so does ops: have them log in as another user first (docs/adopt.md)", args[0]))
 			}
-			what := fmt.Sprintf("delete user %s with %s", args[0], table.Count(all[i].Rights, "right"))
+			action := fmt.Sprintf("delete user %s with %s", args[0], table.Count(all[i].Rights, "right"))
 			if k.DryRun {
-				_, err := fmt.Fprintln(a.Console.Out, "would", what)
+				_, err := fmt.Fprintln(a.Console.Out, "would", action)
 				return err
 			}
-			return a.Change(ctx, k, what, func() error {
+			return a.Change(ctx, k, action, func() error {
 				if err := rights.Remove(ctx, s, all[i]); err != nil {
 					return err
 				}
@@ -89,7 +89,7 @@ there goes with the lines in the file, and ops up.`,
 	return c
 }
 
-func (a commands) listRightsCommand() *cobra.Command {
+func (a commands) listACLsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list [USER]",
 		Short: "List who may do what, and whether the stack file says so",
@@ -97,8 +97,8 @@ func (a commands) listRightsCommand() *cobra.Command {
 	}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.LookTimeout, func(ctx context.Context, s *connect.Session) error {
-			all, err := rights.Look(ctx, s, first(args))
+		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
+			all, err := rights.List(ctx, s, first(args))
 			if err != nil {
 				return err
 			}
@@ -114,7 +114,7 @@ func (a commands) listRightsCommand() *cobra.Command {
 	return c
 }
 
-func (a commands) deleteRightsCommand() *cobra.Command {
+func (a commands) deleteACLsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "delete [USER]",
 		Short: "Delete rights that the stack file does not declare",
@@ -123,7 +123,7 @@ func (a commands) deleteRightsCommand() *cobra.Command {
 	k := app.ConsentFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connect.Session) error {
-			all, err := rights.Look(ctx, s, first(args))
+			all, err := rights.List(ctx, s, first(args))
 			if err != nil {
 				return err
 			}
@@ -131,7 +131,7 @@ func (a commands) deleteRightsCommand() *cobra.Command {
 				_, err := fmt.Fprintln(a.Console.Out, "the stack file declares all rights")
 				return err
 			}
-			if err := a.ForPeople(func(w io.Writer, style table.Style) error { return rights.Write(w, all, style) }); err != nil {
+			if err := a.PrintText(func(w io.Writer, style table.Style) error { return rights.Write(w, all, style) }); err != nil {
 				return err
 			}
 			return a.Change(ctx, k, "delete "+table.Count(len(all), "right"), func() error {

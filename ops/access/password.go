@@ -37,7 +37,7 @@ one is old: --end-old=SCRAM-SHA-256 ends that one.`,
 	}
 	k := app.ConsentFlags(c)
 	c.Flags().StringVar(&endOld, "end-old", "", "end the old password, for clients that connect from now on; or that for a `mechanism`")
-	c.Flags().Lookup("end-old").NoOptDefVal = theOld
+	c.Flags().Lookup("end-old").NoOptDefVal = oldPassword
 	app.Selects(c.Flags(), "end-old")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		s, err := a.Open()
@@ -51,7 +51,7 @@ one is old: --end-old=SCRAM-SHA-256 ends that one.`,
 			return exit.Usage(app.ErrOwnPasswords)
 		}
 		if endOld != "" {
-			return a.endOld(c.Context(), s, k, args[0], endOld)
+			return a.revokeOldPassword(c.Context(), s, k, args[0], endOld)
 		}
 		return a.newPassword(c.Context(), s, k, args[0])
 	}
@@ -62,14 +62,14 @@ func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent
 	if s.Config.Passwords[name].Set() {
 		return exit.Usage(fmt.Errorf("the password of %s is a secret of the stack: ops secret set password.%[1]s, then ops up; the old one goes on working", name))
 	}
-	err := a.WithSession(ctx, app.LookTimeout, func(ctx context.Context, s *connect.Session) error {
+	err := a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
 		admin, err := s.Admin(ctx)
 		if err != nil {
 			return err
 		}
 		defer admin.Close() //nolint:errcheck // it was only asked
-		there, err := admin.Passwords(ctx, name)
-		if err == nil && len(there[name]) > 1 {
+		mechanisms, err := admin.Passwords(ctx, name)
+		if err == nil && len(mechanisms[name]) > 1 {
 			err = fmt.Errorf("the old password of %s still works: once all clients use the new one (ops env --client %[1]s), end it: ops user password %[1]s --end-old", name)
 		}
 		return err
@@ -81,9 +81,9 @@ func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent
 		_, err := fmt.Fprintf(a.Console.Out, "%s gets a new password; the old one goes on working\n", name)
 		return err
 	}
-	asked := func(o *drive.Options) { o.Rotate = map[string]string{name: a.Console.Now().UTC().Format(time.RFC3339)} }
+	rotate := func(o *drive.Options) { o.Rotate = map[string]string{name: a.Console.Now().UTC().Format(time.RFC3339)} }
 	// Where a machine is off, other changes may wait for it, and no password does.
-	if err := up.With(ctx, a.App, k.Yes, asked); err != nil && !errors.Is(err, exit.Unhealthy) {
+	if err := up.With(ctx, a.App, k.Yes, rotate); err != nil && !errors.Is(err, exit.Unhealthy) {
 		return err
 	}
 	a.Console.Note(fmt.Sprintf("%s has a new password, to hand out by: ops env --client %[1]s; the old one works until: ops user password %[1]s --end-old", name))
@@ -91,24 +91,24 @@ func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent
 }
 
 // theOld stands for the password that is not in the stack's state.
-const theOld = "old"
+const oldPassword = "old"
 
-func (a commands) endOld(ctx context.Context, s *app.Opened, k *app.Consent, name, which string) error {
-	if which != theOld && !slices.Contains(access.Mechanisms(), which) {
+func (a commands) revokeOldPassword(ctx context.Context, s *app.Opened, k *app.Consent, name, which string) error {
+	if which != oldPassword && !slices.Contains(access.Mechanisms(), which) {
 		return exit.Usage(fmt.Errorf("--end-old is %q; write it alone, or with one of %s", which, strings.Join(access.Mechanisms(), ", ")))
 	}
 	logins, err := s.Logins(ctx)
-	if err != nil && which == theOld {
+	if err != nil && which == oldPassword {
 		return err
 	}
-	is, known := logins[name]
+	current, known := logins[name]
 	switch {
-	case which != theOld && known && which == is.Mechanism:
+	case which != oldPassword && known && which == current.Mechanism:
 		return exit.Usage(fmt.Errorf("the password of %s for %s is the new one", name, which))
-	case which != theOld:
-		is.Mechanism = access.Other(which)
+	case which != oldPassword:
+		current.Mechanism = access.Other(which)
 	case !known:
-		return fmt.Errorf("it is not known which password of %s is the new one: run ops up; if two work already, %s", name, access.EndUnused(name))
+		return fmt.Errorf("it is not known which password of %s is the new one: run ops up; if two work already, %s", name, access.RevokeUnusedHint(name))
 	}
 	return a.WithSession(ctx, app.ChangeTimeout, func(ctx context.Context, s *connect.Session) error {
 		admin, err := s.Admin(ctx)
@@ -116,14 +116,14 @@ func (a commands) endOld(ctx context.Context, s *app.Opened, k *app.Consent, nam
 			return err
 		}
 		defer admin.Close() //nolint:errcheck // the answers have come
-		there, err := admin.Passwords(ctx, name)
+		mechanisms, err := admin.Passwords(ctx, name)
 		if err != nil {
 			return err
 		}
-		if !slices.Contains(there[name], is.Mechanism) {
-			return fmt.Errorf("%s has no password for %s, which is to stay: run ops up first", name, is.Mechanism)
+		if !slices.Contains(mechanisms[name], current.Mechanism) {
+			return fmt.Errorf("%s has no password for %s, which is to stay: run ops up first", name, current.Mechanism)
 		}
-		old := slices.DeleteFunc(there[name], func(m string) bool { return m == is.Mechanism })
+		old := slices.DeleteFunc(mechanisms[name], func(m string) bool { return m == current.Mechanism })
 		if len(old) == 0 {
 			a.Console.Note(name + " has no old password")
 			return nil
@@ -133,7 +133,7 @@ func (a commands) endOld(ctx context.Context, s *app.Opened, k *app.Consent, nam
 			return err
 		}
 		return a.Change(ctx, k, fmt.Sprintf("end the password of %s for %s", name, old[0]), func() error {
-			if err := admin.EndPassword(ctx, name, old[0]); err != nil {
+			if err := admin.RevokePassword(ctx, name, old[0]); err != nil {
 				return err
 			}
 			_, err = fmt.Fprintf(a.Console.Out, "the old password of %s is refused from now on; connections that are open log in again within an hour\n", name)

@@ -38,7 +38,7 @@ type App struct {
 	// log is that of the run; nil where none is logged.
 	log *runlog.Log
 	// asking stops the limit of a command until the function that it returns is called; nil where there is none.
-	asking func() (answered func())
+	pauseTimeout func() (resume func())
 	// Ran is set when a command begins: errors before that are about its usage.
 	Ran bool
 }

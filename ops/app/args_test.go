@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func TestWhatIsMissingInACommandIsNamed(t *testing.T) {
+func TestOne_NamesMissingArgument(t *testing.T) {
 	c := &cobra.Command{Use: "set NAME"}
 	if err := One(c, nil); err == nil || !strings.HasPrefix(err.Error(), "NAME is missing") {
 		t.Errorf("got %v, want what is missing", err)

@@ -102,7 +102,7 @@ const completionTimeout = 3 * time.Second
 
 // Complete asks the cluster for words that complete an argument. It prints nothing, and an error
 // completes nothing.
-func (a *App) Complete(ctx context.Context, look func(context.Context, *connect.Session) ([]string, error)) ([]string, cobra.ShellCompDirective) {
+func (a *App) Complete(ctx context.Context, query func(context.Context, *connect.Session) ([]string, error)) ([]string, cobra.ShellCompDirective) {
 	ctx, cancel := timeout.Limit(ctx, completionTimeout)
 	defer cancel()
 	a.Console.Interactive, a.Console.Err = false, io.Discard // nothing is asked, nothing is said
@@ -116,7 +116,7 @@ func (a *App) Complete(ctx context.Context, look func(context.Context, *connect.
 			return nil, err
 		}
 		defer s.Close()
-		return look(ctx, s)
+		return query(ctx, s)
 	})
 	return words, cobra.ShellCompDirectiveNoFileComp
 }

@@ -198,4 +198,6 @@ func WithSecrets(ctx context.Context, s *drive.Stack, config stack.Config) (stac
 }
 
 // OwnMachines reports whether the stack has machines that weir did not create.
-func (s *Opened) OwnMachines() bool { return s.Config.ContainerCount() < len(s.Config.Machines) }
+func (s *Opened) HasExistingMachines() bool {
+	return s.Config.ContainerCount() < len(s.Config.Machines)
+}

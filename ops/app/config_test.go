@@ -9,7 +9,7 @@ import (
 	"weir/ops/drive"
 )
 
-func TestAJobKeepsItsPortWhereTheStateIsShared(t *testing.T) {
+func TestParseConfig_KeepsJobPortFromSharedState(t *testing.T) {
 	p, shared := drive.Project{Root: t.TempDir()}, t.TempDir()
 	states := filepath.Join(shared, ".pulumi", "stacks", "weir")
 	err := errors.Join(os.WriteFile(filepath.Join(p.Root, "Pulumi.yaml"), []byte("name: weir\nruntime: go\nbackend: {url: file://"+shared+"}\n"), 0o644),

@@ -45,10 +45,10 @@ func (a *App) Confirm(k *Consent, what string) (bool, error) {
 	case !a.Console.Interactive:
 		return false, exit.Usage(fmt.Errorf("%s: there is no terminal to confirm on; pass --yes", what))
 	}
-	if run := a.RunUnderWay(); run != "" {
+	if run := a.RunInProgress(); run != "" {
 		a.Console.Warn(run + ": this can be refused until it has ended")
 	}
-	yes, err := ask(a, upperFirst(what)+"?", a.Console.Confirm)
+	yes, err := prompt(a, upperFirst(what)+"?", a.Console.Confirm)
 	if err != nil {
 		return false, err
 	}
@@ -75,7 +75,7 @@ func (a *App) ConfirmDeclared(k *Consent, c inventory.Cluster, topic, instead st
 		return exit.Usage(errors.New(text + "; or pass --although-declared too"))
 	}
 	a.Console.Warn(text)
-	answer, err := ask(a, "By hand nevertheless? Type the topic's name:", a.Console.Ask)
+	answer, err := prompt(a, "By hand nevertheless? Type the topic's name:", a.Console.Ask)
 	if err != nil {
 		return err
 	}

@@ -11,11 +11,11 @@ import (
 	"weir/provision/inventory"
 )
 
-func TestAChangeIsMadeByConsentAlone(t *testing.T) {
+func TestConfirm_RequiresConsent(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		consent app.Consent
-		answers string
+		input   string
 		want    bool
 		err     string
 	}{
@@ -25,25 +25,25 @@ func TestAChangeIsMadeByConsentAlone(t *testing.T) {
 		{"nobody there", app.Consent{}, "", false, "pass --yes"},
 		{"a dry run, --yes or not", app.Consent{Yes: true, DryRun: true}, "", false, ""},
 	} {
-		a, _ := apptest.Asked(c.answers)
+		a, _ := apptest.WithInput(c.input)
 		got, err := a.Confirm(&c.consent, "change it")
 		if got != c.want || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 			t.Errorf("%s: got %t, %v; want %t, %q", c.name, got, err, c.want, c.err)
 		}
 		var usage exit.UsageError
-		if c.answers == "" && err != nil && !errors.As(err, &usage) {
+		if c.input == "" && err != nil && !errors.As(err, &usage) {
 			t.Errorf("%s: %v is no mistake in usage, so that the exit code would not be 2", c.name, err)
 		}
 	}
 }
 
-func TestWhatTheStackDeclaresTakesASecondConsent(t *testing.T) {
+func TestConfirmDeclared_RequiresSecondConfirmation(t *testing.T) {
 	cluster := inventory.Cluster{Topics: []inventory.Topic{{Name: "clicks"}}}
 	for _, c := range []struct {
 		name    string
 		topic   string
 		consent app.Consent
-		answers string
+		input   string
 		err     string
 	}{
 		{"a topic that it does not declare", "other", app.Consent{Yes: true}, "", ""},
@@ -53,13 +53,13 @@ func TestWhatTheStackDeclaresTakesASecondConsent(t *testing.T) {
 		{"a yes is not its name", "clicks", app.Consent{}, "yes\n", "nothing was changed"},
 		{"a dry run only warns", "clicks", app.Consent{DryRun: true}, "", ""},
 	} {
-		a, said := apptest.Asked(c.answers)
+		a, stderr := apptest.WithInput(c.input)
 		err := a.ConfirmDeclared(&c.consent, cluster, c.topic, "do it there")
 		if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.err)
 		}
-		if c.topic == "clicks" && err == nil && !strings.Contains(said.String(), "do it there") {
-			t.Errorf("%s: what to do instead was not said: %q", c.name, said)
+		if c.topic == "clicks" && err == nil && !strings.Contains(stderr.String(), "do it there") {
+			t.Errorf("%s: what to do instead was not said: %q", c.name, stderr)
 		}
 	}
 }

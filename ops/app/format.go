@@ -80,9 +80,9 @@ func OutputIn(c *cobra.Command, formats ...Format) *Format {
 }
 
 // Show prints data in a format, with the commands in its texts completed.
-func (a *App) Show(f Format, data any, people func(io.Writer, table.Style) error) error {
+func (a *App) Show(f Format, data any, writeText func(io.Writer, table.Style) error) error {
 	if f != JSON && f != YAML {
-		return a.ForPeople(people)
+		return a.PrintText(writeText)
 	}
 	text, err := a.JSON(data)
 	if err != nil {
@@ -103,15 +103,15 @@ func (a *App) ShowRaw(f Format, data any) error {
 func (a *App) JSON(data any) ([]byte, error) {
 	var text bytes.Buffer
 	err := indent.JSON(&text, data)
-	return indent.Texts(text.Bytes(), a.Typed), err
+	return indent.MapStrings(text.Bytes(), a.ExpandCommands), err
 }
 
 // ForPeople prints a text, with the commands in it completed.
-func (a *App) ForPeople(write func(io.Writer, table.Style) error) error {
+func (a *App) PrintText(write func(io.Writer, table.Style) error) error {
 	var text strings.Builder
 	err := write(&text, a.Console.OutStyle)
-	_, failed := io.WriteString(a.Console.Out, a.Typed(text.String()))
-	return errors.Join(err, failed)
+	_, writeErr := io.WriteString(a.Console.Out, a.ExpandCommands(text.String()))
+	return errors.Join(err, writeErr)
 }
 
 // BeginDocument separates YAML documents.
@@ -123,7 +123,7 @@ func (a *App) BeginDocument(f string) {
 
 // Typed completes the commands of ops in a text, so that they work as printed, for the same
 // cluster.
-func (a *App) Typed(text string) string {
+func (a *App) ExpandCommands(text string) string {
 	if a.Console.Typed == nil {
 		return text
 	}

@@ -18,7 +18,7 @@ func (noResources) NewResource(pulumi.MockResourceArgs) (string, resource.Proper
 func (noResources) Call(pulumi.MockCallArgs) (resource.PropertyMap, error) { return nil, nil }
 
 // Somebody else may save the stack file between the plan and the change.
-func TestOnlyWhatWasPlannedIsChanged(t *testing.T) {
+func TestAsPlanned_RejectsConfigEditedAfterPlan(t *testing.T) {
 	ran := 0
 	program := asPlanned(func(*pulumi.Context) error { ran++; return nil }, "Pulumi.demo.yaml")
 	run := func(plan bool, config string) error {

@@ -63,7 +63,7 @@ func (a *App) Project() (drive.Project, error) { return a.projectBy(drive.Find) 
 
 // NewProject is like Project, for commands that write a stack file: they may run in any
 // directory.
-func (a *App) NewProject() (drive.Project, error) { return a.projectBy(drive.Place) }
+func (a *App) NewProject() (drive.Project, error) { return a.projectBy(drive.FindOrNew) }
 
 func (a *App) projectBy(find func(dir string) (drive.Project, error)) (drive.Project, error) {
 	if a.Inventory != "" {

@@ -22,7 +22,7 @@ import (
 
 // NoteLastUp says that an up is running, or that the last one did not finish.
 func (a *App) NoteLastUp() {
-	if run := a.RunUnderWay(); run != "" {
+	if run := a.RunInProgress(); run != "" {
 		a.Console.Note(run + ": what is found here can change until it has ended")
 		return
 	}
@@ -39,11 +39,11 @@ func (a *App) changedSince(logs runlog.Dir) bool {
 		return false
 	}
 	ended := runs[0].Started.Add(time.Duration(runs[0].Seconds * float64(time.Second)))
-	return p.State(a.Stack).Changed().After(ended.Add(ownWrite))
+	return p.State(a.Stack).Changed().After(ended.Add(stateSaveMargin))
 }
 
 // ownWrite is longer than a run takes to save its state after the last entry of its log.
-const ownWrite = 10 * time.Second
+const stateSaveMargin = 10 * time.Second
 
 // Unfinished returns the command, up or down, of the last run that changed the stack, if it did not finish. A run that
 // failed before its first change does not count.
@@ -68,7 +68,7 @@ func Unfinished(logs runlog.Dir) (command string) {
 // CheckNoRun fails while another run changes the cluster: it would fail without its machines. Moves
 // of replicas are ignored, as they need no machine and can take hours.
 func (a *App) CheckNoRun() error {
-	if run := a.RunUnderWay("reassign", "balance"); run != "" {
+	if run := a.RunInProgress("reassign", "balance"); run != "" {
 		return errors.New("nothing was changed: " + run + "; run this again once it has ended")
 	}
 	return nil
@@ -88,11 +88,11 @@ func (a *App) LogEngineRun(ctx context.Context, s *drive.Stack, do func(*drive.S
 // LogRun runs a change by ops itself, and writes a log of it. The log is nil where it cannot be
 // written. An error after the end of ctx counts as an interruption.
 func (a *App) LogRun(ctx context.Context, logs runlog.Dir, name string, do func(*runlog.Log) error) error {
-	a.Console.Outlive()
-	began := a.Console.Now()
+	a.Console.IgnoreBrokenPipe()
+	start := a.Console.Now()
 	log, err := logs.Begin(runlog.Begin{
 		Stack: name, Command: strings.Join(a.Args, " "), Version: Revision(),
-	}.Me(), a.Console.Now)
+	}.WithCurrentProcess(), a.Console.Now)
 	if err != nil {
 		a.Console.Warn("the log of this run is incomplete: " + err.Error())
 	}
@@ -101,7 +101,7 @@ func (a *App) LogRun(ctx context.Context, logs runlog.Dir, name string, do func(
 	}
 	a.log = log
 	err = do(log)
-	log.Write(runlog.Entry{End: endOf(err, ctx.Err() != nil, a.Console.Now().Sub(began))})
+	log.Write(runlog.Entry{End: endOf(err, ctx.Err() != nil, a.Console.Now().Sub(start))})
 	if err := log.Close(); err != nil {
 		a.Console.Warn(err.Error())
 	}
@@ -181,7 +181,7 @@ func endOf(err error, interrupted bool, took time.Duration) *runlog.End {
 
 // RunUnderWay describes the run that changes the cluster now, or returns nothing. Runs with one of
 // the words in their command are ignored.
-func (a *App) RunUnderWay(except ...string) string {
+func (a *App) RunInProgress(except ...string) string {
 	logs, _, err := a.RunLogs()
 	if err != nil {
 		return ""
@@ -191,10 +191,10 @@ func (a *App) RunUnderWay(except ...string) string {
 		return "" // ops runs says what is wrong with the log
 	}
 	for _, r := range runs {
-		passed := slices.ContainsFunc(strings.Fields(r.Command), func(word string) bool { return slices.Contains(except, word) })
-		if r.Outcome == runlog.Running && r.ID != a.run && !passed {
+		ignored := slices.ContainsFunc(strings.Fields(r.Command), func(word string) bool { return slices.Contains(except, word) })
+		if r.Outcome == runlog.Running && r.ID != a.run && !ignored {
 			command := "ops " + r.Command
-			if r.Command == runlog.Typed {
+			if r.Command == runlog.PulumiCommand {
 				command = r.Command
 			}
 			return fmt.Sprintf("%s, started by %s at %s (process %d), is still running", command, r.Who, r.Started.Local().Format(time.TimeOnly), r.PID)
@@ -235,7 +235,7 @@ func (e CheckError) Unwrap() error { return e.Code }
 
 // WithReceipt runs a change while numbered records are written to the cluster, and reports whether
 // all of them were kept. spare lists brokers that are being emptied.
-func (a *App) WithReceipt(ctx context.Context, k *inventory.Kafka, admin *cluster.Admin, spare []int32, log *runlog.Log, tell func(string), change func(*probe.Probe) error) error {
+func (a *App) WithReceipt(ctx context.Context, k *inventory.Kafka, admin *cluster.Admin, spare []int32, log *runlog.Log, report func(string), change func(*probe.Probe) error) error {
 	w := &probe.Probe{Admin: admin, Off: k.NoReceipt, Spare: spare, Brokers: k.Brokers, Warn: func(text string) {
 		log.Write(runlog.Entry{Warning: text})
 		a.Console.Warn(text)
@@ -244,7 +244,7 @@ func (a *App) WithReceipt(ctx context.Context, k *inventory.Kafka, admin *cluste
 	r, lost := w.End(context.WithoutCancel(ctx))
 	if r != nil {
 		log.Write(runlog.Entry{Receipt: r})
-		tell("receipt: " + r.String())
+		report("receipt: " + r.String())
 	}
 	if err == nil {
 		err = lost
@@ -255,7 +255,7 @@ func (a *App) WithReceipt(ctx context.Context, k *inventory.Kafka, admin *cluste
 // AnnounceReceipt says which records are written to the cluster during a change.
 func (a *App) AnnounceReceipt(k *inventory.Kafka) {
 	if !k.NoReceipt && kafka.Assume(k.Version).Features.Has(cluster.Watched) {
-		a.Console.Note(probe.Foretell(len(k.Brokers)))
+		a.Console.Note(probe.Describe(len(k.Brokers)))
 	}
 }
 
@@ -266,12 +266,12 @@ func (a *App) ShowReceipts(logs runlog.Dir) {
 		return // that there is no log was said
 	}
 	for _, r := range run.Receipts {
-		a.Say("receipt: " + r.String())
+		a.Println("receipt: " + r.String())
 	}
 }
 
 // Say prints a line, with the commands in it completed.
-func (a *App) Say(text string) { fmt.Fprintln(a.Console.Out, a.Typed(text)) }
+func (a *App) Println(text string) { fmt.Fprintln(a.Console.Out, a.ExpandCommands(text)) }
 
 // LogSteps returns a function that writes steps to a log.
 func LogSteps(log *runlog.Log) func(machine.Event) {

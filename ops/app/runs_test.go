@@ -12,14 +12,14 @@ import (
 	"weir/provision/runlog"
 )
 
-func TestAnUpWhoseEngineWasKilledIsCutOff(t *testing.T) {
+func TestEndOf_KilledEngineIsCutOff(t *testing.T) {
 	killed := &drive.EngineError{Stack: "demo", Verb: "up", Messages: []string{"it was killed"}, Killed: true}
 	if end := endOf(killed, false, 0); end.Outcome != runlog.CutOff || len(end.Errors) != 1 {
 		t.Errorf("got %+v, want it %s, and why", end, runlog.CutOff)
 	}
 }
 
-func TestAChangeByHandIsLoggedWithoutItsSecrets(t *testing.T) {
+func TestChange_LogsRunWithoutSecrets(t *testing.T) {
 	p := drive.Project{Root: t.TempDir()}
 	t.Setenv("WEIR_ROOT", p.Root)
 	if err := newfile.Write(p.Root+"/Pulumi.yaml", []byte("name: weir\nruntime: go\n"), 0o644); err != nil {
@@ -46,7 +46,7 @@ func TestAChangeByHandIsLoggedWithoutItsSecrets(t *testing.T) {
 	}
 }
 
-func TestTheLastRunThatChangedTheStackMayBeUnfinished(t *testing.T) {
+func TestUnfinished_UsesLastRunThatChangedStack(t *testing.T) {
 	logs, now := runlog.In(t.TempDir(), "prod"), time.Now()
 	for _, then := range []struct {
 		command string

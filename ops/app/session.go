@@ -17,7 +17,7 @@ import (
 const (
 	// LookTimeout bounds a command that only looks: each broker is asked for a few seconds, in
 	// up to three rounds.
-	LookTimeout = 20 * time.Second
+	ReadTimeout = 20 * time.Second
 	// ChangeTimeout bounds a command that makes one change: the controller may need 20 s for a
 	// topic of many partitions, and all replicas must exist after that.
 	ChangeTimeout = 90 * time.Second
@@ -60,36 +60,36 @@ func (a *App) WithSession(ctx context.Context, limit time.Duration, do func(cont
 		return err
 	}
 	defer s.Close()
-	if err := s.Speaks(AdminFeatures); err != nil {
+	if err := s.RequireFeature(AdminFeatures); err != nil {
 		return err
 	}
-	bounded, cancel := a.limit(ctx, limit)
+	bounded, cancel := a.withTimeout(ctx, limit)
 	defer cancel()
 	return do(bounded, s)
 }
 
 // limit ends ctx when a limit is over. The time in which a person is asked does not count, and the limit begins
 // anew with the answer.
-func (a *App) limit(ctx context.Context, limit time.Duration) (bounded context.Context, cancel func()) {
+func (a *App) withTimeout(ctx context.Context, limit time.Duration) (bounded context.Context, cancel func()) {
 	late := timeout.Late(ctx, limit)
 	late.What = "not done after"
 	bounded, end := context.WithCancelCause(ctx)
-	clock := time.AfterFunc(late.After, func() { end(late) })
-	a.asking = func() (answered func()) {
-		clock.Stop()
-		return func() { clock.Reset(late.After) }
+	timer := time.AfterFunc(late.After, func() { end(late) })
+	a.pauseTimeout = func() (resume func()) {
+		timer.Stop()
+		return func() { timer.Reset(late.After) }
 	}
 	return bounded, func() {
-		clock.Stop()
-		a.asking = nil
+		timer.Stop()
+		a.pauseTimeout = nil
 		end(nil)
 	}
 }
 
 // ask puts a question, which no limit ends.
-func ask[T any](a *App, question string, put func(question string) (T, error)) (T, error) {
-	if a.asking != nil {
-		defer a.asking()()
+func prompt[T any](a *App, question string, put func(question string) (T, error)) (T, error) {
+	if a.pauseTimeout != nil {
+		defer a.pauseTimeout()()
 	}
 	return put(question)
 }
@@ -134,7 +134,7 @@ func (a *App) Guard(ctx context.Context, s *connect.Session) error {
 	var wrong *connect.WrongClusterError
 	switch {
 	case errors.As(err, &wrong):
-		return fmt.Errorf("%w; %s", err, a.otherCluster())
+		return fmt.Errorf("%w; %s", err, a.wrongClusterHint())
 	case err != nil || found == "" || s.Cluster.Kafka.ClusterID != "" || a.Inventory != "":
 		return nil
 	}
@@ -146,7 +146,7 @@ func (a *App) Guard(ctx context.Context, s *connect.Session) error {
 }
 
 // otherCluster says what to do about an unexpected cluster.
-func (a *App) otherCluster() string {
+func (a *App) wrongClusterHint() string {
 	if a.Inventory != "" {
 		return "nothing was done; if it was recreated, write a new inventory: bin/ops inventory"
 	}
@@ -167,8 +167,8 @@ func (a *App) KeepClusterID(ctx context.Context, cluster inventory.Cluster) erro
 	ctx, cancel := timeout.Limit(ctx, GuardTimeout)
 	defer cancel()
 	found, err := s.Guard(ctx)
-	p, outside := a.Project()
-	if err != nil || outside != nil || found == "" {
+	p, projectErr := a.Project()
+	if err != nil || projectErr != nil || found == "" {
 		return nil // whoever verifies it will say what is wrong
 	}
 	switch was := p.ClusterID(a.Stack); was {

@@ -15,23 +15,23 @@ import (
 )
 
 // thinking answers after a while.
-type thinking struct {
+type slowReader struct {
 	io.Reader
 	after time.Duration
 }
 
-func (t *thinking) Read(p []byte) (int, error) {
+func (t *slowReader) Read(p []byte) (int, error) {
 	time.Sleep(t.after)
 	t.after = 0
 	return t.Reader.Read(p)
 }
 
-func TestAPersonMayThinkForLongerThanACommandMayTake(t *testing.T) {
+func TestTimeout_PausedDuringPrompt(t *testing.T) {
 	_, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM) // a bubble cannot enable signals
 	defer stop()
 	synctest.Test(t, func(t *testing.T) {
-		a := &App{Console: &ui.Console{In: &thinking{strings.NewReader("yes\n"), 2 * ChangeTimeout}, Interactive: true, Err: io.Discard}}
-		ctx, cancel := a.limit(t.Context(), ChangeTimeout)
+		a := &App{Console: &ui.Console{In: &slowReader{strings.NewReader("yes\n"), 2 * ChangeTimeout}, Interactive: true, Err: io.Discard}}
+		ctx, cancel := a.withTimeout(t.Context(), ChangeTimeout)
 		defer cancel()
 		if yes, err := a.Confirm(&Consent{}, "change it"); !yes || err != nil || ctx.Err() != nil {
 			t.Errorf("got %t, %v, and %v for the change", yes, err, context.Cause(ctx))

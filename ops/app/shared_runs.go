@@ -20,13 +20,13 @@ import (
 
 const (
 	// sharing limits the time in which machines are sent, or asked, who did what: they may be off.
-	sharing = 2 * time.Second
+	shareTimeout = 2 * time.Second
 	// sharedOn is the number of machines that keep it: one may be off, and another be replaced.
 	sharedOn = 3
 	// sharedRuns is the number of this computer's newest runs that are sent each time: some may have found no machine.
 	sharedRuns = 20
 	// sharedSize limits what a machine answers, in bytes.
-	sharedSize = 4 << 20
+	maxHistoryBytes = 4 << 20
 )
 
 // shareRuns has the cluster's machines keep who did what, for all who manage it. Those of this computer's containers do
@@ -72,20 +72,20 @@ func (a *App) Runs(ctx context.Context) ([]runlog.Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	answers := make(chan []runlog.Run, sharedOn)
+	results := make(chan []runlog.Run, sharedOn)
 	a.onSharingMachines(ctx, func(ctx context.Context, s *connect.Session, machine string) {
-		r, err := s.Run(ctx, machine, remote.Script{Step: "ask who did what", Root: true, Limit: sharedSize,
+		r, err := s.Run(ctx, machine, remote.Script{Step: "ask who did what", Root: true, Limit: maxHistoryBytes,
 			Text: "cat /var/log/weir/" + remote.Quote("runs-"+s.Cluster.Name+".jsonl") + " 2>/dev/null || true"})
 		if err == nil {
-			answers <- readRuns(r.Stdout)
+			results <- readRuns(r.Stdout)
 		}
 	})
-	close(answers)
+	close(results)
 	known := map[string]bool{}
 	for _, r := range all {
 		known[r.ID] = true
 	}
-	for found := range answers {
+	for found := range results {
 		for _, r := range found {
 			if !known[r.ID] {
 				known[r.ID] = true
@@ -110,7 +110,7 @@ func readRuns(text []byte) (all []runlog.Run) {
 
 // onSharingMachines does something on the machines that keep who did what. It does nothing where the cluster is not known.
 func (a *App) onSharingMachines(ctx context.Context, do func(ctx context.Context, s *connect.Session, machine string)) {
-	ctx, cancel := timeout.Limit(ctx, sharing)
+	ctx, cancel := timeout.Limit(ctx, shareTimeout)
 	defer cancel()
 	cluster, err := a.knownCluster(ctx)
 	if err != nil {

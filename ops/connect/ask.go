@@ -22,72 +22,72 @@ import (
 
 // askTimeout bounds a question to one broker: a connection over SSH, then two
 // answers. What takes longer does not serve clients either.
-const askTimeout = 6 * time.Second
+const queryTimeout = 6 * time.Second
 
 // Ask calls f with a connection to the broker at an address, host:port, for at
 // most six seconds. The error names the address.
-func Ask[T any](ctx context.Context, s *Session, address string, f func(*sarama.Broker) (T, error)) (T, error) {
-	ctx, cancel := timeout.Limit(ctx, askTimeout)
+func Query[T any](ctx context.Context, s *Session, address string, f func(*sarama.Broker) (T, error)) (T, error) {
+	ctx, cancel := timeout.Limit(ctx, queryTimeout)
 	defer cancel()
-	answer, err := broker.Ask(ctx, s.config(timeout.Factor(ctx)), address, f)
+	resp, err := broker.WithConn(ctx, s.config(timeout.Factor(ctx)), address, f)
 	if err != nil {
-		return answer, &AskError{address, err}
+		return resp, &QueryError{address, err}
 	}
-	return answer, nil
+	return resp, nil
 }
 
 // AskError says which broker did not answer, and why: each reason once.
-type AskError struct {
+type QueryError struct {
 	Address string
 	Err     error
 }
 
-func (e *AskError) Error() string {
+func (e *QueryError) Error() string {
 	return fmt.Sprintf("broker at %s: %s", e.Address, remote.Reason(e.Err))
 }
 
-func (e *AskError) Unwrap() error { return e.Err }
+func (e *QueryError) Unwrap() error { return e.Err }
 
 // AskAll asks several brokers at once, by id, and returns what each answered, or
 // why it did not. One that is dead costs the others nothing.
-func AskAll[T any](ctx context.Context, s *Session, brokers map[int32]string, f func(id int32, b *sarama.Broker) (T, error)) (map[int32]T, map[int32]error) {
-	answers, failed := map[int32]T{}, map[int32]error{}
+func QueryAll[T any](ctx context.Context, s *Session, brokers map[int32]string, f func(id int32, b *sarama.Broker) (T, error)) (map[int32]T, map[int32]error) {
+	responses, failed := map[int32]T{}, map[int32]error{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for id, address := range brokers {
 		wg.Go(func() {
-			answer, err := Ask(ctx, s, address, func(b *sarama.Broker) (T, error) { return f(id, b) })
+			resp, err := Query(ctx, s, address, func(b *sarama.Broker) (T, error) { return f(id, b) })
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
 				failed[id] = err
 			} else {
-				answers[id] = answer
+				responses[id] = resp
 			}
 		})
 	}
 	wg.Wait()
-	return answers, failed
+	return responses, failed
 }
 
 // AskAny asks all of the brokers at once and returns the first answer.
-func AskAny[T any](ctx context.Context, s *Session, brokers map[int32]string, f func(*sarama.Broker) (T, error)) (T, error) {
+func QueryAny[T any](ctx context.Context, s *Session, brokers map[int32]string, f func(*sarama.Broker) (T, error)) (T, error) {
 	type outcome struct {
-		answer T
-		err    error
+		resp T
+		err  error
 	}
 	outcomes := make(chan outcome, len(brokers))
 	for _, address := range brokers {
 		go func() {
-			answer, err := Ask(ctx, s, address, f)
-			outcomes <- outcome{answer, err}
+			resp, err := Query(ctx, s, address, f)
+			outcomes <- outcome{resp, err}
 		}()
 	}
 	var failed []error
 	for range brokers {
 		o := <-outcomes
 		if o.err == nil {
-			return o.answer, nil
+			return o.resp, nil
 		}
 		failed = append(failed, o.err)
 	}
@@ -98,12 +98,12 @@ func AskAny[T any](ctx context.Context, s *Session, brokers map[int32]string, f 
 // View returns what the first broker that answers knows of the cluster, and who may lead the
 // partitions without a leader. It does not tell min.insync.replicas.
 func (s *Session) View(ctx context.Context) (cluster.View, error) {
-	answer, err := s.AnyMetadata(ctx)
+	resp, err := s.AnyMetadata(ctx)
 	if err != nil {
 		return cluster.View{}, err
 	}
-	view, err := cluster.ViewOf(answer)
-	if err != nil || !s.KeepsMetadata() {
+	view, err := cluster.ViewOf(resp)
+	if err != nil || !s.IsKRaft() {
 		return view, err
 	}
 	errs := []error{err}
@@ -118,7 +118,7 @@ func (s *Session) View(ctx context.Context) (cluster.View, error) {
 
 // Speaks returns an error where the cluster's version lacks a feature: what needs
 // it is done by Kafka's own tools on a machine, then.
-func (s *Session) Speaks(f kafka.Feature) error {
+func (s *Session) RequireFeature(f kafka.Feature) error {
 	if s.Cluster.Kafka == nil {
 		return ErrNoKafka
 	}
@@ -140,7 +140,7 @@ func (s *Session) Admin(ctx context.Context) (*cluster.Admin, error) {
 	if s.Cluster.Kafka == nil {
 		return nil, ErrNoKafka
 	}
-	if err := s.Speaks(kafka.AdminProtocol); err != nil {
+	if err := s.RequireFeature(kafka.AdminProtocol); err != nil {
 		return nil, err
 	}
 	version, _ := kafka.LookUp(s.Cluster.Kafka.Version)
@@ -152,14 +152,14 @@ func (s *Session) Admin(ctx context.Context) (*cluster.Admin, error) {
 		}
 		declared[id] = address
 	}
-	answers, failed := AskAll(ctx, s, declared, func(_ int32, b *sarama.Broker) (*sarama.MetadataResponse, error) {
+	responses, failed := QueryAll(ctx, s, declared, func(_ int32, b *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return b.GetMetadata(sarama.NewMetadataRequest(s.Config().Version, nil))
 	})
-	if len(answers) == 0 {
-		return nil, &cluster.SilentError{Asked: s.Cluster.Bootstrap(), Err: errors.Join(slices.Collect(maps.Values(failed))...)}
+	if len(responses) == 0 {
+		return nil, &cluster.UnreachableError{Asked: s.Cluster.Bootstrap(), Err: errors.Join(slices.Collect(maps.Values(failed))...)}
 	}
 	var alive []string
-	for _, id := range slices.Sorted(maps.Keys(answers)) {
+	for _, id := range slices.Sorted(maps.Keys(responses)) {
 		alive = append(alive, declared[id])
 	}
 	return cluster.NewAdmin(alive, version.In(kafka.Mode(s.Cluster.Kafka.Mode)), s, nil)
@@ -167,13 +167,13 @@ func (s *Session) Admin(ctx context.Context) (*cluster.Admin, error) {
 
 // WithBroker connects to the broker of a machine, at its declared address, and
 // calls ask with it. The connection ends with ask; ctx ends the wait for it.
-func WithBroker[T any](ctx context.Context, s *Session, machine string, ask func(*sarama.Broker) (T, error)) (T, error) {
+func WithBroker[T any](ctx context.Context, s *Session, machine string, query func(*sarama.Broker) (T, error)) (T, error) {
 	address, err := s.BrokerAddress(machine)
 	if err != nil {
 		var zero T
 		return zero, err
 	}
-	return broker.Ask(ctx, s.config(timeout.Factor(ctx)), address, ask)
+	return broker.WithConn(ctx, s.config(timeout.Factor(ctx)), address, query)
 }
 
 // DialDirect connects to host:port from here, never through SSH: it tells whether
@@ -185,13 +185,13 @@ func (s *Session) DialDirect(ctx context.Context, network, address string) (net.
 // MoveLogs has the broker at an address copy replicas to other disks of its own.
 func (s *Session) MoveLogs(ctx context.Context, address string, to ...broker.Place) error {
 	if err := s.access().MoveLogs(ctx, address, to...); err != nil {
-		return &AskError{address, err}
+		return &QueryError{address, err}
 	}
 	return nil
 }
 
 // KeepsMetadata says that the brokers keep the cluster's metadata themselves (KRaft).
-func (s *Session) KeepsMetadata() bool {
+func (s *Session) IsKRaft() bool {
 	k := s.Cluster.Kafka
 	return k != nil && kafka.Mode(k.Mode) == kafka.KRaft
 }
@@ -199,9 +199,9 @@ func (s *Session) KeepsMetadata() bool {
 // Front returns a broker that accepts requests for the controller: the controller itself, or
 // any broker if the controller is a dedicated one, as all of them forward such requests. known
 // is false if there is none.
-func (s *Session) Front(view cluster.View) (id int32, address string, known bool) {
+func (s *Session) ControllerEndpoint(view cluster.View) (id int32, address string, known bool) {
 	address, known = view.Brokers[view.Controller]
-	if known || view.Controller < 0 || !s.KeepsMetadata() || len(view.Brokers) == 0 {
+	if known || view.Controller < 0 || !s.IsKRaft() || len(view.Brokers) == 0 {
 		return view.Controller, address, known
 	}
 	id = slices.Min(slices.Collect(maps.Keys(view.Brokers)))
@@ -209,16 +209,16 @@ func (s *Session) Front(view cluster.View) (id int32, address string, known bool
 }
 
 // FrontAddress is like Front, for the cluster as it is now.
-func (s *Session) FrontAddress(ctx context.Context) (string, error) {
-	answer, err := s.AnyMetadata(ctx)
+func (s *Session) ControllerAddress(ctx context.Context) (string, error) {
+	resp, err := s.AnyMetadata(ctx)
 	if err != nil {
 		return "", err
 	}
-	view, err := cluster.ViewOf(answer)
+	view, err := cluster.ViewOf(resp)
 	if err != nil {
 		return "", err
 	}
-	_, address, known := s.Front(view)
+	_, address, known := s.ControllerEndpoint(view)
 	if !known {
 		return "", errors.New("the cluster has no controller now")
 	}
@@ -227,13 +227,13 @@ func (s *Session) FrontAddress(ctx context.Context) (string, error) {
 
 // Reassigning returns all partitions whose replicas are being moved, by topic, whoever moves them.
 func (s *Session) Reassigning(ctx context.Context) (map[string][]int32, error) {
-	address, err := s.FrontAddress(ctx)
+	address, err := s.ControllerAddress(ctx)
 	if err != nil {
 		return nil, err
 	}
 	moving, err := s.access().Reassigning(ctx, address)
 	if err != nil {
-		return nil, &AskError{address, err}
+		return nil, &QueryError{address, err}
 	}
 	return moving, nil
 }
@@ -241,8 +241,8 @@ func (s *Session) Reassigning(ctx context.Context) (map[string][]int32, error) {
 // Behind returns the feature levels that could be higher, as every declared broker supports
 // more. It returns an error if a broker does not answer, and no levels for clusters with
 // ZooKeeper.
-func (s *Session) Behind(ctx context.Context) ([]kafka.Level, error) {
-	if !s.KeepsMetadata() {
+func (s *Session) UpgradableFeatures(ctx context.Context) ([]kafka.Level, error) {
+	if !s.IsKRaft() {
 		return nil, nil
 	}
 	var all []broker.Features
@@ -253,9 +253,9 @@ func (s *Session) Behind(ctx context.Context) ([]kafka.Level, error) {
 		}
 		f, err := s.access().Features(ctx, address)
 		if err != nil {
-			return nil, &AskError{address, err}
+			return nil, &QueryError{address, err}
 		}
 		all = append(all, f)
 	}
-	return kafka.Behind(all), nil
+	return kafka.UpgradableLevels(all), nil
 }

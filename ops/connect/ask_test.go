@@ -14,34 +14,34 @@ import (
 	"weir/provision/remote"
 )
 
-func TestABrokerThatSaysNothingIsNamedAndTheOthersAnswer(t *testing.T) {
-	c := oneServes(t)
+func TestQuery_ToleratesUnresponsiveBroker(t *testing.T) {
+	c := clusterWithHungBroker(t)
 	s := open(t, c, Options{})
 	brokers := map[int32]string{1: c.Bootstrap()[0], 2: c.Bootstrap()[1]}
-	ask := func(_ int32, b *sarama.Broker) (int32, error) {
-		answer, err := b.GetMetadata(sarama.NewMetadataRequest(s.Config().Version, nil))
+	query := func(_ int32, b *sarama.Broker) (int32, error) {
+		resp, err := b.GetMetadata(sarama.NewMetadataRequest(s.Config().Version, nil))
 		if err != nil {
 			return 0, err
 		}
-		return answer.ControllerID, nil
+		return resp.ControllerID, nil
 	}
 	began := time.Now()
-	answers, failed := AskAll(t.Context(), s, brokers, ask)
-	if answers[2] != 2 || len(answers) != 1 || failed[1] == nil || !strings.Contains(failed[1].Error(), brokers[1]) {
-		t.Errorf("got %v and %v, want the answer of broker 2, and why broker 1 at %s says none", answers, failed, brokers[1])
+	responses, failed := QueryAll(t.Context(), s, brokers, query)
+	if responses[2] != 2 || len(responses) != 1 || failed[1] == nil || !strings.Contains(failed[1].Error(), brokers[1]) {
+		t.Errorf("got %v and %v, want the answer of broker 2, and why broker 1 at %s says none", responses, failed, brokers[1])
 	}
-	if took := time.Since(began); took > askTimeout+time.Second {
-		t.Errorf("took %s, want at most %s", took, askTimeout)
+	if took := time.Since(began); took > queryTimeout+time.Second {
+		t.Errorf("took %s, want at most %s", took, queryTimeout)
 	}
 	began = time.Now()
-	first, err := AskAny(t.Context(), s, brokers, func(b *sarama.Broker) (int32, error) { return ask(0, b) })
+	first, err := QueryAny(t.Context(), s, brokers, func(b *sarama.Broker) (int32, error) { return query(0, b) })
 	if took := time.Since(began); first != 2 || err != nil || took > kafkaTimeout {
 		t.Errorf("any: got %d, %v after %s; want 2 before the silent one's %s are over", first, err, took, kafkaTimeout)
 	}
 }
 
-func TestViaSendsEverythingThroughTheMachine(t *testing.T) {
-	var asked []string
+func TestVia_TunnelsAllConnections(t *testing.T) {
+	var dialed []string
 	s := open(t, twoMachines(), Options{
 		Via: "node2",
 		Direct: dialFunc(func(context.Context, string, string) (net.Conn, error) {
@@ -50,7 +50,7 @@ func TestViaSendsEverythingThroughTheMachine(t *testing.T) {
 		}),
 		Connect: func(_ context.Context, h remote.Host) (Connection, error) {
 			return fakeMachine{dial: func(_ context.Context, _, address string) (net.Conn, error) {
-				asked = append(asked, h.Name+" "+address)
+				dialed = append(dialed, h.Name+" "+address)
 				here, there := net.Pipe()
 				t.Cleanup(func() { here.Close(); there.Close() })
 				return here, nil
@@ -60,7 +60,7 @@ func TestViaSendsEverythingThroughTheMachine(t *testing.T) {
 	if _, err := s.DialContext(t.Context(), "tcp", "192.0.2.1:9092"); err != nil {
 		t.Fatal(err)
 	}
-	if got := strings.Join(asked, ", "); got != "node2 192.0.2.1:9092" {
+	if got := strings.Join(dialed, ", "); got != "node2 192.0.2.1:9092" {
 		t.Errorf("the way went by %q, want node2 192.0.2.1:9092", got)
 	}
 	if _, err := Open(t.Context(), twoMachines(), Options{Via: "node9"}); err == nil || !strings.Contains(err.Error(), "node9") {
@@ -68,14 +68,14 @@ func TestViaSendsEverythingThroughTheMachine(t *testing.T) {
 	}
 }
 
-func TestAVersionThatCannotIsSaidSo(t *testing.T) {
+func TestRequireFeature_RejectsOldVersion(t *testing.T) {
 	c := twoMachines()
 	c.Kafka.Version, c.Kafka.Home = "0.8.2.1", "/opt/kafka"
-	err := open(t, c, Options{}).Speaks(kafka.AdminProtocol)
+	err := open(t, c, Options{}).RequireFeature(kafka.AdminProtocol)
 	if err == nil || !strings.Contains(err.Error(), "0.8.2.1 is too old") || !strings.Contains(err.Error(), "/opt/kafka/bin") {
 		t.Errorf("got %v, want that 0.8.2.1 is too old, and where its tools are", err)
 	}
-	if err := open(t, twoMachines(), Options{}).Speaks(kafka.AdminProtocol | kafka.ElectLeaders); err != nil {
+	if err := open(t, twoMachines(), Options{}).RequireFeature(kafka.AdminProtocol | kafka.ElectLeaders); err != nil {
 		t.Errorf("3.9.2: %v", err)
 	}
 }

@@ -26,25 +26,25 @@ func (s *Session) DialContext(ctx context.Context, network, address string) (net
 	if conn, err := s.dialTLS(ctx, network, address); conn != nil || err != nil {
 		return conn, err
 	}
-	return s.reach(host).DialContext(ctx, network, address)
+	return s.dialerFor(host).DialContext(ctx, network, address)
 }
 
 // reach returns the ways to a host, the same ones each time: they remember
 // which of them worked.
-func (s *Session) reach(host string) *remote.Reach {
+func (s *Session) dialerFor(host string) *remote.Reach {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.ways[host] == nil {
-		s.ways[host] = remote.Via(s.opts.Direct, s.vias(host)...)
+	if s.dialers[host] == nil {
+		s.dialers[host] = remote.Via(s.opts.Direct, s.tunnels(host)...)
 	}
-	return s.ways[host]
+	return s.dialers[host]
 }
 
 // vias returns the machines through which host may be reached. That is the machine with this
 // address: through another one, a dead machine would cost its callers a second wait. If no
 // machine is known to have the address (an advertised name, for example), it is all of them. If
 // a person named a machine, it is that one.
-func (s *Session) vias(host string) []remote.Dialer {
+func (s *Session) tunnels(host string) []remote.Dialer {
 	if s.opts.Via != "" {
 		return []remote.Dialer{OnMachine{s, s.opts.Via}}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // identified returns a session whose broker answers with an id.
-func identified(t *testing.T, known, answered string) *Session {
+func sessionWithClusterID(t *testing.T, known, reported string) *Session {
 	t.Helper()
 	c := twoMachines()
 	c.Kafka.ClusterID = known
@@ -18,23 +18,23 @@ func identified(t *testing.T, known, answered string) *Session {
 	t.Cleanup(broker.Close)
 	broker.SetHandlerByMap(map[string]sarama.MockResponse{
 		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{{ApiKey: 3, MinVersion: 0, MaxVersion: 7}}),
-		"MetadataRequest":    sarama.NewMockWrapper(&sarama.MetadataResponse{Version: 7, ClusterID: &answered}),
+		"MetadataRequest":    sarama.NewMockWrapper(&sarama.MetadataResponse{Version: 7, ClusterID: &reported}),
 	})
 	c.Kafka.Port = int(broker.Port())
 	return open(t, c, Options{})
 }
 
-func TestAnotherClusterIsRefusedWithBothIDs(t *testing.T) {
-	_, err := identified(t, "knownknownknown", "otherotherother").Guard(t.Context())
+func TestVerifyClusterID_MismatchReportsBothIDs(t *testing.T) {
+	_, err := sessionWithClusterID(t, "knownknownknown", "otherotherother").Guard(t.Context())
 	var wrong *WrongClusterError
 	if !errors.As(err, &wrong) || !strings.Contains(err.Error(), "knownknownknown") || !strings.Contains(err.Error(), "otherotherother") {
 		t.Errorf("got %v, want a refusal with both ids", err)
 	}
 }
 
-func TestTheClusterThatIsMeantIsLetThrough(t *testing.T) {
+func TestVerifyClusterID_AcceptsMatchingOrUnknownID(t *testing.T) {
 	for name, known := range map[string]string{"its id is known": "same", "none is known": ""} {
-		if id, err := identified(t, known, "same").Guard(t.Context()); id != "same" || err != nil {
+		if id, err := sessionWithClusterID(t, known, "same").Guard(t.Context()); id != "same" || err != nil {
 			t.Errorf("%s: got %q, %v", name, id, err)
 		}
 	}

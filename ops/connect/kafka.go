@@ -91,7 +91,7 @@ func (s *Session) Client(ctx context.Context) (sarama.Client, error) {
 	client, err := timeout.Bounded(ctx, func() (sarama.Client, error) {
 		s.clients.mu.Lock()
 		defer s.clients.mu.Unlock()
-		defer s.clients.closeAfter(s.ctx)
+		defer s.clients.closeIfDone(s.ctx)
 		if s.clients.client != nil {
 			return s.clients.client, nil
 		}
@@ -118,7 +118,7 @@ func (s *Session) closeKafka() error {
 }
 
 // closeAfter closes clients that were made when the session had ended.
-func (k *clients) closeAfter(session context.Context) {
+func (k *clients) closeIfDone(session context.Context) {
 	if session.Err() != nil {
 		_ = k.close()
 	}
@@ -136,23 +136,23 @@ func (k *clients) close() (err error) {
 // knows of the cluster: its id, brokers, controller and all topics. In KRaft mode the controller
 // is -1, because brokers name a random broker instead; see [Session.Quorum].
 func (s *Session) Metadata(ctx context.Context, machine string) (*sarama.MetadataResponse, error) {
-	answer, err := WithBroker(ctx, s, machine, func(broker *sarama.Broker) (*sarama.MetadataResponse, error) {
+	resp, err := WithBroker(ctx, s, machine, func(broker *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return broker.GetMetadata(sarama.NewMetadataRequest(s.Config().Version, nil))
 	})
 	if err != nil {
 		return nil, err
 	}
-	if s.KeepsMetadata() {
-		answer.ControllerID = -1
+	if s.IsKRaft() {
+		resp.ControllerID = -1
 	}
-	return answer, s.complete(ctx, answer)
+	return resp, s.completeMetadata(ctx, resp)
 }
 
 // AnyMetadata queries all declared brokers concurrently and returns the first response, so a dead broker
 // costs no time. In KRaft mode it names the active controller, or -1 if none was found, and skips
 // brokers that are cut off from that controller.
 func (s *Session) AnyMetadata(ctx context.Context) (*sarama.MetadataResponse, error) {
-	if !s.KeepsMetadata() {
+	if !s.IsKRaft() {
 		return s.firstMetadata(ctx, nil)
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -217,7 +217,7 @@ func (s *Session) BrokerAddress(machine string) (string, error) {
 
 // trusting knows brokers by the certificate of their authority; nil where there is none. It logs
 // in where brokers ask for a certificate, as those of a closed cluster do.
-func (s *Session) trusting() *tls.Config {
+func (s *Session) tlsConfig() *tls.Config {
 	k, roots := s.Cluster.Kafka, x509.NewCertPool()
 	if k == nil || k.TLS == nil || !roots.AppendCertsFromPEM([]byte(k.TLS.Authority)) {
 		return nil
@@ -225,8 +225,8 @@ func (s *Session) trusting() *tls.Config {
 	operator := s.login.Operator
 	return &tls.Config{
 		RootCAs: roots, MinVersion: tls.VersionTLS12, ClientSessionCache: tls.NewLRUClientSessionCache(0),
-		GetClientCertificate: func(asked *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			id, err := operator.Identity(asked.Context())
+		GetClientCertificate: func(info *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			id, err := operator.Identity(info.Context())
 			return &id.Own, err
 		},
 	}
@@ -242,7 +242,7 @@ func (s *Session) BrokersUser(ctx context.Context) (string, error) {
 }
 
 // operating returns how the session logs in to brokers and controllers, as the brokers do.
-func (s *Session) operating() login.Dialer {
+func (s *Session) operatorLogin() login.Dialer {
 	k := s.Cluster.Kafka
 	if k == nil {
 		return login.Dialer{}
@@ -252,7 +252,7 @@ func (s *Session) operating() login.Dialer {
 		machines = append(machines, login.Machine{Runner: s.On(name), Config: cmp.Or(k.LoginFrom(), k.ConfigFile)})
 	}
 	if k.Login != "" {
-		return login.Own(nil, strconv.Itoa(k.Port), machines...)
+		return login.NewCustomDialer(nil, strconv.Itoa(k.Port), machines...)
 	}
 	return login.Dialer{Operator: login.NewOperator(machines...), Ports: []string{strconv.Itoa(k.Port)}}
 }
@@ -267,7 +267,7 @@ func (s *Session) dialTLS(ctx context.Context, network, address string) (net.Con
 		return port == strconv.Itoa(l.Port) && (l.Port == k.Port || l.Name == kafka.ControllerListener)
 	}) {
 		d := s.login
-		d.Dialer = s.reach(host)
+		d.Dialer = s.dialerFor(host)
 		return d.DialContext(ctx, network, address)
 	}
 	if k == nil || k.TLS == nil || s.tls == nil && !k.Closed() {
@@ -282,9 +282,9 @@ func (s *Session) dialTLS(ctx context.Context, network, address string) (net.Con
 		return nil, nil
 	}
 	if s.tls == nil { // the stack's state is lost: the machines know the authority
-		return login.Dialer{Dialer: s.reach(host), Operator: s.login.Operator, Ports: ports}.DialContext(ctx, network, address)
+		return login.Dialer{Dialer: s.dialerFor(host), Operator: s.login.Operator, Ports: ports}.DialContext(ctx, network, address)
 	}
-	conn, err := s.reach(host).DialContext(ctx, network, target)
+	conn, err := s.dialerFor(host).DialContext(ctx, network, target)
 	if remote.Refused(err) && !s.Cluster.Kafka.Closed() {
 		return nil, nil
 	}
@@ -301,7 +301,7 @@ func (s *Session) VerifiedCertificate(ctx context.Context, address string) (*x50
 	if err != nil {
 		return nil, err
 	}
-	conn, err := s.reach(host).DialContext(ctx, "tcp", address)
+	conn, err := s.dialerFor(host).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
@@ -313,10 +313,10 @@ func (s *Session) VerifiedCertificate(ctx context.Context, address string) (*x50
 }
 
 // Shown returns the certificate that a server shows at an address, whoever has signed it.
-func (s *Session) Shown(ctx context.Context, address string) (*x509.Certificate, error) {
+func (s *Session) PeerCertificate(ctx context.Context, address string) (*x509.Certificate, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
 	}
-	return login.Shown(ctx, s.reach(host), address)
+	return login.PeerCertificate(ctx, s.dialerFor(host), address)
 }

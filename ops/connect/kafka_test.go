@@ -14,7 +14,7 @@ import (
 
 // answering starts a server that answers Kafka's metadata question, and returns
 // its port.
-func answering(t *testing.T) int {
+func startMockBroker(t *testing.T) int {
 	t.Helper()
 	broker := sarama.NewMockBroker(t, 2)
 	t.Cleanup(broker.Close)
@@ -35,36 +35,36 @@ func answering(t *testing.T) int {
 
 // oneServes returns a cluster in which node1 accepts connections and does not answer, like a
 // paused process, and node2 serves.
-func oneServes(t *testing.T) inventory.Cluster {
+func clusterWithHungBroker(t *testing.T) inventory.Cluster {
 	t.Helper()
 	c := twoMachines()
-	c.Kafka.Port = answering(t)
+	c.Kafka.Port = startMockBroker(t)
 	c.Machines[0].Address, c.Machines[1].Address = "127.0.0.2", "127.0.0.1"
-	silent, err := net.Listen("tcp", net.JoinHostPort("127.0.0.2", strings.TrimPrefix(c.Bootstrap()[0], "127.0.0.2:")))
+	hung, err := net.Listen("tcp", net.JoinHostPort("127.0.0.2", strings.TrimPrefix(c.Bootstrap()[0], "127.0.0.2:")))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { silent.Close() })
+	t.Cleanup(func() { hung.Close() })
 	return c
 }
 
-func TestASilentBrokerDoesNotHideOneThatAnswers(t *testing.T) {
-	s := open(t, oneServes(t), Options{})
+func TestAnyMetadata_DoesNotWaitForHungBroker(t *testing.T) {
+	s := open(t, clusterWithHungBroker(t), Options{})
 	started := time.Now()
-	answer, err := s.AnyMetadata(t.Context())
+	resp, err := s.AnyMetadata(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if answer.ControllerID != 2 || len(answer.Topics) != 1 {
-		t.Errorf("got controller %d and %d topics, want 2 and 1", answer.ControllerID, len(answer.Topics))
+	if resp.ControllerID != 2 || len(resp.Topics) != 1 {
+		t.Errorf("got controller %d and %d topics, want 2 and 1", resp.ControllerID, len(resp.Topics))
 	}
 	if took := time.Since(started); took > kafkaTimeout {
 		t.Errorf("took %s: waited for the silent broker", took)
 	}
 }
 
-func TestASilentBrokerIsGivenUpWhenTheCallerIs(t *testing.T) {
-	s := open(t, oneServes(t), Options{})
+func TestMetadata_HonorsContextDeadline(t *testing.T) {
+	s := open(t, clusterWithHungBroker(t), Options{})
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	started := time.Now()
@@ -76,7 +76,7 @@ func TestASilentBrokerIsGivenUpWhenTheCallerIs(t *testing.T) {
 	}
 }
 
-func TestWithoutKafkaThereIsNothingToAsk(t *testing.T) {
+func TestSession_ReturnsErrNoKafka(t *testing.T) {
 	c := twoMachines()
 	c.Kafka = nil
 	s := open(t, c, Options{})
@@ -88,7 +88,7 @@ func TestWithoutKafkaThereIsNothingToAsk(t *testing.T) {
 	}
 }
 
-func TestTheClientSettingsAreValidAndSafe(t *testing.T) {
+func TestConfig_IsValidAndSafe(t *testing.T) {
 	s := open(t, twoMachines(), Options{})
 	c := s.Config()
 	if err := c.Validate(); err != nil {

@@ -15,9 +15,9 @@ import (
 )
 
 // counted dials from here and counts the connections that are open, and all.
-type counted struct{ open, made atomic.Int32 }
+type countingDialer struct{ open, made atomic.Int32 }
 
-func (c *counted) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+func (c *countingDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
@@ -29,7 +29,7 @@ func (c *counted) DialContext(ctx context.Context, network, address string) (net
 
 type countedConn struct {
 	net.Conn
-	count *counted
+	count *countingDialer
 	once  sync.Once
 }
 
@@ -39,11 +39,11 @@ func (c *countedConn) Close() error {
 }
 
 // tardy returns a session with a broker that answers after a while.
-func tardy(t *testing.T, after time.Duration) (*Session, *counted) {
+func slowBrokerSession(t *testing.T, latency time.Duration) (*Session, *countingDialer) {
 	t.Helper()
 	broker := sarama.NewMockBroker(t, 2)
 	t.Cleanup(broker.Close)
-	broker.SetLatency(after)
+	broker.SetLatency(latency)
 	broker.SetHandlerByMap(map[string]sarama.MockResponse{
 		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{{ApiKey: 3, MinVersion: 0, MaxVersion: 11}}),
 		"MetadataRequest":    sarama.NewMockMetadataResponse(t).SetController(2).SetBroker(broker.Addr(), 2),
@@ -51,12 +51,12 @@ func tardy(t *testing.T, after time.Duration) (*Session, *counted) {
 	c := twoMachines()
 	c.Machines, c.Kafka.Brokers = c.Machines[1:], map[string]int32{"node2": 2}
 	c.Machines[0].Address, c.Kafka.Port = "127.0.0.1", int(broker.Port())
-	dials := &counted{}
+	dials := &countingDialer{}
 	return open(t, c, Options{Direct: dials}), dials
 }
 
 // settled waits until a connection was made and none is open.
-func (c *counted) settled(t *testing.T) {
+func (c *countingDialer) waitAllClosed(t *testing.T) {
 	t.Helper()
 	for end := time.Now().Add(10 * time.Second); c.made.Load() == 0 || c.open.Load() > 0; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(end) {
@@ -65,10 +65,10 @@ func (c *counted) settled(t *testing.T) {
 	}
 }
 
-func TestAClientThatCameTooLateIsClosed(t *testing.T) {
+func TestClient_ClosedIfCreatedAfterDeadline(t *testing.T) {
 	const late = 200 * time.Millisecond
 	t.Run("which a caller asked for", func(t *testing.T) {
-		s, dials := tardy(t, late)
+		s, dials := slowBrokerSession(t, late)
 		ctx, cancel := context.WithTimeout(t.Context(), late/4)
 		defer cancel()
 		made := make(chan struct{})
@@ -80,10 +80,10 @@ func TestAClientThatCameTooLateIsClosed(t *testing.T) {
 			t.Fatalf("got %v, want that time ran out", err)
 		}
 		<-made
-		dials.settled(t)
+		dials.waitAllClosed(t)
 	})
 	t.Run("which is the session's, and that was closed", func(t *testing.T) {
-		s, dials := tardy(t, late)
+		s, dials := slowBrokerSession(t, late)
 		ctx, cancel := context.WithTimeout(t.Context(), late/4)
 		defer cancel()
 		if _, err := s.Client(ctx); !errors.Is(err, context.DeadlineExceeded) {
@@ -92,12 +92,12 @@ func TestAClientThatCameTooLateIsClosed(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
-		dials.settled(t)
+		dials.waitAllClosed(t)
 	})
 }
 
-func TestABrokerIsGivenAsMuchLongerAsWasSaid(t *testing.T) {
-	s, _ := tardy(t, kafkaTimeout+kafkaTimeout/10)
+func TestMetadata_HonorsTimeoutFactor(t *testing.T) {
+	s, _ := slowBrokerSession(t, kafkaTimeout+kafkaTimeout/10)
 	if _, err := s.Metadata(timeout.With(t.Context(), 3), "node2"); err != nil {
 		t.Errorf("with three times the timeout: %v", err)
 	}

@@ -14,7 +14,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestMetricsAreSummedOverTheirLabels(t *testing.T) {
+func TestParseMetrics_SumsOverLabels(t *testing.T) {
 	page := `# TYPE weir_producer_messages_acknowledged_total counter
 weir_producer_messages_acknowledged_total 42
 # TYPE weir_bad_total counter
@@ -42,7 +42,7 @@ untyped_thing 9
 	}
 }
 
-func TestAPageThatIsNoPageIsAnError(t *testing.T) {
+func TestParseMetrics_RejectsInvalidInput(t *testing.T) {
 	for name, page := range map[string]string{
 		"not Prometheus": "<html>welcome</html>",
 		"too long":       strings.Repeat("# a comment of some length\n", metricsLimit/20),
@@ -55,7 +55,7 @@ func TestAPageThatIsNoPageIsAnError(t *testing.T) {
 
 // served opens a session whose machine node1 reaches the handler, whatever the
 // address.
-func served(t *testing.T, h http.HandlerFunc) *Session {
+func sessionWithHandler(t *testing.T, h http.HandlerFunc) *Session {
 	t.Helper()
 	server := httptest.NewServer(h)
 	t.Cleanup(server.Close)
@@ -66,8 +66,8 @@ func served(t *testing.T, h http.HandlerFunc) *Session {
 	}})
 }
 
-func TestMetricsAreFetchedFromTheMachine(t *testing.T) {
-	s := served(t, func(w http.ResponseWriter, r *http.Request) {
+func TestMetrics_FetchesThroughMachine(t *testing.T) {
+	s := sessionWithHandler(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Host != "127.0.0.1:9101" || r.URL.Path != "/metrics" {
 			t.Errorf("asked %s for %s", r.Host, r.URL.Path)
 		}
@@ -79,8 +79,8 @@ func TestMetricsAreFetchedFromTheMachine(t *testing.T) {
 	}
 }
 
-func TestAPageElsewhereIsNotFollowed(t *testing.T) {
-	s := served(t, func(w http.ResponseWriter, r *http.Request) {
+func TestMetrics_DoesNotFollowRedirects(t *testing.T) {
+	s := sessionWithHandler(t, func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "http://192.0.2.99/", http.StatusFound)
 	})
 	_, err := s.Metrics(t.Context(), "node1", "127.0.0.1:9101")

@@ -15,8 +15,8 @@ import (
 
 // mostLogins and loginsAtOnce limit the logins at each broker: one takes it some milliseconds.
 const (
-	mostLogins   = 200
-	loginsAtOnce = 8
+	maxLogins        = 200
+	loginConcurrency = 8
 )
 
 // Refusal is a broker that refuses the password of a user whom it should know.
@@ -35,21 +35,21 @@ func (s *Session) TryPasswords(ctx context.Context) (refused []Refusal, tried in
 		return nil, 0, err
 	}
 	names := slices.Sorted(maps.Keys(known))
-	names = names[:min(len(names), mostLogins)]
+	names = names[:min(len(names), maxLogins)]
 	found := parallel.Map(s.Cluster.Machines, func(m inventory.Machine) (refused []Refusal) {
 		if _, is := k.Brokers[m.Name]; !is {
 			return nil
 		}
 		address := net.JoinHostPort(m.Address, strconv.Itoa(k.TLS.PasswordsPort))
-		for some := range slices.Chunk(names, loginsAtOnce) {
-			errs := parallel.Map(some, func(name string) error {
+		for batch := range slices.Chunk(names, loginConcurrency) {
+			errs := parallel.Map(batch, func(name string) error {
 				l := known[name]
 				l.Authority = k.TLS.Authority
 				return s.logIn(ctx, address, l)
 			})
 			for i, err := range errs {
 				if errors.Is(err, broker.ErrWrongPassword) {
-					refused = append(refused, Refusal{m.Name, some[i]})
+					refused = append(refused, Refusal{m.Name, batch[i]})
 				}
 			}
 		}
@@ -59,7 +59,7 @@ func (s *Session) TryPasswords(ctx context.Context) (refused []Refusal, tried in
 }
 
 func (s *Session) logIn(ctx context.Context, address string, l broker.Login) error {
-	how := s.access()
-	how.Dialer = s.Stranger(false, nil) // the login itself encrypts
-	return how.LogIn(ctx, address, l)
+	access := s.access()
+	access.Dialer = s.ExternalClient(false, nil) // the login itself encrypts
+	return access.LogIn(ctx, address, l)
 }

@@ -49,7 +49,7 @@ func (q QuorumStatus) Leader() int32 {
 // from the leader keeps serving its stale metadata to clients.
 func (q QuorumStatus) Current(id int32) bool {
 	return q.Quorum != nil && slices.ContainsFunc(slices.Concat(q.Quorum.Voters, q.Quorum.Observers), func(r broker.QuorumReplica) bool {
-		return r.ID == id && cluster.Follows(r)
+		return r.ID == id && cluster.CaughtUp(r)
 	})
 }
 
@@ -94,10 +94,10 @@ type quorumResponse struct {
 // active controller is cut off, they keep forwarding to it until their request times out, long after
 // the election. Controllers are not enough either, because a firewall may hide their listener.
 func (s *Session) Quorum(ctx context.Context) QuorumStatus {
-	if !s.KeepsMetadata() {
+	if !s.IsKRaft() {
 		return QuorumStatus{}
 	}
-	ctx, cancel := timeout.Limit(ctx, askTimeout)
+	ctx, cancel := timeout.Limit(ctx, queryTimeout)
 	defer cancel()
 	responses := make(chan quorumResponse)
 	query := func(machine string, port int, direct bool) {
@@ -141,7 +141,7 @@ func (s *Session) Quorum(ctx context.Context) QuorumStatus {
 
 // ExpectsLeader reports whether the cluster must have an active KRaft controller. During a migration
 // from ZooKeeper it may have none.
-func (s *Session) ExpectsLeader() bool { return s.KeepsMetadata() && s.Cluster.ZooKeeper == nil }
+func (s *Session) ExpectsLeader() bool { return s.IsKRaft() && s.Cluster.ZooKeeper == nil }
 
 // voters returns the machines of the declared controllers, sorted, and their listener's port.
 func (s *Session) voters() (machines []string, port int) {
@@ -192,7 +192,7 @@ func (q *quorumSearch) add(r quorumResponse) (done bool) {
 	}
 	following := 0
 	for _, voter := range q.newest.Voters {
-		if cluster.Follows(voter) {
+		if cluster.CaughtUp(voter) {
 			following++
 		}
 	}

@@ -69,15 +69,15 @@ func (s *Session) Controllers(admin *cluster.Admin) (c rolling.Controllers, ok b
 	if k == nil || k.Controllers == nil {
 		return c, false
 	}
-	var reached []string
+	var addresses []string
 	c = rolling.NewControllers(rolling.Roll{Brokers: k.Controllers.Members, Disks: map[string]storage.Disk{}})
 	for _, m := range s.Cluster.Machines {
 		if k.Controllers.Has(m.Name) {
-			reached = append(reached, address.WithPort(m.Address, k.Controllers.Port))
+			addresses = append(addresses, address.WithPort(m.Address, k.Controllers.Port))
 			c.Disks[m.Name] = storage.Disk{Machine: sessionMachine{s, m.Name}, Dir: k.Controllers.DataDir, Config: k.Controllers.ConfigFile}
 		}
 	}
-	c.Admin = admin.OfControllers(reached)
+	c.Admin = admin.OfControllers(addresses)
 	return c, true
 }
 
@@ -97,18 +97,18 @@ func (m sessionMachine) Run(ctx context.Context, script remote.Script) (remote.R
 // no topic, and the replicas in sync. After a replica comes back, only its leader and the
 // ensemble know that it is in sync (KAFKA-1367, fixed in 0.9). Concurrent calls share one look
 // at the ensemble.
-func (s *Session) complete(ctx context.Context, answer *sarama.MetadataResponse) error {
+func (s *Session) completeMetadata(ctx context.Context, resp *sarama.MetadataResponse) error {
 	r := s.Registry()
 	if r == nil {
 		return nil
 	}
-	look, err, _ := s.ensemble.Do("", func() (any, error) { return r.View(ctx) })
+	result, err, _ := s.ensemble.Do("", func() (any, error) { return r.View(ctx) })
 	if err != nil {
 		return fmt.Errorf("its cluster: %w", err)
 	}
-	v := look.(cluster.View)
-	answer.ControllerID = v.Controller
-	for _, t := range answer.Topics {
+	v := result.(cluster.View)
+	resp.ControllerID = v.Controller
+	for _, t := range resp.Topics {
 		known := v.Of(t.Name)
 		for _, p := range t.Partitions {
 			if i := slices.IndexFunc(known, func(k cluster.Partition) bool { return k.ID == p.ID }); i >= 0 {
@@ -116,11 +116,11 @@ func (s *Session) complete(ctx context.Context, answer *sarama.MetadataResponse)
 			}
 		}
 	}
-	if len(answer.Brokers) > 0 {
+	if len(resp.Brokers) > 0 {
 		return nil
 	}
 	for id, address := range v.Brokers {
-		answer.AddBroker(address, id)
+		resp.AddBroker(address, id)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ const (
 	sshTimeout = 10 * time.Second
 	// failureKept is the time for which a machine that could not be reached is not tried again.
 	// So the many questions of one command wait for a dead machine only once.
-	failureKept = 10 * time.Second
+	failureTTL = 10 * time.Second
 )
 
 var errOnlySSH = errors.New("direct connections are turned off")
@@ -68,18 +68,18 @@ type Session struct {
 	// Cluster describes the cluster of the session. It must not be changed.
 	Cluster inventory.Cluster
 
-	ctx    context.Context // ends with Close; bounds what outlives a call
-	cancel context.CancelFunc
-	opts   Options
-	pool   *remote.Pool // nil where Options.Connect is set
-	power  power
-	tls    *tls.Config // by which brokers are known; nil where they have no certificates
+	ctx             context.Context // ends with Close; bounds what outlives a call
+	cancel          context.CancelFunc
+	opts            Options
+	pool            *remote.Pool // nil where Options.Connect is set
+	containerStates containerStates
+	tls             *tls.Config // by which brokers are known; nil where they have no certificates
 	// login logs in where the brokers ask for that; it has no dialer of its own.
 	login login.Dialer
 
 	mu       sync.Mutex
 	attempts map[string]*attempt
-	ways     map[string]*remote.Reach // by host
+	dialers  map[string]*remote.Reach // by host
 	clients  clients
 	ensemble singleflight.Group // looks at what old brokers do not tell
 }
@@ -103,18 +103,18 @@ func Open(ctx context.Context, c inventory.Cluster, opts Options) (*Session, err
 			return nil, err
 		}
 	}
-	s := &Session{Cluster: c, opts: opts, attempts: map[string]*attempt{}, ways: map[string]*remote.Reach{}}
-	s.login = s.operating()
-	s.tls = s.trusting()
+	s := &Session{Cluster: c, opts: opts, attempts: map[string]*attempt{}, dialers: map[string]*remote.Reach{}}
+	s.login = s.operatorLogin()
+	s.tls = s.tlsConfig()
 	s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	switch {
 	case opts.OnlySSH, opts.Via != "":
 		s.opts.Direct = noDirect{}
 	case opts.Direct == nil:
-		s.opts.Direct = remote.Direct(remote.Present(&net.Dialer{}, s.power.of(c, opts.Container)), nil, hosts(c)...)
+		s.opts.Direct = remote.Direct(remote.Present(&net.Dialer{}, s.containerStates.lookupFunc(c, opts.Container)), nil, hosts(c)...)
 	}
 	if s.opts.Connect == nil {
-		s.pool = NewPool(opts.Log, remote.WithDialer(remote.Present(&net.Dialer{}, s.power.of(c, opts.Container))))
+		s.pool = NewPool(opts.Log, remote.WithDialer(remote.Present(&net.Dialer{}, s.containerStates.lookupFunc(c, opts.Container))))
 		s.opts.Connect = func(ctx context.Context, h remote.Host) (Connection, error) {
 			return s.pool.Get(ctx, h)
 		}
@@ -182,7 +182,7 @@ func (s *Session) attempt(m inventory.Machine, factor float64) *attempt {
 func (a *attempt) usable(now time.Time) bool {
 	select {
 	case <-a.done:
-		return a.err != nil && now.Sub(a.ended) < failureKept
+		return a.err != nil && now.Sub(a.ended) < failureTTL
 	default:
 		return true
 	}
@@ -265,14 +265,14 @@ func (s *Session) Guard(ctx context.Context) (id string, err error) {
 	if s.Cluster.Kafka == nil {
 		return "", nil
 	}
-	answer, err := s.firstMetadata(ctx, nil)
+	resp, err := s.firstMetadata(ctx, nil)
 	if err != nil {
 		return "", err
 	}
-	if answer.ClusterID == nil {
+	if resp.ClusterID == nil {
 		return "", nil
 	}
-	id = *answer.ClusterID
+	id = *resp.ClusterID
 	if want := s.Cluster.Kafka.ClusterID; want != "" && want != id {
 		return id, &WrongClusterError{Cluster: s.Cluster.Name, Want: want, Found: id}
 	}
@@ -290,26 +290,26 @@ func NewPool(log *slog.Logger, more ...remote.Option) *remote.Pool {
 }
 
 // powerTimeout bounds the question to the container engine, which is on this computer.
-const powerTimeout = 2 * time.Second
+const containerStateTimeout = 2 * time.Second
 
 // power holds the states of the machines that weir makes, as the container engine reported
 // them. It is kept as long as a failed connection is.
-type power struct {
-	mu   sync.Mutex
-	said map[string]*powered // by machine
+type containerStates struct {
+	mu      sync.Mutex
+	entries map[string]*containerState // by machine
 }
 
-type powered struct {
-	once  sync.Once
-	asked time.Time
-	state string
+type containerState struct {
+	once      sync.Once
+	queriedAt time.Time
+	state     string
 }
 
 // of returns what remote.Present asks, for the machines of a cluster.
-func (p *power) of(c inventory.Cluster, ask func(ctx context.Context, cluster, machine string) (string, error)) func(context.Context, string) string {
+func (p *containerStates) lookupFunc(c inventory.Cluster, query func(ctx context.Context, cluster, machine string) (string, error)) func(context.Context, string) string {
 	names := map[string]string{}
 	for _, m := range c.Machines {
-		if m.Host.Container && ask != nil {
+		if m.Host.Container && query != nil {
 			names[m.Host.Address] = m.Name
 		}
 	}
@@ -320,9 +320,9 @@ func (p *power) of(c inventory.Cluster, ask func(ctx context.Context, cluster, m
 		}
 		found := p.latest(name)
 		found.once.Do(func() {
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), powerTimeout)
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), containerStateTimeout)
 			defer cancel()
-			if state, err := ask(ctx, c.Name, name); err == nil && state != "running" {
+			if state, err := query(ctx, c.Name, name); err == nil && state != "running" {
 				found.state = state
 			}
 		})
@@ -330,15 +330,15 @@ func (p *power) of(c inventory.Cluster, ask func(ctx context.Context, cluster, m
 	}
 }
 
-func (p *power) latest(machine string) *powered {
+func (p *containerStates) latest(machine string) *containerState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.said == nil {
-		p.said = map[string]*powered{}
+	if p.entries == nil {
+		p.entries = map[string]*containerState{}
 	}
-	if found := p.said[machine]; found != nil && time.Since(found.asked) < failureKept {
+	if found := p.entries[machine]; found != nil && time.Since(found.queriedAt) < failureTTL {
 		return found
 	}
-	p.said[machine] = &powered{asked: time.Now()}
-	return p.said[machine]
+	p.entries[machine] = &containerState{queriedAt: time.Now()}
+	return p.entries[machine]
 }

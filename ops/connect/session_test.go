@@ -51,7 +51,7 @@ func open(t *testing.T, c inventory.Cluster, o Options) *Session {
 	return s
 }
 
-func TestOpenRefusesAnInventoryThatContradictsItself(t *testing.T) {
+func TestOpen_RejectsInconsistentInventory(t *testing.T) {
 	tests := []struct {
 		name   string
 		change func(c *inventory.Cluster)
@@ -79,7 +79,7 @@ func TestOpenRefusesAnInventoryThatContradictsItself(t *testing.T) {
 	}
 }
 
-func TestADeadMachineIsTriedOnceForAllWhoAsk(t *testing.T) {
+func TestMachine_CachesConnectFailure(t *testing.T) {
 	var tries atomic.Int32
 	s := open(t, twoMachines(), Options{Connect: func(context.Context, remote.Host) (Connection, error) {
 		tries.Add(1)
@@ -97,7 +97,7 @@ func TestADeadMachineIsTriedOnceForAllWhoAsk(t *testing.T) {
 	}
 }
 
-func TestWhoeverAsksForASilentMachineWaitsOnlyAsLongAsTheyWant(t *testing.T) {
+func TestRun_HonorsDeadlineWhileConnecting(t *testing.T) {
 	s := open(t, twoMachines(), Options{Connect: func(ctx context.Context, _ remote.Host) (Connection, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
@@ -114,7 +114,7 @@ func TestWhoeverAsksForASilentMachineWaitsOnlyAsLongAsTheyWant(t *testing.T) {
 	}
 }
 
-func TestAnUnknownMachineIsAnError(t *testing.T) {
+func TestMachine_RejectsUnknownName(t *testing.T) {
 	s := open(t, twoMachines(), Options{})
 	if _, err := s.Machine(t.Context(), "node9"); err == nil || !strings.Contains(err.Error(), "node9") {
 		t.Errorf("got %v, want an error that names node9", err)
@@ -131,7 +131,7 @@ func pipeTo(who string, log chan<- string) dialFunc {
 	}
 }
 
-func TestConnectionsTakeTheWayThatIsOpen(t *testing.T) {
+func TestDialContext_PicksWorkingRoute(t *testing.T) {
 	refuse := dialFunc(func(context.Context, string, string) (net.Conn, error) {
 		return nil, errors.New("connection refused")
 	})
@@ -173,7 +173,7 @@ func TestConnectionsTakeTheWayThatIsOpen(t *testing.T) {
 	}
 }
 
-func TestAFailedConnectionTellsBothWays(t *testing.T) {
+func TestDialContext_ErrorListsBothRoutes(t *testing.T) {
 	s := open(t, twoMachines(), Options{
 		Direct: dialFunc(func(context.Context, string, string) (net.Conn, error) {
 			return nil, errors.New("packets vanish")
@@ -190,13 +190,13 @@ func TestAFailedConnectionTellsBothWays(t *testing.T) {
 	}
 }
 
-func TestAMachineWhoseContainerIsMissingIsNotDialled(t *testing.T) {
+func TestSession_DoesNotDialMissingContainer(t *testing.T) {
 	c := twoMachines()
 	c.Machines[0].Address = "127.0.0.5"
 	c.Machines[0].Host = remote.Host{Name: "node1", Address: "127.0.0.5", Container: true, Password: "p", InsecureIgnoreHostKey: true}
-	asked := 0
+	calls := 0
 	s := open(t, c, Options{Container: func(_ context.Context, cluster, machine string) (string, error) {
-		if asked++; cluster != "test" || machine != "node1" {
+		if calls++; cluster != "test" || machine != "node1" {
 			t.Errorf("asked of %s in %s", machine, cluster)
 		}
 		return "missing", nil
@@ -208,7 +208,7 @@ func TestAMachineWhoseContainerIsMissingIsNotDialled(t *testing.T) {
 			t.Errorf("got %v, want the container named", err)
 		}
 	}
-	if asked != 1 {
-		t.Errorf("asked %d times", asked)
+	if calls != 1 {
+		t.Errorf("asked %d times", calls)
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // Stranger connects to brokers as somebody who is not their operator.
-type Stranger struct {
+type ExternalClient struct {
 	session *Session
 	// TLS says whether the connection is encrypted.
 	TLS bool
@@ -26,17 +26,17 @@ type Stranger struct {
 var ErrNotReached = errors.New("not reached")
 
 // Stranger returns a client that has this certificate, or none.
-func (s *Session) Stranger(encrypted bool, c *tls.Certificate) Stranger {
-	return Stranger{s, encrypted, c}
+func (s *Session) ExternalClient(encrypted bool, c *tls.Certificate) ExternalClient {
+	return ExternalClient{s, encrypted, c}
 }
 
 // DialContext connects to host:port.
-func (x Stranger) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+func (x ExternalClient) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := x.session.reach(host).DialContext(ctx, network, address)
+	conn, err := x.session.dialerFor(host).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotReached, err)
 	}
@@ -54,11 +54,11 @@ func (x Stranger) DialContext(ctx context.Context, network, address string) (net
 }
 
 // Enters asks the broker at an address for the cluster's topics. The error says why it did not answer.
-func (x Stranger) Enters(ctx context.Context, address string) error {
-	how := x.session.access()
-	how.Dialer = x
-	config := how.Config(ctx)
-	_, err := broker.Ask(ctx, config, address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
+func (x ExternalClient) Probe(ctx context.Context, address string) error {
+	access := x.session.access()
+	access.Dialer = x
+	config := access.Config(ctx)
+	_, err := broker.WithConn(ctx, config, address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return b.GetMetadata(sarama.NewMetadataRequest(config.Version, nil))
 	})
 	return err

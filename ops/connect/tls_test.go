@@ -14,13 +14,13 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestBrokersAreReachedWithTLSWhereTheyHaveIt(t *testing.T) {
+func TestDialContext_UsesTLSWhenAvailable(t *testing.T) {
 	now := time.Now()
-	authority, err := certificate.NewAuthority("test", now)
+	ca, err := certificate.NewCA("test", now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	issued, err := authority.Issue("127.0.0.1", now)
+	issued, err := ca.Issue("127.0.0.1", now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,38 +28,38 @@ func TestBrokersAreReachedWithTLSWhereTheyHaveIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	says := func(text string) func(net.Conn) { return func(c net.Conn) { _, _ = io.WriteString(c, text) } }
-	plain := portOf(t, remotetest.Serve(t, says("plain")))
-	secured := portOf(t, remotetest.Serve(t, func(c net.Conn) { says("secured")(tls.Server(c, &tls.Config{Certificates: []tls.Certificate{pair}})) }))
-	stranger, err := certificate.NewAuthority("other", now)
+	write := func(text string) func(net.Conn) { return func(c net.Conn) { _, _ = io.WriteString(c, text) } }
+	plain := portOf(t, remotetest.Serve(t, write("plain")))
+	secured := portOf(t, remotetest.Serve(t, func(c net.Conn) { write("secured")(tls.Server(c, &tls.Config{Certificates: []tls.Certificate{pair}})) }))
+	otherCA, err := certificate.NewCA("other", now)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		name, authority string
-		port, asked     int
-		want            string
+		name, ca       string
+		port, dialPort int
+		want           string
 	}{
-		{"by the address of clients", authority.Certificate, secured, plain, "secured"},
-		{"by the address of brokers", authority.Certificate, secured, secured, "secured"},
-		{"with the listener closed, as while it is taken off", authority.Certificate, closedPort(t), plain, "plain"},
+		{"by the address of clients", ca.Certificate, secured, plain, "secured"},
+		{"by the address of brokers", ca.Certificate, secured, secured, "secured"},
+		{"with the listener closed, as while it is taken off", ca.Certificate, closedPort(t), plain, "plain"},
 		{"without certificates, as before the first up has ended", "", secured, plain, "plain"},
-		{"a server that another authority has signed", stranger.Certificate, secured, plain, "unknown authority"},
+		{"a server that another authority has signed", otherCA.Certificate, secured, plain, "unknown authority"},
 	} {
 		cluster := inventory.Cluster{
 			Name: "test", Machines: []inventory.Machine{{Name: "m1", Address: "127.0.0.1"}},
-			Kafka: &inventory.Kafka{Brokers: map[string]int32{"m1": 0}, Port: plain, TLS: &inventory.TLS{Port: 1, BrokersPort: c.port, Authority: c.authority}},
+			Kafka: &inventory.Kafka{Brokers: map[string]int32{"m1": 0}, Port: plain, TLS: &inventory.TLS{Port: 1, BrokersPort: c.port, Authority: c.ca}},
 		}
 		s, err := Open(t.Context(), cluster, Options{Direct: &net.Dialer{}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		got := ""
-		if conn, err := s.DialContext(t.Context(), "tcp", "127.0.0.1:"+strconv.Itoa(c.asked)); err != nil {
+		if conn, err := s.DialContext(t.Context(), "tcp", "127.0.0.1:"+strconv.Itoa(c.dialPort)); err != nil {
 			got = err.Error()
 		} else {
-			heard, _ := io.ReadAll(conn)
-			got = string(heard)
+			data, _ := io.ReadAll(conn)
+			got = string(data)
 			_ = conn.Close()
 		}
 		if !strings.Contains(got, c.want) {

@@ -22,11 +22,11 @@ const ConsoleProducer = "kafka-console-producer.sh"
 // option that names the cluster in the cluster's version.
 func Tool(c inventory.Cluster, name string, args ...string) string {
 	program := strings.TrimRight(c.Kafka.Home, "/") + "/bin/" + name
-	return remote.QuoteAll(slices.Concat([]string{program}, finds(c, name), logsIn(c, name), args)...)
+	return remote.QuoteAll(slices.Concat([]string{program}, bootstrapFlags(c, name), authFlags(c, name), args)...)
 }
 
 // logsIn has a program log in where the brokers ask for that; it must run as root, who can read the key.
-func logsIn(c inventory.Cluster, name string) []string {
+func authFlags(c inventory.Cluster, name string) []string {
 	if c.Kafka.LoginFrom() == "" {
 		return nil
 	}
@@ -36,7 +36,7 @@ func logsIn(c inventory.Cluster, name string) []string {
 
 // finds says how a program finds the cluster: today all ask the brokers, once only
 // the producer did.
-func finds(c inventory.Cluster, name string) []string {
+func bootstrapFlags(c inventory.Cluster, name string) []string {
 	switch {
 	case brokerClients(c):
 		return []string{"--bootstrap-server", strings.Join(c.Bootstrap(), ",")}
@@ -106,10 +106,10 @@ keep() { # STATUS of the tool, which is returned
 // one, unless the machine is busy; the tool then takes two or three seconds longer to end. The
 // tool runs under timeout(1). The script must call `keep $?` after it, and `finish PID` to end
 // it early.
-func ToolArchive(c inventory.Cluster, tool string, making bool) string {
+func ToolArchive(c inventory.Cluster, tool string, create bool) string {
 	return strings.NewReplacer(
 		"LIBS", remote.Quote(strings.TrimRight(c.Kafka.Home, "/")+"/libs"),
 		"NAME", strings.TrimSuffix(tool, ".sh"),
-		"MAKE", strconv.FormatBool(making),
+		"MAKE", strconv.FormatBool(create),
 	).Replace(archiveText)
 }

@@ -54,8 +54,8 @@ func (l *lines) dataDirs(dirs []string) error {
 	return nil
 }
 
-func (l *lines) number(key string, value, byDefault int) {
-	if value != byDefault && value != 0 {
+func (l *lines) number(key string, value, defaults int) {
+	if value != defaults && value != 0 {
 		fmt.Fprintf(l, "      %s: %d\n", key, value)
 	}
 }
@@ -118,7 +118,7 @@ func (a Adopted) Sections() (string, error) {
 }
 
 func (a Adopted) ensemble(l *lines) error {
-	z, byDefault := a.ZooKeeper, zookeeper.Spec{}.WithDefaults()
+	z, defaults := a.ZooKeeper, zookeeper.Spec{}.WithDefaults()
 	members := map[string]int{}
 	for _, m := range z.Members {
 		members[m.Machine] = m.ID
@@ -126,12 +126,12 @@ func (a Adopted) ensemble(l *lines) error {
 	if err := cmp.Or(l.ids("members", members), l.text("dataDir", z.Layout.DataDir)); err != nil {
 		return err
 	}
-	l.number("clientPort", z.ClientPort, byDefault.ClientPort)
-	l.number("peerPort", z.PeerPort, byDefault.PeerPort)
-	l.number("electionPort", z.ElectionPort, byDefault.ElectionPort)
-	l.number("tickTime", z.TickTime, byDefault.TickTime)
-	l.number("initLimit", z.InitLimit, byDefault.InitLimit)
-	l.number("syncLimit", z.SyncLimit, byDefault.SyncLimit)
+	l.number("clientPort", z.ClientPort, defaults.ClientPort)
+	l.number("peerPort", z.PeerPort, defaults.PeerPort)
+	l.number("electionPort", z.ElectionPort, defaults.ElectionPort)
+	l.number("tickTime", z.TickTime, defaults.TickTime)
+	l.number("initLimit", z.InitLimit, defaults.InitLimit)
+	l.number("syncLimit", z.SyncLimit, defaults.SyncLimit)
 	return cmp.Or(l.text("heap", z.Heap), l.text("jvmOptions", z.JVMOptions), l.settings(z.Config))
 }
 

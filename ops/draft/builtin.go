@@ -65,14 +65,14 @@ func Ensure(ctx context.Context, a *app.App) error {
 	if _, err := os.Stat(p.StackFile(a.Stack)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if written, err := Again(ctx, a, p); written || err != nil {
+	if written, err := Restore(ctx, a, p); written || err != nil {
 		return err
 	}
 	return Write(a, p, a.Stack, d, false)
 }
 
 // placeContainers chooses a network for containers that hides no other network, and that no other stack has.
-func placeContainers(a *app.App, p drive.Project, name string, d *Draft) error {
+func chooseSubnet(a *app.App, p drive.Project, name string, d *Draft) error {
 	if d.Containers == 0 {
 		return nil
 	}
@@ -119,34 +119,34 @@ var archivedClasses = regexp.MustCompile(` -XX:SharedArchiveFile=\S+`)
 // small lists settings that save memory and time in containers. By default each broker takes 128 MB
 // at once to compact topics, and loads a hundred partitions for groups and transactions at each
 // start.
-var small = []string{"log.cleaner.dedupe.buffer.size", "offsets.topic.num.partitions", "transaction.state.log.num.partitions"}
+var footprintSettings = []string{"log.cleaner.dedupe.buffer.size", "offsets.topic.num.partitions", "transaction.state.log.num.partitions"}
 
 // sessions are settings that earlier versions wrote for brokers without ZooKeeper.
-var sessions = stack.Settings{"broker.heartbeat.interval.ms": "500", "broker.session.timeout.ms": "5000"}
+var legacySessionSettings = stack.Settings{"broker.heartbeat.interval.ms": "500", "broker.session.timeout.ms": "5000"}
 
 // asEarlier removes from a config what earlier versions did not write, where the other config lacks
 // it.
-func asEarlier(c *stack.Config, is stack.Kafka, watched bool) {
-	if !watched {
+func matchEarlierVersion(c *stack.Config, existing stack.Kafka, monitored bool) {
+	if !monitored {
 		c.Monitoring = nil
 	}
-	if is.TLS == nil {
+	if existing.TLS == nil {
 		c.Kafka.TLS = nil
 	}
-	for setting, value := range sessions {
-		if is.Config[setting] == value && c.Kafka.Mode == "kraft" {
+	for setting, value := range legacySessionSettings {
+		if existing.Config[setting] == value && c.Kafka.Mode == "kraft" {
 			c.Kafka.Config[setting] = value
 		}
 	}
-	for _, setting := range small {
-		if _, has := is.Config[setting]; !has {
+	for _, setting := range footprintSettings {
+		if _, has := existing.Config[setting]; !has {
 			delete(c.Kafka.Config, setting)
 		}
 	}
 	if len(c.Kafka.Config) == 0 {
 		c.Kafka.Config = nil
 	}
-	if archivedClasses.MatchString(is.JVMOptions) {
+	if archivedClasses.MatchString(existing.JVMOptions) {
 		return
 	}
 	c.Kafka.JVMOptions = archivedClasses.ReplaceAllString(c.Kafka.JVMOptions, "")
@@ -163,17 +163,17 @@ func IsGenerated(p drive.Project, name string) bool {
 	if err != nil || !ok {
 		return false
 	}
-	is, err := app.ParseConfig(p, name, text)
+	existing, err := app.ParseConfig(p, name, text)
 	return err == nil && slices.ContainsFunc(subnet.Choices(d.subnet()), func(subnet netip.Prefix) bool {
 		d.Subnet = subnet
 		return slices.ContainsFunc([]bool{false, true}, func(closed bool) bool {
 			d.Closed = closed
 			generated, err1 := d.YAML(name)
 			was, err2 := app.ParseConfig(p, name, generated)
-			if err2 == nil && is.Kafka != nil {
-				asEarlier(&was, *is.Kafka, is.Monitoring != nil)
+			if err2 == nil && existing.Kafka != nil {
+				matchEarlierVersion(&was, *existing.Kafka, existing.Monitoring != nil)
 			}
-			return err1 == nil && err2 == nil && reflect.DeepEqual(is, was)
+			return err1 == nil && err2 == nil && reflect.DeepEqual(existing, was)
 		})
 	})
 }

@@ -21,7 +21,7 @@ var (
 const shorter = "broker.heartbeat.interval.ms: 500, broker.session.timeout.ms: 5000, "
 
 // down removes the file of a local stack if it was not edited, whichever version wrote it.
-func TestTheFilesOfABuiltInStackAreKnownAgain(t *testing.T) {
+func TestIsGenerated_RecognizesFilesOfEarlierVersions(t *testing.T) {
 	for _, name := range []string{app.LocalStack, articleStack, kraftStack} {
 		released, err := os.ReadFile("testdata/released/Pulumi." + name + ".yaml")
 		if err != nil {

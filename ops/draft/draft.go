@@ -89,11 +89,11 @@ func (d Draft) YAML(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	there := d.Adopted != nil || d.Recovered != nil
+	existing := d.Adopted != nil || d.Recovered != nil
 	var b bytes.Buffer
 	err = draftTemplate.Execute(&b, map[string]any{
-		"Stack": name, "Name": d.name(name), "Machines": machines, "SSH": d.SSH, "Own": d.Containers == 0, "There": there, "Sections": sections,
-		"Article": d.Article, "KRaft": d.KRaft, "Spark": d.Spark, "Controllers": controllers, "Demo": !there && (d.Demo || d.Article || d.Containers > 0), "Subnet": subnetKey(subnet),
+		"Stack": name, "Name": d.name(name), "Machines": machines, "SSH": d.SSH, "Own": d.Containers == 0, "There": existing, "Sections": sections,
+		"Article": d.Article, "KRaft": d.KRaft, "Spark": d.Spark, "Controllers": controllers, "Demo": !existing && (d.Demo || d.Article || d.Containers > 0), "Subnet": subnetKey(subnet),
 		"Page": d.Containers > 0 && !d.Closed, "First": machines[0].Name, "Second": machines[min(1, len(machines)-1)].Name, "Third": machines[min(2, len(machines)-1)].Name,
 	})
 	return b.Bytes(), err
@@ -105,7 +105,7 @@ const draftedControllers = 3
 // controllers returns the first machines with node ids, where there are more brokers than
 // controllers are allowed.
 func controllers(machines []stack.Machine) (string, error) {
-	if len(machines) <= kafka.MostControllers {
+	if len(machines) <= kafka.MaxControllers {
 		return "", nil
 	}
 	var all []string

@@ -34,14 +34,14 @@ func (o Offer) String() string {
 }
 
 // OwnKey is the command that shows a machine's own key, on that machine.
-const OwnKey = "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub"
+const FingerprintCommand = "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub"
 
 // ConfirmKeys shows the keys that machines offer, and asks whether they are theirs.
 func ConfirmKeys(console *ui.Console, offers []Offer) (bool, error) {
 	for _, o := range offers {
 		fmt.Fprintln(console.Err, o)
 	}
-	return console.Confirm("Are these the machines' own keys (on each: " + OwnKey + ")?")
+	return console.Confirm("Are these the machines' own keys (on each: " + FingerprintCommand + ")?")
 }
 
 // scanTimeout limits the request for a machine's host key, with a lost packet or two.

@@ -40,13 +40,13 @@ func Besides(file string) (lines []byte, declared bool, err error) {
 }
 
 // Again writes the missing file of a stack whose state is here as the last run had it.
-func Again(ctx context.Context, a *app.App, p drive.Project) (written bool, err error) {
+func Restore(ctx context.Context, a *app.App, p drive.Project) (written bool, err error) {
 	s, err := a.Engine(p)
 	if err != nil {
 		return false, err
 	}
 	if err := s.Damaged(); err != nil {
-		return false, exit.Usage(fmt.Errorf("%w; %s", err, s.PutBack()))
+		return false, exit.Usage(fmt.Errorf("%w; %s", err, s.RestoreHint()))
 	}
 	text, err := s.LastFile(ctx)
 	if text == nil || err != nil {
@@ -64,7 +64,7 @@ func Again(ctx context.Context, a *app.App, p drive.Project) (written bool, err 
 
 // Write checks a new stack, and writes its file whole. Other lines of the file stay.
 func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error {
-	if err := placeContainers(a, p, name, &d); err != nil {
+	if err := chooseSubnet(a, p, name, &d); err != nil {
 		return err
 	}
 	text, err := d.YAML(name)
@@ -77,7 +77,7 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 		return err
 	}
 	first, rest, _ := strings.Cut(string(text), "\n") // which says what to type next
-	text = stack.ClusterLast(append([]byte(a.Typed(first)+"\n"+rest), others...))
+	text = stack.ClusterLast(append([]byte(a.ExpandCommands(first)+"\n"+rest), others...))
 	config, err := app.ParseConfig(p, name, text)
 	if err != nil {
 		return exit.Usage(fmt.Errorf("this is not a valid stack: %w", err))
@@ -100,8 +100,8 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 		return err
 	}
 	a.Console.Note("wrote " + app.Relative(file))
-	made, err := p.Create()
-	if made {
+	created, err := p.Create()
+	if created {
 		a.Console.Note("wrote Pulumi.yaml, which makes this directory a project; keep both files under version control (Git ignores .weir, which will hold the state and its secrets)")
 	}
 	return err

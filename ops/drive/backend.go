@@ -23,10 +23,10 @@ const fileScheme = "file"
 // Pulumi.yaml, that of the user's environment, or a directory of the project where there is neither. A stack whose
 // state is in that directory stays there until it is moved.
 func (p Project) BackendURL(stack string) string {
-	if shared := p.sharedURL(stack); shared != "" && !p.hasOwn(stack) {
+	if shared := p.sharedURL(stack); shared != "" && !p.hasLocalState(stack) {
 		return shared
 	}
-	return (&url.URL{Scheme: fileScheme, Path: p.ownDir()}).String()
+	return (&url.URL{Scheme: fileScheme, Path: p.localStateDir()}).String()
 }
 
 // sharedURL returns the URL of the place for states outside the project, or nothing. The user's environment does not count
@@ -47,7 +47,7 @@ var hasContainers = regexp.MustCompile(`\bcontainer: *true\b`)
 
 // keepPlace writes the place of a new stack's state into Pulumi.yaml, where only the user's environment named it: whoever
 // lacks the variable would not find the state.
-func (s *Stack) keepPlace() error {
+func (s *Stack) pinBackend() error {
 	p := s.Project
 	if p.backend() != "" || p.BackendURL(s.Name) != p.Environment.Backend {
 		return nil
@@ -55,30 +55,30 @@ func (s *Stack) keepPlace() error {
 	if at, err := url.Parse(p.Environment.Backend); err != nil || at.User != nil {
 		return nil // a login is no matter of a file that is shared
 	}
-	s.say(fmt.Sprintf("the state is kept at %s, as PULUMI_BACKEND_URL says; it is written into %s for your colleagues", p.Environment.Backend, projectFile))
+	s.notify(fmt.Sprintf("the state is kept at %s, as PULUMI_BACKEND_URL says; it is written into %s for your colleagues", p.Environment.Backend, projectFile))
 	return p.setBackend(p.Environment.Backend)
 }
 
 // Colleagues returns the URL of the stack's state where others may use it; "" if it is in the project.
-func (s *Stack) Colleagues() string {
-	if url := s.Project.BackendURL(s.Name); s.Project.dirAt(url) != s.Project.ownDir() {
+func (s *Stack) SharedBackend() string {
+	if url := s.Project.BackendURL(s.Name); s.Project.dirAt(url) != s.Project.localStateDir() {
 		return url
 	}
 	return ""
 }
 
 // sayPlace says where the state is kept, if another place is named for it.
-func (s *Stack) sayPlace() {
+func (s *Stack) noteBackend() {
 	if shared := s.Project.sharedURL(s.Name); shared != "" && s.Project.BackendURL(s.Name) != shared {
-		s.say(fmt.Sprintf("the state of stack %s is in %s, and not at %s; to move it there: bin/ops state move %[3]s --stack %[1]s",
+		s.notify(fmt.Sprintf("the state of stack %s is in %s, and not at %s; to move it there: bin/ops state move %[3]s --stack %[1]s",
 			s.Name, filepath.Join(workDir, "state"), shared))
 	}
 }
 
 // hasOwn says that a stack's state in the project has resources, outputs or changes under way: a run that failed before its
 // first change leaves one without any.
-func (p Project) hasOwn(stack string) bool {
-	file := place.StateFile(p.ownDir(), p.name(), stack)
+func (p Project) hasLocalState(stack string) bool {
+	file := place.StateFile(p.localStateDir(), p.name(), stack)
 	is, err := os.Stat(file)
 	if err != nil || is.Size() > emptyState {
 		return err == nil
@@ -95,15 +95,15 @@ func (p Project) backend() string { return p.settings().Backend.URL }
 
 // ownDir holds the states that are kept in the project, mirrorDir copies of those that are kept where
 // only Pulumi reads them.
-func (p Project) ownDir() string    { return filepath.Join(p.Root, workDir, "state") }
-func (p Project) mirrorDir() string { return filepath.Join(p.Root, workDir, "mirror") }
+func (p Project) localStateDir() string { return filepath.Join(p.Root, workDir, "state") }
+func (p Project) mirrorDir() string     { return filepath.Join(p.Root, workDir, "mirror") }
 
 // at returns the place of a stack's state that a URL names.
-func (p Project) at(backend, stack string, say func(string)) place.Place {
+func (p Project) placeAt(backend, stack string, notify func(string)) place.Place {
 	dir := p.dirAt(backend)
 	return place.At(place.Stack{
-		Name: stack, Project: p.name(), URL: backend, Dir: cmp.Or(dir, p.mirrorDir()), Copied: dir == "", Shared: dir != "" && dir != p.ownDir(),
-		CLI: p.cli(backend, say), Runs: p.Runs(stack), Say: say,
+		Name: stack, Project: p.name(), URL: backend, Dir: cmp.Or(dir, p.mirrorDir()), Copied: dir == "", Shared: dir != "" && dir != p.localStateDir(),
+		CLI: p.cli(backend, notify), Runs: p.Runs(stack), Say: notify,
 	})
 }
 
@@ -125,7 +125,7 @@ func (p Project) dirAt(backend string) string {
 }
 
 // Computer lists what a stack has on this computer alone, in words, with the place of each.
-func (p Project) Computer(stack string) map[string]string {
+func (p Project) LocalFiles(stack string) map[string]string {
 	here := map[string]string{}
 	for what, path := range map[string]string{
 		"the passphrase of its secrets": p.PassphraseFile(),
@@ -155,8 +155,8 @@ func (p Project) variables(backend string) []Variable {
 
 // cli returns Pulumi's CLI for stacks at a backend, with variables that keep it from asking the network and from writing
 // to the user's home.
-func (p Project) cli(backend string, say func(string)) *cli.CLI {
-	c := &cli.CLI{Dir: p.Root, Bin: p.BinDir(), Grace: interruptGrace, Say: say, Variables: p.variables(backend)}
+func (p Project) cli(backend string, notify func(string)) *cli.CLI {
+	c := &cli.CLI{Dir: p.Root, Bin: p.BinDir(), Grace: interruptGrace, Say: notify, Variables: p.variables(backend)}
 	if strings.HasPrefix(backend, "http") {
 		c = c.With(loginVariables()...)
 	}

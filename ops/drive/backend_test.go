@@ -27,7 +27,7 @@ func clone(t *testing.T, p drive.Project) drive.Project {
 }
 
 // moved has a stack whose state was moved to a URL, with what two people then see of it.
-func moved(t *testing.T, to string) {
+func testMoveTo(t *testing.T, to string) {
 	t.Helper()
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
@@ -62,12 +62,12 @@ func moved(t *testing.T, to string) {
 	}
 }
 
-func TestATeamSharesAStateInADirectory(t *testing.T) {
-	moved(t, "file://"+t.TempDir())
+func TestMove_ToSharedDirectory(t *testing.T) {
+	testMoveTo(t, "file://"+t.TempDir())
 }
 
 // Pulumi.yaml names one place for all stacks: those that are shared already move together.
-func TestASharedStateMovesAgainWithTheOthersThere(t *testing.T) {
+func TestMove_IncludesOtherStacksInBackend(t *testing.T) {
 	p, first, second := newProject(t), "file://"+t.TempDir(), "file://"+t.TempDir()
 	write(t, p.StackFile("other"), "config:\n  weir:cluster: {name: demo}\n")
 	other := func() *drive.Stack {
@@ -109,7 +109,7 @@ func TestASharedStateMovesAgainWithTheOthersThere(t *testing.T) {
 }
 
 // Whose umask is the usual one must not lock the others out of a shared directory.
-func TestADirectoryIsSharedAsItsPermissionsSay(t *testing.T) {
+func TestSharedDirectory_InheritsGroupPermissions(t *testing.T) {
 	for _, c := range []struct {
 		name           string
 		root, dir, own os.FileMode
@@ -146,7 +146,7 @@ func TestADirectoryIsSharedAsItsPermissionsSay(t *testing.T) {
 }
 
 // Pulumi's users and pipelines set these variables for all projects.
-func TestVariablesOfPulumiCountWhereTheProjectHasNothingOfItsOwn(t *testing.T) {
+func TestEnvironment_AppliesUnlessProjectOverrides(t *testing.T) {
 	shared := t.TempDir()
 	t.Setenv("PULUMI_BACKEND_URL", "file://"+shared)
 	t.Setenv("PULUMI_CONFIG_PASSPHRASE", "of the team")
@@ -202,14 +202,14 @@ func TestVariablesOfPulumiCountWhereTheProjectHasNothingOfItsOwn(t *testing.T) {
 	if own, err = drive.Find(own.Root); err != nil {
 		t.Fatal(err)
 	}
-	s, said := newStack(t, own, declare)
+	s, notes := newStack(t, own, declare)
 	_, err = s.Plan(t.Context(), nil)
-	if text := strings.Join(*said, "\n"); err != nil || !strings.Contains(text, "is in .weir/state, and not at s3://ours") {
+	if text := strings.Join(*notes, "\n"); err != nil || !strings.Contains(text, "is in .weir/state, and not at s3://ours") {
 		t.Errorf("said %q, %v, want which of two places has the state", text, err)
 	}
 }
 
-func TestALockOfAnotherComputerIsEndedOnRequest(t *testing.T) {
+func TestUnlock_RemovesLockFromAnotherHost(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
 	if held, err := s.Place.Holder(t.Context()); held != nil || err != nil {
@@ -230,7 +230,7 @@ func TestALockOfAnotherComputerIsEndedOnRequest(t *testing.T) {
 	}
 }
 
-func TestAStateStaysUntilItIsMoved(t *testing.T) {
+func TestBackendURL_KeepsLocalStateUntilMoved(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {
@@ -260,7 +260,7 @@ func TestAStateStaysUntilItIsMoved(t *testing.T) {
 }
 
 // A move that was interrupted left a stack there, and Pulumi.yaml as it was.
-func TestAnInterruptedMoveIsRepeated(t *testing.T) {
+func TestMove_CanBeRetriedWhenInterrupted(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {

@@ -2,7 +2,7 @@ package drive
 
 import "testing"
 
-func TestAClusterIDIsKeptAndGoesWithTheStack(t *testing.T) {
+func TestClusterID_StoredAndRemovedWithStack(t *testing.T) {
 	p := Project{Root: t.TempDir()}
 	if got := p.ClusterID("lab"); got != "" {
 		t.Errorf("of a stack that nobody saw: got %q", got)

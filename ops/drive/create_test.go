@@ -8,12 +8,12 @@ import (
 	"testing"
 )
 
-func TestADirectoryBecomesAProjectOnce(t *testing.T) {
+func TestCreate_InitializesProjectOnce(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "Our Kafka (new)")
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	p, err := Place(dir)
+	p, err := FindOrNew(dir)
 	if err != nil || p.Root != dir {
 		t.Fatalf("Place = %+v, %v, want a new project in %s", p, err, dir)
 	}
@@ -32,7 +32,7 @@ func TestADirectoryBecomesAProjectOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, again := range []string{dir, below} {
-		p, err := Place(again)
+		p, err := FindOrNew(again)
 		if err != nil || p.Root != dir {
 			t.Errorf("in %s, Place = %+v, %v, want the project that is there", again, p, err)
 		}
@@ -42,21 +42,21 @@ func TestADirectoryBecomesAProjectOnce(t *testing.T) {
 	}
 }
 
-func TestAnotherPulumiProjectIsLeftAlone(t *testing.T) {
+func TestFindOrNew_IgnoresForeignPulumiProject(t *testing.T) {
 	root := t.TempDir()
 	theirs := filepath.Join(root, projectFile)
 	text := "name: website\nruntime: nodejs\n"
 	if err := os.WriteFile(theirs, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Place(root); err == nil || !strings.Contains(err.Error(), "directory of its own") {
+	if _, err := FindOrNew(root); err == nil || !strings.Contains(err.Error(), "directory of its own") {
 		t.Errorf("beside its file: %v, want advice to take a directory of its own", err)
 	}
 	own := filepath.Join(root, "kafka")
 	if err := os.Mkdir(own, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if p, err := Place(own); err != nil || p.Root != own {
+	if p, err := FindOrNew(own); err != nil || p.Root != own {
 		t.Errorf("below it, Place = %+v, %v, want a project in %s", p, err, own)
 	}
 	if is, err := os.ReadFile(theirs); err != nil || string(is) != text {
@@ -64,12 +64,12 @@ func TestAnotherPulumiProjectIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestTheCheckoutIsAProject(t *testing.T) {
+func TestFindOrNew_FindsCheckout(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p, err := Place("."); err != nil || p.Root != root || p.name() != "weir" {
+	if p, err := FindOrNew("."); err != nil || p.Root != root || p.name() != "weir" {
 		t.Errorf("Place = %+v, %v, want the checkout in %s", p, err, root)
 	}
 }

@@ -42,12 +42,12 @@ func write(t *testing.T, path, text string) {
 
 func newStack(t *testing.T, p drive.Project, program pulumi.RunFunc) (*drive.Stack, *[]string) {
 	t.Helper()
-	var said []string
-	s, err := drive.New(p, "demo", program, func(line string) { said = append(said, line) })
+	var notes []string
+	s, err := drive.New(p, "demo", program, func(line string) { notes = append(notes, line) })
 	if err != nil {
 		t.Fatal(err)
 	}
-	return s, &said
+	return s, &notes
 }
 
 // declare exports a cluster as the project's program does.
@@ -56,14 +56,14 @@ func declare(ctx *pulumi.Context) error {
 	return nil
 }
 
-func TestAStackComesUpTellsItsClusterAndGoes(t *testing.T) {
+func TestStack_Lifecycle(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
 	ctx := t.Context()
 	if _, err := s.Cluster(ctx); !errors.Is(err, drive.ErrNoStack) {
 		t.Errorf("before up, Cluster() gave %v, want ErrNoStack", err)
 	}
-	if _, err := s.Look(ctx, nil); !errors.Is(err, drive.ErrNoStack) {
+	if _, err := s.Inspect(ctx, nil); !errors.Is(err, drive.ErrNoStack) {
 		t.Errorf("before up, Look() gave %v, want ErrNoStack", err)
 	}
 	seen := 0
@@ -93,7 +93,7 @@ func TestAStackComesUpTellsItsClusterAndGoes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if found, err := s.Look(ctx, nil); err != nil || len(found) != 0 {
+	if found, err := s.Inspect(ctx, nil); err != nil || len(found) != 0 {
 		t.Errorf("a look at a stack without resources: got %+v, %v", found, err)
 	}
 	if now, err := os.ReadFile(stateFile(p)); err != nil || !bytes.Equal(now, saved) {
@@ -118,7 +118,7 @@ func TestAStackComesUpTellsItsClusterAndGoes(t *testing.T) {
 }
 
 // A colleague has the stack file from version control, and nothing of .weir.
-func TestACloneSaysThatItLacksTheStateAndKeys(t *testing.T) {
+func TestClone_ReportsMissingStateAndKeys(t *testing.T) {
 	p := newProject(t)
 	write(t, p.StackFile("demo"), "encryptionsalt: v1:abc=:v1:def:ghi\nconfig:\n  weir:cluster: {name: demo}\n")
 	s, _ := newStack(t, p, declare)
@@ -139,7 +139,7 @@ func TestACloneSaysThatItLacksTheStateAndKeys(t *testing.T) {
 	}
 }
 
-func TestAStackNeedsNoCLI(t *testing.T) {
+func TestStack_WorksWithoutCLI(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	t.Setenv("HOME", t.TempDir()) // where one would be installed
 	p := newProject(t)
@@ -167,7 +167,7 @@ func TestAStackNeedsNoCLI(t *testing.T) {
 
 // A stack file that was written again has no salt. With a salt other than the state's, each
 // start of the engine would derive two keys.
-func TestAStackFileGetsTheSaltOfTheState(t *testing.T) {
+func TestPlan_CopiesSaltFromState(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {
@@ -187,9 +187,9 @@ func TestAStackFileGetsTheSaltOfTheState(t *testing.T) {
 	}
 }
 
-func TestAStackThatWasBegunAndGotNoFurtherIsAsGoodAsAny(t *testing.T) {
+func TestStack_OperationsWorkOnEmptyState(t *testing.T) {
 	for name, op := range map[string]func(*drive.Stack) error{
-		"look":    func(s *drive.Stack) error { _, err := s.Look(t.Context(), nil); return err },
+		"look":    func(s *drive.Stack) error { _, err := s.Inspect(t.Context(), nil); return err },
 		"refresh": func(s *drive.Stack) error { _, err := s.Refresh(t.Context(), nil); return err },
 		"destroy": func(s *drive.Stack) error { _, err := s.Destroy(t.Context(), nil); return err },
 		"up":      func(s *drive.Stack) error { _, err := s.Up(t.Context(), nil); return err },
@@ -215,7 +215,7 @@ func stateFile(p drive.Project) string {
 	return filepath.Join(p.Root, ".weir/state/.pulumi/stacks/weir/demo.json")
 }
 
-func TestAProgramThatFailsIsQuoted(t *testing.T) {
+func TestUp_ReportsProgramErrorOnce(t *testing.T) {
 	s, _ := newStack(t, newProject(t), func(*pulumi.Context) error { return errors.New("the moon is full") })
 	_, err := s.Up(t.Context(), nil)
 	var engine *drive.EngineError
@@ -227,7 +227,7 @@ func TestAProgramThatFailsIsQuoted(t *testing.T) {
 	}
 }
 
-func TestAPreviewThatFailsIsCalledOne(t *testing.T) {
+func TestPlan_ErrorNamesPreview(t *testing.T) {
 	s, _ := newStack(t, newProject(t), func(*pulumi.Context) error { return errors.New("the moon is full") })
 	if _, err := s.Plan(t.Context(), nil); err == nil || !strings.HasPrefix(err.Error(), "preview of stack demo failed:") {
 		t.Errorf("got %v, want that the preview failed", err)
@@ -235,7 +235,7 @@ func TestAPreviewThatFailsIsCalledOne(t *testing.T) {
 }
 
 // The engine fails before its first event: the stream is never closed.
-func TestAFailureBeforeTheFirstEventEnds(t *testing.T) {
+func TestUp_ReturnsOnFailureBeforeFirstEvent(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {
@@ -252,7 +252,7 @@ func TestAFailureBeforeTheFirstEventEnds(t *testing.T) {
 	}
 }
 
-func TestTheLockOfADeadRunIsCleared(t *testing.T) {
+func TestLock_ClearedIfHolderIsDead(t *testing.T) {
 	dead := exec.Command("true")
 	if err := dead.Run(); err != nil {
 		t.Fatal(err)
@@ -262,27 +262,27 @@ func TestTheLockOfADeadRunIsCleared(t *testing.T) {
 	if err := os.Symlink("/bin/true", program); err != nil {
 		t.Fatal(err)
 	}
-	unheeded := exec.Command(program)
-	if err := unheeded.Start(); err != nil {
+	zombie := exec.Command(program)
+	if err := zombie.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = unheeded.Wait() })
-	for name, pid := range map[string]int{"dead": dead.Process.Pid, "without an init": unheeded.Process.Pid} {
+	t.Cleanup(func() { _ = zombie.Wait() })
+	for name, pid := range map[string]int{"dead": dead.Process.Pid, "without an init": zombie.Process.Pid} {
 		t.Run(name, func(t *testing.T) {
 			p := newProject(t)
-			s, said := newStack(t, p, declare)
+			s, notes := newStack(t, p, declare)
 			write(t, lockFile(p), lockText(t, pid, hostname(t)))
 			if _, err := s.Up(t.Context(), nil); err != nil {
 				t.Fatal(err)
 			}
-			if !strings.Contains(strings.Join(*said, "\n"), "cleared the lock") {
-				t.Errorf("said %q, want that the lock was cleared", *said)
+			if !strings.Contains(strings.Join(*notes, "\n"), "cleared the lock") {
+				t.Errorf("said %q, want that the lock was cleared", *notes)
 			}
 		})
 	}
 }
 
-func TestALockThatCannotBeRemovedIsAnError(t *testing.T) {
+func TestLock_FailsIfStaleLockCannotBeRemoved(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
 	write(t, filepath.Join(lockFile(p), "a directory"), "")
@@ -295,7 +295,7 @@ func TestALockThatCannotBeRemovedIsAnError(t *testing.T) {
 	}
 }
 
-func TestTheLockOfAnotherComputerIsRespected(t *testing.T) {
+func TestLock_RespectsOtherHost(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
 	write(t, lockFile(p), lockText(t, 1, "elsewhere"))
@@ -306,9 +306,9 @@ func TestTheLockOfAnotherComputerIsRespected(t *testing.T) {
 	}
 }
 
-func TestWhoOnlyLooksDoesNotWaitForARunThatChangesTheStack(t *testing.T) {
+func TestPlan_ReadOnlyDoesNotWaitForLock(t *testing.T) {
 	p := newProject(t)
-	s, said := newStack(t, p, declare)
+	s, notes := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -320,13 +320,13 @@ func TestWhoOnlyLooksDoesNotWaitForARunThatChangesTheStack(t *testing.T) {
 	if _, err := s.Plan(t.Context(), nil); err != nil {
 		t.Error(err)
 	}
-	if _, err := os.Stat(lockFile(p)); err != nil || len(*said) > 0 {
-		t.Errorf("the lock: %v; said %q", err, *said)
+	if _, err := os.Stat(lockFile(p)); err != nil || len(*notes) > 0 {
+		t.Errorf("the lock: %v; said %q", err, *notes)
 	}
 }
 
 // Neither sees the other's lock when it begins, as the engine takes it later.
-func TestOfTwoRunsBegunTogetherOneWaits(t *testing.T) {
+func TestUp_SerializesConcurrentRuns(t *testing.T) {
 	p := newProject(t)
 	slow := func(ctx *pulumi.Context) error {
 		time.Sleep(time.Second) // the other's engine starts meanwhile
@@ -373,9 +373,9 @@ func hostname(t *testing.T) string {
 	return name
 }
 
-func TestCreationsLeftPendingAreDoneAgain(t *testing.T) {
+func TestUp_RetriesPendingCreations(t *testing.T) {
 	p := newProject(t)
-	s, said := newStack(t, p, declare)
+	s, notes := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -391,15 +391,15 @@ func TestCreationsLeftPendingAreDoneAgain(t *testing.T) {
 	if _, err := s.Up(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
-	if len(*said) != 1 || !strings.Contains((*said)[0], "killed before it had finished; this up resumes it") {
-		t.Errorf("said %q, want one line about the killed run, and that this one resumes it", *said)
+	if len(*notes) != 1 || !strings.Contains((*notes)[0], "killed before it had finished; this up resumes it") {
+		t.Errorf("said %q, want one line about the killed run, and that this one resumes it", *notes)
 	}
 	if text, _ := os.ReadFile(stateFile(p)); bytes.Contains(text, []byte("pending_operations")) {
 		t.Errorf("the state still has pending operations: %s", text)
 	}
 }
 
-func TestAnInterruptedUpIsTold(t *testing.T) {
+func TestUp_ReportsInterruptedRun(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	s, _ := newStack(t, newProject(t), func(p *pulumi.Context) error {
 		cancel()
@@ -412,7 +412,7 @@ func TestAnInterruptedUpIsTold(t *testing.T) {
 	}
 }
 
-func TestAnEngineThatWasKilledIsTold(t *testing.T) {
+func TestUp_ReportsKilledEngine(t *testing.T) {
 	p := newProject(t)
 	write(t, p.StackFile("demo"), "secretsprovider: awskms://a-key\n") // which only the CLI asks
 	engine := filepath.Join(p.Root, "bin", "pulumi")
@@ -428,7 +428,7 @@ func TestAnEngineThatWasKilledIsTold(t *testing.T) {
 	}
 }
 
-func TestFindLooksUpwards(t *testing.T) {
+func TestFind_SearchesParentDirectories(t *testing.T) {
 	root := t.TempDir()
 	write(t, filepath.Join(root, "Pulumi.yaml"), "name: weir\n")
 	deep := filepath.Join(root, "a", "b")
@@ -442,7 +442,7 @@ func TestFindLooksUpwards(t *testing.T) {
 	}
 }
 
-func TestNamesThatLeaveTheDirectoryAreNoStacks(t *testing.T) {
+func TestCheckName_RejectsUnsafeNames(t *testing.T) {
 	for _, name := range []string{"", "../x", "a/b", ".hidden", "a b", strings.Repeat("a", 101)} {
 		if drive.CheckName(name) == nil {
 			t.Errorf("CheckName(%q) accepts it", name)
@@ -454,7 +454,7 @@ func TestNamesThatLeaveTheDirectoryAreNoStacks(t *testing.T) {
 }
 
 // A program of the user's declares more in the same stack: ops would take that for removed.
-func TestResourcesOfAnotherProgramAreNotRemoved(t *testing.T) {
+func TestPlan_RefusesToRemoveForeignResources(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, func(ctx *pulumi.Context) error {
 		var bucket pulumi.ResourceState

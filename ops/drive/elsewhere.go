@@ -12,7 +12,7 @@ import (
 var ErrElsewhere = errors.New("this computer lacks the stack's state")
 
 // copyThem says what to do about that.
-const copyThem = "copy .weir/passphrase from the computer that ran ops up last, or from your backup, after git pull; " +
+const missingPassphraseHint = "copy .weir/passphrase from the computer that ran ops up last, or from your backup, after git pull; " +
 	"if it is lost for good: ops secret reset, then ops up, which goes on with the cluster as it is"
 
 var hasSalt = regexp.MustCompile(`(?m)^encryptionsalt:`)
@@ -28,7 +28,7 @@ func (s *Stack) elsewhere() error {
 	if _, err := os.Stat(string(s.Project.Runs(s.Name))); !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	next := copyThem
+	next := missingPassphraseHint
 	if _, err := os.Stat(s.Project.PassphraseFile()); err == nil && s.CheckPassphrase() == nil {
 		next = "bin/ops up --stack " + s.Name + " makes a new one from what the machines have"
 	}
@@ -37,11 +37,11 @@ func (s *Stack) elsewhere() error {
 
 // lacksKeys is like elsewhere, but only if the passphrase is missing too: a new one would
 // decrypt nothing. That of the user's environment is kept where it does.
-func (s *Stack) lacksKeys() error {
+func (s *Stack) checkKeys() error {
 	if _, err := os.Stat(s.Project.PassphraseFile()); !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if file, _ := s.Project.sealing(s.Name); s.Project.Environment.Passphrase != "" && file.EncryptionSalt+s.stateSalt() != "" {
+	if file, _ := s.Project.encryption(s.Name); s.Project.Environment.Passphrase != "" && file.EncryptionSalt+s.stateSalt() != "" {
 		if err := s.Project.Prepare(); err != nil {
 			return err
 		}
@@ -61,22 +61,22 @@ func (s *Stack) lacksKeys() error {
 // CheckPassphrase returns an error, with what to do, if the passphrase that is here does not open the secrets of the
 // stack file and of the state, or is missing.
 func (s *Stack) CheckPassphrase() error {
-	if s.Project.sealed(s.Name) {
+	if s.Project.usesExternalSecrets(s.Name) {
 		return nil // another key opens them
 	}
-	file, _ := s.Project.sealing(s.Name) // what else is wrong with it is the engine's to report
+	file, _ := s.Project.encryption(s.Name) // what else is wrong with it is the engine's to report
 	what := "stack file"
-	if s.opens(file.EncryptionSalt) {
-		if s.opens(s.stateSalt()) {
+	if s.decrypts(file.EncryptionSalt) {
+		if s.decrypts(s.stateSalt()) {
 			return nil
 		}
 		what = "state"
 	}
-	return fmt.Errorf("stack %s: this computer lacks the passphrase of the %s: %s", s.Name, what, copyThem)
+	return fmt.Errorf("stack %s: this computer lacks the passphrase of the %s: %s", s.Name, what, missingPassphraseHint)
 }
 
 // opens reports whether the passphrase opens secrets with this salt; it does where there are none.
-func (s *Stack) opens(salt string) bool {
+func (s *Stack) decrypts(salt string) bool {
 	if salt == "" {
 		return true
 	}

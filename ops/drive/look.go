@@ -23,34 +23,34 @@ type Resource struct {
 
 // Look asks the provider how every resource is, and saves nothing. The
 // resources are in the order of their types and names.
-func (s *Stack) Look(ctx context.Context, watch Observer) ([]Resource, error) {
-	return s.look(ctx, lookOperation, watch)
+func (s *Stack) Inspect(ctx context.Context, watch Observer) ([]Resource, error) {
+	return s.refresh(ctx, inspectOperation, watch)
 }
 
 // Refresh is like Look, and also stores what it finds in the state.
 func (s *Stack) Refresh(ctx context.Context, watch Observer) ([]Resource, error) {
-	return s.look(ctx, refreshOperation, watch)
+	return s.refresh(ctx, refreshOperation, watch)
 }
 
-func (s *Stack) look(ctx context.Context, op operation, watch Observer) ([]Resource, error) {
+func (s *Stack) refresh(ctx context.Context, op operation, watch Observer) ([]Resource, error) {
 	if !s.Exists() {
-		return nil, s.none()
+		return nil, s.noStackError()
 	}
-	var found looked
-	_, err := s.run(ctx, op, found.and(watch))
+	var found refreshCollector
+	_, err := s.run(ctx, op, found.observer(watch))
 	return found.sorted(), err
 }
 
 // looked collects the resources that a refresh has read. The engine tells of each
 // as of a step: "same", "update" or "delete".
-type looked struct{ all []Resource }
+type refreshCollector struct{ all []Resource }
 
 // and returns an observer that collects events, and passes them to another one, which may be
 // nil.
-func (l *looked) and(watch Observer) Observer {
+func (l *refreshCollector) observer(watch Observer) Observer {
 	return func(e events.EngineEvent) {
 		if out := e.ResOutputsEvent; out != nil {
-			l.note(out.Metadata)
+			l.add(out.Metadata)
 		}
 		if watch != nil {
 			watch(e)
@@ -58,7 +58,7 @@ func (l *looked) and(watch Observer) Observer {
 	}
 }
 
-func (l *looked) note(m apitype.StepEventMetadata) {
+func (l *refreshCollector) add(m apitype.StepEventMetadata) {
 	if strings.HasPrefix(m.Type, "pulumi:") { // the engine's own
 		return
 	}
@@ -91,7 +91,7 @@ func masked(value any) any {
 	return value
 }
 
-func (l *looked) sorted() []Resource {
+func (l *refreshCollector) sorted() []Resource {
 	slices.SortFunc(l.all, func(a, b Resource) int {
 		return strings.Compare(a.Type+" "+a.Name, b.Type+" "+b.Name)
 	})

@@ -21,7 +21,7 @@ import (
 // directory is renamed there and not removed.
 func (s *Stack) Move(ctx context.Context, to string) error {
 	if _, declared := s.Project.Declared(s.Name); !declared && !s.Exists() {
-		return s.none()
+		return s.noStackError()
 	}
 	if err := s.elsewhere(); err != nil {
 		return err
@@ -35,7 +35,7 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 	if s.Project.BackendURL(s.Name) == to {
 		return fmt.Errorf("the state of stack %s is at %s already", s.Name, to)
 	}
-	together, err := s.together(ctx, to)
+	together, err := s.stacksToMove(ctx, to)
 	if err != nil {
 		return err
 	}
@@ -49,15 +49,15 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 		if !one.Exists() {
 			continue
 		}
-		if _, err := one.keepSalt(ctx, false); err != nil {
+		if _, err := one.ensureSalt(ctx, false); err != nil {
 			return err
 		}
-		if err := place.Copy(ctx, one.Place, s.Project.at(to, one.Name, s.say)); err != nil {
+		if err := place.Copy(ctx, one.Place, s.Project.placeAt(to, one.Name, s.notify)); err != nil {
 			return err
 		}
 		left = append(left, one.Place)
 		if one != s {
-			s.say(fmt.Sprintf("the state of stack %s moves too, as %s names one place for all", one.Name, projectFile))
+			s.notify(fmt.Sprintf("the state of stack %s moves too, as %s names one place for all", one.Name, projectFile))
 		}
 	}
 	if err := s.Project.setBackend(to); err != nil {
@@ -73,7 +73,7 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 
 // movedAway fails where the stack's state was moved, and Pulumi.yaml does not name the new place, as on an older branch:
 // an up would begin anew.
-func (s *Stack) movedAway() error {
+func (s *Stack) checkNotMoved() error {
 	file := s.Place.StateFile()
 	if _, err := os.Stat(file + place.MovedSuffix); err != nil || s.Exists() {
 		return nil
@@ -83,7 +83,7 @@ func (s *Stack) movedAway() error {
 }
 
 // compressed fails where Pulumi's CLI has compressed the state: an up would begin anew.
-func (s *Stack) compressed() error {
+func (s *Stack) checkNotCompressed() error {
 	for suffix, unpack := range map[string]string{".gz": "gunzip", ".zst": "unzstd --rm"} {
 		file := s.Place.StateFile() + suffix
 		if _, err := os.Stat(file); err == nil && !s.Exists() {
@@ -94,20 +94,20 @@ func (s *Stack) compressed() error {
 }
 
 // together returns the stacks whose states move: this one, and those at the place that Pulumi.yaml names now.
-func (s *Stack) together(ctx context.Context, to string) ([]*Stack, error) {
+func (s *Stack) stacksToMove(ctx context.Context, to string) ([]*Stack, error) {
 	all, shared := []*Stack{s}, cmp.Or(s.Project.backend(), s.Project.Environment.Backend)
 	if shared == "" || shared == to {
 		return all, nil
 	}
-	names, err := s.Project.at(shared, s.Name, s.say).Stacks(ctx)
+	names, err := s.Project.placeAt(shared, s.Name, s.notify).Stacks(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range names {
-		if name == s.Name || s.Project.hasOwn(name) {
+		if name == s.Name || s.Project.hasLocalState(name) {
 			continue
 		}
-		one, err := New(s.Project, name, s.program, s.say)
+		one, err := New(s.Project, name, s.program, s.notify)
 		if err != nil {
 			return nil, err
 		}

@@ -21,11 +21,11 @@ type OthersError struct {
 
 func (e *OthersError) Error() string {
 	return fmt.Sprintf("stack %s also has %s of another program, which ops would remove, so nothing was changed: "+
-		"use pulumi preview, up and destroy for it, after: eval \"$(bin/ops env --stack %[1]s)\"", e.Stack, phrase.Few(e.Declared, othersNamed))
+		"use pulumi preview, up and destroy for it, after: eval \"$(bin/ops env --stack %[1]s)\"", e.Stack, phrase.Few(e.Declared, maxListedOthers))
 }
 
 // othersNamed limits the resources and outputs that a message names.
-const othersNamed = 5
+const maxListedOthers = 5
 
 // Others returns an OthersError where the stack's state has resources or outputs that weir's own program did not
 // declare.

@@ -61,7 +61,7 @@ func declaredBy(t *testing.T, program pulumi.RunFunc, outputs ...string) string 
 }
 
 // unused makes a project whose engine must not be started.
-func unused(t *testing.T, runtime string) drive.Project {
+func projectWithoutEngine(t *testing.T, runtime string) drive.Project {
 	t.Helper()
 	p := drive.Project{Root: t.TempDir()}
 	write(t, p.Root+"/Pulumi.yaml", "name: weir\nruntime: "+runtime+"\n")
@@ -72,8 +72,8 @@ func unused(t *testing.T, runtime string) drive.Project {
 	return p
 }
 
-func TestWhatATeamsProgramDeclaredIsNotOpsToRemove(t *testing.T) {
-	p := unused(t, "{name: go, options: {binary: ours}}")
+func TestOthers_DetectsCustomProgramResources(t *testing.T) {
+	p := projectWithoutEngine(t, "{name: go, options: {binary: ours}}")
 	ours := stack.ProgramIn(p.Root)
 	teams := func(ctx *pulumi.Context) error {
 		if err := ours(ctx); err != nil {
@@ -117,8 +117,8 @@ func TestWhatATeamsProgramDeclaredIsNotOpsToRemove(t *testing.T) {
 	}
 }
 
-func TestProgramsInYAMLAreNotOurs(t *testing.T) {
-	p := unused(t, "yaml")
+func TestOthers_DetectsYAMLProgramResources(t *testing.T) {
+	p := projectWithoutEngine(t, "yaml")
 	write(t, stateFile(p), `{"checkpoint": {"latest": {"resources": [{"type": "weir:index:Topic", "urn": "urn:pulumi:demo::weir::weir:index:Topic::orders"}]}}}`)
 	s, _ := newStack(t, p, declare)
 	if err := s.Others(); err == nil || !strings.Contains(err.Error(), "Topic orders") {

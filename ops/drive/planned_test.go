@@ -23,10 +23,10 @@ func counted(changes *int) pulumi.RunFunc {
 	}
 }
 
-func TestAPlanLeavesNothing(t *testing.T) {
+func TestPlan_LeavesStateUnchanged(t *testing.T) {
 	p := newProject(t)
 	var changes int
-	s, said := newStack(t, p, counted(&changes))
+	s, notes := newStack(t, p, counted(&changes))
 	if _, err := s.Up(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -34,8 +34,8 @@ func TestAPlanLeavesNothing(t *testing.T) {
 	if _, err := s.Plan(t.Context(), func(drive.Event) { events++ }); err != nil || events == 0 {
 		t.Fatalf("error %v, %d events", err, events)
 	}
-	if after := files(t, p); after != before || changes != 1 || len(*said) > 0 {
-		t.Errorf("%d changes, said %q, files\n%s\nwant\n%s", changes, *said, after, before)
+	if after := files(t, p); after != before || changes != 1 || len(*notes) > 0 {
+		t.Errorf("%d changes, said %q, files\n%s\nwant\n%s", changes, *notes, after, before)
 	}
 }
 
@@ -57,7 +57,7 @@ func files(t *testing.T, p drive.Project) string {
 	return all.String()
 }
 
-func TestAnUpDoesWhatWasPlannedOrNothing(t *testing.T) {
+func TestUp_RejectsOutdatedPlan(t *testing.T) {
 	p := newProject(t)
 	var changes int
 	s, _ := newStack(t, p, counted(&changes))

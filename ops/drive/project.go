@@ -54,7 +54,7 @@ type Project struct {
 type Environment struct {
 	Backend, Passphrase string
 	// unread says why the file could not be read.
-	unread error
+	readErr error
 }
 
 // environment reads the variables. Those that `ops env` printed for another project are ignored.
@@ -68,7 +68,7 @@ func environment() (e Environment) {
 		text, err := os.ReadFile(file)
 		e.Passphrase = strings.TrimSpace(string(text))
 		if err != nil && file != "" {
-			e.unread = fmt.Errorf("PULUMI_CONFIG_PASSPHRASE_FILE: %w", err)
+			e.readErr = fmt.Errorf("PULUMI_CONFIG_PASSPHRASE_FILE: %w", err)
 		}
 	}
 	return e
@@ -140,7 +140,7 @@ func (p Project) Only() string {
 // Known returns the names of the stacks that have a file or a state, sorted.
 func (p Project) Known() []string {
 	names := p.Stacks()
-	names = append(names, place.Names(p.ownDir(), p.name())...)
+	names = append(names, place.Names(p.localStateDir(), p.name())...)
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -161,7 +161,7 @@ func (p Project) home() string { return filepath.Join(p.Root, workDir, "pulumi")
 
 // StateFile returns the file with a stack's state, or with a copy of it: see [Project.BackendURL].
 func (p Project) StateFile(stack string) string {
-	return p.at(p.BackendURL(stack), stack, nil).StateFile()
+	return p.placeAt(p.BackendURL(stack), stack, nil).StateFile()
 }
 
 // State returns what the stack's state holds. What is wrong with one that cannot be read is the engine's to report.
@@ -183,7 +183,7 @@ func CheckName(stack string) error {
 
 // Prepare makes the directories and the passphrase that a first run needs.
 func (p Project) Prepare() error {
-	for _, dir := range []string{p.ownDir(), p.home()} {
+	for _, dir := range []string{p.localStateDir(), p.home()} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return fmt.Errorf("make a place for the state: %w", err)
 		}
@@ -210,8 +210,8 @@ They take a tenth of each run's time. To have them, replace this file with a dir
 // the secrets, so that one which exists is never written again.
 func (p Project) ensurePassphrase() error {
 	text := p.Environment.Passphrase
-	if _, err := os.Lstat(p.PassphraseFile()); text == "" && err != nil && p.Environment.unread != nil {
-		return p.Environment.unread
+	if _, err := os.Lstat(p.PassphraseFile()); text == "" && err != nil && p.Environment.readErr != nil {
+		return p.Environment.readErr
 	}
 	if text == "" {
 		random := make([]byte, 32)
@@ -251,7 +251,7 @@ func (p Project) Selected(home string) string {
 	}
 	full, ok := settings.Stacks[p.BackendURL("")]
 	if !ok {
-		full, ok = settings.Stacks[(&url.URL{Scheme: fileScheme, Path: p.ownDir()}).String()]
+		full, ok = settings.Stacks[(&url.URL{Scheme: fileScheme, Path: p.localStateDir()}).String()]
 	}
 	if !ok {
 		full = settings.Stack
@@ -286,7 +286,7 @@ var ourProject = regexp.MustCompile(`(?m)^(name:\s*weir\s*$|\s+binary:\s*` + Sta
 
 // Place returns the project that dir is in, as Find does. Where it is in none, or in somebody else's,
 // that is dir itself, which Create makes one.
-func Place(dir string) (Project, error) {
+func FindOrNew(dir string) (Project, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return Project{}, err
@@ -308,7 +308,7 @@ func Place(dir string) (Project, error) {
 }
 
 // Create writes the project's file where there is none, and says so in made.
-func (p Project) Create() (made bool, err error) {
+func (p Project) Create() (created bool, err error) {
 	err = newfile.Write(p.file(), fmt.Appendf(nil, projectText, newName(p.Root)), 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		return false, nil
@@ -337,12 +337,12 @@ func (p Project) settings() (s settings) {
 // name returns the project's name: the backend keeps stacks in a directory of that name.
 func (p Project) name() string { return cmp.Or(p.settings().Name, namespace) }
 
-var unfitForName = regexp.MustCompile(`[^A-Za-z0-9_.-]+`)
+var invalidNameChars = regexp.MustCompile(`[^A-Za-z0-9_.-]+`)
 
 // newName returns the name of the directory, with a suffix that distinguishes it from
 // directories of the same name elsewhere: both may keep their state in one place.
 func newName(dir string) string {
-	base := strings.Trim(unfitForName.ReplaceAllString(filepath.Base(dir), "-"), "-.")
+	base := strings.Trim(invalidNameChars.ReplaceAllString(filepath.Base(dir), "-"), "-.")
 	if len(base) > 40 {
 		base = base[:40]
 	}

@@ -46,7 +46,7 @@ type record struct {
 	stepped bool
 }
 
-func (r *record) note(e events.EngineEvent) {
+func (r *record) add(e events.EngineEvent) {
 	switch {
 	case e.ResourcePreEvent != nil && e.ResourcePreEvent.Metadata.Type == "pulumi:pulumi:Stack":
 		r.stack = e.ResourcePreEvent.Metadata.Op
@@ -96,11 +96,11 @@ func cause(message string) string {
 	text = strings.TrimPrefix(text, "an unhandled error occurred: ") // the program's own
 	text = strings.TrimPrefix(text, "1 error occurred:\n\t* ")
 	text = refusedInput.ReplaceAllString(text, "$1: $2: ")
-	if closingWords.MatchString(text) {
+	if genericFailure.MatchString(text) {
 		return ""
 	}
 	if strings.HasSuffix(text, "incorrect passphrase") {
-		text += ": this computer lacks the key of the stack file, or of the state, which were made with another .weir/passphrase: " + copyThem
+		text += ": this computer lacks the key of the stack file, or of the state, which were made with another .weir/passphrase: " + missingPassphraseHint
 	}
 	return text
 }
@@ -109,7 +109,7 @@ func cause(message string) string {
 // contains a value, which is often empty.
 var refusedInput = regexp.MustCompile(`^weir:index:\w+ resource '([^']*)': property (\S+) value \{.*?\} has a problem: `)
 
-var closingWords = regexp.MustCompile(`^(update|preview|refresh|destroy) failed$`)
+var genericFailure = regexp.MustCompile(`^(update|preview|refresh|destroy) failed$`)
 
 // colourMark matches the marks for colours in the engine's messages: <{%fg 1%}>.
 var colourMark = regexp.MustCompile(`<\{%[^%]*%\}>`)

@@ -9,7 +9,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
 )
 
-func TestAnErrorIsKeptOnceForEachThingThatIsWrong(t *testing.T) {
+func TestRecord_DeduplicatesErrors(t *testing.T) {
 	var r record
 	for _, message := range []string{
 		"<{%reset%}>machine b: no route\nmachine a: no route<{%reset%}>\n", "machine a: no route\n", "update failed",
@@ -17,7 +17,7 @@ func TestAnErrorIsKeptOnceForEachThingThatIsWrong(t *testing.T) {
 		"an unhandled error occurred: 1 error occurred:\n\t* machine c: it fell\n\n",
 		"error: Preview failed: 2 problems:\n  x: is wrong\n  y: is worse\n\nand one more",
 	} {
-		r.note(events.EngineEvent{EngineEvent: apitype.EngineEvent{DiagnosticEvent: &apitype.DiagnosticEvent{Severity: "error", Message: message}}})
+		r.add(events.EngineEvent{EngineEvent: apitype.EngineEvent{DiagnosticEvent: &apitype.DiagnosticEvent{Severity: "error", Message: message}}})
 	}
 	want := []string{"machine b: no route", "machine a: no route", "machine c: it fell", "2 problems:\n    x: is wrong\n    y: is worse", "and one more"}
 	if !slices.Equal(r.errors, want) {
@@ -25,14 +25,14 @@ func TestAnErrorIsKeptOnceForEachThingThatIsWrong(t *testing.T) {
 	}
 }
 
-func TestWhatAProviderSaysOfAnInputIsSaidShortly(t *testing.T) {
+func TestCause_ShortensInputErrors(t *testing.T) {
 	got := cause("weir:index:Kafka resource 'kafka': property brokers[0].id value {<nil>} has a problem: is 10, and a has id 0")
 	if want := "kafka: brokers[0].id: is 10, and a has id 0"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestAWrongPassphraseIsExplained(t *testing.T) {
+func TestCause_ExplainsWrongPassphrase(t *testing.T) {
 	got := cause("error: getting stack configuration: get stack secrets manager: incorrect passphrase")
 	if !strings.Contains(got, "another .weir/passphrase: copy .weir") || strings.Contains(got, "encryptionsalt") {
 		t.Errorf("got %q", got)
@@ -40,9 +40,9 @@ func TestAWrongPassphraseIsExplained(t *testing.T) {
 }
 
 // The engine begins a change that the provider may still refuse, or not have come to.
-func TestAnInterruptedRunSaysWhetherAStepWasDone(t *testing.T) {
+func TestEngineError_ReportsProgressWhenInterrupted(t *testing.T) {
 	r := record{}
-	told := func(ephemeral bool) events.EngineEvent {
+	info := func(ephemeral bool) events.EngineEvent {
 		return events.EngineEvent{EngineEvent: apitype.EngineEvent{DiagnosticEvent: &apitype.DiagnosticEvent{Severity: "info", Message: "a: create x", Ephemeral: ephemeral}}}
 	}
 	change := events.EngineEvent{EngineEvent: apitype.EngineEvent{ResourcePreEvent: &apitype.ResourcePreEvent{Metadata: apitype.StepEventMetadata{Op: apitype.OpCreate, Type: "weir:index:Host"}}}}
@@ -50,26 +50,26 @@ func TestAnInterruptedRunSaysWhetherAStepWasDone(t *testing.T) {
 		event events.EngineEvent
 		want  string
 	}{
-		{told(false), "interrupted before anything was changed"},
+		{info(false), "interrupted before anything was changed"},
 		{change, "interrupted before it had finished a step"},
-		{told(true), "interrupted before it had finished a step"},
-		{told(false), "a server can be stopped until then"},
+		{info(true), "interrupted before it had finished a step"},
+		{info(false), "a server can be stopped until then"},
 	} {
-		r.note(c.event)
+		r.add(c.event)
 		if got := (&EngineError{Stack: "demo", Verb: "up", Interrupted: true, Begun: r.begun, Stepped: r.stepped}).Error(); !strings.Contains(got, c.want) {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
 }
 
-func TestTheStackItselfIsNoResourceThatWasCreated(t *testing.T) {
+func TestRecord_ExcludesStackFromCounts(t *testing.T) {
 	r := record{changes: Changes{}}
 	for _, kind := range []string{"pulumi:pulumi:Stack", "weir:index:Host"} {
-		r.note(events.EngineEvent{EngineEvent: apitype.EngineEvent{ResourcePreEvent: &apitype.ResourcePreEvent{
+		r.add(events.EngineEvent{EngineEvent: apitype.EngineEvent{ResourcePreEvent: &apitype.ResourcePreEvent{
 			Metadata: apitype.StepEventMetadata{Op: apitype.OpCreate, Type: kind},
 		}}})
 	}
-	r.note(events.EngineEvent{EngineEvent: apitype.EngineEvent{SummaryEvent: &apitype.SummaryEvent{
+	r.add(events.EngineEvent{EngineEvent: apitype.EngineEvent{SummaryEvent: &apitype.SummaryEvent{
 		ResourceChanges: map[apitype.OpType]int{apitype.OpCreate: 2, apitype.OpSame: 1},
 	}}})
 	if r.changes[apitype.OpCreate] != 1 || r.changes[apitype.OpSame] != 1 {

@@ -13,7 +13,7 @@ import (
 )
 
 // A project file of pulumi new does not say that the engine looks at the machines: ops does, also where it runs the CLI.
-func TestEveryRunLooksAtTheMachines(t *testing.T) {
+func TestCLI_AlwaysRefreshes(t *testing.T) {
 	root := t.TempDir()
 	p := drive.Project{Root: root}
 	write(t, filepath.Join(root, "Pulumi.yaml"), "name: kafka\nruntime: go\n")
@@ -31,18 +31,18 @@ func TestEveryRunLooksAtTheMachines(t *testing.T) {
 	}
 	args, _ := os.ReadFile(filepath.Join(root, "args")) // without it, nothing was run
 	for _, command := range []string{"preview", "up", "destroy"} {
-		looks := false
+		refreshes := false
 		for line := range strings.Lines(string(args)) {
-			looks = looks || strings.Contains(line, " "+command+" ") && strings.Contains(line, " --refresh ")
+			refreshes = refreshes || strings.Contains(line, " "+command+" ") && strings.Contains(line, " --refresh ")
 		}
-		if !looks {
+		if !refreshes {
 			t.Errorf("%s does not look at the machines:\n%s", command, args)
 		}
 	}
 }
 
 // A user's program may refer to another of his stacks, which the engine reads when it looks.
-func TestAStackThatRefersToAnotherIsRefreshed(t *testing.T) {
+func TestRefresh_ResolvesOtherStacksOutputs(t *testing.T) {
 	p := newProject(t)
 	write(t, p.StackFile("net"), "config:\n  weir:cluster: {name: net}\n")
 	other, err := drive.New(p, "net", func(ctx *pulumi.Context) error {
@@ -68,7 +68,7 @@ func TestAStackThatRefersToAnotherIsRefreshed(t *testing.T) {
 }
 
 // Pulumi's CLI compresses states where a variable has it.
-func TestACompressedStateIsNotTakenForNone(t *testing.T) {
+func TestCompressedState_NotTreatedAsMissing(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {
@@ -90,7 +90,7 @@ func TestACompressedStateIsNotTakenForNone(t *testing.T) {
 }
 
 // Pulumi's CLI keeps a copy of the state after each operation, from which people restore it.
-func TestEachOperationLeavesABackupAsPulumisDoes(t *testing.T) {
+func TestUp_LeavesStateBackup(t *testing.T) {
 	p := newProject(t)
 	p.Root = filepath.Join(p.Root, "history", "kafka")
 	write(t, filepath.Join(p.Root, "Pulumi.yaml"), "name: weir\nruntime: go\n")

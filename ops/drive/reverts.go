@@ -40,7 +40,7 @@ func (s *Stack) updates(ctx context.Context) (updates []revert.Update, err error
 	if err != nil {
 		return nil, err
 	}
-	shared := s.Colleagues() != ""
+	shared := s.SharedBackend() != ""
 	for _, c := range history {
 		if c.Kind == apitype.DestroyUpdate {
 			break

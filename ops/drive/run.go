@@ -37,7 +37,7 @@ var (
 	planOperation    = operation{"preview", apitype.UpdateUpdate, true}
 	upOperation      = operation{"up", apitype.UpdateUpdate, false}
 	downOperation    = operation{"down", apitype.DestroyUpdate, false}
-	lookOperation    = operation{"look", apitype.RefreshUpdate, true}
+	inspectOperation = operation{"look", apitype.RefreshUpdate, true}
 	refreshOperation = operation{"refresh", apitype.RefreshUpdate, false}
 )
 
@@ -53,7 +53,7 @@ var ErrOutdated = errors.New("another run changed the stack after the plan was m
 
 // forUp returns the stack with the options for an Up and its Plan.
 func (s *Stack) forUp() *Stack {
-	return s.careful().With(func(o *Options) { o.PassOver, o.MovesLater = true, true })
+	return s.keepingData().With(func(o *Options) { o.PassOver, o.MovesLater = true, true })
 }
 
 // Plan says what Up would change, without changing anything. A machine that Up
@@ -64,11 +64,11 @@ func (s *Stack) Plan(ctx context.Context, watch Observer) (Changes, error) {
 
 // Destroy removes what the stack declares from the machines.
 func (s *Stack) Destroy(ctx context.Context, watch Observer) (Changes, error) {
-	return s.careful().run(ctx, downOperation, watch)
+	return s.keepingData().run(ctx, downOperation, watch)
 }
 
 // careful returns the stack with options by which data stays, unless its deletion was confirmed.
-func (s *Stack) careful() *Stack {
+func (s *Stack) keepingData() *Stack {
 	return s.With(func(o *Options) { o.KeepData = o.KeepData || !s.DeleteData })
 }
 
@@ -89,7 +89,7 @@ func (s *Stack) run(ctx context.Context, op operation, watch Observer) (Changes,
 	}
 	defer release()
 	if op == planOperation {
-		s.sayPlace()
+		s.noteBackend()
 		*s.planned = s.state()
 	}
 	rec := &record{changes: Changes{}}
@@ -98,7 +98,7 @@ func (s *Stack) run(ctx context.Context, op operation, watch Observer) (Changes,
 			return err
 		}
 		return s.operate(ctx, salt, op, func(e Event) {
-			rec.note(e)
+			rec.add(e)
 			if watch != nil {
 				watch(e)
 			}
@@ -108,8 +108,8 @@ func (s *Stack) run(ctx context.Context, op operation, watch Observer) (Changes,
 		return nil, err
 	}
 	if !op.dry {
-		if unread := s.Place.Saved(context.WithoutCancel(ctx)); unread != nil {
-			s.say(unread.Error())
+		if saveErr := s.Place.Saved(context.WithoutCancel(ctx)); saveErr != nil {
+			s.notify(saveErr.Error())
 		}
 	}
 	if err != nil {
@@ -144,7 +144,7 @@ func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Ob
 	defer end() //nolint:errcheck // what it did is said
 	// By this, the engine attaches to a provider that runs, in place of starting one.
 	attached := cli.Variable{Name: "PULUMI_DEBUG_PROVIDERS", Value: fmt.Sprintf("%s:%d", provider.Name, port)}
-	if s.byCLI() {
+	if s.needsCLI() {
 		return s.cli.With(attached).Operate(ctx, s.Name, s.program, op.kind, op.dry, watch)
 	}
 	engineMutex.Lock()
@@ -156,17 +156,17 @@ func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Ob
 // isolateEnvironment sets one of Pulumi's variables for this process, and removes the user's, which belong to other projects.
 // restore undoes both.
 func isolateEnvironment(set Variable) (restore func()) {
-	theirs := map[string]string{}
+	saved := map[string]string{}
 	for _, v := range os.Environ() {
 		if name, value, _ := strings.Cut(v, "="); strings.HasPrefix(name, "PULUMI_") {
-			theirs[name] = value
+			saved[name] = value
 			_ = os.Unsetenv(name)
 		}
 	}
 	_ = os.Setenv(set.Name, set.Value) // it fails for names that are none
 	return func() {
 		_ = os.Unsetenv(set.Name)
-		for name, value := range theirs {
+		for name, value := range saved {
 			_ = os.Setenv(name, value)
 		}
 	}
@@ -215,8 +215,8 @@ func (s *Stack) failure(ctx context.Context, op operation, rec *record, err erro
 		Stack: s.Name, Verb: op.verb, Messages: rec.errors, Interrupted: ctx.Err() != nil, Begun: rec.begun && !op.dry, Stepped: rec.stepped || op == downOperation,
 		Killed: errors.Is(err, cli.ErrKilled), Err: err,
 	}
-	var sealed *SealedError
-	said, byCLI := errors.AsType[*cli.Error](err)
+	var sealed *DecryptError
+	cliErr, byCLI := errors.AsType[*cli.Error](err)
 	switch {
 	case e.Killed:
 		e.Messages = []string{err.Error()}
@@ -224,8 +224,8 @@ func (s *Stack) failure(ctx context.Context, op operation, rec *record, err erro
 		e.Messages = []string{sealed.Error() + "; " + sealed.Fix()}
 	case len(rec.errors) > 0:
 		e.Messages = sortMessages(e.Messages)
-	case byCLI && said.Said != "":
-		e.Messages = []string{cause(said.Said)}
+	case byCLI && cliErr.Said != "":
+		e.Messages = []string{cause(cliErr.Said)}
 	default:
 		e.Messages = []string{cause(err.Error())}
 	}

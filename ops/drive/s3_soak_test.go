@@ -44,9 +44,9 @@ func startS3(t *testing.T) string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if answer, err := http.DefaultClient.Do(req); err == nil {
-			answer.Body.Close()
-			if answer.StatusCode == http.StatusOK {
+		if resp, err := http.DefaultClient.Do(req); err == nil {
+			resp.Body.Close()
+			if resp.StatusCode == http.StatusOK {
 				return address
 			}
 		}
@@ -56,7 +56,7 @@ func startS3(t *testing.T) string {
 	}
 }
 
-func TestSoakATeamSharesAStateInS3(t *testing.T) {
+func TestSharedStateInS3_Soak(t *testing.T) {
 	address := startS3(t)
 	for name, value := range map[string]string{
 		"AWS_ACCESS_KEY_ID": "key", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_REGION": "us-east-1", "AWS_EC2_METADATA_DISABLED": "true",
@@ -66,12 +66,12 @@ func TestSoakATeamSharesAStateInS3(t *testing.T) {
 		t.Setenv(name, value)
 	}
 	url := "s3://states?region=us-east-1&use_path_style=true&endpoint=http://" + address
-	moved(t, url)
+	testMoveTo(t, url)
 
 	// A colleague's run has the stack, and another one died.
 	p := newProject(t)
 	write(t, filepath.Join(p.Root, "Pulumi.yaml"), "name: weir\nruntime: go\nbackend: {url: '"+url+"'}\n")
-	s, said := newStack(t, p, declare)
+	s, notes := newStack(t, p, declare)
 	if _, err := s.Up(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -86,11 +86,11 @@ func TestSoakATeamSharesAStateInS3(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := http.DefaultClient.Do(req)
+		resp, err := http.DefaultClient.Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer.Body.Close()
+		resp.Body.Close()
 	}
 	lock("runner-7", 7)
 	s, _ = newStack(t, p, declare)
@@ -123,9 +123,9 @@ func TestSoakATeamSharesAStateInS3(t *testing.T) {
 		t.Fatal(err)
 	}
 	log.Close()
-	s, said = newStack(t, p, declare)
-	if _, err := s.Up(t.Context(), nil); err != nil || !strings.Contains(strings.Join(*said, "\n"), "cleared the lock of a run that was killed") {
-		t.Errorf("after a run that died here: %v, said %q", err, *said)
+	s, notes = newStack(t, p, declare)
+	if _, err := s.Up(t.Context(), nil); err != nil || !strings.Contains(strings.Join(*notes, "\n"), "cleared the lock of a run that was killed") {
+		t.Errorf("after a run that died here: %v, said %q", err, *notes)
 	}
 
 	// A run that was killed leaves what it had begun in the state. The next plan ends that, and holds.
@@ -136,14 +136,14 @@ func TestSoakATeamSharesAStateInS3(t *testing.T) {
 			t.Fatal(err)
 		}
 		req.Header.Set("Authorization", "AWS key:secret")
-		answer, err := http.DefaultClient.Do(req)
+		resp, err := http.DefaultClient.Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer answer.Body.Close()
-		text, err := io.ReadAll(answer.Body)
-		if err != nil || answer.StatusCode != http.StatusOK {
-			t.Fatalf("%s: %s, %v", method, answer.Status, err)
+		defer resp.Body.Close()
+		text, err := io.ReadAll(resp.Body)
+		if err != nil || resp.StatusCode != http.StatusOK {
+			t.Fatalf("%s: %s, %v", method, resp.Status, err)
 		}
 		return string(text)
 	}
@@ -151,12 +151,12 @@ func TestSoakATeamSharesAStateInS3(t *testing.T) {
 	urn := regexp.MustCompile(`"urn": *"([^"]*pulumi:Stack[^"]*)"`).FindStringSubmatch(state)
 	begun := fmt.Sprintf(`"pending_operations": [{"type": "creating", "resource": {"urn": %q, "custom": false, "type": "pulumi:pulumi:Stack"}}], "resources"`, urn[1])
 	object(http.MethodPut, strings.Replace(state, `"resources"`, begun, 1))
-	s, said = newStack(t, p, declare)
+	s, notes = newStack(t, p, declare)
 	if _, err := s.Plan(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Up(t.Context(), nil); err != nil || !strings.Contains(strings.Join(*said, "\n"), "an earlier run was killed") {
-		t.Errorf("after a killed run: %v, said %q", err, *said)
+	if _, err := s.Up(t.Context(), nil); err != nil || !strings.Contains(strings.Join(*notes, "\n"), "an earlier run was killed") {
+		t.Errorf("after a killed run: %v, said %q", err, *notes)
 	}
 
 	// What stays behind in a bucket must not be used by whoever has the former Pulumi.yaml.

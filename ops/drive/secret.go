@@ -55,10 +55,10 @@ func (s *Stack) copyWithSecret(ctx context.Context, salt, key, value string) ([]
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return nil, err
 	}
-	if s.Project.sealed(s.Name) || salt == "" {
-		_, err = s.cli.Tell(ctx, value, "config", "set", "--secret", "--stack", s.Name, "--config-file", file, namespace+":"+key)
+	if s.Project.usesExternalSecrets(s.Name) || salt == "" {
+		_, err = s.cli.OutputWithStdin(ctx, value, "config", "set", "--secret", "--stack", s.Name, "--config-file", file, namespace+":"+key)
 	} else {
-		err = s.sealInto(ctx, file, salt, key, value)
+		err = s.encryptInto(ctx, file, salt, key, value)
 	}
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func (s *Stack) copyWithSecret(ctx context.Context, salt, key, value string) ([]
 }
 
 // sealInto encrypts a value into a stack file.
-func (s *Stack) sealInto(ctx context.Context, file, salt, key, value string) error {
+func (s *Stack) encryptInto(ctx context.Context, file, salt, key, value string) error {
 	k, err := s.Project.keys().Of(salt)
 	if err != nil {
 		return err
@@ -87,10 +87,10 @@ func (s *Stack) sealInto(ctx context.Context, file, salt, key, value string) err
 // Secrets returns the encrypted values of the stack's config, in the clear, by their
 // keys without the namespace. It takes a second, for the key.
 func (s *Stack) Secrets(ctx context.Context) (map[string]string, error) {
-	if err := s.lacksKeys(); err != nil {
+	if err := s.checkKeys(); err != nil {
 		return nil, err
 	}
-	if s.Project.sealed(s.Name) {
+	if s.Project.usesExternalSecrets(s.Name) {
 		return s.secretsByCLI(ctx)
 	}
 	file, err := workspace.LoadProjectStack(nil, &workspace.Project{Name: namespace}, s.Project.StackFile(s.Name))
@@ -104,19 +104,19 @@ func (s *Stack) Secrets(ctx context.Context) (map[string]string, error) {
 	if err != nil {
 		return nil, errors.New(cause(err.Error()))
 	}
-	secrets, sealed := map[string]string{}, &SealedError{Stack: s.Name}
+	secrets, decryptErr := map[string]string{}, &DecryptError{Stack: s.Name}
 	for name, value := range file.Config {
 		if !value.Secure() {
 			continue
 		}
 		short := strings.TrimPrefix(name.String(), namespace+":")
 		if secrets[short], err = value.Value(key.Decrypter()); err != nil {
-			sealed.Keys = append(sealed.Keys, short)
+			decryptErr.Keys = append(decryptErr.Keys, short)
 		}
 	}
-	if len(sealed.Keys) > 0 {
-		slices.Sort(sealed.Keys)
-		return nil, sealed
+	if len(decryptErr.Keys) > 0 {
+		slices.Sort(decryptErr.Keys)
+		return nil, decryptErr
 	}
 	return secrets, nil
 }
@@ -126,7 +126,7 @@ func (s *Stack) secretsByCLI(ctx context.Context) (map[string]string, error) {
 	if !s.Exists() {
 		return nil, fmt.Errorf("stack %s: %w, and its config holds secrets; create it: pulumi stack init %s", s.Name, ErrNoStack, s.Name)
 	}
-	out, err := s.cli.Ask(ctx, "config", "--json", "--show-secrets", "--stack", s.Name)
+	out, err := s.cli.Output(ctx, "config", "--json", "--show-secrets", "--stack", s.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -147,29 +147,29 @@ func (s *Stack) secretsByCLI(ctx context.Context) (map[string]string, error) {
 }
 
 // SealedError names secrets that the salt of their stack file does not decrypt.
-type SealedError struct {
+type DecryptError struct {
 	Stack string
 	Keys  []string
 }
 
-func (e *SealedError) Error() string {
+func (e *DecryptError) Error() string {
 	return fmt.Sprintf("Pulumi.%s.yaml has secrets that cannot be decrypted: %s. They were encrypted under another encryptionsalt, as when two branches were merged", e.Stack, strings.Join(e.Keys, ", "))
 }
 
 // Fix returns the commands that set the secrets again.
-func (e *SealedError) Fix() string {
+func (e *DecryptError) Fix() string {
 	return "set each again: bin/ops secret set " + strings.Join(e.Keys, " --stack "+e.Stack+"; bin/ops secret set ") + " --stack " + e.Stack
 }
 
 // CheckSecrets returns a SealedError if a secret of the stack file cannot be decrypted. What else is wrong with the
 // file or the passphrase is the engine's to report.
 func (s *Stack) CheckSecrets(ctx context.Context) error {
-	var sealed *SealedError
-	if s.Project.sealed(s.Name) {
+	var decryptErr *DecryptError
+	if s.Project.usesExternalSecrets(s.Name) {
 		return nil
 	}
-	if _, err := s.Secrets(ctx); errors.As(err, &sealed) {
-		return sealed
+	if _, err := s.Secrets(ctx); errors.As(err, &decryptErr) {
+		return decryptErr
 	}
 	return nil
 }
@@ -190,7 +190,7 @@ func (s *Stack) ResetSecrets(ctx context.Context) (names, kept []string, err err
 		return nil, nil, fmt.Errorf("the secrets of stack %s can be read: nothing was changed", s.Name)
 	}
 	suffix := time.Now().UTC().Format(".20060102T150405.sealed") // an earlier copy stays
-	if !s.opens(s.stateSalt()) {
+	if !s.decrypts(s.stateSalt()) {
 		if s.Place.OnlyCLI() {
 			return nil, nil, fmt.Errorf("the state of stack %s at %s cannot be read without the passphrase\n"+
 				"hint: copy .weir/passphrase from a colleague or a backup; if it is lost, save the state with pulumi stack export, "+
@@ -215,7 +215,7 @@ func (s *Stack) ResetSecrets(ctx context.Context) (names, kept []string, err err
 // colleague's clone that has the salt and no passphrase is refused; without the salt, it would look like a new
 // cluster. There is none where only Pulumi reads the state, which may have one.
 func (p Project) Salt(ctx context.Context, stack string) (string, error) {
-	if p.at(p.BackendURL(stack), stack, nil).OnlyCLI() {
+	if p.placeAt(p.BackendURL(stack), stack, nil).OnlyCLI() {
 		return "", nil
 	}
 	return p.salt(ctx, stack)
@@ -243,22 +243,22 @@ func (p Project) salt(ctx context.Context, stack string) (string, error) {
 
 // keepSalt returns the salt for new secrets. It writes it into a stack file that has none: Pulumi would write the
 // whole file anew.
-func (s *Stack) keepSalt(ctx context.Context, beside bool) (string, error) {
-	file, err := s.Project.sealing(s.Name)
+func (s *Stack) ensureSalt(ctx context.Context, readOnly bool) (string, error) {
+	file, err := s.Project.encryption(s.Name)
 	if file.EncryptionSalt != "" || file.SecretsProvider != "" || err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return file.EncryptionSalt, nil // a file that cannot be read is the engine's to report
 	}
 	salt, err := s.Project.salt(ctx, s.Name)
-	if err != nil || salt == "" || beside || errors.Is(err, fs.ErrNotExist) {
+	if err != nil || salt == "" || readOnly || errors.Is(err, fs.ErrNotExist) {
 		return salt, err
 	}
 	return salt, s.edit(func(text []byte) []byte { return stack.WithSalt(text, salt) })
 }
 
 // sealing says how a stack file's secrets are encrypted.
-type sealing struct{ EncryptionSalt, SecretsProvider string }
+type encryptionSettings struct{ EncryptionSalt, SecretsProvider string }
 
-func (p Project) sealing(stack string) (file sealing, err error) {
+func (p Project) encryption(stack string) (file encryptionSettings, err error) {
 	text, err := os.ReadFile(p.StackFile(stack))
 	if err != nil {
 		return file, err
@@ -267,8 +267,8 @@ func (p Project) sealing(stack string) (file sealing, err error) {
 }
 
 // sealed says that another key than the passphrase opens the stack's secrets, such as one of AWS KMS.
-func (p Project) sealed(stack string) bool {
-	file, _ := p.sealing(stack) // what cannot be read is the engine's to report
+func (p Project) usesExternalSecrets(stack string) bool {
+	file, _ := p.encryption(stack) // what cannot be read is the engine's to report
 	kept := p.State(stack).Secrets.Type
 	return file.SecretsProvider != "" && file.SecretsProvider != passphrase.Type || kept != "" && kept != passphrase.Type
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // byHand is a stack file as a person writes one.
-const byHand = `# our cluster
+const handwritten = `# our cluster
 
 config:
   # what we have
@@ -40,29 +40,29 @@ config:
 `
 
 // sealedLines are the lines that only secrets need.
-var sealedLines = regexp.MustCompile(`(?m)^(encryptionsalt: v1:|  weir:(sudoPassword|password\.shop):|    secure: v1:).*\n`)
+var secretLines = regexp.MustCompile(`(?m)^(encryptionsalt: v1:|  weir:(sudoPassword|password\.shop):|    secure: v1:).*\n`)
 
 // wantOnlySealed compares a stack file without the lines of secrets, and their number.
-func wantOnlySealed(t *testing.T, p drive.Project, lines int, want string) {
+func checkOnlySecretsAdded(t *testing.T, p drive.Project, lines int, want string) {
 	t.Helper()
 	text, err := os.ReadFile(p.StackFile("demo"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := len(sealedLines.FindAll(text, -1)); n != lines {
+	if n := len(secretLines.FindAll(text, -1)); n != lines {
 		t.Errorf("%d lines of secrets, want %d, in\n%s", n, lines, text)
 	}
-	if got := sealedLines.ReplaceAllString(string(text), ""); got != want {
+	if got := secretLines.ReplaceAllString(string(text), ""); got != want {
 		t.Errorf("without the lines of secrets, the file is\n%s\nwant\n%s", got, want)
 	}
 }
 
-func TestASecretChangesNothingElseInTheStackFile(t *testing.T) {
-	crlf := strings.ReplaceAll(byHand, "\n", "\r\n")
+func TestSetSecret_PreservesRestOfFile(t *testing.T) {
+	crlf := strings.ReplaceAll(handwritten, "\n", "\r\n")
 	for name, c := range map[string]struct{ file, want string }{
-		"LF":                     {byHand, byHand},
+		"LF":                     {handwritten, handwritten},
 		"CRLF":                   {crlf, crlf},
-		"with a byte order mark": {"\uFEFF" + byHand, "\uFEFF" + byHand},
+		"with a byte order mark": {"\uFEFF" + handwritten, "\uFEFF" + handwritten},
 		"without config":         {"# ours\n", "# ours\nconfig:\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -74,7 +74,7 @@ func TestASecretChangesNothingElseInTheStackFile(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			wantOnlySealed(t, p, 5, c.want)
+			checkOnlySecretsAdded(t, p, 5, c.want)
 			if secrets, err := s.Secrets(t.Context()); err != nil || len(secrets) != 2 {
 				t.Errorf("got %d secrets, %v; want 2", len(secrets), err)
 			}
@@ -82,9 +82,9 @@ func TestASecretChangesNothingElseInTheStackFile(t *testing.T) {
 	}
 }
 
-func TestTheFirstRunAddsNothingButTheSaltToTheStackFile(t *testing.T) {
+func TestFirstRun_OnlyAddsSalt(t *testing.T) {
 	p := newProject(t)
-	write(t, p.StackFile("demo"), byHand)
+	write(t, p.StackFile("demo"), handwritten)
 	s, _ := newStack(t, p, declare)
 	if _, err := s.Plan(t.Context(), nil); err != nil {
 		t.Fatal(err)
@@ -92,11 +92,11 @@ func TestTheFirstRunAddsNothingButTheSaltToTheStackFile(t *testing.T) {
 	if _, err := s.Up(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
-	wantOnlySealed(t, p, 1, byHand)
+	checkOnlySecretsAdded(t, p, 1, handwritten)
 }
 
 // Two clones set their first secrets: each stack file has a salt of its own, and a merge keeps one.
-func TestSecretsOfAnotherBranchAreNamed(t *testing.T) {
+func TestSecrets_ReportsThoseWithDifferentSalt(t *testing.T) {
 	p := newProject(t)
 	if err := p.Prepare(); err != nil {
 		t.Fatal(err)
@@ -133,18 +133,18 @@ func TestSecretsOfAnotherBranchAreNamed(t *testing.T) {
 }
 
 // The state and a secret were encrypted with another passphrase than the one that is here.
-func TestAStackGoesOnWithoutThePassphraseThatIsLost(t *testing.T) {
+func TestResetSecrets_RecoversFromLostPassphrase(t *testing.T) {
 	p := newProject(t)
 	lost := config.NewSymmetricCrypterFromPassphrase("lost", []byte("8 bytes!"))
-	sealed := func(text string) string {
+	encrypt := func(text string) string {
 		value, err := lost.EncryptValue(t.Context(), text)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return value
 	}
-	salt := "v1:" + base64.StdEncoding.EncodeToString([]byte("8 bytes!")) + ":" + sealed("pulumi")
-	write(t, p.StackFile("demo"), "encryptionsalt: "+salt+"\nconfig:\n  weir:sudoPassword:\n    secure: "+sealed("x")+"\n  weir:cluster: {name: demo}\n")
+	salt := "v1:" + base64.StdEncoding.EncodeToString([]byte("8 bytes!")) + ":" + encrypt("pulumi")
+	write(t, p.StackFile("demo"), "encryptionsalt: "+salt+"\nconfig:\n  weir:sudoPassword:\n    secure: "+encrypt("x")+"\n  weir:cluster: {name: demo}\n")
 	write(t, stateFile(p), `{"version":3,"checkpoint":{"stack":"organization/weir/demo","latest":{"manifest":{"time":"2026-01-01T00:00:00Z"},`+
 		`"secrets_providers":{"type":"passphrase","state":{"salt":"`+salt+`"}},"resources":[{"urn":"urn:pulumi:demo::weir::pulumi:pulumi:Stack::weir-demo","type":"pulumi:pulumi:Stack"}]}}}`)
 	s, _ := newStack(t, p, declare)

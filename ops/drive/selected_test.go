@@ -12,12 +12,12 @@ import (
 	"weir/testenv/child"
 )
 
-func TestTheStackThatATypedPulumiSelected(t *testing.T) {
+func TestSelected_FollowsPulumiCLI(t *testing.T) {
 	p, home := newProject(t), t.TempDir()
 	if err := p.Prepare(); err != nil {
 		t.Fatal(err)
 	}
-	typed := func(args ...string) {
+	runPulumi := func(args ...string) {
 		t.Helper()
 		cmd := exec.Command(child.Program(t, "pulumi"), args...)
 		cmd.Dir = p.Root
@@ -36,19 +36,19 @@ func TestTheStackThatATypedPulumiSelected(t *testing.T) {
 		}
 	}
 	want("")
-	typed("stack", "init", "other", "--no-select")
-	typed("stack", "init", "demo")
+	runPulumi("stack", "init", "other", "--no-select")
+	runPulumi("stack", "init", "demo")
 	want("demo")
-	typed("stack", "select", "other")
+	runPulumi("stack", "select", "other")
 	want("other")
 	if got := (drive.Project{Root: t.TempDir()}).Selected(home); got != "" {
 		t.Errorf("another project: got %q, want none", got)
 	}
-	typed("stack", "unselect")
+	runPulumi("stack", "unselect")
 	want("")
 }
 
-func TestWhatIsNoSelectionOfThisState(t *testing.T) {
+func TestSelected_IgnoresUnrelatedSelections(t *testing.T) {
 	p, home := drive.Project{Root: "/project"}, t.TempDir()
 	file := filepath.Join(home, "workspaces", fmt.Sprintf("weir-%x-workspace.json", sha1.Sum([]byte("/project/Pulumi.yaml"))))
 	for _, c := range []struct{ name, text, want string }{

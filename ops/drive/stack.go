@@ -39,7 +39,7 @@ type Stack struct {
 	Place place.Place
 
 	program pulumi.RunFunc
-	say     func(string)
+	notify  func(string)
 	cli     *cli.CLI
 	// planned is the state file that the last Plan was made from; nil before a Plan and after an Up.
 	planned *[]byte
@@ -70,8 +70,8 @@ func (r Rest) String() string { return string(cmp.Or(r, NextUp)) }
 // New prepares to drive a stack, without changing anything. It calls say with messages for a
 // person that are not events of the engine, a line each. A state that only Pulumi reads is copied, which
 // takes a second or two.
-func New(p Project, name string, program pulumi.RunFunc, say func(string)) (*Stack, error) {
-	s, err := known(p, name, program, say)
+func New(p Project, name string, program pulumi.RunFunc, notify func(string)) (*Stack, error) {
+	s, err := known(p, name, program, notify)
 	if err != nil {
 		return nil, err
 	}
@@ -81,11 +81,11 @@ func New(p Project, name string, program pulumi.RunFunc, say func(string)) (*Sta
 // Known is like New, for a question that the last copy of the state answers.
 func Known(p Project, name string) (*Stack, error) { return known(p, name, nil, func(string) {}) }
 
-func known(p Project, name string, program pulumi.RunFunc, say func(string)) (*Stack, error) {
+func known(p Project, name string, program pulumi.RunFunc, notify func(string)) (*Stack, error) {
 	if err := CheckName(name); err != nil {
 		return nil, err
 	}
-	if dir := p.dirAt(p.sharedURL(name)); dir != "" && !p.hasOwn(name) {
+	if dir := p.dirAt(p.sharedURL(name)); dir != "" && !p.hasLocalState(name) {
 		if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 			named := p.file()
 			if p.backend() == "" {
@@ -95,7 +95,7 @@ func known(p Project, name string, program pulumi.RunFunc, say func(string)) (*S
 		}
 	}
 	url := p.BackendURL(name)
-	return &Stack{Project: p, Name: name, program: program, say: say, Place: p.at(url, name, say), cli: p.cli(url, say), planned: new([]byte)}, nil
+	return &Stack{Project: p, Name: name, program: program, notify: notify, Place: p.placeAt(url, name, notify), cli: p.cli(url, notify), planned: new([]byte)}, nil
 }
 
 // Exists says whether the stack has a state, sound or not.
@@ -121,16 +121,16 @@ func (s *Stack) state() []byte {
 // changed, other runs wait for its release.
 func (s *Stack) open(ctx context.Context, changes bool) (salt string, release func(), err error) {
 	release = func() {}
-	if err := cmp.Or(s.lacksKeys(), s.movedAway(), s.compressed()); err != nil {
+	if err := cmp.Or(s.checkKeys(), s.checkNotMoved(), s.checkNotCompressed()); err != nil {
 		return "", release, err
 	}
 	if err := s.Project.Prepare(); err != nil {
 		return "", release, err
 	}
-	beside := s.Onlooking && s.Place.Busy()
+	readOnly := s.Onlooking && s.Place.Busy()
 	switch {
-	case beside, s.Place.OnlyCLI(): // which takes the lock itself
-	case s.Project.sealed(s.Name), !changes && !s.killed():
+	case readOnly, s.Place.OnlyCLI(): // which takes the lock itself
+	case s.Project.usesExternalSecrets(s.Name), !changes && !s.killed():
 		err = s.Place.Wait(ctx)
 	default:
 		release, err = s.Place.Lock(ctx)
@@ -138,11 +138,11 @@ func (s *Stack) open(ctx context.Context, changes bool) (salt string, release fu
 	if err != nil {
 		return "", release, err
 	}
-	if salt, err = s.keepSalt(ctx, beside); err == nil {
+	if salt, err = s.ensureSalt(ctx, readOnly); err == nil {
 		err = s.begin(ctx)
 	}
-	if err == nil && !beside {
-		err = s.forgetPending(ctx)
+	if err == nil && !readOnly {
+		err = s.clearPending(ctx)
 	}
 	if err != nil {
 		release()
@@ -155,7 +155,7 @@ func (s *Stack) begin(ctx context.Context) error {
 	if s.Exists() {
 		return nil
 	}
-	if err := s.keepPlace(); err != nil {
+	if err := s.pinBackend(); err != nil {
 		return err
 	}
 	return s.Place.Begin(ctx)
@@ -165,13 +165,13 @@ func (s *Stack) begin(ctx context.Context) error {
 func (s *Stack) killed() bool { return len(s.State().Pending) > 0 }
 
 // forgetPending ends the operations that a killed run left as pending.
-func (s *Stack) forgetPending(ctx context.Context) error {
+func (s *Stack) clearPending(ctx context.Context) error {
 	if !s.killed() {
 		return nil
 	}
 	ended, err := s.Place.Edit(ctx, state.EndPending)
 	if ended {
-		s.say("an earlier run was killed before it had finished; " + s.Rest.String())
+		s.notify("an earlier run was killed before it had finished; " + s.Rest.String())
 		err = s.Place.Fetch(ctx) // or the plan would count as outdated
 	}
 	return err
@@ -179,7 +179,7 @@ func (s *Stack) forgetPending(ctx context.Context) error {
 
 // byCLI says that Pulumi's CLI works on the stack, and not the engine in this process: its state is where only the CLI
 // reads it, or its secrets are opened by another key than the passphrase.
-func (s *Stack) byCLI() bool { return s.Place.OnlyCLI() || s.Project.sealed(s.Name) }
+func (s *Stack) needsCLI() bool { return s.Place.OnlyCLI() || s.Project.usesExternalSecrets(s.Name) }
 
 // ErrNoStack says that the stack was never brought up, or was taken down.
 var ErrNoStack = errors.New("the stack does not exist")

@@ -33,21 +33,21 @@ var ErrUnfinished = errors.New("was not brought up completely")
 // it is not known yet.
 func (s *Stack) Cluster(ctx context.Context) (inventory.Cluster, error) {
 	if !s.Exists() {
-		return inventory.Cluster{}, s.none()
+		return inventory.Cluster{}, s.noStackError()
 	}
 	saved, err := s.saved()
 	if err != nil {
-		return inventory.Cluster{}, fmt.Errorf("%w; %s", err, s.PutBack())
+		return inventory.Cluster{}, fmt.Errorf("%w; %s", err, s.RestoreHint())
 	}
 	c, err := s.described(ctx, saved)
-	made := saved.Machines("Machine")              // the containers
+	containers := saved.Machines("Machine")        // the containers
 	login := remote.NewLogins(s.Options.Pinned).Of // another person may have run the last up
 	if len(s.Options.Pinned) == 0 {                // the stack file cannot be read
-		login = usualLogin
+		login = defaultLogin
 	}
 	for i := range c.Machines {
 		m := &c.Machines[i]
-		m.Host.Container = m.Host.Container || made[m.Name] // earlier versions did not write it down
+		m.Host.Container = m.Host.Container || containers[m.Name] // earlier versions did not write it down
 		m.Host = login(m.Host)
 	}
 	return c, err
@@ -55,7 +55,7 @@ func (s *Stack) Cluster(ctx context.Context) (inventory.Cluster, error) {
 
 // usualLogin has this account log in by the first of ssh's usual keys, and by the host keys that it knows, where it cannot
 // read the key that the last up used.
-func usualLogin(h remote.Host) remote.Host {
+func defaultLogin(h remote.Host) remote.Host {
 	if h.CanReadKey() {
 		return h
 	}
@@ -73,8 +73,8 @@ func usualLogin(h remote.Host) remote.Host {
 }
 
 // none says that the stack was never brought up, and what to do.
-func (s *Stack) none() error {
-	if err := cmp.Or(s.movedAway(), s.compressed(), s.elsewhere()); err != nil {
+func (s *Stack) noStackError() error {
+	if err := cmp.Or(s.checkNotMoved(), s.checkNotCompressed(), s.elsewhere()); err != nil {
 		return err
 	}
 	others, declared := s.Project.Declared(s.Name)
@@ -106,9 +106,9 @@ func (s *Stack) described(ctx context.Context, saved state.State) (c inventory.C
 // outputs returns the program's outputs, secrets in plain text.
 func (s *Stack) outputs(ctx context.Context) (outputs map[string]json.RawMessage, err error) {
 	var text []byte
-	if s.Project.sealed(s.Name) {
+	if s.Project.usesExternalSecrets(s.Name) {
 		var out string
-		out, err = s.cli.Ask(ctx, "stack", "output", "--json", "--show-secrets", "--stack", s.Name)
+		out, err = s.cli.Output(ctx, "stack", "output", "--json", "--show-secrets", "--stack", s.Name)
 		text = []byte(out)
 	} else {
 		var values map[string]any
@@ -125,7 +125,7 @@ func (s *Stack) outputs(ctx context.Context) (outputs map[string]json.RawMessage
 // Logins returns how the users of the stack log in, by name. It holds their passwords.
 func (s *Stack) Logins(ctx context.Context) (logins map[string]stack.Login, err error) {
 	if !s.Exists() {
-		return nil, s.none()
+		return nil, s.noStackError()
 	}
 	outputs, err := s.outputs(ctx)
 	if err != nil || outputs[stack.UsersOutput] == nil {
@@ -195,11 +195,11 @@ func (p Project) Runs(stack string) runlog.Dir { return runlog.In(p.Root, stack)
 // Tidy removes what is kept for all stacks, where none is left that needs it: no state, also of a project
 // that had another name, and none that was moved. The passphrase stays while any stack's config may hold a secret.
 func (p Project) Tidy() error {
-	states, err := filepath.Glob(filepath.Join(p.ownDir(), ".pulumi", "stacks", "*", "*"))
+	states, err := filepath.Glob(filepath.Join(p.localStateDir(), ".pulumi", "stacks", "*", "*"))
 	if err != nil || len(states) > 0 {
 		return err
 	}
-	errs := []error{os.RemoveAll(p.ownDir()), os.RemoveAll(p.home())}
+	errs := []error{os.RemoveAll(p.localStateDir()), os.RemoveAll(p.home())}
 	configs, _ := filepath.Glob(p.StackFile("*")) // the pattern is sound
 	for _, file := range configs {
 		if text, err := os.ReadFile(file); err != nil || bytes.Contains(text, []byte("encryptionsalt:")) {
@@ -233,7 +233,7 @@ func (s *Stack) saved() (state.State, error) {
 }
 
 // PutBack says how to replace a damaged state.
-func (s *Stack) PutBack() string {
+func (s *Stack) RestoreHint() string {
 	file := s.Place.StateFile()
 	restore := "restore " + remote.Quote(file) + " from a backup"
 	if _, err := os.Stat(file + ".bak"); err == nil {
@@ -301,7 +301,7 @@ func (p Project) Resources(stack string) (int, error) {
 // has added.
 func (s *Stack) tidyFile() {
 	if err := s.edit(stack.ClusterLast); err != nil {
-		s.say("what Pulumi added stays at the end of the stack file: " + err.Error())
+		s.notify("what Pulumi added stays at the end of the stack file: " + err.Error())
 	}
 }
 

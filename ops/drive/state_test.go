@@ -9,7 +9,7 @@ import (
 	"weir/provision/remote"
 )
 
-func TestWhatAllStacksShareStaysWithTheLastState(t *testing.T) {
+func TestTidy_KeepsSharedFilesWhileStateRemains(t *testing.T) {
 	for _, c := range []struct {
 		name, state string
 		stays       bool
@@ -21,7 +21,7 @@ func TestWhatAllStacksShareStaysWithTheLastState(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := Project{Root: t.TempDir()}
-			state := filepath.Join(p.ownDir(), ".pulumi", "stacks", c.state)
+			state := filepath.Join(p.localStateDir(), ".pulumi", "stacks", c.state)
 			if err := errors.Join(os.WriteFile(p.file(), []byte("name: weir\n"), 0o644), p.Prepare(),
 				os.MkdirAll(filepath.Dir(state), 0o700), os.WriteFile(state, []byte("{}"), 0o600)); err != nil {
 				t.Fatal(err)
@@ -40,20 +40,20 @@ func TestWhatAllStacksShareStaysWithTheLastState(t *testing.T) {
 }
 
 // The state has the key file of the colleague who ran the last up.
-func TestAColleagueLogsInByHisUsualKey(t *testing.T) {
+func TestDefaultLogin_FallsBackToDefaultKey(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("HOME", home)
 	own := filepath.Join(home, ".ssh", "id_ed25519")
 	if err := errors.Join(os.Mkdir(filepath.Dir(own), 0o700), os.WriteFile(own, []byte("a key"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	h := usualLogin(remote.Host{Name: "a", User: "root", PrivateKeyFile: "/home/anna/.ssh/id"})
+	h := defaultLogin(remote.Host{Name: "a", User: "root", PrivateKeyFile: "/home/anna/.ssh/id"})
 	if h.PrivateKeyFile != own || h.User != "root" {
 		t.Errorf("logs in as %s with %q, want root with %q", h.User, h.PrivateKeyFile, own)
 	}
 }
 
-func TestContainersOfAnEarlierVersionAreKnownAsSuch(t *testing.T) {
+func TestCluster_RecognizesContainersInOldState(t *testing.T) {
 	s, err := Known(Project{Root: t.TempDir()}, "lab")
 	if err != nil {
 		t.Fatal(err)

@@ -16,7 +16,7 @@ import (
 )
 
 // typed returns the CLI as a person has it who works on the same stack.
-func typed(t *testing.T, p drive.Project) *cli.CLI {
+func userCLI(t *testing.T, p drive.Project) *cli.CLI {
 	t.Helper()
 	t.Setenv("PATH", strings.TrimSuffix(child.Program(t, "pulumi"), "/pulumi")+":"+os.Getenv("PATH"))
 	return &cli.CLI{
@@ -26,9 +26,9 @@ func typed(t *testing.T, p drive.Project) *cli.CLI {
 }
 
 // Who types pulumi and who types ops work on one state.
-func TestOpsAndPulumiTakeTurns(t *testing.T) {
+func TestState_InteroperatesWithPulumiCLI(t *testing.T) {
 	p := newProject(t)
-	pulumi := typed(t, p)
+	pulumi := userCLI(t, p)
 	s, _ := newStack(t, p, declare)
 	for range 2 {
 		if _, err := s.Up(t.Context(), nil); err != nil {
@@ -47,21 +47,21 @@ func TestOpsAndPulumiTakeTurns(t *testing.T) {
 			t.Errorf("ops after pulumi: got %v, %v, want no change", changes, err)
 		}
 	}
-	text, err := pulumi.Ask(t.Context(), "stack", "history", "--stack", "demo", "--json")
+	text, err := pulumi.Output(t.Context(), "stack", "history", "--stack", "demo", "--json")
 	var history []struct{ Kind, Result string }
 	if err != nil || json.Unmarshal([]byte(text), &history) != nil || len(history) != 4 || history[1].Kind != "update" || history[1].Result != "succeeded" {
 		t.Errorf("the history is %s, %v, want 4 updates", text, err)
 	}
-	if text, err := pulumi.Ask(t.Context(), "stack", "output", "cluster", "--show-secrets", "--stack", "demo"); err != nil || !strings.Contains(text, "demo") {
+	if text, err := pulumi.Output(t.Context(), "stack", "output", "cluster", "--show-secrets", "--stack", "demo"); err != nil || !strings.Contains(text, "demo") {
 		t.Errorf("the output is %s, %v", text, err)
 	}
 	if err := s.SetSecret(t.Context(), "sudoPassword", "a b"); err != nil {
 		t.Fatal(err)
 	}
-	if text, err := pulumi.Ask(t.Context(), "config", "get", "weir:sudoPassword", "--stack", "demo"); err != nil || strings.TrimSpace(text) != "a b" {
+	if text, err := pulumi.Output(t.Context(), "config", "get", "weir:sudoPassword", "--stack", "demo"); err != nil || strings.TrimSpace(text) != "a b" {
 		t.Errorf("the secret is %q, %v", text, err)
 	}
-	if _, err := pulumi.Ask(t.Context(), "config", "set", "--secret", "weir:sshPassword", "c", "--stack", "demo"); err != nil {
+	if _, err := pulumi.Output(t.Context(), "config", "set", "--secret", "weir:sshPassword", "c", "--stack", "demo"); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := s.Secrets(t.Context()); err != nil || got["sshPassword"] != "c" || got["sudoPassword"] != "a b" {

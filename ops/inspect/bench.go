@@ -30,28 +30,28 @@ and end to end, of fetch requests for a consumer. Records are acknowledged by al
 replicas. The load slows other clients of the cluster: --rate limits it.`,
 	}
 	for _, b := range []struct {
-		what, short   string
+		mode, short   string
 		records, rate int
 	}{
 		{bench.Producer, "Measure sending, from a record to its acknowledgement", 100_000, 0},
 		{bench.Consumer, "Measure reading, of records that were sent before: throughput, and what fetch requests take", 100_000, 0},
 		{bench.EndToEnd, "Measure from sending a record to reading it", 10_000, 1000},
 	} {
-		c.AddCommand(a.benchWhatCommand(b.what, b.short, b.records, b.rate))
+		c.AddCommand(a.benchModeCommand(b.mode, b.short, b.records, b.rate))
 	}
 	return app.Subcommands(c)
 }
 
-func (a commands) benchWhatCommand(what, short string, records, rate int) *cobra.Command {
+func (a commands) benchModeCommand(mode, short string, records, rate int) *cobra.Command {
 	f := benchFlags{format: app.Table}
 	c := &cobra.Command{
-		Use: what, Short: short, Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return a.bench(c.Context(), what, f) },
+		Use: mode, Short: short, Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error { return a.bench(c.Context(), mode, f) },
 	}
 	flags := c.Flags()
 	flags.IntVar(&f.Records, "records", records, "how many records")
 	flags.IntVar(&f.Size, "size", 100, "bytes of each")
-	if what != bench.Consumer {
+	if mode != bench.Consumer {
 		flags.IntVar(&f.Rate, "rate", rate, "records a second; 0 for as fast as possible")
 	}
 	flags.IntVar(&f.Partitions, "partitions", 3, "partitions of the topic")
@@ -60,7 +60,7 @@ func (a commands) benchWhatCommand(what, short string, records, rate int) *cobra
 	return c
 }
 
-func (a commands) bench(ctx context.Context, what string, f benchFlags) error {
+func (a commands) bench(ctx context.Context, mode string, f benchFlags) error {
 	if err := f.Validate(); err != nil {
 		return exit.Usage(err)
 	}
@@ -76,7 +76,7 @@ func (a commands) bench(ctx context.Context, what string, f benchFlags) error {
 		f.Records, f.Size, s.Cluster.Name)); err != nil {
 		return err
 	}
-	result, err := bench.Run(ctx, s, what, f.Options)
+	result, err := bench.Run(ctx, s, mode, f.Options)
 	if result.Records == 0 {
 		return err
 	}

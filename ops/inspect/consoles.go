@@ -24,36 +24,36 @@ type consoles struct {
 
 	mu sync.Mutex
 	// pages maps the ids of workers and applications to the places of their pages.
-	pages map[string]place
+	pages map[string]endpoint
 }
 
 // place is a machine, and an address as that machine sees it.
-type place struct{ machine, address string }
+type endpoint struct{ machine, address string }
 
 // proxied begins the paths of all pages but the master's. The id of a worker or application follows.
-const proxied = "/proxy/"
+const proxyPrefix = "/proxy/"
 
-func pathOf(id string) string { return proxied + id + "/" }
+func pathOf(id string) string { return proxyPrefix + id + "/" }
 
 // handler answers a browser.
 func (c *consoles) handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		at, prefix := place{c.cluster.Spark.Master, c.cluster.Spark.Console}, ""
-		if rest, ok := strings.CutPrefix(r.URL.Path, proxied); ok {
+		at, prefix := endpoint{c.cluster.Spark.Master, c.cluster.Spark.Console}, ""
+		if rest, ok := strings.CutPrefix(r.URL.Path, proxyPrefix); ok {
 			id, _, _ := strings.Cut(rest, "/")
 			var err error
 			if at, err = c.find(r.Context(), id); err != nil {
 				http.Error(w, err.Error(), http.StatusNotFound)
 				return
 			}
-			prefix = proxied + id
+			prefix = proxyPrefix + id
 		}
 		c.proxy(at, prefix).ServeHTTP(w, r)
 	})
 }
 
 // proxy brings requests to a page, without the prefix of their paths.
-func (c *consoles) proxy(at place, prefix string) *httputil.ReverseProxy {
+func (c *consoles) proxy(at endpoint, prefix string) *httputil.ReverseProxy {
 	return &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Path, r.Out.URL.RawPath = strings.TrimPrefix(r.Out.URL.Path, prefix), ""
@@ -70,38 +70,38 @@ func (c *consoles) proxy(at place, prefix string) *httputil.ReverseProxy {
 }
 
 // find returns the place of a worker's or an application's page.
-func (c *consoles) find(ctx context.Context, id string) (place, error) {
+func (c *consoles) find(ctx context.Context, id string) (endpoint, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if at, known := c.pages[id]; known {
 		return at, nil
 	}
-	err := c.look(ctx)
+	err := c.refresh(ctx)
 	if at, known := c.pages[id]; known {
 		return at, nil
 	}
-	return place{}, errors.Join(fmt.Errorf("%s is no worker, and no running job of the stack file", id), err)
+	return endpoint{}, errors.Join(fmt.Errorf("%s is no worker, and no running job of the stack file", id), err)
 }
 
 // look asks the master and all drivers for their ids, which are new after each start.
-func (c *consoles) look(ctx context.Context) error {
-	c.pages = map[string]place{}
-	view, err := spark.Ask(ctx, c.on(c.cluster.Spark.Master), c.cluster.Spark.Console)
+func (c *consoles) refresh(ctx context.Context) error {
+	c.pages = map[string]endpoint{}
+	view, err := spark.FetchView(ctx, c.on(c.cluster.Spark.Master), c.cluster.Spark.Console)
 	for _, w := range view.Workers {
-		console, wrong := url.Parse(w.Console)
-		if m := machineAt(c.cluster, w.Host); m != "" && wrong == nil {
-			c.pages[w.ID] = place{m, net.JoinHostPort("127.0.0.1", console.Port())}
+		console, parseErr := url.Parse(w.Console)
+		if m := machineAt(c.cluster, w.Host); m != "" && parseErr == nil {
+			c.pages[w.ID] = endpoint{m, net.JoinHostPort("127.0.0.1", console.Port())}
 		}
 	}
 	for _, job := range c.cluster.Jobs {
 		if job.Console == "" {
 			continue
 		}
-		id, silent := spark.AppOf(ctx, c.on(job.Machine), job.Console)
-		if silent == nil {
-			c.pages[id] = place{job.Machine, job.Console}
+		id, appErr := spark.AppOf(ctx, c.on(job.Machine), job.Console)
+		if appErr == nil {
+			c.pages[id] = endpoint{job.Machine, job.Console}
 		}
-		err = errors.Join(err, silent)
+		err = errors.Join(err, appErr)
 	}
 	return err
 }

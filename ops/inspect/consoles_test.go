@@ -13,7 +13,7 @@ import (
 	"weir/provision/remote"
 )
 
-func TestLinksOfSparksMasterLeadToItsWorkersAndJobs(t *testing.T) {
+func TestConsoles_ProxiesWorkersAndDrivers(t *testing.T) {
 	page := func(name string, more func(w http.ResponseWriter, path string) bool) string {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !more(w, r.URL.Path) {
@@ -55,12 +55,12 @@ func TestLinksOfSparksMasterLeadToItsWorkersAndJobs(t *testing.T) {
 		"/": "master /", "/app/?appId=app-1": "master /app/?appId=app-1", "/proxy/worker-1/logPage/?a=b": "worker /logPage/?a=b",
 		"/proxy/app-1/": "driver /jobs/?all", "/proxy/app-1/static/x.css": "driver /static/x.css", "/proxy/app-2/": "app-2 is no worker, and no running job of the stack file\n",
 	} {
-		answer, err := http.Get(server.URL + path)
+		resp, err := http.Get(server.URL + path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := io.ReadAll(answer.Body)
-		_ = answer.Body.Close()
+		got, err := io.ReadAll(resp.Body)
+		_ = resp.Body.Close()
 		if string(got) != want || err != nil {
 			t.Errorf("%s: got %q (%v), want %q", path, got, err, want)
 		}

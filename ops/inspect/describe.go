@@ -27,7 +27,7 @@ func (a commands) describeCommand() *cobra.Command {
 				if err != nil {
 					return page{}, exit.Usage(err)
 				}
-				b, err := describe.LookAtBroker(ctx, s, id, machine)
+				b, err := describe.InspectBroker(ctx, s, id, machine)
 				return page{b, func(w io.Writer, style table.Style) error { return describe.WriteBroker(w, b, style) }, b.Problems}, err
 			}),
 		a.pageCommand("controller ID|MACHINE", "Show a dedicated controller: whether it leads or follows, service, version", controllerIDs,
@@ -36,12 +36,12 @@ func (a commands) describeCommand() *cobra.Command {
 				if err != nil {
 					return page{}, exit.Usage(err)
 				}
-				c := describe.LookAtController(ctx, s, machine)
+				c := describe.InspectController(ctx, s, machine)
 				return page{c, func(w io.Writer, style table.Style) error { return describe.WriteController(w, c, style) }, c.Problems}, nil
 			}),
 		a.pageCommand("topic TOPIC", "Show a topic, and the jobs and groups that use it", topics.Names,
 			func(ctx context.Context, s *connect.Session, name string) (page, error) {
-				t, err := describe.LookAtTopic(ctx, s, name)
+				t, err := describe.InspectTopic(ctx, s, name)
 				return page{t, func(w io.Writer, style table.Style) error { return describe.WriteTopic(w, t, style) }, t.Problems}, err
 			}),
 		a.pageCommand("group GROUP", "Show a group: its members, and how far they have read", topics.GroupNames,
@@ -51,7 +51,7 @@ func (a commands) describeCommand() *cobra.Command {
 			}),
 		a.pageCommand("job JOB", "Show a job: service, topics, counters", jobNames,
 			func(ctx context.Context, s *connect.Session, name string) (page, error) {
-				j, err := describe.LookAtJob(ctx, s, name)
+				j, err := describe.InspectJob(ctx, s, name)
 				return page{j, func(w io.Writer, style table.Style) error { return describe.WriteJob(w, j, style) }, j.Problems}, err
 			}),
 	)
@@ -59,13 +59,13 @@ func (a commands) describeCommand() *cobra.Command {
 
 // page is the description of one thing.
 type page struct {
-	data     any
-	people   func(io.Writer, table.Style) error
-	problems []string
+	data      any
+	writeText func(io.Writer, table.Style) error
+	problems  []string
 }
 
 func (a commands) pageCommand(use, short string, names func(context.Context, *connect.Session) ([]string, error),
-	look func(context.Context, *connect.Session, string) (page, error)) *cobra.Command {
+	load func(context.Context, *connect.Session, string) (page, error)) *cobra.Command {
 	c := &cobra.Command{Use: use, Short: short, Args: app.One}
 	c.ValidArgsFunction = func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {
@@ -75,12 +75,12 @@ func (a commands) pageCommand(use, short string, names func(context.Context, *co
 	}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.LookTimeout, func(ctx context.Context, s *connect.Session) error {
-			p, err := look(ctx, s, args[0])
+		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
+			p, err := load(ctx, s, args[0])
 			if err != nil {
 				return err
 			}
-			if err := a.Show(*format, p.data, p.people); err != nil {
+			if err := a.Show(*format, p.data, p.writeText); err != nil {
 				return err
 			}
 			return app.Incomplete(p.problems)

@@ -49,7 +49,7 @@ where no other command does, and changes nothing. It exits 0 where it finds no p
 // diagnose checks one part after the other, and lists those that cannot be checked.
 func (a commands) diagnose(ctx context.Context) doctor.Report {
 	var r doctor.Report
-	cluster, explain, err := a.described(ctx, &r)
+	cluster, explain, err := a.loadCluster(ctx, &r)
 	if err != nil {
 		r.Skip("machine", "all", "the machines are not known: "+err.Error())
 		r.Skip("cluster", "brokers", "their addresses are not known")
@@ -60,7 +60,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 		made = "bin/ops up --stack " + a.Stack + " makes it"
 	}
 	r.Files(cluster, made)
-	run := a.RunUnderWay()
+	run := a.RunInProgress()
 	if run != "" {
 		r.Advise("stack", "run", run, "wait until that run has ended, then look again; bin/ops runs show last shows how far it is")
 	} else if logs, _, err := a.RunLogs(); err == nil {
@@ -83,14 +83,14 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	if reached { // else it would say the same once more
 		found := status.Collect(ctx, s)
 		r.Disks(found.Full(), found.Tight())
-		r.Falling(ctx, s, found.Machines)
+		r.CrashLoops(ctx, s, found.Machines)
 		r.Services(found.Away, found.Starting(), run != "", found.Repairable())
 	}
 	return r.Conclude()
 }
 
 // described returns the cluster by the inventory file, by the state of the stack, or by its config.
-func (a commands) described(ctx context.Context, r *doctor.Report) (c inventory.Cluster, explain func(context.Context, string) string, err error) {
+func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventory.Cluster, explain func(context.Context, string) string, err error) {
 	if a.Inventory != "" {
 		c, err = app.ReadInventory(a.Inventory)
 		r.Check("stack", "inventory", err, a.Inventory, "bin/ops inventory prints one, where the stack is known")
@@ -102,20 +102,20 @@ func (a commands) described(ctx context.Context, r *doctor.Report) (c inventory.
 	}
 	s := a.programs(r, p)
 	config, err := a.ReadConfig(p)
-	if !r.Check("stack", "config", err, p.StackFile(a.Stack), a.noConfig(p)) {
+	if !r.Check("stack", "config", err, p.StackFile(a.Stack), a.configHint(p)) {
 		return c, nil, err
 	}
 	if s != nil {
 		s = app.WithHostKeys(s, config)
 	}
-	var sealed *drive.SealedError
+	var sealed *drive.DecryptError
 	if s != nil && errors.As(s.CheckSecrets(ctx), &sealed) {
 		r.Check("stack", "secrets", sealed, "", sealed.Fix())
 	}
 	explain = a.containers(ctx, r, config)
 	c = config.Inventory(p.Root)
 	up, known := a.stateOf(ctx, r, s)
-	for _, m := range backAgain(ctx, p.State(a.Stack).Lost()) {
+	for _, m := range returnedMachines(ctx, p.State(a.Stack).Lost()) {
 		r.Check("machines", "left", errors.New(m), "", "bin/ops up --stack "+a.Stack)
 	}
 	if known {
@@ -128,7 +128,7 @@ func (a commands) described(ctx context.Context, r *doctor.Report) (c inventory.
 }
 
 // noConfig says what to do about a config that is missing or wrong.
-func (a commands) noConfig(p drive.Project) string {
+func (a commands) configHint(p drive.Project) string {
 	if _, err := os.Stat(p.StackFile(a.Stack)); err == nil {
 		return "fix it: docs/reference/config.md explains its keys"
 	}
@@ -200,7 +200,7 @@ func (a commands) stateOf(ctx context.Context, r *doctor.Report, s *drive.Stack)
 		r.Advise("stack", "state", "it was never brought up; the config is taken", up)
 		return c, false
 	case s.Damaged() != nil:
-		r.Check("stack", "state", errors.New("it cannot be read; the config is taken"), "", s.PutBack())
+		r.Check("stack", "state", errors.New("it cannot be read; the config is taken"), "", s.RestoreHint())
 		return c, false
 	}
 	c, err := s.Cluster(ctx)

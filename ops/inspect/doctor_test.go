@@ -10,7 +10,7 @@ import (
 	"weir/ops/inspect/doctor"
 )
 
-func TestDoctorNamesSecretsThatCannotBeDecrypted(t *testing.T) {
+func TestDoctor_ReportsUndecryptableSecrets(t *testing.T) {
 	p := apptest.EngineProject(t)
 	t.Setenv("WEIR_ROOT", p.Root)
 	ours, err1 := p.Salt(t.Context(), "demo")
@@ -29,15 +29,15 @@ func TestDoctorNamesSecretsThatCannotBeDecrypted(t *testing.T) {
 			Fix:   "set each again: bin/ops secret set sshPassword --stack demo",
 		}}},
 	} {
-		sealed := strings.SplitN(theirs, ":", 3)[2] // a salt ends with a text that was encrypted under it
-		file := fmt.Sprintf("encryptionsalt: %s\nconfig:\n  weir:sshPassword:\n    secure: %s\n  weir:cluster:\n    machines: [{name: a, address: 127.0.0.1}]\n    ssh: {insecureIgnoreHostKey: true}\n", c.salt, sealed)
+		ciphertext := strings.SplitN(theirs, ":", 3)[2] // a salt ends with a text that was encrypted under it
+		file := fmt.Sprintf("encryptionsalt: %s\nconfig:\n  weir:sshPassword:\n    secure: %s\n  weir:cluster:\n    machines: [{name: a, address: 127.0.0.1}]\n    ssh: {insecureIgnoreHostKey: true}\n", c.salt, ciphertext)
 		if err := os.WriteFile(p.StackFile("demo"), []byte(file), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		a, _ := apptest.Asked("")
+		a, _ := apptest.WithInput("")
 		a.Stack = "demo"
 		var r doctor.Report
-		if _, _, err := (commands{a}).described(t.Context(), &r); err != nil {
+		if _, _, err := (commands{a}).loadCluster(t.Context(), &r); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 		var got []doctor.Finding

@@ -15,16 +15,16 @@ import (
 )
 
 // lostLook limits the wait for machines that may never answer again.
-const lostLook = time.Second
+const lostDialTimeout = time.Second
 
 // backAgain describes the machines that left while they were off, and answer again: until the next up, their
 // servers disturb those of the cluster. Behind a jump host, none is found.
-func backAgain(ctx context.Context, lost []state.Lost) []string {
+func returnedMachines(ctx context.Context, lost []state.Lost) []string {
 	all := parallel.Map(lost, func(m state.Lost) string {
 		if len(m.Connection.Jump) > 0 {
 			return ""
 		}
-		dialer := net.Dialer{Timeout: lostLook}
+		dialer := net.Dialer{Timeout: lostDialTimeout}
 		conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(m.Connection.Address, strconv.Itoa(cmp.Or(m.Connection.Port, remote.DefaultPort))))
 		if err != nil {
 			return ""

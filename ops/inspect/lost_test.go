@@ -9,7 +9,7 @@ import (
 	"weir/ops/drive/state"
 )
 
-func TestAMachineThatLeftWhileItWasOffIsNamedOnceItAnswers(t *testing.T) {
+func TestReturnedMachines_ReportedOnlyWhenReachable(t *testing.T) {
 	sshd, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -22,14 +22,14 @@ func TestAMachineThatLeftWhileItWasOffIsNamedOnceItAnswers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := backAgain(t.Context(), s.Lost())
+	got := returnedMachines(t.Context(), s.Lost())
 	if len(got) != 1 || !strings.HasPrefix(got[0], "m3 left while it could not be reached") || !strings.Contains(got[0], "weir-kafka.service, weir-node.service") {
 		t.Errorf("it answers: got %q, want it named once, with all that is left there", got)
 	}
 	if err := sshd.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := backAgain(t.Context(), s.Lost()); len(got) != 0 {
+	if got := returnedMachines(t.Context(), s.Lost()); len(got) != 0 {
 		t.Errorf("it is still off: got %q, want nothing", got)
 	}
 }

@@ -107,7 +107,7 @@ func (a commands) openSpark(ctx context.Context, job string, port int, browser b
 	}
 	a.Console.Note("the pages come through SSH, until Ctrl-C")
 	a.browse("http://"+listener.Addr().String()+path, browser)
-	server := &http.Server{Handler: pages.handler(), ReadHeaderTimeout: readHeaders}
+	server := &http.Server{Handler: pages.handler(), ReadHeaderTimeout: readHeaderTimeout}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 		return err
@@ -116,7 +116,7 @@ func (a commands) openSpark(ctx context.Context, job string, port int, browser b
 }
 
 // readHeaders bounds how long a browser may take for a request.
-const readHeaders = 10 * time.Second
+const readHeaderTimeout = 10 * time.Second
 
 func (a commands) listen(port int) (net.Listener, error) {
 	listener, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))

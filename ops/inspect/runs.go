@@ -74,11 +74,11 @@ waited for, and why it failed. RUN is the run's name, the beginning of it, or "l
 				return runs.WriteJSON(a.Console.Out, d)
 			}
 			for i := range d.Errors { // not all of the text: it has lines of files
-				d.Errors[i] = a.Typed(d.Errors[i])
+				d.Errors[i] = a.ExpandCommands(d.Errors[i])
 			}
 			for _, e := range d.Entries {
 				if e.Failure != nil {
-					e.Failure.Error = a.Typed(e.Failure.Error)
+					e.Failure.Error = a.ExpandCommands(e.Failure.Error)
 				}
 			}
 			return runs.Write(a.Console.Out, d, lines, time.Local, a.Console.OutStyle)

@@ -45,30 +45,30 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 	end := time.Now().Add(timeout.Of(ctx, wait))
 	crashes := &verify.CrashHistory{}
 	found := verify.Run(ctx, session, verify.Options{Crashes: crashes})
-	var told []string
-	for (found.ExitCode() == exit.Unhealthy && found.Settles() || found.Late()) && ctx.Err() == nil {
-		moved := slices.Contains(found.Unhealthy(), verify.Topics) && spreadLeaders(ctx, session) == nil
-		over := time.Now().After(end)
-		if over && !moved {
+	var announced []string
+	for (found.ExitCode() == exit.Unhealthy && found.MayRecover() || found.TimedOut()) && ctx.Err() == nil {
+		moved := slices.Contains(found.Unhealthy(), verify.Topics) && electPreferredLeaders(ctx, session) == nil
+		expired := time.Now().After(end)
+		if expired && !moved {
 			break
 		}
-		again := found.Unhealthy()
-		if over {
-			again = []string{verify.Topics}
-		} else if !slices.Equal(again, told) {
-			told = again
-			a.Console.Note("not healthy yet, checking again: " + strings.Join(again, ", "))
+		retry := found.Unhealthy()
+		if expired {
+			retry = []string{verify.Topics}
+		} else if !slices.Equal(retry, announced) {
+			announced = retry
+			a.Console.Note("not healthy yet, checking again: " + strings.Join(retry, ", "))
 		}
-		if !over && timeout.Pause(ctx, settlePause) != nil {
+		if !expired && timeout.Pause(ctx, settlePause) != nil {
 			break
 		}
 		// What was not done in time may be slow, and not broken: it is given the rest of
 		// the timeout.
 		left := max(timeout.Of(ctx, verify.RunLimit), time.Until(end))
 		// The machines are always checked again, because a service may start crashing during the retries.
-		only := append(slices.Clone(again), verify.Machines)
+		only := append(slices.Clone(retry), verify.Machines)
 		found = found.With(verify.Run(ctx, session, verify.Options{Only: only, Timeout: left, Crashes: crashes}))
-		if over {
+		if expired {
 			break
 		}
 	}
@@ -84,7 +84,7 @@ const settlePause = 2 * time.Second
 
 // spreadLeaders elects the preferred leaders. Kafka itself does so only minutes after a broker came
 // back, and not at all for a small imbalance.
-func spreadLeaders(ctx context.Context, session *connect.Session) error {
+func electPreferredLeaders(ctx context.Context, session *connect.Session) error {
 	declared := session.Cluster.Kafka
 	version, known := kafka.LookUp(declared.Version)
 	if !known {
@@ -95,10 +95,10 @@ func spreadLeaders(ctx context.Context, session *connect.Session) error {
 		return err
 	}
 	defer admin.Close()
-	ctx, cancel := timeout.Limit(ctx, electLimit)
+	ctx, cancel := timeout.Limit(ctx, electionTimeout)
 	defer cancel()
 	return admin.ElectPreferred(ctx)
 }
 
 // electLimit limits an election, which takes a controller tens of milliseconds.
-const electLimit = 10 * time.Second
+const electionTimeout = 10 * time.Second

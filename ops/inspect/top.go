@@ -55,18 +55,18 @@ shows them once. Numbers in json and csv are exact.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.withCalculator(c.Context(), job, func(ctx context.Context, s *connect.Session, calculator top.Calculator) error {
-				ask := func() (web.Top, error) { return calculator.Ask(ctx, view, n) }
+				query := func() (web.Top, error) { return calculator.Query(ctx, view, n) }
 				if calculator.Job.MetricsAddress == "" {
 					client, err := s.Client(ctx)
 					if err != nil {
 						return err
 					}
-					ask = func() (web.Top, error) { return top.Published{Job: calculator.Job, Client: client}.Ask(ctx, view, n) }
+					query = func() (web.Top, error) { return top.Published{Job: calculator.Job, Client: client}.Query(ctx, view, n) }
 				}
 				if f == app.Table && app.IsTerminal(a.Console.Out) {
-					return a.watchTop(ctx, ask)
+					return a.watchTop(ctx, query)
 				}
-				found, err := ask()
+				found, err := query()
 				if err != nil {
 					return err
 				}
@@ -108,9 +108,9 @@ func (a commands) showTop(f app.Format, found web.Top) error {
 }
 
 // watchTop prints the ranking again and again in the same place. An error is printed, and may pass.
-func (a commands) watchTop(ctx context.Context, ask func() (web.Top, error)) error {
+func (a commands) watchTop(ctx context.Context, query func() (web.Top, error)) error {
 	for ctx.Err() == nil {
-		found, err := ask()
+		found, err := query()
 		if ctx.Err() != nil || errors.Is(err, top.ErrOld) {
 			return err
 		}

@@ -37,7 +37,7 @@ func forum(t *testing.T, access string) string {
 	if access == "token" {
 		pages.Login = web.NewLogin("a long and random token", time.Now)
 	}
-	local, open := httptest.NewServer(pages.Local()), httptest.NewServer(pages.Open())
+	local, open := httptest.NewServer(pages.Local()), httptest.NewServer(pages.Remote())
 	t.Cleanup(local.Close)
 	t.Cleanup(open.Close)
 	job := inventory.Job{Name: "popular", Kind: "popularity", Machine: "db", MetricsAddress: local.Listener.Addr().String()}
@@ -58,28 +58,28 @@ func forum(t *testing.T, access string) string {
 	return file
 }
 
-func TestThePopularPagesAreShownOnceWithoutATerminal(t *testing.T) {
+func TestTop_PrintsOnceWithoutTerminal(t *testing.T) {
 	file := forum(t, "")
 	for format, want := range map[string]string{
 		"table": "1     derby  4.00", "csv": "1,derby,4.0,4.0,0.0,0.0\n", "json": `"page": "derby"`,
 	} {
-		var out, problems bytes.Buffer
-		if code := root.Execute(t.Context(), []string{"top", "--inventory", file, "--view", "today", "-o", format}, nil, nil, &out, &problems); code != exit.OK || !strings.Contains(out.String(), want) {
-			t.Errorf("%s: exit code %d, %s\n%s\nwant %q", format, code, &problems, &out, want)
+		var out, stderr bytes.Buffer
+		if code := root.Execute(t.Context(), []string{"top", "--inventory", file, "--view", "today", "-o", format}, nil, nil, &out, &stderr); code != exit.OK || !strings.Contains(out.String(), want) {
+			t.Errorf("%s: exit code %d, %s\n%s\nwant %q", format, code, &stderr, &out, want)
 		}
 	}
 }
 
-func TestOpenPrintsWhereThePageIs(t *testing.T) {
+func TestOpen_PrintsURL(t *testing.T) {
 	for access, want := range map[string]string{"public": "/\n", "token": "/enter?code="} {
-		var out, problems bytes.Buffer
-		if code := root.Execute(t.Context(), []string{"open", "--inventory", forum(t, access)}, nil, nil, &out, &problems); code != exit.OK || !strings.Contains(out.String(), want) {
-			t.Errorf("%s: exit code %d, %s\n%s\nwant %q", access, code, &problems, &out, want)
+		var out, stderr bytes.Buffer
+		if code := root.Execute(t.Context(), []string{"open", "--inventory", forum(t, access)}, nil, nil, &out, &stderr); code != exit.OK || !strings.Contains(out.String(), want) {
+			t.Errorf("%s: exit code %d, %s\n%s\nwant %q", access, code, &stderr, &out, want)
 		}
 	}
 }
 
-func TestOpenBringsThePageOfAClosedMachineThroughSSH(t *testing.T) {
+func TestOpen_TunnelsPrivatePageThroughSSH(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	read, out := io.Pipe()

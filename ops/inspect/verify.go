@@ -26,8 +26,8 @@ const (
 	healthyTimeout = 5 * time.Minute
 	// leastInterval and mostInterval bound the pause between two runs: verify writes
 	// a few messages, and whoever watches wants to see something.
-	leastInterval = time.Second
-	mostInterval  = time.Hour
+	minInterval = time.Second
+	maxInterval = time.Hour
 )
 
 // verifyFlags has the flags of verify.
@@ -44,8 +44,8 @@ func (f verifyFlags) validate() error {
 	if err := errors.Join(f.options.Validate(), f.webhook.validate()); err != nil {
 		return exit.Usage(err)
 	}
-	if f.interval < leastInterval || f.interval > mostInterval {
-		return exit.Usage(fmt.Errorf("interval %s: want %s to %s", f.interval, leastInterval, mostInterval))
+	if f.interval < minInterval || f.interval > maxInterval {
+		return exit.Usage(fmt.Errorf("interval %s: want %s to %s", f.interval, minInterval, maxInterval))
 	}
 	return nil
 }
@@ -73,11 +73,11 @@ The checks: ` + strings.Join(verify.Names(), ", ") + `.`,
 			}
 			a.NoteLastUp()
 			if p, err := a.Project(); err == nil && a.Inventory == "" {
-				for _, m := range backAgain(c.Context(), p.State(a.Stack).Lost()) {
+				for _, m := range returnedMachines(c.Context(), p.State(a.Stack).Lost()) {
 					a.Console.Warn(m)
 				}
 			}
-			code, err := a.verifyAs(c.Context(), cluster, f)
+			code, err := a.runVerify(c.Context(), cluster, f)
 			if err != nil {
 				return err
 			}
@@ -96,7 +96,7 @@ The checks: ` + strings.Join(verify.Names(), ", ") + `.`,
 	return c
 }
 
-func (a commands) verifyAs(ctx context.Context, cluster inventory.Cluster, f verifyFlags) (exit.Code, error) {
+func (a commands) runVerify(ctx context.Context, cluster inventory.Cluster, f verifyFlags) (exit.Code, error) {
 	session, err := connect.Open(ctx, cluster, a.Connection())
 	if err != nil {
 		return exit.Failed, err
@@ -109,7 +109,7 @@ func (a commands) verifyAs(ctx context.Context, cluster inventory.Cluster, f ver
 	case f.until:
 		return a.verifyUntil(ctx, session, f)
 	case f.watch:
-		return a.verifyAgain(ctx, session, f)
+		return a.watchVerify(ctx, session, f)
 	}
 	found := verify.Run(ctx, session, f.options)
 	if !found.Healthy {
@@ -119,7 +119,7 @@ func (a commands) verifyAs(ctx context.Context, cluster inventory.Cluster, f ver
 }
 
 // verifyAgain prints a report after each run until ctx ends. The run that ctx ends has none.
-func (a commands) verifyAgain(ctx context.Context, session *connect.Session, f verifyFlags) (code exit.Code, err error) {
+func (a commands) watchVerify(ctx context.Context, session *connect.Session, f verifyFlags) (code exit.Code, err error) {
 	healthy := true
 	for {
 		found := verify.Run(ctx, session, f.options)

@@ -51,18 +51,18 @@ func post(ctx context.Context, to string, body []byte) error {
 		return err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	answer, err := http.DefaultClient.Do(request)
+	resp, err := http.DefaultClient.Do(request)
 	if err != nil {
 		// The URL may hold a token.
-		if refused, ok := err.(*url.Error); ok {
-			err = refused.Err
+		if urlErr, ok := err.(*url.Error); ok {
+			err = urlErr.Err
 		}
 		return err
 	}
-	defer answer.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(answer.Body, 64<<10))
-	if answer.StatusCode/100 != 2 {
-		return fmt.Errorf("%s answered %s", request.URL.Host, answer.Status)
+	defer resp.Body.Close()
+	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 64<<10))
+	if resp.StatusCode/100 != 2 {
+		return fmt.Errorf("%s answered %s", request.URL.Host, resp.Status)
 	}
 	return nil
 }

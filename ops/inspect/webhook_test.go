@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestAReportIsSentAsJSON(t *testing.T) {
+func TestPost_SendsJSON(t *testing.T) {
 	var got struct {
 		Cluster string
 		Healthy bool
@@ -35,9 +35,9 @@ func TestAReportIsSentAsJSON(t *testing.T) {
 	}
 }
 
-func TestWebhooksAreAddresses(t *testing.T) {
-	for text, sound := range map[string]bool{"": true, "https://example.org/a?b=c": true, "http://10.0.0.1:8080": true, "example.org": false, "file:///etc/passwd": false, "https://": false} {
-		if err := webhook(text).validate(); (err == nil) != sound {
+func TestWebhook_RequiresHTTPURL(t *testing.T) {
+	for text, valid := range map[string]bool{"": true, "https://example.org/a?b=c": true, "http://10.0.0.1:8080": true, "example.org": false, "file:///etc/passwd": false, "https://": false} {
+		if err := webhook(text).validate(); (err == nil) != valid {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

@@ -51,7 +51,7 @@ It exits 1 where the command failed on a machine, or a machine did not answer.`,
 
 // addressed splits words into machines and a command, at --. If the words before -- name no
 // machines, they belong to the command.
-func addressed(s *connect.Session, words []string, dash int) (machines, line []string, err error) {
+func splitArgs(s *connect.Session, words []string, dash int) (machines, line []string, err error) {
 	if dash <= 0 || dash == len(words) {
 		return nil, words, nil
 	}
@@ -59,7 +59,7 @@ func addressed(s *connect.Session, words []string, dash int) (machines, line []s
 		return words[:dash], words[dash:], nil
 	}
 	for _, word := range words[:dash] {
-		if _, no := chosenMachines(s, []string{word}); no == nil {
+		if _, wordErr := chosenMachines(s, []string{word}); wordErr == nil {
 			return nil, nil, exit.Usage(err)
 		}
 	}
@@ -76,7 +76,7 @@ func (a commands) exec(ctx context.Context, names, words []string, dash int, o e
 	if _, err := chosenMachines(s, words[:1]); err == nil && dash < 0 {
 		return exit.Usage(fmt.Errorf("%s is a machine: write -- between machines and the command, as in: ops exec %[1]s -- uptime", words[0]))
 	}
-	also, line, err := addressed(s, words, dash)
+	also, line, err := splitArgs(s, words, dash)
 	if err != nil {
 		return err
 	}

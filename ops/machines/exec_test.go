@@ -9,7 +9,7 @@ import (
 	"weir/provision/inventory"
 )
 
-func TestExecTakesMachinesBeforeTheDashes(t *testing.T) {
+func TestSplitArgs(t *testing.T) {
 	s := &connect.Session{Cluster: inventory.Cluster{Machines: []inventory.Machine{{Name: "m1"}, {Name: "m2"}}}}
 	for name, c := range map[string]struct {
 		words          []string
@@ -23,12 +23,12 @@ func TestExecTakesMachinesBeforeTheDashes(t *testing.T) {
 		"no dashes":                    {[]string{"m1", "df"}, -1, nil, []string{"m1", "df"}},
 		"nothing to run behind dashes": {[]string{"m1"}, 1, nil, []string{"m1"}},
 	} {
-		machines, line, err := addressed(s, c.words, c.dash)
+		machines, line, err := splitArgs(s, c.words, c.dash)
 		if err != nil || !slices.Equal(machines, c.machines) || !slices.Equal(line, c.line) {
 			t.Errorf("%s: of %q came %q on %q, want %q on %q (error %v)", name, c.words, line, machines, c.line, c.machines, err)
 		}
 	}
-	if machines, line, err := addressed(s, []string{"m1", "m9", "df"}, 2); err == nil || !strings.Contains(err.Error(), "m9") {
+	if machines, line, err := splitArgs(s, []string{"m1", "m9", "df"}, 2); err == nil || !strings.Contains(err.Error(), "m9") {
 		t.Errorf("behind a misspelt machine, %q would run on %q (error %v)", line, machines, err)
 	}
 }

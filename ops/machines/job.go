@@ -25,7 +25,7 @@ type jobVerb struct {
 	done    string
 	actions []machine.Action
 	// of is the kind of job that the command is for; empty for all.
-	of string
+	kind string
 }
 
 // rebuild is for a calculator whose state is lost, or does not fit its topic. It refuses to count
@@ -63,7 +63,7 @@ func (a commands) jobLogsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "logs NAME", Short: "Show a job's log", Args: app.One,
 		RunE: func(c *cobra.Command, args []string) error {
-			f.service, f.linesSaid = args[0], c.Flags().Changed("lines")
+			f.service, f.linesSet = args[0], c.Flags().Changed("lines")
 			return a.logs(c.Context(), f, nil)
 		},
 	}
@@ -88,8 +88,8 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, yes bool) err
 	if err != nil {
 		return exit.Usage(err)
 	}
-	if v.of != "" && j.Kind != v.of {
-		return exit.Usage(fmt.Errorf("job %s is of kind %s; %s is only for jobs of kind %s", j.Name, j.Kind, v.name, v.of))
+	if v.kind != "" && j.Kind != v.kind {
+		return exit.Usage(fmt.Errorf("job %s is of kind %s; %s is only for jobs of kind %s", j.Name, j.Kind, v.name, v.kind))
 	}
 	if err := a.CheckNoRun(); err != nil {
 		return err
@@ -119,14 +119,14 @@ func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m i
 	for _, action := range v.actions {
 		plan.Steps = append(plan.Steps, machine.Step{Phase: machine.Switch, Action: action, Kind: "service", Target: j.Unit})
 	}
-	f := &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.Me().Holder()}
+	f := &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}
 	err := f.Locked(ctx, map[string]remote.Host{m.Name: m.Host}, func() error {
 		if v.name == rebuild {
-			if err := askToRebuild(ctx, pool.On(m.Host), j.Unit); err != nil {
+			if err := requestRebuild(ctx, pool.On(m.Host), j.Unit); err != nil {
 				return err
 			}
 		}
-		return f.Carry(ctx, m.Host, plan, func(e machine.Event) {
+		return f.RunSwitch(ctx, m.Host, plan, func(e machine.Event) {
 			log.Write(runlog.Entry{Step: &runlog.Step{Machine: e.Machine, Step: e.Step, Seconds: runlog.Seconds(e.Took)}})
 		})
 	})
@@ -137,7 +137,7 @@ func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m i
 }
 
 // askToRebuild leaves a file for the calculator in its working directory.
-func askToRebuild(ctx context.Context, m remote.Runner, unit string) error {
+func requestRebuild(ctx context.Context, m remote.Runner, unit string) error {
 	text := `unit=` + remote.Quote(unit) + `
 dir=$(systemctl show --property=WorkingDirectory --value -- "$unit")
 [ -d "$dir" ] || { echo "its working directory is not there" >&2; exit 1; }

@@ -24,7 +24,7 @@ type logFlags struct {
 	since, service string
 	units          []string
 	lines          int
-	linesSaid      bool // 0 can be meant
+	linesSet       bool // 0 can be meant
 	format         app.Format
 }
 
@@ -46,7 +46,7 @@ what else journalctl takes (1 hour ago).`,
   ops logs --since 10m --service kafka weir-1 weir-2`,
 		ValidArgsFunction: a.CompleteMachine,
 		RunE: func(c *cobra.Command, args []string) error {
-			f.linesSaid = c.Flags().Changed("lines")
+			f.linesSet = c.Flags().Changed("lines")
 			return a.logs(c.Context(), f, args)
 		},
 	}
@@ -74,11 +74,11 @@ func (a commands) logs(ctx context.Context, f logFlags, machines []string) error
 	if f.follow {
 		return a.follow(ctx, s, q, show)
 	}
-	entries, cut, failed := logs.Read(ctx, s, q)
+	entries, truncated, failed := logs.Read(ctx, s, q)
 	for _, e := range entries {
 		show(e)
 	}
-	for _, m := range cut {
+	for _, m := range truncated {
 		a.Console.Note(fmt.Sprintf("machine %s has older lines; --lines or --since shows them", m))
 	}
 	for _, lost := range failed {
@@ -99,9 +99,9 @@ func (f logFlags) query(s *connect.Session, machines []string, now time.Time) (l
 	switch {
 	case f.lines < 0 || f.lines > logs.MaxLines:
 		return q, fmt.Errorf("--lines %d is not within 0 to %d", f.lines, logs.MaxLines)
-	case f.linesSaid && f.lines == 0 && !f.follow:
+	case f.linesSet && f.lines == 0 && !f.follow:
 		return q, errors.New("--lines 0 shows nothing without --follow")
-	case f.linesSaid:
+	case f.linesSet:
 	case f.since != "":
 		q.Lines = logs.MaxLines
 	default:
@@ -150,7 +150,7 @@ func (a commands) follow(ctx context.Context, s *connect.Session, q logs.Query, 
 		failed = true
 		a.Console.Fail(lost.Err.Error())
 	})
-	if errors.Is(err, logs.ErrSilent) || err == nil && failed {
+	if errors.Is(err, logs.ErrNoMachinesLeft) || err == nil && failed {
 		return exit.Failed
 	}
 	return err

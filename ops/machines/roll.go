@@ -146,17 +146,17 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		log = l
 		log.Hide(s.Cluster.Secrets()...)
 		if brokers == nil {
-			return a.rolled(ctx, s, plan, f.Options, nil, log)
+			return a.runRoll(ctx, s, plan, f.Options, nil, log)
 		}
-		return a.WithReceipt(ctx, s.Cluster.Kafka, brokers.Admin, nil, log, a.Say, func(w *probe.Probe) error {
-			return a.rolled(ctx, s, plan, f.Options, w, log)
+		return a.WithReceipt(ctx, s.Cluster.Kafka, brokers.Admin, nil, log, a.Println, func(w *probe.Probe) error {
+			return a.runRoll(ctx, s, plan, f.Options, w, log)
 		})
 	})
 }
 
 // withRun adds to an error the run that changes the cluster now, and may have caused it.
 func (a commands) withRun(err error) error {
-	if run := a.RunUnderWay(); run != "" {
+	if run := a.RunInProgress(); run != "" {
 		return fmt.Errorf("%w; %s", err, run)
 	}
 	return err
@@ -177,34 +177,34 @@ func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
 	if plan.Restarts() == 0 {
 		return nil
 	}
-	action, what := "restart", "server"
+	action, noun := "restart", "server"
 	if plan.Reboots() {
-		action, what = "reboot", "machine"
+		action, noun = "reboot", "machine"
 	}
 	_, err := a.Confirm(&app.Consent{Yes: yes}, fmt.Sprintf("%s %s of cluster %s, one after the other",
-		action, table.Count(plan.Restarts(), what), plan.Cluster))
+		action, table.Count(plan.Restarts(), noun), plan.Cluster))
 	return err
 }
 
-func (a commands) rolled(ctx context.Context, s *connect.Session, plan roll.Plan, o roll.Options, w fleet.Witness, log *runlog.Log) error {
+func (a commands) runRoll(ctx context.Context, s *connect.Session, plan roll.Plan, o roll.Options, w fleet.Witness, log *runlog.Log) error {
 	// Not the session's: its timeout is that of somebody who waits for an answer.
 	pool := remote.NewPool()
 	defer pool.Close() //nolint:errcheck // all is said
 	progress := a.Console.NewProgress()
 	defer progress.Beat("checking the servers")()
-	again, done := "ops roll", table.Count(plan.Restarts(), "server")+" restarted"
+	resumeCmd, done := "ops roll", table.Count(plan.Restarts(), "server")+" restarted"
 	if plan.Reboots() {
-		again, done = "ops roll --reboot", table.Count(plan.Restarts(), "machine")+" rebooted"
+		resumeCmd, done = "ops roll --reboot", table.Count(plan.Restarts(), "machine")+" rebooted"
 	}
-	err := roll.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.Me().Holder()}, s, plan, o, observe(progress, w, log))
+	err := roll.Run(ctx, &fleet.Fleet{Pool: pool, Holder: runlog.Begin{}.WithCurrentProcess().Holder()}, s, plan, o, observe(progress, w, log))
 	for _, failed := range runlog.Failures(err) {
 		log.Write(runlog.Entry{Failure: &failed})
 	}
 	if ctx.Err() != nil {
-		return fmt.Errorf("the roll was interrupted; %s continues from there", again)
+		return fmt.Errorf("the roll was interrupted; %s continues from there", resumeCmd)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; once that is fixed, %s continues from there", err, again)
+		return fmt.Errorf("%w; once that is fixed, %s continues from there", err, resumeCmd)
 	}
 	fmt.Fprintf(a.Console.Out, "cluster %s: %s in %s; %s\n",
 		plan.Cluster, done, table.Seconds(progress.Elapsed().Seconds()), plan.Outcome())

@@ -45,12 +45,12 @@ func (a commands) ssh(ctx context.Context, name string, command []string) error 
 	if err != nil {
 		return err
 	}
-	terminal, giveBack, err := a.Console.HandOver(os.Getenv)
+	terminal, restore, err := a.Console.HandOver(os.Getenv)
 	if err != nil {
 		return err
 	}
 	code, err := client.Shell(ctx, commandLine(command), terminal)
-	giveBack()
+	restore()
 	if err != nil {
 		return err
 	}

@@ -112,10 +112,10 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 		return err
 	}
 	if plan.Phase == recovery.Done {
-		a.Say("nothing to recover: the quorum has a leader, and every controller is a voter")
+		a.Println("nothing to recover: the quorum has a leader, and every controller is a voter")
 		return nil
 	}
-	a.Say(describe(plan, a.Console.OutStyle))
+	a.Println(describe(plan, a.Console.OutStyle))
 	if f.DryRun {
 		return nil
 	}
@@ -153,7 +153,7 @@ func (a commands) run(ctx context.Context, s *connect.Session, plan *recovery.Pl
 		Waiting: func(reason string) { progress.Doing("cluster", table.Clean(reason)) },
 		Step: func(name, text string) { // printed in full without a terminal too: the steps are the record of the incident
 			log.Write(runlog.Entry{Resource: name + ": " + text, Work: &runlog.Work{Action: machine.Change, Ended: true}})
-			a.Say(name + ": " + text)
+			a.Println(name + ": " + text)
 		},
 	})
 	if err != nil {
@@ -162,16 +162,16 @@ func (a commands) run(ctx context.Context, s *connect.Session, plan *recovery.Pl
 	if !plan.NeedsInstall() {
 		checkCommittedOffsets(ctx, s, warn)
 	}
-	a.Say(summarize(plan, s.Cluster.Name, progress.Elapsed()))
+	a.Println(summarize(plan, s.Cluster.Name, progress.Elapsed()))
 	return nil
 }
 
 // checkCommittedOffsets warns about groups that have consumed records which the recovered log no longer has.
 func checkCommittedOffsets(ctx context.Context, s *connect.Session, warn func(string)) {
 	var groups []group.Description
-	err := rollout.Wait(ctx, timeout.Of(ctx, app.LookTimeout), func(ctx context.Context) (err error) {
+	err := rollout.Wait(ctx, timeout.Of(ctx, app.ReadTimeout), func(ctx context.Context) (err error) {
 		var problems []string // coordinators load their offsets after the last election
-		if groups, problems, err = group.LookAtLag(ctx, s, nil); err == nil && len(problems) > 0 {
+		if groups, problems, err = group.DescribeLag(ctx, s, nil); err == nil && len(problems) > 0 {
 			err = errors.New(problems[0])
 		}
 		return err
@@ -199,7 +199,7 @@ type locks []*machine.Lock
 func lock(ctx context.Context, s *connect.Session, machines []string) (locks, error) {
 	held := make(locks, len(machines))
 	err := parallel.Each(machines, func(name string) (err error) {
-		held[slices.Index(machines, name)], err = machine.Acquire(ctx, s.On(name), runlog.Begin{}.Me().Holder())
+		held[slices.Index(machines, name)], err = machine.Acquire(ctx, s.On(name), runlog.Begin{}.WithCurrentProcess().Holder())
 		if _, unreachable := errors.AsType[*remote.ConnectError](err); unreachable {
 			return nil
 		}

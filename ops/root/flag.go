@@ -57,7 +57,7 @@ func (l list) Set(text string) error {
 }
 
 // asTyped has all flags of a command, and of those below it, take numbers and lists as people type them.
-func asTyped(c *cobra.Command) {
+func relaxFlagParsing(c *cobra.Command) {
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		switch kind := f.Value.Type(); {
 		case wanted[kind] == wholeNumber:
@@ -66,8 +66,8 @@ func asTyped(c *cobra.Command) {
 			f.Value, f.DefValue = list{f.Value}, "" // [] would be shown in the help text
 		}
 	})
-	for _, below := range c.Commands() {
-		asTyped(below)
+	for _, sub := range c.Commands() {
+		relaxFlagParsing(sub)
 	}
 }
 

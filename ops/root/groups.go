@@ -53,7 +53,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 }
 
 // listed returns the commands by subject, as Markdown for the man page of ops.
-func listed(root *cobra.Command) string {
+func commandList(root *cobra.Command) string {
 	var text strings.Builder
 	for _, g := range root.Groups() {
 		fmt.Fprintf(&text, "\n\n# %s\n", strings.ToUpper(g.ID))

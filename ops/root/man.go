@@ -27,7 +27,7 @@ words as --help. The directory is made where it is missing.`,
 			root := c.Root()
 			root.DisableAutoGenTag = true // it would have the day in it
 			escape(root)
-			root.Long += listed(root)
+			root.Long += commandList(root)
 			// A fixed day: the pages of one build are the same wherever they are written.
 			day := time.Unix(0, 0)
 			if err := doc.GenManTree(root, &doc.GenManHeader{Section: "1", Source: "weir " + app.Revision(), Manual: "weir", Date: &day}, args[0]); err != nil {
@@ -41,7 +41,7 @@ words as --help. The directory is made where it is missing.`,
 // escape keeps placeholders such as <stack> from being read as HTML.
 func escape(c *cobra.Command) {
 	c.Long = strings.ReplaceAll(c.Long, "<", `\<`)
-	for _, below := range c.Commands() {
-		escape(below)
+	for _, sub := range c.Commands() {
+		escape(sub)
 	}
 }

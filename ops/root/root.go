@@ -63,7 +63,7 @@ running, or not as it was last applied.`,
 			}
 			c.SetContext(timeout.With(c.Context(), factor))
 			a.Ran = true
-			return settleStack(a, c)
+			return resolveStack(a, c)
 		},
 	}
 	root.SetFlagErrorFunc(flagError)
@@ -84,8 +84,8 @@ running, or not as it was last applied.`,
 	root.PersistentFlags().StringVar(&a.Slow, "slow", os.Getenv(timeout.Variable),
 		"wait this many `times` longer for each answer of a machine or broker; the default is $"+timeout.Variable+", or else 1")
 	addCommands(root, a)
-	asTyped(root)
-	a.Console.Typed = func(text string) string { return completed(a, broker.Plain(text)) }
+	relaxFlagParsing(root)
+	a.Console.Typed = func(text string) string { return expandCommands(a, broker.Humanize(text)) }
 	for _, c := range root.Commands() {
 		hintStack(c)
 	}
@@ -115,7 +115,7 @@ func hintStack(c *cobra.Command) {
 // settleStack selects the local stack where none is named, for commands that create a stack, and for
 // those that change or remove one without a question in a checkout: scripts rely on that. Elsewhere it
 // fails if the project has several other stacks, and none of that name.
-func settleStack(a *app.App, c *cobra.Command) error {
+func resolveStack(a *app.App, c *cobra.Command) error {
 	p, err := drive.Find(app.ProjectDir())
 	if err != nil || c.Flags().Changed("stack") || app.SelectedStack(p) != "" {
 		return nil
@@ -124,13 +124,13 @@ func settleStack(a *app.App, c *cobra.Command) error {
 	if slices.Contains(known, app.LocalStack) && a.Stack == app.LocalStack {
 		return nil
 	}
-	unasked := c.Flags().Changed("yes") || c.Flags().Changed("yes-delete-data") || c.Flags().Changed("yes-finish")
+	noPrompt := c.Flags().Changed("yes") || c.Flags().Changed("yes-delete-data") || c.Flags().Changed("yes-finish")
 	switch c.CommandPath() {
 	case "ops init", "ops adopt", "ops recover":
 		a.Stack = app.LocalStack
 	case "ops up", "ops down", "ops secret set": // all others say that there is no stack local
 		switch {
-		case unasked && p.Checkout():
+		case noPrompt && p.Checkout():
 			if a.Stack != app.LocalStack {
 				a.Console.Note("no stack is named: this is about " + app.LocalStack + "; for the other: --stack " + a.Stack)
 			}

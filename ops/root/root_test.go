@@ -16,7 +16,7 @@ import (
 )
 
 // only makes a project with one stack, prod.
-func only(t *testing.T) {
+func singleStackProject(t *testing.T) {
 	t.Helper()
 	dir := t.TempDir()
 	for _, file := range []string{"Pulumi.yaml", "Pulumi.prod.yaml"} {
@@ -31,12 +31,12 @@ func only(t *testing.T) {
 }
 
 // Commands that make a stack make the local one.
-func TestEveryCommandTakesTheOnlyStack(t *testing.T) {
-	only(t)
-	var look func(*cobra.Command)
-	look = func(c *cobra.Command) {
-		for _, below := range c.Commands() {
-			look(below)
+func TestResolveStack_DefaultsToOnlyStack(t *testing.T) {
+	singleStackProject(t)
+	var visit func(*cobra.Command)
+	visit = func(c *cobra.Command) {
+		for _, sub := range c.Commands() {
+			visit(sub)
 		}
 		want := "prod"
 		if slices.Contains([]string{"ops init", "ops adopt", "ops recover"}, c.CommandPath()) {
@@ -47,41 +47,41 @@ func TestEveryCommandTakesTheOnlyStack(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := settleStack(a, found); a.Stack != want || err != nil {
+		if err := resolveStack(a, found); a.Stack != want || err != nil {
 			t.Errorf("%s is about %s, %v, want %s", c.CommandPath(), a.Stack, err, want)
 		}
 	}
-	look(New(&app.App{Console: &ui.Console{}}))
+	visit(New(&app.App{Console: &ui.Console{}}))
 }
 
 // Scripts that are older than a project's other stacks mean the local stack.
-func TestTheOnlyStackIsNotChangedUnasked(t *testing.T) {
-	only(t)
-	for typed, want := range map[string]string{
+func TestResolveStack_YesFlagDefaultsToLocalInCheckout(t *testing.T) {
+	singleStackProject(t)
+	for cmdline, want := range map[string]string{
 		"status": "prod", "preview": "prod", "up": "prod", "down": "prod", "topic delete clicks --yes": "prod",
 		"up --yes": "local", "down -y": "local", "down --yes-delete-data": "local", "init": "local", "recover": "local",
 		"up --yes --stack prod": "prod", "down --yes -s other": "other",
 	} {
 		a := &app.App{Console: &ui.Console{Out: io.Discard, Err: io.Discard}}
-		c, args, err := New(a).Find(strings.Fields(typed))
+		c, args, err := New(a).Find(strings.Fields(cmdline))
 		if err == nil {
 			err = c.ParseFlags(args)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := settleStack(a, c); a.Stack != want || err != nil {
-			t.Errorf("ops %s is about %s, %v, want %s", typed, a.Stack, err, want)
+		if err := resolveStack(a, c); a.Stack != want || err != nil {
+			t.Errorf("ops %s is about %s, %v, want %s", cmdline, a.Stack, err, want)
 		}
 	}
 }
 
 // No command changes or removes a stack that the project does not have.
-func TestNoStackIsGuessedAmongSeveral(t *testing.T) {
+func TestResolveStack_RejectsAmbiguousStack(t *testing.T) {
 	for _, c := range []struct {
 		project string
 		stacks  []string
-		typed   string
+		cmdline string
 		want    string // "" for a refusal
 	}{
 		{"ours", []string{"prod", "test"}, "down --yes", ""},
@@ -96,7 +96,7 @@ func TestNoStackIsGuessedAmongSeveral(t *testing.T) {
 		{"weir", []string{"prod", "test"}, "up --yes", "local"}, // scripts that are older than the other stacks
 		{"ours", []string{"prod", "test"}, "init", "local"},
 	} {
-		only(t)
+		singleStackProject(t)
 		dir := os.Getenv("WEIR_ROOT")
 		if err := errors.Join(os.Remove(filepath.Join(dir, "Pulumi.prod.yaml")), os.WriteFile(filepath.Join(dir, "Pulumi.yaml"), []byte("name: "+c.project+"\n"), 0o644)); err != nil {
 			t.Fatal(err)
@@ -107,16 +107,16 @@ func TestNoStackIsGuessedAmongSeveral(t *testing.T) {
 			}
 		}
 		a := &app.App{Console: &ui.Console{Out: io.Discard, Err: io.Discard}}
-		found, args, err := New(a).Find(strings.Fields(c.typed))
+		found, args, err := New(a).Find(strings.Fields(c.cmdline))
 		if err == nil {
 			err = found.ParseFlags(args)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = settleStack(a, found)
+		err = resolveStack(a, found)
 		if c.want == "" && (err == nil || !strings.Contains(err.Error(), "prod, test; name one with --stack")) || c.want != "" && (err != nil || a.Stack != c.want) {
-			t.Errorf("project %s with %q: ops %s is about %s, %v; want %q", c.project, c.stacks, c.typed, a.Stack, err, c.want)
+			t.Errorf("project %s with %q: ops %s is about %s, %v; want %q", c.project, c.stacks, c.cmdline, a.Stack, err, c.want)
 		}
 	}
 }

@@ -21,7 +21,7 @@ var (
 )
 
 // completed adds the stack to the commands of ops in a text, so that they work as printed.
-func completed(a *app.App, text string) string {
+func expandCommands(a *app.App, text string) string {
 	if !mentioned.MatchString(text) { // what follows reads files
 		return text
 	}
@@ -34,8 +34,8 @@ func completed(a *app.App, text string) string {
 			return clause
 		}
 		verb := strings.Join(words[:len(words)-len(rest)], " ")
-		_, behind, _ := strings.Cut(clause, "ops "+verb)
-		return inCheckout + verb + option + behind
+		_, args, _ := strings.Cut(clause, "ops "+verb)
+		return inCheckout + verb + option + args
 	})
 	if installed() {
 		return strings.ReplaceAll(text, inCheckout, "ops ")

@@ -10,7 +10,7 @@ import (
 	"weir/ops/ui/table"
 )
 
-func TestCommandsThatMessagesNameAreAboutTheSameCluster(t *testing.T) {
+func TestExpandCommands_TargetsSameCluster(t *testing.T) {
 	t.Setenv("PULUMI_STACK", "local")
 	for _, c := range []struct{ stack, inventory, text, want string }{
 		{"prod", "", "it is down; ops up corrects what differs", "it is down; bin/ops up --stack prod corrects what differs"},
@@ -30,13 +30,13 @@ func TestCommandsThatMessagesNameAreAboutTheSameCluster(t *testing.T) {
 		a := &app.App{Console: app.NewConsole(nil, io.Discard, io.Discard)}
 		New(a)
 		a.Stack, a.Inventory = c.stack, c.inventory
-		if got := a.Typed(c.text); got != c.want {
+		if got := a.ExpandCommands(c.text); got != c.want {
 			t.Errorf("%q: got %q, want %q", c.text, got, c.want)
 		}
 	}
 }
 
-func TestFindingsForPeopleAndProgramsNameCommandsThatCanBeTyped(t *testing.T) {
+func TestShow_ExpandsCommandsInAllFormats(t *testing.T) {
 	for _, f := range []app.Format{app.Table, app.JSON, app.YAML} {
 		var out strings.Builder
 		a := &app.App{Console: app.NewConsole(nil, &out, io.Discard)}
@@ -53,7 +53,7 @@ func TestFindingsForPeopleAndProgramsNameCommandsThatCanBeTyped(t *testing.T) {
 	}
 }
 
-func TestEveryCommandSaysWhatItIsAbout(t *testing.T) {
+func TestExpandCommands_ClassifiesEveryCommand(t *testing.T) {
 	a := &app.App{Console: app.NewConsole(nil, io.Discard, io.Discard)}
 	none := []string{"init", "fetch", "test", "version", "man", "completion", "help"}
 	for _, c := range New(a).Commands() {

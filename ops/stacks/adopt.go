@@ -65,8 +65,8 @@ resume an interrupted take-over, run ops up.`,
 			return a.adopt(c.Context(), f)
 		},
 	}
-	f.reach(c)
-	f.replace(c)
+	f.addSSHFlags(c)
+	f.addForceFlag(c)
 	c.Flags().StringVar(&f.archive, "archive", "", "Apache's distribution of the version that is to run, instead of the locked jars: an https address or a file")
 	c.Flags().StringVar(&f.sha256, "sha256", "", "the archive's checksum, 64 hexadecimal digits")
 	c.Flags().BoolVar(&f.users, "users", false, "have the stack file declare the cluster's users, with their rights and quotas; else they stay as they are, and weir leaves them alone")
@@ -94,7 +94,7 @@ func (a commands) adopt(ctx context.Context, f adoptFlags) error {
 	if err != nil {
 		return err
 	}
-	found, err := a.find(ctx, p, &d)
+	found, err := a.discover(ctx, p, &d)
 	if err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (a commands) adopt(ctx context.Context, f adoptFlags) error {
 		a.showFound(found)
 		return nil
 	}
-	if err := a.keepSecrets(ctx, p, found.Kafka.Secrets); err != nil {
+	if err := a.storeSecrets(ctx, p, found.Kafka.Secrets); err != nil {
 		return err
 	}
 	if err := draft.Write(a.App, p, a.Stack, d, f.force); err != nil {
@@ -123,8 +123,8 @@ func (a commands) adopt(ctx context.Context, f adoptFlags) error {
 
 // usersOf returns the users of a cluster, but for those who may do everything: without them it would not run.
 func usersOf(found adopt.Found) map[string]stack.User {
-	of := found.Access
-	all := stack.Config{}.WithUsers(of.Rules, of.Passwords).WithQuotas(of.Quotas).Users
+	acc := found.Access
+	all := stack.Config{}.WithUsers(acc.Rules, acc.Passwords).WithQuotas(acc.Quotas).Users
 	for _, name := range found.SuperUsers() {
 		delete(all, name)
 	}
@@ -132,7 +132,7 @@ func usersOf(found adopt.Found) map[string]stack.User {
 }
 
 // keepSecrets encrypts the passwords of a cluster into its stack file.
-func (a commands) keepSecrets(ctx context.Context, p drive.Project, settings map[string]string) error {
+func (a commands) storeSecrets(ctx context.Context, p drive.Project, settings map[string]string) error {
 	if len(settings) == 0 {
 		return nil
 	}
@@ -152,8 +152,8 @@ func (a commands) keepSecrets(ctx context.Context, p drive.Project, settings map
 const readTimeout = time.Minute
 
 // find reads the machines, and gives each the address that its servers use.
-func (a commands) find(ctx context.Context, p drive.Project, d *draft.Draft) (adopt.Found, error) {
-	config, err := a.reach(ctx, p, *d)
+func (a commands) discover(ctx context.Context, p drive.Project, d *draft.Draft) (adopt.Found, error) {
+	config, err := a.connectionConfig(ctx, p, *d)
 	if err != nil {
 		return adopt.Found{}, err
 	}
@@ -164,13 +164,13 @@ func (a commands) find(ctx context.Context, p drive.Project, d *draft.Draft) (ad
 	for _, m := range config.Machines {
 		hosts[m.Name] = config.Host(p.Root, m)
 	}
-	machines, err := a.started(ctx, pool, config.Machines, hosts)
+	machines, err := a.readWhenStarted(ctx, pool, config.Machines, hosts)
 	if err != nil {
 		return adopt.Found{}, a.wantsSecret(err)
 	}
-	found, problems := adopt.Judge(machines)
+	found, problems := adopt.Evaluate(machines)
 	if len(problems) == 0 {
-		problems, err = settled(ctx, pool, hosts, &found, adopt.Settling(machines))
+		problems, err = confirmWithRetry(ctx, pool, hosts, &found, adopt.Settling(machines))
 	}
 	if err := errors.Join(err, refusal(problems)); err != nil {
 		return found, err
@@ -188,7 +188,7 @@ func (a commands) find(ctx context.Context, p drive.Project, d *draft.Draft) (ad
 }
 
 // reach returns a config of machines and logins alone, with the secrets that are set already.
-func (a commands) reach(ctx context.Context, p drive.Project, d draft.Draft) (stack.Config, error) {
+func (a commands) connectionConfig(ctx context.Context, p drive.Project, d draft.Draft) (stack.Config, error) {
 	text, err := d.ReachYAML()
 	if err != nil {
 		return stack.Config{}, err
@@ -197,11 +197,11 @@ func (a commands) reach(ctx context.Context, p drive.Project, d draft.Draft) (st
 	if err != nil {
 		return stack.Config{}, err
 	}
-	return a.complete(ctx, p, append(text, others...), app.ParseConfig)
+	return a.loadDraftConfig(ctx, p, append(text, others...), app.ParseConfig)
 }
 
 // complete checks the text of a stack file that is not written yet, and asks for passphrases.
-func (a commands) complete(ctx context.Context, p drive.Project, text []byte, parse func(drive.Project, string, []byte) (stack.Config, error)) (stack.Config, error) {
+func (a commands) loadDraftConfig(ctx context.Context, p drive.Project, text []byte, parse func(drive.Project, string, []byte) (stack.Config, error)) (stack.Config, error) {
 	config, err := parse(p, a.Stack, text)
 	if err != nil {
 		return config, exit.Usage(fmt.Errorf("this is not a valid stack: %w", err))
@@ -235,8 +235,8 @@ func refusal(problems problem.List) error {
 }
 
 // started reads all machines once their servers listen. A server that is about to start is waited for.
-func (a commands) started(ctx context.Context, pool *remote.Pool, machines []stack.Machine, hosts map[string]remote.Host) (found []adopt.Machine, err error) {
-	told := false
+func (a commands) readWhenStarted(ctx context.Context, pool *remote.Pool, machines []stack.Machine, hosts map[string]remote.Host) (found []adopt.Machine, err error) {
+	reported := false
 	err = rollout.Wait(ctx, timeout.Of(ctx, rollout.DefaultTimeout), func(ctx context.Context) error {
 		ctx, cancel := timeout.Limit(ctx, readTimeout)
 		defer cancel()
@@ -248,19 +248,19 @@ func (a commands) started(ctx context.Context, pool *remote.Pool, machines []sta
 		}
 		return nil
 	}, func(err error) {
-		if !told {
+		if !reported {
 			a.Console.Note("waiting: " + err.Error())
 		}
-		told = true
+		reported = true
 	})
 	return found, err
 }
 
 // settledWithin is the time that a cluster is given whose servers have just started.
-const settledWithin = 45 * time.Second
+const settleTimeout = 45 * time.Second
 
 // settled is confirm, for a cluster that may need a moment.
-func settled(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Host, found *adopt.Found, settling bool) (problems problem.List, err error) {
+func confirmWithRetry(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Host, found *adopt.Found, settling bool) (problems problem.List, err error) {
 	once := func(context.Context) error {
 		ctx, cancel := timeout.Limit(ctx, readTimeout)
 		defer cancel()
@@ -268,7 +268,7 @@ func settled(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Hos
 		return errors.Join(err, problems.Err())
 	}
 	if once(ctx) != nil && settling {
-		_ = rollout.Wait(ctx, timeout.Of(ctx, settledWithin), once, nil) // problems and err have the last answer
+		_ = rollout.Wait(ctx, timeout.Of(ctx, settleTimeout), once, nil) // problems and err have the last answer
 	}
 	return problems, err
 }
@@ -292,15 +292,15 @@ func confirm(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Hos
 		Members: found.ZooKeeper.Members, ClientPort: found.ZooKeeper.ClientPort,
 		Dialer: func(machine string) remote.Dialer { return pool.On(hosts[machine]) },
 	}
-	var ways []remote.Dialer
+	var tunnels []remote.Dialer
 	var machines []login.Machine
 	for _, b := range found.Kafka.Brokers {
 		machine := pool.On(hosts[b.Machine])
-		ways, machines = append(ways, machine), append(machines, login.Machine{Runner: machine, Config: found.Kafka.WithDefaults().LoginFrom()})
+		tunnels, machines = append(tunnels, machine), append(machines, login.Machine{Runner: machine, Config: found.Kafka.WithDefaults().LoginFrom()})
 	}
-	var dialer remote.Dialer = remote.Via(&net.Dialer{}, ways...)
+	var dialer remote.Dialer = remote.Via(&net.Dialer{}, tunnels...)
 	if found.Kafka.WithDefaults().LoginFrom() != "" {
-		own := login.Own(dialer, strconv.Itoa(found.Kafka.Listeners[0].Port), machines...)
+		own := login.NewCustomDialer(dialer, strconv.Itoa(found.Kafka.Listeners[0].Port), machines...)
 		if problems := own.StoreProblems(ctx); len(problems) > 0 {
 			return problems, nil
 		}
@@ -316,33 +316,33 @@ func confirm(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Hos
 	if err != nil {
 		return nil, err
 	}
-	var members []zookeeper.Answer
+	var members []zookeeper.ProbeResult
 	if len(ensemble.Members) > 0 {
-		members = ensemble.Ask(ctx)
+		members = ensemble.ProbeAll(ctx)
 	}
 	problems := found.Confirm(members, view)
 	if len(problems) > 0 {
 		return problems, nil
 	}
 	if found.Kafka.Config["authorizer.class.name"] != "" {
-		of, err1, err2, err3 := &found.Access, error(nil), error(nil), error(nil)
-		of.Rules, err1 = admin.Rules(ctx, "")
-		of.Passwords, err2 = admin.Passwords(ctx)
-		of.Quotas, err3 = admin.Quotas(ctx)
+		acc, err1, err2, err3 := &found.Access, error(nil), error(nil), error(nil)
+		acc.Rules, err1 = admin.Rules(ctx, "")
+		acc.Passwords, err2 = admin.Passwords(ctx)
+		acc.Quotas, err3 = admin.Quotas(ctx)
 		if err := errors.Join(err1, err2, err3); err != nil {
 			return nil, err
 		}
 	}
 	live := map[int32]map[string]string{}
 	for _, b := range found.Kafka.Brokers {
-		told, err := admin.Told(ctx, b.ID, found.Kafka.ListenerSettings())
+		reported, err := admin.DynamicOverrides(ctx, b.ID, found.Kafka.ListenerSettings())
 		if err != nil {
 			return nil, err
 		}
-		problems = append(problems, adopt.Hidden(b, told)...)
+		problems = append(problems, adopt.ListenerOverrideProblems(b, reported)...)
 		if live[b.ID], err = admin.Settings(ctx, b.ID, version.Dynamic...); err != nil {
 			return nil, err
 		}
 	}
-	return slices.Concat(problems, found.Take(live)), nil
+	return slices.Concat(problems, found.MergeDynamic(live)), nil
 }

@@ -13,56 +13,56 @@ import (
 
 // showFound prints the cluster, the differences after the take-over, and the steps.
 func (a commands) showFound(f adopt.Found) {
-	say := func(format string, args ...any) {
+	printLine := func(format string, args ...any) {
 		fmt.Fprintln(a.Console.Out, table.Clean(fmt.Sprintf(format, args...)))
 	}
 	item := func(sign, text string) { fmt.Fprintln(a.Console.Out, "  "+sign+table.Clean(text)) }
 	kraft := f.Kafka.Mode == kafka.KRaft
-	keepers, order := fmt.Sprintf("%d ZooKeeper members", len(f.ZooKeeper.Members)), "ZooKeeper first, the leader last; then Kafka, the controller last."
+	metadataStore, order := fmt.Sprintf("%d ZooKeeper members", len(f.ZooKeeper.Members)), "ZooKeeper first, the leader last; then Kafka, the controller last."
 	if kraft {
-		keepers, order = "which are the controllers", "the controllers' leader last."
+		metadataStore, order = "which are the controllers", "the controllers' leader last."
 	}
 	if n := len(f.Kafka.Controllers); n > 0 {
-		keepers, order = fmt.Sprintf("%d controllers", n), "machines with a controller alone first; then those with a broker, that of the controllers' leader last."
+		metadataStore, order = fmt.Sprintf("%d controllers", n), "machines with a controller alone first; then those with a broker, that of the controllers' leader last."
 	}
-	say("found Kafka %s, cluster %s: %d brokers, %s", f.Runs(), f.ClusterID, len(f.Kafka.Brokers), keepers)
+	printLine("found Kafka %s, cluster %s: %d brokers, %s", f.Runs(), f.ClusterID, len(f.Kafka.Brokers), metadataStore)
 	t := table.Table{Style: a.Console.OutStyle}
 	t.Head("machine", "address", "what", "id", "process", "user", "data")
 	for _, s := range f.Servers {
-		what, id := "ZooKeeper", memberID(f, s.Machine)
-		switch s.Becomes() {
+		kind, id := "ZooKeeper", memberID(f, s.Machine)
+		switch s.ReplacementUnit() {
 		case kafka.Unit:
-			what, id = "Kafka", brokerID(f, s.Machine)
+			kind, id = "Kafka", brokerID(f, s.Machine)
 		case kafka.ControllerUnit:
-			what, id = "controller", controllerID(f, s.Machine)
+			kind, id = "controller", controllerID(f, s.Machine)
 		}
-		t.Row(s.Machine, f.Addresses[s.Machine], what, id, fmt.Sprint(s.PID), s.User, strings.Join(s.DataDirs(), ", "))
+		t.Row(s.Machine, f.Addresses[s.Machine], kind, id, fmt.Sprint(s.PID), s.User, strings.Join(s.DataDirs(), ", "))
 	}
 	_, _ = t.WriteTo(a.Console.Out)
-	say("")
-	say("%s, and so do %d settings that are not weir's (under config in the stack file).", f.Stays(), len(f.Kafka.Config)+len(f.ZooKeeper.Config))
+	printLine("")
+	printLine("%s, and so do %d settings that are not weir's (under config in the stack file).", f.Stays(), len(f.Kafka.Config)+len(f.ZooKeeper.Config))
 	if n := len(f.Access.Rules); n+len(f.Access.Passwords) > 0 {
-		say("Its users, passwords, quotas and %d rules for who may do what stay as they are.", n)
+		printLine("Its users, passwords, quotas and %d rules for who may do what stay as they are.", n)
 	}
-	say("What will be different:")
-	for _, d := range slices.Concat(different(kraft), f.Different) {
+	printLine("What will be different:")
+	for _, d := range slices.Concat(commonChanges(kraft), f.Different) {
 		item("- ", d)
 	}
-	say("")
-	say("The plan: %s One machine at a time,", order)
-	say("and the next once the cluster is healthy again. On each:")
+	printLine("")
+	printLine("The plan: %s One machine at a time,", order)
+	printLine("and the next once the cluster is healthy again. On each:")
 	for _, m := range slices.Sorted(maps.Keys(f.Addresses)) {
 		for _, step := range f.Steps(m) {
 			item("", m+": "+step)
 		}
 	}
 	if homes := f.Homes(); len(homes) > 0 {
-		say("The programs of the old installation stay where they are, and are not used any more: %s.", strings.Join(homes, ", "))
+		printLine("The programs of the old installation stay where they are, and are not used any more: %s.", strings.Join(homes, ", "))
 		if data := dataWithin(f, homes); len(data) > 0 {
-			say("Do not delete those directories: the cluster's data is in %s.", strings.Join(data, ", "))
+			printLine("Do not delete those directories: the cluster's data is in %s.", strings.Join(data, ", "))
 		}
 	}
-	say("")
+	printLine("")
 }
 
 // dataWithin returns the servers' data directories that are below other directories, sorted.
@@ -79,7 +79,7 @@ func dataWithin(f adopt.Found, homes []string) (data []string) {
 }
 
 // different lists the differences of every take-over.
-func different(kraft bool) []string {
+func commonChanges(kraft bool) []string {
 	users := "users weir-zookeeper and weir-kafka"
 	if kraft {
 		users = "user weir-kafka"

@@ -20,7 +20,7 @@ import (
 )
 
 // handMade returns a cluster as it is found, with everything that a stack can say.
-func handMade() adopt.Found {
+func existingCluster() adopt.Found {
 	f := adopt.Found{
 		Addresses: map[string]string{"db-1": "192.168.1.1", "db-2": "192.168.1.2"},
 		ZooKeeper: zookeeper.Spec{
@@ -58,11 +58,11 @@ func handMade() adopt.Found {
 	return f
 }
 
-func TestAnAdoptedStackSaysAllThatIsNotAsByDefault(t *testing.T) {
+func TestAdopt_WritesNonDefaultSettings(t *testing.T) {
 	d := draft.Draft{
 		Machines: []stack.Machine{{Name: "db-1", Address: "192.168.1.1", User: "fams"}, {Name: "db-2", Address: "192.168.1.2", SSHAddress: "10.8.0.2", User: "fams"}},
 		SSH:      stack.SSH{User: "root", PrivateKeyFile: "keys/id", KnownHosts: "keys/known_hosts"},
-		Adopted:  &draft.Adopted{Found: handMade(), Archive: "https://example.org/kafka, 3.tgz", SHA256: strings.Repeat("ab", 32)},
+		Adopted:  &draft.Adopted{Found: existingCluster(), Archive: "https://example.org/kafka, 3.tgz", SHA256: strings.Repeat("ab", 32)},
 	}
 	text, err := d.YAML("prod")
 	if err != nil {
@@ -83,26 +83,26 @@ func TestAnAdoptedStackSaysAllThatIsNotAsByDefault(t *testing.T) {
 	if c.Kafka.Brokers["db-1"] != 1001 || c.ZooKeeper.Members["db-2"] != 7 || c.ZooKeeper.TickTime != 3000 || c.Kafka.Bind != "0.0.0.0" || !c.Kafka.Adopt {
 		t.Errorf("it is read as %+v and %+v", c.ZooKeeper, c.Kafka)
 	}
-	way, err := d.ReachYAML()
-	if err != nil || strings.Contains(string(way), "kafka:") || !strings.Contains(string(way), "sshAddress: 10.8.0.2") {
-		t.Errorf("the way to the machines is\n%s%v", way, err)
+	connYAML, err := d.ReachYAML()
+	if err != nil || strings.Contains(string(connYAML), "kafka:") || !strings.Contains(string(connYAML), "sshAddress: 10.8.0.2") {
+		t.Errorf("the way to the machines is\n%s%v", connYAML, err)
 	}
 }
 
-func TestWhatIsFoundIsShownBeforeItIsAskedFor(t *testing.T) {
+func TestShowFound_Golden(t *testing.T) {
 	var out bytes.Buffer
 	a := commands{&app.App{Console: app.NewConsole(strings.NewReader(""), &out, &out)}}
-	a.showFound(handMade())
+	a.showFound(existingCluster())
 	golden.File(t, "testdata/found.txt.golden", out.String())
 }
 
 // Whoever tidies the old installation up must not delete the cluster's data with it.
-func TestDataWithinTheOldInstallationIsNamed(t *testing.T) {
-	got := dataWithin(handMade(), []string{"/home/fams/", "/home/other"})
+func TestDataWithin_FindsDataInOldInstallation(t *testing.T) {
+	got := dataWithin(existingCluster(), []string{"/home/fams/", "/home/other"})
 	if want := []string{"/home/fams/kafka-logs", "/home/fams/zk_data"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if got := dataWithin(handMade(), []string{"/home/fams/kafka"}); len(got) > 0 {
+	if got := dataWithin(existingCluster(), []string{"/home/fams/kafka"}); len(got) > 0 {
 		t.Errorf("got %v, which is beside it", got)
 	}
 }

@@ -42,7 +42,7 @@ func (a commands) writeClient(ctx context.Context, name, dir string) error {
 	}
 	l, known := logins[name]
 	if !known || cluster.Kafka.TLS.Authority == "" {
-		return fmt.Errorf("the password of %s is not known here: run ops up, which makes one; if two work already, %s", name, access.EndUnused(name))
+		return fmt.Errorf("the password of %s is not known here: run ops up, which makes one; if two work already, %s", name, access.RevokeUnusedHint(name))
 	}
 	if dir, err = filepath.Abs(dir); err != nil {
 		return err
@@ -51,19 +51,19 @@ func (a commands) writeClient(ctx context.Context, name, dir string) error {
 		User: name, Password: l.Password, Mechanism: l.Mechanism,
 		Bootstrap: cluster.BootstrapPasswords(), Authority: cluster.Kafka.TLS.Authority, Dir: dir,
 	}
-	config, unread := a.ReadConfig(s.Project)
+	config, configErr := a.ReadConfig(s.Project)
 	var topics []string
 	for _, t := range config.Topics {
 		topics = append(topics, t.Name)
 	}
 	c.Topic, c.Writes = example(cluster.Users[at].ACLs, topics)
-	c.Group = suits(cluster.Users[at].ACLs, access.Group, access.Read, nil)
+	c.Group = allowedName(cluster.Users[at].ACLs, access.Group, access.Read, nil)
 	files, err := c.Write()
 	if err != nil {
 		return err
 	}
 	a.Console.Note(fmt.Sprintf("%s has %s; it holds the password of %s: give it to nobody else", app.Relative(dir), strings.Join(files, ", "), name))
-	if unread == nil && c.Topic != "" && !slices.Contains(topics, c.Topic) {
+	if configErr == nil && c.Topic != "" && !slices.Contains(topics, c.Topic) {
 		a.Console.Note(fmt.Sprintf("the example uses topic %s, which the stack file does not declare: clients wait for a topic that is missing; create it with ops topic create %[1]s", c.Topic))
 	}
 	return nil
@@ -71,15 +71,15 @@ func (a commands) writeClient(ctx context.Context, name, dir string) error {
 
 // example returns a topic that a user may use, a declared one if possible, and whether to write it.
 func example(acls []access.ACL, declared []string) (topic string, writes bool) {
-	if topic = suits(acls, access.Topic, access.Write, declared); topic != "" {
+	if topic = allowedName(acls, access.Topic, access.Write, declared); topic != "" {
 		return topic, true
 	}
-	return suits(acls, access.Topic, access.Read, declared), false
+	return allowedName(acls, access.Topic, access.Read, declared), false
 }
 
 // suits returns a name for which a user is allowed an operation, or "". Where a rule is for several names, it is
 // one of the known ones if it can be.
-func suits(acls []access.ACL, resource, operation string, known []string) string {
+func allowedName(acls []access.ACL, resource, operation string, known []string) string {
 	for _, a := range acls {
 		if a.Deny || a.Resource != resource || a.Operation != operation && a.Operation != "All" {
 			continue

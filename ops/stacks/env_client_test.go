@@ -6,7 +6,7 @@ import (
 	"weir/provision/kafka/access"
 )
 
-func TestAnExampleUsesADeclaredTopic(t *testing.T) {
+func TestExample_PrefersDeclaredTopic(t *testing.T) {
 	for _, c := range []struct {
 		rights access.Rights
 		want   string

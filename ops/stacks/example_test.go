@@ -9,7 +9,7 @@ import (
 )
 
 // The file that people with the article's three machines copy is what init writes.
-func TestTheArticlesExampleIsWhatInitWrites(t *testing.T) {
+func TestInit_MatchesArticleExample(t *testing.T) {
 	d := draft.Draft{
 		Article: true,
 		SSH:     stack.SSH{User: "fams", PrivateKeyFile: "~/.ssh/id_ed25519", KnownHosts: "~/.ssh/known_hosts"},

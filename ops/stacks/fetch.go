@@ -72,7 +72,7 @@ func (a commands) fetch(ctx context.Context, p drive.Project, config stack.Confi
 			return err
 		}
 	}
-	files, bytes, err := release.Carry(dir, config.JobBinaries(p.Root))
+	files, bytes, err := release.FinishExport(dir, config.JobBinaries(p.Root))
 	if err != nil {
 		return fmt.Errorf("%w; programs of jobs are built by `make build`, and the one on Spark by `make spark`", err)
 	}

@@ -24,7 +24,7 @@ type initFlags struct {
 	article, demo      bool
 	zookeeper, spark   bool
 	// without says that --zookeeper=false was written, which containers need to be told.
-	without bool
+	noZooKeeper bool
 }
 
 func (a commands) initCommand() *cobra.Command {
@@ -58,7 +58,7 @@ with more, three controllers do. With --zookeeper it is ZooKeeper and Kafka 3.9.
 			if known, err := p.Resources(a.Stack); !f.force && (known > 0 || err != nil) {
 				return exit.Usage(fmt.Errorf("stack %s is here, and has lost its file: bin/ops recover --stack %[1]s writes it again; --force writes a new one", a.Stack))
 			}
-			f.without = c.Flags().Changed("zookeeper") && !f.zookeeper
+			f.noZooKeeper = c.Flags().Changed("zookeeper") && !f.zookeeper
 			d, err := a.draft(c.Context(), p, f)
 			if err != nil {
 				return err
@@ -71,13 +71,13 @@ with more, three controllers do. With --zookeeper it is ZooKeeper and Kafka 3.9.
 	c.Flags().BoolVar(&f.zookeeper, "zookeeper", false, "have ZooKeeper keep the metadata, with Kafka 3.9; --article has it anyway, and containers unless --zookeeper=false")
 	c.Flags().IntVar(&f.containers, "containers", 0, "create this many containers on this computer as machines")
 	c.Flags().BoolVar(&f.spark, "spark", false, "add HDFS and Spark, which --demo has count popular pages too")
-	f.reach(c)
-	f.replace(c)
+	f.addSSHFlags(c)
+	f.addForceFlag(c)
 	return c
 }
 
 // replace adds --force.
-func (f *initFlags) replace(c *cobra.Command) {
+func (f *initFlags) addForceFlag(c *cobra.Command) {
 	c.Flags().BoolVar(&f.force, "force", false, "replace a config that is there")
 }
 
@@ -91,19 +91,19 @@ func (a commands) draft(ctx context.Context, p drive.Project, f initFlags) (draf
 		return draft.Draft{}, exit.Usage(fmt.Errorf("--containers is %d; write 1 to %d", f.containers, maxContainers))
 	case f.spark && f.article:
 		return draft.Draft{}, exit.Usage(errors.New("--spark and --article exclude each other: Spark needs Kafka 0.10 at least, and the article's is 0.8.2.1"))
-	case f.without && f.article:
+	case f.noZooKeeper && f.article:
 		return draft.Draft{}, exit.Usage(errors.New("--article needs ZooKeeper"))
 	case f.containers > 0 && len(f.machines) > 0:
 		return draft.Draft{}, exit.Usage(errors.New("--containers and --machine exclude each other"))
 	case f.containers > 0:
-		return draft.Draft{Containers: f.containers, Article: f.article, KRaft: f.spark || f.without, Spark: f.spark}, nil
+		return draft.Draft{Containers: f.containers, Article: f.article, KRaft: f.spark || f.noZooKeeper, Spark: f.spark}, nil
 	}
 	if len(f.machines) == 0 {
-		if err := a.askMachines(&f); err != nil {
+		if err := a.promptMachines(&f); err != nil {
 			return draft.Draft{}, err
 		}
 	}
-	if !f.scan && f.known == "" && !inHome("known_hosts") {
+	if !f.scan && f.known == "" && !inSSHDir("known_hosts") {
 		return draft.Draft{}, exit.Usage(errors.New("the machines' host keys are not known: there is no ~/.ssh/known_hosts; " +
 			"add --scan, which asks the machines and shows the fingerprints to compare, or --known-hosts FILE"))
 	}
@@ -118,15 +118,15 @@ func (a commands) draft(ctx context.Context, p drive.Project, f initFlags) (draf
 	return d, nil
 }
 
-func (a commands) askMachines(f *initFlags) error {
+func (a commands) promptMachines(f *initFlags) error {
 	if !a.Console.Interactive {
 		return exit.Usage(errors.New("name the machines: --machine name=address, once each"))
 	}
-	answer, err := a.Console.Ask("The machines' addresses, separated by spaces:")
+	input, err := a.Console.Ask("The machines' addresses, separated by spaces:")
 	if err != nil {
 		return err
 	}
-	f.machines = strings.Fields(strings.ReplaceAll(answer, ",", " "))
+	f.machines = strings.Fields(strings.ReplaceAll(input, ",", " "))
 	if len(f.machines) == 0 {
 		return exit.Usage(errors.New("a stack needs at least one machine"))
 	}
@@ -136,7 +136,7 @@ func (a commands) askMachines(f *initFlags) error {
 		}
 	}
 	if f.key == "" && !f.agent {
-		f.key, err = a.Console.Ask("The private key to log in with (" + cmp.Or(usualKey(), "the SSH agent") + "):")
+		f.key, err = a.Console.Ask("The private key to log in with (" + cmp.Or(defaultKey(), "the SSH agent") + "):")
 	}
 	return err
 }

@@ -9,9 +9,9 @@ import (
 	"weir/ops/drive"
 )
 
-// TestWhoLogsInIsWhoSSHLogsIn: a new stack names the user, so that it is the same
+// TestSSHFlags_DefaultsToLocalUser: a new stack names the user, so that it is the same
 // one whoever brings it up; a stack file without one keeps root.
-func TestWhoLogsInIsWhoSSHLogsIn(t *testing.T) {
+func TestSSHFlags_DefaultsToLocalUser(t *testing.T) {
 	for flag, want := range map[string]string{"": "anna", "fams": "fams"} {
 		if got := sshFlags(initFlags{user: flag}, "anna").User; got != want {
 			t.Errorf("--user %q: got %s, want %s", flag, got, want)
@@ -20,12 +20,12 @@ func TestWhoLogsInIsWhoSSHLogsIn(t *testing.T) {
 }
 
 // Whatever init is told to write, or refuses with a reason, our own checks take it.
-func TestNoDraftIsRefusedByOurOwnChecks(t *testing.T) {
+func TestInit_AllDraftsAreValid(t *testing.T) {
 	tried := 0
 	try := func(f initFlags) {
 		d, err := commands{&app.App{Stack: "demo"}}.draft(t.Context(), drive.Project{Root: "/p"}, f)
 		if err != nil {
-			if !f.article || !f.spark && !f.without {
+			if !f.article || !f.spark && !f.noZooKeeper {
 				t.Errorf("%+v: got %v", f, err)
 			}
 			return
@@ -50,7 +50,7 @@ func TestNoDraftIsRefusedByOurOwnChecks(t *testing.T) {
 		}
 		for options := range 1 << 5 {
 			has := func(n int) bool { return options>>n&1 == 1 }
-			f := initFlags{article: has(0), spark: has(1), demo: has(2), zookeeper: has(3), without: has(4) && !has(3)}
+			f := initFlags{article: has(0), spark: has(1), demo: has(2), zookeeper: has(3), noZooKeeper: has(4) && !has(3)}
 			f.containers = machines
 			try(f)
 			f.containers, f.machines, f.known, f.key = 0, own, "~/.ssh/known_hosts", "~/.ssh/id_ed25519"

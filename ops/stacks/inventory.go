@@ -57,10 +57,10 @@ func (a commands) printInventory(ctx context.Context, s *connect.Session, secret
 		cluster.Kafka = &kafka
 	}
 	if !secrets {
-		public, bereft := cluster.WithoutSecrets()
-		if cluster = public; len(bereft) > 0 {
+		public, stripped := cluster.WithoutSecrets()
+		if cluster = public; len(stripped) > 0 {
 			a.Console.Note(fmt.Sprintf("left out the secrets that it takes to log in to %s, %s: whoever has the file needs a key, an agent, or --secrets",
-				table.Count(len(bereft), "machine"), strings.Join(bereft, ", ")))
+				table.Count(len(stripped), "machine"), strings.Join(stripped, ", ")))
 		}
 	}
 	return indent.JSON(a.Console.Out, cluster)

@@ -28,7 +28,7 @@ func machineFlag(index int, name, text string) stack.Machine {
 }
 
 // reach adds the flags for machines and logins.
-func (f *initFlags) reach(c *cobra.Command) {
+func (f *initFlags) addSSHFlags(c *cobra.Command) {
 	c.Flags().StringArrayVarP(&f.machines, "machine", "m", nil, "a machine of yours: name=user@address; name and user may be left out; repeat it")
 	c.Flags().StringVarP(&f.user, "user", "u", "", "who logs in; any but root needs sudo (your own name, as with ssh)")
 	c.Flags().StringVarP(&f.key, "key", "i", "", "the private key to log in with (~/.ssh/id_ed25519, id_ecdsa or id_rsa, else the agent)")
@@ -50,7 +50,7 @@ func localUser() string {
 func sshFlags(f initFlags, local string) stack.SSH {
 	s := stack.SSH{User: cmp.Or(f.user, local), PrivateKeyFile: f.key, Agent: f.agent, KnownHosts: f.known}
 	if s.PrivateKeyFile == "" && !s.Agent {
-		s.PrivateKeyFile = usualKey()
+		s.PrivateKeyFile = defaultKey()
 		s.Agent = s.PrivateKeyFile == ""
 	}
 	if s.KnownHosts == "" && !f.scan {
@@ -83,9 +83,9 @@ func fromRoot(p drive.Project, path string) string {
 }
 
 // usualKey returns the first of ssh's default keys that exists, or nothing.
-func usualKey() string {
+func defaultKey() string {
 	for _, name := range stack.UsualKeys {
-		if inHome(name) {
+		if inSSHDir(name) {
 			return "~/.ssh/" + name
 		}
 	}
@@ -93,7 +93,7 @@ func usualKey() string {
 }
 
 // inHome reports whether ~/.ssh has a file.
-func inHome(name string) bool {
+func inSSHDir(name string) bool {
 	home, err := os.UserHomeDir()
 	if err != nil {
 		return false

@@ -59,7 +59,7 @@ are on none of them: set them with ops secret set, before or after.`,
 			return a.recover(c.Context(), f)
 		},
 	}
-	f.reach(c)
+	f.addSSHFlags(c)
 	c.Flags().StringArrayVar(&f.lost, "lost", nil, "a machine that is gone for good: name=address; repeat it")
 	return c
 }
@@ -69,7 +69,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	if err != nil {
 		return err
 	}
-	if again, err := a.fromState(ctx, p); again || err != nil {
+	if restored, err := a.fromState(ctx, p); restored || err != nil {
 		return err
 	}
 	lost, err := lostMachines(f.lost)
@@ -77,7 +77,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 		return err
 	}
 	if len(f.machines) == 0 { // here, to know which names were typed
-		if err := a.askMachines(&f.initFlags); err != nil {
+		if err := a.promptMachines(&f.initFlags); err != nil {
 			return err
 		}
 	}
@@ -87,7 +87,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	remains, err := a.remains(ctx, p, d, f.machines)
+	remains, err := a.readMachines(ctx, p, d, f.machines)
 	if err != nil {
 		return err
 	}
@@ -96,10 +96,10 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 		return fmt.Errorf("the stack file cannot be written from these machines: %w", err)
 	}
 	d.Found(found)
-	if err := a.keepSecrets(ctx, p, found.Secrets); err != nil {
+	if err := a.storeSecrets(ctx, p, found.Secrets); err != nil {
 		return err
 	}
-	clusterID, err := a.askCluster(ctx, p, d, &found)
+	clusterID, err := a.addLiveState(ctx, p, d, &found)
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func (a commands) fromState(ctx context.Context, p drive.Project) (written bool,
 	if declared {
 		return false, exit.Usage(fmt.Errorf("%s exists, and is not overwritten: bin/ops up --stack %s finds what is on the machines; to compare, recover under another name", file, a.Stack))
 	}
-	return draft.Again(ctx, a.App, p)
+	return draft.Restore(ctx, a.App, p)
 }
 
 // lostMachines reads name=address.
@@ -147,8 +147,8 @@ func lostMachines(texts []string) ([]stack.Machine, error) {
 
 // remains reads what weir wrote on all machines. typed are the machines as given on the command
 // line.
-func (a commands) remains(ctx context.Context, p drive.Project, d draft.Draft, typed []string) ([]stack.Remains, error) {
-	config, err := a.reach(ctx, p, d)
+func (a commands) readMachines(ctx context.Context, p drive.Project, d draft.Draft, typed []string) ([]stack.Remains, error) {
+	config, err := a.connectionConfig(ctx, p, d)
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +168,7 @@ func (a commands) remains(ctx context.Context, p drive.Project, d draft.Draft, t
 	}
 	wg.Wait()
 	err = errors.Join(errs...)
-	if _, silent := errors.AsType[*remote.UnreachableError](err); silent {
+	if _, unreachable := errors.AsType[*remote.UnreachableError](err); unreachable {
 		err = fmt.Errorf("%w\nnothing was written; a machine that is gone for good is named by --lost NAME=ADDRESS instead", err)
 	}
 	if sudo, ok := errors.AsType[*remote.SudoError](err); ok && sudo.Err == remote.ErrSudoNeedsPassword {
@@ -178,26 +178,26 @@ func (a commands) remains(ctx context.Context, p drive.Project, d draft.Draft, t
 }
 
 // askCluster adds topics, and the ids of lost brokers, which only the running cluster knows.
-func (a commands) askCluster(ctx context.Context, p drive.Project, d draft.Draft, found *stack.Recovered) (clusterID string, err error) {
+func (a commands) addLiveState(ctx context.Context, p drive.Project, d draft.Draft, found *stack.Recovered) (clusterID string, err error) {
 	if found.Config.Kafka == nil {
 		return "", nil
 	}
-	is, err := a.inCluster(ctx, p, d)
+	live, err := a.queryLiveState(ctx, p, d)
 	if err != nil {
 		return "", fmt.Errorf("only the brokers know the topics, and they do not answer; are they up?: %w", err)
 	}
-	found.Seat(is.view)
+	found.Seat(live.view)
 	var missing []string
-	found.Config, missing = found.Config.WithTopics(is.topics)
-	found.Config = found.Config.WithUsers(is.rules, is.passwords).WithQuotas(is.quotas)
+	found.Config, missing = found.Config.WithTopics(live.topics)
+	found.Config = found.Config.WithUsers(live.rules, live.passwords).WithQuotas(live.quotas)
 	for _, name := range missing {
 		found.Notes = append(found.Notes, fmt.Sprintf("topic %s, which a job needs, is not in the cluster: ops up makes it", name))
 	}
-	return is.view.ClusterID, nil
+	return live.view.ClusterID, nil
 }
 
 // running holds what only the brokers know.
-type running struct {
+type liveState struct {
 	view      cluster.View
 	topics    []kafka.Topic
 	rules     []access.Rule
@@ -206,49 +206,49 @@ type running struct {
 }
 
 // inCluster asks the brokers for their view, the topics and the users.
-func (a commands) inCluster(ctx context.Context, p drive.Project, d draft.Draft) (is running, err error) {
+func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.Draft) (live liveState, err error) {
 	servers := *d.Recovered
 	servers.Jobs, d.Recovered = nil, &servers
 	text, err := d.YAML(a.Stack)
 	if err != nil {
-		return is, err
+		return live, err
 	}
 	others, _, err := draft.Besides(p.StackFile(a.Stack))
 	if err != nil {
-		return is, err
+		return live, err
 	}
-	config, err := a.complete(ctx, p, append(text, others...), app.ParseUnpinned) // a lost machine shows no key
+	config, err := a.loadDraftConfig(ctx, p, append(text, others...), app.ParseUnpinned) // a lost machine shows no key
 	if err != nil {
-		return is, err
+		return live, err
 	}
 	session, err := connect.Open(ctx, config.Inventory(p.Root), a.Connection())
 	if err != nil {
-		return is, err
+		return live, err
 	}
 	defer session.Close() //nolint:errcheck // it was only asked
 	admin, err := session.KafkaAdmin(kafka.Assume(config.Kafka.Version))
 	if err != nil {
-		return is, err
+		return live, err
 	}
 	defer admin.Close() //nolint:errcheck // as above
-	if is.view, err = admin.View(ctx); err != nil {
-		return is, err
+	if live.view, err = admin.View(ctx); err != nil {
+		return live, err
 	}
 	var names []string
-	for _, partition := range is.view.Partitions {
+	for _, partition := range live.view.Partitions {
 		if !topic.Internal(partition.Topic) && partition.Topic != verify.ProbeTopic {
 			names = append(names, partition.Topic)
 		}
 	}
-	if is.topics, err = admin.Topics(ctx, slices.Compact(names)...); err != nil || !session.Cluster.Kafka.Closed() {
-		return is, err
+	if live.topics, err = admin.Topics(ctx, slices.Compact(names)...); err != nil || !session.Cluster.Kafka.Closed() {
+		return live, err
 	}
-	if is.rules, err = admin.Rules(ctx, ""); err != nil {
-		return is, err
+	if live.rules, err = admin.Rules(ctx, ""); err != nil {
+		return live, err
 	}
-	if is.passwords, err = admin.Passwords(ctx); err != nil {
-		return is, err
+	if live.passwords, err = admin.Passwords(ctx); err != nil {
+		return live, err
 	}
-	is.quotas, err = admin.Quotas(ctx)
-	return is, err
+	live.quotas, err = admin.Quotas(ctx)
+	return live, err
 }

@@ -18,10 +18,10 @@ func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
 	if err != nil {
 		return err
 	}
-	say := func(format string, args ...any) {
+	printLine := func(format string, args ...any) {
 		fmt.Fprintln(a.Console.Out, table.Clean(fmt.Sprintf(format, args...)))
 	}
-	say("found cluster %s", found.Config.Name)
+	printLine("found cluster %s", found.Config.Name)
 	t := table.Table{Style: a.Console.OutStyle}
 	t.Head("machine", "address", "ZooKeeper", "Kafka", "jobs")
 	for _, m := range config.Machines {
@@ -41,13 +41,13 @@ func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
 		t.Row(m.Name, m.Address, member, nodes, strings.Join(jobs, ", "))
 	}
 	_, _ = t.WriteTo(a.Console.Out)
-	say("")
+	printLine("")
 	for _, note := range found.Notes {
-		say("- %s", note)
+		printLine("- %s", note)
 	}
-	say("- no machine knows %s: they are at their defaults; write them where yours were different", unknownKeys)
-	say("- topics that were created by hand are listed too: remove those that weir should not manage")
-	fmt.Fprint(a.Console.Out, a.Typed(fmt.Sprintf("\ndifferences         bin/ops preview --stack %s\ncreate the state    bin/ops up --stack %[1]s\n", a.Stack)))
+	printLine("- no machine knows %s: they are at their defaults; write them where yours were different", unknownKeys)
+	printLine("- topics that were created by hand are listed too: remove those that weir should not manage")
+	fmt.Fprint(a.Console.Out, a.ExpandCommands(fmt.Sprintf("\ndifferences         bin/ops preview --stack %s\ncreate the state    bin/ops up --stack %[1]s\n", a.Stack)))
 	return nil
 }
 

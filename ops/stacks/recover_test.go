@@ -13,7 +13,7 @@ import (
 	"weir/ops/drive"
 )
 
-func TestARecoveredStackFileIsWhatAPersonWouldWrite(t *testing.T) {
+func TestRecover_WritesMinimalStackFile(t *testing.T) {
 	d := draft.Draft{
 		Machines: []stack.Machine{{Name: "prod-1", Address: "db-2.example", User: "fams"}, {Name: "prod-2", Address: "192.168.1.1"}},
 		SSH:      stack.SSH{User: "root", PrivateKeyFile: "~/.ssh/id_ed25519", KnownHosts: "~/.ssh/known_hosts"},
@@ -65,7 +65,7 @@ config:
 	}
 }
 
-func TestRecoverShowsWhatRunsOnEachMachine(t *testing.T) {
+func TestShowRecovered_ListsNodesPerMachine(t *testing.T) {
 	p := drive.Project{Root: t.TempDir()}
 	const text = `config:
   weir:cluster:
@@ -76,7 +76,7 @@ func TestRecoverShowsWhatRunsOnEachMachine(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(p.Root, "Pulumi.prod.yaml"), []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	a, _ := apptest.Asked("")
+	a, _ := apptest.WithInput("")
 	var shown strings.Builder
 	a.Stack, a.Console.Out = "prod", &shown
 	if err := (commands{a}).showRecovered(p, stack.Recovered{}); err != nil {

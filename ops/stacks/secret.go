@@ -41,7 +41,7 @@ Then set the secrets again, and run ops up: it reads the cluster from the machin
 			if err != nil {
 				return err
 			}
-			if at := s.Colleagues(); at != "" && s.Exists() && s.CheckPassphrase() != nil {
+			if at := s.SharedBackend(); at != "" && s.Exists() && s.CheckPassphrase() != nil {
 				if ok, err := a.Confirm(&app.Consent{Yes: yes}, "rename the state at "+at+", which colleagues use too, because nobody has its passphrase"); !ok {
 					return err
 				}
@@ -54,12 +54,12 @@ Then set the secrets again, and run ops up: it reads the cluster from the machin
 				return err
 			}
 			for _, name := range names {
-				a.Console.Note("set again: " + a.Typed("bin/ops secret set "+name))
+				a.Console.Note("set again: " + a.ExpandCommands("bin/ops secret set "+name))
 			}
 			for _, file := range kept {
 				a.Console.Note("a copy is in " + app.Relative(file))
 			}
-			a.Console.Note("then run " + a.Typed("bin/ops up"))
+			a.Console.Note("then run " + a.ExpandCommands("bin/ops up"))
 			return nil
 		},
 	}

@@ -8,7 +8,7 @@ import (
 	"weir/ops/ui"
 )
 
-func TestTheEndOfALineIsNoPartOfAPassword(t *testing.T) {
+func TestReadSecret_StripsNewlineAndBOM(t *testing.T) {
 	for name, in := range map[string]string{
 		"from Windows": "Secret-123\r\n", "from Linux": "Secret-123\n", "without a line's end": "Secret-123", "with Windows' mark": "\ufeffSecret-123\r\n",
 	} {

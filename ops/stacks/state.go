@@ -68,9 +68,9 @@ func (a commands) showStateCommand() *cobra.Command {
 				return err
 			}
 			fmt.Fprintln(a.Console.Out, p.BackendURL(a.Stack))
-			here := p.Computer(a.Stack)
-			for _, what := range slices.Sorted(maps.Keys(here)) {
-				fmt.Fprintf(a.Console.Out, "on this computer alone: %s, %s\n", what, app.Relative(here[what]))
+			here := p.LocalFiles(a.Stack)
+			for _, item := range slices.Sorted(maps.Keys(here)) {
+				fmt.Fprintf(a.Console.Out, "on this computer alone: %s, %s\n", item, app.Relative(here[item]))
 			}
 			return nil
 		},

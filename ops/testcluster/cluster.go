@@ -21,7 +21,7 @@ import (
 )
 
 // removal limits the time in which a cluster is removed. The end of the test's context does not end it.
-const removal = 2 * time.Minute
+const removeTimeout = 2 * time.Minute
 
 // Cluster is a running cluster.
 type Cluster struct {
@@ -91,21 +91,21 @@ func (c *Cluster) start(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	return c.describe(o, cluster, logins[o.User])
+	return c.writeClientConfig(o, cluster, logins[o.User])
 }
 
 // describe writes down how clients reach the cluster.
-func (c *Cluster) describe(o Options, is inventory.Cluster, login stack.Login) error {
-	addresses, more := is.Bootstrap(), ""
+func (c *Cluster) writeClientConfig(o Options, inv inventory.Cluster, login stack.Login) error {
+	addresses, more := inv.Bootstrap(), ""
 	if o.TLS || o.User != "" {
 		c.Authority = filepath.Join(c.Dir, "ca.pem")
-		if err := os.WriteFile(c.Authority, []byte(is.Kafka.TLS.Authority), 0o600); err != nil {
+		if err := os.WriteFile(c.Authority, []byte(inv.Kafka.TLS.Authority), 0o600); err != nil {
 			return err
 		}
-		addresses, more = is.BootstrapTLS(), "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location="+c.Authority+"\n"
+		addresses, more = inv.BootstrapTLS(), "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location="+c.Authority+"\n"
 	}
 	if o.User != "" {
-		c.User, c.Password, c.Mechanism, addresses = o.User, login.Password, login.Mechanism, is.BootstrapPasswords()
+		c.User, c.Password, c.Mechanism, addresses = o.User, login.Password, login.Mechanism, inv.BootstrapPasswords()
 		more = strings.Replace(more, "=SSL\n", "=SASL_SSL\n", 1) + fmt.Sprintf(
 			"sasl.mechanism=%s\nsasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username=%q password=%q;\n", c.Mechanism, c.User, c.Password)
 	}
@@ -143,7 +143,7 @@ func (c *Cluster) Close() error {
 // remove removes the containers of a stack and its project's directory. Another user's containers of that
 // name stay.
 func remove(name, dir string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), removal)
+	ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
 	defer cancel()
 	err := stack.CheckOwner(ctx, dir, name)
 	if errors.As(err, new(*stack.ForeignError)) {

@@ -14,7 +14,7 @@ import (
 )
 
 // mostBrokers is what the addresses of one network leave room for, and more than a computer runs.
-const mostBrokers = 9
+const maxBrokers = 9
 
 // Options describes the cluster. The zero value is one broker of the newest Kafka, without
 // ZooKeeper.
@@ -43,8 +43,8 @@ func (o *Options) complete() error {
 		newest = kafka.DefaultVersion
 	}
 	o.Brokers, o.Version = cmp.Or(o.Brokers, 1), cmp.Or(o.Version, newest)
-	if o.Brokers < 1 || o.Brokers > mostBrokers {
-		return fmt.Errorf("a test cluster has 1 to %d brokers, not %d", mostBrokers, o.Brokers)
+	if o.Brokers < 1 || o.Brokers > maxBrokers {
+		return fmt.Errorf("a test cluster has 1 to %d brokers, not %d", maxBrokers, o.Brokers)
 	}
 	if newest := kafka.NewestOf(o.Version); newest != "" {
 		o.Version = newest

@@ -11,7 +11,7 @@ import (
 )
 
 // Every version that weir knows makes a valid stack, in each mode that it runs in.
-func TestTheStackFileOfEveryVersionIsValid(t *testing.T) {
+func TestStackFile_ValidForEveryVersion(t *testing.T) {
 	for _, name := range kafka.Supported() {
 		version, _ := kafka.LookUp(name)
 		for mode, ensemble := range map[kafka.Mode]bool{kafka.KRaft: false, kafka.ZooKeeper: true} {
@@ -35,7 +35,7 @@ func TestTheStackFileOfEveryVersionIsValid(t *testing.T) {
 	}
 }
 
-func TestClientsGetTheLoginAndSettingsThatATestAsksFor(t *testing.T) {
+func TestStackFile_AppliesUserAndConfig(t *testing.T) {
 	o := Options{Version: "4.4", User: "franz", Config: map[string]string{"message.max.bytes": "2000", "offsets.topic.num.partitions": "1"}}
 	if err := o.complete(); err != nil || o.Version != kafka.Newest {
 		t.Fatalf("version 4.4 is %s, %v, want %s", o.Version, err, kafka.Newest)
@@ -50,7 +50,7 @@ func TestClientsGetTheLoginAndSettingsThatATestAsksFor(t *testing.T) {
 	}
 }
 
-func TestOptionsThatCannotBeAreRefused(t *testing.T) {
+func TestOptions_RejectsInvalid(t *testing.T) {
 	for want, o := range map[string]Options{
 		"1 to 9 brokers":            {Brokers: 10},
 		"there is no Kafka 9.9":     {Version: "9.9"},
@@ -66,7 +66,7 @@ func TestOptionsThatCannotBeAreRefused(t *testing.T) {
 }
 
 // Two clusters at once have places of their own; one that was given back is taken again.
-func TestEachClusterHasAPlaceOfItsOwn(t *testing.T) {
+func TestReserve_AllocatesDistinctSlots(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	first, err := reserve()
 	if err != nil {

@@ -23,7 +23,7 @@ const (
 // reserve returns a cluster with the first free number. What is left of one whose process was killed
 // is removed first.
 func reserve() (*Cluster, error) {
-	routes, err := subnet.Here()
+	routes, err := subnet.Local()
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func reserve() (*Cluster, error) {
 				return nil, err
 			}
 		}
-		if another(c) {
+		if ownedByOtherUser(c) {
 			c.release()
 			continue
 		}
@@ -63,8 +63,8 @@ func reserve() (*Cluster, error) {
 
 // another reports whether another user has containers of the cluster's name. Without a container engine, Start
 // says so.
-func another(c *Cluster) bool {
-	ctx, cancel := context.WithTimeout(context.Background(), removal)
+func ownedByOtherUser(c *Cluster) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
 	defer cancel()
 	return errors.As(stack.CheckOwner(ctx, c.Dir, c.Name), new(*stack.ForeignError))
 }

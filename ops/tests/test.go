@@ -20,10 +20,10 @@ import (
 )
 
 // ending is the time that a command has to clean up after it was told to end. Another Ctrl-C reaches it too.
-const ending = time.Minute
+const cleanupGrace = time.Minute
 
 // told is far above the time in which a signal that has ended a context is known elsewhere too.
-const told = 100 * time.Millisecond
+const signalDelay = 100 * time.Millisecond
 
 func (a commands) testCommand() *cobra.Command {
 	var o testcluster.Options
@@ -69,8 +69,8 @@ func (a commands) test(ctx context.Context, o testcluster.Options, command []str
 		return err
 	}
 	defer func() {
-		if left := cluster.Close(); left != nil {
-			err = errors.Join(err, left)
+		if closeErr := cluster.Close(); closeErr != nil {
+			err = errors.Join(err, closeErr)
 		}
 	}()
 	a.Console.Note(fmt.Sprintf("Kafka is ready at %s after %.0f s (machines: %s)", cluster.Bootstrap, time.Since(began).Seconds(), strings.Join(cluster.Machines, ", ")))
@@ -82,28 +82,28 @@ func (a commands) run(ctx context.Context, path string, command, environment []s
 	c := exec.CommandContext(ctx, path, command[1:]...)
 	c.Env = append(os.Environ(), environment...)
 	c.Stdin, c.Stdout, c.Stderr = a.Console.In, a.Console.Out, a.Console.Err
-	typed := make(chan os.Signal, 1)
-	signal.Notify(typed, os.Interrupt)
-	defer signal.Stop(typed)
+	interrupts := make(chan os.Signal, 1)
+	signal.Notify(interrupts, os.Interrupt)
+	defer signal.Stop(interrupts)
 	c.Cancel, c.WaitDelay = func() error {
 		select {
-		case <-typed:
+		case <-interrupts:
 			if ui.Foreground() { // the terminal has told the command too: a second signal would end its clean-up
 				return nil
 			}
-		case <-time.After(told):
+		case <-time.After(signalDelay):
 		}
 		return c.Process.Signal(os.Interrupt)
-	}, ending
+	}, cleanupGrace
 	err := c.Run()
-	ended, ran := errors.AsType[*exec.ExitError](err)
+	exitErr, ran := errors.AsType[*exec.ExitError](err)
 	if !ran {
 		return err
 	}
-	if status, ok := ended.Sys().(syscall.WaitStatus); ok && status.Signaled() {
+	if status, ok := exitErr.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return exit.Code(shellSignal + int(status.Signal()))
 	}
-	return exit.Code(ended.ExitCode())
+	return exit.Code(exitErr.ExitCode())
 }
 
 // shellSignal is added to a signal for the exit code, as shells do.

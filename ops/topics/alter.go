@@ -64,7 +64,7 @@ func (a commands) alterTopic(ctx context.Context, s *connect.Session, k *app.Con
 		return err
 	}
 	defer admin.Close()
-	is, err := admin.Describe(ctx, name)
+	current, err := admin.Describe(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -77,17 +77,17 @@ func (a commands) alterTopic(ctx context.Context, s *connect.Session, k *app.Con
 	if err != nil {
 		return err
 	}
-	want := is
+	want := current
 	alter(&want, partitions, settings)
-	if want.Partitions < is.Partitions {
-		return exit.Usage(fmt.Errorf("topic %s has %d partitions, and Kafka cannot take any away", name, is.Partitions))
+	if want.Partitions < current.Partitions {
+		return exit.Usage(fmt.Errorf("topic %s has %d partitions, and Kafka cannot take any away", name, current.Partitions))
 	}
-	change := kafka.Compare(want, is)
+	change := kafka.Compare(want, current)
 	if change.Empty() {
 		_, err := fmt.Fprintf(a.Console.Out, "topic %s is as it should be: nothing to change\n", name)
 		return err
 	}
-	for _, line := range topic.Differences(want, is) {
+	for _, line := range topic.Differences(want, current) {
 		fmt.Fprintln(a.Console.Out, line)
 	}
 	if change.Partitions > 0 {

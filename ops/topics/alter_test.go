@@ -41,29 +41,29 @@ func oneTopic(t *testing.T, settings sarama.MockResponse) *connect.Session {
 	return s
 }
 
-func TestAMisspeltSettingOfATopicIsRefused(t *testing.T) {
+func TestAlterTopic_RejectsUnknownConfig(t *testing.T) {
 	for name, change := range map[string]config.Change{
 		"to unset": {Unset: []string{"retention.ms", "retention.m"}},
 		"to set":   {Set: map[string]string{"retention.m": "1"}},
 	} {
-		a, _ := apptest.Asked("")
+		a, _ := apptest.WithInput("")
 		err := commands{a}.alterTopic(t.Context(), oneTopic(t, sarama.NewMockDescribeConfigsResponse(t)), &app.Consent{DryRun: true}, "t", 0, change)
 		if _, usage := errors.AsType[exit.UsageError](err); !usage || !strings.Contains(err.Error(), `topic t has no setting "retention.m"`) {
 			t.Errorf("%s: got %v, want a refusal", name, err)
 		}
 	}
-	a, _ := apptest.Asked("")
+	a, _ := apptest.WithInput("")
 	if err := (commands{a}).alterTopic(t.Context(), oneTopic(t, sarama.NewMockDescribeConfigsResponse(t)), &app.Consent{DryRun: true}, "t", 0, config.Change{Unset: []string{"retention.ms"}}); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestMorePartitionsAreNotAddedWithoutSayingWhatBecomesOfKeys(t *testing.T) {
+func TestAlterTopic_WarnsWhenAddingPartitions(t *testing.T) {
 	for partitions, warns := range map[int32]bool{0: false, 1: false, 4: true} {
-		a, said := apptest.Asked("")
+		a, output := apptest.WithInput("")
 		err := commands{a}.alterTopic(t.Context(), oneTopic(t, sarama.NewMockDescribeConfigsResponse(t)), &app.Consent{DryRun: true}, "t", partitions, config.Change{})
-		if got := strings.Contains(said.String(), "keys map to other partitions"); err != nil || got != warns {
-			t.Errorf("%d partitions: warned %v, error %v, said %q; want %v", partitions, got, err, said, warns)
+		if got := strings.Contains(output.String(), "keys map to other partitions"); err != nil || got != warns {
+			t.Errorf("%d partitions: warned %v, error %v, said %q; want %v", partitions, got, err, output, warns)
 		}
 	}
 }

@@ -40,7 +40,7 @@ same command.`,
 	c.Flags().StringSliceVar(&empty, "empty", nil, "take all replicas from this `directory` of each broker that has it")
 	app.Selects(c.Flags(), "empty")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.moving(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
+		return a.withReassignment(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
 			return a.balance(c.Context(), logs, name, run, empty, k, *format)
 		})
 	}
@@ -63,7 +63,7 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 	}
 	reassign.MarkCordoned(view, disks)
 	for machine, id := range run.Session.Cluster.Kafka.Brokers {
-		if _, answers := disks[id]; !answers {
+		if _, responded := disks[id]; !responded {
 			a.Console.Warn(fmt.Sprintf("broker %d on %s is not in the cluster now: its disks stay as they are", id, machine))
 		}
 	}
@@ -73,12 +73,12 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 		if moves, err = reassign.Empty(disks, empty); err != nil && len(disks) < len(run.Session.Cluster.Kafka.Brokers) {
 			return err // a broker that is away may have that disk
 		} else if err != nil {
-			return mistaken(err)
+			return asUsageError(err)
 		}
 	}
 	if len(moves) == 0 {
 		run.Told(none)
-		return a.forPrograms(f, reassign.ShowDisks(disks, moves))
+		return a.showStructured(f, reassign.ShowDisks(disks, moves))
 	}
 	d := reassign.ShowDisks(disks, moves)
 	if err := a.Show(f, d, func(w io.Writer, style table.Style) error { return reassign.WriteDisks(w, d, style) }); err != nil {

@@ -9,20 +9,20 @@ import (
 	"weir/provision/kafka"
 )
 
-func TestATopicThatNeedsAllReplicasIsWarnedOfUnlessThatIsMeant(t *testing.T) {
+func TestWarnNeedsAll(t *testing.T) {
 	cluster := inventory.Cluster{Kafka: &inventory.Kafka{MinInsyncReplicas: 2}, Topics: []inventory.Topic{{Name: "strict", NeedsAllReplicas: true}}}
 	for _, c := range []struct {
 		topic kafka.Topic
-		says  string
+		want  string
 	}{
 		{kafka.Topic{Name: "clicks", ReplicationFactor: 3}, ""},
 		{kafka.Topic{Name: "clicks", ReplicationFactor: 2}, "topic clicks needs all of its 2 replicas in sync for a write with acks=all: it refuses such writes while one of their brokers is away, as in each restart; set min.insync.replicas=1"},
 		{kafka.Topic{Name: "strict", ReplicationFactor: 2}, ""},
 	} {
-		a, said := apptest.Asked("")
+		a, output := apptest.WithInput("")
 		commands{a}.warnNeedsAll(c.topic, cluster)
-		if got := said.String(); !strings.Contains(got, c.says) || c.says == "" && got != "" {
-			t.Errorf("%+v: got %q, want %q", c.topic, got, c.says)
+		if got := output.String(); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%+v: got %q, want %q", c.topic, got, c.want)
 		}
 	}
 	if got := writable(kafka.Topic{ReplicationFactor: 2}, cluster).Config["min.insync.replicas"]; got != "1" {

@@ -63,7 +63,7 @@ func Names(ctx context.Context, s *connect.Session) ([]string, error) {
 
 // GroupNames lists the consumer groups of the cluster.
 func GroupNames(ctx context.Context, s *connect.Session) ([]string, error) {
-	list, err := group.Look(ctx, s)
+	list, err := group.ListAll(ctx, s)
 	var names []string
 	for _, g := range list.Groups {
 		names = append(names, g.Name)

@@ -71,17 +71,17 @@ defaults too. "get broker all" shows the dynamic defaults for all brokers.`,
 	format := app.OutputFlag(c)
 	c.Flags().BoolVar(&all, "all", false, "include settings at their defaults")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		of, err := subject(args[0], args[1])
+		target, err := subject(args[0], args[1])
 		if err != nil {
 			return err
 		}
-		return a.WithSession(c.Context(), app.LookTimeout, func(ctx context.Context, s *connect.Session) error {
-			found, err := config.Get(ctx, s, of, args[2:]...)
+		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
+			found, err := config.Get(ctx, s, target, args[2:]...)
 			if err != nil {
 				return err
 			}
 			if !all && len(args) == 2 {
-				found = config.Made(found)
+				found = config.NonDefault(found)
 			}
 			return a.Show(*format, found, func(w io.Writer, style table.Style) error { return config.Write(w, found, style) })
 		})
@@ -107,7 +107,7 @@ by the next ops up: to keep the change, write it in the stack file.`,
 	k.DeclaredFlag(c)
 	c.Flags().StringSliceVar(&unset, "unset", nil, "settings to remove, so that their defaults apply")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		of, err := subject(args[0], args[1])
+		target, err := subject(args[0], args[1])
 		if err != nil {
 			return err
 		}
@@ -123,51 +123,51 @@ by the next ops up: to keep the change, write it in the stack file.`,
 			return exit.Usage(errors.New("nothing to change: give SETTING=VALUE, or --unset SETTING"))
 		}
 		return a.WithSession(c.Context(), app.ChangeTimeout, func(ctx context.Context, s *connect.Session) error {
-			if of.Topic {
-				return a.alterTopic(ctx, s, k, of.Name, 0, change)
+			if target.Topic {
+				return a.alterTopic(ctx, s, k, target.Name, 0, change)
 			}
-			return a.setBroker(ctx, s, k, of, change)
+			return a.setBroker(ctx, s, k, target, change)
 		})
 	}
 	return c
 }
 
-func (a commands) setBroker(ctx context.Context, s *connect.Session, k *app.Consent, of config.Subject, change config.Change) error {
+func (a commands) setBroker(ctx context.Context, s *connect.Session, k *app.Consent, target config.Subject, change config.Change) error {
 	view, err := s.View(ctx)
 	if err != nil {
 		return err
 	}
 	// No broker reports the defaults for all brokers; any of them reports the settings that it
 	// accepts.
-	told := of
-	if of.Name == "" {
-		front, _, _ := s.Front(view)
-		told = config.Subject{Name: strconv.Itoa(int(front)), Broker: front}
+	describeTarget := target
+	if target.Name == "" {
+		brokerID, _, _ := s.ControllerEndpoint(view)
+		describeTarget = config.Subject{Name: strconv.Itoa(int(brokerID)), Broker: brokerID}
 	}
-	now, err := config.Get(ctx, s, told, change.Names()...)
+	now, err := config.Get(ctx, s, describeTarget, change.Names()...)
 	if err != nil {
 		return err
 	}
-	if err := change.Refuse(now); err != nil {
+	if err := change.CheckReadOnly(now); err != nil {
 		return exit.Usage(err)
 	}
 	for _, one := range now {
-		a.showSetting(of, one, change)
+		a.showSetting(target, one, change)
 		if one.Secret {
 			a.Conceal(change.Set[one.Name])
 		}
 	}
-	if err := config.Alter(ctx, s, of, change, true); err != nil {
+	if err := config.Alter(ctx, s, target, change, true); err != nil {
 		return err
 	}
-	return a.Change(ctx, k, "change "+of.String(), func() error {
-		if err := config.Alter(ctx, s, of, change, false); err != nil {
+	return a.Change(ctx, k, "change "+target.String(), func() error {
+		if err := config.Alter(ctx, s, target, change, false); err != nil {
 			return err
 		}
-		if of.Name != "" {
-			waitForSettings(ctx, s, of, change, now)
+		if target.Name != "" {
+			waitForSettings(ctx, s, target, change, now)
 		}
-		_, err = fmt.Fprintf(a.Console.Out, "%s changed\n", of)
+		_, err = fmt.Fprintf(a.Console.Out, "%s changed\n", target)
 		return err
 	})
 }
@@ -178,22 +178,22 @@ const settingsTimeout = 5 * time.Second
 
 // waitForSettings waits until a broker reports its new settings. They are changed also where that takes
 // longer.
-func waitForSettings(ctx context.Context, s *connect.Session, of config.Subject, change config.Change, before []config.Setting) {
+func waitForSettings(ctx context.Context, s *connect.Session, target config.Subject, change config.Change, before []config.Setting) {
 	_ = rollout.Wait(ctx, timeout.Of(ctx, settingsTimeout), func(ctx context.Context) error {
-		now, err := config.Get(ctx, s, of, change.Names()...)
-		if err == nil && !change.Told(before, now) {
+		now, err := config.Get(ctx, s, target, change.Names()...)
+		if err == nil && !change.DynamicSetting(before, now) {
 			err = errors.New("the settings are still reported as before the change")
 		}
 		return err
 	}, nil)
 }
 
-func (a commands) showSetting(of config.Subject, now config.Setting, change config.Change) {
+func (a commands) showSetting(target config.Subject, now config.Setting, change config.Change) {
 	after, set := change.Set[now.Name]
 	if !set {
 		after = "the value without it"
 	}
-	fmt.Fprintf(a.Console.Out, "%s: %s: %s (%s) -> %s\n", of, now.Name, table.Clean(now.Value), now.Source, after)
+	fmt.Fprintf(a.Console.Out, "%s: %s: %s (%s) -> %s\n", target, now.Name, table.Clean(now.Value), now.Source, after)
 	if set && (now.Source == "file" && now.Value != after || now.File != "" && now.File != after) {
 		a.Console.Note(now.Name + " is in server.properties too: the next ops up sets it back, unless kafka.config in the stack file says the same")
 	}

@@ -59,7 +59,7 @@ func (f lineFormat) Set(s string) error {
 }
 
 func (a commands) consumerCommand() *cobra.Command {
-	var r console.Reading
+	var r console.ConsumeOptions
 	var offset int64
 	var when, machine string
 	var jvm bool
@@ -117,7 +117,7 @@ are left out.`,
 	return c
 }
 
-func (a commands) consume(ctx context.Context, s *connect.Session, r console.Reading, jvm bool, machine string) error {
+func (a commands) consume(ctx context.Context, s *connect.Session, r console.ConsumeOptions, jvm bool, machine string) error {
 	out := &flusher{to: bufio.NewWriter(a.Console.Out)}
 	var err error
 	if jvm {
@@ -158,7 +158,7 @@ func (f *flusher) Flush() error {
 }
 
 func (a commands) producerCommand() *cobra.Command {
-	var w console.Writing
+	var w console.ProduceOptions
 	var partition int32
 	var key, machine string
 	var headers map[string]string
@@ -209,14 +209,14 @@ a record needs its value: null is a tombstone. What the consumer, kcat -J and rp
 	return c
 }
 
-func (a commands) produce(ctx context.Context, s *connect.Session, w console.Writing, jvm bool, machine string) error {
+func (a commands) produce(ctx context.Context, s *connect.Session, w console.ProduceOptions, jvm bool, machine string) error {
 	write := console.Produce
 	if jvm {
 		on, err := toolMachine(s, machine)
 		if err != nil {
 			return err
 		}
-		write = func(ctx context.Context, s *connect.Session, w console.Writing, in io.Reader) (console.Written, error) {
+		write = func(ctx context.Context, s *connect.Session, w console.ProduceOptions, in io.Reader) (console.Written, error) {
 			return console.ProduceJVM(ctx, s, on, w, in)
 		}
 	}

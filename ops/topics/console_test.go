@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestRecordsThatComeTogetherAreShownWithoutAnother(t *testing.T) {
+func TestFlusher_FlushesWithoutFurtherWrites(t *testing.T) {
 	shown, out := io.Pipe()
 	f := &flusher{to: bufio.NewWriter(out)}
 	for i := range 3 {

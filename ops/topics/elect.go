@@ -52,7 +52,7 @@ then it asks, and makes that replica the leader.`,
 			if err != nil {
 				return err
 			}
-			if view, err = only(view, args); err != nil {
+			if view, err = filterTopics(view, args); err != nil {
 				return err
 			}
 			return a.elect(ctx, admin, view, k)
@@ -87,7 +87,7 @@ func (a commands) elect(ctx context.Context, admin *cluster.Admin, view cluster.
 }
 
 // only limits a view to topics, where any are named.
-func only(view cluster.View, topics []string) (cluster.View, error) {
+func filterTopics(view cluster.View, topics []string) (cluster.View, error) {
 	if len(topics) == 0 {
 		return view, nil
 	}
@@ -128,12 +128,12 @@ func (a commands) electUnclean(ctx context.Context, s *connect.Session, admin *c
 	if err != nil {
 		return err
 	}
-	leaders, hopeless := topic.UncleanLeaders(ctx, s, admin, view)
+	leaders, unrecoverable := topic.UncleanLeaders(ctx, s, admin, view)
 	if len(leaders) == 0 {
-		if hopeless == nil {
+		if unrecoverable == nil {
 			fmt.Fprintln(a.Console.Out, "every partition has a leader")
 		}
-		return hopeless
+		return unrecoverable
 	}
 	var elect []cluster.Partition
 	for _, l := range leaders {
@@ -144,11 +144,11 @@ func (a commands) electUnclean(ctx context.Context, s *connect.Session, admin *c
 		if err := admin.ElectUnclean(ctx, elect); err != nil {
 			return err
 		}
-		if err := rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error { return led(ctx, admin, elect) }, nil); err != nil {
+		if err := rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error { return checkLeaders(ctx, admin, elect) }, nil); err != nil {
 			return err
 		}
 		fmt.Fprintf(a.Console.Out, "%s led again\n", table.Count(len(elect), "partition"))
-		return hopeless
+		return unrecoverable
 	})
 }
 
@@ -163,11 +163,11 @@ func waitForLeaders(ctx context.Context, admin *cluster.Admin, topics []string) 
 		if view, err = admin.View(ctx); err != nil {
 			return err
 		}
-		if view, err = only(view, topics); err != nil {
+		if view, err = filterTopics(view, topics); err != nil {
 			return backoff.Permanent(err)
 		}
-		for id, answers := range admin.Leading(ctx, view) {
-			if !answers {
+		for id, responds := range admin.ProbeLeaders(ctx, view) {
+			if !responds {
 				return fmt.Errorf("broker %d does not answer, but the cluster still lists it as a leader: if it hangs, stop it, then run this again", id)
 			}
 		}
@@ -177,14 +177,14 @@ func waitForLeaders(ctx context.Context, admin *cluster.Admin, topics []string) 
 }
 
 // led fails while one of the partitions has no leader.
-func led(ctx context.Context, admin *cluster.Admin, partitions []cluster.Partition) error {
+func checkLeaders(ctx context.Context, admin *cluster.Admin, partitions []cluster.Partition) error {
 	view, err := admin.View(ctx)
 	if err != nil {
 		return err
 	}
 	for _, p := range partitions {
-		for _, is := range view.Of(p.Topic) {
-			if is.ID == p.ID && is.Offline() {
+		for _, current := range view.Of(p.Topic) {
+			if current.ID == p.ID && current.Offline() {
 				return fmt.Errorf("partition %s has no leader yet", p)
 			}
 		}

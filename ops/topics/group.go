@@ -28,8 +28,8 @@ func (a commands) listGroupsCommand() *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List consumer groups with their states", Args: cobra.NoArgs}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.WithSession(c.Context(), app.LookTimeout, func(ctx context.Context, s *connect.Session) error {
-			list, err := group.Look(ctx, s)
+		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
+			list, err := group.ListAll(ctx, s)
 			if err != nil {
 				return err
 			}
@@ -51,7 +51,7 @@ func (a commands) describeGroupCommand() *cobra.Command {
 	}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.LookTimeout, func(ctx context.Context, s *connect.Session) error {
+		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
 			d, err := group.Describe(ctx, s, args[0])
 			if err != nil {
 				return err
@@ -75,8 +75,8 @@ func (a commands) lagCommand() *cobra.Command {
 	}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.LookTimeout, func(ctx context.Context, s *connect.Session) error {
-			all, problems, err := group.LookAtLag(ctx, s, args)
+		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
+			all, problems, err := group.DescribeLag(ctx, s, args)
 			if err != nil {
 				return err
 			}
@@ -153,7 +153,7 @@ func (a commands) resetGroup(ctx context.Context, s *connect.Session, k *app.Con
 		return fmt.Errorf("group %s is a share group, whose offsets the brokers keep: use kafka-share-groups.sh --reset-offsets on a machine of the cluster", name)
 	}
 	if d.Live() {
-		return stillRead(d)
+		return errGroupActive(d)
 	}
 	moves, err := d.Plan(ctx, s, target, topics)
 	if err != nil {
@@ -195,7 +195,7 @@ func (a commands) deleteGroup(ctx context.Context, s *connect.Session, k *app.Co
 		return err
 	}
 	if d.Live() {
-		return stillRead(d)
+		return errGroupActive(d)
 	}
 	return a.Change(ctx, k, fmt.Sprintf("delete group %s with its offsets in %s", name, table.Count(len(d.Partitions), "partition")), func() error {
 		if err := d.Delete(ctx, s); err != nil {
@@ -207,7 +207,7 @@ func (a commands) deleteGroup(ctx context.Context, s *connect.Session, k *app.Co
 }
 
 // stillRead refuses to change a group that has members.
-func stillRead(d group.Description) error {
+func errGroupActive(d group.Description) error {
 	return fmt.Errorf("group %s is %s with %s: stop its consumers first; ops group describe %[1]s lists them",
 		d.Name, d.State, table.Count(len(d.Members), "member"))
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestATimeIsOneOrHowLongAgo(t *testing.T) {
+func TestParseTime(t *testing.T) {
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 	for text, want := range map[string]time.Time{
 		"90m":                  now.Add(-90 * time.Minute),

@@ -44,22 +44,22 @@ When it is interrupted, what was moved stays. To continue, run the same command.
 	format := app.OutputFlag(c)
 	f.add(c, quietThrottle, "limit of what a broker sends or receives for it, in `MiB` a second; 0 for none", "how many partitions move at a time")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.moving(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
+		return a.withReassignment(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
 			end, err := a.begin(c.Context(), filepath.Dir(string(logs)), &run, k)
 			if err != nil {
 				return err
 			}
 			defer end() //nolint:errcheck // the record itself is written by then
-			moves, d, err := a.level(c.Context(), run, reassign.Leveling{Topics: args})
+			moves, d, err := a.planRebalance(c.Context(), run, reassign.RebalanceOptions{Topics: args})
 			if err != nil {
-				return mistaken(err)
+				return asUsageError(err)
 			}
 			if len(moves) == 0 {
 				run.Told("nothing to move: the brokers use about the same part of their disks")
 				a.showWarnings(d)
-				return a.forPrograms(*format, d)
+				return a.showStructured(*format, d)
 			}
-			if err := a.Show(*format, d, func(w io.Writer, style table.Style) error { return reassign.WriteLevel(w, d, run.Rate, style) }); err != nil {
+			if err := a.Show(*format, d, func(w io.Writer, style table.Style) error { return reassign.WriteRebalance(w, d, run.Rate, style) }); err != nil {
 				return err
 			}
 			a.showWarnings(d)
@@ -77,7 +77,7 @@ When it is interrupted, what was moved stays. To continue, run the same command.
 }
 
 // level plans how the brokers share the data.
-func (a commands) level(ctx context.Context, run reassign.Run, w reassign.Leveling) (moves []reassign.Move, d reassign.Document, err error) {
+func (a commands) planRebalance(ctx context.Context, run reassign.Run, w reassign.RebalanceOptions) (moves []reassign.Move, d reassign.Document, err error) {
 	view, err := fullView(ctx, run.Session)
 	if err != nil {
 		return nil, d, err
@@ -85,21 +85,21 @@ func (a commands) level(ctx context.Context, run reassign.Run, w reassign.Leveli
 	return levelView(ctx, run, view, w)
 }
 
-func levelView(ctx context.Context, run reassign.Run, view cluster.View, w reassign.Leveling) ([]reassign.Move, reassign.Document, error) {
+func levelView(ctx context.Context, run reassign.Run, view cluster.View, w reassign.RebalanceOptions) ([]reassign.Move, reassign.Document, error) {
 	sizes, _ := topic.Sizes(ctx, run.Session, view.Brokers) // the plan refuses where one does not tell
 	reassign.MarkCordoned(view, sizes)
 	w.Declared = slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))
-	moves, err := reassign.Level(view, sizes, w)
+	moves, err := reassign.Rebalance(view, sizes, w)
 	return moves, showPlan(view, moves, sizes, w.Remove), err
 }
 
 // Wanted decides whether moves are made that Share or Empty has planned. They are made at rate bytes a second.
-type Wanted func(d reassign.Document, rate int64) (bool, error)
+type ConfirmFunc func(d reassign.Document, rate int64) (bool, error)
 
 // Outlook plans the moves to brokers that are yet to join, given as their racks by id. It assumes disks of average size.
-func Outlook(ctx context.Context, a *app.App, joining map[int32]string) (d reassign.Document, rate int64, err error) {
-	c, bounds := commands{a}, unflagged(quietThrottle)
-	err = c.moving(ctx, bounds, app.Table, func(_ runlog.Dir, _ string, run reassign.Run) error {
+func PreviewRebalance(ctx context.Context, a *app.App, joining map[int32]string) (d reassign.Document, rate int64, err error) {
+	c, bounds := commands{a}, defaultMoveFlags(quietThrottle)
+	err = c.withReassignment(ctx, bounds, app.Table, func(_ runlog.Dir, _ string, run reassign.Run) error {
 		view, err := fullView(ctx, run.Session)
 		if err != nil {
 			return err
@@ -117,7 +117,7 @@ func Outlook(ctx context.Context, a *app.App, joining map[int32]string) (d reass
 			view.Brokers[id], sizes[id] = "", topic.Disk{Dirs: []topic.Dir{disk}}
 		}
 		reassign.MarkCordoned(view, sizes)
-		moves, err := reassign.Level(view, sizes, reassign.Leveling{To: slices.Collect(maps.Keys(joining))})
+		moves, err := reassign.Rebalance(view, sizes, reassign.RebalanceOptions{To: slices.Collect(maps.Keys(joining))})
 		d, rate = reassign.Show(view, moves, sizes), run.Rate
 		return err
 	})
@@ -125,15 +125,15 @@ func Outlook(ctx context.Context, a *app.App, joining map[int32]string) (d reass
 }
 
 // Share gives brokers that have joined their part of the data, if that is wanted. Its steps belong to the run under way.
-func Share(ctx context.Context, a *app.App, joined []int32, wanted Wanted) error {
-	return planned(ctx, a, nil, wanted, func(c commands, run reassign.Run) ([]reassign.Move, reassign.Document, error) {
-		return c.level(ctx, run, reassign.Leveling{To: joined})
+func Rebalance(ctx context.Context, a *app.App, joined []int32, confirm ConfirmFunc) error {
+	return planAndMove(ctx, a, nil, confirm, func(c commands, run reassign.Run) ([]reassign.Move, reassign.Document, error) {
+		return c.planRebalance(ctx, run, reassign.RebalanceOptions{To: joined})
 	})
 }
 
 // Empty moves all replicas off brokers that leave, if that is wanted. Its steps belong to the run under way.
-func Empty(ctx context.Context, a *app.App, leaving []int32, wanted Wanted) error {
-	return planned(ctx, a, leaving, wanted, func(c commands, run reassign.Run) ([]reassign.Move, reassign.Document, error) {
+func Drain(ctx context.Context, a *app.App, leaving []int32, confirm ConfirmFunc) error {
+	return planAndMove(ctx, a, leaving, confirm, func(c commands, run reassign.Run) ([]reassign.Move, reassign.Document, error) {
 		view, err := fullView(ctx, run.Session)
 		if err != nil {
 			return nil, reassign.Document{}, err
@@ -144,7 +144,7 @@ func Empty(ctx context.Context, a *app.App, leaving []int32, wanted Wanted) erro
 
 // PreviewDrain returns the plan that Empty would carry out, and its throttle in bytes per second. It changes nothing.
 func PreviewDrain(ctx context.Context, a *app.App, leaving []int32) (d reassign.Document, rate int64, err error) {
-	err = commands{a}.moving(ctx, unflagged(quietThrottle), app.Table, func(_ runlog.Dir, _ string, run reassign.Run) error {
+	err = commands{a}.withReassignment(ctx, defaultMoveFlags(quietThrottle), app.Table, func(_ runlog.Dir, _ string, run reassign.Run) error {
 		view, err := fullView(ctx, run.Session)
 		if err != nil {
 			return err
@@ -159,20 +159,20 @@ func PreviewDrain(ctx context.Context, a *app.App, leaving []int32) (d reassign.
 // planDrain plans the moves that take all replicas off the leaving brokers, by the free space of the others.
 func planDrain(ctx context.Context, run reassign.Run, view cluster.View, leaving []int32) ([]reassign.Move, reassign.Document, error) {
 	k := run.Session.Cluster.Kafka
-	wish := reassign.Wish{Remove: stillKnown(view, leaving), Kafka: kafka.Assume(k.Version), Declared: slices.Collect(maps.Values(k.Brokers))}
+	wish := reassign.Request{Remove: stillKnown(view, leaving), Kafka: kafka.Assume(k.Version), Declared: slices.Collect(maps.Values(k.Brokers))}
 	if wish.Drained(view) {
 		return nil, reassign.Document{}, nil
 	}
 	if _, err := reassign.Plan(view, wish); err != nil { // it explains why the brokers cannot leave
 		return nil, reassign.Document{}, err
 	}
-	return levelView(ctx, run, view, reassign.Leveling{Remove: leaving})
+	return levelView(ctx, run, view, reassign.RebalanceOptions{Remove: leaving})
 }
 
 // planned plans moves, and makes them if that is wanted. emptied lists brokers that are to hold none.
-func planned(ctx context.Context, a *app.App, emptied []int32, wanted Wanted, plan func(commands, reassign.Run) ([]reassign.Move, reassign.Document, error)) error {
-	c, bounds := commands{a}, unflagged(quietThrottle)
-	return c.moving(ctx, bounds, app.Table, func(logs runlog.Dir, _ string, run reassign.Run) error {
+func planAndMove(ctx context.Context, a *app.App, emptied []int32, confirm ConfirmFunc, plan func(commands, reassign.Run) ([]reassign.Move, reassign.Document, error)) error {
+	c, bounds := commands{a}, defaultMoveFlags(quietThrottle)
+	return c.withReassignment(ctx, bounds, app.Table, func(logs runlog.Dir, _ string, run reassign.Run) error {
 		run.Drain = emptied
 		end, err := c.begin(ctx, filepath.Dir(string(logs)), &run, nil) // which ends what an earlier run left
 		if err != nil {
@@ -183,7 +183,7 @@ func planned(ctx context.Context, a *app.App, emptied []int32, wanted Wanted, pl
 		if err != nil || len(moves) == 0 {
 			return err
 		}
-		if yes, err := wanted(d, run.Rate); err != nil || !yes {
+		if yes, err := confirm(d, run.Rate); err != nil || !yes {
 			return err
 		}
 		var remaining planner
@@ -201,7 +201,7 @@ func planned(ctx context.Context, a *app.App, emptied []int32, wanted Wanted, pl
 }
 
 // EndLeft removes what a move left that was killed, such as throttles, if no replica moves any more.
-func EndLeft(ctx context.Context, a *app.App) error {
+func CleanUpReassignment(ctx context.Context, a *app.App) error {
 	logs, _, err := a.RunLogs()
 	if err != nil {
 		return err
@@ -210,8 +210,8 @@ func EndLeft(ctx context.Context, a *app.App) error {
 	if !reassign.HasRecord(dir) {
 		return nil
 	}
-	c, bounds := commands{a}, unflagged(quietThrottle)
-	return c.moving(ctx, bounds, app.Table, func(_ runlog.Dir, _ string, run reassign.Run) error {
+	c, bounds := commands{a}, defaultMoveFlags(quietThrottle)
+	return c.withReassignment(ctx, bounds, app.Table, func(_ runlog.Dir, _ string, run reassign.Run) error {
 		log, left, err := reassign.OpenLog(dir)
 		if _, busy := errors.AsType[*reassign.BusyError](err); busy {
 			return nil // it is no leftover

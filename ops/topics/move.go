@@ -105,7 +105,7 @@ func electPreferred(ctx context.Context, admin *cluster.Admin, completed []reass
 
 // remainderOf returns the planner for what is left of a wish. It ignores topics that were deleted, and it never changes the
 // replication factor of a partition that a drain finds later.
-func remainderOf(w reassign.Wish) planner {
+func remainderOf(w reassign.Request) planner {
 	return func(_ context.Context, view cluster.View) ([]reassign.Move, error) {
 		rest := w
 		rest.Topics = slices.DeleteFunc(slices.Clone(w.Topics), func(name string) bool { return len(view.Of(name)) == 0 })
@@ -127,7 +127,7 @@ func remainderOf(w reassign.Wish) planner {
 func stillKnown(view cluster.View, drained []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(drained), func(id int32) bool {
 		_, live := view.Brokers[id]
-		return !live && reassign.Wish{Remove: []int32{id}}.Drained(view)
+		return !live && reassign.Request{Remove: []int32{id}}.Drained(view)
 	})
 }
 

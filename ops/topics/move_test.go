@@ -14,13 +14,13 @@ func TestRemainderOf(t *testing.T) {
 	}}
 	for _, c := range []struct {
 		name string
-		wish reassign.Wish
+		wish reassign.Request
 		want string
 	}{
-		{"a late partition keeps its replication factor", reassign.Wish{Remove: []int32{3}, Replicas: 1}, "late-0 [1 2]"},
-		{"a deleted topic does not select all topics", reassign.Wish{Topics: []string{"deleted"}, Remove: []int32{3}}, ""},
-		{"a dead broker is drained", reassign.Wish{Remove: []int32{4}}, ""},
-		{"one of two brokers is drained", reassign.Wish{Topics: []string{"deleted", "late"}, Remove: []int32{3, 4}}, "late-0 [1 2]"},
+		{"a late partition keeps its replication factor", reassign.Request{Remove: []int32{3}, Replicas: 1}, "late-0 [1 2]"},
+		{"a deleted topic does not select all topics", reassign.Request{Topics: []string{"deleted"}, Remove: []int32{3}}, ""},
+		{"a dead broker is drained", reassign.Request{Remove: []int32{4}}, ""},
+		{"one of two brokers is drained", reassign.Request{Topics: []string{"deleted", "late"}, Remove: []int32{3, 4}}, "late-0 [1 2]"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			moves, err := remainderOf(c.wish)(t.Context(), view)

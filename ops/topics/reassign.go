@@ -35,22 +35,22 @@ const (
 type moveFlags struct {
 	throttle, batch int
 	// counted says that --batch was given: no batch has more partitions then.
-	counted func() bool
+	batchSet func() bool
 }
 
 // unflagged returns the limits of a move that no flags limit.
-func unflagged(throttle int) moveFlags {
-	return moveFlags{throttle: throttle, batch: defaultBatch, counted: func() bool { return false }}
+func defaultMoveFlags(throttle int) moveFlags {
+	return moveFlags{throttle: throttle, batch: defaultBatch, batchSet: func() bool { return false }}
 }
 
 func (f *moveFlags) add(c *cobra.Command, rate int, throttle, batch string) {
 	c.Flags().IntVar(&f.throttle, "throttle", rate, throttle)
 	c.Flags().IntVar(&f.batch, "batch", defaultBatch, batch+"; without this option, more where they are small")
-	f.counted = func() bool { return c.Flags().Changed("batch") }
+	f.batchSet = func() bool { return c.Flags().Changed("batch") }
 }
 
 // moving opens a session for a move of replicas, and calls do with it and the logs of runs.
-func (a commands) moving(ctx context.Context, f moveFlags, output app.Format, do func(logs runlog.Dir, name string, run reassign.Run) error) error {
+func (a commands) withReassignment(ctx context.Context, f moveFlags, output app.Format, do func(logs runlog.Dir, name string, run reassign.Run) error) error {
 	if f.throttle < 0 || f.batch < 1 {
 		return exit.Usage(errors.New("--throttle wants 0 or more, --batch 1 or more"))
 	}
@@ -63,14 +63,14 @@ func (a commands) moving(ctx context.Context, f moveFlags, output app.Format, do
 		return err
 	}
 	defer s.Close()
-	if err := s.Speaks(app.AdminFeatures); err != nil {
+	if err := s.RequireFeature(app.AdminFeatures); err != nil {
 		return err
 	}
 	run := reassign.Run{
 		Session: s, Rate: int64(f.throttle) << 20, Batch: f.batch,
-		Told: a.Say, Live: a.Console.Progress, Warn: a.Console.Warn,
+		Told: a.Println, Live: a.Console.Progress, Warn: a.Console.Warn,
 	}
-	if !f.counted() {
+	if !f.batchSet() {
 		run.Small = reassign.SmallBatch
 	}
 	if output != app.Table {
@@ -80,7 +80,7 @@ func (a commands) moving(ctx context.Context, f moveFlags, output app.Format, do
 }
 
 func (a commands) reassignTopicsCommand() *cobra.Command {
-	var w reassign.Wish
+	var w reassign.Request
 	var f moveFlags
 	var leftover bool
 	c := &cobra.Command{
@@ -132,7 +132,7 @@ throttles that the stack file declares.`,
 		case len(args) == 0 && len(w.Remove) == 0:
 			return exit.Usage(errors.New("name the topics to move"))
 		}
-		return a.moving(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
+		return a.withReassignment(c.Context(), f, *format, func(logs runlog.Dir, name string, run reassign.Run) error {
 			if leftover {
 				return a.removeThrottles(c.Context(), filepath.Dir(string(logs)), run, k, *format)
 			}
@@ -171,7 +171,7 @@ func (a commands) begin(ctx context.Context, dir string, run *reassign.Run, k *a
 }
 
 // reassign plans a move of replicas, asks, and runs it.
-func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, run reassign.Run, w reassign.Wish, k *app.Consent, f app.Format) error {
+func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, run reassign.Run, w reassign.Request, k *app.Consent, f app.Format) error {
 	run.Drain = w.Remove
 	end, err := a.begin(ctx, filepath.Dir(string(logs)), &run, k)
 	if err != nil {
@@ -185,13 +185,13 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 	w.Kafka, w.Declared = kafka.Assume(run.Session.Cluster.Kafka.Version), slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))
 	moves, err := reassign.Plan(view, w)
 	if err != nil {
-		return mistaken(err)
+		return asUsageError(err)
 	}
 	if len(moves) == 0 {
 		run.Told("nothing to move: the replicas are already placed like that")
 		d := showPlan(view, moves, nil, w.Remove)
 		a.showWarnings(d)
-		return a.forPrograms(f, d)
+		return a.showStructured(f, d)
 	}
 	if err := a.showMoves(ctx, run, view, moves, f); err != nil {
 		return err
@@ -215,7 +215,7 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 }
 
 // mistaken marks an error as a mistake in the command line, unless the cluster is the reason for it.
-func mistaken(err error) error {
+func asUsageError(err error) error {
 	if errors.As(err, new(reassign.Unready)) {
 		return err
 	}
@@ -223,7 +223,7 @@ func mistaken(err error) error {
 }
 
 // warnFewer warns of topics that will refuse writes while one of their brokers is down.
-func (a commands) warnFewer(ctx context.Context, s *connect.Session, moves []reassign.Move, w reassign.Wish) error {
+func (a commands) warnFewer(ctx context.Context, s *connect.Session, moves []reassign.Move, w reassign.Request) error {
 	if w.Replicas == 0 {
 		return nil
 	}
@@ -258,7 +258,7 @@ func fullView(ctx context.Context, s *connect.Session) (cluster.View, error) {
 }
 
 // forPrograms prints data as JSON or YAML. People were told in words.
-func (a commands) forPrograms(f app.Format, data any) error {
+func (a commands) showStructured(f app.Format, data any) error {
 	if f == app.Table {
 		return nil
 	}
@@ -273,7 +273,7 @@ func (a commands) showMoves(ctx context.Context, run reassign.Run, view cluster.
 }
 
 // newReplicationFactor returns the declared topics that get another number of replicas.
-func newReplicationFactor(c inventory.Cluster, moves []reassign.Move, w reassign.Wish) []string {
+func newReplicationFactor(c inventory.Cluster, moves []reassign.Move, w reassign.Request) []string {
 	var names []string
 	for _, t := range c.Topics {
 		if w.Replicas > 0 && w.Replicas != int(t.ReplicationFactor) &&
@@ -287,8 +287,8 @@ func newReplicationFactor(c inventory.Cluster, moves []reassign.Move, w reassign
 // ChangeReplicas moves replicas until topics have as many as the stack declares, as ops topic reassign
 // does without options. The person has confirmed it. Its steps belong to the run under way.
 func ChangeReplicas(ctx context.Context, a *app.App, names []string) error {
-	c, bounds := commands{a}, unflagged(defaultThrottle)
-	return c.moving(ctx, bounds, app.Table, func(logs runlog.Dir, _ string, run reassign.Run) error {
+	c, bounds := commands{a}, defaultMoveFlags(defaultThrottle)
+	return c.withReassignment(ctx, bounds, app.Table, func(logs runlog.Dir, _ string, run reassign.Run) error {
 		end, err := c.begin(ctx, filepath.Dir(string(logs)), &run, nil)
 		if err != nil {
 			return err
@@ -317,7 +317,7 @@ func toDeclared(view cluster.View, run reassign.Run, names []string) (moves []re
 		}
 	}
 	for _, n := range slices.Sorted(maps.Keys(byNumber)) {
-		wish := reassign.Wish{Topics: byNumber[n], Replicas: n, Kafka: kafka.Assume(run.Session.Cluster.Kafka.Version), Declared: slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))}
+		wish := reassign.Request{Topics: byNumber[n], Replicas: n, Kafka: kafka.Assume(run.Session.Cluster.Kafka.Version), Declared: slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))}
 		planned, err := reassign.Plan(view, wish)
 		if err != nil {
 			return nil, fmt.Errorf("%d replicas: %w", n, err)
@@ -338,7 +338,7 @@ func (a commands) removeThrottles(ctx context.Context, dir string, run reassign.
 	if err != nil {
 		return err
 	}
-	if err := a.forPrograms(f, all); err != nil {
+	if err := a.showStructured(f, all); err != nil {
 		return err
 	}
 	if len(all) == 0 {

@@ -12,7 +12,7 @@ import (
 	"weir/ops/topics/reassign"
 )
 
-func TestWhereNothingMovesAProgramGetsADocument(t *testing.T) {
+func TestEmptyPlan_PrintsValidJSON(t *testing.T) {
 	dry := &app.Consent{DryRun: true}
 	none := sarama.NewMockWrapper(&sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{
 		{Type: sarama.BrokerResource, Name: "1"},
@@ -20,7 +20,7 @@ func TestWhereNothingMovesAProgramGetsADocument(t *testing.T) {
 	}})
 	for name, plan := range map[string]func(commands, reassign.Run) error{
 		"reassign": func(a commands, run reassign.Run) error {
-			return a.reassign(t.Context(), "", "", run, reassign.Wish{Topics: []string{"t"}, To: []int32{1}}, dry, app.JSON)
+			return a.reassign(t.Context(), "", "", run, reassign.Request{Topics: []string{"t"}, To: []int32{1}}, dry, app.JSON)
 		},
 		"balance": func(a commands, run reassign.Run) error {
 			return a.balance(t.Context(), "", "", run, nil, dry, app.JSON)
@@ -29,7 +29,7 @@ func TestWhereNothingMovesAProgramGetsADocument(t *testing.T) {
 			return a.removeThrottles(t.Context(), "", run, dry, app.JSON)
 		},
 	} {
-		a, _ := apptest.Asked("")
+		a, _ := apptest.WithInput("")
 		var out strings.Builder
 		a.Console.Out = &out
 		err := plan(commands{a}, reassign.Run{Session: oneTopic(t, none), Told: a.Console.Note})

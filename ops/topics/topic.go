@@ -30,8 +30,8 @@ func (a commands) listTopicsCommand() *cobra.Command {
 	format := app.OutputFlag(c)
 	c.Flags().BoolVar(&internal, "internal", false, "include Kafka's internal topics")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return a.WithSession(c.Context(), app.LookTimeout, func(ctx context.Context, s *connect.Session) error {
-			list, err := topic.Look(ctx, s, internal)
+		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
+			list, err := topic.ListAll(ctx, s, internal)
 			if err != nil {
 				return err
 			}
@@ -53,7 +53,7 @@ func (a commands) describeTopicCommand() *cobra.Command {
 	}
 	format := app.OutputFlag(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return a.WithSession(c.Context(), app.LookTimeout, func(ctx context.Context, s *connect.Session) error {
+		return a.WithSession(c.Context(), app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
 			d, err := topic.Describe(ctx, s, args[0])
 			if err != nil {
 				return err

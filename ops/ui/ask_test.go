@@ -10,9 +10,9 @@ import (
 )
 
 // impatient presses Ctrl-C as soon as it is asked something.
-type impatient struct{ pressed bool }
+type interruptingWriter struct{ pressed bool }
 
-func (i *impatient) Write(text []byte) (int, error) {
+func (i *interruptingWriter) Write(text []byte) (int, error) {
 	if i.pressed {
 		return len(text), nil
 	}
@@ -20,10 +20,10 @@ func (i *impatient) Write(text []byte) (int, error) {
 	return len(text), syscall.Kill(syscall.Getpid(), syscall.SIGINT)
 }
 
-func TestAnInterruptEndsAQuestion(t *testing.T) {
+func TestAsk_ReturnsOnInterrupt(t *testing.T) {
 	typed, _ := io.Pipe() // nobody answers
 	defer typed.Close()
-	if answer, err := (&ui.Console{In: typed, Err: &impatient{}}).Ask("Type yes:"); !errors.Is(err, ui.ErrInterrupted) {
+	if answer, err := (&ui.Console{In: typed, Err: &interruptingWriter{}}).Ask("Type yes:"); !errors.Is(err, ui.ErrInterrupted) {
 		t.Errorf("got %q, %v, want %v", answer, err, ui.ErrInterrupted)
 	}
 }

@@ -14,10 +14,10 @@ import (
 )
 
 // A run that waits says what it waits for instead of what it did before.
-func TestALongWaitSaysWhatItIsFor(t *testing.T) {
+func TestBeat_ShowsWaitReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var said bytes.Buffer
-		c := &ui.Console{Err: &said, Now: time.Now}
+		var stderr bytes.Buffer
+		c := &ui.Console{Err: &stderr, Now: time.Now}
 		p := c.NewProgress()
 		end := p.Beat("looks")
 		c.Note("waiting for another run")
@@ -29,16 +29,16 @@ func TestALongWaitSaysWhatItIsFor(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		end()
 		const want = "note: waiting for another run\n   5.0s                      waiting for another run\n  10.0s weir-1               wait until it is back: partition t-0\n"
-		if said.String() != want {
-			t.Errorf("got:\n%s\nwant:\n%s", said.String(), want)
+		if stderr.String() != want {
+			t.Errorf("got:\n%s\nwant:\n%s", stderr.String(), want)
 		}
 	})
 }
 
-func TestAChangeWithoutAStepSaysWhatItWaitsFor(t *testing.T) {
+func TestBeat_ShowsChangeWithoutSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var said bytes.Buffer
-		p := (&ui.Console{Err: &said, Now: time.Now}).NewProgress()
+		var stderr bytes.Buffer
+		p := (&ui.Console{Err: &stderr, Now: time.Now}).NewProgress()
 		end := p.Beat("looks")
 		p.Event(events.EngineEvent{EngineEvent: apitype.EngineEvent{ResourcePreEvent: &apitype.ResourcePreEvent{
 			Metadata: apitype.StepEventMetadata{Op: apitype.OpUpdate, Type: "weir:index:Kafka", URN: "urn:pulumi:demo::weir::weir:index:Kafka::kafka"},
@@ -49,13 +49,13 @@ func TestAChangeWithoutAStepSaysWhatItWaitsFor(t *testing.T) {
 		end()
 		want := "   5.0s Kafka kafka          changing for 5s; no step yet: its machines, or the cluster, are still asked\n" +
 			"  10.0s weir-1               " + strings.Repeat("x", 300) + " ...\n"
-		if said.String() != want {
-			t.Errorf("got:\n%s\nwant:\n%s", said.String(), want)
+		if stderr.String() != want {
+			t.Errorf("got:\n%s\nwant:\n%s", stderr.String(), want)
 		}
 	})
 }
 
-func TestALongRunThatNobodyWatchesSaysWhereItIs(t *testing.T) {
+func TestBeat_PrintsOnlyWithoutTerminal(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		live bool
@@ -66,16 +66,16 @@ func TestALongRunThatNobodyWatchesSaysWhereItIs(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var said bytes.Buffer
-				p := (&ui.Console{Err: &said, Live: c.live, Now: time.Now}).NewProgress()
+				var stderr bytes.Buffer
+				p := (&ui.Console{Err: &stderr, Live: c.live, Now: time.Now}).NewProgress()
 				end := p.Beat("looks")
 				time.Sleep(12 * time.Second)
 				p.Step("weir-1", "restart")
 				time.Sleep(9 * time.Second)
 				end()
 				time.Sleep(time.Minute) // silent again
-				if said.String() != c.want {
-					t.Errorf("got:\n%s\nwant:\n%s", said.String(), c.want)
+				if stderr.String() != c.want {
+					t.Errorf("got:\n%s\nwant:\n%s", stderr.String(), c.want)
 				}
 			})
 		})

@@ -7,7 +7,7 @@ import (
 	"weir/ops/ui"
 )
 
-func TestWhatSeveralMachinesSayIsSaidOnce(t *testing.T) {
+func TestFail_MergesIdenticalMachineErrors(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"the same of three",
 			"up of stack prod failed:\n" +
@@ -24,10 +24,10 @@ func TestWhatSeveralMachinesSayIsSaidOnce(t *testing.T) {
 		{"no machine", "off\noff", "error: off\noff\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			var said bytes.Buffer
-			(&ui.Console{Err: &said}).Fail(c.text)
-			if said.String() != c.want {
-				t.Errorf("got:\n%s\nwant:\n%s", said.String(), c.want)
+			var stderr bytes.Buffer
+			(&ui.Console{Err: &stderr}).Fail(c.text)
+			if stderr.String() != c.want {
+				t.Errorf("got:\n%s\nwant:\n%s", stderr.String(), c.want)
 			}
 		})
 	}

@@ -9,7 +9,7 @@ import (
 	"weir/ops/ui"
 )
 
-func TestAChangeGoesOnWhereNobodyReads(t *testing.T) {
+func TestConsole_SurvivesBrokenPipe(t *testing.T) {
 	defer signal.Reset(syscall.SIGPIPE)
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -21,7 +21,7 @@ func TestAChangeGoesOnWhereNobodyReads(t *testing.T) {
 	if _, err := c.Out.Write([]byte("before")); err == nil {
 		t.Fatal("somebody reads the pipe")
 	}
-	c.Outlive()
+	c.IgnoreBrokenPipe()
 	if _, err := c.Out.Write([]byte("meanwhile")); err != nil {
 		t.Errorf("the change would end with %v", err)
 	}

@@ -37,15 +37,15 @@ func (c *Console) NewProgress() *Progress {
 func (p *Progress) Elapsed() time.Duration { return p.console.Now().Sub(p.started) }
 
 // Ask puts a question, and leaves the time that a person takes out of Elapsed.
-func (p *Progress) Ask(question string) (string, error) {
+func (p *Progress) Ask(prompt string) (string, error) {
 	defer p.pause()()
-	return p.console.Ask(question)
+	return p.console.Ask(prompt)
 }
 
 // Confirm asks a question whose answer is yes or no.
-func (p *Progress) Confirm(question string) (bool, error) {
+func (p *Progress) Confirm(prompt string) (bool, error) {
 	defer p.pause()()
-	return p.console.Confirm(question)
+	return p.console.Confirm(prompt)
 }
 
 func (p *Progress) pause() (resume func()) {
@@ -97,7 +97,7 @@ const (
 
 func (p *Progress) begin(m apitype.StepEventMetadata) {
 	if verb, ok := doing[m.Op]; ok && !bookkeeping(m.Type) {
-		if ofTopic(m) {
+		if removesTopic(m) {
 			verb = forgetting
 		}
 		p.begun[m.URN] = p.console.Now()
@@ -112,7 +112,7 @@ func (p *Progress) end(m apitype.StepEventMetadata, failed string) {
 		return
 	}
 	text := verb
-	if ofTopic(m) {
+	if removesTopic(m) {
 		text = forgotten
 	}
 	if failed != "" {
@@ -125,7 +125,7 @@ func (p *Progress) end(m apitype.StepEventMetadata, failed string) {
 }
 
 // ofTopic says that a topic is declared no more.
-func ofTopic(m apitype.StepEventMetadata) bool {
+func removesTopic(m apitype.StepEventMetadata) bool {
 	return m.Op == apitype.OpDelete && strings.HasSuffix(m.Type, ":Topic")
 }
 
@@ -147,7 +147,7 @@ func (p *Progress) message(d *apitype.DiagnosticEvent) {
 		return
 	}
 	if d.Ephemeral { // what is waited for: news only while nothing else is
-		p.Doing(whose(text))
+		p.Doing(splitMachine(text))
 		return
 	}
 	if reason, ok := strings.CutPrefix(text, unfinished); ok {
@@ -157,7 +157,7 @@ func (p *Progress) message(d *apitype.DiagnosticEvent) {
 	case "warning":
 		p.warnings.add(text, p.console.Warn)
 	case "info", "info#err":
-		p.step(whose(text))
+		p.step(splitMachine(text))
 	}
 }
 
@@ -171,7 +171,7 @@ func (p *Progress) lastChange(urn, reason string) string {
 }
 
 // whose takes the machine off that a message begins with.
-func whose(text string) (who, what string) {
+func splitMachine(text string) (who, what string) {
 	who, what, ok := strings.Cut(text, ": ")
 	if !ok || strings.Contains(who, " ") {
 		return "", text
@@ -230,32 +230,32 @@ func Summary(changes drive.Changes, took time.Duration) string {
 const beatEvery = 5 * time.Second
 
 // news is the last thing that happened.
-type news struct {
+type lastEvent struct {
 	mu        sync.Mutex
 	who, what string
 	at        time.Time // zero of what is still being done
 	// begun says that what is a change without a step so far, and asks that it begins with questions to machines.
-	begun, asks bool
+	begun, queries bool
 }
 
-func (n *news) set(who, what string, at time.Time) {
+func (n *lastEvent) set(who, what string, at time.Time) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.who, n.what, n.at, n.begun = who, what, at, false
 }
 
 // begin says that what was set last has only begun.
-func (n *news) begin(asks bool) {
+func (n *lastEvent) begin(queries bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.begun, n.asks = true, asks
+	n.begun, n.queries = true, queries
 }
 
 // beatLimit is the number of characters of what is repeated every few seconds. The error at the end has the whole text.
 const beatLimit = 300
 
 // get says of what was told before how long ago it was: it may long be done.
-func (n *news) get(now time.Time) (who, what string) {
+func (n *lastEvent) get(now time.Time) (who, what string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	what = n.what
@@ -266,7 +266,7 @@ func (n *news) get(now time.Time) (who, what string) {
 	switch {
 	case n.at.IsZero() || age < beatEvery:
 		return n.who, what
-	case n.begun && n.asks:
+	case n.begun && n.queries:
 		return n.who, fmt.Sprintf("%s for %s; no step yet: its machines, or the cluster, are still asked", what, age.Round(time.Second))
 	case n.begun:
 		return n.who, fmt.Sprintf("%s for %s", what, age.Round(time.Second))
@@ -280,7 +280,7 @@ func (n *news) get(now time.Time) (who, what string) {
 func (p *Progress) Beat(what string) (end func()) {
 	p.console.last.set("", what, time.Time{})
 	if p.console.Live {
-		return p.warnings.tell
+		return p.warnings.flush
 	}
 	tick, done, ended := time.NewTicker(beatEvery), make(chan struct{}), make(chan struct{})
 	go func() {
@@ -298,6 +298,6 @@ func (p *Progress) Beat(what string) (end func()) {
 	return func() {
 		close(done)
 		<-ended
-		p.warnings.tell()
+		p.warnings.flush()
 	}
 }

@@ -27,7 +27,7 @@ func end(op apitype.OpType) apitype.EngineEvent {
 	return apitype.EngineEvent{ResOutputsEvent: &apitype.ResOutputsEvent{Metadata: metadata(op)}}
 }
 
-func say(severity, message string) apitype.EngineEvent {
+func diagnostic(severity, message string) apitype.EngineEvent {
 	return apitype.EngineEvent{DiagnosticEvent: &apitype.DiagnosticEvent{Severity: severity, Message: message}}
 }
 
@@ -56,20 +56,20 @@ func TestProgress(t *testing.T) {
 		want   string
 	}{
 		{"a change shows its beginning, its steps and its end",
-			[]apitype.EngineEvent{begin(apitype.OpCreate), say("info", "<{%reset%}>weir-1: start weir-kafka.service [2.1s]<{%reset%}>\n"), end(apitype.OpCreate)},
+			[]apitype.EngineEvent{begin(apitype.OpCreate), diagnostic("info", "<{%reset%}>weir-1: start weir-kafka.service [2.1s]<{%reset%}>\n"), end(apitype.OpCreate)},
 			"   1.0s Kafka kafka          creating\n   2.0s weir-1               start weir-kafka.service [2.1s]\n   3.0s Kafka kafka          created [2.0s]\n"},
 		{"what stays as it is is no news", []apitype.EngineEvent{begin(apitype.OpSame), end(apitype.OpSame), begin(apitype.OpRefresh), end(apitype.OpRefresh)}, ""},
 		{"the engine's own resources are no news", []apitype.EngineEvent{provider}, ""},
 		{"a failure is said where it happens", []apitype.EngineEvent{begin(apitype.OpUpdate), failed},
 			"   1.0s Kafka kafka          changing\n   2.0s Kafka kafka          changing failed [1.0s]\n"},
-		{"a message about no machine stands alone", []apitype.EngineEvent{say("info", "packing Kafka: 105 jars")},
+		{"a message about no machine stands alone", []apitype.EngineEvent{diagnostic("info", "packing Kafka: 105 jars")},
 			"   1.0s                      packing Kafka: 105 jars\n"},
-		{"a warning is said once", []apitype.EngineEvent{say("warning", "weir-2 is slow"), say("warning", "weir-2 is slow")}, "warning: weir-2 is slow\n"},
+		{"a warning is said once", []apitype.EngineEvent{diagnostic("warning", "weir-2 is slow"), diagnostic("warning", "weir-2 is slow")}, "warning: weir-2 is slow\n"},
 		{"what holds for several machines is one warning", []apitype.EngineEvent{
-			say("warning", "machine a (10.0.0.1:22): no route"), say("warning", "weir-2 is slow"), say("warning", "machine b (10.0.0.2:22): no route"),
+			diagnostic("warning", "machine a (10.0.0.1:22): no route"), diagnostic("warning", "weir-2 is slow"), diagnostic("warning", "machine b (10.0.0.2:22): no route"),
 		}, "warning: machine a (10.0.0.1:22), machine b (10.0.0.2:22): no route\nwarning: weir-2 is slow\n"},
-		{"errors are told at the end, not here", []apitype.EngineEvent{say("error", "no")}, ""},
-		{"a machine cannot move the cursor", []apitype.EngineEvent{say("info", "weir-1: \x1b[2Jgone\a")}, "   1.0s weir-1               [2Jgone\n"},
+		{"errors are told at the end, not here", []apitype.EngineEvent{diagnostic("error", "no")}, ""},
+		{"a machine cannot move the cursor", []apitype.EngineEvent{diagnostic("info", "weir-1: \x1b[2Jgone\a")}, "   1.0s weir-1               [2Jgone\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := shown(true, c.events...); got != c.want {
@@ -79,8 +79,8 @@ func TestProgress(t *testing.T) {
 	}
 }
 
-func TestAPipeGetsOnlyWarnings(t *testing.T) {
-	got := shown(false, begin(apitype.OpCreate), say("info", "weir-1: step"), say("warning", "hm"), end(apitype.OpCreate))
+func TestProgress_PrintsOnlyWarningsWithoutTerminal(t *testing.T) {
+	got := shown(false, begin(apitype.OpCreate), diagnostic("info", "weir-1: step"), diagnostic("warning", "hm"), end(apitype.OpCreate))
 	if got != "warning: hm\n" {
 		t.Errorf("got %q, want only the warning", got)
 	}
@@ -101,7 +101,7 @@ func TestSummary(t *testing.T) {
 	}
 }
 
-func TestAskTakesALineAndLeavesTheRest(t *testing.T) {
+func TestAsk_ReadsOneLine(t *testing.T) {
 	in := strings.NewReader("first\nsecond")
 	c := &ui.Console{In: in, Err: new(bytes.Buffer)}
 	for _, want := range []string{"first", "second"} {
@@ -114,25 +114,25 @@ func TestAskTakesALineAndLeavesTheRest(t *testing.T) {
 	}
 }
 
-func TestAChangeThatDidNotEndIsToldInPlainWords(t *testing.T) {
-	got := shown(false, say("warning", "Refreshed resource is in an unhealthy state:\n* it was interrupted with weir-2 still to change"))
+func TestProgress_RewritesUnfinishedChangeWarning(t *testing.T) {
+	got := shown(false, diagnostic("warning", "Refreshed resource is in an unhealthy state:\n* it was interrupted with weir-2 still to change"))
 	if want := "the last change did not finish: it was interrupted with weir-2 still to change; the next up resumes it"; !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	var said bytes.Buffer
-	p := (&ui.Console{Err: &said, Now: time.Now}).NewProgress()
+	var stderr bytes.Buffer
+	p := (&ui.Console{Err: &stderr, Now: time.Now}).NewProgress()
 	p.Rest = drive.ThisUp
 	end := p.Beat("begins")
-	e := say("warning", "Refreshed resource is in an unhealthy state:\n* no space: run bin/ops exec\n* and more")
+	e := diagnostic("warning", "Refreshed resource is in an unhealthy state:\n* no space: run bin/ops exec\n* and more")
 	e.DiagnosticEvent.URN = "urn:pulumi:local::weir::weir:index:Kafka::kafka"
 	p.Event(events.EngineEvent{EngineEvent: e})
 	end()
-	if want := "warning: an earlier change of Kafka kafka is incomplete; this up resumes it\n"; said.String() != want {
-		t.Errorf("in an up: got %q, want %q", said.String(), want)
+	if want := "warning: an earlier change of Kafka kafka is incomplete; this up resumes it\n"; stderr.String() != want {
+		t.Errorf("in an up: got %q, want %q", stderr.String(), want)
 	}
 }
 
-func TestATopicThatStaysIsNotSaidToBeRemoved(t *testing.T) {
+func TestProgress_RetainedTopicIsNotReportedAsDeleted(t *testing.T) {
 	m := apitype.StepEventMetadata{Op: apitype.OpDelete, URN: "urn:pulumi:local::weir::weir:index:Topic::orders", Type: "weir:index:Topic"}
 	got := shown(true, apitype.EngineEvent{ResourcePreEvent: &apitype.ResourcePreEvent{Metadata: m}}, apitype.EngineEvent{ResOutputsEvent: &apitype.ResOutputsEvent{Metadata: m}})
 	want := "   1.0s Topic orders         taking it out of the stack\n   2.0s Topic orders         taken out of the stack [1.0s]\n"

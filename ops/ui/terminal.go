@@ -17,7 +17,7 @@ import (
 // HandOver gives the person's terminal to a session elsewhere, until giveBack is
 // called: every key goes there, Ctrl-C too. Where no person is there, the two
 // ends are pipes.
-func (c *Console) HandOver(getenv func(string) string) (t remote.Terminal, giveBack func(), err error) {
+func (c *Console) HandOver(getenv func(string) string) (t remote.Terminal, restore func(), err error) {
 	t = remote.Terminal{Stdin: c.In, Stdout: c.Out, Stderr: c.Err}
 	terminal, ok := c.In.(*os.File)
 	if !ok || !c.Interactive {
@@ -82,25 +82,25 @@ var ErrInterrupted = errors.New("interrupted")
 // AskHidden puts a question whose answer the terminal does not show. It needs
 // Interactive. It hears an interrupt itself, so that the terminal is never left
 // without its echo.
-func (c *Console) AskHidden(question string) (string, error) {
+func (c *Console) AskHidden(prompt string) (string, error) {
 	terminal, ok := c.In.(*os.File)
 	if !ok || !c.Interactive {
-		return "", fmt.Errorf("no answer to %q: there is no terminal", question)
+		return "", fmt.Errorf("no answer to %q: there is no terminal", prompt)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	fd := int(terminal.Fd())
-	shown, err := term.GetState(fd)
+	saved, err := term.GetState(fd)
 	if err != nil {
-		return "", fmt.Errorf("no answer to %q: %w", question, err)
+		return "", fmt.Errorf("no answer to %q: %w", prompt, err)
 	}
 	defer fmt.Fprintln(c.Err) // the answer's own newline is not shown either
-	text, err := unlessInterrupted(func() { fmt.Fprint(c.Err, question+" ") }, func() ([]byte, error) { return term.ReadPassword(fd) })
+	text, err := unlessInterrupted(func() { fmt.Fprint(c.Err, prompt+" ") }, func() ([]byte, error) { return term.ReadPassword(fd) })
 	switch {
 	case errors.Is(err, ErrInterrupted):
-		return "", errors.Join(err, term.Restore(fd, shown))
+		return "", errors.Join(err, term.Restore(fd, saved))
 	case err != nil:
-		return "", fmt.Errorf("no answer to %q: %w", question, err)
+		return "", fmt.Errorf("no answer to %q: %w", prompt, err)
 	}
 	return string(text), nil
 }

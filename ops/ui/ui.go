@@ -39,19 +39,19 @@ type Console struct {
 	Typed func(text string) string
 
 	mu   sync.Mutex
-	last news
+	last lastEvent
 }
 
 // Outlive lets a change continue if the reader of its output ends, as in `ops up | head`.
-func (c *Console) Outlive() {
+func (c *Console) IgnoreBrokenPipe() {
 	signal.Ignore(syscall.SIGPIPE)
-	c.Out, c.Err = unheard{c.Out}, unheard{c.Err}
+	c.Out, c.Err = epipeIgnorer{c.Out}, epipeIgnorer{c.Err}
 }
 
 // unheard is an output whose reader may leave.
-type unheard struct{ io.Writer }
+type epipeIgnorer struct{ io.Writer }
 
-func (u unheard) Write(p []byte) (int, error) {
+func (u epipeIgnorer) Write(p []byte) (int, error) {
 	n, err := u.Writer.Write(p)
 	if errors.Is(err, syscall.EPIPE) {
 		return len(p), nil
@@ -71,7 +71,7 @@ func (c *Console) Warn(text string) { c.line(c.ErrStyle.Bad("warning: ") + c.typ
 // Fail says why a command could not do its work; what holds for several machines,
 // once.
 func (c *Console) Fail(text string) {
-	lines := strings.Split(strings.Join(once(strings.Split(c.typed(text), "\n")), "\n"), "\n")
+	lines := strings.Split(strings.Join(mergeMessages(strings.Split(c.typed(text), "\n")), "\n"), "\n")
 	for i, line := range lines {
 		lines[i] = table.Printable(line) // it may hold a machine's words
 	}
@@ -93,45 +93,45 @@ func (c *Console) line(text string) {
 
 // Ask puts a question and returns the answer, without outer space. It fails
 // where the input ends, and with ErrInterrupted after Ctrl-C.
-func (c *Console) Ask(question string) (string, error) {
+func (c *Console) Ask(prompt string) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	line, err := unlessInterrupted(func() { fmt.Fprint(c.Err, question+" ") }, func() (string, error) { return readLine(c.In) })
+	line, err := unlessInterrupted(func() { fmt.Fprint(c.Err, prompt+" ") }, func() (string, error) { return readLine(c.In) })
 	switch {
 	case errors.Is(err, ErrInterrupted):
 		fmt.Fprintln(c.Err)
 		return "", err
 	case err != nil && line == "":
-		return "", fmt.Errorf("no answer to %q: %w", question, err)
+		return "", fmt.Errorf("no answer to %q: %w", prompt, err)
 	}
 	return strings.TrimSpace(line), nil
 }
 
 // Confirm asks for a yes, the whole word: a letter is typed by habit.
-func (c *Console) Confirm(question string) (bool, error) {
-	answer, err := c.Ask(question + " Type yes:")
-	if err == nil && strings.EqualFold(answer, "y") {
-		answer, err = c.Ask("Type the whole word, yes, or anything else to change nothing:")
+func (c *Console) Confirm(prompt string) (bool, error) {
+	reply, err := c.Ask(prompt + " Type yes:")
+	if err == nil && strings.EqualFold(reply, "y") {
+		reply, err = c.Ask("Type the whole word, yes, or anything else to change nothing:")
 		if errors.Is(err, io.EOF) { // y was all there was
 			return false, nil
 		}
 	}
-	return strings.EqualFold(answer, "yes"), err
+	return strings.EqualFold(reply, "yes"), err
 }
 
 // unlessInterrupted puts a question, and waits for its answer or a signal to stop.
-func unlessInterrupted[T any](ask func(), read func() (T, error)) (T, error) {
-	type answer struct {
+func unlessInterrupted[T any](show func(), read func() (T, error)) (T, error) {
+	type reply struct {
 		text T
 		err  error
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	ask()
-	typed := make(chan answer, 1)
+	show()
+	typed := make(chan reply, 1)
 	go func() {
 		text, err := read()
-		typed <- answer{text, err}
+		typed <- reply{text, err}
 	}()
 	select {
 	case a := <-typed:

@@ -11,43 +11,43 @@ import (
 
 // gathering is the time for which a warning waits for others: machines that are asked at the
 // same time, and do not answer, are given up at the same time.
-const gathering = time.Second
+const coalesceDelay = time.Second
 
 // warnings collects the warnings of a run. A warning is shown once, even if both the refresh
 // and the update of a machine give it. One that several machines share is shown once for all of
 // them.
 type warnings struct {
-	mu         sync.Mutex
-	known      []string
-	held       []string
-	say        func(string)
-	sayingSoon *time.Timer
+	mu      sync.Mutex
+	known   []string
+	pending []string
+	emit    func(string)
+	timer   *time.Timer
 }
 
-func (w *warnings) add(text string, say func(string)) {
+func (w *warnings) add(text string, emit func(string)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if slices.Contains(w.known, text) {
 		return
 	}
-	w.known, w.held, w.say = append(w.known, text), append(w.held, text), say
-	if w.sayingSoon == nil {
-		w.sayingSoon = time.AfterFunc(gathering, w.tell)
+	w.known, w.pending, w.emit = append(w.known, text), append(w.pending, text), emit
+	if w.timer == nil {
+		w.timer = time.AfterFunc(coalesceDelay, w.flush)
 	}
 }
 
 // tell says what is held.
-func (w *warnings) tell() {
+func (w *warnings) flush() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.sayingSoon == nil {
+	if w.timer == nil {
 		return
 	}
-	w.sayingSoon.Stop()
-	for _, text := range once(w.held) {
-		w.say(strings.ReplaceAll(text, "\n", "\n  "))
+	w.timer.Stop()
+	for _, text := range mergeMessages(w.pending) {
+		w.emit(strings.ReplaceAll(text, "\n", "\n  "))
 	}
-	w.held, w.sayingSoon = nil, nil
+	w.pending, w.timer = nil, nil
 }
 
 // aboutMachine matches the beginning of messages about a machine: "machine db-1 (10.0.0.1:22):
@@ -56,8 +56,8 @@ var aboutMachine = regexp.MustCompile(`^\s*(machine (\S+)(?: \((\S+)\))?): `)
 
 // once has what several machines say in the same words said once, with all of them
 // named. A message is a line with those that are indented further.
-func once(lines []string) []string {
-	var all []*saying
+func mergeMessages(lines []string) []string {
+	var all []*machineMessage
 	for _, line := range lines {
 		last := len(all) - 1
 		found := aboutMachine.FindStringSubmatch(line)
@@ -65,7 +65,7 @@ func once(lines []string) []string {
 			all[last].text += "\n" + line
 			continue
 		}
-		s := &saying{text: line}
+		s := &machineMessage{text: line}
 		if found != nil {
 			s.machine, s.names = found[1], []string{found[2]}
 			if host, _, err := net.SplitHostPort(found[3]); err == nil {
@@ -75,12 +75,12 @@ func once(lines []string) []string {
 		all = append(all, s)
 	}
 	var out []string
-	first := map[string]*saying{}
-	all = slices.DeleteFunc(all, func(s *saying) bool {
+	first := map[string]*machineMessage{}
+	all = slices.DeleteFunc(all, func(s *machineMessage) bool {
 		if s.machine == "" {
 			return false
 		}
-		words := s.words()
+		words := s.normalized()
 		if first[words] == nil {
 			first[words] = s
 			return false
@@ -89,24 +89,24 @@ func once(lines []string) []string {
 		return true
 	})
 	for _, s := range all {
-		out = append(out, s.together())
+		out = append(out, s.merged())
 	}
 	return out
 }
 
 // saying is one message.
-type saying struct {
+type machineMessage struct {
 	text string
 	// machine is the text with which the message names its machine; names holds the machine's
 	// name and address. Both are empty if the message is about no machine.
 	machine string
 	names   []string
 	// others say the same of other machines.
-	others []*saying
+	others []*machineMessage
 }
 
 // words returns the message without the names that distinguish its machine from others.
-func (s *saying) words() string {
+func (s *machineMessage) normalized() string {
 	text := s.text
 	for _, name := range s.names {
 		text = regexp.MustCompile(`(^|[^\w.-])`+regexp.QuoteMeta(name)+`($|[^\w-])`).ReplaceAllString(text, "$1\x00$2")
@@ -116,20 +116,20 @@ func (s *saying) words() string {
 
 // together returns the message with all machines at its beginning. If it names its own machine
 // again later, as in a command to type, the other machines are listed at its end.
-func (s *saying) together() string {
+func (s *machineMessage) merged() string {
 	if len(s.others) == 0 {
 		return s.text
 	}
 	margin := strings.Repeat(" ", indent(s.text))
-	said := strings.TrimPrefix(s.text, margin+s.machine)
+	body := strings.TrimPrefix(s.text, margin+s.machine)
 	machines, same := []string{}, true
 	for _, o := range s.others {
 		machines = append(machines, o.machine)
-		same = same && o.text == margin+o.machine+said
+		same = same && o.text == margin+o.machine+body
 	}
 	others := strings.Join(machines, ", ")
 	if same {
-		return margin + s.machine + ", " + others + said
+		return margin + s.machine + ", " + others + body
 	}
 	return s.text + "\n" + margin + "the same of " + others
 }

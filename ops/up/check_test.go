@@ -18,13 +18,13 @@ import (
 )
 
 // checkedUp returns the run of an up that reaches its final check, for a machine at that port.
-func checkedUp(t *testing.T, ctx context.Context, port int) (runlog.Run, error) {
+func runFinalCheck(t *testing.T, ctx context.Context, port int) (runlog.Run, error) {
 	t.Helper()
 	cluster := inventory.Cluster{Name: "demo", Machines: []inventory.Machine{{Name: "a", Address: "127.0.0.1", Host: remote.Host{
 		Name: "a", Address: "127.0.0.1", Port: port, Password: "secret", InsecureIgnoreHostKey: true,
 	}}}}
 	s := &app.Opened{Stack: &drive.Stack{Name: "demo", Project: drive.Project{Root: t.TempDir()}}, Config: stack.Config{}}
-	a, _ := apptest.Asked("")
+	a, _ := apptest.WithInput("")
 	logs := s.Project.Runs(s.Name)
 	ended := a.LogRun(ctx, logs, s.Name, func(*runlog.Log) error { return commands{a}.checkUp(ctx, s, cluster, true, false) })
 	run, _, err := logs.Find(runlog.Last)
@@ -34,20 +34,20 @@ func checkedUp(t *testing.T, ctx context.Context, port int) (runlog.Run, error) 
 	return run, ended
 }
 
-func TestTheLogSaysWhyAClusterWasNotHealthyBehindAnUp(t *testing.T) {
-	run, err := checkedUp(t, t.Context(), silentPort(t))
-	said := strings.Join(run.Errors, "\n")
-	if run.Outcome != runlog.Unhealthy || !strings.Contains(said, "machines: a: ") {
-		t.Errorf("got %s, %q, %v; want it not healthy, as machine a does not answer", run.Outcome, said, err)
+func TestCheckUp_LogsWhyClusterIsUnhealthy(t *testing.T) {
+	run, err := runFinalCheck(t, t.Context(), hangUpPort(t))
+	logged := strings.Join(run.Errors, "\n")
+	if run.Outcome != runlog.Unhealthy || !strings.Contains(logged, "machines: a: ") {
+		t.Errorf("got %s, %q, %v; want it not healthy, as machine a does not answer", run.Outcome, logged, err)
 	}
 	if code := exit.Code(0); !errors.As(err, &code) || code == exit.OK {
 		t.Errorf("got %v, want an exit code", err)
 	}
 }
 
-func TestAnUpThatIsInterruptedInItsCheckIsLoggedAsThat(t *testing.T) {
+func TestCheckUp_LogsInterruptedVerification(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	run, err := checkedUp(t, ctx, portThat(t, cancel))
+	run, err := runFinalCheck(t, ctx, hangUpPortWithHook(t, cancel))
 	if run.Outcome != runlog.Interrupted || err == nil || !strings.Contains(err.Error(), "bin/ops verify") {
 		t.Errorf("got %s, %q, %v; want it interrupted, and what verifies the cluster", run.Outcome, run.Errors, err)
 	}

@@ -21,7 +21,7 @@ func (a commands) confirmChanges(s *app.Opened, confirmed bool, d plan.Document,
 		return err
 	}
 	switch {
-	case confirmed || !s.OwnMachines():
+	case confirmed || !s.HasExistingMachines():
 		return nil
 	case !a.Console.Interactive:
 		a.Console.Warn("there is no terminal to confirm on, so the machines are changed without confirmation; --yes does the same without this warning")

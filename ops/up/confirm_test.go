@@ -18,10 +18,10 @@ import (
 )
 
 // silentPort returns the port of a test server that ends each connection.
-func silentPort(t *testing.T) int { return portThat(t, func() {}) }
+func hangUpPort(t *testing.T) int { return hangUpPortWithHook(t, func() {}) }
 
 // portThat is like silentPort, and calls does on each connection.
-func portThat(t *testing.T, does func()) int {
+func hangUpPortWithHook(t *testing.T, onAccept func()) int {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -34,7 +34,7 @@ func portThat(t *testing.T, does func()) int {
 			if err != nil {
 				return
 			}
-			does()
+			onAccept()
 			c.Close()
 		}
 	}()
@@ -43,7 +43,7 @@ func portThat(t *testing.T, does func()) int {
 
 // ownStack returns a stack with one machine, which ends each connection, and a program that
 // sets changed when it changes something.
-func ownStack(t *testing.T, p drive.Project, machine string, changed *bool) *app.Opened {
+func stackWithMachine(t *testing.T, p drive.Project, machine string, changed *bool) *app.Opened {
 	t.Helper()
 	config, err := app.ParseConfig(p, "demo", []byte("config:\n  weir:cluster:\n    machines: ["+machine+"]\n    ssh: {agent: true, insecureIgnoreHostKey: true}\n"))
 	if err != nil {
@@ -65,15 +65,15 @@ func ownStack(t *testing.T, p drive.Project, machine string, changed *bool) *app
 	return &app.Opened{Stack: s, Config: config}
 }
 
-func TestUpChangesMachinesOfOnesOwnAfterAYes(t *testing.T) {
-	p, port := apptest.EngineProject(t), silentPort(t)
+func TestUp_ChangesExistingMachinesOnlyAfterConfirmation(t *testing.T) {
+	p, port := apptest.EngineProject(t), hangUpPort(t)
 	for _, c := range []struct {
 		answer string
 		want   bool
 	}{{"y\n", false}, {"yes\n", true}} {
 		changed := false
-		s := ownStack(t, p, fmt.Sprintf("{name: a, address: 127.0.0.1, port: %d}", port), &changed)
-		a, said := apptest.Asked(c.answer)
+		s := stackWithMachine(t, p, fmt.Sprintf("{name: a, address: 127.0.0.1, port: %d}", port), &changed)
+		a, stderr := apptest.WithInput(c.answer)
 		a.Stack = "demo"
 		err := commands{a}.up(t.Context(), s, false, false)
 		if changed != c.want || c.want && err != nil || !c.want && !errors.Is(err, app.ErrNothingChanged) {
@@ -82,18 +82,18 @@ func TestUpChangesMachinesOfOnesOwnAfterAYes(t *testing.T) {
 		if s.Rest != drive.ThisUp {
 			t.Errorf("%q: of what an earlier run left it says %q", c.answer, s.Rest)
 		}
-		if want := "create Kafka kafka"; !strings.Contains(said.String(), want) {
-			t.Errorf("%q: want %q in:\n%s", c.answer, want, said)
+		if want := "create Kafka kafka"; !strings.Contains(stderr.String(), want) {
+			t.Errorf("%q: want %q in:\n%s", c.answer, want, stderr)
 		}
 	}
 }
 
-func TestWhoIsAskedBeforeAnUp(t *testing.T) {
+func TestConfirmChanges_PromptsOnlyWhenNeeded(t *testing.T) {
 	const own, container = "{name: a, address: 10.0.0.1}", "{name: a, address: 172.30.77.11, container: true}"
 	for _, c := range []struct {
-		name, machine, answers string
-		agreed                 bool
-		says                   string
+		name, machine, input string
+		agreed               bool
+		want                 string
 	}{
 		{"a person with machines of one's own", own, "yes\n", false, "Type yes:"},
 		{"nobody who said --yes", own, "no\n", true, ""},
@@ -101,32 +101,32 @@ func TestWhoIsAskedBeforeAnUp(t *testing.T) {
 		{"nobody who said --yes without a terminal", own, "", true, ""},
 		{"nobody with containers", container, "no\n", false, ""},
 	} {
-		a, said := apptest.Asked(c.answers)
-		s := ownStack(t, apptest.EngineProject(t), c.machine, new(bool))
+		a, stderr := apptest.WithInput(c.input)
+		s := stackWithMachine(t, apptest.EngineProject(t), c.machine, new(bool))
 		err := commands{a}.confirmChanges(s, c.agreed, plan.Document{Stack: "demo", Changes: true}, a.Console.NewProgress())
-		summary, more, _ := strings.Cut(said.String(), "\n")
-		if err != nil || !strings.Contains(more, c.says) || c.says == "" && more != "" || !strings.HasPrefix(summary, "stack demo: ") {
-			t.Errorf("%s: %v; want a summary, and %q, in %q", c.name, err, c.says, said)
+		summary, more, _ := strings.Cut(stderr.String(), "\n")
+		if err != nil || !strings.Contains(more, c.want) || c.want == "" && more != "" || !strings.HasPrefix(summary, "stack demo: ") {
+			t.Errorf("%s: %v; want a summary, and %q, in %q", c.name, err, c.want, stderr)
 		}
 	}
 }
 
 // A step that cannot be undone must be confirmed with a word of its own: yes to all others, by
 // a person or by --yes, is not enough.
-func TestOnlyFinishAgreesToAStepWithoutAWayBack(t *testing.T) {
+func TestConfirmFinal_RequiresTypingFinish(t *testing.T) {
 	d := plan.Document{Stack: "demo", Changes: true, Resources: []plan.Resource{{Plan: fleet.Plan{Order: fleet.Order{Final: "give up ZooKeeper"}}}}}
 	for _, c := range []struct {
-		name, answers string
-		agreed        bool
-		refused       error
+		name, input string
+		agreed      bool
+		refused     error
 	}{
 		{"a person who types finish", "finish\n", false, nil},
 		{"a person who types yes", "yes\n", false, app.ErrNothingChanged},
 		{"--yes", "finish\n", true, errNotFinished},
 		{"nobody without a terminal", "", false, errNotFinished},
 	} {
-		a, _ := apptest.Asked(c.answers)
-		s := ownStack(t, apptest.EngineProject(t), "{name: a, address: 10.0.0.1}", new(bool))
+		a, _ := apptest.WithInput(c.input)
+		s := stackWithMachine(t, apptest.EngineProject(t), "{name: a, address: 10.0.0.1}", new(bool))
 		err := commands{a}.refuseFinal(s, c.agreed, d)
 		if err == nil {
 			_, err = commands{a}.confirmFinal(s, d, a.Console.NewProgress())

@@ -40,10 +40,10 @@ in .weir on this computer. The stack's config stays.`,
 			if err := t.Others(); err != nil {
 				return err
 			}
-			if run := a.RunUnderWay(); run != "" {
+			if run := a.RunInProgress(); run != "" {
 				a.Console.Warn(run)
 			}
-			if err := a.leaveOthers(c.Context(), t, forget); err != nil {
+			if err := a.checkContainerOwner(c.Context(), t, forget); err != nil {
 				return err
 			}
 			if err := a.confirm(t, yes, yesDeleteData, forget); err != nil {
@@ -70,16 +70,16 @@ type target struct {
 	containers bool
 	// taken says that the containers of the cluster's name belong to another project. This one has none
 	// then, but may have a state.
-	taken bool
+	foreign bool
 }
 
 // leaveOthers finds out whether the containers belong to another project, which is told. It fails where that
 // project may be this one, whose files were lost, and where this one only shares its state.
-func (a commands) leaveOthers(ctx context.Context, t *target, forget bool) error {
+func (a commands) checkContainerOwner(ctx context.Context, t *target, forget bool) error {
 	if !t.mayHaveContainers() {
 		return nil
 	}
-	shared := t.Colleagues()
+	shared := t.SharedBackend()
 	if !t.Exists() || forget {
 		shared = ""
 	}
@@ -98,7 +98,7 @@ func (a commands) leaveOthers(ctx context.Context, t *target, forget bool) error
 		return fmt.Errorf("nothing was removed: the state at %s is shared, and its containers belong to the project in %s; "+
 			"run bin/ops down there, or give up the state alone with --forget", shared, foreign.Project)
 	}
-	t.taken = true
+	t.foreign = true
 	a.Console.Note(fmt.Sprintf("%s %s %s: it stays", foreign.Kind, foreign.Name, foreign.Reason))
 	return nil
 }
@@ -138,15 +138,15 @@ func (a commands) target() (*target, error) {
 		t.containers = config.ContainerCount() == len(config.Machines)
 		return t, a.Unlock(config.Inventory(p.Root).Machines)
 	}
-	if own, made := t.machines(); len(made) > 0 {
-		t.containers = len(own) == 0
+	if existing, made := t.machines(); len(made) > 0 {
+		t.containers = len(existing) == 0
 	}
 	return t, nil
 }
 
 // machines returns the machines on which something is installed, apart from the containers. The stack file may list
 // others than the state, or be lost.
-func (t *target) machines() (own, made []string) {
+func (t *target) machines() (existing, made []string) {
 	saved := t.State()
 	all, containers := saved.Machines("Host"), saved.Machines("Machine")
 	known := len(all) > 0
@@ -163,37 +163,37 @@ func (t *target) machines() (own, made []string) {
 }
 
 // what describes in a few words what is removed.
-func (t *target) what() string {
-	own, made := t.machines()
+func (t *target) description() string {
+	existing, made := t.machines()
 	var all []string
 	switch {
-	case t.containers && t.taken:
+	case t.containers && t.foreign:
 		return "its state, as it has no containers"
 	case t.containers || len(made) > 0:
 		all = append(all, "its containers with all data in them")
 	}
-	if len(own) > 0 {
-		all = append(all, "what was installed on "+strings.Join(own, ", "))
+	if len(existing) > 0 {
+		all = append(all, "what was installed on "+strings.Join(existing, ", "))
 	}
 	return cmp.Or(strings.Join(all, ", and "), "everything that its state lists")
 }
 
 func (a commands) confirm(t *target, yes, yesDeleteData, forget bool) error {
-	doomed := t.State().DataGoes()
+	losingData := t.State().MachinesLosingData()
 	if forget { // which touches no machine
-		doomed = nil
+		losingData = nil
 	}
 	t.DeleteData = true // of containers, or confirmed below
 	if yesDeleteData {
 		return nil
 	}
-	if len(doomed) > 0 {
-		return a.confirmData(t, strings.Join(doomed, ", "))
+	if len(losingData) > 0 {
+		return a.confirmData(t, strings.Join(losingData, ", "))
 	}
 	if yes {
 		return nil
 	}
-	what, option := t.what(), ""
+	what, option := t.description(), ""
 	if forget {
 		what, option = "its state alone; machines and containers stay as they are", " --forget"
 	}
@@ -220,7 +220,7 @@ func (a commands) confirmData(t *target, machines string) error {
 		return exit.Usage(fmt.Errorf("deleteData was applied to stack %s: down deletes the data on %s for good, which --yes does not confirm; "+
 			"pass --yes-delete-data: ops down --yes-delete-data --stack %[1]s; or set deleteData to false and run: ops up --stack %[1]s", t.Name, machines))
 	}
-	answer, err := a.Console.Ask(fmt.Sprintf("Remove stack %s, %s, AND DELETE THE DATA on %s for good? Type the cluster's name, %s:", t.Name, t.what(), machines, t.cluster))
+	answer, err := a.Console.Ask(fmt.Sprintf("Remove stack %s, %s, AND DELETE THE DATA on %s for good? Type the cluster's name, %s:", t.Name, t.description(), machines, t.cluster))
 	if err != nil {
 		return err
 	}
@@ -246,7 +246,7 @@ func (a commands) remove(ctx context.Context, t *target, forget bool) error {
 	t.Rest, progress.Rest = drive.ThisDown, drive.ThisDown
 	others, declared := t.Project.Declared(t.Name)
 	known := declared || t.Exists()
-	if !t.taken || !t.containers || len(left) > 0 {
+	if !t.foreign || !t.containers || len(left) > 0 {
 		if err := a.destroy(ctx, t, progress, forget); err != nil {
 			return err
 		}
@@ -280,7 +280,7 @@ func (a commands) remove(ctx context.Context, t *target, forget bool) error {
 	}
 	if !known && len(swept) == 0 {
 		none := fmt.Sprintf("there is no stack %s, and no container of it%s", t.Name, others)
-		if t.taken {
+		if t.foreign {
 			none = fmt.Sprintf("there is no stack %s in this project%s", t.Name, others)
 		}
 		if _, ours := draft.Builtin(t.Name); !ours {
@@ -332,7 +332,7 @@ func (a commands) destroy(ctx context.Context, t *target, progress *ui.Progress,
 			a.Console.Warn("the state cannot be read; the containers are found by their labels instead")
 			return nil
 		}
-		return fmt.Errorf("%w; without it, ops does not know what to remove from the machines; %s", err, t.PutBack())
+		return fmt.Errorf("%w; without it, ops does not know what to remove from the machines; %s", err, t.RestoreHint())
 	}
 	defer progress.Beat("checking what is to be removed")()
 	_, err := t.Destroy(ctx, progress.Event)
@@ -352,7 +352,7 @@ func (a commands) destroy(ctx context.Context, t *target, progress *ui.Progress,
 // sweep removes containers that are in no state. An error of the container engine matters only
 // where the stack has containers.
 func (a commands) sweep(ctx context.Context, t *target) ([]string, error) {
-	if t.taken || !t.mayHaveContainers() {
+	if t.foreign || !t.mayHaveContainers() {
 		return nil, nil
 	}
 	var swept []string

@@ -11,8 +11,8 @@ import (
 	"weir/ops/drive"
 )
 
-func TestWhatADownLeavesIsNamed(t *testing.T) {
-	a, _ := apptest.Asked("")
+func TestShowRemains_GroupsMachines(t *testing.T) {
+	a, _ := apptest.WithInput("")
 	var out strings.Builder
 	a.Console.Out = &out
 	same := []string{"/var/lib/weir/kafka", "user weir-kafka"}
@@ -25,7 +25,7 @@ func TestWhatADownLeavesIsNamed(t *testing.T) {
 }
 
 // Who reads that records stay must be able to rely on it: containers go with everything in them.
-func TestDownSaysThatRecordsStayOnlyWhereTheyDo(t *testing.T) {
+func TestDown_PromptMentionsKeptRecordsOnlyIfTrue(t *testing.T) {
 	own, container := stack.Config{Machines: []stack.Machine{{Name: "db-1"}}}, stack.Config{Machines: []stack.Machine{{Name: "db-1", Container: true}}}
 	for _, c := range []struct {
 		name   string
@@ -33,7 +33,7 @@ func TestDownSaysThatRecordsStayOnlyWhereTheyDo(t *testing.T) {
 		forget bool
 		want   bool
 	}{{"own machines", own, false, true}, {"own machines, left as they are", own, true, false}, {"containers", container, false, false}, {"no stack file", stack.Config{}, false, false}} {
-		a, asked := apptest.Asked("yes\n")
+		a, stderr := apptest.WithInput("yes\n")
 		s, err := drive.New(projectWithCLI(t), "demo", nil, func(string) {})
 		if err != nil {
 			t.Fatal(err)
@@ -41,8 +41,8 @@ func TestDownSaysThatRecordsStayOnlyWhereTheyDo(t *testing.T) {
 		if err := (commands{a}).confirm(&target{Stack: s, config: c.config}, false, false, c.forget); err != nil {
 			t.Errorf("%s: %v", c.name, err)
 		}
-		if got := strings.Contains(asked.String(), "records stay"); got != c.want {
-			t.Errorf("%s: got %q, want that records stay: %t", c.name, asked, c.want)
+		if got := strings.Contains(stderr.String(), "records stay"); got != c.want {
+			t.Errorf("%s: got %q, want that records stay: %t", c.name, stderr, c.want)
 		}
 	}
 }

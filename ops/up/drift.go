@@ -35,7 +35,7 @@ nothing differs, and with 10 where something does or a machine could not be look
 			if err != nil {
 				return err
 			}
-			found, err := a.printDrift(c.Context(), s.Stack, s.Look, *format)
+			found, err := a.printDrift(c.Context(), s.Stack, s.Inspect, *format)
 			a.noteUnfinished(s.Stack)
 			if err == nil && found.Drifted {
 				err = exit.Unhealthy
@@ -48,8 +48,8 @@ nothing differs, and with 10 where something does or a machine could not be look
 }
 
 // printDrift prints the differences that a look at the machines found.
-func (a commands) printDrift(ctx context.Context, s *drive.Stack, look func(context.Context, drive.Observer) ([]drive.Resource, error), f app.Format) (drift.Report, error) {
-	resources, err := look(ctx, nil)
+func (a commands) printDrift(ctx context.Context, s *drive.Stack, refresh func(context.Context, drive.Observer) ([]drive.Resource, error), f app.Format) (drift.Report, error) {
+	resources, err := refresh(ctx, nil)
 	if err != nil {
 		return drift.Report{}, err
 	}
@@ -75,18 +75,18 @@ func (a commands) undeclared(ctx context.Context, s *drive.Stack, resources []dr
 	if err != nil || cluster.Kafka == nil || !kafka.Assume(cluster.Kafka.Version).Features.Has(app.AdminFeatures) { // the report says what is wrong
 		return nil
 	}
-	err = a.WithSession(ctx, app.LookTimeout, func(ctx context.Context, s *connect.Session) error {
-		made, err := config.ByHand(ctx, s, drift.Settings(resources, *cluster.Kafka))
+	err = a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
+		made, err := config.Undeclared(ctx, s, drift.Settings(resources, *cluster.Kafka))
 		for _, one := range made {
 			all = append(all, drift.Difference{Component: kafka.Component, Kind: drift.Setting, Target: one.Name, Found: one.Value + " on " + one.Of.String(), Expected: drift.NotInTheFile})
 		}
-		limits, unknown := limits(ctx, s, drift.Quotas(resources))
-		all, err = append(all, limits...), errors.Join(err, unknown)
+		undeclaredQuotas, unknown := limits(ctx, s, drift.Quotas(resources))
+		all, err = append(all, undeclaredQuotas...), errors.Join(err, unknown)
 		if err != nil || !cluster.Kafka.Closed() {
 			return err
 		}
-		granted, err := granted(ctx, s)
-		all = append(all, granted...)
+		undeclaredGrants, err := granted(ctx, s)
+		all = append(all, undeclaredGrants...)
 		return err
 	})
 	if err != nil {
@@ -113,7 +113,7 @@ func limits(ctx context.Context, s *connect.Session, declared map[string]map[str
 }
 
 func granted(ctx context.Context, s *connect.Session) (all []drift.Difference, err error) {
-	found, err := rights.Look(ctx, s, "")
+	found, err := rights.List(ctx, s, "")
 	for _, r := range rights.Undeclared(found) {
 		all = append(all, drift.Difference{Component: "users", Kind: drift.Right, Target: r.User, Found: r.String(), Expected: drift.Undeclared})
 	}

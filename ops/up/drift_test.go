@@ -12,11 +12,11 @@ import (
 	"weir/provision/runlog"
 )
 
-func TestAnUnfinishedUpIsNamedWhereDriftIsListed(t *testing.T) {
+func TestDrift_NotesUnfinishedUp(t *testing.T) {
 	for _, c := range []struct {
-		name, command string
-		outcome       runlog.Outcome
-		changed, told bool
+		name, command  string
+		outcome        runlog.Outcome
+		changed, noted bool
 	}{
 		{"it was interrupted", "up --yes", runlog.Interrupted, true, true},
 		{"the way back was cut off", "migrate rollback --yes", runlog.CutOff, true, true},
@@ -38,10 +38,10 @@ func TestAnUnfinishedUpIsNamedWhereDriftIsListed(t *testing.T) {
 			if err := log.Close(); err != nil {
 				t.Fatal(err)
 			}
-			var said bytes.Buffer
-			commands{&app.App{Console: &ui.Console{Err: &said}}}.noteUnfinished(&drive.Stack{Project: p, Name: "prod"})
-			if told := strings.Contains(said.String(), "bin/ops preview --stack prod"); told != c.told {
-				t.Errorf("said %q, want a note: %v", said.String(), c.told)
+			var stderr bytes.Buffer
+			commands{&app.App{Console: &ui.Console{Err: &stderr}}}.noteUnfinished(&drive.Stack{Project: p, Name: "prod"})
+			if noted := strings.Contains(stderr.String(), "bin/ops preview --stack prod"); noted != c.noted {
+				t.Errorf("said %q, want a note: %v", stderr.String(), c.noted)
 			}
 		})
 	}

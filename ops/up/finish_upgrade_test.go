@@ -8,7 +8,7 @@ import (
 	"weir/provision/kafka"
 )
 
-func TestWhatRaisingLevelsCannotUndoIsSaid(t *testing.T) {
+func TestLevelsText_ExplainsDowngradeOptions(t *testing.T) {
 	k := &inventory.Kafka{Version: "4.4.0", Mode: string(kafka.KRaft)}
 	const back = "kafka.version: 3.9.2 or 4.3.2 leads back"
 	for _, c := range []struct {

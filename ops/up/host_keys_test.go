@@ -12,18 +12,18 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestHostKeysOfNewMachinesAreConfirmed(t *testing.T) {
+func TestConfirmHostKeys_RequiresConfirmationForNewMachines(t *testing.T) {
 	h := remotetest.Start(t, remotetest.Config{Name: "db-1"}).Host()
 	root := t.TempDir()
 	t.Setenv("WEIR_ROOT", root)
 	file := filepath.Join(root, "Pulumi.prod.yaml")
 	config := fmt.Sprintf("config:\n  weir:cluster:\n    machines:\n      - {name: db-1, address: %s, port: %d}\n    ssh: {agent: true}\n", h.Address, h.Port)
-	run := func(answers string, accepted ...string) (written string, said string, err error) {
+	run := func(input string, accepted ...string) (written string, stderr string, err error) {
 		t.Helper()
 		if err := errors.Join(os.WriteFile(filepath.Join(root, "Pulumi.yaml"), []byte("name: weir\nruntime: go\n"), 0o644), os.WriteFile(file, []byte(config), 0o644)); err != nil {
 			t.Fatal(err)
 		}
-		a, out := apptest.Asked(answers)
+		a, out := apptest.WithInput(input)
 		a.Stack = "prod"
 		err = commands{a}.confirmHostKeys(t.Context(), accepted)
 		text, _ := os.ReadFile(file)
@@ -45,9 +45,9 @@ func TestHostKeysOfNewMachinesAreConfirmed(t *testing.T) {
 	if written, _, err = run("", "SHA256:another"); err == nil || written != config {
 		t.Errorf("another key was accepted: got %v and\n%s", err, written)
 	}
-	written, said, err := run("yes\n")
-	if err != nil || !strings.Contains(written, key) || !strings.Contains(said, fingerprint) {
-		t.Errorf("confirmed: got %v, said %q, and\n%s\nwant %s", err, said, written, key)
+	written, stderr, err := run("yes\n")
+	if err != nil || !strings.Contains(written, key) || !strings.Contains(stderr, fingerprint) {
+		t.Errorf("confirmed: got %v, said %q, and\n%s\nwant %s", err, stderr, written, key)
 	}
 	if written, _, err = run("no\n"); err == nil || written != config {
 		t.Errorf("not confirmed: got %v and\n%s", err, written)

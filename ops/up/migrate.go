@@ -31,11 +31,11 @@ func (a commands) migrateCommand() *cobra.Command {
 left as it is, ops up migrates it to KRaft while it serves. This can be rolled back. Without the
 section, ops up finishes the migration, which cannot be undone, and asks first.`,
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return a.migrated(c.Context()) },
+		RunE: func(c *cobra.Command, _ []string) error { return a.migrationStatus(c.Context()) },
 	}
 	c.AddCommand(&cobra.Command{
 		Use: "status", Short: "Show the phase of each machine, and the next command", Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return a.migrated(c.Context()) },
+		RunE: func(c *cobra.Command, _ []string) error { return a.migrationStatus(c.Context()) },
 	}, a.rollbackCommand())
 	return c
 }
@@ -55,7 +55,7 @@ serves meanwhile. It works as long as the section zookeeper was not taken out.`,
 }
 
 // migrated prints the phase of each machine, and the next command.
-func (a commands) migrated(ctx context.Context) error {
+func (a commands) migrationStatus(ctx context.Context) error {
 	s, err := a.Open()
 	if err != nil {
 		return err
@@ -67,9 +67,9 @@ func (a commands) migrated(ctx context.Context) error {
 		fmt.Fprintln(a.Console.Out, "dedicated controllers keep the metadata: there is nothing to migrate")
 		return nil
 	}
-	phases, silent := a.phases(ctx, s)
+	phases, unreachableErr := a.phases(ctx, s)
 	if len(phases) == 0 {
-		return silent
+		return unreachableErr
 	}
 	t := &table.Table{Style: a.Console.OutStyle}
 	t.Head("MACHINE", "METADATA")
@@ -83,12 +83,12 @@ func (a commands) migrated(ctx context.Context) error {
 	if _, err := t.WriteTo(a.Console.Out); err != nil {
 		return err
 	}
-	if run := a.RunUnderWay(); run != "" {
-		fmt.Fprintln(a.Console.Out, a.Typed(run+"; bin/ops runs show last shows how far it is"))
-		return silent
+	if run := a.RunInProgress(); run != "" {
+		fmt.Fprintln(a.Console.Out, a.ExpandCommands(run+"; bin/ops runs show last shows how far it is"))
+		return unreachableErr
 	}
-	fmt.Fprintln(a.Console.Out, a.Typed(next(s, phases)))
-	return silent
+	fmt.Fprintln(a.Console.Out, a.ExpandCommands(nextStep(s, phases)))
+	return unreachableErr
 }
 
 // phases returns the phases of the machines that answer, and the error of the others.
@@ -114,7 +114,7 @@ func howToFinish(s *app.Opened) string {
 }
 
 // next returns the next command by the phases of the machines.
-func next(s *app.Opened, phases map[string]kafka.Phase) string {
+func nextStep(s *app.Opened, phases map[string]kafka.Phase) string {
 	declared := s.Config.KafkaSpec().Phase()
 	if slices.ContainsFunc(slices.Collect(maps.Values(phases)), func(p kafka.Phase) bool { return p != declared }) {
 		if declared == kafka.Migrated && !slices.ContainsFunc(slices.Collect(maps.Values(phases)), func(p kafka.Phase) bool { return p != kafka.InZooKeeper }) {
@@ -157,14 +157,14 @@ func (a commands) rollBack(ctx context.Context, yes bool) error {
 	if s.Config.Kafka == nil || s.Config.ZooKeeper == nil {
 		return exit.Usage(errors.New("the stack has no section zookeeper: a migration cannot be rolled back once ops up has run without it; where it has not run, put the section back"))
 	}
-	phases, silent := a.phases(ctx, s)
+	phases, unreachableErr := a.phases(ctx, s)
 	if finishing(phases) { // the up finds out about machines that do not answer
 		return errors.New("nothing was changed: " + howToFinish(s))
 	}
-	away := func(p kafka.Phase) bool { return p != kafka.InZooKeeper }
+	migrating := func(p kafka.Phase) bool { return p != kafka.InZooKeeper }
 	earlier, _ := s.Project.Runs(s.Name).Runs()
-	whole := len(earlier) > 0 && earlier[0].Outcome == runlog.Done // else a rollback may have steps left
-	if silent == nil && whole && s.Config.KafkaSpec().Phase() == kafka.InZooKeeper && !slices.ContainsFunc(slices.Collect(maps.Values(phases)), away) {
+	lastRunDone := len(earlier) > 0 && earlier[0].Outcome == runlog.Done // else a rollback may have steps left
+	if unreachableErr == nil && lastRunDone && s.Config.KafkaSpec().Phase() == kafka.InZooKeeper && !slices.ContainsFunc(slices.Collect(maps.Values(phases)), migrating) {
 		fmt.Fprintln(a.Console.Out, "the cluster keeps its metadata in ZooKeeper: there is nothing to roll back")
 		return nil
 	}

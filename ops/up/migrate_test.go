@@ -10,7 +10,7 @@ import (
 	"weir/provision/kafka"
 )
 
-func TestAMigrationThatIsBeingFinishedHasNoWayBack(t *testing.T) {
+func TestNextStep_NoRollbackOnceFinalizing(t *testing.T) {
 	s := &app.Opened{Stack: &drive.Stack{Name: "prod"}, Config: stack.Config{Kafka: &stack.Kafka{Mode: string(kafka.KRaft)}}}
 	for _, c := range []struct {
 		phases map[string]kafka.Phase
@@ -19,7 +19,7 @@ func TestAMigrationThatIsBeingFinishedHasNoWayBack(t *testing.T) {
 		{map[string]kafka.Phase{"a": kafka.Copying, "b": kafka.Migrated}, "to continue: bin/ops up --stack prod"},
 		{map[string]kafka.Phase{"a": kafka.Doubled, "b": kafka.Migrated}, "it cannot be rolled back to ZooKeeper any more; to continue: take the section zookeeper out of Pulumi.prod.yaml where it is there, and run bin/ops up --stack prod --yes-finish"},
 	} {
-		if got := next(s, c.phases); !strings.HasSuffix(got, c.want) {
+		if got := nextStep(s, c.phases); !strings.HasSuffix(got, c.want) {
 			t.Errorf("%v: got %q, want it to end in %q", c.phases, got, c.want)
 		}
 	}

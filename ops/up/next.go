@@ -19,7 +19,7 @@ import (
 // printNext prints addresses and commands for a cluster that is up.
 func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Cluster) {
 	out, option := &strings.Builder{}, a.StackOption()
-	defer func() { fmt.Fprint(a.Console.Out, a.Typed("\n"+out.String())) }()
+	defer func() { fmt.Fprint(a.Console.Out, a.ExpandCommands("\n"+out.String())) }()
 	switch brokers := c.Bootstrap(); {
 	case len(brokers) > 0 && c.Kafka.Closed():
 		logins, err := s.Logins(ctx)
@@ -86,7 +86,7 @@ func clientFiles(c inventory.Cluster, option string, logins map[string]stack.Log
 	case len(names) > 1:
 		return "bin/ops env" + option + " --client USER (" + strings.Join(names[:min(len(names), 5)], ", ") + ")"
 	case len(unknown) > 0: // two passwords work, or up had made one
-		return "no password of " + unknown[0] + " is known here, and two work: " + access.EndUnused(unknown[0])
+		return "no password of " + unknown[0] + " is known here, and two work: " + access.RevokeUnusedHint(unknown[0])
 	}
 	return "first add a user: bin/ops user add" + option + " NAME --write TOPIC"
 }

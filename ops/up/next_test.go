@@ -8,7 +8,7 @@ import (
 	"weir/provision/inventory"
 )
 
-func TestTheFilesForAClientAreNamedOnlyWhereThePasswordIsKnown(t *testing.T) {
+func TestClientFiles_ListsOnlyUsersWithKnownPasswords(t *testing.T) {
 	users := []inventory.User{{Name: "job-pages"}, {Name: "audit", Password: true}, {Name: "shop", Password: true}}
 	for name, c := range map[string]struct {
 		users []inventory.User

@@ -12,7 +12,7 @@ import (
 )
 
 // A colleague adds a user while somebody runs ops up --yes with a stack file from before that.
-func TestWhatAnotherRunAddedMeanwhileIsNotRemovedUnasked(t *testing.T) {
+func TestRefuseNewRemovals_ProtectsConcurrentAdditions(t *testing.T) {
 	user := func(action plan.Action) plan.Document {
 		return plan.Document{Resources: []plan.Resource{{Type: "User", Name: "audit", Action: action}}}
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // Without it, preview and up warn of the old key of a machine whose new one is pinned.
-func TestTheProviderIsToldThePinnedKeysAndHowLongToWait(t *testing.T) {
+func TestOpen_PassesPinnedKeysAndTimeoutFactor(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("WEIR_ROOT", dir)
 	t.Setenv("HOME", dir)

@@ -130,7 +130,7 @@ func stackOf(file string) string {
 }
 
 // usualPlan is the longest time of a plan when all machines answer.
-const usualPlan = 5 * time.Second
+const slowPlanThreshold = 5 * time.Second
 
 // beginPreflight checks the machines during the plan: at once for the first up, else when watch
 // receives a change, or the plan takes long. Most plans have no change, and need no check. end
@@ -149,7 +149,7 @@ func (a commands) beginPreflight(ctx context.Context, s *app.Opened, what string
 			}
 		}()
 	})
-	late := time.AfterFunc(usualPlan, begin)
+	late := time.AfterFunc(slowPlanThreshold, begin)
 	if !s.Exists() {
 		begin()
 	}
@@ -181,11 +181,11 @@ func (a commands) beginPreflight(ctx context.Context, s *app.Opened, what string
 }
 
 // adviceTold is the number of pieces of advice that an up prints. ops preflight prints all.
-const adviceTold = 3
+const maxAdvice = 3
 
 func (a commands) advise(stack string, advice []string) {
 	for i, text := range advice {
-		if i == adviceTold {
+		if i == maxAdvice {
 			a.Console.Note(fmt.Sprintf("there is more advice on the machines, %d in all: bin/ops preflight --stack %s", len(advice), stack))
 			return
 		}
@@ -212,7 +212,7 @@ func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error 
 	if err != nil {
 		return err
 	}
-	var open, required []draft.Offer
+	var pending, required []draft.Offer
 	keys := map[string]string{}
 	for _, h := range a.Unconfirmed(p) {
 		if h.Jump != nil { // a key that came through another machine is that one's word
@@ -225,27 +225,27 @@ func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error 
 		case slices.Contains(accepted, offer.Fingerprint()):
 			keys[h.Name] = offer.Line()
 		default:
-			open = append(open, offer)
+			pending = append(pending, offer)
 			if h.KnownHosts == "" {
 				required = append(required, offer)
 			}
 		}
 	}
 	switch {
-	case len(open) == 0:
+	case len(pending) == 0:
 	case a.Console.Interactive:
-		yes, err := draft.ConfirmKeys(a.Console, open)
+		yes, err := draft.ConfirmKeys(a.Console, pending)
 		if err != nil {
 			return err
 		}
 		if !yes {
 			return errors.New("the keys were not confirmed; nothing was changed")
 		}
-		for _, o := range open {
+		for _, o := range pending {
 			keys[o.Name] = o.Line()
 		}
 	case len(required) > 0:
-		return exit.Usage(unconfirmed(required))
+		return exit.Usage(unconfirmedKeysError(required))
 	} // without a terminal, the error of a machine that a file should have names the file
 	if len(keys) == 0 {
 		return nil
@@ -254,13 +254,13 @@ func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error 
 }
 
 // unconfirmed says how to confirm keys without a terminal.
-func unconfirmed(offers []draft.Offer) error {
+func unconfirmedKeysError(offers []draft.Offer) error {
 	text, command := "these machines offer host keys that nobody has confirmed:", "ops up"
 	for _, o := range offers {
 		text += "\n  " + o.String()
 		command += " --accept-key " + o.Fingerprint()
 	}
-	return fmt.Errorf("%s\ncompare each with the machine's own (on it: %s), then: %s", text, draft.OwnKey, command)
+	return fmt.Errorf("%s\ncompare each with the machine's own (on it: %s), then: %s", text, draft.FingerprintCommand, command)
 }
 
 func (a commands) writeHostKeys(file string, keys map[string]string) error {

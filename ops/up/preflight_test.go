@@ -7,12 +7,12 @@ import (
 	"weir/ops/app/apptest"
 )
 
-func TestAnUpTellsTheFirstPiecesOfAdvice(t *testing.T) {
+func TestAdvise_TruncatesLongList(t *testing.T) {
 	for n, want := range []int{0, 1, 2, 3, 4, 4} {
-		a, said := apptest.Asked("")
+		a, stderr := apptest.WithInput("")
 		commands{a}.advise("demo", strings.Fields("a: b: c: d: e:")[:n])
-		if got := strings.Count(said.String(), "\n"); got != want || strings.Contains(said.String(), "more advice") != (n > adviceTold) {
-			t.Errorf("%d pieces: %d lines, want %d:\n%s", n, got, want, said)
+		if got := strings.Count(stderr.String(), "\n"); got != want || strings.Contains(stderr.String(), "more advice") != (n > maxAdvice) {
+			t.Errorf("%d pieces: %d lines, want %d:\n%s", n, got, want, stderr)
 		}
 	}
 }

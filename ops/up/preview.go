@@ -40,7 +40,7 @@ is shown all the same.
 			shown := false
 			defer func() {
 				if err != nil && !shown && *format == app.Markdown { // it did not come to a plan
-					_ = plan.WriteMarkdown(a.Console.Out, plan.Document{Stack: a.Stack, Error: a.Typed(err.Error())}, lines)
+					_ = plan.WriteMarkdown(a.Console.Out, plan.Document{Stack: a.Stack, Error: a.ExpandCommands(err.Error())}, lines)
 				}
 			}()
 			s, err := a.open()
@@ -50,14 +50,14 @@ is shown all the same.
 			if err := a.Review(c.Context(), s); err != nil {
 				return err
 			}
-			if run := a.RunUnderWay(); run != "" {
+			if run := a.RunInProgress(); run != "" {
 				a.Console.Warn(run + ": what is shown here can change until it has ended")
 			}
 			watch, preflight := a.beginPreflight(c.Context(), s, "would not begin")
 			d, changes, err := a.previewWithDrain(c.Context(), s, scripts, watch)
 			err = errors.Join(preflight(changes, err), err)
 			shown = d.Stack != ""
-			d.Error = a.Typed(d.Error)
+			d.Error = a.ExpandCommands(d.Error)
 			if *format == app.Markdown {
 				for _, w := range s.Config.Warnings() {
 					d.Warnings = append(d.Warnings, w.String())
@@ -65,7 +65,7 @@ is shown all the same.
 			}
 			err = errors.Join(a.showPlan(d, planFlags{*format, scripts, lines}), err)
 			if err == nil && *format == app.Table && !scripts {
-				a.outlook(c.Context(), s)
+				a.previewRebalance(c.Context(), s)
 			}
 			if final := d.Final(); final != "" {
 				a.Console.Note("this step cannot be undone: " + final + "; ops up asks before it, and scripts pass --yes-finish")
@@ -95,7 +95,7 @@ func (a commands) preview(ctx context.Context, s *drive.Stack, scripts bool, wat
 	s.Onlooking = true
 	d, changes, err := a.plan(ctx, s, progress, scripts, watch)
 	if changes.Any() {
-		if warning := a.Typed(revertWarning(ctx, s)); warning != "" {
+		if warning := a.ExpandCommands(revertWarning(ctx, s)); warning != "" {
 			a.Console.Warn(warning)
 			d.Warnings = append(d.Warnings, warning)
 		}
@@ -112,36 +112,36 @@ func (a commands) plan(ctx context.Context, s *drive.Stack, progress *ui.Progres
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // it is below the directory for such
 	file := filepath.Join(dir, "plans")
-	var heard plan.Collector
-	changes, failed := s.With(func(o *drive.Options) { o.Plans, o.Scripts = file, scripts }).Plan(ctx, func(e drive.Event) {
-		heard.Event(e)
+	var collector plan.Collector
+	changes, planErr := s.With(func(o *drive.Options) { o.Plans, o.Scripts = file, scripts }).Plan(ctx, func(e drive.Event) {
+		collector.Event(e)
 		progress.Warning(e)
 		watch(e)
 	})
 	plans, _, err := runlog.Read(file)
 	if err != nil && !errors.Is(err, os.ErrNotExist) { // nothing is there to plan
-		return plan.Document{}, changes, errors.Join(failed, err)
+		return plan.Document{}, changes, errors.Join(planErr, err)
 	}
-	d := heard.Document(s.Name, plans)
-	d.Complete(a.Typed)
-	if failed != nil {
-		d.Error = failed.Error()
+	d := collector.Document(s.Name, plans)
+	d.Complete(a.ExpandCommands)
+	if planErr != nil {
+		d.Error = planErr.Error()
 	}
-	return d, changes, failed
+	return d, changes, planErr
 }
 
-func (a commands) showPlan(d plan.Document, as planFlags) error {
+func (a commands) showPlan(d plan.Document, flags planFlags) error {
 	switch {
 	case d.Stack == "": // it did not come to a plan
 		return nil
-	case as.format == app.JSON, as.format == app.YAML:
-		return a.ShowRaw(as.format, d) // it has lines of files
-	case as.format == app.Markdown:
-		return plan.WriteMarkdown(a.Console.Out, d, as.lines)
-	case as.scripts:
+	case flags.format == app.JSON, flags.format == app.YAML:
+		return a.ShowRaw(flags.format, d) // it has lines of files
+	case flags.format == app.Markdown:
+		return plan.WriteMarkdown(a.Console.Out, d, flags.lines)
+	case flags.scripts:
 		return plan.WriteScripts(a.Console.Out, d)
 	case d.Error != "" && len(d.Resources) == 0:
 		return nil
 	}
-	return plan.Write(a.Console.Out, d, a.Console.OutStyle, as.lines)
+	return plan.Write(a.Console.Out, d, a.Console.OutStyle, flags.lines)
 }

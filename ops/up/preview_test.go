@@ -14,7 +14,7 @@ import (
 	"weir/provision/runlog"
 )
 
-func TestAPreviewSaysThatARunIsUnderWay(t *testing.T) {
+func TestPreview_WarnsAboutRunInProgress(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("WEIR_ROOT", dir)
 	const stack = "config:\n  weir:cluster:\n    machines: [{name: a, address: 127.0.0.1}]\n    ssh: {agent: true, insecureIgnoreHostKey: true}\n"
@@ -24,7 +24,7 @@ func TestAPreviewSaysThatARunIsUnderWay(t *testing.T) {
 		os.WriteFile(filepath.Join(dir, "Pulumi.demo.yaml"), []byte(stack), 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	said := func() string {
+	runPreview := func() string {
 		var text strings.Builder
 		root.Execute(t.Context(), []string{"preview", "--stack", "demo"}, nil, strings.NewReader(""), io.Discard, &text)
 		return text.String()
@@ -33,22 +33,22 @@ func TestAPreviewSaysThatARunIsUnderWay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	restart, _ := apptest.Asked("")
+	restart, _ := apptest.WithInput("")
 	restart.Stack = "demo"
 	if err := restart.CheckNoRun(); err == nil || !strings.Contains(err.Error(), "up --yes, started by anna at ") {
 		t.Errorf("a restart beside it: got %v, want a refusal that names it", err)
 	}
-	if run := restart.RunUnderWay("up"); run != "" {
+	if run := restart.RunInProgress("up"); run != "" {
 		t.Errorf("got %q, which is passed over", run)
 	}
 	const want = "can change until it has ended"
-	if got := said(); !strings.Contains(got, want) || !strings.Contains(got, "up --stack demo --yes, started by anna at ") {
+	if got := runPreview(); !strings.Contains(got, want) || !strings.Contains(got, "up --stack demo --yes, started by anna at ") {
 		t.Errorf("while it runs: got %q, want which run, and %q", got, want)
 	}
 	if err := log.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := said(); strings.Contains(got, want) {
+	if got := runPreview(); strings.Contains(got, want) {
 		t.Errorf("once it has ended: got %q", got)
 	}
 	if err := restart.CheckNoRun(); err != nil {

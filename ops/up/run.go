@@ -41,16 +41,16 @@ type run struct {
 	outdated []plan.Document
 	changes  drive.Changes
 	// fit waits for the checks of the machines, and returns why they cannot be changed.
-	fit func() error
+	awaitPreflight func() error
 	// were are the ids of the brokers before the changes, by machine.
-	were map[string]int32
+	brokersBefore map[string]int32
 	// joined are the ids of brokers that are to get a part of the data.
 	joined []int32
 	// first says that the stack's state had no cluster before.
 	first bool
 	// cluster is the result, from the stack's state; unknown is the error of reading it.
-	cluster inventory.Cluster
-	unknown error
+	cluster    inventory.Cluster
+	clusterErr error
 	// waiting are the machines that lack a part of what was changed.
 	waiting []state.Waiting
 }
@@ -60,20 +60,20 @@ func (a commands) up(ctx context.Context, s *app.Opened, confirmed, verified boo
 	r := &run{commands: a, stack: s, progress: a.Console.NewProgress(), confirmed: confirmed, verified: verified, outdated: outdated}
 	s.Rest, r.progress.Rest = drive.ThisUp, drive.ThisUp
 	for _, step := range []func(context.Context) error{
-		r.remember,
-		r.empty,
+		r.recordBrokers,
+		r.drain,
 		r.planChanges,
 		r.checkMachines,
-		r.ask,
+		r.confirmPlan,
 		r.change,
-		r.describe,
+		r.updateDescription,
 		r.moveReplicas,
 		r.report,
-		r.tellWaiting,
+		r.warnDeferred,
 		r.verify,
 		r.finish,
-		r.share,
-		r.complete,
+		r.rebalance,
+		r.checkComplete,
 	} {
 		err := step(ctx)
 		if errors.Is(err, drive.ErrOutdated) {
@@ -96,13 +96,13 @@ func (r *run) planChanges(ctx context.Context) error {
 	watch, checked := r.beginPreflight(ctx, r.stack, "was not begun")
 	var failed error
 	r.planned, r.changes, failed = r.plan(ctx, r.stack.Stack, r.progress, false, watch)
-	r.fit = func() error { return cmp.Or(checked(r.changes, failed), failed) }
+	r.awaitPreflight = func() error { return cmp.Or(checked(r.changes, failed), failed) }
 	return nil
 }
 
 // checkMachines fails where a machine is not fit, where the plan failed, or where this computer cannot fetch the software.
 func (r *run) checkMachines(context.Context) error {
-	if err := r.fit(); err != nil || !r.changes.Any() {
+	if err := r.awaitPreflight(); err != nil || !r.changes.Any() {
 		return err
 	}
 	store, locks, err := r.software()
@@ -118,7 +118,7 @@ func (r *run) checkMachines(context.Context) error {
 }
 
 // ask shows what would change, and asks for confirmation.
-func (r *run) ask(ctx context.Context) (err error) {
+func (r *run) confirmPlan(ctx context.Context) (err error) {
 	if !r.changes.Any() {
 		return nil
 	}
@@ -132,13 +132,13 @@ func (r *run) ask(ctx context.Context) (err error) {
 		return err
 	}
 	if r.stack, err = r.confirmFinal(r.stack, r.planned, r.progress); err == nil {
-		err = r.fetch(ctx)
+		err = r.prefetch(ctx)
 	}
 	return err
 }
 
 // fetch begins to download what the plan installs, while machines are made. Whoever needs it first waits for that.
-func (r *run) fetch(ctx context.Context) error {
+func (r *run) prefetch(ctx context.Context) error {
 	store, locks, err := r.software()
 	if err != nil {
 		return err
@@ -187,23 +187,23 @@ func (r *run) change(ctx context.Context) (err error) {
 	if !r.changes.Any() {
 		return nil
 	}
-	if err := r.noteJoined(); err != nil {
+	if err := r.saveJoined(); err != nil {
 		return err
 	}
 	_, unknown := r.stack.Cluster(ctx)
 	r.first = unknown != nil
-	r.easeTopics(ctx, r.stack, r.planned)
+	r.relaxMinISR(ctx, r.stack, r.planned)
 	if r.changes, err = r.apply(ctx, r.stack, r.progress); err != nil {
 		r.ShowReceipts(r.stack.Project.Runs(r.stack.Name))
-		if s := r.lookAtDisks(ctx); s != nil {
-			r.nameFullDisks(*s)
+		if s := r.diskStatus(ctx); s != nil {
+			r.warnFullDisks(*s)
 		}
 	}
 	return err
 }
 
 // lookAtDisks returns what machines say of their disks, or nil where they cannot be asked.
-func (r *run) lookAtDisks(ctx context.Context) *status.Status {
+func (r *run) diskStatus(ctx context.Context) *status.Status {
 	config, err := app.WithSecrets(ctx, r.stack.Stack, r.stack.Config)
 	if err != nil {
 		return nil
@@ -217,7 +217,7 @@ func (r *run) lookAtDisks(ctx context.Context) *status.Status {
 }
 
 // nameFullDisks says which disks are full, as ops doctor does: a server that ends over one tells only of a file.
-func (a commands) nameFullDisks(s status.Status) {
+func (a commands) warnFullDisks(s status.Status) {
 	var found doctor.Report
 	found.Disks(s.Full(), nil)
 	for _, f := range found.Findings {
@@ -227,10 +227,10 @@ func (a commands) nameFullDisks(s status.Status) {
 
 // describe completes the description of the cluster in the stack's state. A run that was killed after
 // its last change did not write it; one of an earlier version that failed wrote what it was to do.
-func (r *run) describe(ctx context.Context) error {
-	r.cluster, r.unknown = r.stack.Cluster(ctx)
-	stale := r.unknown == nil && !r.cluster.Says(r.stack.Config.Inventory(r.stack.Project.Root))
-	if !stale && !errors.Is(r.unknown, drive.ErrUnfinished) {
+func (r *run) updateDescription(ctx context.Context) error {
+	r.cluster, r.clusterErr = r.stack.Cluster(ctx)
+	stale := r.clusterErr == nil && !r.cluster.Says(r.stack.Config.Inventory(r.stack.Project.Root))
+	if !stale && !errors.Is(r.clusterErr, drive.ErrUnfinished) {
 		return nil
 	}
 	more, err := r.apply(ctx, r.stack, r.progress)
@@ -240,14 +240,14 @@ func (r *run) describe(ctx context.Context) error {
 	if more.Any() {
 		r.changes = more
 	}
-	r.cluster, r.unknown = r.stack.Cluster(ctx)
+	r.cluster, r.clusterErr = r.stack.Cluster(ctx)
 	return nil
 }
 
 // moveReplicas gives topics the number of replicas that is declared. Brokers that join have begun by now.
 func (r *run) moveReplicas(ctx context.Context) error {
 	names := replicasMoved(r.planned)
-	if len(names) == 0 || r.unknown != nil {
+	if len(names) == 0 || r.clusterErr != nil {
 		return nil
 	}
 	if err := topics.ChangeReplicas(ctx, r.App, names); err != nil {
@@ -264,10 +264,10 @@ func (r *run) report(context.Context) error {
 		r.ShowReceipts(r.stack.Project.Runs(r.stack.Name))
 	}
 	if r.first && r.stack.Config.ContainerCount() < len(r.stack.Config.Machines) { // containers are lost with the computer
-		r.noteCopies(r.stack.Project, r.stack.Name)
+		r.noteBackups(r.stack.Project, r.stack.Name)
 		r.noteReplaced()
 	}
-	return r.unknown
+	return r.clusterErr
 }
 
 // noteReplaced says what to do with machines that are replaced, where no state tells what they have.
@@ -280,7 +280,7 @@ func (r *run) noteReplaced() {
 }
 
 // noteCopies says what is needed if this computer is lost.
-func (a commands) noteCopies(p drive.Project, stack string) {
+func (a commands) noteBackups(p drive.Project, stack string) {
 	if _, err := os.Stat(p.PassphraseFile()); err != nil {
 		return // the secrets are opened by a key of somebody's cloud
 	}
@@ -289,10 +289,10 @@ func (a commands) noteCopies(p drive.Project, stack string) {
 }
 
 // tellWaiting names the machines that lack a part of what was changed.
-func (r *run) tellWaiting(context.Context) error {
+func (r *run) warnDeferred(context.Context) error {
 	r.waiting = r.stack.State().Waiting()
 	for _, m := range r.waiting {
-		r.Console.Warn(r.Typed(m.String()))
+		r.Console.Warn(r.ExpandCommands(m.String()))
 	}
 	for _, name := range r.planned.Away {
 		if !slices.ContainsFunc(r.waiting, func(m state.Waiting) bool { return m.Machine == name }) {
@@ -315,7 +315,7 @@ func (r *run) verify(ctx context.Context) error {
 }
 
 // complete fails where machines were off.
-func (r *run) complete(context.Context) error {
+func (r *run) checkComplete(context.Context) error {
 	if len(r.waiting)+len(r.planned.Away) > 0 {
 		return exit.Unhealthy
 	}
@@ -358,7 +358,7 @@ func (a commands) checkUp(ctx context.Context, s *app.Opened, cluster inventory.
 	a.printNext(ctx, s.Stack, cluster)
 	a.noteMigration(s)
 	if found.ExitCode() != exit.OK {
-		if run := a.RunUnderWay(); run != "" {
+		if run := a.RunInProgress(); run != "" {
 			a.Console.Note(run + ": check again once it has ended")
 		}
 		return app.CheckError{Code: found.ExitCode(), Found: found.Problems()}

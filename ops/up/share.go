@@ -26,44 +26,44 @@ import (
 
 // remember keeps the brokers that the stack has now, and those that are to get a part of the data: those that join, and those
 // that did in an earlier run, which was killed before they had it.
-func (r *run) remember(ctx context.Context) error {
-	r.were = brokersOf(ctx, r.stack)
-	r.joined = joining(r.stack, r.were)
+func (r *run) recordBrokers(ctx context.Context) error {
+	r.brokersBefore = brokersOf(ctx, r.stack)
+	r.joined = joining(r.stack, r.brokersBefore)
 	if declared := r.stack.Config.Inventory(r.stack.Project.Root); declared.Kafka != nil {
-		r.joined = append(r.joined, both(r.unshared(), r.were, declared.Kafka.Brokers)...)
+		r.joined = append(r.joined, idsInBoth(r.loadJoined(), r.brokersBefore, declared.Kafka.Brokers)...)
 	}
 	return nil
 }
 
 // both returns the ids that two sets of brokers have.
-func both(ids []int32, some, others map[string]int32) []int32 {
+func idsInBoth(ids []int32, some, others map[string]int32) []int32 {
 	return slices.DeleteFunc(ids, func(id int32) bool {
 		return !slices.Contains(slices.Collect(maps.Values(some)), id) || !slices.Contains(slices.Collect(maps.Values(others)), id)
 	})
 }
 
 // noteJoined keeps the brokers that join on record until they have their part.
-func (r *run) noteJoined() error {
+func (r *run) saveJoined() error {
 	if len(r.joined) == 0 || r.balance() == stack.NeverBalance {
-		return r.shared()
+		return r.clearJoined()
 	}
 	text, err := json.Marshal(r.joined)
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(r.unsharedFile()), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(r.joinedFile()), 0o700); err != nil {
 		return err
 	}
-	return os.WriteFile(r.unsharedFile(), text, 0o600)
+	return os.WriteFile(r.joinedFile(), text, 0o600)
 }
 
-func (r *run) unsharedFile() string {
+func (r *run) joinedFile() string {
 	return filepath.Join(filepath.Dir(string(r.stack.Project.Runs(r.stack.Name))), "joined.json")
 }
 
 // unshared returns the brokers that joined and may lack their part of the data. A file that a kill left half written has none.
-func (r *run) unshared() (ids []int32) {
-	text, err := os.ReadFile(r.unsharedFile())
+func (r *run) loadJoined() (ids []int32) {
+	text, err := os.ReadFile(r.joinedFile())
 	if err != nil || json.Unmarshal(text, &ids) != nil {
 		return nil
 	}
@@ -80,18 +80,18 @@ func brokersOf(ctx context.Context, s *app.Opened) map[string]int32 {
 }
 
 // without returns the ids that only the first has, sorted.
-func without(ids, others map[string]int32) []int32 {
+func idsOnlyIn(ids, others map[string]int32) []int32 {
 	left := slices.Sorted(maps.Values(ids))
 	return slices.DeleteFunc(left, func(id int32) bool { return slices.Contains(slices.Collect(maps.Values(others)), id) })
 }
 
 // joining returns the ids of brokers that the stack file has in addition to those that there are.
-func joining(s *app.Opened, were map[string]int32) []int32 {
+func joining(s *app.Opened, existing map[string]int32) []int32 {
 	declared := s.Config.Inventory(s.Project.Root)
-	if len(were) == 0 || declared.Kafka == nil {
+	if len(existing) == 0 || declared.Kafka == nil {
 		return nil
 	}
-	return without(declared.Kafka.Brokers, were)
+	return idsOnlyIn(declared.Kafka.Brokers, existing)
 }
 
 // leaving returns the brokers that the stack file no longer has, if this run may drain them.
@@ -100,16 +100,16 @@ func (r *run) leaving(ctx context.Context) []int32 {
 	if declared.Kafka == nil {
 		return nil
 	}
-	leaving := without(r.were, declared.Kafka.Brokers)
+	leaving := idsOnlyIn(r.brokersBefore, declared.Kafka.Brokers)
 	if len(leaving) == 0 || !r.mayMove() || len(r.outdated) > 0 {
 		return nil // another run may have added them
 	}
-	for machine, id := range r.were {
+	for machine, id := range r.brokersBefore {
 		if now, stays := declared.Kafka.Brokers[machine]; stays && now != id {
 			return nil // the ids have shifted: the plan says how to write them out
 		}
 	}
-	if joined := joining(r.stack, r.were); len(joined) > 0 {
+	if joined := joining(r.stack, r.brokersBefore); len(joined) > 0 {
 		r.Console.Note(fmt.Sprintf("%s to leave while others join: add the new machines first, run bin/ops up, and take the old ones out after that", named(leaving)))
 		return nil
 	}
@@ -117,7 +117,7 @@ func (r *run) leaving(ctx context.Context) []int32 {
 }
 
 // empty drains the brokers that leave, if that is wanted. If not, the plan refuses to remove them, and names the command.
-func (r *run) empty(ctx context.Context) error {
+func (r *run) drain(ctx context.Context) error {
 	leaving := r.leaving(ctx)
 	if len(leaving) == 0 {
 		return nil
@@ -125,8 +125,8 @@ func (r *run) empty(ctx context.Context) error {
 	if err := r.refuseReverts(ctx); err != nil {
 		return err
 	}
-	return r.moved(ctx, topics.Empty(ctx, r.App, leaving, func(d reassign.Document, rate int64) (bool, error) {
-		if err := r.showMoves(d, rate); err != nil || !r.asks() {
+	return r.warnIfMoveFailed(ctx, topics.Drain(ctx, r.App, leaving, func(d reassign.Document, rate int64) (bool, error) {
+		if err := r.showMoves(d, rate); err != nil || !r.canPrompt() {
 			return err == nil, err
 		}
 		return r.progress.Confirm(fmt.Sprintf("%s to leave: move the data to the other brokers first?", named(leaving)))
@@ -135,7 +135,7 @@ func (r *run) empty(ctx context.Context) error {
 
 // showMoves prints a plan of moves with its warnings.
 func (r *run) showMoves(d reassign.Document, rate int64) error {
-	err := reassign.WriteLevel(r.Console.Err, d, rate, r.Console.ErrStyle)
+	err := reassign.WriteRebalance(r.Console.Err, d, rate, r.Console.ErrStyle)
 	for _, warning := range d.Warnings {
 		r.Console.Warn(warning)
 	}
@@ -159,7 +159,7 @@ func (a commands) previewWithDrain(ctx context.Context, s *app.Opened, scripts b
 
 // previewDrain returns the drain that up would carry out, or nil.
 func (a commands) previewDrain(ctx context.Context, s *app.Opened) *plan.Drain {
-	leaving := (&run{commands: a, stack: s, were: brokersOf(ctx, s)}).leaving(ctx)
+	leaving := (&run{commands: a, stack: s, brokersBefore: brokersOf(ctx, s)}).leaving(ctx)
 	if len(leaving) == 0 {
 		return nil
 	}
@@ -174,34 +174,34 @@ func (a commands) previewDrain(ctx context.Context, s *app.Opened) *plan.Drain {
 }
 
 // share gives brokers that have joined their part of the data, if that is wanted.
-func (r *run) share(ctx context.Context) error {
-	if r.unknown != nil {
+func (r *run) rebalance(ctx context.Context) error {
+	if r.clusterErr != nil {
 		return nil
 	}
 	if len(r.joined) == 0 {
-		return r.moved(ctx, topics.EndLeft(ctx, r.App), "what a move of replicas left stays; bin/ops topic reassign --remove-throttles removes it")
+		return r.warnIfMoveFailed(ctx, topics.CleanUpReassignment(ctx, r.App), "what a move of replicas left stays; bin/ops topic reassign --remove-throttles removes it")
 	}
 	if !r.mayMove() {
 		if r.balance() == stack.AskToBalance {
 			r.Console.Note(fmt.Sprintf("%s joined; to move a part of the data there: bin/ops balance --stack %s", named(r.joined), r.stack.Name))
 		}
-		return r.shared()
+		return r.clearJoined()
 	}
-	err := topics.Share(ctx, r.App, r.joined, func(d reassign.Document, rate int64) (bool, error) {
+	err := topics.Rebalance(ctx, r.App, r.joined, func(d reassign.Document, rate int64) (bool, error) {
 		if err := r.showMoves(d, rate); err != nil || r.balance() == stack.AlwaysBalance {
 			return err == nil, err
 		}
 		return r.progress.Confirm(fmt.Sprintf("%s joined: move a part of the data there?", named(r.joined)))
 	})
 	if err == nil {
-		return r.shared()
+		return r.clearJoined()
 	}
-	return r.moved(ctx, err, "all else is done; the next bin/ops up goes on with it, as does bin/ops balance")
+	return r.warnIfMoveFailed(ctx, err, "all else is done; the next bin/ops up goes on with it, as does bin/ops balance")
 }
 
 // shared forgets the brokers that joined.
-func (r *run) shared() error {
-	if err := os.Remove(r.unsharedFile()); !errors.Is(err, fs.ErrNotExist) {
+func (r *run) clearJoined() error {
+	if err := os.Remove(r.joinedFile()); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
@@ -222,14 +222,14 @@ func (r *run) balance() string { return cmp.Or(r.stack.Config.Kafka.Balance, sta
 
 // mayMove says that replicas move without a question, or that one can be asked. --yes is no consent to it.
 func (r *run) mayMove() bool {
-	return r.balance() == stack.AlwaysBalance || r.balance() == stack.AskToBalance && r.asks()
+	return r.balance() == stack.AlwaysBalance || r.balance() == stack.AskToBalance && r.canPrompt()
 }
 
 // asks says that a person can be asked, and did not rule that out.
-func (r *run) asks() bool { return r.Console.Interactive && !r.confirmed }
+func (r *run) canPrompt() bool { return r.Console.Interactive && !r.confirmed }
 
 // moved warns of moves that failed: the rest of the run does not need them.
-func (r *run) moved(ctx context.Context, err error, then string) error {
+func (r *run) warnIfMoveFailed(ctx context.Context, err error, then string) error {
 	if err == nil || ctx.Err() != nil || drive.IsInterrupted(err) || errors.Is(err, ui.ErrInterrupted) || errors.As(err, new(*probe.LostError)) {
 		return err
 	}
@@ -238,7 +238,7 @@ func (r *run) moved(ctx context.Context, err error, then string) error {
 }
 
 // outlook shows what brokers will get that are yet to join.
-func (a commands) outlook(ctx context.Context, s *app.Opened) {
+func (a commands) previewRebalance(ctx context.Context, s *app.Opened) {
 	ids := joining(s, brokersOf(ctx, s))
 	if len(ids) == 0 || s.Config.Kafka.Balance == stack.NeverBalance {
 		return
@@ -249,11 +249,11 @@ func (a commands) outlook(ctx context.Context, s *app.Opened) {
 			racks[id] = m.Rack
 		}
 	}
-	d, rate, err := topics.Outlook(ctx, a.App, racks)
+	d, rate, err := topics.PreviewRebalance(ctx, a.App, racks)
 	if err != nil {
 		a.Console.Warn("how the data will be shared is not known: " + err.Error())
 		return
 	}
 	fmt.Fprintf(a.Console.Out, "\nonce %s joined, ops up can move a part of the data there:\n", named(ids))
-	_ = reassign.WriteLevel(a.Console.Out, d, rate, a.Console.OutStyle) // the next line fails too
+	_ = reassign.WriteRebalance(a.Console.Out, d, rate, a.Console.OutStyle) // the next line fails too
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // --yes, and no terminal, are no consent to hours of copying: the stack file is.
-func TestReplicasMoveWhereSomebodySaidSo(t *testing.T) {
+func TestMayMove_RequiresConsent(t *testing.T) {
 	for _, c := range []struct {
 		balance                    string
 		terminal, confirmed, moves bool
@@ -23,7 +23,7 @@ func TestReplicasMoveWhereSomebodySaidSo(t *testing.T) {
 		{stack.AlwaysBalance, false, false, true},
 		{stack.NeverBalance, true, false, false},
 	} {
-		a, _ := apptest.Asked(map[bool]string{true: "yes\n"}[c.terminal])
+		a, _ := apptest.WithInput(map[bool]string{true: "yes\n"}[c.terminal])
 		r := run{commands: commands{a}, confirmed: c.confirmed, stack: &app.Opened{Config: stack.Config{Kafka: &stack.Kafka{Balance: c.balance}}}}
 		if got := r.mayMove(); got != c.moves {
 			t.Errorf("%+v: may move is %t", c, got)
@@ -31,8 +31,8 @@ func TestReplicasMoveWhereSomebodySaidSo(t *testing.T) {
 	}
 }
 
-func TestABrokerJoinsOrLeavesByItsID(t *testing.T) {
-	were := map[string]int32{"a": 0, "b": 1, "c": 2}
+func TestJoiningAndLeavingBrokers_ComparedByID(t *testing.T) {
+	existing := map[string]int32{"a": 0, "b": 1, "c": 2}
 	for _, c := range []struct {
 		name          string
 		now           map[string]int32
@@ -43,19 +43,19 @@ func TestABrokerJoinsOrLeavesByItsID(t *testing.T) {
 		{"two more", map[string]int32{"a": 0, "b": 1, "c": 2, "d": 3, "e": 4}, []int32{3, 4}, nil},
 		{"one fewer", map[string]int32{"a": 0, "b": 1}, nil, []int32{2}},
 	} {
-		if joined, leave := without(c.now, were), without(were, c.now); !slices.Equal(joined, c.joined) || !slices.Equal(leave, c.leave) {
+		if joined, leave := idsOnlyIn(c.now, existing), idsOnlyIn(existing, c.now); !slices.Equal(joined, c.joined) || !slices.Equal(leave, c.leave) {
 			t.Errorf("%s: %v joined and %v left, want %v and %v", c.name, joined, leave, c.joined, c.leave)
 		}
 	}
 }
 
 // A broker that joined in a run that was killed, and has left or never came since, gets nothing.
-func TestTheRecordOfJoinedBrokersHoldsForThoseThatAreThere(t *testing.T) {
-	got := both([]int32{2, 3, 4}, map[string]int32{"a": 0, "c": 2, "d": 3}, map[string]int32{"a": 0, "c": 2, "e": 4})
+func TestJoinedBrokers_IgnoresMissingBrokers(t *testing.T) {
+	got := idsInBoth([]int32{2, 3, 4}, map[string]int32{"a": 0, "c": 2, "d": 3}, map[string]int32{"a": 0, "c": 2, "e": 4})
 	if !slices.Equal(got, []int32{2}) {
 		t.Errorf("got %v, want the one broker that is there and declared", got)
 	}
-	if got := both([]int32{3}, nil, map[string]int32{"d": 3}); len(got) > 0 {
+	if got := idsInBoth([]int32{3}, nil, map[string]int32{"d": 3}); len(got) > 0 {
 		t.Errorf("of a stack that is made anew, %v get a part", got)
 	}
 }

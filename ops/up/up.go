@@ -158,7 +158,7 @@ func (a commands) open() (*app.Opened, error) {
 }
 
 // canLeaveOut reports whether the stack file declares a cluster without some of its machines.
-func (a commands) canLeaveOut(p drive.Project, machines []string) bool {
+func (a commands) canExclude(p drive.Project, machines []string) bool {
 	rest := *a.App
 	rest.Without = machines
 	_, err := rest.ReadConfig(p)
@@ -167,17 +167,17 @@ func (a commands) canLeaveOut(p drive.Project, machines []string) bool {
 
 // hintWithout says how a cluster is changed all the same where only new machines are not fit.
 func (a commands) hintWithout(s *app.Opened, report preflight.Report) {
-	var unfit []string
+	var failed []string
 	for _, f := range report.Findings(preflight.Refuse) {
-		if !slices.Contains(unfit, f.Machine) {
-			unfit = append(unfit, f.Machine)
+		if !slices.Contains(failed, f.Machine) {
+			failed = append(failed, f.Machine)
 		}
 	}
 	hosts := s.Hosts()
-	if len(hosts) == 0 || len(unfit) == 0 || slices.ContainsFunc(unfit, func(name string) bool { return hosts[name] }) {
+	if len(hosts) == 0 || len(failed) == 0 || slices.ContainsFunc(failed, func(name string) bool { return hosts[name] }) {
 		return
 	}
-	if out := slices.Concat(a.Without, unfit); a.canLeaveOut(s.Project, out) {
-		a.Console.Note(fmt.Sprintf("%s can join later: to change the rest now, run bin/ops up --without %s", strings.Join(unfit, ", "), strings.Join(out, ",")))
+	if out := slices.Concat(a.Without, failed); a.canExclude(s.Project, out) {
+		a.Console.Note(fmt.Sprintf("%s can join later: to change the rest now, run bin/ops up --without %s", strings.Join(failed, ", "), strings.Join(out, ",")))
 	}
 }

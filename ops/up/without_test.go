@@ -39,12 +39,12 @@ func lab(t *testing.T, state, more string) (commands, *strings.Builder) {
 			t.Fatal(err)
 		}
 	}
-	a, said := apptest.Asked("")
+	a, stderr := apptest.WithInput("")
 	a.Stack = "lab"
-	return commands{a}, said
+	return commands{a}, stderr
 }
 
-func TestAMachineIsToJoinLaterOnlyWhereTheRestIsACluster(t *testing.T) {
+func TestHintWithout_OnlyIfRemainingConfigIsValid(t *testing.T) {
 	unfit := preflight.Report{Checks: []preflight.Result{{Findings: []preflight.Finding{{Machine: "d", Severity: preflight.Refuse}}}}}
 	for _, c := range []struct {
 		name, more string
@@ -56,21 +56,21 @@ func TestAMachineIsToJoinLaterOnlyWhereTheRestIsACluster(t *testing.T) {
 		{"workers would move", "    kafka: {mode: kraft}\n    spark: {workers: [d]}\n", nil, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a, said := lab(t, labState, c.more)
+			a, stderr := lab(t, labState, c.more)
 			a.Without = c.without
 			s, err := drive.New(drive.Project{Root: os.Getenv("WEIR_ROOT")}, "lab", nil, func(string) {})
 			if err != nil {
 				t.Fatal(err)
 			}
 			a.hintWithout(&app.Opened{Stack: s}, unfit)
-			if got := said.String(); !strings.HasSuffix(got, c.want) || c.want == "" && got != "" {
+			if got := stderr.String(); !strings.HasSuffix(got, c.want) || c.want == "" && got != "" {
 				t.Errorf("got %q, want a hint that ends with %q", got, c.want)
 			}
 		})
 	}
 }
 
-func TestOnlyMachinesThatWereSetUpAreOfTheCluster(t *testing.T) {
+func TestOpen_WithoutRejectsProvisionedMachines(t *testing.T) {
 	const begun = `{"version": 3, "checkpoint": {"stack": "organization/weir/lab", "latest": {"resources": [{"type": "pulumi:pulumi:Stack"}%s]}}}`
 	for _, c := range []struct{ name, state, want string }{
 		{"after a first secret", fmt.Sprintf(begun, ""), ""},

@@ -18,8 +18,8 @@ import (
 // easeTopics lowers min.insync.replicas of topics before brokers restart in the same run. The
 // engine changes topics after the brokers, and writes would fail until then. It raises the setting
 // itself. An error here delays the change only.
-func (a commands) easeTopics(ctx context.Context, s *app.Opened, d plan.Document) {
-	names := eased(d)
+func (a commands) relaxMinISR(ctx context.Context, s *app.Opened, d plan.Document) {
+	names := topicsChangedWithRestart(d)
 	if len(names) == 0 {
 		return
 	}
@@ -29,7 +29,7 @@ func (a commands) easeTopics(ctx context.Context, s *app.Opened, d plan.Document
 }
 
 // eased returns the topics that change in a run which restarts brokers.
-func eased(d plan.Document) (topics []string) {
+func topicsChangedWithRestart(d plan.Document) (topics []string) {
 	restarts := false
 	for _, r := range d.Resources {
 		restarts = restarts || r.Type == "Kafka" && len(r.Order.OneByOne) > 0
@@ -65,7 +65,7 @@ func (a commands) lowerMinISR(ctx context.Context, s *app.Opened, names []string
 		return err
 	}
 	defer session.Close() //nolint:errcheck // all is said
-	if session.Speaks(kafka.AdminProtocol) != nil {
+	if session.RequireFeature(kafka.AdminProtocol) != nil {
 		return nil
 	}
 	admin, err := session.Admin(ctx)
@@ -77,13 +77,13 @@ func (a commands) lowerMinISR(ctx context.Context, s *app.Opened, names []string
 	if err != nil {
 		return err
 	}
-	for _, is := range topics {
+	for _, current := range topics {
 		for _, want := range s.Config.Topics {
-			if want.Name != is.Name {
+			if want.Name != current.Name {
 				continue
 			}
-			lower := kafka.LowerMinISR(kafka.Topic{Config: want.Config}, is, s.Config.Inventory("").Kafka.MinInsyncReplicas)
-			if err := admin.Change(ctx, is.Name, lower); err != nil {
+			lower := kafka.LowerMinISR(kafka.Topic{Config: want.Config}, current, s.Config.Inventory("").Kafka.MinInsyncReplicas)
+			if err := admin.Change(ctx, current.Name, lower); err != nil {
 				return err
 			}
 		}
@@ -102,7 +102,7 @@ func (a commands) finishUpgrade(ctx context.Context, s *app.Opened, cluster inve
 		return err
 	}
 	defer session.Close() //nolint:errcheck // it was only asked
-	behind, err := session.Behind(ctx)
+	behind, err := session.UpgradableFeatures(ctx)
 	if err != nil {
 		a.Console.Warn("the feature levels are not known: " + err.Error())
 	}
@@ -146,7 +146,7 @@ func levelsText(behind []kafka.Level, k *inventory.Kafka) string {
 		levels = append(levels, l.String())
 	}
 	text := fmt.Sprintf("the cluster runs Kafka %s with older feature levels: %s. ", k.Version, strings.Join(levels, ", "))
-	if before := kafka.Before(k.Version, kafka.Mode(k.Mode), behind); len(before) > 0 {
+	if before := kafka.DowngradeTargets(k.Version, kafka.Mode(k.Mode), behind); len(before) > 0 {
 		text += "Until they are raised, kafka.version: " + strings.Join(before, " or ") + " leads back. "
 	}
 	return text + "Raised levels cannot be lowered again"

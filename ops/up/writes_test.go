@@ -9,13 +9,13 @@ import (
 	"weir/provision/rollout"
 )
 
-func TestTopicsAreEasedOnlyWhereBrokersRestart(t *testing.T) {
+func TestTopicsChangedWithRestart(t *testing.T) {
 	restart := plan.Resource{Type: "Kafka", Plan: fleet.Plan{Order: fleet.Order{OneByOne: []rollout.Turn{{}}}}}
 	topics := []plan.Resource{{Type: "Topic", Name: "changed", Action: plan.Change}, {Type: "Topic", Name: "new", Action: plan.Create}}
-	if got := eased(plan.Document{Resources: topics}); len(got) > 0 {
+	if got := topicsChangedWithRestart(plan.Document{Resources: topics}); len(got) > 0 {
 		t.Errorf("got %q, and no broker restarts", got)
 	}
-	if got := eased(plan.Document{Resources: append(topics, restart)}); !slices.Equal(got, []string{"changed"}) {
+	if got := topicsChangedWithRestart(plan.Document{Resources: append(topics, restart)}); !slices.Equal(got, []string{"changed"}) {
 		t.Errorf("got %q, want the topic that changes", got)
 	}
 }

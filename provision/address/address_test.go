@@ -6,7 +6,7 @@ import (
 	"weir/provision/address"
 )
 
-func TestAnAddressIsOfOneMachineAndWithoutAPort(t *testing.T) {
+func TestValid(t *testing.T) {
 	for s, want := range map[string]bool{
 		"192.168.1.1": true, "kafka-1.example.org": true, "db_1": true, "a": true,
 		"::1": true, "fd00::11": true, "2001:DB8::1": true, "::ffff:10.0.0.1": true,
@@ -19,7 +19,7 @@ func TestAnAddressIsOfOneMachineAndWithoutAPort(t *testing.T) {
 	}
 }
 
-func TestAnAddressWithItsPort(t *testing.T) {
+func TestValidWithPort(t *testing.T) {
 	for s, want := range map[string]bool{
 		address.WithPort("::1", 2181): true, address.WithPort("10.0.0.1", 65535): true, "db-1:1": true,
 		"::1:2181": false, "[::1]": false, "db-1": false, "db-1:0": false, "db-1:65536": false, "[fe80::1%eth0]:2181": false, ":2181": false,

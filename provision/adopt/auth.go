@@ -16,7 +16,7 @@ const jaasProperty = "java.security.auth.login.config"
 
 // withJAAS returns a KRaft node's settings with its JAAS file converted to settings. It reports a
 // problem unless the result authenticates the same users as the running server.
-func (j *judge) withJAAS(machine string, p process.Java, settings map[string]string) map[string]string {
+func (j *evaluator) withJAAS(machine string, p process.Java, settings map[string]string) map[string]string {
 	path, named := p.Properties()[jaasProperty]
 	if !named || settings[rolesKey] == "" || p.Truncated {
 		return settings // with ZooKeeper, the option itself is refused
@@ -48,7 +48,7 @@ var hiddenPath = regexp.MustCompile(`^/(home|root|run/user|tmp|var/tmp)/`)
 
 // checkAuthFiles reports OAuth files that the new service could not read, and warns about properties
 // files that may no longer match the running servers.
-func (j *judge) checkAuthFiles() {
+func (j *evaluator) checkAuthFiles() {
 	for _, s := range j.found.Servers {
 		if j.secured && s.ConfigModified {
 			j.differs("%s: %s was modified after the server started; any change to users or ACL settings in it takes effect now", s.Machine, s.ConfigFile())

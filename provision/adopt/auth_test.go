@@ -35,7 +35,7 @@ func unencrypted(f Found) string {
 }
 
 func TestJudge_KeepsUsersAndHidesSecrets(t *testing.T) {
-	f, problems := Judge(changed(withPasswords(), func(s *process.Java) {
+	f, problems := Evaluate(changed(withPasswords(), func(s *process.Java) {
 		s.JAAS = strings.Replace(strings.ReplaceAll(s.JAAS, `"other"`, `"secret"`), "};", plainModule+` required user_late="late" user_filled="${kafka.phrase}"; };`, 1)
 		s.Options = append(s.Options, "-Dkafka.phrase=hunter2", "-Dexample.unused=hunter2", "-javaagent:/opt/a.jar=password=hunter2", "-Duser.timezone=UTC")
 		s.Config += "plugin.url=https://user:hunter2@example.org/\nplugin.basic.auth.user.info=user:hunter2\n"
@@ -57,14 +57,14 @@ func TestJudge_SecretsWithZooKeeper(t *testing.T) {
 	for _, m := range machines {
 		m.Servers[1].Config += "\npassword.encoder.secret=hunter2\n"
 	}
-	f, problems := Judge(machines)
+	f, problems := Evaluate(machines)
 	if err := problems.Err(); err != nil || f.Kafka.Secrets["password.encoder.secret"] != "hunter2" || strings.Contains(unencrypted(f), "hunter2") {
 		t.Errorf("got %v and %s, want an encrypted broker setting", err, unencrypted(f))
 	}
 	for i, m := range machines {
 		m.Servers[0].Config += fmt.Sprintf("\nDigestAuthenticationProvider.superDigest=super:hunter2%d\n", i)
 	}
-	_, problems = Judge(machines)
+	_, problems = Evaluate(machines)
 	if got := fmt.Sprint(problems.Err()); !strings.Contains(got, "zookeeper.config is not encrypted") || strings.Contains(got, "hunter2") {
 		t.Errorf("got %s, want a refusal without the secret", got)
 	}
@@ -97,7 +97,7 @@ func TestJudge_RefusesUncertainAuthentication(t *testing.T) {
 			for _, m := range machines {
 				m.Data["/etc/private.json"] = Data{Kind: "regular file", Private: true}
 			}
-			_, problems := Judge(machines)
+			_, problems := Evaluate(machines)
 			if got := fmt.Sprint(problems.Err()); !strings.Contains(got, c.want) || strings.Contains(got, "hunter2") {
 				t.Errorf("got %s\nwant %q and no secret", got, c.want)
 			}

@@ -43,13 +43,13 @@ func defaultsOf(version string) map[string]string {
 
 // unread are settings that no broker of a version with the admin protocol reads,
 // and that are found in files all the same: the article's slip among them.
-var unread = []string{"port", "host.name", "advertised.host.name", "advertised.port", "zookeeper.contact"}
+var obsoleteKeys = []string{"port", "host.name", "advertised.host.name", "advertised.port", "zookeeper.contact"}
 
 // reporters name classes that a broker tells its metrics to: Kafka's own serves JMX.
 var reporters = []string{"metric.reporters", "kafka.metrics.reporters"}
 
-func kafkaPlaced(key string) bool {
-	return slices.Contains(unread, key) || slices.Contains(reporters, key) || strings.HasPrefix(key, "confluent.") || slices.Contains([]string{
+func kafkaManaged(key string) bool {
+	return slices.Contains(obsoleteKeys, key) || slices.Contains(reporters, key) || strings.HasPrefix(key, "confluent.") || slices.Contains([]string{
 		"broker.id", "broker.rack", "broker.id.generation.enable", "listeners", "advertised.listeners", "listener.security.protocol.map",
 		"inter.broker.listener.name", "security.inter.broker.protocol", "zookeeper.connect", "log.dir", "log.dirs",
 	}, key)
@@ -57,7 +57,7 @@ func kafkaPlaced(key string) bool {
 
 // kafkaRefused are settings of listeners that are not plain text, of clusters
 // that run otherwise, and of classes that are not in a release.
-func kafkaRefused(key string) bool {
+func kafkaUnsupported(key string) bool {
 	if slices.Contains([]string{"process.roles", "node.id", "super.users", "zookeeper.set.acl", "principal.builder.class", "config.providers"}, key) {
 		return true
 	}
@@ -67,7 +67,7 @@ func kafkaRefused(key string) bool {
 
 // idleInPlaintext says that a broker does not read a setting, as it has neither TLS nor SASL nor an
 // authorizer.
-func idleInPlaintext(s Server, key string) bool {
+func unusedInPlaintext(s Server, key string) bool {
 	switch {
 	case key == "super.users":
 		return s.settings["authorizer.class.name"] == ""
@@ -92,7 +92,7 @@ func parseListener(text string) (listener, bool) {
 
 // brokers finds out who the brokers are, where they listen, and which ensemble
 // they use.
-func (j *judge) brokers(brokers, members []Server) {
+func (j *evaluator) brokers(brokers, members []Server) {
 	k := &j.found.Kafka
 	*k = kafka.Spec{Cluster: "adopted", Version: k.Version, Mode: k.Mode}
 	k.Adopt, k.Release.Root = true, "/opt/weir/kafka"
@@ -107,7 +107,7 @@ func (j *judge) brokers(brokers, members []Server) {
 		}
 		byID[id], clusters[b.Machine] = b.Machine, cluster
 		all, address, bind := j.listeners(*b)
-		listeners[b.Machine] = listed(all)
+		listeners[b.Machine] = formatListeners(all)
 		if i == 0 {
 			k.Listeners = all
 		}
@@ -120,7 +120,7 @@ func (j *judge) brokers(brokers, members []Server) {
 				j.differs("server.properties: %s (%s) is left out, as its classes are not in Kafka's release", key, classes)
 			}
 		}
-		for _, key := range unread {
+		for _, key := range obsoleteKeys {
 			if b.settings[key] != "" {
 				j.differs("server.properties: %s, which this Kafka does not read, is left out", key)
 			}
@@ -134,7 +134,7 @@ func (j *judge) brokers(brokers, members []Server) {
 }
 
 // listed shows listeners in Kafka's words.
-func listed(all []kafka.Listener) string {
+func formatListeners(all []kafka.Listener) string {
 	var texts []string
 	for _, l := range all {
 		texts = append(texts, fmt.Sprintf("%s://:%d (%s)", l.Name, l.Port, l.Protocol))
@@ -143,7 +143,7 @@ func listed(all []kafka.Listener) string {
 }
 
 // sameBind checks that all brokers listen on all addresses, or each on its own.
-func (j *judge) sameBind(brokers []Server) {
+func (j *evaluator) sameBind(brokers []Server) {
 	all := j.found.Kafka.Brokers
 	if !slices.ContainsFunc(all, func(b kafka.Broker) bool { return b.Bind != all[0].Bind }) {
 		return
@@ -157,21 +157,21 @@ func (j *judge) sameBind(brokers []Server) {
 }
 
 // identity returns the broker's id and cluster, read from its data.
-func (j *judge) identity(b Server) (id int32, cluster string) {
+func (j *evaluator) identity(b Server) (id int32, cluster string) {
 	meta, err := parseProperties(j.machines[b.Machine].Data[b.Data].Meta)
 	key := "broker.id"
 	if b.settings[rolesKey] != "" {
 		key = "node.id"
 	}
-	is := cmp.Or(meta[key], meta["broker.id"]) // which it keeps where it comes from ZooKeeper
-	n, numErr := strconv.ParseInt(is, 10, 32)
+	stored := cmp.Or(meta[key], meta["broker.id"]) // which it keeps where it comes from ZooKeeper
+	n, numErr := strconv.ParseInt(stored, 10, 32)
 	if err != nil || numErr != nil || n < 0 {
 		j.add(b.Machine, "%s/meta.properties has no %s: weir cannot tell which broker's data that is", b.Data, key)
 		return -1, ""
 	}
-	if said := cmp.Or(b.settings[key], b.settings["broker.id"], "-1"); said != "-1" && said != is {
+	if configured := cmp.Or(b.settings[key], b.settings["broker.id"], "-1"); configured != "-1" && configured != stored {
 		j.add(b.Machine, "%s is %s in %s and %d in %s/meta.properties: the file was changed since the broker started; the data is broker %[4]d's, so correct the file",
-			key, said, b.ConfigFile(), n, b.Data)
+			key, configured, b.ConfigFile(), n, b.Data)
 	}
 	return int32(n), meta["cluster.id"]
 }
@@ -181,14 +181,14 @@ const migrateFirst = "migrate the cluster to KRaft as Kafka's documentation desc
 
 // listener returns the broker's listener: address is the host that it advertises to
 // clients. bind is empty where it listens on that address alone.
-func (j *judge) listener(b Server) (address string, port int, bind string) {
+func (j *evaluator) listener(b Server) (address string, port int, bind string) {
 	text := cmp.Or(b.settings["listeners"], "PLAINTEXT://:9092")
 	l, ok := parseListener(text)
-	advertised, well := parseListener(cmp.Or(b.settings["advertised.listeners"], text))
+	advertised, advertisedOK := parseListener(cmp.Or(b.settings["advertised.listeners"], text))
 	switch protocol := cmp.Or(b.settings["listener.security.protocol.map"], l.name+":"+l.name); {
 	case strings.Contains(text, ","):
 		j.add(b.Machine, "listeners are %s: with ZooKeeper, weir runs brokers with one; %s", text, migrateFirst)
-	case !ok || !well:
+	case !ok || !advertisedOK:
 		j.add(b.Machine, "listeners %q, advertised as %q, cannot be read as NAME://HOST:PORT", text, b.settings["advertised.listeners"])
 	case l.name != kafka.Plaintext || !slices.Contains(strings.Split(strings.ReplaceAll(protocol, " ", ""), ","), kafka.Plaintext+":"+kafka.Plaintext):
 		j.add(b.Machine, "its listener %s has the protocol %s: with ZooKeeper, weir runs brokers with one listener PLAINTEXT, of that protocol; %s", l.name, protocol, migrateFirst)
@@ -212,7 +212,7 @@ func (j *judge) listener(b Server) (address string, port int, bind string) {
 
 // connect checks that a broker uses the ensemble that was found, and returns the
 // path below which it keeps everything.
-func (j *judge) connect(b Server, members []Server) (chroot string) {
+func (j *evaluator) connect(b Server, members []Server) (chroot string) {
 	text := b.settings["zookeeper.connect"]
 	list, chroot := text, ""
 	if i := strings.IndexByte(text, '/'); i >= 0 {
@@ -233,7 +233,7 @@ func (j *judge) connect(b Server, members []Server) (chroot string) {
 	return chroot
 }
 
-func (j *judge) memberAt(machine, host, port string, members []Server) bool {
+func (j *evaluator) memberAt(machine, host, port string, members []Server) bool {
 	if port != strconv.Itoa(j.found.ZooKeeper.ClientPort) {
 		return false
 	}
@@ -246,25 +246,25 @@ func (j *judge) memberAt(machine, host, port string, members []Server) bool {
 }
 
 // brokerSettings finds the remaining settings once addresses are known.
-func (j *judge) brokerSettings(brokers []Server, placed, refused func(key string) bool) {
+func (j *evaluator) brokerSettings(brokers []Server, managed, refused func(key string) bool) {
 	k := &j.found.Kafka
 	declared := *k
 	declared.Config = maps.Clone(brokers[0].settings) // without its listeners' settings, no spec is valid
-	maps.DeleteFunc(declared.Config, func(key, _ string) bool { return !secures(key) || placed(key) || refused(key) })
+	maps.DeleteFunc(declared.Config, func(key, _ string) bool { return !isAccessSetting(key) || managed(key) || refused(key) })
 	states, err := kafka.States(declared)
 	if err != nil {
 		j.add("kafka", "%v", err)
 	}
 	written := contents(states, "server.properties")
-	maps.DeleteFunc(written, func(key, _ string) bool { return secures(key) })
-	k.Config = j.others("kafka", brokers, written, defaultsOf(j.found.Runs()), placed, refused)
+	maps.DeleteFunc(written, func(key, _ string) bool { return isAccessSetting(key) })
+	k.Config = j.extraSettings("kafka", brokers, written, defaultsOf(j.found.Runs()), managed, refused)
 	k.Heap, k.JVMOptions = j.jvm("kafka", brokers)
 }
 
 // addresses gives each machine the one address that weir has for it: what its
 // broker tells clients, else what the ensemble's lists have, else how it was
 // reached. Members are listed under it from now on.
-func (j *judge) addresses() {
+func (j *evaluator) addresses() {
 	for _, b := range j.found.Kafka.Brokers {
 		j.found.Addresses[b.Machine] = b.Address
 	}

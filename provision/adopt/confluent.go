@@ -17,13 +17,13 @@ var (
 // apaches returns the version of Apache's Kafka that a version of Confluent's packages has, such as
 // 3.6 for 7.6.0 ("Supported Versions and Interoperability" in Confluent's documentation); empty for
 // an empty one.
-func apaches(confluents string) string {
-	major, rest, _ := strings.Cut(confluents, ".")
+func apacheVersion(confluentVersion string) string {
+	major, rest, _ := strings.Cut(confluentVersion, ".")
 	minor, _, _ := strings.Cut(rest, ".")
 	m, _ := strconv.Atoi(major)
 	n, _ := strconv.Atoi(minor)
 	switch {
-	case confluents == "":
+	case confluentVersion == "":
 		return ""
 	case m >= 7:
 		return fmt.Sprintf("%d.%d", m-4, n)
@@ -34,7 +34,7 @@ func apaches(confluents string) string {
 }
 
 // confluent says what becomes of the parts of Confluent's packages that Apache's Kafka lacks.
-func (j *judge) confluent(servers []Server) {
+func (j *evaluator) confluent(servers []Server) {
 	for _, s := range servers {
 		v := version(s.Jars, confluentJar)
 		switch {
@@ -43,7 +43,7 @@ func (j *judge) confluent(servers []Server) {
 			j.add(s.Machine, "runs Confluent Server %s, whose records and settings Apache's Kafka does not all know: "+
 				"install the package confluent-kafka in place of confluent-server, restart that server, and run again", v)
 		default:
-			j.differs("Confluent %s, which is Kafka %s, becomes Apache's Kafka; settings that begin with confluent. are left out", v, apaches(v))
+			j.differs("Confluent %s, which is Kafka %s, becomes Apache's Kafka; settings that begin with confluent. are left out", v, apacheVersion(v))
 			j.differs("Confluent's Schema Registry, Connect, REST Proxy and ksqlDB run on as they are, and weir does not look after them")
 		}
 	}

@@ -14,7 +14,7 @@ import (
 const scriptHeap = "1g"
 
 // dedicated finds the dedicated controllers and their metadata directories.
-func (j *judge) dedicated(controllers []Server) {
+func (j *evaluator) dedicated(controllers []Server) {
 	if len(controllers) == 0 {
 		return
 	}
@@ -29,10 +29,10 @@ func (j *judge) dedicated(controllers []Server) {
 		if cluster != j.found.ClusterID {
 			j.add(c.Machine, "its controller has metadata of cluster %q, and the brokers are those of %q: these are two clusters", cluster, j.found.ClusterID)
 		}
-		k.Controllers = append(k.Controllers, kafka.Controller{Machine: c.Machine, ID: id, Address: j.reached(*c, id), Bind: k.Brokers[0].Bind})
+		k.Controllers = append(k.Controllers, kafka.Controller{Machine: c.Machine, ID: id, Address: j.controllerAddress(*c, id), Bind: k.Brokers[0].Bind})
 	}
 	k.ControllerDataDir = j.dataDir("the controllers' "+metadataKey, controllers)
-	k.ControllerHeap, j.ofControllers = j.jvm("kafka controllers", controllers)
+	k.ControllerHeap, j.controllerJVMOptions = j.jvm("kafka controllers", controllers)
 	if k.ControllerHeap == "" {
 		k.ControllerHeap = scriptHeap
 		j.differs("controllers: the heap is %s, where it was sized from the memory", scriptHeap)
@@ -41,7 +41,7 @@ func (j *judge) dedicated(controllers []Server) {
 
 // reached returns the address at which the others reach a controller. weir has one address
 // for a machine, which is the broker's where there is one.
-func (j *judge) reached(c Server, id int32) string {
+func (j *evaluator) controllerAddress(c Server, id int32) string {
 	host := hostOf(kafka.Voters(c.settings[kafka.VotersKey])[strconv.Itoa(int(id))])
 	for _, key := range []string{"advertised.listeners", "listeners"} {
 		l, ok := parseListener(strings.TrimSpace(c.settings[key]))
@@ -70,12 +70,12 @@ func (j *judge) reached(c Server, id int32) string {
 // controllerSettings reports the settings that controllers use and that differ from the
 // brokers': both are given one value. Settings of the metadata are taken from the
 // controllers.
-func (j *judge) controllerSettings(controllers []Server, broker Server) {
+func (j *evaluator) controllerSettings(controllers []Server, broker Server) {
 	if len(controllers) == 0 {
 		return
 	}
-	if j.ofControllers != "" && j.ofControllers != j.found.Kafka.JVMOptions {
-		j.differs("controllers: their JVM options (%s) become those of the brokers", j.ofControllers)
+	if j.controllerJVMOptions != "" && j.controllerJVMOptions != j.found.Kafka.JVMOptions {
+		j.differs("controllers: their JVM options (%s) become those of the brokers", j.controllerJVMOptions)
 	}
 	own, defaults, unread, differing := j.found.Kafka.Config, defaultsOf(j.found.Runs()), j.found.Kafka.Unread(), map[string]string{}
 	defer func() {
@@ -95,24 +95,24 @@ func (j *judge) controllerSettings(controllers []Server, broker Server) {
 	for _, key := range slices.Compact(keys) {
 		set := slices.ContainsFunc(controllers, func(c Server) bool { return c.sets(key) })
 		switch {
-		case kraftPlaced(key) || key == metadataKey || key == kafka.VotersKey || slices.Contains(unread, key):
-		case j.secured && secures(key):
-			is := j.agreed("kafka controllers", controllers, key, defaults[key])
-			if set && !j.equal("kafka", key, is, broker.value(key, defaults[key])) || !set && j.bothRead(key, broker) {
-				differing[key] = is
+		case kraftManaged(key) || key == metadataKey || key == kafka.VotersKey || slices.Contains(unread, key):
+		case j.secured && isAccessSetting(key):
+			current := j.agreed("kafka controllers", controllers, key, defaults[key])
+			if set && !j.equal("kafka", key, current, broker.value(key, defaults[key])) || !set && j.affectsControllers(key, broker) {
+				differing[key] = current
 			}
-		case set && kafkaRefused(key) && !j.effective("kafka controllers", controllers, key, defaults[key]):
-		case set && kafkaRefused(key):
+		case set && kafkaUnsupported(key) && !j.effective("kafka controllers", controllers, key, defaults[key]):
+		case set && kafkaUnsupported(key):
 			j.add("kafka controllers "+key, "is set, and weir does not support it: a cluster that needs it cannot be taken over")
 		case set && strings.HasPrefix(key, "metadata."):
 			own[key] = j.agreed("kafka controllers", controllers, key, "")
 		default:
 			for _, c := range controllers {
-				is, becomes := cmp.Or(c.settings[key], defaults[key], "not set"), cmp.Or(broker.settings[key], defaults[key], "not set")
-				if !j.equal("kafka", key, is, becomes) && (j.secret(key, is) || j.secret(key, becomes)) {
+				current, becomes := cmp.Or(c.settings[key], defaults[key], "not set"), cmp.Or(broker.settings[key], defaults[key], "not set")
+				if !j.equal("kafka", key, current, becomes) && (j.secret(key, current) || j.secret(key, becomes)) {
 					j.differs("controllers: %s is as on brokers", key)
-				} else if !j.equal("kafka", key, is, becomes) {
-					j.differs("controllers: %s is %s, as on brokers; it was %s", key, becomes, is)
+				} else if !j.equal("kafka", key, current, becomes) {
+					j.differs("controllers: %s is %s, as on brokers; it was %s", key, becomes, current)
 				}
 			}
 		}
@@ -121,8 +121,8 @@ func (j *judge) controllerSettings(controllers []Server, broker Server) {
 
 // bothRead reports whether a setting that only the brokers have would change what controllers do. Those of one listener, key
 // stores and passwords change nothing there alone.
-func (j *judge) bothRead(key string, broker Server) bool {
-	byDefault, has := defaultsOf(j.found.Runs())[key]
+func (j *evaluator) affectsControllers(key string, broker Server) bool {
+	defaultValue, has := defaultsOf(j.found.Runs())[key]
 	has = has || key == "authorizer.class.name" || key == "super.users"
-	return has && !j.secret(key, "") && !j.equal("kafka", key, byDefault, broker.settings[key])
+	return has && !j.secret(key, "") && !j.equal("kafka", key, defaultValue, broker.settings[key])
 }

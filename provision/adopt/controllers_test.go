@@ -16,14 +16,14 @@ const dedicatedList = "controller.quorum.voters=3002@192.168.1.2:9093,3003@192.1
 // of brokers, and one alone.
 func withControllers(list string) []Machine {
 	machines := withoutEnsemble("3.9.2", list)
-	in(machines, 0, kafka.Main, "broker,controller", "broker")
-	in(machines, 0, kafka.Main, ",CONTROLLER://:9093", "")
+	replaceInConfig(machines, 0, kafka.Main, "broker,controller", "broker")
+	replaceInConfig(machines, 0, kafka.Main, ",CONTROLLER://:9093", "")
 	for i := range machines {
-		in(machines, i+1, kafka.Main, ",CONTROLLER://"+machines[i].Address+":9093", "")
+		replaceInConfig(machines, i+1, kafka.Main, ",CONTROLLER://"+machines[i].Address+":9093", "")
 	}
-	alone := machines[2]
-	alone.Name, alone.Address, alone.Servers, alone.Data = "db-4", "192.168.1.4", nil, map[string]Data{}
-	machines = append(machines, alone)
+	controllerOnly := machines[2]
+	controllerOnly.Name, controllerOnly.Address, controllerOnly.Servers, controllerOnly.Data = "db-4", "192.168.1.4", nil, map[string]Data{}
+	machines = append(machines, controllerOnly)
 	for i := 1; i < 4; i++ {
 		m := &machines[i]
 		c := server(500+i, kafka.Main, "config/controller.properties", []int{9093}, fmt.Sprintf(`process.roles=controller
@@ -42,9 +42,9 @@ metadata.log.segment.bytes=104857600
 	return machines
 }
 
-func TestControllersOfTheirOwnAreDeclaredAsTheyRun(t *testing.T) {
+func TestEvaluate_DedicatedControllers(t *testing.T) {
 	for _, list := range []string{dedicatedList, "controller.quorum.bootstrap.servers=192.168.1.2:9093\n"} {
-		f, problems := Judge(withControllers(list))
+		f, problems := Evaluate(withControllers(list))
 		if err := problems.Err(); err != nil {
 			t.Fatal(err)
 		}
@@ -61,8 +61,8 @@ func TestControllersOfTheirOwnAreDeclaredAsTheyRun(t *testing.T) {
 		if f.Addresses["db-4"] != "192.168.1.4" {
 			t.Errorf("addresses: got %v, want that of db-4 too", f.Addresses)
 		}
-		if said := strings.Join(f.Different, "\n"); !strings.Contains(said, "controllers: num.io.threads is 8, as on brokers; it was 4") || strings.Contains(said, "log.retention.hours") {
-			t.Errorf("different: got\n%s", said)
+		if differences := strings.Join(f.Different, "\n"); !strings.Contains(differences, "controllers: num.io.threads is 8, as on brokers; it was 4") || strings.Contains(differences, "log.retention.hours") {
+			t.Errorf("different: got\n%s", differences)
 		}
 		steps := strings.Join(f.Steps("db-2"), "\n")
 		for _, want := range []string{"hand /srv/kraft from fams to weir-kafka; start weir-kafka-controller.service", "hand " + logs + " from fams to weir-kafka; start weir-kafka.service"} {
@@ -74,7 +74,7 @@ func TestControllersOfTheirOwnAreDeclaredAsTheyRun(t *testing.T) {
 }
 
 // What only controllers have, or only brokers, is neither lost nor changed in silence.
-func TestWhatControllersHaveOtherwiseIsTold(t *testing.T) {
+func TestEvaluate_ReportsControllerSettingDifferences(t *testing.T) {
 	m := withControllers(dedicatedList)
 	for i := range 3 {
 		broker := &m[i].Servers[0]
@@ -85,42 +85,42 @@ func TestWhatControllersHaveOtherwiseIsTold(t *testing.T) {
 			p.Options = []string{"-XX:MaxRAMPercentage=50"}
 		}
 	})
-	in(m, 4, kafka.Main, "CONTROLLER://:9093", "CONTROLLER://192.168.1.4:9093")
-	f, problems := Judge(m)
+	replaceInConfig(m, 4, kafka.Main, "CONTROLLER://:9093", "CONTROLLER://192.168.1.4:9093")
+	f, problems := Evaluate(m)
 	if err := problems.Err(); err != nil {
 		t.Fatal(err)
 	}
 	if want := strings.TrimSpace(strings.TrimPrefix(dedicatedList, "controller.quorum.voters=")); f.Kafka.Config[kafka.VotersKey] != want {
 		t.Errorf("the list of controllers: got %q, want %q", f.Kafka.Config[kafka.VotersKey], want)
 	}
-	said := strings.Join(f.Different, "\n")
+	differences := strings.Join(f.Different, "\n")
 	for _, want := range []string{
 		"controllers: unclean.leader.election.enable is true, as on brokers; it was false", "db-4: its controller listens on all addresses",
 		"controllers: the heap is 1g, where it was sized from the memory",
 	} {
-		if !strings.Contains(said, want) {
-			t.Errorf("different: got\n%s\nwant %q", said, want)
+		if !strings.Contains(differences, want) {
+			t.Errorf("different: got\n%s\nwant %q", differences, want)
 		}
 	}
 }
 
-func TestControllersOfTheirOwnThatCannotBeTakenOver(t *testing.T) {
+func TestEvaluate_UnsupportedControllersAreNotTakenOver(t *testing.T) {
 	for _, c := range []struct {
-		name   string
-		change func(m []Machine) []Machine
-		says   string
+		name    string
+		change  func(m []Machine) []Machine
+		wantErr string
 	}{
 		{"one was not named", func(m []Machine) []Machine { return m[:3] }, "names controller 3004 at 192.168.1.4:9093, which runs on none of the machines"},
 		{"a broker that is one, too", func(m []Machine) []Machine {
-			in(m, 1, kafka.Main, "process.roles=broker", "process.roles=broker,controller")
+			replaceInConfig(m, 1, kafka.Main, "process.roles=broker", "process.roles=broker,controller")
 			return m
 		}, "db-1: process.roles is broker,controller, and other nodes have another"},
 		{"another cluster's", func(m []Machine) []Machine {
-			data(m, 4, "/srv/kraft", func(d *Data) { d.Meta = "cluster.id=other\nnode.id=3004\n" })
+			editData(m, 4, "/srv/kraft", func(d *Data) { d.Meta = "cluster.id=other\nnode.id=3004\n" })
 			return m
 		}, `db-4: its controller has metadata of cluster "other"`},
 		{"another port", func(m []Machine) []Machine {
-			in(m, 4, kafka.Main, "CONTROLLER://:9093", "CONTROLLER://:9193")
+			replaceInConfig(m, 4, kafka.Main, "CONTROLLER://:9093", "CONTROLLER://:9193")
 			return m
 		}, `the controllers' listener: is "PLAINTEXT on port 9093" on db-2, "PLAINTEXT on port 9093" on db-3, "PLAINTEXT on port 9193" on db-4`},
 		{"of another version than the brokers", func(m []Machine) []Machine {
@@ -128,12 +128,12 @@ func TestControllersOfTheirOwnThatCannotBeTakenOver(t *testing.T) {
 			return m
 		}, `"4.1.1" on db-2 (controller)`},
 		{"with several directories", func(m []Machine) []Machine {
-			in(m, 4, kafka.Main, "log.dirs=/srv/kraft", "log.dirs=/srv/kraft,/srv/more")
+			replaceInConfig(m, 4, kafka.Main, "log.dirs=/srv/kraft", "log.dirs=/srv/kraft,/srv/more")
 			return m
 		}, "db-4: its controller has several directories (/srv/kraft, /srv/more)"},
 		{"brokers that still have ZooKeeper", func(m []Machine) []Machine {
 			for i := range 3 {
-				in(m, i+1, kafka.Main, "process.roles=broker\n", "")
+				replaceInConfig(m, i+1, kafka.Main, "process.roles=broker\n", "")
 			}
 			return m
 		}, "the cluster is on its way to KRaft"},
@@ -144,8 +144,8 @@ func TestControllersOfTheirOwnThatCannotBeTakenOver(t *testing.T) {
 			return m
 		}, "kafka: runs on none of db-1, db-2, db-3, db-4"},
 	} {
-		if _, problems := Judge(c.change(withControllers(dedicatedList))); problems.Err() == nil || !strings.Contains(problems.Err().Error(), c.says) {
-			t.Errorf("%s: got %v, want a problem that says %q", c.name, problems.Err(), c.says)
+		if _, problems := Evaluate(c.change(withControllers(dedicatedList))); problems.Err() == nil || !strings.Contains(problems.Err().Error(), c.wantErr) {
+			t.Errorf("%s: got %v, want a problem that says %q", c.name, problems.Err(), c.wantErr)
 		}
 	}
 }

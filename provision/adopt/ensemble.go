@@ -30,14 +30,14 @@ var zookeeperDefaults = map[string]string{
 	"tickTime": "3000", "autopurge.snapRetainCount": "3", "autopurge.purgeInterval": "0", "maxClientCnxns": "60", "admin.enableServer": "true",
 }
 
-func zookeeperPlaced(key string) bool {
+func zookeeperManaged(key string) bool {
 	return strings.HasPrefix(key, "server.") || slices.Contains([]string{
 		"dataDir", "clientPort", "tickTime", "initLimit", "syncLimit", "4lw.commands.whitelist",
 	}, key)
 }
 
 // zookeeperRefused are settings that another way of running an ensemble needs.
-func zookeeperRefused(key string) bool {
+func zookeeperUnsupported(key string) bool {
 	if slices.Contains([]string{"dataLogDir", "dynamicConfigFile", "peerType", "clientPortAddress", "portUnification"}, key) {
 		return true
 	}
@@ -45,7 +45,7 @@ func zookeeperRefused(key string) bool {
 		func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
-func (j *judge) ensemble(members []Server) {
+func (j *evaluator) ensemble(members []Server) {
 	lists := map[string]map[int]peer{}
 	for i := range members {
 		m := &members[i]
@@ -58,20 +58,20 @@ func (j *judge) ensemble(members []Server) {
 		InitLimit: j.number(members, "zookeeper", "initLimit", "5"), SyncLimit: j.number(members, "zookeeper", "syncLimit", "2"),
 	}
 	j.found.ZooKeeper.Service = jvm.Service{
-		Adopt: true, Layout: at(j.dataDir("zookeeper dataDir", members)), Release: machine.Release{Root: "/opt/weir/zookeeper"},
+		Adopt: true, Layout: dataLayout(j.dataDir("zookeeper dataDir", members)), Release: machine.Release{Root: "/opt/weir/zookeeper"},
 	}
 	j.membership(members, lists)
 	j.lists = lists
 }
 
 // ensembleSettings finds the remaining settings once addresses are known.
-func (j *judge) ensembleSettings(members []Server) {
+func (j *evaluator) ensembleSettings(members []Server) {
 	spec := &j.found.ZooKeeper
 	states, err := zookeeper.States(*spec)
 	if err != nil {
 		j.add("zookeeper", "%v", err)
 	}
-	spec.Config = j.others("zookeeper", members, contents(states, "zookeeper.properties"), zookeeperDefaults, zookeeperPlaced, zookeeperRefused)
+	spec.Config = j.extraSettings("zookeeper", members, contents(states, "zookeeper.properties"), zookeeperDefaults, zookeeperManaged, zookeeperUnsupported)
 	if slices.ContainsFunc(spec.Members, func(z zookeeper.Member) bool { return len(spec.Members) > 1 && j.loopback(z.Machine, z.Address) }) {
 		spec.Config["quorumListenOnAllIPs"] = "true" // else a member would listen at that address alone
 	}
@@ -82,7 +82,7 @@ func (j *judge) ensembleSettings(members []Server) {
 		}
 		for _, z := range spec.Members {
 			// The gates compare the lists of members that tell theirs.
-			if host := j.lists[m.Machine][z.ID].host; host != "" && host != z.Address && tellsList(m) {
+			if host := j.lists[m.Machine][z.ID].host; host != "" && host != z.Address && exposesConf(m) {
 				j.add(m.Machine, "server.%d is %s there and will be %s: members that show their lists must have identical ones; take conf, or *, out of 4lw.commands.whitelist, restart the members, and run again",
 					z.ID, host, z.Address)
 			}
@@ -91,14 +91,14 @@ func (j *judge) ensembleSettings(members []Server) {
 }
 
 // tellsList says that a member answers conf with its list.
-func tellsList(m Server) bool {
+func exposesConf(m Server) bool {
 	return slices.ContainsFunc(strings.Split(m.settings["4lw.commands.whitelist"], ","), func(w string) bool {
 		return strings.TrimSpace(w) == "*" || strings.TrimSpace(w) == "conf"
 	})
 }
 
 // peers reads a member's server lines.
-func (j *judge) peers(m Server) map[int]peer {
+func (j *evaluator) peers(m Server) map[int]peer {
 	list := map[int]peer{}
 	for _, key := range slices.Sorted(maps.Keys(m.settings)) {
 		number, ok := strings.CutPrefix(key, "server.")
@@ -106,9 +106,9 @@ func (j *judge) peers(m Server) map[int]peer {
 			continue
 		}
 		id, err := strconv.Atoi(number)
-		p, well := parsePeer(m.settings[key])
+		p, valid := parsePeer(m.settings[key])
 		switch {
-		case err != nil || !well:
+		case err != nil || !valid:
 			j.add(m.Machine, "%s=%s is not in the form HOST:PORT:PORT", key, m.settings[key])
 			continue
 		case strings.Contains(m.settings[key], ";"):
@@ -142,7 +142,7 @@ func parsePeer(text string) (peer, bool) {
 
 // membership finds out who the members are: every one in the lists, each with
 // the id that its data carries, and every list the same.
-func (j *judge) membership(members []Server, lists map[string]map[int]peer) {
+func (j *evaluator) membership(members []Server, lists map[string]map[int]peer) {
 	z := &j.found.ZooKeeper
 	if len(members) == 1 && len(lists[members[0].Machine]) < 2 {
 		m := members[0]
@@ -162,14 +162,14 @@ func (j *judge) membership(members []Server, lists map[string]map[int]peer) {
 		byID[id] = m.Machine
 		own := lists[m.Machine][id]
 		peers[m.Machine], elections[m.Machine] = own.peer, own.election
-		z.Members = append(z.Members, zookeeper.Member{Machine: m.Machine, ID: id, Address: j.listed(m, id, members, lists)})
+		z.Members = append(z.Members, zookeeper.Member{Machine: m.Machine, ID: id, Address: j.memberAddress(m, id, members, lists)})
 	}
 	z.PeerPort, z.ElectionPort = atoi(j.same("zookeeper peer port", peers)), atoi(j.same("zookeeper election port", elections))
 	j.sameLists(members, byID, lists)
 }
 
 // myID is the id that the member's data carries, which must be in its list.
-func (j *judge) myID(m Server, list map[int]peer) (int, bool) {
+func (j *evaluator) myID(m Server, list map[int]peer) (int, bool) {
 	text := j.machines[m.Machine].Data[m.Data].MyID
 	id, err := strconv.Atoi(text)
 	switch {
@@ -187,7 +187,7 @@ func (j *judge) myID(m Server, list map[int]peer) (int, bool) {
 
 // listed returns the address at which the others reach a member. Its own list may have the
 // unspecified address there, which listens on all.
-func (j *judge) listed(m Server, id int, members []Server, lists map[string]map[int]peer) string {
+func (j *evaluator) memberAddress(m Server, id int, members []Server, lists map[string]map[int]peer) string {
 	own := lists[m.Machine][id].host
 	if !wildcard(own) {
 		return own
@@ -201,7 +201,7 @@ func (j *judge) listed(m Server, id int, members []Server, lists map[string]map[
 }
 
 // sameLists finds lists that differ, and ids in them that no member has.
-func (j *judge) sameLists(members []Server, byID map[int]string, lists map[string]map[int]peer) {
+func (j *evaluator) sameLists(members []Server, byID map[int]string, lists map[string]map[int]peer) {
 	for _, m := range members {
 		for _, id := range slices.Sorted(maps.Keys(lists[m.Machine])) {
 			host := lists[m.Machine][id].host
@@ -226,7 +226,7 @@ func hostOf(address string) string {
 func wildcard(host string) bool { return host == "" || host == "0.0.0.0" || host == "::" }
 
 // dataDir is the one data directory of all servers.
-func (j *judge) dataDir(what string, servers []Server) string {
+func (j *evaluator) dataDir(what string, servers []Server) string {
 	dirs := map[string]string{}
 	for _, s := range servers {
 		dirs[s.Machine] = strings.Join(s.DataDirs(), ",")
@@ -235,8 +235,8 @@ func (j *judge) dataDir(what string, servers []Server) string {
 }
 
 // number is a setting that all servers agree on.
-func (j *judge) number(servers []Server, what, key, byDefault string) int {
-	text := j.agreed(what, servers, key, byDefault)
+func (j *evaluator) number(servers []Server, what, key, defaultValue string) int {
+	text := j.agreed(what, servers, key, defaultValue)
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
 		j.add(what+" "+key, "is %q, which is not a number above 0", text)

@@ -11,7 +11,7 @@ import (
 var hostName = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,252}[A-Za-z0-9])?$`)
 
 // sameHost says that two names are one host's, as a machine sees them.
-func (j *judge) sameHost(machine, a, b string) bool {
+func (j *evaluator) sameHost(machine, a, b string) bool {
 	return strings.EqualFold(a, b) || slices.ContainsFunc(j.resolved(machine, a), func(ip string) bool {
 		return slices.Contains(j.resolved(machine, b), ip)
 	})
@@ -19,7 +19,7 @@ func (j *judge) sameHost(machine, a, b string) bool {
 
 // sameMachine also says so where one of the names is the machine's own and a loopback address
 // there, as Debian's /etc/hosts has it (127.0.1.1).
-func (j *judge) sameMachine(machine, a, b string) bool {
+func (j *evaluator) sameMachine(machine, a, b string) bool {
 	own := func(name string) bool {
 		return j.loopback(machine, name) || slices.ContainsFunc(j.resolved(machine, name), func(ip string) bool {
 			return slices.Contains(j.machines[machine].Own, ip)
@@ -29,7 +29,7 @@ func (j *judge) sameMachine(machine, a, b string) bool {
 }
 
 // loopback says that a machine reaches only itself at a name.
-func (j *judge) loopback(machine, name string) bool {
+func (j *evaluator) loopback(machine, name string) bool {
 	all := j.resolved(machine, name)
 	return len(all) > 0 && !slices.ContainsFunc(all, func(ip string) bool {
 		parsed, err := netip.ParseAddr(ip)
@@ -38,7 +38,7 @@ func (j *judge) loopback(machine, name string) bool {
 }
 
 // resolved returns the addresses of a name, or an address itself, as a machine sees them.
-func (j *judge) resolved(machine, name string) []string {
+func (j *evaluator) resolved(machine, name string) []string {
 	if ip := addresses(name); len(ip) > 0 {
 		return ip
 	}

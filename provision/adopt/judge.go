@@ -44,7 +44,7 @@ type Access struct {
 // SuperUsers are the users who may do everything, whatever the rules say.
 func (f Found) SuperUsers() (names []string) {
 	for principal := range strings.SplitSeq(f.Kafka.Config["super.users"], ";") {
-		if name, is := access.UserIn(strings.TrimSpace(principal)); is {
+		if name, ok := access.ParsePrincipal(strings.TrimSpace(principal)); ok {
 			names = append(names, name)
 		}
 	}
@@ -63,7 +63,7 @@ type Server struct {
 }
 
 // Becomes is the unit that takes its place.
-func (s Server) Becomes() string { return unitOf(s.Java) }
+func (s Server) ReplacementUnit() string { return unitOf(s.Java) }
 
 // DataDirs are all directories of the server's data.
 func (s Server) DataDirs() []string { return append([]string{s.Data}, s.MoreData...) }
@@ -71,8 +71,8 @@ func (s Server) DataDirs() []string { return append([]string{s.Data}, s.MoreData
 // Judge makes one cluster of what the machines said. Where there are problems,
 // each names a machine or a setting, what was found and what to do; the cluster
 // must not be taken over then.
-func Judge(machines []Machine) (Found, problem.List) {
-	j := judge{machines: map[string]Machine{}, found: Found{Addresses: map[string]string{}}}
+func Evaluate(machines []Machine) (Found, problem.List) {
+	j := evaluator{machines: map[string]Machine{}, found: Found{Addresses: map[string]string{}}}
 	elsewhere := false
 	for _, m := range machines {
 		j.names = append(j.names, m.Name)
@@ -83,21 +83,21 @@ func Judge(machines []Machine) (Found, problem.List) {
 	if elsewhere {
 		return j.found, j.problems // the others would be judged without those
 	}
-	ofMachines := j.problems
+	machineProblems := j.problems
 	j.problems = nil
 	found, problems := j.cluster()
-	return found, slices.Concat(ofMachines, problems)
+	return found, slices.Concat(machineProblems, problems)
 }
 
 // cluster judges the servers of all machines together.
-func (j *judge) cluster() (Found, problem.List) {
+func (j *evaluator) cluster() (Found, problem.List) {
 	brokers, controllers := j.servers(kafka.Unit), j.servers(kafka.ControllerUnit)
 	if len(brokers) == 0 && len(controllers) > 0 {
 		j.missing(false, true)
 		return j.found, j.problems
 	}
 	if inKRaft(brokers) {
-		if j.tooOld(slices.Concat(controllers, brokers), kafka.KRaft); len(j.problems) == 0 {
+		if j.checkVersion(slices.Concat(controllers, brokers), kafka.KRaft); len(j.problems) == 0 {
 			j.kraft(brokers, controllers)
 		}
 		return j.valid()
@@ -110,7 +110,7 @@ func (j *judge) cluster() (Found, problem.List) {
 		j.missing(len(members) == 0, len(brokers) == 0)
 		return j.found, j.problems
 	}
-	if j.tooOld(brokers, kafka.ZooKeeper); len(j.problems) > 0 {
+	if j.checkVersion(brokers, kafka.ZooKeeper); len(j.problems) > 0 {
 		return j.found, j.problems // what follows would only repeat it
 	}
 	j.ensemble(members)
@@ -119,7 +119,7 @@ func (j *judge) cluster() (Found, problem.List) {
 	j.addresses()
 	j.ensembleSettings(members)
 	j.found.Kafka.ZooKeeper = j.found.ZooKeeper.Connect()
-	j.brokerSettings(brokers, kafkaPlaced, kafkaRefused)
+	j.brokerSettings(brokers, kafkaManaged, kafkaUnsupported)
 	j.secrets()
 	j.refuseZooKeeperSecrets()
 	j.release(members, brokers)
@@ -127,7 +127,7 @@ func (j *judge) cluster() (Found, problem.List) {
 }
 
 // valid adds what is wrong with what would be declared, where nothing else is.
-func (j *judge) valid() (Found, problem.List) {
+func (j *evaluator) valid() (Found, problem.List) {
 	if len(j.problems) == 0 && j.found.Kafka.Mode != kafka.KRaft {
 		j.problems = append(j.problems, zookeeper.Validate(j.found.ZooKeeper)...)
 	}
@@ -138,7 +138,7 @@ func (j *judge) valid() (Found, problem.List) {
 }
 
 // judge collects while it goes.
-type judge struct {
+type evaluator struct {
 	names    []string // the machines, in their order
 	machines map[string]Machine
 	found    Found
@@ -146,14 +146,16 @@ type judge struct {
 	// secured says that the cluster has TLS, SASL or rights, which are kept.
 	secured bool
 	// ofControllers are the JVM options of dedicated controllers.
-	ofControllers string
+	controllerJVMOptions string
 	// lists are the members' server lines, by machine and id.
 	lists map[string]map[int]peer
 }
 
-func (j *judge) add(at, format string, args ...any) { j.problems.Add(at, format, args...) }
+func (j *evaluator) add(dataLayout, format string, args ...any) {
+	j.problems.Add(dataLayout, format, args...)
+}
 
-func (j *judge) differs(format string, args ...any) {
+func (j *evaluator) differs(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if !slices.Contains(j.found.Different, text) {
 		j.found.Different = append(j.found.Different, text)
@@ -161,7 +163,7 @@ func (j *judge) differs(format string, args ...any) {
 }
 
 // machine says what of one machine speaks against taking over anything there.
-func (j *judge) machine(m Machine) {
+func (j *evaluator) machine(m Machine) {
 	if m.Owner != "" {
 		j.add(m.Name, "belongs to cluster %q already: continue with the stack of that cluster, or take it out of there first", m.Owner)
 	}
@@ -175,11 +177,11 @@ func (j *judge) machine(m Machine) {
 		case s.UsersUnit:
 			j.add(m.Name, "%s belongs to the service manager of user %s: start it by hand in its place first, so that nothing else starts it again (systemctl --user disable --now %[3]s)", s, s.User, s.Unit)
 		}
-		if found, next := s.Entangled(); found != "" {
+		if found, next := s.StopBlocker(); found != "" {
 			j.add(m.Name, "%s: %s, and run again", found, next)
 		}
 		if len(s.Bound) > 0 {
-			j.add(m.Name, "%s would end with %s, to which it is bound: %s, and run again", strings.Join(s.Bound, ", "), s.Unit, s.Unbind())
+			j.add(m.Name, "%s would end with %s, to which it is bound: %s, and run again", strings.Join(s.Bound, ", "), s.Unit, s.UnbindHint())
 		}
 		units[s.Unit] = true
 	}
@@ -193,7 +195,7 @@ func (j *judge) machine(m Machine) {
 }
 
 // dependents names what may start a unit again that was taken over.
-func (j *judge) dependents(m Machine) {
+func (j *evaluator) dependents(m Machine) {
 	for _, s := range m.Servers {
 		for _, unit := range s.Dependents {
 			if !slices.ContainsFunc(m.Servers, func(p process.Java) bool { return p.Unit == unit }) {
@@ -203,7 +205,7 @@ func (j *judge) dependents(m Machine) {
 	}
 }
 
-func (j *judge) missing(members, brokers bool) {
+func (j *evaluator) missing(members, brokers bool) {
 	where := "on none of " + strings.Join(j.names, ", ")
 	if members {
 		j.add("zookeeper", "runs %s: start it, or name the machines that it runs on", where)
@@ -214,7 +216,7 @@ func (j *judge) missing(members, brokers bool) {
 }
 
 // servers are the processes whose place a unit takes, one a machine, with their settings.
-func (j *judge) servers(unit string) []Server {
+func (j *evaluator) servers(unit string) []Server {
 	var found []Server
 	for _, name := range j.names {
 		first := ""
@@ -247,13 +249,13 @@ func (j *judge) servers(unit string) []Server {
 }
 
 // data checks that a server's directory can be handed to the service's user.
-func (j *judge) data(s *Server, key, value string) {
+func (j *evaluator) data(s *Server, key, value string) {
 	listed := slices.DeleteFunc(strings.Split(value, ","), func(dir string) bool { return strings.TrimSpace(dir) == "" })
 	if len(listed) == 0 {
 		listed = []string{""}
 	}
 	for i, value := range listed { // a comma at the end is none's
-		dir := j.oneOf(s, key, strings.TrimSpace(value))
+		dir := j.checkDataDir(s, key, strings.TrimSpace(value))
 		if i == 0 {
 			s.Data = dir
 		} else {
@@ -263,25 +265,25 @@ func (j *judge) data(s *Server, key, value string) {
 }
 
 // oneOf checks one directory of a server's data.
-func (j *judge) oneOf(s *Server, key, value string) string {
-	at, dir := s.Machine, s.Absolute(value)
+func (j *evaluator) checkDataDir(s *Server, key, value string) string {
+	dataLayout, dir := s.Machine, s.Absolute(value)
 	switch d := j.machines[s.Machine].Data[dir]; {
 	case value == "":
-		j.add(at, "%s has no %s", s.ConfigFile(), key)
+		j.add(dataLayout, "%s has no %s", s.ConfigFile(), key)
 	case d.Kind == "":
-		j.add(at, "%s names %s, which is not there", key, dir)
+		j.add(dataLayout, "%s names %s, which is not there", key, dir)
 	case d.Kind != "directory":
-		j.add(at, "%s names %s, which is a %s: write the directory itself, restart that server, and run again", key, dir, d.Kind)
+		j.add(dataLayout, "%s names %s, which is a %s: write the directory itself, restart that server, and run again", key, dir, d.Kind)
 	case strings.HasPrefix(dir, "/tmp/") || strings.HasPrefix(dir, "/var/tmp/"):
-		j.add(at, "%s names %s: services do not see what is below /tmp and /var/tmp, and systemd removes it after some days\n"+
+		j.add(dataLayout, "%s names %s: services do not see what is below /tmp and /var/tmp, and systemd removes it after some days\n"+
 			"hint: stop that server, copy %[2]s with cp -a to a new directory such as /srv/kafka, set %[1]s to it, start the server, and run again", key, dir)
 	case d.Home:
-		j.add(at, "%s names %s, which is a user's home directory: all in it would be handed over; move the data to a directory of its own", key, dir)
+		j.add(dataLayout, "%s names %s, which is a user's home directory: all in it would be handed over; move the data to a directory of its own", key, dir)
 	case d.Closed != "":
-		j.add(at, "%s names %s, and other users may not enter %s: chmod o+x %[3]s, as the service runs as a user of its own", key, dir, d.Closed)
+		j.add(dataLayout, "%s names %s, and other users may not enter %s: chmod o+x %[3]s, as the service runs as a user of its own", key, dir, d.Closed)
 	}
 	return dir
 }
 
 // at is a layout with only the data directory set.
-func at(dir string) layout.Layout { return layout.Layout{DataDir: dir} }
+func dataLayout(dir string) layout.Layout { return layout.Layout{DataDir: dir} }

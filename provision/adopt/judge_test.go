@@ -63,8 +63,8 @@ func server(pid int, main, file string, ports []int, config string) process.Java
 	}
 }
 
-func TestTheArticlesClusterIsDeclaredAsItRuns(t *testing.T) {
-	f, problems := Judge(article())
+func TestEvaluate_ArticleCluster(t *testing.T) {
+	f, problems := Evaluate(article())
 	if len(problems) > 0 {
 		t.Fatal(problems.Err())
 	}
@@ -104,13 +104,13 @@ func TestTheArticlesClusterIsDeclaredAsItRuns(t *testing.T) {
 	}
 }
 
-func TestABrokersDisksAreKept(t *testing.T) {
+func TestEvaluate_PreservesJBOD(t *testing.T) {
 	machines := article()
-	in(machines, 0, kafka.Main, "log.dirs="+logs, "log.dirs="+logs+", /disk2/kafka")
+	replaceInConfig(machines, 0, kafka.Main, "log.dirs="+logs, "log.dirs="+logs+", /disk2/kafka")
 	for i := range machines {
 		machines[i].Data["/disk2/kafka"] = machines[i].Data[logs]
 	}
-	f, problems := Judge(machines)
+	f, problems := Evaluate(machines)
 	if err := problems.Err(); err != nil {
 		t.Fatal(err)
 	}
@@ -119,12 +119,12 @@ func TestABrokersDisksAreKept(t *testing.T) {
 	}
 }
 
-func TestEachBrokerKeepsItsRack(t *testing.T) {
+func TestEvaluate_PreservesRacks(t *testing.T) {
 	machines := article()
 	for i, rack := range []string{"north", "south", "south"} {
-		in(machines, i+1, kafka.Main, "log.dirs="+logs, "log.dirs="+logs+"\nbroker.rack="+rack)
+		replaceInConfig(machines, i+1, kafka.Main, "log.dirs="+logs, "log.dirs="+logs+"\nbroker.rack="+rack)
 	}
-	f, problems := Judge(machines)
+	f, problems := Evaluate(machines)
 	if err := problems.Err(); err != nil {
 		t.Fatal(err)
 	}
@@ -138,7 +138,7 @@ func TestEachBrokerKeepsItsRack(t *testing.T) {
 }
 
 // in changes the file of a server of one machine, or of all where m is 0.
-func in(machines []Machine, m int, main, old, new string) {
+func replaceInConfig(machines []Machine, m int, main, old, new string) {
 	found := false
 	for i := range machines {
 		for s := range machines[i].Servers {
@@ -153,7 +153,7 @@ func in(machines []Machine, m int, main, old, new string) {
 	}
 }
 
-func data(machines []Machine, m int, dir string, change func(*Data)) {
+func editData(machines []Machine, m int, dir string, change func(*Data)) {
 	d := machines[m-1].Data[dir]
 	change(&d)
 	machines[m-1].Data[dir] = d
@@ -170,33 +170,33 @@ func each(machines []Machine, main string, change func(*process.Java)) {
 	}
 }
 
-func TestOtherClustersAreKeptAsTheyAre(t *testing.T) {
+func TestEvaluate_PreservesConfigurationVariants(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(m []Machine)
 		wrong  func(f Found) any
 	}{
 		{"other ports and times", func(m []Machine) {
-			in(m, 0, zookeeper.Main, "clientPort=2181", "clientPort=2182")
-			in(m, 0, zookeeper.Main, "tickTime=2000\n", "")
-			in(m, 0, zookeeper.Main, "initLimit=5", "initLimit=10")
+			replaceInConfig(m, 0, zookeeper.Main, "clientPort=2181", "clientPort=2182")
+			replaceInConfig(m, 0, zookeeper.Main, "tickTime=2000\n", "")
+			replaceInConfig(m, 0, zookeeper.Main, "initLimit=5", "initLimit=10")
 			for n := range 3 {
-				in(m, 0, zookeeper.Main, fmt.Sprintf("192.168.1.%d:2888:3888", n+1), fmt.Sprintf("192.168.1.%d:2890:3890:participant", n+1))
-				in(m, 0, kafka.Main, fmt.Sprintf("192.168.1.%d:2181", n+1), fmt.Sprintf("192.168.1.%d:2182", n+1))
+				replaceInConfig(m, 0, zookeeper.Main, fmt.Sprintf("192.168.1.%d:2888:3888", n+1), fmt.Sprintf("192.168.1.%d:2890:3890:participant", n+1))
+				replaceInConfig(m, 0, kafka.Main, fmt.Sprintf("192.168.1.%d:2181", n+1), fmt.Sprintf("192.168.1.%d:2182", n+1))
 			}
 		}, func(f Found) any {
 			z := f.ZooKeeper
 			return []any{z.ClientPort != 2182, z.TickTime != 3000, z.InitLimit != 10, z.PeerPort != 2890, z.ElectionPort != 3890}
 		}},
 		{"a path in ZooKeeper, and one member named", func(m []Machine) {
-			in(m, 0, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "192.168.1.2:2181/kafka/")
+			replaceInConfig(m, 0, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "192.168.1.2:2181/kafka/")
 		}, func(f Found) any { return []any{f.Kafka.Chroot != "/kafka"} }},
 		{"each broker asks its own machine's member", func(m []Machine) {
-			in(m, 0, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "localhost")
+			replaceInConfig(m, 0, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "localhost")
 		}, func(f Found) any { return []any{len(f.Kafka.ZooKeeper) != 3} }},
 		{"brokers that listen on all addresses, and tell the host's name", func(m []Machine) {
 			for i := range m {
-				in(m, i+1, kafka.Main, fmt.Sprintf("PLAINTEXT://192.168.1.%d", i+1), "PLAINTEXT://")
+				replaceInConfig(m, i+1, kafka.Main, fmt.Sprintf("PLAINTEXT://192.168.1.%d", i+1), "PLAINTEXT://")
 			}
 			for i := range m {
 				for n := range 3 {
@@ -208,36 +208,36 @@ func TestOtherClustersAreKeptAsTheyAre(t *testing.T) {
 		}},
 		{"members that listen on all addresses", func(m []Machine) {
 			for n := range 3 {
-				in(m, n+1, zookeeper.Main, fmt.Sprintf("192.168.1.%d:2888", n+1), "0.0.0.0:2888")
+				replaceInConfig(m, n+1, zookeeper.Main, fmt.Sprintf("192.168.1.%d:2888", n+1), "0.0.0.0:2888")
 			}
 		}, func(f Found) any { return []any{f.ZooKeeper.Members[1].Address != "192.168.1.2"} }},
 		{"settings of their own", func(m []Machine) {
-			in(m, 0, kafka.Main, "broker.id", "log.retention.hours=48\nmin.insync.replicas=2\nsocket.send.buffer.bytes=102400\nbroker.id")
+			replaceInConfig(m, 0, kafka.Main, "broker.id", "log.retention.hours=48\nmin.insync.replicas=2\nsocket.send.buffer.bytes=102400\nbroker.id")
 		}, func(f Found) any {
 			_, standard := f.Kafka.Config["min.insync.replicas"]
 			return []any{f.Kafka.Config["log.retention.hours"] != "48", f.Kafka.Config["socket.send.buffer.bytes"] != "102400", standard}
 		}},
 		{"an id that was given by the cluster", func(m []Machine) {
-			in(m, 2, kafka.Main, "broker.id=1\n", "")
-			data(m, 2, logs, func(d *Data) { d.Meta = strings.Replace(d.Meta, "broker.id=1", "broker.id=1001", 1) })
+			replaceInConfig(m, 2, kafka.Main, "broker.id=1\n", "")
+			editData(m, 2, logs, func(d *Data) { d.Meta = strings.Replace(d.Meta, "broker.id=1", "broker.id=1001", 1) })
 		}, func(f Found) any { return []any{f.Kafka.Brokers[1].ID != 1001} }},
 		{"a single member without an id", func(m []Machine) {
 			m[1].Servers, m[2].Servers = m[1].Servers[1:], m[2].Servers[1:]
 			for n := range 3 {
-				in(m, 0, zookeeper.Main, fmt.Sprintf("server.%d=192.168.1.%d:2888:3888\n", n+1, n+1), "")
+				replaceInConfig(m, 0, zookeeper.Main, fmt.Sprintf("server.%d=192.168.1.%d:2888:3888\n", n+1, n+1), "")
 			}
-			in(m, 0, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "192.168.1.1:2181")
-			data(m, 1, zk, func(d *Data) { d.MyID = "" })
+			replaceInConfig(m, 0, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "192.168.1.1:2181")
+			editData(m, 1, zk, func(d *Data) { d.MyID = "" })
 		}, func(f Found) any {
 			z := f.ZooKeeper.Members
 			return []any{len(z) != 1 || z[0] != zookeeper.Member{Machine: "db-1", ID: 1, Address: "192.168.1.1"}}
 		}},
 		{"the same values in other words, and lines without effect", func(m []Machine) {
-			in(m, 1, kafka.Main, "broker.id", "num.io.threads=8\nauto.create.topics.enable=True\nlog.cleanup.policy=delete, compact\nbroker.id")
+			replaceInConfig(m, 1, kafka.Main, "broker.id", "num.io.threads=8\nauto.create.topics.enable=True\nlog.cleanup.policy=delete, compact\nbroker.id")
 			for n := 2; n <= 3; n++ {
-				in(m, n, kafka.Main, "broker.id", "auto.create.topics.enable=true\nlog.cleanup.policy=delete,compact\nbroker.id")
+				replaceInConfig(m, n, kafka.Main, "broker.id", "auto.create.topics.enable=true\nlog.cleanup.policy=delete,compact\nbroker.id")
 			}
-			in(m, 0, kafka.Main, "log.dirs="+logs, "log.dirs="+logs+",\nssl.client.auth=none\nsasl.enabled.mechanisms=GSSAPI\nsuper.users=\nkafka.metrics.reporters=\nssl.endpoint.identification.algorithm=")
+			replaceInConfig(m, 0, kafka.Main, "log.dirs="+logs, "log.dirs="+logs+",\nssl.client.auth=none\nsasl.enabled.mechanisms=GSSAPI\nsuper.users=\nkafka.metrics.reporters=\nssl.endpoint.identification.algorithm=")
 		}, func(f Found) any {
 			return []any{
 				f.Kafka.Config["log.cleanup.policy"] != "delete, compact", len(f.Kafka.Layout.MoreDataDirs) != 0, f.Kafka.Config["ssl.client.auth"] != "",
@@ -245,14 +245,14 @@ func TestOtherClustersAreKeptAsTheyAre(t *testing.T) {
 			}
 		}},
 		{"a path in ZooKeeper after each host, which is one path", func(m []Machine) {
-			in(m, 0, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "192.168.1.1:2181/kafka,192.168.1.2:2181/kafka,192.168.1.3:2181/kafka")
+			replaceInConfig(m, 0, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "192.168.1.1:2181/kafka,192.168.1.2:2181/kafka,192.168.1.3:2181/kafka")
 		}, func(f Found) any {
 			return []any{f.Kafka.Chroot != "/kafka,192.168.1.2:2181/kafka,192.168.1.3:2181/kafka", len(f.Kafka.ZooKeeper) != 3}
 		}},
 		{"names that are a loopback address on their own machine, as Debian has them", func(m []Machine) {
 			for i := range m {
-				in(m, i+1, kafka.Main, fmt.Sprintf("PLAINTEXT://192.168.1.%d:9092", i+1), fmt.Sprintf("PLAINTEXT://0.0.0.0:9092\nadvertised.listeners=PLAINTEXT://db-%d:9092", i+1))
-				in(m, i+1, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "db-1:2181,db-2:2181,db-3:2181")
+				replaceInConfig(m, i+1, kafka.Main, fmt.Sprintf("PLAINTEXT://192.168.1.%d:9092", i+1), fmt.Sprintf("PLAINTEXT://0.0.0.0:9092\nadvertised.listeners=PLAINTEXT://db-%d:9092", i+1))
+				replaceInConfig(m, i+1, kafka.Main, "192.168.1.1:2181,192.168.1.2:2181,192.168.1.3:2181", "db-1:2181,db-2:2181,db-3:2181")
 				m[i].Own = []string{fmt.Sprintf("192.168.1.%d", i+1), "fd00::1"}
 				for n := range 3 {
 					m[i].Names[fmt.Sprintf("db-%d", n+1)] = fmt.Sprintf("192.168.1.%d", n+1)
@@ -264,7 +264,7 @@ func TestOtherClustersAreKeptAsTheyAre(t *testing.T) {
 		}},
 		{"Confluent's packages", func(m []Machine) {
 			each(m, kafka.Main, func(j *process.Java) { j.Jars = []string{"/usr/share/java/kafka/kafka_2.13-7.6.0-ccs.jar"} })
-			in(m, 0, kafka.Main, "broker.id", "confluent.support.metrics.enable=true\nmetric.reporters=io.confluent.metrics.reporter.ConfluentMetricsReporter\nbroker.id")
+			replaceInConfig(m, 0, kafka.Main, "broker.id", "confluent.support.metrics.enable=true\nmetric.reporters=io.confluent.metrics.reporter.ConfluentMetricsReporter\nbroker.id")
 		}, func(f Found) any {
 			return []any{
 				f.Was != "3.6", f.Kafka.Version != kafka.DefaultVersion, f.Kafka.Config["metric.reporters"] != "", f.Kafka.Config["confluent.support.metrics.enable"] != "",
@@ -292,7 +292,7 @@ func TestOtherClustersAreKeptAsTheyAre(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			machines := article()
 			c.change(machines)
-			f, problems := Judge(machines)
+			f, problems := Evaluate(machines)
 			if len(problems) > 0 {
 				t.Fatal(problems.Err())
 			}
@@ -303,13 +303,13 @@ func TestOtherClustersAreKeptAsTheyAre(t *testing.T) {
 	}
 }
 
-func TestTheJVMIsKeptWhereItCanBe(t *testing.T) {
+func TestEvaluate_PreservesSupportedJVMOptions(t *testing.T) {
 	for _, c := range []struct {
-		name          string
-		options       []string
-		java          string
-		heap, jvm     string
-		differentSays string
+		name           string
+		options        []string
+		java           string
+		heap, jvm      string
+		wantDifference string
 	}{
 		{"Kafka's own choice", nil, "", "1g", "", ""},
 		{"a collector of one's own", []string{"-XX:+UseZGC", "-XX:+AlwaysPreTouch"}, "", "1g", "-XX:+UseZGC -XX:+AlwaysPreTouch", ""},
@@ -330,27 +330,27 @@ func TestTheJVMIsKeptWhereItCanBe(t *testing.T) {
 				}
 				machines[i].Servers[1].Options = append(machines[i].Servers[1].Options, c.options...)
 			}
-			f, problems := Judge(machines)
+			f, problems := Evaluate(machines)
 			if len(problems) > 0 {
 				t.Fatal(problems.Err())
 			}
 			if f.Kafka.Heap != c.heap || f.Kafka.JVMOptions != c.jvm {
 				t.Errorf("got heap %q and options %q, want %q and %q", f.Kafka.Heap, f.Kafka.JVMOptions, c.heap, c.jvm)
 			}
-			if c.differentSays != "" && !slices.Contains(f.Different, c.differentSays) {
-				t.Errorf("different: got %q, want %q among them", f.Different, c.differentSays)
+			if c.wantDifference != "" && !slices.Contains(f.Different, c.wantDifference) {
+				t.Errorf("different: got %q, want %q among them", f.Different, c.wantDifference)
 			}
 		})
 	}
 	machines := article()
 	machines[1].Servers[1].Options = []string{"-Xmx512m"}
-	if f, problems := Judge(machines); len(problems) > 0 || f.Kafka.Heap != "512m" || !slices.Contains(f.Different, "kafka: the heap is 512m on every machine, where it was up to 1g") {
+	if f, problems := Evaluate(machines); len(problems) > 0 || f.Kafka.Heap != "512m" || !slices.Contains(f.Different, "kafka: the heap is 512m on every machine, where it was up to 1g") {
 		t.Errorf("heaps that differ: got %q, %v, %q", f.Kafka.Heap, problems, f.Different)
 	}
 }
 
-func TestSettingsOfTheStatesAreReadAsWeirWritesThem(t *testing.T) {
-	f, _ := Judge(article())
+func TestEvaluate_SettingsRoundTrip(t *testing.T) {
+	f, _ := Evaluate(article())
 	states, err := kafka.States(f.Kafka)
 	if err != nil {
 		t.Fatal(err)
@@ -361,7 +361,7 @@ func TestSettingsOfTheStatesAreReadAsWeirWritesThem(t *testing.T) {
 			t.Errorf("%s=%s is written as %q", key, value, own[key])
 		}
 	}
-	again, _ := Judge(article())
+	again, _ := Evaluate(article())
 	if !reflect.DeepEqual(f, again) {
 		t.Error("the same machines gave two clusters")
 	}

@@ -30,7 +30,7 @@ var harmless = []string{
 }
 
 // jvm is the heap and the options that servers of a kind run with.
-func (j *judge) jvm(what string, servers []Server) (heap, options string) {
+func (j *evaluator) jvm(what string, servers []Server) (heap, options string) {
 	heaps, own := map[string]string{}, map[string]string{}
 	for _, s := range servers {
 		words := j.options(what, s)
@@ -41,7 +41,7 @@ func (j *judge) jvm(what string, servers []Server) (heap, options string) {
 
 // options returns the options and system properties that weir passes on. One that it cannot pass on is a
 // problem where it may change what the server does; else it is reported as a difference.
-func (j *judge) options(what string, s Server) []string {
+func (j *evaluator) options(what string, s Server) []string {
 	var keep, systemProperties []string
 	file, _ := jaas.ParseFile(s.JAAS) // withJAAS reports errors
 	inlined := file.Properties()
@@ -63,13 +63,13 @@ func (j *judge) options(what string, s Server) []string {
 			j.differs("%s: -D%s is omitted, because neither Java nor Kafka reads it", what, key)
 		case isProperty && properties.Sensitive(key, value):
 			j.add(s.Machine, "%s has a secret in -D%s, and jvmOptions is not encrypted\nhint: remove the option, restart that server, and run again", s.Java, key)
-		case isProperty && passable(word) && !ofKeys(name):
+		case isProperty && passable(word) && !isSecurityProperty(name):
 			systemProperties = append(systemProperties, word)
 		case isProperty:
 			j.add(s.Machine, "%s is started with -D%s, which weir cannot pass on: take it out, restart it, and run again", s.Java, key)
 		case properties.ContainsSecret(word):
 			j.differs("%s: the option %s=[secret] is omitted", what, key)
-		case goneOption.MatchString(word):
+		case removedOption.MatchString(word):
 			j.differs("%s: the option %s, which newer Java does not know, is left out", what, word)
 		case strings.HasPrefix(word, "-XX:") && passable(word):
 			keep = append(keep, word)
@@ -100,13 +100,13 @@ func hasReader(property string) bool {
 }
 
 // ofKeys says that a system property names keys or users: weir has no file of either.
-func ofKeys(name string) bool {
+func isSecurityProperty(name string) bool {
 	return slices.ContainsFunc([]string{"java.security.", "javax.net.ssl.", "zookeeper.ssl.", "zookeeper.sasl."}, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
 // goneOption are options of Java 8 with which later ones do not start: Kafka's own start scripts
 // used the first of them there (JEP 158, JEP 363).
-var goneOption = regexp.MustCompile(`^-XX:[+-]?(Print(GC|Heap|Tenuring|Adaptive|Promotion|Reference)\w*|UseGCLogFileRotation|NumberOfGCLogFiles|GCLogFileSize|UseConcMarkSweepGC|UseParNewGC|CMS\w+|UseCMS\w+|(Max)?PermSize)\b`)
+var removedOption = regexp.MustCompile(`^-XX:[+-]?(Print(GC|Heap|Tenuring|Adaptive|Promotion|Reference)\w*|UseGCLogFileRotation|NumberOfGCLogFiles|GCLogFileSize|UseConcMarkSweepGC|UseParNewGC|CMS\w+|UseCMS\w+|(Max)?PermSize)\b`)
 
 func passable(word string) bool {
 	var p problem.List
@@ -139,9 +139,9 @@ func maxHeap(options []string) string {
 }
 
 // heap is the smallest: it is known to be enough for one of them, and fits all.
-func (j *judge) heap(what string, of map[string]string) string {
+func (j *evaluator) heap(what string, byMachine map[string]string) string {
 	var sizes []string
-	for _, size := range of {
+	for _, size := range byMachine {
 		sizes = append(sizes, size)
 	}
 	slices.SortFunc(sizes, func(a, b string) int { return cmp.Or(cmp.Compare(megabytes(a), megabytes(b)), cmp.Compare(a, b)) })

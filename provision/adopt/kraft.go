@@ -34,7 +34,7 @@ func roles(settings map[string]string) []string {
 }
 
 // kraft is a cluster whose brokers are the controllers, or that has controllers of their own.
-func (j *judge) kraft(brokers, controllers []Server) {
+func (j *evaluator) kraft(brokers, controllers []Server) {
 	for i := range brokers {
 		j.node(&brokers[i])
 	}
@@ -42,20 +42,20 @@ func (j *judge) kraft(brokers, controllers []Server) {
 	for i := range controllers {
 		j.node(&controllers[i])
 	}
-	if len(brokers) > kafka.MostControllers && len(controllers) == 0 {
-		j.add("kafka", "%d brokers are controllers, and weir runs %d at most", len(brokers), kafka.MostControllers)
+	if len(brokers) > kafka.MaxControllers && len(controllers) == 0 {
+		j.add("kafka", "%d brokers are controllers, and weir runs %d at most", len(brokers), kafka.MaxControllers)
 	}
 	if len(j.problems) > 0 {
 		return // what follows would only repeat it
 	}
 	j.refuseUnsupported(slices.Concat(brokers, controllers))
 	j.brokers(brokers, nil)
-	j.controllersAt(slices.Concat(brokers, controllers))
+	j.controllerListener(slices.Concat(brokers, controllers))
 	j.dedicated(controllers)
 	j.found.Servers = slices.Concat(controllers, brokers)
 	j.addresses()
 	j.secured = secured(slices.Concat(brokers, controllers))
-	j.brokerSettings(brokers, kraftPlaced, j.refusedInKRaft)
+	j.brokerSettings(brokers, kraftManaged, j.unsupportedInKRaft)
 	j.controllerSettings(controllers, brokers[0])
 	j.secrets()
 	j.checkAuthFiles()
@@ -66,7 +66,7 @@ func (j *judge) kraft(brokers, controllers []Server) {
 }
 
 // sameRoles: either all brokers are controllers, or none is.
-func (j *judge) sameRoles(brokers, controllers []Server) {
+func (j *evaluator) sameRoles(brokers, controllers []Server) {
 	both := func(b Server) bool { return len(roles(b.settings)) == 2 }
 	if len(controllers) == 0 && !slices.ContainsFunc(brokers, both) {
 		j.add("kafka", "has dedicated controllers, and they run on none of %s: name their machines too", strings.Join(j.names, ", "))
@@ -80,17 +80,17 @@ func (j *judge) sameRoles(brokers, controllers []Server) {
 }
 
 // refusedInKRaft reports whether weir does not run clusters with a setting.
-func (j *judge) refusedInKRaft(key string) bool {
-	return key != kafka.VotersKey && kafkaRefused(key) && !(j.secured && secures(key))
+func (j *evaluator) unsupportedInKRaft(key string) bool {
+	return key != kafka.VotersKey && kafkaUnsupported(key) && !(j.secured && isAccessSetting(key))
 }
 
-func kraftPlaced(key string) bool {
-	return kafkaPlaced(key) || slices.Contains([]string{rolesKey, "node.id", controllersKey, "controller.quorum.bootstrap.servers"}, key)
+func kraftManaged(key string) bool {
+	return kafkaManaged(key) || slices.Contains([]string{rolesKey, "node.id", controllersKey, "controller.quorum.bootstrap.servers"}, key)
 }
 
 // node checks how a node is a controller, and leaves its other listeners to be read like those
 // of any broker.
-func (j *judge) node(b *Server) {
+func (j *evaluator) node(b *Server) {
 	b.settings = maps.Clone(b.settings)
 	name := b.settings[controllersKey]
 	switch {
@@ -99,7 +99,7 @@ func (j *judge) node(b *Server) {
 	case !strings.EqualFold(name, kafka.ControllerListener):
 		j.add(b.Machine, "%s is %s: weir runs controllers with the listener %s alone", controllersKey, name, kafka.ControllerListener)
 	}
-	if b.Becomes() == kafka.Unit {
+	if b.ReplacementUnit() == kafka.Unit {
 		j.metadata(b)
 		for _, key := range []string{"listeners", "advertised.listeners"} {
 			b.settings[key] = withoutControllers(b.settings[key])
@@ -117,7 +117,7 @@ func (j *judge) node(b *Server) {
 }
 
 // metadata refuses a node whose metadata is not with its data: weir's would begin without any.
-func (j *judge) metadata(b *Server) {
+func (j *evaluator) metadata(b *Server) {
 	first, _, _ := strings.Cut(cmp.Or(b.settings["log.dirs"], b.settings["log.dir"]), ",")
 	if dir := b.settings[metadataKey]; dir != "" && b.Absolute(dir) != b.Absolute(strings.TrimSpace(first)) {
 		j.add(b.Machine, "%s is %s: weir runs nodes with the metadata in the first directory of data, and does not move it", metadataKey, dir)
@@ -138,7 +138,7 @@ func withoutControllers(list string) string {
 
 // voters checks that those are found whom a fixed list of controllers names, and that they will
 // listen where it says.
-func (j *judge) voters() {
+func (j *evaluator) voters() {
 	list := kafka.Voters(j.found.Kafka.Config[kafka.VotersKey])
 	if j.found.Kafka.Config[kafka.VotersKey] == "" || len(j.problems) > 0 {
 		return

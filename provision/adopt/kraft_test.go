@@ -34,14 +34,14 @@ log.dirs=/home/fams/kafka-logs
 
 const fixedList = "controller.quorum.voters=1@192.168.1.1:9093,2@192.168.1.2:9093,3@192.168.1.3:9093\n"
 
-func TestAClusterWithoutZooKeeperIsDeclaredAsItRuns(t *testing.T) {
+func TestEvaluate_KRaftCluster(t *testing.T) {
 	for _, c := range []struct{ version, becomes, line string }{
 		{"3.9.2", "3.9.2", fixedList},
 		{"3.9.0", "3.9.2", fixedList},
 		{"4.4.0", "4.4.0", "controller.quorum.bootstrap.servers=192.168.1.1:9093\n"},
 		{"4.1.1", "4.4.0", "controller.quorum.bootstrap.servers=192.168.1.1:9093\n"},
 	} {
-		f, problems := Judge(withoutEnsemble(c.version, c.line+"log.retention.hours=48\n"))
+		f, problems := Evaluate(withoutEnsemble(c.version, c.line+"log.retention.hours=48\n"))
 		if err := problems.Err(); err != nil {
 			t.Errorf("%s: %v", c.version, err)
 			continue
@@ -66,33 +66,33 @@ func TestAClusterWithoutZooKeeperIsDeclaredAsItRuns(t *testing.T) {
 	}
 }
 
-func TestFilesAsPeopleWriteThemAreRead(t *testing.T) {
+func TestEvaluate_ToleratesHandwrittenFormatting(t *testing.T) {
 	m := withoutEnsemble("3.9.2", fixedList+"zookeeper.connect=gone:2181\nmetadata.log.dir=/home/fams/kafka-logs/\n")
-	in(m, 0, kafka.Main, "9092,CONTROLLER://:9093", "9092 , CONTROLLER://:9093")
-	in(m, 0, kafka.Main, "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT", "CONTROLLER:PLAINTEXT, PLAINTEXT:PLAINTEXT")
-	in(m, 0, kafka.Main, "broker,controller", "controller, broker")
-	f, problems := Judge(m)
+	replaceInConfig(m, 0, kafka.Main, "9092,CONTROLLER://:9093", "9092 , CONTROLLER://:9093")
+	replaceInConfig(m, 0, kafka.Main, "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT", "CONTROLLER:PLAINTEXT, PLAINTEXT:PLAINTEXT")
+	replaceInConfig(m, 0, kafka.Main, "broker,controller", "controller, broker")
+	f, problems := Evaluate(m)
 	if err := problems.Err(); err != nil {
 		t.Fatal(err)
 	}
-	if said := strings.Join(f.Different, "\n"); !strings.Contains(said, "zookeeper.connect, which this Kafka does not read") {
-		t.Errorf("got %q, want to be told of the line that is left out", said)
+	if differences := strings.Join(f.Different, "\n"); !strings.Contains(differences, "zookeeper.connect, which this Kafka does not read") {
+		t.Errorf("got %q, want to be told of the line that is left out", differences)
 	}
 }
 
-func TestControllersMustListenWhereTheyAreReached(t *testing.T) {
+func TestEvaluate_RejectsMismatchedControllerAddress(t *testing.T) {
 	m := withoutEnsemble("3.9.2", fixedList)
 	for i, address := range []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"} {
-		in(m, i+1, kafka.Main, "PLAINTEXT://:9092,", "PLAINTEXT://"+address+":9092,")
-		in(m, i+1, kafka.Main, "PLAINTEXT://"+m[i].Address+":9092,", "PLAINTEXT://"+address+":9092,")
+		replaceInConfig(m, i+1, kafka.Main, "PLAINTEXT://:9092,", "PLAINTEXT://"+address+":9092,")
+		replaceInConfig(m, i+1, kafka.Main, "PLAINTEXT://"+m[i].Address+":9092,", "PLAINTEXT://"+address+":9092,")
 	}
-	if _, problems := Judge(m); problems.Err() == nil || !strings.Contains(problems.Err().Error(), "db-1: the controllers reach it at 192.168.1.1, and it would listen on 10.0.0.1 alone") {
+	if _, problems := Evaluate(m); problems.Err() == nil || !strings.Contains(problems.Err().Error(), "db-1: the controllers reach it at 192.168.1.1, and it would listen on 10.0.0.1 alone") {
 		t.Errorf("got %v, want it refused", problems.Err())
 	}
 }
 
-func TestNodesThatCannotBeTakenOverAreNamed(t *testing.T) {
-	for _, c := range []struct{ name, version, from, to, says string }{
+func TestEvaluate_UnsupportedNodesAreNotTakenOver(t *testing.T) {
+	for _, c := range []struct{ name, version, from, to, wantErr string }{
 		{"controllers elsewhere", "3.9.2", "broker,controller", "broker", "kafka: has dedicated controllers, and they run on none of db-1, db-2, db-3: name their machines too"},
 		{"another port", "3.9.2", "CONTROLLER://:9093", "CONTROLLER://:9193", "has controller 1 at \"192.168.1.1:9093\", and it listens on port 9193: correct the list"},
 		{"another name", "3.9.2", "names=CONTROLLER", "names=QUORUM", "db-2: controller.listener.names is QUORUM"},
@@ -102,9 +102,9 @@ func TestNodesThatCannotBeTakenOverAreNamed(t *testing.T) {
 		{"another id than the data's", "3.9.2", "node.id=2", "node.id=7", "db-2: node.id is 7 in /home/fams/kafka/config/server.properties and 2 in"},
 	} {
 		m := withoutEnsemble(c.version, fixedList)
-		in(m, 0, kafka.Main, c.from, c.to)
-		if _, problems := Judge(m); problems.Err() == nil || !strings.Contains(problems.Err().Error(), c.says) {
-			t.Errorf("%s: got %v, want a problem that says %q", c.name, problems.Err(), c.says)
+		replaceInConfig(m, 0, kafka.Main, c.from, c.to)
+		if _, problems := Evaluate(m); problems.Err() == nil || !strings.Contains(problems.Err().Error(), c.wantErr) {
+			t.Errorf("%s: got %v, want a problem that says %q", c.name, problems.Err(), c.wantErr)
 		}
 	}
 }

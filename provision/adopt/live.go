@@ -19,7 +19,7 @@ import (
 // Confirm compares what the files say with what the running cluster says of
 // itself: files may have been changed since. A cluster that is not sound is a
 // problem too, as it would stop at the first gate.
-func (f Found) Confirm(members []zookeeper.Answer, view cluster.View) problem.List {
+func (f Found) Confirm(members []zookeeper.ProbeResult, view cluster.View) problem.List {
 	var p problem.List
 	if f.Kafka.Mode != kafka.KRaft {
 		for _, finding := range zookeeper.Check(members) {
@@ -33,8 +33,8 @@ func (f Found) Confirm(members []zookeeper.Answer, view cluster.View) problem.Li
 	for i, address := range f.Kafka.Bootstrap() {
 		b := f.Kafka.Brokers[i]
 		byID[b.ID] = b.Machine
-		if is := view.Brokers[b.ID]; is != "" && !strings.EqualFold(is, address) {
-			p.Add(b.Machine, "broker %d tells clients %s, and by its file it would be %s: write advertised.listeners, restart it, and run again", b.ID, is, address)
+		if actual := view.Brokers[b.ID]; actual != "" && !strings.EqualFold(actual, address) {
+			p.Add(b.Machine, "broker %d tells clients %s, and by its file it would be %s: write advertised.listeners, restart it, and run again", b.ID, actual, address)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
@@ -64,16 +64,16 @@ func (f Found) voters() map[int32]string {
 
 // Take takes over the dynamic settings of running brokers, by broker and key. weir would
 // otherwise change them to the declared values.
-func (f *Found) Take(live map[int32]map[string]string) problem.List {
+func (f *Found) MergeDynamic(live map[int32]map[string]string) problem.List {
 	var p problem.List
 	values := map[string]map[string]string{} // by key and machine
 	for _, b := range f.Kafka.Brokers {
 		for key, declared := range kafka.Dynamic(f.Kafka)[b.ID] {
-			if is, told := live[b.ID][key]; told && is != declared {
+			if actual, overrides := live[b.ID][key]; overrides && actual != declared {
 				if values[key] == nil {
 					values[key] = map[string]string{}
 				}
-				values[key][b.Machine] = is
+				values[key][b.Machine] = actual
 			}
 		}
 	}
@@ -94,8 +94,8 @@ func (f *Found) Take(live map[int32]map[string]string) problem.List {
 
 // Hidden has a problem for each setting of listeners that somebody changed on a running broker: it would outlive the take-over, and
 // hide what the file says.
-func Hidden(b kafka.Broker, told []string) (p problem.List) {
-	for _, key := range told {
+func ListenerOverrideProblems(b kafka.Broker, overrides []string) (p problem.List) {
+	for _, key := range overrides {
 		p.Add(b.Machine, "%s was changed on running broker %d, and hides what its file says: write the value into the file, run: kafka-configs.sh --alter --entity-type brokers --entity-name %[2]d --delete-config %[1]s, and run again",
 			key, b.ID)
 	}
@@ -155,7 +155,7 @@ func (f Found) Steps(machine string) []string {
 		if len(s.Dependents) > 0 {
 			end += ", while what depends on that unit runs on (" + strings.Join(s.Dependents, ", ") + ")"
 		}
-		steps = append(steps, fmt.Sprintf("%s; hand %s from %s to %s; start %s", end, strings.Join(s.DataDirs(), " and "), cmp.Or(s.User, "its user"), userOf(s.Java), s.Becomes()))
+		steps = append(steps, fmt.Sprintf("%s; hand %s from %s to %s; start %s", end, strings.Join(s.DataDirs(), " and "), cmp.Or(s.User, "its user"), userOf(s.Java), s.ReplacementUnit()))
 	}
 	return steps
 }

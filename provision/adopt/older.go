@@ -11,14 +11,14 @@ import (
 )
 
 // follower is a version that takes over from older ones, the first of which is from.
-type follower struct{ from, to string }
+type upgradePath struct{ from, to string }
 
 // followers are listed by where the metadata is kept. Apache upgrades brokers in two steps:
 // first to newer software that speaks the old protocol, then to the new protocol. With
 // ZooKeeper, the oldest version is the first whose ensemble ours can join (3.5). With
 // KRaft, it is the first one for production (KIP-833), which also reports how far its
 // controllers lag.
-var followers = map[kafka.Mode][]follower{
+var upgradePaths = map[kafka.Mode][]upgradePath{
 	kafka.ZooKeeper: {{"2.8", kafka.DefaultVersion}},
 	kafka.KRaft:     {{"3.3", kafka.DefaultVersion}, {"4.0", kafka.Newest}},
 }
@@ -43,7 +43,7 @@ func numbers(version string) []int {
 
 // successor is the version that takes over from an older one; "" where there is none.
 func successor(version string, mode kafka.Mode) string {
-	for _, f := range followers[mode] {
+	for _, f := range upgradePaths[mode] {
 		if version != "" && !older(version, f.from) && older(version, f.to) {
 			return f.to
 		}
@@ -52,9 +52,9 @@ func successor(version string, mode kafka.Mode) string {
 }
 
 // takenOver says which versions are, in words.
-func takenOver(mode kafka.Mode) string {
+func adoptableVersions(mode kafka.Mode) string {
 	var ranges []string
-	for _, f := range followers[mode] {
+	for _, f := range upgradePaths[mode] {
 		ranges = append(ranges, fmt.Sprintf("%s to %s", f.from, f.to))
 	}
 	return strings.Join(ranges, " and ")
@@ -62,7 +62,7 @@ func takenOver(mode kafka.Mode) string {
 
 // upgrade declares the default version for a cluster that runs an older one, with the
 // protocol that its brokers speak now.
-func (j *judge) upgrade(brokers, members []Server) {
+func (j *evaluator) upgrade(brokers, members []Server) {
 	k := &j.found.Kafka
 	was := j.found.Was
 	major, rest, _ := strings.Cut(was, ".")
@@ -78,17 +78,17 @@ func (j *judge) upgrade(brokers, members []Server) {
 	} else {
 		j.differs("Kafka %s becomes %s", was, k.Version)
 	}
-	brings := brought(k.Version)
+	bundled := bundledZooKeeper(k.Version)
 	for _, m := range members {
 		switch v := version(m.Jars, zookeeperJar); {
 		case v == "":
 			j.add(m.Machine, "%s has no ZooKeeper jar open whose name shows the version", m.Java)
-		case older(brings, v):
-			j.add(m.Machine, "ZooKeeper is %s, and Kafka %s brings the older %s: weir does not take that ensemble over", v, k.Version, brings)
+		case older(bundled, v):
+			j.add(m.Machine, "ZooKeeper is %s, and Kafka %s brings the older %s: weir does not take that ensemble over", v, k.Version, bundled)
 		case older(v, oldestZooKeeper):
-			j.add(m.Machine, "ZooKeeper is %s, and Kafka %s brings %s, which takes over from %s and later: bring the ensemble to one of these first", v, k.Version, brings, oldestZooKeeper)
-		case v != brings:
-			j.differs("ZooKeeper %s becomes %s", v, brings)
+			j.add(m.Machine, "ZooKeeper is %s, and Kafka %s brings %s, which takes over from %s and later: bring the ensemble to one of these first", v, k.Version, bundled, oldestZooKeeper)
+		case v != bundled:
+			j.differs("ZooKeeper %s becomes %s", v, bundled)
 		}
 	}
 }

@@ -64,28 +64,28 @@ type Data struct {
 
 // answerLimit bounds what a machine may say, in bytes: a few processes with
 // their files are some 100 KiB.
-const answerLimit = 8 << 20
+const maxOutputBytes = 8 << 20
 
 // Read asks a machine for its servers, their files and their data. address is
 // how it was reached. It changes nothing; root is needed to see what belongs to
 // others.
 func Read(ctx context.Context, r remote.Runner, address string) (Machine, error) {
 	m := Machine{Name: r.Machine(), Address: address, Data: map[string]Data{}, Names: map[string]string{}}
-	if err := ask(ctx, r, "look for servers", serversScript(), m.readServers); err != nil {
+	if err := runScript(ctx, r, "look for servers", serversScript(), m.readServers); err != nil {
 		return m, err
 	}
-	dirs, names := m.questions()
-	return m, ask(ctx, r, "look at their data", dataScript(dirs, names), m.readData)
+	dirs, names := m.referenced()
+	return m, runScript(ctx, r, "look at their data", dataScript(dirs, names), m.readData)
 }
 
-func ask(ctx context.Context, r remote.Runner, step, script string, read func(rows) error) error {
-	res, err := r.Run(ctx, remote.Script{Step: step, Text: script, Root: true, Limit: answerLimit})
+func runScript(ctx context.Context, r remote.Runner, step, script string, read func(rows) error) error {
+	res, err := r.Run(ctx, remote.Script{Step: step, Text: script, Root: true, Limit: maxOutputBytes})
 	if err != nil {
 		return err
 	}
-	answer, err := parseRows(res.Stdout)
+	parsed, err := parseRows(res.Stdout)
 	if err == nil {
-		err = read(answer)
+		err = read(parsed)
 	}
 	if err != nil {
 		return fmt.Errorf("machine %s: %s: %w", r.Machine(), step, err)
@@ -254,7 +254,7 @@ func addresses(text string) (all []string) {
 }
 
 // questions are the directories and names of hosts that the servers' files hold.
-func (m *Machine) questions() (dirs, names []string) {
+func (m *Machine) referenced() (dirs, names []string) {
 	for _, j := range m.Servers {
 		settings, err := j.Settings()
 		if err != nil {

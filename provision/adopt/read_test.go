@@ -16,17 +16,17 @@ import (
 )
 
 // here runs scripts on this computer: a look changes nothing.
-type here struct{}
+type localRunner struct{}
 
-func (here) Machine() string { return "here" }
+func (localRunner) Machine() string { return "here" }
 
-func (here) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+func (localRunner) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
 	out, err := exec.CommandContext(ctx, "sh", "-c", s.Text).Output()
 	return remote.Result{Stdout: out}, err
 }
 
-func TestARealShellAnswers(t *testing.T) {
-	m, err := Read(t.Context(), here{}, "192.0.2.1")
+func TestRead_WithRealShell(t *testing.T) {
+	m, err := Read(t.Context(), localRunner{}, "192.0.2.1")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func TestARealShellAnswers(t *testing.T) {
 	}
 }
 
-func TestDataDirectoriesAreLookedAtWithARealShell(t *testing.T) {
+func TestDataScript_WithRealShell(t *testing.T) {
 	me, err := user.Current()
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +59,7 @@ func TestDataDirectoriesAreLookedAtWithARealShell(t *testing.T) {
 	}
 	m := Machine{Data: map[string]Data{}, Names: map[string]string{}}
 	missing := filepath.Join(top, "missing")
-	if err := ask(t.Context(), here{}, "look", dataScript([]string{dir, link, missing, me.HomeDir}, []string{"localhost", "no-such-host.invalid"}), m.readData); err != nil {
+	if err := runScript(t.Context(), localRunner{}, "look", dataScript([]string{dir, link, missing, me.HomeDir}, []string{"localhost", "no-such-host.invalid"}), m.readData); err != nil {
 		t.Fatal(err)
 	}
 	got := m.Data[dir]
@@ -84,7 +84,7 @@ func TestDataDirectoriesAreLookedAtWithARealShell(t *testing.T) {
 }
 
 // said is a machine's answer in the form of the scripts.
-func said(rows ...[3]string) string {
+func scriptOutput(rows ...[3]string) string {
 	var b strings.Builder
 	for _, r := range rows {
 		fmt.Fprintf(&b, "%s\t%s\t%s\n", r[0], r[1], base64.StdEncoding.EncodeToString([]byte(r[2])))
@@ -100,7 +100,7 @@ var process812 = [][3]string{
 	{"812", "config", "log.dirs=/srv/kafka\nzookeeper.connect=zk-1:2181,zk-2:2181/kafka\n"},
 }
 
-func TestAMachineIsReadInTwoQuestions(t *testing.T) {
+func TestRead_ParsesBothScripts(t *testing.T) {
 	first := append([][3]string{
 		{"hostname", "name", "db-1.example\n"}, {"java", "program", "/usr/lib/jvm/17/bin/java\n"},
 		{"starter", "/etc/rc.local", "  su fams -c 'kafka-server-start.sh'\n"},
@@ -110,8 +110,8 @@ func TestAMachineIsReadInTwoQuestions(t *testing.T) {
 		{"kind", "/srv/kafka", "directory\n"}, {"meta.properties", "/srv/kafka", "broker.id=1\n"}, {"closed", "/srv/kafka", "/srv/inner\n"}, {"closed", "/srv/kafka", "/srv\n"},
 		{"name", "zk-1", "10.0.0.1\n"}, {"name", "zk-2", "nonsense\n"},
 	}
-	r := remotetest.New("db-1").On(remotetest.Step("look for servers"), remotetest.Stdout(said(first...))).
-		On(remotetest.Contains("data /srv/kafka", "name zk-1\nname zk-2\n"), remotetest.Stdout(said(second...)))
+	r := remotetest.New("db-1").On(remotetest.Step("look for servers"), remotetest.Stdout(scriptOutput(first...))).
+		On(remotetest.Contains("data /srv/kafka", "name zk-1\nname zk-2\n"), remotetest.Stdout(scriptOutput(second...)))
 	m, err := Read(t.Context(), r, "10.0.0.1")
 	if err != nil {
 		t.Fatal(err)
@@ -135,18 +135,18 @@ func TestAMachineIsReadInTwoQuestions(t *testing.T) {
 	}
 }
 
-func TestAnAnswerThatIsNoneIsAnError(t *testing.T) {
-	for _, c := range []struct{ name, answer, says string }{
+func TestRead_RejectsMalformedOutput(t *testing.T) {
+	for _, c := range []struct{ name, output, wantErr string }{
 		{"cut off", "hostname\tname\tZGI=\n", "cut off"},
 		{"too few fields", "hostname\nend\n", "1 fields"},
 		{"not base64", "hostname\tname\t?\nend\n", "not base64"},
 		{"a process that is none", "812x\tstat\t\n812\tstat\nend\n", "812"},
-		{"a manifest that names no cluster", said([3]string{"manifest", "kafka.json", "{}"}), "kafka.json cannot be read"},
+		{"a manifest that names no cluster", scriptOutput([3]string{"manifest", "kafka.json", "{}"}), "kafka.json cannot be read"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := remotetest.New("db-1").On(remotetest.Any(), remotetest.Stdout(c.answer))
-			if _, err := Read(t.Context(), r, ""); err == nil || !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), "db-1") {
-				t.Errorf("got %v, want an error of db-1 that says %q", err, c.says)
+			r := remotetest.New("db-1").On(remotetest.Any(), remotetest.Stdout(c.output))
+			if _, err := Read(t.Context(), r, ""); err == nil || !strings.Contains(err.Error(), c.wantErr) || !strings.Contains(err.Error(), "db-1") {
+				t.Errorf("got %v, want an error of db-1 that says %q", err, c.wantErr)
 			}
 		})
 	}
@@ -155,7 +155,7 @@ func TestAnAnswerThatIsNoneIsAnError(t *testing.T) {
 // Whatever a machine answers, it is judged without a panic, and never mistaken for
 // something with paths or ids that it does not have.
 func FuzzReadAndJudge(f *testing.F) {
-	f.Add(said(process812...), said([3]string{"kind", "/srv/kafka", "directory"}), zookeeperFile)
+	f.Add(scriptOutput(process812...), scriptOutput([3]string{"kind", "/srv/kafka", "directory"}), zookeeperFile)
 	f.Add("end\n", "end\n", serverFile)
 	f.Fuzz(func(t *testing.T, first, second, file string) {
 		machines := article()
@@ -169,13 +169,13 @@ func FuzzReadAndJudge(f *testing.F) {
 		check(t, machines)
 		if r, err := parseRows([]byte(first)); err == nil && m.readServers(r) == nil {
 			check(t, machines)
-			_, _ = m.questions()
+			_, _ = m.referenced()
 		}
 	})
 }
 
 func check(t *testing.T, machines []Machine) {
-	f, problems := Judge(machines)
+	f, problems := Evaluate(machines)
 	if len(problems) > 0 {
 		return
 	}

@@ -12,11 +12,11 @@ import (
 
 const zk, logs = "/home/fams/zk_data", "/home/fams/kafka-logs"
 
-func TestWhatCannotBeTakenOverIsNamed(t *testing.T) {
+func TestEvaluate_UnsupportedClustersAreNotTakenOver(t *testing.T) {
 	for _, c := range []struct {
-		name   string
-		change func(m []Machine) []Machine
-		says   string
+		name    string
+		change  func(m []Machine) []Machine
+		wantErr string
 	}{
 		{"no ZooKeeper", func(m []Machine) []Machine {
 			for i := range m {
@@ -55,15 +55,15 @@ func TestWhatCannotBeTakenOverIsNamed(t *testing.T) {
 			return m
 		}, "db-3: ZooKeeper is 3.5.9, and Kafka 3.9.2 brings 3.8.4"},
 		{"a cluster between ZooKeeper and KRaft", func(m []Machine) []Machine {
-			in(m, 0, kafka.Main, "broker.id", "process.roles=broker\nzookeeper.metadata.migration.enable=true\nbroker.id")
+			replaceInConfig(m, 0, kafka.Main, "broker.id", "process.roles=broker\nzookeeper.metadata.migration.enable=true\nbroker.id")
 			return m
 		}, "db-1: /home/fams/kafka/config/server.properties has zookeeper.metadata.migration.enable: the cluster is on its way"},
 		{"TLS", func(m []Machine) []Machine {
-			in(m, 0, kafka.Main, "listeners=PLAINTEXT:", "ssl.keystore.location=/x\nlisteners=SSL:")
+			replaceInConfig(m, 0, kafka.Main, "listeners=PLAINTEXT:", "ssl.keystore.location=/x\nlisteners=SSL:")
 			return m
 		}, "its listener SSL has the protocol"},
 		{"an authorizer", func(m []Machine) []Machine {
-			in(m, 0, kafka.Main, "broker.id", "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:admin\nbroker.id")
+			replaceInConfig(m, 0, kafka.Main, "broker.id", "authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:admin\nbroker.id")
 			return m
 		}, "kafka super.users: is set"},
 		{"Confluent Server", func(m []Machine) []Machine {
@@ -75,138 +75,138 @@ func TestWhatCannotBeTakenOverIsNamed(t *testing.T) {
 			return m
 		}, "db-1: all.service also runs shop (12), which would end with it: start the server from a unit of its own, and run again"},
 		{"data that systemd hides", func(m []Machine) []Machine {
-			in(m, 0, kafka.Main, "log.dirs="+logs, "log.dirs=/tmp/kafka-logs")
+			replaceInConfig(m, 0, kafka.Main, "log.dirs="+logs, "log.dirs=/tmp/kafka-logs")
 			for i := range m {
 				m[i].Data["/tmp/kafka-logs"] = m[i].Data[logs]
 			}
 			return m
 		}, "log.dirs names /tmp/kafka-logs: services do not see what is below /tmp"},
 		{"an id that contradicts the data", func(m []Machine) []Machine {
-			in(m, 2, kafka.Main, "broker.id=1", "broker.id=7")
+			replaceInConfig(m, 2, kafka.Main, "broker.id=1", "broker.id=7")
 			return m
 		}, "db-2: broker.id is 7 in /home/fams/kafka/config/server.properties and 1 in /home/fams/kafka-logs/meta.properties"},
 		{"data without an id", func(m []Machine) []Machine {
-			data(m, 2, logs, func(d *Data) { d.Meta = "version=0\n" })
+			editData(m, 2, logs, func(d *Data) { d.Meta = "version=0\n" })
 			return m
 		}, "db-2: /home/fams/kafka-logs/meta.properties has no broker.id"},
 		{"two brokers with one id", func(m []Machine) []Machine {
-			data(m, 2, logs, func(d *Data) { d.Meta = strings.Replace(d.Meta, "broker.id=1", "broker.id=0", 1) })
-			in(m, 2, kafka.Main, "broker.id=1", "broker.id=0")
+			editData(m, 2, logs, func(d *Data) { d.Meta = strings.Replace(d.Meta, "broker.id=1", "broker.id=0", 1) })
+			replaceInConfig(m, 2, kafka.Main, "broker.id=1", "broker.id=0")
 			return m
 		}, "db-2: has broker.id 0, as has db-1"},
 		{"brokers of two clusters", func(m []Machine) []Machine {
-			data(m, 3, logs, func(d *Data) { d.Meta = strings.Replace(d.Meta, "iInm", "other", 1) })
+			editData(m, 3, logs, func(d *Data) { d.Meta = strings.Replace(d.Meta, "iInm", "other", 1) })
 			return m
 		}, "kafka cluster.id: is "},
 		{"a myid that contradicts the list", func(m []Machine) []Machine {
-			data(m, 1, zk, func(d *Data) { d.MyID = "9" })
+			editData(m, 1, zk, func(d *Data) { d.MyID = "9" })
 			return m
 		}, "db-1: /home/fams/zk_data/myid is 9, and /home/fams/kafka/config/zookeeper.properties has no server.9"},
 		{"no myid", func(m []Machine) []Machine {
-			data(m, 1, zk, func(d *Data) { d.MyID = "" })
+			editData(m, 1, zk, func(d *Data) { d.MyID = "" })
 			return m
 		}, "db-1: /home/fams/zk_data has no file myid"},
 		{"two members with one id", func(m []Machine) []Machine {
-			data(m, 2, zk, func(d *Data) { d.MyID = "1" })
+			editData(m, 2, zk, func(d *Data) { d.MyID = "1" })
 			return m
 		}, "db-2: has the myid 1, as has db-1"},
 		{"a member that was not named", func(m []Machine) []Machine { return m[:2] },
 			"db-1: server.3 is 192.168.1.3, and no machine that was named has that myid"},
 		{"the article's slip: member 2 under the address of member 3", func(m []Machine) []Machine {
-			in(m, 1, zookeeper.Main, "server.2=192.168.1.2", "server.2=192.168.1.3")
+			replaceInConfig(m, 1, zookeeper.Main, "server.2=192.168.1.2", "server.2=192.168.1.3")
 			return m
 		}, "db-1: server.2 is 192.168.1.3 there, and another host in the list of db-2"},
 		{"members that know less than all", func(m []Machine) []Machine {
-			in(m, 1, zookeeper.Main, "server.3=192.168.1.3:2888:3888\n", "")
+			replaceInConfig(m, 1, zookeeper.Main, "server.3=192.168.1.3:2888:3888\n", "")
 			return m
 		}, "db-1: /home/fams/kafka/config/zookeeper.properties lists 2 members, and 3 run"},
 		{"three that know nobody", func(m []Machine) []Machine {
 			for n := range 3 {
-				in(m, 0, zookeeper.Main, fmt.Sprintf("server.%d=192.168.1.%d:2888:3888\n", n+1, n+1), "")
+				replaceInConfig(m, 0, zookeeper.Main, fmt.Sprintf("server.%d=192.168.1.%d:2888:3888\n", n+1, n+1), "")
 			}
 			return m
 		}, "has no server.1"},
 		{"an observer", func(m []Machine) []Machine {
-			in(m, 0, zookeeper.Main, "192.168.1.3:2888:3888", "192.168.1.3:2888:3888:observer")
+			replaceInConfig(m, 0, zookeeper.Main, "192.168.1.3:2888:3888", "192.168.1.3:2888:3888:observer")
 			return m
 		}, "server.3 is an observer"},
 		{"a member line that is none", func(m []Machine) []Machine {
-			in(m, 1, zookeeper.Main, "server.3=192.168.1.3:2888:3888", "server.3=192.168.1.3")
+			replaceInConfig(m, 1, zookeeper.Main, "server.3=192.168.1.3:2888:3888", "server.3=192.168.1.3")
 			return m
 		}, "db-1: server.3=192.168.1.3 is not in the form HOST:PORT:PORT"},
 		{"transaction logs of their own", func(m []Machine) []Machine {
-			in(m, 0, zookeeper.Main, "clientPort", "dataLogDir=/fast\nclientPort")
+			replaceInConfig(m, 0, zookeeper.Main, "clientPort", "dataLogDir=/fast\nclientPort")
 			return m
 		}, "zookeeper dataLogDir: is set"},
 		{"a setting that differs between machines", func(m []Machine) []Machine {
-			in(m, 2, kafka.Main, "broker.id", "num.io.threads=16\nbroker.id")
+			replaceInConfig(m, 2, kafka.Main, "broker.id", "num.io.threads=16\nbroker.id")
 			return m
 		}, `kafka num.io.threads: is "8" on db-1, "16" on db-2, "8" on db-3`},
 		{"data directories that differ", func(m []Machine) []Machine {
-			in(m, 2, kafka.Main, "kafka-logs", "kafka-data")
+			replaceInConfig(m, 2, kafka.Main, "kafka-logs", "kafka-data")
 			m[1].Data["/home/fams/kafka-data"] = m[1].Data[logs]
 			return m
 		}, "kafka log.dirs: is "},
 		{"several data directories, one of which is not there", func(m []Machine) []Machine {
-			in(m, 0, kafka.Main, "log.dirs=/home/fams/kafka-logs", "log.dirs=/a,/b")
+			replaceInConfig(m, 0, kafka.Main, "log.dirs=/home/fams/kafka-logs", "log.dirs=/a,/b")
 			return m
 		}, "db-1: log.dirs names /b, which is not there"},
 		{"no data directory, which is below /tmp then", func(m []Machine) []Machine {
-			in(m, 0, kafka.Main, "log.dirs=/home/fams/kafka-logs\n", "")
+			replaceInConfig(m, 0, kafka.Main, "log.dirs=/home/fams/kafka-logs\n", "")
 			return m
 		}, "db-1: /home/fams/kafka/config/server.properties has no log.dirs"},
 		{"a link to the data", func(m []Machine) []Machine {
-			data(m, 1, zk, func(d *Data) { d.Kind = "symbolic link" })
+			editData(m, 1, zk, func(d *Data) { d.Kind = "symbolic link" })
 			return m
 		}, "db-1: dataDir names /home/fams/zk_data, which is a symbolic link"},
 		{"data in a home itself", func(m []Machine) []Machine {
-			data(m, 1, zk, func(d *Data) { d.Home = true })
+			editData(m, 1, zk, func(d *Data) { d.Home = true })
 			return m
 		}, "which is a user's home directory"},
 		{"data behind a closed directory", func(m []Machine) []Machine {
-			data(m, 1, zk, func(d *Data) { d.Closed = "/srv/fams" })
+			editData(m, 1, zk, func(d *Data) { d.Closed = "/srv/fams" })
 			return m
 		}, "db-1: dataDir names /home/fams/zk_data, and other users may not enter /srv/fams: chmod o+x /srv/fams"},
 		{"several listeners", func(m []Machine) []Machine {
-			in(m, 1, kafka.Main, "192.168.1.1:9092\n", "192.168.1.1:9092,OUT://:9093\n")
+			replaceInConfig(m, 1, kafka.Main, "192.168.1.1:9092\n", "192.168.1.1:9092,OUT://:9093\n")
 			return m
 		}, "db-1: listeners are PLAINTEXT://192.168.1.1:9092,OUT://:9093"},
 		{"a listener of another protocol", func(m []Machine) []Machine {
-			in(m, 1, kafka.Main, "PLAINTEXT://", "SSL://")
+			replaceInConfig(m, 1, kafka.Main, "PLAINTEXT://", "SSL://")
 			return m
 		}, "db-1: its listener SSL has the protocol SSL:SSL"},
 		{"a listener of another name", func(m []Machine) []Machine {
-			in(m, 1, kafka.Main, "PLAINTEXT://", "listener.security.protocol.map=INSIDE:PLAINTEXT\nlisteners=INSIDE://")
-			in(m, 1, kafka.Main, "listeners=listener", "listener")
+			replaceInConfig(m, 1, kafka.Main, "PLAINTEXT://", "listener.security.protocol.map=INSIDE:PLAINTEXT\nlisteners=INSIDE://")
+			replaceInConfig(m, 1, kafka.Main, "listeners=listener", "listener")
 			return m
 		}, "db-1: its listener INSIDE has the protocol INSIDE:PLAINTEXT"},
 		{"another port for clients", func(m []Machine) []Machine {
-			in(m, 1, kafka.Main, "broker.id", "advertised.listeners=PLAINTEXT://192.168.1.1:19092\nbroker.id")
+			replaceInConfig(m, 1, kafka.Main, "broker.id", "advertised.listeners=PLAINTEXT://192.168.1.1:19092\nbroker.id")
 			return m
 		}, "db-1: listens on port 9092 and tells clients 19092"},
 		{"another address for clients", func(m []Machine) []Machine {
-			in(m, 1, kafka.Main, "broker.id", "advertised.listeners=PLAINTEXT://db-1.example:9092\nbroker.id")
+			replaceInConfig(m, 1, kafka.Main, "broker.id", "advertised.listeners=PLAINTEXT://db-1.example:9092\nbroker.id")
 			return m
 		}, "db-1: listens on 192.168.1.1 and tells clients db-1.example"},
 		{"a file that was changed since the start", func(m []Machine) []Machine {
-			in(m, 1, kafka.Main, "192.168.1.1:9092\n", "192.168.1.1:9192\n")
+			replaceInConfig(m, 1, kafka.Main, "192.168.1.1:9092\n", "192.168.1.1:9192\n")
 			return m
 		}, "db-1: /home/fams/kafka/config/server.properties says port 9192, and process 400"},
 		{"the article's slip: another machine's ZooKeeper", func(m []Machine) []Machine {
-			in(m, 1, kafka.Main, "192.168.1.3:2181", "192.168.0.12:2181")
+			replaceInConfig(m, 1, kafka.Main, "192.168.1.3:2181", "192.168.0.12:2181")
 			return m
 		}, "db-1: zookeeper.connect names 192.168.0.12:2181"},
 		{"no ZooKeeper in the file", func(m []Machine) []Machine {
-			in(m, 1, kafka.Main, "zookeeper.connect", "zookeeper.contact")
+			replaceInConfig(m, 1, kafka.Main, "zookeeper.connect", "zookeeper.contact")
 			return m
 		}, "db-1: /home/fams/kafka/config/server.properties has no zookeeper.connect"},
 		{"paths in ZooKeeper that differ", func(m []Machine) []Machine {
-			in(m, 1, kafka.Main, "192.168.1.3:2181", "192.168.1.3:2181/kafka")
+			replaceInConfig(m, 1, kafka.Main, "192.168.1.3:2181", "192.168.1.3:2181/kafka")
 			return m
 		}, "kafka path in ZooKeeper: is \"/kafka\" on db-1"},
 		{"an address for the ensemble and another for clients", func(m []Machine) []Machine {
 			for i := range m {
-				in(m, i+1, kafka.Main, fmt.Sprintf("PLAINTEXT://192.168.1.%d", i+1), fmt.Sprintf("PLAINTEXT://10.0.0.%d", i+1))
+				replaceInConfig(m, i+1, kafka.Main, fmt.Sprintf("PLAINTEXT://192.168.1.%d", i+1), fmt.Sprintf("PLAINTEXT://10.0.0.%d", i+1))
 			}
 			return m
 		}, "db-1: is 192.168.1.1 to the ensemble and 10.0.0.1 to the brokers' clients"},
@@ -255,11 +255,11 @@ func TestWhatCannotBeTakenOverIsNamed(t *testing.T) {
 			return m
 		}, "zookeeper JVM options: is "},
 		{"a limit that is no number", func(m []Machine) []Machine {
-			in(m, 0, zookeeper.Main, "syncLimit=2", "syncLimit=two")
+			replaceInConfig(m, 0, zookeeper.Main, "syncLimit=2", "syncLimit=two")
 			return m
 		}, `zookeeper syncLimit: is "two"`},
 		{"a data directory that weir could not write down", func(m []Machine) []Machine {
-			in(m, 0, kafka.Main, "log.dirs=/home/fams/kafka-logs", "log.dirs=/home/fams/kafka logs")
+			replaceInConfig(m, 0, kafka.Main, "log.dirs=/home/fams/kafka-logs", "log.dirs=/home/fams/kafka logs")
 			for i := range m {
 				m[i].Data["/home/fams/kafka logs"] = m[i].Data[logs]
 			}
@@ -267,20 +267,20 @@ func TestWhatCannotBeTakenOverIsNamed(t *testing.T) {
 		}, "kafka logs\" cannot be used"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			_, problems := Judge(c.change(article()))
-			if err := problems.Err(); err == nil || !strings.Contains(err.Error(), c.says) {
-				t.Errorf("got %v, want a problem that says\n%s", err, c.says)
+			_, problems := Evaluate(c.change(article()))
+			if err := problems.Err(); err == nil || !strings.Contains(err.Error(), c.wantErr) {
+				t.Errorf("got %v, want a problem that says\n%s", err, c.wantErr)
 			}
 		})
 	}
 }
 
-func TestAllProblemsAreListedAtOnce(t *testing.T) {
+func TestEvaluate_ReportsAllProblems(t *testing.T) {
 	m := article()
 	m[0].Starters = []Starter{{"/etc/rc.local", "su fams -c kafka-server-start.sh"}, {"/etc/rc.local", "su fams -c zookeeper-server-start.sh"}}
-	in(m, 1, kafka.Main, "broker.id", "num.io.threads=16\nbroker.id")
-	in(m, 2, zookeeper.Main, "syncLimit=2", "syncLimit=two")
-	_, problems := Judge(m)
+	replaceInConfig(m, 1, kafka.Main, "broker.id", "num.io.threads=16\nbroker.id")
+	replaceInConfig(m, 2, zookeeper.Main, "syncLimit=2", "syncLimit=two")
+	_, problems := Evaluate(m)
 	for _, want := range []string{"c kafka-server-start.sh", "c zookeeper-server-start.sh", "kafka num.io.threads: is ", "zookeeper syncLimit: is "} {
 		if !strings.Contains(problems.Err().Error(), want) {
 			t.Errorf("got %v, want one that says %q too", problems.Err(), want)
@@ -288,10 +288,10 @@ func TestAllProblemsAreListedAtOnce(t *testing.T) {
 	}
 }
 
-func TestListenersThatDifferAreShown(t *testing.T) {
+func TestEvaluate_ReportsMismatchedListeners(t *testing.T) {
 	m := article()
-	in(m, 0, kafka.Main, "listeners=PLAINTEXT://192.168.1.1:9092", "listeners=PLAINTEXT://:9092\nadvertised.listeners=PLAINTEXT://192.168.1.1:9092")
-	_, problems := Judge(m)
+	replaceInConfig(m, 0, kafka.Main, "listeners=PLAINTEXT://192.168.1.1:9092", "listeners=PLAINTEXT://:9092\nadvertised.listeners=PLAINTEXT://192.168.1.1:9092")
+	_, problems := Evaluate(m)
 	want := `kafka listeners: is "PLAINTEXT://:9092" on db-1, "PLAINTEXT://192.168.1.2:9092" on db-2, "PLAINTEXT://192.168.1.3:9092" on db-3: some brokers listen on all addresses, and others on one`
 	if err := problems.Err(); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want\n%s", err, want)

@@ -27,17 +27,17 @@ func version(jars []string, pattern *regexp.Regexp) string {
 
 // tooOld refuses versions that weir cannot ask whether a broker may be stopped.
 // It is asked first, as their files are read otherwise.
-func (j *judge) tooOld(brokers []Server, mode kafka.Mode) {
+func (j *evaluator) checkVersion(brokers []Server, mode kafka.Mode) {
 	if j.confluent(brokers); len(j.problems) > 0 {
 		return
 	}
 	versions := map[string]string{}
 	for _, b := range brokers {
 		at := b.Machine
-		if b.Becomes() == kafka.ControllerUnit {
+		if b.ReplacementUnit() == kafka.ControllerUnit {
 			at += " (controller)"
 		}
-		versions[at] = cmp.Or(version(b.Jars, kafkaJar), apaches(version(b.Jars, confluentJar)))
+		versions[at] = cmp.Or(version(b.Jars, kafkaJar), apacheVersion(version(b.Jars, confluentJar)))
 	}
 	v := j.same("kafka version", versions)
 	j.found.Kafka.Version, j.found.Kafka.Mode = v, mode
@@ -51,7 +51,7 @@ func (j *judge) tooOld(brokers []Server, mode kafka.Mode) {
 		j.add(brokers[0].Machine, "%s has no Kafka jar open whose name shows the version", brokers[0].Java)
 	case !ok || !known.Runs(mode):
 		with := map[kafka.Mode]string{kafka.ZooKeeper: "with ZooKeeper", kafka.KRaft: "without ZooKeeper (KRaft)"}[mode]
-		j.add("kafka version", "is %s, and weir takes over clusters %s from %s: bring the cluster to one of these first", v, with, takenOver(mode))
+		j.add("kafka version", "is %s, and weir takes over clusters %s from %s: bring the cluster to one of these first", v, with, adoptableVersions(mode))
 	case !known.Features.Has(kafka.AdminProtocol):
 		j.add("kafka version", "is %s, whose brokers cannot report whether it is safe to stop one: bring the cluster to %s first", v, kafka.DefaultVersion)
 	}
@@ -60,25 +60,25 @@ func (j *judge) tooOld(brokers []Server, mode kafka.Mode) {
 // release checks that ZooKeeper is the one that Kafka's release brings: another
 // would be an upgrade, or worse, in the same step. Only where Kafka is upgraded too, it
 // may be.
-func (j *judge) release(members, brokers []Server) {
+func (j *evaluator) release(members, brokers []Server) {
 	k := &j.found.Kafka
 	if j.found.Was != "" {
 		j.upgrade(brokers, members)
 		return
 	}
-	brings := brought(k.Version)
-	if brings == "" {
+	bundled := bundledZooKeeper(k.Version)
+	if bundled == "" {
 		return // the archive that is needed then is looked into by nobody before it is used
 	}
 	for _, m := range members {
-		if v := version(m.Jars, zookeeperJar); v != brings {
-			j.add(m.Machine, "ZooKeeper is %s, and Kafka %s brings %s: a change of version is a step of its own; bring the ensemble to %[3]s first", v, k.Version, brings)
+		if v := version(m.Jars, zookeeperJar); v != bundled {
+			j.add(m.Machine, "ZooKeeper is %s, and Kafka %s brings %s: a change of version is a step of its own; bring the ensemble to %[3]s first", v, k.Version, bundled)
 		}
 	}
 }
 
 // brought is the ZooKeeper that a version of Kafka brings; "" where that is not known.
-func brought(kafkaVersion string) string {
+func bundledZooKeeper(kafkaVersion string) string {
 	lock, err := release.Named(kafka.ReleaseName, kafkaVersion)
 	if err != nil {
 		return ""

@@ -10,12 +10,12 @@ import (
 
 // secret reports whether a setting must not appear in messages or unencrypted in the stack file.
 // super.users is exempt, because a distinguished name can look like a list of options.
-func (j *judge) secret(key, value string) bool {
+func (j *evaluator) secret(key, value string) bool {
 	return configdef.Of(j.found.Kafka.Version).Secret(configdef.Broker, key) || key != "super.users" && properties.Sensitive(key, value)
 }
 
 // secrets moves secret settings from Config to Secrets.
-func (j *judge) secrets() {
+func (j *evaluator) secrets() {
 	k := &j.found.Kafka
 	for _, settings := range []map[string]string{k.Config, k.ControllerConfig} {
 		for key, value := range settings {
@@ -35,7 +35,7 @@ func (j *judge) secrets() {
 }
 
 // refuseZooKeeperSecrets reports secret ZooKeeper settings, which the stack file cannot encrypt.
-func (j *judge) refuseZooKeeperSecrets() {
+func (j *evaluator) refuseZooKeeperSecrets() {
 	settings := j.found.ZooKeeper.Config
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		if properties.Sensitive(key, settings[key]) {

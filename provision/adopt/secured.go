@@ -15,10 +15,10 @@ import (
 // Clusters without ZooKeeper keep their listeners, and what these ask of clients, as settings in Kafka's own words.
 
 // secures reports whether a setting says who may connect, and do what.
-func secures(key string) bool {
-	return kafka.SecuresListeners(key) || slices.ContainsFunc(
+func isAccessSetting(key string) bool {
+	return kafka.IsSecuritySetting(key) || slices.ContainsFunc(
 		[]string{"listener.name.", "authorizer.", "super.users", "allow.everyone.if.no.acl.found", "connections.max.reauth.ms", "delegation.token.", "principal.builder.class"},
-		func(begins string) bool { return strings.HasPrefix(key, begins) })
+		func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
 // secured reports whether some server asks who connects, encrypts, or checks rights.
@@ -31,7 +31,7 @@ func secured(servers []Server) bool {
 
 // listeners returns a broker's listeners, the address that it tells clients, and where it listens, as [judge.listener] does
 // of one.
-func (j *judge) listeners(b Server) (all []kafka.Listener, address, bind string) {
+func (j *evaluator) listeners(b Server) (all []kafka.Listener, address, bind string) {
 	if j.found.Kafka.Mode != kafka.KRaft {
 		var port int
 		address, port, bind = j.listener(b)
@@ -52,8 +52,8 @@ func (j *judge) listeners(b Server) (all []kafka.Listener, address, bind string)
 	all = kafka.ReadListeners(b.settings)
 	for i, l := range all {
 		at := cmp.Or(listens[l.Name], listener{name: l.Name, port: l.Port})
-		tells := cmp.Or(advertised[l.Name], at)
-		host := tells.host
+		announced := cmp.Or(advertised[l.Name], at)
+		host := announced.host
 		if wildcard(host) {
 			host = strings.ToLower(j.machines[b.Machine].Hostname)
 		}
@@ -62,8 +62,8 @@ func (j *judge) listeners(b Server) (all []kafka.Listener, address, bind string)
 			on = "0.0.0.0"
 		}
 		switch {
-		case tells.port != l.Port:
-			j.add(b.Machine, "%s: listener %s has port %d, and clients are told %d: weir has one port for both", j.line(b, "advertised.listeners"), l.Name, l.Port, tells.port)
+		case announced.port != l.Port:
+			j.add(b.Machine, "%s: listener %s has port %d, and clients are told %d: weir has one port for both", j.line(b, "advertised.listeners"), l.Name, l.Port, announced.port)
 		case !b.Listens(l.Port):
 			j.add(b.Machine, "%s: port %d is named, and %s does not listen there: the file was changed since; correct it", j.line(b, "listeners"), l.Port, b.Java)
 		case on == "" && !j.sameHost(b.Machine, at.host, host):
@@ -82,7 +82,7 @@ func (j *judge) listeners(b Server) (all []kafka.Listener, address, bind string)
 }
 
 // line names a setting's place: the file of a server, and the line.
-func (j *judge) line(s Server, key string) string {
+func (j *evaluator) line(s Server, key string) string {
 	if n := properties.LineOf(s.Config, key); n > 0 {
 		return fmt.Sprintf("%s, line %d", s.ConfigFile(), n)
 	}
@@ -90,7 +90,7 @@ func (j *judge) line(s Server, key string) string {
 }
 
 // controllersAt returns the port and the protocol of the controllers, which all must have alike.
-func (j *judge) controllersAt(servers []Server) {
+func (j *evaluator) controllerListener(servers []Server) {
 	found := map[string]string{}
 	for _, s := range servers {
 		if !slices.Contains(roles(s.settings), controllerRole) {
@@ -109,7 +109,7 @@ func (j *judge) controllersAt(servers []Server) {
 }
 
 // released begin the names of the classes that Apache's Kafka and Java have.
-var released = []string{"org.apache.kafka.", "kafka.", "java.", "javax.", "sun.", "com.sun."}
+var builtinPackages = []string{"org.apache.kafka.", "kafka.", "java.", "javax.", "sun.", "com.sun."}
 
 // foreignClass returns the first class in the value of a setting that is somebody's own; "" where there is none.
 func foreignClass(key, value string) string {
@@ -122,7 +122,7 @@ func foreignClass(key, value string) string {
 	}
 	for _, class := range classes {
 		class = strings.TrimSpace(class)
-		if class != "" && !slices.ContainsFunc(released, func(begins string) bool { return strings.HasPrefix(class, begins) }) {
+		if class != "" && !slices.ContainsFunc(builtinPackages, func(prefix string) bool { return strings.HasPrefix(class, prefix) }) {
 			return class
 		}
 	}
@@ -130,13 +130,13 @@ func foreignClass(key, value string) string {
 }
 
 // refuseUnsupported names what of a secured cluster weir cannot keep, by line.
-func (j *judge) refuseUnsupported(servers []Server) {
+func (j *evaluator) refuseUnsupported(servers []Server) {
 	for _, s := range servers {
 		for _, key := range slices.Sorted(maps.Keys(s.settings)) {
 			value := s.settings[key]
 			class := foreignClass(key, value)
 			switch {
-			case kraftPlaced(key) || slices.Contains(reporters, key) || strings.HasPrefix(key, "confluent."):
+			case kraftManaged(key) || slices.Contains(reporters, key) || strings.HasPrefix(key, "confluent."):
 			case strings.HasPrefix(key, "config.providers"):
 				j.add(s.Machine, "%s: %s takes values from elsewhere: write them into the file, restart that server, and run again; weir encrypts those that are secret", j.line(s, key), key)
 			case class != "" || key == "security.providers" && value != "":

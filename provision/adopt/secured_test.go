@@ -53,8 +53,8 @@ super.users=User:admin
 	return machines
 }
 
-func TestASecuredClusterIsDeclaredAsItRuns(t *testing.T) {
-	f, problems := Judge(withPasswords())
+func TestEvaluate_SecuredCluster(t *testing.T) {
+	f, problems := Evaluate(withPasswords())
 	if err := problems.Err(); err != nil {
 		t.Fatal(err)
 	}
@@ -75,16 +75,16 @@ func TestASecuredClusterIsDeclaredAsItRuns(t *testing.T) {
 	}; !slices.Equal(secrets, want) {
 		t.Errorf("secrets: got %q, want %q", secrets, want)
 	}
-	if said := fmt.Sprint(f.Different, k.Config, k.ControllerConfig); strings.Contains(said, "keep this") || strings.Contains(said, "secret\"") {
-		t.Errorf("a secret is shown: %s", said)
+	if output := fmt.Sprint(f.Different, k.Config, k.ControllerConfig); strings.Contains(output, "keep this") || strings.Contains(output, "secret\"") {
+		t.Errorf("a secret is shown: %s", output)
 	}
 	if k.Config["listener.name.oauth.sasl.oauthbearer.jwks.endpoint.url"] == "" || k.Config["super.users"] != "User:admin" || !slices.Equal(f.SuperUsers(), []string{"admin"}) {
 		t.Errorf("settings that are lost: %v", k.Config)
 	}
 }
 
-func TestWhatOfASecuredClusterCannotBeKeptIsNamedWithItsLine(t *testing.T) {
-	for _, c := range []struct{ name, from, to, says string }{
+func TestEvaluate_ReportsUnsupportedSecuritySettings(t *testing.T) {
+	for _, c := range []struct{ name, from, to, wantErr string }{
 		{"Kerberos", "listener.name.oauth.sasl.enabled.mechanisms=OAUTHBEARER", "listener.name.oauth.sasl.enabled.mechanisms=GSSAPI", "has Kerberos (GSSAPI)"},
 		{"a class of Confluent's", "super.users=User:admin", "principal.builder.class=io.confluent.kafka.security.authenticator.OAuthKafkaPrincipalBuilder", "which Apache's Kafka does not have"},
 		{"values from elsewhere", "super.users=User:admin", "config.providers=file", "config.providers takes values from elsewhere"},
@@ -101,12 +101,12 @@ func TestWhatOfASecuredClusterCannotBeKeptIsNamedWithItsLine(t *testing.T) {
 				}
 			}
 		}
-		_, problems := Judge(m)
+		_, problems := Evaluate(m)
 		err := problems.Err()
-		if err == nil || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), "keep this") {
-			t.Errorf("%s: got %v, want a problem that says %q", c.name, err, c.says)
+		if err == nil || !strings.Contains(err.Error(), c.wantErr) || strings.Contains(err.Error(), "keep this") {
+			t.Errorf("%s: got %v, want a problem that says %q", c.name, err, c.wantErr)
 		}
-		if err != nil && strings.Contains(c.says, "Kafka") && !strings.Contains(err.Error(), "server.properties, line ") {
+		if err != nil && strings.Contains(c.wantErr, "Kafka") && !strings.Contains(err.Error(), "server.properties, line ") {
 			t.Errorf("%s: no line is named: %v", c.name, err)
 		}
 	}

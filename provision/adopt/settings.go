@@ -17,23 +17,23 @@ import (
 // no ssl.endpoint.identification.algorithm, a certificate serves any host.
 func (s Server) sets(key string) bool {
 	value, has := s.settings[key]
-	return value != "" || has && secures(key)
+	return value != "" || has && isAccessSetting(key)
 }
 
 // value returns what a server runs with.
-func (s Server) value(key, byDefault string) string {
+func (s Server) value(key, defaultValue string) string {
 	if s.sets(key) {
 		return s.settings[key]
 	}
-	return byDefault
+	return defaultValue
 }
 
 // agreed is the value that all servers have; byDefault stands for one that is
 // not set. Those that differ are a problem, as weir has one for all.
-func (j *judge) agreed(what string, servers []Server, key, byDefault string) string {
+func (j *evaluator) agreed(what string, servers []Server, key, defaultValue string) string {
 	values := map[string]string{}
 	for _, s := range servers {
-		values[s.Machine] = s.value(key, byDefault)
+		values[s.Machine] = s.value(key, defaultValue)
 	}
 	if slices.ContainsFunc(servers, func(s Server) bool { return j.secret(key, s.settings[key]) }) {
 		for _, s := range servers {
@@ -45,7 +45,7 @@ func (j *judge) agreed(what string, servers []Server, key, byDefault string) str
 		return values[servers[0].Machine]
 	}
 	if len(values) == 0 {
-		return byDefault
+		return defaultValue
 	}
 	first := values[slices.Min(slices.Collect(maps.Keys(values)))]
 	for machine, value := range values {
@@ -57,7 +57,7 @@ func (j *judge) agreed(what string, servers []Server, key, byDefault string) str
 }
 
 // equal says that the servers read two values of a setting as the same.
-func (j *judge) equal(what, key, a, b string) bool {
+func (j *evaluator) equal(what, key, a, b string) bool {
 	if strings.HasPrefix(what, zookeeper.Component) {
 		return configdef.Ensemble.Equal(configdef.ZooKeeper, key, a, b)
 	}
@@ -65,7 +65,7 @@ func (j *judge) equal(what, key, a, b string) bool {
 }
 
 // same is the one value of all machines, or a problem and the first machine's.
-func (j *judge) same(what string, values map[string]string) string {
+func (j *evaluator) same(what string, values map[string]string) string {
 	names := slices.Sorted(maps.Keys(values))
 	var shown []string
 	for _, n := range names {
@@ -86,7 +86,7 @@ func (j *judge) same(what string, values map[string]string) string {
 // others are the settings that have no place of their own: those in which the
 // servers differ from what weir writes. defaults are what they run with where
 // their file says nothing.
-func (j *judge) others(what string, servers []Server, written, defaults map[string]string, placed, refused func(key string) bool) map[string]string {
+func (j *evaluator) extraSettings(what string, servers []Server, written, defaults map[string]string, managed, refused func(key string) bool) map[string]string {
 	keys := slices.Collect(maps.Keys(written))
 	for _, s := range servers {
 		for key := range s.settings {
@@ -95,17 +95,17 @@ func (j *judge) others(what string, servers []Server, written, defaults map[stri
 	}
 	slices.Sort(keys)
 	own := map[string]string{}
-	var idle []string
+	var ineffective []string
 	for _, key := range slices.Compact(keys) {
 		switch {
-		case placed(key):
+		case managed(key):
 			continue
 		case refused(key):
 			if !j.effective(what, servers, key, defaults[key]) {
-				idle = append(idle, key)
+				ineffective = append(ineffective, key)
 				continue
 			}
-			j.add(what+" "+key, "is set (%s), and weir does not support it: a cluster that needs it cannot be taken over%s", j.line(servers[0], key), j.instead(key))
+			j.add(what+" "+key, "is set (%s), and weir does not support it: a cluster that needs it cannot be taken over%s", j.line(servers[0], key), j.securedHint(key))
 			continue
 		}
 		value := j.agreed(what, servers, key, defaults[key])
@@ -117,15 +117,15 @@ func (j *judge) others(what string, servers []Server, written, defaults map[stri
 			}
 		}
 	}
-	if len(idle) > 0 {
-		j.differs("%s: settings that have no effect are left out (%s)", what, strings.Join(idle, ", "))
+	if len(ineffective) > 0 {
+		j.differs("%s: settings that have no effect are left out (%s)", what, strings.Join(ineffective, ", "))
 	}
 	return own
 }
 
 // instead says what there is for secured clusters with ZooKeeper.
-func (j *judge) instead(key string) string {
-	if j.found.Kafka.Mode == kafka.KRaft || !secures(key) && !strings.HasPrefix(key, "zookeeper.") {
+func (j *evaluator) securedHint(key string) string {
+	if j.found.Kafka.Mode == kafka.KRaft || !isAccessSetting(key) && !strings.HasPrefix(key, "zookeeper.") {
 		return ""
 	}
 	return "; " + migrateFirst
@@ -133,10 +133,10 @@ func (j *judge) instead(key string) string {
 
 // effective says that a setting changes what some server does. A broker that has listeners in plain
 // text alone, and no authorizer, reads none of those for TLS, SASL and users.
-func (j *judge) effective(what string, servers []Server, key, byDefault string) bool {
+func (j *evaluator) effective(what string, servers []Server, key, defaultValue string) bool {
 	return slices.ContainsFunc(servers, func(s Server) bool {
 		value := s.settings[key]
-		return value != "" && !j.equal(what, key, value, byDefault) && !(strings.HasPrefix(what, "kafka") && idleInPlaintext(s, key))
+		return value != "" && !j.equal(what, key, value, defaultValue) && !(strings.HasPrefix(what, "kafka") && unusedInPlaintext(s, key))
 	})
 }
 

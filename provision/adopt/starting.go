@@ -13,10 +13,10 @@ import (
 const (
 	// startsWithin is the time for which a server that does not listen is taken to be starting: a broker
 	// that was not stopped well checks its logs first, which took minutes on large disks.
-	startsWithin = 15 * time.Minute
+	maxStartupTime = 15 * time.Minute
 	// settlesWithin is the time in which a cluster may still lack what a server that has just started
 	// brings.
-	settlesWithin = 2 * time.Minute
+	maxSettleTime = 2 * time.Minute
 	// tick is the unit of start times (proc(5), stat).
 	tick = 10 * time.Millisecond
 )
@@ -28,7 +28,7 @@ func (m Machine) age(j process.Java) time.Duration { return m.Uptime - time.Dura
 func Starting(machines []Machine) string {
 	for _, m := range machines {
 		for _, j := range m.Servers {
-			if port := portOf(j); port > 0 && !j.Elsewhere && !j.Listens(port) && m.age(j) < startsWithin {
+			if port := portOf(j); port > 0 && !j.Elsewhere && !j.Listens(port) && m.age(j) < maxStartupTime {
 				return fmt.Sprintf("machine %s: %s started %s ago, and does not listen on port %d yet", m.Name, j, m.age(j).Round(time.Second), port)
 			}
 		}
@@ -40,7 +40,7 @@ func Starting(machines []Machine) string {
 func Settling(machines []Machine) bool {
 	for _, m := range machines {
 		for _, j := range m.Servers {
-			if m.age(j) < settlesWithin {
+			if m.age(j) < maxSettleTime {
 				return true
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"weir/provision/process"
 )
 
-func TestABrokerThatHasJustStartedIsWaitedFor(t *testing.T) {
+func TestStarting_DetectsRecentlyStartedBroker(t *testing.T) {
 	m := article()
 	for i := range m {
 		m[i].Uptime = time.Hour

@@ -27,10 +27,10 @@ func slowBroker(t *testing.T, after time.Duration) *sarama.MockBroker {
 	return b
 }
 
-func TestASlowBrokerIsNamedWithWhatWaitsLongerForIt(t *testing.T) {
+func TestAccess_TimeoutErrorNamesBrokerAndHint(t *testing.T) {
 	const limit = 100 * time.Millisecond
 	slow := slowBroker(t, 3*limit)
-	ask := func(factor float64) error {
+	request := func(factor float64) error {
 		c := Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: limit}.Config(timeout.With(t.Context(), factor))
 		b := sarama.NewBroker(slow.Addr())
 		defer b.Close() //nolint:errcheck // it was only asked
@@ -40,14 +40,14 @@ func TestASlowBrokerIsNamedWithWhatWaitsLongerForIt(t *testing.T) {
 		_, err := b.GetMetadata(sarama.NewMetadataRequest(c.Version, nil))
 		return err
 	}
-	err := ask(1)
-	if late, ok := errors.AsType[*LateError](err); !ok || late.Address != slow.Addr() {
+	err := request(1)
+	if late, ok := errors.AsType[*TimeoutError](err); !ok || late.Address != slow.Addr() {
 		t.Errorf("got %#v, want that %s is late", err, slow.Addr())
 	}
 	if want := "broker at " + slow.Addr() + ": no answer within 100ms; to wait longer: --slow 3, or WEIR_SLOW=3"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
-	if err := ask(50); err != nil {
+	if err := request(50); err != nil {
 		t.Errorf("with a longer timeout: %v", err)
 	}
 }

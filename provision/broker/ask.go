@@ -33,7 +33,7 @@ func Connect(c *sarama.Config, address string) (*sarama.Broker, error) {
 
 // Ask connects to the broker at an address, host:port, and calls f with the connection,
 // which ends with it. It returns when f does, or when ctx ends.
-func Ask[T any](ctx context.Context, c *sarama.Config, address string, f func(*sarama.Broker) (T, error)) (T, error) {
+func WithConn[T any](ctx context.Context, c *sarama.Config, address string, f func(*sarama.Broker) (T, error)) (T, error) {
 	return timeout.Bounded(ctx, func() (T, error) {
 		b, err := Connect(c, address)
 		if err != nil {
@@ -47,7 +47,7 @@ func Ask[T any](ctx context.Context, c *sarama.Config, address string, f func(*s
 
 // dialLimit bounds one connection, whichever way it goes: a direct try first, and then an
 // SSH connection that may have to be made.
-const dialLimit = 10 * time.Second
+const dialTimeout = 10 * time.Second
 
 // Access says how to reach the brokers of a cluster, and which protocol to speak.
 type Access struct {
@@ -73,8 +73,8 @@ func (a Access) Config(ctx context.Context) *sarama.Config {
 	c.ClientID = a.Client
 	c.Version, c.ApiVersionsRequest = a.Version, a.Negotiates
 	c.Net.Proxy.Enable, c.Net.Proxy.Dialer = true, d
-	c.Net.ReadTimeout, c.Net.WriteTimeout = d.answer(), d.answer()
-	c.Admin.Timeout = d.answer()
+	c.Net.ReadTimeout, c.Net.WriteTimeout = d.responseTimeout(), d.responseTimeout()
+	c.Admin.Timeout = d.responseTimeout()
 	c.Metadata.AllowAutoTopicCreation = false
 	c.Metadata.Full = true // else sarama refreshes nothing before a topic is named
 	return c
@@ -86,64 +86,64 @@ type dialer struct {
 	access Access
 }
 
-func (d dialer) answer() time.Duration { return timeout.Of(d.ctx, d.access.Answer) }
+func (d dialer) responseTimeout() time.Duration { return timeout.Of(d.ctx, d.access.Answer) }
 
 // Dial connects to host:port.
 func (d dialer) Dial(network, address string) (net.Conn, error) {
-	ctx, cancel := timeout.Limit(d.ctx, dialLimit)
+	ctx, cancel := timeout.Limit(d.ctx, dialTimeout)
 	defer cancel()
 	conn, err := d.access.Dialer.DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
-	return &punctual{Conn: conn, late: &LateError{Address: address, Err: timeout.Late(d.ctx, d.access.Answer)}}, nil
+	return &closeOnTimeoutConn{Conn: conn, timeoutErr: &TimeoutError{Address: address, Err: timeout.Late(d.ctx, d.access.Answer)}}, nil
 }
 
 // LateError says that a broker did not answer in time. It is a net.Error.
-type LateError struct {
+type TimeoutError struct {
 	// Address is host:port.
 	Address string
 	Err     *timeout.Error
 }
 
-func (e *LateError) Error() string   { return fmt.Sprintf("broker at %s: %v", e.Address, e.Err) }
-func (e *LateError) Unwrap() error   { return e.Err }
-func (e *LateError) Timeout() bool   { return true }
-func (e *LateError) Temporary() bool { return true }
+func (e *TimeoutError) Error() string   { return fmt.Sprintf("broker at %s: %v", e.Address, e.Err) }
+func (e *TimeoutError) Unwrap() error   { return e.Err }
+func (e *TimeoutError) Timeout() bool   { return true }
+func (e *TimeoutError) Temporary() bool { return true }
 
 // Is says that the connection is closed, too.
-func (e *LateError) Is(target error) bool { return target == net.ErrClosed }
+func (e *TimeoutError) Is(target error) bool { return target == net.ErrClosed }
 
 // punctual is a connection that an answer ends which did not come in time. Sarama would
 // ask on, and take the late answer for that to another question ("correlation ID didn't
 // match").
-type punctual struct {
+type closeOnTimeoutConn struct {
 	net.Conn
-	late error
+	timeoutErr error
 }
 
-func (c *punctual) Read(p []byte) (int, error) {
+func (c *closeOnTimeoutConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	return n, c.ended(err)
+	return n, c.closeIfTimeout(err)
 }
 
-func (c *punctual) Write(p []byte) (int, error) {
+func (c *closeOnTimeoutConn) Write(p []byte) (int, error) {
 	n, err := c.Conn.Write(p)
-	return n, c.ended(err)
+	return n, c.closeIfTimeout(err)
 }
 
-func (c *punctual) ended(err error) error {
-	var slow net.Error
-	if errors.As(err, &slow) && slow.Timeout() {
+func (c *closeOnTimeoutConn) closeIfTimeout(err error) error {
+	var netErr net.Error
+	if errors.As(err, &netErr) && netErr.Timeout() {
 		_ = c.Conn.Close()
-		return c.late
+		return c.timeoutErr
 	}
 	return err
 }
 
 // words has what libraries say where a broker and its client do not let each other in, and what a person
 // understands. Among texts that begin alike, the longest comes first.
-var words = strings.NewReplacer(
+var friendlyErrors = strings.NewReplacer(
 	"remote error: tls: unknown certificate authority", "the broker refuses this certificate, which is of another authority",
 	"remote error: tls: unknown certificate", "the broker refuses this certificate, which has expired or is of another authority",
 	"remote error: tls: bad certificate", "the broker refuses this certificate, which has expired or is of another authority",
@@ -157,4 +157,4 @@ var words = strings.NewReplacer(
 )
 
 // Plain returns a message in which people read why a broker refuses them, and not what a library says of it.
-func Plain(message string) string { return words.Replace(message) }
+func Humanize(message string) string { return friendlyErrors.Replace(message) }

@@ -29,12 +29,12 @@ func (a Access) MoveLogs(ctx context.Context, address string, to ...Place) error
 			Dir: p.Dir, Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: p.Topic, Partitions: []int32{p.ID}}},
 		})
 	}
-	answer, err := a.Exchange(ctx, address, request)
+	resp, err := a.Exchange(ctx, address, request)
 	if err != nil {
 		return err
 	}
 	var refused []error
-	for _, t := range answer.(*kmsg.AlterReplicaLogDirsResponse).Topics {
+	for _, t := range resp.(*kmsg.AlterReplicaLogDirsResponse).Topics {
 		for _, p := range t.Partitions {
 			// A topic that was deleted meanwhile has nothing to move.
 			if code := sarama.KError(p.ErrorCode); code != sarama.ErrNoError && code != sarama.ErrUnknownTopicOrPartition {

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func TestReplicasAreSentToTheirDisks(t *testing.T) {
-	asked := &kmsg.AlterReplicaLogDirsRequest{Version: moveLogsVersion}
-	address := answering(t, asked, &kmsg.AlterReplicaLogDirsResponse{Version: moveLogsVersion, Topics: []kmsg.AlterReplicaLogDirsResponseTopic{
+func TestMoveLogs(t *testing.T) {
+	req := &kmsg.AlterReplicaLogDirsRequest{Version: moveLogsVersion}
+	address := fakeBroker(t, req, &kmsg.AlterReplicaLogDirsResponse{Version: moveLogsVersion, Topics: []kmsg.AlterReplicaLogDirsResponseTopic{
 		{Topic: "clicks", Partitions: []kmsg.AlterReplicaLogDirsResponseTopicPartition{{Partition: 0}, {Partition: 1, ErrorCode: int16(sarama.ErrLogDirNotFound)}}},
 		{Topic: "gone", Partitions: []kmsg.AlterReplicaLogDirsResponseTopicPartition{{ErrorCode: int16(sarama.ErrUnknownTopicOrPartition)}}},
 	}})
@@ -23,7 +23,7 @@ func TestReplicasAreSentToTheirDisks(t *testing.T) {
 	of := func(dir string, id int32) kmsg.AlterReplicaLogDirsRequestDir {
 		return kmsg.AlterReplicaLogDirsRequestDir{Dir: dir, Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: "clicks", Partitions: []int32{id}}}}
 	}
-	if want := []kmsg.AlterReplicaLogDirsRequestDir{of("/disk2", 0), of("/disk9", 1)}; !reflect.DeepEqual(asked.Dirs, want) {
-		t.Errorf("the broker was asked %+v, want %+v", asked.Dirs, want)
+	if want := []kmsg.AlterReplicaLogDirsRequestDir{of("/disk2", 0), of("/disk9", 1)}; !reflect.DeepEqual(req.Dirs, want) {
+		t.Errorf("the broker was asked %+v, want %+v", req.Dirs, want)
 	}
 }

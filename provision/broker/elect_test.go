@@ -9,7 +9,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-func TestPartitionsThatFailAlikeAreNamedOnce(t *testing.T) {
+func TestElect_GroupsPartitionsByError(t *testing.T) {
 	failed := map[int32]*sarama.PartitionResult{}
 	for id := range int32(20) {
 		failed[id] = &sarama.PartitionResult{ErrorCode: sarama.ErrPreferredLeaderNotAvailable}
@@ -32,16 +32,16 @@ func TestPartitionsThatFailAlikeAreNamedOnce(t *testing.T) {
 	}
 }
 
-func TestAnElectionIsAskedForUntilItIsOver(t *testing.T) {
+func TestElect_RetriesUntilComplete(t *testing.T) {
 	result := func(whole, one sarama.KError) *sarama.ElectLeadersResponse {
 		return &sarama.ElectLeadersResponse{Version: 2, ErrorCode: whole, ReplicaElectionResults: map[string]map[int32]*sarama.PartitionResult{"t": {0: {ErrorCode: one}}}}
 	}
 	over := result(sarama.ErrNoError, sarama.ErrElectionNotNeeded)
 	for _, c := range []struct {
-		name    string
-		answers []any
-		want    error
-		asked   int
+		name      string
+		responses []any
+		want      error
+		requests  int
 	}{
 		{"at once", []any{result(sarama.ErrNoError, sarama.ErrNoError)}, nil, 1},
 		{"the brokers do not follow yet", []any{result(sarama.ErrNoError, sarama.ErrRequestTimedOut), over}, nil, 2},
@@ -54,7 +54,7 @@ func TestAnElectionIsAskedForUntilItIsOver(t *testing.T) {
 			server.SetHandlerByMap(map[string]sarama.MockResponse{
 				"ApiVersionsRequest":  sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{{ApiKey: 3, MaxVersion: 11}, {ApiKey: 43, MaxVersion: 2}}),
 				"MetadataRequest":     sarama.NewMockMetadataResponse(t).SetBroker(server.Addr(), 1).SetController(1),
-				"ElectLeadersRequest": sarama.NewMockSequence(c.answers...),
+				"ElectLeadersRequest": sarama.NewMockSequence(c.responses...),
 			})
 			client, err := sarama.NewClient([]string{server.Addr()}, Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}.Config(t.Context()))
 			if err != nil {
@@ -64,16 +64,16 @@ func TestAnElectionIsAskedForUntilItIsOver(t *testing.T) {
 			if err := Elect(client, sarama.PreferredElection, map[string][]int32{"t": {0}}); !errors.Is(err, c.want) {
 				t.Errorf("got %v, want %v", err, c.want)
 			}
-			asked := 0
+			requests := 0
 			for _, r := range server.History() {
 				if e, is := r.Request.(*sarama.ElectLeadersRequest); is {
-					if asked++; e.TimeoutMs > 1000 {
+					if requests++; e.TimeoutMs > 1000 {
 						t.Errorf("the controller may wait %d ms for what it has missed", e.TimeoutMs)
 					}
 				}
 			}
-			if asked != c.asked {
-				t.Errorf("it was asked %d times, want %d", asked, c.asked)
+			if requests != c.requests {
+				t.Errorf("it was asked %d times, want %d", requests, c.requests)
 			}
 		})
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // A broker describes some partitions, and says where to go on.
-func TestEligibleLeadersAreReadToTheLastPage(t *testing.T) {
+func TestEligibleLeaders_FollowsPagination(t *testing.T) {
 	topic := "orders"
 	partition := func(id int32, elr, last []int32) kmsg.DescribeTopicPartitionsResponseTopicPartition {
 		return kmsg.DescribeTopicPartitionsResponseTopicPartition{Partition: id, LeaderID: -1, EligibleLeaderReplicas: elr, LastKnownELR: last}
@@ -20,16 +20,16 @@ func TestEligibleLeadersAreReadToTheLastPage(t *testing.T) {
 		return &kmsg.DescribeTopicPartitionsResponse{Topics: []kmsg.DescribeTopicPartitionsResponseTopic{{Topic: &topic, Partitions: p}}, NextCursor: next}
 	}
 	address := brokertest.Listen(t, func(request []byte) []byte {
-		var asked kmsg.DescribeTopicPartitionsRequest
+		var req kmsg.DescribeTopicPartitionsRequest
 		const header = 2 + 2 + 4 + 2 + len("weir") + 1 // key, version, correlation id, client id, tags
-		if int16(binary.BigEndian.Uint16(request)) != asked.Key() || asked.ReadFrom(request[header:]) != nil || asked.Topics[0].Topic != topic {
+		if int16(binary.BigEndian.Uint16(request)) != req.Key() || req.ReadFrom(request[header:]) != nil || req.Topics[0].Topic != topic {
 			return nil
 		}
-		answer := page(&kmsg.DescribeTopicPartitionsResponseNextCursor{Topic: topic, Partition: 1}, partition(0, []int32{1}, []int32{1}))
-		if asked.Cursor != nil && asked.Cursor.Partition == 1 {
-			answer = page(nil, partition(1, nil, []int32{2}))
+		resp := page(&kmsg.DescribeTopicPartitionsResponseNextCursor{Topic: topic, Partition: 1}, partition(0, []int32{1}, []int32{1}))
+		if req.Cursor != nil && req.Cursor.Partition == 1 {
+			resp = page(nil, partition(1, nil, []int32{2}))
 		}
-		return answer.AppendTo([]byte{0, 0, 0, 1, 0})
+		return resp.AppendTo([]byte{0, 0, 0, 1, 0})
 	})
 	got, err := plain.EligibleLeaders(t.Context(), address, []string{topic})
 	if err != nil {

@@ -8,13 +8,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func TestABrokerTellsWhatItCanWorkWithAndWhatIsInForce(t *testing.T) {
-	answer := &kmsg.ApiVersionsResponse{
+func TestFeatures_ReturnsSupportedAndFinalizedLevels(t *testing.T) {
+	resp := &kmsg.ApiVersionsResponse{
 		Version:           featuresVersion,
 		SupportedFeatures: []kmsg.ApiVersionsResponseSupportedFeature{{Name: "metadata.version", MinVersion: 7, MaxVersion: 33}},
 		FinalizedFeatures: []kmsg.ApiVersionsResponseFinalizedFeature{{Name: "metadata.version", MinVersionLevel: 21, MaxVersionLevel: 21}},
 	}
-	got, err := plain.Features(t.Context(), answering(t, &kmsg.ApiVersionsRequest{Version: featuresVersion}, answer))
+	got, err := plain.Features(t.Context(), fakeBroker(t, &kmsg.ApiVersionsRequest{Version: featuresVersion}, resp))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,28 +24,28 @@ func TestABrokerTellsWhatItCanWorkWithAndWhatIsInForce(t *testing.T) {
 	}
 }
 
-func TestLevelsAreRaisedByNameAndNeverLowered(t *testing.T) {
-	asked := &kmsg.UpdateFeaturesRequest{Version: raiseVersion}
-	address := answering(t, asked, &kmsg.UpdateFeaturesResponse{Version: raiseVersion})
+func TestRaise_SendsUpgradeOnlyUpdates(t *testing.T) {
+	req := &kmsg.UpdateFeaturesRequest{Version: raiseVersion}
+	address := fakeBroker(t, req, &kmsg.UpdateFeaturesResponse{Version: raiseVersion})
 	if err := plain.Raise(t.Context(), address, map[string]int16{"metadata.version": 33, "group.version": 1}); err != nil {
 		t.Fatal(err)
 	}
 	const onlyUp = 1
 	want := []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "group.version", MaxVersionLevel: 1, UpgradeType: onlyUp}, {Feature: "metadata.version", MaxVersionLevel: 33, UpgradeType: onlyUp}}
-	if len(asked.FeatureUpdates) != len(want) {
-		t.Fatalf("got %+v, want %+v", asked.FeatureUpdates, want)
+	if len(req.FeatureUpdates) != len(want) {
+		t.Fatalf("got %+v, want %+v", req.FeatureUpdates, want)
 	}
 	for i, w := range want {
-		if got := asked.FeatureUpdates[i]; got.Feature != w.Feature || got.MaxVersionLevel != w.MaxVersionLevel || got.UpgradeType != w.UpgradeType {
+		if got := req.FeatureUpdates[i]; got.Feature != w.Feature || got.MaxVersionLevel != w.MaxVersionLevel || got.UpgradeType != w.UpgradeType {
 			t.Errorf("got %+v, want %+v", got, w)
 		}
 	}
 }
 
-func TestARefusedLevelIsNamed(t *testing.T) {
+func TestRaise_ErrorNamesRejectedFeature(t *testing.T) {
 	why := "Broker 3 only supports versions 1-21"
 	const invalidUpdate = 95 // INVALID_UPDATE_VERSION
-	address := answering(t, &kmsg.UpdateFeaturesRequest{Version: raiseVersion}, &kmsg.UpdateFeaturesResponse{
+	address := fakeBroker(t, &kmsg.UpdateFeaturesRequest{Version: raiseVersion}, &kmsg.UpdateFeaturesResponse{
 		Version: raiseVersion, Results: []kmsg.UpdateFeaturesResponseResult{{Feature: "metadata.version", ErrorCode: invalidUpdate, ErrorMessage: &why}},
 	})
 	err := plain.Raise(t.Context(), address, map[string]int16{"metadata.version": 33})

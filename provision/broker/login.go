@@ -34,7 +34,7 @@ func (a Access) LogIn(ctx context.Context, address string, l Login) error {
 	if err := l.Apply(c); err != nil {
 		return err
 	}
-	_, err := Ask(ctx, c, address, func(*sarama.Broker) (struct{}, error) { return struct{}{}, nil })
+	_, err := WithConn(ctx, c, address, func(*sarama.Broker) (struct{}, error) { return struct{}{}, nil })
 	if errors.Is(err, sarama.ErrSASLAuthenticationFailed) {
 		err = ErrWrongPassword
 	}

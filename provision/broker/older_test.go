@@ -12,24 +12,24 @@ import (
 
 // older is a broker that answers requests up to a version, and has a word for newer ones, or
 // none: it hangs up then.
-func older(t *testing.T, newest int16, answer kmsg.Response, word []byte) (address string) {
+func olderBroker(t *testing.T, newest int16, resp kmsg.Response, rejection []byte) (address string) {
 	t.Helper()
 	return brokertest.Listen(t, func(request []byte) []byte {
-		head := []byte{0, 0, 0, 1, 0}[:headerOf(kmsg.RequestForKey(int16(binary.BigEndian.Uint16(request))))]
+		head := []byte{0, 0, 0, 1, 0}[:responseHeaderSize(kmsg.RequestForKey(int16(binary.BigEndian.Uint16(request))))]
 		switch version := int16(binary.BigEndian.Uint16(request[2:])); {
 		case version <= newest:
-			answer.SetVersion(version)
-			return answer.AppendTo(head)
-		case word == nil:
+			resp.SetVersion(version)
+			return resp.AppendTo(head)
+		case rejection == nil:
 			return nil
 		}
-		return append(head, word...)
+		return append(head, rejection...)
 	})
 }
 
-func TestOlderBrokersAreAskedInTheirVersion(t *testing.T) {
+func TestExchange_FallsBackToOlderVersion(t *testing.T) {
 	state := []kmsg.DescribeQuorumResponseTopicPartitionReplicaState{{ReplicaID: 2, LastCaughtUpTimestamp: 7}}
-	q, err := plain.DescribeQuorum(t.Context(), older(t, olderQuorumVersion, described(kmsg.DescribeQuorumResponseTopicPartition{LeaderID: 2, CurrentVoters: state}), nil))
+	q, err := plain.DescribeQuorum(t.Context(), olderBroker(t, olderQuorumVersion, described(kmsg.DescribeQuorumResponseTopicPartition{LeaderID: 2, CurrentVoters: state}), nil))
 	if err != nil || q.Leader != 2 || len(q.Voters) != 1 || q.Voters[0].Behind != 0 || q.Voters[0].Directory != (DirectoryID{}) {
 		t.Errorf("the quorum of 3.3: got %+v, %v", q, err)
 	}
@@ -38,7 +38,7 @@ func TestOlderBrokersAreAskedInTheirVersion(t *testing.T) {
 	// can read: the code, and which versions of this request it knows (KIP-511).
 	unknown := binary.BigEndian.AppendUint16(nil, uint16(sarama.ErrUnsupportedVersion))
 	unknown = append(unknown, 0, 0, 0, 1, 0, 18, 0, 0, 0, 3)
-	f, err := plain.Features(t.Context(), older(t, olderFeaturesVersion, &kmsg.ApiVersionsResponse{
+	f, err := plain.Features(t.Context(), olderBroker(t, olderFeaturesVersion, &kmsg.ApiVersionsResponse{
 		FinalizedFeatures: []kmsg.ApiVersionsResponseFinalizedFeature{{Name: "metadata.version", MinVersionLevel: 4, MaxVersionLevel: 4}},
 	}, unknown))
 	if err != nil || f.Finalised["metadata.version"] != 4 {

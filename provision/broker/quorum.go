@@ -69,19 +69,19 @@ func (a Access) DescribeQuorum(ctx context.Context, address string) (Quorum, err
 	request := &kmsg.DescribeQuorumRequest{Version: quorumVersion, Topics: []kmsg.DescribeQuorumRequestTopic{
 		{Topic: metadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}},
 	}}
-	answer, err := a.exchangeEither(ctx, address, request, olderQuorumVersion, func(r kmsg.Response) int16 { return r.(*kmsg.DescribeQuorumResponse).ErrorCode })
+	raw, err := a.exchangeWithFallback(ctx, address, request, olderQuorumVersion, func(r kmsg.Response) int16 { return r.(*kmsg.DescribeQuorumResponse).ErrorCode })
 	if err != nil {
 		return Quorum{}, err
 	}
-	response := answer.(*kmsg.DescribeQuorumResponse)
-	if err := told(response.ErrorCode, response.ErrorMessage); err != nil {
+	response := raw.(*kmsg.DescribeQuorumResponse)
+	if err := responseError(response.ErrorCode, response.ErrorMessage); err != nil {
 		return Quorum{}, err
 	}
 	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
 		return Quorum{}, sarama.ErrIncompleteResponse
 	}
 	p := response.Topics[0].Partitions[0]
-	if err := told(p.ErrorCode, p.ErrorMessage); err != nil {
+	if err := responseError(p.ErrorCode, p.ErrorMessage); err != nil {
 		return Quorum{}, err
 	}
 	if p.LeaderID < 0 {
@@ -150,30 +150,30 @@ func (v Voter) cluster() *string {
 func (a Access) AddVoter(ctx context.Context, address string, v Voter) error {
 	request := kmsg.NewPtrAddRaftVoterRequest()
 	request.ClusterID, request.VoterID, request.VoterDirectoryID = v.cluster(), v.ID, v.Directory
-	request.TimeoutMillis = int32(dialer{ctx, a}.answer().Milliseconds())
+	request.TimeoutMillis = int32(dialer{ctx, a}.responseTimeout().Milliseconds())
 	request.Listeners = []kmsg.AddRaftVoterRequestListener{{Name: v.Listener, Host: v.Host, Port: v.Port}}
-	answer, err := a.Exchange(ctx, address, request)
+	raw, err := a.Exchange(ctx, address, request)
 	if err != nil {
 		return err
 	}
-	response := answer.(*kmsg.AddRaftVoterResponse)
-	return told(response.ErrorCode, response.ErrorMessage)
+	response := raw.(*kmsg.AddRaftVoterResponse)
+	return responseError(response.ErrorCode, response.ErrorMessage)
 }
 
 // RemoveVoter takes a controller's vote away.
 func (a Access) RemoveVoter(ctx context.Context, address string, v Voter) error {
 	request := kmsg.NewPtrRemoveRaftVoterRequest()
 	request.ClusterID, request.VoterID, request.VoterDirectoryID = v.cluster(), v.ID, v.Directory
-	answer, err := a.Exchange(ctx, address, request)
+	raw, err := a.Exchange(ctx, address, request)
 	if err != nil {
 		return err
 	}
-	response := answer.(*kmsg.RemoveRaftVoterResponse)
-	return told(response.ErrorCode, response.ErrorMessage)
+	response := raw.(*kmsg.RemoveRaftVoterResponse)
+	return responseError(response.ErrorCode, response.ErrorMessage)
 }
 
 // told returns an answer's error. Codes that sarama has no name for have Kafka's own text.
-func told(code int16, message *string) error {
+func responseError(code int16, message *string) error {
 	err := sarama.KError(code)
 	switch {
 	case err == sarama.ErrNoError:
@@ -210,12 +210,12 @@ const (
 func (a Access) Features(ctx context.Context, address string) (Features, error) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	request.Version, request.ClientSoftwareName, request.ClientSoftwareVersion = featuresVersion, "weir", "1"
-	answer, err := a.exchangeEither(ctx, address, request, olderFeaturesVersion, func(r kmsg.Response) int16 { return r.(*kmsg.ApiVersionsResponse).ErrorCode })
+	raw, err := a.exchangeWithFallback(ctx, address, request, olderFeaturesVersion, func(r kmsg.Response) int16 { return r.(*kmsg.ApiVersionsResponse).ErrorCode })
 	if err != nil {
 		return Features{}, err
 	}
-	response := answer.(*kmsg.ApiVersionsResponse)
-	if err := told(response.ErrorCode, nil); err != nil {
+	response := raw.(*kmsg.ApiVersionsResponse)
+	if err := responseError(response.ErrorCode, nil); err != nil {
 		return Features{}, err
 	}
 	f := Features{Supported: map[string]Levels{}, Finalised: map[string]int16{}}
@@ -236,22 +236,22 @@ const raiseVersion = 1
 // address, host:port. The controllers refuse what some broker cannot work with.
 func (a Access) Raise(ctx context.Context, address string, levels map[string]int16) error {
 	request := kmsg.NewPtrUpdateFeaturesRequest()
-	request.Version, request.TimeoutMillis = raiseVersion, int32(dialer{ctx, a}.answer().Milliseconds())
+	request.Version, request.TimeoutMillis = raiseVersion, int32(dialer{ctx, a}.responseTimeout().Milliseconds())
 	for _, name := range slices.Sorted(maps.Keys(levels)) {
 		update := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
 		update.Feature, update.MaxVersionLevel = name, levels[name]
 		request.FeatureUpdates = append(request.FeatureUpdates, update)
 	}
-	answer, err := a.Exchange(ctx, address, request)
+	raw, err := a.Exchange(ctx, address, request)
 	if err != nil {
 		return err
 	}
-	response := answer.(*kmsg.UpdateFeaturesResponse)
-	if err := told(response.ErrorCode, response.ErrorMessage); err != nil {
+	response := raw.(*kmsg.UpdateFeaturesResponse)
+	if err := responseError(response.ErrorCode, response.ErrorMessage); err != nil {
 		return err
 	}
 	for _, r := range response.Results {
-		if err := told(r.ErrorCode, r.ErrorMessage); err != nil {
+		if err := responseError(r.ErrorCode, r.ErrorMessage); err != nil {
 			return fmt.Errorf("%s: %w", r.Feature, err)
 		}
 	}

@@ -17,14 +17,14 @@ import (
 
 // answering is a broker that answers each connection's first request; the last one that
 // it was sent is in asked.
-func answering(t *testing.T, asked kmsg.Request, answer kmsg.Response) (address string) {
+func fakeBroker(t *testing.T, req kmsg.Request, resp kmsg.Response) (address string) {
 	t.Helper()
 	return brokertest.Listen(t, func(request []byte) []byte {
 		const header = 2 + 2 + 4 + 2 + len("weir") + 1 // key, version, correlation id, client id, tags
-		if int16(binary.BigEndian.Uint16(request)) != asked.Key() || asked.ReadFrom(request[header:]) != nil {
+		if int16(binary.BigEndian.Uint16(request)) != req.Key() || req.ReadFrom(request[header:]) != nil {
 			return nil
 		}
-		return answer.AppendTo([]byte{0, 0, 0, 1, 0}[:headerOf(asked)])
+		return resp.AppendTo([]byte{0, 0, 0, 1, 0}[:responseHeaderSize(req)])
 	})
 }
 
@@ -36,16 +36,16 @@ func described(p kmsg.DescribeQuorumResponseTopicPartition) *kmsg.DescribeQuorum
 	}}
 }
 
-func TestTheQuorumIsReadByItsLeadersClock(t *testing.T) {
+func TestDescribeQuorum_ComputesLagFromLeaderClock(t *testing.T) {
 	replica := func(id int32, caughtUp int64) kmsg.DescribeQuorumResponseTopicPartitionReplicaState {
 		return kmsg.DescribeQuorumResponseTopicPartitionReplicaState{ReplicaID: id, ReplicaDirectoryID: [16]byte{byte(id)}, LogEndOffset: 7, LastCaughtUpTimestamp: caughtUp}
 	}
-	answer := described(kmsg.DescribeQuorumResponseTopicPartition{
+	resp := described(kmsg.DescribeQuorumResponseTopicPartition{
 		LeaderID: 2, LeaderEpoch: 5,
 		CurrentVoters: []kmsg.DescribeQuorumResponseTopicPartitionReplicaState{replica(3, -1), replica(2, 1_000_000), replica(1, 998_500)},
 		Observers:     []kmsg.DescribeQuorumResponseTopicPartitionReplicaState{replica(4, 1_000_000)},
 	})
-	got, err := plain.DescribeQuorum(t.Context(), answering(t, &kmsg.DescribeQuorumRequest{Version: quorumVersion}, answer))
+	got, err := plain.DescribeQuorum(t.Context(), fakeBroker(t, &kmsg.DescribeQuorumRequest{Version: quorumVersion}, resp))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,34 +58,34 @@ func TestTheQuorumIsReadByItsLeadersClock(t *testing.T) {
 	}
 }
 
-func TestAQuorumWithoutALeaderIsAnError(t *testing.T) {
-	address := answering(t, &kmsg.DescribeQuorumRequest{Version: quorumVersion}, described(kmsg.DescribeQuorumResponseTopicPartition{LeaderID: -1}))
+func TestDescribeQuorum_FailsWithoutLeader(t *testing.T) {
+	address := fakeBroker(t, &kmsg.DescribeQuorumRequest{Version: quorumVersion}, described(kmsg.DescribeQuorumResponseTopicPartition{LeaderID: -1}))
 	if _, err := plain.DescribeQuorum(t.Context(), address); !errors.Is(err, sarama.ErrLeaderNotAvailable) {
 		t.Errorf("got %v, want that there is no leader", err)
 	}
 }
 
-func TestAVoterIsAddedWithWhereItIsReached(t *testing.T) {
+func TestAddVoter_SendsEndpoint(t *testing.T) {
 	why := "it is too far behind"
-	asked := &kmsg.AddRaftVoterRequest{}
-	address := answering(t, asked, &kmsg.AddRaftVoterResponse{ErrorCode: int16(sarama.ErrRequestTimedOut), ErrorMessage: &why})
+	req := &kmsg.AddRaftVoterRequest{}
+	address := fakeBroker(t, req, &kmsg.AddRaftVoterResponse{ErrorCode: int16(sarama.ErrRequestTimedOut), ErrorMessage: &why})
 	err := plain.AddVoter(t.Context(), address, Voter{Cluster: "X", ID: 3, Directory: DirectoryID{9}, Listener: "CONTROLLER", Host: "10.0.0.3", Port: 9093})
 	if !errors.Is(err, sarama.ErrRequestTimedOut) || !strings.Contains(err.Error(), why) {
 		t.Errorf("got %v, want a timeout, as %s", err, why)
 	}
 	want := kmsg.AddRaftVoterRequestListener{Name: "CONTROLLER", Host: "10.0.0.3", Port: 9093}
-	if *asked.ClusterID != "X" || asked.VoterID != 3 || asked.VoterDirectoryID != [16]byte{9} || len(asked.Listeners) != 1 || asked.Listeners[0].Host != want.Host || asked.Listeners[0].Port != want.Port {
-		t.Errorf("the broker was asked %+v, want voter 3 at %+v", asked, want)
+	if *req.ClusterID != "X" || req.VoterID != 3 || req.VoterDirectoryID != [16]byte{9} || len(req.Listeners) != 1 || req.Listeners[0].Host != want.Host || req.Listeners[0].Port != want.Port {
+		t.Errorf("the broker was asked %+v, want voter 3 at %+v", req, want)
 	}
 }
 
-func TestAnAnswerThatIsNoneIsRefused(t *testing.T) {
-	for name, answer := range map[string][]byte{
+func TestReadResponse_RejectsMalformedResponse(t *testing.T) {
+	for name, resp := range map[string][]byte{
 		"too long":  {0x7f, 0, 0, 0},
 		"too short": {0, 0, 0, 1, 0},
 		"cut off":   {0, 0, 0, 9, 0, 0},
 	} {
-		if _, err := readAnswer(strings.NewReader(string(answer)), headerOf(&kmsg.DescribeQuorumRequest{})); err == nil {
+		if _, err := readResponse(strings.NewReader(string(resp)), responseHeaderSize(&kmsg.DescribeQuorumRequest{})); err == nil {
 			t.Errorf("%s: it was taken for an answer", name)
 		}
 	}

@@ -12,18 +12,18 @@ import (
 	"weir/provision/broker/brokertest"
 )
 
-func TestOneRequestTellsAllMoves(t *testing.T) {
+func TestReassigning_ListsAllTopicsInOneRequest(t *testing.T) {
 	var code int16
 	address := brokertest.Listen(t, func(request []byte) []byte {
-		var asked kmsg.ListPartitionReassignmentsRequest
+		var req kmsg.ListPartitionReassignmentsRequest
 		const header = 2 + 2 + 4 + 2 + len("weir") + 1 // key, version, correlation id, client id, tags
-		if int16(binary.BigEndian.Uint16(request)) != asked.Key() || asked.ReadFrom(request[header:]) != nil || asked.Topics != nil {
+		if int16(binary.BigEndian.Uint16(request)) != req.Key() || req.ReadFrom(request[header:]) != nil || req.Topics != nil {
 			return nil
 		}
-		answer := kmsg.ListPartitionReassignmentsResponse{ErrorCode: code, Topics: []kmsg.ListPartitionReassignmentsResponseTopic{
+		resp := kmsg.ListPartitionReassignmentsResponse{ErrorCode: code, Topics: []kmsg.ListPartitionReassignmentsResponseTopic{
 			{Topic: "orders", Partitions: []kmsg.ListPartitionReassignmentsResponseTopicPartition{{Partition: 2}, {Partition: 0}}},
 		}}
-		return answer.AppendTo([]byte{0, 0, 0, 1, 0})
+		return resp.AppendTo([]byte{0, 0, 0, 1, 0})
 	})
 	got, err := plain.Reassigning(t.Context(), address)
 	if want := map[string][]int32{"orders": {0, 2}}; err != nil || !reflect.DeepEqual(got, want) {

@@ -35,13 +35,13 @@ func (r Reassignment) without(ids []int32) []int32 {
 // the controller's. It uses kmsg because sarama cannot send the null topic list that means "all topics".
 func (a Access) Reassignments(ctx context.Context, address string) ([]Reassignment, error) {
 	request := kmsg.NewPtrListPartitionReassignmentsRequest()
-	request.TimeoutMillis = int32(dialer{ctx, a}.answer().Milliseconds())
+	request.TimeoutMillis = int32(dialer{ctx, a}.responseTimeout().Milliseconds())
 	raw, err := a.Exchange(ctx, address, request)
 	if err != nil {
 		return nil, err
 	}
 	response := raw.(*kmsg.ListPartitionReassignmentsResponse)
-	if err := told(response.ErrorCode, response.ErrorMessage); err != nil {
+	if err := responseError(response.ErrorCode, response.ErrorMessage); err != nil {
 		return nil, err
 	}
 	var all []Reassignment
@@ -86,7 +86,7 @@ func (e PartitionErrors) Err() error { return errors.Join(e...) }
 // each partition separately. It uses kmsg because sarama does not export the errors of partitions.
 func (a Access) Reassign(ctx context.Context, address string, assignments []Assignment) (PartitionErrors, error) {
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	request.TimeoutMillis = int32(dialer{ctx, a}.answer().Milliseconds())
+	request.TimeoutMillis = int32(dialer{ctx, a}.responseTimeout().Milliseconds())
 	for _, one := range assignments {
 		i := slices.IndexFunc(request.Topics, func(t kmsg.AlterPartitionAssignmentsRequestTopic) bool { return t.Topic == one.Topic })
 		if i < 0 {
@@ -100,7 +100,7 @@ func (a Access) Reassign(ctx context.Context, address string, assignments []Assi
 		return nil, err
 	}
 	response := raw.(*kmsg.AlterPartitionAssignmentsResponse)
-	if err := told(response.ErrorCode, response.ErrorMessage); err != nil {
+	if err := responseError(response.ErrorCode, response.ErrorMessage); err != nil {
 		return nil, err
 	}
 	errs := make(PartitionErrors, len(assignments))
@@ -116,7 +116,7 @@ func partitionResult(response *kmsg.AlterPartitionAssignmentsResponse, of Assign
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
 			if t.Topic == of.Topic && p.Partition == of.Partition {
-				return told(p.ErrorCode, p.ErrorMessage)
+				return responseError(p.ErrorCode, p.ErrorMessage)
 			}
 		}
 	}

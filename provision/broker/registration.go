@@ -14,12 +14,12 @@ import (
 func (a Access) Controllers(ctx context.Context, address string) ([]Voter, error) {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	request.Version, request.EndpointType = controllersVersion, controllerEndpoints
-	answer, err := a.Exchange(ctx, address, request)
+	raw, err := a.Exchange(ctx, address, request)
 	if err != nil {
 		return nil, err
 	}
-	response := answer.(*kmsg.DescribeClusterResponse)
-	if err := told(response.ErrorCode, response.ErrorMessage); err != nil {
+	response := raw.(*kmsg.DescribeClusterResponse)
+	if err := responseError(response.ErrorCode, response.ErrorMessage); err != nil {
 		return nil, err
 	}
 	var all []Voter
@@ -35,15 +35,15 @@ func (a Access) Controllers(ctx context.Context, address string) ([]Voter, error
 func (a Access) Fenced(ctx context.Context, address string) ([]int32, error) {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	request.Version, request.EndpointType, request.IncludeFencedBrokers = fencedVersion, brokerEndpoints, true
-	answer, err := a.exchangeEither(ctx, address, request, controllersVersion, func(r kmsg.Response) int16 { return r.(*kmsg.DescribeClusterResponse).ErrorCode })
+	raw, err := a.exchangeWithFallback(ctx, address, request, controllersVersion, func(r kmsg.Response) int16 { return r.(*kmsg.DescribeClusterResponse).ErrorCode })
 	if err != nil {
 		return nil, err
 	}
-	response := answer.(*kmsg.DescribeClusterResponse)
+	response := raw.(*kmsg.DescribeClusterResponse)
 	if response.Version < fencedVersion {
 		return nil, sarama.ErrUnsupportedVersion
 	}
-	if err := told(response.ErrorCode, response.ErrorMessage); err != nil {
+	if err := responseError(response.ErrorCode, response.ErrorMessage); err != nil {
 		return nil, err
 	}
 	var all []int32
@@ -60,15 +60,15 @@ func (a Access) Fenced(ctx context.Context, address string) ([]int32, error) {
 func (a Access) Unregister(ctx context.Context, address string, id int32) error {
 	request := kmsg.NewPtrUnregisterBrokerRequest()
 	request.BrokerID = id
-	answer, err := a.Exchange(ctx, address, request)
+	raw, err := a.Exchange(ctx, address, request)
 	if err != nil {
 		return err
 	}
-	response := answer.(*kmsg.UnregisterBrokerResponse)
+	response := raw.(*kmsg.UnregisterBrokerResponse)
 	if response.ErrorCode == notRegistered {
 		return nil
 	}
-	return told(response.ErrorCode, response.ErrorMessage)
+	return responseError(response.ErrorCode, response.ErrorMessage)
 }
 
 // notRegistered is BROKER_ID_NOT_REGISTERED, for which sarama has no name.
@@ -95,10 +95,10 @@ func (a Access) Register(ctx context.Context, address string, v Voter, levels ma
 			Name: name, MinSupportedVersion: levels[name].Min, MaxSupportedVersion: levels[name].Max,
 		})
 	}
-	answer, err := a.Exchange(ctx, address, request)
+	raw, err := a.Exchange(ctx, address, request)
 	if err != nil {
 		return err
 	}
-	response := answer.(*kmsg.ControllerRegistrationResponse)
-	return told(response.ErrorCode, response.ErrorMessage)
+	response := raw.(*kmsg.ControllerRegistrationResponse)
+	return responseError(response.ErrorCode, response.ErrorMessage)
 }

@@ -16,11 +16,11 @@ func Authenticate(conn io.ReadWriter, client string, l Login) error {
 	handshake := kmsg.NewPtrSASLHandshakeRequest()
 	handshake.SetVersion(1) // what follows are requests, too (KIP-152)
 	handshake.Mechanism = l.Mechanism
-	answer, err := exchange(conn, client, handshake)
+	raw, err := exchange(conn, client, handshake)
 	if err != nil {
 		return err
 	}
-	if offered := answer.(*kmsg.SASLHandshakeResponse); offered.ErrorCode != 0 {
+	if offered := raw.(*kmsg.SASLHandshakeResponse); offered.ErrorCode != 0 {
 		return fmt.Errorf("the broker does not take %s, but %v", l.Mechanism, offered.SupportedMechanisms)
 	}
 	step := func(string) (string, error) { return "\x00" + l.User + "\x00" + l.Password, nil }
@@ -34,32 +34,32 @@ func Authenticate(conn io.ReadWriter, client string, l Login) error {
 		if err != nil {
 			return err
 		}
-		talk := c.NewConversation()
-		step, steps = talk.Step, 2
+		conv := c.NewConversation()
+		step, steps = conv.Step, 2
 	}
-	heard := ""
+	challenge := ""
 	for range steps {
-		said, err := step(heard)
+		token, err := step(challenge)
 		if err != nil {
 			return err
 		}
 		request := kmsg.NewPtrSASLAuthenticateRequest()
-		request.SASLAuthBytes = []byte(said)
-		answer, err := exchange(conn, client, request)
+		request.SASLAuthBytes = []byte(token)
+		raw, err := exchange(conn, client, request)
 		if errors.Is(err, io.EOF) { // brokers before 1.0 hang up
 			return ErrWrongPassword
 		}
 		if err != nil {
 			return err
 		}
-		response := answer.(*kmsg.SASLAuthenticateResponse)
+		response := raw.(*kmsg.SASLAuthenticateResponse)
 		if response.ErrorCode != 0 {
 			return ErrWrongPassword
 		}
-		heard = string(response.SASLAuthBytes)
+		challenge = string(response.SASLAuthBytes)
 	}
 	if steps > 1 { // the broker proves that it knows the password, too
-		_, err = step(heard)
+		_, err = step(challenge)
 	}
 	return err
 }

@@ -56,13 +56,13 @@ func (s Subject) String() string {
 }
 
 // Question asks for the settings of a subject: those of the names, or all.
-type Question struct {
+type ConfigQuery struct {
 	Subject Subject
 	Names   []string
 }
 
 // Answer holds a subject's settings, or the error with which the broker refused them.
-type Answer struct {
+type ConfigResult struct {
 	Subject  Subject
 	Settings []*sarama.ConfigEntry
 	Err      error
@@ -74,64 +74,64 @@ const settingsVersion = 2
 
 // Settings asks a broker for the settings of several subjects at once, and returns an
 // answer for each question, in their order. A broker tells its own alone.
-func Settings(b *sarama.Broker, asked ...Question) ([]Answer, error) {
-	if len(asked) == 0 {
+func Settings(b *sarama.Broker, queries ...ConfigQuery) ([]ConfigResult, error) {
+	if len(queries) == 0 {
 		return nil, nil
 	}
 	request := &sarama.DescribeConfigsRequest{Version: settingsVersion, IncludeSynonyms: true}
-	for _, q := range asked {
+	for _, q := range queries {
 		request.Resources = append(request.Resources, &sarama.ConfigResource{Type: q.Subject.kind, Name: q.Subject.Name, ConfigNames: q.Names})
 	}
 	response, err := b.DescribeConfigs(request)
 	if err != nil {
 		return nil, err
 	}
-	told := map[Subject]Answer{}
+	bySubject := map[Subject]ConfigResult{}
 	for _, r := range response.Resources {
-		a := Answer{Subject: Subject{r.Type, r.Name}, Settings: r.Configs}
+		a := ConfigResult{Subject: Subject{r.Type, r.Name}, Settings: r.Configs}
 		if code := sarama.KError(r.ErrorCode); code != sarama.ErrNoError {
 			a.Err = &RefusedError{Of: a.Subject, Reason: r.ErrorMsg, Err: code}
 		}
-		told[a.Subject] = a
+		bySubject[a.Subject] = a
 	}
-	answers := make([]Answer, len(asked))
-	for i, q := range asked {
-		a, ok := told[q.Subject]
+	results := make([]ConfigResult, len(queries))
+	for i, q := range queries {
+		a, ok := bySubject[q.Subject]
 		if !ok {
-			a = Answer{Subject: q.Subject, Err: fmt.Errorf("settings of %s: %w", q.Subject, sarama.ErrIncompleteResponse)}
+			a = ConfigResult{Subject: q.Subject, Err: fmt.Errorf("settings of %s: %w", q.Subject, sarama.ErrIncompleteResponse)}
 		}
-		answers[i] = a
+		results[i] = a
 	}
-	return answers, nil
+	return results, nil
 }
 
 // SettingsOf is Settings for one subject; a refusal is an error.
 func SettingsOf(b *sarama.Broker, s Subject, names ...string) ([]*sarama.ConfigEntry, error) {
-	answers, err := Settings(b, Question{s, names})
+	results, err := Settings(b, ConfigQuery{s, names})
 	if err != nil {
 		return nil, err
 	}
-	return answers[0].Settings, answers[0].Err
+	return results[0].Settings, results[0].Err
 }
 
 // Made are the settings that were made for each of the topics; defaults are not among them.
-func Made(b *sarama.Broker, topics ...string) ([]map[string]string, error) {
-	asked := make([]Question, len(topics))
+func TopicOverrides(b *sarama.Broker, topics ...string) ([]map[string]string, error) {
+	queries := make([]ConfigQuery, len(topics))
 	for i, name := range topics {
-		asked[i].Subject = Topic(name)
+		queries[i].Subject = Topic(name)
 	}
-	answers, err := Settings(b, asked...)
-	made := make([]map[string]string, len(answers))
-	for i, a := range answers {
+	results, err := Settings(b, queries...)
+	overrides := make([]map[string]string, len(results))
+	for i, a := range results {
 		err = errors.Join(err, a.Err)
-		made[i] = map[string]string{}
+		overrides[i] = map[string]string{}
 		for _, c := range a.Settings {
 			if c.Source == sarama.SourceTopic {
-				made[i][c.Name] = c.Value
+				overrides[i][c.Name] = c.Value
 			}
 		}
 	}
-	return made, err
+	return overrides, err
 }
 
 // Change lists changes to settings while brokers run: some are set, others are unset, so
@@ -144,7 +144,7 @@ type Change struct {
 // Alter makes a change; with try the broker only validates it. A change of one broker's
 // settings is sent to that broker, any other to any broker. The error is a *RefusedError
 // where it answers.
-func Alter(b *sarama.Broker, s Subject, c Change, try bool) error {
+func Alter(b *sarama.Broker, s Subject, c Change, validateOnly bool) error {
 	entries := map[string]sarama.IncrementalAlterConfigsEntry{}
 	for k, v := range c.Set {
 		entries[k] = sarama.IncrementalAlterConfigsEntry{Operation: sarama.IncrementalAlterConfigsOperationSet, Value: &v}
@@ -153,7 +153,7 @@ func Alter(b *sarama.Broker, s Subject, c Change, try bool) error {
 		entries[k] = sarama.IncrementalAlterConfigsEntry{Operation: sarama.IncrementalAlterConfigsOperationDelete}
 	}
 	response, err := b.IncrementalAlterConfigs(&sarama.IncrementalAlterConfigsRequest{
-		Version: 1, ValidateOnly: try,
+		Version: 1, ValidateOnly: validateOnly,
 		Resources: []*sarama.IncrementalAlterConfigsResource{{Type: s.kind, Name: s.Name, ConfigEntries: entries}},
 	})
 	if err != nil {

@@ -11,14 +11,14 @@ import (
 )
 
 // connected is a connection to a broker that answers so.
-func connected(t *testing.T, answers map[string]sarama.MockResponse) *sarama.Broker {
+func connected(t *testing.T, responses map[string]sarama.MockResponse) *sarama.Broker {
 	t.Helper()
 	server := sarama.NewMockBroker(t, 1)
 	t.Cleanup(server.Close)
-	answers["ApiVersionsRequest"] = sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
+	responses["ApiVersionsRequest"] = sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
 		{ApiKey: 32, MaxVersion: 2}, {ApiKey: 35, MaxVersion: 4}, {ApiKey: 44}, // settings, log directories, changes
 	})
-	server.SetHandlerByMap(answers)
+	server.SetHandlerByMap(responses)
 	c := Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}.Config(t.Context())
 	b, err := Connect(c, server.Addr())
 	if err != nil {
@@ -28,7 +28,7 @@ func connected(t *testing.T, answers map[string]sarama.MockResponse) *sarama.Bro
 	return b
 }
 
-func TestEachQuestionHasItsAnswer(t *testing.T) {
+func TestSettings_MatchesResultsToQueries(t *testing.T) {
 	entry := func(value string, source sarama.ConfigSource) []*sarama.ConfigEntry {
 		return []*sarama.ConfigEntry{{Name: "retention.ms", Value: value, Source: source}}
 	}
@@ -39,22 +39,22 @@ func TestEachQuestionHasItsAnswer(t *testing.T) {
 			{Type: sarama.BrokerResource, Name: "1", Configs: entry("7", sarama.SourceStaticBroker)},
 		},
 	})})
-	answers, err := Settings(b, Question{Subject: One(1)}, Question{Subject: Topic("gone")}, Question{Subject: Topic("1")}, Question{Subject: Topic("untold")})
-	if err != nil || len(answers) != 4 {
-		t.Fatalf("got %v, %v", answers, err)
+	responses, err := Settings(b, ConfigQuery{Subject: One(1)}, ConfigQuery{Subject: Topic("gone")}, ConfigQuery{Subject: Topic("1")}, ConfigQuery{Subject: Topic("untold")})
+	if err != nil || len(responses) != 4 {
+		t.Fatalf("got %v, %v", responses, err)
 	}
-	if answers[0].Settings[0].Value != "7" || answers[2].Settings[0].Value != "5" {
-		t.Errorf("broker 1 has 7 and topic 1 has 5; got %+v and %+v", answers[0], answers[2])
+	if responses[0].Settings[0].Value != "7" || responses[2].Settings[0].Value != "5" {
+		t.Errorf("broker 1 has 7 and topic 1 has 5; got %+v and %+v", responses[0], responses[2])
 	}
-	if !errors.Is(answers[1].Err, sarama.ErrUnknownTopicOrPartition) || !errors.Is(answers[3].Err, sarama.ErrIncompleteResponse) {
-		t.Errorf("got %v and %v, want why two topics are not told", answers[1].Err, answers[3].Err)
+	if !errors.Is(responses[1].Err, sarama.ErrUnknownTopicOrPartition) || !errors.Is(responses[3].Err, sarama.ErrIncompleteResponse) {
+		t.Errorf("got %v and %v, want why two topics are not told", responses[1].Err, responses[3].Err)
 	}
-	if made, err := Made(b, "1"); err != nil || made[0]["retention.ms"] != "5" {
-		t.Errorf("made for topic 1: got %v, %v", made, err)
+	if overrides, err := TopicOverrides(b, "1"); err != nil || overrides[0]["retention.ms"] != "5" {
+		t.Errorf("made for topic 1: got %v, %v", overrides, err)
 	}
 }
 
-func TestAChangeIsRefusedInTheBrokersWords(t *testing.T) {
+func TestAlter_ReturnsBrokerErrorMessage(t *testing.T) {
 	b := connected(t, map[string]sarama.MockResponse{"IncrementalAlterConfigsRequest": sarama.NewMockWrapper(&sarama.IncrementalAlterConfigsResponse{
 		Resources: []*sarama.AlterConfigsResourceResponse{{Type: sarama.TopicResource, Name: "t", ErrorCode: int16(sarama.ErrInvalidConfig), ErrorMsg: "-5 is too small"}},
 	})})
@@ -64,7 +64,7 @@ func TestAChangeIsRefusedInTheBrokersWords(t *testing.T) {
 	}
 }
 
-func TestLogDirectoriesOfOneTopicAreAskedFor(t *testing.T) {
+func TestLogDirs_SingleTopic(t *testing.T) {
 	var dirs sarama.MockResponse = sarama.NewMockDescribeLogDirsResponse(t).SetLogDirs("/data", map[string]int{"t": 2})
 	found, err := LogDirs(connected(t, map[string]sarama.MockResponse{"DescribeLogDirsRequest": dirs}), sarama.DescribeLogDirsRequestTopic{Topic: "t", PartitionIDs: []int32{0}})
 	if err != nil || !slices.ContainsFunc(found, func(d sarama.DescribeLogDirsResponseDirMetadata) bool { return d.Path == "/data" }) {

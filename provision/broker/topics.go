@@ -37,24 +37,24 @@ func createTopics(client sarama.Client, topics map[string]*sarama.TopicDetail) (
 	}
 	c := client.Config()
 	const validateOnly = false
-	answer, err := controller.CreateTopics(sarama.NewCreateTopicsRequest(c.Version, topics, c.Admin.Timeout, validateOnly))
+	resp, err := controller.CreateTopics(sarama.NewCreateTopicsRequest(c.Version, topics, c.Admin.Timeout, validateOnly))
 	if err != nil {
 		return nil, err
 	}
-	failed, unmade := map[string]error{}, 0
+	failed, retriable := map[string]error{}, 0
 	for name := range topics {
-		said, known := answer.TopicErrors[name]
+		topicErr, known := resp.TopicErrors[name]
 		switch {
 		case !known:
 			failed[name] = sarama.ErrIncompleteResponse
-		case said.Err == sarama.ErrNotController || said.Err == sarama.ErrRequestTimedOut:
-			failed[name], err = said, said
-			unmade++
-		case said.Err != sarama.ErrNoError:
-			failed[name] = said
+		case topicErr.Err == sarama.ErrNotController || topicErr.Err == sarama.ErrRequestTimedOut:
+			failed[name], err = topicErr, topicErr
+			retriable++
+		case topicErr.Err != sarama.ErrNoError:
+			failed[name] = topicErr
 		}
 	}
-	if unmade < len(topics) { // the controller was there
+	if retriable < len(topics) { // the controller was there
 		err = nil
 	}
 	return failed, err
@@ -68,7 +68,7 @@ const (
 	// election, and looks again only when this time is over
 	// (KafkaApis.handleUpdateMetadataRequest of 3.9 passes over an election that its timer
 	// does not have yet): with a minute, as clients ask for, each such election lasts one.
-	electLimit = time.Second
+	electTimeout = time.Second
 	// electPause is the pause before another request, so that a new controller can take
 	// over.
 	electPause = 100 * time.Millisecond
@@ -76,8 +76,8 @@ const (
 
 // Elect has the partitions led by their preferred replicas, or by any that is alive. Those that
 // are led so are left alone. It asks again for as long as one answer may take.
-func Elect(client sarama.Client, how sarama.ElectionType, partitions map[string][]int32) error {
-	request := &sarama.ElectLeadersRequest{Version: 2, Type: how, TopicPartitions: partitions, TimeoutMs: int32(electLimit.Milliseconds())}
+func Elect(client sarama.Client, electionType sarama.ElectionType, partitions map[string][]int32) error {
+	request := &sarama.ElectLeadersRequest{Version: 2, Type: electionType, TopicPartitions: partitions, TimeoutMs: int32(electTimeout.Milliseconds())}
 	for end := time.Now().Add(client.Config().Net.ReadTimeout); ; time.Sleep(electPause) {
 		err := elect(client, request)
 		moved := errors.Is(err, sarama.ErrNotController) || errors.Is(err, io.EOF)
@@ -91,7 +91,7 @@ func Elect(client sarama.Client, how sarama.ElectionType, partitions map[string]
 }
 
 // named is the number of partitions that an error names.
-const named = 3
+const maxNamedPartitions = 3
 
 func elect(client sarama.Client, request *sarama.ElectLeadersRequest) error {
 	controller, err := client.Controller()
@@ -99,15 +99,15 @@ func elect(client sarama.Client, request *sarama.ElectLeadersRequest) error {
 		return err
 	}
 	_ = controller.Open(client.Config()) // one that is open stays so; what fails shows when it is asked
-	answer, err := controller.ElectLeaders(request)
+	resp, err := controller.ElectLeaders(request)
 	if err != nil {
 		return err
 	}
-	if answer.ErrorCode != sarama.ErrNoError {
-		return answer.ErrorCode
+	if resp.ErrorCode != sarama.ErrNoError {
+		return resp.ErrorCode
 	}
 	failed := map[sarama.KError][]string{}
-	for topic, partitions := range answer.ReplicaElectionResults {
+	for topic, partitions := range resp.ReplicaElectionResults {
 		for id, r := range partitions {
 			if r.ErrorCode != sarama.ErrNoError && r.ErrorCode != sarama.ErrElectionNotNeeded {
 				failed[r.ErrorCode] = append(failed[r.ErrorCode], fmt.Sprintf("%s-%d", topic, id))
@@ -117,7 +117,7 @@ func elect(client sarama.Client, request *sarama.ElectLeadersRequest) error {
 	var errs []error
 	for _, code := range slices.Sorted(maps.Keys(failed)) { // hundreds of partitions may fail alike
 		slices.Sort(failed[code])
-		errs = append(errs, fmt.Errorf("partition %s: %w", phrase.Few(failed[code], named), code))
+		errs = append(errs, fmt.Errorf("partition %s: %w", phrase.Few(failed[code], maxNamedPartitions), code))
 	}
 	return errors.Join(errs...)
 }
@@ -132,7 +132,7 @@ type Eligible struct {
 
 // mostPages bounds the answers about one list of topics. A broker puts 2,000 partitions into
 // each (max.request.partition.size.limit).
-const mostPages = 1000
+const maxPages = 1000
 
 // EligibleLeaders asks the broker at an address, host:port, for the eligible leader replicas of
 // all partitions of these topics, by topic and partition. Only brokers in KRaft mode know them.
@@ -142,12 +142,12 @@ func (a Access) EligibleLeaders(ctx context.Context, address string, topics []st
 		request.Topics = append(request.Topics, kmsg.DescribeTopicPartitionsRequestTopic{Topic: topic})
 	}
 	all := map[string]map[int32]Eligible{}
-	for range mostPages {
-		answer, err := a.Exchange(ctx, address, request)
+	for range maxPages {
+		resp, err := a.Exchange(ctx, address, request)
 		if err != nil {
 			return nil, err
 		}
-		response := answer.(*kmsg.DescribeTopicPartitionsResponse)
+		response := resp.(*kmsg.DescribeTopicPartitionsResponse)
 		if err := addEligible(all, response); err != nil {
 			return nil, err
 		}
@@ -165,7 +165,7 @@ func addEligible(all map[string]map[int32]Eligible, response *kmsg.DescribeTopic
 		if t.Topic == nil {
 			return sarama.ErrIncompleteResponse
 		}
-		err := told(t.ErrorCode, nil)
+		err := responseError(t.ErrorCode, nil)
 		if errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
 			continue // it was deleted meanwhile
 		}

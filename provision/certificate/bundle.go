@@ -100,7 +100,7 @@ func (b Bundle) AwaitsReissue(node Pair, address string, now time.Time) bool {
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(strings.Join(b.CAs()[1:], "")))
-	_, err = leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: node.above(), DNSName: address, CurrentTime: now})
+	_, err = leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: node.intermediates(), DNSName: address, CurrentTime: now})
 	return err == nil
 }
 

@@ -11,7 +11,7 @@ func TestBundle_AwaitsReissue(t *testing.T) {
 	var cas, nodes [2]Pair
 	for i := range cas {
 		var err error
-		if cas[i], err = NewAuthority("prod", now); err != nil {
+		if cas[i], err = NewCA("prod", now); err != nil {
 			t.Fatal(err)
 		}
 		if nodes[i], err = cas[i].Issue(address, now); err != nil {
@@ -29,8 +29,8 @@ func TestBundle_AwaitsReissue(t *testing.T) {
 		want    bool
 	}{
 		{"old CA", trusted, nodes[0], address, now, true},
-		{"due for renewal", trusted, nodes[0], address, now.Add(life - day), true},
-		{"expired", trusted, nodes[0], address, now.Add(life + day), false},
+		{"due for renewal", trusted, nodes[0], address, now.Add(validity - day), true},
+		{"expired", trusted, nodes[0], address, now.Add(validity + day), false},
 		{"another address", trusted, nodes[0], "192.0.2.2", now, false},
 		{"new CA with the same name", trusted, nodes[1], address, now, false},
 		{"after step 2", reissued, nodes[0], address, now, false},

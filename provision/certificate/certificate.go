@@ -26,20 +26,20 @@ const (
 	year = 365 * day
 	// authorityLife is longer than a cluster's: another authority means a roll of several
 	// steps, and new files for all clients.
-	authorityLife = 30 * year
+	caValidity = 30 * year
 	// life is the validity period of a broker's certificate.
-	life = 5 * year
+	validity = 5 * year
 	// clocks is the time by which a clock may be slow.
-	clocks = day
+	clockSkew = day
 )
 
 // authorityName begins the names of the authorities that weir makes.
-const authorityName = "weir authority of "
+const caNamePrefix = "weir authority of "
 
 // IsOf reports whether weir made an authority for this cluster.
-func IsOf(authority, cluster string) bool {
-	is, err := Parse(authority)
-	return err == nil && is.Subject.CommonName == authorityName+cluster
+func IsOf(caCert, cluster string) bool {
+	cert, err := Parse(caCert)
+	return err == nil && cert.Subject.CommonName == caNamePrefix+cluster
 }
 
 // Pair is a certificate and its private key, both in PEM; the key is PKCS#8, as Java reads
@@ -47,9 +47,9 @@ func IsOf(authority, cluster string) bool {
 type Pair struct{ Certificate, Key string }
 
 // NewAuthority makes the authority of a cluster.
-func NewAuthority(cluster string, now time.Time) (Pair, error) {
+func NewCA(cluster string, now time.Time) (Pair, error) {
 	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: authorityName + cluster}, NotBefore: now.Add(-clocks), NotAfter: now.Add(authorityLife),
+		Subject: pkix.Name{CommonName: caNamePrefix + cluster}, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(caValidity),
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
 	}
 	return sign(template, nil)
@@ -59,7 +59,7 @@ func NewAuthority(cluster string, now time.Time) (Pair, error) {
 // brokers have one subject, so that one rule can name them all.
 func (p Pair) Issue(address string, now time.Time) (Pair, error) {
 	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: "broker"}, NotBefore: now.Add(-clocks), NotAfter: now.Add(life),
+		Subject: pkix.Name{CommonName: "broker"}, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(validity),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	if ip, err := netip.ParseAddr(address); err == nil {
@@ -74,7 +74,7 @@ func (p Pair) Issue(address string, now time.Time) (Pair, error) {
 // broker's: its subject has another form, and no server may use it.
 func (p Pair) IssueUser(name string, now time.Time) (Pair, error) {
 	issued, err := sign(&x509.Certificate{
-		Subject: pkix.Name{CommonName: name, OrganizationalUnit: []string{users}}, NotBefore: now.Add(-clocks), NotAfter: now.Add(life),
+		Subject: pkix.Name{CommonName: name, OrganizationalUnit: []string{users}}, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(validity),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}, &p)
 	if err == nil && p.Kept() {
@@ -104,7 +104,7 @@ func sign(template *x509.Certificate, parent *Pair) (p Pair, err error) {
 	p.Key = encode("PRIVATE KEY", private)
 	issuer, signer := template, any(key)
 	if parent != nil {
-		if line, is := strings.CutPrefix(parent.Key, keyCommand); is {
+		if line, cert := strings.CutPrefix(parent.Key, keyCommand); cert {
 			if p.Certificate, err = signedBy(line, template, key); err == nil {
 				err = p.Check()
 			}
@@ -155,28 +155,28 @@ func renewalOf(c *x509.Certificate) time.Duration { return ValidityOf(c).Lead(Re
 
 // Succeeds reports whether a certificate in DER may take the place of another one that a broker shows: of an authority of
 // weir's, of the same one, or of one that the cluster trusts, in PEM. Somebody may have given a listener a certificate of another.
-func Succeeds(certificate, shown []byte, trusted string) bool {
-	is, err := x509.ParseCertificate(shown)
+func Succeeds(certificate, presented []byte, trusted string) bool {
+	cert, err := x509.ParseCertificate(presented)
 	next, err2 := x509.ParseCertificate(certificate)
 	if err != nil || err2 != nil {
 		return false
 	}
 	for block, rest := pem.Decode([]byte(trusted)); block != nil; block, rest = pem.Decode(rest) {
-		if c, err := x509.ParseCertificate(block.Bytes); err == nil && is.CheckSignatureFrom(c) == nil {
+		if c, err := x509.ParseCertificate(block.Bytes); err == nil && cert.CheckSignatureFrom(c) == nil {
 			return true
 		}
 	}
-	return strings.HasPrefix(is.Issuer.CommonName, authorityName) || is.Issuer.String() == next.Issuer.String()
+	return strings.HasPrefix(cert.Issuer.CommonName, caNamePrefix) || cert.Issuer.String() == next.Issuer.String()
 }
 
 // Serving returns an error where the certificate that a server showed is not one for a host, signed by an authority of roots. As
 // for Java, the name may be in the subject alone. Without a host, it may be that of another.
-func Serving(state tls.ConnectionState, roots *x509.CertPool, host string) error {
-	leaf, above := state.PeerCertificates[0], x509.NewCertPool()
+func VerifyServer(state tls.ConnectionState, roots *x509.CertPool, host string) error {
+	leaf, chain := state.PeerCertificates[0], x509.NewCertPool()
 	for _, c := range state.PeerCertificates[1:] {
-		above.AddCert(c)
+		chain.AddCert(c)
 	}
-	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: above}); err != nil || host == "" {
+	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: chain}); err != nil || host == "" {
 		return err
 	}
 	return MatchHost(leaf, host)
@@ -184,19 +184,19 @@ func Serving(state tls.ConnectionState, roots *x509.CertPool, host string) error
 
 // Serves says that a broker's certificate, signed by the authority with the certificate given,
 // is still good for an address, and will be for a while.
-func (p Pair) Serves(authority, address string, now time.Time) bool {
+func (p Pair) Serves(caCert, address string, now time.Time) bool {
 	roots := x509.NewCertPool()
 	chain, err := ParseAll(p.Certificate)
-	if err != nil || len(chain) == 0 || !loadable(chain) || !roots.AppendCertsFromPEM([]byte(authority)) {
+	if err != nil || len(chain) == 0 || !loadable(chain) || !roots.AppendCertsFromPEM([]byte(caCert)) {
 		return false
 	}
-	is := chain[0]
-	_, err = is.Verify(x509.VerifyOptions{Roots: roots, Intermediates: p.above(), DNSName: address, CurrentTime: now.Add(renewalOf(is))})
+	cert := chain[0]
+	_, err = cert.Verify(x509.VerifyOptions{Roots: roots, Intermediates: p.intermediates(), DNSName: address, CurrentTime: now.Add(renewalOf(cert))})
 	return err == nil
 }
 
 // above returns the certificates after the first one, which lead to that of the authority.
-func (p Pair) above() *x509.CertPool {
+func (p Pair) intermediates() *x509.CertPool {
 	pool := x509.NewCertPool()
 	_, rest := pem.Decode([]byte(p.Certificate))
 	pool.AppendCertsFromPEM(rest)
@@ -205,13 +205,13 @@ func (p Pair) above() *x509.CertPool {
 
 // Identifies says that a certificate, signed by the authority with the certificate given, is still
 // that of a user, and will be for a while.
-func (p Pair) Identifies(authority, name string, now time.Time) bool {
+func (p Pair) Identifies(caCert, name string, now time.Time) bool {
 	roots := x509.NewCertPool()
-	is, err := Parse(p.Certificate)
-	if err != nil || is.Subject.CommonName != name || !slices.Equal(is.Subject.OrganizationalUnit, []string{users}) || !roots.AppendCertsFromPEM([]byte(authority)) {
+	cert, err := Parse(p.Certificate)
+	if err != nil || cert.Subject.CommonName != name || !slices.Equal(cert.Subject.OrganizationalUnit, []string{users}) || !roots.AppendCertsFromPEM([]byte(caCert)) {
 		return false
 	}
-	_, err = is.Verify(x509.VerifyOptions{Roots: roots, Intermediates: p.above(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: now.Add(renewalOf(is))})
+	_, err = cert.Verify(x509.VerifyOptions{Roots: roots, Intermediates: p.intermediates(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, CurrentTime: now.Add(renewalOf(cert))})
 	return err == nil
 }
 

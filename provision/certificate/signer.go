@@ -35,7 +35,7 @@ const PassphraseVariable = "WEIR_CA_PASSPHRASE"
 
 // Foreign loads the user's own CA from a PEM file whose name is relative to dir. The issuing CA is the certificate that belongs
 // to the key in the file, or the first one if a command signs. chain has the other certificates. [CheckCA] validates the result.
-func Foreign(dir, file, command string) (authority Pair, chain string, err error) {
+func LoadExternalCA(dir, file, command string) (ca Pair, chain string, err error) {
 	text, err := os.ReadFile(absolute(dir, file))
 	if err != nil {
 		return Pair{}, "", err
@@ -48,21 +48,21 @@ func Foreign(dir, file, command string) (authority Pair, chain string, err error
 		return Pair{}, "", fmt.Errorf("%s has no certificate in PEM format\nhint: convert DER with openssl x509 -inform der, and PKCS #12 with openssl pkcs12", file)
 	}
 	issuer := 0
-	authority.Key = keyCommand + command
+	ca.Key = keyCommand + command
 	if command == "" {
 		key, err := caKey(file, text)
 		if err != nil {
 			return Pair{}, "", err
 		}
-		if authority.Key, issuer = keyFile+file, IndexOfKey(all, key); issuer < 0 {
+		if ca.Key, issuer = keyFile+file, IndexOfKey(all, key); issuer < 0 {
 			return Pair{}, "", fmt.Errorf("%s: the private key belongs to none of the certificates\nhint: add the certificate of the issuing CA to the file", file)
 		}
 	}
 	if !all[issuer].IsCA {
 		return Pair{}, "", fmt.Errorf("%s: %q is not a CA certificate: its basic constraints do not have CA:TRUE", file, all[issuer].Subject)
 	}
-	authority.Certificate = encode("CERTIFICATE", all[issuer].Raw)
-	return authority, encodeAll(slices.Delete(all, issuer, issuer+1)), nil
+	ca.Certificate = encode("CERTIFICATE", all[issuer].Raw)
+	return ca, encodeAll(slices.Delete(all, issuer, issuer+1)), nil
 }
 
 // Unavailable reports whether [Foreign] failed only because this host does not have the file or its passphrase. A run that issues no
@@ -151,13 +151,13 @@ func signedBy(line string, template *x509.Certificate, key *ecdsa.PrivateKey) (c
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), signerTimeout)
 	defer cancel()
-	var said, complained bytes.Buffer
+	var stdout, stderr bytes.Buffer
 	c := exec.CommandContext(ctx, "sh", "-c", line)
-	c.Stdin, c.Stdout, c.Stderr, c.WaitDelay = strings.NewReader(encode("CERTIFICATE REQUEST", request)), &said, &complained, time.Second
+	c.Stdin, c.Stdout, c.Stderr, c.WaitDelay = strings.NewReader(encode("CERTIFICATE REQUEST", request)), &stdout, &stderr, time.Second
 	if err := c.Run(); err != nil {
-		return "", fmt.Errorf("kafka.tls.sign, the command that signs certificates, failed: %w: %s", err, strings.TrimSpace(complained.String()))
+		return "", fmt.Errorf("kafka.tls.sign, the command that signs certificates, failed: %w: %s", err, strings.TrimSpace(stderr.String()))
 	}
-	all, err := ParseAll(said.String())
+	all, err := ParseAll(stdout.String())
 	if err != nil {
 		return "", fmt.Errorf("kafka.tls.sign printed invalid output: %w", err)
 	}

@@ -50,7 +50,7 @@ func read(t *testing.T, dir, name string) string {
 
 // issueFrom loads issuer.pem, checks it and issues a certificate, like a preview.
 func issueFrom(dir, command, address string, mutual bool) (Pair, error) {
-	ca, chain, err := Foreign(dir, "issuer.pem", command)
+	ca, chain, err := LoadExternalCA(dir, "issuer.pem", command)
 	if err == nil {
 		err = CheckCA(ca.Certificate+chain, Needs{Addresses: []string{address}, Mutual: mutual}, time.Now())
 	}
@@ -142,7 +142,7 @@ openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES -in issuer.key -passout pass:example -out
 				t.Fatal(err)
 			}
 			t.Setenv(PassphraseVariable, "example")
-			if ca, chain, err := Foreign(dir, "issuer.pem", ""); err != nil || ca.Certificate != crt || chain != root {
+			if ca, chain, err := LoadExternalCA(dir, "issuer.pem", ""); err != nil || ca.Certificate != crt || chain != root {
 				t.Fatalf("got CA %q, chain %q, error %v", subjects(t, ca.Certificate), subjects(t, chain), err)
 			}
 			_, err := issueFrom(dir, "", "192.0.2.1", true)
@@ -152,7 +152,7 @@ openssl pkcs8 -topk8 -v1 PBE-SHA1-3DES -in issuer.key -passout pass:example -out
 			}
 			for passphrase, want := range map[string]error{"": ErrNoPassword, "wrong": ErrWrongPassword} {
 				t.Setenv(PassphraseVariable, passphrase)
-				_, _, err := Foreign(dir, "issuer.pem", "")
+				_, _, err := LoadExternalCA(dir, "issuer.pem", "")
 				if wantError(t, err, PassphraseVariable); !errors.Is(err, want) || Unavailable(err) != (passphrase == "") {
 					t.Errorf("passphrase %q: got %v, want %v", passphrase, err, want)
 				}

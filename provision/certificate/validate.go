@@ -149,7 +149,7 @@ func (p Pair) checkLeaf(cas, address string, client bool, now time.Time) error {
 	if host, _, _ := strings.Cut(address, "%"); address != "" && leaf.VerifyHostname(host) != nil {
 		return fmt.Errorf("does not have the subject alternative name %s, which was in the request", host)
 	}
-	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: p.above(), CurrentTime: now}
+	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: p.intermediates(), CurrentTime: now}
 	options.Roots.AppendCertsFromPEM([]byte(cas))
 	if leaf.NotBefore.After(now) {
 		options.CurrentTime = leaf.NotBefore

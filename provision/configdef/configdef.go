@@ -57,7 +57,7 @@ type definition struct {
 	// read in just that spelling.
 	accepted string
 	// byDefault is the value where nobody sets one; empty where there is none.
-	byDefault string
+	defaultValue string
 }
 
 var releases sync.Map // version to Release; a table is read once
@@ -75,7 +75,7 @@ func Of(version string) Release {
 	r := Release{settings: map[Scope]map[string]definition{Broker: {}, Topic: {}, ZooKeeper: {}}}
 	for line := range strings.Lines(string(table)) {
 		f := strings.Split(strings.TrimRight(line, "\n"), "\t")
-		r.settings[Scope(f[0])][f[1]] = definition{kind: f[2], accepted: f[3], byDefault: strings.Join(f[4:], "")}
+		r.settings[Scope(f[0])][f[1]] = definition{kind: f[2], accepted: f[3], defaultValue: strings.Join(f[4:], "")}
 	}
 	releases.Store(version, r)
 	return r
@@ -102,8 +102,8 @@ func (r Release) Knows(scope Scope, name string) bool {
 func (r Release) Defaults(scope Scope) map[string]string {
 	all := map[string]string{}
 	for name, d := range r.settings[scope] {
-		if d.byDefault != "" {
-			all[name] = d.byDefault
+		if d.defaultValue != "" {
+			all[name] = d.defaultValue
 		}
 	}
 	return all
@@ -112,14 +112,14 @@ func (r Release) Defaults(scope Scope) map[string]string {
 // find is a setting's definition: one of a single listener is as that of all.
 func (r Release) find(scope Scope, name string) (d definition, known bool) {
 	if _, ofListener, ok := strings.Cut(strings.TrimPrefix(name, "listener.name."), "."); ok && scope == Broker && strings.HasPrefix(name, "listener.name.") {
-		name = ofMechanism.ReplaceAllString(ofListener, "")
+		name = mechanismPrefix.ReplaceAllString(ofListener, "")
 	}
 	d, known = r.settings[scope][name]
 	return d, known
 }
 
 // ofMechanism begins the settings of a listener that are for one mechanism of SASL.
-var ofMechanism = regexp.MustCompile(`^(plain|scram-sha-256|scram-sha-512|gssapi|oauthbearer)\.`)
+var mechanismPrefix = regexp.MustCompile(`^(plain|scram-sha-256|scram-sha-512|gssapi|oauthbearer)\.`)
 
 // Secret reports whether Kafka shows nobody the value of a setting.
 func (r Release) Secret(scope Scope, name string) bool {
@@ -297,10 +297,10 @@ func (d definition) each(value string) []string {
 // within says where a number is beyond its bounds; either may be empty.
 func within(value, low, high string) error {
 	n, _ := strconv.ParseFloat(value, 64) // parse wrote it
-	if least, err := strconv.ParseFloat(low, 64); err == nil && n < least {
+	if lower, err := strconv.ParseFloat(low, 64); err == nil && n < lower {
 		return fmt.Errorf("write %s or more", low)
 	}
-	if most, err := strconv.ParseFloat(high, 64); err == nil && n > most {
+	if upper, err := strconv.ParseFloat(high, 64); err == nil && n > upper {
 		return fmt.Errorf("write %s or less", high)
 	}
 	return nil

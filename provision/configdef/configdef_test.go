@@ -9,7 +9,7 @@ import (
 
 var release = Of("3.9.2")
 
-func TestValuesAreEqualWhereKafkaReadsTheSame(t *testing.T) {
+func TestEqual_MatchesKafkaParsing(t *testing.T) {
 	for _, c := range []struct {
 		scope      Scope
 		name, a, b string
@@ -35,10 +35,10 @@ func TestValuesAreEqualWhereKafkaReadsTheSame(t *testing.T) {
 	}
 }
 
-func TestWhatKafkaRefusesIsRefused(t *testing.T) {
+func TestCheck_RejectsInvalidValues(t *testing.T) {
 	for _, c := range []struct {
-		scope             Scope
-		name, value, says string
+		scope                Scope
+		name, value, message string
 	}{
 		{Broker, "log.preallocate", "no", "write true or false"},
 		{Broker, "log.preallocate", " TRUE ", ""},
@@ -53,17 +53,17 @@ func TestWhatKafkaRefusesIsRefused(t *testing.T) {
 		{Topic, "cleanup.policy", "compact, keep", "write one of compact, delete"},
 		{Broker, "a.plugin's", "anything", ""},
 	} {
-		says := ""
+		message := ""
 		if err := release.Check(c.scope, c.name, c.value); err != nil {
-			says = err.Error()
+			message = err.Error()
 		}
-		if !strings.HasPrefix(says, c.says) || c.says == "" && says != "" {
-			t.Errorf("%s=%q: got %q, want %q", c.name, c.value, says, c.says)
+		if !strings.HasPrefix(message, c.message) || c.message == "" && message != "" {
+			t.Errorf("%s=%q: got %q, want %q", c.name, c.value, message, c.message)
 		}
 	}
 }
 
-func TestATopicTakesNoSettingThatKafkaDoesNotKnow(t *testing.T) {
+func TestValidate_RejectsUnknownTopicSetting(t *testing.T) {
 	for name, near := range map[string]string{
 		"retention.sm":        "did you mean retention.ms?",
 		"log.retention.bytes": "did you mean retention.bytes?",

@@ -7,10 +7,10 @@ import (
 	"weir/provision/problem"
 )
 
-func TestWhatTheArticlesKafkaAndZooKeeperRefuseIsRefused(t *testing.T) {
+func TestCheck_Kafka08AndZooKeeper(t *testing.T) {
 	for _, c := range []struct {
-		version, name, value, says string
-		scope                      Scope
+		version, name, value, message string
+		scope                         Scope
 	}{
 		{"0.8.2.1", "log.cleaner.enable", "true", "", Broker},
 		{"0.8.2.1", "log.cleaner.enable", "TRUE", "write true or false", Broker}, // VerifiableProperties.getBoolean
@@ -23,17 +23,17 @@ func TestWhatTheArticlesKafkaAndZooKeeperRefuseIsRefused(t *testing.T) {
 		{"zookeeper", "syncEnabled", "on", "write true or false", ZooKeeper},
 		{"zookeeper", "snapCount", "100000", "", ZooKeeper},
 	} {
-		says := ""
+		message := ""
 		if err := Of(c.version).Check(c.scope, c.name, c.value); err != nil {
-			says = err.Error()
+			message = err.Error()
 		}
-		if !strings.HasPrefix(says, c.says) || c.says == "" && says != "" {
-			t.Errorf("%s: %s=%q: got %q, want %q", c.version, c.name, c.value, says, c.says)
+		if !strings.HasPrefix(message, c.message) || c.message == "" && message != "" {
+			t.Errorf("%s: %s=%q: got %q, want %q", c.version, c.name, c.value, message, c.message)
 		}
 	}
 }
 
-func TestAMisspeltSettingOfZooKeeperNamesTheRightOne(t *testing.T) {
+func TestNear_SuggestsZooKeeperSetting(t *testing.T) {
 	for name, near := range map[string]string{
 		"autopurge.purgeIntervall": "; did you mean autopurge.purgeInterval?",
 		"maxclientcnxns":           "; did you mean maxClientCnxns?",
@@ -48,7 +48,7 @@ func TestAMisspeltSettingOfZooKeeperNamesTheRightOne(t *testing.T) {
 	}
 }
 
-func TestAVersionsTopicsHaveItsOwnSettings(t *testing.T) {
+func TestValidate_TopicSettingsDependOnVersion(t *testing.T) {
 	for _, c := range []struct {
 		version, name, value string
 		refused              bool

@@ -51,21 +51,21 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 			return fmt.Errorf("nothing was changed: %w", err)
 		}
 	}
-	there, silent := f.parted(ctx, change.Leaving)
-	targets, later := f.present(ctx, targets, change)
+	reachable, unreachable := f.splitByReachability(ctx, change.Leaving)
+	targets, later := f.deferUnreachable(ctx, targets, change)
 	all := maps.Clone(targets)
-	maps.Copy(all, there)
+	maps.Copy(all, reachable)
 	unlock, err := f.lock(ctx, all)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	plans, err := f.plans(ctx, targets, there, change.Leaving)
+	plans, err := f.plans(ctx, targets, reachable, change.Leaving)
 	if err != nil {
 		return err
 	}
 	if len(later) > 0 {
-		change.Guard = putOff(ctx, change.Guard, plans, later)
+		change.Guard = deferDependents(ctx, change.Guard, plans, later)
 		for _, name := range slices.Sorted(maps.Keys(later)) {
 			delete(targets, name)
 			delete(all, name)
@@ -78,16 +78,16 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 		}
 	}
 	if len(change.Leaving) > 0 {
-		if err := mayLeave(ctx, change.Guard, silent, plans); err != nil {
+		if err := mayLeave(ctx, change.Guard, unreachable, plans); err != nil {
 			return err
 		}
 	}
 	if _, err := mayStart(ctx, change.Guard, startsOf(plansOf(plans, slices.Sorted(maps.Keys(plans))))); err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
-	for _, name := range slices.Sorted(maps.Keys(silent)) {
+	for _, name := range slices.Sorted(maps.Keys(unreachable)) {
 		if change.Left != nil {
-			change.Left(left(name, change.Leaving[name].State, silent[name]))
+			change.Left(left(name, change.Leaving[name].State, unreachable[name]))
 		}
 	}
 	if change.Begun != nil {
@@ -99,12 +99,12 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 	if err := f.each(all, func(name string, t Target) error { return machine.Try(ctx, f.Pool.On(t.Host), plans[name]) }); err != nil {
 		return err
 	}
-	plans, last, err := f.approach(ctx, targets, there, plans, change)
+	plans, last, err := f.runIntermediateSteps(ctx, targets, reachable, plans, change)
 	if err != nil {
 		return err
 	}
 	change.Guard = last.Guard
-	return told(change, last.Text, func() error { return f.switchOver(ctx, all, plans, change) })
+	return withEvents(change, last.Text, func() error { return f.switchOver(ctx, all, plans, change) })
 }
 
 func (f *Fleet) installable(ctx context.Context, t Target, p machine.Plan) error {
@@ -130,11 +130,11 @@ func (f *Fleet) installable(ctx context.Context, t Target, p machine.Plan) error
 // compare makes the plans of all targets that were seen, and refuses as a whole
 // what must not be changed anywhere. Leaving are those that the component is
 // taken off meanwhile.
-func (f *Fleet) compare(ctx context.Context, targets, leaving map[string]Target, sights map[string]Sight) (map[string]machine.Plan, error) {
+func (f *Fleet) compare(ctx context.Context, targets, leaving map[string]Target, observations map[string]Observation) (map[string]machine.Plan, error) {
 	plans := make(map[string]machine.Plan, len(targets))
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(targets)) {
-		s := sights[name]
+		s := observations[name]
 		if s.Err != nil {
 			errs = append(errs, s.Err)
 			continue
@@ -143,27 +143,27 @@ func (f *Fleet) compare(ctx context.Context, targets, leaving map[string]Target,
 			errs = append(errs, err)
 		}
 		plans[name] = machine.Explain(machine.Diff(name, targets[name].State, s.Observed), s.Observed)
-		errs = append(errs, another(plans[name], targets, leaving))
+		errs = append(errs, checkIdentity(plans[name], targets, leaving))
 	}
-	errs = append(errs, fixed(targets, sights))
+	errs = append(errs, checkFixed(targets, observations))
 	if err := errors.Join(errs...); err != nil {
 		return plans, err
 	}
-	return plans, f.reach(ctx, targets, sights)
+	return plans, f.checkConnectivity(ctx, targets, observations)
 }
 
 // reach checks, before a component is installed on a machine for the first
 // time, that the machine gets through to the others.
-func (f *Fleet) reach(ctx context.Context, targets map[string]Target, sights map[string]Sight) error {
+func (f *Fleet) checkConnectivity(ctx context.Context, targets map[string]Target, observations map[string]Observation) error {
 	return f.each(targets, func(name string, t Target) error {
-		if _, installed := sights[name].Observed.Manifests[t.State.Component]; installed {
+		if _, installed := observations[name].Observed.Manifests[t.State.Component]; installed {
 			return nil
 		}
-		silent, err := machine.Unreachable(ctx, f.Pool.On(t.Host), t.State.Requires.Reach)
-		if err != nil || len(silent) == 0 {
+		unreachable, err := machine.Unreachable(ctx, f.Pool.On(t.Host), t.State.Requires.Reach)
+		if err != nil || len(unreachable) == 0 {
 			return err
 		}
-		return &machine.Refusal{Machine: name, Reasons: []machine.Reason{machine.Silent(silent)}}
+		return &machine.Refusal{Machine: name, Reasons: []machine.Reason{machine.UnreachableReason(unreachable)}}
 	})
 }
 
@@ -177,7 +177,7 @@ func (f *Fleet) run(ctx context.Context, t Target, p machine.Plan, phase machine
 	if len(p.In(phase)) == 0 {
 		return nil
 	}
-	if err := f.locked(p.Machine); err != nil {
+	if err := f.checkLock(p.Machine); err != nil {
 		return err
 	}
 	return machine.Apply(ctx, f.Pool.On(t.Host), p, phase, change.Packs, change.Step)
@@ -194,11 +194,11 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	}
 	stay := maps.Clone(targets)
 	maps.DeleteFunc(stay, func(name string, _ Target) bool { _, leaves := change.Leaving[name]; return leaves })
-	plans = f.down(ctx, stay, plans)
+	plans = f.markCrashLoops(ctx, stay, plans)
 	g := change.Guard
 	if g.Order != nil {
-		cures := f.cures(stay)
-		r.Order, r.Before, r.After = cures.order(g.Order), cures.before(f.before(stay, g.MayStop)), f.after(stay, g.IsBack)
+		bypass := f.crashBypass(stay)
+		r.Order, r.Before, r.After = bypass.order(g.Order), bypass.before(f.watchBefore(stay, g.MayStop)), f.watchAfter(stay, g.IsBack)
 	}
 	first := r
 	for _, name := range slices.Sorted(maps.Keys(targets)) {
@@ -218,24 +218,24 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 			return err
 		}
 	}
-	witnessed(ctx, &first, change.Witness)
+	attachWitness(ctx, &first, change.Witness)
 	if err := rollout.Run(ctx, first); err != nil {
-		return f.returned(ctx, targets, plans, err)
+		return f.rollBackTakeover(ctx, targets, plans, err)
 	}
-	if err := begin(ctx, &r, g, plans); err != nil {
+	if err := startFirstWave(ctx, &r, g, plans); err != nil {
 		return err
 	}
 	// Healthy must hold even where nothing was left to do: services that came up
 	// with their machines a moment ago may not serve yet.
 	if g.Healthy != nil {
-		r.Healthy = f.whole(stay, g.Healthy)
+		r.Healthy = f.watchCluster(stay, g.Healthy)
 	}
 	if g.Joined != nil {
-		r.Joined = f.whole(stay, g.Joined)
+		r.Joined = f.watchCluster(stay, g.Joined)
 	}
 	if len(startsOf(plansOf(plans, r.Fresh))) == 0 { // nothing joins, and what the cluster lacks may be the next to change
 		r.Joined = func(context.Context) error { return nil }
 	}
-	witnessed(ctx, &r, change.Witness)
-	return f.returned(ctx, targets, plans, rollout.Run(ctx, r))
+	attachWitness(ctx, &r, change.Witness)
+	return f.rollBackTakeover(ctx, targets, plans, rollout.Run(ctx, r))
 }

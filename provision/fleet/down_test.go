@@ -14,11 +14,11 @@ import (
 )
 
 // restarting is the plan for a machine whose file changes, which its running service watches.
-func restarting(name string, falls bool) machine.Plan {
+func restarting(name string, crashing bool) machine.Plan {
 	want, is := serving()
 	want.Files[0].Content = "c\n"
 	v := is.Services["weir-test.service"]
-	v.Falls = falls
+	v.Falls = crashing
 	is.Services["weir-test.service"] = v
 	return machine.Diff(name, want, is)
 }
@@ -60,8 +60,8 @@ func (g *needsAll) whole() error {
 }
 
 // The guard waits for m1, which comes back with its change alone.
-func TestAServiceThatOnlyFallsIsCorrectedBeforeTheClusterIsHealthy(t *testing.T) {
-	m1, m2 := pretend(t, "m1"), pretend(t, "m2")
+func TestSwitchOver_FixesCrashLoopBeforeGates(t *testing.T) {
+	m1, m2 := startFake(t, "m1"), startFake(t, "m2")
 	m1.unit = "ActiveState=activating\nSubState=auto-restart\nNRestarts=7\n\n"
 	f, targets := fleetOf(t, m1, m2)
 	g := &needsAll{missing: "m1"}
@@ -82,24 +82,24 @@ func TestAServiceThatOnlyFallsIsCorrectedBeforeTheClusterIsHealthy(t *testing.T)
 	if err := f.switchOver(ctx, targets, map[string]machine.Plan{"m1": restarting("m1", true), "m2": restarting("m2", false)}, change); err != nil {
 		t.Fatal(err)
 	}
-	if !slices.Equal(g.asked, []string{"m2"}) || !strings.Contains(m1.questions(), "switch") {
-		t.Errorf("the gate was asked for %q, want m2 alone; m1 was asked to %s", g.asked, m1.questions())
+	if !slices.Equal(g.asked, []string{"m2"}) || !strings.Contains(m1.requests(), "switch") {
+		t.Errorf("the gate was asked for %q, want m2 alone; m1 was asked to %s", g.asked, m1.requests())
 	}
 }
 
-func TestAServiceThatWorksOnIsNotTakenForOneThatOnlyFalls(t *testing.T) {
-	m := pretend(t, "m")
+func TestMarkCrashLoops_IgnoresStableService(t *testing.T) {
+	m := startFake(t, "m")
 	m.unit = "ActiveState=active\nSubState=running\nNRestarts=7\n\n"
 	f, targets := fleetOf(t, m)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	if p := f.down(ctx, targets, map[string]machine.Plan{"m": restarting("m", true)})["m"]; !p.Interrupts() {
+	if p := f.markCrashLoops(ctx, targets, map[string]machine.Plan{"m": restarting("m", true)})["m"]; !p.Interrupts() {
 		t.Errorf("it would be changed like one that does not run: %v", p.Steps)
 	}
 }
 
-func TestAServiceThatFallsLateIsCorrectedThoughNobodyAnswers(t *testing.T) {
-	m := pretend(t, "m")
+func TestSwitchOver_FixesLateCrashInUnresponsiveCluster(t *testing.T) {
+	m := startFake(t, "m")
 	m.unit = "ActiveState=activating\nSubState=auto-restart\nNRestarts=2\n\n"
 	f, targets := fleetOf(t, m)
 	serving, _ := serving()
@@ -112,14 +112,14 @@ func TestAServiceThatFallsLateIsCorrectedThoughNobodyAnswers(t *testing.T) {
 		defer g.mu.Unlock()
 		g.missing = ""
 	}}
-	ctx, cancel := context.WithTimeout(t.Context(), 4*fallenPause)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*crashCheckInterval)
 	defer cancel()
 	unlock, err := f.lock(ctx, targets)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer unlock()
-	if err := f.switchOver(ctx, targets, map[string]machine.Plan{"m": restarting("m", false)}, change); err != nil || !strings.Contains(m.questions(), "switch") {
-		t.Errorf("got %v; the machine was asked to %s", err, m.questions())
+	if err := f.switchOver(ctx, targets, map[string]machine.Plan{"m": restarting("m", false)}, change); err != nil || !strings.Contains(m.requests(), "switch") {
+		t.Errorf("got %v; the machine was asked to %s", err, m.requests())
 	}
 }

@@ -14,53 +14,53 @@ import (
 	"github.com/cenkalti/backoff/v5"
 )
 
-func TestAServerThatOnlyFallsEndsTheWait(t *testing.T) {
-	m := pretend(t, "m")
+func TestCrashWatcher_AbortsWait(t *testing.T) {
+	m := startFake(t, "m")
 	f, targets := fleetOf(t, m)
 	target := targets["m"]
 	target.State.Services = []machine.Service{{Unit: "weir-test.service"}}
 	targets["m"] = target
-	shut := errors.New("it is missing")
-	fell := func(times int) {
-		m.set(func(m *pretender) {
+	blocked := errors.New("it is missing")
+	setRestarts := func(times int) {
+		m.set(func(m *fakeMachine) {
 			m.unit = fmt.Sprintf("ActiveState=activating\nSubState=auto-restart\nNRestarts=%d\n\nno such path\n", times)
 		})
 	}
-	watch := f.fallen(targets)
-	ask := func() error {
+	watch := f.crashWatcher(targets)
+	check := func() error {
 		watch.next = time.Time{}
-		return watch.or(t.Context(), shut)
+		return watch.check(t.Context(), blocked)
 	}
 	for _, times := range []int{7, 9} { // it had fallen before the wait began
-		if fell(times); !errors.Is(ask(), shut) {
+		if setRestarts(times); !errors.Is(check(), blocked) {
 			t.Errorf("%d falls: want the gate's own reason", times)
 		}
 	}
-	fell(10)
-	err := ask()
+	setRestarts(10)
+	err := check()
 	if _, ended := errors.AsType[*backoff.PermanentError](err); !ended || !strings.Contains(err.Error(), "weir-test.service does not come back") || !strings.Contains(err.Error(), "no such path") {
 		t.Errorf("three falls since: got %v, want the wait ended with its last words", err)
 	}
-	if err := watch.or(t.Context(), nil); err != nil {
+	if err := watch.check(t.Context(), nil); err != nil {
 		t.Errorf("the gate is open: got %v", err)
 	}
 }
 
-func TestAChangeEndsWhereAServerDoesNotComeBack(t *testing.T) {
+func TestApply_FailsIfServerDoesNotRecover(t *testing.T) {
 	t.Parallel()
-	m := pretend(t, "m")
+	m := startFake(t, "m")
 	m.unit = "ActiveState=failed\nSubState=failed\nNRestarts=0\n\nno such option\n"
 	f, targets := fleetOf(t, m)
 	target := targets["m"]
 	target.State.Services = []machine.Service{{Unit: "weir-test.service"}}
 	targets["m"] = target
-	ctx, cancel := context.WithTimeout(t.Context(), 6*fallenPause)
+	ctx, cancel := context.WithTimeout(t.Context(), 6*crashCheckInterval)
 	defer cancel()
-	shut := Guard{Healthy: func(context.Context) error { return errors.New("it is missing") }}
+	blocked := Guard{Healthy: func(context.Context) error { return errors.New("it is missing") }}
 	ended := make(chan error, 2)
-	go func() { ended <- f.Apply(ctx, targets, Change{Guard: shut}) }()
+	go func() { ended <- f.Apply(ctx, targets, Change{Guard: blocked}) }()
 	go func() {
-		gate := f.after(targets, func(context.Context, string) error { return errors.New("it is missing") })
+		gate := f.watchAfter(targets, func(context.Context, string) error { return errors.New("it is missing") })
 		ended <- rollout.Wait(ctx, time.Minute, func(ctx context.Context) error { return gate(ctx, "m") }, nil)
 	}()
 	for range 2 {

@@ -8,58 +8,58 @@ import (
 	"weir/provision/machine"
 )
 
-func TestWhereThereIsNoWayBackNotEvenOneMachineGoes(t *testing.T) {
+func TestCheckFixed_NeverRejectsSingleMachine(t *testing.T) {
 	const file, unit = "/etc/weir/test.conf", "weir-test.service"
 	want, is := serving()
 	want.Files = []machine.File{{Path: file, Content: "port=2\n", Fixed: []machine.Fixed{
 		{Key: "a.port", Setting: "port", Running: true, Next: "stop them"},
 		{Key: "test.mode", Setting: "mode", Running: true, Stopped: true, Never: true, Next: "there is no way back"},
 	}}}
-	at := func(text string) Sight {
+	at := func(text string) Observation {
 		o := is
 		o.Files = map[string]machine.ObservedFile{file: {Known: true, Content: text}}
 		o.Services = map[string]machine.ObservedService{unit: {Active: "active", Sub: "running"}}
-		return Sight{Observed: o}
+		return Observation{Observed: o}
 	}
-	err := fixed(map[string]Target{"a": {State: want}, "b": {State: want}, "c": {State: want}},
-		map[string]Sight{"a": at("port=2\n"), "b": at("port=1\nmode=new\n"), "c": at("port=2\n")})
+	err := checkFixed(map[string]Target{"a": {State: want}, "b": {State: want}, "c": {State: want}},
+		map[string]Observation{"a": at("port=2\n"), "b": at("port=1\nmode=new\n"), "c": at("port=2\n")})
 	if err == nil || !strings.Contains(err.Error(), "there is no way back") || strings.Contains(err.Error(), "stop them") {
 		t.Errorf("got %v, want only that there is no way back", err)
 	}
 }
 
-func TestServersMoveTogetherOrNotAtAll(t *testing.T) {
+func TestCheckFixed_AllowsOnlyRepairsWhileRunning(t *testing.T) {
 	const file, unit = "/etc/weir/test.conf", "weir-test.service"
 	want, is := serving()
 	want.Files = []machine.File{{Path: file, Content: "port=2\n", Fixed: []machine.Fixed{{Key: "test.port", Setting: "port", Running: true, Next: "stop them"}}}}
-	at := func(port, state string) Sight {
+	at := func(port, state string) Observation {
 		o := is
 		o.Files = map[string]machine.ObservedFile{file: {Known: true, Content: "port=" + port + "\n"}}
 		o.Services = map[string]machine.ObservedService{unit: {Active: state, Sub: "running"}}
-		return Sight{Observed: o}
+		return Observation{Observed: o}
 	}
 	other := want
 	other.Files = nil
 	for _, c := range []struct {
-		name    string
-		sights  map[string]Sight
-		refused string
+		name         string
+		observations map[string]Observation
+		refused      string
 	}{
-		{"others run that do not have the setting", map[string]Sight{"a": at("1", "active"), "else-1": at("1", "active"), "else-2": at("1", "active")}, "test.port is 1 on a, expected 2"},
-		{"all run elsewhere", map[string]Sight{"a": at("1", "active"), "b": at("1", "active"), "c": at("1", "active")}, "test.port is 1 on a, b, c, expected 2: stop them"},
-		{"most run elsewhere", map[string]Sight{"a": at("2", "active"), "b": at("1", "active"), "c": at("1", "active")}, "test.port is 1 on b, c"},
-		{"one is brought back to the others", map[string]Sight{"a": at("1", "active"), "b": at("2", "active"), "c": at("2", "active")}, ""},
-		{"all are stopped", map[string]Sight{"a": at("1", "inactive"), "b": at("1", "inactive"), "c": at("1", "failed")}, ""},
-		{"one runs elsewhere and the others are stopped", map[string]Sight{"a": at("1", "active"), "b": at("1", "inactive"), "c": at("2", "inactive")}, "test.port is 1 on a,"},
+		{"others run that do not have the setting", map[string]Observation{"a": at("1", "active"), "else-1": at("1", "active"), "else-2": at("1", "active")}, "test.port is 1 on a, expected 2"},
+		{"all run elsewhere", map[string]Observation{"a": at("1", "active"), "b": at("1", "active"), "c": at("1", "active")}, "test.port is 1 on a, b, c, expected 2: stop them"},
+		{"most run elsewhere", map[string]Observation{"a": at("2", "active"), "b": at("1", "active"), "c": at("1", "active")}, "test.port is 1 on b, c"},
+		{"one is brought back to the others", map[string]Observation{"a": at("1", "active"), "b": at("2", "active"), "c": at("2", "active")}, ""},
+		{"all are stopped", map[string]Observation{"a": at("1", "inactive"), "b": at("1", "inactive"), "c": at("1", "failed")}, ""},
+		{"one runs elsewhere and the others are stopped", map[string]Observation{"a": at("1", "active"), "b": at("1", "inactive"), "c": at("2", "inactive")}, "test.port is 1 on a,"},
 	} {
 		targets := map[string]Target{}
-		for name := range c.sights {
+		for name := range c.observations {
 			targets[name] = Target{State: want}
 			if strings.HasPrefix(name, "else") {
 				targets[name] = Target{State: other}
 			}
 		}
-		err := fixed(targets, c.sights)
+		err := checkFixed(targets, c.observations)
 		if c.refused == "" {
 			if err != nil {
 				t.Errorf("%s: got %v, want it allowed", c.name, err)

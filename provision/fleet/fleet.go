@@ -28,7 +28,7 @@ type Fleet struct {
 	busy map[string]*sync.Mutex
 	held map[string]*machine.Lock
 
-	lookouts lookouts
+	observeQueue observeQueue
 }
 
 // Target is a machine and what a component wants of it.
@@ -38,25 +38,25 @@ type Target struct {
 }
 
 // Sight holds the observation of a machine, or the reason why there is none.
-type Sight struct {
+type Observation struct {
 	Observed machine.Observed
 	Err      error
 }
 
 // Look observes all targets at once and changes nothing. Every target has an
 // entry: one machine that cannot be reached does not hide the others.
-func (f *Fleet) Look(ctx context.Context, targets map[string]Target) map[string]Sight {
-	sights := make(map[string]Sight, len(targets))
+func (f *Fleet) Observe(ctx context.Context, targets map[string]Target) map[string]Observation {
+	observations := make(map[string]Observation, len(targets))
 	var mu sync.Mutex
 	_ = f.each(targets, func(name string, t Target) error {
-		var s Sight
+		var s Observation
 		s.Observed, s.Err = f.observe(ctx, t)
 		mu.Lock()
 		defer mu.Unlock()
-		sights[name] = s
+		observations[name] = s
 		return nil
 	})
-	return sights
+	return observations
 }
 
 // each runs do for every target at once and joins the errors in the order of names.
@@ -117,7 +117,7 @@ func (f *Fleet) release(name string) {
 
 // locked says that a machine's lock is still held: a connection that broke is
 // dialled again, and the lock is not taken again with it.
-func (f *Fleet) locked(name string) error {
+func (f *Fleet) checkLock(name string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.held[name].Lost()
@@ -138,7 +138,7 @@ func (f *Fleet) mutex(name string) *sync.Mutex {
 // lookouts let components that are looked at at the same time share a script: a
 // machine with four of them answers once or twice, not four times, and what
 // does not depend on the component is asked once.
-type lookouts struct {
+type observeQueue struct {
 	mu      sync.Mutex
 	waiting map[remote.HostDigest][]request
 }
@@ -146,7 +146,7 @@ type lookouts struct {
 // request is a component whose turn has not come.
 type request struct {
 	state  machine.State
-	answer chan<- Sight
+	result chan<- Observation
 }
 
 // observe waits for the machine's next answer, which is about all components
@@ -156,21 +156,21 @@ func (f *Fleet) observe(ctx context.Context, t Target) (machine.Observed, error)
 	if err != nil || t.State.Validate() != nil {
 		return machine.Observe(ctx, f.Pool.On(t.Host), t.State) // which says what is wrong
 	}
-	answer := make(chan Sight, 1)
-	f.lookouts.mu.Lock()
-	if f.lookouts.waiting == nil {
-		f.lookouts.waiting = map[remote.HostDigest][]request{}
+	result := make(chan Observation, 1)
+	f.observeQueue.mu.Lock()
+	if f.observeQueue.waiting == nil {
+		f.observeQueue.waiting = map[remote.HostDigest][]request{}
 	}
-	queue, busy := f.lookouts.waiting[host]
-	f.lookouts.waiting[host] = append(queue, request{t.State, answer})
-	f.lookouts.mu.Unlock()
+	queue, busy := f.observeQueue.waiting[host]
+	f.observeQueue.waiting[host] = append(queue, request{t.State, result})
+	f.observeQueue.mu.Unlock()
 	if !busy {
 		// One component's timeout must not end the others' look; what is left
 		// behind ends with its connection.
 		go f.serve(context.WithoutCancel(ctx), host, t.Host)
 	}
 	select {
-	case s := <-answer:
+	case s := <-result:
 		return s.Observed, s.Err
 	case <-ctx.Done():
 		return machine.Observed{}, context.Cause(ctx)
@@ -188,30 +188,30 @@ func (f *Fleet) serve(ctx context.Context, digest remote.HostDigest, host remote
 		}
 		for i, r := range requests {
 			if err != nil {
-				r.answer <- Sight{Err: err}
+				r.result <- Observation{Err: err}
 			} else {
-				r.answer <- Sight{Observed: seen[i]}
+				r.result <- Observation{Observed: seen[i]}
 			}
 		}
 	}
 }
 
 func (f *Fleet) take(digest remote.HostDigest) []request {
-	f.lookouts.mu.Lock()
-	defer f.lookouts.mu.Unlock()
-	requests := f.lookouts.waiting[digest]
-	f.lookouts.waiting[digest] = nil
+	f.observeQueue.mu.Lock()
+	defer f.observeQueue.mu.Unlock()
+	requests := f.observeQueue.waiting[digest]
+	f.observeQueue.waiting[digest] = nil
 	return requests
 }
 
 // more says whether further requests are waiting; else the machine is not busy any more.
 func (f *Fleet) more(digest remote.HostDigest) bool {
-	f.lookouts.mu.Lock()
-	defer f.lookouts.mu.Unlock()
-	if len(f.lookouts.waiting[digest]) > 0 {
+	f.observeQueue.mu.Lock()
+	defer f.observeQueue.mu.Unlock()
+	if len(f.observeQueue.waiting[digest]) > 0 {
 		return true
 	}
-	delete(f.lookouts.waiting, digest)
+	delete(f.observeQueue.waiting, digest)
 	return false
 }
 

@@ -14,7 +14,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestOneUnfitMachineRefusesAllOfThem(t *testing.T) {
+func TestFleet_OneUnsuitableMachineBlocksAll(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		do    func(*testing.T, *Fleet, map[string]Target) error
@@ -29,7 +29,7 @@ func TestOneUnfitMachineRefusesAllOfThem(t *testing.T) {
 		}, "lock observe"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			fit, unfit := pretend(t, "fit"), pretend(t, "unfit")
+			fit, unfit := startFake(t, "fit"), startFake(t, "unfit")
 			unfit.arch = "aarch64"
 			f, targets := fleetOf(t, fit, unfit)
 			err := c.do(t, f, targets)
@@ -37,8 +37,8 @@ func TestOneUnfitMachineRefusesAllOfThem(t *testing.T) {
 			if !ok || refusal.Machine != "unfit" || !strings.Contains(refusal.Error(), "arm64") {
 				t.Errorf("got %v, want a refusal of the machine of another architecture", err)
 			}
-			for name, m := range map[string]*pretender{"fit": fit, "unfit": unfit} {
-				if got := m.questions(); got != c.asked {
+			for name, m := range map[string]*fakeMachine{"fit": fit, "unfit": unfit} {
+				if got := m.requests(); got != c.asked {
 					t.Errorf("%s was asked to %s, want only %s", name, got, c.asked)
 				}
 			}
@@ -46,8 +46,8 @@ func TestOneUnfitMachineRefusesAllOfThem(t *testing.T) {
 	}
 }
 
-func TestAllThatIsUnfitIsNamedAtOnce(t *testing.T) {
-	a, b := pretend(t, "a"), pretend(t, "b")
+func TestPlan_ReportsAllUnsuitableMachines(t *testing.T) {
+	a, b := startFake(t, "a"), startFake(t, "b")
 	a.arch, b.arch = "aarch64", "aarch64"
 	f, targets := fleetOf(t, a, b)
 	_, err := f.Plan(t.Context(), targets, nil, Change{})
@@ -59,9 +59,9 @@ func TestAllThatIsUnfitIsNamedAtOnce(t *testing.T) {
 	}
 }
 
-func TestAMachineThatAnotherRunChangesIsLeftAlone(t *testing.T) {
+func TestFleet_FailsIfMachineIsLocked(t *testing.T) {
 	const holder = "anna on desk (process 4711)"
-	free, taken := pretend(t, "free"), pretend(t, "taken")
+	free, taken := startFake(t, "free"), startFake(t, "taken")
 	taken.holder = holder
 	f, targets := fleetOf(t, free, taken)
 	for name, do := range map[string]func() error{
@@ -74,16 +74,16 @@ func TestAMachineThatAnotherRunChangesIsLeftAlone(t *testing.T) {
 			t.Errorf("%s: got %v, want that %s holds taken's lock", name, err, holder)
 		}
 	}
-	if got := free.questions() + ", " + taken.questions(); got != "lock lock, lock lock" {
+	if got := free.requests() + ", " + taken.requests(); got != "lock lock, lock lock" {
 		t.Errorf("asked: %s; want nothing but the locks", got)
 	}
-	taken.set(func(m *pretender) { m.holder = "" })
+	taken.set(func(m *fakeMachine) { m.holder = "" })
 	if err := f.Apply(t.Context(), targets, Change{}); err != nil {
 		t.Errorf("once it is free: %v", err)
 	}
 }
 
-func TestAllMachinesAreStagedBeforeOneIsSwitched(t *testing.T) {
+func TestApply_StagesAllBeforeSwitching(t *testing.T) {
 	var mu sync.Mutex
 	var order []string
 	log := func(what string) {
@@ -91,7 +91,7 @@ func TestAllMachinesAreStagedBeforeOneIsSwitched(t *testing.T) {
 		defer mu.Unlock()
 		order = append(order, what)
 	}
-	a, b := pretend(t, "a"), pretend(t, "b")
+	a, b := startFake(t, "a"), startFake(t, "b")
 	a.log, b.log = log, log
 	f, targets := fleetOf(t, a, b)
 	if err := f.Apply(t.Context(), targets, Change{}); err != nil {
@@ -102,22 +102,22 @@ func TestAllMachinesAreStagedBeforeOneIsSwitched(t *testing.T) {
 	}
 }
 
-func TestWhereStagingFailsNothingIsSwitched(t *testing.T) {
-	a, b := pretend(t, "a"), pretend(t, "b")
+func TestApply_StageFailurePreventsSwitch(t *testing.T) {
+	a, b := startFake(t, "a"), startFake(t, "b")
 	b.broken = true
 	f, targets := fleetOf(t, a, b)
 	err := f.Apply(t.Context(), targets, Change{})
 	if err == nil || !strings.Contains(err.Error(), "machine b") {
 		t.Errorf("got %v, want b's failure", err)
 	}
-	for name, m := range map[string]*pretender{"a": a, "b": b} {
-		if got := m.questions(); got != "lock observe stage" {
+	for name, m := range map[string]*fakeMachine{"a": a, "b": b} {
+		if got := m.requests(); got != "lock observe stage" {
 			t.Errorf("%s was asked to %s, want no switch", name, got)
 		}
 	}
 }
 
-func TestAMachineOutOfReachDoesNotHideTheOthers(t *testing.T) {
+func TestObserve_ToleratesUnreachableMachine(t *testing.T) {
 	there := remotetest.Start(t, remotetest.Config{Name: "there"}) // it really looks, at this computer
 	gone := there.Host()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -129,19 +129,19 @@ func TestAMachineOutOfReachDoesNotHideTheOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	f, _ := fleetOf(t)
-	sights := f.Look(t.Context(), map[string]Target{
+	observations := f.Observe(t.Context(), map[string]Target{
 		"there": {Host: there.Host(), State: wanted()}, "gone": {Host: gone, State: wanted()},
 	})
-	if s := sights["there"]; s.Err != nil || s.Observed.Facts.Architecture != runtime.GOARCH {
+	if s := observations["there"]; s.Err != nil || s.Observed.Facts.Architecture != runtime.GOARCH {
 		t.Errorf("there: got %+v", s)
 	}
-	if _, ok := errors.AsType[*remote.ConnectError](sights["gone"].Err); !ok || len(sights) != 2 {
-		t.Errorf("gone: got %+v, want that it cannot be reached", sights["gone"])
+	if _, ok := errors.AsType[*remote.ConnectError](observations["gone"].Err); !ok || len(observations) != 2 {
+		t.Errorf("gone: got %+v, want that it cannot be reached", observations["gone"])
 	}
 }
 
-func TestComponentsThatAreLookedAtTogetherShareAnAnswer(t *testing.T) {
-	m := pretend(t, "m")
+func TestObserve_BatchesConcurrentRequests(t *testing.T) {
+	m := startFake(t, "m")
 	f, targets := fleetOf(t, m)
 	const components = 8
 	var wg sync.WaitGroup
@@ -149,7 +149,7 @@ func TestComponentsThatAreLookedAtTogetherShareAnAnswer(t *testing.T) {
 		target := targets["m"]
 		target.State.Component = "test-" + strings.Repeat("x", i)
 		wg.Go(func() {
-			for name, s := range f.Look(t.Context(), map[string]Target{"m": target}) {
+			for name, s := range f.Observe(t.Context(), map[string]Target{"m": target}) {
 				if s.Err != nil || s.Observed.Facts.OS != "debian" {
 					t.Errorf("%s: got %+v, want what the machine said", name, s)
 				}
@@ -158,11 +158,11 @@ func TestComponentsThatAreLookedAtTogetherShareAnAnswer(t *testing.T) {
 	}
 	wg.Wait()
 	// All ask while the machine is dialled, but for one that is slow to start.
-	if asked := strings.Count(m.questions(), "observe"); asked < 1 || asked > 2 {
-		t.Errorf("%d components asked the machine %d times, want once or twice: %s", components, asked, m.questions())
+	if asked := strings.Count(m.requests(), "observe"); asked < 1 || asked > 2 {
+		t.Errorf("%d components asked the machine %d times, want once or twice: %s", components, asked, m.requests())
 	}
-	_ = f.Look(t.Context(), targets)
-	if again := strings.Count(m.questions(), "observe"); again < 2 {
-		t.Errorf("a later look was answered from an older one: %s", m.questions())
+	_ = f.Observe(t.Context(), targets)
+	if again := strings.Count(m.requests(), "observe"); again < 2 {
+		t.Errorf("a later look was answered from an older one: %s", m.requests())
 	}
 }

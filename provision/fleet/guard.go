@@ -20,10 +20,10 @@ type Guard struct {
 	MayBeNew func() error
 	// Without returns the guard of a change without the machines away, which do not answer. Waits says of others why
 	// they must not change meanwhile; plans has what would be done to each. If it is nil, all others wait.
-	Without func(ctx context.Context, away []string, plans map[string]machine.Plan) (g Guard, waits map[string]error)
+	Without func(ctx context.Context, away []string, plans map[string]machine.Plan) (g Guard, deferred map[string]error)
 	// MayLeave looks whether machines can be spared. Silent are those that leave and cannot be reached, interrupted
 	// the machines whose services the change will stop or restart.
-	MayLeave func(ctx context.Context, silent, interrupted []string) error
+	MayLeave func(ctx context.Context, unreachable, interrupted []string) error
 	// MayStart looks whether services may start as their machines are; it is asked again right before what does not
 	// run is started. Those in later have to wait until the others serve.
 	MayStart func(ctx context.Context, starts []rollout.Start) (later []string, err error)
@@ -63,7 +63,7 @@ type Guard struct {
 }
 
 // none says that machines do not need each other.
-func (g Guard) none() bool { return g.Healthy == nil }
+func (g Guard) isZero() bool { return g.Healthy == nil }
 
 // MayStop returns nil once the service of a machine may stop, and the others do without it.
 func (g Guard) MayStop(ctx context.Context, machine string) error {
@@ -80,12 +80,12 @@ func (g Guard) IsBack(ctx context.Context, machine string) error {
 	return each(ctx, machine, g.After, g.Admit)
 }
 
-func each(ctx context.Context, machine string, all ...func(context.Context, string) error) error {
-	for _, ask := range all {
-		if ask == nil {
+func each(ctx context.Context, machine string, hooks ...func(context.Context, string) error) error {
+	for _, hook := range hooks {
+		if hook == nil {
 			continue
 		}
-		if err := ask(ctx, machine); err != nil {
+		if err := hook(ctx, machine); err != nil {
 			return err
 		}
 	}

@@ -11,32 +11,32 @@ import (
 	"weir/provision/machine"
 )
 
-func TestAMachineThatIsOffDoesNotHoldUpTheOthers(t *testing.T) {
-	here := pretend(t, "here")
+func TestApply_DefersUnreachableMachine(t *testing.T) {
+	here := startFake(t, "here")
 	f, targets := fleetOf(t, here)
 	off := lost(t, here)
 	off.State = wanted()
 	targets["off"] = off
-	told := map[string]error{}
-	change := Change{Later: func(name string, why error) { told[name] = why }}
-	if err := f.Apply(t.Context(), targets, change); err == nil || len(told) > 0 || strings.Contains(here.questions(), "stage") {
-		t.Errorf("a new machine is off: got %v, told %v, asked %s; want an error, and nothing changed", err, told, here.questions())
+	deferred := map[string]error{}
+	change := Change{Later: func(name string, why error) { deferred[name] = why }}
+	if err := f.Apply(t.Context(), targets, change); err == nil || len(deferred) > 0 || strings.Contains(here.requests(), "stage") {
+		t.Errorf("a new machine is off: got %v, told %v, asked %s; want an error, and nothing changed", err, deferred, here.requests())
 	}
 	change.Had = map[string]bool{"here": true, "off": true}
 	if err := f.Apply(t.Context(), targets, change); err != nil {
 		t.Fatal(err)
 	}
-	if len(told) != 1 || told["off"] == nil || !strings.HasSuffix(here.questions(), "stage switch") {
-		t.Errorf("told %v, asked %s; want the other one changed, and that off has to wait", told, here.questions())
+	if len(deferred) != 1 || deferred["off"] == nil || !strings.HasSuffix(here.requests(), "stage switch") {
+		t.Errorf("told %v, asked %s; want the other one changed, and that off has to wait", deferred, here.requests())
 	}
-	told = map[string]error{}
-	if err := f.Apply(t.Context(), map[string]Target{"off": off}, change); err != nil || told["off"] == nil {
-		t.Errorf("nothing else is to change: got %v, told %v; want that off has to wait", err, told)
+	deferred = map[string]error{}
+	if err := f.Apply(t.Context(), map[string]Target{"off": off}, change); err != nil || deferred["off"] == nil {
+		t.Errorf("nothing else is to change: got %v, told %v; want that off has to wait", err, deferred)
 	}
 }
 
 // sparing returns a guard that has one machine wait while others are off.
-func sparing(waits string) Guard {
+func deferring(waits string) Guard {
 	g := new(needsAll).guard()
 	g.Without = func(_ context.Context, _ []string, plans map[string]machine.Plan) (Guard, map[string]error) {
 		if _, changes := plans["same"]; changes {
@@ -47,7 +47,7 @@ func sparing(waits string) Guard {
 	return g
 }
 
-func TestServersChangeWithoutAMachineOnlyWhereTheGuardAllowsIt(t *testing.T) {
+func TestDeferDependents_FollowsGuard(t *testing.T) {
 	starts := machine.Plan{Machine: "stopped", Steps: []machine.Step{{Phase: machine.Switch, Action: machine.Start, Kind: "service", Target: "weir-test.service"}}}
 	plans := func() map[string]machine.Plan {
 		return map[string]machine.Plan{"a": restarting("a", false), "b": restarting("b", false), "same": {Machine: "same"}, "stopped": starts}
@@ -59,10 +59,10 @@ func TestServersChangeWithoutAMachineOnlyWhereTheGuardAllowsIt(t *testing.T) {
 	}{
 		{"machines that are independent", Guard{}, "off"},
 		{"a guard that knows nothing of it", new(needsAll).guard(), "a b off stopped"},
-		{"one that lets a change", sparing("b"), "b off"},
+		{"one that lets a change", deferring("b"), "b off"},
 	} {
 		later := map[string]error{"off": errors.New("it is off")}
-		putOff(t.Context(), c.guard, plans(), later)
+		deferDependents(t.Context(), c.guard, plans(), later)
 		if got := strings.Join(slices.Sorted(maps.Keys(later)), " "); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}

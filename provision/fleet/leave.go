@@ -51,8 +51,8 @@ func left(name string, s machine.State, err error) *LeftError {
 
 // parted separates the machines that leave by whether they can be reached. Those in there
 // are targets of the change; silent has the errors of the others.
-func (f *Fleet) parted(ctx context.Context, leaving map[string]Leaver) (there map[string]Target, silent map[string]error) {
-	all, there, silent := map[string]Target{}, map[string]Target{}, map[string]error{}
+func (f *Fleet) splitByReachability(ctx context.Context, leaving map[string]Leaver) (reachable map[string]Target, unreachable map[string]error) {
+	all, reachable, unreachable := map[string]Target{}, map[string]Target{}, map[string]error{}
 	for name, l := range leaving {
 		all[name] = l.Target
 	}
@@ -62,19 +62,19 @@ func (f *Fleet) parted(ctx context.Context, leaving map[string]Leaver) (there ma
 		mu.Lock()
 		defer mu.Unlock()
 		if err != nil {
-			silent[name] = err
+			unreachable[name] = err
 		} else {
-			there[name] = t
+			reachable[name] = t
 		}
 		return nil
 	})
-	return there, silent
+	return reachable, unreachable
 }
 
 // another refuses a machine that had the name of another one, which is changed,
 // too. The two are the same, by two addresses, and one would lose what the other
 // is given; or their addresses were exchanged, and with them ids and data.
-func another(p machine.Plan, targets, leaving map[string]Target) error {
+func checkIdentity(p machine.Plan, targets, leaving map[string]Target) error {
 	next := "where it got a new name, leave its address as it was, and change that in an up of its own; where its disk is a copy, remove " + machine.ManifestDir + " there"
 	if _, declared := targets[p.Was]; declared {
 		next = "correct the addresses; where its disk is a copy, remove " + machine.ManifestDir + " there"
@@ -87,9 +87,9 @@ func another(p machine.Plan, targets, leaving map[string]Target) error {
 }
 
 // removals plans to take the component off those that leave.
-func removals(leaving map[string]Leaver, there map[string]Target, sights map[string]Sight, plans map[string]machine.Plan) error {
-	for _, name := range slices.Sorted(maps.Keys(there)) {
-		s := sights[name]
+func removals(leaving map[string]Leaver, reachable map[string]Target, observations map[string]Observation, plans map[string]machine.Plan) error {
+	for _, name := range slices.Sorted(maps.Keys(reachable)) {
+		s := observations[name]
 		if s.Err != nil {
 			return s.Err
 		}
@@ -103,7 +103,7 @@ func removals(leaving map[string]Leaver, there map[string]Target, sights map[str
 }
 
 // mayLeave asks the guard, where there is one to ask.
-func mayLeave(ctx context.Context, g Guard, silent map[string]error, plans map[string]machine.Plan) error {
+func mayLeave(ctx context.Context, g Guard, unreachable map[string]error, plans map[string]machine.Plan) error {
 	if g.MayLeave == nil {
 		return nil
 	}
@@ -113,7 +113,7 @@ func mayLeave(ctx context.Context, g Guard, silent map[string]error, plans map[s
 			interrupted = append(interrupted, name)
 		}
 	}
-	if err := g.MayLeave(ctx, slices.Sorted(maps.Keys(silent)), interrupted); err != nil {
+	if err := g.MayLeave(ctx, slices.Sorted(maps.Keys(unreachable)), interrupted); err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 )
 
 // lost returns a target that refuses connections, with a service.
-func lost(t *testing.T, like *pretender) Target {
+func lost(t *testing.T, like *fakeMachine) Target {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -30,23 +30,23 @@ func lost(t *testing.T, like *pretender) Target {
 }
 
 // keeper is a guard that says whether machines may leave.
-type keeper struct {
-	err    error
-	silent []string
+type leaveGuard struct {
+	err         error
+	unreachable []string
 }
 
-func (k *keeper) MayLeave(_ context.Context, silent, _ []string) error {
-	k.silent = silent
+func (k *leaveGuard) MayLeave(_ context.Context, unreachable, _ []string) error {
+	k.unreachable = unreachable
 	return k.err
 }
-func (k *keeper) guard() Guard {
+func (k *leaveGuard) guard() Guard {
 	return Guard{MayLeave: k.MayLeave, Healthy: func(context.Context) error { return nil }}
 }
 
-func TestWhatCannotBeSparedStopsAChangeBeforeItsFirstStep(t *testing.T) {
-	stays, leaves := pretend(t, "stays"), pretend(t, "leaves")
+func TestMayLeave_RefusalPreventsChange(t *testing.T) {
+	stays, leaves := startFake(t, "stays"), startFake(t, "leaves")
 	f, all := fleetOf(t, stays, leaves)
-	change := Change{Guard: (&keeper{err: errors.New("it holds replicas")}).guard(), Leaving: map[string]Leaver{"leaves": {Target: all["leaves"]}}}
+	change := Change{Guard: (&leaveGuard{err: errors.New("it holds replicas")}).guard(), Leaving: map[string]Leaver{"leaves": {Target: all["leaves"]}}}
 	delete(all, "leaves")
 	for name, do := range map[string]func() error{
 		"plan":  func() error { _, err := f.Plan(t.Context(), all, nil, change); return err },
@@ -56,8 +56,8 @@ func TestWhatCannotBeSparedStopsAChangeBeforeItsFirstStep(t *testing.T) {
 			t.Errorf("%s: got %v, want the guard's refusal", name, err)
 		}
 	}
-	for _, m := range []*pretender{stays, leaves} {
-		if got := m.questions(); strings.Contains(got, "stage") || strings.Contains(got, "switch") {
+	for _, m := range []*fakeMachine{stays, leaves} {
+		if got := m.requests(); strings.Contains(got, "stage") || strings.Contains(got, "switch") {
 			t.Errorf("a machine was changed: %s", got)
 		}
 	}
@@ -74,7 +74,7 @@ func renamed(name, old string) machine.Plan {
 
 // Whoever renames a machine and gives it another address at once has it leave by
 // the one and come by the other: what the one loses, the other had.
-func TestAMachineIsNotChangedByTwoNamesAtOnce(t *testing.T) {
+func TestCheckIdentity_RejectsOneMachineUnderTwoNames(t *testing.T) {
 	there := map[string]Target{"old": {}}
 	for _, c := range []struct {
 		name             string
@@ -85,31 +85,31 @@ func TestAMachineIsNotChangedByTwoNamesAtOnce(t *testing.T) {
 		{"the old name is another machine's now", map[string]Target{"new": {}, "old": {}}, nil, true},
 		{"nobody has the old name any more", map[string]Target{"new": {}}, nil, false},
 	} {
-		err := another(renamed("new", "old"), c.targets, c.leaving)
+		err := checkIdentity(renamed("new", "old"), c.targets, c.leaving)
 		if refusal, ok := errors.AsType[*machine.Refusal](err); ok != c.refused || ok && !strings.Contains(refusal.Error(), "machine new: nothing was changed: it is machine old by its manifests") {
 			t.Errorf("%s: got %v, want it refused: %t", c.name, err, c.refused)
 		}
 	}
-	if err := another(renamed("new", "new"), map[string]Target{"new": {}}, there); err != nil {
+	if err := checkIdentity(renamed("new", "new"), map[string]Target{"new": {}}, there); err != nil {
 		t.Errorf("a machine with the name that it had: got %v", err)
 	}
 
-	m := pretend(t, "m1")
+	m := startFake(t, "m1")
 	f, targets := fleetOf(t, m)
-	m.set(func(m *pretender) { m.holder = f.Holder })
+	m.set(func(m *fakeMachine) { m.holder = f.Holder })
 	err := f.Apply(t.Context(), targets, Change{})
 	if _, ok := errors.AsType[*machine.Refusal](err); !ok || !strings.Contains(err.Error(), "correct the addresses of m1") {
 		t.Errorf("where this run has the lock already: got %v, want the addresses refused", err)
 	}
 }
 
-func TestALostMachineThatLeavesIsToldOfAndPassedOver(t *testing.T) {
-	stays := pretend(t, "stays")
+func TestApply_ReportsAndSkipsUnreachableLeaver(t *testing.T) {
+	stays := startFake(t, "stays")
 	f, targets := fleetOf(t, stays)
-	k := &keeper{}
-	var told []*LeftError
+	k := &leaveGuard{}
+	var reported []*LeftError
 	change := Change{
-		Guard: k.guard(), Leaving: map[string]Leaver{"lost": {Target: lost(t, stays)}}, Left: func(l *LeftError) { told = append(told, l) },
+		Guard: k.guard(), Leaving: map[string]Leaver{"lost": {Target: lost(t, stays)}}, Left: func(l *LeftError) { reported = append(reported, l) },
 	}
 	p, err := f.Plan(t.Context(), targets, nil, change)
 	if err != nil || len(p.Machines) != 2 || !strings.Contains(p.Machines[0].Unreachable, "what stays there: weir-test.service, /etc/weir") {
@@ -118,32 +118,32 @@ func TestALostMachineThatLeavesIsToldOfAndPassedOver(t *testing.T) {
 	if err := f.Apply(t.Context(), targets, change); err != nil {
 		t.Fatal(err)
 	}
-	if len(told) != 1 || !strings.Contains(told[0].Error(), "systemctl disable --now weir-test.service") || !slices.Equal(k.silent, []string{"lost"}) {
-		t.Errorf("told %v, the guard of %q; want both told of lost", told, k.silent)
+	if len(reported) != 1 || !strings.Contains(reported[0].Error(), "systemctl disable --now weir-test.service") || !slices.Equal(k.unreachable, []string{"lost"}) {
+		t.Errorf("told %v, the guard of %q; want both told of lost", reported, k.unreachable)
 	}
-	if _, ok := errors.AsType[*remote.ConnectError](told[0]); !ok {
-		t.Errorf("got %v, want the reason kept", told[0])
+	if _, ok := errors.AsType[*remote.ConnectError](reported[0]); !ok {
+		t.Errorf("got %v, want the reason kept", reported[0])
 	}
-	if got := stays.questions(); !strings.HasSuffix(got, "stage switch") {
+	if got := stays.requests(); !strings.HasSuffix(got, "stage switch") {
 		t.Errorf("the machine that stays was asked to %s, want it changed", got)
 	}
 }
 
-func TestARemovalFromALostMachineFailsUnlessSomebodyIsTold(t *testing.T) {
-	there := pretend(t, "there")
+func TestRemove_UnreachableMachineRequiresCallback(t *testing.T) {
+	there := startFake(t, "there")
 	f, targets := fleetOf(t, there)
 	targets["lost"] = lost(t, there)
 	if err := f.Remove(t.Context(), targets, false, nil, nil); err == nil {
 		t.Error("a machine that was not reached counts as removed")
 	}
 	var mu sync.Mutex
-	var told []string
+	var reported []string
 	err := f.Remove(t.Context(), targets, false, func(machine.Event) {}, func(l *LeftError) {
 		mu.Lock()
 		defer mu.Unlock()
-		told = append(told, l.Machine)
+		reported = append(reported, l.Machine)
 	})
-	if err != nil || !slices.Equal(told, []string{"lost"}) {
-		t.Errorf("got %v, told of %q; want lost told of", err, told)
+	if err != nil || !slices.Equal(reported, []string{"lost"}) {
+		t.Errorf("got %v, told of %q; want lost told of", err, reported)
 	}
 }

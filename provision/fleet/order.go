@@ -17,49 +17,49 @@ import (
 // cures lets a machine change whose services fall while the cluster gives no answer: the change may be
 // what brings it back, and its services serve nobody. A service may run for long before it falls, so
 // that [Fleet.down] did not see it.
-type cures struct {
+type crashBypass struct {
 	fleet   *Fleet
 	targets map[string]Target
 
-	mu    sync.Mutex
-	next  time.Time
-	falls map[string]bool
+	mu       sync.Mutex
+	next     time.Time
+	crashing map[string]bool
 	// restarts are those of systemd at the first look, by machine and unit.
 	restarts map[string]int
 }
 
-func (f *Fleet) cures(targets map[string]Target) *cures {
-	return &cures{fleet: f, targets: targets, next: time.Now().Add(fallenPause), falls: map[string]bool{}, restarts: map[string]int{}}
+func (f *Fleet) crashBypass(targets map[string]Target) *crashBypass {
+	return &crashBypass{fleet: f, targets: targets, next: time.Now().Add(crashCheckInterval), crashing: map[string]bool{}, restarts: map[string]int{}}
 }
 
 // order is the guard's order, or puts a machine first whose services fall.
-func (c *cures) order(ask func(context.Context, []string) ([]rollout.Turn, error)) func(context.Context, []string) ([]rollout.Turn, error) {
+func (c *crashBypass) order(next func(context.Context, []string) ([]rollout.Turn, error)) func(context.Context, []string) ([]rollout.Turn, error) {
 	return func(ctx context.Context, pending []string) ([]rollout.Turn, error) {
-		turns, silent := ask(ctx, pending)
-		if silent == nil {
+		turns, orderErr := next(ctx, pending)
+		if orderErr == nil {
 			return turns, nil
 		}
 		for _, name := range pending {
-			if c.fell(ctx, name) {
+			if c.isCrashing(ctx, name) {
 				return []rollout.Turn{{Machine: name, Why: "its service falls", First: true}}, nil
 			}
 		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if time.Now().After(c.next) {
-			c.next = time.Now().Add(fallenPause)
+			c.next = time.Now().Add(crashCheckInterval)
 		}
-		return nil, silent
+		return nil, orderErr
 	}
 }
 
 // before is the gate before a change, which a machine whose services fall need not pass.
-func (c *cures) before(gate func(context.Context, string) error) func(context.Context, string) error {
+func (c *crashBypass) before(gate func(context.Context, string) error) func(context.Context, string) error {
 	return func(ctx context.Context, name string) error {
 		c.mu.Lock()
-		falls := c.falls[name]
+		crashing := c.crashing[name]
 		c.mu.Unlock()
-		if falls {
+		if crashing {
 			return nil
 		}
 		return gate(ctx, name)
@@ -67,14 +67,14 @@ func (c *cures) before(gate func(context.Context, string) error) func(context.Co
 }
 
 // fell looks at the services of a machine from time to time.
-func (c *cures) fell(ctx context.Context, name string) bool {
+func (c *crashBypass) isCrashing(ctx context.Context, name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if time.Now().Before(c.next) {
-		return c.falls[name]
+		return c.crashing[name]
 	}
 	for _, v := range c.targets[name].State.Services {
-		is, err := unit.Look(ctx, c.fleet.Pool.On(c.targets[name].Host), v.Unit)
+		is, err := unit.Inspect(ctx, c.fleet.Pool.On(c.targets[name].Host), v.Unit)
 		if err != nil || v.Stopped || v.AtBoot || v.Auxiliary {
 			continue
 		}
@@ -82,18 +82,18 @@ func (c *cures) fell(ctx context.Context, name string) bool {
 		if !known {
 			c.restarts[name+v.Unit] = is.Restarts
 		}
-		c.falls[name] = c.falls[name] || is.Restarts > 0 && !is.Runs() || known && is.Restarts > before
+		c.crashing[name] = c.crashing[name] || is.Restarts > 0 && !is.Runs() || known && is.Restarts > before
 	}
-	return c.falls[name]
+	return c.crashing[name]
 }
 
 // fixed refuses to move what servers find each other by, or keep. Where most of
 // them are as declared, the others are brought back to them: that is a repair.
-func fixed(targets map[string]Target, sights map[string]Sight) error {
+func checkFixed(targets map[string]Target, observations map[string]Observation) error {
 	at := map[string][]string{}
 	moves := map[string]machine.Move{}
 	for _, name := range slices.Sorted(maps.Keys(targets)) {
-		state, is := targets[name].State, sights[name].Observed
+		state, is := targets[name].State, observations[name].Observed
 		for _, m := range machine.Moves(state, is) {
 			at[m.Key] = append(at[m.Key], name)
 			if _, known := moves[m.Key]; !known {
@@ -105,7 +105,7 @@ func fixed(targets map[string]Target, sights map[string]Sight) error {
 	for _, key := range slices.Sorted(maps.Keys(moves)) {
 		stay := 0
 		for name, t := range targets {
-			if sights[name].Observed.Fixes(t.State, key) && !slices.Contains(at[key], name) {
+			if observations[name].Observed.Fixes(t.State, key) && !slices.Contains(at[key], name) {
 				stay++
 			}
 		}
@@ -129,18 +129,18 @@ func refuse(r *machine.Refusal, m machine.Move, at []string) {
 	if r.Machine == "" {
 		r.Machine = at[0]
 	}
-	found := fmt.Sprintf("%s is %s on %s", m.Key, said(m.From), strings.Join(at, ", "))
+	found := fmt.Sprintf("%s is %s on %s", m.Key, displayValue(m.From), strings.Join(at, ", "))
 	for i, reason := range r.Reasons {
 		if reason.Next == m.Next {
 			r.Reasons[i].Found += "; " + found
-			r.Reasons[i].Expected += ", " + said(m.To)
+			r.Reasons[i].Expected += ", " + displayValue(m.To)
 			return
 		}
 	}
-	r.Reasons = append(r.Reasons, machine.Reason{Check: machine.CheckFixed, Found: found, Expected: said(m.To), Next: m.Next})
+	r.Reasons = append(r.Reasons, machine.Reason{Check: machine.CheckFixed, Found: found, Expected: displayValue(m.To), Next: m.Next})
 }
 
-func said(value string) string {
+func displayValue(value string) string {
 	if value == "" {
 		return "not set"
 	}

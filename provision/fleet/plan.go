@@ -79,11 +79,11 @@ type Absent struct {
 //
 // Of change only the machines that leave count, and the guard that is asked about them.
 func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[string]Absent, change Change) (Plan, error) {
-	there, silent := f.parted(ctx, change.Leaving)
+	reachable, unreachable := f.splitByReachability(ctx, change.Leaving)
 	present := maps.Clone(targets)
 	maps.DeleteFunc(present, func(name string, _ Target) bool { _, gone := absent[name]; return gone })
-	sights := f.Look(ctx, present)
-	plans, err := f.compare(ctx, present, there, sights)
+	observations := f.Observe(ctx, present)
+	plans, err := f.compare(ctx, present, reachable, observations)
 	if err == nil {
 		err = f.each(present, func(name string, t Target) error { return f.installable(ctx, t, plans[name]) })
 	}
@@ -93,7 +93,7 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 			later[name] = errors.New(a.Why)
 		}
 	}
-	change.Guard = putOff(ctx, change.Guard, plans, later)
+	change.Guard = deferDependents(ctx, change.Guard, plans, later)
 	var all []MachinePlan
 	for name, t := range targets {
 		m := MachinePlan{Plan: plans[name]}
@@ -104,7 +104,7 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 			m.Plan, m.Assumed = machine.Explain(machine.Diff(name, t.State, *a.Taken), *a.Taken), a.Why
 		} else if gone {
 			m.Unreachable = a.Why
-		} else if err := sights[name].Err; err != nil {
+		} else if err := observations[name].Err; err != nil {
 			m.Unreachable = err.Error()
 		}
 		m.Machine = name
@@ -116,18 +116,18 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 		if _, unanswered := errors.AsType[*rollout.UnansweredError](refused); refused != nil && !unanswered {
 			err = errors.Join(err, fmt.Errorf("nothing was changed: %w", refused))
 		}
-	} else if judge := change.Guard.MayBeNew; judge != nil && len(change.Leaving) == 0 && !slices.ContainsFunc(all, func(m MachinePlan) bool { return m.Assumed == "" }) {
-		err = errors.Join(err, judge())
+	} else if mayBeNew := change.Guard.MayBeNew; mayBeNew != nil && len(change.Leaving) == 0 && !slices.ContainsFunc(all, func(m MachinePlan) bool { return m.Assumed == "" }) {
+		err = errors.Join(err, mayBeNew())
 	}
 	if len(change.Leaving) == 0 {
 		return planOf(all), err
 	}
 	leaves := map[string]machine.Plan{}
-	err = errors.Join(err, removals(change.Leaving, there, f.Look(ctx, there), leaves))
+	err = errors.Join(err, removals(change.Leaving, reachable, f.Observe(ctx, reachable), leaves))
 	for name, plan := range leaves {
 		all, plans[name] = append(all, MachinePlan{Plan: plan}), plan
 	}
-	for name, why := range silent {
+	for name, why := range unreachable {
 		all = append(all, MachinePlan{Plan: machine.Plan{Machine: name}, Unreachable: left(name, change.Leaving[name].State, why).Error()})
 	}
 	p := planOf(all)
@@ -138,14 +138,14 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 		}
 		return replaced
 	})
-	return p, errors.Join(err, mayLeave(ctx, change.Guard, silent, plans))
+	return p, errors.Join(err, mayLeave(ctx, change.Guard, unreachable, plans))
 }
 
 // PlanRemoval says what Remove would do, from what was seen of the targets.
-func PlanRemoval(targets map[string]Target, sights map[string]Sight, deleteData bool) Plan {
+func PlanRemoval(targets map[string]Target, observations map[string]Observation, deleteData bool) Plan {
 	var all []MachinePlan
 	for name, t := range targets {
-		s, m := sights[name], MachinePlan{}
+		s, m := observations[name], MachinePlan{}
 		plan, err := machine.Removal(name, t.State, s.Observed, deleteData)
 		switch {
 		case s.Err != nil:
@@ -242,7 +242,7 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 			return err
 		}
 		p.Order.OneByOne = turns
-		if err := p.pace(ctx, g); err != nil {
+		if err := p.planSteps(ctx, g); err != nil {
 			return err
 		}
 	}
@@ -260,7 +260,7 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 }
 
 // pace asks in which steps the change is made.
-func (p *Plan) pace(ctx context.Context, g Guard) error {
+func (p *Plan) planSteps(ctx context.Context, g Guard) error {
 	if g.Steps == nil {
 		return nil
 	}

@@ -53,7 +53,7 @@ func ordering(turns []rollout.Turn, err error) Guard {
 	}
 }
 
-func TestAPlanTellsWhoIsDisturbedInWhichOrder(t *testing.T) {
+func TestPlan_ListsRestartOrder(t *testing.T) {
 	p := planned("b", "a")
 	p.Machines = append(p.Machines, MachinePlan{Plan: machine.Diff("new", wanted(), machine.Observed{})})
 	p = planOf(p.Machines)
@@ -65,8 +65,8 @@ func TestAPlanTellsWhoIsDisturbedInWhichOrder(t *testing.T) {
 	if !slices.Equal(p.Order.OneByOne, last) || p.Order.Gates.Before != "all is well" || p.Order.Unknown != "" {
 		t.Errorf("arranged: got %+v, want the guard's order and gates", p.Order)
 	}
-	if told := p.Machines[0].In(machine.Finish); len(told) != 1 || told[0].Target != "a,b" {
-		t.Errorf("at the end: got %+v, want what the guard foretells of the two that restart", told)
+	if finish := p.Machines[0].In(machine.Finish); len(finish) != 1 || finish[0].Target != "a,b" {
+		t.Errorf("at the end: got %+v, want what the guard foretells of the two that restart", finish)
 	}
 	p = planned("a", "b")
 	if err := p.Arrange(t.Context(), ordering(nil, errors.New("nobody answers"))); err != nil {
@@ -77,8 +77,8 @@ func TestAPlanTellsWhoIsDisturbedInWhichOrder(t *testing.T) {
 	}
 }
 
-func TestAPlanShowsTheRestWhereAMachineIsMissing(t *testing.T) {
-	there := pretend(t, "there")
+func TestPlan_HandlesAbsentMachines(t *testing.T) {
+	there := startFake(t, "there")
 	f, targets := fleetOf(t, there)
 	for _, name := range []string{"new", "gone"} {
 		targets[name] = Target{State: wanted()}
@@ -103,13 +103,13 @@ func TestAPlanShowsTheRestWhereAMachineIsMissing(t *testing.T) {
 	if real.Machine != "there" || len(real.Steps) != len(made.Steps) || real.Assumed+real.Unreachable != "" {
 		t.Errorf("there: got %+v", real)
 	}
-	if got := there.questions(); got != "observe" {
+	if got := there.requests(); got != "observe" {
 		t.Errorf("there was asked to %s, want only observe", got)
 	}
 }
 
-func TestARefusedPlanStillShowsWhatIsKnown(t *testing.T) {
-	fit, unfit := pretend(t, "fit"), pretend(t, "unfit")
+func TestPlan_ReturnsPartialPlanOnRefusal(t *testing.T) {
+	fit, unfit := startFake(t, "fit"), startFake(t, "unfit")
 	unfit.arch = "aarch64"
 	f, targets := fleetOf(t, fit, unfit)
 	p, err := f.Plan(t.Context(), targets, nil, Change{})
@@ -118,7 +118,7 @@ func TestARefusedPlanStillShowsWhatIsKnown(t *testing.T) {
 	}
 }
 
-func TestARemovalKeepsDataUnlessItMayGo(t *testing.T) {
+func TestPlanRemoval_KeepsDataUnlessRequested(t *testing.T) {
 	want, is := serving()
 	owned := is.Manifests["test"]
 	owned.Data = []string{"/var/lib/weir/test"}
@@ -126,9 +126,9 @@ func TestARemovalKeepsDataUnlessItMayGo(t *testing.T) {
 	targets := map[string]Target{"a": {State: want}, "b": {State: want}, "c": {State: want}}
 	foreign := is
 	foreign.Manifests = map[string]machine.Manifest{"test": {Cluster: "another", Component: "test"}}
-	sights := map[string]Sight{"a": {Observed: is}, "b": {Err: errors.New("no route")}, "c": {Observed: foreign}}
+	observations := map[string]Observation{"a": {Observed: is}, "b": {Err: errors.New("no route")}, "c": {Observed: foreign}}
 	for _, deleteData := range []bool{false, true} {
-		p := PlanRemoval(targets, sights, deleteData)
+		p := PlanRemoval(targets, observations, deleteData)
 		gone := slices.ContainsFunc(p.Machines[0].Steps, func(s machine.Step) bool { return s.Kind == "data" })
 		if gone != deleteData || !slices.Equal(p.Order.AtOnce, []string{"a"}) || len(p.Order.OneByOne) > 0 {
 			t.Errorf("deleteData %v: got %+v", deleteData, p)
@@ -139,7 +139,7 @@ func TestARemovalKeepsDataUnlessItMayGo(t *testing.T) {
 	}
 }
 
-func TestScriptsAreAddedForMachinesWithAPlan(t *testing.T) {
+func TestScript_SkipsUnreachableMachines(t *testing.T) {
 	p := planned("a")
 	p.Machines = append(p.Machines, MachinePlan{Unreachable: "no route"})
 	none := func(context.Context, machine.Release) (machine.Pack, error) {

@@ -17,7 +17,7 @@ import (
 
 // pretender is a machine with a real sshd that runs no script: it tells them apart, records
 // the questions, and answers as a machine would.
-type pretender struct {
+type fakeMachine struct {
 	server *remotetest.Server
 
 	mu sync.Mutex
@@ -31,41 +31,41 @@ type pretender struct {
 	// up is a unit that runs, until it is stopped.
 	up string
 	// boot is its last start; stuck keeps it off once it reboots.
-	boot  string
-	stuck bool
-	asked []string
-	log   func(what string)
+	boot     string
+	stuck    bool
+	received []string
+	log      func(what string)
 }
 
 // pretend starts a machine of that name and of our architecture.
-func pretend(t *testing.T, name string) *pretender {
+func startFake(t *testing.T, name string) *fakeMachine {
 	t.Helper()
-	m := &pretender{server: remotetest.Start(t, remotetest.Config{Name: name}), arch: "x86_64"}
-	m.server.Play(m.answer)
+	m := &fakeMachine{server: remotetest.Start(t, remotetest.Config{Name: name}), arch: "x86_64"}
+	m.server.Play(m.handle)
 	return m
 }
 
 // questions returns the scripts that the machine was sent so far: "lock", "observe",
 // "change".
-func (m *pretender) questions() string {
+func (m *fakeMachine) requests() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return strings.Join(m.asked, " ")
+	return strings.Join(m.received, " ")
 }
 
-func (m *pretender) set(change func(*pretender)) {
+func (m *fakeMachine) set(change func(*fakeMachine)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	change(m)
 }
 
 // held is the end of the script that takes the lock: its input stays open after it.
-const held = "  p=$2\ndone\n"
+const lockScriptEnd = "  p=$2\ndone\n"
 
-func (m *pretender) answer(channel ssh.Channel, _ <-chan struct{}) {
+func (m *fakeMachine) handle(channel ssh.Channel, _ <-chan struct{}) {
 	var script strings.Builder
 	chunk := make([]byte, 32<<10)
-	for !strings.HasSuffix(script.String(), held) {
+	for !strings.HasSuffix(script.String(), lockScriptEnd) {
 		n, err := channel.Read(chunk)
 		script.Write(chunk[:n])
 		if err != nil {
@@ -82,38 +82,38 @@ func (m *pretender) answer(channel ssh.Channel, _ <-chan struct{}) {
 			services = "@services\nId=" + m.up + "\nLoadState=loaded\nActiveState=active\nSubState=running\n"
 		}
 		m.mu.Unlock()
-		m.say(channel, "observe", "@facts\nID\tdebian\narch\t"+m.arch+"\nsystemd\tyes\n"+services+"@end\n", 0)
+		m.respond(channel, "observe", "@facts\nID\tdebian\narch\t"+m.arch+"\nsystemd\tyes\n"+services+"@end\n", 0)
 	case strings.Contains(text, "--signal=KILL"):
-		m.say(channel, "kill", "", 0)
+		m.respond(channel, "kill", "", 0)
 	case strings.HasPrefix(text, "systemctl stop"):
-		m.say(channel, "stop", "", 0)
+		m.respond(channel, "stop", "", 0)
 	case strings.Contains(text, "--property=InvocationID"):
 		m.mu.Lock()
 		unit := m.unit
 		m.mu.Unlock()
-		m.say(channel, "look", unit, 0)
+		m.respond(channel, "look", unit, 0)
 	case strings.Contains(text, "systemctl reboot"):
 		m.reboot(channel, text)
 	case strings.Contains(text, "/proc/1/stat"):
 		m.mu.Lock()
-		boot, off := m.boot, m.stuck && slices.Contains(m.asked, "reboot")
+		boot, off := m.boot, m.stuck && slices.Contains(m.received, "reboot")
 		m.mu.Unlock()
 		if off {
 			m.server.Cut()
 			return
 		}
-		m.say(channel, "boot", boot+" no\n", 0)
+		m.respond(channel, "boot", boot+" no\n", 0)
 	default:
 		m.change(channel, text)
 	}
 }
 
-func (m *pretender) lock(channel ssh.Channel) {
+func (m *fakeMachine) lock(channel ssh.Channel) {
 	m.mu.Lock()
 	holder := m.holder
 	m.mu.Unlock()
 	if holder != "" {
-		m.say(channel, "lock", "held 60 2 "+holder+"\n", 0)
+		m.respond(channel, "lock", "held 60 2 "+holder+"\n", 0)
 		return
 	}
 	m.record("lock")
@@ -123,7 +123,7 @@ func (m *pretender) lock(channel ssh.Channel) {
 }
 
 // reboot ends all connections, and has another start after them.
-func (m *pretender) reboot(channel ssh.Channel, script string) {
+func (m *fakeMachine) reboot(channel ssh.Channel, script string) {
 	m.mu.Lock()
 	again := strings.Contains(script, m.boot)
 	if again {
@@ -131,7 +131,7 @@ func (m *pretender) reboot(channel ssh.Channel, script string) {
 	}
 	m.mu.Unlock()
 	if !again {
-		m.say(channel, "left", "rebooted\n", 0)
+		m.respond(channel, "left", "rebooted\n", 0)
 		return
 	}
 	m.record("reboot")
@@ -141,7 +141,7 @@ func (m *pretender) reboot(channel ssh.Channel, script string) {
 var progress = regexp.MustCompile(`(?m)^echo ((?:begin|done) [0-9]+)$`)
 
 // change reports the progress of steps without carrying any out.
-func (m *pretender) change(channel ssh.Channel, script string) {
+func (m *fakeMachine) change(channel ssh.Channel, script string) {
 	m.mu.Lock()
 	broken := m.broken
 	m.mu.Unlock()
@@ -154,24 +154,24 @@ func (m *pretender) change(channel ssh.Channel, script string) {
 		what = "switch"
 	}
 	if broken {
-		m.say(channel, what, "begin 0\n", 1)
+		m.respond(channel, what, "begin 0\n", 1)
 		return
 	}
-	m.say(channel, what, lines.String(), 0)
+	m.respond(channel, what, lines.String(), 0)
 }
 
-func (m *pretender) say(channel ssh.Channel, question, answer string, code uint32) {
-	m.record(question)
+func (m *fakeMachine) respond(channel ssh.Channel, kind, answer string, code uint32) {
+	m.record(kind)
 	_, _ = channel.Write([]byte(answer))
 	exit(channel, code)
 }
 
-func (m *pretender) record(question string) {
+func (m *fakeMachine) record(kind string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.asked = append(m.asked, question)
+	m.received = append(m.received, kind)
 	if m.log != nil {
-		m.log(question)
+		m.log(kind)
 	}
 }
 
@@ -190,7 +190,7 @@ func wanted() machine.State {
 }
 
 // fleetOf is a fleet, and targets that want the same of each machine.
-func fleetOf(t *testing.T, machines ...*pretender) (*Fleet, map[string]Target) {
+func fleetOf(t *testing.T, machines ...*fakeMachine) (*Fleet, map[string]Target) {
 	t.Helper()
 	pool := remote.NewPool()
 	t.Cleanup(func() { _ = pool.Close() })

@@ -15,7 +15,7 @@ import (
 func (f *Fleet) Remove(ctx context.Context, targets map[string]Target, deleteData bool, step func(machine.Event), left func(*LeftError)) error {
 	voters := len(serversOf(targets, func(v machine.Service) bool { return v.Votes }))
 	if left != nil {
-		targets = f.answering(ctx, targets, left)
+		targets = f.reachableTargets(ctx, targets, left)
 	}
 	unlock, err := f.lock(ctx, targets)
 	if err != nil {
@@ -26,8 +26,8 @@ func (f *Fleet) Remove(ctx context.Context, targets map[string]Target, deleteDat
 	for name, t := range targets {
 		leaving[name] = Leaver{Target: t, DeleteData: deleteData}
 	}
-	sights, plans := f.Look(ctx, targets), map[string]machine.Plan{}
-	if err := removals(leaving, targets, sights, plans); err != nil {
+	observations, plans := f.Observe(ctx, targets), map[string]machine.Plan{}
+	if err := removals(leaving, targets, observations, plans); err != nil {
 		return err
 	}
 	change := Change{Step: step}
@@ -36,7 +36,7 @@ func (f *Fleet) Remove(ctx context.Context, targets map[string]Target, deleteDat
 	}
 	ours := maps.Clone(targets) // a component that another name has now goes on
 	maps.DeleteFunc(ours, func(name string, _ Target) bool { return plans[name].Empty() })
-	if err := f.end(ctx, ours, sights, voters); err != nil {
+	if err := f.stopQuorumUsers(ctx, ours, observations, voters); err != nil {
 		return err
 	}
 	return f.phase(ctx, targets, plans, machine.Switch, change)
@@ -59,18 +59,18 @@ func serversOf(targets map[string]Target, which func(machine.Service) bool) (ser
 // end stops the servers that end only while a majority of the voters runs. Those that vote themselves
 // end last, and the last of them have no majority any more: they would wait until systemd kills them, minutes
 // later, and so are killed at once.
-func (f *Fleet) end(ctx context.Context, targets map[string]Target, sights map[string]Sight, voters int) error {
+func (f *Fleet) stopQuorumUsers(ctx context.Context, targets map[string]Target, observations map[string]Observation, voters int) error {
 	if voters == 0 {
 		return nil
 	}
 	running := func(which func(machine.Service) bool) []server {
 		return slices.DeleteFunc(serversOf(targets, which), func(s server) bool {
-			return !sights[s.machine].Observed.Services[s.unit].Up()
+			return !observations[s.machine].Observed.Services[s.unit].Up()
 		})
 	}
 	stop := func(servers []server, kill bool) error {
 		return parallel.Each(servers, func(s server) error {
-			return machine.End(ctx, f.Pool.On(targets[s.machine].Host), s.unit, kill)
+			return machine.StopUnit(ctx, f.Pool.On(targets[s.machine].Host), s.unit, kill)
 		})
 	}
 	if err := stop(running(func(v machine.Service) bool { return v.NeedsVoters && !v.Votes }), false); err != nil {
@@ -85,14 +85,14 @@ func (f *Fleet) end(ctx context.Context, targets map[string]Target, sights map[s
 }
 
 // answering are the targets that can be reached.
-func (f *Fleet) answering(ctx context.Context, targets map[string]Target, tell func(*LeftError)) map[string]Target {
+func (f *Fleet) reachableTargets(ctx context.Context, targets map[string]Target, report func(*LeftError)) map[string]Target {
 	leaving := map[string]Leaver{}
 	for name, t := range targets {
 		leaving[name] = Leaver{Target: t}
 	}
-	there, silent := f.parted(ctx, leaving)
-	for _, name := range slices.Sorted(maps.Keys(silent)) {
-		tell(left(name, targets[name].State, silent[name]))
+	reachable, unreachable := f.splitByReachability(ctx, leaving)
+	for _, name := range slices.Sorted(maps.Keys(unreachable)) {
+		report(left(name, targets[name].State, unreachable[name]))
 	}
-	return there
+	return reachable
 }

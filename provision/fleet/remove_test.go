@@ -12,7 +12,7 @@ import (
 
 // A broker waits for a majority of the controllers when it ends. The last of those that are controllers too
 // would wait in vain.
-func TestServersThatNeedEachOtherToEndAreStoppedInAnOrder(t *testing.T) {
+func TestRemove_StopsServersInQuorumOrder(t *testing.T) {
 	both := machine.Service{Unit: "weir-kafka.service", NeedsVoters: true, Votes: true}
 	broker, controller := machine.Service{Unit: "weir-kafka.service", NeedsVoters: true}, machine.Service{Unit: "weir-kafka-controller.service", Votes: true}
 	for _, test := range []struct {
@@ -31,10 +31,10 @@ func TestServersThatNeedEachOtherToEndAreStoppedInAnOrder(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			var mu sync.Mutex
 			var did []string
-			var machines []*pretender
+			var machines []*fakeMachine
 			for i, v := range test.services {
 				name := fmt.Sprintf("m%d", i)
-				m := pretend(t, name)
+				m := startFake(t, name)
 				if i >= test.stopped {
 					m.up = v.Unit
 				}

@@ -42,7 +42,7 @@ type Restart struct {
 // is still waited for. Its error is a *rollout.Error, or why nothing was begun.
 func (f *Fleet) Restart(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
 	if r.Reboots != nil {
-		if err := f.away(ctx, hosts, r); err != nil {
+		if err := f.awaitUnreachable(ctx, hosts, r); err != nil {
 			return err
 		}
 	}
@@ -70,31 +70,31 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 		Timeout: r.Timeout, Observe: r.Gate,
 		Switch: func(ctx context.Context, name string) error {
 			step := machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: r.Unit}
-			return f.Carry(ctx, hosts[name], machine.Plan{Machine: name, Steps: []machine.Step{step}}, r.Step)
+			return f.RunSwitch(ctx, hosts[name], machine.Plan{Machine: name, Steps: []machine.Step{step}}, r.Step)
 		},
 	}
 	if r.Reboots != nil {
 		roll.Switch = func(ctx context.Context, name string) error { return f.reboot(ctx, hosts, r, name) }
 	}
-	witnessed(ctx, &roll, r.Witness)
+	attachWitness(ctx, &roll, r.Witness)
 	return rollout.Run(ctx, roll)
 }
 
 // Carry carries out the switch of a plan on a machine whose lock is held.
-func (f *Fleet) Carry(ctx context.Context, h remote.Host, p machine.Plan, step func(machine.Event)) error {
+func (f *Fleet) RunSwitch(ctx context.Context, h remote.Host, p machine.Plan, step func(machine.Event)) error {
 	return f.run(ctx, Target{Host: h}, p, machine.Switch, Change{Step: step})
 }
 
 // returned starts the servers again that a change has ended on the machine at which it stopped, if
 // the services in their place do not come up. One that only takes long is left alone. It returns err,
 // which may be nil, and says what became of the servers.
-func (f *Fleet) returned(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan, err error) error {
+func (f *Fleet) rollBackTakeover(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan, err error) error {
 	stopped, ok := errors.AsType[*rollout.Error](err)
 	if !ok || stopped.Machine == "" || ctx.Err() != nil {
 		return err
 	}
 	plan := plans[stopped.Machine]
-	servers := endedFor(plan, stopped)
+	servers := serversToRestore(plan, stopped)
 	if len(servers) == 0 {
 		return err
 	}
@@ -109,12 +109,12 @@ func (f *Fleet) returned(ctx context.Context, targets map[string]Target, plans m
 }
 
 // endedFor returns the servers that have ended for nothing.
-func endedFor(plan machine.Plan, stopped *rollout.Error) []process.Java {
+func serversToRestore(plan machine.Plan, stopped *rollout.Error) []process.Java {
 	if failed, ok := errors.AsType[*machine.StepError](stopped.Err); ok && stopped.Step == rollout.Switch {
-		return machine.Ended(failed.Done)
+		return machine.StoppedServers(failed.Done)
 	}
-	if _, falls := errors.AsType[*fallenError](stopped.Err); falls && stopped.Step == rollout.After {
-		return machine.Ended(plan.Steps)
+	if _, crashLoop := errors.AsType[*crashLoopError](stopped.Err); crashLoop && stopped.Step == rollout.After {
+		return machine.StoppedServers(plan.Steps)
 	}
 	return nil
 }
@@ -139,10 +139,10 @@ type Reboots struct {
 var errShuttingDown = errors.New("it is shutting down")
 
 // away waits for the machines that did not answer.
-func (f *Fleet) away(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
+func (f *Fleet) awaitUnreachable(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
 	return parallel.Each(r.Reboots.Away, func(name string) error {
 		return r.untilBooted(ctx, name, func(ctx context.Context) error {
-			_, err := machine.LookAtBoot(ctx, f.Pool.On(hosts[name]))
+			_, err := machine.ReadBoot(ctx, f.Pool.On(hosts[name]))
 			if err != nil {
 				err = errors.Join(err, r.Reboots.Start(ctx, name))
 			}
@@ -154,15 +154,15 @@ func (f *Fleet) away(ctx context.Context, hosts map[string]remote.Host, r Restar
 // reboot reboots a machine, unless it did since the roll began, and returns once it answers again
 // and is locked again.
 func (f *Fleet) reboot(ctx context.Context, hosts map[string]remote.Host, r Restart, name string) error {
-	if err := f.locked(name); err != nil {
+	if err := f.checkLock(name); err != nil {
 		return err
 	}
 	began, on, since := time.Now(), f.Pool.On(hosts[name]), r.Reboots.Since[name]
-	asked, err := machine.Reboot(ctx, on, since)
+	requested, err := machine.Reboot(ctx, on, since)
 	if err != nil {
 		return err
 	}
-	started := !asked
+	started := !requested
 	err = r.untilBooted(ctx, name, func(ctx context.Context) error {
 		if !started {
 			if err := r.Reboots.Start(ctx, name); err != nil {
@@ -170,13 +170,13 @@ func (f *Fleet) reboot(ctx context.Context, hosts map[string]remote.Host, r Rest
 			}
 			started = true
 		}
-		is, err := machine.LookAtBoot(ctx, on)
+		is, err := machine.ReadBoot(ctx, on)
 		if err == nil && is.ID == since {
 			return errShuttingDown
 		}
 		return err
 	})
-	if err != nil || !asked {
+	if err != nil || !requested {
 		return err
 	}
 	if r.Step != nil {
@@ -208,7 +208,7 @@ func (r Restart) untilBooted(ctx context.Context, name string, condition func(co
 // rebooted, and those of machines that are reached through it.
 func (f *Fleet) relock(ctx context.Context, hosts map[string]remote.Host, rebooted string) error {
 	return parallel.Each(slices.Sorted(maps.Keys(hosts)), func(name string) error {
-		if name != rebooted && f.locked(name) == nil {
+		if name != rebooted && f.checkLock(name) == nil {
 			return nil
 		}
 		return rollout.Wait(ctx, timeout.Of(ctx, relockTimeout), func(context.Context) error {

@@ -17,7 +17,7 @@ import (
 
 // backwards is a guard that notes what it is asked, and takes the last first.
 type backwards struct {
-	asked *[]string
+	calls *[]string
 	// lost is a machine that does not come back.
 	lost string
 }
@@ -26,7 +26,7 @@ func (g backwards) guard() Guard {
 	return Guard{Order: g.Order, Before: g.Before, After: g.After, Healthy: g.Healthy}
 }
 
-func (g backwards) note(what string) { *g.asked = append(*g.asked, what) }
+func (g backwards) note(what string) { *g.calls = append(*g.calls, what) }
 
 func (g backwards) Order(_ context.Context, pending []string) ([]rollout.Turn, error) {
 	slices.Sort(pending)
@@ -51,18 +51,18 @@ func (g backwards) Healthy(context.Context) error {
 // client is a witness that notes what it is asked. It misses something from the restart of
 // one machine on.
 type client struct {
-	asked *[]string
+	calls *[]string
 	lost  string
 	now   string
 }
 
 func (c *client) Begin(context.Context, string) bool {
-	*c.asked = append(*c.asked, "begin")
+	*c.calls = append(*c.calls, "begin")
 	return true
 }
 func (c *client) Mark(e rollout.Event) { c.now = e.Machine }
 func (c *client) Holds(context.Context) error {
-	*c.asked = append(*c.asked, "use")
+	*c.calls = append(*c.calls, "use")
 	if c.now == c.lost {
 		return backoff.Permanent(errors.New("a record is missing"))
 	}
@@ -77,14 +77,14 @@ func hostsOf(targets map[string]Target) map[string]remote.Host {
 	return hosts
 }
 
-func TestARollingRestart(t *testing.T) {
+func TestRestart(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		pending []string
 		// lost is a machine that does not come back; after the restart of misses, clients
 		// miss something.
 		lost, misses string
-		asked        string
+		calls        string
 		steps        string
 		fails        bool
 	}{
@@ -95,11 +95,11 @@ func TestARollingRestart(t *testing.T) {
 		{"waits for the whole where nothing is left", nil, "", "", "healthy", "", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a, b := pretend(t, "a"), pretend(t, "b")
+			a, b := startFake(t, "a"), startFake(t, "b")
 			f, targets := fleetOf(t, a, b)
-			var asked, steps []string
+			var calls, steps []string
 			err := f.Restart(t.Context(), hostsOf(targets), Restart{
-				Unit: "x.service", Pending: c.pending, Guard: backwards{&asked, c.lost}.guard(), Witness: &client{asked: &asked, lost: cmp.Or(c.misses, "none")},
+				Unit: "x.service", Pending: c.pending, Guard: backwards{&calls, c.lost}.guard(), Witness: &client{calls: &calls, lost: cmp.Or(c.misses, "none")},
 				Step: func(e machine.Event) {
 					if e.Step.String() != "restart service x.service" {
 						t.Errorf("step %q", e.Step)
@@ -111,29 +111,29 @@ func TestARollingRestart(t *testing.T) {
 			if c.fails != errors.As(err, &stopped) || !c.fails && err != nil {
 				t.Errorf("got %v", err)
 			}
-			if got := strings.Join(asked, ", "); got != c.asked {
-				t.Errorf("asked %q, want %q", got, c.asked)
+			if got := strings.Join(calls, ", "); got != c.calls {
+				t.Errorf("asked %q, want %q", got, c.calls)
 			}
 			if got := strings.Join(steps, " "); got != c.steps {
 				t.Errorf("restarted %q, want %q", got, c.steps)
 			}
-			for _, m := range []*pretender{a, b} {
-				if !strings.HasPrefix(m.questions(), "lock") {
-					t.Errorf("a machine was asked %q, want its lock first", m.questions())
+			for _, m := range []*fakeMachine{a, b} {
+				if !strings.HasPrefix(m.requests(), "lock") {
+					t.Errorf("a machine was asked %q, want its lock first", m.requests())
 				}
 			}
 		})
 	}
 }
 
-func TestNothingIsRestartedWhileAnotherRunHasOneOfTheMachines(t *testing.T) {
-	a, b := pretend(t, "a"), pretend(t, "b")
+func TestRestart_FailsIfAnyMachineIsLocked(t *testing.T) {
+	a, b := startFake(t, "a"), startFake(t, "b")
 	b.holder = "anna"
 	f, targets := fleetOf(t, a, b)
-	var asked []string
-	err := f.Restart(t.Context(), hostsOf(targets), Restart{Unit: "x.service", Pending: []string{"a"}, Guard: backwards{asked: &asked}.guard()})
+	var calls []string
+	err := f.Restart(t.Context(), hostsOf(targets), Restart{Unit: "x.service", Pending: []string{"a"}, Guard: backwards{calls: &calls}.guard()})
 	var locked *machine.LockedError
-	if !errors.As(err, &locked) || len(asked) > 0 {
-		t.Errorf("got %v, asked %q", err, asked)
+	if !errors.As(err, &locked) || len(calls) > 0 {
+		t.Errorf("got %v, asked %q", err, calls)
 	}
 }

@@ -50,7 +50,7 @@ func plansOf(plans map[string]machine.Plan, names []string) (all []MachinePlan) 
 
 // begin starts those of the fresh machines that others have to wait for, and leaves
 // the others to r.
-func begin(ctx context.Context, r *rollout.Rollout, g Guard, plans map[string]machine.Plan) error {
+func startFirstWave(ctx context.Context, r *rollout.Rollout, g Guard, plans map[string]machine.Plan) error {
 	starts := startsOf(plansOf(plans, r.Fresh))
 	later, err := mayStart(ctx, g, starts)
 	if err != nil {

@@ -15,24 +15,24 @@ import (
 )
 
 // opener is a guard that says which services may start, and when.
-type opener struct {
+type startGuard struct {
 	mu     sync.Mutex
-	asked  [][]rollout.Start
-	answer func(starts []rollout.Start) ([]string, error)
+	calls  [][]rollout.Start
+	decide func(starts []rollout.Start) ([]string, error)
 }
 
-func (o *opener) MayStart(_ context.Context, starts []rollout.Start) ([]string, error) {
+func (o *startGuard) MayStart(_ context.Context, starts []rollout.Start) ([]string, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.asked = append(o.asked, starts)
-	return o.answer(starts)
+	o.calls = append(o.calls, starts)
+	return o.decide(starts)
 }
-func (o *opener) guard() Guard {
+func (o *startGuard) guard() Guard {
 	return Guard{MayStart: o.MayStart, Healthy: func(context.Context) error { return nil }}
 }
 
 // starting has a service on each machine that does not run yet.
-func starting(t *testing.T, machines ...*pretender) (*Fleet, map[string]Target) {
+func starting(t *testing.T, machines ...*fakeMachine) (*Fleet, map[string]Target) {
 	t.Helper()
 	f, targets := fleetOf(t, machines...)
 	for name, target := range targets {
@@ -42,28 +42,28 @@ func starting(t *testing.T, machines ...*pretender) (*Fleet, map[string]Target) 
 	return f, targets
 }
 
-func TestAServiceThatMustNotStartStopsAChangeBeforeItsFirstStep(t *testing.T) {
-	a, b := pretend(t, "a"), pretend(t, "b")
+func TestMayStart_RefusalPreventsChange(t *testing.T) {
+	a, b := startFake(t, "a"), startFake(t, "b")
 	f, targets := starting(t, a, b)
-	guard := &opener{answer: func([]rollout.Start) ([]string, error) { return nil, errors.New("it is empty") }}
+	guard := &startGuard{decide: func([]rollout.Start) ([]string, error) { return nil, errors.New("it is empty") }}
 	_, planned := f.Plan(t.Context(), targets, nil, Change{Guard: guard.guard()})
 	for name, err := range map[string]error{"plan": planned, "apply": f.Apply(t.Context(), targets, Change{Guard: guard.guard()})} {
 		if err == nil || !strings.Contains(err.Error(), "nothing was changed: it is empty") {
 			t.Errorf("%s: got %v, want the guard's refusal", name, err)
 		}
 	}
-	if want := []rollout.Start{{Machine: "a"}, {Machine: "b"}}; len(guard.asked) != 2 || !slices.Equal(guard.asked[0], want) || !slices.Equal(guard.asked[1], want) {
-		t.Errorf("asked about %+v, want both machines each time", guard.asked)
+	if want := []rollout.Start{{Machine: "a"}, {Machine: "b"}}; len(guard.calls) != 2 || !slices.Equal(guard.calls[0], want) || !slices.Equal(guard.calls[1], want) {
+		t.Errorf("asked about %+v, want both machines each time", guard.calls)
 	}
-	if got := a.questions() + b.questions(); strings.Contains(got, "stage") {
+	if got := a.requests() + b.requests(); strings.Contains(got, "stage") {
 		t.Errorf("a machine was changed: %s", got)
 	}
 }
 
 // On machines that are there, the first plan asks an ensemble that is yet to be installed.
-func TestAFirstPlanNeedsNoAnswerAndAChangeDoes(t *testing.T) {
-	f, targets := starting(t, pretend(t, "a"))
-	guard := &opener{answer: func([]rollout.Start) ([]string, error) {
+func TestMayStart_UnreachableClusterFailsOnlyApply(t *testing.T) {
+	f, targets := starting(t, startFake(t, "a"))
+	guard := &startGuard{decide: func([]rollout.Start) ([]string, error) {
 		return nil, &rollout.UnansweredError{Err: errors.New("nobody is there")}
 	}}
 	if _, err := f.Plan(t.Context(), targets, nil, Change{Guard: guard.guard()}); err != nil {
@@ -74,27 +74,27 @@ func TestAFirstPlanNeedsNoAnswerAndAChangeDoes(t *testing.T) {
 	}
 }
 
-func TestAPlanAsksAboutMachinesThatAreYetToBeMade(t *testing.T) {
-	f, targets := starting(t, pretend(t, "there"))
+func TestPlan_CallsMayStartForNewMachines(t *testing.T) {
+	f, targets := starting(t, startFake(t, "there"))
 	want, _ := serving()
 	targets["new"] = Target{State: want}
-	guard := &opener{answer: func([]rollout.Start) ([]string, error) { return nil, nil }}
+	guard := &startGuard{decide: func([]rollout.Start) ([]string, error) { return nil, nil }}
 	absent := map[string]Absent{"new": {Why: "is yet to be made", Taken: &machine.Observed{Facts: machine.Facts{Systemd: true}}}}
 	if _, err := f.Plan(t.Context(), targets, absent, Change{Guard: guard.guard()}); err != nil {
 		t.Fatal(err)
 	}
-	if want := []rollout.Start{{Machine: "new", New: true}, {Machine: "there"}}; len(guard.asked) != 1 || !slices.Equal(guard.asked[0], want) {
-		t.Errorf("asked about %+v, want %+v", guard.asked, want)
+	if want := []rollout.Start{{Machine: "new", New: true}, {Machine: "there"}}; len(guard.calls) != 1 || !slices.Equal(guard.calls[0], want) {
+		t.Errorf("asked about %+v, want %+v", guard.calls, want)
 	}
 }
 
-func TestAServiceThatNeedsTheOthersStartsBehindThem(t *testing.T) {
+func TestApply_StartsDependentServiceLast(t *testing.T) {
 	var mu sync.Mutex
 	var order []string
-	var all []*pretender
+	var all []*fakeMachine
 	for _, name := range []string{"a", "b", "c"} {
-		m := pretend(t, name)
-		m.set(func(m *pretender) {
+		m := startFake(t, name)
+		m.set(func(m *fakeMachine) {
 			m.log = func(what string) {
 				if what == "switch" {
 					mu.Lock()
@@ -107,7 +107,7 @@ func TestAServiceThatNeedsTheOthersStartsBehindThem(t *testing.T) {
 	}
 	f, targets := starting(t, all...)
 	alone := 0
-	guard := &opener{answer: func(starts []rollout.Start) ([]string, error) {
+	guard := &startGuard{decide: func(starts []rollout.Start) ([]string, error) {
 		if len(starts) == 1 {
 			alone++
 		}
@@ -126,13 +126,13 @@ func TestAServiceThatNeedsTheOthersStartsBehindThem(t *testing.T) {
 
 // preparer is an opener that sees to machines before their services start.
 type preparer struct {
-	*opener
+	*startGuard
 	prepared [][]string
 	refuses  error
 }
 
 func (p *preparer) guard() Guard {
-	g := p.opener.guard()
+	g := p.startGuard.guard()
 	g.Prepare = p.Prepare
 	return g
 }
@@ -142,10 +142,10 @@ func (p *preparer) Prepare(_ context.Context, names []string) error {
 	return p.refuses
 }
 
-func TestMachinesAreSeenToRightBeforeTheirServicesStart(t *testing.T) {
-	f, targets := starting(t, pretend(t, "a"), pretend(t, "b"))
+func TestApply_PreparesMachinesJustBeforeStart(t *testing.T) {
+	f, targets := starting(t, startFake(t, "a"), startFake(t, "b"))
 	first := true
-	guard := &preparer{opener: &opener{answer: func(starts []rollout.Start) ([]string, error) {
+	guard := &preparer{startGuard: &startGuard{decide: func(starts []rollout.Start) ([]string, error) {
 		later := first || len(starts) == 2
 		first = false
 		if later {
@@ -161,21 +161,21 @@ func TestMachinesAreSeenToRightBeforeTheirServicesStart(t *testing.T) {
 	}
 }
 
-func TestAServiceDoesNotStartOnAMachineThatCouldNotBeSeenTo(t *testing.T) {
-	a := pretend(t, "a")
+func TestApply_PrepareFailurePreventsStart(t *testing.T) {
+	a := startFake(t, "a")
 	f, targets := starting(t, a)
-	guard := &preparer{opener: &opener{answer: func([]rollout.Start) ([]string, error) { return nil, nil }}, refuses: errors.New("it holds another cluster's data")}
+	guard := &preparer{startGuard: &startGuard{decide: func([]rollout.Start) ([]string, error) { return nil, nil }}, refuses: errors.New("it holds another cluster's data")}
 	if err := f.Apply(t.Context(), targets, Change{Guard: guard.guard()}); !errors.Is(err, guard.refuses) {
 		t.Errorf("got %v, want %v", err, guard.refuses)
 	}
-	if got := a.questions(); strings.Contains(got, "switch") {
+	if got := a.requests(); strings.Contains(got, "switch") {
 		t.Errorf("its service was started: %s", got)
 	}
 }
 
 // One that crashes happens to run when it is looked at; elsewhere there is only a file to remove.
-func TestWhatTheClusterLacksIsNotWaitedForBeforeItIsChanged(t *testing.T) {
-	f, targets := fleetOf(t, pretend(t, "a"), pretend(t, "b"))
+func TestSwitchOver_SkipsJoinedIfNothingStarts(t *testing.T) {
+	f, targets := fleetOf(t, startFake(t, "a"), startFake(t, "b"))
 	unlock, err := f.lock(t.Context(), targets)
 	if err != nil {
 		t.Fatal(err)
@@ -197,26 +197,26 @@ func TestWhatTheClusterLacksIsNotWaitedForBeforeItIsChanged(t *testing.T) {
 	if !plans["a"].Interrupts() || plans["b"].Interrupts() || len(plans["b"].In(machine.Switch)) == 0 {
 		t.Fatalf("a is to restart, and b to lose a file: got %v and %v", plans["a"].Steps, plans["b"].Steps)
 	}
-	var asked []string
-	lacking := backwards{asked: &asked}.guard() // the cluster misses a server until that is changed
+	var calls []string
+	lacking := backwards{calls: &calls}.guard() // the cluster misses a server until that is changed
 	lacking.Joined = func(context.Context) error { return backoff.Permanent(errors.New("a is missing")) }
 	if err := f.switchOver(t.Context(), targets, plans, Change{Guard: lacking}); err != nil {
 		t.Error(err)
 	}
-	if want := []string{"before a", "after a", "healthy"}; !slices.Equal(asked, want) {
-		t.Errorf("asked %q, want %q", asked, want)
+	if want := []string{"before a", "after a", "healthy"}; !slices.Equal(calls, want) {
+		t.Errorf("asked %q, want %q", calls, want)
 	}
-	asked = nil
-	preceding := backwards{asked: &asked}.guard()
+	calls = nil
+	preceding := backwards{calls: &calls}.guard()
 	preceding.BeforeFirst = func(context.Context) error {
-		asked = append(asked, "before the first")
+		calls = append(calls, "before the first")
 		return nil
 	}
-	if err := f.switchOver(t.Context(), targets, plans, Change{Guard: preceding}); err != nil || len(asked) == 0 || asked[0] != "before the first" {
-		t.Errorf("asked %q (error %v); want what comes before the first restart to be first", asked, err)
+	if err := f.switchOver(t.Context(), targets, plans, Change{Guard: preceding}); err != nil || len(calls) == 0 || calls[0] != "before the first" {
+		t.Errorf("asked %q (error %v); want what comes before the first restart to be first", calls, err)
 	}
-	asked, plans["a"] = nil, machine.Plan{Machine: "a"}
-	if err := f.switchOver(t.Context(), targets, plans, Change{Guard: preceding}); err != nil || slices.Contains(asked, "before the first") {
-		t.Errorf("asked %q (error %v), and nothing restarts", asked, err)
+	calls, plans["a"] = nil, machine.Plan{Machine: "a"}
+	if err := f.switchOver(t.Context(), targets, plans, Change{Guard: preceding}); err != nil || slices.Contains(calls, "before the first") {
+		t.Errorf("asked %q (error %v), and nothing restarts", calls, err)
 	}
 }

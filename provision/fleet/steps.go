@@ -33,11 +33,11 @@ type Step struct {
 
 // mostSteps ends a change whose steps lead nowhere: the largest ensemble grows, or
 // shrinks, in fewer.
-const mostSteps = 64
+const maxSteps = 64
 
 // approach takes all steps but the last, and says what that one is to do. All machines are staged
 // by then: what a refusal advises may need users and directories that are new.
-func (f *Fleet) approach(ctx context.Context, targets, there map[string]Target, plans map[string]machine.Plan, change Change) (map[string]machine.Plan, Step, error) {
+func (f *Fleet) runIntermediateSteps(ctx context.Context, targets, reachable map[string]Target, plans map[string]machine.Plan, change Change) (map[string]machine.Plan, Step, error) {
 	last, next := Step{Guard: change.Guard}, change.Guard.Steps
 	if next == nil || !slices.ContainsFunc(slices.Collect(maps.Values(plans)), func(p machine.Plan) bool { return len(p.In(machine.Switch)) > 0 }) {
 		return plans, last, nil
@@ -47,16 +47,16 @@ func (f *Fleet) approach(ctx context.Context, targets, there map[string]Target, 
 		return nil, last, fmt.Errorf("no service was touched: %w", err)
 	}
 	for taken := 0; len(todo) > 1 || len(todo) == 1 && todo[0].Do != nil; taken++ {
-		if taken == mostSteps {
+		if taken == maxSteps {
 			return nil, last, fmt.Errorf("%d steps were taken, and the next is still: %s", taken, todo[0].Text)
 		}
-		if err := told(change, todo[0].Text, func() error { return f.advance(ctx, todo[0], targets, there, change) }); err != nil {
+		if err := withEvents(change, todo[0].Text, func() error { return f.advance(ctx, todo[0], targets, reachable, change) }); err != nil {
 			return nil, last, fmt.Errorf("%s: %w", todo[0].Text, err)
 		}
 		if todo, err = next(ctx); err != nil {
 			return nil, last, err
 		}
-		if plans, err = f.plans(ctx, targets, there, change.Leaving); err != nil {
+		if plans, err = f.plans(ctx, targets, reachable, change.Leaving); err != nil {
 			return nil, last, err
 		}
 	}
@@ -67,24 +67,24 @@ func (f *Fleet) approach(ctx context.Context, targets, there map[string]Target, 
 }
 
 // told does a step, and reports its events where it has a text.
-func told(change Change, text string, do func() error) error {
+func withEvents(change Change, text string, do func() error) error {
 	began := time.Now()
-	tell := func(phase rollout.Phase) {
+	emit := func(phase rollout.Phase) {
 		if change.Gate != nil && text != "" {
 			change.Gate(rollout.Event{Step: rollout.Step(text), Phase: phase, Took: time.Since(began)})
 		}
 	}
-	tell(rollout.Started)
+	emit(rollout.Started)
 	if err := do(); err != nil {
 		return err
 	}
-	tell(rollout.Finished)
+	emit(rollout.Finished)
 	return nil
 }
 
-func (f *Fleet) advance(ctx context.Context, s Step, targets, there map[string]Target, change Change) error {
+func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[string]Target, change Change) error {
 	all := maps.Clone(targets)
-	maps.Copy(all, there)
+	maps.Copy(all, reachable)
 	if s.Do != nil {
 		return s.Do(ctx)
 	}
@@ -99,7 +99,7 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, there map[string]T
 		}
 	}
 	leaves := func(name string) bool { return slices.Contains(s.Leaving, name) }
-	parting := maps.Clone(there)
+	parting := maps.Clone(reachable)
 	maps.DeleteFunc(parting, func(name string, _ Target) bool { return !leaves(name) })
 	change.Guard, change.Leaving = s.Guard, maps.Clone(change.Leaving)
 	maps.DeleteFunc(change.Leaving, func(name string, _ Leaver) bool { return !leaves(name) })
@@ -115,10 +115,10 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, there map[string]T
 }
 
 // plans looks at all machines and says what is to be done to each.
-func (f *Fleet) plans(ctx context.Context, targets, there map[string]Target, leaving map[string]Leaver) (map[string]machine.Plan, error) {
+func (f *Fleet) plans(ctx context.Context, targets, reachable map[string]Target, leaving map[string]Leaver) (map[string]machine.Plan, error) {
 	all := maps.Clone(targets)
-	maps.Copy(all, there)
-	sights := f.Look(ctx, all)
-	plans, err := f.compare(ctx, targets, there, sights)
-	return plans, errors.Join(err, removals(leaving, there, sights, plans))
+	maps.Copy(all, reachable)
+	observations := f.Observe(ctx, all)
+	plans, err := f.compare(ctx, targets, reachable, observations)
+	return plans, errors.Join(err, removals(leaving, reachable, observations, plans))
 }

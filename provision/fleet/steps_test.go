@@ -36,21 +36,21 @@ func (p *pacer) Steps(context.Context) ([]Step, error) {
 	return next, nil
 }
 
-func TestAChangeIsMadeInTheStepsThatItsGuardAsksFor(t *testing.T) {
+func TestApply_FollowsGuardSteps(t *testing.T) {
 	var mu sync.Mutex
-	var asked []string
-	a, b, c := pretend(t, "a"), pretend(t, "b"), pretend(t, "c")
-	for name, m := range map[string]*pretender{"a": a, "b": b, "c": c} {
+	var calls []string
+	a, b, c := startFake(t, "a"), startFake(t, "b"), startFake(t, "c")
+	for name, m := range map[string]*fakeMachine{"a": a, "b": b, "c": c} {
 		m.log = func(what string) {
 			mu.Lock()
 			defer mu.Unlock()
 			if what == "switch" {
-				asked = append(asked, what+" "+name)
+				calls = append(calls, what+" "+name)
 			}
 		}
 	}
 	f, all := fleetOf(t, a, b, c)
-	own := backwards{asked: new([]string)}.guard()
+	own := backwards{calls: new([]string)}.guard()
 	only := func(names ...string) Step {
 		s := Step{Text: strings.Join(names, " "), States: map[string]machine.State{}, Guard: own}
 		for _, name := range names {
@@ -59,53 +59,53 @@ func TestAChangeIsMadeInTheStepsThatItsGuardAsksFor(t *testing.T) {
 		return s
 	}
 	last := Step{Text: "the rest", Guard: own}
-	g := &pacer{backwards: backwards{asked: &asked}, steps: [][]Step{{only("b"), only("c"), last}, {only("c"), last}, {last}}}
-	if err := f.Apply(t.Context(), all, Change{Guard: g.guard(), Witness: &client{asked: &asked}}); err != nil { // which nothing disturbs
+	g := &pacer{backwards: backwards{calls: &calls}, steps: [][]Step{{only("b"), only("c"), last}, {only("c"), last}, {last}}}
+	if err := f.Apply(t.Context(), all, Change{Guard: g.guard(), Witness: &client{calls: &calls}}); err != nil { // which nothing disturbs
 		t.Fatal(err)
 	}
-	slices.Sort(asked[len(asked)-3:]) // those are switched at once
-	if got, want := strings.Join(asked, ", "), "steps, switch b, steps, switch c, steps, switch a, switch b, switch c"; got != want {
+	slices.Sort(calls[len(calls)-3:]) // those are switched at once
+	if got, want := strings.Join(calls, ", "), "steps, switch b, steps, switch c, steps, switch a, switch b, switch c"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
-func TestAChangeWithoutASafeWayIsRefusedBeforeAServiceIsTouched(t *testing.T) {
-	m := pretend(t, "m")
+func TestApply_StepsErrorLeavesServicesUntouched(t *testing.T) {
+	m := startFake(t, "m")
 	f, targets := fleetOf(t, m)
-	var asked []string
-	err := f.Apply(t.Context(), targets, Change{Guard: (&pacer{backwards: backwards{asked: &asked}, err: errors.New("one has data")}).guard()})
-	if err == nil || err.Error() != "no service was touched: one has data" || m.questions() != "lock observe stage" {
-		t.Errorf("got %v, and the machine was asked to %s", err, m.questions())
+	var calls []string
+	err := f.Apply(t.Context(), targets, Change{Guard: (&pacer{backwards: backwards{calls: &calls}, err: errors.New("one has data")}).guard()})
+	if err == nil || err.Error() != "no service was touched: one has data" || m.requests() != "lock observe stage" {
+		t.Errorf("got %v, and the machine was asked to %s", err, m.requests())
 	}
 }
 
 // Else a preview agrees to what an up refuses.
-func TestAPlanOfAChangeWithoutASafeWayFails(t *testing.T) {
+func TestArrange_ReturnsPermanentStepsError(t *testing.T) {
 	p := planned("a")
 	refused := backoff.Permanent(errors.New("one after the other"))
-	if err := p.Arrange(t.Context(), (&pacer{backwards: backwards{asked: new([]string)}, err: refused}).guard()); !errors.Is(err, refused) {
+	if err := p.Arrange(t.Context(), (&pacer{backwards: backwards{calls: new([]string)}, err: refused}).guard()); !errors.Is(err, refused) {
 		t.Errorf("got %v, want the refusal", err)
 	}
 }
 
-func TestStepsThatLeadNowhereEnd(t *testing.T) {
-	m := pretend(t, "m")
+func TestApply_AbortsNonConvergingSteps(t *testing.T) {
+	m := startFake(t, "m")
 	f, targets := fleetOf(t, m)
-	var asked []string
-	still := []Step{{Text: "it turns", Guard: backwards{asked: new([]string)}.guard()}, {}}
-	err := f.Apply(t.Context(), targets, Change{Guard: (&pacer{backwards: backwards{asked: &asked}, steps: [][]Step{still}}).guard()})
+	var calls []string
+	still := []Step{{Text: "it turns", Guard: backwards{calls: new([]string)}.guard()}, {}}
+	err := f.Apply(t.Context(), targets, Change{Guard: (&pacer{backwards: backwards{calls: &calls}, steps: [][]Step{still}}).guard()})
 	if err == nil || !strings.Contains(err.Error(), "64 steps were taken, and the next is still: it turns") {
 		t.Errorf("got %v, want an end", err)
 	}
 }
 
-func TestAPlanTellsTheStepsOfAChange(t *testing.T) {
+func TestArrange_ListsSteps(t *testing.T) {
 	for _, c := range []struct {
 		steps []Step
 		want  string
 	}{{nil, ""}, {[]Step{{Text: "all"}}, ""}, {[]Step{{Text: "b joins"}, {Text: "c joins"}}, "b joins, c joins"}} {
 		p := planned("a")
-		err := p.Arrange(t.Context(), (&pacer{backwards: backwards{asked: new([]string)}, steps: [][]Step{c.steps}}).guard())
+		err := p.Arrange(t.Context(), (&pacer{backwards: backwards{calls: new([]string)}, steps: [][]Step{c.steps}}).guard())
 		if got := strings.Join(p.Order.Steps, ", "); got != c.want || p.Order.Unknown != "" || err != nil {
 			t.Errorf("got %q (%s), want %q", got, p.Order.Unknown, c.want)
 		}

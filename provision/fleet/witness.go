@@ -29,7 +29,7 @@ type Witness interface {
 }
 
 // witnessed has a witness see a rollout that disturbs what runs.
-func witnessed(ctx context.Context, r *rollout.Rollout, w Witness) {
+func attachWitness(ctx context.Context, r *rollout.Rollout, w Witness) {
 	if w == nil || len(r.Running) == 0 {
 		return
 	}
@@ -74,49 +74,49 @@ func witnessed(ctx context.Context, r *rollout.Rollout, w Witness) {
 // present separates the targets that answer from those whose part of the change has to wait: machines of
 // change.Had that do not. Where machines leave at the same time, the change needs all; and where servers need
 // each other, one of them at least.
-func (f *Fleet) present(ctx context.Context, targets map[string]Target, change Change) (here map[string]Target, later map[string]error) {
-	here, later = maps.Clone(targets), map[string]error{}
+func (f *Fleet) deferUnreachable(ctx context.Context, targets map[string]Target, change Change) (reachable map[string]Target, later map[string]error) {
+	reachable, later = maps.Clone(targets), map[string]error{}
 	if change.Later == nil || len(change.Leaving) > 0 {
-		return here, later
+		return reachable, later
 	}
 	had := maps.Clone(targets)
 	maps.DeleteFunc(had, func(name string, _ Target) bool { return !change.Had[name] })
 	var mu sync.Mutex
 	_ = f.each(had, func(name string, t Target) error {
 		_, err := f.Pool.Get(ctx, t.Host)
-		if _, silent := errors.AsType[*remote.UnreachableError](err); silent && ctx.Err() == nil {
+		if _, unreachable := errors.AsType[*remote.UnreachableError](err); unreachable && ctx.Err() == nil {
 			mu.Lock()
 			defer mu.Unlock()
-			delete(here, name)
+			delete(reachable, name)
 			later[name] = err
 		}
 		return nil
 	})
-	if len(here) == 0 && !change.Guard.none() {
+	if len(reachable) == 0 && !change.Guard.isZero() {
 		return maps.Clone(targets), map[string]error{}
 	}
-	return here, later
+	return reachable, later
 }
 
 // errTogether is the reason for which servers that need each other do not change while one is off.
-var errTogether = errors.New("they need each other")
+var errInterdependent = errors.New("they need each other")
 
 // putOff adds the machines to later that must not change while those in later do not answer, and returns the
 // guard for the others.
-func putOff(ctx context.Context, g Guard, plans map[string]machine.Plan, later map[string]error) Guard {
-	if g.none() || len(later) == 0 {
+func deferDependents(ctx context.Context, g Guard, plans map[string]machine.Plan, later map[string]error) Guard {
+	if g.isZero() || len(later) == 0 {
 		return g
 	}
-	away := slices.Sorted(maps.Keys(later))
+	down := slices.Sorted(maps.Keys(later))
 	changing := maps.Clone(plans)
 	maps.DeleteFunc(changing, func(_ string, p machine.Plan) bool { return p.Empty() })
 	waits := map[string]error{}
 	if g.Without != nil {
-		g, waits = g.Without(ctx, away, changing)
+		g, waits = g.Without(ctx, down, changing)
 	} else {
 		g = Guard{}
 		for name := range changing {
-			waits[name] = errTogether
+			waits[name] = errInterdependent
 		}
 	}
 	for name, why := range waits {
@@ -124,7 +124,7 @@ func putOff(ctx context.Context, g Guard, plans map[string]machine.Plan, later m
 		if all, ok := errors.AsType[*health.Error](why); ok && len(all.Findings) > 1 { // each machine has the same ones
 			reason = fmt.Sprintf("%v, and %d more", all.Findings[0], len(all.Findings)-1)
 		}
-		later[name] = fmt.Errorf("its servers change once %s can be reached again: %s", strings.Join(away, ", "), reason)
+		later[name] = fmt.Errorf("its servers change once %s can be reached again: %s", strings.Join(down, ", "), reason)
 	}
 	return g
 }

@@ -15,7 +15,7 @@ import (
 
 // askTimeout bounds one question: a server that runs answers in milliseconds, and one that
 // collects garbage in seconds.
-const askTimeout = 5 * time.Second
+const requestTimeout = 5 * time.Second
 
 // View describes the file system, as reported by its NameNode.
 type View struct {
@@ -34,7 +34,7 @@ type View struct {
 }
 
 // lacks reports whether blocks are missing, or were yet to be reported when the NameNode started.
-func (v View) lacks() bool { return v.SafeMode != "" || v.Missing > 0 }
+func (v View) incomplete() bool { return v.SafeMode != "" || v.Missing > 0 }
 
 // Node describes a registered DataNode.
 type Node struct {
@@ -49,10 +49,10 @@ type Node struct {
 
 // silentAfter is the age of the last heartbeat, in seconds, from which the NameNode prefers other
 // DataNodes (dfs.namenode.stale.datanode.interval). They send one every 3 s.
-const silentAfter = 30
+const staleAfter = 30
 
 // Live reports whether the DataNode sends heartbeats and is in service.
-func (d Node) Live() bool { return d.State == inService && d.Silent < silentAfter }
+func (d Node) Live() bool { return d.State == inService && d.Silent < staleAfter }
 
 const (
 	inService      = "In Service"
@@ -76,7 +76,7 @@ func (b beans) read(into any) error {
 
 // Ask queries the NameNode. d must reach its machine.
 func (s Spec) Ask(ctx context.Context, d remote.Dialer) (View, error) {
-	var answer struct {
+	var resp struct {
 		Safemode                                     *string
 		LiveNodes                                    string
 		FilesTotal, BlocksTotal                      int64
@@ -84,18 +84,18 @@ func (s Spec) Ask(ctx context.Context, d remote.Dialer) (View, error) {
 		HighestPriorityLowRedundancyReplicatedBlocks int64
 	}
 	at := address.WithPort(s.NameNode.Address, NameNodeHTTPPort)
-	if err := jmx(ctx, d, at, "Hadoop:service=NameNode,name=*", &answer); err != nil {
+	if err := jmx(ctx, d, at, "Hadoop:service=NameNode,name=*", &resp); err != nil {
 		return View{}, err
 	}
-	if answer.Safemode == nil {
+	if resp.Safemode == nil {
 		return View{}, fmt.Errorf("the NameNode at %s is still starting", at)
 	}
 	v := View{
-		SafeMode: strings.TrimSpace(*answer.Safemode), Files: answer.FilesTotal, Blocks: answer.BlocksTotal,
-		Missing: answer.MissingBlocks, UnderReplicated: answer.UnderReplicatedBlocks, Last: answer.HighestPriorityLowRedundancyReplicatedBlocks,
+		SafeMode: strings.TrimSpace(*resp.Safemode), Files: resp.FilesTotal, Blocks: resp.BlocksTotal,
+		Missing: resp.MissingBlocks, UnderReplicated: resp.UnderReplicatedBlocks, Last: resp.HighestPriorityLowRedundancyReplicatedBlocks,
 	}
 	live := map[string]Node{}
-	if err := json.Unmarshal([]byte(answer.LiveNodes), &live); err != nil {
+	if err := json.Unmarshal([]byte(resp.LiveNodes), &live); err != nil {
 		return View{}, fmt.Errorf("the NameNode at %s: DataNodes: %w", at, err)
 	}
 	v.DataNodes = map[string]Node{}
@@ -106,13 +106,13 @@ func (s Spec) Ask(ctx context.Context, d remote.Dialer) (View, error) {
 }
 
 // reported returns an error until a DataNode has sent a block report since its start.
-func reported(ctx context.Context, d remote.Dialer, s jvm.Node) error {
-	var answer struct{ BlockReportsNumOps int64 }
+func checkBlockReport(ctx context.Context, d remote.Dialer, s jvm.Node) error {
+	var resp struct{ BlockReportsNumOps int64 }
 	at := address.WithPort(s.Address, DataNodeHTTPPort)
-	if err := jmx(ctx, d, at, "Hadoop:service=DataNode,name=DataNodeActivity-*", &answer); err != nil {
+	if err := jmx(ctx, d, at, "Hadoop:service=DataNode,name=DataNodeActivity-*", &resp); err != nil {
 		return err
 	}
-	if answer.BlockReportsNumOps == 0 {
+	if resp.BlockReportsNumOps == 0 {
 		return fmt.Errorf("the DataNode on %s has not reported its blocks yet", s.Machine)
 	}
 	return nil
@@ -120,7 +120,7 @@ func reported(ctx context.Context, d remote.Dialer, s jvm.Node) error {
 
 func jmx(ctx context.Context, d remote.Dialer, at, query string, into any) error {
 	var b beans
-	if err := jvm.Request(ctx, d, askTimeout, http.MethodGet, "http://"+at+"/jmx?qry="+query, &b); err != nil {
+	if err := jvm.Request(ctx, d, requestTimeout, http.MethodGet, "http://"+at+"/jmx?qry="+query, &b); err != nil {
 		return err
 	}
 	return b.read(into)

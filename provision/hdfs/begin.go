@@ -15,18 +15,18 @@ import (
 // MayStart refuses to start servers whose directories do not belong together, or that would miss what is
 // in directories from before. DataNodes cannot use their blocks with a newly formatted NameNode.
 func (f FileSystem) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
-	var there []string
+	var existing []string
 	for _, s := range f.servers() {
 		if !slices.Contains(starts, rollout.Start{Machine: s.Machine, New: true}) {
-			there = append(there, s.Machine)
+			existing = append(existing, s.Machine)
 		}
 	}
-	dirs, err := f.storageDirs(ctx, there)
+	dirs, err := f.storageDirs(ctx, existing)
 	if err != nil {
 		return nil, &rollout.UnansweredError{Err: err}
 	}
-	if len(f.known(dirs)) == 0 {
-		left, err := f.left(ctx)
+	if len(f.nameNodeIDs(dirs)) == 0 {
+		left, err := f.leavingDirs(ctx)
 		if err != nil {
 			return nil, &rollout.UnansweredError{Err: err}
 		}
@@ -35,14 +35,14 @@ func (f FileSystem) MayStart(ctx context.Context, starts []rollout.Start) (later
 	if err := f.mayDrop(dirs, starts); err != nil {
 		return nil, err
 	}
-	return nil, f.mayBegin(dirs)
+	return nil, f.checkConsistent(dirs)
 }
 
 // left returns the directories of machines that leave. Nothing is removed from those that cannot be reached.
-func (f FileSystem) left(ctx context.Context) (all []storageDir, err error) {
+func (f FileSystem) leavingDirs(ctx context.Context) (all []storageDir, err error) {
 	for _, s := range f.Leaving {
 		dirs, err := f.storageDirsOf(ctx, s.Machine)
-		if _, away := errors.AsType[*remote.ConnectError](err); err != nil && !away {
+		if _, unreachable := errors.AsType[*remote.ConnectError](err); err != nil && !unreachable {
 			return nil, err
 		}
 		all = append(all, dirs...)
@@ -51,7 +51,7 @@ func (f FileSystem) left(ctx context.Context) (all []storageDir, err error) {
 }
 
 // known returns the ids of the file systems that the NameNode would find.
-func (f FileSystem) known(dirs []storageDir) (ids []string) {
+func (f FileSystem) nameNodeIDs(dirs []storageDir) (ids []string) {
 	for _, d := range dirs {
 		if d.machine == f.NameNode.Machine && !d.hasBlocks() && f.declares(d) && !slices.Contains(ids, d.id) {
 			ids = append(ids, d.id)
@@ -61,10 +61,10 @@ func (f FileSystem) known(dirs []storageDir) (ids []string) {
 }
 
 // mayBegin compares the directories. The NameNode may be new while there is no file system anywhere.
-func (f FileSystem) mayBegin(dirs []storageDir) error {
-	known := f.known(dirs)
+func (f FileSystem) checkConsistent(dirs []storageDir) error {
+	known := f.nameNodeIDs(dirs)
 	if len(known) == 0 {
-		return f.nameless(dirs)
+		return f.checkUnformattedNameNode(dirs)
 	}
 	for _, d := range dirs {
 		if d.hasBlocks() && f.declares(d) && !slices.Contains(known, d.id) {
@@ -76,7 +76,7 @@ func (f FileSystem) mayBegin(dirs []storageDir) error {
 }
 
 // nameless returns what to do if the NameNode would find no file system, and there is one elsewhere.
-func (f FileSystem) nameless(dirs []storageDir) error {
+func (f FileSystem) checkUnformattedNameNode(dirs []storageDir) error {
 	var holders, blocks []string
 	for _, d := range dirs {
 		switch {
@@ -103,7 +103,7 @@ func (f FileSystem) nameless(dirs []storageDir) error {
 // mayDrop refuses to take out directories that may have all copies of a block. DataNodes that run restart
 // one by one, and the others copy what is missing; those that are stopped start together.
 func (f FileSystem) mayDrop(dirs []storageDir, starts []rollout.Start) error {
-	known := f.known(dirs)
+	known := f.nameNodeIDs(dirs)
 	dropped := slices.DeleteFunc(slices.Clone(dirs), func(d storageDir) bool {
 		return !d.hasBlocks() || f.declares(d) || len(known) > 0 && !slices.Contains(known, d.id)
 	})
@@ -131,7 +131,7 @@ func (f FileSystem) Prepare(ctx context.Context, machines []string) error {
 	if err != nil {
 		return err
 	}
-	if len(f.known(dirs)) > 0 {
+	if len(f.nameNodeIDs(dirs)) > 0 {
 		return f.makeNameDirs(ctx)
 	}
 	// The configuration is not written yet. Hadoop refuses to format where there is a file system.

@@ -28,7 +28,7 @@ func (s Spec) declares(d storageDir) bool {
 }
 
 // diskAnswer limits the answer, in bytes: it has a line for each directory.
-const diskAnswer = 64 << 10
+const maxDiskOutput = 64 << 10
 
 // diskScript prints the path and the ids of each directory that belongs to a file system, and "end"
 // last.
@@ -58,7 +58,7 @@ func (f FileSystem) storageDirs(ctx context.Context, machines []string) ([]stora
 func (f FileSystem) storageDirsOf(ctx context.Context, name string, more ...string) (found []storageDir, err error) {
 	dirs := slices.Sorted(slices.Values(slices.Concat(f.Layout.DataDirs(), f.Former, more)))
 	text := fmt.Sprintf(diskScript, remote.QuoteAll(slices.Compact(dirs)...))
-	res, err := f.On(name).Run(ctx, remote.Script{Step: "look for a file system", Text: text, Root: true, Limit: diskAnswer})
+	res, err := f.On(name).Run(ctx, remote.Script{Step: "look for a file system", Text: text, Root: true, Limit: maxDiskOutput})
 	if err != nil {
 		return nil, err
 	}

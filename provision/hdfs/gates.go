@@ -36,7 +36,7 @@ type FileSystem struct {
 func (f FileSystem) Guard() fleet.Guard {
 	return fleet.Guard{
 		MayStart: f.MayStart, Prepare: f.Prepare,
-		Order: f.Order, Before: f.Before, Release: f.release, After: f.After, Healthy: f.Healthy,
+		Order: f.Order, Before: f.CanStop, Release: f.release, After: f.CheckRejoined, Healthy: f.Healthy,
 		Conditions: rollout.Conditions{
 			Before:  "all other DataNodes are live, and no block depends on this one alone",
 			After:   "its DataNode has reported its blocks, and the file system can be written",
@@ -53,15 +53,15 @@ func (f FileSystem) View(ctx context.Context) (View, error) {
 // Order puts machines first whose servers do not work, because gates may wait for them. Machines
 // that leave come last, after the NameNode: it may need the new number of copies first.
 func (f FileSystem) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
-	v, silent := f.View(ctx)
+	v, viewErr := f.View(ctx)
 	stay := slices.DeleteFunc(slices.Clone(pending), f.leaves)
 	turns := rollout.Arrange(stay, func(machine string) (rollout.Place, string) {
 		switch {
-		case machine == f.NameNode.Machine && silent != nil:
+		case machine == f.NameNode.Machine && viewErr != nil:
 			return rollout.First, "its NameNode does not answer"
 		case machine == f.NameNode.Machine:
 			return rollout.Last, "it has the NameNode"
-		case silent == nil && !f.live(v, machine):
+		case viewErr == nil && !f.live(v, machine):
 			return rollout.First, "its DataNode is not live"
 		}
 		return rollout.Between, ""
@@ -81,7 +81,7 @@ func (f FileSystem) live(v View, machine string) bool {
 
 // Before returns nil if the other DataNodes have all blocks of a machine, if its servers do not run anyway, or
 // if blocks lack copies that the restart brings back.
-func (f FileSystem) Before(ctx context.Context, machine string) error {
+func (f FileSystem) CanStop(ctx context.Context, machine string) error {
 	v, err := f.View(ctx)
 	switch {
 	case remote.Refused(err) && machine == f.NameNode.Machine:
@@ -91,17 +91,17 @@ func (f FileSystem) Before(ctx context.Context, machine string) error {
 	case err != nil:
 		return err
 	case f.leaves(machine):
-		return f.copied(ctx, v, machine)
+		return f.checkDecommissioned(ctx, v, machine)
 	case machine != f.NameNode.Machine && !f.live(v, machine):
 		return nil
 	}
-	if v.lacks() || v.Last > 0 {
-		if back, err := f.returns(ctx, func(on string) bool { return on == machine }); back || err != nil {
+	if v.incomplete() || v.Last > 0 {
+		if back, err := f.restartRestoresBlocks(ctx, func(on string) bool { return on == machine }); back || err != nil {
 			return err
 		}
 	}
 	if err := f.Judge(v, machine).Err(); err != nil {
-		return f.missed(ctx, v, err)
+		return f.explainMissing(ctx, v, err)
 	}
 	return f.mayEmpty(ctx, machine)
 }
@@ -116,10 +116,10 @@ func (f FileSystem) release(ctx context.Context, machine string) error {
 }
 
 // After returns nil once a machine's servers work again. Blocks may lack copies that other machines bring back.
-func (f FileSystem) After(ctx context.Context, machine string) error {
+func (f FileSystem) CheckRejoined(ctx context.Context, machine string) error {
 	for _, d := range f.DataNodes {
 		if d.Machine == machine {
-			if err := reported(ctx, f.On(machine), d); err != nil {
+			if err := checkBlockReport(ctx, f.On(machine), d); err != nil {
 				return err
 			}
 		}
@@ -128,12 +128,12 @@ func (f FileSystem) After(ctx context.Context, machine string) error {
 	if err != nil {
 		return err
 	}
-	if v.lacks() || v.Last > 0 {
-		if back, err := f.returns(ctx, func(on string) bool { return on != machine }); back || err != nil {
+	if v.incomplete() || v.Last > 0 {
+		if back, err := f.restartRestoresBlocks(ctx, func(on string) bool { return on != machine }); back || err != nil {
 			return err
 		}
 	}
-	return f.missed(ctx, v, f.Judge(v, "").Err())
+	return f.explainMissing(ctx, v, f.Judge(v, "").Err())
 }
 
 // Healthy returns nil once the file system is sound and uses the declared DataNodes, and has all copies
@@ -141,13 +141,13 @@ func (f FileSystem) After(ctx context.Context, machine string) error {
 func (f FileSystem) Healthy(ctx context.Context) error {
 	v, err := f.View(ctx)
 	if err == nil {
-		err = f.enlist(ctx, v)
+		err = f.syncExcludes(ctx, v)
 	}
 	if err == nil {
-		err = f.missed(ctx, v, f.Judge(v, "").Err())
+		err = f.explainMissing(ctx, v, f.Judge(v, "").Err())
 	}
 	if err == nil && f.dropped() {
-		err = f.copiedFrom(ctx, "")
+		err = f.checkReplicated(ctx, "")
 	}
 	if err != nil {
 		return err
@@ -156,7 +156,7 @@ func (f FileSystem) Healthy(ctx context.Context) error {
 }
 
 // Sound returns nil if all DataNodes are live and every block would survive the loss of one.
-func (f FileSystem) Sound(ctx context.Context) error {
+func (f FileSystem) CheckHealth(ctx context.Context) error {
 	v, err := f.View(ctx)
 	if err != nil {
 		return err
@@ -202,8 +202,8 @@ func (f FileSystem) leaves(machine string) bool {
 }
 
 // copied returns nil once the others have all blocks of a DataNode that leaves.
-func (f FileSystem) copied(ctx context.Context, v View, machine string) error {
-	if err := f.enlist(ctx, v); err != nil {
+func (f FileSystem) checkDecommissioned(ctx context.Context, v View, machine string) error {
+	if err := f.syncExcludes(ctx, v); err != nil {
 		return err
 	}
 	for _, s := range f.Leaving {
@@ -216,7 +216,7 @@ func (f FileSystem) copied(ctx context.Context, v View, machine string) error {
 
 // enlist decommissions registered DataNodes that are not declared, and takes back declared ones. The
 // NameNode then copies the blocks of the former, even if they are lost.
-func (f FileSystem) enlist(ctx context.Context, v View) error {
+func (f FileSystem) syncExcludes(ctx context.Context, v View) error {
 	var leaving []string
 	settled := true
 	for _, address := range slices.Sorted(maps.Keys(v.DataNodes)) {

@@ -44,9 +44,9 @@ func (n *nameNode) DialContext(ctx context.Context, network, _ string) (net.Conn
 
 // serve answers in the forms of Hadoop 3.5.0.
 func (n *nameNode) serve(w http.ResponseWriter, r *http.Request) {
-	ask := r.URL.Query()
+	query := r.URL.Query()
 	switch {
-	case strings.Contains(ask.Get("qry"), "DataNodeInfo"):
+	case strings.Contains(query.Get("qry"), "DataNodeInfo"):
 		volumes := map[string]any{}
 		host, _, _ := net.SplitHostPort(r.Host)
 		for _, dir := range n.uses[host] {
@@ -54,9 +54,9 @@ func (n *nameNode) serve(w http.ResponseWriter, r *http.Request) {
 		}
 		text, _ := json.Marshal(volumes)
 		fmt.Fprintf(w, `{"beans": [{"name": "Hadoop:service=DataNode,name=DataNodeInfo", "VolumeInfo": %q}]}`, text)
-	case r.URL.Path == "/fsck" && ask.Get("ugi") == "weir-hdfs":
+	case r.URL.Path == "/fsck" && query.Get("ugi") == "weir-hdfs":
 		fmt.Fprintf(w, "FSCK started by weir-hdfs (auth:SIMPLE) from /192.168.1.1 for path / at Wed Dec 23 18:00:00 UTC 2026\n\n/ <dir>\n%s\nThe filesystem under path '/' is HEALTHY", n.blocks)
-	case strings.Contains(ask.Get("qry"), "service=DataNode"):
+	case strings.Contains(query.Get("qry"), "service=DataNode"):
 		fmt.Fprintf(w, `{"beans": [{"name": "Hadoop:service=DataNode,name=DataNodeActivity-m2-9866", "BlockReportsNumOps": %d}]}`, n.reports)
 	case n.starts:
 		fmt.Fprint(w, `{"beans": []}`)
@@ -69,16 +69,16 @@ func (n *nameNode) serve(w http.ResponseWriter, r *http.Request) {
 		quoted, _ := json.Marshal(string(text))
 		fmt.Fprintf(w, `{"beans": [{"name": "Hadoop:service=NameNode,name=NameNodeInfo", "Safemode": %q, "LiveNodes": %s, "Threads": 51},
 			{"name": "Hadoop:service=NameNode,name=FSNamesystem", "MissingBlocks": %d, "BlocksTotal": 7, "HighestPriorityLowRedundancyReplicatedBlocks": %d}]}`, n.safe, quoted, n.missing, n.last)
-	case ask.Get("op") == "GETFILESTATUS" && n.owner == "":
+	case query.Get("op") == "GETFILESTATUS" && n.owner == "":
 		w.WriteHeader(http.StatusNotFound)
 		fmt.Fprint(w, `{"RemoteException":{"exception":"FileNotFoundException","message":"File does not exist: /spark"}}`)
-	case ask.Get("op") == "GETFILESTATUS":
+	case query.Get("op") == "GETFILESTATUS":
 		fmt.Fprintf(w, `{"FileStatus":{"owner":%q,"type":"DIRECTORY"}}`, n.owner)
-	case ask.Get("op") == "MKDIRS" && r.Method == http.MethodPut:
-		n.owner = ask.Get("user.name")
+	case query.Get("op") == "MKDIRS" && r.Method == http.MethodPut:
+		n.owner = query.Get("user.name")
 		fmt.Fprint(w, `{"boolean":true}`)
-	case ask.Get("op") == "SETOWNER" && ask.Get("user.name") == "weir-hdfs":
-		n.owner = ask.Get("owner")
+	case query.Get("op") == "SETOWNER" && query.Get("user.name") == "weir-hdfs":
+		n.owner = query.Get("owner")
 	default:
 		w.WriteHeader(http.StatusBadRequest)
 	}
@@ -98,7 +98,7 @@ func running(t *testing.T) (*nameNode, FileSystem) {
 	return n, f
 }
 
-func TestGatesOfARestart(t *testing.T) {
+func TestGuard_RestartGates(t *testing.T) {
 	for _, c := range []struct {
 		name          string
 		is            func(n *nameNode)
@@ -120,12 +120,12 @@ func TestGatesOfARestart(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			n, f := running(t)
 			c.is(n)
-			for gate, ask := range map[string]struct {
+			for gate, query := range map[string]struct {
 				err  error
 				want string
-			}{"before": {f.Before(t.Context(), c.machine), c.before}, "after": {f.After(t.Context(), c.machine), c.after}} {
-				if (ask.err == nil) != (ask.want == "") || ask.err != nil && !strings.Contains(ask.err.Error(), ask.want) {
-					t.Errorf("the gate %s the restart says %v, want %q", gate, ask.err, ask.want)
+			}{"before": {f.CanStop(t.Context(), c.machine), c.before}, "after": {f.CheckRejoined(t.Context(), c.machine), c.after}} {
+				if (query.err == nil) != (query.want == "") || query.err != nil && !strings.Contains(query.err.Error(), query.want) {
+					t.Errorf("the gate %s the restart says %v, want %q", gate, query.err, query.want)
 				}
 			}
 		})
@@ -133,7 +133,7 @@ func TestGatesOfARestart(t *testing.T) {
 }
 
 // The NameNode counts copies in a directory for half a minute after its DataNode has restarted without it.
-func TestBlocksOutliveTheirDirectory(t *testing.T) {
+func TestGuard_RemovingDirectoryLosesNoBlocks(t *testing.T) {
 	both, newOne := []string{"/disk1", "/disk2"}, []string{"/disk2"}
 	const all = "/spark/a b 9 bytes, replicated: replication=3, 1 block(s):  OK\n0. BP-1:blk_1_1 len=9 Live_repl=3  [" +
 		"DatanodeInfoWithStorage[192.168.1.1:9866,DS-m1-disk1,DISK], DatanodeInfoWithStorage[192.168.1.2:9866,DS-m2-disk1,DISK], DatanodeInfoWithStorage[192.168.1.3:9866,DS-m3-disk1,DISK]]\n"
@@ -172,19 +172,19 @@ func TestBlocksOutliveTheirDirectory(t *testing.T) {
 				machines[d.Machine] = &nameNode{server: n.server, Runner: remotetest.New(d.Machine).On(remotetest.Step("look for a file system"), remotetest.Stdout(on))}
 			}
 			f.On, f.Former, f.Layout = func(m string) Machine { return machines[m] }, []string{"/disk1"}, f.Layout.On(c.declared...)
-			for gate, ask := range map[string]struct {
+			for gate, query := range map[string]struct {
 				err  error
 				want string
-			}{"before": {f.Before(t.Context(), "m2"), c.before}, "after": {f.After(t.Context(), "m2"), c.after}} {
-				if (ask.err == nil) != (ask.want == "") || ask.err != nil && !strings.Contains(ask.err.Error(), ask.want) {
-					t.Errorf("the gate %s the restart says %v, want %q", gate, ask.err, ask.want)
+			}{"before": {f.CanStop(t.Context(), "m2"), c.before}, "after": {f.CheckRejoined(t.Context(), "m2"), c.after}} {
+				if (query.err == nil) != (query.want == "") || query.err != nil && !strings.Contains(query.err.Error(), query.want) {
+					t.Errorf("the gate %s the restart says %v, want %q", gate, query.err, query.want)
 				}
 			}
 		})
 	}
 }
 
-func TestTheNameNodeIsRestartedLastAndWhatDoesNotWorkFirst(t *testing.T) {
+func TestOrder_UnhealthyFirstAndNameNodeLast(t *testing.T) {
 	n, f := running(t)
 	delete(n.nodes, "192.168.1.3")
 	f.Leaving = []jvm.Node{{Machine: "old", Address: "192.168.1.9"}}
@@ -208,12 +208,12 @@ func TestTheNameNodeIsRestartedLastAndWhatDoesNotWorkFirst(t *testing.T) {
 	}
 }
 
-func TestADataNodeLeavesOnceItsBlocksAreCopied(t *testing.T) {
+func TestCanStop_DataNodeLeavesOnlyAfterDecommission(t *testing.T) {
 	n, f := running(t)
 	n.On(remotetest.Any(), remotetest.Stdout(""))
 	f.Leaving = []jvm.Node{{Machine: "old", Address: "192.168.1.9"}}
 	n.nodes["192.168.1.9"] = Node{State: inService}
-	if err := f.Before(t.Context(), "old"); err == nil {
+	if err := f.CanStop(t.Context(), "old"); err == nil {
 		t.Error("a DataNode that was not told to leave may be stopped")
 	}
 	scripts := n.Scripts()
@@ -221,16 +221,16 @@ func TestADataNodeLeavesOnceItsBlocksAreCopied(t *testing.T) {
 		t.Errorf("the NameNode was told %v", scripts)
 	}
 	n.nodes["192.168.1.9"] = Node{State: "Decommission In Progress"}
-	if err := f.Before(t.Context(), "old"); err == nil || len(n.Scripts()) != 2 {
+	if err := f.CanStop(t.Context(), "old"); err == nil || len(n.Scripts()) != 2 {
 		t.Errorf("got %v after %d scripts, want to wait for the copies", err, len(n.Scripts()))
 	}
 	n.nodes["192.168.1.9"] = Node{State: decommissioned}
-	if err := f.Before(t.Context(), "old"); err != nil {
+	if err := f.CanStop(t.Context(), "old"); err != nil {
 		t.Errorf("all is copied, and the gate says %v", err)
 	}
 }
 
-func TestSparkHasADirectoryOfItsOwn(t *testing.T) {
+func TestHealthy_CreatesSparkDirectory(t *testing.T) {
 	n, f := running(t)
 	for range 2 {
 		if err := f.Healthy(t.Context()); err != nil {
@@ -242,7 +242,7 @@ func TestSparkHasADirectoryOfItsOwn(t *testing.T) {
 	}
 }
 
-func TestWhatMachinesHoldDecidesWhetherTheyStart(t *testing.T) {
+func TestMayStart_ChecksStorageDirectories(t *testing.T) {
 	const (
 		name, data       = "/disk2/name CID-1\n", "/disk2/data CID-1\n"
 		oldName, oldData = "/disk1/name CID-1\n", "/disk1/data CID-1\n"
@@ -299,7 +299,7 @@ func TestWhatMachinesHoldDecidesWhetherTheyStart(t *testing.T) {
 }
 
 // A NameNode does not start where one of its directories is missing.
-func TestTheNameNodeHasADirectoryOnEachDiskBeforeItRestarts(t *testing.T) {
+func TestGuard_CreatesNameDirsBeforeRestart(t *testing.T) {
 	n, f := running(t)
 	old, added, bin := t.TempDir(), t.TempDir(), t.TempDir()
 	f.Layout = f.Layout.On(old, added)

@@ -48,7 +48,7 @@ func TestGeneratedFiles(t *testing.T) {
 	}
 }
 
-func TestSeveralDisksAndAnotherNameNode(t *testing.T) {
+func TestStates_MultipleDisksAndSeparateNameNode(t *testing.T) {
 	s := three()
 	s.NameNode = jvm.Node{Machine: "m4", Address: "192.168.1.4"}
 	s.Layout = layout.Layout{}.On("/srv/a/hdfs", "/srv/b/hdfs")
@@ -62,7 +62,7 @@ func TestSeveralDisksAndAnotherNameNode(t *testing.T) {
 	}
 }
 
-func TestOneMachineHasAllServers(t *testing.T) {
+func TestStates_SingleMachineRunsAllServers(t *testing.T) {
 	s := three()
 	s.DataNodes = s.DataNodes[:1]
 	state := statesOf(t, s)["m1"]
@@ -72,7 +72,7 @@ func TestOneMachineHasAllServers(t *testing.T) {
 }
 
 // A machine that is added must be let in by servers that go on running.
-func TestAnotherMachineRestartsNobody(t *testing.T) {
+func TestStates_AddingMachineRestartsNothing(t *testing.T) {
 	was := statesOf(t, three())["m3"]
 	s := three()
 	s.Clients = append(s.Clients, "192.168.1.4")
@@ -102,7 +102,7 @@ func TestAnotherMachineRestartsNobody(t *testing.T) {
 	}
 }
 
-func TestMachinesWithNamesAreNotClosed(t *testing.T) {
+func TestStates_HostnamesDisableIPFilter(t *testing.T) {
 	s := three()
 	if !s.Closed() || !strings.Contains(statesOf(t, s)["m1"].Files[4].Content, systemd.PeersKey) {
 		t.Error("machines with IP addresses take connections from everywhere")
@@ -113,7 +113,7 @@ func TestMachinesWithNamesAreNotClosed(t *testing.T) {
 	}
 }
 
-func TestValidateNamesEveryProblemByItsPath(t *testing.T) {
+func TestValidate_ReportsProblemPaths(t *testing.T) {
 	s := three()
 	s.Cluster, s.NameNode.Address, s.DataNodes[1].Machine = "", "a b", "m1"
 	s.Replication, s.Heap, s.DataNodeHeap = 4, "much", "1"
@@ -130,7 +130,7 @@ func TestValidateNamesEveryProblemByItsPath(t *testing.T) {
 	}
 }
 
-func TestTheInventoryTellsWhomToAsk(t *testing.T) {
+func TestOf_ReconstructsSpecFromInventory(t *testing.T) {
 	want := three().WithDefaults()
 	c := inventory.Cluster{Name: want.Cluster, HDFS: want.Inventory()}
 	for _, m := range want.DataNodes {

@@ -72,16 +72,16 @@ const (
 
 // makeDirectories creates Spark's directory, as the user of the NameNode, who is the superuser.
 func (f FileSystem) makeDirectories(ctx context.Context) error {
-	var is struct {
+	var status struct {
 		FileStatus struct {
 			Owner string `json:"owner"`
 		}
 	}
-	err := f.web(ctx, http.MethodGet, "GETFILESTATUS", nil, &is)
-	if answer, ok := errors.AsType[*jvm.StatusError](err); ok && answer.Code == http.StatusNotFound {
+	err := f.web(ctx, http.MethodGet, "GETFILESTATUS", nil, &status)
+	if statusErr, ok := errors.AsType[*jvm.StatusError](err); ok && statusErr.Code == http.StatusNotFound {
 		err = f.web(ctx, http.MethodPut, "MKDIRS", nil, &struct{}{})
 	}
-	if err != nil || is.FileStatus.Owner == SparkUser {
+	if err != nil || status.FileStatus.Owner == SparkUser {
 		return err
 	}
 	return f.web(ctx, http.MethodPut, "SETOWNER", url.Values{"owner": {SparkUser}}, &struct{}{})
@@ -94,5 +94,5 @@ func (f FileSystem) web(ctx context.Context, method, operation string, options u
 		query[key] = value
 	}
 	at := address.WithPort(f.NameNode.Address, NameNodeHTTPPort)
-	return jvm.Request(ctx, f.On(f.NameNode.Machine), askTimeout, method, "http://"+at+"/webhdfs/v1"+SparkDir+"?"+query.Encode(), into)
+	return jvm.Request(ctx, f.On(f.NameNode.Machine), requestTimeout, method, "http://"+at+"/webhdfs/v1"+SparkDir+"?"+query.Encode(), into)
 }

@@ -57,7 +57,7 @@ func (s Spec) hdfs(on jvm.Node) []setting {
 			setting{"dfs.namenode.checkpoint.period", "600"}, // in seconds; an hour by default
 			setting{"dfs.namenode.checkpoint.dir", "file://" + s.Layout.DataDir + checkpointDir})
 	}
-	if s.holds(on.Machine) {
+	if s.hasDataNode(on.Machine) {
 		all = append(all,
 			setting{"dfs.datanode.data.dir", s.dirs(dataDir)},
 			setting{"dfs.datanode.hostname", on.Address},

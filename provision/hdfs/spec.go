@@ -64,11 +64,11 @@ type Spec struct {
 }
 
 // mostReplicas is Hadoop's own default.
-const mostReplicas = 3
+const defaultReplication = 3
 
 // WithDefaults returns the spec with every field set that has a default.
 func (s Spec) WithDefaults() Spec {
-	s.Replication = cmp.Or(s.Replication, min(mostReplicas, max(1, len(s.DataNodes))))
+	s.Replication = cmp.Or(s.Replication, min(defaultReplication, max(1, len(s.DataNodes))))
 	s.Heap, s.DataNodeHeap = cmp.Or(s.Heap, "256m"), cmp.Or(s.DataNodeHeap, "128m")
 	s.Layout = s.Layout.Or(layout.Default(Component))
 	return s
@@ -108,7 +108,7 @@ func (s Spec) servers() []jvm.Node {
 }
 
 // holds reports whether a machine has a DataNode.
-func (s Spec) holds(machine string) bool {
+func (s Spec) hasDataNode(machine string) bool {
 	for _, d := range s.DataNodes {
 		if d.Machine == machine {
 			return true
@@ -134,7 +134,7 @@ func Validate(s Spec) problem.List {
 			p.Add(fmt.Sprintf("dataNodes[%d].address", i), "is %s; "+onlyIPv4, d.Address)
 		}
 	}
-	if !s.holds(s.NameNode.Machine) && ipv6(s.NameNode) {
+	if !s.hasDataNode(s.NameNode.Machine) && ipv6(s.NameNode) {
 		p.Add("nameNode", "is on a machine with the address %s; "+onlyIPv4, s.NameNode.Address)
 	}
 	if s.Replication < 1 || s.Replication > max(1, len(s.DataNodes)) {

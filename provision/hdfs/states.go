@@ -35,7 +35,7 @@ func (s Spec) services(on jvm.Node) []service {
 	if on.Machine == s.secondary().Machine { // it reads the same image
 		all = append(all, service{SecondaryUnit, Secondary, "Secondary NameNode", s.Heap, []int{SecondaryHTTPPort}})
 	}
-	if s.holds(on.Machine) {
+	if s.hasDataNode(on.Machine) {
 		all = append(all, service{DataNodeUnit, DataNode, "DataNode", s.DataNodeHeap, []int{DataNodePort, DataNodeIPCPort, DataNodeHTTPPort}})
 	}
 	return all

@@ -30,11 +30,11 @@ type store struct {
 
 // stores returns the directories with blocks on all machines with a DataNode.
 func (f FileSystem) stores(ctx context.Context) (all []store, err error) {
-	type answer struct {
+	type result struct {
 		stores []store
 		err    error
 	}
-	for _, a := range parallel.Map(f.DataNodes, func(d jvm.Node) (a answer) {
+	for _, a := range parallel.Map(f.DataNodes, func(d jvm.Node) (a result) {
 		a.stores, a.err = f.storesOf(ctx, d)
 		return a
 	}) {
@@ -44,7 +44,7 @@ func (f FileSystem) stores(ctx context.Context) (all []store, err error) {
 }
 
 func (f FileSystem) storesOf(ctx context.Context, d jvm.Node) (all []store, err error) {
-	used, err := f.uses(ctx, d)
+	used, err := f.activeDirs(ctx, d)
 	if err != nil {
 		return nil, err
 	}
@@ -64,16 +64,16 @@ func (f FileSystem) storesOf(ctx context.Context, d jvm.Node) (all []store, err 
 }
 
 // uses returns the data directories in which a DataNode keeps its blocks, or none if it does not run.
-func (f FileSystem) uses(ctx context.Context, d jvm.Node) (dirs []string, err error) {
-	var answer struct{ VolumeInfo string }
+func (f FileSystem) activeDirs(ctx context.Context, d jvm.Node) (dirs []string, err error) {
+	var result struct{ VolumeInfo string }
 	at := address.WithPort(d.Address, DataNodeHTTPPort)
-	if err := jmx(ctx, f.On(d.Machine), at, "Hadoop:service=DataNode,name=DataNodeInfo", &answer); remote.Refused(err) {
+	if err := jmx(ctx, f.On(d.Machine), at, "Hadoop:service=DataNode,name=DataNodeInfo", &result); remote.Refused(err) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
 	var volumes map[string]json.RawMessage
-	if err := json.Unmarshal([]byte(answer.VolumeInfo), &volumes); err != nil {
+	if err := json.Unmarshal([]byte(result.VolumeInfo), &volumes); err != nil {
 		return nil, fmt.Errorf("the DataNode on %s is still starting", d.Machine)
 	}
 	for volume := range volumes {
@@ -85,7 +85,7 @@ func (f FileSystem) uses(ctx context.Context, d jvm.Node) (dirs []string, err er
 
 // returns reports whether a restart brings blocks back: a DataNode, of those that count, does not use a
 // declared directory that has some.
-func (f FileSystem) returns(ctx context.Context, counts func(machine string) bool) (bool, error) {
+func (f FileSystem) restartRestoresBlocks(ctx context.Context, counts func(machine string) bool) (bool, error) {
 	all, err := f.stores(ctx)
 	return slices.ContainsFunc(all, func(s store) bool { return counts(s.machine) && !s.used && s.declared }), err
 }
@@ -97,11 +97,11 @@ func (f FileSystem) mayEmpty(ctx context.Context, machine string) error {
 	if i < 0 {
 		return nil
 	}
-	used, err := f.uses(ctx, f.DataNodes[i])
+	used, err := f.activeDirs(ctx, f.DataNodes[i])
 	if err != nil || !slices.ContainsFunc(used, func(dir string) bool { return !slices.Contains(f.Layout.DataDirs(), dir) }) {
 		return err
 	}
-	return f.copiedFrom(ctx, machine)
+	return f.checkReplicated(ctx, machine)
 }
 
 // blocksTimeout bounds the list of all blocks: a NameNode writes some 100,000 a second.
@@ -116,27 +116,27 @@ var (
 )
 
 // singlesShown is the most files that a message names.
-const singlesShown = 10
+const maxFilesShown = 10
 
 // copiedFrom returns nil once each block has as many copies as it can have in directories that are in use,
 // and none has its only copy in one that the machine, if there is a name, gives up. The NameNode counts copies in a
 // directory for up to 35 s after its DataNode has restarted without it.
-func (f FileSystem) copiedFrom(ctx context.Context, machine string) error {
+func (f FileSystem) checkReplicated(ctx context.Context, machine string) error {
 	all, err := f.stores(ctx)
 	if err != nil {
 		return err
 	}
-	goes := func(s store) bool { return s.machine == machine && s.used && !s.declared }
-	if machine != "" && !slices.ContainsFunc(all, goes) {
+	beingRemoved := func(s store) bool { return s.machine == machine && s.used && !s.declared }
+	if machine != "" && !slices.ContainsFunc(all, beingRemoved) {
 		return nil
 	}
 	used, stays := map[string]bool{}, map[string]bool{}
 	for _, s := range all {
-		used[s.storage], stays[s.storage] = s.used, s.used && !goes(s)
+		used[s.storage], stays[s.storage] = s.used, s.used && !beingRemoved(s)
 	}
 	var file string
 	var singles []string
-	wanted, lacking, whole := 0, 0, false
+	wanted, underReplicated, complete := 0, 0, false
 	at := address.WithPort(f.NameNode.Address, NameNodeHTTPPort)
 	list := "http://" + at + "/fsck?path=%2F&files=1&blocks=1&locations=1&openforwrite=1&ugi=" + url.QueryEscape(f.Layout.User)
 	err = jvm.Lines(ctx, f.On(f.NameNode.Machine), blocksTimeout, list, func(line string) {
@@ -145,7 +145,7 @@ func (f FileSystem) copiedFrom(ctx context.Context, machine string) error {
 			wanted, _ = strconv.Atoi(is[2])
 			wanted = min(wanted, len(f.DataNodes))
 		}
-		whole = whole || strings.HasPrefix(line, "The filesystem under path '/' is ")
+		complete = complete || strings.HasPrefix(line, "The filesystem under path '/' is ")
 		block := blockLine.FindStringSubmatch(line)
 		if block == nil {
 			return
@@ -160,31 +160,31 @@ func (f FileSystem) copiedFrom(ctx context.Context, machine string) error {
 		}
 		switch {
 		case min(live, copies) < wanted:
-			lacking++
-		case !safe && !slices.Contains(singles, file) && len(singles) < singlesShown:
+			underReplicated++
+		case !safe && !slices.Contains(singles, file) && len(singles) < maxFilesShown:
 			singles = append(singles, file)
 		}
 	})
 	switch {
 	case err != nil:
 		return err
-	case !whole:
+	case !complete:
 		return fmt.Errorf("the NameNode at %s did not list all blocks", at)
 	case len(singles) > 0:
 		return backoff.Permanent(fmt.Errorf("files have their only copy in a directory on %s that hdfs.dataDirs no longer has: make another copy, and run `ops up` again: "+
 			"ops exec --machine %s -- env HADOOP_USER_NAME=%s %s/bin/hdfs dfs -setrep -w 2 %s",
 			machine, f.NameNode.Machine, f.Layout.User, f.Release.Link(), remote.Plain(remote.QuoteAll(singles...))))
-	case lacking > 0:
-		return fmt.Errorf("%d blocks have copies yet to be made in the directories that stay; if that takes longer than this waits, run `ops up` again", lacking)
+	case underReplicated > 0:
+		return fmt.Errorf("%d blocks have copies yet to be made in the directories that stay; if that takes longer than this waits, run `ops up` again", underReplicated)
 	}
 	return nil
 }
 
 // missed adds to an error where blocks are that the file system lacks though all DataNodes have reported theirs: in
 // directories that are no longer declared.
-func (f FileSystem) missed(ctx context.Context, v View, err error) error {
-	silent := func(d jvm.Node) bool { return !v.DataNodes[d.Address].Live() || v.DataNodes[d.Address].Blocks == 0 }
-	if err == nil || !v.lacks() || !f.dropped() || slices.ContainsFunc(f.DataNodes, silent) {
+func (f FileSystem) explainMissing(ctx context.Context, v View, err error) error {
+	unreported := func(d jvm.Node) bool { return !v.DataNodes[d.Address].Live() || v.DataNodes[d.Address].Blocks == 0 }
+	if err == nil || !v.incomplete() || !f.dropped() || slices.ContainsFunc(f.DataNodes, unreported) {
 		return err
 	}
 	all, unknown := f.stores(ctx)

@@ -44,15 +44,15 @@ func (f Findings) Err() error {
 type Error struct{ Findings Findings }
 
 // spoken is the number of findings that a message names; a lost broker makes hundreds.
-const spoken = 5
+const maxShown = 5
 
 // Error names the first few findings and counts the others.
 func (e *Error) Error() string {
 	var parts []string
-	for _, f := range e.Findings[:min(spoken, len(e.Findings))] {
+	for _, f := range e.Findings[:min(maxShown, len(e.Findings))] {
 		parts = append(parts, f.String())
 	}
-	if more := len(e.Findings) - spoken; more > 0 {
+	if more := len(e.Findings) - maxShown; more > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", more))
 	}
 	return strings.Join(parts, "; ")

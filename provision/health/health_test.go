@@ -5,13 +5,13 @@ import (
 	"testing"
 )
 
-func TestNoFindingsAreNoError(t *testing.T) {
+func TestErr_NilWithoutFindings(t *testing.T) {
 	if err := (Findings{}).Err(); err != nil {
 		t.Errorf("got %v, want nil", err)
 	}
 }
 
-func TestAMessageNamesTheFirstFindingsAndCountsTheRest(t *testing.T) {
+func TestError_TruncatesFindings(t *testing.T) {
 	var f Findings
 	for i := range 7 {
 		f.Add("partition", "all in sync", "replica %d missing", i)

@@ -63,15 +63,15 @@ var (
 func Read(texts map[string]string) OS {
 	sysctls := texts["/etc/sysctl.d/60-weir-"+Component+".conf"]
 	return OS{
-		OpenFiles:            said(openFilesLine, texts[limitsPath]),
-		MaxMapCount:          said(regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(maxMapCount)+` = (\S+)$`), sysctls),
-		Swappiness:           said(regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(swappiness)+` = (\S+)$`), sysctls),
-		TransparentHugePages: said(hugePagesLine, texts[machine.UnitDir+"/"+HugePagesUnit]),
+		OpenFiles:            settingIn(openFilesLine, texts[limitsPath]),
+		MaxMapCount:          settingIn(regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(maxMapCount)+` = (\S+)$`), sysctls),
+		Swappiness:           settingIn(regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(swappiness)+` = (\S+)$`), sysctls),
+		TransparentHugePages: settingIn(hugePagesLine, texts[machine.UnitDir+"/"+HugePagesUnit]),
 	}
 }
 
 // said is the value in a text, or Keep where it has none.
-func said(line *regexp.Regexp, text string) string {
+func settingIn(line *regexp.Regexp, text string) string {
 	if found := line.FindStringSubmatch(text); found != nil {
 		return found[1]
 	}

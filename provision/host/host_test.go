@@ -11,10 +11,10 @@ import (
 )
 
 // kept leaves every setting as the machine has it.
-var kept = OS{OpenFiles: Keep, MaxMapCount: Keep, Swappiness: Keep, TransparentHugePages: Keep}
+var keepAll = OS{OpenFiles: Keep, MaxMapCount: Keep, Swappiness: Keep, TransparentHugePages: Keep}
 
 // set says what a state sets in the operating system.
-func set(s machine.State) []string {
+func managedSettings(s machine.State) []string {
 	var all []string
 	for _, f := range s.AllFiles() {
 		all = append(all, f.Path)
@@ -28,7 +28,7 @@ func set(s machine.State) []string {
 	return all
 }
 
-func TestEachSettingCanBeKept(t *testing.T) {
+func TestState_KeepSkipsSetting(t *testing.T) {
 	all := []string{
 		"/etc/security/limits.d/60-weir.conf", "/etc/systemd/system/weir-hugepages.service", "/etc/sysctl.d/60-weir-host.conf",
 		"/sys/kernel/mm/transparent_hugepage/enabled=madvise", "vm.max_map_count=262144", "vm.swappiness=1", "weir-hugepages.service",
@@ -49,11 +49,11 @@ func TestEachSettingCanBeKept(t *testing.T) {
 		{"swapping", OS{Swappiness: Keep}, without("swappiness")},
 		{"huge pages, with the unit that sets them at boot", OS{TransparentHugePages: Keep}, without("hugepage")},
 		{"both sysctls, and then no file is left empty", OS{MaxMapCount: Keep, Swappiness: Keep}, without("max_map_count", "swappiness", "sysctl.d")},
-		{"everything", kept, nil},
+		{"everything", keepAll, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := State(Spec{Cluster: "test", OS: c.os})
-			if got := set(s); !slices.Equal(got, c.want) {
+			if got := managedSettings(s); !slices.Equal(got, c.want) {
 				t.Errorf("got\n %q\nwant\n %q", got, c.want)
 			}
 			if err := s.Validate(); err != nil {
@@ -63,13 +63,13 @@ func TestEachSettingCanBeKept(t *testing.T) {
 	}
 }
 
-func TestFilesOfTheOperatingSystem(t *testing.T) {
+func TestState_GoldenFiles(t *testing.T) {
 	for _, f := range State(Spec{Cluster: "test", OS: OS{Swappiness: "10", TransparentHugePages: "never"}}).AllFiles() {
 		golden.Compare(t, f.Path[strings.LastIndex(f.Path, "/")+1:], f.Content)
 	}
 }
 
-func TestAJavaRuntimeIsInstalledWhereItIsWanted(t *testing.T) {
+func TestState_InstallsJavaIfRequested(t *testing.T) {
 	for java, want := range map[bool][]machine.Package{true: {{Name: JavaPackage, Provides: "java"}}, false: nil} {
 		if got := State(Spec{Cluster: "test", Java: java}).Packages; !slices.Equal(got, want) {
 			t.Errorf("Java %v: got packages %+v, want %+v", java, got, want)
@@ -77,14 +77,14 @@ func TestAJavaRuntimeIsInstalledWhereItIsWanted(t *testing.T) {
 	}
 }
 
-func TestValidateListsEverySettingThatCannotBe(t *testing.T) {
+func TestValidate_ReportsAllInvalidSettings(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		os   OS
 		want []string
 	}{
 		{"the defaults", OS{}, nil},
-		{"keep everywhere", kept, nil},
+		{"keep everywhere", keepAll, nil},
 		{"the bounds", OS{OpenFiles: "1024", MaxMapCount: "65530", Swappiness: "0", TransparentHugePages: "always"}, nil},
 		{"a number in another form than the kernel's", OS{Swappiness: "01"}, []string{
 			`os.swappiness: is "01"; write a number from 0 to 100, or keep to leave the machine's own`,

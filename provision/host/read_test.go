@@ -2,7 +2,7 @@ package host
 
 import "testing"
 
-func TestAMachinesFilesTellItsSettings(t *testing.T) {
+func TestRead_RoundTrip(t *testing.T) {
 	for _, want := range []OS{
 		{},
 		{OpenFiles: "200000", MaxMapCount: "300000", Swappiness: "0", TransparentHugePages: "never"},

@@ -131,7 +131,7 @@ func (k Kafka) ForClients(address string) string {
 	if k.TLS == nil {
 		return address
 	}
-	return moved(address, k.TLS.BrokersPort, k.Port)
+	return replacePort(address, k.TLS.BrokersPort, k.Port)
 }
 
 // AmongBrokers is the address that the other brokers have for one, of that for clients without
@@ -140,11 +140,11 @@ func (k Kafka) AmongBrokers(address string) string {
 	if k.TLS == nil {
 		return address
 	}
-	return moved(address, k.Port, k.TLS.BrokersPort)
+	return replacePort(address, k.Port, k.TLS.BrokersPort)
 }
 
 // WithTLS is the address of the same broker for clients with TLS.
-func (k Kafka) WithTLS(address string) string { return moved(address, k.Port, k.TLS.Port) }
+func (k Kafka) WithTLS(address string) string { return replacePort(address, k.Port, k.TLS.Port) }
 
 // Closed reports whether brokers refuse who has no certificate or password.
 func (k Kafka) Closed() bool { return k.TLS != nil && k.TLS.PasswordsPort != 0 }
@@ -159,7 +159,7 @@ func (k Kafka) LoginFrom() string {
 }
 
 // moved has another port in place of a certain one.
-func moved(address string, from, to int) string {
+func replacePort(address string, from, to int) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || port != strconv.Itoa(from) {
 		return address
@@ -383,7 +383,7 @@ func (c *Cluster) Secrets() []string {
 
 // WithoutSecrets is the inventory without what must not be passed on, and the
 // names of the machines, sorted, that cannot be reached without it.
-func (c Cluster) WithoutSecrets() (public Cluster, bereft []string) {
+func (c Cluster) WithoutSecrets() (public Cluster, redacted []string) {
 	public = c
 	public.Machines = slices.Clone(c.Machines)
 	for i := range public.Machines {
@@ -394,15 +394,15 @@ func (c Cluster) WithoutSecrets() (public Cluster, bereft []string) {
 				h.Jump = &jump
 			}
 			for _, secret := range secrets(h) {
-				if *secret != "" && !slices.Contains(bereft, m.Name) {
-					bereft = append(bereft, m.Name)
+				if *secret != "" && !slices.Contains(redacted, m.Name) {
+					redacted = append(redacted, m.Name)
 				}
 				*secret = ""
 			}
 		}
 	}
-	slices.Sort(bereft)
-	return public, bereft
+	slices.Sort(redacted)
+	return public, redacted
 }
 
 // Says compares two descriptions of a cluster, without their secrets, the files of whoever logs in, and the values

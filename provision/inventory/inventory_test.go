@@ -18,9 +18,9 @@ func withSecrets() Cluster {
 	}}
 }
 
-func TestAnInventoryToPassOnHoldsNoSecret(t *testing.T) {
+func TestWithoutSecrets_RemovesAllSecrets(t *testing.T) {
 	c := withSecrets()
-	public, bereft := c.WithoutSecrets()
+	public, redacted := c.WithoutSecrets()
 	text, err := json.Marshal(public)
 	if err != nil {
 		t.Fatal(err)
@@ -35,15 +35,15 @@ func TestAnInventoryToPassOnHoldsNoSecret(t *testing.T) {
 			t.Errorf("%q is in %s", secret, text)
 		}
 	}
-	if !slices.Equal(bereft, []string{"b"}) {
-		t.Errorf("%v need a secret, want b", bereft)
+	if !slices.Equal(redacted, []string{"b"}) {
+		t.Errorf("%v need a secret, want b", redacted)
 	}
 	if c.Machines[0].Host.Password == "" || c.Machines[0].Host.Jump.PrivateKey == "" {
 		t.Error("the inventory itself was changed")
 	}
 }
 
-func TestPathsAreThoseOfTheFilesDirectory(t *testing.T) {
+func TestRebase_ResolvesRelativePaths(t *testing.T) {
 	c := withSecrets()
 	c.Rebase("/dir")
 	b, a := c.Machines[0].Host, c.Machines[1].Host

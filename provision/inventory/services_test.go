@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestServicesOfAMachine(t *testing.T) {
+func TestServices(t *testing.T) {
 	c := Cluster{
 		ZooKeeper: &ZooKeeper{Members: map[string]int{"a": 1}, ClientPort: 2181, Unit: "zk", DataDir: "/zk"},
 		Kafka: &Kafka{

@@ -25,9 +25,9 @@ func TestGeneratedUnits(t *testing.T) {
 	weird.Name = "weird"
 	weird.Args = []string{"", "50%", "$HOME", `"quoted" \ 'and more'`, ";", "two\nlines", "größe"}
 	weird.Environment = []systemd.Variable{{Name: "GREETING", Value: `100% "fine" $HOME`}}
-	closed := producer()
-	closed.Name, closed.Login = "closed", "key and certificates"
-	for _, s := range []Spec{producer(), weird, closed} {
+	secured := producer()
+	secured.Name, secured.Login = "closed", "key and certificates"
+	for _, s := range []Spec{producer(), weird, secured} {
 		state, err := State(s)
 		if err != nil {
 			t.Fatal(err)
@@ -36,7 +36,7 @@ func TestGeneratedUnits(t *testing.T) {
 	}
 }
 
-func TestTheStateIsSoundAndKeepsItsData(t *testing.T) {
+func TestState_IsValidAndMarksDataDir(t *testing.T) {
 	s, err := State(producer())
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +53,7 @@ func TestTheStateIsSoundAndKeepsItsData(t *testing.T) {
 	}
 }
 
-func TestTheLongestNameStillMakesASoundState(t *testing.T) {
+func TestState_MaxNameLength(t *testing.T) {
 	s := producer()
 	s.Name = "p" + strings.Repeat("x", 27)
 	state, err := State(s)
@@ -65,7 +65,7 @@ func TestTheLongestNameStillMakesASoundState(t *testing.T) {
 	}
 }
 
-func TestValidateNamesEveryProblemByItsPath(t *testing.T) {
+func TestValidate_ReportsProblemPaths(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		change func(*Spec)

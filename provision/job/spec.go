@@ -62,7 +62,7 @@ type Spec struct {
 func User(job string) string { return "job-" + job }
 
 // loginFile has the login, in a directory that only root can read.
-func (s Spec) loginFile() string {
+func (s Spec) credentialsFile() string {
 	name := "kafka.pem"
 	if s.JVM {
 		name = "kafka.properties"
@@ -150,8 +150,8 @@ func State(s Spec) (machine.State, error) {
 	unit := s.service().File(s.Unit())
 	directories := []machine.Directory{{Path: s.StateDir, Owner: s.User, Group: s.User, Mode: 0o750, Data: true}}
 	if s.Login != "" {
-		directories = append(directories, machine.Directory{Path: path.Dir(s.loginFile()), Owner: "root", Group: "root", Mode: 0o700})
-		s.Files = append(slices.Clip(s.Files), machine.File{Path: s.loginFile(), Owner: "root", Group: "root", Mode: 0o400, Content: s.Login, Secret: true})
+		directories = append(directories, machine.Directory{Path: path.Dir(s.credentialsFile()), Owner: "root", Group: "root", Mode: 0o700})
+		s.Files = append(slices.Clip(s.Files), machine.File{Path: s.credentialsFile(), Owner: "root", Group: "root", Mode: 0o400, Content: s.Login, Secret: true})
 	}
 	watches := []string{unit.Path, s.Release.Link()}
 	for _, f := range s.Files {
@@ -185,7 +185,7 @@ func (s Spec) service() systemd.Service {
 	}
 	var credentials []systemd.Credential
 	if s.Login != "" {
-		credentials = append(credentials, systemd.Credential{Name: path.Base(s.loginFile()), Path: s.loginFile()})
+		credentials = append(credentials, systemd.Credential{Name: path.Base(s.credentialsFile()), Path: s.credentialsFile()})
 	}
 	return systemd.Service{
 		Credentials:  credentials,

@@ -16,7 +16,7 @@ import (
 )
 
 // answerLimit bounds an answer, in bytes: some 500 for each machine or application.
-const answerLimit = 8 << 20
+const maxResponseBytes = 8 << 20
 
 // Request sends an HTTP request to a server through a dialer that reaches it, and decodes the JSON
 // of the answer, if it has a body. A status other than 200 is a *StatusError.
@@ -28,15 +28,15 @@ func Request(ctx context.Context, d remote.Dialer, limit time.Duration, method, 
 		return err
 	}
 	defer res.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(res.Body, answerLimit))
+	body, err := io.ReadAll(io.LimitReader(res.Body, maxResponseBytes))
 	if err != nil {
 		return err
 	}
 	if res.StatusCode != http.StatusOK {
-		var refused StatusError
-		_ = json.Unmarshal(body, &refused) // a page has no message
-		refused.URL, refused.Code = url, res.StatusCode
-		return &refused
+		var statusErr StatusError
+		_ = json.Unmarshal(body, &statusErr) // a page has no message
+		statusErr.URL, statusErr.Code = url, res.StatusCode
+		return &statusErr
 	}
 	if len(body) == 0 {
 		return nil
@@ -45,7 +45,7 @@ func Request(ctx context.Context, d remote.Dialer, limit time.Duration, method, 
 }
 
 // lineLimit bounds a line of an answer, in bytes: some 100 for each copy of a block, and the path of a file.
-const lineLimit = 1 << 20
+const maxLineBytes = 1 << 20
 
 // Lines sends a GET request to a server through a dialer that reaches it, and calls each for every line of
 // the answer. A status other than 200 is a *StatusError.
@@ -61,7 +61,7 @@ func Lines(ctx context.Context, d remote.Dialer, limit time.Duration, url string
 		return &StatusError{URL: url, Code: res.StatusCode}
 	}
 	lines := bufio.NewScanner(res.Body)
-	lines.Buffer(nil, lineLimit)
+	lines.Buffer(nil, maxLineBytes)
 	for lines.Scan() {
 		each(lines.Text())
 	}
@@ -76,26 +76,26 @@ func send(ctx context.Context, d remote.Dialer, method, url string) (*http.Respo
 	client := http.Client{Transport: &http.Transport{DialContext: d.DialContext, DisableKeepAlives: true}}
 	res, err := client.Do(req)
 	if err != nil {
-		return nil, &SilentError{req.URL.Host, err}
+		return nil, &UnreachableError{req.URL.Host, err}
 	}
 	return res, nil
 }
 
 // SilentError says that a server does not answer.
-type SilentError struct {
+type UnreachableError struct {
 	// Asked is its address, host:port.
 	Asked string
 	Err   error
 }
 
-func (e *SilentError) Error() string {
+func (e *UnreachableError) Error() string {
 	return fmt.Sprintf("%s does not answer: %s", e.Asked, cmp.Or(remote.Reason(e.Err), e.Err.Error()))
 }
 
-func (e *SilentError) Unwrap() error { return e.Err }
+func (e *UnreachableError) Unwrap() error { return e.Err }
 
 // Starting says that the connection was refused, as while the server starts.
-func (e *SilentError) Starting() bool { return remote.AllRefused(e.Err) }
+func (e *UnreachableError) Starting() bool { return remote.AllRefused(e.Err) }
 
 // StatusError is an HTTP status other than 200, with Hadoop's reason if it gave one.
 type StatusError struct {

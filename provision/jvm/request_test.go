@@ -9,7 +9,7 @@ import (
 	"weir/provision/rollout"
 )
 
-func TestAServerThatStartsIsNoFault(t *testing.T) {
+func TestRequest_ConnectionRefusedMeansStarting(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -19,8 +19,8 @@ func TestAServerThatStartsIsNoFault(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = Request(t.Context(), &net.Dialer{}, time.Minute, "GET", "http://"+address+"/jmx?qry=a", nil)
-	silent, ok := errors.AsType[*SilentError](err)
-	if want := address + " does not answer: connection refused"; !ok || err.Error() != want || !silent.Starting() {
+	unreachable, ok := errors.AsType[*UnreachableError](err)
+	if want := address + " does not answer: connection refused"; !ok || err.Error() != want || !unreachable.Starting() {
 		t.Errorf("got %v, want %s", err, want)
 	}
 	if got := (rollout.Event{Step: rollout.Healthy, Phase: rollout.Waiting, Err: err}).Reason(); got != "the servers are starting" {

@@ -12,7 +12,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestAnArchiveOfClassesIsMadeWhereOneIsNamed(t *testing.T) {
+func TestEnsureClassArchive(t *testing.T) {
 	for _, c := range []struct{ version, options, path string }{
 		{"3.9.2", "", ""},
 		{"3.9.2", "-XX:+UseSerialGC -XX:TieredStopAtLevel=1", ""},

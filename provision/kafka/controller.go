@@ -22,17 +22,17 @@ const ControllerUnit = "weir-kafka-controller.service"
 
 const (
 	// controllerIDs is added to a broker's id for the controller beside it.
-	controllerIDs = 3000
+	controllerIDOffset = 3000
 	// smallHeap holds the metadata of tens of thousands of partitions.
-	smallHeap = "192m"
+	defaultControllerHeap = "192m"
 	// controllerBytes is room for the metadata and its snapshots, which are small.
 	controllerBytes = 512 << 20
 	// controllerStop is above the 5 s that a leader takes to hand over.
-	controllerStop = 30 * time.Second
+	controllerStopTimeout = 30 * time.Second
 )
 
 // ControllerID is the id of the controller that runs beside a broker.
-func ControllerID(broker int32) int32 { return broker + controllerIDs }
+func ControllerID(broker int32) int32 { return broker + controllerIDOffset }
 
 // ControllerLayout returns the directories of a dedicated controller. They are not below a broker's,
 // which takes each directory there for a partition.
@@ -43,7 +43,7 @@ func (s Spec) ControllerLayout() layout.Layout {
 	return l
 }
 
-func (s Spec) controllerHeap() string { return cmp.Or(s.ControllerHeap, smallHeap) }
+func (s Spec) controllerHeap() string { return cmp.Or(s.ControllerHeap, defaultControllerHeap) }
 
 func (s Spec) ControllerFile() string { return s.Layout.ConfigDir + "/controller.properties" }
 
@@ -56,7 +56,7 @@ func (s Spec) DedicatedControllers() (all []Controller, port int) {
 		return s.Controllers, s.ControllerPort
 	}
 	for _, b := range s.Brokers {
-		all = append(all, b.beside())
+		all = append(all, b.migrationController())
 	}
 	return all, MigrationPort
 }
@@ -71,18 +71,18 @@ func (s Spec) RunningControllers() (all []Controller, port int) {
 }
 
 // beside returns the controller that runs beside a broker while a cluster is migrated.
-func (b Broker) beside() Controller {
+func (b Broker) migrationController() Controller {
 	return Controller{Machine: b.Machine, ID: ControllerID(b.ID), Address: b.Address, Bind: b.Bind, After: b.After}
 }
 
 // addControllers has the machines of declared controllers run them, beside a broker or alone.
 func (s Spec) addControllers(states map[string]machine.State) {
 	for _, c := range s.Controllers {
-		state, beside := states[c.Machine]
-		if beside {
+		state, colocated := states[c.Machine]
+		if colocated {
 			state.Directories = append(state.Directories, s.ControllerLayout().Directories()[1:]...) // the first is the broker's, too
 		} else {
-			state = s.alone(c)
+			state = s.controllerOnlyState(c)
 		}
 		s.addController(&state, c, s.ControllerPort)
 		states[c.Machine] = state
@@ -90,11 +90,11 @@ func (s Spec) addControllers(states map[string]machine.State) {
 }
 
 // alone returns the state of a machine that has a controller and no broker.
-func (s Spec) alone(c Controller) machine.State {
+func (s Spec) controllerOnlyState(c Controller) machine.State {
 	service := s.Service
 	service.Layout, service.Heap, service.Adopt = s.ControllerLayout(), "", false
 	state := service.State(controllerBytes)
-	state.Releases[0].Accepts = Neighbours(s.Version, s.Mode)
+	state.Releases[0].Accepts = CompatibleVersions(s.Version, s.Mode)
 	state.Cluster, state.Component, state.Machine = s.Cluster, Component, c.Machine
 	state.Files = []machine.File{s.logging()}
 	state.Requires.Reach, state.Requires.Listen, state.Requires.OpenFiles = s.reachControllers(c.ID), []string{cmp.Or(c.Bind, c.Address)}, OpenFiles
@@ -106,7 +106,7 @@ func (s Spec) alone(c Controller) machine.State {
 func (s Spec) addController(state *machine.State, c Controller, port int) {
 	l, logging := s.ControllerLayout(), s.logging()
 	config := l.ConfigFile("controller.properties", s.ControllerProperties(c).String())
-	config.Unread = s.known().optional()
+	config.Unread = s.controllerSpec().optional()
 	if s.HasDedicated() {
 		// What decides who leads is read by the controllers themselves, from their own files.
 		config.Live = slices.DeleteFunc(slices.Clone(s.live()), func(key string) bool { return key == uncleanKey })
@@ -117,9 +117,9 @@ func (s Spec) addController(state *machine.State, c Controller, port int) {
 	unit := s.controllerUnit(c, config.Path, logging.Path).File(ControllerUnit)
 	config.Once, unit.Once = s.Phase() == Doubled, s.Phase() == Doubled
 	state.Files = append(state.Files, config, unit)
-	watches := append([]string{config.Path, logging.Path, unit.Path, s.Release.Link()}, s.certify(state, c)...)
-	watches = append(watches, s.withSecrets(state)...)
-	if beside := slices.ContainsFunc(state.Files, func(f machine.File) bool { return f.Path == s.controllerLogin() }); s.OwnListeners() && !beside {
+	watches := append([]string{config.Path, logging.Path, unit.Path, s.Release.Link()}, s.addCertificates(state, c)...)
+	watches = append(watches, s.addSecretsFile(state)...)
+	if colocated := slices.ContainsFunc(state.Files, func(f machine.File) bool { return f.Path == s.controllerLogin() }); s.OwnListeners() && !colocated {
 		state.Files = append(state.Files, s.controllerLoginFile(linesOf(s.ControllerProperties(c))))
 	}
 	service := s.Service
@@ -137,15 +137,15 @@ func (s Spec) addController(state *machine.State, c Controller, port int) {
 
 // certify gives a machine the certificates of its controller in a closed cluster, if its broker
 // does not need them too, and returns their paths.
-func (s Spec) certify(state *machine.State, c Controller) (paths []string) {
+func (s Spec) addCertificates(state *machine.State, c Controller) (paths []string) {
 	if s.Security == nil {
 		return nil
 	}
 	for _, f := range s.certificates(c.Machine) {
-		if !slices.ContainsFunc(state.Files, func(is machine.File) bool { return is.Path == f.Path }) {
+		if !slices.ContainsFunc(state.Files, func(existing machine.File) bool { return existing.Path == f.Path }) {
 			state.Files = append(state.Files, f)
 		}
-		if f.Path != s.authorityKeyFile() { // which no server reads
+		if f.Path != s.caKeyFile() { // which no server reads
 			paths = append(paths, f.Path)
 		}
 	}
@@ -154,7 +154,7 @@ func (s Spec) certify(state *machine.State, c Controller) (paths []string) {
 
 // controllerTakeover is like the brokers' takeover, but the metadata may have a directory
 // of its own.
-var controllerTakeover = machine.Takeover{Main: Main, Starts: takeover.Starts, Keys: append([]string{"metadata.log.dir"}, takeover.Keys...), Timeout: controllerStop}
+var controllerTakeover = machine.Takeover{Main: Main, Starts: takeover.Starts, Keys: append([]string{"metadata.log.dir"}, takeover.Keys...), Timeout: controllerStopTimeout}
 
 func (s Spec) controllerUnit(ctl Controller, config, logging string) systemd.Service {
 	c := s.withAllowedURLs()
@@ -165,14 +165,14 @@ func (s Spec) controllerUnit(ctl Controller, config, logging string) systemd.Ser
 		unit.After, unit.Wants = ctl.After, ctl.After
 	}
 	s.afterCertificates(&unit)
-	unit.OpenFiles, unit.StopTimeout = OpenFiles, controllerStop
+	unit.OpenFiles, unit.StopTimeout = OpenFiles, controllerStopTimeout
 	return unit
 }
 
 // known returns the spec from which a controller's file is written. The file of a
 // controller beside a broker is the same in all phases, except for ZooKeeper's part: the
 // controller need not restart for the others.
-func (s Spec) known() Spec {
+func (s Spec) controllerSpec() Spec {
 	if s.HasDedicated() {
 		return s
 	}
@@ -189,7 +189,7 @@ func (s Spec) ControllerProperties(c Controller) properties.File {
 	}
 	listeners := s.controllerListeners()
 	listeners[0].Port = port // another one beside the brokers, on the way from ZooKeeper
-	known := s.known()
+	known := s.controllerSpec()
 	settings := []setting{
 		{key: "process.roles", value: "controller"},
 		{key: "node.id", value: strconv.Itoa(int(c.ID))},
@@ -206,16 +206,16 @@ func (s Spec) ControllerProperties(c Controller) properties.File {
 			setting{key: "zookeeper.connect", value: s.connect()},
 			setting{key: InterBrokerListenerKey, value: s.Listeners[0].Name, note: "by which it tells the brokers of ZooKeeper"})
 	}
-	settings = slices.Concat(settings, s.encryption(), s.authorization(), known.sessions())
+	settings = slices.Concat(settings, s.encryption(), s.authorization(), known.sessionSettings())
 	s.Mode = KRaft
 	if s.StaticQuorum() {
 		settings = slices.DeleteFunc(settings, func(row setting) bool { return row.key == BootstrapControllersKey })
 	}
-	file := properties.File{s.section(written, settings)}
+	file := properties.File{s.section(fileHeader, settings)}
 	if !s.Plain {
 		file = append(file, s.section("What new topics have.", s.durability()))
 	}
-	return file.Override(s.ofControllers().config())
+	return file.Override(s.withControllerConfig().config())
 }
 
 // ControllerAddress returns the address of a dedicated controller, host:port.
@@ -247,7 +247,7 @@ func hostOf(address string) string {
 }
 
 // validateListed: nobody can come to such a list, or leave it.
-func validateListed(s Spec, p *problem.List) {
+func validateStaticQuorum(s Spec, p *problem.List) {
 	if !s.StaticQuorum() {
 		return
 	}
@@ -256,11 +256,11 @@ func validateListed(s Spec, p *problem.List) {
 		p.Add(at, "is for clusters that never had ZooKeeper; leave it out")
 		return
 	}
-	var are, listed []string
+	var declared, listed []string
 	list := Voters(s.Config[VotersKey])
 	for _, c := range s.ExpectedVoters() {
 		id := strconv.Itoa(int(c.ID))
-		are = append(are, id)
+		declared = append(declared, id)
 		if host := hostOf(list[id]); c.Bind == "" && net.ParseIP(host) != nil && net.ParseIP(c.Address) != nil && !net.ParseIP(host).Equal(net.ParseIP(c.Address)) {
 			p.Add(at, "has node %s at %s, and it listens on %s; correct the list", id, host, c.Address)
 		}
@@ -268,11 +268,11 @@ func validateListed(s Spec, p *problem.List) {
 	for id := range list {
 		listed = append(listed, id)
 	}
-	slices.Sort(are)
+	slices.Sort(declared)
 	slices.Sort(listed)
-	if !slices.Equal(are, listed) {
+	if !slices.Equal(declared, listed) {
 		p.Add(at, "names nodes %s, and the controllers are %s: while the list is there, none can be added or removed; docs/adopt.md says how to do without it",
-			strings.Join(listed, ", "), strings.Join(are, ", "))
+			strings.Join(listed, ", "), strings.Join(declared, ", "))
 	}
 }
 

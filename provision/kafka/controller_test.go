@@ -16,7 +16,7 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestFilesOfControllersOfTheirOwn(t *testing.T) {
+func TestStates_DedicatedControllerFiles(t *testing.T) {
 	states, err := kafka.States(kafkatest.Dedicated())
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +34,7 @@ func TestFilesOfControllersOfTheirOwn(t *testing.T) {
 	}
 }
 
-func TestAMachineHasABrokerAControllerOrBoth(t *testing.T) {
+func TestStates_ServicesMatchMachineRoles(t *testing.T) {
 	states, err := kafka.States(kafkatest.Dedicated())
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func TestAMachineHasABrokerAControllerOrBoth(t *testing.T) {
 	}
 }
 
-func TestControllersThatCannotBe(t *testing.T) {
+func TestValidate_DedicatedControllers(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*kafka.Spec)
@@ -108,7 +108,7 @@ func adopted3() kafka.Spec {
 	return s
 }
 
-func TestControllersTakeThePlaceOfThoseByHand(t *testing.T) {
+func TestStates_AdoptsExistingControllers(t *testing.T) {
 	states, err := kafka.States(adopted3())
 	if err != nil {
 		t.Fatal(err)
@@ -118,8 +118,8 @@ func TestControllersTakeThePlaceOfThoseByHand(t *testing.T) {
 	if controller == nil || broker == nil || controller.Data != "/srv/kraft" || broker.Data != "/var/lib/weir/kafka" {
 		t.Errorf("they take over %+v and %+v, want each the one with its data", controller, broker)
 	}
-	byHand := process.Java{PID: 7, Main: kafka.Main, Args: []string{"/k/controller.properties"}, Config: "process.roles=controller\nlog.dirs=/srv/kraft/\n"}
-	if moves := machine.Moves(both, machine.Observed{Servers: []process.Java{byHand}}); len(moves) > 0 {
+	existing := process.Java{PID: 7, Main: kafka.Main, Args: []string{"/k/controller.properties"}, Config: "process.roles=controller\nlog.dirs=/srv/kraft/\n"}
+	if moves := machine.Moves(both, machine.Observed{Servers: []process.Java{existing}}); len(moves) > 0 {
 		t.Errorf("what runs by hand is refused: %+v", moves)
 	}
 	text := kafkatest.File(t, both, "controller.properties").Content
@@ -136,7 +136,7 @@ func TestControllersTakeThePlaceOfThoseByHand(t *testing.T) {
 	}
 }
 
-func TestBrokersAreNotMadeControllersNorTheOtherWayRound(t *testing.T) {
+func TestStates_RejectsSwitchBetweenCombinedAndDedicated(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		is, want kafka.Spec

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestDynamicSettingsAreSortedAndNamedOnce(t *testing.T) {
+func TestDynamicSettings_SortedAndUnique(t *testing.T) {
 	if !slices.IsSorted(dynamic3) || len(slices.Compact(slices.Clone(dynamic3))) != len(dynamic3) {
 		t.Errorf("not sorted, or named twice: %v", dynamic3)
 	}

@@ -9,22 +9,22 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-func TestWhatAFileSaysInAnotherUnitIsNotToBeTold(t *testing.T) {
+func TestShadowingKeys_ReportsSynonyms(t *testing.T) {
 	s := kafkatest.Spec()
-	if got := kafka.Overruling(s)[7]; !slices.Equal(got, []string{"log.retention.ms"}) {
+	if got := kafka.ShadowingKeys(s)[7]; !slices.Equal(got, []string{"log.retention.ms"}) {
 		t.Errorf("got %v, want log.retention.ms: the file has log.retention.hours", got)
 	}
 	s.Config = map[string]string{"log.retention.ms": "5", "log.roll.hours": "3"}
-	if got := kafka.Overruling(s)[7]; !slices.Equal(got, []string{"log.roll.ms"}) {
+	if got := kafka.ShadowingKeys(s)[7]; !slices.Equal(got, []string{"log.roll.ms"}) {
 		t.Errorf("got %v, want log.roll.ms alone: the file has log.retention.ms itself", got)
 	}
 	s.Plain, s.Config = true, nil
-	if got := kafka.Overruling(s); len(got) > 0 {
+	if got := kafka.ShadowingKeys(s); len(got) > 0 {
 		t.Errorf("got %v of a file that says nothing of the kind", got)
 	}
 }
 
-func TestThrottlesBelongToTheMoveOfReplicas(t *testing.T) {
+func TestDynamic_ExcludesThrottles(t *testing.T) {
 	s := kafkatest.Spec()
 	s.Config = map[string]string{"leader.replication.throttled.rate": "5", "num.io.threads": "9"}
 	if live := kafka.Dynamic(s)[7]; live["num.io.threads"] != "9" || live["leader.replication.throttled.rate"] != "" {
@@ -32,7 +32,7 @@ func TestThrottlesBelongToTheMoveOfReplicas(t *testing.T) {
 	}
 }
 
-func TestARunningBrokerIsToldOnlyWhatItTakes(t *testing.T) {
+func TestDynamic_ExcludesStaticSettings(t *testing.T) {
 	s := kafkatest.Spec()
 	s.Config = map[string]string{"num.io.threads": "16", "queued.max.requests": "400", "min.insync.replicas": "1"}
 	all := kafka.Dynamic(s)
@@ -44,7 +44,7 @@ func TestARunningBrokerIsToldOnlyWhatItTakes(t *testing.T) {
 		t.Errorf("got %v, want what was configured and what weir sets itself", live)
 	}
 	for _, fixed := range []string{"queued.max.requests", "broker.id", "listeners", "log.dirs"} {
-		if v, told := live[fixed]; told {
+		if v, present := live[fixed]; present {
 			t.Errorf("%s=%s is among what a running broker is told", fixed, v)
 		}
 	}

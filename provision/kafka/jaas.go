@@ -22,7 +22,7 @@ func LoginSetting(mechanism, user, password string) string {
 }
 
 // salted returns a password for SCRAM in the form of kafka-storage.sh, which does not tell the password itself.
-func salted(mechanism, password string) string {
+func saltPassword(mechanism, password string) string {
 	const iterations = 8192
 	hash, size := sha512.New, sha512.Size
 	if strings.HasSuffix(mechanism, "-256") {
@@ -72,7 +72,7 @@ func WithJAAS(lines map[string]string, text string, properties map[string]string
 		} else if i == 0 {
 			own = lines[brokersMechanism]
 		}
-		for _, mechanism := range append(enabled(lines, l), own) {
+		for _, mechanism := range append(enabledMechanisms(lines, l), own) {
 			key := mechanismPrefix(l, mechanism) + jaasKey
 			if !l.sasl() || mechanism == "" || mechanism == "GSSAPI" || all[key] != "" {
 				continue
@@ -97,12 +97,12 @@ func mechanismPrefix(l Listener, mechanism string) string {
 }
 
 // takes reports whether a server lets others in by a mechanism at a listener.
-func takes(lines map[string]string, l Listener, mechanism string) bool {
-	return slices.Contains(enabled(lines, l), mechanism)
+func acceptsMechanism(lines map[string]string, l Listener, mechanism string) bool {
+	return slices.Contains(enabledMechanisms(lines, l), mechanism)
 }
 
 // enabled returns the mechanisms of SASL at a listener.
-func enabled(lines map[string]string, l Listener) []string {
+func enabledMechanisms(lines map[string]string, l Listener) []string {
 	const key = "sasl.enabled.mechanisms"
 	list := cmp.Or(lines[listenerPrefix(l)+key], lines[key], "GSSAPI")
 	return strings.Split(strings.ToUpper(strings.ReplaceAll(list, " ", "")), ",")
@@ -133,7 +133,7 @@ func (s Spec) FirstUser() string {
 	if err != nil || !s.Listeners[0].sasl() || !strings.HasPrefix(mechanism, "SCRAM-") {
 		return ""
 	}
-	return fmt.Sprintf("%s=[name=%q,%s]", mechanism, user, salted(mechanism, password))
+	return fmt.Sprintf("%s=[name=%q,%s]", mechanism, user, saltPassword(mechanism, password))
 }
 
 // admits reports whether servers with these settings let one with other settings log in at a listener.
@@ -148,7 +148,7 @@ func (s Spec) admits(other Spec, l Listener) bool {
 	switch mechanism := client[mechanismKey]; {
 	case client[jaasKey] == server[jaasKey] && mechanism == server[mechanismKey], errors.Join(err, err2) != nil: // Kafka says what is wrong there
 		return true
-	case !takes(s.Declared(), l, mechanism):
+	case !acceptsMechanism(s.Declared(), l, mechanism):
 		return false
 	case mechanism == "PLAIN":
 		return own["user_"+user] == password

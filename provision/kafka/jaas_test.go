@@ -22,7 +22,7 @@ controller.KafkaServer { /* of its own */
 Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="zk" password="zk"; };
 `
 
-func TestAJAASFileSaysTheSameAsSettings(t *testing.T) {
+func TestWithJAAS_MergesFileIntoSettings(t *testing.T) {
 	lines := map[string]string{
 		"listeners": "BROKER://:9091,OPEN://:9092,CONTROLLER://:9093", "controller.listener.names": "CONTROLLER", "inter.broker.listener.name": "BROKER",
 		"listener.security.protocol.map": "BROKER:SASL_SSL,OPEN:PLAINTEXT,CONTROLLER:SASL_SSL", "sasl.enabled.mechanisms": "PLAIN",
@@ -44,7 +44,7 @@ func TestAJAASFileSaysTheSameAsSettings(t *testing.T) {
 	}
 }
 
-func TestAClusterBeginsWithTheUserOfItsBrokers(t *testing.T) {
+func TestFirstUser_FormatsInterBrokerCredential(t *testing.T) {
 	for mechanism, size := range map[string]int{"SCRAM-SHA-512": 64, "SCRAM-SHA-256": 32, "PLAIN": 0} {
 		s := Spec{Listeners: []Listener{{"BROKER", "SASL_SSL", 9091}}}
 		s.Config = map[string]string{

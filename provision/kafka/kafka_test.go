@@ -25,7 +25,7 @@ func TestGeneratedFiles(t *testing.T) {
 	golden.Compare(t, "without-zookeeper-beside.service", kafkatest.File(t, states["m3"], kafka.Unit).Content)
 }
 
-func TestTheArticlesOwnVersionKeepsItsOldNames(t *testing.T) {
+func TestStates_Kafka08UsesLegacySettingNames(t *testing.T) {
 	s := kafkatest.Spec()
 	s.Version = "0.8.2.1"
 	s.Layout = layout.Layout{User: "fams", Home: "/home/fams", DataDir: "/home/fams/kafka-logs"}
@@ -38,7 +38,7 @@ func TestTheArticlesOwnVersionKeepsItsOldNames(t *testing.T) {
 	}
 }
 
-func TestOneBrokerBehindAddressTranslation(t *testing.T) {
+func TestStates_SingleBrokerBehindNAT(t *testing.T) {
 	s := kafkatest.Spec()
 	s.Brokers = []kafka.Broker{{Machine: "only", ID: 42, Address: "kafka.example.org", Bind: "0.0.0.0"}}
 	s.Chroot = "/weir"
@@ -51,7 +51,7 @@ func TestOneBrokerBehindAddressTranslation(t *testing.T) {
 	golden.Compare(t, "one-broker.properties", kafkatest.File(t, states["only"], "server.properties").Content)
 }
 
-func TestStatesAreSoundAndTheSameEachTime(t *testing.T) {
+func TestStates_ValidAndDeterministic(t *testing.T) {
 	first, err := kafka.States(kafkatest.Spec())
 	if err != nil {
 		t.Fatal(err)
@@ -67,7 +67,7 @@ func TestStatesAreSoundAndTheSameEachTime(t *testing.T) {
 	}
 }
 
-func TestABrokerReachesZooKeeperAndTheOthers(t *testing.T) {
+func TestStates_RequiresReachableZooKeeperAndPeers(t *testing.T) {
 	states, err := kafka.States(kafkatest.Spec())
 	if err != nil {
 		t.Fatal(err)
@@ -78,7 +78,7 @@ func TestABrokerReachesZooKeeperAndTheOthers(t *testing.T) {
 	}
 }
 
-func TestAChangeOfTheClientsFilesRestartsNoBroker(t *testing.T) {
+func TestStates_ClientConfigChangeDoesNotRestartBroker(t *testing.T) {
 	states, err := kafka.States(kafkatest.Spec())
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +90,7 @@ func TestAChangeOfTheClientsFilesRestartsNoBroker(t *testing.T) {
 	}
 }
 
-func TestValidateNamesEveryProblemByItsPath(t *testing.T) {
+func TestValidate_ReportsProblemPaths(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		change func(*kafka.Spec)
@@ -151,13 +151,13 @@ func TestValidateNamesEveryProblemByItsPath(t *testing.T) {
 	}
 }
 
-func TestWhatIsOpenIsCalledOpen(t *testing.T) {
+func TestSpec_PlaintextClusterIsOpen(t *testing.T) {
 	if !kafkatest.Spec().Open() {
 		t.Error("a plaintext cluster is not called open")
 	}
 }
 
-func TestBrokersStartedByHandAreDisplacedOnlyWhereThatIsDeclared(t *testing.T) {
+func TestStates_AdoptsBrokersOnlyWhenDeclared(t *testing.T) {
 	for _, adopt := range []bool{false, true} {
 		s := kafkatest.Spec()
 		s.Adopt, s.Layout.DataDir = adopt, "/home/fams/kafka-logs"
@@ -172,7 +172,7 @@ func TestBrokersStartedByHandAreDisplacedOnlyWhereThatIsDeclared(t *testing.T) {
 	}
 }
 
-func TestIPv6AddressesAreWrittenInBrackets(t *testing.T) {
+func TestStates_BracketsIPv6Addresses(t *testing.T) {
 	s := kafkatest.Spec()
 	for i, address := range []string{"fd00::11", "fd00::12", "::1"} {
 		s.Brokers[i].Address = address
@@ -197,7 +197,7 @@ func TestIPv6AddressesAreWrittenInBrackets(t *testing.T) {
 	}
 }
 
-func TestRacksAndDisksAreWritten(t *testing.T) {
+func TestStates_RacksAndJBOD(t *testing.T) {
 	s := kafkatest.Spec()
 	for i, rack := range []string{"a", "b", "a"} {
 		s.Brokers[i].Rack = rack
@@ -224,7 +224,7 @@ func TestRacksAndDisksAreWritten(t *testing.T) {
 	}
 }
 
-func TestBrokersAreNotGivenTheDataOfAnotherVersion(t *testing.T) {
+func TestStates_RejectsIncompatibleVersionChange(t *testing.T) {
 	states, err := kafka.States(kafkatest.Spec())
 	if err != nil {
 		t.Fatal(err)

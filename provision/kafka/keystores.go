@@ -33,14 +33,14 @@ var isPEM = regexp.MustCompile(`\.(pem|crt|cer|key)$`)
 
 // peer is a server on a machine, as the script below tells it of new certificates.
 type peer struct {
-	name, unit, way, address, login string
-	id                              int32
-	lines                           map[string]string
-	listeners                       []Listener
+	name, unit, bootstrapFlag, address, login string
+	id                                        int32
+	lines                                     map[string]string
+	listeners                                 []Listener
 }
 
 // renewed returns the settings that have the server read its stores again.
-func (p peer) renewed() (settings []string) {
+func (p peer) reloadSettings() (settings []string) {
 	for _, l := range p.listeners {
 		if !l.Encrypted() {
 			continue
@@ -57,7 +57,7 @@ func (p peer) renewed() (settings []string) {
 
 // renewal copies key stores that are new and valid, and has the running servers read them: Kafka does that when it is told the
 // file's name again. The setting is deleted at once, or it would hide what server.properties says.
-const renewal = `#!/bin/sh
+const renewalScript = `#!/bin/sh
 # Written by weir; changes by hand are undone.
 # Validates the key stores and trust stores of the Kafka nodes, copies them to where the nodes' user can read them, and has
 # running nodes reload them. A file that is rejected never replaces its copy. With "copy", the reload is left to the next run.
@@ -133,20 +133,20 @@ func (s Spec) brokerPeer(b Broker) peer {
 		all = append(slices.Clone(all), s.ControllerListener())
 	}
 	return peer{
-		name: "broker", unit: Unit, id: b.ID, way: "--bootstrap-server", address: s.ClientAddress(b), login: s.loginFile(), lines: s.lines(b), listeners: all,
+		name: "broker", unit: Unit, id: b.ID, bootstrapFlag: "--bootstrap-server", address: s.ClientAddress(b), login: s.loginFile(), lines: s.lines(b), listeners: all,
 	}
 }
 
 func (s Spec) controllerPeer(c Controller) peer {
 	return peer{
-		name: "controller", unit: ControllerUnit, id: c.ID, way: "--bootstrap-controller", address: address.WithPort(c.Address, s.ControllerPort), login: s.controllerLogin(),
+		name: "controller", unit: ControllerUnit, id: c.ID, bootstrapFlag: "--bootstrap-controller", address: address.WithPort(c.Address, s.ControllerPort), login: s.controllerLogin(),
 		lines: linesOf(s.ControllerProperties(c)), listeners: []Listener{s.ControllerListener()},
 	}
 }
 
 // afterCertificates has a server start once the copies of its key stores are there.
 func (s Spec) afterCertificates(unit *systemd.Service) {
-	if slices.ContainsFunc(slices.Collect(maps.Values(s.ofControllers().config())), isCopy) {
+	if slices.ContainsFunc(slices.Collect(maps.Values(s.withControllerConfig().config())), isCopy) {
 		unit.After, unit.Wants = append(slices.Clone(unit.After), CertificatesUnit), append(slices.Clone(unit.Wants), CertificatesUnit)
 	}
 }
@@ -154,7 +154,7 @@ func (s Spec) afterCertificates(unit *systemd.Service) {
 func isCopy(value string) bool { return strings.HasPrefix(value, storeCopies+"/") }
 
 // renewAll has each machine look after the certificates of its servers, where these have key stores of somebody's own.
-func (s Spec) renewAll(states map[string]machine.State) {
+func (s Spec) addRenewalServices(states map[string]machine.State) {
 	servers := map[string][]peer{}
 	for _, b := range s.Brokers {
 		servers[b.Machine] = append(servers[b.Machine], s.brokerPeer(b))
@@ -163,24 +163,24 @@ func (s Spec) renewAll(states map[string]machine.State) {
 		servers[c.Machine] = append(servers[c.Machine], s.controllerPeer(c))
 	}
 	for name, state := range states {
-		s.renews(&state, servers[name])
+		s.addRenewalService(&state, servers[name])
 		state.Precheck = s.storePrecheck(servers[name])
 		states[name] = state
 	}
 }
 
 // renews does that for one machine.
-func (s Spec) renews(state *machine.State, servers []peer) {
+func (s Spec) addRenewalService(state *machine.State, servers []peer) {
 	copies := map[string]bool{}
-	var tells string
+	var notifications string
 	for _, p := range servers {
 		for _, value := range p.lines {
 			if isCopy(value) {
 				copies[value] = true
 			}
 		}
-		if settings := p.renewed(); len(settings) > 0 {
-			tells += "tell " + remote.QuoteAll(append([]string{p.name, p.unit, fmt.Sprint(p.id), p.login, p.way, p.address}, settings...)...) + "\n"
+		if settings := p.reloadSettings(); len(settings) > 0 {
+			notifications += "tell " + remote.QuoteAll(append([]string{p.name, p.unit, fmt.Sprint(p.id), p.login, p.bootstrapFlag, p.address}, settings...)...) + "\n"
 		}
 	}
 	if len(copies) == 0 {
@@ -197,8 +197,8 @@ func (s Spec) renews(state *machine.State, servers []peer) {
 		inputs = append(append(inputs, file), sources...)
 		state.Requires.Files = append(state.Requires.Files, sources...)
 	}
-	script := fmt.Sprintf(renewal, s.Layout.User, storeCopies, s.Release.Link(), StoreChecker(s.Release.Link()).Function(), storecheck.NoCompiler) +
-		"validate " + remote.QuoteAll(inputs...) + "\n" + takes + tells + "exit $status\n"
+	script := fmt.Sprintf(renewalScript, s.Layout.User, storeCopies, s.Release.Link(), StoreChecker(s.Release.Link()).Function(), storecheck.NoCompiler) +
+		"validate " + remote.QuoteAll(inputs...) + "\n" + takes + notifications + "exit $status\n"
 	program := machine.File{Path: s.Layout.ConfigDir + "/certificates.sh", Owner: "root", Group: "root", Mode: 0o755, Content: script}
 	unit := machine.File{Path: machine.UnitDir + "/" + CertificatesUnit, Owner: "root", Group: "root", Mode: 0o644, Content: fmt.Sprintf(certificatesUnit, program.Path)}
 	state.Files = append(state.Files, checker, program, unit)
@@ -224,7 +224,7 @@ func StoreChecker(home string) storecheck.Checker {
 // storePrecheck returns the validation of a machine's stores, or nil if none of the nodes uses TLS.
 func (s Spec) storePrecheck(nodes []peer) *machine.Precheck {
 	usesTLS := func(p peer) bool {
-		return s.TLS != nil && p.lines[keyKey] != "" || slices.ContainsFunc(p.listeners, Listener.Encrypted)
+		return s.TLS != nil && p.lines[keystoreKey] != "" || slices.ContainsFunc(p.listeners, Listener.Encrypted)
 	}
 	if !slices.ContainsFunc(nodes, usesTLS) {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestFilesOfBrokersThatKeepTheMetadata(t *testing.T) {
+func TestStates_CombinedModeFiles(t *testing.T) {
 	for _, version := range []string{"3.9.2", "4.4.0"} {
 		states, err := kafka.States(kafkatest.Combined(version))
 		if err != nil {
@@ -32,7 +32,7 @@ func TestFilesOfBrokersThatKeepTheMetadata(t *testing.T) {
 }
 
 // Kafka ignores a setting that it no longer knows, without an error.
-func TestKafkaKnowsEachSettingThatItIsGiven(t *testing.T) {
+func TestStates_WritesOnlyKnownSettings(t *testing.T) {
 	for _, version := range []string{"3.9.2", "4.4.0"} {
 		states, err := kafka.States(kafkatest.Combined(version))
 		if err != nil {
@@ -50,7 +50,7 @@ func TestKafkaKnowsEachSettingThatItIsGiven(t *testing.T) {
 	}
 }
 
-func TestAControllerIsReachedByTheOthers(t *testing.T) {
+func TestStates_RequiresReachableControllerPorts(t *testing.T) {
 	states, err := kafka.States(kafkatest.Combined("4.4.0"))
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func TestAControllerIsReachedByTheOthers(t *testing.T) {
 	}
 }
 
-func TestModesAreChecked(t *testing.T) {
+func TestValidate_Mode(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*kafka.Spec)

@@ -73,11 +73,11 @@ func (s Spec) OwnListeners() bool {
 func (s Spec) ListenerSettings() (names []string) {
 	for _, l := range s.Listened() {
 		for _, name := range configdef.Of(s.Version).Names(configdef.Broker) {
-			if l.Protocol != Plaintext && SecuresListeners(name) {
+			if l.Protocol != Plaintext && IsSecuritySetting(name) {
 				names = append(names, "listener.name."+strings.ToLower(l.Name)+"."+name)
 			}
 		}
-		for _, mechanism := range enabled(s.Declared(), l) {
+		for _, mechanism := range enabledMechanisms(s.Declared(), l) {
 			if l.sasl() {
 				names = append(names, mechanismPrefix(l, mechanism)+jaasKey)
 			}
@@ -95,7 +95,7 @@ const (
 // loginMechanisms lists the mechanisms of SASL by which weir can log in to brokers.
 var loginMechanisms = append([]string{"PLAIN"}, passwordMechanisms...)
 
-func validateOwnListeners(s Spec, p *problem.List) {
+func validateCustomListeners(s Spec, p *problem.List) {
 	if !s.OwnListeners() {
 		return
 	}
@@ -121,7 +121,7 @@ func validateOwnListeners(s Spec, p *problem.List) {
 	all := s.Declared()
 	maps.Copy(all, s.ControllerConfig)
 	for _, l := range s.Listened() {
-		for _, mechanism := range enabled(all, l) {
+		for _, mechanism := range enabledMechanisms(all, l) {
 			at := "listener.name." + strings.ToLower(l.Name) + "." + strings.ToLower(mechanism) + "." + jaasKey
 			if _, set := all[at]; l.sasl() && !set {
 				p.Add("listeners", "has %s, where clients log in by %s, and %s is missing: servers do not start without it; write it under config, or its name under secrets", l.Name, mechanism, at)
@@ -176,18 +176,18 @@ func ReadListeners(lines map[string]string) (all []Listener) {
 		}
 		all = append(all, Listener{Name: name, Protocol: protocol, Port: port})
 	}
-	among, controllers := strings.ToUpper(lines[InterBrokerListenerKey]), strings.ToUpper(lines[controllerListenersKey])
+	interBroker, controllers := strings.ToUpper(lines[InterBrokerListenerKey]), strings.ToUpper(lines[controllerListenersKey])
 	protocol := strings.ToUpper(cmp.Or(lines["security.inter.broker.protocol"], Plaintext))
-	place := func(l Listener) int {
+	rank := func(l Listener) int {
 		switch {
 		case l.Name == controllers:
 			return 2
-		case l.Name == among || among == "" && l.Protocol == protocol:
+		case l.Name == interBroker || interBroker == "" && l.Protocol == protocol:
 			return 0
 		}
 		return 1
 	}
-	slices.SortStableFunc(all, func(a, b Listener) int { return place(a) - place(b) })
+	slices.SortStableFunc(all, func(a, b Listener) int { return rank(a) - rank(b) })
 	return all
 }
 
@@ -203,7 +203,7 @@ func readProtocols(lines map[string]string) map[string]string {
 
 // readOwn returns the listeners of a broker and its controllers that are somebody's own; none where there is only the usual
 // one. Dedicated controllers have theirs in another file.
-func readOwn(lines map[string]string) []Listener {
+func readCustomListeners(lines map[string]string) []Listener {
 	var s Spec
 	s.Listen(ReadListeners(lines))
 	if !s.OwnListeners() {
@@ -224,7 +224,7 @@ func ReadControllerListener(lines map[string]string) Listener {
 }
 
 // ofServers are settings of TLS and SASL that clients do not have.
-var ofServers = []string{
+var serverOnlySettings = []string{
 	"ssl.client.auth", "ssl.principal.mapping.rules", "ssl.allow.", "sasl.enabled.mechanisms", "sasl.server.", brokersMechanism, controllersMechanism,
 }
 
@@ -235,14 +235,14 @@ func ClientSettings(lines map[string]string, l Listener) map[string]string {
 	if l.Protocol == Plaintext {
 		return settings
 	}
-	mechanism, of := cmp.Or(lines[brokersMechanism], "GSSAPI"), "listener.name."+strings.ToLower(l.Name)+"."
+	mechanism, listenerPrefix := cmp.Or(lines[brokersMechanism], "GSSAPI"), "listener.name."+strings.ToLower(l.Name)+"."
 	if l.Name == ControllerListener {
 		mechanism = cmp.Or(lines[controllersMechanism], "GSSAPI")
 	}
-	for _, prefix := range []string{"", of, of + strings.ToLower(mechanism) + "."} { // the most exact one wins, as in Kafka
+	for _, prefix := range []string{"", listenerPrefix, listenerPrefix + strings.ToLower(mechanism) + "."} { // the most exact one wins, as in Kafka
 		for key, value := range lines {
 			name, is := strings.CutPrefix(key, prefix)
-			if is && SecuresListeners(name) && !slices.ContainsFunc(ofServers, func(begins string) bool { return strings.HasPrefix(name, begins) }) {
+			if is && IsSecuritySetting(name) && !slices.ContainsFunc(serverOnlySettings, func(begins string) bool { return strings.HasPrefix(name, begins) }) {
 				settings[name] = value
 			}
 		}
@@ -259,6 +259,6 @@ func ClientSettings(lines map[string]string, l Listener) map[string]string {
 }
 
 // SecuresListeners reports whether a setting is of TLS or SASL.
-func SecuresListeners(name string) bool {
+func IsSecuritySetting(name string) bool {
 	return strings.HasPrefix(name, "ssl.") || strings.HasPrefix(name, "sasl.")
 }

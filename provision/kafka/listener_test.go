@@ -38,7 +38,7 @@ func secured() kafka.Spec {
 	return s.WithDefaults()
 }
 
-func TestListenersOfSomebodysOwn(t *testing.T) {
+func TestStates_CustomListeners(t *testing.T) {
 	states, err := kafka.States(secured())
 	if err != nil {
 		t.Fatal(err)
@@ -65,7 +65,7 @@ func TestListenersOfSomebodysOwn(t *testing.T) {
 	}
 }
 
-func TestListenersOfSomebodysOwnAreReadBack(t *testing.T) {
+func TestRead_CustomListenersRoundTrip(t *testing.T) {
 	want := secured()
 	delete(want.Config, "listener.name.internal.ssl.keystore.type")
 	delete(want.Config, "ssl.truststore.type")
@@ -93,7 +93,7 @@ func TestListenersOfSomebodysOwnAreReadBack(t *testing.T) {
 	}
 }
 
-func TestServersAreNotCutOffByAChangeOfListeners(t *testing.T) {
+func TestCheckListenerChange_KeepsNodesFromBeingCutOff(t *testing.T) {
 	was := secured()
 	with := func(listeners ...kafka.Listener) kafka.Spec {
 		s := secured()
@@ -115,18 +115,18 @@ func TestServersAreNotCutOffByAChangeOfListeners(t *testing.T) {
 		{"the controllers have another protocol", with(broker, internal, kafka.Listener{"CONTROLLER", "SSL", 9093}), true},
 		{"weir's own in their place", kafkatest.Combined("4.4.0").WithDefaults(), true},
 		{"clients have another port", with(broker, kafka.Listener{"INTERNAL", "SSL", 9099}, controller), true},
-		{"a new user among brokers", loggingIn("second", "new", "PLAIN"), false},
-		{"another password among brokers", loggingIn("admin", "new", "PLAIN"), true},
-		{"a user of controllers whom they do not know", loggingIn("admin", "secret", "PLAIN", "second"), true},
-		{"a mechanism that they do not have", loggingIn("admin", "secret", "SCRAM-SHA-256"), true},
+		{"a new user among brokers", withCredentials("second", "new", "PLAIN"), false},
+		{"another password among brokers", withCredentials("admin", "new", "PLAIN"), true},
+		{"a user of controllers whom they do not know", withCredentials("admin", "secret", "PLAIN", "second"), true},
+		{"a mechanism that they do not have", withCredentials("admin", "secret", "SCRAM-SHA-256"), true},
 	} {
 		if err := c.to.Moved(was); (err != nil) != c.refuse {
 			t.Errorf("%s: got %v, want a refusal: %t", c.name, err, c.refuse)
 		}
 	}
-	known := loggingIn("admin", "secret", "PLAIN")
+	known := withCredentials("admin", "secret", "PLAIN")
 	known.Secrets["listener.name.controller.plain.sasl.jaas.config"] = strings.Replace(known.Secrets["listener.name.controller.plain.sasl.jaas.config"], ";", ` user_second="other" user_admin="other";`, 1)
-	next := loggingIn("admin", "secret", "PLAIN", "second")
+	next := withCredentials("admin", "secret", "PLAIN", "second")
 	next.Secrets["listener.name.controller.plain.sasl.jaas.config"] = strings.Replace(next.Secrets["listener.name.controller.plain.sasl.jaas.config"], ";", ` user_second="other" user_admin="other";`, 1)
 	if err := next.Moved(known); err != nil {
 		t.Errorf("a user of controllers whom all know: %v", err)
@@ -134,7 +134,7 @@ func TestServersAreNotCutOffByAChangeOfListeners(t *testing.T) {
 }
 
 // loggingIn returns a cluster in which brokers log in as another user or by another mechanism, and to controllers by PLAIN.
-func loggingIn(user, password, mechanism string, atControllers ...string) kafka.Spec {
+func withCredentials(user, password, mechanism string, atControllers ...string) kafka.Spec {
 	s := secured()
 	if mechanism != "PLAIN" {
 		s.Config["sasl.mechanism.inter.broker.protocol"] = mechanism

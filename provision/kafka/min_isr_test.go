@@ -7,11 +7,11 @@ import (
 	"weir/provision/kafka"
 )
 
-func TestATopicCanMissOneBrokerOrSaysSo(t *testing.T) {
+func TestTopic_NeedsAllAndWithSpareReplica(t *testing.T) {
 	for _, c := range []struct {
 		name, version string
 		topic         kafka.Topic
-		byDefault     int
+		brokerDefault int
 		needsAll      bool
 		gets          string // what a new one is given
 	}{
@@ -24,16 +24,16 @@ func TestATopicCanMissOneBrokerOrSaysSo(t *testing.T) {
 		{"one replica, where old Kafka wants two", "0.8.2.1", kafka.Topic{ReplicationFactor: 1}, 2, true, "1"},
 	} {
 		v, _ := kafka.LookUp(c.version)
-		if got := c.topic.NeedsAll(v, c.byDefault); got != c.needsAll {
+		if got := c.topic.NeedsAll(v, c.brokerDefault); got != c.needsAll {
 			t.Errorf("%s: needs all replicas: %t", c.name, got)
 		}
-		if got := c.topic.Spared(v, c.byDefault).Config[kafka.MinISRKey]; got != c.gets {
+		if got := c.topic.Spared(v, c.brokerDefault).Config[kafka.MinISRKey]; got != c.gets {
 			t.Errorf("%s: a new one gets %q, want %q", c.name, got, c.gets)
 		}
 	}
 }
 
-func TestOnlyALowerMinISRComesBeforeTheRestarts(t *testing.T) {
+func TestLowerMinISR_ReturnsOnlyDecreases(t *testing.T) {
 	of := func(value string) kafka.Topic {
 		if value == "" {
 			return kafka.Topic{}

@@ -32,7 +32,7 @@ type oauthListener struct {
 
 func oauthListeners(settings map[string]string, listeners ...Listener) (all []oauthListener) {
 	for _, l := range listeners {
-		if l.sasl() && takes(settings, l, oauthMechanism) {
+		if l.sasl() && acceptsMechanism(settings, l, oauthMechanism) {
 			all = append(all, oauthListener{l, settings})
 		}
 	}
@@ -43,7 +43,7 @@ func (s Spec) oauthListeners() []oauthListener {
 	if !s.OwnListeners() {
 		return nil
 	}
-	return append(oauthListeners(s.Declared(), s.Listeners...), oauthListeners(s.ofControllers().Declared(), s.ControllerListener())...)
+	return append(oauthListeners(s.Declared(), s.Listeners...), oauthListeners(s.withControllerConfig().Declared(), s.ControllerListener())...)
 }
 
 // get returns the most specific value of a setting.

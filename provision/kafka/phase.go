@@ -56,8 +56,8 @@ func (p Phase) dedicated() bool { return p > Awaiting && p < InKRaft }
 // Phase is the one that the spec declares.
 func (s Spec) Phase() Phase {
 	switch {
-	case s.between != InZooKeeper:
-		return s.between
+	case s.transitional != InZooKeeper:
+		return s.transitional
 	case s.Mode != KRaft:
 		return InZooKeeper
 	case len(s.ZooKeeper) > 0:
@@ -70,7 +70,7 @@ func (s Spec) Phase() Phase {
 
 // At is the spec of another phase.
 func (s Spec) At(p Phase) Spec {
-	s.between, s.Mode = p, ZooKeeper
+	s.transitional, s.Mode = p, ZooKeeper
 	if p >= Migrated {
 		s.Mode = KRaft
 	}
@@ -116,9 +116,9 @@ func (s Spec) controllerPorts() []int {
 }
 
 // copied returns the settings by which brokers in ZooKeeper mode know the controllers.
-func (s Spec) copied() []setting {
+func (s Spec) migrationSettings() []setting {
 	return []setting{
-		{key: protocolVersionKey, value: migratesWith},
+		{key: protocolVersionKey, value: migrationProtocolVersion},
 		{key: "zookeeper.metadata.migration.enable", value: "true", note: "the controllers copy the metadata, and take over"},
 		{key: BootstrapControllersKey, value: strings.Join(s.ControllerAddresses(), ",")},
 		{key: "controller.listener.names", value: ControllerListener},
@@ -134,7 +134,7 @@ func (s Spec) copied() []setting {
 // take it back only when its session before has ended (DuplicateBrokerRegistrationException),
 // and let the next one stop once they have heard from all others. Brokers that are controllers
 // begin without them: else each would restart once more to lose them.
-func (s Spec) sessions() []setting {
+func (s Spec) sessionSettings() []setting {
 	if p := s.Phase(); p == InZooKeeper || p >= Doubled || s.HasDedicated() && p == Severed {
 		return nil
 	}
@@ -148,7 +148,7 @@ func (s Spec) sessions() []setting {
 
 // following has replicas ask a new leader again soon that does not lead yet: writes wait for
 // them. Brokers that are controllers keep that until their next restart: see [Spec.optional].
-func (s Spec) following() []setting {
+func (s Spec) fetchBackoffSettings() []setting {
 	_, given := s.Config[fetchBackoffKey]
 	if p := s.Phase(); given || p == InZooKeeper || p == InKRaft || s.HasDedicated() {
 		return nil
@@ -167,7 +167,7 @@ const (
 	protocolVersionKey      = "inter.broker.protocol.version"
 	// migratesWith is the protocol between brokers that a migration starts from: that of
 	// the last versions that know both modes.
-	migratesWith = "3.9"
+	migrationProtocolVersion = "3.9"
 )
 
 // Who checks what clients may do, in each mode.
@@ -191,7 +191,7 @@ func (s Spec) config() map[string]string {
 		delete(all, protocolVersionKey)
 	}
 	s.renameOAuthHandlers(all)
-	return s.kept(all)
+	return s.externalize(all)
 }
 
 // StatesWithPlainInterBroker are the states of machines whose brokers have these listeners with TLS, and do not
@@ -234,7 +234,7 @@ func LoginKeys() []string {
 }
 
 // encrypting returns the machine states during the change to or from listeners with TLS.
-func (s Spec) encrypting() []map[string]machine.State {
+func (s Spec) tlsTransitionStates() []map[string]machine.State {
 	if s.TLS == nil {
 		return nil
 	}
@@ -247,9 +247,9 @@ func (s Spec) encrypting() []map[string]machine.State {
 
 // Between returns the machine states, by name, that can be found during a migration to or from the
 // declared phase, and during the change to or from listeners with TLS, or a closed cluster.
-func Between(s Spec) []map[string]machine.State {
+func IntermediateStates(s Spec) []map[string]machine.State {
 	s = s.WithDefaults()
-	all := s.encrypting()
+	all := s.tlsTransitionStates()
 	if s.Security != nil {
 		all = []map[string]machine.State{s.AtStage(Opened).states(), s.AtStage(Moved).states()}
 	}

@@ -12,7 +12,7 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestEachPhaseHasItsFiles(t *testing.T) {
+func TestStateIn_FilesPerPhase(t *testing.T) {
 	s := kafkatest.InPhase(t, kafka.Migrated)
 	for _, c := range []struct {
 		phase kafka.Phase
@@ -41,7 +41,7 @@ func TestEachPhaseHasItsFiles(t *testing.T) {
 }
 
 // A migration stays for weeks where it is: a newer version of weir disturbs nothing there.
-func TestOnlyAPersonsSessionsRestartWhatIsMigrated(t *testing.T) {
+func TestMigration_OnlyUserSessionSettingsTriggerRestart(t *testing.T) {
 	spec := kafkatest.InPhase(t, kafka.Migrated)
 	state := func(config map[string]string) machine.State {
 		s := spec
@@ -79,7 +79,7 @@ func TestOnlyAPersonsSessionsRestartWhatIsMigrated(t *testing.T) {
 }
 
 // Who has gone neither way has the files of before there was one.
-func TestTheEndsOfTheWayAreOrdinaryClusters(t *testing.T) {
+func TestStateIn_FirstAndLastPhaseMatchStates(t *testing.T) {
 	for _, p := range []kafka.Phase{kafka.InZooKeeper, kafka.InKRaft} {
 		s := kafkatest.InPhase(t, p)
 		states, err := kafka.States(s)
@@ -98,7 +98,7 @@ func TestTheEndsOfTheWayAreOrdinaryClusters(t *testing.T) {
 	}
 }
 
-func TestEachModeHasItsAuthorizer(t *testing.T) {
+func TestStateIn_AuthorizerMatchesMode(t *testing.T) {
 	const aclAuthorizer, standardAuthorizer = "kafka.security.authorizer.AclAuthorizer", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 	s := kafkatest.InPhase(t, kafka.Migrated)
 	s.Config = map[string]string{"authorizer.class.name": aclAuthorizer}

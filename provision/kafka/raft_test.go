@@ -79,7 +79,7 @@ func TestRaftCertificates_Plan(t *testing.T) {
 func TestRaftCertificates_RenewalRestartsInTheSameRun(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	now := time.Now()
-	ca, err := certificate.NewAuthority("test", now.Add(-5*year))
+	ca, err := certificate.NewCA("test", now.Add(-5*year))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func textsOf(s machine.State) map[string]string {
 	return texts
 }
 
-func TestABrokersFilesTellWhatTheyWereWrittenBy(t *testing.T) {
+func TestRead_RoundTrip(t *testing.T) {
 	for name, change := range map[string]func(*kafka.Spec){
 		"with all defaults": nil,
 		"with everything else": func(s *kafka.Spec) {
@@ -91,7 +91,7 @@ func bound(brokers []kafka.Broker) []kafka.Broker {
 	return brokers
 }
 
-func TestWhatWasChangedByHandIsReadAsItIsInForce(t *testing.T) {
+func TestRead_IncludesManualEdits(t *testing.T) {
 	want := readable(nil)
 	states, err := kafka.States(want)
 	if err != nil {
@@ -108,7 +108,7 @@ func TestWhatWasChangedByHandIsReadAsItIsInForce(t *testing.T) {
 	}
 }
 
-func TestFilesThatSayTooLittleAreNamed(t *testing.T) {
+func TestRead_RejectsMissingFilesAndUnknownVersion(t *testing.T) {
 	want := readable(nil)
 	states, err := kafka.States(want)
 	if err != nil {

@@ -58,7 +58,7 @@ func ReleaseFrom(version, from, checksum string) (release.Lock, error) {
 
 // moved has the start scripts of Kafka 3 say what 4 wants: other classes of tools, and
 // Log4j 2. Scripts of their own would be the same texts once more.
-var moved = strings.NewReplacer(
+var kafka4Replacer = strings.NewReplacer(
 	"kafka.admin.AclCommand", "org.apache.kafka.tools.AclCommand",
 	"kafka.admin.ConfigCommand", "org.apache.kafka.tools.ConfigCommand",
 	"kafka.admin.BrokerApiVersionsCommand", "org.apache.kafka.tools.BrokerApiVersionsCommand",
@@ -77,7 +77,7 @@ func programsOf(version string) (patterns []string, edit func(string) string) {
 	case known && !v.Features.Has(BrokerClients):
 		patterns = []string{"bin/lib.sh", "bin/kafka-run-class.sh", "bin/*-server-*.sh", "bin/0.8/*.sh", "config/*.properties"}
 	case known && v.Features.Has(MovedTools):
-		return []string{"bin/lib.sh", "bin/kafka-*.sh", "config/4/*.properties"}, moved.Replace
+		return []string{"bin/lib.sh", "bin/kafka-*.sh", "config/4/*.properties"}, kafka4Replacer.Replace
 	default:
 		patterns = []string{"bin/*.sh", "config/*.properties"}
 	}

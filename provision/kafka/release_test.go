@@ -72,7 +72,7 @@ func (tr tree) run(t *testing.T, env []string, program string, args ...string) (
 }
 
 // passed are the arguments that the class was given.
-func passed(stdout string) []string {
+func classArgs(stdout string) []string {
 	lines := strings.Split(strings.TrimSuffix(stdout, "\n"), "\n")
 	for n, l := range lines {
 		if l == "<-cp>" {
@@ -82,12 +82,12 @@ func passed(stdout string) []string {
 	return nil
 }
 
-func TestOldFlagsAreAnsweredWithTodays(t *testing.T) {
+func TestScripts_TranslateLegacyFlags(t *testing.T) {
 	tests := []struct {
 		name, program string
 		args          []string
 		want          string // arguments, each in <>
-		said          string
+		message       string
 	}{
 		{"the article's topic command", "kafka-topics.sh",
 			[]string{"--create", "--topic", "t", "--replication-factor", "3", "--partition", "3", "--zookeeper", "10.0.0.1:2181"},
@@ -110,22 +110,22 @@ func TestOldFlagsAreAnsweredWithTodays(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			stdout, stderr, _ := tr.run(t, nil, tt.program, tt.args...)
-			if got := strings.Join(passed(stdout), " "); got != tt.want {
+			if got := strings.Join(classArgs(stdout), " "); got != tt.want {
 				t.Errorf("%s %q\n got %s\nwant %s", tt.program, tt.args, got, tt.want)
 			}
-			if tt.said == "" && stderr != "" || !strings.Contains(stderr, tt.said) {
-				t.Errorf("%s %q said %q, want %q", tt.program, tt.args, stderr, tt.said)
+			if tt.message == "" && stderr != "" || !strings.Contains(stderr, tt.message) {
+				t.Errorf("%s %q said %q, want %q", tt.program, tt.args, stderr, tt.message)
 			}
 		})
 	}
 }
 
-func TestArgumentsArePassedOnExactly(t *testing.T) {
+func TestScripts_PassArgumentsVerbatim(t *testing.T) {
 	args := []string{"", "two words", "  ", "*", "$HOME", "`id`", `quote " and ' here`, `back\slash`, "--property", "print.key=true",
 		"--zookeeper --broker-list", "-", "--", "a\tb", "--zookeeper.connect", "--partitions=3"}
 	tr := newTree(t)
 	stdout, stderr, code := tr.run(t, nil, "kafka-topics.sh", args...)
-	if got := passed(stdout); !slices.Equal(got, bracketed(args)) || stderr != "" || code != 0 {
+	if got := classArgs(stdout); !slices.Equal(got, bracketed(args)) || stderr != "" || code != 0 {
 		t.Errorf("got %q, said %q, exit %d\nwant %q", got, stderr, code, bracketed(args))
 	}
 }
@@ -138,7 +138,7 @@ func bracketed(args []string) []string {
 	return b
 }
 
-func TestProgramsRefuseWithAWayOut(t *testing.T) {
+func TestScripts_ErrorsIncludeHint(t *testing.T) {
 	tests := []struct {
 		name    string
 		env     []string
@@ -188,7 +188,7 @@ func toolsOnly(t *testing.T) string {
 	return dir
 }
 
-func TestProgramsStartJavaAsReviewed(t *testing.T) {
+func TestScripts_JavaCommandMatchesGolden(t *testing.T) {
 	tr := newTree(t)
 	config := filepath.Join(tr.dir, "etc/producer.properties")
 	heap := []string{"KAFKA_HEAP_OPTS=-Xms1g -Xmx1g"}
@@ -219,7 +219,7 @@ func TestProgramsStartJavaAsReviewed(t *testing.T) {
 	}
 }
 
-func TestTheHeapFollowsTheMemory(t *testing.T) {
+func TestScripts_HeapScalesWithMemory(t *testing.T) {
 	const gb = 1 << 20 // kB, as in /proc/meminfo
 	tests := []struct {
 		name       string
@@ -258,8 +258,8 @@ func TestTheHeapFollowsTheMemory(t *testing.T) {
 			tr.write(t, "bin/lib.sh", strings.ReplaceAll(text, "top=/sys/fs/cgroup", `top="$root"/sys`), false)
 			for program, want := range map[string]string{"kafka-server-start.sh": tt.kafka, "zookeeper-server-start.sh": tt.zoo} {
 				stdout, stderr, _ := tr.run(t, nil, program, filepath.Join(tr.dir, "etc/producer.properties"))
-				said := size.FindStringSubmatch(stderr)
-				if said == nil || said[1] != want || !strings.HasPrefix(stdout, "<-Xms"+want+"m>\n<-Xmx"+want+"m>\n") {
+				message := size.FindStringSubmatch(stderr)
+				if message == nil || message[1] != want || !strings.HasPrefix(stdout, "<-Xms"+want+"m>\n<-Xmx"+want+"m>\n") {
 					t.Errorf("%s: said %q and passed %.40q, want %s MB", program, stderr, stdout, want)
 				}
 			}
@@ -267,7 +267,7 @@ func TestTheHeapFollowsTheMemory(t *testing.T) {
 	}
 }
 
-func TestEveryProgramNamesItsClass(t *testing.T) {
+func TestScripts_EachStartsAMainClass(t *testing.T) {
 	l, err := kafka.Release("3.9.2")
 	if err != nil {
 		t.Fatal(err)
@@ -283,7 +283,7 @@ func TestEveryProgramNamesItsClass(t *testing.T) {
 	}
 }
 
-func TestOurProgramsGoOverThoseOfAnArchive(t *testing.T) {
+func TestReleaseFrom_OverlaysEmbeddedScripts(t *testing.T) {
 	l, err := kafka.ReleaseFrom("3.9.2", "https://example.org/kafka_2.13-3.9.2.tgz", strings.Repeat("a", 128))
 	if err != nil {
 		t.Fatal(err)
@@ -296,7 +296,7 @@ func TestOurProgramsGoOverThoseOfAnArchive(t *testing.T) {
 	}
 }
 
-func TestAnOldReleaseHasItsOwnTools(t *testing.T) {
+func TestRelease_Kafka08UsesLegacyScripts(t *testing.T) {
 	l, err := kafka.Release("0.8.2.1")
 	if err != nil {
 		t.Fatal(err)

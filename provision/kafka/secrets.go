@@ -23,7 +23,7 @@ func (s Spec) secretsFile() string { return s.Layout.ConfigDir + "/secrets.prope
 
 // kept returns a person's settings as the servers read them: secrets are in a file of their own, and the servers' user
 // reads copies of key stores.
-func (s Spec) kept(all map[string]string) map[string]string {
+func (s Spec) externalize(all map[string]string) map[string]string {
 	if len(s.Secrets) == 0 && !s.OwnListeners() {
 		return all
 	}
@@ -52,7 +52,7 @@ func (s Spec) kept(all map[string]string) map[string]string {
 }
 
 // ofControllers returns the spec of dedicated controllers, some of whose settings differ from the brokers'.
-func (s Spec) ofControllers() Spec {
+func (s Spec) withControllerConfig() Spec {
 	if len(s.ControllerConfig) > 0 {
 		s.Config = maps.Clone(s.Config)
 		if s.Config == nil {
@@ -65,7 +65,7 @@ func (s Spec) ofControllers() Spec {
 
 // unkept is the inverse of kept: it returns the settings that a person gave, and the secret ones; these are empty where
 // texts, the files of the machine by path, lack them.
-func unkept(all, texts map[string]string) (config, secrets map[string]string) {
+func internalize(all, texts map[string]string) (config, secrets map[string]string) {
 	config = map[string]string{}
 	for key, value := range all {
 		reference := SecretReference.FindStringSubmatch(value)
@@ -97,14 +97,14 @@ func unkept(all, texts map[string]string) (config, secrets map[string]string) {
 
 // withSecrets gives a machine the file with the settings that only the servers' user reads, and returns its path; none
 // where there are no such settings.
-func (s Spec) withSecrets(state *machine.State) (paths []string) {
+func (s Spec) addSecretsFile(state *machine.State) (paths []string) {
 	if len(s.Secrets) == 0 {
 		return nil
 	}
 	f := machine.File{
 		Path: s.secretsFile(), Owner: s.Layout.User, Group: s.Layout.User, Mode: 0o400, Content: properties.File{}.Override(s.Secrets).String(), Secret: true, Early: true,
 	}
-	if !slices.ContainsFunc(state.Files, func(is machine.File) bool { return is.Path == f.Path }) { // both servers of a machine read it
+	if !slices.ContainsFunc(state.Files, func(existing machine.File) bool { return existing.Path == f.Path }) { // both servers of a machine read it
 		state.Files = append(state.Files, f)
 	}
 	return []string{f.Path}

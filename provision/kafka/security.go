@@ -263,7 +263,7 @@ func (s Spec) loginFiles() []machine.File {
 	if s.Security == nil && !s.OwnListeners() {
 		return nil
 	}
-	file := properties.File{s.section(written+"\nFor Kafka's tools on this machine: --command-config "+s.loginFile(), s.login())}
+	file := properties.File{s.section(fileHeader+"\nFor Kafka's tools on this machine: --command-config "+s.loginFile(), s.login())}
 	all := []machine.File{s.Layout.ConfigFile(LoginFile, file.String())}
 	if s.OwnListeners() {
 		all = append(all, s.controllerLoginFile(s.lines(s.Brokers[0])))
@@ -274,7 +274,7 @@ func (s Spec) loginFiles() []machine.File {
 // controllerLoginFile returns the file by which weir and Kafka's tools log in to controllers, as a server with these settings does.
 func (s Spec) controllerLoginFile(lines map[string]string) machine.File {
 	settings := settingsOf(ClientSettings(lines, s.ControllerListener()))
-	return s.Layout.ConfigFile(ControllerLoginFile, properties.File{s.section(written, settings)}.String())
+	return s.Layout.ConfigFile(ControllerLoginFile, properties.File{s.section(fileHeader, settings)}.String())
 }
 
 // ownedBySecurity are the settings with which a person would open a closed cluster, or lock
@@ -296,11 +296,11 @@ func validateSecurity(s Spec, p *problem.List) {
 	for _, l := range slices.Concat(s.Listeners, s.TLS.Listeners()) {
 		taken[l.Port] = "the listener " + l.Name
 	}
-	switch who, not := taken[s.Security.Port]; {
+	switch owner, inUse := taken[s.Security.Port]; {
 	case s.Security.Port < address.FirstFreePort || s.Security.Port > 65535:
 		p.Add("security.port", "%d is not a port that brokers can listen on; write a number from %d to 65535", s.Security.Port, address.FirstFreePort)
-	case not:
-		p.Add("security.port", "%d is the port of %s already; write another", s.Security.Port, who)
+	case inUse:
+		p.Add("security.port", "%d is the port of %s already; write another", s.Security.Port, owner)
 	}
 	for _, key := range slices.Sorted(maps.Keys(s.Config)) {
 		if slices.Contains(ownedBySecurity, key) {

@@ -16,8 +16,8 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestAClosedClusterIsWrittenAndReadBack(t *testing.T) {
-	s := kafkatest.Closed("the authority")
+func TestSecuredCluster_RoundTrip(t *testing.T) {
+	s := kafkatest.Secured("the authority")
 	states, err := kafka.States(s)
 	if err != nil {
 		t.Fatal(err)
@@ -38,8 +38,8 @@ func TestAClosedClusterIsWrittenAndReadBack(t *testing.T) {
 	}
 }
 
-func TestControllersOfAClosedClusterHaveCertificates(t *testing.T) {
-	states, err := kafka.States(kafkatest.ClosedDedicated("the authority"))
+func TestSecuredCluster_ControllersHaveCertificates(t *testing.T) {
+	states, err := kafka.States(kafkatest.SecuredDedicated("the authority"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,9 +56,9 @@ func TestControllersOfAClosedClusterHaveCertificates(t *testing.T) {
 	}
 }
 
-func TestKafkaKnowsTheSettingsOfAClosedCluster(t *testing.T) {
+func TestSecuredCluster_WritesOnlyKnownSettings(t *testing.T) {
 	for _, version := range []string{"3.9.2", "4.4.0"} {
-		s := kafkatest.ClosedDedicated("the authority")
+		s := kafkatest.SecuredDedicated("the authority")
 		s.Version, s.Release.Version = version, version
 		states, err := kafka.States(s)
 		if err != nil {
@@ -83,8 +83,8 @@ func TestKafkaKnowsTheSettingsOfAClosedCluster(t *testing.T) {
 }
 
 // The rule is Java's, whose expressions mean the same here.
-func TestACertificateOfAUserIsNeverABrokers(t *testing.T) {
-	given, err := properties.Parse(kafkatest.File(t, statesOf(t, kafkatest.Closed("x"))["m1"], "server.properties").Content)
+func TestSecuredCluster_UserCertificateNeverMapsToBroker(t *testing.T) {
+	given, err := properties.Parse(kafkatest.File(t, statesOf(t, kafkatest.Secured("x"))["m1"], "server.properties").Content)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +100,7 @@ func TestACertificateOfAUserIsNeverABrokers(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeClosedIsRefused(t *testing.T) {
+func TestValidate_Security(t *testing.T) {
 	for _, c := range []struct {
 		name, path string
 		change     func(*kafka.Spec)
@@ -118,7 +118,7 @@ func TestWhatCannotBeClosedIsRefused(t *testing.T) {
 		{"a right for everybody", "config", func(s *kafka.Spec) { s.Config = map[string]string{"allow.everyone.if.no.acl.found": "true"} }},
 		{"other super users", "config", func(s *kafka.Spec) { s.Config = map[string]string{"super.users": "User:me"} }},
 	} {
-		s := kafkatest.Closed("the authority")
+		s := kafkatest.Secured("the authority")
 		c.change(&s)
 		wantProblemAt(t, c.name, s, c.path)
 	}

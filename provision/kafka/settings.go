@@ -30,11 +30,11 @@ type setting struct {
 }
 
 // written heads each file.
-const written = "Written by weir; changes by hand are undone."
+const fileHeader = "Written by weir; changes by hand are undone."
 
 // ServerProperties is server.properties of one broker.
 func (s Spec) ServerProperties(b Broker) properties.File {
-	file := properties.File{s.section(written+"\nThe article's settings, in the names of Kafka "+s.Version+".", s.articleSettings(b))}
+	file := properties.File{s.section(fileHeader+"\nThe article's settings, in the names of Kafka "+s.Version+".", s.articleSettings(b))}
 	if !s.Plain {
 		file = append(file,
 			s.section("What a cluster needs today: copies, and no loss of what was acknowledged.", s.durability()),
@@ -88,7 +88,7 @@ func (s Spec) articleSettings(b Broker) []setting {
 		{key: "listeners", value: s.listenersOn(bind), needs: Listeners, note: instead},
 		{key: "advertised.listeners", value: s.listenersOn(b.Address), needs: Listeners},
 		{key: "listener.security.protocol.map", value: s.protocolMap(), needs: NamedListeners},
-		{key: InterBrokerListenerKey, value: s.amongBrokers(), needs: NamedListeners},
+		{key: InterBrokerListenerKey, value: s.interBrokerListener(), needs: NamedListeners},
 		{key: "zookeeper.connect", value: s.connect(), needs: ZooKeeperMode,
 			note: "the article's zookeeper.contact is a slip of the pen"},
 		{key: "log.dirs", value: strings.Join(s.Layout.DataDirs(), ",")},
@@ -103,9 +103,9 @@ func (s Spec) articleSettings(b Broker) []setting {
 		settings = append(settings, setting{key: "broker.rack", value: b.Rack, needs: Racks})
 	}
 	if p := s.Phase(); p == Awaiting || p == Copying {
-		settings = append(settings, s.copied()...)
+		settings = append(settings, s.migrationSettings()...)
 	}
-	return slices.Concat(settings, s.generated(b), s.sessions(), s.following())
+	return slices.Concat(settings, s.idGenerationSettings(b), s.sessionSettings(), s.fetchBackoffSettings())
 }
 
 // reservedKey is the largest id that brokers with ZooKeeper take from their file.
@@ -113,7 +113,7 @@ const reservedKey = "reserved.broker.max.id"
 
 // generated lets a broker keep an id that ZooKeeper gave it: those begin above the reserved ones,
 // and a broker refuses one in its file while such ids are generated.
-func (s Spec) generated(b Broker) []setting {
+func (s Spec) idGenerationSettings(b Broker) []setting {
 	reserved := 1000
 	if n, err := strconv.Atoi(s.Config[reservedKey]); err == nil {
 		reserved = n
@@ -204,7 +204,7 @@ func (s Spec) allListeners() []Listener {
 // producer is producer.properties, for the console producer and people.
 func (s Spec) producer() properties.File {
 	brokers := strings.Join(s.Bootstrap(), ",")
-	return properties.File{s.section(written, append([]setting{
+	return properties.File{s.section(fileHeader, append([]setting{
 		{key: "metadata.broker.list", value: brokers, unless: BrokerClients},
 		{key: "producer.type", value: "async", unless: BrokerClients},
 		{key: "bootstrap.servers", value: brokers, needs: BrokerClients,
@@ -220,7 +220,7 @@ func (s Spec) producer() properties.File {
 
 // consumer is consumer.properties, for the console consumer and people.
 func (s Spec) consumer() properties.File {
-	return properties.File{s.section(written, append([]setting{
+	return properties.File{s.section(fileHeader, append([]setting{
 		{key: "zookeeper.connect", value: s.connect(), unless: BrokerClients},
 		{key: "zookeeper.connection.timeout.ms", value: "6000", unless: BrokerClients, added: true},
 		{key: "bootstrap.servers", value: strings.Join(s.Bootstrap(), ","), needs: BrokerClients,
@@ -233,7 +233,7 @@ func (s Spec) consumer() properties.File {
 
 // units are settings that a running broker takes and that win over others, by which
 // server.properties says the same in another unit (DynamicBrokerConfig's synonyms).
-var units = map[string][]string{
+var synonyms = map[string][]string{
 	"log.flush.interval.ms": {"log.flush.scheduler.interval.ms"},
 	"log.retention.ms":      {"log.retention.minutes", "log.retention.hours"},
 	"log.roll.jitter.ms":    {"log.roll.jitter.hours"},
@@ -241,18 +241,18 @@ var units = map[string][]string{
 }
 
 // HasSynonyms reports whether server.properties can say the setting by another name.
-func HasSynonyms(key string) bool { return units[key] != nil }
+func HasSynonyms(key string) bool { return synonyms[key] != nil }
 
 // Overruling returns, by broker id, the dynamic settings that a running broker must not be
 // given, as its server.properties sets the same by another name, sorted. Among them are those that have it
 // read a certificate again: left there, they would hide the file of another authority.
-func Overruling(s Spec) map[int32][]string {
+func ShadowingKeys(s Spec) map[int32][]string {
 	s = s.WithDefaults()
 	all := map[int32][]string{}
 	for _, b := range s.Brokers {
 		file := s.lines(b)
 		for _, key := range s.version().Dynamic {
-			if _, said := file[key]; !said && sameElsewhere(file, key) != "" {
+			if _, isSet := file[key]; !isSet && synonymLine(file, key) != "" {
 				all[b.ID] = append(all[b.ID], key)
 			}
 		}
@@ -268,9 +268,9 @@ func Overruling(s Spec) map[int32][]string {
 
 // sameElsewhere returns the line of a file that sets the same as key by another name, or
 // "".
-func sameElsewhere(file map[string]string, key string) string {
-	for _, other := range units[key] {
-		if value, said := file[other]; said {
+func synonymLine(file map[string]string, key string) string {
+	for _, other := range synonyms[key] {
+		if value, isSet := file[other]; isSet {
 			return other + "=" + value
 		}
 	}
@@ -299,7 +299,7 @@ func (s Spec) Setting(b Broker, key string) string {
 	if value, ok := file[key]; ok {
 		return value
 	}
-	return sameElsewhere(file, key)
+	return synonymLine(file, key)
 }
 
 // dynamic3 are the broker settings that a running broker of Kafka 3 takes, by
@@ -344,7 +344,7 @@ func Dynamic(s Spec) map[int32]map[string]string {
 
 // Withdrawn returns, by broker id, the dynamic settings that running brokers may have been
 // given for a spec and that another, which takes its place, leaves out, sorted.
-func Withdrawn(was, now Spec) map[int32][]string {
+func RemovedDynamic(was, now Spec) map[int32][]string {
 	stay := Dynamic(now)
 	all := map[int32][]string{}
 	for id, live := range Dynamic(was) {
@@ -387,20 +387,20 @@ func Read(texts map[string]string, version, address string) (s Spec, err error) 
 	if lines["process.roles"] != "" {
 		s.Mode, s.ControllerPort = KRaft, DefaultControllerPort
 	} else if lines["zookeeper.metadata.migration.enable"] == "true" {
-		s.between = Copying
-		defer func() { s.between = InZooKeeper }()
+		s.transitional = Copying
+		defer func() { s.transitional = InZooKeeper }()
 	}
 	if lines["process.roles"] == "broker" {
 		s.Controllers = controllersIn(lines)
 	}
-	if connected := s.connected(lines, texts[s.ControllerFile()]); connected != "" {
+	if connected := s.readZooKeeperConnect(lines, texts[s.ControllerFile()]); connected != "" {
 		connect, chroot, _ := strings.Cut(connected, "/")
 		s.ZooKeeper = strings.Split(connect, ",")
 		if chroot != "" {
 			s.Chroot = "/" + chroot
 		}
 	}
-	b, port, err := served(lines)
+	b, port, err := parseBroker(lines)
 	if err != nil {
 		return s, errorIn(file, err)
 	}
@@ -410,16 +410,16 @@ func Read(texts map[string]string, version, address string) (s Spec, err error) 
 		port, s.ControllerPort = defaultPort, 0
 	}
 	s.Listeners = []Listener{{Name: Plaintext, Protocol: Plaintext, Port: port}}
-	if own := readOwn(lines); own != nil && s.TLS == nil {
+	if own := readCustomListeners(lines); own != nil && s.TLS == nil {
 		s.Listen(own)
 	}
-	if s.Brokers, err = others(texts[s.Layout.ConfigDir+"/producer.properties"], b); err != nil {
+	if s.Brokers, err = brokerList(texts[s.Layout.ConfigDir+"/producer.properties"], b); err != nil {
 		return s, err
 	}
-	if s.Config, err = s.own(b, texts[file], lines); err != nil {
+	if s.Config, err = s.userConfig(b, texts[file], lines); err != nil {
 		return s, err
 	}
-	s.Config, s.Secrets = unkept(s.Config, texts)
+	s.Config, s.Secrets = internalize(s.Config, texts)
 	s.JVMOptions = s.declaredJVMOptions()
 	return s, nil
 }
@@ -445,33 +445,33 @@ func controllersIn(lines map[string]string) (all []Controller) {
 
 // ReadController returns the controller of a machine that is no broker, by its files, and how
 // it runs; ok is false where there is none. alone says that the machine has no broker.
-func ReadController(texts map[string]string) (s Spec, alone, ok bool) {
+func ReadController(texts map[string]string) (s Spec, controllerOnly, ok bool) {
 	unit, err := systemd.Read(texts[machine.UnitDir+"/"+ControllerUnit])
 	if err != nil || len(unit.Command) < 2 {
 		return s, false, false
 	}
 	lines, err := properties.Parse(texts[unit.Command[1]])
-	id, wrong := strconv.ParseInt(lines["node.id"], 10, 32)
-	host, _, unnamed := endpoint(lines["advertised.listeners"])
-	if errors.Join(err, wrong, unnamed) != nil || len(controllersIn(lines)) == 0 {
+	id, idErr := strconv.ParseInt(lines["node.id"], 10, 32)
+	host, _, addrErr := endpoint(lines["advertised.listeners"])
+	if errors.Join(err, idErr, addrErr) != nil || len(controllersIn(lines)) == 0 {
 		return s, false, false
 	}
 	s.Controllers = []Controller{{ID: int32(id), Address: host}}
 	if dir := lines["log.dirs"]; dir != (Spec{}).ControllerLayout().DataDir {
 		s.ControllerDataDir = dir
 	}
-	if heap, _ := unit.JVMSettings(); heap != smallHeap {
+	if heap, _ := unit.JVMSettings(); heap != defaultControllerHeap {
 		s.ControllerHeap = heap
 	}
-	if own, err := properties.Own(texts[unit.Command[1]]); err == nil {
-		s.ControllerConfig, _ = unkept(own, texts)
+	if own, err := properties.Overrides(texts[unit.Command[1]]); err == nil {
+		s.ControllerConfig, _ = internalize(own, texts)
 	}
 	return s, texts[machine.UnitDir+"/"+Unit] == "", true
 }
 
 // connected returns zookeeper.connect: a broker in KRaft mode has none, and the controller
 // beside it has one while the migration can be rolled back.
-func (s Spec) connected(broker map[string]string, controller string) string {
+func (s Spec) readZooKeeperConnect(broker map[string]string, controller string) string {
 	if s.Mode != KRaft {
 		return broker["zookeeper.connect"]
 	}
@@ -481,14 +481,14 @@ func (s Spec) connected(broker map[string]string, controller string) string {
 
 // errorIn says which file is not as it was written; err may be nil.
 func errorIn(file string, err error) error {
-	return fmt.Errorf("%s is not as weir writes it: %w", file, cmp.Or(err, errNotAll))
+	return fmt.Errorf("%s is not as weir writes it: %w", file, cmp.Or(err, errIncomplete))
 }
 
-var errNotAll = errors.New("it is missing or incomplete")
+var errIncomplete = errors.New("it is missing or incomplete")
 
 // served returns the broker that has these settings, and its port. Address is
 // empty where only all of the machine's addresses are named.
-func served(lines map[string]string) (b Broker, port int, err error) {
+func parseBroker(lines map[string]string) (b Broker, port int, err error) {
 	id, err := strconv.ParseInt(cmp.Or(lines["node.id"], lines["broker.id"]), 10, 32)
 	if err != nil {
 		return b, 0, err
@@ -502,12 +502,12 @@ func served(lines map[string]string) (b Broker, port int, err error) {
 			return b, 0, err
 		}
 	}
-	everywhere := bind == "0.0.0.0" || bind == "::"
-	if address == "" && !everywhere { // a plain file has no other
+	wildcard := bind == "0.0.0.0" || bind == "::"
+	if address == "" && !wildcard { // a plain file has no other
 		address = bind
 	}
 	b = Broker{ID: int32(id), Address: address, Rack: lines["broker.rack"]}
-	if everywhere {
+	if wildcard {
 		b.Bind = bind
 	}
 	port, err = strconv.Atoi(text)
@@ -522,7 +522,7 @@ func endpoint(listener string) (host, port string, err error) {
 }
 
 // others puts a broker among those that the clients' file names.
-func others(text string, own Broker) ([]Broker, error) {
+func brokerList(text string, own Broker) ([]Broker, error) {
 	clients, err := properties.Parse(text)
 	if err != nil {
 		return nil, errorIn("producer.properties", err)
@@ -542,14 +542,14 @@ func others(text string, own Broker) ([]Broker, error) {
 
 // own returns the settings that the user gave: those that are marked so, and those whose
 // values differ from the ones that weir would write.
-func (s Spec) own(b Broker, text string, lines map[string]string) (map[string]string, error) {
-	own, err := properties.Own(text)
+func (s Spec) userConfig(b Broker, text string, lines map[string]string) (map[string]string, error) {
+	own, err := properties.Overrides(text)
 	if err != nil {
 		return nil, err
 	}
-	written, placed := s.lines(b), s.articleSettings(b)
+	fileHeader, placed := s.lines(b), s.articleSettings(b)
 	for key, value := range lines {
-		if written[key] != value && !slices.ContainsFunc(placed, func(row setting) bool { return row.key == key }) {
+		if fileHeader[key] != value && !slices.ContainsFunc(placed, func(row setting) bool { return row.key == key }) {
 			own[key] = value
 		}
 	}

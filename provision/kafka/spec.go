@@ -84,7 +84,7 @@ type Spec struct {
 	jvm.Service
 
 	// between is a phase on the way from one mode to the other; else Mode says it.
-	between Phase
+	transitional Phase
 }
 
 // Inputs are the settings that a [Spec] has as they are declared, in the section kafka of a stack file or by the resource

@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-func TestCopiesFollowTheNumberOfBrokers(t *testing.T) {
+func TestSpec_ReplicationDefaultsScaleWithBrokerCount(t *testing.T) {
 	for _, test := range []struct{ brokers, replicas, inSync int }{
 		{1, 1, 1}, {2, 2, 1}, {3, 3, 2}, {5, 3, 2},
 	} {

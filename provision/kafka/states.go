@@ -45,7 +45,7 @@ func (s Spec) states() map[string]machine.State {
 	if s.HasDedicated() {
 		s.addControllers(states)
 	}
-	s.renewAll(states)
+	s.addRenewalServices(states)
 	s.trackRaftCertificates(states)
 	return states
 }
@@ -55,9 +55,9 @@ func (s Spec) state(b Broker) machine.State {
 	server.Live, server.Unread = s.live(), s.optional()
 	logging := s.logging()
 	unit := s.unit(b, server.Path, logging.Path).File(Unit)
-	server.Fixed, unit.Fixed = s.fixed(), []machine.Fixed{machine.FixedUser(Component, stopAll)}
+	server.Fixed, unit.Fixed = s.fixed(), []machine.Fixed{machine.FixedUser(Component, hintStopAll)}
 	state := s.State(freeBytes)
-	state.Releases[0].Accepts = Neighbours(s.Version, s.Mode)
+	state.Releases[0].Accepts = CompatibleVersions(s.Version, s.Mode)
 	state.Cluster, state.Component, state.Machine = s.Cluster, Component, b.Machine
 	state.Files = []machine.File{
 		server,
@@ -71,15 +71,15 @@ func (s Spec) state(b Broker) machine.State {
 		// The clients' files are for people: a change of them disturbs no broker.
 		Watches:  []string{server.Path, logging.Path, unit.Path, s.Release.Link()},
 		Ports:    s.ports(),
-		First:    s.first(),
-		Needs:    s.needs(),
+		First:    s.prepareNote(),
+		Needs:    s.requiredFiles(),
 		Takeover: s.Takeover(takeover),
 		Trial:    s.trial(server),
 		// Without controllers, a broker waits in its controlled shutdown (BrokerServer.shutdown).
 		NeedsVoters: true, Votes: s.Phase() == InKRaft && !s.HasDedicated(),
 	}}
 	state.Files = append(state.Files, s.loginFiles()...)
-	state.Services[0].Watches = append(state.Services[0].Watches, s.withSecrets(&state)...)
+	state.Services[0].Watches = append(state.Services[0].Watches, s.addSecretsFile(&state)...)
 	for _, f := range s.certificates(b.Machine) {
 		state.Files = append(state.Files, f)
 		if f.Path == s.trustFile() { // a running broker is told to read its key again: see Renewals
@@ -96,7 +96,7 @@ func (s Spec) state(b Broker) machine.State {
 		state.Directories = append(state.Directories, s.ControllerLayout().Directories()[1:]...) // the first is the broker's, too
 	}
 	if s.Phase().dedicated() {
-		s.addController(&state, b.beside(), MigrationPort)
+		s.addController(&state, b.migrationController(), MigrationPort)
 	}
 	return state
 }
@@ -117,7 +117,7 @@ func (s Spec) live() []string {
 // migration. A user who had set that very value, and removes it, has it until the next
 // restart.
 func (s Spec) optional() (lines []string) {
-	for _, line := range s.sessions() {
+	for _, line := range s.sessionSettings() {
 		lines = append(lines, line.key+"="+line.value)
 	}
 	if lines != nil {
@@ -130,7 +130,7 @@ func (s Spec) optional() (lines []string) {
 }
 
 // first describes what Prepare does.
-func (s Spec) first() string {
+func (s Spec) prepareNote() string {
 	if s.Phase() < Doubled && !s.HasDedicated() {
 		return ""
 	}
@@ -142,8 +142,8 @@ func (s Spec) first() string {
 var takeover = machine.Takeover{Main: Main, Starts: `kafka-server-start|kafka\.Kafka`, Keys: []string{"log.dirs", "log.dir"}, Timeout: stopTimeout}
 
 // needs returns the file that a formatted directory has. KRaft does not start without it: systemd starts it again and again, and a look may come while it runs.
-func (s Spec) needs() []string {
-	if s.first() == "" {
+func (s Spec) requiredFiles() []string {
+	if s.prepareNote() == "" {
 		return nil
 	}
 	return []string{s.Layout.DataDir + "/" + formattedFile}
@@ -166,8 +166,8 @@ func (s Spec) reach(id int32) []string {
 			continue
 		}
 		for _, port := range s.ports() {
-			ofClients := s.TLS != nil && port == s.TLS.Port || s.OwnListeners() && port != s.Listeners[0].Port && port != s.ControllerPort
-			if !ofClients {
+			clientOnly := s.TLS != nil && port == s.TLS.Port || s.OwnListeners() && port != s.Listeners[0].Port && port != s.ControllerPort
+			if !clientOnly {
 				addrs = append(addrs, address.WithPort(other.Address, port))
 			}
 		}
@@ -237,13 +237,13 @@ func (s Spec) logging() machine.File {
 }
 
 const (
-	stopAll    = "set it back; or stop the brokers on all machines (systemctl stop " + Unit + "), and run this again: they start together, as declared"
-	NoRollback = "there is no way back to ZooKeeper, as its metadata is out of date: write kafka.mode: kraft, and take the section zookeeper out"
-	noMove     = "set it back: brokers that are controllers too are not made to follow others, nor the other way round; a cluster with controllers of its own is a new one, to which the topics are copied"
+	hintStopAll      = "set it back; or stop the brokers on all machines (systemctl stop " + Unit + "), and run this again: they start together, as declared"
+	NoRollback       = "there is no way back to ZooKeeper, as its metadata is out of date: write kafka.mode: kraft, and take the section zookeeper out"
+	hintNoRoleChange = "set it back: brokers that are controllers too are not made to follow others, nor the other way round; a cluster with controllers of its own is a new one, to which the topics are copied"
 	// startFirst: the controllers know each other by the listener that they had, and learn of another
 	// from one that leads.
-	startFirst = "start the broker first, as it is (systemctl start " + Unit + "), and run this again: who may connect changes in several steps, while all brokers run"
-	notYet     = "put the section zookeeper back into the config, with kafka.mode: kraft: the cluster is migrated with a way back then, and goes on without ZooKeeper once you take the section out"
+	hintStartFirst    = "start the broker first, as it is (systemctl start " + Unit + "), and run this again: who may connect changes in several steps, while all brokers run"
+	hintKeepZooKeeper = "put the section zookeeper back into the config, with kafka.mode: kraft: the cluster is migrated with a way back then, and goes on without ZooKeeper once you take the section out"
 )
 
 // fixed are the settings that brokers are not given one by one: a broker that is
@@ -255,22 +255,22 @@ func (s Spec) fixed() []machine.Fixed {
 		port = "^" + Plaintext + "://[^,]*" + port
 	}
 	all := []machine.Fixed{
-		{Key: "kafka.security", Setting: "controller.listener.names", Part: `^(CONTROLLERS?)\b`, Both: true, Stopped: true, Next: startFirst},
-		{Key: "kafka.port", Setting: "listeners", Part: port, Both: true, Running: true, Next: stopAll},
-		{Key: "kafka.port", Setting: "port", Part: `^(\d+)$`, Running: true, Next: stopAll}, // before 0.9
+		{Key: "kafka.security", Setting: "controller.listener.names", Part: `^(CONTROLLERS?)\b`, Both: true, Stopped: true, Next: hintStartFirst},
+		{Key: "kafka.port", Setting: "listeners", Part: port, Both: true, Running: true, Next: hintStopAll},
+		{Key: "kafka.port", Setting: "port", Part: `^(\d+)$`, Running: true, Next: hintStopAll}, // before 0.9
 	}
 	if v := versions[s.Version]; s.HasDedicated() || s.Phase() == InKRaft && !v.Runs(ZooKeeper) {
-		all = append(all, machine.Fixed{Key: "kafka.controllers", Setting: "process.roles", Part: `\b(controller)\b`, Running: true, Stopped: true, Next: noMove})
+		all = append(all, machine.Fixed{Key: "kafka.controllers", Setting: "process.roles", Part: `\b(controller)\b`, Running: true, Stopped: true, Next: hintNoRoleChange})
 	}
 	switch p := s.Phase(); {
 	case p < Migrated:
 		all = append([]machine.Fixed{
 			{Key: "kafka.chroot", Setting: "zookeeper.connect", Part: `(/.*)$`, Running: true, Stopped: true,
 				Next: "set it back: there are no topics at another path; a cluster there is one of its own, to which the topics are copied"},
-			{Key: "the ensemble's addresses", Setting: "zookeeper.connect", Part: `([^,/]+:\d+)`, Common: true, Running: true, Next: stopAll},
+			{Key: "the ensemble's addresses", Setting: "zookeeper.connect", Part: `([^,/]+:\d+)`, Common: true, Running: true, Next: hintStopAll},
 		}, all...)
 	case p > Migrated:
-		return append([]machine.Fixed{{Key: "zookeeper.connect", Setting: "zookeeper.connect", Part: `^(.+)$`, Running: true, Stopped: true, Next: notYet}}, all...)
+		return append([]machine.Fixed{{Key: "zookeeper.connect", Setting: "zookeeper.connect", Part: `^(.+)$`, Running: true, Stopped: true, Next: hintKeepZooKeeper}}, all...)
 	}
 	return append([]machine.Fixed{{Key: "kafka.mode", Setting: "process.roles", Part: `\b(controller)\b`, Running: true, Stopped: true, Never: true, Next: NoRollback}}, all...)
 }
@@ -294,7 +294,7 @@ func (s Spec) trial(config machine.File) *machine.Trial {
 // ofBrokers has the prefixes of settings that only brokers use. Those of groups
 // are named one by one: controllers check the settings of a group by the limits of the others
 // (ControllerConfigurationValidator), and those of a topic by log.*.
-var ofBrokers = []string{
+var brokerOnlyPrefixes = []string{
 	"add.partitions.to.txn.", "alter.log.dirs.", "auto.create.topics.enable", "broker.heartbeat.interval.ms", "broker.rack",
 	"controlled.shutdown.", "delete.records.purgatory.", "fetch.", "group.coordinator.", "group.initial.rebalance.delay.ms",
 	"group.max.session.timeout.ms", "group.max.size", "group.min.session.timeout.ms", "initial.broker.registration.timeout.ms",
@@ -307,29 +307,29 @@ var ofBrokers = []string{
 // They stay in the file: without them the files of all clusters would change, for nothing.
 func (s Spec) Unread() []string {
 	return slices.DeleteFunc(configdef.Of(s.Version).Names(configdef.Broker), func(key string) bool {
-		return !slices.ContainsFunc(ofBrokers, func(begins string) bool { return strings.HasPrefix(key, begins) })
+		return !slices.ContainsFunc(brokerOnlyPrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 	})
 }
 
 // cleanerBuffers measures the share of a broker's log cleaner in the heap, in megabytes, where
 // log.cleaner.dedupe.buffer.size says nothing else (CleanerConfig).
-const cleanerBuffers = 128
+const cleanerBufferMB = 128
 
 // need is the heap that a server takes besides, in megabytes. With less, each one ended for want of
 // memory within seconds of its start, or when it was given its first topic (Java 17).
-type need struct {
+type heapNeed struct {
 	// most is by the start script's own options. old is the part of it in the old generation, which
 	// is two thirds of the heap with the serial collector.
-	most, old int64
+	total, old int64
 }
 
 var (
-	aloneNeeds    = need{18, 0}  // a broker of 3.9.2 with ZooKeeper
-	combinedNeeds = need{33, 19} // a broker of 3.9.2 or 4.4.0 that is a controller too
+	zooKeeperBrokerHeap = heapNeed{18, 0}  // a broker of 3.9.2 with ZooKeeper
+	combinedBrokerHeap  = heapNeed{33, 19} // a broker of 3.9.2 or 4.4.0 that is a controller too
 )
 
 // controllerNeeds returns the same for dedicated controllers: of 4.4.0, and of 3.9.2.
-func controllerNeeds(v Version) int64 {
+func minControllerHeap(v Version) int64 {
 	if v.Features.Has(MovedTools) {
 		return 37
 	}
@@ -342,25 +342,25 @@ func validateHeap(s Spec, p *problem.List) {
 	if !known {
 		return
 	}
-	if size := systemd.HeapBytes(s.ControllerHeap) >> 20; size > 0 && size < controllerNeeds(v) {
-		p.Add("controllerHeap", "is %s, and a controller of Kafka %s does not run with less than %dm; write %s or more", s.ControllerHeap, v.Name, controllerNeeds(v), smallHeap)
+	if size := systemd.HeapBytes(s.ControllerHeap) >> 20; size > 0 && size < minControllerHeap(v) {
+		p.Add("controllerHeap", "is %s, and a controller of Kafka %s does not run with less than %dm; write %s or more", s.ControllerHeap, v.Name, minControllerHeap(v), defaultControllerHeap)
 	}
-	if size, least := systemd.HeapBytes(s.Heap)>>20, s.leastHeap(); v.Features.Has(Compaction) && size > 0 && size < least {
-		p.Add("heap", "is %s, and a broker does not run with less than %dm, of which its log cleaner takes %dm; write %dm or more", s.Heap, least, s.cleanerHeap(), max(256, least))
+	if size, minimum := systemd.HeapBytes(s.Heap)>>20, s.minHeap(); v.Features.Has(Compaction) && size > 0 && size < minimum {
+		p.Add("heap", "is %s, and a broker does not run with less than %dm, of which its log cleaner takes %dm; write %dm or more", s.Heap, minimum, s.cleanerHeap(), max(256, minimum))
 	}
 }
 
 // leastHeap is the smallest heap with which a broker runs, in megabytes.
-func (s Spec) leastHeap() int64 {
-	needs := aloneNeeds
+func (s Spec) minHeap() int64 {
+	needs := zooKeeperBrokerHeap
 	if s.Mode == KRaft && !s.HasDedicated() {
-		needs = combinedNeeds
+		needs = combinedBrokerHeap
 	}
-	least := s.cleanerHeap() + needs.most
+	minimum := s.cleanerHeap() + needs.total
 	if strings.Contains(s.JVMOptions, "-XX:+UseSerialGC") && !strings.Contains(s.JVMOptions, "New") { // NewRatio, MaxNewSize
-		least = max(least, (s.cleanerHeap()+needs.old)*3/2)
+		minimum = max(minimum, (s.cleanerHeap()+needs.old)*3/2)
 	}
-	return least
+	return minimum
 }
 
 func (s Spec) cleanerHeap() int64 {
@@ -370,5 +370,5 @@ func (s Spec) cleanerHeap() int64 {
 	if bytes, err := strconv.ParseInt(strings.TrimSpace(s.Config["log.cleaner.dedupe.buffer.size"]), 10, 64); err == nil {
 		return bytes >> 20
 	}
-	return cleanerBuffers
+	return cleanerBufferMB
 }

@@ -6,11 +6,11 @@ import (
 )
 
 // Count writes a number of things: "1 record", "2 records".
-func Count(n int64, of string) string {
+func Count(n int64, noun string) string {
 	if n == 1 {
-		return "1 " + of
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d %ss", n, of)
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // ListLimit is the number of names that [List] writes; a broker has thousands of partitions.

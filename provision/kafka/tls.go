@@ -60,7 +60,7 @@ func (t *TLS) Listeners() []Listener {
 }
 
 // amongBrokers is the listener by which brokers reach each other.
-func (s Spec) amongBrokers() string {
+func (s Spec) interBrokerListener() string {
 	if s.TLS == nil || s.TLS.PlainInterBroker {
 		return s.Listeners[0].Name
 	}
@@ -78,7 +78,7 @@ func (s Spec) InterBrokerAddresses() []string {
 
 // The settings by which brokers find their certificates.
 const (
-	keyKey                 = "ssl.keystore.location"
+	keystoreKey            = "ssl.keystore.location"
 	TruststoreKey          = "ssl.truststore.location"
 	InterBrokerListenerKey = "inter.broker.listener.name"
 )
@@ -91,7 +91,7 @@ func (s Spec) trustFile() string {
 }
 
 // authorityKeyFile is beside the file with the authority's certificate: package login finds it there.
-func (s Spec) authorityKeyFile() string {
+func (s Spec) caKeyFile() string {
 	return s.Layout.ConfigDir + "/authority-" + s.TLS.AuthorityMark + ".key"
 }
 
@@ -109,7 +109,7 @@ func (s Spec) encryption() []setting {
 		return nil
 	}
 	return []setting{
-		{key: "ssl.keystore.type", value: "PEM"}, {key: keyKey, value: s.keyFile()},
+		{key: "ssl.keystore.type", value: "PEM"}, {key: keystoreKey, value: s.keyFile()},
 		{key: "ssl.truststore.type", value: "PEM"}, {key: TruststoreKey, value: s.trustFile()},
 	}
 }
@@ -120,14 +120,14 @@ func (s Spec) certificates(name string) []machine.File {
 	if s.TLS == nil {
 		return nil
 	}
-	const own fs.FileMode = 0o400
+	const ownerOnly fs.FileMode = 0o400
 	text := s.TLS.Certificates[name]
 	all := []machine.File{
-		{Path: s.keyFile(), Owner: s.Layout.User, Group: s.Layout.User, Mode: own, Content: text, Secret: true, Once: text == "", Early: true},
+		{Path: s.keyFile(), Owner: s.Layout.User, Group: s.Layout.User, Mode: ownerOnly, Content: text, Secret: true, Once: text == "", Early: true},
 		{Path: s.trustFile(), Owner: "root", Group: "root", Mode: 0o644, Content: s.TLS.Authority, Once: s.TLS.Authority == "", Early: true},
 	}
 	if s.TLS.AuthorityKey != "" {
-		all = append(all, machine.File{Path: s.authorityKeyFile(), Owner: "root", Group: "root", Mode: own, Content: s.TLS.AuthorityKey, Secret: true})
+		all = append(all, machine.File{Path: s.caKeyFile(), Owner: "root", Group: "root", Mode: ownerOnly, Content: s.TLS.AuthorityKey, Secret: true})
 	}
 	return all
 }
@@ -151,11 +151,11 @@ func validateTLS(s Spec, p *problem.List) {
 		key  string
 		port int
 	}{{"tls.brokersPort", s.TLS.BrokersPort}, {"tls.port", s.TLS.Port}} {
-		switch who, not := taken[f.port]; {
+		switch owner, inUse := taken[f.port]; {
 		case f.port < address.FirstFreePort || f.port > 65535:
 			p.Add(f.key, "%d is not a port that brokers can listen on; write a number from %d to 65535", f.port, address.FirstFreePort)
-		case not:
-			p.Add(f.key, "%d is the port of %s already; write another", f.port, who)
+		case inUse:
+			p.Add(f.key, "%d is the port of %s already; write another", f.port, owner)
 		}
 		taken[f.port] = "the brokers"
 	}
@@ -219,4 +219,6 @@ func Renewals(s Spec) map[int32]Renewal {
 }
 
 // keySetting returns the setting that names the file with the key of one listener.
-func keySetting(l Listener) string { return "listener.name." + strings.ToLower(l.Name) + "." + keyKey }
+func keySetting(l Listener) string {
+	return "listener.name." + strings.ToLower(l.Name) + "." + keystoreKey
+}

@@ -10,7 +10,7 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestABrokerWithTLSIsWrittenAndReadBack(t *testing.T) {
+func TestTLS_RoundTrip(t *testing.T) {
 	s := kafkatest.Encrypted("the authority")
 	states, err := kafka.States(s)
 	if err != nil {
@@ -36,7 +36,7 @@ func TestABrokerWithTLSIsWrittenAndReadBack(t *testing.T) {
 	}
 }
 
-func TestWhatCannotHaveTLSIsRefused(t *testing.T) {
+func TestValidate_TLS(t *testing.T) {
 	for _, c := range []struct {
 		name, path string
 		change     func(*kafka.Spec)

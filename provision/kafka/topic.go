@@ -53,31 +53,31 @@ func (c TopicChange) Empty() bool {
 }
 
 // Compare says how to make a topic what it should be.
-func Compare(want, is Topic) TopicChange {
+func Compare(want, actual Topic) TopicChange {
 	var c TopicChange
-	is.Config = AsWritten(want.Config, is.Config)
+	actual.Config = AsWritten(want.Config, actual.Config)
 	switch {
-	case want.Partitions > is.Partitions:
+	case want.Partitions > actual.Partitions:
 		c.Partitions = want.Partitions
-	case want.Partitions < is.Partitions:
+	case want.Partitions < actual.Partitions:
 		c.Refused = append(c.Refused, fmt.Sprintf(
 			"topic %s has %d partitions, declared are %d: Kafka cannot take partitions away; declare %d, or delete the topic with its data and create it anew",
-			want.Name, is.Partitions, want.Partitions, is.Partitions))
+			want.Name, actual.Partitions, want.Partitions, actual.Partitions))
 	}
-	if want.ReplicationFactor != is.ReplicationFactor {
+	if want.ReplicationFactor != actual.ReplicationFactor {
 		c.Refused = append(c.Refused, fmt.Sprintf(
 			"topic %s has replication factor %d, declared is %d: changing it moves data between brokers and is not done here; declare %d, or move its replicas: ops topic reassign %s --replication-factor %d",
-			want.Name, is.ReplicationFactor, want.ReplicationFactor, is.ReplicationFactor, want.Name, want.ReplicationFactor))
+			want.Name, actual.ReplicationFactor, want.ReplicationFactor, actual.ReplicationFactor, want.Name, want.ReplicationFactor))
 	}
 	for k, v := range want.Config {
-		if now, ok := is.Config[k]; !ok || now != v {
+		if now, ok := actual.Config[k]; !ok || now != v {
 			if c.Set == nil {
 				c.Set = map[string]string{}
 			}
 			c.Set[k] = v
 		}
 	}
-	for _, k := range slices.Sorted(maps.Keys(is.Config)) {
+	for _, k := range slices.Sorted(maps.Keys(actual.Config)) {
 		if _, ok := want.Config[k]; !ok && !slices.Contains(broker.TopicThrottles, k) {
 			c.Unset = append(c.Unset, k)
 		}
@@ -120,39 +120,39 @@ var settings = configdef.Of(DefaultVersion)
 
 // AsWritten returns a topic's settings as Kafka tells them, with those that mean
 // what a person wrote in that person's spelling: Kafka tells 0.50 as 0.5.
-func AsWritten(want, is map[string]string) map[string]string {
-	is = maps.Clone(is)
-	for name, told := range is {
-		if written, ok := want[name]; ok && settings.Equal(configdef.Topic, name, written, told) {
-			is[name] = written
+func AsWritten(want, actual map[string]string) map[string]string {
+	actual = maps.Clone(actual)
+	for name, reported := range actual {
+		if written, ok := want[name]; ok && settings.Equal(configdef.Topic, name, written, reported) {
+			actual[name] = written
 		}
 	}
-	return is
+	return actual
 }
 
 // Drift lists how a topic differs from what it was last made. Throttles are left
 // out: they belong to a move of replicas that is under way.
-func Drift(applied, is Topic) []machine.Difference {
+func Drift(applied, actual Topic) []machine.Difference {
 	var all []machine.Difference
-	is.Config = AsWritten(applied.Config, is.Config)
+	actual.Config = AsWritten(applied.Config, actual.Config)
 	add := func(target, found, expected string) {
 		all = append(all, machine.Difference{Kind: "topic", Target: target, Found: machine.Printable(found), Expected: expected})
 	}
-	if is.Partitions != applied.Partitions {
-		add(applied.Name, fmt.Sprintf("%d partitions", is.Partitions), fmt.Sprint(applied.Partitions))
+	if actual.Partitions != applied.Partitions {
+		add(applied.Name, fmt.Sprintf("%d partitions", actual.Partitions), fmt.Sprint(applied.Partitions))
 	}
-	if is.ReplicationFactor != applied.ReplicationFactor {
-		add(applied.Name, fmt.Sprintf("%d replicas", is.ReplicationFactor), fmt.Sprint(applied.ReplicationFactor))
+	if actual.ReplicationFactor != applied.ReplicationFactor {
+		add(applied.Name, fmt.Sprintf("%d replicas", actual.ReplicationFactor), fmt.Sprint(applied.ReplicationFactor))
 	}
 	keys := slices.Collect(maps.Keys(applied.Config))
-	for k := range is.Config {
+	for k := range actual.Config {
 		if _, declared := applied.Config[k]; !declared && !slices.Contains(broker.TopicThrottles, k) {
 			keys = append(keys, k)
 		}
 	}
 	slices.Sort(keys)
 	for _, k := range keys {
-		found, set := is.Config[k]
+		found, set := actual.Config[k]
 		expected, declared := applied.Config[k]
 		switch {
 		case set == declared && found == expected:
@@ -218,21 +218,21 @@ func (v Version) NeedsAll(minISR, replicas int) bool {
 
 // NeedsAll says the same of a declared topic; byDefault is the brokers'
 // min.insync.replicas.
-func (t Topic) NeedsAll(v Version, byDefault int) bool {
-	return v.NeedsAll(t.minISR(byDefault), int(t.ReplicationFactor))
+func (t Topic) NeedsAll(v Version, brokerDefault int) bool {
+	return v.NeedsAll(t.minISR(brokerDefault), int(t.ReplicationFactor))
 }
 
-func (t Topic) minISR(byDefault int) int {
+func (t Topic) minISR(brokerDefault int) int {
 	if n, err := strconv.Atoi(strings.TrimSpace(t.Config[MinISRKey])); err == nil {
 		return n
 	}
-	return byDefault
+	return brokerDefault
 }
 
 // Spared returns the topic with a min.insync.replicas that leaves one replica to spare, where its
 // own config has none and the brokers' would need all replicas.
-func (t Topic) Spared(v Version, byDefault int) Topic {
-	if _, own := t.Config[MinISRKey]; own || !t.NeedsAll(v, byDefault) {
+func (t Topic) Spared(v Version, brokerDefault int) Topic {
+	if _, overridden := t.Config[MinISRKey]; overridden || !t.NeedsAll(v, brokerDefault) {
 		return t
 	}
 	config := map[string]string{MinISRKey: strconv.Itoa(max(1, int(t.ReplicationFactor)-1))}
@@ -252,8 +252,8 @@ func NeedsAllWarning(replicas int) string {
 // LowerMinISR is the part of a topic's change that lets clients write while brokers restart: a
 // min.insync.replicas below the topic's own one; nothing where it stays or rises. byDefault is the
 // brokers', for a topic that is to have none of its own.
-func LowerMinISR(want, is Topic, byDefault int) TopicChange {
-	if _, own := is.Config[MinISRKey]; !own || want.minISR(byDefault) >= is.minISR(byDefault) {
+func LowerMinISR(want, actual Topic, brokerDefault int) TopicChange {
+	if _, overridden := actual.Config[MinISRKey]; !overridden || want.minISR(brokerDefault) >= actual.minISR(brokerDefault) {
 		return TopicChange{}
 	}
 	if value, set := want.Config[MinISRKey]; set {

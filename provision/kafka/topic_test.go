@@ -40,7 +40,7 @@ func TestCompareTopics(t *testing.T) {
 	}
 }
 
-func TestValidateTopicNamesEveryProblem(t *testing.T) {
+func TestValidateTopic_ReportsProblemPaths(t *testing.T) {
 	good := kafka.Topic{Name: "user-behavior-topic", Partitions: 3, ReplicationFactor: 3, Config: map[string]string{"min.insync.replicas": "2"}}
 	for _, test := range []struct {
 		name   string

@@ -9,7 +9,7 @@ import (
 )
 
 // A broker refuses an id above the reserved ones while ZooKeeper gives out such ids.
-func TestABrokerKeepsAnIdThatZooKeeperGaveIt(t *testing.T) {
+func TestStates_KeepsGeneratedBrokerID(t *testing.T) {
 	const line = "\nbroker.id.generation.enable=false\n"
 	for _, c := range []struct {
 		name     string

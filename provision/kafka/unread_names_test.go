@@ -8,11 +8,11 @@ import (
 	"weir/provision/configdef"
 )
 
-func TestOnlySettingsThatThereAreAreOfBrokers(t *testing.T) {
+func TestBrokerOnlyPrefixes_MatchRealSettings(t *testing.T) {
 	all := configdef.Of("4.4.0").Names(configdef.Broker)
-	for _, begins := range ofBrokers {
-		if !slices.ContainsFunc(all, func(key string) bool { return strings.HasPrefix(key, begins) }) {
-			t.Errorf("no setting begins with %s", begins)
+	for _, prefix := range brokerOnlyPrefixes {
+		if !slices.ContainsFunc(all, func(key string) bool { return strings.HasPrefix(key, prefix) }) {
+			t.Errorf("no setting begins with %s", prefix)
 		}
 	}
 	for _, key := range []string{"log.dirs", "log.retention.ms", "num.partitions", "default.replication.factor", "min.insync.replicas", "listeners"} {

@@ -8,7 +8,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-func TestASettingOfBrokersRestartsNoController(t *testing.T) {
+func TestStates_BrokerOnlySettingDoesNotRestartController(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		was, now map[string]string
@@ -36,9 +36,9 @@ func TestASettingOfBrokersRestartsNoController(t *testing.T) {
 		if got := restarted(before["m1"], after["m1"]); !slices.Equal(got, c.want) {
 			t.Errorf("%s: restarts %v, want %v", c.name, got, c.want)
 		}
-		alone := slices.DeleteFunc(slices.Clone(c.want), func(unit string) bool { return unit == kafka.Unit })
-		if got := restarted(before["m4"], after["m4"]); !slices.Equal(got, alone) {
-			t.Errorf("%s: beside no broker it restarts %v, want %v", c.name, got, alone)
+		controllerOnly := slices.DeleteFunc(slices.Clone(c.want), func(unit string) bool { return unit == kafka.Unit })
+		if got := restarted(before["m4"], after["m4"]); !slices.Equal(got, controllerOnly) {
+			t.Errorf("%s: beside no broker it restarts %v, want %v", c.name, got, controllerOnly)
 		}
 	}
 }

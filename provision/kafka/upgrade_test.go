@@ -11,7 +11,7 @@ import (
 	"weir/provision/machine"
 )
 
-func TestWhichVersionMayFollow(t *testing.T) {
+func TestCanUpgrade(t *testing.T) {
 	for _, c := range []struct {
 		name, from, to string
 		mode           kafka.Mode
@@ -24,13 +24,13 @@ func TestWhichVersionMayFollow(t *testing.T) {
 		{"too old", "0.8.2.1", "3.9.2", kafka.ZooKeeper, false},
 		{"not known", "3.9.2", "9.9.9", kafka.KRaft, false},
 	} {
-		if got := kafka.Follows(c.from, c.to, c.mode); got != c.may {
+		if got := kafka.CanUpgrade(c.from, c.to, c.mode); got != c.may {
 			t.Errorf("%s: from %s to %s: got %t, want %t", c.name, c.from, c.to, got, c.may)
 		}
 	}
 }
 
-func TestTheReleaseGoesOnWithTheDataOfItsNeighbours(t *testing.T) {
+func TestStates_AcceptsOnlyCompatibleVersions(t *testing.T) {
 	for _, c := range []struct {
 		was, now string
 		refused  bool
@@ -55,7 +55,7 @@ func featuresOf(version string, finalised map[string]int16) broker.Features {
 	return broker.Features{Supported: kafka.Assume(version).Levels, Finalised: finalised}
 }
 
-func TestLevelsAreBehindWhereAllBrokersCanDoMore(t *testing.T) {
+func TestUpgradableLevels(t *testing.T) {
 	old := map[string]int16{"metadata.version": 21, "kraft.version": 0}
 	all := map[string]int16{
 		"metadata.version": 33, "transaction.version": 2, "group.version": 1, "eligible.leader.replicas.version": 1, "share.version": 2, "streams.version": 1,
@@ -73,7 +73,7 @@ func TestLevelsAreBehindWhereAllBrokersCanDoMore(t *testing.T) {
 		{"none is there", nil, ""},
 	} {
 		var got []string
-		for _, l := range kafka.Behind(c.brokers) {
+		for _, l := range kafka.UpgradableLevels(c.brokers) {
 			got = append(got, l.String())
 		}
 		if text := strings.Join(got, ", "); text != c.want {
@@ -82,12 +82,12 @@ func TestLevelsAreBehindWhereAllBrokersCanDoMore(t *testing.T) {
 	}
 }
 
-func TestTheWayBackIsOpenUntilLevelsAreRaised(t *testing.T) {
+func TestDowngradeTargets_LimitedByFinalizedLevels(t *testing.T) {
 	for _, c := range []struct {
 		metadata int16
 		want     []string
 	}{{21, []string{"3.9.2", "4.3.2"}}, {30, []string{"4.3.2"}}, {33, nil}} {
-		if got := kafka.Before("4.4.0", kafka.KRaft, []kafka.Level{{"metadata.version", c.metadata, 34}, {"group.version", 0, 1}}); !slices.Equal(got, c.want) {
+		if got := kafka.DowngradeTargets("4.4.0", kafka.KRaft, []kafka.Level{{"metadata.version", c.metadata, 34}, {"group.version", 0, 1}}); !slices.Equal(got, c.want) {
 			t.Errorf("with metadata.version %d: got %v, want %v", c.metadata, got, c.want)
 		}
 	}

@@ -34,7 +34,7 @@ func Validate(s Spec) problem.List {
 	validateBrokers(s.Brokers, &p)
 	validateControllers(s, &p)
 	validateControllerService(s, &p)
-	validateListed(s, &p)
+	validateStaticQuorum(s, &p)
 	validateRacks(s, &p)
 	if s.Mode == ZooKeeper || s.Phase() == Migrated {
 		validateZooKeeper(s, &p)
@@ -42,9 +42,9 @@ func Validate(s Spec) problem.List {
 	validateListeners(s, &p)
 	validateTLS(s, &p)
 	validateSecurity(s, &p)
-	validateOwnListeners(s, &p)
+	validateCustomListeners(s, &p)
 	validateOAuth(s, &p)
-	s.Service.Validate(instead, &p)
+	s.Service.Validate(managedKeyHint, &p)
 	validateHeap(s, &p)
 	configdef.Of(s.Version).Validate(configdef.Broker, "config", s.Config, &p)
 	return p
@@ -53,7 +53,7 @@ func Validate(s Spec) problem.List {
 // MostControllers limits the controllers of a cluster, and its brokers where these are controllers
 // too: each further vote makes every change of the metadata slower, and Kafka's
 // documentation names three or five.
-const MostControllers = 5
+const MaxControllers = 5
 
 func validateMode(s Spec, p *problem.List) {
 	if _, known := modes[s.Mode]; !known {
@@ -76,12 +76,12 @@ func validateMode(s Spec, p *problem.List) {
 		p.Add("config", "metadata.log.dir is the first directory of data; leave it out")
 	}
 	switch {
-	case len(s.Brokers) <= MostControllers || s.HasDedicated():
+	case len(s.Brokers) <= MaxControllers || s.HasDedicated():
 	case s.Phase() == Migrated:
-		p.Add("brokers", "are %d, and each would be a controller too; a cluster with more than %d brokers cannot be migrated", len(s.Brokers), MostControllers)
+		p.Add("brokers", "are %d, and each would be a controller too; a cluster with more than %d brokers cannot be migrated", len(s.Brokers), MaxControllers)
 	default:
 		p.Add("brokers", "are %d, and each is a controller too; name up to %d machines under controllers, which are the controllers then, or write %d brokers at most",
-			len(s.Brokers), MostControllers, MostControllers)
+			len(s.Brokers), MaxControllers, MaxControllers)
 	}
 }
 
@@ -114,7 +114,7 @@ func validateControllers(s Spec, p *problem.List) {
 		p.Add("controllers", "keep the metadata in place of ZooKeeper, and the cluster's mode is %s; leave them out", s.Mode)
 	case len(s.ZooKeeper) > 0:
 		p.Add("controllers", "are those beside the brokers while the cluster is led from ZooKeeper to KRaft; leave them out")
-	case len(s.Controllers) > MostControllers:
+	case len(s.Controllers) > MaxControllers:
 		p.Add("controllers", "are %d; write three or five, as each more makes every change of the metadata slower", len(s.Controllers))
 	}
 	machines, ids := map[string]bool{}, map[int32]string{}
@@ -141,8 +141,8 @@ func validateMigration(s Spec, p *problem.List) {
 	if v, ok := LookUp(s.Version); ok && !v.Runs(ZooKeeper) {
 		p.Add("zooKeeper", "is not known to Kafka %s; leave it out", s.Version)
 	}
-	if is := s.Config[protocolVersionKey]; is != "" && !strings.HasPrefix(is, migratesWith) {
-		p.Add("config", "%s is %s, and brokers migrate with %s; leave it out, and run ops up with mode %s first", protocolVersionKey, is, migratesWith, ZooKeeper)
+	if is := s.Config[protocolVersionKey]; is != "" && !strings.HasPrefix(is, migrationProtocolVersion) {
+		p.Add("config", "%s is %s, and brokers migrate with %s; leave it out, and run ops up with mode %s first", protocolVersionKey, is, migrationProtocolVersion, ZooKeeper)
 	}
 	ids := map[int32]bool{}
 	for _, b := range s.Brokers {
@@ -293,7 +293,7 @@ var managed = map[string]string{
 }
 
 // instead says what to write in place of a managed key; "" accepts the key.
-func instead(key string) string {
+func managedKeyHint(key string) string {
 	if key == VotersKey {
 		return ""
 	}

@@ -58,7 +58,7 @@ const (
 	ClusterMinISR
 	// ListedToMetadata: controllers that are a list in files can become one in the metadata
 	// (KAFKA-16538, 4.1).
-	ListedToMetadata
+	StaticQuorumUpgrade
 	// MovableControllers: controllers tell their leader of new listeners (KAFKA-16538, 4.1). Before, they try
 	// only while no fetch of theirs is under way, which is hardly ever so.
 	MovableControllers
@@ -140,7 +140,7 @@ const (
 	features0_8 = ZooKeeperMode
 	features3_9 = ZooKeeperMode | KRaftMode | Listeners | NamedListeners | BrokerClients | Compaction |
 		AdminProtocol | Transactions | IncrementalConfig | ElectLeaders | TopicDeletion | CappedMinISR | Racks
-	features4_3 = features3_9&^ZooKeeperMode | MovedTools | ClusterMinISR | ListedToMetadata | MovableControllers | OAuthAllowList | CordonedLogDirs | QuorumRecovery
+	features4_3 = features3_9&^ZooKeeperMode | MovedTools | ClusterMinISR | StaticQuorumUpgrade | MovableControllers | OAuthAllowList | CordonedLogDirs | QuorumRecovery
 	features4_4 = features4_3 | HostNetworks | OAuthClaims
 )
 
@@ -239,7 +239,7 @@ func (l Level) String() string { return fmt.Sprintf("%s %d of %d", l.Feature, l.
 
 // Behind returns the features that could have a higher level, as each broker reports;
 // sorted by feature.
-func Behind(brokers []broker.Features) []Level {
+func UpgradableLevels(brokers []broker.Features) []Level {
 	if len(brokers) == 0 {
 		return nil
 	}
@@ -257,7 +257,7 @@ func Behind(brokers []broker.Features) []Level {
 }
 
 // Follows says that a running cluster of that mode may go from one version to another.
-func Follows(from, to string, mode Mode) bool {
+func CanUpgrade(from, to string, mode Mode) bool {
 	was, known := LookUp(from)
 	will, known2 := LookUp(to)
 	return known && known2 && was.Runs(mode) && will.Runs(mode) && slices.Contains(will.After, from)
@@ -265,15 +265,15 @@ func Follows(from, to string, mode Mode) bool {
 
 // Neighbours are the versions from which a running cluster may come to this one: those
 // before it, and later ones, to which it can be a rollback while the feature levels allow.
-func Neighbours(version string, mode Mode) []string {
+func CompatibleVersions(version string, mode Mode) []string {
 	return slices.DeleteFunc(Supported(), func(other string) bool {
-		return !Follows(other, version, mode) && !Follows(version, other, mode)
+		return !CanUpgrade(other, version, mode) && !CanUpgrade(version, other, mode)
 	})
 }
 
 // Before returns the versions to which a running cluster may be downgraded from this one.
 // behind has the levels in force of the features that can still be raised.
-func Before(version string, mode Mode, behind []Level) []string {
+func DowngradeTargets(version string, mode Mode, behind []Level) []string {
 	levels := map[string]int16{}
 	for _, l := range behind {
 		if l.Is > 0 {
@@ -281,30 +281,30 @@ func Before(version string, mode Mode, behind []Level) []string {
 		}
 	}
 	return slices.DeleteFunc(Supported(), func(other string) bool {
-		return !Follows(other, version, mode) || len(versions[other].RefusedLevels(levels)) > 0
+		return !CanUpgrade(other, version, mode) || len(versions[other].RefusedLevels(levels)) > 0
 	})
 }
 
 // refusedTopics bounds how many settings of topics a refusal names.
-const refusedTopics = 10
+const maxListedProblems = 10
 
 // Unfit returns the error that refuses a version; nil where there is nothing against it.
 func (v Version) Unfit(levels, topics problem.List) error {
 	switch {
 	case len(levels) > 0:
-		return backoff.Permanent(fmt.Errorf("the cluster cannot go to Kafka %s: %s; set kafka.version back: feature levels can be raised, with ops up --yes-finish, and not lowered", v.Name, sentence(levels)))
+		return backoff.Permanent(fmt.Errorf("the cluster cannot go to Kafka %s: %s; set kafka.version back: feature levels can be raised, with ops up --yes-finish, and not lowered", v.Name, joinProblems(levels)))
 	case len(topics) > 0:
-		return backoff.Permanent(fmt.Errorf("brokers of Kafka %s do not start with the settings of these topics: %s; change them first, in the stack file or with ops topic alter", v.Name, sentence(topics)))
+		return backoff.Permanent(fmt.Errorf("brokers of Kafka %s do not start with the settings of these topics: %s; change them first, in the stack file or with ops topic alter", v.Name, joinProblems(topics)))
 	}
 	return nil
 }
 
-func sentence(all problem.List) string {
+func joinProblems(all problem.List) string {
 	var parts []string
-	for _, p := range all[:min(len(all), refusedTopics)] {
+	for _, p := range all[:min(len(all), maxListedProblems)] {
 		parts = append(parts, p.String())
 	}
-	if more := len(all) - refusedTopics; more > 0 {
+	if more := len(all) - maxListedProblems; more > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more", more))
 	}
 	return strings.Join(parts, "; ")
@@ -329,12 +329,12 @@ func (v Version) RefusedLevels(finalised map[string]int16) (refused problem.List
 
 // RefusedSettings are the settings of topics with which brokers of this version do not
 // start: a log is not opened with a value that is out of range.
-func (v Version) RefusedSettings(topics []string, made []map[string]string) (refused problem.List) {
+func (v Version) RefusedSettings(topics []string, configs []map[string]string) (refused problem.List) {
 	known := configdef.Of(v.Name)
 	for i, name := range topics {
-		for _, key := range slices.Sorted(maps.Keys(made[i])) {
-			if err := known.Check(configdef.Topic, key, made[i][key]); err != nil {
-				refused.Add("topic "+name, "%s=%s: %v", key, made[i][key], err)
+		for _, key := range slices.Sorted(maps.Keys(configs[i])) {
+			if err := known.Check(configdef.Topic, key, configs[i][key]); err != nil {
+				refused.Add("topic "+name, "%s=%s: %v", key, configs[i][key], err)
 			}
 		}
 	}

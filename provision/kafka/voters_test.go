@@ -8,7 +8,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-func TestAListOfControllersTakesThePlaceOfWhereToLookForThem(t *testing.T) {
+func TestStaticQuorum_ReplacesBootstrapServers(t *testing.T) {
 	s := kafkatest.StaticQuorum("0@192.168.1.1:9093,1@192.168.1.2:9093,7@192.168.1.3:9093")
 	states, err := kafka.States(s)
 	if err != nil {
@@ -24,7 +24,7 @@ func TestAListOfControllersTakesThePlaceOfWhereToLookForThem(t *testing.T) {
 	}
 }
 
-func TestNobodyComesToAListOfControllersOrLeavesIt(t *testing.T) {
+func TestStaticQuorum_RejectsVoterChanges(t *testing.T) {
 	for _, voters := range []string{"0@a:9093,1@b:9093", "0@a:9093,1@b:9093,7@c:9093,3@d:9093", "0@a:9093,1@b:9093,2@c:9093"} {
 		if err := kafka.Validate(kafkatest.StaticQuorum(voters)).Err(); err == nil || !strings.Contains(err.Error(), "none can be added or removed") {
 			t.Errorf("%s: got %v, want it refused", voters, err)

@@ -69,7 +69,7 @@ var (
 	pathPattern = regexp.MustCompile(`^/[A-Za-z0-9._+-]+(/[A-Za-z0-9._+-]+)*$`)
 	// emptied matches directories that a unit with PrivateTmp does not see, and that systemd-tmpfiles
 	// empties.
-	emptied = regexp.MustCompile(`^(/tmp|/var/tmp)/`)
+	volatileDir = regexp.MustCompile(`^(/tmp|/var/tmp)/`)
 )
 
 // Validate adds what is wrong with a complete layout to problems; at is its path.
@@ -82,7 +82,7 @@ func (l Layout) Validate(at string, problems *problem.List) {
 		CheckPath(at+"."+d.field, d.value, problems)
 	}
 	for _, dir := range l.DataDirs() {
-		if top := emptied.FindStringSubmatch(dir); top != nil {
+		if top := volatileDir.FindStringSubmatch(dir); top != nil {
 			problems.Add(at+".dataDir", "%s is below %s, which systemd hides from services, and empties; write another directory, such as /srv/weir", dir, top[1])
 		}
 	}
@@ -142,8 +142,8 @@ func (l Layout) Users() []machine.User {
 // Modes of the service's directories: configuration is for everyone to read,
 // the rest for the service and its group.
 const (
-	configMode fs.FileMode = 0o755
-	ownMode    fs.FileMode = 0o750
+	configMode  fs.FileMode = 0o755
+	privateMode fs.FileMode = 0o750
 )
 
 // Directories are the service's directories, those of data marked.
@@ -151,16 +151,16 @@ func (l Layout) Directories() []machine.Directory {
 	ours := strings.HasPrefix(l.ConfigDir, "/etc/weir/") // elsewhere others may keep things
 	all := []machine.Directory{{Path: l.ConfigDir, Owner: "root", Group: "root", Mode: configMode, Exclusive: ours}}
 	for _, dir := range l.DataDirs() {
-		all = append(all, machine.Directory{Path: dir, Owner: l.User, Group: l.User, Mode: ownMode, Data: true})
+		all = append(all, machine.Directory{Path: dir, Owner: l.User, Group: l.User, Mode: privateMode, Data: true})
 	}
 	return append(all,
-		machine.Directory{Path: l.LogDir, Owner: l.User, Group: l.User, Mode: ownMode},
-		machine.Directory{Path: l.TempDir, Owner: l.User, Group: l.User, Mode: ownMode})
+		machine.Directory{Path: l.LogDir, Owner: l.User, Group: l.User, Mode: privateMode},
+		machine.Directory{Path: l.TempDir, Owner: l.User, Group: l.User, Mode: privateMode})
 }
 
 // Own is a layout of whose places a person named some; a service that runs as
 // a person's user has that person's home.
-func Own(user, configDir, dataDir string) Layout {
+func Custom(user, configDir, dataDir string) Layout {
 	l := Layout{User: user, ConfigDir: configDir, DataDir: dataDir}
 	if user != "" {
 		l.Home = "/home/" + user

@@ -9,7 +9,7 @@ import (
 	"weir/provision/problem"
 )
 
-func TestOnlyEmptyFieldsTakeTheDefault(t *testing.T) {
+func TestOr_FillsOnlyEmptyFields(t *testing.T) {
 	got := Layout{User: "fams", DataDir: "/home/fams/zk_data"}.Or(Default("zookeeper"))
 	want := Layout{
 		User: "fams", DataDir: "/home/fams/zk_data", Home: "/var/lib/weir/zookeeper",
@@ -28,7 +28,7 @@ func TestDefaultsAreValid(t *testing.T) {
 	}
 }
 
-func TestBadLayoutsAreNamedByPath(t *testing.T) {
+func TestValidate_ReportsProblemPaths(t *testing.T) {
 	for _, test := range []struct {
 		name, path string
 		layout     Layout
@@ -53,7 +53,7 @@ func TestBadLayoutsAreNamedByPath(t *testing.T) {
 	}
 }
 
-func TestADirectoryBesideTheSystemsOwnMayHaveData(t *testing.T) {
+func TestValidate_AllowsNonSystemTopLevelDir(t *testing.T) {
 	var p problem.List
 	Layout{DataDir: "/data", MoreDataDirs: []string{"/kafka-logs"}}.Or(Default("kafka")).Validate("layout", &p)
 	if len(p) > 0 {
@@ -61,7 +61,7 @@ func TestADirectoryBesideTheSystemsOwnMayHaveData(t *testing.T) {
 	}
 }
 
-func TestOnlyTheServicesUserReadsSecrets(t *testing.T) {
+func TestConfigFile_RestrictsFilesWithSecrets(t *testing.T) {
 	for content, want := range map[string]string{
 		"broker.id=0\n": "root 644",
 		"a.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;\n": "root 644",
@@ -76,7 +76,7 @@ func TestOnlyTheServicesUserReadsSecrets(t *testing.T) {
 	}
 }
 
-func TestOnlyDataIsMarkedAsData(t *testing.T) {
+func TestDirectories_MarksOnlyDataDirs(t *testing.T) {
 	l := Default("kafka")
 	for _, d := range l.Directories() {
 		if d.Data != (d.Path == l.DataDir) {

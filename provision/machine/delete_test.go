@@ -10,7 +10,7 @@ import (
 
 // A disk that is mounted at a directory keeps that from being removed, and so does a directory above that its user
 // may not write to. Root may write everywhere.
-func TestDataIsDeletedWhereItsDirectoryCannotBe(t *testing.T) {
+func TestDelete_EmptiesUnremovableDirectory(t *testing.T) {
 	const nobody = 65534
 	above, err := os.MkdirTemp("", "weir-delete-")
 	if err != nil {

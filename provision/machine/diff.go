@@ -28,7 +28,7 @@ func Diff(name string, want State, is Observed) Plan {
 	d.services()
 	d.manifest()
 	p := Plan{Machine: name, Steps: d.steps, desired: want, formers: d.owned().Formers}
-	if old.anothers(want.Machine) {
+	if old.hasOtherName(want.Machine) {
 		p.Was = old.Machine
 	}
 	return p
@@ -148,7 +148,7 @@ func (d *differ) claim() {
 		d.add(step)
 	case damaged || claimed.encode() != d.old.encode():
 		step.Action = Change
-		if d.old.anothers(d.want.Machine) {
+		if d.old.hasOtherName(d.want.Machine) {
 			step.Detail = "the machine was " + reply.Clip(d.old.Machine)
 		}
 		d.add(step)
@@ -158,7 +158,7 @@ func (d *differ) claim() {
 // owned is the manifest of what will be.
 func (d *differ) owned() Manifest {
 	m := d.want.manifest(d.old)
-	m.Formers = joined(m.Formers, d.formers())
+	m.Formers = mergeFormers(m.Formers, d.formers())
 	return m
 }
 

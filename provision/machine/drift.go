@@ -68,11 +68,11 @@ func (d *drift) add(kind, target, found, expected string) {
 }
 
 // entry compares what a path is and who owns it.
-func (d *drift) entry(kind, path string, e Entry, there, right bool, expected string) {
+func (d *drift) entry(kind, path string, e Entry, exists, kindMatches bool, expected string) {
 	switch found := ownership(e.Owner, e.Group, e.Mode); {
-	case !there:
+	case !exists:
 		d.add(kind, path, "missing", expected)
-	case !right:
+	case !kindMatches:
 		d.add(kind, path, e.Kind+" "+found, kind+" "+expected)
 	case found != expected:
 		d.add(kind, path, found, expected)
@@ -80,18 +80,18 @@ func (d *drift) entry(kind, path string, e Entry, there, right bool, expected st
 }
 
 // listed bounds how many of several things are named.
-const listed = 20
+const maxListed = 20
 
 // Several lists the first of several things: "(a, b and 7 more)".
-func Several(things []string) string {
-	if len(things) == 0 {
+func Several(items []string) string {
+	if len(items) == 0 {
 		return ""
 	}
-	words := slices.Clone(things)
+	words := slices.Clone(items)
 	for i := range words {
 		words[i] = Printable(words[i])
 	}
-	return "(" + phrase.Few(words, listed) + ")"
+	return "(" + phrase.Few(words, maxListed) + ")"
 }
 
 // textDiff is the lines in which two texts differ, with those around them.

@@ -35,7 +35,7 @@ func explained(t *testing.T, was, now string, change func(f *File, is *ObservedF
 	return Step{}
 }
 
-func TestAFilesStepShowsItsLines(t *testing.T) {
+func TestExplain_AddsFileDiff(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		was, now string
@@ -66,7 +66,7 @@ func TestAFilesStepShowsItsLines(t *testing.T) {
 	}
 }
 
-func TestAPlanIsTheSameReadBackFromJSON(t *testing.T) {
+func TestPlan_JSONRoundTrip(t *testing.T) {
 	p := Explain(changedLine(), settled(broker()))
 	text, err := json.MarshalIndent(p, "", "  ")
 	if err != nil {
@@ -86,7 +86,7 @@ func TestAPlanIsTheSameReadBackFromJSON(t *testing.T) {
 	}
 }
 
-func TestScriptsAreThoseOfARunWithSecretsMasked(t *testing.T) {
+func TestScripts_MatchRunAndMaskSecrets(t *testing.T) {
 	want := broker()
 	want.Files = append(want.Files, File{Path: "/etc/weir/kafka/password", Owner: "root", Group: "root", Mode: 0o600, Content: "hush\n", Secret: true})
 	plan := Diff("m", want, Observed{Facts: Facts{Systemd: true}})
@@ -123,7 +123,7 @@ type memory struct{ *strings.Reader }
 
 func (memory) Close() error { return nil }
 
-func TestAPlanAndDriftShowNoPasswordOfAFile(t *testing.T) {
+func TestPlanAndDrift_MaskPasswords(t *testing.T) {
 	want := broker()
 	want.Files = []File{{Path: "/etc/p", Content: "a=2\nssl.key.password=new battery staple\n"}}
 	is := Observed{Facts: Facts{Systemd: true}, Files: map[string]ObservedFile{"/etc/p": {
@@ -141,7 +141,7 @@ func TestAPlanAndDriftShowNoPasswordOfAFile(t *testing.T) {
 	}
 }
 
-func TestADropInThatIsThereIsNotCalledGone(t *testing.T) {
+func TestDrift_DistinguishesPresentAndDeletedDropIn(t *testing.T) {
 	want := State{Services: []Service{{Unit: "weir-kafka.service"}}}
 	is := ObservedService{Load: "loaded", Active: "active", Sub: "running", Enabled: true, DropInRead: true, DropIns: []string{"/etc/systemd/system/weir-kafka.service.d/mine.conf"}}
 	for _, c := range []struct {

@@ -116,7 +116,7 @@ func observePaths(b *strings.Builder, s State) {
 	observeUnmanaged(b, s)
 }
 
-func readPaths(s State, a answer, o *Observed) error {
+func readPaths(s State, a scriptOutput, o *Observed) error {
 	sums := a.sums()
 	entries := map[string]Entry{}
 	for _, f := range a.rows("stat", 6) {
@@ -143,7 +143,7 @@ func readPaths(s State, a answer, o *Observed) error {
 	return nil
 }
 
-func readContents(s State, a answer, o *Observed) error {
+func readContents(s State, a scriptOutput, o *Observed) error {
 	for _, f := range s.AllFiles() {
 		if got, ok := o.Files[f.Path]; ok && got.SHA256 == Digest(f.Content) && !f.Secret {
 			got.Content, got.Known = f.Content, true
@@ -204,7 +204,7 @@ func (d *differ) files() {
 		if diff == "" {
 			continue
 		}
-		step := Step{Phase: Switch, Action: Change, Kind: "file", Target: f.Path, Detail: diff, file: &f, keeps: !rewrite}
+		step := Step{Phase: Switch, Action: Change, Kind: "file", Target: f.Path, Detail: diff, file: &f, keepContent: !rewrite}
 		if _, ok := d.is.Files[f.Path]; !ok {
 			step.Action = Create
 			if f.Early {

@@ -56,9 +56,9 @@ func Moves(want State, is Observed) []Move {
 		if err != nil {
 			continue
 		}
-		from, byHand, running := is.settings(want, f)
+		from, manual, running := is.settings(want, f)
 		for _, x := range f.Fixed {
-			if byHand && (x.Common || len(x.parts(to[x.Setting])) == 0 && !strings.HasSuffix(x.Setting, ".")) {
+			if manual && (x.Common || len(x.parts(to[x.Setting])) == 0 && !strings.HasSuffix(x.Setting, ".")) {
 				continue // who started it may have named the one on the same machine, or said it by another key: port, not listeners
 			}
 			if running && x.Running || !running && x.Stopped {
@@ -104,7 +104,7 @@ func versions(want State, is Observed) []Move {
 // settings returns the settings that the file's service runs with, or ran with last, or
 // those of a server started by hand whose place the service takes. It returns none where
 // there was no such service, or where its settings are not known.
-func (o Observed) settings(want State, f File) (settings map[string]string, byHand, running bool) {
+func (o Observed) settings(want State, f File) (settings map[string]string, manual, running bool) {
 	for _, v := range want.Services {
 		if !slices.Contains(v.Watches, f.Path) {
 			continue

@@ -7,7 +7,7 @@ import (
 )
 
 // placed is a server whose file says where it listens, and its machine.
-func placed(content string) (State, Observed) {
+func withFixedSettings(content string) (State, Observed) {
 	const file, unit = "/etc/weir/test/test.properties", "weir-test.service"
 	want := State{
 		Cluster: "c", Component: "test",
@@ -27,7 +27,7 @@ func placed(content string) (State, Observed) {
 	}
 }
 
-func TestAServerIsNotMovedAwayFromTheOthers(t *testing.T) {
+func TestMoves_DetectsChangedFixedSettings(t *testing.T) {
 	const as = "port=2\nserver.1=a:5:6\nserver.2=b:5:6\nregistry=x:1,y:1/in\n"
 	for _, c := range []struct {
 		name, content string
@@ -62,7 +62,7 @@ func TestAServerIsNotMovedAwayFromTheOthers(t *testing.T) {
 			o.Servers = []process.Java{{Main: "Main", Args: []string{"/x"}, Config: as + "oldport=2\ndata=/data/it\n"}}
 		}, ""},
 	} {
-		want, is := placed(c.content)
+		want, is := withFixedSettings(c.content)
 		if c.arrange != nil {
 			c.arrange(&want, &is)
 		}
@@ -76,7 +76,7 @@ func TestAServerIsNotMovedAwayFromTheOthers(t *testing.T) {
 	}
 }
 
-func TestAStoppedServiceLeavesAllToItsNextUser(t *testing.T) {
+func TestDiff_ChownsDataOnlyWhileStopped(t *testing.T) {
 	const unit = "weir-kafka.service"
 	for _, c := range []struct {
 		active, want string

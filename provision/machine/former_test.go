@@ -21,7 +21,7 @@ func member() State {
 
 // taken returns the observation of a machine after a plan has taken over the data of the
 // user fams.
-func taken(t *testing.T) Observed {
+func adopted(t *testing.T) Observed {
 	t.Helper()
 	before := unadopted(member())
 	delete(before.Manifests, "kafka")
@@ -42,7 +42,7 @@ func taken(t *testing.T) Observed {
 	return is
 }
 
-func TestARemovalLeavesTakenDataAsItWas(t *testing.T) {
+func TestRemoval_RestoresOwnerOfAdoptedData(t *testing.T) {
 	const back, myid = "change data /var/lib/weir/kafka", "remove file /var/lib/weir/kafka/myid"
 	for _, c := range []struct {
 		name       string
@@ -64,7 +64,7 @@ func TestARemovalLeavesTakenDataAsItWas(t *testing.T) {
 		{"it is gone", func(is *Observed) { delete(is.Directories, "/var/lib/weir/kafka") }, false, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			is := taken(t)
+			is := adopted(t)
 			c.is(&is)
 			p, err := Removal("weir-1", member(), is, c.deleteData)
 			if err != nil {
@@ -84,7 +84,7 @@ func TestARemovalLeavesTakenDataAsItWas(t *testing.T) {
 	}
 }
 
-func TestDataThatIsNoLongerDeclaredKeepsItsFiles(t *testing.T) {
+func TestDiff_KeepsFilesInUndeclaredDataDir(t *testing.T) {
 	is := settled(member())
 	want := member()
 	want.Directories[1].Path, want.Files[2].Path = "/srv/kafka", "/srv/kafka/myid"
@@ -98,7 +98,7 @@ func TestDataThatIsNoLongerDeclaredKeepsItsFiles(t *testing.T) {
 	}
 }
 
-func TestDataOfAnotherOwnerGoesToTheServiceWithAllItHolds(t *testing.T) {
+func TestDiff_ChownsDataRecursively(t *testing.T) {
 	is := settled(broker())
 	is.Directories["/var/lib/weir/kafka"] = Entry{Kind: "directory", Owner: "fams", Group: "fams", Mode: 0o755}
 	p := Diff("weir-1", broker(), is)
@@ -108,7 +108,7 @@ func TestDataOfAnotherOwnerGoesToTheServiceWithAllItHolds(t *testing.T) {
 	}
 }
 
-func TestDataIsNotGivenBackToAUserThatIsGone(t *testing.T) {
+func TestGiveBack_SkipsDeletedUser(t *testing.T) {
 	me, err := user.Current()
 	if err != nil {
 		t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 	"weir/provision/remote"
 )
 
-func TestAFailedStepSaysWhereWhatWhyAndWhatNext(t *testing.T) {
+func TestStepError_Message(t *testing.T) {
 	command := &remote.CommandError{Machine: "m1", Step: "apply", ExitCode: 1, Stderr: "no such file\nx.service: Failed with result 'exit-code'.\n"}
 	lost := &remote.CommandError{Machine: "m1", Step: "apply", ExitCode: -1, Err: &remote.LostError{Err: errors.New("the machine was silent for 30s")}}
 	for _, c := range []struct {

@@ -15,8 +15,8 @@ func TestJavaRelease(t *testing.T) {
 	}
 }
 
-func TestAJavaThatIsTooOldIsRefused(t *testing.T) {
-	for _, c := range []struct{ name, says, wants string }{
+func TestRefuse_RejectsOldJava(t *testing.T) {
+	for _, c := range []struct{ name, output, wants string }{
 		{"one that does", "java\t/usr/bin/java\t17.0.13", ""},
 		{"an older one", "java\t/usr/bin/java\t11.0.2", "/usr/bin/java is Java 11.0.2, expected Java 17 or newer: install a newer one"},
 		{"one that does not say its version", "java\t/opt/java\t", ""},
@@ -26,10 +26,10 @@ func TestAJavaThatIsTooOldIsRefused(t *testing.T) {
 			want := broker()
 			want.Requires.Java = 17
 			is := settled(want)
-			is.Java = observed(t, want, "@java", c.says).Java
+			is.Java = observed(t, want, "@java", c.output).Java
 			err := Refuse("weir-1", want, is)
 			if (err == nil) != (c.wants == "") || err != nil && !strings.Contains(err.Error(), c.wants) {
-				t.Errorf("%q: got %v, want %q", c.says, err, c.wants)
+				t.Errorf("%q: got %v, want %q", c.output, err, c.wants)
 			}
 		})
 	}

@@ -71,14 +71,14 @@ func Acquire(ctx context.Context, r remote.Runner, holder string) (*Lock, error)
 	ctx, cancel := context.WithCancel(ctx)
 	stdin, beats := io.Pipe()
 	l := &Lock{machine: r.Machine(), beats: beats, stop: cancel, ended: make(chan struct{})}
-	said := make(chan string, 1)
+	firstLine := make(chan string, 1)
 	go func() {
 		defer close(l.ended)
 		_, l.err = r.Run(ctx, remote.Script{
 			Step: "lock", Root: true, Stdin: stdin, Text: lockScript(holder),
 			Line: func(line string) {
 				select {
-				case said <- line:
+				case firstLine <- line:
 				default:
 				}
 			},
@@ -86,7 +86,7 @@ func Acquire(ctx context.Context, r remote.Runner, holder string) (*Lock, error)
 		_ = stdin.Close()
 	}()
 	select {
-	case line := <-said:
+	case line := <-firstLine:
 		if line == "locked" {
 			go l.beat()
 			return l, nil

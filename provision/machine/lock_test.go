@@ -12,7 +12,7 @@ func TestLockScript(t *testing.T) {
 	golden.Compare(t, "lock.sh", lockScript("anna's run\non desk $(reboot) \x1b[31m"))
 }
 
-func TestAHeldLockIsTold(t *testing.T) {
+func TestParseLocked(t *testing.T) {
 	for name, test := range map[string]struct {
 		line string
 		want LockedError
@@ -36,7 +36,7 @@ func TestAHeldLockIsTold(t *testing.T) {
 	}
 }
 
-func TestAHeldLockSaysWhatComesOfADeadHolder(t *testing.T) {
+func TestLockedError_ExplainsExpiry(t *testing.T) {
 	got := parseLocked("weir-1", "held 130 20 anna on desk (process 4711)").Error()
 	for _, part := range []string{"machine weir-1", "anna on desk (process 4711)", "for 2m10s", "last heard of 20s ago", "free 45s after"} {
 		if !strings.Contains(got, part) {

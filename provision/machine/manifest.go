@@ -103,7 +103,7 @@ func (m Manifest) union(n Manifest) Manifest {
 		Files: join(m.Files, n.Files), Services: join(m.Services, n.Services),
 		Directories: join(m.Directories, n.Directories), Data: join(m.Data, n.Data),
 		Links: join(m.Links, n.Links), Releases: append(slices.Clone(n.Releases), missing(m.Releases, n.Releases)...),
-		Formers: joined(m.Formers, n.Formers),
+		Formers: mergeFormers(m.Formers, n.Formers),
 	}
 }
 
@@ -169,18 +169,18 @@ const OtherThings = "lists other things than are declared"
 // ManifestFault says what is wrong with the manifest of the state's component on
 // the machine, in a few words, or nothing.
 func ManifestFault(want State, is Observed) string {
-	old, sound := is.Manifests[want.Component]
+	old, valid := is.Manifests[want.Component]
 	damage, damaged := is.Damaged[want.Component]
 	switch {
 	case damaged:
 		return "damaged: it " + damage.Reason
 	case want.empty():
 		return ""
-	case !sound:
+	case !valid:
 		return "missing"
 	case old.Cluster != want.Cluster:
 		return fmt.Sprintf("of cluster %q", reply.Clip(old.Cluster))
-	case old.anothers(want.Machine):
+	case old.hasOtherName(want.Machine):
 		return fmt.Sprintf("of machine %q", reply.Clip(old.Machine))
 	case old.encode() != want.manifest(old).encode():
 		return OtherThings
@@ -189,7 +189,7 @@ func ManifestFault(want State, is Observed) string {
 }
 
 // anothers says that the machine was declared by another name since.
-func (m Manifest) anothers(name string) bool {
+func (m Manifest) hasOtherName(name string) bool {
 	return m.Machine != "" && name != "" && m.Machine != name
 }
 
@@ -227,18 +227,18 @@ func isControl(r rune) bool { return r < 0x20 || r == 0x7f }
 // A component that another cluster owns is refused with a *Refusal. One that is
 // on the machine by another name now is that name's: its plan is empty.
 func Removal(name string, was State, is Observed, deleteData bool) (Plan, error) {
-	owned, sound := is.Manifests[was.Component]
+	owned, valid := is.Manifests[was.Component]
 	if cluster := owner(was.Component, is); cluster != "" && cluster != was.Cluster {
 		return Plan{}, &Refusal{Machine: name, Reasons: []Reason{{
 			Check: CheckCluster, Found: fmt.Sprintf("its %s belongs to cluster %q", was.Component, cluster),
 			Expected: fmt.Sprintf("cluster %q", was.Cluster), Next: "leave it to that cluster",
 		}}}
 	}
-	if owned.anothers(was.Machine) {
+	if owned.hasOtherName(was.Machine) {
 		return Plan{Machine: name, desired: State{Cluster: was.Cluster, Component: was.Component}}, nil
 	}
-	if !sound {
-		owned = was.Manifest().found(is)
+	if !valid {
+		owned = was.Manifest().existing(is)
 	}
 	d := differ{want: State{Cluster: was.Cluster, Component: was.Component}, is: is, old: owned}
 	d.obsolete()
@@ -249,16 +249,16 @@ func Removal(name string, was State, is Observed, deleteData bool) (Plan, error)
 			d.add(Step{Phase: Switch, Action: Remove, Kind: "data", Target: path, Detail: "with all it holds"})
 		}
 	}
-	if _, damaged := is.Damaged[was.Component]; sound || damaged {
+	if _, damaged := is.Damaged[was.Component]; valid || damaged {
 		d.add(Step{Phase: Switch, Action: Remove, Kind: "manifest", Target: ManifestPath(was.Component)})
 	}
 	return Plan{Machine: name, Steps: slices.Clip(d.steps), desired: d.want}, nil
 }
 
 // found returns the part of a manifest that exists on the machine.
-func (m Manifest) found(is Observed) Manifest {
-	keep := func(paths []string, there func(string) bool) []string {
-		return slices.DeleteFunc(slices.Clone(paths), func(p string) bool { return !there(p) })
+func (m Manifest) existing(is Observed) Manifest {
+	keep := func(paths []string, exists func(string) bool) []string {
+		return slices.DeleteFunc(slices.Clone(paths), func(p string) bool { return !exists(p) })
 	}
 	directory := func(p string) bool { return is.Directories[p].Kind != "" }
 	m.Files = keep(m.Files, func(p string) bool { return is.Files[p].Kind != "" })

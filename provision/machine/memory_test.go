@@ -31,14 +31,14 @@ func (pattern) ReadAt(p []byte, off int64) (int, error) {
 	return len(p), nil
 }
 
-// TestMemoryStaysFlatWhileAReleaseIsStreamed brings a release of some hundred
+// TestApply_StreamsReleaseInConstantMemory brings a release of some hundred
 // megabytes to two machines at once, over real connections.
-func TestMemoryStaysFlatWhileAReleaseIsStreamed(t *testing.T) {
+func TestApply_StreamsReleaseInConstantMemory(t *testing.T) {
 	const (
 		size = 192 << 20
 		// most is far above what two connections, the garbage of a few rounds and
 		// this test need (4 to 8 MB were seen), and far below one release.
-		most = 32 << 20
+		maxHeap = 32 << 20
 	)
 	want := machine.State{Cluster: "c", Component: "big", Releases: []machine.Release{
 		{Name: "big", Version: "1", Digest: fmt.Sprintf("%064d", 1), Root: "/opt/weir/big"},
@@ -60,8 +60,8 @@ func TestMemoryStaysFlatWhileAReleaseIsStreamed(t *testing.T) {
 		})
 	}
 	err := group.Wait()
-	if got := peak(); got > most {
-		t.Errorf("%d MB of heap for two streams of %d MB, want %d MB at most", got>>20, size>>20, most>>20)
+	if got := peak(); got > maxHeap {
+		t.Errorf("%d MB of heap for two streams of %d MB, want %d MB at most", got>>20, size>>20, maxHeap>>20)
 	}
 	if got := arrived.Load(); err != nil || got < 2*size {
 		t.Errorf("%d bytes have arrived, %v; want 2 releases of %d", got, err, size)
@@ -71,7 +71,7 @@ func TestMemoryStaysFlatWhileAReleaseIsStreamed(t *testing.T) {
 // watchHeap measures the most memory that is in use until peak is called.
 func watchHeap(t *testing.T) (peak func() uint64) {
 	t.Helper()
-	var most atomic.Uint64
+	var maxHeap atomic.Uint64
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() {
@@ -84,7 +84,7 @@ func watchHeap(t *testing.T) (peak func() uint64) {
 			case <-tick.C:
 				runtime.GC() // what is garbage does not count
 				runtime.ReadMemStats(&m)
-				most.Store(max(most.Load(), m.HeapAlloc))
+				maxHeap.Store(max(maxHeap.Load(), m.HeapAlloc))
 			case <-ctx.Done():
 				return
 			}
@@ -93,6 +93,6 @@ func watchHeap(t *testing.T) (peak func() uint64) {
 	return func() uint64 {
 		cancel()
 		<-ended
-		return most.Load()
+		return maxHeap.Load()
 	}
 }

@@ -90,23 +90,23 @@ type Written struct {
 // ReadWritten asks a machine what weir has put there, in two round trips and without
 // changing anything. It needs to know nothing of any cluster.
 func ReadWritten(ctx context.Context, r remote.Runner) (Written, error) {
-	look := State{Cluster: "any", Component: "any", Directories: []Directory{{Path: ReleaseDir, Owner: "root", Group: "root", Exclusive: true}}}
-	first, err := Observe(ctx, r, look)
+	probe := State{Cluster: "any", Component: "any", Directories: []Directory{{Path: ReleaseDir, Owner: "root", Group: "root", Exclusive: true}}}
+	first, err := Observe(ctx, r, probe)
 	if err != nil {
 		return Written{}, err
 	}
 	w := Written{Facts: first.Facts, Manifests: first.Manifests, Damaged: first.Damaged, InUse: first.InUse, Texts: map[string]string{}}
-	look.Directories = nil
+	probe.Directories = nil
 	for _, m := range first.Manifests {
 		for _, path := range m.Files {
-			look.Files = append(look.Files, File{Path: path, Owner: "root", Group: "root"})
+			probe.Files = append(probe.Files, File{Path: path, Owner: "root", Group: "root"})
 		}
 	}
-	if len(look.Files) == 0 {
+	if len(probe.Files) == 0 {
 		return w, nil
 	}
-	slices.SortFunc(look.Files, func(a, b File) int { return strings.Compare(a.Path, b.Path) })
-	second, err := Observe(ctx, r, look)
+	slices.SortFunc(probe.Files, func(a, b File) int { return strings.Compare(a.Path, b.Path) })
+	second, err := Observe(ctx, r, probe)
 	if err != nil {
 		return Written{}, err
 	}

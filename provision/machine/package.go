@@ -51,20 +51,20 @@ type manager struct {
 const lockSeconds = "120"
 
 // aptSoon has apt give up early.
-const aptSoon = `-o Acquire::Retries=0 -o Acquire::http::Timeout=10 -o Acquire::https::Timeout=10`
+const aptFailFast = `-o Acquire::Retries=0 -o Acquire::http::Timeout=10 -o Acquire::https::Timeout=10`
 
 // aptElsewhere also gives up early: who asks for a package waits at a screen.
-const aptElsewhere = `-o Dir::State::Lists=$lists -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= ` +
-	`-o APT::Sandbox::User=root -o Acquire::Languages=none ` + aptSoon
+const aptTempLists = `-o Dir::State::Lists=$lists -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= ` +
+	`-o APT::Sandbox::User=root -o Acquire::Languages=none ` + aptFailFast
 
 // aptKeeps has dpkg keep configuration files that a person has written or changed. It asks
 // otherwise, and fails as nobody answers.
-const aptKeeps = `-o DPkg::Options::=--force-confold`
+const aptKeepConfig = `-o DPkg::Options::=--force-confold`
 
 // managers in the order in which they are taken where os-release does not help.
 var managers = []manager{
 	{
-		name: "apt", command: "apt-get", likes: []string{"debian", "ubuntu"}, elsewhere: aptElsewhere,
+		name: "apt", command: "apt-get", likes: []string{"debian", "ubuntu"}, elsewhere: aptTempLists,
 		// apt waits for dpkg's lock by itself, but not for that of its lists.
 		refresh: `  i=0
   until said=$(apt-get -qq $soon $elsewhere update 2>&1); do
@@ -76,9 +76,9 @@ var managers = []manager{
 		// Until packages that lack others are repaired, no simulation succeeds.
 		has: `  apt-get -qq $elsewhere --simulate install --no-install-recommends -- "$1" >/dev/null ||
     { ! apt-get -qq check 2>/dev/null && apt-cache $elsewhere show -- "$1" >/dev/null; }`,
-		get: `  apt-get -qq $soon -o DPkg::Lock::Timeout=` + lockSeconds + ` ` + aptKeeps + ` install --yes --no-install-recommends -- "$1"`,
+		get: `  apt-get -qq $soon -o DPkg::Lock::Timeout=` + lockSeconds + ` ` + aptKeepConfig + ` install --yes --no-install-recommends -- "$1"`,
 		repair: `  dpkg --force-confold --configure -a ||
-    apt-get -qq $soon ` + aptKeeps + ` install --fix-broken --no-remove --yes --no-install-recommends`,
+    apt-get -qq $soon ` + aptKeepConfig + ` install --fix-broken --no-remove --yes --no-install-recommends`,
 	},
 	rpm("dnf", `[ -n "$(dnf --quiet --cacheonly $elsewhere repoquery "$1")" ]`),
 	rpm("yum", `yum --quiet --cacheonly $elsewhere list available "$1" >/dev/null`),
@@ -158,20 +158,20 @@ func (p Package) allNames() []string {
 // os-release's ID and ID_LIKE, the nearest first, commands what is there. It is
 // the first of commands where the words are of no help, as a machine may have
 // other families' managers as mere programs; and "" where none is there.
-func managerOf(words, commands []string) string {
-	there := slices.DeleteFunc(slices.Clone(managers), func(m manager) bool { return !slices.Contains(commands, m.command) })
-	for _, word := range words {
+func managerOf(ids, commands []string) string {
+	installed := slices.DeleteFunc(slices.Clone(managers), func(m manager) bool { return !slices.Contains(commands, m.command) })
+	for _, word := range ids {
 		family, _, _ := strings.Cut(word, "-") // opensuse-leap
-		for _, m := range there {
+		for _, m := range installed {
 			if slices.Contains(m.likes, family) {
 				return m.name
 			}
 		}
 	}
-	if len(there) == 0 {
+	if len(installed) == 0 {
 		return ""
 	}
-	return there[0].name
+	return installed[0].name
 }
 
 // managerCommands are the programs that a machine is asked for.
@@ -199,7 +199,7 @@ func (m manager) functions() string {
 func (p Package) command(by string) string {
 	install := p.install(by)
 	if p.Optional {
-		install = p.orWithout(install)
+		install = p.orSkip(install)
 	}
 	if p.Unit == "" {
 		return install
@@ -217,7 +217,7 @@ func (p Package) install(by string) string {
 	names := p.names(by)
 	soon := ""
 	if p.Optional {
-		soon = "soon=" + remote.Quote(aptSoon) + "\n"
+		soon = "soon=" + remote.Quote(aptFailFast) + "\n"
 	}
 	return managers[i].functions() + soon +
 		"repair() {\n" + cmp.Or(managers[i].repair, "  :") + "\n}\nattempt() { pick " + remote.QuoteAll(names...) + ` && get "$name"; }
@@ -248,14 +248,14 @@ func observePackages(b *strings.Builder, s State) {
 			continue
 		}
 		// Units also look into /usr/local/bin: what is there does.
-		fmt.Fprintf(b, "if PATH=/usr/local/bin:$PATH command -v %s >/dev/null; then row %s provided; else lacking=yes%s; fi\n", remote.Quote(p.Provides), remote.Quote(p.Name), p.askWithout())
+		fmt.Fprintf(b, "if PATH=/usr/local/bin:$PATH command -v %s >/dev/null; then row %s provided; else lacking=yes%s; fi\n", remote.Quote(p.Provides), remote.Quote(p.Name), p.checkSkipped())
 	}
 	fmt.Fprintf(b, "if [ -z \"$lacking\" ]; then :; elif command -v dpkg-query >/dev/null; then dpkg-query -W -f='${Package}\\t${Version}\\t${db:Status-Status}\\n' %s 2>/dev/null\n"+
 		"elif command -v rpm >/dev/null; then rpm -q --qf '%%{NAME}\\t%%{VERSION}\\tinstalled\\n' %s 2>/dev/null; fi\n",
 		remote.QuoteAll(names...), remote.QuoteAll(names...))
 }
 
-func readPackages(s State, a answer, o *Observed) error {
+func readPackages(s State, a scriptOutput, o *Observed) error {
 	wanted := map[string]string{}
 	for _, p := range s.Packages {
 		for _, name := range append(p.allNames(), p.Name) {
@@ -283,11 +283,11 @@ func (d *differ) packages() {
 }
 
 // saidLimit is the number of bytes that are kept of a package manager's output.
-const saidLimit = "4096"
+const maxManagerBytes = "4096"
 
 // saidLines is the number of lines that are kept of it: more than a package manager prints
 // for one package that it does not know.
-const saidLines = 40
+const maxManagerLines = 40
 
 // Installable asks the machine, without changing it, whether the package manager
 // of that name can get the package. why is empty where it can; else its first
@@ -298,18 +298,18 @@ func Installable(ctx context.Context, r remote.Runner, p Package, by string) (wh
 	if i < 0 {
 		return "none of the package managers that weir supports was found: " + strings.Join(managerCommands(), ", "), nil
 	}
-	res, err := r.Run(ctx, remote.Script{Step: "look for packages", Text: p.question(managers[i]), Root: true})
+	res, err := r.Run(ctx, remote.Script{Step: "look for packages", Text: p.checkScript(managers[i]), Root: true})
 	details, cannot := strings.CutPrefix(string(res.Stdout), "cannot\n")
 	if err != nil || !cannot {
 		return "", err
 	}
 	why = managers[i].command + " knows none of " + strings.Join(p.names(by), ", ")
 	lines := strings.Split(strings.TrimSpace(details), "\n")
-	for i, line := range lines[:min(len(lines), saidLines)] {
+	for i, line := range lines[:min(len(lines), maxManagerLines)] {
 		lines[i] = remote.Plain(line)
 	}
 	if lines[0] != "" {
-		why += ": " + strings.Join(lines[:min(len(lines), saidLines)], "\n")
+		why += ": " + strings.Join(lines[:min(len(lines), maxManagerLines)], "\n")
 	}
 	return why, nil
 }
@@ -317,7 +317,7 @@ func Installable(ctx context.Context, r remote.Runner, p Package, by string) (wh
 // question prints nothing where the package can be had, else "cannot" and what
 // the manager says. Lists that do not know it are fetched to a directory that is
 // removed again: the machine's own stay as they are.
-func (p Package) question(m manager) string {
+func (p Package) checkScript(m manager) string {
 	names := remote.QuoteAll(p.names(m.name)...)
 	return "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive\n" + m.functions() +
 		"pick " + names + ` && exit 0
@@ -328,39 +328,39 @@ elsewhere="` + m.elsewhere + `"
 fetched=$(refresh 2>&1) || true
 pick ` + names + ` && exit 0
 echo cannot
-{ has ` + remote.Quote(p.names(m.name)[0]) + ` 2>&1; printf '%s\n' "$fetched"; } | grep -v '^ *$' | head -c ` + saidLimit + `
+{ has ` + remote.Quote(p.names(m.name)[0]) + ` 2>&1; printf '%s\n' "$fetched"; } | grep -v '^ *$' | head -c ` + maxManagerBytes + `
 `
 }
 
 // withoutDir notes, until the next boot, the optional packages that the machine could not get: they
 // are not asked for again until then.
-const withoutDir = "/run/weir/without"
+const skippedDir = "/run/weir/without"
 
 // without is the version of such a package.
-const without = "without"
+const versionSkipped = "without"
 
 // leftOut says what becomes of an optional package that cannot be had.
 const leftOut = "left out"
 
 // orWithout returns a command that notes that the package cannot be had, and goes on.
-func (p Package) orWithout(install string) string {
+func (p Package) orSkip(install string) string {
 	return "if ! why=$( (\n" + install + "\n) 2>&1 ); then\n" +
-		"  mkdir -p " + withoutDir + "\n  : >" + remote.Quote(withoutDir+"/"+p.Name) + "\n" +
+		"  mkdir -p " + skippedDir + "\n  : >" + remote.Quote(skippedDir+"/"+p.Name) + "\n" +
 		`  printf 'without %s %s\n' "$step" "$(printf '%s\n' "$why" | tail -n 1)"` + "\nfi"
 }
 
 // askWithout returns what is done in addition where the program of an optional package is missing.
-func (p Package) askWithout() string {
+func (p Package) checkSkipped() string {
 	if !p.Optional {
 		return ""
 	}
-	return fmt.Sprintf("; [ ! -e %s ] || row %s %s", remote.Quote(withoutDir+"/"+p.Name), remote.Quote(p.Name), without)
+	return fmt.Sprintf("; [ ! -e %s ] || row %s %s", remote.Quote(skippedDir+"/"+p.Name), remote.Quote(p.Name), versionSkipped)
 }
 
 // readWithout takes services of packages that cannot be had to be as they should.
-func readWithout(s State, _ answer, o *Observed) error {
+func readSkipped(s State, _ scriptOutput, o *Observed) error {
 	for _, v := range s.Services {
-		if v.Package != "" && o.Packages[v.Package] == without {
+		if v.Package != "" && o.Packages[v.Package] == versionSkipped {
 			o.Services[v.Unit] = ObservedService{Load: "loaded", Active: "active", Sub: "running", Enabled: true}
 		}
 	}
@@ -368,11 +368,11 @@ func readWithout(s State, _ answer, o *Observed) error {
 }
 
 // unlessWithout returns a service's command, for a machine that may lack its package.
-func (v *Service) unlessWithout(command string) string {
+func (v *Service) unlessSkipped(command string) string {
 	if v == nil || v.Package == "" {
 		return command
 	}
-	return "[ -e " + remote.Quote(withoutDir+"/"+v.Package) + " ] || " + command
+	return "[ -e " + remote.Quote(skippedDir+"/"+v.Package) + " ] || " + command
 }
 
 // Java is the runtime that a machine has; its fields are empty where there is none, or
@@ -402,7 +402,7 @@ func observeJava(b *strings.Builder, s State) {
 	}
 }
 
-func readJava(_ State, a answer, o *Observed) error {
+func readJava(_ State, a scriptOutput, o *Observed) error {
 	for _, f := range a.rows("java", 3) {
 		o.Java = Java{Path: reply.Clip(f[1]), Version: reply.Clip(f[2])}
 	}

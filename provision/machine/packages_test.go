@@ -14,7 +14,7 @@ import (
 
 var jre = Package{Name: "openjdk-17-jre-headless", Provides: "java"}
 
-func TestThePackageManagerIsThatOfTheDistribution(t *testing.T) {
+func TestPackageManager_MatchesDistribution(t *testing.T) {
 	for _, c := range []struct {
 		name, release string
 		there         string
@@ -56,7 +56,7 @@ func TestThePackageManagerIsThatOfTheDistribution(t *testing.T) {
 	}
 }
 
-func TestAnyOfAPackagesNamesIsThePackage(t *testing.T) {
+func TestReadPackages_AcceptsAlternativeNames(t *testing.T) {
 	s := State{Packages: []Package{jre}}
 	for line, want := range map[string]string{
 		"java-21-openjdk-headless\t21.0.5\tinstalled":      "21.0.5",
@@ -75,7 +75,7 @@ func TestAnyOfAPackagesNamesIsThePackage(t *testing.T) {
 
 func TestPackageScripts(t *testing.T) {
 	for _, m := range managers {
-		for name, script := range map[string]string{"install": jre.command(m.name), "ask": jre.question(m)} {
+		for name, script := range map[string]string{"install": jre.command(m.name), "ask": jre.checkScript(m)} {
 			golden.Compare(t, "package-"+m.name+"-"+name+".sh", script)
 			if out, err := exec.Command("sh", "-n", "-c", script).CombinedOutput(); err != nil {
 				t.Errorf("%s with %s is no script: %v\n%s", name, m.name, err, out)
@@ -85,10 +85,10 @@ func TestPackageScripts(t *testing.T) {
 	golden.Compare(t, "package-unknown-install.sh", jre.command("portage"))
 }
 
-func TestNamesOfPackagesAreQuoted(t *testing.T) {
+func TestPackageScripts_QuoteNames(t *testing.T) {
 	p := Package{Name: "it's; touch pwned", Provides: "$(pwned)"}
 	for _, m := range managers {
-		for _, script := range []string{p.command(m.name), p.question(m), p.command("none")} {
+		for _, script := range []string{p.command(m.name), p.checkScript(m), p.command("none")} {
 			out, err := exec.Command("sh", "-n", "-c", script).CombinedOutput()
 			if err != nil || strings.Contains(strings.ReplaceAll(script, `'it'\''s; touch pwned'`, ""), "pick it") {
 				t.Errorf("%s: %v\n%s\n%s", m.name, err, out, script)
@@ -100,7 +100,7 @@ func TestNamesOfPackagesAreQuoted(t *testing.T) {
 // program stands in for every package manager. It logs its calls. Files beside it say which
 // packages its lists know, at first and once refreshed, how often installing fails, and
 // how.
-const program = `#!/bin/sh
+const fakeManager = `#!/bin/sh
 cd "${0%/*}" || exit
 self=${0##*/} package=
 for word do package=$word; done
@@ -121,18 +121,18 @@ esac
 `
 
 // beside are the programs that apt-get's are used with.
-var beside = map[string]string{
+var aptHelpers = map[string]string{
 	"dpkg":      "#!/bin/sh\ncd \"${0%/*}\" && if [ -e interrupted ]; then rm interrupted; echo \"dpkg $*\" >>log; fi\n",
 	"apt-cache": "#!/bin/sh\nfor package do :; done\ngrep -sqx -- \"$package\" \"${0%/*}/known\"\n",
 }
 
 // play runs a package command with stand-ins on its PATH, and returns their log, a word
 // each.
-func play(t *testing.T, m manager, files map[string]string) (told string, stderr string, err error) {
+func runInstall(t *testing.T, m manager, files map[string]string) (calls string, stderr string, err error) {
 	t.Helper()
 	dir := t.TempDir()
-	files["log"], files["sleep"], files[m.command] = "", "#!/bin/sh\necho wait >>"+dir+"/log\n", program
-	maps.Copy(files, beside)
+	files["log"], files["sleep"], files[m.command] = "", "#!/bin/sh\necho wait >>"+dir+"/log\n", fakeManager
+	maps.Copy(files, aptHelpers)
 	for name, content := range files {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o755); err != nil {
 			t.Fatal(err)
@@ -140,20 +140,20 @@ func play(t *testing.T, m manager, files map[string]string) (told string, stderr
 	}
 	cmd := exec.Command("sh", "-euc", jre.command(m.name)+"\n")
 	cmd.Env = []string{"PATH=" + dir + ":/usr/bin:/bin"}
-	var said strings.Builder
-	cmd.Stderr = &said
+	var errOut strings.Builder
+	cmd.Stderr = &errOut
 	err = cmd.Run()
 	log, _ := os.ReadFile(filepath.Join(dir, "log"))
-	return strings.Join(strings.Fields(string(log)), " "), said.String(), err
+	return strings.Join(strings.Fields(string(log)), " "), errOut.String(), err
 }
 
-func TestEveryManagerInstallsTheFirstNameThatItKnows(t *testing.T) {
+func TestInstall_PicksFirstAvailableName(t *testing.T) {
 	for _, m := range managers {
 		first, second := jre.names(m.name)[0], jre.names(m.name)[1]
 		for _, c := range []struct {
 			name  string
 			files map[string]string
-			told  string
+			calls string
 			fails bool
 		}{
 			{"the lists that are there do", map[string]string{"known": first + "\n" + second}, "get " + first, false},
@@ -164,9 +164,9 @@ func TestEveryManagerInstallsTheFirstNameThatItKnows(t *testing.T) {
 			{"it cannot be fetched", map[string]string{"known": first, "later": first, "failures": "1\n1\n"}, "get " + first + " refresh get " + first, true},
 		} {
 			t.Run(m.name+": "+c.name, func(t *testing.T) {
-				told, stderr, err := play(t, m, c.files)
-				if told != c.told || (err != nil) != c.fails {
-					t.Errorf("told to %q, error %v; want %q, failing %v\n%s", told, err, c.told, c.fails, stderr)
+				calls, stderr, err := runInstall(t, m, c.files)
+				if calls != c.calls || (err != nil) != c.fails {
+					t.Errorf("told to %q, error %v; want %q, failing %v\n%s", calls, err, c.calls, c.fails, stderr)
 				}
 				if says := strings.Contains(stderr, m.command+" could not install "+first+" or "+second) && strings.Contains(stderr, jre.Advice()); says != c.fails {
 					t.Errorf("standard error: %s", stderr)
@@ -176,24 +176,24 @@ func TestEveryManagerInstallsTheFirstNameThatItKnows(t *testing.T) {
 	}
 }
 
-func TestAnInstallationThatWasCutOffIsFinished(t *testing.T) {
+func TestInstall_RepairsCutOffInstallation(t *testing.T) {
 	name := jre.names("apt")[0]
-	told, stderr, err := play(t, managers[0], map[string]string{"known": name, "interrupted": ""})
-	if want := "get " + name + " dpkg --force-confold --configure -a refresh get " + name; told != want || err != nil {
-		t.Errorf("told to %q, error %v; want %q\n%s", told, err, want, stderr)
+	calls, stderr, err := runInstall(t, managers[0], map[string]string{"known": name, "interrupted": ""})
+	if want := "get " + name + " dpkg --force-confold --configure -a refresh get " + name; calls != want || err != nil {
+		t.Errorf("told to %q, error %v; want %q\n%s", calls, err, want, stderr)
 	}
 }
 
-func TestAnotherInstallationIsWaitedFor(t *testing.T) {
+func TestInstall_WaitsForConcurrentInstallation(t *testing.T) {
 	// The others wait by themselves, or by a file that only root may make.
 	dnf := managers[slices.IndexFunc(managers, func(m manager) bool { return m.name == "dnf" })]
 	name := jre.names(dnf.name)[0]
-	told, stderr, err := play(t, dnf, map[string]string{"known": name, "failures": "200\n200\n"})
-	if want := strings.TrimSpace(strings.Repeat("get "+name+" wait ", 2) + "get " + name); told != want || err != nil {
-		t.Errorf("told to %q, error %v; want %q\n%s", told, err, want, stderr)
+	calls, stderr, err := runInstall(t, dnf, map[string]string{"known": name, "failures": "200\n200\n"})
+	if want := strings.TrimSpace(strings.Repeat("get "+name+" wait ", 2) + "get " + name); calls != want || err != nil {
+		t.Errorf("told to %q, error %v; want %q\n%s", calls, err, want, stderr)
 	}
-	told, _, err = play(t, dnf, map[string]string{"known": name, "failures": strings.Repeat("200\n", 200)})
-	if waits := strings.Count(told, "wait"); waits != 120 || err == nil { // 60 before, 60 after the lists are new
+	calls, _, err = runInstall(t, dnf, map[string]string{"known": name, "failures": strings.Repeat("200\n", 200)})
+	if waits := strings.Count(calls, "wait"); waits != 120 || err == nil { // 60 before, 60 after the lists are new
 		t.Errorf("waited %d times, error %v; want an end", waits, err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // answer holds a machine's output, cut into the sections of the script.
-type answer map[string][]string
+type scriptOutput map[string][]string
 
 // parseObserved reads the answer to ObserveScript(s). Everything in it is
 // distrusted: only paths, units and keys that were asked for are taken, numbers
@@ -29,9 +29,9 @@ func parseObserved(s State, out []byte) (Observed, error) {
 		Links: map[string]string{}, InUse: map[string]string{}, Services: map[string]ObservedService{}, Sysctls: map[string]string{},
 		PortHolders: map[int]string{}, Free: map[string]int64{},
 	}
-	steps := []func(State, answer, *Observed) error{
+	steps := []func(State, scriptOutput, *Observed) error{
 		readFacts, readManifests, readPackages, readUsers, readPaths, readContents,
-		readLinks, readUnmanaged, readReleases, readServices, readDropIns, readOutdated, readRaft, readLacks, readWithout, readListeners, readServers, readSysctls, readSpace, readJava,
+		readLinks, readUnmanaged, readReleases, readServices, readDropIns, readOutdated, readRaft, readRecentStarts, readSkipped, readListeners, readServers, readSysctls, readSpace, readJava,
 	}
 	for _, read := range steps {
 		if err := read(s, a, &o); err != nil {
@@ -41,12 +41,12 @@ func parseObserved(s State, out []byte) (Observed, error) {
 	return o, nil
 }
 
-func sections(out []byte) (answer, error) {
+func sections(out []byte) (scriptOutput, error) {
 	lines, err := reply.Lines(out, "@end")
 	if err != nil {
 		return nil, err
 	}
-	a := answer{}
+	a := scriptOutput{}
 	var name string
 	for _, line := range lines {
 		if strings.HasPrefix(line, "@") {
@@ -62,7 +62,7 @@ func sections(out []byte) (answer, error) {
 }
 
 // rows splits a section's lines at tabs and drops those with fewer than n fields.
-func (a answer) rows(section string, n int) [][]string {
+func (a scriptOutput) rows(section string, n int) [][]string {
 	var rows [][]string
 	for _, line := range a[section] {
 		if f := reply.Fields(line); len(f) >= n {
@@ -72,7 +72,7 @@ func (a answer) rows(section string, n int) [][]string {
 	return rows
 }
 
-func readFacts(_ State, a answer, o *Observed) error {
+func readFacts(_ State, a scriptOutput, o *Observed) error {
 	var like, managers []string
 	for _, f := range a.rows("facts", 2) {
 		v := reply.Clip(strings.Trim(f[1], `"'`))
@@ -128,7 +128,7 @@ func goArch(uname string) string {
 
 // manifests returns the texts of the manifests by the names of their files. Each begins
 // with a line for the path; the lines of the file follow, indented by a tab.
-func (a answer) manifests() map[string]string {
+func (a scriptOutput) manifests() map[string]string {
 	texts := map[string]string{}
 	name, separator := "", ""
 	for _, line := range a["manifests"] {
@@ -145,7 +145,7 @@ func (a answer) manifests() map[string]string {
 	return texts
 }
 
-func readManifests(_ State, a answer, o *Observed) error {
+func readManifests(_ State, a scriptOutput, o *Observed) error {
 	for name, text := range a.manifests() {
 		component, ok := strings.CutSuffix(name, ".json")
 		if !ok || !namePattern.MatchString(component) {
@@ -162,7 +162,7 @@ func readManifests(_ State, a answer, o *Observed) error {
 }
 
 // sums are the files' digests, as sha256sum tells them.
-func (a answer) sums() map[string]string {
+func (a scriptOutput) sums() map[string]string {
 	sums := map[string]string{}
 	for _, line := range a["sums"] {
 		line = strings.TrimPrefix(line, `\`)
@@ -182,7 +182,7 @@ func chosen(value string) string {
 	return value
 }
 
-func readSpace(_ State, a answer, o *Observed) error {
+func readSpace(_ State, a scriptOutput, o *Observed) error {
 	for _, f := range a.rows("absent", 1) {
 		o.Absent = append(o.Absent, f[0])
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // places is a section with paths.
-func places(section string, paths ...string) string {
+func pathSection(section string, paths ...string) string {
 	var b strings.Builder
 	b.WriteString("@" + section)
 	for i, p := range paths {
@@ -24,7 +24,7 @@ func places(section string, paths ...string) string {
 }
 
 // keeper is a state that keeps the places which components share.
-func keeper() State {
+func hostState() State {
 	return State{Cluster: "test", Component: "host", Directories: []Directory{
 		{Path: "/etc/weir", Owner: "root", Group: "root", Mode: 0o755, Exclusive: true},
 		{Path: ReleaseDir, Owner: "root", Group: "root", Mode: 0o755, Exclusive: true},
@@ -32,12 +32,12 @@ func keeper() State {
 	}}
 }
 
-func TestOnlyWhatIsNobodysIsUnmanaged(t *testing.T) {
+func TestReadUnmanaged_ReportsOnlyUnownedPaths(t *testing.T) {
 	kafka := broker()
 	tree := kafka.Releases[0].Dir()
 	manifest := manifestOf("kafka", kafka.Manifest().encode())
-	etc := places("strangers", "/etc/weir/kafka", "/etc/weir/notes")
-	releases := places("strangers", tree, tree+".tree", ReleaseDir+"/old-1", ReleaseDir+"/old-1.tree", ReleaseDir+"/mine")
+	etc := pathSection("strangers", "/etc/weir/kafka", "/etc/weir/notes")
+	releases := pathSection("strangers", tree, tree+".tree", ReleaseDir+"/old-1", ReleaseDir+"/old-1.tree", ReleaseDir+"/mine")
 	for _, c := range []struct {
 		name              string
 		sections          []string
@@ -48,15 +48,15 @@ func TestOnlyWhatIsNobodysIsUnmanaged(t *testing.T) {
 		{"what nobody names is", []string{etc}, []string{"/etc/weir/kafka", "/etc/weir/notes"}, nil},
 		{"a release in a manifest stays, one in none goes, and what is no release is left", []string{manifest, releases}, nil, []string{ReleaseDir + "/old-1"}},
 		{"a release that a link points to stays without a manifest", []string{"@links\n/opt/weir/kafka/current\t" + tree, releases}, nil, []string{ReleaseDir + "/old-1"}},
-		{"in places that are not weir's alone there are none", []string{places("strangers", "/var/lib/weir/x", "/etc/passwd")}, nil, nil},
+		{"in places that are not weir's alone there are none", []string{pathSection("strangers", "/var/lib/weir/x", "/etc/passwd")}, nil, nil},
 		{
 			"a name may hold any character, a path leads nowhere else",
-			[]string{places("strangers", "/etc/weir/it's $(x)\n`y` \xff", "/etc/weir/../passwd", "/etc/weir/..", "/etc/weir/a/b", "/etc/passwd", "/etc/weir/")},
+			[]string{pathSection("strangers", "/etc/weir/it's $(x)\n`y` \xff", "/etc/weir/../passwd", "/etc/weir/..", "/etc/weir/a/b", "/etc/passwd", "/etc/weir/")},
 			[]string{"/etc/weir/it's $(x)\n`y` \xff"}, nil,
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			o := observed(t, keeper(), c.sections...)
+			o := observed(t, hostState(), c.sections...)
 			if !slices.Equal(o.Unmanaged, c.unmanaged) || !slices.Equal(o.Unused, c.unused) {
 				t.Errorf("strangers %q, orphans %q; want %q, %q", o.Unmanaged, o.Unused, c.unmanaged, c.unused)
 			}
@@ -64,13 +64,13 @@ func TestOnlyWhatIsNobodysIsUnmanaged(t *testing.T) {
 	}
 }
 
-func TestDropInsAreThoseOfWeirsUnitsAlone(t *testing.T) {
+func TestReadDropIns_IgnoresSystemWideDropIns(t *testing.T) {
 	const dir = "/etc/systemd/system/"
 	s := broker()
 	s.Services = append(s.Services, Service{Unit: "weir-job-a.service"})
 	o := observed(t, s,
 		"@services\nId=weir-kafka.service\nDropInPaths=/usr/lib/systemd/system/service.d/10-all.conf\n\nId=weir-job-a.service\nDropInPaths="+dir+"weir-.service.d/x.conf",
-		places("dropins", dir+"weir-kafka.service.d/a b\n.conf", dir+"weir-job-.service.d/y.conf", dir+"service.d/10-all.conf", "/etc/passwd"))
+		pathSection("dropins", dir+"weir-kafka.service.d/a b\n.conf", dir+"weir-job-.service.d/y.conf", dir+"service.d/10-all.conf", "/etc/passwd"))
 	for unit, want := range map[string][]string{
 		"weir-kafka.service": {dir + "weir-kafka.service.d/a b\n.conf"}, "weir-job-a.service": {dir + "weir-job-.service.d/y.conf"},
 	} {
@@ -83,7 +83,7 @@ func TestDropInsAreThoseOfWeirsUnitsAlone(t *testing.T) {
 	}
 }
 
-func TestADropInOfAnotherComponentIsWeirsOwn(t *testing.T) {
+func TestReadDropIns_IgnoresManagedDropIns(t *testing.T) {
 	const path = "/etc/systemd/system/weir-kafka.service.d/weir-metrics.conf"
 	metrics := State{Cluster: "test", Component: "metrics", Files: []File{{Path: path}}}
 	for _, c := range []struct {
@@ -94,7 +94,7 @@ func TestADropInOfAnotherComponentIsWeirsOwn(t *testing.T) {
 		{"one in a manifest", []string{manifestOf("metrics", metrics.Manifest().encode())}, true},
 		{"one in none", nil, false},
 	} {
-		o := observed(t, broker(), append(c.sections, "@services\nId=weir-kafka.service\nDropInPaths="+path, places("dropins", path))...)
+		o := observed(t, broker(), append(c.sections, "@services\nId=weir-kafka.service\nDropInPaths="+path, pathSection("dropins", path))...)
 		is := o.Services["weir-kafka.service"]
 		if own := len(is.DropIns) == 0 && !is.DropInRead; own != c.own {
 			t.Errorf("%s: weir's own %v, want %v", c.name, own, c.own)
@@ -102,7 +102,7 @@ func TestADropInOfAnotherComponentIsWeirsOwn(t *testing.T) {
 	}
 }
 
-func TestAProcessIsOlderThanWhatWasWrittenAfterItsStart(t *testing.T) {
+func TestReadOutdated_DetectsFilesModifiedAfterStart(t *testing.T) {
 	const properties = "/etc/weir/kafka/server.properties"
 	s := broker()
 	// Booted at 10,000; the process started 500 s later, at 10,500; now it is 20,000.
@@ -135,7 +135,7 @@ func TestAProcessIsOlderThanWhatWasWrittenAfterItsStart(t *testing.T) {
 	}
 }
 
-func TestAValueThatIsTakenWithoutARestartMakesNoProcessOld(t *testing.T) {
+func TestReadOutdated_IgnoresLiveSettings(t *testing.T) {
 	s := broker()
 	file, will := &s.Files[0], "broker.id=0\nnum.io.threads=8\n"
 	file.Content, file.Live = will, []string{"num.io.threads"}
@@ -161,14 +161,14 @@ func TestAValueThatIsTakenWithoutARestartMakesNoProcessOld(t *testing.T) {
 	}
 }
 
-func TestAProcessThatFallsForWantOfItsDataIsFoundWhileItRuns(t *testing.T) {
+func TestReadRecentStarts_DetectsMissingFiles(t *testing.T) {
 	const needs = "/var/lib/weir/kafka/meta.properties"
 	s := broker()
 	s.Services[0].Needs = []string{needs}
 	there := "@stat\n" + needs + "\tregular file\t644\troot\troot\t3\t10600"
 	for _, c := range []struct {
 		name, sub string
-		falls     int
+		restarts  int
 		runs      string // since when, in clock ticks after boot
 		stat      string
 		want      string
@@ -181,7 +181,7 @@ func TestAProcessThatFallsForWantOfItsDataIsFoundWhileItRuns(t *testing.T) {
 		{"systemd is about to start it again", "auto-restart", 3, "499900", "@stat", "enabled, active (auto-restart)"},
 	} {
 		o := observed(t, s, "@facts\nclock\t1700000000\nuptime\t5000",
-			fmt.Sprintf("@services\nId=weir-kafka.service\nActiveState=active\nUnitFileState=enabled\nMainPID=7\nNRestarts=%d\nSubState=%s", c.falls, c.sub),
+			fmt.Sprintf("@services\nId=weir-kafka.service\nActiveState=active\nUnitFileState=enabled\nMainPID=7\nNRestarts=%d\nSubState=%s", c.restarts, c.sub),
 			"@processes\n7\tS 1 7 7 0 -1 4 0 0 0 0 0 0 0 0 20 0 1 0 "+c.runs, c.stat)
 		if got := o.Services["weir-kafka.service"].Words(s.Services[0]); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
@@ -197,7 +197,7 @@ func changeOf(p Plan, target string) Step {
 	return p.Steps[slices.IndexFunc(p.Steps, func(s Step) bool { return s.Target == target })]
 }
 
-func TestATreesChangesAreNamed(t *testing.T) {
+func TestTreeChanges(t *testing.T) {
 	line := func(name, kind, size string) string {
 		return name + "\t" + kind + "\t644\troot\troot\t" + size + "\t1.0\n"
 	}

@@ -11,32 +11,32 @@ import (
 	"weir/provision/reply"
 )
 
-func TestParseObservedDistrustsTheMachine(t *testing.T) {
+func TestParseObserved_ValidatesOutput(t *testing.T) {
 	b64 := func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }
 	s := broker()
 	file := s.Files[0].Path
 	cases := []struct {
-		name, answer string
+		name, output string
 		wrong        func(Observed) bool
 		fails        string
 	}{
-		{name: "an answer without its end was cut off", answer: "@facts\nID\tdebian\n", fails: "cut off"},
-		{name: "a path that was not asked for is not taken", answer: "@stat\n/etc/shadow\tregular file\t600\troot\troot\t3\n@end",
+		{name: "an answer without its end was cut off", output: "@facts\nID\tdebian\n", fails: "cut off"},
+		{name: "a path that was not asked for is not taken", output: "@stat\n/etc/shadow\tregular file\t600\troot\troot\t3\n@end",
 			wrong: func(o Observed) bool { return len(o.Files) > 0 }},
 		{name: "a content that does not fit its digest is not taken",
-			answer: "@stat\n" + file + "\tregular file\t644\troot\troot\t3\n@sums\n" + Digest("x") + "  " + file + "\n@contents\n" + file + "\t" + b64("y") + "\n@end",
+			output: "@stat\n" + file + "\tregular file\t644\troot\troot\t3\n@sums\n" + Digest("x") + "  " + file + "\n@contents\n" + file + "\t" + b64("y") + "\n@end",
 			wrong:  func(o Observed) bool { return o.Files[file].Known }},
-		{name: "a mode that is not octal is an error", answer: "@stat\n" + file + "\tregular file\t99z\troot\troot\t3\n@end", fails: "not octal"},
+		{name: "a mode that is not octal is an error", output: "@stat\n" + file + "\tregular file\t99z\troot\troot\t3\n@end", fails: "not octal"},
 		{name: "a stranger outside of our directories is not taken",
-			answer: places("strangers", "/etc/passwd", "/etc/weir/kafka/../x") + "\n@end",
+			output: pathSection("strangers", "/etc/passwd", "/etc/weir/kafka/../x") + "\n@end",
 			wrong:  func(o Observed) bool { return len(o.Unmanaged) > 0 }},
-		{name: "a unit that was not asked for is not taken", answer: "@services\nId=ssh.service\nActiveState=active\n@end",
+		{name: "a unit that was not asked for is not taken", output: "@services\nId=ssh.service\nActiveState=active\n@end",
 			wrong: func(o Observed) bool { return len(o.Services) > 0 }},
-		{name: "a process id that is not a number is an error", answer: "@services\nId=weir-kafka.service\nMainPID=-4\n@end", fails: "not a number"},
+		{name: "a process id that is not a number is an error", output: "@services\nId=weir-kafka.service\nMainPID=-4\n@end", fails: "not a number"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			o, err := parseObserved(s, []byte(c.answer))
+			o, err := parseObserved(s, []byte(c.output))
 			switch {
 			case c.fails != "" && (err == nil || !strings.Contains(err.Error(), c.fails)):
 				t.Errorf("got error %v, want one that says %q", err, c.fails)
@@ -49,14 +49,14 @@ func TestParseObservedDistrustsTheMachine(t *testing.T) {
 	}
 }
 
-func TestAManifestThatWeirDidNotWriteIsDamageAndNotBelieved(t *testing.T) {
-	sound := broker().Manifest()
-	edited := strings.Replace(sound.encode(), "/etc/weir/kafka/server.properties", "/etc/ssh/sshd_config", 1)
+func TestParseManifest_RejectsModifiedManifest(t *testing.T) {
+	valid := broker().Manifest()
+	edited := strings.Replace(valid.encode(), "/etc/weir/kafka/server.properties", "/etc/ssh/sshd_config", 1)
 	for _, c := range []struct {
 		name, text      string
 		reason, cluster string
 	}{
-		{"cut off in the middle", sound.encode()[:40], "cannot be read: unexpected end of JSON input", ""},
+		{"cut off in the middle", valid.encode()[:40], "cannot be read: unexpected end of JSON input", ""},
 		{"empty", "", "cannot be read", ""},
 		{"with a file that somebody added", edited, "changed by hand", "test"},
 		{"without its sum", `{"cluster":"test","component":"kafka"}`, "changed by hand", "test"},
@@ -78,8 +78,8 @@ func TestAManifestThatWeirDidNotWriteIsDamageAndNotBelieved(t *testing.T) {
 			}
 		})
 	}
-	o := observed(t, broker(), manifestOf("kafka", sound.encode()))
-	if o.Manifests["kafka"].encode() != sound.encode() {
+	o := observed(t, broker(), manifestOf("kafka", valid.encode()))
+	if o.Manifests["kafka"].encode() != valid.encode() {
 		t.Errorf("a sound one: got %+v", o)
 	}
 }
@@ -103,7 +103,7 @@ func observed(t *testing.T, s State, sections ...string) Observed {
 	return o
 }
 
-func TestASettingIsTheOneOfThoseThatAreListed(t *testing.T) {
+func TestReadSysctls_PicksBracketedValue(t *testing.T) {
 	s := broker()
 	s.Sysctls = []Sysctl{{Key: "vm.a.key", Value: "1"}}
 	for line, want := range map[string]string{
@@ -116,7 +116,7 @@ func TestASettingIsTheOneOfThoseThatAreListed(t *testing.T) {
 	}
 }
 
-func TestListenersNameTheProcessThatHoldsAPort(t *testing.T) {
+func TestReadListeners_IdentifiesPortHolder(t *testing.T) {
 	s := broker()
 	const unknown, nginx = "LISTEN 0 50 0.0.0.0:9092 0.0.0.0:*", `LISTEN 0 50 *:9092 *:* users:(("nginx",pid=71,fd=5))`
 	for _, c := range []struct{ name, state, line, holder string }{
@@ -140,7 +140,7 @@ func TestListenersNameTheProcessThatHoldsAPort(t *testing.T) {
 }
 
 // A running broker listens on its port for metrics only after its next start.
-func TestAPortOfTheNextStartIsFreeOrTheServicesOwn(t *testing.T) {
+func TestRefuse_ChecksPortsNeededAfterRestart(t *testing.T) {
 	s := broker()
 	s.Requires.Ports = map[string][]int{"weir-kafka.service": {9391}}
 	for _, c := range []struct{ name, state, line, refused string }{
@@ -165,15 +165,15 @@ func FuzzParseObserved(f *testing.F) {
 	b64 := func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }
 	f.Add(manifestOf("kafka", broker().Manifest().encode()) + "\n" + ManifestDir + "/host.json\n\t{}\n@end")
 	f.Add("@links\n/opt/weir/kafka/current\t/opt/weir/releases/a\n@named\n/etc/weir/kafka\n" +
-		places("strangers", "/etc/weir/kafka/plain", "/etc/weir/kafka/it's $(x)\n", "/etc/shadow", "/opt/weir/releases/a", "/opt/weir/releases/a.tree") + "\n@end")
+		pathSection("strangers", "/etc/weir/kafka/plain", "/etc/weir/kafka/it's $(x)\n", "/etc/shadow", "/opt/weir/releases/a", "/opt/weir/releases/a.tree") + "\n@end")
 	f.Add("@facts\nclock\t1700000000\nuptime\t5000\n@services\nId=weir-kafka.service\nActiveState=active\nSubState=running\nMainPID=7\n" +
 		"DropInPaths=/etc/systemd/system/weir-kafka.service.d/x.conf\n@processes\n7\tS 1 7 7 0 -1 4 0 0 0 0 0 0 0 0 20 0 1 0 400000\n" +
-		places("dropins", "/etc/systemd/system/weir-kafka.service.d/x.conf") + "\n@end")
+		pathSection("dropins", "/etc/systemd/system/weir-kafka.service.d/x.conf") + "\n@end")
 	f.Add("@sums\n" + Digest("tree") + "  " + sums(broker().Releases[0].Dir()) + "\n@releases\n" + broker().Releases[0].Dir() + "\t" + b64("a\tf\t644\troot\troot\t1\t2\n\tb\tf\t644\troot\troot\t1\t2\n") + "\n@end")
 	s := broker()
 	s.Directories = append(s.Directories, Directory{Path: ReleaseDir, Owner: "root", Group: "root", Mode: 0o755, Exclusive: true})
-	f.Fuzz(func(t *testing.T, answer string) {
-		o, err := parseObserved(s, []byte(answer))
+	f.Fuzz(func(t *testing.T, output string) {
+		o, err := parseObserved(s, []byte(output))
 		if err != nil {
 			return
 		}

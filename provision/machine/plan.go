@@ -76,22 +76,22 @@ type Step struct {
 	// Scheduled marks a restart that is due although the stack file has not changed; Detail gives the reason.
 	Scheduled bool `json:"scheduled,omitempty"`
 
-	manifest string
-	keeps    bool      // a file's content is right: only owner and mode are set
-	time     time.Time // a file's time, where it is not that of the step
-	file     *File
-	release  *Release
-	dir      *Directory
-	service  *Service
-	user     *User
-	pack     *Package
-	manager  string // the machine's package manager
-	sysctl   *Sysctl
-	process  *process.Java
-	former   *Former
+	manifest    string
+	keepContent bool      // a file's content is right: only owner and mode are set
+	time        time.Time // a file's time, where it is not that of the step
+	file        *File
+	release     *Release
+	dir         *Directory
+	service     *Service
+	user        *User
+	pack        *Package
+	manager     string // the machine's package manager
+	sysctl      *Sysctl
+	process     *process.Java
+	former      *Former
 	// falls says that a service that is to restart may only fall, and down that it does: nothing
 	// runs then that the step interrupts.
-	falls, down bool
+	mayCrashLoop, down bool
 }
 
 func (s Step) String() string {
@@ -120,7 +120,7 @@ func (p Plan) Falling() (units []string) {
 	for _, s := range p.Steps {
 		switch {
 		case s.Action != Restart && s.Action != Stop, s.auxiliary():
-		case !s.falls:
+		case !s.mayCrashLoop:
 			return nil
 		default:
 			units = append(units, s.Target)
@@ -133,7 +133,7 @@ func (p Plan) Falling() (units []string) {
 func (p Plan) Down() Plan {
 	p.Steps = slices.Clone(p.Steps)
 	for i, s := range p.Steps {
-		p.Steps[i].down = s.falls
+		p.Steps[i].down = s.mayCrashLoop
 	}
 	return p
 }

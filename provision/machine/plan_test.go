@@ -72,7 +72,7 @@ func with(m Manifest, release string) Manifest {
 
 // lives makes the state's first file one of which a service takes some values
 // while it runs, and changes it from one text to another.
-func lives(w *State, is *Observed, from, to string) {
+func changeLiveFile(w *State, is *Observed, from, to string) {
 	w.Files[0].Content, w.Files[0].Live = to, []string{"log.roll.ms", "num.io.threads"}
 	f := is.Files[w.Files[0].Path]
 	f.SHA256, f.Content = Digest(from), from
@@ -101,20 +101,20 @@ func TestDiff(t *testing.T) {
 			},
 			[]string{"create mark " + unit, "change file " + properties, "restart service " + unit}},
 		{"a value that a service takes while it runs needs no restart", func(w *State, is *Observed) {
-			lives(w, is, "broker.id=0\nnum.io.threads=8\n", "broker.id=0\n# more\nnum.io.threads=16\nlog.roll.ms=7\n")
+			changeLiveFile(w, is, "broker.id=0\nnum.io.threads=8\n", "broker.id=0\n# more\nnum.io.threads=16\nlog.roll.ms=7\n")
 		}, []string{"change file " + properties}},
 		{"another value beside it needs one", func(w *State, is *Observed) {
-			lives(w, is, "broker.id=0\nnum.io.threads=8\n", "broker.id=1\nnum.io.threads=16\n")
+			changeLiveFile(w, is, "broker.id=0\nnum.io.threads=8\n", "broker.id=1\nnum.io.threads=16\n")
 		}, []string{"create mark " + unit, "change file " + properties, "restart service " + unit}},
 		{"a value that goes needs one, as its default is not known", func(w *State, is *Observed) {
-			lives(w, is, "broker.id=0\nnum.io.threads=8\n", "broker.id=0\n")
+			changeLiveFile(w, is, "broker.id=0\nnum.io.threads=8\n", "broker.id=0\n")
 		}, []string{"create mark " + unit, "change file " + properties, "restart service " + unit}},
 		{"what no service works by may come and go", func(w *State, is *Observed) {
-			lives(w, is, "broker.id=0\nlog.retention.hours=24\n", "broker.id=0\ngroup.max.size=9\n")
+			changeLiveFile(w, is, "broker.id=0\nlog.retention.hours=24\n", "broker.id=0\ngroup.max.size=9\n")
 			w.Files[0].Unread = []string{"group.max.size", "log.retention.hours"}
 		}, []string{"change file " + properties}},
 		{"a line that no service works by may go, and another value of its key not", func(w *State, is *Observed) {
-			lives(w, is, "broker.id=0\ngroup.max.size=7\n", "broker.id=0\ngroup.max.size=8\n")
+			changeLiveFile(w, is, "broker.id=0\ngroup.max.size=7\n", "broker.id=0\ngroup.max.size=8\n")
 			w.Files[0].Unread = []string{"group.max.size=7"}
 		}, []string{"create mark " + unit, "change file " + properties, "restart service " + unit}},
 		{"a missing file is created", func(_ *State, is *Observed) { delete(is.Files, properties) },
@@ -245,7 +245,7 @@ func TestDiff(t *testing.T) {
 	}
 }
 
-func TestDiffOfABareMachineStagesBeforeItSwitches(t *testing.T) {
+func TestDiff_StagesBeforeSwitchingOnNewMachine(t *testing.T) {
 	want := broker()
 	p := Diff("weir-1", want, Observed{Facts: Facts{Systemd: true}})
 	phase := Stage
@@ -263,7 +263,7 @@ func TestDiffOfABareMachineStagesBeforeItSwitches(t *testing.T) {
 	}
 }
 
-func TestRemovalKeepsDataUnlessToldOtherwise(t *testing.T) {
+func TestRemoval_KeepsDataByDefault(t *testing.T) {
 	is := settled(broker())
 	for _, deleteData := range []bool{false, true} {
 		p, err := Removal("weir-1", broker(), is, deleteData)
@@ -280,7 +280,7 @@ func TestRemovalKeepsDataUnlessToldOtherwise(t *testing.T) {
 	}
 }
 
-func TestRemovalWithoutAManifestTakesOffWhatWasAppliedAndIsThere(t *testing.T) {
+func TestRemoval_FallsBackToLastAppliedState(t *testing.T) {
 	is := settled(broker())
 	delete(is.Manifests, "kafka")
 	delete(is.Files, "/etc/weir/kafka/server.properties")
@@ -301,7 +301,7 @@ func TestRemovalWithoutAManifestTakesOffWhatWasAppliedAndIsThere(t *testing.T) {
 	}
 }
 
-func TestRemovalOfAnotherClustersComponentIsRefused(t *testing.T) {
+func TestRemoval_RejectsOtherCluster(t *testing.T) {
 	other := broker()
 	other.Cluster = "other"
 	if _, err := Removal("weir-1", other, settled(broker()), true); err == nil {
@@ -311,7 +311,7 @@ func TestRemovalOfAnotherClustersComponentIsRefused(t *testing.T) {
 
 // A machine that only got another name is declared by that before it is removed
 // by the old one, which must not take away what goes on there.
-func TestARemovalByANameThatAMachineHadBeforeTakesNothingAway(t *testing.T) {
+func TestRemoval_IgnoresPreviousMachineName(t *testing.T) {
 	was, now := broker(), broker()
 	was.Machine, now.Machine = "old", "new"
 	is := settled(was)
@@ -339,7 +339,7 @@ func TestARemovalByANameThatAMachineHadBeforeTakesNothingAway(t *testing.T) {
 	}
 }
 
-func TestReleasesSharedWithAnotherComponentStay(t *testing.T) {
+func TestRemoval_KeepsSharedReleases(t *testing.T) {
 	tree := broker().Releases[0].Dir()
 	own := map[string]string{"/opt/weir/kafka/current": tree}
 	for _, c := range []struct {

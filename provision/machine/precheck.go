@@ -55,5 +55,5 @@ func precheckScript(p Plan) (remote.Script, error) {
 }
 
 func (c *Precheck) guards(s Step) bool {
-	return s.Kind == "file" && s.Action != Remove && !s.keeps && slices.Contains(c.Guards, s.Target)
+	return s.Kind == "file" && s.Action != Remove && !s.keepContent && slices.Contains(c.Guards, s.Target)
 }

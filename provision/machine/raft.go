@@ -22,7 +22,7 @@ func observeRaft(b *strings.Builder, s State) {
 	}
 }
 
-func readRaft(s State, a answer, o *Observed) error {
+func readRaft(s State, a scriptOutput, o *Observed) error {
 	reports := raftcert.Parse(a["raft"])
 	for _, n := range s.RaftNodes() {
 		if is := o.Services[n.Unit]; is.Running() {

@@ -15,7 +15,7 @@ import (
 )
 
 // bootLookTimeout bounds reaching and asking one machine; needs-restarting looks at each process.
-const bootLookTimeout = 15 * time.Second
+const bootQueryTimeout = 15 * time.Second
 
 var bootID = regexp.MustCompile(`^[0-9a-f-]{36}-[0-9]+$`)
 
@@ -69,8 +69,8 @@ echo "$boot $required"
 `
 
 // LookAtBoot asks a machine for its last start.
-func LookAtBoot(ctx context.Context, r remote.Runner) (Boot, error) {
-	ctx, cancel := timeout.Limit(ctx, bootLookTimeout)
+func ReadBoot(ctx context.Context, r remote.Runner) (Boot, error) {
+	ctx, cancel := timeout.Limit(ctx, bootQueryTimeout)
 	defer cancel()
 	out, err := r.Run(ctx, remote.Script{Step: "look at its last start", Root: true, Text: bootText + requiredText})
 	if err != nil {
@@ -97,7 +97,7 @@ func ThisBoot() string {
 
 // Reboot asks a machine to reboot, and does not wait for that. A machine whose last start is not
 // since has rebooted already: it is left alone, and asked is false.
-func Reboot(ctx context.Context, r remote.Runner, since string) (asked bool, err error) {
+func Reboot(ctx context.Context, r remote.Runner, since string) (requested bool, err error) {
 	out, err := r.Run(ctx, remote.Script{Step: "reboot", Root: true, Text: bootText +
 		"if [ \"$boot\" = " + remote.Quote(since) + " ]; then systemctl reboot; else echo " + rebooted + "; fi\n"})
 	// A script that did not end by itself was ended by the reboot, with its connection or before.

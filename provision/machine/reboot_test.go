@@ -8,10 +8,10 @@ import (
 )
 
 // The script runs in a real shell, here.
-func TestAMachineKnowsItsBoot(t *testing.T) {
+func TestReadBoot_MatchesLocalBootID(t *testing.T) {
 	pool := remote.NewPool()
 	t.Cleanup(func() { _ = pool.Close() })
-	is, err := LookAtBoot(t.Context(), pool.On(remotetest.Start(t, remotetest.Config{Name: "a"}).Host()))
+	is, err := ReadBoot(t.Context(), pool.On(remotetest.Start(t, remotetest.Config{Name: "a"}).Host()))
 	if err != nil || is.ID != ThisBoot() || !bootID.MatchString(is.ID) {
 		t.Errorf("got %+v, %v; want the id %q", is, err, ThisBoot())
 	}

@@ -94,7 +94,7 @@ func Refuse(name string, want State, is Observed) error {
 		}
 	}
 	for _, s := range want.Requires.Space {
-		if free, ok := is.Free[s.Path]; ok && free < s.Bytes && !begun(want, is, s.Path) {
+		if free, ok := is.Free[s.Path]; ok && free < s.Bytes && !alreadyInstalled(want, is, s.Path) {
 			reject(CheckSpace, "at least "+Size(s.Bytes), "free some, or mount a larger disk there", "%s has %s free", s.Path, Size(free))
 		}
 	}
@@ -119,7 +119,7 @@ func Missing(p Package, why string) Reason {
 }
 
 // Silent is the reason for addresses that the machine gets no answer from.
-func Silent(addresses []string) Reason {
+func UnreachableReason(addresses []string) Reason {
 	return Reason{
 		Check: CheckReach, Found: "it gets no answer from " + strings.Join(addresses, ", "),
 		Expected: "an answer, or a refusal",
@@ -129,7 +129,7 @@ func Silent(addresses []string) Reason {
 
 // begun: space is required to begin with, not again while data, or the releases
 // that it was for, fill it.
-func begun(want State, is Observed, path string) bool {
+func alreadyInstalled(want State, is Observed, path string) bool {
 	if path == ReleaseDir {
 		return !slices.ContainsFunc(want.Releases, func(r Release) bool { return is.Releases[r.Dir()].Digest == "" })
 	}
@@ -147,7 +147,7 @@ func Size(bytes int64) string {
 
 // reachLimit bounds one attempt to connect: a way that is open answers, or
 // refuses, within a round trip; one that drops packets never does.
-const reachLimit = 3 * time.Second
+const reachTimeout = 3 * time.Second
 
 // Unreachable asks the machine which of the addresses (host:port) it gets no
 // answer from. A refused connection is an answer: the way is open.
@@ -155,22 +155,22 @@ func Unreachable(ctx context.Context, r remote.Runner, addresses []string) ([]st
 	if len(addresses) == 0 {
 		return nil, nil
 	}
-	res, err := r.Run(ctx, remote.Script{Step: "reach", Text: reachScript(addresses, timeout.Of(ctx, reachLimit))})
+	res, err := r.Run(ctx, remote.Script{Step: "reach", Text: reachScript(addresses, timeout.Of(ctx, reachTimeout))})
 	if err != nil {
 		return nil, err
 	}
-	tried, answered := false, map[string]bool{}
+	tried, responded := false, map[string]bool{}
 	for line := range strings.Lines(string(res.Stdout)) {
 		line = strings.TrimSuffix(line, "\n")
 		tried = tried || line == "tried"
-		answered[line] = true
+		responded[line] = true
 	}
 	if !tried {
 		return nil, nil
 	}
-	silent := slices.DeleteFunc(slices.Clone(addresses), func(a string) bool { return answered[a] })
-	slices.Sort(silent)
-	return silent, nil
+	unreachable := slices.DeleteFunc(slices.Clone(addresses), func(a string) bool { return responded[a] })
+	slices.Sort(unreachable)
+	return unreachable, nil
 }
 
 // reachScript tries all addresses at once, and prints those that answer. bash is

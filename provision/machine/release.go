@@ -95,7 +95,7 @@ func fingerprint(dir string) string { return dir + ".tree" }
 
 // readReleases reads the identity of each release's tree and how it differs
 // from what was unpacked.
-func readReleases(s State, a answer, o *Observed) error {
+func readReleases(s State, a scriptOutput, o *Observed) error {
 	digests := a.sums()
 	for _, f := range a.rows("releases", 2) {
 		digest, ok := digests[sums(f[0])]
@@ -194,8 +194,8 @@ func (s Step) releaseCommand(size packSize) string {
 		begin = "resumed"
 	}
 	words := []string{s.release.Dir(), s.release.Digest, fmt.Sprint(size.bytes), flags, begin}
-	if size.there != "" {
-		words = append(words, size.there)
+	if size.remotePath != "" {
+		words = append(words, size.remotePath)
 	}
 	return "unpack " + remote.QuoteAll(words...)
 }

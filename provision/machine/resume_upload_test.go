@@ -51,7 +51,7 @@ func digestOf(s string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-func TestAStreamGoesOnWithTheFirstFileThatIsNotThere(t *testing.T) {
+func TestResumeOffset_StartsAtFirstMissingFile(t *testing.T) {
 	long := "libs/" + strings.Repeat("long", 40) // has a header of its own for its name
 	pack := packed(t, "A", "empty0", "libs/", "libs/a", "libs/b", long, "z")
 	for name, test := range map[string]struct {
@@ -74,7 +74,7 @@ func TestAStreamGoesOnWithTheFirstFileThatIsNotThere(t *testing.T) {
 			if len(test.has) > 1 {
 				have["of another release"] = digestOf("x")
 			}
-			offset, err := leftOff(bytes.NewReader(pack), have)
+			offset, err := resumeOffset(bytes.NewReader(pack), have)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -95,21 +95,21 @@ func TestAStreamGoesOnWithTheFirstFileThatIsNotThere(t *testing.T) {
 		})
 	}
 	t.Run("a file is there with other content", func(t *testing.T) {
-		offset, err := leftOff(bytes.NewReader(pack), map[string]string{"A": digestOf("cut off")})
+		offset, err := resumeOffset(bytes.NewReader(pack), map[string]string{"A": digestOf("cut off")})
 		if offset != 0 || err != nil {
 			t.Errorf("got %d, %v, want the beginning", offset, err)
 		}
 	})
 	t.Run("the pack is damaged", func(t *testing.T) {
-		if _, err := leftOff(bytes.NewReader(pack[:600]), map[string]string{"A": digestOf(content("A"))}); err == nil {
+		if _, err := resumeOffset(bytes.NewReader(pack[:600]), map[string]string{"A": digestOf(content("A"))}); err == nil {
 			t.Error("want an error: a pack that cannot be read must not be sent")
 		}
 	})
 }
 
-// TestWhatArrivedIsListedByARealShell has the script list a tree with names
+// TestResumeScript_ListsFilesInRealShell has the script list a tree with names
 // that are hard to pass on, with openssl where it is installed and without.
-func TestWhatArrivedIsListedByARealShell(t *testing.T) {
+func TestResumeScript_ListsFilesInRealShell(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "it's a release")
 	want := map[string]string{}
 	for _, name := range []string{"SHA256SUMS", "bin/run", "libs/a b.jar", "libs/-v", "libs/$(touch pwned).jar", "libs/für.jar"} {
@@ -123,7 +123,7 @@ func TestWhatArrivedIsListedByARealShell(t *testing.T) {
 		want[name] = digestOf(name)
 	}
 	pack := filepath.Join(t.TempDir(), "it's a pack.tar")
-	asIs := arrived(pack, 4, dir)
+	asIs := resumeScript(pack, 4, dir)
 	withoutOpenssl := strings.Replace(asIs, "command -v openssl", "false", 1)
 	for name, script := range map[string]string{"as it is": asIs, "without openssl": withoutOpenssl} {
 		t.Run(name, func(t *testing.T) {
@@ -131,7 +131,7 @@ func TestWhatArrivedIsListedByARealShell(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
-			got := parseArrived(string(out))
+			got := parseDigests(string(out))
 			for file, digest := range want {
 				if got[file] != digest {
 					t.Errorf("%s: got %q, want %s, in:\n%s", file, got[file], digest, out)
@@ -142,11 +142,11 @@ func TestWhatArrivedIsListedByARealShell(t *testing.T) {
 			}
 		})
 	}
-	for text, want := range map[string]string{"": "", "hal": "", "pack": atHand + "\n"} { // the pack's contents, of which 4 bytes are whole
+	for text, want := range map[string]string{"": "", "hal": "", "pack": packPresent + "\n"} { // the pack's contents, of which 4 bytes are whole
 		if err := os.WriteFile(pack, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		out, err := exec.Command("sh", "-c", arrived(pack, 4, dir+"/nowhere")).CombinedOutput()
+		out, err := exec.Command("sh", "-c", resumeScript(pack, 4, dir+"/nowhere")).CombinedOutput()
 		if err != nil || string(out) != want {
 			t.Errorf("where nothing arrived, and the machine has %q as the pack: got %q, %v, want %q", text, out, err, want)
 		}
@@ -157,11 +157,11 @@ func FuzzLeftOff(f *testing.F) {
 	f.Add("aa *./A\nbb *./libs/a\n")
 	f.Add(digestOf(content("A")) + " *./A\n")
 	f.Add(" *./\n *./ *./\n\x00 *.//etc/passwd\n")
-	f.Fuzz(func(t *testing.T, said string) {
+	f.Fuzz(func(t *testing.T, output string) {
 		pack := packed(t, "A", "libs/", "libs/a")
-		offset, err := leftOff(bytes.NewReader(pack), parseArrived(said))
+		offset, err := resumeOffset(bytes.NewReader(pack), parseDigests(output))
 		if err != nil || offset < 0 || offset%tarBlock != 0 || offset > int64(len(pack)) {
-			t.Errorf("the machine said %q: got offset %d, %v", said, offset, err)
+			t.Errorf("the machine said %q: got offset %d, %v", output, offset, err)
 		}
 	})
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Ended returns the servers that the steps end, as services take their place.
-func Ended(steps []Step) (servers []process.Java) {
+func StoppedServers(steps []Step) (servers []process.Java) {
 	for _, s := range steps {
 		if s.Kind == "process" && s.process != nil {
 			servers = append(servers, *s.process)
@@ -63,7 +63,7 @@ func returnScript(p Plan, servers []process.Java) string {
 	var b strings.Builder
 	b.WriteString(applyPrelude + takeoverFunctions + returnFunctions)
 	for _, v := range p.desired.Services {
-		if v.Takeover != nil && slices.ContainsFunc(servers, v.Takeover.of) {
+		if v.Takeover != nil && slices.ContainsFunc(servers, v.Takeover.matches) {
 			fmt.Fprintf(&b, "stop %s\n", remote.Quote(v.Unit))
 		}
 	}

@@ -12,12 +12,12 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestTheScriptThatStartsServersAgain(t *testing.T) {
+func TestReturnScript(t *testing.T) {
 	want := adopting()
 	is := unadopted(want)
 	is.Servers[0].Unit = "kafka.service"
 	p := Diff("weir-1", want, is)
-	servers := Ended(p.Steps)
+	servers := StoppedServers(p.Steps)
 	if len(servers) != 1 || servers[0].PID != 812 {
 		t.Fatalf("the plan ends %+v, want process 812", servers)
 	}
@@ -29,7 +29,7 @@ func TestTheScriptThatStartsServersAgain(t *testing.T) {
 }
 
 // What is remembered of a server is enough to start it again with its words, variables and directory.
-func TestAServerIsStartedAgainAsItWas(t *testing.T) {
+func TestReturn_RestartsServerWithSameEnvironment(t *testing.T) {
 	dir := t.TempDir()
 	cmd := exec.Command("sh", "-c", `echo "$WORD $1 $(pwd)" >>said; exec sleep 97531`, "sh", "it's $(one) word")
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "WORD=two\nlines")

@@ -176,22 +176,22 @@ func applyScript(steps []Step, sizes map[int]packSize) string {
 	if slices.ContainsFunc(steps, Step.takesOver) {
 		b.WriteString(takeoverFunctions)
 	}
-	var u unread
+	var u pendingReload
 	for i, s := range steps {
 		if s.Kind == "service" && (s.Action == Start || s.Action == Restart) {
-			b.WriteString(u.read())
-			u = unread{}
+			b.WriteString(u.command())
+			u = pendingReload{}
 		}
 		fmt.Fprintf(&b, "echo begin %d\n%s\necho done %d\n", i, s.command(steps, i, sizes[i]), i)
 		u.note(s)
 	}
-	b.WriteString(u.read())
+	b.WriteString(u.command())
 	return b.String()
 }
 
 // unread tracks unit files that systemd has not read yet. Until it reads them, it reports
 // an enabled unit as not enabled.
-type unread struct {
+type pendingReload struct {
 	// fresh are units whose files are new.
 	fresh []string
 	// changed says that there is more than those.
@@ -199,7 +199,7 @@ type unread struct {
 }
 
 // read returns the command that makes systemd read them.
-func (u *unread) read() string {
+func (u *pendingReload) command() string {
 	switch {
 	case u.changed:
 		return "systemctl daemon-reload\n"
@@ -209,7 +209,7 @@ func (u *unread) read() string {
 	return ""
 }
 
-func (u *unread) note(s Step) {
+func (u *pendingReload) note(s Step) {
 	unit, below := strings.CutPrefix(s.Target, UnitDir+"/")
 	switch {
 	case s.Kind == "file" && s.Action == Create && below && !strings.Contains(unit, "/"):
@@ -251,7 +251,7 @@ func (s Step) command(steps []Step, i int, size packSize) string {
 			return "rm -f -- " + target
 		}
 		f := s.file
-		if s.keeps {
+		if s.keepContent {
 			return "own " + remote.QuoteAll(f.Path, f.Owner, f.Group, octal(f.Mode))
 		}
 		words := []string{f.Path, f.Owner, f.Group, octal(f.Mode), fmt.Sprint(size.bytes), Digest(f.Content)}
@@ -287,7 +287,7 @@ func (s Step) command(steps []Step, i int, size packSize) string {
 		if s.process != nil {
 			return s.finishCommand()
 		}
-		return s.service.unlessWithout(serviceCommand(s.Action) + " " + target)
+		return s.service.unlessSkipped(serviceCommand(s.Action) + " " + target)
 	}
 	panic("machine: no command for a step of kind " + s.Kind)
 }
@@ -329,7 +329,7 @@ func Scripts(ctx context.Context, p Plan, holder string, packs Packs) ([]ShownSc
 		if len(steps) == 0 {
 			continue
 		}
-		s, err := applied(ctx, steps, packs)
+		s, err := shownApplyScript(ctx, steps, packs)
 		if err != nil {
 			return nil, fmt.Errorf("machine %s: %w", p.Machine, err)
 		}
@@ -343,7 +343,7 @@ func Scripts(ctx context.Context, p Plan, holder string, packs Packs) ([]ShownSc
 }
 
 // applied is the script that carries out steps of one phase.
-func applied(ctx context.Context, steps []Step, packs Packs) (ShownScript, error) {
+func shownApplyScript(ctx context.Context, steps []Step, packs Packs) (ShownScript, error) {
 	payload, err := openPayload(ctx, nil, steps, packs)
 	if err != nil {
 		return ShownScript{}, err

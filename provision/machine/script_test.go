@@ -65,18 +65,18 @@ func must(p Plan, err error) Plan {
 }
 
 // here runs scripts on this computer: an observation changes nothing.
-type here struct{}
+type localRunner struct{}
 
-func (here) Machine() string { return "here" }
+func (localRunner) Machine() string { return "here" }
 
-func (here) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+func (localRunner) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
 	cmd := exec.CommandContext(ctx, "sh", "-s")
 	cmd.Stdin = strings.NewReader(s.Text)
 	out, err := cmd.Output()
 	return remote.Result{Stdout: out}, err
 }
 
-func TestObserveReadsWhatARealShellAnswers(t *testing.T) {
+func TestObserve_RealShell(t *testing.T) {
 	dir := t.TempDir()
 	s := State{
 		Cluster: "test", Component: "test",
@@ -102,7 +102,7 @@ func TestObserveReadsWhatARealShellAnswers(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "a stranger"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	o, err := Observe(t.Context(), here{}, s)
+	o, err := Observe(t.Context(), localRunner{}, s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,14 +135,14 @@ func TestObserveReadsWhatARealShellAnswers(t *testing.T) {
 	}
 }
 
-func TestADirectoryMayBeALinkToALargerDisk(t *testing.T) {
+func TestObserve_FollowsSymlinkedDirectory(t *testing.T) {
 	dir := t.TempDir()
 	disk, linked, broken := filepath.Join(dir, "disk"), filepath.Join(dir, "it's linked"), filepath.Join(dir, "broken")
 	if err := errors.Join(os.Mkdir(disk, 0o755), os.Symlink(disk, linked), os.Symlink(dir+"/nowhere", broken)); err != nil {
 		t.Fatal(err)
 	}
 	s := State{Cluster: "test", Component: "test", Directories: []Directory{{Path: linked, Owner: "a", Group: "a", Mode: 0o755}, {Path: broken, Owner: "a", Group: "a", Mode: 0o755}}}
-	o, err := Observe(t.Context(), here{}, s)
+	o, err := Observe(t.Context(), localRunner{}, s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -163,7 +163,7 @@ func TestADirectoryMayBeALinkToALargerDisk(t *testing.T) {
 	}
 }
 
-func TestASettingBelowSysIsWrittenToItsFile(t *testing.T) {
+func TestSysctlCommand_WritesSysfsFile(t *testing.T) {
 	steps := []Step{
 		{Kind: "sysctl", Target: "vm.swappiness", sysctl: &Sysctl{Key: "vm.swappiness", Value: "1"}},
 		{Kind: "sysctl", Target: "/sys/kernel/mm/thp", sysctl: &Sysctl{Key: "/sys/kernel/mm/thp", Value: "it's"}},
@@ -175,7 +175,7 @@ func TestASettingBelowSysIsWrittenToItsFile(t *testing.T) {
 	}
 }
 
-func TestSystemdReadsItsUnitsAgainWhereOneChanged(t *testing.T) {
+func TestApplyScript_ReloadsSystemdOnUnitChange(t *testing.T) {
 	unit := func(a Action, name string) Step { return Step{Phase: Switch, Action: a, Kind: "service", Target: name} }
 	file := func(path string) Step {
 		return Step{Phase: Switch, Action: Remove, Kind: "file", Target: path}

@@ -57,7 +57,7 @@ type Service struct {
 }
 
 // End stops a unit, and waits until it has ended. With kill, the unit is not given time for that.
-func End(ctx context.Context, r remote.Runner, unit string, kill bool) error {
+func StopUnit(ctx context.Context, r remote.Runner, unit string, kill bool) error {
 	text := "systemctl stop " + remote.Quote(unit) + "\n"
 	if kill { // without a stop before it, systemd would start the unit again
 		text = fmt.Sprintf("systemctl stop --no-block %[1]s\nsystemctl kill --signal=KILL %[1]s || true\n%[2]ssystemctl reset-failed %[1]s || true\n", remote.Quote(unit), text)
@@ -158,7 +158,7 @@ END
 }
 
 // readServices reads the blocks of `systemctl show`, one a unit, each with its Id.
-func readServices(s State, a answer, o *Observed) error {
+func readServices(s State, a scriptOutput, o *Observed) error {
 	block := map[string]string{}
 	flush := func() error {
 		unit := block["Id"]
@@ -225,7 +225,7 @@ const startSlack = 2 * time.Second
 
 // readOutdated finds what was written after the process that reads it at its
 // start had started. Times of a file in the future prove nothing.
-func readOutdated(s State, a answer, o *Observed) error {
+func readOutdated(s State, a scriptOutput, o *Observed) error {
 	started := map[int]time.Time{}
 	for _, f := range a.rows("processes", 2) {
 		pid, err := strconv.Atoi(f[0])
@@ -250,9 +250,9 @@ func readOutdated(s State, a answer, o *Observed) error {
 			continue
 		}
 		is.Started = started[is.MainPID]
-		for _, path := range s.reads(v) {
+		for _, path := range s.watchedPaths(v) {
 			t := modified[path]
-			if !is.Started.IsZero() && t.After(is.Started.Add(startSlack)) && !t.After(o.Facts.Clock) && !s.takes(path, o) {
+			if !is.Started.IsZero() && t.After(is.Started.Add(startSlack)) && !t.After(o.Facts.Clock) && !s.onlyLiveChanges(path, o) {
 				is.Outdated = append(is.Outdated, path)
 			}
 		}
@@ -262,24 +262,24 @@ func readOutdated(s State, a answer, o *Observed) error {
 }
 
 // fallsWithin is above what a program runs that falls for want of its data, or for a setting.
-const fallsWithin = time.Minute
+const crashLoopWindow = time.Minute
 
 // readLacks finds processes that were started a moment ago, by systemd again and again perhaps, and what
 // they run without. One that works on is left alone: it may see a disk that is no longer mounted for
 // others.
-func readLacks(s State, a answer, o *Observed) error {
-	there := map[string]bool{}
+func readRecentStarts(s State, a scriptOutput, o *Observed) error {
+	exists := map[string]bool{}
 	for _, f := range a.rows("stat", 7) {
-		there[f[0]] = true
+		exists[f[0]] = true
 	}
 	for _, v := range s.Services {
 		is := o.Services[v.Unit]
-		if !is.Running() || is.Started.IsZero() || is.Started.Before(o.Facts.Clock.Add(-fallsWithin)) {
+		if !is.Running() || is.Started.IsZero() || is.Started.Before(o.Facts.Clock.Add(-crashLoopWindow)) {
 			continue
 		}
 		is.Falls = is.Restarts > 0
 		for _, path := range v.Needs {
-			if !there[path] {
+			if !exists[path] {
 				is.Lacks = append(is.Lacks, path)
 			}
 		}
@@ -289,14 +289,14 @@ func readLacks(s State, a answer, o *Observed) error {
 }
 
 // takes says that a file differs only in what a service takes while it runs.
-func (s State) takes(path string, o *Observed) bool {
+func (s State) onlyLiveChanges(path string, o *Observed) bool {
 	i := slices.IndexFunc(s.Files, func(f File) bool { return f.Path == path })
 	return i >= 0 && o.Files[path].SHA256 != Digest(s.Files[i].Content) && live(s.Files[i], o.Files[path])
 }
 
 // reads returns the paths whose times tell when the files that the service watches were
 // last written. For a link to a release, they include the release's fingerprint.
-func (s State) reads(v Service) []string {
+func (s State) watchedPaths(v Service) []string {
 	paths := slices.Clone(v.Watches)
 	for _, r := range s.Releases {
 		if slices.Contains(v.Watches, r.Link()) {
@@ -314,7 +314,7 @@ var (
 // readListeners finds who holds the ports of services that are not running.
 // Lines come from ss (with the process) or, where ss is missing, as
 // hexadecimal addresses from /proc/net (without).
-func readListeners(s State, a answer, o *Observed) error {
+func readListeners(s State, a scriptOutput, o *Observed) error {
 	wanted := map[int]Service{}
 	for _, v := range s.Services {
 		for _, p := range v.Ports {
@@ -367,7 +367,7 @@ func (d *differ) services() {
 	for _, v := range d.want.Services {
 		is := d.is.Services[v.Unit]
 		add := func(a Action, detail string) {
-			d.add(Step{Phase: Switch, Action: a, Kind: "service", Target: v.Unit, Detail: detail, service: &v, falls: a == Restart && is.Falls})
+			d.add(Step{Phase: Switch, Action: a, Kind: "service", Target: v.Unit, Detail: detail, service: &v, mayCrashLoop: a == Restart && is.Falls})
 		}
 		for _, p := range is.DropIns {
 			d.add(Step{Phase: Switch, Action: Remove, Kind: "stranger", Target: p, Detail: "drop-in, moved aside, below " + AsideDir})
@@ -486,7 +486,7 @@ func (d *drift) service(v Service) {
 		d.add("process", fmt.Sprint(j.PID), describe(j), "nothing; up ends it, and "+v.Unit+" takes its place")
 	}
 	for _, j := range d.is.starters(v) {
-		d.add("service", j.Unit, again(j), "stopped and disabled; "+v.Unit+" takes its place")
+		d.add("service", j.Unit, describeStarter(j), "stopped and disabled; "+v.Unit+" takes its place")
 	}
 	if found := is.Words(v); found != v.Words() {
 		d.add("service", v.Unit, found, v.Words())

@@ -54,7 +54,7 @@ func sysctlFile(key string) string {
 	return "/proc/sys/" + strings.ReplaceAll(key, ".", "/")
 }
 
-func readSysctls(s State, a answer, o *Observed) error {
+func readSysctls(s State, a scriptOutput, o *Observed) error {
 	for _, c := range s.Sysctls {
 		for _, line := range a["sysctls"] {
 			value, ok := strings.CutPrefix(line, sysctlFile(c.Key)+":")

@@ -35,7 +35,7 @@ type Takeover struct {
 }
 
 // of says that the server keeps its data where the service does.
-func (t Takeover) of(j process.Java) bool {
+func (t Takeover) matches(j process.Java) bool {
 	return j.Main == t.Main && slices.Equal(dataDirs(j, t.Keys), slices.Sorted(slices.Values(t.dirs())))
 }
 
@@ -64,7 +64,7 @@ func dataDirs(j process.Java, keys []string) (dirs []string) {
 }
 
 // mains are the main classes of the servers that the services may take over from.
-func (s State) mains() []string {
+func (s State) mainClasses() []string {
 	var mains []string
 	for _, v := range s.Services {
 		if v.Takeover != nil {
@@ -76,16 +76,16 @@ func (s State) mains() []string {
 
 // observeServers is asked, as the listeners are, only where a unit is not up.
 func observeServers(b *strings.Builder, s State) {
-	mains := s.mains()
+	mains := s.mainClasses()
 	if len(mains) == 0 {
 		return
 	}
 	b.WriteString("echo @servers\nif [ -n \"$down\" ]; then\n" + process.Script(mains...) + "echo @starters\n" + startersFunction)
-	asked := map[string]bool{} // a broker and a controller are of one kind
+	seen := map[string]bool{} // a broker and a controller are of one kind
 	for _, v := range s.Services {
-		if v.Takeover != nil && !asked[v.Takeover.Main] {
+		if v.Takeover != nil && !seen[v.Takeover.Main] {
 			b.WriteString("starters " + remote.QuoteAll(v.Takeover.Main, v.Takeover.Starts) + "\n")
-			asked[v.Takeover.Main] = true
+			seen[v.Takeover.Main] = true
 		}
 	}
 	b.WriteString("echo @homes\n" + process.Homes + "\nfi\n")
@@ -118,7 +118,7 @@ END
 `
 
 // readStarters takes a unit for a server that does not run: without a number.
-func readStarters(a answer, o *Observed) error {
+func readStarters(a scriptOutput, o *Observed) error {
 	for _, line := range a["starters"] {
 		f := strings.Split(line, "\t")
 		if len(f) != 5 || checkUnit(f[0]) != nil {
@@ -133,8 +133,8 @@ func readStarters(a answer, o *Observed) error {
 	return nil
 }
 
-func readServers(s State, a answer, o *Observed) (err error) {
-	if o.Servers, err = process.Parse(a["servers"], s.mains()...); err != nil {
+func readServers(s State, a scriptOutput, o *Observed) (err error) {
+	if o.Servers, err = process.Parse(a["servers"], s.mainClasses()...); err != nil {
 		return err
 	}
 	if err := readStarters(a, o); err != nil {
@@ -160,7 +160,7 @@ func (o Observed) Displaced(v Service) []process.Java {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(o.Servers), func(j process.Java) bool {
-		return !v.Takeover.of(j) || j.Unit == v.Unit
+		return !v.Takeover.matches(j) || j.Unit == v.Unit
 	})
 }
 
@@ -172,7 +172,7 @@ func (o Observed) starters(v Service) []process.Java {
 	}
 	return slices.DeleteFunc(slices.Clone(o.Starters), func(j process.Java) bool {
 		runs := slices.ContainsFunc(o.Servers, func(s process.Java) bool { return s.Unit == j.Unit })
-		return !v.Takeover.of(j) || runs
+		return !v.Takeover.matches(j) || runs
 	})
 }
 
@@ -185,7 +185,7 @@ func (d *differ) displace() {
 			d.add(Step{Phase: Switch, Action: Stop, Kind: "process", Target: fmt.Sprint(j.PID), Detail: describe(j), service: &v, process: &j})
 		}
 		for _, j := range d.is.starters(v) { // which interrupts nothing
-			d.add(Step{Phase: Switch, Action: Change, Kind: "service", Target: j.Unit, Detail: again(j) + ": stopped and disabled", service: &v, process: &j})
+			d.add(Step{Phase: Switch, Action: Change, Kind: "service", Target: j.Unit, Detail: describeStarter(j) + ": stopped and disabled", service: &v, process: &j})
 		}
 	}
 	for _, dir := range d.want.Directories {
@@ -196,7 +196,7 @@ func (d *differ) displace() {
 	}
 }
 
-func again(j process.Java) string {
+func describeStarter(j process.Java) string {
 	return "starts " + j.Main + " " + j.ConfigFile() + " again"
 }
 
@@ -239,7 +239,7 @@ func (o Observed) refuseTakeover(v Service, reject func(check, expected, next, f
 		}
 	}
 	for _, j := range displaced {
-		found, next := j.Entangled()
+		found, next := j.StopBlocker()
 		switch {
 		case j.Elsewhere:
 			reject(CheckServers, "one on the machine itself", "stop it there, move its data to "+strings.Join(v.Takeover.dirs(), ", ")+", then run again", "%s runs in a container of its own", j)
@@ -249,7 +249,7 @@ func (o Observed) refuseTakeover(v Service, reject func(check, expected, next, f
 		case found != "":
 			reject(CheckServers, "a server that can be ended alone", next+", then run again", "%s", found)
 		case len(j.Bound) > 0:
-			reject(CheckServers, "units that run on without it", j.Unbind()+", then run again",
+			reject(CheckServers, "units that run on without it", j.UnbindHint()+", then run again",
 				"%s would end with %s, to which it is bound", strings.Join(j.Bound, ", "), j.Unit)
 		}
 	}

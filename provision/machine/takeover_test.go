@@ -27,7 +27,7 @@ func adopting() State {
 }
 
 // byHand is the broker that was started by hand.
-func byHand() process.Java {
+func manualBroker() process.Java {
 	return process.Java{
 		PID: 812, Started: 4711, User: "fams", Dir: "/home/fams/kafka", Main: "kafka.Kafka", Args: []string{"config/server.properties"},
 		Ports: []int{9092}, Config: "broker.id=0\nlog.dirs = /var/lib/weir/kafka/ \n",
@@ -47,13 +47,13 @@ func unadopted(s State) Observed {
 	m := o.Manifests[s.Component]
 	m.Formers = []Former{{Path: "/var/lib/weir/kafka", Owner: "fams", Group: "fams", Mode: 0o755}}
 	o.Manifests[s.Component] = m
-	o.Servers = []process.Java{byHand()}
+	o.Servers = []process.Java{manualBroker()}
 	o.PortHolders[9092] = "java (pid 812)"
 	delete(o.Files, "/etc/weir/kafka/server.properties")
 	return o
 }
 
-func TestTakingOver(t *testing.T) {
+func TestTakeover(t *testing.T) {
 	const unit = "weir-kafka.service"
 	// Whatever was done by a run that was cut off, the rest is the same.
 	put, start := "create file /etc/weir/kafka/server.properties", []string{"enable service " + unit, "start service " + unit}
@@ -87,16 +87,16 @@ func TestTakingOver(t *testing.T) {
 		{"somebody started it by hand again as the unit's user", func(want *State, is *Observed) {
 			*is = settled(*want)
 			is.Services[unit] = ObservedService{Load: "loaded", Active: "inactive", Sub: "dead", Enabled: true}
-			is.Servers = []process.Java{byHand()}
+			is.Servers = []process.Java{manualBroker()}
 		}, []string{"stop process 812", "change data /var/lib/weir/kafka", "start service " + unit}, true, ""},
 		{"the unit fails and is started again and again", func(want *State, is *Observed) {
 			*is = settled(*want)
 			is.Services[unit] = ObservedService{Load: "loaded", Active: "activating", Sub: "auto-restart", Enabled: true}
-			is.Servers = []process.Java{byHand()}
+			is.Servers = []process.Java{manualBroker()}
 		}, []string{"stop process 812", "change data /var/lib/weir/kafka", "start service " + unit}, true, ""},
 		{"the unit runs, and the data is its own", func(want *State, is *Observed) {
 			*is = settled(*want)
-			is.Servers = []process.Java{byHand()}
+			is.Servers = []process.Java{manualBroker()}
 		}, nil, false, ""},
 		{"the unit's own process is not displaced", func(_ *State, is *Observed) {
 			is.Servers[0].Unit = unit
@@ -149,26 +149,26 @@ func TestTakingOver(t *testing.T) {
 	}
 }
 
-func TestAPlanSaysWhoseServerItEnds(t *testing.T) {
+func TestTakeover_PlanDescribesStoppedServer(t *testing.T) {
 	want := adopting()
 	is := unadopted(want)
 	is.Servers[0].Unit, is.Servers[0].Dependents = "kafka.service", []string{"registry.service"}
 	p := Diff("weir-1", want, is)
-	for i, says := range []string{
+	for i, wantStep := range []string{
 		"stop process 812 (kafka.Kafka /home/fams/kafka/config/server.properties, started by fams, in kafka.service, which is disabled; what depends on that runs on: registry.service)",
 		"change data /var/lib/weir/kafka (0755 fams:fams to 0750 weir-kafka:weir-kafka, with all it holds)",
 	} {
-		if got := p.Steps[i].String(); got != says {
-			t.Errorf("step %d is\n%s, want\n%s", i, got, says)
+		if got := p.Steps[i].String(); got != wantStep {
+			t.Errorf("step %d is\n%s, want\n%s", i, got, wantStep)
 		}
 	}
 }
 
-func TestAServerByHandInTheUnitsPlaceIsDrift(t *testing.T) {
+func TestDrift_ReportsManuallyStartedServer(t *testing.T) {
 	want := adopting()
 	is := settled(want)
 	is.Services["weir-kafka.service"] = ObservedService{Load: "loaded", Active: "inactive", Sub: "dead", Enabled: true}
-	is.Servers = []process.Java{byHand()}
+	is.Servers = []process.Java{manualBroker()}
 	all := Drift(want, is)
 	want1 := Difference{Kind: "process", Target: "812", Found: "kafka.Kafka /home/fams/kafka/config/server.properties, started by fams", Expected: "nothing; up ends it, and weir-kafka.service takes its place"}
 	if len(all) != 2 || all[0] != want1 || all[1].Kind != "service" {
@@ -176,7 +176,7 @@ func TestAServerByHandInTheUnitsPlaceIsDrift(t *testing.T) {
 	}
 }
 
-func TestAUnitThatWouldStartAServerAgainIsDrift(t *testing.T) {
+func TestDrift_ReportsCompetingUnit(t *testing.T) {
 	want := adopting()
 	is := settled(want)
 	is.Services["weir-kafka.service"] = ObservedService{Load: "loaded", Active: "inactive", Sub: "dead", Enabled: true}
@@ -188,7 +188,7 @@ func TestAUnitThatWouldStartAServerAgainIsDrift(t *testing.T) {
 	}
 }
 
-func TestTheScriptOfATakeover(t *testing.T) {
+func TestTakeover_Script(t *testing.T) {
 	want := adopting()
 	is := unadopted(want)
 	is.Servers[0].Unit = "it's $(odd).service"
@@ -238,14 +238,14 @@ func victim(t *testing.T, script string) (cmd *exec.Cmd, pid, started string) {
 
 func startOf(t *testing.T, pid string) string {
 	t.Helper()
-	said, err := exec.Command("sh", "-c", takeoverFunctions+"started_at "+pid).Output()
+	out, err := exec.Command("sh", "-c", takeoverFunctions+"started_at "+pid).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.TrimSpace(string(said))
+	return strings.TrimSpace(string(out))
 }
 
-func TestAServerIsAskedToEndAndNeverKilled(t *testing.T) {
+func TestFinish_SendsSIGTERMButNeverSIGKILL(t *testing.T) {
 	// Not waited for until the end: what has ended is a zombie meanwhile.
 	cmd, pid, started := victim(t, "echo; exec sleep 1000")
 	if err := call(t, "finish "+pid+" 1 5 ''"); err != nil {
@@ -270,7 +270,7 @@ func TestAServerIsAskedToEndAndNeverKilled(t *testing.T) {
 	}
 }
 
-func TestDataIsHandedOver(t *testing.T) {
+func TestTakeover_TransfersDataOwnership(t *testing.T) {
 	me, err := user.Current()
 	if err != nil {
 		t.Fatal(err)
@@ -291,7 +291,7 @@ func TestDataIsHandedOver(t *testing.T) {
 	}
 }
 
-func TestServersAreLookedForWithARealShell(t *testing.T) {
+func TestObserveServers_RealShell(t *testing.T) {
 	s := State{Cluster: "test", Component: "test", Services: []Service{{
 		Unit: "weir-of-no-machine.service", Takeover: &Takeover{Main: "weir.test.NoSuchServer", Keys: []string{"log.dirs"}, Data: "/root", Timeout: time.Second},
 	}}}
@@ -308,7 +308,7 @@ func TestServersAreLookedForWithARealShell(t *testing.T) {
 		observeProcesses(&script, s)
 		observeServers(&script, s)
 		script.WriteString("echo @end\n")
-		res, err := here{}.Run(t.Context(), remote.Script{Text: script.String()})
+		res, err := localRunner{}.Run(t.Context(), remote.Script{Text: script.String()})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestOneScriptAsksWhatAllComponentsName(t *testing.T) {
+func TestObserveScript_CoversAllComponents(t *testing.T) {
 	a, b := broker(), odd()
 	script := ObserveScript(State{}.with(a).with(b).with(a))
 	for _, s := range []State{a, b} {
@@ -23,14 +23,14 @@ func TestOneScriptAsksWhatAllComponentsName(t *testing.T) {
 	}
 }
 
-func TestAComponentTakesOnlyItsOwnPartOfASharedAnswer(t *testing.T) {
-	o, err := parseObserved(broker(), []byte("@stat\n/etc/other/file\tregular file\t644\troot\troot\t3\n"+places("strangers", "/etc/other/stray")+"\n@end\n"))
+func TestParseObserved_IgnoresOtherComponents(t *testing.T) {
+	o, err := parseObserved(broker(), []byte("@stat\n/etc/other/file\tregular file\t644\troot\troot\t3\n"+pathSection("strangers", "/etc/other/stray")+"\n@end\n"))
 	if err != nil || len(o.Files) > 0 || slices.Contains(o.Unmanaged, "/etc/other/stray") {
 		t.Errorf("got %+v, %v; want nothing of what another component asked for", o, err)
 	}
 }
 
-func TestWhatOneAnswerKnowsOfAFileTheOthersKnow(t *testing.T) {
+func TestShare_CopiesKnownContent(t *testing.T) {
 	file := func(sum, content string) Observed {
 		return Observed{Files: map[string]ObservedFile{"/etc/x": {SHA256: sum, Content: content, Known: content != ""}}}
 	}

@@ -34,7 +34,7 @@ const tryDir = "/run/weir/try"
 func (p Plan) tries() (all []Service) {
 	changes := func(target string) bool {
 		return slices.ContainsFunc(p.Steps, func(s Step) bool {
-			return s.Phase == Switch && s.Action != Remove && (s.Kind == "file" && !s.keeps || s.Kind == "link") && s.Target == target
+			return s.Phase == Switch && s.Action != Remove && (s.Kind == "file" && !s.keepContent || s.Kind == "link") && s.Target == target
 		})
 	}
 	for _, s := range p.Steps {
@@ -147,10 +147,10 @@ func (p Plan) program(name string) string {
 
 // untried are the lines of a unit that say when it runs, and where: its data directory may not be its
 // user's yet.
-var untried = regexp.MustCompile(`^(Exec\w+|Restart\w*|TimeoutStopSec|KillMode|SuccessExitStatus|WorkingDirectory)=|^Environment="?KAFKA_LOG4J_OPTS=`)
+var omittedDirectives = regexp.MustCompile(`^(Exec\w+|Restart\w*|TimeoutStopSec|KillMode|SuccessExitStatus|WorkingDirectory)=|^Environment="?KAFKA_LOG4J_OPTS=`)
 
 // leastHeap has a virtual machine reserve its heap without taking it from the servers that run.
-var leastHeap = regexp.MustCompile(`-Xms\w+ `)
+var initialHeap = regexp.MustCompile(`-Xms\w+ `)
 
 // tryUnit returns a unit that runs a command once in the sandbox of another one.
 func tryUnit(text, dir string, command []string) string {
@@ -160,8 +160,8 @@ func tryUnit(text, dir string, command []string) string {
 	b.WriteString("[Unit]\nDescription=Trial of a service of weir's\n\n[Service]\nType=oneshot\nTimeoutStartSec=60s\n")
 	fmt.Fprintf(&b, "ExecStart=%s\nStandardOutput=file:%s/output\nStandardError=file:%[2]s/errors\n", strings.Join(command, " "), dir)
 	for line := range strings.Lines(service) {
-		if !untried.MatchString(line) {
-			b.WriteString(leastHeap.ReplaceAllString(line, ""))
+		if !omittedDirectives.MatchString(line) {
+			b.WriteString(initialHeap.ReplaceAllString(line, ""))
 		}
 	}
 	return b.String()

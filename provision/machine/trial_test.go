@@ -14,7 +14,7 @@ import (
 )
 
 // tried is a broker whose new files are tried.
-func tried() State {
+func brokerWithTrial() State {
 	s := broker()
 	s.Services[0].Trial = &Trial{
 		Program: "kafka-storage.sh", Args: []string{"info", "-c"},
@@ -42,8 +42,8 @@ WantedBy=multi-user.target
 	return s
 }
 
-func TestNewFilesAreTriedInTheSandboxOfTheirService(t *testing.T) {
-	want := tried()
+func TestTryScript_UsesServiceSandbox(t *testing.T) {
+	want := brokerWithTrial()
 	is := settled(want)
 	delete(is.Files, "/etc/weir/kafka/server.properties")
 	script := tryScript(Diff("weir-1", want, is))
@@ -53,8 +53,8 @@ func TestNewFilesAreTriedInTheSandboxOfTheirService(t *testing.T) {
 	}
 }
 
-func TestTheCopyOfASecretIsAsClosedAsItsFile(t *testing.T) {
-	want := tried()
+func TestTryScript_PreservesSecretFilePermissions(t *testing.T) {
+	want := brokerWithTrial()
 	want.Files[0].Group, want.Files[0].Mode, want.Files[0].Content = "weir-kafka", 0o640, "broker.id=0\nssl.key.password=hush\n"
 	is := settled(want)
 	delete(is.Files, want.Files[0].Path)
@@ -70,8 +70,8 @@ func TestTheCopyOfASecretIsAsClosedAsItsFile(t *testing.T) {
 	}
 }
 
-func TestWhatDoesNotChangeIsNotTried(t *testing.T) {
-	want := tried()
+func TestTryScript_SkipsUnchangedServices(t *testing.T) {
+	want := brokerWithTrial()
 	is := settled(want)
 	if script := tryScript(Diff("weir-1", want, is)); script != "" {
 		t.Errorf("a machine that is as it should be: got\n%s", script)
@@ -82,22 +82,22 @@ func TestWhatDoesNotChangeIsNotTried(t *testing.T) {
 	}
 }
 
-func TestARefusalIsShownInTheServersWords(t *testing.T) {
+func TestTry_ReportsServerErrorMessage(t *testing.T) {
 	dir := t.TempDir()
-	for said, want := range map[string]string{
+	for stderr, want := range map[string]string{
 		"Exception in thread \"main\" java.lang.IllegalArgumentException: requirement failed: broker.id must be less\n\tat scala.Predef": "requirement failed: broker.id must be less\n",
 		"Unrecognized VM option 'NoSuchOption'\nError: Could not create the Java Virtual Machine.\n":                                     "Unrecognized VM option 'NoSuchOption'\n",
 	} {
-		text := strings.ReplaceAll(tryFunctions, "journalctl", "false") + "cat >'" + dir + "/errors' <<'END'\n" + said + "\nEND\nreason '" + dir + "' weir-test.service"
-		res, err := here{}.Run(t.Context(), remote.Script{Text: text})
+		text := strings.ReplaceAll(tryFunctions, "journalctl", "false") + "cat >'" + dir + "/errors' <<'END'\n" + stderr + "\nEND\nreason '" + dir + "' weir-test.service"
+		res, err := localRunner{}.Run(t.Context(), remote.Script{Text: text})
 		if err != nil || string(res.Stdout) != want {
 			t.Errorf("got %q, %v; want %q", res.Stdout, err, want)
 		}
 	}
 }
 
-func TestATrialThatWasCutOffIsNoRefusal(t *testing.T) {
-	want := tried()
+func TestTry_CutOffIsNotTrialError(t *testing.T) {
+	want := brokerWithTrial()
 	is := settled(want)
 	delete(is.Files, "/etc/weir/kafka/server.properties")
 	plan := Diff("weir-1", want, is)

@@ -17,24 +17,24 @@ const UnitDir = "/etc/systemd/system"
 // ours names are managed, whatever became of the manifest that owned them.
 func observeUnmanaged(b *strings.Builder, s State) {
 	b.WriteString("echo @strangers\n")
-	var own []string
+	var paths []string
 	for _, d := range s.Directories {
 		if d.Exclusive {
-			own = append(own, d.Path)
+			paths = append(paths, d.Path)
 		}
 	}
-	for _, dir := range own {
+	for _, dir := range paths {
 		fmt.Fprintf(b, "entries %s\n", remote.Quote(dir))
 	}
-	keeper := slices.Contains(own, ReleaseDir)
-	if keeper || len(s.Releases) > 0 {
+	ownsReleaseDir := slices.Contains(paths, ReleaseDir)
+	if ownsReleaseDir || len(s.Releases) > 0 {
 		roots := []string{"/opt/weir/"} // with the slash, as it may be a link
 		for _, r := range s.Releases {  // an existing link is listed twice
 			roots = append(roots, r.Link())
 		}
 		fmt.Fprintf(b, "echo @links\nfind %s -maxdepth 3 -name current -type l -printf '%%p\\t%%l\\n' 2>/dev/null\n", remote.QuoteAll(unique(roots)...))
 	}
-	if keeper {
+	if ownsReleaseDir {
 		b.WriteString(`echo @named
 grep -hoE '/etc/weir/[A-Za-z0-9._+-]+' ` + UnitDir + `/weir-*.service 2>/dev/null
 `)
@@ -90,7 +90,7 @@ func observeDropIns(b *strings.Builder, s State) {
 const nameLimit = 4096
 
 // listed are the paths that the script's function entries printed in a section.
-func (a answer) listed(section string) ([]string, error) {
+func (a scriptOutput) listed(section string) ([]string, error) {
 	var all []string
 	for _, f := range a.rows(section, 2) {
 		switch f[0] {
@@ -115,7 +115,7 @@ func directlyIn(dir, path string) bool {
 }
 
 // readLinks reads which releases the links of all components point to.
-func readLinks(s State, a answer, o *Observed) error {
+func readLinks(s State, a scriptOutput, o *Observed) error {
 	for _, f := range a.rows("links", 2) {
 		if checkPath(f[0]) == nil && checkPath(f[1]) == nil {
 			o.InUse[f[0]] = f[1]
@@ -129,7 +129,7 @@ func readLinks(s State, a answer, o *Observed) error {
 
 // readUnmanaged finds files in weir's own places that weir does not own. Trees of releases
 // that nothing refers to are Unused.
-func readUnmanaged(s State, a answer, o *Observed) error {
+func readUnmanaged(s State, a scriptOutput, o *Observed) error {
 	owned := s.ownPaths(a, o)
 	isOwned := func(path string) bool {
 		return slices.ContainsFunc(owned, func(p string) bool { return p == path || strings.HasPrefix(p, path+"/") })
@@ -165,19 +165,19 @@ func (s State) exclusive(path string) (dir string, ok bool) {
 
 // ownPaths returns all paths that belong to weir: those that the state declares, that
 // manifests list, and that units and links of weir use.
-func (s State) ownPaths(a answer, o *Observed) []string {
+func (s State) ownPaths(a scriptOutput, o *Observed) []string {
 	m := s.Manifest()
-	own := slices.Concat(m.Files, m.Directories, m.Data, m.Links, m.Releases, a["named"])
+	paths := slices.Concat(m.Files, m.Directories, m.Data, m.Links, m.Releases, a["named"])
 	for _, target := range o.InUse {
-		own = append(own, target)
+		paths = append(paths, target)
 	}
 	for _, f := range s.Files { // those written once are in no manifest
-		own = append(own, f.Path)
+		paths = append(paths, f.Path)
 	}
 	for _, m := range o.Manifests {
-		own = slices.Concat(own, m.Files, m.Directories, m.Data, m.Links, m.Releases)
+		paths = slices.Concat(paths, m.Files, m.Directories, m.Data, m.Links, m.Releases)
 	}
-	return own
+	return paths
 }
 
 // owns says that a component has written a file, as a drop-in for the unit of another one.
@@ -191,7 +191,7 @@ func (o *Observed) owns(path string) bool {
 }
 
 // readDropIns tells the files in drop-in directories apart by unit. Those of weir's own are left out.
-func readDropIns(s State, a answer, o *Observed) error {
+func readDropIns(s State, a scriptOutput, o *Observed) error {
 	found, err := a.listed("dropins")
 	if err != nil {
 		return err

@@ -39,7 +39,7 @@ type packSize struct {
 	// resumed says that the bytes are the rest of what is there in part.
 	resumed bool
 	// there is the path of the complete pack on the machine; bytes is 0 then.
-	there string
+	remotePath string
 }
 
 func openPayload(ctx context.Context, r remote.Runner, steps []Step, packs Packs) (*payload, error) {
@@ -79,12 +79,12 @@ func openRelease(ctx context.Context, r remote.Runner, release Release, packs Pa
 	if r == nil { // for show: the whole of it
 		return file, packSize{bytes: pack.Size, gzip: pack.Gzip}, nil
 	}
-	passed, there, err := resume(ctx, r, release, pack, file)
+	skipped, remotePath, err := resume(ctx, r, release, pack, file)
 	if err != nil {
 		_ = file.Close()
 		return nil, packSize{}, err
 	}
-	return file, packSize{bytes: pack.Size - passed, gzip: pack.Gzip, resumed: passed > 0 && there == "", there: there}, nil
+	return file, packSize{bytes: pack.Size - skipped, gzip: pack.Gzip, resumed: skipped > 0 && remotePath == "", remotePath: remotePath}, nil
 }
 
 func (p *payload) Close() {
@@ -98,7 +98,7 @@ func (s Step) content() (string, bool) {
 	switch {
 	case s.Action == Remove:
 		return "", false
-	case s.Kind == "file" && !s.keeps:
+	case s.Kind == "file" && !s.keepContent:
 		return s.file.Content, true
 	case s.Kind == "manifest":
 		return s.manifest, true
@@ -108,7 +108,7 @@ func (s Step) content() (string, bool) {
 
 // worthResuming is the size of a pack, in bytes, from which a machine is asked which part
 // of it has arrived: the question takes as long as sending this much.
-const worthResuming = 4 << 20
+const minResumeSize = 4 << 20
 
 // partial returns the path at which a release's tree grows until it is complete and is
 // renamed.
@@ -120,7 +120,7 @@ func partial(dir string) string { return path.Join(path.Dir(dir), ".new-"+path.B
 const packsDir = "/var/cache/weir"
 
 // atHand is the answer of a machine that has the whole pack.
-const atHand = "at hand"
+const packPresent = "at hand"
 
 // resume leaves pack's file where the stream to a machine goes on that was cut
 // off before, and returns how many bytes it passed over; there is where the machine
@@ -131,34 +131,34 @@ const atHand = "at hand"
 // Whole files, and not the bytes of the stream, because the machine then keeps
 // nothing twice and a stream that is not cut off costs nothing more. A
 // compressed pack cannot be entered in the middle; those are programs, and small.
-func resume(ctx context.Context, r remote.Runner, release Release, pack Pack, file io.ReadSeeker) (passed int64, there string, err error) {
-	if pack.Gzip || pack.Size < worthResuming {
+func resume(ctx context.Context, r remote.Runner, release Release, pack Pack, file io.ReadSeeker) (skipped int64, remotePath string, err error) {
+	if pack.Gzip || pack.Size < minResumeSize {
 		return 0, "", nil
 	}
-	there = path.Join(packsDir, release.Digest+".tar")
-	result, err := r.Run(ctx, remote.Script{Step: "resume", Root: true, Text: arrived(there, pack.Size, partial(release.Dir()))})
+	remotePath = path.Join(packsDir, release.Digest+".tar")
+	result, err := r.Run(ctx, remote.Script{Step: "resume", Root: true, Text: resumeScript(remotePath, pack.Size, partial(release.Dir()))})
 	if err != nil {
 		return 0, "", err
 	}
-	if strings.TrimSpace(string(result.Stdout)) == atHand {
-		passed = pack.Size
+	if strings.TrimSpace(string(result.Stdout)) == packPresent {
+		skipped = pack.Size
 	} else {
-		there = ""
-		passed, err = leftOff(file, parseArrived(string(result.Stdout)))
+		remotePath = ""
+		skipped, err = resumeOffset(file, parseDigests(string(result.Stdout)))
 	}
 	if err == nil {
-		_, err = file.Seek(passed, io.SeekStart)
+		_, err = file.Seek(skipped, io.SeekStart)
 	}
-	return passed, there, err
+	return skipped, remotePath, err
 }
 
 // arrived is the script that tells what is there of a release.
-func arrived(pack string, size int64, partial string) string {
-	return fmt.Sprintf(arrivedScript, remote.Quote(pack), size, atHand, remote.Quote(partial))
+func resumeScript(pack string, size int64, partial string) string {
+	return fmt.Sprintf(resumeTemplate, remote.Quote(pack), size, packPresent, remote.Quote(partial))
 }
 
 // arrivedScript lists what is there of a release as sha256sum does.
-const arrivedScript = `set -eu
+const resumeTemplate = `set -eu
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 if [ "$(stat -Lc %%s %s 2>/dev/null)" = %d ]; then echo %q; exit 0; fi
 cd %s 2>/dev/null || exit 0
@@ -167,7 +167,7 @@ find . -type f -print0 | xargs -0 -r $hash
 `
 
 // parseArrived reads lines "DIGEST *./PATH"; what is none counts for nothing.
-func parseArrived(text string) map[string]string {
+func parseDigests(text string) map[string]string {
 	have := map[string]string{}
 	for line := range strings.Lines(text) {
 		if digest, name, ok := strings.Cut(strings.TrimSuffix(line, "\n"), " *./"); ok {
@@ -182,7 +182,7 @@ const tarBlock = 512
 
 // leftOff returns where in a tar file the first file begins that is not among
 // those that a machine has, by name and sha256.
-func leftOff(pack io.Reader, have map[string]string) (offset int64, err error) {
+func resumeOffset(pack io.Reader, have map[string]string) (offset int64, err error) {
 	if len(have) == 0 {
 		return 0, nil
 	}

@@ -27,7 +27,7 @@ func observeUsers(b *strings.Builder, s State) {
 	fmt.Fprintf(b, "echo @users\ngetent passwd %s\n", remote.QuoteAll(names...))
 }
 
-func readUsers(s State, a answer, o *Observed) error {
+func readUsers(s State, a scriptOutput, o *Observed) error {
 	for _, line := range a["users"] {
 		name, _, _ := strings.Cut(line, ":")
 		if slices.ContainsFunc(s.Users, func(u User) bool { return u.Name == name }) {
@@ -58,7 +58,7 @@ type Former struct {
 const allBits fs.FileMode = 0o7777
 
 // nameless is the name that stat prints for an owner whose number has no name.
-const nameless = "UNKNOWN"
+const unknownOwner = "UNKNOWN"
 
 // check accepts what weir has written.
 func (f Former) check() error {
@@ -70,7 +70,7 @@ func (f Former) check() error {
 
 // joined are the former owners of both lists, by path. One in now holds: it was
 // seen later.
-func joined(old, now []Former) []Former {
+func mergeFormers(old, now []Former) []Former {
 	all := slices.Clone(now)
 	for _, f := range old {
 		if !slices.ContainsFunc(now, func(n Former) bool { return n.Path == f.Path }) {
@@ -86,7 +86,7 @@ func (d *differ) formers() []Former {
 	var all []Former
 	for _, dir := range d.want.Directories {
 		e, ok := d.is.Directories[dir.Path]
-		if ok && d.handsOver(dir, e) && e.Owner != dir.Owner && e.Owner != nameless && e.Group != nameless {
+		if ok && d.handsOver(dir, e) && e.Owner != dir.Owner && e.Owner != unknownOwner && e.Group != unknownOwner {
 			all = append(all, Former{Path: dir.Path, Owner: e.Owner, Group: e.Group, Mode: e.Mode})
 		}
 	}

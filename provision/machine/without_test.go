@@ -12,26 +12,26 @@ import (
 // exporter is an optional package, whose service is weir's own.
 var exporter = Package{Name: "prometheus-node-exporter", Provides: "prometheus-node-exporter", Unit: "prometheus-node-exporter.service", Optional: true}
 
-func TestAMachineGoesOnWithoutAnOptionalPackage(t *testing.T) {
+func TestOptionalPackage_SkippedIfUnavailable(t *testing.T) {
 	const unit = "weir-node-exporter.service"
 	s := State{Packages: []Package{exporter}, Services: []Service{{Unit: unit, Package: exporter.Name}}}
 	for _, c := range []struct {
-		name, known, says, starts, version string
+		name, known, wantOut, starts, version string
 	}{
 		{"it is installed", exporter.Name, "", "start", ""},
-		{"nobody has it", "", "without 0 apt-get could not install " + exporter.Name + ": " + exporter.Advice() + "\n", "", without},
+		{"nobody has it", "", "without 0 apt-get could not install " + exporter.Name + ": " + exporter.Advice() + "\n", "", versionSkipped},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
-			files := map[string]string{"apt-get": program, "known": c.known, "systemctl": "#!/bin/sh\n[ \"$1\" != start ] || printf start\n"}
-			maps.Copy(files, beside)
+			files := map[string]string{"apt-get": fakeManager, "known": c.known, "systemctl": "#!/bin/sh\n[ \"$1\" != start ] || printf start\n"}
+			maps.Copy(files, aptHelpers)
 			for name, text := range files {
 				if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
 					t.Fatal(err)
 				}
 			}
 			run := func(script string) string {
-				cmd := exec.Command("sh", "-euc", strings.ReplaceAll(script, withoutDir, dir+"/without"))
+				cmd := exec.Command("sh", "-euc", strings.ReplaceAll(script, skippedDir, dir+"/without"))
 				cmd.Env = []string{"PATH=" + dir + ":/usr/bin:/bin"}
 				out, err := cmd.Output()
 				if err != nil {
@@ -40,20 +40,20 @@ func TestAMachineGoesOnWithoutAnOptionalPackage(t *testing.T) {
 				return string(out)
 			}
 			install := Step{Action: Create, Kind: "package", pack: &exporter, manager: "apt"}
-			if got := run(install.command(nil, 0, packSize{})); got != c.says {
-				t.Errorf("installing says %q, want %q", got, c.says)
+			if got := run(install.command(nil, 0, packSize{})); got != c.wantOut {
+				t.Errorf("installing says %q, want %q", got, c.wantOut)
 			}
 			start := Step{Action: Start, Kind: "service", Target: unit, service: &s.Services[0]}
 			if got := run("start() { systemctl start \"$1\"; }\n" + start.command(nil, 0, packSize{})); got != c.starts {
 				t.Errorf("starting does %q, want %q", got, c.starts)
 			}
-			var ask strings.Builder
-			observePackages(&ask, s)
-			o := observed(t, s, strings.TrimSpace(run("set +e\nrow() { printf '%s' \"$1\"; shift; printf '\\t%s' \"$@\"; printf '\\n'; }\n"+ask.String()+"true\n")))
+			var observe strings.Builder
+			observePackages(&observe, s)
+			o := observed(t, s, strings.TrimSpace(run("set +e\nrow() { printf '%s' \"$1\"; shift; printf '\\t%s' \"$@\"; printf '\\n'; }\n"+observe.String()+"true\n")))
 			if got := o.Packages[exporter.Name]; got != c.version {
 				t.Errorf("the version is %q, want %q", got, c.version)
 			}
-			if left := o.Services[unit].Running(); left != (c.version == without) {
+			if left := o.Services[unit].Running(); left != (c.version == versionSkipped) {
 				t.Errorf("a service that is not there counts as it should be: %v", left)
 			}
 		})
@@ -61,7 +61,7 @@ func TestAMachineGoesOnWithoutAnOptionalPackage(t *testing.T) {
 }
 
 // While a package is installed, its own unit must not start, not even after a power cut.
-func TestTheUnitOfAPackageIsKeptFromRunning(t *testing.T) {
+func TestInstall_MasksPackageUnit(t *testing.T) {
 	for _, c := range []struct{ name, mask, does string }{
 		{"it is the package's", "0", "mask install unmask disable"},
 		{"a person has written one", "1", "mask install"},
@@ -88,7 +88,7 @@ func TestTheUnitOfAPackageIsKeptFromRunning(t *testing.T) {
 	}
 }
 
-func TestTheReasonIsToldWithTheStep(t *testing.T) {
+func TestTracker_ReportsWhyPackageWasSkipped(t *testing.T) {
 	var got string
 	steps := []Step{{Action: Create, Kind: "package", Target: exporter.Name}}
 	follow := tracker{steps: steps, observe: func(ev Event) { got = ev.Step.String() }}

@@ -14,16 +14,16 @@ import (
 )
 
 // elsewhere looks at this computer, with the manifests in a directory of a test's.
-type elsewhere struct{ manifests string }
+type manifestDirRunner struct{ manifests string }
 
-func (elsewhere) Machine() string { return "m" }
+func (manifestDirRunner) Machine() string { return "m" }
 
-func (e elsewhere) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+func (e manifestDirRunner) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
 	s.Text = strings.ReplaceAll(s.Text, ManifestDir, e.manifests)
-	return here{}.Run(ctx, s)
+	return localRunner{}.Run(ctx, s)
 }
 
-func TestAMachineTellsWhatWasWrittenToIt(t *testing.T) {
+func TestReadWritten_ReturnsManagedFiles(t *testing.T) {
 	dir := t.TempDir()
 	want := map[string]string{
 		filepath.Join(dir, "a.properties"): "x=1\n", filepath.Join(dir, "empty"): "", filepath.Join(dir, "it's $(odd)"): "ä\n\n",
@@ -38,7 +38,7 @@ func TestAMachineTellsWhatWasWrittenToIt(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	got, err := ReadWritten(t.Context(), elsewhere{dir})
+	got, err := ReadWritten(t.Context(), manifestDirRunner{dir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func TestAMachineTellsWhatWasWrittenToIt(t *testing.T) {
 	}
 }
 
-func TestAMachineWithNothingOfWeirsIsAskedOnce(t *testing.T) {
+func TestReadWritten_EmptyMachineTakesOneRoundTrip(t *testing.T) {
 	r := remotetest.New("m").On(remotetest.Step("observe"), remotetest.Stdout("@facts\narch\tx86_64\n@manifests\n@end\n"))
 	got, err := ReadWritten(t.Context(), r)
 	if err != nil || len(got.Manifests)+len(got.Texts) > 0 || len(r.Scripts()) != 1 {

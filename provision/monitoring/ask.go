@@ -14,7 +14,7 @@ import (
 )
 
 // askLimit bounds the answer of Prometheus, which has it in memory.
-const askLimit = 3 * time.Second
+const requestTimeout = 3 * time.Second
 
 // Report lists the alerts that fire.
 type Report struct {
@@ -39,7 +39,7 @@ type Firing struct {
 // UntilFull asks the Prometheus at an address, host:port, in how many days the first disk of each broker will be full, at the
 // rate of the last day: by machine, 365 at most, and only those whose disks it has watched for hours.
 func UntilFull(ctx context.Context, d remote.Dialer, at string) (map[string]float64, error) {
-	var answer struct {
+	var resp struct {
 		Data struct {
 			Result []struct {
 				Metric struct{ Instance string }
@@ -47,9 +47,9 @@ func UntilFull(ctx context.Context, d remote.Dialer, at string) (map[string]floa
 			}
 		}
 	}
-	err := jvm.Request(ctx, d, askLimit, "GET", "http://"+at+"/api/v1/query?query="+url.QueryEscape(untilFull), &answer)
+	err := jvm.Request(ctx, d, requestTimeout, "GET", "http://"+at+"/api/v1/query?query="+url.QueryEscape(untilFull), &resp)
 	days := map[string]float64{}
-	for _, r := range answer.Data.Result {
+	for _, r := range resp.Data.Result {
 		if n, err := strconv.ParseFloat(fmt.Sprint(r.Value[1]), 64); err == nil {
 			days[r.Metric.Instance] = n
 		}
@@ -58,8 +58,8 @@ func UntilFull(ctx context.Context, d remote.Dialer, at string) (map[string]floa
 }
 
 // Ask asks the Prometheus at an address, host:port, which alerts fire: the worst first.
-func Ask(ctx context.Context, d remote.Dialer, at string) (Report, error) {
-	var answer struct {
+func FetchAlerts(ctx context.Context, d remote.Dialer, at string) (Report, error) {
+	var resp struct {
 		Data struct {
 			Groups []struct {
 				Rules []struct {
@@ -74,10 +74,10 @@ func Ask(ctx context.Context, d remote.Dialer, at string) (Report, error) {
 		}
 	}
 	report := Report{Firing: []Firing{}}
-	if err := jvm.Request(ctx, d, askLimit, "GET", "http://"+at+"/api/v1/rules?type=alert", &answer); err != nil {
+	if err := jvm.Request(ctx, d, requestTimeout, "GET", "http://"+at+"/api/v1/rules?type=alert", &resp); err != nil {
 		return report, err
 	}
-	for _, g := range answer.Data.Groups {
+	for _, g := range resp.Data.Groups {
 		for _, r := range g.Rules {
 			report.Alerts++
 			for _, a := range r.Alerts {

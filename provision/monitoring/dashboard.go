@@ -150,7 +150,7 @@ func (s Spec) Grafana() string {
 // provisioning has Grafana load the dashboard, and ask this Prometheus: files for its directory provisioning, by name.
 func (s Spec) provisioning(server string) map[string]string {
 	return map[string]string{
-		"datasources.yml": fmt.Sprintf(written+"apiVersion: 1\ndatasources:\n  - {name: weir, uid: %s, type: prometheus, access: proxy, url: %q}\n", datasource, "http://"+server),
-		"dashboards.yml":  written + "apiVersion: 1\nproviders:\n  - {name: weir, options: {path: " + configDir + "/grafana}}\n",
+		"datasources.yml": fmt.Sprintf(fileHeader+"apiVersion: 1\ndatasources:\n  - {name: weir, uid: %s, type: prometheus, access: proxy, url: %q}\n", datasource, "http://"+server),
+		"dashboards.yml":  fileHeader + "apiVersion: 1\nproviders:\n  - {name: weir, options: {path: " + configDir + "/grafana}}\n",
 	}
 }

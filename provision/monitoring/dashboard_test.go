@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestGrafanaTakesTheIDOfEveryClustersDashboard(t *testing.T) {
+func TestDashboardID_ValidAndUnique(t *testing.T) {
 	if got := dashboardID("prod"); got != "weir-prod" {
 		t.Errorf("the id of prod's dashboard is %q", got)
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // written heads each file.
-const written = "# Written by weir; changes by hand are undone.\n"
+const fileHeader = "# Written by weir; changes by hand are undone.\n"
 
 // The parts of Prometheus's files that are written.
 type (
@@ -56,7 +56,7 @@ type (
 
 func encode(v any) string {
 	var b strings.Builder
-	b.WriteString(written)
+	b.WriteString(fileHeader)
 	e := yaml.NewEncoder(&b)
 	e.SetIndent(2)
 	if err := e.Encode(v); err != nil {
@@ -102,7 +102,7 @@ func (s Spec) scrapes() (all []scrape) {
 }
 
 // lasting writes how long a condition must hold; nothing where its first sight is enough.
-func lasting(d time.Duration) string {
+func formatFor(d time.Duration) string {
 	if d == 0 {
 		return ""
 	}
@@ -126,7 +126,7 @@ func (s Spec) Rules() string {
 			Alert: a.Name, Expr: a.When, Labels: map[string]string{"severity": a.Severity},
 			Annotations: map[string]string{"summary": a.Means, "next": a.Next},
 		}
-		r.For = lasting(after)
+		r.For = formatFor(after)
 		g.Rules = append(g.Rules, r)
 	}
 	return encode(rules{[]ruleGroup{g}})

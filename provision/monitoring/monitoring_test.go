@@ -43,7 +43,7 @@ func TestGeneratedFiles(t *testing.T) {
 }
 
 // Another copy of the program, as in /usr/local/bin, does not make its package unnecessary.
-func TestAProgramIsLookedForWhereItsServiceRunsIt(t *testing.T) {
+func TestStates_PackagePathMatchesExecStart(t *testing.T) {
 	state := spec().States()["db-1"]
 	for i, p := range state.Packages {
 		unit := state.Services[i].Unit
@@ -54,7 +54,7 @@ func TestAProgramIsLookedForWhereItsServiceRunsIt(t *testing.T) {
 	}
 }
 
-func TestValidateListsWhatCannotBe(t *testing.T) {
+func TestValidate_ReportsProblemPaths(t *testing.T) {
 	s := spec()
 	if problems := Validate(s); len(problems) > 0 {
 		t.Errorf("what is sound has problems: %v", problems)
@@ -70,7 +70,7 @@ func TestValidateListsWhatCannotBe(t *testing.T) {
 	}
 }
 
-func TestFiringAlertsAreToldTheWorstFirst(t *testing.T) {
+func TestFetchAlerts_SortsBySeverity(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.String() != "/api/v1/rules?type=alert" {
 			t.Errorf("asked for %s", r.URL)
@@ -81,7 +81,7 @@ func TestFiringAlertsAreToldTheWorstFirst(t *testing.T) {
 			{"name":"NoController","alerts":[]}]}]}}`))
 	}))
 	defer server.Close()
-	got, err := Ask(t.Context(), &net.Dialer{}, server.Listener.Addr().String())
+	got, err := FetchAlerts(t.Context(), &net.Dialer{}, server.Listener.Addr().String())
 	if err != nil || got.Alerts != 3 || len(got.Firing) != 2 {
 		t.Fatalf("got %+v, %v", got, err)
 	}
@@ -90,7 +90,7 @@ func TestFiringAlertsAreToldTheWorstFirst(t *testing.T) {
 	}
 }
 
-func TestTheDaysUntilDisksAreFullAreThosePrometheusAnswers(t *testing.T) {
+func TestUntilFull_ParsesQueryResult(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if got := r.FormValue("query"); got != untilFull {
 			t.Errorf("asked for %s", got)

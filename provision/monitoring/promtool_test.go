@@ -133,9 +133,9 @@ var causes = []cause{
 
 // Times of a test: all is well at first, then the cause lasts for longer than the alert waits, then it is gone.
 const (
-	well   = 20 * time.Minute
-	longer = 10 * time.Minute
-	after  = 20 * time.Minute
+	healthyPeriod = 20 * time.Minute
+	longer        = 10 * time.Minute
+	after         = 20 * time.Minute
 )
 
 // values returns the series while the cause is there, from a time on and for a time.
@@ -185,17 +185,17 @@ func alertOf(t *testing.T, name string) Alert {
 	return Alert{}
 }
 
-func TestEachAlertFiresForItsCauseAndResolves(t *testing.T) {
+func TestAlerts_FireAndResolve(t *testing.T) {
 	var tests []ruleTest
 	caused := map[string]bool{}
 	for _, c := range causes {
 		a := alertOf(t, c.alert)
 		caused[c.alert] = true
 		lasts := a.For + longer
-		tests = append(tests, ruleTest{Name: c.alert, Interval: step.String(), Series: append(c.others, series{c.series, c.values(well, lasts)}), Alerts: []expectedAt{
-			{At: (well - step).String(), Name: c.alert},
-			{At: (well + lasts - step).String(), Name: c.alert, Alerts: c.fires(a)},
-			{At: (well + lasts + c.lasts + after).String(), Name: c.alert},
+		tests = append(tests, ruleTest{Name: c.alert, Interval: step.String(), Series: append(c.others, series{c.series, c.values(healthyPeriod, lasts)}), Alerts: []expectedAt{
+			{At: (healthyPeriod - step).String(), Name: c.alert},
+			{At: (healthyPeriod + lasts - step).String(), Name: c.alert, Alerts: c.fires(a)},
+			{At: (healthyPeriod + lasts + c.lasts + after).String(), Name: c.alert},
 		}})
 	}
 	for _, a := range Alerts {
@@ -210,7 +210,7 @@ func TestEachAlertFiresForItsCauseAndResolves(t *testing.T) {
 const restart = 90 * time.Second
 
 // A roll has each broker go away once, one after the other without a pause.
-func TestNoAlertFiresInARoll(t *testing.T) {
+func TestAlerts_QuietDuringRollingRestart(t *testing.T) {
 	one := ruleTest{Name: "roll", Interval: step.String(), Series: []series{
 		{`up{job="weir",instance="a"}`, "1x200"}, {`weir_controller_known`, "1x40 0 1x100"}, {`weir_hdfs_datanodes`, "3x200"}, {`weir_spark_workers`, "3x200"},
 	}}
@@ -219,12 +219,12 @@ func TestNoAlertFiresInARoll(t *testing.T) {
 			switch c.alert {
 			case "BrokerDown", "ReplicasBehind", "QuorumMemberMissing", "BrokerBusy", "NetworkBusy", "MetricsMissing":
 				name := strings.Replace(c.series, `instance="a"`, `instance="`+machine+`"`, 1)
-				one.Series = append(one.Series, series{name, c.values(well+time.Duration(i)*restart, restart)})
+				one.Series = append(one.Series, series{name, c.values(healthyPeriod+time.Duration(i)*restart, restart)})
 			}
 		}
 	}
 	for _, a := range Alerts {
-		for at := well; at < well+15*time.Minute; at += step {
+		for at := healthyPeriod; at < healthyPeriod+15*time.Minute; at += step {
 			one.Alerts = append(one.Alerts, expectedAt{At: at.String(), Name: a.Name})
 		}
 	}
@@ -232,14 +232,14 @@ func TestNoAlertFiresInARoll(t *testing.T) {
 }
 
 // A disk that loses a hundredth of its 2,400 a quarter of an hour is full in 25 hours less those that have passed.
-func TestTheDaysUntilADiskIsFullAreForetold(t *testing.T) {
+func TestUntilFull_PredictsTimeToFullDisk(t *testing.T) {
 	promtool(t, []ruleTest{{Name: "disks", Interval: "15m", Series: []series{
 		{`weir_disk_free_bytes{instance="fills",directory="/1"}`, "2400-24x50"}, {`weir_disk_free_bytes{instance="fills",directory="/2"}`, "2400x50"},
 		{`weir_disk_free_bytes{instance="stays",directory="/1"}`, "2400x50"}, {`weir_disk_free_bytes{instance="new",directory="/1"}`, "_x19 2400-24x30"},
 	}, Values: []valueAt{{Expr: "round(24 * " + untilFull + ")", At: "5h", Samples: []sample{{`{instance="fills"}`, 20}, {`{instance="stays"}`, 24 * 365}}}}}})
 }
 
-func TestMissingMetricsAreAnAlert(t *testing.T) {
+func TestAlerts_MetricsMissing(t *testing.T) {
 	a := alertOf(t, "MetricsMissing")
 	missing := cause{labels: map[string]string{"job": "weir"}}.fires(a)
 	missing[0].Annotations["summary"] = strings.ReplaceAll(missing[0].Annotations["summary"], "{{ $labels.instance }}", "")
@@ -249,7 +249,7 @@ func TestMissingMetricsAreAnAlert(t *testing.T) {
 }
 
 // Prometheus and Grafana would show an empty panel for an expression that is none.
-func TestTheDashboardsExpressionsAreSound(t *testing.T) {
+func TestDashboard_ExpressionsAreValid(t *testing.T) {
 	type record struct {
 		Record string `yaml:"record"`
 		Expr   string `yaml:"expr"`

@@ -59,13 +59,13 @@ func changed(r rules) map[string]string {
 	}
 	changes := map[string]string{}
 	for _, a := range Alerts {
-		if _, there := after[a.Name]; a.Part != "" && !there {
+		if _, present := after[a.Name]; a.Part != "" && !present {
 			continue // most clusters have no such part
 		}
-		switch value, there := after[a.Name]; {
-		case !there:
+		switch value, present := after[a.Name]; {
+		case !present:
 			changes[a.Name] = Off
-		case value != lasting(a.For):
+		case value != formatFor(a.For):
 			changes[a.Name] = value
 			if value == "" {
 				changes[a.Name] = "0s"

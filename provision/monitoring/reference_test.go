@@ -8,7 +8,7 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestTheReferenceOfAlertsIsUpToDate(t *testing.T) {
+func TestAlertsReference_IsUpToDate(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("<!-- Generated from the alerts; go test ./provision/monitoring -run Reference -update rewrites it. -->\n\n" +
 		"# Alerts\n\n[Monitoring](../monitoring.md) describes how to receive them. A critical alert requires immediate action.\n\n" +

@@ -40,14 +40,14 @@ func (c Change) Check() problem.List {
 	for i, s := range c.Now {
 		at := fmt.Sprintf("%s[%d].id", c.At, i)
 		if id, ok := had[s.Machine]; ok && id != s.ID {
-			problems.Add(at, "is %d, and %s has id %d: its data is bound to that id; write the ids out: %s", s.ID, s.Machine, id, c.kept())
+			problems.Add(at, "is %d, and %s has id %d: its data is bound to that id; write the ids out: %s", s.ID, s.Machine, id, c.formatRemaining())
 			continue
 		}
 		if owners := c.owners(s); len(owners) > 0 && !slices.Contains(owners, s.Machine) && !slices.Contains(owners, s.Replaces) {
 			last := owners[len(owners)-1]
 			problems.Add(at, "is %d, which was that of %s: a machine with an old id is taken for the old one, and begins without its data; "+
 				"where it takes the place of that one, write replaces: %s at the machine %s, else write the ids out and give it one that no machine had, such as %d",
-				s.ID, last, last, s.Machine, c.unused())
+				s.ID, last, last, s.Machine, c.nextUnusedID())
 		}
 	}
 	return problems
@@ -65,7 +65,7 @@ func (c Change) owners(s Node) []string {
 }
 
 // kept writes the ids of the machines that stay: "{weir-1: 0, weir-3: 2}".
-func (c Change) kept() string {
+func (c Change) formatRemaining() string {
 	ids := map[string]int{}
 	for _, s := range c.Was {
 		if slices.ContainsFunc(c.Now, func(n Node) bool { return n.Machine == s.Machine }) {
@@ -80,7 +80,7 @@ func (c Change) kept() string {
 }
 
 // unused is the first id above all that were ever used.
-func (c Change) unused() int {
+func (c Change) nextUnusedID() int {
 	next := 0
 	for _, s := range slices.Concat(c.Was, c.Now, c.Retired) {
 		next = max(next, s.ID+1)

@@ -10,11 +10,11 @@ func node(id int, machine string) Node { return Node{ID: id, Machine: machine} }
 
 func three() []Node { return []Node{node(0, "a"), node(1, "b"), node(2, "c")} }
 
-func TestAnIdGoesToAnotherMachineOnlyWhereSomebodySaysSo(t *testing.T) {
+func TestCheck_ReusingIDRequiresReplaces(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		now, retired []Node
-		says         []string // one problem with these parts; none where empty
+		wantParts    []string // one problem with these parts; none where empty
 	}{
 		{"nothing changes", three(), nil, nil},
 		{"a machine leaves", three()[:2], nil, nil},
@@ -31,7 +31,7 @@ func TestAnIdGoesToAnotherMachineOnlyWhereSomebodySaysSo(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			problems := Change{At: "brokers", Was: three(), Now: c.now, Retired: c.retired}.Check()
-			if len(c.says) == 0 {
+			if len(c.wantParts) == 0 {
 				if err := problems.Err(); err != nil {
 					t.Errorf("refused: %v", err)
 				}
@@ -41,7 +41,7 @@ func TestAnIdGoesToAnotherMachineOnlyWhereSomebodySaysSo(t *testing.T) {
 				t.Fatalf("got %v, want one problem", problems)
 			}
 			text := problems[0].Path + ": " + problems[0].Message
-			for _, part := range c.says {
+			for _, part := range c.wantParts {
 				if !strings.Contains(text, part) {
 					t.Errorf("got %q, want it to say %q", text, part)
 				}
@@ -50,7 +50,7 @@ func TestAnIdGoesToAnotherMachineOnlyWhereSomebodySaysSo(t *testing.T) {
 	}
 }
 
-func TestWhatIsGivenUpIsRemembered(t *testing.T) {
+func TestRetire_RecordsRemovedNodes(t *testing.T) {
 	first := Change{Was: three(), Now: []Node{node(0, "a"), {ID: 2, Machine: "d", Replaces: "c"}}}
 	if got, want := first.Retire(), []Node{node(1, "b"), node(2, "c")}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

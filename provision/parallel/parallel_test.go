@@ -9,7 +9,7 @@ import (
 	"weir/provision/parallel"
 )
 
-func TestAllAreDoneAtOnceAndResultsKeepTheirOrder(t *testing.T) {
+func TestMap_RunsConcurrentlyAndPreservesOrder(t *testing.T) {
 	var all sync.WaitGroup // each waits for the others
 	all.Add(3)
 	got := parallel.Map([]int{1, 2, 3}, func(n int) int {
@@ -22,7 +22,7 @@ func TestAllAreDoneAtOnceAndResultsKeepTheirOrder(t *testing.T) {
 	}
 }
 
-func TestErrorsAreJoinedInOrder(t *testing.T) {
+func TestEach_JoinsErrorsInOrder(t *testing.T) {
 	err := parallel.Each([]string{"a", "", "b"}, func(text string) error {
 		if text == "" {
 			return nil

@@ -6,7 +6,7 @@ import (
 	"weir/provision/phrase"
 )
 
-func TestALongListIsCutAndCounted(t *testing.T) {
+func TestFew_TruncatesLongLists(t *testing.T) {
 	for want, items := range map[string][]string{
 		"": nil, "a, b": {"a", "b"}, "a, b and 1 more": {"a", "b", "c"}, "a, b and 2 more": {"a", "b", "c", "d"},
 	} {

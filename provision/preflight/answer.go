@@ -18,10 +18,10 @@ import (
 
 // answer holds a machine's reply to the question. Everything in it is distrusted: numbers
 // and addresses are checked, and what was not asked for is not taken.
-type answer struct {
+type probeResult struct {
 	// offsetLeast and offsetMost bound the offset of the machine's clock from this
 	// computer's: the machine read it at some time between the question and the answer.
-	offsetLeast, offsetMost time.Duration
+	minOffset, maxOffset time.Duration
 
 	memory, swap int64 // bytes
 	// files is the most open files that a service can be given.
@@ -29,15 +29,15 @@ type answer struct {
 	// java is the command's path, empty without one; javaVersion is as it says.
 	java, javaVersion string
 	// lacks are the tools that are missing.
-	lacks     []string
-	mounts    []mount
-	addresses []netip.Addr
+	missingTools []string
+	mounts       []mount
+	addresses    []netip.Addr
 	// paths are, for each path that was asked about, the directory that holds it,
 	// or will, with symbolic links followed.
 	paths map[string]string
 	// strangers are directories, by the log directory that they are in, on which a
 	// broker would not start.
-	strangers map[string][]string
+	nonPartitionDirs map[string][]string
 	// names are the addresses of each name; none where it is not known.
 	names map[string][]netip.Addr
 	// synchronised is systemd's word, "yes" or "no", or empty where it is not known.
@@ -57,21 +57,21 @@ type mount struct {
 func (m mount) has(option string) bool { return slices.Contains(m.options, option) }
 
 // answerOf reads what was heard to the question for a subject.
-func answerOf(heard *reply.Heard, s Subject) (answer, error) {
-	a := answer{paths: map[string]string{}, strangers: map[string][]string{}, names: map[string][]netip.Addr{}}
-	lines, err := heard.Lines("end")
+func parseProbe(output *reply.Recorder, s Subject) (probeResult, error) {
+	a := probeResult{paths: map[string]string{}, nonPartitionDirs: map[string][]string{}, names: map[string][]netip.Addr{}}
+	lines, err := output.Lines("end")
 	if err != nil {
 		return a, err
 	}
 	timed := false
-	asked := sorted(s.data(), s.logs(), s.programs(), s.written(), s.names())
+	requested := sorted(s.data(), s.logs(), s.programs(), s.written(), s.names())
 	for _, line := range lines {
 		f := reply.Fields(line)
 		switch {
 		case len(f) < 2:
 		case f[0] == "clock":
 			timed = true
-			a.offsetLeast, a.offsetMost, err = heard.Offset(f[1])
+			a.minOffset, a.maxOffset, err = output.Offset(f[1])
 		case f[0] == "memory" && len(f) == 3:
 			err = a.readMemory(f[1], f[2])
 		case f[0] == "files":
@@ -79,16 +79,16 @@ func answerOf(heard *reply.Heard, s Subject) (answer, error) {
 		case f[0] == "java" && len(f) == 3:
 			a.java, a.javaVersion = reply.Clip(f[1]), reply.Clip(f[2])
 		case f[0] == "lacks" && slices.Contains(tools, f[1]):
-			a.lacks = append(a.lacks, f[1])
+			a.missingTools = append(a.missingTools, f[1])
 		case f[0] == "mount":
 			a.readMount(f[1])
 		case f[0] == "address":
 			a.addresses = append(a.addresses, addresses(f[1:])...)
-		case f[0] == "path" && len(f) == 3 && slices.Contains(asked, f[1]) && path.IsAbs(f[2]):
+		case f[0] == "path" && len(f) == 3 && slices.Contains(requested, f[1]) && path.IsAbs(f[2]):
 			a.paths[f[1]] = path.Clean(f[2])
-		case f[0] == "stranger" && len(f) == 3 && slices.Contains(asked, f[1]):
-			a.strangers[f[1]] = append(a.strangers[f[1]], reply.Clip(f[2]))
-		case f[0] == "name" && slices.Contains(asked, f[1]):
+		case f[0] == "stranger" && len(f) == 3 && slices.Contains(requested, f[1]):
+			a.nonPartitionDirs[f[1]] = append(a.nonPartitionDirs[f[1]], reply.Clip(f[2]))
+		case f[0] == "name" && slices.Contains(requested, f[1]):
 			a.names[f[1]] = addresses(f[2:])
 		case f[0] == "boot" && len(f) > 2:
 			a.readBoot(f[1], f[2], strings.Join(f[3:], "\t"))
@@ -106,12 +106,12 @@ func answerOf(heard *reply.Heard, s Subject) (answer, error) {
 }
 
 // offset is the likeliest, and by how much it may be wrong.
-func (a answer) offset() (offset, uncertain time.Duration) {
-	uncertain = (a.offsetMost - a.offsetLeast) / 2
-	return a.offsetLeast + uncertain, uncertain
+func (a probeResult) offset() (offset, uncertain time.Duration) {
+	uncertain = (a.maxOffset - a.minOffset) / 2
+	return a.minOffset + uncertain, uncertain
 }
 
-func (a *answer) readMemory(key, text string) error {
+func (a *probeResult) readMemory(key, text string) error {
 	kb, err := strconv.ParseInt(text, 10, 50)
 	if err != nil || kb < 0 {
 		return fmt.Errorf("%s %q is not a number of kB", key, text)
@@ -126,7 +126,7 @@ func (a *answer) readMemory(key, text string) error {
 }
 
 // readFiles keeps the lowest of several limits; "unlimited" is none.
-func (a *answer) readFiles(text string) {
+func (a *probeResult) readFiles(text string) {
 	n, err := strconv.Atoi(text)
 	if err == nil && n > 0 && (a.files == 0 || n < a.files) {
 		a.files = n
@@ -135,7 +135,7 @@ func (a *answer) readFiles(text string) {
 
 // readMount reads a line of /proc/self/mountinfo, as proc(5) describes it. It joins the
 // options of the mount point and those of the file system.
-func (a *answer) readMount(line string) {
+func (a *probeResult) readMount(line string) {
 	before, after, ok := strings.Cut(line, " - ")
 	own, fs := strings.Fields(before), strings.Fields(after)
 	if !ok || len(own) < 6 || len(fs) < 3 {
@@ -157,8 +157,8 @@ func unescape(field string) string {
 
 // mountOf is the file system that holds a path that was asked about: of mounts
 // at the same place, the last one made is on top.
-func (a answer) mountOf(asked string) (mount, bool) {
-	dir, ok := a.paths[asked]
+func (a probeResult) mountOf(requested string) (mount, bool) {
+	dir, ok := a.paths[requested]
 	var best mount
 	for _, m := range a.mounts {
 		holds := m.at == "/" || dir == m.at || strings.HasPrefix(dir, m.at+"/")
@@ -169,7 +169,7 @@ func (a answer) mountOf(asked string) (mount, bool) {
 	return best, ok && best.at != ""
 }
 
-func (a *answer) readSynchronised(fields []string) {
+func (a *probeResult) readSynchronised(fields []string) {
 	if fields[0] == "yes" || fields[0] == "no" {
 		a.synchronised = fields[0]
 	}
@@ -207,7 +207,7 @@ var tools = []string{
 // questionPrelude tells what does not depend on the machine's components. The
 // clock comes first, as the time of its arrival is part of the answer. A runtime
 // that says its release in a file is not started to ask for it.
-const questionPrelude = `export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+const probePrelude = `export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 tab=$(printf '\t')
 row() { # FIELD...: a line in one write, as others write at the same time
   line=$1
@@ -262,10 +262,10 @@ synchronised() {
 // question is the read-only script that tells what package machine does not ask
 // for: a line each, its kind and then fields apart by tabs. Its own limits are so many
 // times longer than usual.
-func (s Subject) question(times float64) string {
+func (s Subject) probeScript(factor float64) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "times=%.0f\n", math.Ceil(times))
-	b.WriteString(questionPrelude)
+	fmt.Fprintf(&b, "times=%.0f\n", math.Ceil(factor))
+	b.WriteString(probePrelude)
 	fmt.Fprintf(&b, "for c in %s; do command -v \"$c\" >/dev/null || row lacks \"$c\"; done\n", strings.Join(tools, " "))
 	for _, p := range sorted(s.data(), s.programs(), s.written()) {
 		fmt.Fprintf(&b, "path %s\n", remote.Quote(p))
@@ -273,7 +273,7 @@ func (s Subject) question(times float64) string {
 	for _, p := range s.logs() {
 		fmt.Fprintf(&b, "logs %s\n", remote.Quote(p))
 	}
-	if keys := bootKeys(s.asked()); keys != "" {
+	if keys := bootKeys(s.combinedState()); keys != "" {
 		fmt.Fprintf(&b, "boot %s\n", remote.Quote(keys))
 	}
 	// What may have to wait waits at the same time; its lines, each one write, are

@@ -23,14 +23,14 @@ func odd() Subject {
 	return s
 }
 
-func TestQuestion(t *testing.T) { golden.Compare(t, "question.sh", odd().question(1)) }
+func TestProbeScript(t *testing.T) { golden.Compare(t, "question.sh", odd().probeScript(1)) }
 
 // here runs scripts on this computer, which the question does not change.
-type here struct{}
+type localRunner struct{}
 
-func (here) Machine() string { return "here" }
+func (localRunner) Machine() string { return "here" }
 
-func (here) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+func (localRunner) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
 	cmd := exec.CommandContext(ctx, "sh", "-s")
 	cmd.Stdin = strings.NewReader(s.Text)
 	out, err := cmd.Output()
@@ -40,7 +40,7 @@ func (here) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
 	return remote.Result{}, err
 }
 
-func TestARealShellAnswers(t *testing.T) {
+func TestProbeScript_RealShell(t *testing.T) {
 	subject := odd()
 	subject.States[1].Requires.Listen = []string{"localhost"}
 	dir := t.TempDir()
@@ -51,11 +51,11 @@ func TestARealShellAnswers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s := sight{Subject: subject}
-	if err := s.ask(t.Context(), here{}, time.Now); err != nil {
+	s := observation{Subject: subject}
+	if err := s.runProbe(t.Context(), localRunner{}, time.Now); err != nil {
 		t.Fatal(err)
 	}
-	a := s.answer
+	a := s.probe
 	if offset, uncertain := a.offset(); offset.Abs() > uncertain || uncertain > time.Minute {
 		t.Errorf("our own clock: got %s, within %s", offset, uncertain)
 	}
@@ -65,7 +65,7 @@ func TestARealShellAnswers(t *testing.T) {
 	if got := a.paths[dir+"/not/yet/there"]; got != dir {
 		t.Errorf("a directory that is not there yet: got %q, want %q", got, dir)
 	}
-	if got := a.strangers[dir]; !slices.Equal(got, []string{"lost+found", ".snapshot"}) {
+	if got := a.nonPartitionDirs[dir]; !slices.Equal(got, []string{"lost+found", ".snapshot"}) {
 		t.Errorf("directories that are no partition's: got %q", got)
 	}
 	if m, ok := a.mountOf(dir + "/not/yet/there"); !ok || m.kind == "" || m.has("ro") {
@@ -78,20 +78,20 @@ func TestARealShellAnswers(t *testing.T) {
 
 // hear returns the result for an answer's lines, the clock of which came a second after the
 // question.
-func hear(lines string) (answer, error) {
+func parseLines(lines string) (probeResult, error) {
 	sent := time.Unix(1_700_000_000, 0)
-	heard := reply.Heard{Sent: sent, Now: func() time.Time { return sent.Add(time.Second) }}
+	recorder := reply.Recorder{Sent: sent, Now: func() time.Time { return sent.Add(time.Second) }}
 	for line := range strings.Lines(lines) {
-		heard.Line(strings.TrimSuffix(line, "\n"))
+		recorder.Line(strings.TrimSuffix(line, "\n"))
 	}
-	return answerOf(&heard, broker("db-1", "10.0.0.1"))
+	return parseProbe(&recorder, broker("db-1", "10.0.0.1"))
 }
 
-func TestTheAnswerIsDistrusted(t *testing.T) {
+func TestParseProbe_ValidatesOutput(t *testing.T) {
 	const clock = "clock\t1700000000.5\n"
 	for _, c := range []struct {
 		name, lines string
-		wrong       func(answer) bool
+		wrong       func(probeResult) bool
 		fails       string
 	}{
 		{name: "an answer without its end was cut off", lines: clock + "memory\tMemTotal:\t7\n", fails: "cut off"},
@@ -101,24 +101,24 @@ func TestTheAnswerIsDistrusted(t *testing.T) {
 		{name: "a clock of the year 40,000", lines: "clock\t1200000000000.0\nend\n", fails: "not a time"},
 		{name: "a clock with a fraction that is none", lines: "clock\t1700000000.-5\nend\n", fails: "not a time"},
 		{name: "only the first clock's arrival counts", lines: clock + "end\n",
-			wrong: func(a answer) bool {
-				return a.offsetLeast != -500*time.Millisecond || a.offsetMost != 500*time.Millisecond
+			wrong: func(a probeResult) bool {
+				return a.minOffset != -500*time.Millisecond || a.maxOffset != 500*time.Millisecond
 			}},
 		{name: "memory that is no number", lines: clock + "memory\tMemTotal:\tmuch\nend\n", fails: "not a number of kB"},
 		{name: "negative memory", lines: clock + "memory\tSwapTotal:\t-1\nend\n", fails: "not a number of kB"},
 		{name: "the lowest limit of files holds, and unlimited is none", lines: clock + "files\t1048576\nfiles\tunlimited\nfiles\t4096\nfiles\t-7\nend\n",
-			wrong: func(a answer) bool { return a.files != 4096 }},
-		{name: "a tool that nobody asked for", lines: clock + "lacks\tgcc\nend\n", wrong: func(a answer) bool { return len(a.lacks) > 0 }},
-		{name: "a path that nobody asked for", lines: clock + "path\t/etc/shadow\t/etc\nend\n", wrong: func(a answer) bool { return len(a.paths) > 0 }},
-		{name: "a path that is relative", lines: clock + "path\t" + dataDir + "\tetc\nend\n", wrong: func(a answer) bool { return len(a.paths) > 0 }},
-		{name: "a name that nobody asked for", lines: clock + "name\tevil\t10.0.0.1\nend\n", wrong: func(a answer) bool { return len(a.names) > 0 }},
-		{name: "addresses that are none", lines: clock + "address\t10.0.0.300\naddress\t\nend\n", wrong: func(a answer) bool { return len(a.addresses) > 0 }},
-		{name: "a word for synchronised that is none", lines: clock + "synchronised\tperhaps\nend\n", wrong: func(a answer) bool { return a.synchronised != "" }},
-		{name: "mounts that are none", lines: clock + "mount\t1 2 3\nmount\ta - b\nend\n", wrong: func(a answer) bool { return len(a.mounts) > 0 }},
-		{name: "a long text is cut", lines: clock + "java\t/" + strings.Repeat("x", 1<<20) + "\t17\nend\n", wrong: func(a answer) bool { return len(a.java) > 2*reply.TextLimit }},
+			wrong: func(a probeResult) bool { return a.files != 4096 }},
+		{name: "a tool that nobody asked for", lines: clock + "lacks\tgcc\nend\n", wrong: func(a probeResult) bool { return len(a.missingTools) > 0 }},
+		{name: "a path that nobody asked for", lines: clock + "path\t/etc/shadow\t/etc\nend\n", wrong: func(a probeResult) bool { return len(a.paths) > 0 }},
+		{name: "a path that is relative", lines: clock + "path\t" + dataDir + "\tetc\nend\n", wrong: func(a probeResult) bool { return len(a.paths) > 0 }},
+		{name: "a name that nobody asked for", lines: clock + "name\tevil\t10.0.0.1\nend\n", wrong: func(a probeResult) bool { return len(a.names) > 0 }},
+		{name: "addresses that are none", lines: clock + "address\t10.0.0.300\naddress\t\nend\n", wrong: func(a probeResult) bool { return len(a.addresses) > 0 }},
+		{name: "a word for synchronised that is none", lines: clock + "synchronised\tperhaps\nend\n", wrong: func(a probeResult) bool { return a.synchronised != "" }},
+		{name: "mounts that are none", lines: clock + "mount\t1 2 3\nmount\ta - b\nend\n", wrong: func(a probeResult) bool { return len(a.mounts) > 0 }},
+		{name: "a long text is cut", lines: clock + "java\t/" + strings.Repeat("x", 1<<20) + "\t17\nend\n", wrong: func(a probeResult) bool { return len(a.java) > 2*reply.TextLimit }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a, err := hear(c.lines)
+			a, err := parseLines(c.lines)
 			switch {
 			case c.fails != "" && (err == nil || !strings.Contains(err.Error(), c.fails)):
 				t.Errorf("got error %v, want one that says %q", err, c.fails)
@@ -131,7 +131,7 @@ func TestTheAnswerIsDistrusted(t *testing.T) {
 	}
 }
 
-func TestAPathIsOnTheMountThatIsNearestAndOnTop(t *testing.T) {
+func TestMountOf_PicksNearestAndTopmostMount(t *testing.T) {
 	const mounts = `clock	1700000000.5
 mount	22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw
 mount	23 22 8:2 / /srv rw,noatime shared:2 - xfs /dev/sdb1 rw
@@ -142,7 +142,7 @@ path	/srv/kafka	`
 	for place, want := range map[string]string{
 		"/srv/kafka": "tmpfs", "/srv": "tmpfs", "/srv/kafka data/x": "xfs", "/srvother": "btrfs", "/": "ext4", "/home": "ext4",
 	} {
-		a, err := hear(mounts + place + "\nend\n")
+		a, err := parseLines(mounts + place + "\nend\n")
 		if m, ok := a.mountOf("/srv/kafka"); err != nil || !ok || m.kind != want {
 			t.Errorf("%s: got %+v, error %v; want %s", place, m, err, want)
 		}
@@ -156,13 +156,13 @@ func FuzzAnswer(f *testing.F) {
 	f.Add("clock\t1700000000.5\nmemory\tMemTotal:\t7\nmount\t22 1 8:1 / / rw - ext4 /dev/sda1 rw\npath\t/srv/kafka\t/srv\nend\n")
 	f.Add("clock\t1.2\nsynchronised\tyes\tchrony.service\nname\tdb\t::1\njava\t/usr/bin/java\t1.8\nend")
 	f.Fuzz(func(t *testing.T, lines string) {
-		a, err := hear(lines)
+		a, err := parseLines(lines)
 		if err != nil {
 			return
 		}
 		// Whatever a machine says, judging it must not panic.
 		s := fit("db-1", "10.0.0.1", "10.0.0.2")
-		s.answer = a
-		_ = judged([]sight{s, fit("db-2", "10.0.0.2", "10.0.0.1")}).Err()
+		s.probe = a
+		_ = evaluateAll([]observation{s, fit("db-2", "10.0.0.2", "10.0.0.1")}).Err()
 	})
 }

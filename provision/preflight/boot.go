@@ -19,8 +19,8 @@ import (
 type bootFile struct {
 	path string
 	// is is the file itself, where the path is a link.
-	is   string
-	sets []bootSetting
+	target string
+	sets   []bootSetting
 }
 
 // bootSetting is a line that gives a key a value.
@@ -46,10 +46,10 @@ func bootKeys(s machine.State) string {
 }
 
 // readBoot takes a file, and one of its lines as grep -n shows it, which may be empty.
-func (a *answer) readBoot(name, is, text string) {
+func (a *probeResult) readBoot(name, target, text string) {
 	i := slices.IndexFunc(a.boot, func(f bootFile) bool { return f.path == name })
 	if i < 0 {
-		a.boot = append(a.boot, bootFile{path: name, is: reply.Clip(is)})
+		a.boot = append(a.boot, bootFile{path: name, target: reply.Clip(target)})
 		i = len(a.boot) - 1
 	}
 	number, setting, _ := strings.Cut(text, ":")
@@ -60,21 +60,21 @@ func (a *answer) readBoot(name, is, text string) {
 	}
 	key = strings.TrimPrefix(strings.TrimPrefix(strings.TrimSpace(key), "-"), "/")
 	a.boot[i].sets = append(a.boot[i].sets, bootSetting{
-		file: a.boot[i].is, line: line, key: strings.ReplaceAll(key, "/", "."), value: reply.Clip(strings.Join(strings.Fields(value), " ")),
+		file: a.boot[i].target, line: line, key: strings.ReplaceAll(key, "/", "."), value: reply.Clip(strings.Join(strings.Fields(value), " ")),
 	})
 }
 
 // overruled finds the line that has the next boot give a setting another value than
 // weir's file does.
-func (s sight) overruled(c machine.Sysctl) (last bootSetting, ok bool) {
+func (s observation) overriddenAtBoot(c machine.Sysctl) (last bootSetting, ok bool) {
 	files := map[string]bootFile{} // by name, as the first directory has it
-	for _, f := range s.answer.boot {
+	for _, f := range s.probe.boot {
 		if _, masked := files[path.Base(f.path)]; !masked {
 			files[path.Base(f.path)] = f
 		}
 	}
 	for _, name := range sortedKeys(files) {
-		if name <= path.Base(s.asked().SysctlPath()) {
+		if name <= path.Base(s.combinedState().SysctlPath()) {
 			continue
 		}
 		for _, set := range files[name].sets {

@@ -12,7 +12,7 @@ import (
 
 // booted is a machine whose directories for kernel settings hold files: their contents
 // by their paths, or "-> TARGET". The question's own script reads them.
-func booted(t *testing.T, files map[string]string) sight {
+func booted(t *testing.T, files map[string]string) observation {
 	t.Helper()
 	root := t.TempDir()
 	for name, content := range files {
@@ -28,24 +28,24 @@ func booted(t *testing.T, files map[string]string) sight {
 		}
 	}
 	s := fit("db-1", "10.0.0.1")
-	out, err := exec.Command("sh", "-c", questionPrelude+`boot "$0" "$1"; echo end`, bootKeys(s.asked()), root).Output()
+	out, err := exec.Command("sh", "-c", probePrelude+`boot "$0" "$1"; echo end`, bootKeys(s.combinedState()), root).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	a, err := hear(strings.ReplaceAll(string(out), root, ""))
+	a, err := parseLines(strings.ReplaceAll(string(out), root, ""))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.answer.boot = a.boot
+	s.probe.boot = a.boot
 	return s
 }
 
-func TestAFileThatOverrulesOursAtTheNextBootIsNamed(t *testing.T) {
+func TestCheckKernel_ReportsOverridingFile(t *testing.T) {
 	const ours = "vm.max_map_count = 262144\nvm.swappiness = 1\n"
 	for _, c := range []struct {
 		name  string
 		files map[string]string
-		says  string
+		want  string
 	}{
 		{"nothing but ours", map[string]string{"etc/sysctl.d/60-weir-host.conf": ours}, ""},
 		{"Debian's link to sysctl.conf", map[string]string{
@@ -66,19 +66,19 @@ func TestAFileThatOverrulesOursAtTheNextBootIsNamed(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := booted(t, c.files)
-			found := judged([]sight{s}).Findings(Advise)
-			if c.says == "" && len(found) > 0 || c.says != "" && (len(found) != 1 || !strings.Contains(found[0].Found, c.says)) {
-				t.Errorf("got %+v, want one that says %q", found, c.says)
+			found := evaluateAll([]observation{s}).Findings(Advise)
+			if c.want == "" && len(found) > 0 || c.want != "" && (len(found) != 1 || !strings.Contains(found[0].Found, c.want)) {
+				t.Errorf("got %+v, want one that says %q", found, c.want)
 			}
 			s.observed.Facts.Container = true
-			if found := judged([]sight{s}).Findings(Advise); len(found) > 0 {
+			if found := evaluateAll([]observation{s}).Findings(Advise); len(found) > 0 {
 				t.Errorf("a container, whose kernel is the computer's: got %+v", found)
 			}
 		})
 	}
 }
 
-func TestOnlySettingsThatAFileKeepsAreLookedForAtBoot(t *testing.T) {
+func TestBootKeys_IgnoresSysfsSettings(t *testing.T) {
 	s := machine.State{Sysctls: []machine.Sysctl{{Key: "/sys/kernel/mm/x", Value: "1"}}}
 	if got := bootKeys(s); got != "" {
 		t.Errorf("got %q, want nothing", got)

@@ -17,26 +17,26 @@ type check struct {
 	// optional says that a config may give it up: what it finds fails no step of a
 	// change, and may be as its owner wants it.
 	optional bool
-	judge    func([]sight, *Result)
+	evaluate func([]observation, *Result)
 }
 
 // checks in the order of a report: causes before what follows from them.
 var checks = []check{
-	{"ssh", "reached over SSH, and root", false, each(judgeLogin)},
+	{"ssh", "reached over SSH, and root", false, each(checkLogin)},
 	{machine.CheckSystemd, "booted with systemd", false, reasons(machine.CheckSystemd, describeSystem)},
 	{machine.CheckCluster, "no other cluster's", false, reasons(machine.CheckCluster, nil)},
 	{machine.CheckArchitecture, "of the architecture declared", false, reasons(machine.CheckArchitecture, describeArchitecture)},
-	{"tools", "the programs that the scripts use", false, looked(judgeTools)},
-	{machine.CheckJava, "a Java runtime, or a package source that has one", false, looked(judgeJava)},
+	{"tools", "the programs that the scripts use", false, eachReachable(checkTools)},
+	{machine.CheckJava, "a Java runtime, or a package source that has one", false, eachReachable(checkJava)},
 	{machine.CheckPorts, "ports free, or held by their services", false, reasons(machine.CheckPorts, nil)},
 	{machine.CheckSpace, "enough free space to start", false, reasons(machine.CheckSpace, describeSpace)},
-	{"storage", "file systems that data can live on", true, looked(judgeStorage)},
-	{"memory", "heaps that fit, and no swapping", true, judgeMemory},
-	{"kernel", "settings of the kernel", true, looked(judgeKernel)},
-	{"limits", "open files for the services", true, looked(judgeLimits)},
-	{"clock", "clocks that agree and are synchronised", true, judgeClocks},
-	{"names", "addresses that are the machines' own", true, judgeNames},
-	{machine.CheckReach, "ports of the others answer", false, judgeReach},
+	{"storage", "file systems that data can live on", true, eachReachable(checkStorage)},
+	{"memory", "heaps that fit, and no swapping", true, checkMemory},
+	{"kernel", "settings of the kernel", true, eachReachable(checkKernel)},
+	{"limits", "open files for the services", true, eachReachable(checkLimits)},
+	{"clock", "clocks that agree and are synchronised", true, checkClocks},
+	{"names", "addresses that are the machines' own", true, checkNames},
+	{machine.CheckReach, "ports of the others answer", false, checkReach},
 }
 
 // Optional are the names of the checks that a config may give up, in the order
@@ -52,43 +52,43 @@ func Optional() []string {
 }
 
 // refuse and advise add a finding.
-func (r *Result) refuse(s sight, found, expected, next string) {
+func (r *Result) refuse(s observation, found, expected, next string) {
 	r.add(Finding{Machine: s.name(), Severity: Refuse, Found: found, Expected: expected, Next: next})
 }
 
-func (r *Result) advise(s sight, found, expected, next string) {
+func (r *Result) advise(s observation, found, expected, next string) {
 	r.add(Finding{Machine: s.name(), Severity: Advise, Found: found, Expected: expected, Next: next})
 }
 
 func (r *Result) add(f Finding) { r.Findings = append(r.Findings, f) }
 
 // note adds evidence.
-func (r *Result) note(s sight, format string, args ...any) {
+func (r *Result) note(s observation, format string, args ...any) {
 	r.Evidence = append(r.Evidence, Note{Machine: s.name(), Text: fmt.Sprintf(format, args...)})
 }
 
 // each judges machine by machine, looked only those that could be looked at.
-func each(judge func(sight, *Result)) func([]sight, *Result) {
-	return func(seen []sight, r *Result) {
+func each(evaluate func(observation, *Result)) func([]observation, *Result) {
+	return func(seen []observation, r *Result) {
 		for _, s := range seen {
-			judge(s, r)
+			evaluate(s, r)
 		}
 	}
 }
 
-func looked(judge func(sight, *Result)) func([]sight, *Result) {
-	return func(seen []sight, r *Result) { each(judge)(answered(seen), r) }
+func eachReachable(evaluate func(observation, *Result)) func([]observation, *Result) {
+	return func(seen []observation, r *Result) { each(evaluate)(reachable(seen), r) }
 }
 
 // answered returns the machines that could be looked at.
-func answered(seen []sight) []sight {
-	return slices.DeleteFunc(slices.Clone(seen), func(s sight) bool { return s.err != nil })
+func reachable(seen []observation) []observation {
+	return slices.DeleteFunc(slices.Clone(seen), func(s observation) bool { return s.err != nil })
 }
 
 // reasons takes over what package machine finds, and has describe say something
 // of the machines where it finds nothing.
-func reasons(name string, describe func(sight, *Result)) func([]sight, *Result) {
-	return looked(func(s sight, r *Result) {
+func reasons(name string, describe func(observation, *Result)) func([]observation, *Result) {
+	return eachReachable(func(s observation, r *Result) {
 		found := false
 		for _, reason := range s.reasons {
 			if reason.Check == name {
@@ -103,14 +103,14 @@ func reasons(name string, describe func(sight, *Result)) func([]sight, *Result) 
 }
 
 // judgeLogin takes apart why a machine could not be looked at.
-func judgeLogin(s sight, r *Result) {
+func checkLogin(s observation, r *Result) {
 	var connect *remote.ConnectError
 	var command *remote.CommandError
 	switch {
 	case s.err == nil:
 		r.note(s, "%s@%s", orRoot(s.Host.User), s.Host.Address)
-		if said := strings.TrimSpace(s.greeting); said != "" {
-			r.advise(s, fmt.Sprintf("the login shell of %s prints %q before each command", orRoot(s.Host.User), reply.Clip(said)), "nothing without a terminal, as it breaks scp and rsync",
+		if greeting := strings.TrimSpace(s.greeting); greeting != "" {
+			r.advise(s, fmt.Sprintf("the login shell of %s prints %q before each command", orRoot(s.Host.User), reply.Clip(greeting)), "nothing without a terminal, as it breaks scp and rsync",
 				"in ~/.bashrc, or what that reads, have it print only where there is one: if [ -t 1 ]; then ...; fi")
 		}
 		return
@@ -153,31 +153,31 @@ func or(text, otherwise string) string {
 	return text
 }
 
-func describeSystem(s sight, r *Result) {
+func describeSystem(s observation, r *Result) {
 	f := s.observed.Facts
 	r.note(s, "%s %s, packages by %s", or(reply.Clip(f.OS), "unknown"), reply.Clip(f.OSVersion), or(f.PackageManager, "hand"))
 }
 
-func describeArchitecture(s sight, r *Result) { r.note(s, "%s", s.observed.Facts.Architecture) }
+func describeArchitecture(s observation, r *Result) { r.note(s, "%s", s.observed.Facts.Architecture) }
 
-func describeSpace(s sight, r *Result) {
+func describeSpace(s observation, r *Result) {
 	for _, path := range sortedKeys(s.observed.Free) {
 		r.note(s, "%s has %s free", path, machine.Size(s.observed.Free[path]))
 	}
 }
 
-func judgeTools(s sight, r *Result) {
-	if len(s.answer.lacks) > 0 {
-		r.refuse(s, "it has no "+join(s.answer.lacks), "GNU coreutils, findutils and tar, bash, util-linux, procps and systemd's programs",
+func checkTools(s observation, r *Result) {
+	if len(s.probe.missingTools) > 0 {
+		r.refuse(s, "it has no "+join(s.probe.missingTools), "GNU coreutils, findutils and tar, bash, util-linux, procps and systemd's programs",
 			"install the packages that hold them")
 	}
 }
 
 // judgeLimits: systemd gives a service as much as the kernel allows, without an
 // error where that is less than its unit says.
-func judgeLimits(s sight, r *Result) {
-	want := s.most(func(q machine.Requirements) int { return q.OpenFiles })
-	switch is := s.answer.files; {
+func checkLimits(s observation, r *Result) {
+	want := s.maxRequired(func(q machine.Requirements) int { return q.OpenFiles })
+	switch is := s.probe.files; {
 	case is > 0 && is < want && s.observed.Facts.Container:
 		r.note(s, "a container whose services get %d open files, and should have %d", is, want)
 	case is > 0 && is < want:
@@ -190,10 +190,10 @@ func judgeLimits(s sight, r *Result) {
 // judgeKernel finds no fault in what is: what can be set is set by up, and what cannot
 // is a container's, whose kernel is the computer's. But somebody's own file may say
 // otherwise at the next boot.
-func judgeKernel(s sight, r *Result) {
+func checkKernel(s observation, r *Result) {
 	var differ []string
-	for _, c := range s.asked().Sysctls {
-		if other, ok := s.overruled(c); ok && !s.observed.Facts.Container {
+	for _, c := range s.combinedState().Sysctls {
+		if other, ok := s.overriddenAtBoot(c); ok && !s.observed.Facts.Container {
 			r.advise(s, fmt.Sprintf("the next boot sets %s to %s: line %d of %s is read after weir's file", c.Key, other.value, other.line, other.file),
 				c.Key+" "+c.Value+", as declared", "take that line out, or declare its value in the stack file, under os")
 		}
@@ -212,18 +212,18 @@ func judgeKernel(s sight, r *Result) {
 
 // judgeReach: once a component is installed its neighbours may be down, which is
 // no reason to leave this one alone.
-func judgeReach(seen []sight, r *Result) {
-	away := map[string]bool{} // they have a finding of their own
+func checkReach(seen []observation, r *Result) {
+	down := map[string]bool{} // they have a finding of their own
 	for _, s := range seen {
 		if s.err != nil {
-			away[s.Address] = true
+			down[s.Address] = true
 		}
 	}
-	for _, s := range answered(seen) {
+	for _, s := range reachable(seen) {
 		var fresh, installed []string
-		for _, a := range s.silent {
+		for _, a := range s.unreachable {
 			switch {
-			case away[hosts([]string{a})[0]]:
+			case down[hosts([]string{a})[0]]:
 			case s.needs(a):
 				fresh = append(fresh, a)
 			default:
@@ -231,18 +231,18 @@ func judgeReach(seen []sight, r *Result) {
 			}
 		}
 		if len(fresh) > 0 {
-			reason := machine.Silent(fresh)
+			reason := machine.UnreachableReason(fresh)
 			r.refuse(s, reason.Found, reason.Expected, reason.Next)
 		}
 		if len(installed) > 0 {
-			reason := machine.Silent(installed)
+			reason := machine.UnreachableReason(installed)
 			r.advise(s, reason.Found, reason.Expected, reason.Next)
 		}
 	}
 }
 
 // needs says that a component that is not installed yet will connect there.
-func (s sight) needs(address string) bool {
+func (s observation) needs(address string) bool {
 	return slices.ContainsFunc(s.States, func(st machine.State) bool {
 		return !s.installed(st.Component) && slices.Contains(st.Requires.Reach, address)
 	})

@@ -9,35 +9,35 @@ import (
 
 // judgeMemory compares heaps with memory. Containers are on one computer: their
 // heaps come out of the same memory.
-func judgeMemory(seen []sight, r *Result) {
+func checkMemory(seen []observation, r *Result) {
 	var together int64
 	for _, s := range seen {
 		if s.Made {
 			together += s.heap()
 		}
 	}
-	for _, s := range answered(seen) {
+	for _, s := range reachable(seen) {
 		heap, whose := s.heap(), "its heaps"
 		if s.Made {
 			heap, whose = together, "the heaps of all containers together"
 		}
-		judgeHeap(s, heap, whose, r)
-		judgeSwap(s, r)
+		checkHeap(s, heap, whose, r)
+		checkSwap(s, r)
 	}
 }
 
 // judgeHeap leaves half to the page cache, from which Kafka serves consumers of the latest
 // records ("Don't fear the filesystem!" in its documentation).
-func judgeHeap(s sight, heap int64, whose string, r *Result) {
-	found := fmt.Sprintf("%s take %s of %s", whose, machine.Size(heap), machine.Size(s.answer.memory))
+func checkHeap(s observation, heap int64, whose string, r *Result) {
+	found := fmt.Sprintf("%s take %s of %s", whose, machine.Size(heap), machine.Size(s.probe.memory))
 	switch {
-	case s.answer.memory == 0:
-	case heap > s.answer.memory:
+	case s.probe.memory == 0:
+	case heap > s.probe.memory:
 		r.refuse(s, found, "less than it has", "give it more memory, or lower zookeeper.heap and kafka.heap, which all machines share")
-	case heap > s.answer.memory/2:
+	case heap > s.probe.memory/2:
 		r.advise(s, found, "half at most, as the rest is the page cache that Kafka reads from", "give it more memory, or lower kafka.heap, which all brokers share")
 	case heap == 0:
-		r.note(s, "%s, heaps are sized from it", machine.Size(s.answer.memory))
+		r.note(s, "%s, heaps are sized from it", machine.Size(s.probe.memory))
 	default:
 		r.note(s, "%s", found)
 	}
@@ -45,23 +45,23 @@ func judgeHeap(s sight, heap int64, whose string, r *Result) {
 
 // swappinessTold is the highest vm.swappiness at which a kernel swaps only to
 // avoid running out of memory, more or less; 60 is its default.
-const swappinessTold = 10
+const maxSwappiness = 10
 
 // judgeSwap asks what vm.swappiness will be: what is declared, or what is there
 // where that is kept. A container's is the computer's.
-func judgeSwap(s sight, r *Result) {
-	if s.answer.swap == 0 || s.observed.Facts.Container {
+func checkSwap(s observation, r *Result) {
+	if s.probe.swap == 0 || s.observed.Facts.Container {
 		return
 	}
 	value := "60"
-	for _, c := range s.asked().Sysctls {
+	for _, c := range s.combinedState().Sysctls {
 		if c.Key == "vm.swappiness" {
 			value = c.Value
 		}
 	}
-	swap := machine.Size(s.answer.swap)
-	if n, err := strconv.Atoi(value); err == nil && n > swappinessTold {
-		r.advise(s, fmt.Sprintf("it has %s of swap, and vm.swappiness is not set to less than %d", swap, swappinessTold),
+	swap := machine.Size(s.probe.swap)
+	if n, err := strconv.Atoi(value); err == nil && n > maxSwappiness {
+		r.advise(s, fmt.Sprintf("it has %s of swap, and vm.swappiness is not set to less than %d", swap, maxSwappiness),
 			"that brokers and members are not swapped out", "swapoff -a on this machine, or leave os.swappiness, which all machines share, at its default")
 		return
 	}
@@ -70,16 +70,16 @@ func judgeSwap(s sight, r *Result) {
 
 // judgeJava accepts an existing runtime as it is. A missing one is installed, or must be
 // installed by hand.
-func judgeJava(s sight, r *Result) {
-	need := s.most(func(q machine.Requirements) int { return q.Java })
-	release := machine.Java{Version: s.answer.javaVersion}.Release()
+func checkJava(s observation, r *Result) {
+	need := s.maxRequired(func(q machine.Requirements) int { return q.Java })
+	release := machine.Java{Version: s.probe.javaVersion}.Release()
 	switch {
 	case need == 0 && len(s.installs) == 0:
-	case s.answer.java != "" && release > 0 && release < need:
-		r.refuse(s, fmt.Sprintf("%s is Java %s", s.answer.java, s.answer.javaVersion), fmt.Sprintf("Java %d or newer", need),
+	case s.probe.java != "" && release > 0 && release < need:
+		r.refuse(s, fmt.Sprintf("%s is Java %s", s.probe.java, s.probe.javaVersion), fmt.Sprintf("Java %d or newer", need),
 			machine.NewerJava)
-	case s.answer.java != "":
-		r.note(s, "Java %s at %s", or(s.answer.javaVersion, "of an unknown version"), s.answer.java)
+	case s.probe.java != "":
+		r.note(s, "Java %s at %s", or(s.probe.javaVersion, "of an unknown version"), s.probe.java)
 	case len(s.missing) > 0:
 		for _, reason := range s.missing {
 			r.refuse(s, reason.Found, reason.Expected, reason.Next)

@@ -9,10 +9,10 @@ import (
 // judgeNames: each service listens on the machine's address, so that it must be
 // one of the machine's own; names must lead there from everywhere; and what the
 // config calls two machines must be two.
-func judgeNames(seen []sight, r *Result) {
-	seen = answered(seen)
+func checkNames(seen []observation, r *Result) {
+	seen = reachable(seen)
 	for i, s := range seen {
-		s.judgeAddresses(r)
+		s.checkAddresses(r)
 		for _, other := range seen[:i] {
 			if s.isAt(other.Address) || other.isAt(s.Address) {
 				r.refuse(s, "it is the machine that is called "+other.name()+" too: "+s.Address+" and "+other.Address+" are both its addresses",
@@ -24,37 +24,37 @@ func judgeNames(seen []sight, r *Result) {
 
 // isAt says that an address is one of the machine's own. Loopback and link-local addresses
 // do not count: every machine has them.
-func (s sight) isAt(address string) bool {
+func (s observation) isAt(address string) bool {
 	ip, err := netip.ParseAddr(address)
 	return err == nil && !ip.IsLoopback() && !ip.IsLinkLocalUnicast() && s.owns(ip.Unmap())
 }
 
-func (s sight) judgeAddresses(r *Result) {
+func (s observation) checkAddresses(r *Result) {
 	for _, name := range s.names() {
-		if len(s.answer.names[name]) == 0 {
+		if len(s.probe.names[name]) == 0 {
 			r.refuse(s, "it knows no address of "+name, "the address of a machine", "add it to the name server, or to /etc/hosts of every machine")
 		}
 	}
 	for _, address := range s.listen() {
-		s.judgeOwn(address, r)
+		s.checkListenAddress(address, r)
 	}
 }
 
 // judgeOwn refuses a name that resolves to a loopback address, such as 127.0.1.1, which
 // Debian's installation writes for a machine's own name: a service would listen where no
 // other machine reaches it.
-func (s sight) judgeOwn(address string, r *Result) {
-	ips := s.answer.names[address]
+func (s observation) checkListenAddress(address string, r *Result) {
+	ips := s.probe.names[address]
 	if ip, err := netip.ParseAddr(address); err == nil {
 		ips = []netip.Addr{ip.Unmap()}
 	}
 	switch {
-	case len(ips) > 0 && ips[0].Is6() && len(s.answer.addresses) > 0 && !slices.ContainsFunc(s.answer.addresses, netip.Addr.Is6):
+	case len(ips) > 0 && ips[0].Is6() && len(s.probe.addresses) > 0 && !slices.ContainsFunc(s.probe.addresses, netip.Addr.Is6):
 		r.refuse(s, "it has no IPv6, and services are to listen on "+address, "an address that it has", "switch IPv6 on there (sysctl net.ipv6.conf.all.disable_ipv6=0), or write an IPv4 address in the stack file: 0.0.0.0 is all of them")
 	case len(ips) == 0 || ips[0].IsUnspecified():
-	case ips[0].IsLoopback() && !s.alone():
+	case ips[0].IsLoopback() && !s.isLocalOnly():
 		r.refuse(s, address+" is "+ips[0].String()+" on the machine itself", "the address that others use for it", "correct /etc/hosts there: services would listen on that address alone")
-	case len(s.answer.addresses) > 0 && !slices.ContainsFunc(ips, s.owns):
+	case len(s.probe.addresses) > 0 && !slices.ContainsFunc(ips, s.owns):
 		r.refuse(s, address+" is none of its addresses ("+s.ownAddresses()+")", "one of them, as services listen on it", "correct the machine's address in the config")
 	default:
 		r.note(s, "%s is its own", address)
@@ -62,19 +62,19 @@ func (s sight) judgeOwn(address string, r *Result) {
 }
 
 // alone says that no other machine connects to this one's services.
-func (s sight) alone() bool {
+func (s observation) isLocalOnly() bool {
 	ip, err := netip.ParseAddr(s.Address)
 	return err == nil && ip.IsLoopback()
 }
 
-func (s sight) owns(ip netip.Addr) bool {
-	return slices.ContainsFunc(s.answer.addresses, func(own netip.Addr) bool { return own.WithZone("") == ip.WithZone("") })
+func (s observation) owns(ip netip.Addr) bool {
+	return slices.ContainsFunc(s.probe.addresses, func(own netip.Addr) bool { return own.WithZone("") == ip.WithZone("") })
 }
 
 // ownAddresses lists the addresses at which others could reach the machine.
-func (s sight) ownAddresses() string {
+func (s observation) ownAddresses() string {
 	var all []string
-	for _, ip := range s.answer.addresses {
+	for _, ip := range s.probe.addresses {
 		if !ip.IsLoopback() && !ip.IsLinkLocalUnicast() {
 			all = append(all, ip.String())
 		}

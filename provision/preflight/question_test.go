@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestLinesThatAreWrittenAtTheSameTimeArriveWhole(t *testing.T) {
+func TestProbeScript_ConcurrentLinesDoNotInterleave(t *testing.T) {
 	const writers = `
 many() { for n in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do row name "$1" 10.0.0.1 10.0.0.2 fe80::1; done; }
 for w in a b c d e f g h; do
@@ -16,7 +16,7 @@ wait
 row name alone
 `
 	for _, shell := range []string{"sh", "bash"} {
-		out, err := exec.Command(shell, "-c", questionPrelude+writers).Output()
+		out, err := exec.Command(shell, "-c", probePrelude+writers).Output()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -121,7 +121,7 @@ func (r Report) Reached() bool {
 }
 
 // settle sets the outcomes from the findings.
-func (r *Report) settle() {
+func (r *Report) setOutcomes() {
 	r.Fit = true
 	for i := range r.Checks {
 		c := &r.Checks[i]

@@ -21,16 +21,16 @@ const (
 	// loginTimeout covers a jump host and a sshd that looks up our name.
 	loginTimeout = 15 * time.Second
 	// madeTimeout is for containers, which are on this computer.
-	madeTimeout = 2 * time.Second
+	containerLoginTimeout = 2 * time.Second
 	// askTimeout covers a name server that is dead (5 s) on a machine under load.
-	askTimeout = 20 * time.Second
+	probeTimeout = 20 * time.Second
 	// packageTimeout covers lists of packages that are fetched over a slow line.
 	packageTimeout = 90 * time.Second
 )
 
 // answerLimit bounds a machine's answer in bytes: a container host with a
 // thousand mounts sends some 300 kB.
-const answerLimit = 4 << 20
+const maxProbeBytes = 4 << 20
 
 // Options change what Run does. The zero value makes all checks.
 type Options struct {
@@ -48,26 +48,26 @@ func Run(ctx context.Context, connect func(remote.Host) remote.Runner, cluster s
 		o.Now = time.Now
 	}
 	r := Report{Cluster: cluster, Started: o.Now().UTC()}
-	seen := parallel.Map(subjects, func(s Subject) sight { return look(ctx, connect(s.Host), s, o.Now) })
+	seen := parallel.Map(subjects, func(s Subject) observation { return inspect(ctx, connect(s.Host), s, o.Now) })
 	for _, c := range checks {
 		result := Result{Name: c.name, Title: c.title, Outcome: OK, Findings: []Finding{}, Evidence: []Note{}}
 		switch skip := func(why string) { result.Outcome, result.Evidence = Skipped, []Note{{Text: why}} }; {
 		case slices.Contains(o.Skip, c.name):
 			skip("given up in the config: os.skipChecks")
-		case c.name != checks[0].name && len(answered(seen)) == 0:
+		case c.name != checks[0].name && len(reachable(seen)) == 0:
 			skip("no machine answered")
 		default:
-			c.judge(seen, &result)
+			c.evaluate(seen, &result)
 		}
 		r.Checks = append(r.Checks, result)
 	}
-	r.settle()
+	r.setOutcomes()
 	r.Seconds = o.Now().Sub(r.Started).Seconds()
 	return r
 }
 
 // sight holds the observation of a machine.
-type sight struct {
+type observation struct {
 	Subject
 	// err says why the machine could not be looked at; absent says that it is a container
 	// that does not exist or is stopped.
@@ -78,36 +78,36 @@ type sight struct {
 
 	observed machine.Observed
 	reasons  []machine.Reason // of package machine, that speak against a change
-	answer   answer
+	probe    probeResult
 	// silent are the addresses that it gets no answer from.
-	silent []string
+	unreachable []string
 	// installs are the packages that would be installed; missing why those cannot
 	// be had that cannot.
 	installs []machine.Package
 	missing  []machine.Reason
 }
 
-func (s sight) name() string { return s.Host.Name }
+func (s observation) name() string { return s.Host.Name }
 
 // installed says that the component is on the machine already.
-func (s sight) installed(component string) bool {
+func (s observation) installed(component string) bool {
 	_, ok := s.observed.Manifests[component]
 	return ok
 }
 
-func look(ctx context.Context, r remote.Runner, subject Subject, now func() time.Time) sight {
-	s := sight{Subject: subject}
+func inspect(ctx context.Context, r remote.Runner, subject Subject, now func() time.Time) observation {
+	s := observation{Subject: subject}
 	if s.greeting, s.err = login(ctx, r, subject.Made); s.err != nil {
 		var connect *remote.ConnectError
 		s.absent = subject.Made && errors.As(s.err, &connect)
 		return s
 	}
-	ctx, cancel := timeout.Limit(ctx, askTimeout+packageTimeout)
+	ctx, cancel := timeout.Limit(ctx, probeTimeout+packageTimeout)
 	defer cancel()
 	errs := make([]error, 3)
 	var wg sync.WaitGroup
 	wg.Go(func() { errs[0] = s.observe(ctx, r) })
-	wg.Go(func() { errs[1] = s.ask(ctx, r, now) })
+	wg.Go(func() { errs[1] = s.runProbe(ctx, r, now) })
 	wg.Go(func() { errs[2] = s.reach(ctx, r) })
 	wg.Wait()
 	s.err = errors.Join(errs...)
@@ -118,7 +118,7 @@ func look(ctx context.Context, r remote.Runner, subject Subject, now func() time
 func login(ctx context.Context, r remote.Runner, made bool) (greeting string, err error) {
 	limit := loginTimeout
 	if made {
-		limit = madeTimeout
+		limit = containerLoginTimeout
 	}
 	ctx, cancel := timeout.Limit(ctx, limit)
 	defer cancel()
@@ -127,8 +127,8 @@ func login(ctx context.Context, r remote.Runner, made bool) (greeting string, er
 }
 
 // observe asks package machine, and whether packages that are missing can be had.
-func (s *sight) observe(ctx context.Context, r remote.Runner) (err error) {
-	want := s.asked()
+func (s *observation) observe(ctx context.Context, r remote.Runner) (err error) {
+	want := s.combinedState()
 	if s.observed, err = machine.Observe(ctx, r, want); err != nil {
 		return err
 	}
@@ -152,21 +152,21 @@ func (s *sight) observe(ctx context.Context, r remote.Runner) (err error) {
 	return nil
 }
 
-func (s *sight) ask(ctx context.Context, r remote.Runner, now func() time.Time) (err error) {
-	ctx, cancel := timeout.Limit(ctx, askTimeout)
+func (s *observation) runProbe(ctx context.Context, r remote.Runner, now func() time.Time) (err error) {
+	ctx, cancel := timeout.Limit(ctx, probeTimeout)
 	defer cancel()
-	heard := reply.Heard{Sent: now(), Now: now}
-	_, err = r.Run(ctx, remote.Script{Step: "preflight", Text: s.question(timeout.Factor(ctx)), Root: true, Limit: answerLimit, Line: heard.Line})
+	output := reply.Recorder{Sent: now(), Now: now}
+	_, err = r.Run(ctx, remote.Script{Step: "preflight", Text: s.probeScript(timeout.Factor(ctx)), Root: true, Limit: maxProbeBytes, Line: output.Line})
 	if err != nil {
 		return err
 	}
-	if s.answer, err = answerOf(&heard, s.Subject); err != nil {
+	if s.probe, err = parseProbe(&output, s.Subject); err != nil {
 		return fmt.Errorf("machine %s: preflight: %w", s.name(), err)
 	}
 	return nil
 }
 
-func (s *sight) reach(ctx context.Context, r remote.Runner) (err error) {
-	s.silent, err = machine.Unreachable(ctx, r, s.collect(func(st machine.State) []string { return st.Requires.Reach }))
+func (s *observation) reach(ctx context.Context, r remote.Runner) (err error) {
+	s.unreachable, err = machine.Unreachable(ctx, r, s.collect(func(st machine.State) []string { return st.Requires.Reach }))
 	return err
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // sound answers every question as a machine does that is fit.
-func sound(name, address string) *remotetest.Runner {
+func healthy(name, address string) *remotetest.Runner {
 	return remotetest.New(name).
 		On(remotetest.Step("log in"), remotetest.Stdout("")).
 		On(remotetest.Step("observe"), remotetest.Stdout("@facts\nID\tdebian\narch\tx86_64\nsystemd\tyes\npackages\tapt-get\n@packages\nopenjdk-17-jre-headless\tprovided\n@end\n")).
@@ -49,8 +49,8 @@ func two() []Subject {
 	return []Subject{broker("db-1", "10.0.0.1", "10.0.0.2"), broker("db-2", "10.0.0.2", "10.0.0.1")}
 }
 
-func TestMachinesThatAreFit(t *testing.T) {
-	a, b := sound("db-1", "10.0.0.1"), sound("db-2", "10.0.0.2")
+func TestRun_HealthyMachinesPass(t *testing.T) {
+	a, b := healthy("db-1", "10.0.0.1"), healthy("db-2", "10.0.0.2")
 	r := run(t, Options{}, two(), a, b)
 	if !r.Fit || r.Err() != nil || len(r.Checks) != len(checks) || r.Cluster != "test" || r.Started.IsZero() {
 		t.Errorf("got %+v", r)
@@ -64,7 +64,7 @@ func TestMachinesThatAreFit(t *testing.T) {
 	}
 }
 
-func TestASlowMachineIsGivenAsMuchLongerAsWasSaid(t *testing.T) {
+func TestRun_ScalesTimeoutsBySlowFactor(t *testing.T) {
 	given := map[float64]time.Duration{}
 	for _, factor := range []float64{1, 3} {
 		_ = Run(timeout.With(t.Context(), factor), func(h remote.Host) remote.Runner {
@@ -78,22 +78,22 @@ func TestASlowMachineIsGivenAsMuchLongerAsWasSaid(t *testing.T) {
 
 // deadline is a machine that admits no connection, and reports how long it was given.
 type deadline struct {
-	name string
-	tell func(time.Duration)
+	name   string
+	report func(time.Duration)
 }
 
 func (d deadline) Machine() string { return d.name }
 
 func (d deadline) Run(ctx context.Context, _ remote.Script) (remote.Result, error) {
 	until, _ := ctx.Deadline()
-	d.tell(time.Until(until))
+	d.report(time.Until(until))
 	return remote.Result{}, errors.New("nobody is let in")
 }
 
-func TestAnOptionalCheckCanBeGivenUp(t *testing.T) {
+func TestRun_SkipsDisabledCheck(t *testing.T) {
 	subjects := two()
 	subjects[1].States[1].Requires.Heap = 64 << 30
-	machines := []*remotetest.Runner{sound("db-1", "10.0.0.1"), sound("db-2", "10.0.0.2")}
+	machines := []*remotetest.Runner{healthy("db-1", "10.0.0.1"), healthy("db-2", "10.0.0.2")}
 	if r := run(t, Options{}, subjects, machines...); r.Fit {
 		t.Errorf("got %+v, want a heap refused that is larger than the memory", r)
 	}
@@ -105,9 +105,9 @@ func TestAnOptionalCheckCanBeGivenUp(t *testing.T) {
 	}
 }
 
-func TestAMachineThatDoesNotAnswerIsOneFinding(t *testing.T) {
+func TestRun_UnreachableMachineYieldsOneFinding(t *testing.T) {
 	off := remotetest.New("db-2").On(remotetest.Any(), remotetest.Unreachable(errors.New("no route")))
-	r := run(t, Options{}, two(), sound("db-1", "10.0.0.1"), off)
+	r := run(t, Options{}, two(), healthy("db-1", "10.0.0.1"), off)
 	refusals := r.Findings(Refuse)
 	if len(refusals) != 1 || refusals[0].Machine != "db-2" || refusals[0].Found != "unreachable: no route" || refusals[0].Evidence != "192.0.2.1:22" {
 		t.Errorf("got %+v, want that db-2 is unreachable", refusals)
@@ -121,7 +121,7 @@ func TestAMachineThatDoesNotAnswerIsOneFinding(t *testing.T) {
 	}
 }
 
-func TestAContainerThatIsNotThereIsNoFinding(t *testing.T) {
+func TestRun_IgnoresMissingContainer(t *testing.T) {
 	subjects := two()
 	subjects[0].Made, subjects[1].Made = true, true
 	off := func(name string) *remotetest.Runner {
@@ -133,24 +133,24 @@ func TestAContainerThatIsNotThereIsNoFinding(t *testing.T) {
 	}
 }
 
-func TestWhatPackageMachineRefusesReadsTheSame(t *testing.T) {
+func TestRun_ReusesMachineRefusalMessages(t *testing.T) {
 	m := remotetest.New("db-1").On(remotetest.Step("observe"), remotetest.Stdout(
 		"@facts\nID\tdebian\narch\taarch64\npackages\tapt-get\n@services\nId=weir-kafka.service\nActiveState=inactive\n@listeners\n"+
 			`LISTEN 0 50 *:9092 *:* users:(("nginx",pid=71,fd=5))`+"\n@places\n"+dataDir+"\t/var\n@space\n/var\t256\t4096\n@end\n")).
 		On(remotetest.Step("look for packages"), remotetest.Stdout("cannot\nE: Unable to locate package\n"))
-	rest := sound("db-1", "10.0.0.1")
+	rest := healthy("db-1", "10.0.0.1")
 	subject := broker("db-1", "10.0.0.1")
-	connect := func(remote.Host) remote.Runner { return instead{m, "observe, look for packages", rest} }
+	connect := func(remote.Host) remote.Runner { return stepOverride{m, "observe, look for packages", rest} }
 	r := Run(t.Context(), connect, "test", []Subject{subject}, Options{})
 	var refusal *machine.Refusal
 	if !errors.As(r.Err(), &refusal) || r.Reached() {
 		t.Fatalf("got %v, want a refusal", r.Err())
 	}
-	is, err := machine.Observe(t.Context(), m, subject.asked())
+	is, err := machine.Observe(t.Context(), m, subject.combinedState())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, reason := range machine.Refuse("db-1", subject.asked(), is).(*machine.Refusal).Reasons {
+	for _, reason := range machine.Refuse("db-1", subject.combinedState(), is).(*machine.Refusal).Reasons {
 		if !strings.Contains(r.Err().Error(), reason.String()) {
 			t.Errorf("%s is not said as package machine does:\n%v", reason, r.Err())
 		}
@@ -162,11 +162,11 @@ func TestWhatPackageMachineRefusesReadsTheSame(t *testing.T) {
 	}
 }
 
-func TestWhatAMachineSaysIsBounded(t *testing.T) {
+func TestRun_LimitsOutputSize(t *testing.T) {
 	loud := remotetest.New("db-1").
-		On(remotetest.Step("preflight"), remotetest.Stdout(strings.Repeat("mount\tx\n", answerLimit/8+1)))
-	rest := sound("db-1", "10.0.0.1")
-	connect := func(remote.Host) remote.Runner { return instead{loud, "preflight", rest} }
+		On(remotetest.Step("preflight"), remotetest.Stdout(strings.Repeat("mount\tx\n", maxProbeBytes/8+1)))
+	rest := healthy("db-1", "10.0.0.1")
+	connect := func(remote.Host) remote.Runner { return stepOverride{loud, "preflight", rest} }
 	r := Run(t.Context(), connect, "test", []Subject{broker("db-1", "10.0.0.1")}, Options{})
 	if refusals := r.Findings(Refuse); len(refusals) != 1 || !strings.Contains(refusals[0].Found, "longer than") {
 		t.Errorf("got %+v, want that the answer is too long", refusals)
@@ -174,13 +174,13 @@ func TestWhatAMachineSaysIsBounded(t *testing.T) {
 }
 
 // instead answers some steps in the place of another machine.
-type instead struct {
+type stepOverride struct {
 	*remotetest.Runner
 	steps string
 	other *remotetest.Runner
 }
 
-func (i instead) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+func (i stepOverride) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
 	if strings.Contains(i.steps, s.Step) {
 		return i.Runner.Run(ctx, s)
 	}
@@ -188,7 +188,7 @@ func (i instead) Run(ctx context.Context, s remote.Script) (remote.Result, error
 }
 
 // A real shell answers over a real SSH server.
-func TestALoginShellThatPrintsIsNamedAndInNobodysWay(t *testing.T) {
+func TestRun_WarnsAboutLoginShellOutput(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{Name: "db-1", Startup: "echo Welcome to db-1"})
 	client := remotetest.Dial(t, server)
 	subject := broker("db-1", "127.0.0.1")

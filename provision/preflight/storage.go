@@ -23,28 +23,28 @@ var (
 
 // judgeStorage looks at the file systems of data directories, of those that
 // programs run from, and of all that is written to.
-func judgeStorage(s sight, r *Result) {
+func checkStorage(s observation, r *Result) {
 	refused := map[string]bool{} // mounts: one finding each
 	for _, path := range s.written() {
-		if m, ok := s.answer.mountOf(path); ok && m.has("ro") && !refused[m.at] {
+		if m, ok := s.probe.mountOf(path); ok && m.has("ro") && !refused[m.at] {
 			refused[m.at] = true
 			r.refuse(s, path+" is on "+m.describe()+", which is mounted read-only", "that it can be written to", "mount -o remount,rw "+m.at+", or mount a disk there that can be written to")
 		}
 	}
 	for _, path := range s.programs() {
-		if m, ok := s.answer.mountOf(path); ok && m.has("noexec") && !refused[m.at] {
+		if m, ok := s.probe.mountOf(path); ok && m.has("noexec") && !refused[m.at] {
 			refused[m.at] = true
 			r.refuse(s, path+" is on "+m.describe()+", which is mounted noexec", "that programs and libraries can be run from there", "mount -o remount,exec "+m.at)
 		}
 	}
 	for _, path := range s.data() {
-		if m, ok := s.answer.mountOf(path); ok && !refused[m.at] {
-			s.judgeData(path, m, r)
+		if m, ok := s.probe.mountOf(path); ok && !refused[m.at] {
+			s.checkDataDir(path, m, r)
 		}
 	}
 	for _, path := range s.logs() {
-		if found := s.answer.strangers[path]; len(found) > 0 {
-			r.refuse(s, path+" holds "+strings.Join(found, ", ")+", on which a broker does not start", "directories of partitions alone", withoutStrangers(path, found))
+		if found := s.probe.nonPartitionDirs[path]; len(found) > 0 {
+			r.refuse(s, path+" holds "+strings.Join(found, ", ")+", on which a broker does not start", "directories of partitions alone", removeDirsHint(path, found))
 		}
 	}
 }
@@ -52,7 +52,7 @@ func judgeStorage(s sight, r *Result) {
 // withoutStrangers says how to take what is no partition's out of a data directory of this machine.
 // Another path in the stack file would be that of all brokers, and those that run would copy all
 // of their data to it.
-func withoutStrangers(path string, found []string) string {
+func removeDirsHint(path string, found []string) string {
 	if slices.Equal(found, []string{"lost+found"}) {
 		return "on this machine: rmdir " + remote.Quote(path+"/lost+found") + " (a full check of an ext4 file system makes it again; xfs has none)"
 	}
@@ -61,7 +61,7 @@ func withoutStrangers(path string, found []string) string {
 
 // judgeData: noatime is recommended by Kafka's documentation ("Filesystem
 // Selection"): reading would else write, and Kafka does not use the times.
-func (s sight) judgeData(path string, m mount, r *Result) {
+func (s observation) checkDataDir(path string, m mount, r *Result) {
 	refuse := func(why string) {
 		r.refuse(s, path+" is on "+m.describe()+", "+why, "a file system on a disk of the machine, such as xfs or ext4", "mount one there")
 	}

@@ -28,7 +28,7 @@ type Subject struct {
 
 // asked returns the state that package machine is asked to observe, for all components at
 // once.
-func (s Subject) asked() machine.State {
+func (s Subject) combinedState() machine.State {
 	all := machine.State{Cluster: s.States[0].Cluster, Component: host.Component}
 	for _, st := range s.States {
 		all.Packages = append(all.Packages, st.Packages...)
@@ -136,7 +136,7 @@ func (s Subject) heap() (bytes int64) {
 }
 
 // most is the largest of what the components require.
-func (s Subject) most(of func(machine.Requirements) int) int {
+func (s Subject) maxRequired(of func(machine.Requirements) int) int {
 	n := 0
 	for _, st := range s.States {
 		n = max(n, of(st.Requires))

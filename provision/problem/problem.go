@@ -67,7 +67,7 @@ func (e *Error) Error() string {
 func Nearest(word string, candidates []string) string {
 	best, fewest := "", len(word)/3+1
 	for _, c := range candidates {
-		if n := typos(strings.ToLower(word), strings.ToLower(c)); n < fewest {
+		if n := editDistance(strings.ToLower(word), strings.ToLower(c)); n < fewest {
 			best, fewest = c, n
 		}
 	}
@@ -76,7 +76,7 @@ func Nearest(word string, candidates []string) string {
 
 // typos counts the letters to insert, drop, change or swap with their
 // neighbour to get from a to b (optimal string alignment).
-func typos(a, b string) int {
+func editDistance(a, b string) int {
 	before, last := make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range last {
 		last[j] = j

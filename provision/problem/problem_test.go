@@ -5,14 +5,14 @@ import (
 	"testing"
 )
 
-func TestNoProblemsAreNoError(t *testing.T) {
+func TestErr_NilForEmptyList(t *testing.T) {
 	var l List
 	if err := l.Err(); err != nil {
 		t.Errorf("got %v, want nil", err)
 	}
 }
 
-func TestEveryProblemIsSaidAtOnce(t *testing.T) {
+func TestErr_ReportsAllProblems(t *testing.T) {
 	var l List
 	l.Add("members[0].id", "%d is not a myid", 256)
 	if got, want := l.Err().Error(), "members[0].id: 256 is not a myid"; got != want {
@@ -28,7 +28,7 @@ func TestEveryProblemIsSaidAtOnce(t *testing.T) {
 	}
 }
 
-func TestAnErrorKeepsWhatItWasMadeOf(t *testing.T) {
+func TestErr_CopiesProblems(t *testing.T) {
 	var l List
 	l.Add("a", "first")
 	err := l.Err()

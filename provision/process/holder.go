@@ -11,7 +11,7 @@ import (
 )
 
 // Keeper is a program other than systemd that keeps a server running.
-type Keeper struct {
+type Supervisor struct {
 	// Program is "supervisord", "runit", or the name of one that weir cannot ask.
 	Program string
 	// Name identifies the server to it: "kafka:kafka", or the directory of a service.
@@ -22,36 +22,36 @@ type Keeper struct {
 }
 
 // Asks reports whether weir can ask the keeper to let the server go.
-func (k Keeper) Asks() bool { return k.File != "" }
+func (k Supervisor) Controllable() bool { return k.File != "" }
 
-var keeperName = regexp.MustCompile(`^[A-Za-z0-9/:_.@ -]{1,200}$`)
+var supervisorName = regexp.MustCompile(`^[A-Za-z0-9/:_.@ -]{1,200}$`)
 
 // keeper reads program, name and file, apart by tabs.
-func keeper(line string) (Keeper, error) {
+func parseSupervisor(line string) (Supervisor, error) {
 	if line == "" {
-		return Keeper{}, nil
+		return Supervisor{}, nil
 	}
 	f := strings.Split(line, "\t")
-	if len(f) != 3 || !keeperName.MatchString(f[0]) || f[2] != "" && (!keeperName.MatchString(f[1]) || !path.IsAbs(f[2])) {
-		return Keeper{}, fmt.Errorf("%.80q does not say what keeps it running", line)
+	if len(f) != 3 || !supervisorName.MatchString(f[0]) || f[2] != "" && (!supervisorName.MatchString(f[1]) || !path.IsAbs(f[2])) {
+		return Supervisor{}, fmt.Errorf("%.80q does not say what keeps it running", line)
 	}
-	return Keeper{Program: f[0], Name: f[1], File: f[2]}, nil
+	return Supervisor{Program: f[0], Name: f[1], File: f[2]}, nil
 }
 
 // doors are services below which people's and others' programs run: what was
 // started through one is not its own.
-var doors = []string{"ssh", "sshd", "cron", "crond", "atd", "dropbear", "monit", "rc-local", "cloud-init-local", "cloud-init", "cloud-config", "cloud-final"}
+var launcherUnits = []string{"ssh", "sshd", "cron", "crond", "atd", "dropbear", "monit", "rc-local", "cloud-init-local", "cloud-init", "cloud-config", "cloud-final"}
 
 // holder is the unit that a process belongs to in the sense that a stop of the
 // unit ends it and a start brings it back: the one whose main process it is, or
 // descends from, or that has none, as a script that starts and ends. A process
 // also stays in the group of sshd or cron where logins have none of their own.
-func holder(pid int, facts map[string]string) (unit string, users bool, err error) {
+func owningUnit(pid int, facts map[string]string) (unit string, userUnit bool, err error) {
 	line := func(key string) string { return strings.TrimSuffix(facts[key], "\n") }
 	for part := range strings.SplitSeq(line("group"), "/") {
 		switch {
 		case strings.HasPrefix(part, "user@") && strings.HasSuffix(part, ".service"):
-			users = true
+			userUnit = true
 		case strings.HasSuffix(part, ".service"):
 			unit = part
 		}
@@ -62,7 +62,7 @@ func holder(pid int, facts map[string]string) (unit string, users bool, err erro
 	if !unitName.MatchString(unit) {
 		return "", false, fmt.Errorf("%.80q is not the name of a service", unit)
 	}
-	if users {
+	if userUnit {
 		return unit, true, nil // of which root's manager knows no main process
 	}
 	main, err := strconv.Atoi(cmp.Or(line("mainpid"), "0"))
@@ -70,7 +70,7 @@ func holder(pid int, facts map[string]string) (unit string, users bool, err erro
 		return "", false, fmt.Errorf("the main process of %s is %.20q, which is not a number", unit, line("mainpid"))
 	}
 	// A unit of such a name whose file starts a server is a person's own.
-	if door, _, _ := strings.Cut(strings.TrimSuffix(unit, ".service"), "@"); slices.Contains(doors, door) && line("starts") != "yes" {
+	if base, _, _ := strings.Cut(strings.TrimSuffix(unit, ".service"), "@"); slices.Contains(launcherUnits, base) && line("starts") != "yes" {
 		return "", false, nil
 	}
 	if main == 0 || main == pid || slices.Contains(strings.Fields(facts["ancestors"]), strconv.Itoa(main)) {
@@ -80,11 +80,11 @@ func holder(pid int, facts map[string]string) (unit string, users bool, err erro
 }
 
 // pipes are programs that read what a server prints, and end with it.
-var pipes = []string{"tee", "cat", "logger", "rotatelogs", "cronolog", "multilog", "svlogd", "systemd-cat"}
+var logPipes = []string{"tee", "cat", "logger", "rotatelogs", "cronolog", "multilog", "svlogd", "systemd-cat"}
 
 // companions sorts the processes of a unit: those that end with the server, as the shell that
 // started it, and all others. A line has a process's number, its parent's, and its name.
-func companions(pid int, ancestors []string, members string) (along, others []string, err error) {
+func classifyMembers(pid int, ancestors []string, members string) (along, others []string, err error) {
 	parents := map[string]string{}
 	var lines [][]string
 	for line := range strings.Lines(members) {
@@ -104,7 +104,7 @@ func companions(pid int, ancestors []string, members string) (along, others []st
 		}
 		switch {
 		case f[0] == server:
-		case below == server, slices.Contains(ancestors, f[0]), slices.Contains(pipes, f[2]):
+		case below == server, slices.Contains(ancestors, f[0]), slices.Contains(logPipes, f[2]):
 			along = append(along, text)
 		default:
 			others = append(others, text)

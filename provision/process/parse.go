@@ -72,7 +72,7 @@ func read(pid int, facts map[string]string) (Java, error) {
 		return j, fmt.Errorf("its working directory is %.80q, which is not an absolute path", j.Dir)
 	}
 	var classPath string
-	j.Options, classPath, j.Main, j.Args = words(strings.Split(strings.TrimSuffix(facts["command"], "\x00"), "\x00"))
+	j.Options, classPath, j.Main, j.Args = parseCommandLine(strings.Split(strings.TrimSuffix(facts["command"], "\x00"), "\x00"))
 	j.Options = withEnvironment(j.Options, facts["environment"])
 	j.ConfigModified, j.JAASModified = modifiedSince(j.Started, facts["configmodified"]), modifiedSince(j.Started, facts["jaasmodified"])
 	j.Truncated = max(len(j.Config), len(j.JAAS)) > maxConfig
@@ -83,25 +83,25 @@ func read(pid int, facts map[string]string) (Java, error) {
 	if j.Ports, err = ports(strings.Fields(facts["ports"])); err != nil {
 		return j, err
 	}
-	if j.Keeper, err = keeper(line("keeper")); err != nil || j.Keeper.Program != "" {
+	if j.Keeper, err = parseSupervisor(line("keeper")); err != nil || j.Keeper.Program != "" {
 		return j, err
 	}
-	j.Unit, j.UsersUnit, err = holder(pid, facts)
+	j.Unit, j.UsersUnit, err = owningUnit(pid, facts)
 	if j.Unit == "" || j.UsersUnit || err != nil {
 		return j, err
 	}
-	if j.Along, j.Others, err = companions(pid, strings.Fields(facts["ancestors"]), facts["members"]); err != nil {
+	if j.Along, j.Others, err = classifyMembers(pid, strings.Fields(facts["ancestors"]), facts["members"]); err != nil {
 		return j, err
 	}
-	if j.Dependents, err = services(facts["dependents"]); err != nil {
+	if j.Dependents, err = parseServices(facts["dependents"]); err != nil {
 		return j, err
 	}
-	j.Bound, err = services(facts["bound"])
+	j.Bound, err = parseServices(facts["bound"])
 	return j, err
 }
 
 // services are the names of units, a line each.
-func services(lines string) ([]string, error) {
+func parseServices(lines string) ([]string, error) {
 	var names []string
 	for name := range strings.FieldsSeq(lines) {
 		if !unitName.MatchString(name) {
@@ -144,21 +144,21 @@ func modifiedSince(started uint64, times string) bool {
 }
 
 // takesWord are the options of java(1) whose value is a word of its own.
-var takesWord = []string{
+var optionsWithValue = []string{
 	"-cp", "-classpath", "--class-path", "-p", "--module-path", "--upgrade-module-path", "--add-modules",
 	"--add-opens", "--add-exports", "--add-reads", "--limit-modules", "--describe-module", "-d",
 }
 
 // words takes a java's command line apart. main is empty for one that runs no
 // class, but a jar or a module.
-func words(command []string) (options []string, classPath, main string, args []string) {
+func parseCommandLine(command []string) (options []string, classPath, main string, args []string) {
 	for i := 1; i < len(command); i++ {
 		w := command[i]
 		switch {
 		case w == "-jar" || w == "-m" || w == "--module":
 			return options, classPath, "", nil
-		case slices.Contains(takesWord, w):
-			if i++; i < len(command) && slices.Contains(takesWord[:3], w) {
+		case slices.Contains(optionsWithValue, w):
+			if i++; i < len(command) && slices.Contains(optionsWithValue[:3], w) {
 				classPath = command[i]
 			} else if i < len(command) {
 				options = append(options, w, command[i])

@@ -50,7 +50,7 @@ type Java struct {
 	// Others are programs in it that have nothing to do with the server: "sleep (412)".
 	Along, Others []string
 	// Keeper keeps it running where that is not systemd; Unit is empty then.
-	Keeper Keeper
+	Keeper Supervisor
 	// UsersUnit says that Unit belongs to a user's own service manager, of which
 	// root's knows nothing.
 	UsersUnit bool
@@ -120,21 +120,21 @@ func (j Java) String() string {
 }
 
 // Unbind says how to let the units in Bound run on without Unit.
-func (j Java) Unbind() string {
+func (j Java) UnbindHint() string {
 	return "write Requires=" + j.Unit + " instead of BindsTo=" + j.Unit + " in " + strings.Join(j.Bound, ", ") + ", run systemctl daemon-reload"
 }
 
 // Entangled says why the server cannot be ended alone, or kept from being started again, and
 // what to do; both are empty where it can.
-func (j Java) Entangled() (found, next string) {
+func (j Java) StopBlocker() (found, next string) {
 	switch {
 	case len(j.Others) > 0:
 		return fmt.Sprintf("%s also runs %s, which would end with it", j.Unit, strings.Join(j.Others, ", ")),
 			"start the server from a unit of its own"
-	case j.Keeper.Program == "supervisord" && !j.Keeper.Asks():
+	case j.Keeper.Program == "supervisord" && !j.Keeper.Controllable():
 		return fmt.Sprintf("%s runs below supervisord, and its section is in no file of its own, or supervisorctl does not know it", j),
 			"move its section [program:...] to a file in the directory that [include] names, and run supervisorctl reread"
-	case j.Keeper.Program != "" && !j.Keeper.Asks():
+	case j.Keeper.Program != "" && !j.Keeper.Controllable():
 		return fmt.Sprintf("%s would be started again by %s", j, j.Keeper.Program), "take it out of the files of " + j.Keeper.Program + ", and start it by hand"
 	}
 	return "", ""

@@ -43,14 +43,14 @@ func serve() int {
 }
 
 // started is a server and the directory that it was started in.
-type started struct {
+type fakeServer struct {
 	dir  string
 	pid  int
 	port int
 }
 
 // start runs this program as a java with those words on its command line.
-func start(t *testing.T, words ...string) started {
+func start(t *testing.T, args ...string) fakeServer {
 	t.Helper()
 	dir := t.TempDir()
 	self, err := os.Executable()
@@ -66,7 +66,7 @@ func start(t *testing.T, words ...string) started {
 			t.Fatal(err)
 		}
 	}
-	cmd := exec.Command(java, words...)
+	cmd := exec.Command(java, args...)
 	cmd.Dir, cmd.Stderr, cmd.Env = dir, os.Stderr, append(os.Environ(), "OPEN_JAR="+jar)
 	stdin, err1 := cmd.StdinPipe()
 	stdout, err2 := cmd.StdoutPipe()
@@ -80,7 +80,7 @@ func start(t *testing.T, words ...string) started {
 		_ = stdin.Close()
 		_ = cmd.Wait()
 	})
-	s := started{dir: dir, pid: cmd.Process.Pid}
+	s := fakeServer{dir: dir, pid: cmd.Process.Pid}
 	if _, err := fmt.Fscan(stdout, &s.port); err != nil {
 		t.Fatalf("the server said no port: %v", err)
 	}
@@ -88,13 +88,13 @@ func start(t *testing.T, words ...string) started {
 }
 
 // look runs the script with a real shell.
-func look(t *testing.T, classes ...string) []process.Java {
+func findServers(t *testing.T, classes ...string) []process.Java {
 	t.Helper()
-	return lookAfter(t, "", classes...)
+	return findServersAfter(t, "", classes...)
 }
 
 // lookAfter runs the script after other words of the shell.
-func lookAfter(t *testing.T, before string, classes ...string) []process.Java {
+func findServersAfter(t *testing.T, before string, classes ...string) []process.Java {
 	t.Helper()
 	out, err := exec.Command("sh", "-c", "export LC_ALL=C\n"+before+process.Script(classes...)).Output()
 	if err != nil {
@@ -117,7 +117,7 @@ func TestScript_ReadsOptionsAndJAASFileFromEnvironment(t *testing.T) {
 	t.Setenv("JDK_JAVA_OPTIONS", "-Db=jdk\n-Dc=jdk")
 	t.Setenv("_JAVA_OPTIONS", "-Djava.security.auth.login.config="+file+" -Dd=last")
 	start(t, "-Dc=command", "-Dd=command", "-Djava.security.auth.login.config=/overridden", main, "server.properties")
-	got := look(t, main)[0]
+	got := findServers(t, main)[0]
 	want := map[string]string{"a": "tool", "b": "jdk", "c": "command", "d": "last", "quoted": "x yz", "java.security.auth.login.config": file}
 	if !reflect.DeepEqual(got.Properties(), want) || got.JAAS != "KafkaServer {};" || got.JAASModified || got.Truncated {
 		t.Errorf("got %+v, want the unmodified file and the properties %v", got, want)
@@ -127,7 +127,7 @@ func TestScript_ReadsOptionsAndJAASFileFromEnvironment(t *testing.T) {
 	if err := errors.Join(os.WriteFile(file, make([]byte, 70_000), 0o600), os.Chtimes(file, later, later)); err != nil {
 		t.Fatal(err)
 	}
-	if got = look(t, main)[0]; !got.JAASModified || got.ConfigModified || !got.Truncated {
+	if got = findServers(t, main)[0]; !got.JAASModified || got.ConfigModified || !got.Truncated {
 		t.Errorf("JAASModified=%t ConfigModified=%t Truncated=%t, want true, false, true", got.JAASModified, got.ConfigModified, got.Truncated)
 	}
 }
@@ -139,11 +139,11 @@ func TestSettings_MatchKafka(t *testing.T) {
 	}
 }
 
-func TestAServerIsFoundWithAllThatIsKnownOfIt(t *testing.T) {
+func TestScript_ReportsServerDetails(t *testing.T) {
 	// Another class, so that what runs on this computer is not found.
 	main := fmt.Sprintf("weir.test.Server%d", os.Getpid())
 	s := start(t, "-Xmx256m", "-cp", "/opt/it's a $(class)/zookeeper-3.8.4.jar:/opt/other.jar", "-Da=b c", main, "server.properties", "--override", "a=b\n c")
-	servers := look(t, main, "org.example.None")
+	servers := findServers(t, main, "org.example.None")
 	if len(servers) != 1 {
 		t.Fatalf("got %d servers, want the one", len(servers))
 	}
@@ -173,11 +173,11 @@ func TestAServerIsFoundWithAllThatIsKnownOfIt(t *testing.T) {
 
 // Else it would be a server without a data directory, of a unit that is taken to
 // run: who takes its place would leave both alone.
-func TestAServerThatEndsWhileItIsLookedAtIsNone(t *testing.T) {
+func TestScript_SkipsServerThatExitsDuringScan(t *testing.T) {
 	main := fmt.Sprintf("weir.test.Ends%d", os.Getpid())
 	s := start(t, main, "server.properties")
 	ends := fmt.Sprintf("getent() { kill -KILL %[1]d; while [ -n \"$(tr -d '\\0' </proc/%[1]d/cmdline)\" ]; do sleep 0.01; done; }\n", s.pid)
-	if servers := lookAfter(t, ends, main); len(servers) != 0 {
+	if servers := findServersAfter(t, ends, main); len(servers) != 0 {
 		t.Errorf("got %+v, want none", servers)
 	}
 	if text, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", s.pid)); err != nil || len(text) > 0 {
@@ -185,16 +185,16 @@ func TestAServerThatEndsWhileItIsLookedAtIsNone(t *testing.T) {
 	}
 }
 
-func TestACommandThatOnlyNamesTheClassIsNoServer(t *testing.T) {
+func TestScript_IgnoresClassNameInArguments(t *testing.T) {
 	main := fmt.Sprintf("weir.test.Named%d", os.Getpid())
 	start(t, "-jar", "tool.jar", main)
-	if servers := look(t, main); len(servers) > 0 {
+	if servers := findServers(t, main); len(servers) > 0 {
 		t.Errorf("a tool that has the class as an argument was found: %+v", servers)
 	}
 }
 
 // answer returns a machine's answer about one process, with facts changed.
-func answer(changed map[string]string) []string {
+func scriptOutput(changed map[string]string) []string {
 	facts := map[string]string{
 		"stat":    "812 (java) S 1 812 812 0 -1 4194304 1 0 0 0 1 1 0 0 20 0 60 0 4711 1 1\n",
 		"command": "java\x00-Xmx1g\x00-cp\x00libs/kafka_2.13-3.9.2.jar\x00" + class + "\x00config/server.properties\x00",
@@ -210,7 +210,7 @@ func answer(changed map[string]string) []string {
 	return lines
 }
 
-func TestTheUnitIsTheOneThatWouldStartItAgain(t *testing.T) {
+func TestParse_FindsOwningUnit(t *testing.T) {
 	for _, c := range []struct {
 		name, group, mainPID, ancestors, want string
 		users                                 bool
@@ -229,7 +229,7 @@ func TestTheUnitIsTheOneThatWouldStartItAgain(t *testing.T) {
 		{"a terminal below a user's manager", "0::/user.slice/user-1000.slice/user@1000.service/tmux.scope", "0", "812", "", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			servers, err := process.Parse(answer(map[string]string{"group": c.group + "\n", "mainpid": c.mainPID + "\n", "ancestors": strings.ReplaceAll(c.ancestors, " ", "\n")}), class)
+			servers, err := process.Parse(scriptOutput(map[string]string{"group": c.group + "\n", "mainpid": c.mainPID + "\n", "ancestors": strings.ReplaceAll(c.ancestors, " ", "\n")}), class)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -240,14 +240,14 @@ func TestTheUnitIsTheOneThatWouldStartItAgain(t *testing.T) {
 	}
 }
 
-func TestAUnitThatStartsTheServerIsItsOwnWhateverItIsCalled(t *testing.T) {
-	servers, err := process.Parse(answer(map[string]string{"group": "0::/system.slice/cloud-final.service", "mainpid": "0", "ancestors": "812", "starts": "yes\n"}), class)
+func TestParse_ExecStartOverridesLauncherName(t *testing.T) {
+	servers, err := process.Parse(scriptOutput(map[string]string{"group": "0::/system.slice/cloud-final.service", "mainpid": "0", "ancestors": "812", "starts": "yes\n"}), class)
 	if err != nil || servers[0].Unit != "cloud-final.service" {
 		t.Errorf("got %+v, %v; want the unit cloud-final.service", servers, err)
 	}
 }
 
-func TestWhatEndsWithAUnitIsToldFromWhatHasNothingToDoWithIt(t *testing.T) {
+func TestParse_ClassifiesUnitProcesses(t *testing.T) {
 	for _, c := range []struct{ name, members, along, others string }{
 		{"the server alone", "812 1 java", "", ""},
 		{"a shell around it, and what reads its output", "700 1 sh\n812 700 java\n813 700 tee\n814 812 helper\n815 814 child", "sh (700) tee (813) helper (814) child (815)", ""},
@@ -255,7 +255,7 @@ func TestWhatEndsWithAUnitIsToldFromWhatHasNothingToDoWithIt(t *testing.T) {
 		{"parents in a circle", "812 1 java\n900 901 a\n901 900 b", "", "a (900) b (901)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			servers, err := process.Parse(answer(map[string]string{"group": "0::/system.slice/kafka.service", "mainpid": "700", "ancestors": "812\n700", "members": c.members}), class)
+			servers, err := process.Parse(scriptOutput(map[string]string{"group": "0::/system.slice/kafka.service", "mainpid": "700", "ancestors": "812\n700", "members": c.members}), class)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -266,21 +266,21 @@ func TestWhatEndsWithAUnitIsToldFromWhatHasNothingToDoWithIt(t *testing.T) {
 	}
 }
 
-func TestAServerOfAnotherSupervisorHasNoUnit(t *testing.T) {
-	for line, want := range map[string]process.Keeper{
+func TestParse_SupervisedServerHasNoUnit(t *testing.T) {
+	for line, want := range map[string]process.Supervisor{
 		"supervisord\tkafka:kafka\t/etc/supervisor/conf.d/zz-weir-kafka.conf\n": {Program: "supervisord", Name: "kafka:kafka", File: "/etc/supervisor/conf.d/zz-weir-kafka.conf"},
 		"supervisord\tkafka:kafka\t\n":                                          {Program: "supervisord", Name: "kafka:kafka"},
 		"monit\t\t\n":                                                           {Program: "monit"},
 	} {
-		servers, err := process.Parse(answer(map[string]string{"group": "0::/system.slice/supervisor.service", "mainpid": "700", "ancestors": "812\n700", "keeper": line}), class)
-		if err != nil || servers[0].Keeper != want || servers[0].Unit != "" || want.Asks() != (want.File != "") {
+		servers, err := process.Parse(scriptOutput(map[string]string{"group": "0::/system.slice/supervisor.service", "mainpid": "700", "ancestors": "812\n700", "keeper": line}), class)
+		if err != nil || servers[0].Keeper != want || servers[0].Unit != "" || want.Controllable() != (want.File != "") {
 			t.Errorf("%q: got %+v, %v; want %+v and no unit", line, servers, err, want)
 		}
 	}
 }
 
 // systemd itself is asked on machines, by testenv/e2e.
-func TestWhatWouldBeStoppedWithAUnitIsFound(t *testing.T) {
+func TestScript_FindsDependentUnits(t *testing.T) {
 	const systemctl = `systemctl() {
   case $* in
   "show --property=RequiredBy,ConsistsOf -- zookeeper.service") printf 'RequiredBy=kafka.service off.service weir-kafka.service\nConsistsOf=multi-user.target all.service kafka.service\n' ;;
@@ -294,47 +294,47 @@ func TestWhatWouldBeStoppedWithAUnitIsFound(t *testing.T) {
 	if want := "all.service\nkafka.service\n"; err != nil || string(out) != want {
 		t.Errorf("got %q, %v; want %q", out, err, want)
 	}
-	servers, err := process.Parse(answer(map[string]string{"group": "0::/a.service", "mainpid": "812", "dependents": "b.service\nc.service\n", "bound": "d.service\n"}), class)
+	servers, err := process.Parse(scriptOutput(map[string]string{"group": "0::/a.service", "mainpid": "812", "dependents": "b.service\nc.service\n", "bound": "d.service\n"}), class)
 	if err != nil || !reflect.DeepEqual(servers[0].Dependents, []string{"b.service", "c.service"}) || !reflect.DeepEqual(servers[0].Bound, []string{"d.service"}) {
 		t.Errorf("got %+v, %v; want b.service and c.service as dependents, and d.service bound", servers, err)
 	}
 }
 
-func TestParseDistrustsTheMachine(t *testing.T) {
+func TestParse_RejectsMalformedOutput(t *testing.T) {
 	for _, c := range []struct {
-		name, says string
-		lines      []string
+		name, wantErr string
+		lines         []string
 	}{
 		{"a line that is none", "1 fields", []string{"nonsense"}},
 		{"init", "is not a process number", []string{"1\tstat\t"}},
 		{"a number that is none", "is not a process number", []string{"812x\tstat\t"}},
 		{"what is not base64", "not base64", []string{"812\tstat\t?"}},
-		{"a stat that was cut off", "want at least 20", answer(map[string]string{"stat": "812 (java) S 1"})},
-		{"a start time that is none", "is not a number", answer(map[string]string{"stat": strings.Repeat("-1 ", 30)})},
-		{"a directory that is none", "not an absolute path", answer(map[string]string{"dir": "kafka"})},
-		{"a port that is none", "16 bits", answer(map[string]string{"ports": "12345"})},
-		{"a unit whose name is none", "not the name", answer(map[string]string{"group": "0::/a;reboot.service", "mainpid": "812"})},
-		{"a dependent whose name is none", "not the name", answer(map[string]string{"group": "0::/a.service", "mainpid": "812", "dependents": "kafka.service\na;reboot.service\n"})},
-		{"a supervisor that is none", "what keeps it running", answer(map[string]string{"keeper": "supervisord\tkafka;reboot\t/etc/x"})},
-		{"a member of a unit that is none", "not a process of its unit", answer(map[string]string{"group": "0::/a.service", "mainpid": "812", "members": "812 java"})},
-		{"a main process that is none", "not a number", answer(map[string]string{"group": "0::/a.service", "mainpid": "x"})},
+		{"a stat that was cut off", "want at least 20", scriptOutput(map[string]string{"stat": "812 (java) S 1"})},
+		{"a start time that is none", "is not a number", scriptOutput(map[string]string{"stat": strings.Repeat("-1 ", 30)})},
+		{"a directory that is none", "not an absolute path", scriptOutput(map[string]string{"dir": "kafka"})},
+		{"a port that is none", "16 bits", scriptOutput(map[string]string{"ports": "12345"})},
+		{"a unit whose name is none", "not the name", scriptOutput(map[string]string{"group": "0::/a;reboot.service", "mainpid": "812"})},
+		{"a dependent whose name is none", "not the name", scriptOutput(map[string]string{"group": "0::/a.service", "mainpid": "812", "dependents": "kafka.service\na;reboot.service\n"})},
+		{"a supervisor that is none", "what keeps it running", scriptOutput(map[string]string{"keeper": "supervisord\tkafka;reboot\t/etc/x"})},
+		{"a member of a unit that is none", "not a process of its unit", scriptOutput(map[string]string{"group": "0::/a.service", "mainpid": "812", "members": "812 java"})},
+		{"a main process that is none", "not a number", scriptOutput(map[string]string{"group": "0::/a.service", "mainpid": "x"})},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if servers, err := process.Parse(c.lines, class); err == nil || !strings.Contains(err.Error(), c.says) {
-				t.Errorf("got %+v and error %v, want an error that says %q", servers, err, c.says)
+			if servers, err := process.Parse(c.lines, class); err == nil || !strings.Contains(err.Error(), c.wantErr) {
+				t.Errorf("got %+v and error %v, want an error that says %q", servers, err, c.wantErr)
 			}
 		})
 	}
-	if servers, err := process.Parse(answer(map[string]string{"stat": ""}), class); err != nil || len(servers) != 0 {
+	if servers, err := process.Parse(scriptOutput(map[string]string{"stat": ""}), class); err != nil || len(servers) != 0 {
 		t.Errorf("a process that ended meanwhile: got %+v, %v; want neither", servers, err)
 	}
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add(strings.Join(answer(nil), "\n"), "a")
-	f.Add(strings.Join(answer(map[string]string{"group": "0::/system.slice/kafka.service", "mainpid": "0"}), "\n"), "b")
+	f.Add(strings.Join(scriptOutput(nil), "\n"), "a")
+	f.Add(strings.Join(scriptOutput(map[string]string{"group": "0::/system.slice/kafka.service", "mainpid": "0"}), "\n"), "b")
 	f.Fuzz(func(t *testing.T, lines, command string) {
-		for _, text := range [][]string{strings.Split(lines, "\n"), answer(map[string]string{"command": command})} {
+		for _, text := range [][]string{strings.Split(lines, "\n"), scriptOutput(map[string]string{"command": command})} {
 			servers, err := process.Parse(text, class)
 			if err != nil {
 				continue

@@ -22,10 +22,10 @@ func Dir(root string) string {
 	built := filepath.Join(root, "bin")
 	candidates := []string{built}
 	if running, err := os.Executable(); err == nil {
-		candidates = append(candidates, besides(running)...)
+		candidates = append(candidates, siblingDirs(running)...)
 	}
 	if ops, err := exec.LookPath("ops"); err == nil {
-		candidates = append(candidates, besides(ops)...)
+		candidates = append(candidates, siblingDirs(ops)...)
 	}
 	for _, dir := range candidates {
 		if info, err := os.Stat(filepath.Join(dir, Provider)); err == nil && info.Mode().IsRegular() {
@@ -36,7 +36,7 @@ func Dir(root string) string {
 }
 
 // besides are the places of the other programs, seen from one of them. It may be run by a link.
-func besides(program string) []string {
+func siblingDirs(program string) []string {
 	if target, err := filepath.EvalSymlinks(program); err == nil {
 		program = target
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestProgramsAreFoundBesideTheRunningOne(t *testing.T) {
+func TestSiblingDirs_IncludesLibDir(t *testing.T) {
 	root := t.TempDir()
 	for _, dir := range []string{"usr/bin", "usr/lib/weir", "home/bin"} {
 		if err := os.MkdirAll(filepath.Join(root, dir), 0o755); err != nil {
@@ -22,13 +22,13 @@ func TestProgramsAreFoundBesideTheRunningOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, program := range []string{ops, link} {
-		if got, want := besides(program), filepath.Join(root, "usr/lib/weir"); got[1] != want {
+		if got, want := siblingDirs(program), filepath.Join(root, "usr/lib/weir"); got[1] != want {
 			t.Errorf("besides(%s) = %v, want %s among them", program, got, want)
 		}
 	}
 }
 
-func TestACheckoutsOwnProgramsComeFirst(t *testing.T) {
+func TestDir_PrefersCheckout(t *testing.T) {
 	root := t.TempDir()
 	if got, want := Dir(root), filepath.Join(root, "bin"); got != want {
 		t.Errorf("without any program, Dir = %s, want %s", got, want)

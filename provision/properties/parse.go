@@ -55,7 +55,7 @@ func latin1(text string) string {
 }
 
 // blanks are the characters that Properties.load treats as white space within a line.
-const blanks = " \t\f"
+const whitespace = " \t\f"
 
 // logicalLines yields lines with their number in the file, continuations joined
 // and comments left out.
@@ -66,7 +66,7 @@ func logicalLines(text string) func(yield func(int, string) bool) {
 		first, number, open := 0, 0, false
 		for line := range strings.SplitSeq(text, "\n") {
 			number++
-			line = strings.TrimLeft(line, blanks)
+			line = strings.TrimLeft(line, whitespace)
 			if !open {
 				if line == "" || line[0] == '#' || line[0] == '!' {
 					continue
@@ -100,14 +100,14 @@ func cutKey(line string) (key, value string) {
 	for i := 0; i < len(line); i++ {
 		if line[i] == '\\' {
 			i++
-		} else if strings.IndexByte(blanks+"=:", line[i]) >= 0 {
+		} else if strings.IndexByte(whitespace+"=:", line[i]) >= 0 {
 			end = i
 			break
 		}
 	}
-	value = strings.TrimLeft(line[end:], blanks)
+	value = strings.TrimLeft(line[end:], whitespace)
 	if value != "" && (value[0] == '=' || value[0] == ':') {
-		value = strings.TrimLeft(value[1:], blanks)
+		value = strings.TrimLeft(value[1:], whitespace)
 	}
 	return line[:end], value
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestParseReadsWhatJavaReads(t *testing.T) {
+func TestParse_MatchesJava(t *testing.T) {
 	for _, c := range []struct {
 		name, text string
 		want       map[string]string
@@ -33,7 +33,7 @@ func TestParseReadsWhatJavaReads(t *testing.T) {
 	}
 }
 
-func TestParseNamesTheLineThatIsNone(t *testing.T) {
+func TestParse_ErrorIncludesLineNumber(t *testing.T) {
 	for _, text := range []string{"a=1\nb=\\u12", "a=1\nb=\\u12zz\n", "# x\n\\uzzzz=1"} {
 		if got, err := Parse(text); err == nil || !strings.HasPrefix(err.Error(), "line 2: ") {
 			t.Errorf("Parse(%q) = %q, %v; want an error about line 2", text, got, err)

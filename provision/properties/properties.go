@@ -32,20 +32,20 @@ type File []Section
 
 // What stands above a person's own settings.
 const (
-	insteadOf  = "from the configuration, instead of "
-	ownSection = "From the configuration."
+	insteadOf      = "from the configuration, instead of "
+	overridesTitle = "From the configuration."
 )
 
 // Override returns the file with a person's own settings: those it already has
 // are replaced where they stand, the others follow in a section of their own,
 // sorted by key.
-func (f File) Override(own map[string]string) File {
-	rest := maps.Clone(own)
+func (f File) Override(overrides map[string]string) File {
+	rest := maps.Clone(overrides)
 	out := make(File, 0, len(f)+1)
 	for _, s := range f {
 		s.Settings = slices.Clone(s.Settings)
 		for i, line := range s.Settings {
-			if v, ok := own[line.Key]; ok {
+			if v, ok := overrides[line.Key]; ok {
 				s.Settings[i] = Setting{Key: line.Key, Value: v, Note: insteadOf + line.Value}
 				delete(rest, line.Key)
 			}
@@ -55,7 +55,7 @@ func (f File) Override(own map[string]string) File {
 	if len(rest) == 0 {
 		return out
 	}
-	last := Section{Title: ownSection}
+	last := Section{Title: overridesTitle}
 	for _, k := range slices.Sorted(maps.Keys(rest)) {
 		last.Settings = append(last.Settings, Setting{Key: k, Value: rest[k]})
 	}
@@ -124,8 +124,8 @@ var keyPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
 // Check adds a problem for each of a person's own settings that cannot be
 // taken: its key is not one, or instead says which field to use in its place.
-func Check(at string, own map[string]string, instead func(key string) string, problems *problem.List) {
-	for _, key := range slices.Sorted(maps.Keys(own)) {
+func Check(at string, overrides map[string]string, instead func(key string) string, problems *problem.List) {
+	for _, key := range slices.Sorted(maps.Keys(overrides)) {
 		path := fmt.Sprintf("%s[%q]", at, key)
 		switch use := instead(key); {
 		case !keyPattern.MatchString(key):
@@ -138,30 +138,30 @@ func Check(at string, own map[string]string, instead func(key string) string, pr
 
 // Own returns the settings that [File.Override] has put into a file, as far as the
 // comments above them tell: a value that is also the file's own is among them.
-func Own(text string) (map[string]string, error) {
-	var own strings.Builder
+func Overrides(text string) (map[string]string, error) {
+	var overrides strings.Builder
 	last, next := false, false
 	for line := range strings.Lines(text) {
 		switch {
 		case strings.HasPrefix(line, "# "+insteadOf):
 			next = true
-		case strings.TrimRight(line, "\r\n") == "# "+ownSection:
+		case strings.TrimRight(line, "\r\n") == "# "+overridesTitle:
 			last = true
 		case strings.HasPrefix(line, "#"):
 		case next || last:
-			own.WriteString(line)
+			overrides.WriteString(line)
 			next = false
 		}
 	}
-	return Parse(own.String())
+	return Parse(overrides.String())
 }
 
 // Telling are the parts of names that mark a value as secret.
-const Telling = `password|passwd|passphrase|secret|credential|api[_-]?key|private[_-]?key|token|encryptionsalt`
+const SecretKeywords = `password|passwd|passphrase|secret|credential|api[_-]?key|private[_-]?key|token|encryptionsalt`
 
 // secretLine is a line that gives a secret setting its value: Kafka's own of type
 // PASSWORD, and what plugins call so.
-var secretLine = regexp.MustCompile(`(?i)^(\s*[\w.-]*(?:` + Telling + `|\.key|jaas\.config)s?\s*[=:]\s*)(\S.*)$`)
+var secretLine = regexp.MustCompile(`(?i)^(\s*[\w.-]*(?:` + SecretKeywords + `|\.key|jaas\.config)s?\s*[=:]\s*)(\S.*)$`)
 
 // Masked is a text with the values of secret settings replaced, whole: those that a
 // backslash continues on the next line, too. Equal values are replaced alike, so
@@ -207,4 +207,4 @@ func WithoutDigests(text string) string { return digested.ReplaceAllString(text,
 var digested = regexp.MustCompile(`\[secret [0-9a-f]{8}\]`)
 
 // secretWords are in every text with something to mask.
-var secretWords = regexp.MustCompile(`(?i)` + Telling + `|\.key|jaas\.config`)
+var secretWords = regexp.MustCompile(`(?i)` + SecretKeywords + `|\.key|jaas\.config`)

@@ -8,7 +8,7 @@ import (
 	"weir/provision/problem"
 )
 
-func TestTextEscapesWhatJavaWouldReadDifferently(t *testing.T) {
+func TestString_EscapesSpecialCharacters(t *testing.T) {
 	for _, test := range []struct{ name, key, value, want string }{
 		{"plain text stays", "log.dirs", "/var/lib/weir/kafka", "log.dirs=/var/lib/weir/kafka\n"},
 		{"separators in a value stay", "map", "A:B=C", "map=A:B=C\n"},
@@ -46,7 +46,7 @@ z=9
 	}
 }
 
-func TestANoteCannotLeaveItsComment(t *testing.T) {
+func TestOverride_NoteCannotInjectSetting(t *testing.T) {
 	file := File{{Title: "t", Settings: []Setting{{Key: "a", Value: "1\nevil=1"}}}}
 	got := file.Override(map[string]string{"a": "2"}).String()
 	for line := range strings.Lines(got) {
@@ -56,7 +56,7 @@ func TestANoteCannotLeaveItsComment(t *testing.T) {
 	}
 }
 
-func TestCheckRefusesKeysThatAreSetElsewhereOrAreNone(t *testing.T) {
+func TestCheck_RejectsReservedAndMalformedKeys(t *testing.T) {
 	var p problem.List
 	own := map[string]string{"good.key": "1", "broker.id": "2", "bad key": "3", "": "4"}
 	Check("config", own, func(key string) string {
@@ -79,10 +79,10 @@ func TestCheckRefusesKeysThatAreSetElsewhereOrAreNone(t *testing.T) {
 	}
 }
 
-func TestAPersonsOwnSettingsAreToldFromTheOthers(t *testing.T) {
+func TestOverrides_RoundTrip(t *testing.T) {
 	file := File{{Title: "Ours.\nIn two lines.", Settings: []Setting{{Key: "a", Value: "1"}, {Key: "b", Value: "2", Note: "a note"}, {Key: "c", Value: "3"}}}}
 	for _, want := range []map[string]string{{}, {"b": "2"}, {"a": "x\ny", "z z": " 9", "k": `\`}, {"c": "3", "d": ""}} {
-		if got, err := Own(file.Override(want).String()); err != nil || !maps.Equal(got, want) {
+		if got, err := Overrides(file.Override(want).String()); err != nil || !maps.Equal(got, want) {
 			t.Errorf("got %q (%v), want %q", got, err, want)
 		}
 	}

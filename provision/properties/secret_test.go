@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTheValuesOfSecretSettingsAreMaskedWhole(t *testing.T) {
+func TestMasked_HidesEntireValue(t *testing.T) {
 	const text = "listeners=PLAINTEXT://:9092\nssl.key.password=correct horse battery\n  sasl.jaas.config = x required password=\"y z\";\r\n" +
 		"ssl.keystore.key=-----BEGIN \\\n  b3BlbnNz \\\n  aC1r\npassword.encoder.iterations=4096\nssl.truststore.password="
 	got := Masked(text)

@@ -6,7 +6,7 @@ var (
 	// sensitiveName matches names of secrets that Masked does not know.
 	sensitiveName = regexp.MustCompile(`(?i)(superDigest|user\.info|[._-](pass|pwd)|secret[._-]?(key|id|old))$`)
 	// sensitiveValue matches a URL with a password, and a secret within a list of options or a query string.
-	sensitiveValue = regexp.MustCompile(`(?i)://[^/@\s]*:[^/@\s]*@|(` + Telling + `)\w*=`)
+	sensitiveValue = regexp.MustCompile(`(?i)://[^/@\s]*:[^/@\s]*@|(` + SecretKeywords + `)\w*=`)
 )
 
 // Sensitive reports whether a setting or a system property appears to hold a secret.

@@ -22,7 +22,7 @@ const (
 
 func newCA(t *testing.T, now time.Time) certificate.Pair {
 	t.Helper()
-	ca, err := certificate.NewAuthority("test", now)
+	ca, err := certificate.NewCA("test", now)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,7 +25,7 @@ func (g *log) readInto(l *Ledger) {
 	}
 }
 
-func TestTheTallyOfAPartition(t *testing.T) {
+func TestLedger_Tally(t *testing.T) {
 	send := func(g *log, l *Ledger, n int) {
 		for range n {
 			l.Acknowledged(g.append(l.Next()))
@@ -101,9 +101,9 @@ func TestTheTallyOfAPartition(t *testing.T) {
 	}
 }
 
-// TestTheTallyIsThatOfTheLog has a log lose, double and keep records at random, read in
+// TestLedger_TallyMatchesRandomLog has a log lose, double and keep records at random, read in
 // parts as a change goes on, and counts them with separate code.
-func TestTheTallyIsThatOfTheLog(t *testing.T) {
+func TestLedger_TallyMatchesRandomLog(t *testing.T) {
 	for seed := range uint64(2000) {
 		draw := rand.New(rand.NewPCG(seed, 1))
 		var g log
@@ -143,10 +143,10 @@ func TestTheTallyIsThatOfTheLog(t *testing.T) {
 			l.Reread()
 		}
 		g.readInto(&l)
-		got, there, ordered, last := l.Tally(), 0, true, int64(-1)
+		got, present, ordered, last := l.Tally(), 0, true, int64(-1)
 		for i, at := range acked {
 			if at >= g.start && at < int64(len(g.numbers)) && g.numbers[at] == int64(i+1) {
-				there++
+				present++
 				ordered, last = ordered && at > last, at // a late copy may come to where a cut one was
 			}
 		}
@@ -160,9 +160,9 @@ func TestTheTallyIsThatOfTheLog(t *testing.T) {
 		for _, part := range got.Lost {
 			lost += part.Records
 		}
-		if got.Sent != len(acked) || got.There != there || got.Doubled != doubled || lost != int64(len(acked)-there) || got.Ordered != ordered {
+		if got.Sent != len(acked) || got.There != present || got.Doubled != doubled || lost != int64(len(acked)-present) || got.Ordered != ordered {
 			t.Fatalf("seed %d: got %+v, want %d sent, %d there, %d doubled, in order %t; log %v from %d, acknowledged at %v",
-				seed, got, len(acked), there, doubled, ordered, g.numbers, g.start, acked)
+				seed, got, len(acked), present, doubled, ordered, g.numbers, g.start, acked)
 		}
 	}
 }

@@ -93,9 +93,9 @@ func (p Pause) length() string {
 type Ledger struct {
 	// offsets and there are by number.
 	offsets []int64
-	there   []bool
+	present []bool
 	// again are offsets of copies that no acknowledgement names.
-	again map[int64]bool
+	duplicates map[int64]bool
 	// start is the log's first offset, next the first one that was not read yet, and end
 	// the offset after the last acknowledged record.
 	start, next, end int64
@@ -118,7 +118,7 @@ func (l *Ledger) Acknowledged(offset int64) {
 		l.Reread()
 	}
 	l.end = max(l.end, offset+1)
-	l.offsets, l.there = append(l.offsets, offset), append(l.there, false)
+	l.offsets, l.present = append(l.offsets, offset), append(l.present, false)
 }
 
 // Unread are the offsets that are still to be read: from the first until before the end.
@@ -131,12 +131,12 @@ func (l *Ledger) Read(offset, number int64) {
 	switch {
 	case number < 1 || number >= l.Next(): // somebody else's
 	case l.offsets[number-1] == offset:
-		l.there[number-1] = true
+		l.present[number-1] = true
 	default:
-		if l.again == nil {
-			l.again = map[int64]bool{}
+		if l.duplicates == nil {
+			l.duplicates = map[int64]bool{}
 		}
-		l.again[offset] = true
+		l.duplicates[offset] = true
 	}
 }
 
@@ -147,23 +147,23 @@ func (l *Ledger) Starts(offset int64) {
 	}
 	l.start, l.next = offset, max(l.next, offset)
 	for i, at := range l.offsets {
-		l.there[i] = l.there[i] && at >= offset
+		l.present[i] = l.present[i] && at >= offset
 	}
-	maps.DeleteFunc(l.again, func(at int64, _ bool) bool { return at < offset })
+	maps.DeleteFunc(l.duplicates, func(at int64, _ bool) bool { return at < offset })
 }
 
 // Reread has everything read once more.
 func (l *Ledger) Reread() {
-	l.next, l.again = l.start, nil
-	clear(l.there)
+	l.next, l.duplicates = l.start, nil
+	clear(l.present)
 }
 
 // Tally counts. What was not read is not there: all that Unread names must have been.
 func (l *Ledger) Tally() Tally {
-	t := Tally{Sent: len(l.offsets), Doubled: len(l.again), Ordered: true}
+	t := Tally{Sent: len(l.offsets), Doubled: len(l.duplicates), Ordered: true}
 	last := int64(-1)
 	for i, at := range l.offsets {
-		if !l.there[i] {
+		if !l.present[i] {
 			t.miss(int64(i+1), at)
 			continue
 		}

@@ -2,7 +2,7 @@ package receipt
 
 import "testing"
 
-func TestAReceiptIsOneLine(t *testing.T) {
+func TestReceipt_String(t *testing.T) {
 	for name, test := range map[string]struct {
 		of   Receipt
 		want string
@@ -29,7 +29,7 @@ func TestAReceiptIsOneLine(t *testing.T) {
 	}
 }
 
-func TestAReceiptCountsAllPartitions(t *testing.T) {
+func TestReceipt_AddSumsPartitions(t *testing.T) {
 	var got Receipt
 	got.Add(Tally{Sent: 3, There: 3, Ordered: true})
 	got.Add(Tally{Sent: 4, There: 2, Doubled: 1})

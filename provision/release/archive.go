@@ -39,7 +39,7 @@ func (s *Store) tree(i Item) string {
 // known replaces archives by their files as far as the store knows them; ok is
 // false where it does not. A file that the lock names itself wins over one that
 // an archive brings to the same place.
-func (s *Store) known(l Lock) (resolved Lock, ok bool) {
+func (s *Store) expandCached(l Lock) (resolved Lock, ok bool) {
 	named := map[string]bool{}
 	for _, i := range l.Items {
 		if i.Unpack == nil {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestADirectoryToCarryIsListedWhole(t *testing.T) {
+func TestFinishExport_ListsAllFiles(t *testing.T) {
 	dir, bin := filepath.Join(t.TempDir(), "it's here"), filepath.Join(t.TempDir(), "weir-producer")
 	write := func(path, text string) {
 		t.Helper()
@@ -25,7 +25,7 @@ func TestADirectoryToCarryIsListedWhole(t *testing.T) {
 	programs := map[string]string{"jobs/linux-amd64/weir-producer": bin}
 	for _, text := range []string{"first", "second, once more"} {
 		write(bin, text)
-		files, bytes, err := Carry(dir, programs)
+		files, bytes, err := FinishExport(dir, programs)
 		if err != nil || files != 2 || bytes != int64(len("blob"+text)) {
 			t.Fatalf("got %d files, %d bytes, %v; want 2 files", files, bytes, err)
 		}
@@ -49,7 +49,7 @@ func TestADirectoryToCarryIsListedWhole(t *testing.T) {
 	if out, err := check(); err == nil {
 		t.Errorf("a damaged file passes the check:\n%s", out)
 	}
-	if _, _, err := Carry(dir, map[string]string{"jobs/x": "/nonexistent"}); err == nil || !strings.Contains(err.Error(), "jobs/x") {
+	if _, _, err := FinishExport(dir, map[string]string{"jobs/x": "/nonexistent"}); err == nil || !strings.Contains(err.Error(), "jobs/x") {
 		t.Errorf("got %v, want an error that names the program that is not there", err)
 	}
 }

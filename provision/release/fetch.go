@@ -26,7 +26,7 @@ func (s *Store) Resolve(ctx context.Context, l Lock) (Lock, error) {
 	if err := l.Validate(); err != nil {
 		return Lock{}, fmt.Errorf("release %s: %w", l, err)
 	}
-	if resolved, ok := s.known(l); ok && len(s.missing(resolved)) == 0 {
+	if resolved, ok := s.expandCached(l); ok && len(s.missing(resolved)) == 0 {
 		return resolved, nil
 	}
 	var resolved Lock
@@ -55,7 +55,7 @@ func (s *Store) Digest(ctx context.Context, l Lock) (string, error) {
 
 // resolve is Resolve for a caller that has the store's lock.
 func (s *Store) resolve(ctx context.Context, tmp string, l Lock) (Lock, error) {
-	resolved, ok := s.known(l)
+	resolved, ok := s.expandCached(l)
 	if ok && len(s.missing(resolved)) == 0 {
 		return resolved, nil // another process was faster
 	}
@@ -69,7 +69,7 @@ func (s *Store) resolve(ctx context.Context, tmp string, l Lock) (Lock, error) {
 			}
 		}
 	}
-	if resolved, ok = s.known(l); !ok {
+	if resolved, ok = s.expandCached(l); !ok {
 		return Lock{}, fmt.Errorf("the list of an archive's files disappeared from %s while it was used", s.Dir)
 	}
 	return resolved, resolved.validateResolved()

@@ -9,19 +9,19 @@ import (
 	"time"
 )
 
-func TestALargeFileIsReadAgainOnlyWhereItHasChanged(t *testing.T) {
+func TestCachedHash_RereadsOnlyChangedFiles(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("WEIR_CACHE", dir)
 	path, kept := filepath.Join(dir, "program"), filepath.Join(dir, "hashes.json")
-	text := bytes.Repeat([]byte("x"), keptSize)
+	text := bytes.Repeat([]byte("x"), minPersistSize)
 	if err := os.WriteFile(path, text, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	hash := func() string {
 		t.Helper()
 		hashes.Clear() // as another process begins
-		found, size, err := hashOnce(path)
-		if err != nil || size != keptSize {
+		found, size, err := cachedHash(path)
+		if err != nil || size != minPersistSize {
 			t.Fatalf("got size %d, %v", size, err)
 		}
 		return found
@@ -30,7 +30,7 @@ func TestALargeFileIsReadAgainOnlyWhereItHasChanged(t *testing.T) {
 	if _, err := os.Stat(kept); err == nil {
 		t.Error("the hash of a file that may change within the clock's tick was kept")
 	}
-	time.Sleep(settled)
+	time.Sleep(minPersistAge)
 	hash()
 	list, err := os.ReadFile(kept)
 	if err != nil {

@@ -24,16 +24,16 @@ func (s *Store) Link(ctx context.Context, l Lock) (dir string, err error) {
 		return dir, err
 	}
 	return dir, s.exclusive(ctx, func(_ context.Context, tmp string) error {
-		made := filepath.Join(tmp, "linked")
+		staging := filepath.Join(tmp, "linked")
 		for _, i := range l.Items {
-			if err := s.link(i, filepath.Join(made, i.Place)); err != nil {
+			if err := s.link(i, filepath.Join(staging, i.Place)); err != nil {
 				return err
 			}
 		}
 		if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 			return err
 		}
-		if err := os.Rename(made, dir); !errors.Is(err, fs.ErrExist) { // another process was faster
+		if err := os.Rename(staging, dir); !errors.Is(err, fs.ErrExist) { // another process was faster
 			return err
 		}
 		return nil

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestALinkedReleaseHasItsFilesAtTheirPlaces(t *testing.T) {
+func TestLink_CreatesReleaseTree(t *testing.T) {
 	url, requests := serve(t, map[string][]byte{"/a": []byte("jar")})
 	lock := webLock(url+"/a", []byte("jar"))
 	store := newStore(t)

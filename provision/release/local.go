@@ -31,7 +31,7 @@ func FromFiles(name, version string, files ...File) (Lock, error) {
 			return Lock{}, fmt.Errorf("release %s: %w", name, err)
 		}
 		item := Item{Place: f.Place, File: path, Executable: f.Executable}
-		if item.SHA256, item.Size, err = hashOnce(path); err != nil {
+		if item.SHA256, item.Size, err = cachedHash(path); err != nil {
 			return Lock{}, fmt.Errorf("release %s: %w", name, err)
 		}
 		l.Items = append(l.Items, item)
@@ -66,7 +66,7 @@ func FromArchive(name, version, from, checksum string, strip int) (Lock, error) 
 		}
 		item.File = path
 		if checksum == "" {
-			if checksum, item.Size, err = hashOnce(path); err != nil {
+			if checksum, item.Size, err = cachedHash(path); err != nil {
 				return Lock{}, fmt.Errorf("release %s %s: %w", name, version, err)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 
 const hash = "ae475120e9fcd99b4b00b38329bd61cdc5eb754eee03fe66c01f50e137724f99"
 
-func TestParseNamesEveryMistake(t *testing.T) {
+func TestParse_ValidatesItems(t *testing.T) {
 	tests := []struct {
 		name, items string
 		want        string // part of the error; "" is none
@@ -59,21 +59,21 @@ func TestParseNamesEveryMistake(t *testing.T) {
 	}
 }
 
-func TestParseTellsAllMistakesAtOnce(t *testing.T) {
+func TestParse_ReportsAllProblems(t *testing.T) {
 	_, err := release.Parse("n.yaml", []byte("name: ../n\nversion: ''\nitems: []\n"))
 	if err == nil || !strings.Contains(err.Error(), "3 problems") {
 		t.Errorf("got %v, want name, version and items in one error", err)
 	}
 }
 
-func TestParseRefusesASecondDocument(t *testing.T) {
+func TestParse_RejectsMultipleDocuments(t *testing.T) {
 	_, err := release.Parse("n.yaml", []byte("name: n\nversion: '1'\nitems: [{place: a, text: x}]\n---\nname: m\n"))
 	if err == nil || !strings.Contains(err.Error(), "one YAML document") {
 		t.Errorf("got %v, want an error about the second document", err)
 	}
 }
 
-func TestEncodeIsReadBack(t *testing.T) {
+func TestEncode_RoundTrip(t *testing.T) {
 	l := release.Lock{Name: "n", Version: "1", Items: []release.Item{
 		{Place: "libs/b.jar", Maven: "g:b:1", SHA256: hash, Size: 3},
 		{Place: "bin/a.sh", Text: "#!/bin/sh\necho 'hi'\n", Executable: true},
@@ -94,7 +94,7 @@ func TestEncodeIsReadBack(t *testing.T) {
 	}
 }
 
-func TestSumsAreWhatSha256sumReads(t *testing.T) {
+func TestSums_UsesSha256sumFormat(t *testing.T) {
 	l := release.Lock{Name: "n", Version: "1", Items: []release.Item{
 		{Place: "bin/a.sh", Text: "hello", Executable: true},
 		{Place: "a.jar", Maven: "g:a:1", SHA256: hash},
@@ -106,7 +106,7 @@ func TestSumsAreWhatSha256sumReads(t *testing.T) {
 	}
 }
 
-func TestTheDigestStandsForAllOfATree(t *testing.T) {
+func TestDigest_CoversEntireTree(t *testing.T) {
 	base := release.Lock{Name: "n", Version: "1", Items: []release.Item{{Place: "a", Text: "x"}, {Place: "b", Text: "y"}}}
 	reordered := base
 	reordered.Items = []release.Item{base.Items[1], base.Items[0]}

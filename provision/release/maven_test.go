@@ -29,22 +29,22 @@ func small(t *testing.T) release.Lock {
 	return l
 }
 
-func TestMavenFetchesWhatTheLockNames(t *testing.T) {
+func TestMaven_FetchesLockedItems(t *testing.T) {
 	s, l := newStore(t), small(t)
-	var told []string
-	s.Progress = func(p release.Progress) { told = append(told, p.String()) }
+	var progress []string
+	s.Progress = func(p release.Progress) { progress = append(progress, p.String()) }
 	if err := s.Fetch(t.Context(), l); err != nil {
 		t.Fatalf("this test needs Maven and the repositories it is configured for: %v", err)
 	}
 	if got := files(t, filepath.Join(s.Dir, "blobs")); len(got) != 2 {
 		t.Errorf("fetched %v, want two blobs", got)
 	}
-	if want := []string{"fetching 2 files with Maven"}; !slices.Equal(told, want) {
-		t.Errorf("told %q, want %q", told, want)
+	if want := []string{"fetching 2 files with Maven"}; !slices.Equal(progress, want) {
+		t.Errorf("told %q, want %q", progress, want)
 	}
 }
 
-func TestMavenIsBelievedNoMoreThanOthers(t *testing.T) {
+func TestMaven_VerifiesChecksums(t *testing.T) {
 	s, l := newStore(t), small(t)
 	l.Items[1].SHA256 = hash
 	err := s.Fetch(t.Context(), l)
@@ -57,7 +57,7 @@ func TestMavenIsBelievedNoMoreThanOthers(t *testing.T) {
 	}
 }
 
-func TestWhatMavenDidNotBringIsNamed(t *testing.T) {
+func TestMaven_ReportsMissingArtifacts(t *testing.T) {
 	s, l := newStore(t), small(t)
 	l.Items[1].Maven = "org.slf4j:slf4j-reload4j:0.0.0-none"
 	err := s.Fetch(t.Context(), l)
@@ -70,7 +70,7 @@ func TestWhatMavenDidNotBringIsNamed(t *testing.T) {
 	}
 }
 
-func TestAMissingClientIsToldWithItsCure(t *testing.T) {
+func TestMaven_MissingToolHasInstallHint(t *testing.T) {
 	s := newStore(t)
 	s.Maven = "no-such-mvn"
 	if early, ok := errors.AsType[*release.MissingToolError](s.Fetchable(small(t))); !ok || early.Tool != "no-such-mvn" {
@@ -87,7 +87,7 @@ func TestAMissingClientIsToldWithItsCure(t *testing.T) {
 	}
 }
 
-func TestOneRunOfTheClientFetchesAll(t *testing.T) {
+func TestMaven_RunsOnceForAllItems(t *testing.T) {
 	dir := t.TempDir()
 	client := script(t, dir, "echo run >>"+dir+"/runs\n"+`
 grep -o '<destFileName>[0-9a-f]*' pom.xml | cut -d'>' -f2 | while read -r name; do mkdir -p out; echo wrong >out/$name; done`)
@@ -102,7 +102,7 @@ grep -o '<destFileName>[0-9a-f]*' pom.xml | cut -d'>' -f2 | while read -r name; 
 	}
 }
 
-func TestASilentClientIsNotBelieved(t *testing.T) {
+func TestMaven_FailsIfNothingWasDownloaded(t *testing.T) {
 	s := newStore(t)
 	s.Maven = script(t, t.TempDir(), "exit 0")
 	err := s.Fetch(t.Context(), small(t))
@@ -111,7 +111,7 @@ func TestASilentClientIsNotBelieved(t *testing.T) {
 	}
 }
 
-func TestCancellingEndsTheClient(t *testing.T) {
+func TestMaven_CancelStopsProcess(t *testing.T) {
 	dir := t.TempDir()
 	begun := filepath.Join(dir, "begun")
 	if err := syscall.Mkfifo(begun, 0o600); err != nil {
@@ -131,7 +131,7 @@ func TestCancellingEndsTheClient(t *testing.T) {
 	}
 }
 
-func TestALockIsMadeOfADependencyTree(t *testing.T) {
+func TestLockMaven_LocksTransitiveDependencies(t *testing.T) {
 	s := newStore(t)
 	l, err := s.LockMaven(t.Context(), "logging", "1", "libs", "org.slf4j:slf4j-reload4j:1.7.36")
 	if err != nil {

@@ -28,11 +28,11 @@ const (
 // worthwhile is the share that gzip must save. Jars are compressed already (a
 // Kafka release shrinks by a tenth, which costs more time than sending it);
 // static Go programs shrink by half.
-const worthwhile = 0.20
+const minGzipSavings = 0.20
 
 // keepPacks is the time that an unused pack is kept: packs of programs under development
 // would otherwise fill the disk. A pack is made again from its blobs in a second.
-const keepPacks = 30 * 24 * time.Hour
+const packRetention = 30 * 24 * time.Hour
 
 // Pack is a release in one file, ready to be streamed to machines.
 type Pack struct {
@@ -84,7 +84,7 @@ func (s *Store) Pack(ctx context.Context, l Lock) (Pack, error) {
 		if pack, ok = s.packed(resolved, digest); !ok {
 			return fmt.Errorf("the pack disappeared from %s while it was made", s.Dir)
 		}
-		return s.forgetOld(time.Now())
+		return s.prunePacks(time.Now())
 	})
 	if err != nil {
 		return Pack{}, fmt.Errorf("release %s: %w", l, err)
@@ -180,15 +180,15 @@ func (s *Store) pack(ctx context.Context, tmp string, l Lock, digest string) (er
 	if err != nil {
 		return err
 	}
-	if float64(smallSize) <= float64(plainSize)*(1-worthwhile) {
-		return s.keepPack(small.Name(), digest, Gzip)
+	if float64(smallSize) <= float64(plainSize)*(1-minGzipSavings) {
+		return s.commitPack(small.Name(), digest, Gzip)
 	}
-	return s.keepPack(plain.Name(), digest, Tar)
+	return s.commitPack(plain.Name(), digest, Tar)
 }
 
 // keepPack gives a written pack its name. Its checksum comes first: a pack
 // without one does not count.
-func (s *Store) keepPack(file, digest string, encoding Encoding) error {
+func (s *Store) commitPack(file, digest string, encoding Encoding) error {
 	hash, _, err := hashFile(file)
 	if err != nil {
 		return err
@@ -204,7 +204,7 @@ func (s *Store) keepPack(file, digest string, encoding Encoding) error {
 }
 
 // forgetOld removes packs that have not been used for a long time.
-func (s *Store) forgetOld(now time.Time) error {
+func (s *Store) prunePacks(now time.Time) error {
 	files, err := filepath.Glob(filepath.Join(s.Dir, "packs", "*"))
 	if err != nil {
 		return err
@@ -216,7 +216,7 @@ func (s *Store) forgetOld(now time.Time) error {
 	for _, f := range append(files, shared...) {
 		encoding := strings.TrimSuffix(f, ".sha256")
 		info, err := os.Stat(encoding)
-		if err == nil && now.Sub(info.ModTime()) < keepPacks {
+		if err == nil && now.Sub(info.ModTime()) < packRetention {
 			continue
 		}
 		if err := ignoreMissing(os.Remove(f)); err != nil {
@@ -230,9 +230,9 @@ func (s *Store) forgetOld(now time.Time) error {
 // their places in it (place: path on this computer) and lists all files of it in
 // SHA256SUMS, so that `sha256sum --check` tells on the other side whether it
 // arrived whole. Files that the directory no longer needs stay, and are listed.
-func Carry(dir string, programs map[string]string) (files int, bytes int64, err error) {
+func FinishExport(dir string, programs map[string]string) (files int, bytes int64, err error) {
 	for _, place := range slices.Sorted(maps.Keys(programs)) {
-		if err := carry(filepath.Join(dir, place), programs[place]); err != nil {
+		if err := copyProgram(filepath.Join(dir, place), programs[place]); err != nil {
 			return 0, 0, fmt.Errorf("%s: %w", place, err)
 		}
 	}
@@ -258,7 +258,7 @@ func Carry(dir string, programs map[string]string) (files int, bytes int64, err 
 	})
 }
 
-func carry(to, from string) error {
+func copyProgram(to, from string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
 	}

@@ -55,7 +55,7 @@ func webLock(url string, data []byte) release.Lock {
 	return release.Lock{Name: "n", Version: "1", Items: []release.Item{{Place: "libs/a", URL: url, SHA256: sha(data)}}}
 }
 
-func TestFetchVerifiesWhateverItIsSent(t *testing.T) {
+func TestFetch_VerifiesDownload(t *testing.T) {
 	data := []byte("the right bytes")
 	tests := []struct {
 		name string
@@ -110,7 +110,7 @@ func TestNothingIsFetchedTwice(t *testing.T) {
 	}
 }
 
-func TestManyAtOnceFetchOnce(t *testing.T) {
+func TestPack_ConcurrentStoresFetchOnce(t *testing.T) {
 	data := []byte("data")
 	url, requests := serve(t, map[string][]byte{"/a": data})
 	dir := filepath.Join(t.TempDir(), "cache")
@@ -130,7 +130,7 @@ func TestManyAtOnceFetchOnce(t *testing.T) {
 	}
 }
 
-func TestWaitingForTheStoreEndsWithTheContext(t *testing.T) {
+func TestFetch_LockWaitHonorsContext(t *testing.T) {
 	s := newStore(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	inside := make(chan struct{})
@@ -154,7 +154,7 @@ func TestWaitingForTheStoreEndsWithTheContext(t *testing.T) {
 	}
 }
 
-func TestAnExportedDirectoryReplacesTheNetwork(t *testing.T) {
+func TestExport_AllowsOfflineFetch(t *testing.T) {
 	data := []byte("data")
 	url, requests := serve(t, map[string][]byte{"/a": data})
 	l := webLock(url+"/a", data).With(release.Item{Place: "b", Text: "text"})
@@ -183,7 +183,7 @@ func TestAnExportedDirectoryReplacesTheNetwork(t *testing.T) {
 	}
 }
 
-func TestPackIsTheSameEverywhere(t *testing.T) {
+func TestPack_IsReproducible(t *testing.T) {
 	l := release.Lock{Name: "n", Version: "1", Items: []release.Item{
 		{Place: "libs/deep/er/b.jar", Text: "b"},
 		{Place: "bin/a.sh", Text: "a", Executable: true},
@@ -203,7 +203,7 @@ func TestPackIsTheSameEverywhere(t *testing.T) {
 	}
 }
 
-func TestAPackCanBeVerifiedOnAMachine(t *testing.T) {
+func TestPack_VerifiesWithSha256sum(t *testing.T) {
 	l := release.Lock{Name: "n", Version: "1", Items: []release.Item{
 		{Place: "libs/b.jar", Text: strings.Repeat("compressible ", 10_000)},
 		{Place: "bin/a.sh", Text: "a", Executable: true},
@@ -235,7 +235,7 @@ func TestAPackCanBeVerifiedOnAMachine(t *testing.T) {
 	}
 }
 
-func TestDamageInTheStoreIsHealed(t *testing.T) {
+func TestPack_RecoversFromCorruptStore(t *testing.T) {
 	data := bytes.Repeat([]byte("data "), 1000)
 	url, requests := serve(t, map[string][]byte{"/a": data})
 	l := webLock(url+"/a", data)
@@ -260,7 +260,7 @@ func TestDamageInTheStoreIsHealed(t *testing.T) {
 	}
 }
 
-func TestALocalFileMustStayAsItWasLocked(t *testing.T) {
+func TestPack_RejectsModifiedLocalFile(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "program")
 	if err := os.WriteFile(program, []byte("one"), 0o755); err != nil {
 		t.Fatal(err)
@@ -291,7 +291,7 @@ func TestALocalFileMustStayAsItWasLocked(t *testing.T) {
 	}
 }
 
-func TestFromFilesRefusesWhatIsNoFile(t *testing.T) {
+func TestFromFiles_RequiresRegularFile(t *testing.T) {
 	if _, err := release.FromFiles("job", "1", release.File{Place: "bin", Path: t.TempDir()}); err == nil || !strings.Contains(err.Error(), "expected a regular file") {
 		t.Errorf("a directory: got %v", err)
 	}
@@ -331,7 +331,7 @@ func tgz(t *testing.T, entries ...entry) []byte {
 	return b.Bytes()
 }
 
-func TestAnArchiveBecomesPartOfTheTree(t *testing.T) {
+func TestFromArchive_UnpacksIntoTree(t *testing.T) {
 	data := tgz(t,
 		entry{"k-1/", "", tar.TypeDir, 0o755},
 		entry{"k-1/bin/run.sh", "theirs", tar.TypeReg, 0o755},
@@ -375,7 +375,7 @@ func TestAnArchiveBecomesPartOfTheTree(t *testing.T) {
 	}
 }
 
-func TestAnArchiveIsDistrusted(t *testing.T) {
+func TestPack_RejectsUnsafeArchives(t *testing.T) {
 	file := func(name string) entry { return entry{name, "x", tar.TypeReg, 0o644} }
 	tests := []struct {
 		name string

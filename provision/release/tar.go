@@ -90,14 +90,14 @@ func (s *Store) writeFile(out *tar.Writer, i Item) (err error) {
 		return fmt.Errorf("%s: %w", i, err)
 	}
 	if got := hex.EncodeToString(h.Sum(nil)); got != i.checksum() {
-		return s.changed(i, from, got)
+		return s.handleMismatch(i, from, got)
 	}
 	return nil
 }
 
 // changed says that a file is not any more what it was when it was locked or
 // fetched. A blob of the store is removed, so that it is fetched again.
-func (s *Store) changed(i Item, from, got string) error {
+func (s *Store) handleMismatch(i Item, from, got string) error {
 	mismatch := &MismatchError{Item: i.String(), From: from, Want: i.checksum(), Got: got}
 	if i.File != "" {
 		return mismatch

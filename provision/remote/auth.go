@@ -51,32 +51,32 @@ func newCredentials(ctx context.Context, h Host) (*credentials, error) {
 // it does not hold. The agent's others come last where nobody named an agent: the
 // machine may let try no more keys than these.
 func (c *credentials) publicKeys(ctx context.Context, h Host) ([]ssh.Signer, error) {
-	own, err := identities(h)
+	configured, err := identities(h)
 	if err != nil {
 		return nil, err
 	}
-	held, err := c.agentKeys(ctx, h, own)
+	held, err := c.agentKeys(ctx, h, configured)
 	if err != nil {
 		return nil, err
 	}
-	signers, others := partition(held, own)
+	signers, others := partition(held, configured)
 	if h.IdentitiesOnly || !h.Agent && h.AgentSocket == "" && h.PrivateKeyFile == "" {
 		others = nil
 	}
 	if h.Agent {
 		signers, others = append(signers, others...), nil
 	}
-	signers, err = c.addOwn(signers, own)
+	signers, err = c.addConfigured(signers, configured)
 	return append(signers, others...), err
 }
 
 // agentKeys returns the keys of the agent, where it is to be asked. As with ssh, a missing
 // agent is an error only where the Host demands one.
-func (c *credentials) agentKeys(ctx context.Context, h Host, own []identity) ([]ssh.Signer, error) {
+func (c *credentials) agentKeys(ctx context.Context, h Host, configured []identity) ([]ssh.Signer, error) {
 	if h.Agent {
 		return c.openAgent(ctx, h.agentSocket())
 	}
-	locked := slices.ContainsFunc(own, func(id identity) bool { return id.signer == nil })
+	locked := slices.ContainsFunc(configured, func(id identity) bool { return id.signer == nil })
 	if h.agentSocket() == "" || !locked && (h.IdentitiesOnly || h.AgentSocket == "" && h.PrivateKeyFile == "") {
 		return nil, nil
 	}
@@ -100,10 +100,10 @@ func (h Host) agentSocket() string {
 
 // addOwn adds the Host's own keys that the agent does not hold, and after them the
 // certificates. An unusable key is an error where it is needed, or where there is no other.
-func (c *credentials) addOwn(signers []ssh.Signer, own []identity) ([]ssh.Signer, error) {
+func (c *credentials) addConfigured(signers []ssh.Signer, configured []identity) ([]ssh.Signer, error) {
 	var unusable error
 	c.unusable = nil
-	for _, id := range own {
+	for _, id := range configured {
 		switch {
 		case holds(signers, id.public): // the agent signs with it
 		case id.signer != nil:
@@ -115,8 +115,8 @@ func (c *credentials) addOwn(signers []ssh.Signer, own []identity) ([]ssh.Signer
 			c.unusable = append(c.unusable, id.err.Error())
 		}
 	}
-	for _, id := range own {
-		if signer := certified(signers, id.certificate); signer != nil {
+	for _, id := range configured {
+		if signer := certSigner(signers, id.certificate); signer != nil {
 			signers = append(signers, signer)
 		}
 	}
@@ -127,7 +127,7 @@ func (c *credentials) addOwn(signers []ssh.Signer, own []identity) ([]ssh.Signer
 }
 
 // certified signs with a certificate, by whichever signer has its key; nil is none.
-func certified(signers []ssh.Signer, certificate *ssh.Certificate) ssh.Signer {
+func certSigner(signers []ssh.Signer, certificate *ssh.Certificate) ssh.Signer {
 	if certificate == nil {
 		return nil
 	}
@@ -143,9 +143,9 @@ func certified(signers []ssh.Signer, certificate *ssh.Certificate) ssh.Signer {
 }
 
 // partition tells the agent's keys that are among the Host's own from others.
-func partition(held []ssh.Signer, own []identity) (first, others []ssh.Signer) {
+func partition(held []ssh.Signer, configured []identity) (first, others []ssh.Signer) {
 	for _, s := range held {
-		if slices.ContainsFunc(own, func(id identity) bool { return sameKey(s.PublicKey(), id.public) }) {
+		if slices.ContainsFunc(configured, func(id identity) bool { return sameKey(s.PublicKey(), id.public) }) {
 			first = append(first, s)
 		} else {
 			others = append(others, s)
@@ -205,7 +205,7 @@ func answerWith(password string) ssh.KeyboardInteractiveChallenge {
 }
 
 // spoken is the number of lines of a standard error that a message holds.
-const spoken = 5
+const maxStderrLines = 5
 
 // trace matches lines of stack traces: Java's "at kafka.Kafka.main(Kafka.scala)"
 // and "... 12 more"; Go's "goroutine 1 [running]:", a call and its place. A call
@@ -217,14 +217,14 @@ var (
 
 // manager matches what systemd says in a unit's journal: that it failed, which
 // is known by then.
-var manager = regexp.MustCompile(`^(\S+\.service: |Start(ed|ing) |Stopp(ed|ing) |Failed to start )`)
+var systemdMessage = regexp.MustCompile(`^(\S+\.service: |Start(ed|ing) |Stopp(ed|ing) |Failed to start )`)
 
 // Matters returns the lines of a standard error that a person needs to see, the
 // last of them, joined by "; ": no stack traces, and what a service manager says
 // about a failure only where nothing else is said. Each is Plain; it is empty where
 // nothing is.
-func Matters(stderr string) string {
-	var all, own []string
+func SummarizeStderr(stderr string) string {
+	var all, configured []string
 	traced := false
 	for line := range strings.Lines(stderr) {
 		if line = strings.TrimSpace(line); line == "" {
@@ -234,16 +234,16 @@ func Matters(stderr string) string {
 			continue
 		}
 		all = append(all, line)
-		if !manager.MatchString(line) {
-			own = append(own, line)
+		if !systemdMessage.MatchString(line) {
+			configured = append(configured, line)
 		}
 	}
-	if len(own) == 0 {
-		own = all
+	if len(configured) == 0 {
+		configured = all
 	}
-	own = own[max(0, len(own)-spoken):]
-	for i, line := range own {
-		own[i] = Plain(line)
+	configured = configured[max(0, len(configured)-maxStderrLines):]
+	for i, line := range configured {
+		configured[i] = Plain(line)
 	}
-	return strings.Join(own, "; ")
+	return strings.Join(configured, "; ")
 }

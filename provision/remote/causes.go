@@ -133,8 +133,8 @@ func (e *SudoError) Error() string { return e.Cause() + "; " + e.Advice() }
 // Cause says what happened, without the advice.
 func (e *SudoError) Cause() string {
 	s := fmt.Sprintf("user %s cannot become root: %v", e.User, e.Err)
-	if said := Matters(e.Stderr); said != "" {
-		s += " (" + said + ")"
+	if stderr := SummarizeStderr(e.Stderr); stderr != "" {
+		s += " (" + stderr + ")"
 	}
 	return s
 }

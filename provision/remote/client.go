@@ -24,7 +24,7 @@ type Client struct {
 	release func() // lets the jump host go
 
 	options  *options
-	opening  *opening
+	sessions *sessionTracker
 	slots    chan struct{} // one for each running session
 	stopping chan struct{} // one for the session that stops another
 	sudo     sudoState
@@ -46,7 +46,7 @@ func newClient(h Host, o *options, s *ssh.Client, conn *watchedConn, release fun
 		conn:     conn,
 		release:  release,
 		options:  o,
-		opening:  newOpening(),
+		sessions: newSessionTracker(),
 		slots:    make(chan struct{}, maxSessions),
 		stopping: make(chan struct{}, 1),
 		sudo:     newSudoState(),
@@ -97,25 +97,25 @@ func (c *Client) end(err error) {
 func (c *Client) keepalive(interval, lost time.Duration) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
-	var asking atomic.Bool
-	heard := int64(0)
-	for silent := time.Duration(0); ; {
+	var inFlight atomic.Bool
+	lastReceived := int64(0)
+	for idle := time.Duration(0); ; {
 		select {
 		case <-c.done:
 			return
 		case <-tick.C:
 		}
-		if now := c.conn.received.Load(); now != heard {
-			heard, silent = now, 0
+		if now := c.conn.received.Load(); now != lastReceived {
+			lastReceived, idle = now, 0
 			continue
 		}
-		if silent += interval; silent > lost {
+		if idle += interval; idle > lost {
 			c.end(&LostError{Err: fmt.Errorf("the machine was silent for %v", lost)})
 			return
 		}
-		if asking.CompareAndSwap(false, true) {
+		if inFlight.CompareAndSwap(false, true) {
 			go func() {
-				defer asking.Store(false)
+				defer inFlight.Store(false)
 				_, _, _ = c.ssh.SendRequest("keepalive@openssh.com", true, nil)
 			}()
 		}
@@ -282,25 +282,25 @@ func WithPinned(hosts []Host) Option {
 // person has other files.
 type Logins struct {
 	// at has the hosts of the stack file by host:port, and usual is one of them.
-	at    map[string]*Host
-	usual *Host
+	byAddress map[string]*Host
+	fallback  *Host
 }
 
 // NewLogins returns the logins of the stack file's hosts. At an address at which two machines with different keys are, as
 // with different jump hosts, a Host's own say counts.
 func NewLogins(hosts []Host) Logins {
-	l := Logins{at: map[string]*Host{}}
+	l := Logins{byAddress: map[string]*Host{}}
 	for _, first := range hosts {
 		for h := &first; h != nil; h = h.Jump {
-			if was, twice := l.at[h.hostport()]; twice && (was == nil || was.HostKey != h.HostKey) {
-				l.at[h.hostport()] = nil
+			if was, twice := l.byAddress[h.hostport()]; twice && (was == nil || was.HostKey != h.HostKey) {
+				l.byAddress[h.hostport()] = nil
 				continue
 			}
-			l.at[h.hostport()] = h
+			l.byAddress[h.hostport()] = h
 		}
 	}
 	if len(hosts) > 0 {
-		l.usual = &hosts[0]
+		l.fallback = &hosts[0]
 	}
 	return l
 }
@@ -312,13 +312,13 @@ func (l Logins) Of(h Host) Host {
 		jump := l.Of(*h.Jump)
 		h.Jump = &jump
 	}
-	if now := l.at[h.hostport()]; now != nil {
+	if now := l.byAddress[h.hostport()]; now != nil {
 		return h.WithLogin(*now)
 	}
-	if l.usual == nil || h.CanReadKey() {
+	if l.fallback == nil || h.CanReadKey() {
 		return h
 	}
-	usual := *l.usual
+	usual := *l.fallback
 	usual.HostKey, usual.HostKeyAlias = "", "" // which are another machine's
 	return h.WithLogin(usual)
 }
@@ -336,16 +336,16 @@ func (h Host) CanReadKey() bool {
 
 // WithLogin returns the host with the user, keys, agent and host key of another one, as far as that has them. Its own
 // passwords stay.
-func (h Host) WithLogin(of Host) Host {
-	if of.PrivateKey != "" || of.PrivateKeyFile != "" || of.Agent {
-		h.User, h.PrivateKey, h.PrivateKeyFile, h.PassphraseFile = of.User, of.PrivateKey, of.PrivateKeyFile, of.PassphraseFile
-		h.Agent, h.AgentSocket, h.IdentitiesOnly = of.Agent, of.AgentSocket, of.IdentitiesOnly
+func (h Host) WithLogin(other Host) Host {
+	if other.PrivateKey != "" || other.PrivateKeyFile != "" || other.Agent {
+		h.User, h.PrivateKey, h.PrivateKeyFile, h.PassphraseFile = other.User, other.PrivateKey, other.PrivateKeyFile, other.PassphraseFile
+		h.Agent, h.AgentSocket, h.IdentitiesOnly = other.Agent, other.AgentSocket, other.IdentitiesOnly
 	}
-	if of.HostKey != "" {
-		h.HostKey = of.HostKey
+	if other.HostKey != "" {
+		h.HostKey = other.HostKey
 	}
-	if of.KnownHosts != "" {
-		h.KnownHosts, h.HostKeyAlias, h.RevokedHostKeys = of.KnownHosts, of.HostKeyAlias, of.RevokedHostKeys
+	if other.KnownHosts != "" {
+		h.KnownHosts, h.HostKeyAlias, h.RevokedHostKeys = other.KnownHosts, other.HostKeyAlias, other.RevokedHostKeys
 	}
 	return h
 }

@@ -11,12 +11,12 @@ import (
 )
 
 // closing is input that closes a connection once that much of it was read.
-type closing struct {
+type closingReader struct {
 	client *remote.Client
 	left   int
 }
 
-func (c *closing) Read(p []byte) (int, error) {
+func (c *closingReader) Read(p []byte) (int, error) {
 	if c.left -= len(p); c.left < 0 {
 		_ = c.client.Close()
 	}
@@ -25,7 +25,7 @@ func (c *closing) Read(p []byte) (int, error) {
 
 // Who notices first that a connection is closed is a matter of chance: the writer, the
 // reader, the end of the command or the next request.
-func TestAClosedConnectionIsTheSameErrorWhoeverNoticesIt(t *testing.T) {
+func TestRun_ConcurrentCloseReturnsErrClosed(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{})
 	for i := range 60 {
 		client, err := remote.Dial(t.Context(), server.Host())
@@ -33,7 +33,7 @@ func TestAClosedConnectionIsTheSameErrorWhoeverNoticesIt(t *testing.T) {
 			t.Fatal(err)
 		}
 		script := remote.Script{Text: "while echo talking; do head -c 100000 >/dev/null; done", Limit: 1 << 30}
-		var input io.Reader = &closing{client, i * 20_000}
+		var input io.Reader = &closingReader{client, i * 20_000}
 		if i%3 == 0 { // at any moment, as the session opens too
 			input = nil
 			time.AfterFunc(time.Duration(i)*200*time.Microsecond, func() { _ = client.Close() })

@@ -35,7 +35,7 @@ func networks(own ...string) remote.Networks {
 	}
 }
 
-func TestAContainerIsDialledOnlyWhereItsNetworkIsHere(t *testing.T) {
+func TestDirect_RequiresLocalContainerNetwork(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		own       remote.Networks
@@ -69,7 +69,7 @@ func TestAContainerIsDialledOnlyWhereItsNetworkIsHere(t *testing.T) {
 	}
 }
 
-func TestAContainerThatIsNotThereIsKnownBeforeItIsDialled(t *testing.T) {
+func TestPresent_FailsFastForMissingContainer(t *testing.T) {
 	h := remote.Host{Name: "weir-1", Address: "172.30.77.11", Container: true, Password: "p", InsecureIgnoreHostKey: true}
 	for state, advice := range map[string]string{"missing": "bin/ops up", "stopped": "bin/ops up", "paused": "docker unpause", "": ""} {
 		var there, others dialled

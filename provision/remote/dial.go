@@ -169,42 +169,42 @@ const greetingLimit = 64 << 10
 // the user's shell, and bash then reads ~/.bashrc: whatever that prints arrives
 // ahead of what the script says. Without until, all is the command's own.
 type greeting struct {
-	until string // the line that ends it
-	said  []byte
-	ended bool
+	marker string // the line that ends it
+	output []byte
+	ended  bool
 }
 
 // pass returns what of the output is the script's own.
 func (g *greeting) pass(p []byte) ([]byte, error) {
-	if g.until == "" || g.ended {
+	if g.marker == "" || g.ended {
 		return p, nil
 	}
-	g.said = append(g.said, p...)
-	before, after, ended := bytes.Cut(g.said, []byte(g.until+"\n"))
+	g.output = append(g.output, p...)
+	before, after, ended := bytes.Cut(g.output, []byte(g.marker+"\n"))
 	if len(before) > greetingLimit {
 		return nil, &LimitError{What: "what the login shell prints", Limit: greetingLimit}
 	}
 	if !ended {
 		return nil, nil
 	}
-	g.said, g.ended = before, true
+	g.output, g.ended = before, true
 	return after, nil
 }
 
 // unended is the error of a command that ended well and never ran the script.
-func (g *greeting) unended() error {
-	if g.until == "" || g.ended {
+func (g *greeting) checkEnded() error {
+	if g.marker == "" || g.ended {
 		return nil
 	}
-	return fmt.Errorf("the login shell did not run the script; it said %.200q", g.said)
+	return fmt.Errorf("the login shell did not run the script; it said %.200q", g.output)
 }
 
 // text returns the shell's output, for people.
 func (g *greeting) text() string {
-	if g.until == "" {
+	if g.marker == "" {
 		return ""
 	}
-	return string(g.said)
+	return string(g.output)
 }
 
 const (
@@ -214,20 +214,20 @@ const (
 	// reopenFirst and reopenMost are the waits before a refused session is asked for
 	// again where none of this side's has ended meanwhile. They grow, as sshd logs an
 	// error each time.
-	reopenFirst = 5 * time.Millisecond
-	reopenMost  = time.Second
+	minReopenWait = 5 * time.Millisecond
+	maxReopenWait = time.Second
 	// settling is for how long sshd may count a session that ended: it forgets the
 	// channel a little after it said so.
-	settling = time.Second
+	closedSessionLag = time.Second
 	// lingering is the same for a session that was given up here: its script has
 	// stopGrace to clean up, and is then killed.
-	lingering = (stopGrace + 5) * time.Second
+	abandonedSessionLag = (stopGrace + 5) * time.Second
 )
 
 // opening opens the sessions of one connection. sshd refuses more than its MaxSessions,
 // which clients cannot ask for: 10 by default and 2 to 4 on hardened machines. A refused
 // session is asked for again when another one has ended.
-type opening struct {
+type sessionTracker struct {
 	ended chan struct{} // a token for each that ended: one of who waits tries again
 
 	mu      sync.Mutex
@@ -236,18 +236,20 @@ type opening struct {
 	settled time.Time // by when sshd has forgotten all that ended
 }
 
-func newOpening() *opening { return &opening{ended: make(chan struct{}, maxSessions)} }
+func newSessionTracker() *sessionTracker {
+	return &sessionTracker{ended: make(chan struct{}, maxSessions)}
+}
 
 // newSession returns an open session; closed gives it back. A refusal is waited
 // out until ctx ends, or until it is certain that sshd allows too few sessions.
 func (c *Client) newSession(ctx context.Context) (*ssh.Session, error) {
-	for wait := reopenFirst; ; wait = min(2*wait, reopenMost) {
-		ends := c.opening.begin()
+	for wait := minReopenWait; ; wait = min(2*wait, maxReopenWait) {
+		ends := c.sessions.begin()
 		session, err := c.ssh.NewSession()
 		if err == nil {
 			return session, nil
 		}
-		allowed, certain := c.opening.refused(ends)
+		allowed, certain := c.sessions.refused(ends)
 		if !atLimit(err) {
 			return nil, c.cause(err)
 		}
@@ -255,7 +257,7 @@ func (c *Client) newSession(ctx context.Context) (*ssh.Session, error) {
 			return nil, &SessionLimitError{Allowed: allowed, Err: err}
 		}
 		select {
-		case <-c.opening.ended:
+		case <-c.sessions.ended:
 		case <-time.After(wait):
 		case <-c.done:
 			return nil, c.err
@@ -274,7 +276,7 @@ func atLimit(err error) bool {
 
 // begin counts a session before it is asked for, so that others that are refused meanwhile
 // know of it.
-func (o *opening) begin() (ends int) {
+func (o *sessionTracker) begin() (ends int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.open++
@@ -283,7 +285,7 @@ func (o *opening) begin() (ends int) {
 
 // refused returns how many sessions sshd allows, if that follows from the refusal:
 // no other one ended since begin, or so short before that sshd may still count it.
-func (o *opening) refused(ends int) (allowed int, certain bool) {
+func (o *sessionTracker) refused(ends int) (allowed int, certain bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.open--
@@ -291,14 +293,14 @@ func (o *opening) refused(ends int) (allowed int, certain bool) {
 }
 
 // closed notes that a session ended, or that it was left before its end.
-func (o *opening) closed(before bool) {
+func (o *sessionTracker) closed(before bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.open--
 	o.ends++
-	counted := time.Now().Add(settling)
+	counted := time.Now().Add(closedSessionLag)
 	if before {
-		counted = time.Now().Add(lingering)
+		counted = time.Now().Add(abandonedSessionLag)
 	}
 	if counted.After(o.settled) {
 		o.settled = counted

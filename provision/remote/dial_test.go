@@ -78,7 +78,7 @@ func mustRun(t *testing.T, r remote.Runner) {
 	}
 }
 
-func TestDialLetsIn(t *testing.T) {
+func TestDial_Succeeds(t *testing.T) {
 	extra, extraText := newKey(t, "")
 	locked, lockedText := newKey(t, secret)
 	hostKeys := []ssh.Signer{ecdsaKey(t), first(newKey(t, ""))}
@@ -117,11 +117,11 @@ func TestDialLetsIn(t *testing.T) {
 		}},
 		"by the named one of more keys than the machine lets try": {base, func(t *testing.T, h *remote.Host) {
 			h.PrivateKey, h.PrivateKeyFile, h.Agent = "", writeFile(t, lockedText), true
-			startAgent(t, append(strangers(t, 8), lockedText)...)
+			startAgent(t, append(unauthorizedKeys(t, 8), lockedText)...)
 		}},
 		"by no other key of the agent": {base, func(t *testing.T, h *remote.Host) {
 			h.PrivateKey, h.PrivateKeyFile, h.Agent, h.IdentitiesOnly = "", writeFile(t, extraText), true, true
-			startAgent(t, strangers(t, 8)...)
+			startAgent(t, unauthorizedKeys(t, 8)...)
 		}},
 		"by the agent at a socket of its own": {base, func(t *testing.T, h *remote.Host) {
 			startAgent(t, extraText)
@@ -167,117 +167,117 @@ func TestDialLetsIn(t *testing.T) {
 	}
 }
 
-func TestDialRefuses(t *testing.T) {
-	_, strange := newKey(t, "")
+func TestDial_Errors(t *testing.T) {
+	_, unauthorized := newKey(t, "")
 	_, locked := newKey(t, secret)
 	other := first(newKey(t, ""))
 	for name, test := range map[string]struct {
-		config remotetest.Config
-		change func(t *testing.T, h *remote.Host)
-		check  func(err error) bool
-		says   string
+		config  remotetest.Config
+		change  func(t *testing.T, h *remote.Host)
+		check   func(err error) bool
+		wantErr string
 	}{
 		"a machine without any host key": {
 			change: func(_ *testing.T, h *remote.Host) { h.HostKey = "" },
-			check:  is(remote.ErrNoHostKey), says: "ssh-keyscan -p ",
+			check:  is(remote.ErrNoHostKey), wantErr: "ssh-keyscan -p ",
 		},
 		"another host key than the pinned one": {
 			change: func(_ *testing.T, h *remote.Host) { h.HostKey = remotetest.AuthorizedKeys(other) },
-			check:  as[*remote.HostKeyError], says: "expected ssh-ed25519 " + ssh.FingerprintSHA256(other.PublicKey()),
+			check:  as[*remote.HostKeyError], wantErr: "expected ssh-ed25519 " + ssh.FingerprintSHA256(other.PublicKey()),
 		},
 		"another host key than the known one": {
 			change: func(t *testing.T, h *remote.Host) { h.HostKey, h.KnownHosts = "", knownHostsFile(t, *h, other) },
-			check:  as[*remote.HostKeyError], says: "offered ssh-ed25519 SHA256:",
+			check:  as[*remote.HostKeyError], wantErr: "offered ssh-ed25519 SHA256:",
 		},
 		"a reinstalled machine whose key is pinned": {
 			change: func(_ *testing.T, h *remote.Host) { h.HostKey = remotetest.AuthorizedKeys(other) },
-			check:  as[*remote.HostKeyError], says: "set kafka-1's hostKey to what `ssh-keyscan -p ",
+			check:  as[*remote.HostKeyError], wantErr: "set kafka-1's hostKey to what `ssh-keyscan -p ",
 		},
 		"a host key of another type than the pinned one": {
 			config: remotetest.Config{HostKeys: []ssh.Signer{ecdsaKey(t)}},
 			change: func(_ *testing.T, h *remote.Host) { h.HostKey = remotetest.AuthorizedKeys(other) },
-			check:  as[*remote.HostKeyError], says: "offered ecdsa-sha2-nistp256 SHA256:",
+			check:  as[*remote.HostKeyError], wantErr: "offered ecdsa-sha2-nistp256 SHA256:",
 		},
 		"a machine that known_hosts does not know": {
 			change: func(t *testing.T, h *remote.Host) { h.HostKey, h.KnownHosts = "", writeFile(t, "") },
-			check:  as[*remote.UnknownHostError], says: ">> ",
+			check:  as[*remote.UnknownHostError], wantErr: ">> ",
 		},
 		"a known_hosts file that is not there": {
 			change: func(_ *testing.T, h *remote.Host) { h.HostKey, h.KnownHosts = "", "/nonexistent" },
-			check:  is(os.ErrNotExist), says: "knownHosts",
+			check:  is(os.ErrNotExist), wantErr: "knownHosts",
 		},
 		"another host key than the one known by its alias": {
 			change: func(t *testing.T, h *remote.Host) {
 				h.HostKey, h.HostKeyAlias = "", "kafka-1"
 				h.KnownHosts = writeFile(t, "kafka-1 "+remotetest.AuthorizedKeys(other))
 			},
-			check: as[*remote.HostKeyError], says: "ssh-keygen -R kafka-1 -f ",
+			check: as[*remote.HostKeyError], wantErr: "ssh-keygen -R kafka-1 -f ",
 		},
 		"a machine that known_hosts does not know by its alias": {
 			change: func(t *testing.T, h *remote.Host) {
 				h.HostKey, h.HostKeyAlias, h.KnownHosts = "", "it's/kafka", writeFile(t, "")
 			},
-			check: as[*remote.UnknownHostError], says: `sed 's/^[^ ]*/its\/kafka/'`,
+			check: as[*remote.UnknownHostError], wantErr: `sed 's/^[^ ]*/its\/kafka/'`,
 		},
 		"a revoked key": {
 			config: remotetest.Config{HostKeys: []ssh.Signer{other}},
 			change: func(t *testing.T, h *remote.Host) {
 				h.HostKey, h.KnownHosts = "", writeFile(t, "@revoked * "+remotetest.AuthorizedKeys(other))
 			},
-			check: as[*remote.HostKeyError], says: "revoked",
+			check: as[*remote.HostKeyError], wantErr: "revoked",
 		},
 		"a key that is not authorized": {
-			change: func(_ *testing.T, h *remote.Host) { h.PrivateKey = strange },
-			check:  as[*remote.AuthError], says: "authorized_keys",
+			change: func(_ *testing.T, h *remote.Host) { h.PrivateKey = unauthorized },
+			check:  as[*remote.AuthError], wantErr: "authorized_keys",
 		},
 		"a wrong password": {
 			config: remotetest.Config{Password: "another"},
 			change: func(_ *testing.T, h *remote.Host) { h.Password = secret },
-			check:  as[*remote.AuthError], says: "check user and password",
+			check:  as[*remote.AuthError], wantErr: "check user and password",
 		},
 		"a user that is not there": {
 			change: func(_ *testing.T, h *remote.Host) { h.User = "nobody" },
-			check:  as[*remote.AuthError], says: "user nobody",
+			check:  as[*remote.AuthError], wantErr: "user nobody",
 		},
 		"an encrypted key without passphrase": {
 			change: func(_ *testing.T, h *remote.Host) { h.PrivateKey = locked },
-			check:  is(remote.ErrPassphraseMissing), says: "set passphrase or passphraseFile",
+			check:  is(remote.ErrPassphraseMissing), wantErr: "set passphrase or passphraseFile",
 		},
 		"an encrypted key with a wrong passphrase": {
 			change: func(_ *testing.T, h *remote.Host) { h.PrivateKey, h.Passphrase = locked, secret+"!" },
-			check:  is(remote.ErrPassphraseWrong), says: "does not open",
+			check:  is(remote.ErrPassphraseWrong), wantErr: "does not open",
 		},
 		"an encrypted key that the agent does not hold": {
-			change: func(t *testing.T, h *remote.Host) { h.PrivateKey, h.Agent = locked, true; startAgent(t, strange) },
-			check:  is(remote.ErrPassphraseMissing), says: "ssh-add",
+			change: func(t *testing.T, h *remote.Host) { h.PrivateKey, h.Agent = locked, true; startAgent(t, unauthorized) },
+			check:  is(remote.ErrPassphraseMissing), wantErr: "ssh-add",
 		},
 		"an encrypted key whose passphrase file is not there": {
 			change: func(_ *testing.T, h *remote.Host) { h.PrivateKey, h.PassphraseFile = locked, "/nonexistent" },
-			check:  is(os.ErrNotExist), says: "passphraseFile",
+			check:  is(os.ErrNotExist), wantErr: "passphraseFile",
 		},
 		"an agent that is not there": {
 			change: func(_ *testing.T, h *remote.Host) { h.Agent, h.AgentSocket = true, "/nonexistent" },
-			check:  is(os.ErrNotExist), says: "ssh-agent",
+			check:  is(os.ErrNotExist), wantErr: "ssh-agent",
 		},
 		"a private key that is none": {
 			change: func(_ *testing.T, h *remote.Host) { h.PrivateKey = secret },
-			check:  func(error) bool { return true }, says: "not a private key",
+			check:  func(error) bool { return true }, wantErr: "not a private key",
 		},
 		"no way to authenticate": {
 			change: func(_ *testing.T, h *remote.Host) { h.PrivateKey = "" },
-			check:  is(remote.ErrNoCredentials), says: "set privateKeyFile",
+			check:  is(remote.ErrNoCredentials), wantErr: "set privateKeyFile",
 		},
 		"a port where nothing listens": {
 			change: func(t *testing.T, h *remote.Host) { h.Port = freePort(t) },
-			check:  as[*remote.UnreachableError], says: "does sshd listen there",
+			check:  as[*remote.UnreachableError], wantErr: "does sshd listen there",
 		},
 		"an address with a port in it": {
 			change: func(_ *testing.T, h *remote.Host) { h.Address = "127.0.0.1:22" },
-			check:  func(error) bool { return true }, says: "set it as port",
+			check:  func(error) bool { return true }, wantErr: "set it as port",
 		},
 		"a loop of jump hosts": {
 			change: func(_ *testing.T, h *remote.Host) { h.Jump = h },
-			check:  func(error) bool { return true }, says: "loop",
+			check:  func(error) bool { return true }, wantErr: "loop",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -293,7 +293,7 @@ func TestDialRefuses(t *testing.T) {
 			if !test.check(err) || !as[*remote.ConnectError](err) {
 				t.Errorf("wrong cause: %#v", err)
 			}
-			for _, want := range []string{"machine kafka-1", test.says} {
+			for _, want := range []string{"machine kafka-1", test.wantErr} {
 				if !strings.Contains(err.Error(), want) {
 					t.Errorf("the message lacks %q: %v", want, err)
 				}
@@ -305,7 +305,7 @@ func TestDialRefuses(t *testing.T) {
 	}
 }
 
-func TestDialIsBounded(t *testing.T) {
+func TestDial_Timeouts(t *testing.T) {
 	mute := remotetest.Start(t, remotetest.Config{Mute: true}).Host()
 	t.Run("by its own bound on the handshake", func(t *testing.T) {
 		_, err := remote.Dial(t.Context(), mute, remote.WithTimeouts(time.Second, 50*time.Millisecond))
@@ -323,7 +323,7 @@ func TestDialIsBounded(t *testing.T) {
 	})
 }
 
-func TestASlowMachineIsNamedWithWhatWaitsLongerForIt(t *testing.T) {
+func TestDial_TimeoutSuggestsSlowFlag(t *testing.T) {
 	const limit = 100 * time.Millisecond
 	slow := remotetest.Start(t, remotetest.Config{Name: "kafka-1", Silence: 3 * limit}).Host()
 	_, err := remote.Dial(t.Context(), slow, remote.WithTimeouts(time.Second, limit))
@@ -443,7 +443,7 @@ func startAgent(t *testing.T, keyTexts ...string) {
 }
 
 // strangers are keys that open nothing.
-func strangers(t *testing.T, n int) []string {
+func unauthorizedKeys(t *testing.T, n int) []string {
 	t.Helper()
 	var texts []string
 	for range n {

@@ -133,11 +133,11 @@ func TestForward(t *testing.T) {
 // recorder is a way that is open or not, and remembers what it was asked.
 type recorder struct {
 	open  bool
-	asked atomic.Int32
+	calls atomic.Int32
 }
 
 func (r *recorder) DialContext(ctx context.Context, _, address string) (net.Conn, error) {
-	r.asked.Add(1)
+	r.calls.Add(1)
 	if !r.open {
 		return nil, errors.New("closed way")
 	}
@@ -158,8 +158,8 @@ func TestVia(t *testing.T) {
 	t.Run("goes directly where it can", func(t *testing.T) {
 		direct, through := &recorder{open: true}, &recorder{open: true}
 		dial(t, remote.Via(direct, through))
-		if direct.asked.Load() != 1 || through.asked.Load() != 0 {
-			t.Errorf("asked %d and %d times, want 1 and 0", direct.asked.Load(), through.asked.Load())
+		if direct.calls.Load() != 1 || through.calls.Load() != 0 {
+			t.Errorf("asked %d and %d times, want 1 and 0", direct.calls.Load(), through.calls.Load())
 		}
 	})
 	t.Run("remembers the way that worked", func(t *testing.T) {
@@ -167,8 +167,8 @@ func TestVia(t *testing.T) {
 		reach := remote.Via(direct, through)
 		dial(t, reach)
 		dial(t, reach)
-		if direct.asked.Load() != 1 || through.asked.Load() != 2 {
-			t.Errorf("asked %d and %d times, want 1 and 2", direct.asked.Load(), through.asked.Load())
+		if direct.calls.Load() != 1 || through.calls.Load() != 2 {
+			t.Errorf("asked %d and %d times, want 1 and 2", direct.calls.Load(), through.calls.Load())
 		}
 	})
 	t.Run("fails where there is no other way", func(t *testing.T) {

@@ -14,7 +14,7 @@ func greeter(t *testing.T, startup string) *remote.Client {
 	return remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Startup: startup}))
 }
 
-func TestWhatTheLoginShellPrintsIsNotTheScripts(t *testing.T) {
+func TestRun_SeparatesLoginShellOutput(t *testing.T) {
 	t.Parallel()
 	for _, greeting := range []string{"", "Welcome!\n", "no end", "\n\n@facts\nlocked\n", "weir-\nweir-aaaaaaaaaaaaaaaa\n", strings.Repeat("news\n", 10_000)} {
 		client := greeter(t, "printf %s "+remote.Quote(greeting))
@@ -30,15 +30,15 @@ func TestWhatTheLoginShellPrintsIsNotTheScripts(t *testing.T) {
 	}
 }
 
-func TestALoginShellThatRunsNoScriptIsAnError(t *testing.T) {
+func TestRun_FailsIfLoginShellSkipsScript(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ name, startup, says string }{
+	for _, c := range []struct{ name, startup, wantErr string }{
 		{"it says so and ends well", "echo This account is not available.; exit 0", `the login shell did not run the script; it said "This account is not available.\n"`},
 		{"it says too much", "head -c 70000 /dev/zero", "what the login shell prints is longer than 65536 bytes"},
 	} {
 		_, err := greeter(t, c.startup).Run(t.Context(), remote.Script{Text: "echo one"})
-		if err == nil || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: got %v, want %q", c.name, err, c.says)
+		if err == nil || !strings.Contains(err.Error(), c.wantErr) {
+			t.Errorf("%s: got %v, want %q", c.name, err, c.wantErr)
 		}
 	}
 }

@@ -39,7 +39,7 @@ func TestParsePinned(t *testing.T) {
 	}
 }
 
-func TestAlgorithmsStartWithTheKnownKeys(t *testing.T) {
+func TestKnownFirst_PrefersKnownKeyTypes(t *testing.T) {
 	got := knownFirst([]string{ssh.KeyAlgoRSA, ssh.KeyAlgoECDSA256})
 	want := []string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256, ssh.KeyAlgoECDSA256, ssh.KeyAlgoED25519}
 	if !slices.Equal(got[:4], want) {

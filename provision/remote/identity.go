@@ -66,7 +66,7 @@ func identities(h Host) ([]identity, error) {
 			return nil, id.err
 		}
 	}
-	for _, path := range h.otherUsualKeys() {
+	for _, path := range h.otherDefaultKeys() {
 		all = append(all, openFile(path, h))
 	}
 	return all, nil
@@ -90,11 +90,11 @@ func openKey(path string, h Host) identity {
 		return id
 	}
 	if public := parsePublic(pem); public != nil {
-		return agentsOwn(public, path)
+		return agentOnly(public, path)
 	}
 	id := open(pem, h)
 	if public := hardwareKey(pem); id.err != nil && public != nil {
-		return agentsOwn(public, path)
+		return agentOnly(public, path)
 	}
 	if id.err != nil {
 		id.err = fmt.Errorf("%s: %w", path, id.err)
@@ -183,14 +183,14 @@ func (h Host) NeedsPassphrase() string {
 		_, err := creds.publicKeys(context.Background(), login)
 		creds.close()
 		if errors.Is(err, ErrPassphraseMissing) {
-			return login.encrypted()
+			return login.firstEncryptedKey()
 		}
 	}
 	return ""
 }
 
 // encrypted is the first of the Host's files that a passphrase would open.
-func (h Host) encrypted() string {
+func (h Host) firstEncryptedKey() string {
 	for _, file := range Paths(h.PrivateKeyFile) {
 		path, err := expandHome(file)
 		if err == nil && errors.Is(openFile(path, h).err, ErrPassphraseMissing) {
@@ -208,22 +208,22 @@ func Opens(file, passphrase string) bool {
 
 // usualKeys are the keys in ~/.ssh that ssh tries by default, in its order (IdentityFile in
 // ssh_config(5)).
-var usualKeys = []string{"id_rsa", "id_ecdsa", "id_ecdsa_sk", "id_ed25519", "id_ed25519_sk"}
+var defaultKeys = []string{"id_rsa", "id_ecdsa", "id_ecdsa_sk", "id_ed25519", "id_ed25519_sk"}
 
 // hasUsualKey says whether the Host's key is one that ssh tries by itself.
-func (h Host) hasUsualKey() bool {
+func (h Host) hasDefaultKey() bool {
 	path, err := expandHome(h.PrivateKeyFile)
 	dir, noHome := expandHome("~/.ssh")
-	return err == nil && noHome == nil && h.PrivateKey == "" && filepath.Dir(path) == dir && slices.Contains(usualKeys, filepath.Base(path))
+	return err == nil && noHome == nil && h.PrivateKey == "" && filepath.Dir(path) == dir && slices.Contains(defaultKeys, filepath.Base(path))
 }
 
 // otherUsualKeys returns the paths of the usual keys that exist besides the Host's own one.
-func (h Host) otherUsualKeys() (others []string) {
-	if !h.hasUsualKey() || h.IdentitiesOnly {
+func (h Host) otherDefaultKeys() (others []string) {
+	if !h.hasDefaultKey() || h.IdentitiesOnly {
 		return nil
 	}
 	own, _ := expandHome(h.PrivateKeyFile) // was found just now
-	for _, name := range usualKeys {
+	for _, name := range defaultKeys {
 		path := filepath.Join(filepath.Dir(own), name)
 		if _, err := os.Stat(path); err == nil && path != filepath.Clean(own) {
 			others = append(others, path)
@@ -234,7 +234,7 @@ func (h Host) otherUsualKeys() (others []string) {
 
 // agentsOwn is a key whose private half only an agent can use. Where a certificate
 // stands in its place, that is offered too.
-func agentsOwn(public ssh.PublicKey, path string) identity {
+func agentOnly(public ssh.PublicKey, path string) identity {
 	id := identity{public: public, err: fmt.Errorf("%s: %w", path, ErrAgentOnly)}
 	if certificate, ok := public.(*ssh.Certificate); ok {
 		id.public, id.certificate = certificate.Key, certificate

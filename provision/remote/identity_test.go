@@ -6,7 +6,7 @@ import (
 	"weir/provision/remote"
 )
 
-func TestWhoNeedsAPassphraseIsKnownBeforeAnythingIsDialled(t *testing.T) {
+func TestNeedsPassphrase(t *testing.T) {
 	_, lockedText := newKey(t, secret)
 	_, openText := newKey(t, "")
 	locked, unlocked := writeFile(t, lockedText), writeFile(t, openText)

@@ -17,17 +17,17 @@ import (
 // certify makes a certificate of a key, signed by an authority of its own.
 func certify(t *testing.T, key ssh.PublicKey) *ssh.Certificate {
 	t.Helper()
-	authority, _ := newKey(t, "")
+	ca, _ := newKey(t, "")
 	c := &ssh.Certificate{Key: key, CertType: ssh.UserCert, ValidPrincipals: []string{"root"}, ValidBefore: ssh.CertTimeInfinity}
-	if err := c.SignCert(rand.Reader, authority); err != nil {
+	if err := c.SignCert(rand.Reader, ca); err != nil {
 		t.Fatal(err)
 	}
 	return c
 }
 
-// TestWhatSSHTriesIsTried logs in with the one key that a machine accepts, from the
+// TestDial_TriesSameKeysAsOpenSSH logs in with the one key that a machine accepts, from the
 // places where ssh finds it. HOME stands for the user's own.
-func TestWhatSSHTriesIsTried(t *testing.T) {
+func TestDial_TriesSameKeysAsOpenSSH(t *testing.T) {
 	right, rightText := newKey(t, "")
 	locked, lockedText := newKey(t, secret)
 	_, strangeText := newKey(t, "")
@@ -44,19 +44,19 @@ func TestWhatSSHTriesIsTried(t *testing.T) {
 		"another usual key than the named one":  {files: map[string]string{"id_ed25519": strangeText, "id_rsa": rightText}, key: "id_ed25519", accept: right.PublicKey()},
 		"the agent's key, behind a usual one":   {files: map[string]string{"id_ed25519": strangeText}, agent: []string{rightText}, key: "id_ed25519", accept: right.PublicKey()},
 		"the agent's key, behind any file's":    {files: map[string]string{"own": strangeText}, agent: []string{rightText}, key: "own", accept: right.PublicKey()},
-		"the named key, before a full agent's":  {files: map[string]string{"id_ed25519": rightText}, agent: strangers(t, 8), key: "id_ed25519", accept: right.PublicKey()},
+		"the named key, before a full agent's":  {files: map[string]string{"id_ed25519": rightText}, agent: unauthorizedKeys(t, 8), key: "id_ed25519", accept: right.PublicKey()},
 		"the named key, which the agent opened": {files: map[string]string{"id_ed25519": lockedText}, agent: []string{lockedText}, key: "id_ed25519", accept: locked.PublicKey()},
 		"the second of several files":           {files: map[string]string{"a": strangeText, "b": lockedText, "c": rightText}, key: "a\n~/.ssh/none\n~/.ssh/b\n~/.ssh/c", accept: right.PublicKey()},
 		"a certificate beside the key":          {files: map[string]string{"own": rightText, "own-cert.pub": public(certificate)}, key: "own", accept: certificate},
 		"a certificate for the agent's key":     {files: map[string]string{"own-cert.pub": public(lockedCertificate)}, agent: []string{lockedText}, key: "own-cert.pub", accept: lockedCertificate},
-		"the agent's key, by its public half":   {files: map[string]string{"own.pub": public(locked.PublicKey())}, agent: append(strangers(t, 8), lockedText), key: "own.pub", accept: locked.PublicKey()},
+		"the agent's key, by its public half":   {files: map[string]string{"own.pub": public(locked.PublicKey())}, agent: append(unauthorizedKeys(t, 8), lockedText), key: "own.pub", accept: locked.PublicKey()},
 
-		"no more keys than the machine lets try": {files: map[string]string{"own": strangeText}, agent: strangers(t, 8), key: "own", accept: right.PublicKey(), fails: "authentication failed"},
+		"no more keys than the machine lets try": {files: map[string]string{"own": strangeText}, agent: unauthorizedKeys(t, 8), key: "own", accept: right.PublicKey(), fails: "authentication failed"},
 		"no usual key behind another one":        {files: map[string]string{"own": strangeText, "id_rsa": rightText}, key: "own", accept: right.PublicKey(), fails: "authentication failed"},
 		"no other usual key where that is so":    {files: map[string]string{"id_rsa": strangeText, "id_ecdsa": rightText}, key: "id_rsa", accept: right.PublicKey(), fails: "authentication failed", change: func(h *remote.Host) { h.IdentitiesOnly = true }},
 		"no agent where there is to be none":     {files: map[string]string{"id_rsa": strangeText}, agent: []string{rightText}, key: "id_rsa", accept: right.PublicKey(), fails: "authentication failed", change: func(h *remote.Host) { h.AgentSocket = "none" }},
 		"no encrypted key, which is said":        {files: map[string]string{"id_ed25519": strangeText, "id_rsa": lockedText}, key: "id_ed25519", accept: locked.PublicKey(), fails: ".ssh/id_rsa: the private key is encrypted"},
-		"no public half that no agent holds":     {files: map[string]string{"own.pub": public(locked.PublicKey())}, agent: strangers(t, 1), key: "own.pub", accept: locked.PublicKey(), fails: "own.pub: an SSH agent must hold this key, and none does; load the private key into an agent with `ssh-add`"},
+		"no public half that no agent holds":     {files: map[string]string{"own.pub": public(locked.PublicKey())}, agent: unauthorizedKeys(t, 1), key: "own.pub", accept: locked.PublicKey(), fails: "own.pub: an SSH agent must hold this key, and none does; load the private key into an agent with `ssh-add`"},
 		"no key of a hardware token by its file": {files: map[string]string{"id_ed25519_sk": hardwareKey(t)}, key: "id_ed25519_sk", accept: right.PublicKey(), fails: "id_ed25519_sk: an SSH agent must hold this key"},
 	} {
 		t.Run(name, func(t *testing.T) {

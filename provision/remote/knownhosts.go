@@ -99,11 +99,11 @@ func (m knownMachine) verifyCertificate(remote net.Addr, offered *ssh.Certificat
 		}
 		refused = cmp.Or(refused, err)
 	}
-	authority, key := m.verifyKey(remote, offered.SignatureKey), m.verifyKey(remote, offered.Key)
-	if wrong, ok := errors.AsType[*HostKeyError](authority); ok && wrong.Revoked {
-		return authority
+	caErr, key := m.verifyKey(remote, offered.SignatureKey), m.verifyKey(remote, offered.Key)
+	if keyErr, ok := errors.AsType[*HostKeyError](caErr); ok && keyErr.Revoked {
+		return caErr
 	}
-	if key == nil || authority != nil {
+	if key == nil || caErr != nil {
 		return key
 	}
 	return refused // it has expired, or is another machine's
@@ -181,15 +181,15 @@ func (h Host) knownNames() (exact, portless []string) {
 // knownHostsCause turns the library's verdict into our causes.
 func knownHostsCause(err error, offered ssh.PublicKey, db *knownHosts, file, name string) error {
 	var revoked *xknownhosts.RevokedError
-	var wrong *xknownhosts.KeyError
+	var keyErr *xknownhosts.KeyError
 	switch {
 	case errors.As(err, &revoked):
 		return &HostKeyError{Offered: fingerprint(offered), Revoked: true}
-	case errors.As(err, &wrong) && len(wrong.Want) == 0:
+	case errors.As(err, &keyErr) && len(keyErr.Want) == 0:
 		return &UnknownHostError{Offered: fingerprint(offered), File: file, Name: name}
-	case errors.As(err, &wrong):
-		mismatch := &HostKeyError{Offered: fingerprint(offered), File: db.original(wrong.Want[0].Filename), Name: name}
-		for _, known := range wrong.Want {
+	case errors.As(err, &keyErr):
+		mismatch := &HostKeyError{Offered: fingerprint(offered), File: db.original(keyErr.Want[0].Filename), Name: name}
+		for _, known := range keyErr.Want {
 			mismatch.Expected = append(mismatch.Expected, fmt.Sprintf("%s (%s:%d)", fingerprint(known.Key), db.original(known.Filename), known.Line))
 		}
 		return mismatch
@@ -210,11 +210,11 @@ func (k *knownHosts) original(file string) string { return cmp.Or(k.originals[fi
 // one. The library refuses a whole file for one line that it cannot read, such as
 // a key of SSH 1 or of a new type; OpenSSH passes over the line (hostkeys_foreach).
 func readKnownHosts(files []string, o *options) (*knownHosts, error) {
-	there, err := existing(files)
+	present, err := existing(files)
 	if err != nil {
 		return nil, err
 	}
-	if db, err := knownhosts.NewDB(there...); err == nil {
+	if db, err := knownhosts.NewDB(present...); err == nil {
 		return &knownHosts{HostKeyDB: db}, nil
 	}
 	dir, err := os.MkdirTemp("", "weir-known-hosts-")
@@ -224,13 +224,13 @@ func readKnownHosts(files []string, o *options) (*knownHosts, error) {
 	defer os.RemoveAll(dir) //nolint:errcheck // it holds public keys
 	k := &knownHosts{originals: make(map[string]string)}
 	var copies []string
-	for i, file := range there {
+	for i, file := range present {
 		readable := filepath.Join(dir, strconv.Itoa(i))
 		bad, err := copyReadable(readable, file)
 		if err != nil {
 			return nil, err
 		}
-		if _, told := o.warned.LoadOrStore(file, true); !told && len(bad) > 0 {
+		if _, warned := o.warned.LoadOrStore(file, true); !warned && len(bad) > 0 {
 			o.log.Warn("known_hosts has lines that cannot be read; they are ignored", "file", file, "lines", strings.Join(bad, ","))
 		}
 		k.originals[readable], copies = file, append(copies, readable)
@@ -241,22 +241,22 @@ func readKnownHosts(files []string, o *options) (*knownHosts, error) {
 
 // existing leaves out the files that are not there. Where none is, the first
 // one's absence is the error.
-func existing(files []string) (there []string, missing error) {
+func existing(files []string) (present []string, missing error) {
 	for _, file := range files {
 		_, err := os.Stat(file)
 		switch {
 		case err == nil:
-			there = append(there, file)
+			present = append(present, file)
 		case !errors.Is(err, fs.ErrNotExist):
 			return nil, err
 		default:
 			missing = cmp.Or(missing, err)
 		}
 	}
-	if len(there) > 0 {
+	if len(present) > 0 {
 		missing = nil
 	}
-	return there, missing
+	return present, missing
 }
 
 // copyReadable copies a file with each line that cannot be read left empty, so that

@@ -22,16 +22,16 @@ import (
 
 // odd are lines that OpenSSH passes over: a key of SSH 1, one that was cut, one of a
 // new type, a marker that does not exist, and one longer than any key.
-var odd = "old.example 1024 35 132986742351\n" +
+var invalidLines = "old.example 1024 35 132986742351\n" +
 	"10.9.9.8 ssh-ed25519 AAAAC3Nz\n" +
 	"10.9.9.7 ssh-mldsa44-ed25519@openssh.com AAAA\n" +
 	"@unknown * ssh-ed25519 AAAA\n" +
 	"long.example ssh-rsa " + strings.Repeat("A", 70_000) + "\n"
 
-func TestAMachineIsKnownWhereSSHKnowsIt(t *testing.T) {
+func TestKnownHosts_LookupMatchesOpenSSH(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{})
 	host := server.Host()
-	key, strange := host.HostKey, remotetest.AuthorizedKeys(first(newKey(t, "")))
+	key, otherKey := host.HostKey, remotetest.AuthorizedKeys(first(newKey(t, "")))
 	exact := "[127.0.0.1]:" + strconv.Itoa(host.Port)
 	for name, test := range map[string]struct {
 		own, second, system string // the texts of the files
@@ -39,19 +39,19 @@ func TestAMachineIsKnownWhereSSHKnowsIt(t *testing.T) {
 		refused             func(error) bool
 		warns               string
 	}{
-		"behind lines that cannot be read":       {own: odd + "# the right one\n" + exact + " " + key, warns: "lines=1,2,3,4,5"},
+		"behind lines that cannot be read":       {own: invalidLines + "# the right one\n" + exact + " " + key, warns: "lines=1,2,3,4,5"},
 		"by its address without the port":        {own: "127.0.0.1 " + key},
-		"by its address with another port first": {own: exact + " " + strange + "127.0.0.1 " + key, refused: as[*remote.HostKeyError]},
+		"by its address with another port first": {own: exact + " " + otherKey + "127.0.0.1 " + key, refused: as[*remote.HostKeyError]},
 		"by a hashed line without the port":      {own: knownhosts.HashHostname("127.0.0.1") + " " + key},
-		"by another key without the port":        {own: "127.0.0.1 " + strange, refused: as[*remote.UnknownHostError]},
-		"in the second of its files":             {own: "other " + strange, second: exact + " " + key},
+		"by another key without the port":        {own: "127.0.0.1 " + otherKey, refused: as[*remote.UnknownHostError]},
+		"in the second of its files":             {own: "other " + otherKey, second: exact + " " + key},
 		"in the second, where the first is not":  {second: exact + " " + key},
-		"in the system's file":                   {own: "other " + strange, system: exact + " " + key},
-		"in the system's file alone":             {system: odd + exact + " " + key, warns: "system"},
+		"in the system's file":                   {own: "other " + otherKey, system: exact + " " + key},
+		"in the system's file alone":             {system: invalidLines + exact + " " + key, warns: "system"},
 		"by a name with capitals":                {own: "db-1.example " + key, alias: "DB-1.Example"},
-		"by a name with capitals, of another":    {own: "db-1.example " + strange, alias: "DB-1.Example", refused: as[*remote.HostKeyError]},
-		"nowhere":                                {own: odd, refused: as[*remote.UnknownHostError]},
-		"nowhere, as its key is revoked":         {own: odd + exact + " " + key, system: "@revoked * " + key, refused: as[*remote.HostKeyError]},
+		"by a name with capitals, of another":    {own: "db-1.example " + otherKey, alias: "DB-1.Example", refused: as[*remote.HostKeyError]},
+		"nowhere":                                {own: invalidLines, refused: as[*remote.UnknownHostError]},
+		"nowhere, as its key is revoked":         {own: invalidLines + exact + " " + key, system: "@revoked * " + key, refused: as[*remote.HostKeyError]},
 		"nowhere, as there is no file":           {refused: is(os.ErrNotExist)},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -80,9 +80,9 @@ func TestAMachineIsKnownWhereSSHKnowsIt(t *testing.T) {
 	}
 }
 
-func TestAMachineIsKnownByItsCertificate(t *testing.T) {
-	authority, _ := newKey(t, "")
-	stranger, _ := newKey(t, "")
+func TestKnownHosts_HostCertificates(t *testing.T) {
+	ca, _ := newKey(t, "")
+	otherCA, _ := newKey(t, "")
 	key := ecdsaKey(t)
 	by := func(marker string, key ssh.Signer) string { return marker + " * " + remotetest.AuthorizedKeys(key) }
 	for name, test := range map[string]struct {
@@ -90,17 +90,17 @@ func TestAMachineIsKnownByItsCertificate(t *testing.T) {
 		ends    uint64
 		refused string
 	}{
-		"of another type than its authority's":               {known: by("@cert-authority", authority)},
-		"of another authority, whose key is known by itself": {known: by("@cert-authority", stranger) + "127.0.0.1 " + remotetest.AuthorizedKeys(key)},
-		"of another authority":                               {known: by("@cert-authority", stranger), refused: "host key mismatch"},
-		"that has expired":                                   {known: by("@cert-authority", authority), ends: 1, refused: "expired"},
+		"of another type than its authority's":               {known: by("@cert-authority", ca)},
+		"of another authority, whose key is known by itself": {known: by("@cert-authority", otherCA) + "127.0.0.1 " + remotetest.AuthorizedKeys(key)},
+		"of another authority":                               {known: by("@cert-authority", otherCA), refused: "host key mismatch"},
+		"that has expired":                                   {known: by("@cert-authority", ca), ends: 1, refused: "expired"},
 		"of a revoked authority": {
-			known: by("@cert-authority", authority) + by("@revoked", authority) + "127.0.0.1 " + remotetest.AuthorizedKeys(key), refused: "revoked",
+			known: by("@cert-authority", ca) + by("@revoked", ca) + "127.0.0.1 " + remotetest.AuthorizedKeys(key), refused: "revoked",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			certificate := &ssh.Certificate{Key: key.PublicKey(), CertType: ssh.HostCert, ValidPrincipals: []string{"127.0.0.1"}, ValidBefore: cmp.Or(test.ends, ssh.CertTimeInfinity)}
-			if err := certificate.SignCert(rand.Reader, authority); err != nil {
+			if err := certificate.SignCert(rand.Reader, ca); err != nil {
 				t.Fatal(err)
 			}
 			certified, err := ssh.NewCertSigner(certificate, key)
@@ -121,23 +121,23 @@ func TestAMachineIsKnownByItsCertificate(t *testing.T) {
 	}
 }
 
-func TestLinesThatCannotBeReadAreNamedOnce(t *testing.T) {
+func TestKnownHosts_WarnsOnceAboutInvalidLines(t *testing.T) {
 	var log bytes.Buffer
 	pool := newPool(t, remote.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	one, other := remotetest.Start(t, remotetest.Config{}).Host(), remotetest.Start(t, remotetest.Config{}).Host()
-	file := writeFile(t, odd+"127.0.0.1 "+one.HostKey+"127.0.0.1 "+other.HostKey)
+	file := writeFile(t, invalidLines+"127.0.0.1 "+one.HostKey+"127.0.0.1 "+other.HostKey)
 	for _, h := range []remote.Host{one, other} {
 		h.HostKey, h.KnownHosts = "", file
 		mustRun(t, pool.On(h))
 	}
-	if said := strings.Count(log.String(), "cannot be read"); said != 1 {
-		t.Errorf("got %d warnings, want 1:\n%s", said, log.String())
+	if warnings := strings.Count(log.String(), "cannot be read"); warnings != 1 {
+		t.Errorf("got %d warnings, want 1:\n%s", warnings, log.String())
 	}
 }
 
-// TestTheUsualFileStandsForBoth holds that known_hosts2 counts where known_hosts is
+// TestKnownHosts_DefaultImpliesKnownHosts2 holds that known_hosts2 counts where known_hosts is
 // named, which is ssh's default, and that a message names the file, not a copy.
-func TestTheUsualFileStandsForBoth(t *testing.T) {
+func TestKnownHosts_DefaultImpliesKnownHosts2(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{})
 	t.Setenv("HOME", t.TempDir())
 	usual := filepath.Join(os.Getenv("HOME"), ".ssh", "known_hosts")
@@ -146,12 +146,12 @@ func TestTheUsualFileStandsForBoth(t *testing.T) {
 	h.HostKey, h.KnownHosts = "", "~/.ssh/known_hosts"
 	quiet := remote.WithLogger(slog.New(slog.NewTextHandler(io.Discard, nil)))
 
-	writeTo(t, usual, odd+"["+h.Address+"]:"+strconv.Itoa(h.Port)+" "+remotetest.AuthorizedKeys(first(newKey(t, ""))))
+	writeTo(t, usual, invalidLines+"["+h.Address+"]:"+strconv.Itoa(h.Port)+" "+remotetest.AuthorizedKeys(first(newKey(t, ""))))
 	_, err := remote.Dial(t.Context(), h, quiet)
 	if wrong, ok := errors.AsType[*remote.HostKeyError](err); !ok || wrong.File != usual || !strings.Contains(err.Error(), usual+":6)") {
 		t.Errorf("got %v, want a mismatch in line 6 of %s", err, usual)
 	}
-	writeTo(t, usual, odd)
+	writeTo(t, usual, invalidLines)
 	writeTo(t, usual+"2", line)
 	client, err := remote.Dial(t.Context(), h, quiet)
 	if err != nil {

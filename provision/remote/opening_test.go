@@ -13,7 +13,7 @@ import (
 )
 
 // held runs a script that lasts until release, as a machine's lock does.
-func held(t *testing.T, r remote.Runner) (release func()) {
+func holdSession(t *testing.T, r remote.Runner) (release func()) {
 	t.Helper()
 	stdin, end := io.Pipe()
 	locked, ended := make(chan string, 1), make(chan error, 1)
@@ -34,13 +34,13 @@ func held(t *testing.T, r remote.Runner) (release func()) {
 	}
 }
 
-// TestTwoSessionsAreEnough is a run on a hardened machine: its lock is held by one
+// TestRun_WorksWithTwoSessions is a run on a hardened machine: its lock is held by one
 // session, and everything else takes turns at the other.
-func TestTwoSessionsAreEnough(t *testing.T) {
+func TestRun_WorksWithTwoSessions(t *testing.T) {
 	for _, allowed := range []int{2, 4} {
 		server := remotetest.Start(t, remotetest.Config{MaxSessions: allowed})
 		client := remotetest.Dial(t, server)
-		release := held(t, client)
+		release := holdSession(t, client)
 		var all sync.WaitGroup
 		for range 20 {
 			all.Go(func() {
@@ -59,9 +59,9 @@ func TestTwoSessionsAreEnough(t *testing.T) {
 	}
 }
 
-func TestAScriptIsStoppedWhereNoSessionIsLeft(t *testing.T) {
+func TestRun_CancelsScriptAtSessionLimit(t *testing.T) {
 	client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{MaxSessions: 2}))
-	defer held(t, client)()
+	defer holdSession(t, client)()
 	ctx, cancel := context.WithCancel(t.Context())
 	_, err := client.Run(ctx, remote.Script{Text: "echo begun; sleep 600 >/dev/null 2>&1", Line: func(string) { cancel() }})
 	if !errors.Is(err, context.Canceled) {
@@ -70,13 +70,13 @@ func TestAScriptIsStoppedWhereNoSessionIsLeft(t *testing.T) {
 	mustEnd(t, func() { mustRun(t, client) }) // it ends once the sleep did
 }
 
-func TestOneSessionIsTooFewAndThatIsSaid(t *testing.T) {
+func TestRun_ReportsSessionLimitOfOne(t *testing.T) {
 	client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{MaxSessions: 1}))
 	mustRun(t, client)
-	defer held(t, client)()
+	defer holdSession(t, client)()
 	_, err := client.Run(t.Context(), remote.Script{Text: "true"})
-	few, ok := errors.AsType[*remote.SessionLimitError](err)
-	if !ok || few.Allowed != 1 || !strings.Contains(err.Error(), "set MaxSessions to 2 or more in /etc/ssh/sshd_config") {
+	limitErr, ok := errors.AsType[*remote.SessionLimitError](err)
+	if !ok || limitErr.Allowed != 1 || !strings.Contains(err.Error(), "set MaxSessions to 2 or more in /etc/ssh/sshd_config") {
 		t.Errorf("got %v, want a SessionLimitError that says what to set", err)
 	}
 }

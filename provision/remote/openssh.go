@@ -17,11 +17,11 @@ import (
 const (
 	// sshAnswer bounds one question to the ssh client. It takes milliseconds, and
 	// as long as what "Match exec" of the person's own file runs.
-	sshAnswer = 15 * time.Second
+	sshTimeout = 15 * time.Second
 	// nobody is the user in a last block that weir adds to the configuration. ssh returns
 	// it where the file names no user: its answer does not tell a user that is named from
 	// the one who runs it.
-	nobody = "weir-names-nobody"
+	sentinelUser = "weir-names-nobody"
 )
 
 // openssh asks OpenSSH's client what a configuration file says of hosts.
@@ -30,7 +30,7 @@ type openssh struct {
 	text          []byte // of the file
 
 	mu       sync.Mutex
-	answers  map[destination]settings
+	cache    map[destination]settings
 	defaults settings
 }
 
@@ -55,15 +55,15 @@ func findOpenSSH(file string, text []byte) *openssh {
 	if err != nil {
 		return nil
 	}
-	return &openssh{program: program, file: file, text: text, answers: make(map[destination]settings)}
+	return &openssh{program: program, file: file, text: text, cache: make(map[destination]settings)}
 }
 
 // ask returns what the file says of a host, without what ssh has by itself.
-func (o *openssh) ask(to destination) (settings, error) {
+func (o *openssh) query(to destination) (settings, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if said, ok := o.answers[to]; ok {
-		return said, nil
+	if resolved, ok := o.cache[to]; ok {
+		return resolved, nil
 	}
 	if o.defaults == nil {
 		defaults, err := o.run(nil, destination{alias: "defaults"})
@@ -72,17 +72,17 @@ func (o *openssh) ask(to destination) (settings, error) {
 		}
 		o.defaults = defaults
 	}
-	said, err := o.run(o.text, to)
+	resolved, err := o.run(o.text, to)
 	if err != nil {
 		return nil, err
 	}
-	for keyword, values := range said {
+	for keyword, values := range resolved {
 		if keyword != "hostname" && slices.Equal(values, o.defaults[keyword]) {
-			delete(said, keyword)
+			delete(resolved, keyword)
 		}
 	}
-	o.answers[to] = said
-	return said, nil
+	o.cache[to] = resolved
+	return resolved, nil
 }
 
 // run asks about a copy that names the user last, as the first value counts. To
@@ -93,28 +93,28 @@ func (o *openssh) run(text []byte, to destination) (settings, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // it holds no secret
-	asked := filepath.Join(dir, "config")
-	if err := os.WriteFile(asked, append(slices.Clone(text), "\nMatch all\nUser "+nobody+"\n"...), 0o600); err != nil {
+	configPath := filepath.Join(dir, "config")
+	if err := os.WriteFile(configPath, append(slices.Clone(text), "\nMatch all\nUser "+sentinelUser+"\n"...), 0o600); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), sshAnswer)
+	ctx, cancel := context.WithTimeout(context.Background(), sshTimeout)
 	defer cancel()
-	arguments := []string{"-G", "-T", "-F", asked}
+	arguments := []string{"-G", "-T", "-F", configPath}
 	if to.user != "" {
 		arguments = append(arguments, "-l", to.user)
 	}
 	//nolint:gosec // a person's own file and host; "--" ends the options
 	command := exec.CommandContext(ctx, o.program, append(arguments, "--", to.alias)...)
 	command.WaitDelay = time.Second
-	said, err := command.Output()
+	resolved, err := command.Output()
 	if err != nil {
-		return nil, refusal(err, strings.NewReplacer(asked, o.file))
+		return nil, configError(err, strings.NewReplacer(configPath, o.file))
 	}
-	return parseSettings(said), nil
+	return parseSettings(resolved), nil
 }
 
 // refusal returns ssh's reason for rejecting a file: "line 3: Bad port".
-func refusal(err error, names *strings.Replacer) error {
+func configError(err error, names *strings.Replacer) error {
 	exit, ok := errors.AsType[*exec.ExitError](err)
 	if !ok || len(bytes.TrimSpace(exit.Stderr)) == 0 {
 		return fmt.Errorf("ssh -G: %w", err)
@@ -136,11 +136,11 @@ func parseSettings(text []byte) settings {
 var followedFiles = []string{"CertificateFile", "GlobalKnownHostsFile"}
 
 // knownHostsFiles are all files that ssh would look into, those that are there.
-func (r *resolving) knownHostsFiles(h *Host) error {
+func (r *resolver) knownHostsFiles(h *Host) error {
 	if h.HostKey != "" || h.KnownHosts != "" || h.InsecureIgnoreHostKey {
 		return nil
 	}
-	users, systems := splitFiles(r.said.get("UserKnownHostsFile")), splitFiles(r.said.get("GlobalKnownHostsFile"))
+	users, systems := splitFiles(r.resolved.get("UserKnownHostsFile")), splitFiles(r.resolved.get("GlobalKnownHostsFile"))
 	if len(users) == 0 && len(systems) == 0 {
 		return nil // the usual ones
 	}
@@ -148,11 +148,11 @@ func (r *resolving) knownHostsFiles(h *Host) error {
 		users = []string{"~/.ssh/known_hosts"}
 	}
 	files, err := r.expandAll(append(users, systems...), *h)
-	h.KnownHosts = strings.Join(found(files), "\n")
+	h.KnownHosts = strings.Join(existingOrFirst(files), "\n")
 	return err
 }
 
-func (r *resolving) expandAll(files []string, h Host) (paths []string, err error) {
+func (r *resolver) expandAll(files []string, h Host) (paths []string, err error) {
 	for _, file := range files {
 		path, err := r.expand(file, h)
 		if err != nil {
@@ -165,7 +165,7 @@ func (r *resolving) expandAll(files []string, h Host) (paths []string, err error
 
 // found are the files that are there; where none is, the first, so that what needs
 // it says which file is missing.
-func found(files []string) []string {
+func existingOrFirst(files []string) []string {
 	there := slices.DeleteFunc(slices.Clone(files), func(file string) bool { return !exists(file) && !exists(file+".pub") })
 	if len(there) == 0 && len(files) > 0 {
 		return files[:1]
@@ -190,21 +190,21 @@ func splitFiles(list string) (files []string) {
 
 // identityFiles are all keys and certificates that the file names. Where it names
 // none, identity takes a usual one, which stands for the others.
-func (r *resolving) identityFiles(h *Host) error {
-	if strings.EqualFold(strings.Join(r.said["identityagent"], ""), "none") && !h.Agent && h.AgentSocket == "" {
+func (r *resolver) identityFiles(h *Host) error {
+	if strings.EqualFold(strings.Join(r.resolved["identityagent"], ""), "none") && !h.Agent && h.AgentSocket == "" {
 		h.AgentSocket = "none"
 	}
 	if h.PrivateKey != "" || h.PrivateKeyFile != "" {
 		return nil
 	}
-	keys, certificates := r.said["identityfile"], r.said["certificatefile"]
+	keys, certificates := r.resolved["identityfile"], r.resolved["certificatefile"]
 	if len(keys) == 0 && len(certificates) > 0 {
-		for _, name := range usualKeys {
+		for _, name := range defaultKeys {
 			keys = append(keys, "~/.ssh/"+name)
 		}
 	}
 	named := slices.DeleteFunc(slices.Concat(keys, certificates), func(file string) bool { return strings.EqualFold(file, "none") })
 	files, err := r.expandAll(named, *h)
-	h.PrivateKeyFile = strings.Join(found(files), "\n")
+	h.PrivateKeyFile = strings.Join(existingOrFirst(files), "\n")
 	return err
 }

@@ -12,7 +12,7 @@ import (
 
 // written is a configuration as people write them, of which only ssh itself knows
 // what holds. HOME stands for their home.
-const written = `
+const complexConfig = `
 Include HOME/.ssh/mor?
 Host "db-1"
   HostName 10.0.0.1
@@ -48,7 +48,7 @@ Host two
   IdentityAgent none
 `
 
-func asked(t *testing.T, config string) (*remote.SSHConfig, string) {
+func readWithOpenSSH(t *testing.T, config string) (*remote.SSHConfig, string) {
 	t.Helper()
 	if _, err := exec.LookPath("ssh"); err != nil {
 		t.Skip("OpenSSH's client is not installed")
@@ -67,8 +67,8 @@ func asked(t *testing.T, config string) (*remote.SSHConfig, string) {
 	return c, dir
 }
 
-func TestWhatSSHMakesOfItsConfigHolds(t *testing.T) {
-	c, dir := asked(t, written)
+func TestComplete_UsesOpenSSHClient(t *testing.T) {
+	c, dir := readWithOpenSSH(t, complexConfig)
 	key, known := dir+"/.ssh/id_ecdsa", dir+"/.ssh/known_hosts"
 	all := dir + "/.ssh/known hosts\n" + dir + "/known/other\n" + dir + "/known/system"
 	behind := remote.Host{Name: "jump host RepOne", Address: "10.0.0.2", User: "ops", PrivateKeyFile: dir + "/.ssh/prod key.pub", KnownHosts: known}
@@ -94,8 +94,8 @@ func TestWhatSSHMakesOfItsConfigHolds(t *testing.T) {
 	compare(t, complete(t, c, own, "db-2"), own)
 }
 
-func TestABlockForAUserHoldsWhereTheStackNamesThatUser(t *testing.T) {
-	c, dir := asked(t, "Match user deploy\n  IdentityFile HOME/.ssh/gate\n  ProxyJump guest@gate\n")
+func TestComplete_AppliesMatchUserBlock(t *testing.T) {
+	c, dir := readWithOpenSSH(t, "Match user deploy\n  IdentityFile HOME/.ssh/gate\n  ProxyJump guest@gate\n")
 	if h := complete(t, c, remote.Host{}, "db-1"); h.Jump != nil {
 		t.Errorf("a block for another user holds: %+v", h)
 	}
@@ -104,8 +104,8 @@ func TestABlockForAUserHoldsWhereTheStackNamesThatUser(t *testing.T) {
 	}
 }
 
-// TestTheCommandToTypeNamesWhatSSHReads has ssh read the command that messages print.
-func TestTheCommandToTypeNamesWhatSSHReads(t *testing.T) {
+// TestSSHCommand_ParsedByOpenSSH has ssh read the command that messages print.
+func TestSSHCommand_ParsedByOpenSSH(t *testing.T) {
 	ssh, err := exec.LookPath("ssh")
 	if err != nil {
 		t.Skip("OpenSSH's client is not installed")
@@ -116,17 +116,17 @@ func TestTheCommandToTypeNamesWhatSSHReads(t *testing.T) {
 	}
 	h := remote.Host{Address: "10.0.0.1", PrivateKeyFile: dir + "/a b\n" + dir + "/c\n/k/d e-cert.pub", KnownHosts: "/h/a b\n/h/c"}
 	typed := strings.Replace(h.SSHCommand(""), "ssh ", remote.Quote(ssh)+" -T -G -F none ", 1)
-	said, err := exec.CommandContext(t.Context(), "sh", "-c", typed).CombinedOutput()
+	output, err := exec.CommandContext(t.Context(), "sh", "-c", typed).CombinedOutput()
 	for _, want := range []string{"user root", "identityfile " + dir + "/a b", "identityfile " + dir + "/c", "certificatefile /k/d e-cert.pub", "userknownhostsfile /h/a b /h/c"} {
-		if !strings.Contains(string(said), want+"\n") {
-			t.Errorf("%s: lacks %q (%v):\n%.300s", typed, want, err, said)
+		if !strings.Contains(string(output), want+"\n") {
+			t.Errorf("%s: lacks %q (%v):\n%.300s", typed, want, err, output)
 		}
 	}
 }
 
-func TestWhatOfSSHsAnswerIsNotFollowedIsSaid(t *testing.T) {
+func TestComplete_ReportsUnsupportedOpenSSHSettings(t *testing.T) {
 	for name, test := range map[string]struct {
-		config, says string
+		config, want string
 		fails        bool
 	}{
 		"a line that ssh refuses":      {"Port 70000", "line 3: Bad port '70000'", true},
@@ -136,18 +136,18 @@ func TestWhatOfSSHsAnswerIsNotFollowedIsSaid(t *testing.T) {
 		"nothing, of what is followed": {"StrictHostKeyChecking yes\n  CertificateFile HOME/.ssh/two-cert.pub\n  GlobalKnownHostsFile HOME/known/system", "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, _ := asked(t, "# mine\nHost db\n  "+test.config+"\n")
+			c, _ := readWithOpenSSH(t, "# mine\nHost db\n  "+test.config+"\n")
 			_, notes, err := c.Complete(remote.Host{Address: "db"}, "db")
-			said := strings.Join(notes, "\n")
+			output := strings.Join(notes, "\n")
 			if err != nil {
-				said = err.Error()
+				output = err.Error()
 			}
-			if test.fails != (err != nil) || !strings.Contains(said, test.says) || test.says == "" && said != "" {
-				t.Errorf("got %q, want %q (an error: %v)", said, test.says, test.fails)
+			if test.fails != (err != nil) || !strings.Contains(output, test.want) || test.want == "" && output != "" {
+				t.Errorf("got %q, want %q (an error: %v)", output, test.want, test.fails)
 			}
 		})
 	}
-	c, _ := asked(t, written)
+	c, _ := readWithOpenSSH(t, complexConfig)
 	if _, _, err := c.Complete(remote.Host{}, "-oProxyCommand=false"); errors.Is(err, nil) {
 		t.Error("an option was taken for a host")
 	}

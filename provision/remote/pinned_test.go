@@ -10,7 +10,7 @@ import (
 )
 
 // The state has the key of before a machine was reinstalled, and the stack file the new one.
-func TestAReinstalledMachineIsVerifiedByTheKeyThatIsPinnedNow(t *testing.T) {
+func TestWithPinned_UsesCurrentHostKey(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{})
 	now, last := server.Host(), server.Host()
 	last.HostKey = remotetest.AuthorizedKeys(first(newKey(t, "")))
@@ -31,7 +31,7 @@ func TestAReinstalledMachineIsVerifiedByTheKeyThatIsPinnedNow(t *testing.T) {
 }
 
 // The state has the files of the colleague who ran the last up.
-func TestEachPersonLogsInWithFilesOfHisOwn(t *testing.T) {
+func TestWithPinned_UsesCurrentKeyFile(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{})
 	mine, theirs := server.Host(), server.Host()
 	mine.PrivateKeyFile, mine.PrivateKey = filepath.Join(t.TempDir(), "id"), ""
@@ -49,7 +49,7 @@ func TestEachPersonLogsInWithFilesOfHisOwn(t *testing.T) {
 	}
 }
 
-func TestAMachineThatTheStackFileLacksKeepsItsLoginWhereItsKeyIsHere(t *testing.T) {
+func TestLogins_RemovedMachineKeepsReadableKey(t *testing.T) {
 	here := filepath.Join(t.TempDir(), "id")
 	if err := os.WriteFile(here, []byte("a key"), 0o600); err != nil {
 		t.Fatal(err)
@@ -73,7 +73,7 @@ func TestAMachineThatTheStackFileLacksKeepsItsLoginWhereItsKeyIsHere(t *testing.
 	}
 }
 
-func TestAJumpHostIsLoggedInToByOnesOwnFiles(t *testing.T) {
+func TestLogins_AppliesToJumpHost(t *testing.T) {
 	through := func(file string) remote.Host {
 		return remote.Host{Address: "10.0.0.1", User: "root", PrivateKeyFile: file, Jump: &remote.Host{Address: "192.0.2.1", User: "root", PrivateKeyFile: file}}
 	}
@@ -85,7 +85,7 @@ func TestAJumpHostIsLoggedInToByOnesOwnFiles(t *testing.T) {
 }
 
 // A pipeline has no key file, but the stack's secret key.
-func TestASecretKeyTakesTheFilesPlace(t *testing.T) {
+func TestWithLogin_InlineKeyReplacesKeyFile(t *testing.T) {
 	theirs := remote.Host{User: "anna", PrivateKeyFile: "/home/anna/.ssh/id", Password: "pw"}
 	got := theirs.WithLogin(remote.Host{User: "root", PrivateKey: "a key"})
 	if got.User != "root" || got.PrivateKey != "a key" || got.PrivateKeyFile != "" || got.Password != "pw" {

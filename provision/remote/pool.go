@@ -15,13 +15,13 @@ import (
 const (
 	// firstTry limits the retries for a machine that was never reached: enough for an sshd
 	// that sheds load (MaxStartups), short for a machine that does not exist.
-	firstTry = 3 * time.Second
+	firstDialTimeout = 3 * time.Second
 	// redialTry limits the retries for a machine that was reached before: sshd or the
 	// network is restarting.
-	redialTry = 15 * time.Second
+	redialTimeout = 15 * time.Second
 	// redialFirst and redialMost are the shortest and longest wait between tries.
-	redialFirst = 100 * time.Millisecond
-	redialMost  = 2 * time.Second
+	minRedialWait = 100 * time.Millisecond
+	maxRedialWait = 2 * time.Second
 )
 
 // Pool keeps one connection for each distinct Host, jump hosts included, and
@@ -144,11 +144,11 @@ func (p *Pool) leave(key HostDigest, d *dialing) {
 }
 
 func (p *Pool) dial(ctx context.Context, entry *pooled, d *dialing, h Host) {
-	limit := firstTry
+	limit := firstDialTimeout
 	if entry.client != nil {
-		limit = redialTry
+		limit = redialTimeout
 	}
-	client, err := dialAgain(ctx, h, p.opts, limit)
+	client, err := dialWithRetry(ctx, h, p.opts, limit)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	defer d.cancel()
@@ -169,13 +169,13 @@ func (p *Pool) dial(ctx context.Context, entry *pooled, d *dialing, h Host) {
 	close(d.done)
 }
 
-func dialAgain(ctx context.Context, h Host, o *options, limit time.Duration) (*Client, error) {
+func dialWithRetry(ctx context.Context, h Host, o *options, limit time.Duration) (*Client, error) {
 	waits := backoff.NewExponentialBackOff()
-	waits.InitialInterval, waits.MaxInterval = redialFirst, redialMost
+	waits.InitialInterval, waits.MaxInterval = minRedialWait, maxRedialWait
 	var last error
 	client, err := backoff.Retry(ctx, func() (*Client, error) {
 		client, err := dial(ctx, h, o)
-		if last = err; err != nil && !passing(err) {
+		if last = err; err != nil && !isTransient(err) {
 			return nil, backoff.Permanent(err)
 		}
 		return client, err
@@ -187,7 +187,7 @@ func dialAgain(ctx context.Context, h Host, o *options, limit time.Duration) (*C
 }
 
 // passing says whether a failure may pass by itself.
-func passing(err error) bool {
+func isTransient(err error) bool {
 	var unreachable *UnreachableError
 	var name *net.DNSError
 	return errors.As(err, &unreachable) && !absent(err) && !(errors.As(err, &name) && name.IsNotFound)

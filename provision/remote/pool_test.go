@@ -63,7 +63,7 @@ func TestPoolSharesTheJumpHost(t *testing.T) {
 	}
 }
 
-func TestPoolDialsAgain(t *testing.T) {
+func TestPool_Redials(t *testing.T) {
 	t.Run("where the connection broke", func(t *testing.T) {
 		server := remotetest.Start(t, remotetest.Config{})
 		pool := newPool(t)
@@ -100,7 +100,7 @@ func TestPoolDialsAgain(t *testing.T) {
 	})
 }
 
-func TestPoolWaitsOnlyAsLongAsAsked(t *testing.T) {
+func TestPool_HonorsEachCallersContext(t *testing.T) {
 	mute := remotetest.Start(t, remotetest.Config{Mute: true})
 	pool := newPool(t)
 	patient := make(chan error, 1)
@@ -124,7 +124,7 @@ func TestPoolWaitsOnlyAsLongAsAsked(t *testing.T) {
 	}
 }
 
-func TestPoolIsClosed(t *testing.T) {
+func TestPool_Close(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{})
 	pool := remote.NewPool()
 	client, err := pool.Get(t.Context(), server.Host())

@@ -35,7 +35,7 @@ func TestQuoteSurvivesARealShell(t *testing.T) {
 	}
 }
 
-func TestQuoteAllMakesOneWordOfEach(t *testing.T) {
+func TestQuoteAll_PreservesWordBoundaries(t *testing.T) {
 	words := []string{"", "a b", "'", "$(id)", "\n"}
 	got, err := exec.Command("/bin/sh", "-c", "for w in "+remote.QuoteAll(words...)+`; do printf '%s|' "$w"; done`).Output()
 	if want := strings.Join(words, "|") + "|"; err != nil || string(got) != want {

@@ -22,25 +22,25 @@ func noRoute(address string) error {
 		Err: os.NewSyscallError("connect", syscall.EHOSTUNREACH)}
 }
 
-func off(name string) error {
+func machineDown(name string) error {
 	return &ConnectError{Machine: name, Address: name + ":22", Hint: "is it on?", Err: &UnreachableError{Err: noRoute("10.0.0.1")}}
 }
 
-func TestAReasonIsSaidOnce(t *testing.T) {
+func TestReason_DeduplicatesCauses(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		err  error
 		want string
 	}{
 		{"nothing", nil, ""},
-		{"three machines that are off", errors.Join(off("a"), off("b"), fmt.Errorf("reach c: %w", off("c"))), "no route to host"},
-		{"two reasons", errors.Join(off("a"), syscall.ECONNREFUSED, off("b")), "no route to host, connection refused"},
+		{"three machines that are off", errors.Join(machineDown("a"), machineDown("b"), fmt.Errorf("reach c: %w", machineDown("c"))), "no route to host"},
+		{"two reasons", errors.Join(machineDown("a"), syscall.ECONNREFUSED, machineDown("b")), "no route to host, connection refused"},
 		{"a time that is over, however it is told", errors.Join(context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT), "no answer in time"},
 		{"two ways that took too long", errors.Join(timeout.Late(context.Background(), time.Second), timeout.Late(context.Background(), 3*time.Second)),
 			"no answer within 3s; to wait longer: --slow 3, or WEIR_SLOW=3"},
 		{"a direct dial and an SSH connection that timed out", errors.Join(timeout.Late(context.Background(), time.Second), &UnreachableError{Err: timeout.Late(context.Background(), 3*time.Second)}),
 			"no answer within 3s; to wait longer: --slow 3, or WEIR_SLOW=3"},
-		{"the others were only cancelled", errors.Join(context.Canceled, off("a")), "no route to host"},
+		{"the others were only cancelled", errors.Join(context.Canceled, machineDown("a")), "no route to host"},
 		{"all were cancelled", context.Canceled, "context canceled"},
 		{"a refusal of the machine's in its own words", &ConnectError{Err: &AuthError{User: "anna", Err: errors.New("ssh: no")}},
 			"authentication failed for user anna: tried nothing; the machine accepts nothing"},
@@ -52,25 +52,25 @@ func TestAReasonIsSaidOnce(t *testing.T) {
 	}
 }
 
-func TestAMachineThatIsOffIsOneShortSentence(t *testing.T) {
-	if got, want := off("a").Error(), "machine a (a:22): unreachable: no route to host; is it on?"; got != want {
+func TestUnreachableError_HasShortMessage(t *testing.T) {
+	if got, want := machineDown("a").Error(), "machine a (a:22): unreachable: no route to host; is it on?"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	down := noWay(noRoute("10.0.0.1"))
-	_, err := Via(down, noWay(off("a")), noWay(off("b"))).DialContext(t.Context(), "tcp", "b:9092")
+	down := failingDialer(noRoute("10.0.0.1"))
+	_, err := Via(down, failingDialer(machineDown("a")), failingDialer(machineDown("b"))).DialContext(t.Context(), "tcp", "b:9092")
 	if got, want := err.Error(), "no way to b:9092: no route to host"; got != want || !errors.Is(err, syscall.EHOSTUNREACH) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
 // noWay dials nowhere.
-func noWay(err error) Dialer { return failing{err} }
+func failingDialer(err error) Dialer { return failing{err} }
 
 type failing struct{ err error }
 
 func (f failing) DialContext(context.Context, string, string) (net.Conn, error) { return nil, f.err }
 
-func TestOnlyTheLinesThatMatterAreSaid(t *testing.T) {
+func TestSummarizeStderr(t *testing.T) {
 	for _, c := range []struct{ name, stderr, want string }{
 		{"nothing", " \n\n", ""},
 		{"the last lines", "1\n2\n3\n4\n5\n6\n", "2; 3; 4; 5; 6"},
@@ -81,11 +81,11 @@ func TestOnlyTheLinesThatMatterAreSaid(t *testing.T) {
 		{"which is said where nothing else is", "weir-kafka.service: Failed with result 'timeout'.\n", "weir-kafka.service: Failed with result 'timeout'."},
 		{"a line in a call's form that is none", "Exception(port)\n", "Exception(port)"},
 	} {
-		if got := Matters(c.stderr); got != c.want {
+		if got := SummarizeStderr(c.stderr); got != c.want {
 			t.Errorf("%s:\n got %q\nwant %q", c.name, got, c.want)
 		}
 	}
-	if long := Matters(strings.Repeat("x\n", 1000)); long != "x; x; x; x; x" {
+	if long := SummarizeStderr(strings.Repeat("x\n", 1000)); long != "x; x; x; x; x" {
 		t.Errorf("of a thousand lines: got %q", long)
 	}
 }
@@ -104,7 +104,7 @@ func TestReach_RefusedConnection(t *testing.T) {
 		{"only sshd refuses", late, noSSHD, false},
 		{"no response", late, late, false},
 	} {
-		_, err := Via(noWay(c.direct), noWay(c.tunnel)).DialContext(t.Context(), "tcp", "a:9092")
+		_, err := Via(failingDialer(c.direct), failingDialer(c.tunnel)).DialContext(t.Context(), "tcp", "a:9092")
 		if NotListening(err) != c.notListening || strings.Contains(err.Error(), "--slow") == c.notListening {
 			t.Errorf("%s: got %q, want NotListening %t, and the --slow hint otherwise", c.name, err, c.notListening)
 		}

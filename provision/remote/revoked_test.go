@@ -9,7 +9,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestRevokedHostKeysOfAnSSHConfigAreRefused(t *testing.T) {
+func TestSSHConfig_RejectsRevokedHostKeys(t *testing.T) {
 	h := remotetest.Start(t, remotetest.Config{}).Host()
 	other := remotetest.AuthorizedKeys(first(newKey(t, "")))
 	for name, test := range map[string]struct{ list, refused string }{
@@ -21,7 +21,7 @@ func TestRevokedHostKeysOfAnSSHConfigAreRefused(t *testing.T) {
 		"a missing file's": {"", "no such file"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, dir := asked(t, "Host *\n  RevokedHostKeys HOME/revoked\n")
+			c, dir := readWithOpenSSH(t, "Host *\n  RevokedHostKeys HOME/revoked\n")
 			if test.list != "" {
 				writeTo(t, filepath.Join(dir, "revoked"), test.list)
 			}

@@ -84,7 +84,7 @@ func (c *Client) exec(ctx context.Context, t task) (Result, error) {
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	out := &output{limit: t.limit, line: t.line, stop: stop, greeting: greeting{until: t.tag}}
+	out := &output{limit: t.limit, line: t.line, stop: stop, greeting: greeting{marker: t.tag}}
 	running := &session{client: c, task: t, stdout: out}
 	if err := running.start(ctx); err != nil {
 		return Result{}, err
@@ -95,7 +95,7 @@ func (c *Client) exec(ctx context.Context, t task) (Result, error) {
 		err = limitErr
 	}
 	if err == nil {
-		err = out.greeting.unended()
+		err = out.greeting.checkEnded()
 	}
 	inputErr := running.inputError()
 	if err == nil && inputErr == nil {
@@ -141,10 +141,10 @@ type output struct {
 	// greeting holds the output that comes before the script's own.
 	greeting greeting
 
-	mu     sync.Mutex
-	said   int64
-	kept   bytes.Buffer // all of it, or the line that is not complete yet
-	failed error
+	mu      sync.Mutex
+	written int64
+	buf     bytes.Buffer // all of it, or the line that is not complete yet
+	failed  error
 }
 
 func (o *output) Write(p []byte) (int, error) {
@@ -157,11 +157,11 @@ func (o *output) Write(p []byte) (int, error) {
 	if err != nil {
 		return 0, o.fail(err)
 	}
-	if o.said += int64(len(own)); o.said > o.limit {
+	if o.written += int64(len(own)); o.written > o.limit {
 		return 0, o.fail(&LimitError{What: "standard output", Limit: o.limit})
 	}
 	if o.line == nil {
-		o.kept.Write(own)
+		o.buf.Write(own)
 		return len(p), nil
 	}
 	return len(p), o.lines(own)
@@ -171,16 +171,16 @@ func (o *output) Write(p []byte) (int, error) {
 func (o *output) lines(p []byte) error {
 	for {
 		end := bytes.IndexByte(p, '\n')
-		if o.kept.Len()+max(end, 0) > maxLine || end < 0 && o.kept.Len()+len(p) > maxLine {
+		if o.buf.Len()+max(end, 0) > maxLine || end < 0 && o.buf.Len()+len(p) > maxLine {
 			return o.fail(&LimitError{What: "a line of standard output", Limit: maxLine})
 		}
 		if end < 0 {
-			o.kept.Write(p)
+			o.buf.Write(p)
 			return nil
 		}
-		o.kept.Write(p[:end])
-		o.line(o.kept.String())
-		o.kept.Reset()
+		o.buf.Write(p[:end])
+		o.line(o.buf.String())
+		o.buf.Reset()
 		p = p[end+1:]
 	}
 }
@@ -193,7 +193,7 @@ func (o *output) fail(err error) error {
 
 // close ends the output: after it Line is not called any more. It returns what
 // was kept, having handed over a last line without newline where whole is set.
-func (o *output) close(whole bool) ([]byte, error) {
+func (o *output) close(flush bool) ([]byte, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.failed != nil {
@@ -201,26 +201,26 @@ func (o *output) close(whole bool) ([]byte, error) {
 	}
 	o.failed = errStopped
 	if o.line == nil {
-		return o.kept.Bytes(), nil
+		return o.buf.Bytes(), nil
 	}
-	if whole && o.kept.Len() > 0 {
-		o.line(o.kept.String())
+	if flush && o.buf.Len() > 0 {
+		o.line(o.buf.String())
 	}
 	return nil, nil
 }
 
 // tail keeps the end of what is written to it.
 type tail struct {
-	mu   sync.Mutex
-	kept []byte
+	mu  sync.Mutex
+	buf []byte
 }
 
 func (t *tail) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.kept = append(t.kept, p[max(0, len(p)-stderrKept):]...)
-	if extra := len(t.kept) - stderrKept; extra > stderrKept { // not on each write
-		t.kept = append(t.kept[:0], t.kept[extra:]...)
+	t.buf = append(t.buf, p[max(0, len(p)-stderrKept):]...)
+	if extra := len(t.buf) - stderrKept; extra > stderrKept { // not on each write
+		t.buf = append(t.buf[:0], t.buf[extra:]...)
 	}
 	return len(p), nil
 }
@@ -228,5 +228,5 @@ func (t *tail) Write(p []byte) (int, error) {
 func (t *tail) bytes() []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return bytes.Clone(t.kept[max(0, len(t.kept)-stderrKept):])
+	return bytes.Clone(t.buf[max(0, len(t.buf)-stderrKept):])
 }

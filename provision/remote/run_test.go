@@ -65,21 +65,21 @@ func TestRunFails(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{Name: "kafka-1"})
 	client := remotetest.Dial(t, server)
 	for name, test := range map[string]struct {
-		text  string
-		trick remotetest.Trick
-		exit  int
-		says  string
+		text    string
+		trick   remotetest.Trick
+		exit    int
+		wantErr string
 	}{
-		"with an exit code":                  {text: "echo cause >&2; exit 7", exit: 7, says: "machine kafka-1: test failed: exit code 7: cause"},
-		"with a command that is not there":   {text: "nonexistent-command", exit: 127, says: "not found"},
-		"with a syntax error":                {text: "if true; then", exit: 2, says: "yntax error"},
-		"by a signal":                        {text: "kill -KILL $$", exit: -1, says: "killed by signal KILL"},
-		"with a NUL byte":                    {text: "echo \x00", exit: -1, says: "NUL byte"},
-		"without an exit status":             {trick: remotetest.NoStatus, exit: -1, says: "exit status"},
-		"with an exit status that is none":   {trick: remotetest.GarbageStatus, exit: -1, says: "exit"},
-		"with an exit status beyond 255":     {trick: remotetest.ExitStatus(1 << 20), exit: 1 << 20, says: "exit code"},
-		"with more standard error than kept": {trick: remotetest.HugeStderr(10 << 20), exit: 1, says: "the end"},
-		"with endless output":                {trick: remotetest.EndlessStdout, exit: -1, says: "longer than 16777216 bytes"},
+		"with an exit code":                  {text: "echo cause >&2; exit 7", exit: 7, wantErr: "machine kafka-1: test failed: exit code 7: cause"},
+		"with a command that is not there":   {text: "nonexistent-command", exit: 127, wantErr: "not found"},
+		"with a syntax error":                {text: "if true; then", exit: 2, wantErr: "yntax error"},
+		"by a signal":                        {text: "kill -KILL $$", exit: -1, wantErr: "killed by signal KILL"},
+		"with a NUL byte":                    {text: "echo \x00", exit: -1, wantErr: "NUL byte"},
+		"without an exit status":             {trick: remotetest.NoStatus, exit: -1, wantErr: "exit status"},
+		"with an exit status that is none":   {trick: remotetest.GarbageStatus, exit: -1, wantErr: "exit"},
+		"with an exit status beyond 255":     {trick: remotetest.ExitStatus(1 << 20), exit: 1 << 20, wantErr: "exit code"},
+		"with more standard error than kept": {trick: remotetest.HugeStderr(10 << 20), exit: 1, wantErr: "the end"},
+		"with endless output":                {trick: remotetest.EndlessStdout, exit: -1, wantErr: "longer than 16777216 bytes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server.Play(test.trick)
@@ -91,8 +91,8 @@ func TestRunFails(t *testing.T) {
 			if !ok {
 				t.Fatalf("got %q, %v; want a CommandError", result.Stdout, err)
 			}
-			if failed.ExitCode != test.exit || !strings.Contains(err.Error(), test.says) {
-				t.Errorf("got exit code %d, %.300q; want %d, %q", failed.ExitCode, err, test.exit, test.says)
+			if failed.ExitCode != test.exit || !strings.Contains(err.Error(), test.wantErr) {
+				t.Errorf("got exit code %d, %.300q; want %d, %q", failed.ExitCode, err, test.exit, test.wantErr)
 			}
 			if len(failed.Stderr) > 64<<10 {
 				t.Errorf("%d bytes of standard error were kept", len(failed.Stderr))
@@ -164,7 +164,7 @@ func TestRunStreamsInput(t *testing.T) {
 // watchHeap measures the most memory that is in use until peak is called.
 func watchHeap(t *testing.T) (peak func() uint64) {
 	t.Helper()
-	var most atomic.Uint64
+	var maxHeap atomic.Uint64
 	done, ended := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -176,7 +176,7 @@ func watchHeap(t *testing.T) (peak func() uint64) {
 			case <-tick.C:
 				runtime.GC() // what is garbage does not count
 				runtime.ReadMemStats(&m)
-				most.Store(max(most.Load(), m.HeapAlloc))
+				maxHeap.Store(max(maxHeap.Load(), m.HeapAlloc))
 			case <-done:
 				return
 			}
@@ -185,11 +185,11 @@ func watchHeap(t *testing.T) (peak func() uint64) {
 	return func() uint64 {
 		close(done)
 		<-ended
-		return most.Load()
+		return maxHeap.Load()
 	}
 }
 
-func TestRunEndsWithItsInput(t *testing.T) {
+func TestRun_StdinEdgeCases(t *testing.T) {
 	t.Parallel()
 	client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{}))
 	broken := errors.New("the disk is broken")
@@ -224,7 +224,7 @@ func TestRunEndsWithItsInput(t *testing.T) {
 	})
 }
 
-func TestRunIsCancelled(t *testing.T) {
+func TestRun_Cancellation(t *testing.T) {
 	t.Parallel()
 	server := remotetest.Start(t, remotetest.Config{})
 	client := remotetest.Dial(t, server)
@@ -290,18 +290,18 @@ func TestRunIsCancelled(t *testing.T) {
 }
 
 // cutting is a connection that, once armed, ends after the next write.
-type cutting struct {
+type cuttingConn struct {
 	net.Conn
 	armed atomic.Bool
 }
 
-func (c *cutting) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+func (c *cuttingConn) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	var err error
 	c.Conn, err = new(net.Dialer).DialContext(ctx, network, address)
 	return c, err
 }
 
-func (c *cutting) Write(p []byte) (int, error) {
+func (c *cuttingConn) Write(p []byte) (int, error) {
 	n, err := c.Conn.Write(p)
 	if c.armed.Load() {
 		_ = c.Close()
@@ -309,7 +309,7 @@ func (c *cutting) Write(p []byte) (int, error) {
 	return n, err
 }
 
-func TestRunNoticesALostMachine(t *testing.T) {
+func TestRun_DetectsLostConnection(t *testing.T) {
 	t.Parallel()
 	t.Run("that breaks the connection", func(t *testing.T) {
 		server := remotetest.Start(t, remotetest.Config{})
@@ -324,7 +324,7 @@ func TestRunNoticesALostMachine(t *testing.T) {
 		}
 	})
 	t.Run("that breaks it while a session is opened", func(t *testing.T) {
-		cut := &cutting{}
+		cut := &cuttingConn{}
 		client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{}), remote.WithDialer(cut))
 		cut.armed.Store(true)
 		_, err := client.Run(t.Context(), remote.Script{Text: "true"})
@@ -350,7 +350,7 @@ func TestRunNoticesALostMachine(t *testing.T) {
 	})
 }
 
-func TestRunKeepsBelowMaxSessions(t *testing.T) {
+func TestRun_StaysWithinMaxSessions(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{MaxSessions: 8})
 	client := remotetest.Dial(t, server)
 	var all sync.WaitGroup

@@ -105,8 +105,8 @@ func (e *CommandError) Why() string {
 	if e.Err != nil {
 		parts = append(parts, e.Err.Error())
 	}
-	if said := Matters(e.Stderr); said != "" {
-		parts = append(parts, said)
+	if text := SummarizeStderr(e.Stderr); text != "" {
+		parts = append(parts, text)
 	}
 	return strings.Join(parts, ": ")
 }
@@ -144,17 +144,17 @@ func needsQuote(r rune) bool {
 
 // saidLimit bounds, in bytes, one thing that a machine says in a message: long
 // enough for each line that a program has for people.
-const saidLimit = 1000
+const maxPlainBytes = 1000
 
 // Plain returns a machine's text in a form for messages: one line that can be printed, of a
 // kilobyte at most. A terminal obeys what it prints, and a machine must not move the cursor
 // of the terminal that shows its errors.
-func Plain(said string) string {
-	cut := len(said) > saidLimit
+func Plain(text string) string {
+	cut := len(text) > maxPlainBytes
 	if cut {
-		said = said[:saidLimit]
+		text = text[:maxPlainBytes]
 	}
-	said = strings.Map(func(r rune) rune {
+	text = strings.Map(func(r rune) rune {
 		switch {
 		case unicode.IsSpace(r):
 			return ' '
@@ -162,9 +162,9 @@ func Plain(said string) string {
 			return '?'
 		}
 		return r
-	}, said)
+	}, text)
 	if cut {
-		said += "..."
+		text += "..."
 	}
-	return said
+	return text
 }

@@ -44,10 +44,10 @@ type opened struct {
 // The library waits for the machine without a context, so a goroutine waits;
 // one that is left behind ends with the machine's answer or the connection.
 func (s *session) start(ctx context.Context) error {
-	answer := make(chan opened, 1)
-	go func() { answer <- s.open(ctx) }()
+	result := make(chan opened, 1)
+	go func() { result <- s.open(ctx) }()
 	select {
-	case o := <-answer:
+	case o := <-result:
 		if o.err != nil {
 			s.client.discard(o.session, false)
 			return s.client.connectError(o.err)
@@ -57,7 +57,7 @@ func (s *session) start(ctx context.Context) error {
 		go func() { s.ended <- s.ssh.Wait() }()
 		return nil
 	case <-ctx.Done():
-		go func() { s.client.discard((<-answer).session, true) }()
+		go func() { s.client.discard((<-result).session, true) }()
 		s.client.stop(s.task)
 		return s.client.commandError(s.task.step, s.task.shown, stopped(ctx))
 	}
@@ -132,10 +132,10 @@ func (s *session) inputError() error {
 
 // discard closes a session, if there is one, and returns its slot. before says that
 // its command may still run.
-func (c *Client) discard(s *ssh.Session, before bool) {
+func (c *Client) discard(s *ssh.Session, abandoned bool) {
 	if s != nil {
 		_ = s.Close()
-		c.opening.closed(before)
+		c.sessions.closed(abandoned)
 	}
 	<-c.slots
 }
@@ -224,9 +224,9 @@ func (c *Client) stop(t task) {
 	case <-ctx.Done():
 		return
 	}
-	told := make(chan struct{})
+	signaled := make(chan struct{})
 	go func() {
-		defer close(told)
+		defer close(signaled)
 		defer func() { <-c.stopping }()
 		session, release, err := c.stopSession(ctx)
 		if err != nil {
@@ -239,7 +239,7 @@ func (c *Client) stop(t task) {
 		_ = session.Run(t.become.command(stopper(t.tag)))
 	}()
 	select {
-	case <-told:
+	case <-signaled:
 	case <-c.done:
 	case <-ctx.Done():
 	}
@@ -248,12 +248,12 @@ func (c *Client) stop(t task) {
 // stopSession opens a session that need not wait for the one that it is to end:
 // where sshd allows no more, on a connection of its own.
 func (c *Client) stopSession(ctx context.Context) (*ssh.Session, func(), error) {
-	ends := c.opening.begin()
+	ends := c.sessions.begin()
 	session, err := c.ssh.NewSession()
 	if err == nil {
-		return session, func() { _ = session.Close(); c.opening.closed(false) }, nil
+		return session, func() { _ = session.Close(); c.sessions.closed(false) }, nil
 	}
-	c.opening.refused(ends)
+	c.sessions.refused(ends)
 	if !atLimit(err) {
 		return nil, nil, err
 	}
@@ -291,7 +291,7 @@ func (c *Client) Shell(ctx context.Context, command string, t Terminal) (exitCod
 	}
 	defer func() {
 		go session.Close() //nolint:errcheck // a machine that hangs may not take the goodbye
-		c.opening.closed(true)
+		c.sessions.closed(true)
 	}()
 	session.Stdin, session.Stdout, session.Stderr = t.Stdin, t.Stdout, t.Stderr
 	if t.Kind != "" {

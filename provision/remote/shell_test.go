@@ -12,7 +12,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestACommandHasTheCallersStreamsAndItsOwnExitCode(t *testing.T) {
+func TestShell_ForwardsStreamsAndExitCode(t *testing.T) {
 	client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{}))
 	var out, errs bytes.Buffer
 	code, err := client.Shell(t.Context(), "cat; echo wrong >&2; exit 3", remote.Terminal{Stdin: strings.NewReader("in"), Stdout: &out, Stderr: &errs})
@@ -21,7 +21,7 @@ func TestACommandHasTheCallersStreamsAndItsOwnExitCode(t *testing.T) {
 	}
 }
 
-func TestASessionEndsWithItsCaller(t *testing.T) {
+func TestShell_ReturnsWhenContextEnds(t *testing.T) {
 	client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{}))
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
@@ -32,7 +32,7 @@ func TestASessionEndsWithItsCaller(t *testing.T) {
 	}
 }
 
-func TestASessionEndsWithItsConnection(t *testing.T) {
+func TestShell_ReturnsWhenConnectionBreaks(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{})
 	client := remotetest.Dial(t, server)
 	cut := time.AfterFunc(200*time.Millisecond, server.Cut)

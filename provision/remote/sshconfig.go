@@ -56,7 +56,7 @@ func ReadSSHConfig(file, home string) (*SSHConfig, error) {
 }
 
 // notFollowed are keywords whose effect a person may count on.
-var notFollowed = []string{
+var unsupportedKeywords = []string{
 	"AddressFamily", "BindAddress", "BindInterface", "CanonicalizeHostname", "CASignatureAlgorithms", "CertificateFile", "GlobalKnownHostsFile",
 	"Ciphers", "HostKeyAlgorithms", "KexAlgorithms", "MACs", "PubkeyAcceptedAlgorithms", "KnownHostsCommand",
 	"PKCS11Provider", "PreferredAuthentications", "RequiredRSASize", "SecurityKeyProvider", "VerifyHostKeyDNS",
@@ -68,7 +68,7 @@ var notFollowed = []string{
 // of the file log in as h does unless the file says otherwise. notes list the settings of
 // the file that are not followed, one a line.
 func (c *SSHConfig) Complete(h Host, alias string) (completed Host, notes []string, err error) {
-	r := resolving{SSHConfig: c, alias: alias}
+	r := resolver{SSHConfig: c, alias: alias}
 	h, err = r.complete(h, true)
 	if err != nil {
 		return Host{}, nil, fmt.Errorf("%s, host %s: %w", c.file, alias, err)
@@ -77,23 +77,23 @@ func (c *SSHConfig) Complete(h Host, alias string) (completed Host, notes []stri
 }
 
 // resolving is the completion of one Host, and of its jump hosts.
-type resolving struct {
+type resolver struct {
 	*SSHConfig
-	alias string
-	depth int
-	notes []string
-	said  settings // of the ssh client, where it is asked
+	alias    string
+	depth    int
+	notes    []string
+	resolved settings // of the ssh client, where it is asked
 }
 
-func (r *resolving) note(format string, args ...any) {
+func (r *resolver) note(format string, args ...any) {
 	r.notes = append(r.notes, fmt.Sprintf("%s, host %s: ", r.file, r.alias)+fmt.Sprintf(format, args...))
 }
 
 // get is the first value that the file has for the alias, "" where it has none
 // or "none".
-func (r *resolving) get(keyword string) string {
+func (r *resolver) get(keyword string) string {
 	if r.client != nil {
-		return r.said.get(keyword)
+		return r.resolved.get(keyword)
 	}
 	value, err := r.config.Get(r.alias, keyword)
 	if err != nil || strings.EqualFold(value, "none") {
@@ -102,29 +102,29 @@ func (r *resolving) get(keyword string) string {
 	return value
 }
 
-func (r *resolving) complete(h Host, jumps bool) (Host, error) {
+func (r *resolver) complete(h Host, jumps bool) (Host, error) {
 	base := h
 	steps := []func(*Host) error{r.address, r.hostKeys, r.identity}
 	if r.client != nil {
-		said, err := r.client.ask(destination{h.User, r.alias})
+		resolved, err := r.client.query(destination{h.User, r.alias})
 		if err != nil {
 			return Host{}, err
 		}
-		r.said = said
+		r.resolved = resolved
 		steps = []func(*Host) error{r.address, r.knownHostsFiles, r.hostKeys, r.identityFiles, r.identity}
 	}
 	switch {
 	case jumps && h.Jump == nil:
 		steps = append(steps, func(h *Host) error { return r.jump(h, base) })
 	case jumps:
-		steps = append(steps, r.given)
+		steps = append(steps, r.completeJump)
 	}
 	for _, step := range steps {
 		if err := step(&h); err != nil {
 			return Host{}, err
 		}
 	}
-	for _, keyword := range notFollowed {
+	for _, keyword := range unsupportedKeywords {
 		if value := r.get(keyword); value != "" && !(r.client != nil && slices.Contains(followedFiles, keyword)) {
 			r.note("%s %s is not followed", keyword, value)
 		}
@@ -132,7 +132,7 @@ func (r *resolving) complete(h Host, jumps bool) (Host, error) {
 	return h, nil
 }
 
-func (r *resolving) address(h *Host) (err error) {
+func (r *resolver) address(h *Host) (err error) {
 	if name := r.get("HostName"); name != "" {
 		if r.client == nil { // else ssh has replaced the tokens
 			name, err = r.expand(name, *h)
@@ -151,7 +151,7 @@ func (r *resolving) address(h *Host) (err error) {
 }
 
 // hostKeys never gives verification up, whatever the file says.
-func (r *resolving) hostKeys(h *Host) (err error) {
+func (r *resolver) hostKeys(h *Host) (err error) {
 	h.HostKeyAlias = cmp.Or(h.HostKeyAlias, r.get("HostKeyAlias"))
 	strict := strings.ToLower(r.get("StrictHostKeyChecking"))
 	strict = cmp.Or(map[string]string{"true": "yes", "false": "no"}[strict], strict) // as ssh -G has them
@@ -170,7 +170,7 @@ func (r *resolving) hostKeys(h *Host) (err error) {
 }
 
 // identity finds the key, and whose keys are offered.
-func (r *resolving) identity(h *Host) (err error) {
+func (r *resolver) identity(h *Host) (err error) {
 	h.IdentitiesOnly = h.IdentitiesOnly || strings.EqualFold(r.get("IdentitiesOnly"), "yes")
 	switch socket := r.get("IdentityAgent"); {
 	case socket == "" || h.AgentSocket != "":
@@ -203,7 +203,7 @@ func (r *resolving) identity(h *Host) (err error) {
 
 // first is the first of files that is there; where none is, the first of all,
 // so that what needs it says which file is missing.
-func (r *resolving) first(keyword string, files []string, h Host) (string, error) {
+func (r *resolver) first(keyword string, files []string, h Host) (string, error) {
 	found, all := "", []string{}
 	for _, file := range files {
 		if strings.EqualFold(file, "none") {
@@ -236,7 +236,7 @@ func exists(path string) bool {
 
 // jump follows ProxyJump: the last host of the list connects to the machine,
 // and the first one is reached as its own entry in the file says.
-func (r *resolving) jump(h *Host, login Host) error {
+func (r *resolver) jump(h *Host, login Host) error {
 	list := r.get("ProxyJump")
 	if command := r.get("ProxyCommand"); command != "" && list == "" {
 		return fmt.Errorf("ProxyCommand %s is not supported: use ProxyJump, or set the jump host in the stack", command)
@@ -256,9 +256,9 @@ func (r *resolving) jump(h *Host, login Host) error {
 		if err != nil {
 			return err
 		}
-		next.logInLike(login)
+		next.inheritLogin(login)
 		next.Jump = h.Jump
-		on := resolving{SSHConfig: r.SSHConfig, alias: alias, depth: r.depth}
+		on := resolver{SSHConfig: r.SSHConfig, alias: alias, depth: r.depth}
 		if next, err = on.complete(next, i == 0); err != nil {
 			return fmt.Errorf("jump host %s: %w", alias, err)
 		}
@@ -269,11 +269,11 @@ func (r *resolving) jump(h *Host, login Host) error {
 }
 
 // given completes the jump host that the Host has of its own.
-func (r *resolving) given(h *Host) error {
+func (r *resolver) completeJump(h *Host) error {
 	if r.depth++; r.depth > maxJumps {
 		return fmt.Errorf("more than %d jump hosts in a row: is there a loop?", maxJumps)
 	}
-	on := resolving{SSHConfig: r.SSHConfig, alias: h.Jump.Address, depth: r.depth}
+	on := resolver{SSHConfig: r.SSHConfig, alias: h.Jump.Address, depth: r.depth}
 	next, err := on.complete(*h.Jump, true)
 	if err != nil {
 		return fmt.Errorf("jump host %s: %w", on.alias, err)
@@ -283,7 +283,7 @@ func (r *resolving) given(h *Host) error {
 }
 
 // logInLike takes over how to log in and whom to trust, but not as whom.
-func (h *Host) logInLike(other Host) {
+func (h *Host) inheritLogin(other Host) {
 	like := other
 	like.Name, like.Address, like.Port, like.User, like.Jump = h.Name, h.Address, h.Port, h.User, h.Jump
 	like.HostKey, like.HostKeyAlias, like.SudoPassword = "", "", ""
@@ -312,7 +312,7 @@ func parseHop(hop string) (h Host, alias string, err error) {
 }
 
 // expand replaces ~, ${VARIABLES} and the tokens that weir knows the values of.
-func (r *resolving) expand(value string, h Host) (string, error) {
+func (r *resolver) expand(value string, h Host) (string, error) {
 	value = strings.Trim(value, `"`)
 	if rest, ok := strings.CutPrefix(value, "~/"); ok {
 		value = filepath.Join(r.home, rest)

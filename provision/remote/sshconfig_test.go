@@ -12,7 +12,7 @@ import (
 )
 
 // peoples is a configuration as people have them. HOME stands for their home.
-const peoples = `
+const typicalConfig = `
 # what comes first wins
 Host db-1 db-2
     HostName %h.example.org
@@ -105,8 +105,8 @@ func complete(t *testing.T, c *remote.SSHConfig, h remote.Host, alias string) re
 	return h
 }
 
-func TestAHostIsCompletedFromAnSSHConfig(t *testing.T) {
-	c, dir := read(t, peoples)
+func TestComplete_FillsHostFromConfig(t *testing.T) {
+	c, dir := read(t, typicalConfig)
 	key, known := filepath.Join(dir, ".ssh/id_ecdsa"), filepath.Join(dir, ".ssh/known_hosts")
 	gate := remote.Host{Name: "jump host gate", Address: "192.0.2.7", Port: 2200, User: "guest", PrivateKeyFile: filepath.Join(dir, ".ssh/gate"), KnownHosts: known}
 	for name, test := range map[string]struct {
@@ -170,8 +170,8 @@ func compare(t *testing.T, got, want remote.Host) {
 	}
 }
 
-func TestJumpHostsOfAnSSHConfigMakeAChain(t *testing.T) {
-	c, _ := read(t, peoples)
+func TestComplete_BuildsJumpHostChain(t *testing.T) {
+	c, _ := read(t, typicalConfig)
 	h := complete(t, c, remote.Host{Name: "far", Passphrase: "p", SudoPassword: "s", HostKey: "k"}, "far")
 	// "second" has a ProxyJump of its own, which does not count: the list says
 	// how it is reached.
@@ -192,13 +192,13 @@ func TestJumpHostsOfAnSSHConfigMakeAChain(t *testing.T) {
 	}
 }
 
-// TestOpenSSHReadsTheSame asks the real client what it makes of the file.
-func TestOpenSSHReadsTheSame(t *testing.T) {
+// TestComplete_MatchesOpenSSH asks the real client what it makes of the file.
+func TestComplete_MatchesOpenSSH(t *testing.T) {
 	ssh, err := exec.LookPath("ssh")
 	if err != nil {
 		t.Skip("OpenSSH's client is not installed")
 	}
-	c, dir := read(t, peoples)
+	c, dir := read(t, typicalConfig)
 	for _, alias := range []string{"unknown", "db-1", "db-2", "quoted", "10.0.0.1", "10.0.0.9", "gate", "far", "direct", "matched.org"} {
 		t.Run(alias, func(t *testing.T) {
 			out, err := exec.CommandContext(t.Context(), ssh, "-G", "-F", filepath.Join(dir, ".ssh", "config"), alias).Output()
@@ -235,10 +235,10 @@ func TestOpenSSHReadsTheSame(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotFollowedInAnSSHConfigIsSaid(t *testing.T) {
+func TestComplete_ReportsUnsupportedSettings(t *testing.T) {
 	for name, test := range map[string]struct {
 		config string
-		says   string
+		want   string
 		fails  bool
 	}{
 		"a proxy command":                      {"ProxyCommand nc %h %p", "ProxyCommand nc %h %p is not supported: use ProxyJump", true},
@@ -258,18 +258,18 @@ func TestWhatIsNotFollowedInAnSSHConfigIsSaid(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c, _ := read(t, "Host db\n"+test.config+"\n")
 			_, notes, err := c.Complete(remote.Host{Address: "db"}, "db")
-			said := strings.Join(notes, "\n")
+			got := strings.Join(notes, "\n")
 			if err != nil {
-				said = err.Error()
+				got = err.Error()
 			}
-			if test.fails != (err != nil) || !strings.Contains(said, test.says) || test.says == "" && said != "" {
-				t.Errorf("got %q, want %q (an error: %v)", said, test.says, test.fails)
+			if test.fails != (err != nil) || !strings.Contains(got, test.want) || test.want == "" && got != "" {
+				t.Errorf("got %q, want %q (an error: %v)", got, test.want, test.fails)
 			}
 		})
 	}
 }
 
-func TestAnSSHConfigThatCannotBeJudgedIsRefused(t *testing.T) {
+func TestReadSSHConfig_RejectsUnsupportedFiles(t *testing.T) {
 	withoutSSH(t)
 	for name, config := range map[string]string{
 		"by a command":    "Match exec true\n User x\n",
@@ -287,7 +287,7 @@ func TestAnSSHConfigThatCannotBeJudgedIsRefused(t *testing.T) {
 
 func FuzzSSHConfig(f *testing.F) {
 	withoutSSH(f) // which would run what a "Match exec" says
-	f.Add(peoples, "far")
+	f.Add(typicalConfig, "far")
 	f.Add("Host *\nProxyJump [", "x")
 	f.Add("Host *\nProxyJump a@b:1,,ssh://c\nIdentityFile %", "x")
 	f.Fuzz(func(t *testing.T, config, alias string) {

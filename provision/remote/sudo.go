@@ -98,7 +98,7 @@ func (c *Client) probe(ctx context.Context, program, input string) (stderr strin
 // The words are those of sudo 1.8 to 1.9 and of sudo-rs, in English (LC_ALL=C);
 // unknown words are ErrSudoRefused, with the words.
 func sudoCause(e *CommandError) error {
-	said := strings.ToLower(e.Stderr)
+	stderr := strings.ToLower(e.Stderr)
 	for _, known := range []struct {
 		words string
 		cause error
@@ -115,7 +115,7 @@ func sudoCause(e *CommandError) error {
 		{"password is required", ErrSudoNeedsPassword},
 		{"authentication is required", ErrSudoNeedsPassword},
 	} {
-		if strings.Contains(said, known.words) {
+		if strings.Contains(stderr, known.words) {
 			return known.cause
 		}
 	}

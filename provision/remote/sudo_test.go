@@ -87,12 +87,12 @@ func TestRunAsRoot(t *testing.T) {
 	}
 }
 
-func TestRunCannotBecomeRoot(t *testing.T) {
+func TestRun_SudoErrors(t *testing.T) {
 	for name, test := range map[string]struct {
 		env      string
 		password string
 		cause    error
-		says     string
+		wantErr  string
 	}{
 		"where sudo needs a password":           {"FAKE_SUDO_PASSWORD=" + secret, "", remote.ErrSudoNeedsPassword, "set sudoPassword"},
 		"where sudo wants a terminal":           {"FAKE_SUDO_TTY=1", secret, remote.ErrSudoNeedsTerminal, "add the line Defaults:fams !requiretty"},
@@ -120,7 +120,7 @@ func TestRunCannotBecomeRoot(t *testing.T) {
 			if !errors.Is(err, test.cause) || !as[*remote.SudoError](err) || !as[*remote.CommandError](err) {
 				t.Fatalf("got %v, want %v", err, test.cause)
 			}
-			for _, want := range []string{"observe failed", test.says} {
+			for _, want := range []string{"observe failed", test.wantErr} {
 				if !strings.Contains(err.Error(), want) {
 					t.Errorf("the message lacks %q: %v", want, err)
 				}

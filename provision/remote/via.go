@@ -25,7 +25,7 @@ const directTimeout = time.Second
 // where that works, else through machines that are reached by SSH. It remembers
 // per address which way worked. It is safe for concurrent use.
 type Reach struct {
-	ways []Dialer
+	routes []Dialer
 
 	mu     sync.Mutex
 	worked map[string]int // address to index of ways
@@ -37,8 +37,8 @@ var _ Dialer = (*Reach)(nil)
 // and then through, all at once: several machines, so that one that is down does
 // not hide the others.
 func Via(direct Dialer, through ...Dialer) *Reach {
-	ways := append([]Dialer{shortDialer{direct}}, through...)
-	return &Reach{ways: ways, worked: make(map[string]int)}
+	routes := append([]Dialer{shortDialer{direct}}, through...)
+	return &Reach{routes: routes, worked: make(map[string]int)}
 }
 
 // DialContext connects to address by the way that worked last; else directly,
@@ -46,10 +46,10 @@ func Via(direct Dialer, through ...Dialer) *Reach {
 // that are down cost no time then. The error is a *NoWayError.
 func (r *Reach) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	var failed []error
-	for _, ways := range r.order(address) {
-		conn, way, errs := r.first(ctx, network, address, ways)
+	for _, routes := range r.order(address) {
+		conn, route, errs := r.first(ctx, network, address, routes)
 		if errs == nil {
-			r.remember(address, way)
+			r.remember(address, route)
 			return conn, nil
 		}
 		failed = append(failed, errs...)
@@ -70,7 +70,7 @@ func (r *Reach) order(address string) [][]int {
 	defer r.mu.Unlock()
 	last := r.worked[address]
 	var others []int
-	for i := 1; i < len(r.ways); i++ {
+	for i := 1; i < len(r.routes); i++ {
 		if i != last {
 			others = append(others, i)
 		}
@@ -86,44 +86,44 @@ func (r *Reach) order(address string) [][]int {
 }
 
 // first dials all ways concurrently and keeps the first connection. If all fail, it returns their errors.
-func (r *Reach) first(ctx context.Context, network, address string, ways []int) (net.Conn, int, []error) {
-	type answer struct {
-		conn net.Conn
-		way  int
-		err  error
+func (r *Reach) first(ctx context.Context, network, address string, routes []int) (net.Conn, int, []error) {
+	type dialResult struct {
+		conn  net.Conn
+		route int
+		err   error
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers := make(chan answer, len(ways))
-	for _, way := range ways {
+	results := make(chan dialResult, len(routes))
+	for _, route := range routes {
 		go func() {
-			conn, err := r.ways[way].DialContext(ctx, network, address)
-			answers <- answer{conn, way, err}
+			conn, err := r.routes[route].DialContext(ctx, network, address)
+			results <- dialResult{conn, route, err}
 		}()
 	}
-	failed := make([]error, len(r.ways))
-	for i := range ways {
-		a := <-answers
+	failed := make([]error, len(r.routes))
+	for i := range routes {
+		a := <-results
 		if a.err != nil {
-			failed[a.way] = a.err
+			failed[a.route] = a.err
 			continue
 		}
 		go func() { // those that come too late
-			for range len(ways) - i - 1 {
-				if late := <-answers; late.err == nil {
+			for range len(routes) - i - 1 {
+				if late := <-results; late.err == nil {
 					_ = late.conn.Close()
 				}
 			}
 		}()
-		return a.conn, a.way, nil
+		return a.conn, a.route, nil
 	}
 	return nil, 0, slices.DeleteFunc(failed, func(err error) bool { return err == nil })
 }
 
-func (r *Reach) remember(address string, way int) {
+func (r *Reach) remember(address string, route int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.worked[address] = way
+	r.worked[address] = route
 }
 
 // shortDialer gives up where an answer from the same network would have come.
@@ -167,8 +167,8 @@ func (c *Client) DialContext(ctx context.Context, network, address string) (net.
 
 // Refused says that a connection was refused, dialled from here or from a machine.
 func Refused(err error) bool {
-	var there *ssh.OpenChannelError
-	return errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &there) && there.Reason == ssh.ConnectionFailed && strings.Contains(there.Message, "refused")
+	var channelErr *ssh.OpenChannelError
+	return errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &channelErr) && channelErr.Reason == ssh.ConnectionFailed && strings.Contains(channelErr.Message, "refused")
 }
 
 // refusedByTarget is like Refused, but false if it was the SSH connection for a tunnel that was refused.
@@ -192,8 +192,8 @@ func NotListening(err error) bool {
 	if _, stopped := errors.AsType[*NoContainerError](err); stopped {
 		return true
 	}
-	ways, joined := failed.Err.(interface{ Unwrap() []error })
-	return joined && slices.ContainsFunc(ways.Unwrap(), refusedByTarget)
+	routes, joined := failed.Err.(interface{ Unwrap() []error })
+	return joined && slices.ContainsFunc(routes.Unwrap(), refusedByTarget)
 }
 
 // forwardConn is one end of a pipe whose other end is copied to and from an SSH

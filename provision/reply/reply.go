@@ -21,10 +21,10 @@ var ErrCutOff = errors.New("the answer was cut off: the script did not reach its
 
 // Lines returns the lines of an answer before its mark, which is the last one.
 func Lines(out []byte, mark string) ([]string, error) {
-	return whole(strings.Split(strings.TrimSuffix(string(out), "\n"), "\n"), mark)
+	return trimMarker(strings.Split(strings.TrimSuffix(string(out), "\n"), "\n"), mark)
 }
 
-func whole(lines []string, mark string) ([]string, error) {
+func trimMarker(lines []string, mark string) ([]string, error) {
 	last := len(lines) - 1
 	if last < 0 || lines[last] != mark {
 		return nil, ErrCutOff
@@ -52,7 +52,7 @@ func Clip(text string) string {
 
 // Heard is an answer that is read as it arrives, since its script tells the machine's
 // time: a line "clock", with seconds since 1970 and a fraction.
-type Heard struct {
+type Recorder struct {
 	// Sent is when the question was; Now is the clock, and nil is time.Now.
 	Sent time.Time
 	Now  func() time.Time
@@ -62,7 +62,7 @@ type Heard struct {
 }
 
 // Line takes the next line; it is made for a [remote.Script].
-func (h *Heard) Line(line string) {
+func (h *Recorder) Line(line string) {
 	if h.clock.IsZero() && strings.HasPrefix(line, "clock\t") {
 		now := h.Now
 		if now == nil {
@@ -74,11 +74,11 @@ func (h *Heard) Line(line string) {
 }
 
 // Lines returns the lines before the mark.
-func (h *Heard) Lines(mark string) ([]string, error) { return whole(h.lines, mark) }
+func (h *Recorder) Lines(mark string) ([]string, error) { return trimMarker(h.lines, mark) }
 
 // Offset returns the least and the most that a clock is ahead of this computer's: it was
 // read after the question was sent, and before the answer was heard.
-func (h *Heard) Offset(clock string) (least, most time.Duration, err error) {
+func (h *Recorder) Offset(clock string) (lower, upper time.Duration, err error) {
 	seconds, fraction, _ := strings.Cut(clock, ".")
 	sec, err := strconv.ParseInt(seconds, 10, 40)
 	nano, err2 := strconv.ParseUint((fraction + "000000000")[:9], 10, 30)

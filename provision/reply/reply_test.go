@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-func TestAnAnswerEndsWithItsMark(t *testing.T) {
+func TestLines_RequiresEndMarker(t *testing.T) {
 	for _, c := range []struct {
 		name, out string
 		want      []string
@@ -25,20 +25,20 @@ func TestAnAnswerEndsWithItsMark(t *testing.T) {
 		{"a line that only ends with the mark", "the end\n", nil, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			heard := Heard{}
+			recorder := Recorder{}
 			for line := range strings.Lines(c.out) {
-				heard.Line(strings.TrimSuffix(line, "\n"))
+				recorder.Line(strings.TrimSuffix(line, "\n"))
 			}
 			got, err := Lines([]byte(c.out), "end")
-			again, heardErr := heard.Lines("end")
-			if !slices.Equal(got, c.want) || !slices.Equal(again, c.want) || errors.Is(err, ErrCutOff) != c.cut || errors.Is(heardErr, ErrCutOff) != c.cut {
-				t.Errorf("got %q, %v, and as it arrives %q, %v; want %q", got, err, again, heardErr, c.want)
+			again, recorderErr := recorder.Lines("end")
+			if !slices.Equal(got, c.want) || !slices.Equal(again, c.want) || errors.Is(err, ErrCutOff) != c.cut || errors.Is(recorderErr, ErrCutOff) != c.cut {
+				t.Errorf("got %q, %v, and as it arrives %q, %v; want %q", got, err, again, recorderErr, c.want)
 			}
 		})
 	}
 }
 
-func TestWhatAMachineSaysIsClipped(t *testing.T) {
+func TestClip_TruncatesAndSanitizes(t *testing.T) {
 	for _, text := range []string{strings.Repeat("ä", 1000), "a\x1b[2J\nb", "\xff"} {
 		if got := Clip(text); len(got) > TextLimit+len("...") || !utf8.ValidString(got) || strings.ContainsAny(got, "\x1b\n") {
 			t.Errorf("%.20q: got %q", text, got)
@@ -46,15 +46,15 @@ func TestWhatAMachineSaysIsClipped(t *testing.T) {
 	}
 }
 
-func TestAClockIsBoundedByQuestionAndAnswer(t *testing.T) {
+func TestOffset_BoundedByRoundTrip(t *testing.T) {
 	sent := time.Unix(1_700_000_000, 0)
 	now := sent.Add(time.Second)
-	h := Heard{Sent: sent, Now: func() time.Time { return now }}
+	h := Recorder{Sent: sent, Now: func() time.Time { return now }}
 	h.Line("clock\t1700000000.5")
 	now = now.Add(time.Hour)
 	h.Line("clock\t1700000000.5")
-	if least, most, err := h.Offset("1700000000.5"); err != nil || least != -time.Second/2 || most != time.Second/2 {
-		t.Errorf("got %s to %s, %v; want half a second around", least, most, err)
+	if lower, upper, err := h.Offset("1700000000.5"); err != nil || lower != -time.Second/2 || upper != time.Second/2 {
+		t.Errorf("got %s to %s, %v; want half a second around", lower, upper, err)
 	}
 	for _, text := range []string{"", "noon", "1.-5", "1200000000000.0"} {
 		if _, _, err := h.Offset(text); err == nil {

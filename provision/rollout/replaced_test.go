@@ -5,14 +5,14 @@ import (
 	"testing"
 )
 
-func TestMachinesThatRunAreReplacedOneByOne(t *testing.T) {
+func TestOneByOne(t *testing.T) {
 	runs := func(machine string, id int) Replaced {
 		return Replaced{Machine: machine, ID: id, Runs: true, Back: true}
 	}
 	for _, c := range []struct {
 		name     string
 		replaced []Replaced
-		again    string // what is to be listed again; empty where the change may begin
+		wantErr  string // what is to be listed again; empty where the change may begin
 	}{
 		{"one runs", []Replaced{runs("m1", 1)}, ""},
 		{"two run", []Replaced{runs("m1", 1), runs("m2", 2)}, "list m2 again"},
@@ -23,8 +23,8 @@ func TestMachinesThatRunAreReplacedOneByOne(t *testing.T) {
 		{"one that took the place of another is replaced itself", []Replaced{{Machine: "m1", ID: 1}, runs("m2", 1)}, ""},
 	} {
 		err := OneByOne(c.replaced)
-		if (err == nil) != (c.again == "") || err != nil && !strings.Contains(err.Error(), c.again) {
-			t.Errorf("%s: got %v, want %q", c.name, err, c.again)
+		if (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+			t.Errorf("%s: got %v, want %q", c.name, err, c.wantErr)
 		}
 	}
 }

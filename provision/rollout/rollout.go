@@ -113,14 +113,14 @@ type Event struct {
 // Reason explains Err to people. Servers that were just started refuse connections, which is no
 // fault while a step waits for them.
 func (e Event) Reason() string {
-	var silent interface {
+	var cause interface {
 		error
 		Starting() bool
 	}
 	switch {
 	case e.Err == nil:
 		return ""
-	case e.Phase == Waiting && (e.Step == After || e.Step == Healthy) && errors.As(e.Err, &silent) && silent.Starting():
+	case e.Phase == Waiting && (e.Step == After || e.Step == Healthy) && errors.As(e.Err, &cause) && cause.Starting():
 		return "the servers are starting"
 	}
 	return e.Err.Error()
@@ -220,11 +220,11 @@ func (r *run) fresh(ctx context.Context) error {
 // rolling switches the running machines, one at a time.
 func (r *run) rolling(ctx context.Context) error {
 	for pending := slices.Clone(r.Running); len(pending) > 0; {
-		machine, err := r.chosen(ctx, pending)
+		machine, err := r.awaitNext(ctx, pending)
 		if err != nil {
 			return err
 		}
-		if err := r.one(ctx, machine); err != nil {
+		if err := r.switchOne(ctx, machine); err != nil {
 			return err
 		}
 		pending = slices.DeleteFunc(pending, func(m string) bool { return m == machine })
@@ -235,7 +235,7 @@ func (r *run) rolling(ctx context.Context) error {
 
 // chosen returns the next machine once it may change. While that waits, another can come to be
 // the first: a broker that stopped a moment before is missed late, and no other may change then.
-func (r *run) chosen(ctx context.Context, pending []string) (string, error) {
+func (r *run) awaitNext(ctx context.Context, pending []string) (string, error) {
 	for {
 		turn, err := r.next(ctx, pending)
 		if err != nil || r.Before == nil {
@@ -247,8 +247,8 @@ func (r *run) chosen(ctx context.Context, pending []string) (string, error) {
 			if err == nil || turn.First || r.Order == nil || errors.As(err, new(*backoff.PermanentError)) {
 				return err
 			}
-			turns, silent := r.Order(ctx, slices.Clone(pending))
-			if passed = silent == nil && len(turns) > 0 && turns[0].First && turns[0].Machine != turn.Machine; passed {
+			turns, cause := r.Order(ctx, slices.Clone(pending))
+			if passed = cause == nil && len(turns) > 0 && turns[0].First && turns[0].Machine != turn.Machine; passed {
 				return nil
 			}
 			return err
@@ -260,7 +260,7 @@ func (r *run) chosen(ctx context.Context, pending []string) (string, error) {
 }
 
 // one changes a machine that may change, and waits until it is back.
-func (r *run) one(ctx context.Context, machine string) error {
+func (r *run) switchOne(ctx context.Context, machine string) error {
 	err := r.step(machine, Switch, func(func(error)) error { return r.Switch(ctx, machine) })
 	if err != nil {
 		return r.fail(machine, Switch, err)
@@ -307,16 +307,16 @@ func (r *run) gate(ctx context.Context, machine string, step Step, condition fun
 // step does something and tells the observer of it.
 func (r *run) step(machine string, step Step, do func(waiting func(error)) error) error {
 	began := time.Now()
-	tell := func(phase Phase, err error) {
+	emit := func(phase Phase, err error) {
 		r.observe(Event{Machine: machine, Step: step, Phase: phase, Took: time.Since(began), Err: err})
 	}
-	tell(Started, nil)
-	err := do(func(err error) { tell(Waiting, err) })
+	emit(Started, nil)
+	err := do(func(err error) { emit(Waiting, err) })
 	if err != nil {
-		tell(Failed, err)
+		emit(Failed, err)
 		return err
 	}
-	tell(Finished, nil)
+	emit(Finished, nil)
 	return nil
 }
 

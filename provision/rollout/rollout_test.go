@@ -13,22 +13,22 @@ import (
 	"time"
 )
 
-var errShut = errors.New("replica missing")
+var errGateClosed = errors.New("replica missing")
 
 // diary writes down in order what the engine asks for.
-type diary struct {
+type callLog struct {
 	mu    sync.Mutex
 	lines []string
 }
 
-func (d *diary) write(format string, args ...any) {
+func (d *callLog) write(format string, args ...any) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.lines = append(d.lines, fmt.Sprintf(format, args...))
 }
 
 // rollout is one whose functions all hold and are written down.
-func (d *diary) rollout() Rollout {
+func (d *callLog) rollout() Rollout {
 	note := func(what string) func(context.Context, string) error {
 		return func(_ context.Context, m string) error { d.write("%s %s", what, m); return nil }
 	}
@@ -42,15 +42,15 @@ func (d *diary) rollout() Rollout {
 	}
 }
 
-func (d *diary) expect(t *testing.T, want ...string) {
+func (d *callLog) expect(t *testing.T, want ...string) {
 	t.Helper()
 	if !slices.Equal(d.lines, want) {
 		t.Errorf("what happened:\n  %s\nwant:\n  %s", strings.Join(d.lines, "\n  "), strings.Join(want, "\n  "))
 	}
 }
 
-func TestRunningMachinesChangeOneAtATimeInAnOrderAskedAgain(t *testing.T) {
-	var d diary
+func TestRun_RecomputesOrderBeforeEachMachine(t *testing.T) {
+	var d callLog
 	r := d.rollout()
 	r.Running = []string{"a", "b"}
 	if err := Run(t.Context(), r); err != nil {
@@ -60,16 +60,16 @@ func TestRunningMachinesChangeOneAtATimeInAnOrderAskedAgain(t *testing.T) {
 }
 
 // A broker is registered for seconds after it has stopped.
-func TestAMachineThatMustBeTheFirstIsTakenWhileAnotherWaits(t *testing.T) {
-	var d diary
+func TestRun_PriorityMachinePreemptsWaitingOne(t *testing.T) {
+	var d callLog
 	r := d.rollout()
 	r.Running = []string{"a", "b", "c"}
 	down := map[string]bool{"b": true}
-	asked := 0
+	orderCalls := 0
 	r.Order = func(_ context.Context, pending []string) ([]Turn, error) {
-		asked++
+		orderCalls++
 		return Arrange(pending, func(m string) (Place, string) {
-			if down[m] && asked > 2 {
+			if down[m] && orderCalls > 2 {
 				return First, "it is down"
 			}
 			return Between, ""
@@ -77,7 +77,7 @@ func TestAMachineThatMustBeTheFirstIsTakenWhileAnotherWaits(t *testing.T) {
 	}
 	r.Before = func(_ context.Context, m string) error {
 		if len(down) > 0 && !down[m] {
-			return errShut
+			return errGateClosed
 		}
 		return nil
 	}
@@ -92,25 +92,25 @@ func TestAMachineThatMustBeTheFirstIsTakenWhileAnotherWaits(t *testing.T) {
 	d.expect(t, "switch b", "after b", "switch a", "after a", "switch c", "after c", "healthy")
 }
 
-func TestNothingToChangeStillAsksWhetherTheClusterIsHealthy(t *testing.T) {
-	var d diary
+func TestRun_ChecksHealthWithoutChanges(t *testing.T) {
+	var d callLog
 	if err := Run(t.Context(), d.rollout()); err != nil {
 		t.Fatal(err)
 	}
 	d.expect(t, "healthy")
 }
 
-func TestNilFunctionsHoldAtOnce(t *testing.T) {
-	var d diary
+func TestRun_NilGatesPass(t *testing.T) {
+	var d callLog
 	if err := Run(t.Context(), Rollout{Running: []string{"a"}, Switch: d.rollout().Switch}); err != nil {
 		t.Fatal(err)
 	}
 	d.expect(t, "switch a")
 }
 
-func TestFreshMachinesStartTogetherBeforeAnyRunningOneChanges(t *testing.T) {
+func TestRun_StartsFreshMachinesFirstAndConcurrently(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var d diary
+		var d callLog
 		r := d.rollout()
 		r.Fresh, r.Running = []string{"a", "b", "c"}, []string{"d"}
 		took := map[string]time.Duration{}
@@ -133,8 +133,8 @@ func TestFreshMachinesStartTogetherBeforeAnyRunningOneChanges(t *testing.T) {
 	})
 }
 
-func TestAFreshMachineThatFailsLetsTheOthersFinishAndStopsTheRun(t *testing.T) {
-	var d diary
+func TestRun_FreshFailureWaitsForOthersThenStops(t *testing.T) {
+	var d callLog
 	r := d.rollout()
 	r.Fresh, r.Running = []string{"a", "b"}, []string{"c"}
 	r.Switch = func(_ context.Context, m string) error {
@@ -154,35 +154,35 @@ func TestAFreshMachineThatFailsLetsTheOthersFinishAndStopsTheRun(t *testing.T) {
 	d.expect(t)
 }
 
-func TestAFailureStopsBeforeTheNextMachine(t *testing.T) {
+func TestRun_StopsAtFirstFailure(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*Rollout)
 		step   Step
 		lines  []string
 	}{
 		"of the gate before": {
-			func(r *Rollout) { r.Before = func(context.Context, string) error { return errShut } },
+			func(r *Rollout) { r.Before = func(context.Context, string) error { return errGateClosed } },
 			Before, []string{"order a,b"},
 		},
 		"of the switch": {
-			func(r *Rollout) { r.Switch = func(context.Context, string) error { return errShut } },
+			func(r *Rollout) { r.Switch = func(context.Context, string) error { return errGateClosed } },
 			Switch, []string{"order a,b", "before b"},
 		},
 		"of the gate after": {
-			func(r *Rollout) { r.After = func(context.Context, string) error { return errShut } },
+			func(r *Rollout) { r.After = func(context.Context, string) error { return errGateClosed } },
 			After, []string{"order a,b", "before b", "switch b"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var d diary
+				var d callLog
 				r := d.rollout()
 				r.Running, r.Timeout = []string{"a", "b"}, time.Minute
 				test.change(&r)
 				err := Run(t.Context(), r)
 				stop, ok := errors.AsType[*Error](err)
-				if !ok || stop.Machine != "b" || stop.Step != test.step || !errors.Is(err, errShut) {
-					t.Fatalf("got %v, want %q of machine b to fail with %v", err, test.step, errShut)
+				if !ok || stop.Machine != "b" || stop.Step != test.step || !errors.Is(err, errGateClosed) {
+					t.Fatalf("got %v, want %q of machine b to fail with %v", err, test.step, errGateClosed)
 				}
 				if !slices.Equal(stop.Pending, []string{"a", "b"}) {
 					t.Errorf("pending %v, want [a b]", stop.Pending)
@@ -194,16 +194,16 @@ func TestAFailureStopsBeforeTheNextMachine(t *testing.T) {
 	}
 }
 
-func TestTheMessageNamesMachineStepReasonAndRest(t *testing.T) {
-	err := &Error{Machine: "m2", Step: After, Pending: []string{"m2", "m3"}, Err: &WaitError{Waited: 61 * time.Second, Err: errShut}}
+func TestError_Message(t *testing.T) {
+	err := &Error{Machine: "m2", Step: After, Pending: []string{"m2", "m3"}, Err: &WaitError{Waited: 61 * time.Second, Err: errGateClosed}}
 	want := "machine m2: wait until it is back: waited 1m1s: replica missing; stopped with m2, m3 still to change"
 	if err.Error() != want {
 		t.Errorf("got  %s\nwant %s", err, want)
 	}
 }
 
-func TestAnOrderThatNamesAStrangerIsRefused(t *testing.T) {
-	var d diary
+func TestRun_RejectsUnknownMachineInOrder(t *testing.T) {
+	var d callLog
 	r := d.rollout()
 	r.Running = []string{"a"}
 	r.Order = func(context.Context, []string) ([]Turn, error) { return []Turn{{Machine: "z"}}, nil }
@@ -213,16 +213,16 @@ func TestAnOrderThatNamesAStrangerIsRefused(t *testing.T) {
 	d.expect(t)
 }
 
-func TestTheObserverSeesEachStepWithItsDuration(t *testing.T) {
+func TestRun_ReportsStepsAndDurations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var d diary
+		var d callLog
 		r := d.rollout()
 		r.Running, r.Order, r.Before, r.Healthy = []string{"a"}, nil, nil, nil
 		r.Switch = func(context.Context, string) error { time.Sleep(2 * time.Second); return nil }
-		looks := 0
+		polls := 0
 		r.After = func(context.Context, string) error {
-			if looks++; looks < 2 {
-				return errShut
+			if polls++; polls < 2 {
+				return errGateClosed
 			}
 			return nil
 		}

@@ -42,7 +42,7 @@ func Wait(ctx context.Context, timeout time.Duration, condition func(context.Con
 	bounded, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var last error
-	look := func() (struct{}, error) {
+	poll := func() (struct{}, error) {
 		err := condition(bounded)
 		// What a cancelled look says is only that it was cancelled.
 		if err != nil && (last == nil || bounded.Err() == nil) {
@@ -53,7 +53,7 @@ func Wait(ctx context.Context, timeout time.Duration, condition func(context.Con
 	pauses := backoff.NewExponentialBackOff()
 	pauses.InitialInterval, pauses.MaxInterval = firstPause, lastPause
 	pauses.Multiplier, pauses.RandomizationFactor = pauseGrowth, 0
-	_, err := backoff.Retry(bounded, look, backoff.WithBackOff(pauses), backoff.WithMaxElapsedTime(0),
+	_, err := backoff.Retry(bounded, poll, backoff.WithBackOff(pauses), backoff.WithMaxElapsedTime(0),
 		backoff.WithNotify(func(err error, _ time.Duration) {
 			if waiting != nil {
 				waiting(err)

@@ -19,7 +19,7 @@ import (
 const (
 	// kept is the number of logs that a stack keeps: those of some weeks of work, also where a script has
 	// changed many topics.
-	kept = 300
+	maxLogs = 300
 	// sizeLimit bounds, in bytes, what is read of one log. A first install of a
 	// hundred machines writes some ten MB.
 	sizeLimit = 256 << 20
@@ -77,11 +77,11 @@ func (d Dir) ids() ([]string, error) {
 
 func (d Dir) prune() error {
 	ids, err := d.ids()
-	if err != nil || len(ids) <= kept {
+	if err != nil || len(ids) <= maxLogs {
 		return err
 	}
 	var errs []error
-	for _, id := range ids[kept:] {
+	for _, id := range ids[maxLogs:] {
 		if err := os.Remove(d.file(id)); !errors.Is(err, fs.ErrNotExist) { // another run may prune too
 			errs = append(errs, err)
 		}
@@ -114,21 +114,21 @@ const Last = "last"
 
 // Find returns the run whose ID begins like that, with its entries. More than
 // one, or none, is an error.
-func (d Dir) Find(beginning string) (Run, []Entry, error) {
+func (d Dir) Find(prefix string) (Run, []Entry, error) {
 	ids, err := d.ids()
 	if err != nil {
 		return Run{}, nil, err
 	}
-	found := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !strings.HasPrefix(id, beginning) })
-	if beginning == Last && len(ids) > 0 {
+	found := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !strings.HasPrefix(id, prefix) })
+	if prefix == Last && len(ids) > 0 {
 		found = ids[:1]
 	}
 	switch len(found) {
 	case 1:
 	case 0:
-		return Run{}, nil, fmt.Errorf("there is no run %s", beginning)
+		return Run{}, nil, fmt.Errorf("there is no run %s", prefix)
 	default:
-		return Run{}, nil, fmt.Errorf("%d runs begin with %s: %s", len(found), beginning, strings.Join(found, ", "))
+		return Run{}, nil, fmt.Errorf("%d runs begin with %s: %s", len(found), prefix, strings.Join(found, ", "))
 	}
 	entries, running, err := Read(d.file(found[0]))
 	return runOf(found[0], entries, running), entries, err

@@ -179,45 +179,45 @@ func Failures(err error) []Failure {
 	if err == nil {
 		return nil
 	}
-	return parts(err, Failure{}.of(err))
+	return collectFailures(err, Failure{}.withError(err))
 }
 
 // parts follows an error down; so far is what was learnt on the way.
-func parts(err error, so Failure) []Failure {
+func collectFailures(err error, partial Failure) []Failure {
 	switch e := err.(type) {
 	case *rollout.Error:
-		so.Machine, so.Step = e.Machine, string(e.Step)
+		partial.Machine, partial.Step = e.Machine, string(e.Step)
 	case *machine.StepError:
-		so.Machine, so.Step = e.Machine, e.Step.String()
+		partial.Machine, partial.Step = e.Machine, e.Step.String()
 	case *machine.Refusal:
-		so.Machine = e.Machine
+		partial.Machine = e.Machine
 	case *machine.LockedError:
-		so.Machine, so.Step = e.Machine, "lock"
+		partial.Machine, partial.Step = e.Machine, "lock"
 	case *remote.ConnectError:
-		so.Machine = e.Machine
-		return []Failure{so}
+		partial.Machine = e.Machine
+		return []Failure{partial}
 	case *remote.CommandError:
-		return []Failure{so.command(e)}
+		return []Failure{partial.withCommand(e)}
 	}
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		var all []Failure
 		for _, part := range joined.Unwrap() {
-			all = append(all, parts(part, so.of(part))...)
+			all = append(all, collectFailures(part, partial.withError(part))...)
 		}
 		return all
 	}
 	if inner := errors.Unwrap(err); inner != nil {
-		return parts(inner, so)
+		return collectFailures(inner, partial)
 	}
-	return []Failure{so}
+	return []Failure{partial}
 }
 
-func (f Failure) of(err error) Failure {
+func (f Failure) withError(err error) Failure {
 	f.Error, f.Interrupted = err.Error(), errors.Is(err, context.Canceled)
 	return f
 }
 
-func (f Failure) command(e *remote.CommandError) Failure {
+func (f Failure) withCommand(e *remote.CommandError) Failure {
 	f.Machine, f.Command = e.Machine, e.Command
 	if f.Step == "" || f.Step == string(rollout.Switch) {
 		f.Step = e.Step

@@ -93,7 +93,7 @@ func held(f *os.File) bool {
 }
 
 // Me fills in who this process is run by, and where.
-func (b Begin) Me() Begin {
+func (b Begin) WithCurrentProcess() Begin {
 	b.Who, b.On, b.PID = "somebody", "an unknown computer", os.Getpid()
 	if u, err := user.Current(); err == nil {
 		b.Who = u.Username
@@ -109,7 +109,7 @@ func (b Begin) Holder() string { return fmt.Sprintf("%s on %s (process %d)", b.W
 
 // shortest is the number of bytes that a secret must have to be masked: shorter ones would
 // mask the log's own words, and are no secrets.
-const shortest = 4
+const minSecretLen = 4
 
 // masked stands in the place of a secret.
 const masked = "[secret]"
@@ -123,7 +123,7 @@ type mask struct {
 func (m *mask) add(secrets []string) {
 	for _, secret := range secrets {
 		for _, text := range append(strings.Split(secret, "\n"), secret) {
-			if text = strings.TrimSpace(text); len(text) >= shortest && !slices.Contains(m.secrets, text) {
+			if text = strings.TrimSpace(text); len(text) >= minSecretLen && !slices.Contains(m.secrets, text) {
 				m.secrets = append(m.secrets, text)
 			}
 		}

@@ -71,7 +71,7 @@ func runOf(id string, entries []Entry, running bool) Run {
 			delete(open, resource)
 		}
 	}
-	r.Outcome = cmp.Or(r.Outcome, r.without(running, len(open)))
+	r.Outcome = cmp.Or(r.Outcome, r.inferOutcome(running, len(open)))
 	if r.Outcome == Running {
 		r.Seconds = Seconds(time.Since(r.Started))
 	}
@@ -94,15 +94,15 @@ func (r *Run) count(w Work) {
 
 // Typed is the command of a run that was started with the pulumi CLI instead of ops: no
 // process writes its end.
-const Typed = "pulumi"
+const PulumiCommand = "pulumi"
 
 // without is the outcome of a run that has no end, while open resources are
 // being worked on.
-func (r *Run) without(running bool, open int) Outcome {
+func (r *Run) inferOutcome(running bool, open int) Outcome {
 	switch {
 	case running:
 		return Running
-	case r.Command != Typed || open > 0:
+	case r.Command != PulumiCommand || open > 0:
 		return CutOff
 	case len(r.Errors) > 0:
 		return Failed

@@ -56,7 +56,7 @@ func step(on string) Entry {
 		Step: machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: "weir-kafka.service"}}}
 }
 
-func TestWhatALogLooksLike(t *testing.T) {
+func TestLog_Golden(t *testing.T) {
 	l := logged(t, Dir(t.TempDir()), anna,
 		Entry{Resource: "Job x", Plan: &Plan{Removal: true, Plan: fleet.Plan{Machines: []fleet.MachinePlan{{Plan: machine.Plan{Machine: "m1"}, Unreachable: "no route"}}}}},
 		began("Kafka kafka", machine.Change), step("m1"),
@@ -76,7 +76,7 @@ func TestWhatALogLooksLike(t *testing.T) {
 	golden.Compare(t, "log.jsonl", string(text))
 }
 
-func TestARunTakesLongerWhileItIsSilent(t *testing.T) {
+func TestRun_DurationGrowsWhileRunning(t *testing.T) {
 	d := Dir(t.TempDir())
 	log, err := d.Begin(anna, func() time.Time { return time.Now().Add(-time.Hour) })
 	if err != nil {
@@ -88,9 +88,9 @@ func TestARunTakesLongerWhileItIsSilent(t *testing.T) {
 	}
 }
 
-func TestHowARunEnded(t *testing.T) {
+func TestRuns_Outcome(t *testing.T) {
 	typed := anna
-	typed.Command = Typed
+	typed.Command = PulumiCommand
 	for _, c := range []struct {
 		name    string
 		begin   Begin
@@ -135,7 +135,7 @@ func TestHowARunEnded(t *testing.T) {
 func TestAKilledRunLeavesAReadableLog(t *testing.T) {
 	const here = "RUNLOG_TEST_DIR"
 	if dir := os.Getenv(here); dir != "" {
-		l, err := Dir(dir).Begin(anna.Me(), time.Now)
+		l, err := Dir(dir).Begin(anna.WithCurrentProcess(), time.Now)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -169,7 +169,7 @@ func TestAKilledRunLeavesAReadableLog(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoEntryIsPassedOver(t *testing.T) {
+func TestRead_SkipsInvalidLines(t *testing.T) {
 	d := Dir(t.TempDir())
 	l := logged(t, d, anna)
 	if _, err := l.file.WriteString("{\"at\":\"2026-01\n\x00\x00\n\nnull\n[1]\n"); err != nil {
@@ -185,7 +185,7 @@ func TestWhatIsNoEntryIsPassedOver(t *testing.T) {
 	}
 }
 
-func TestTwoProcessesWriteWholeLines(t *testing.T) {
+func TestLog_ConcurrentWritersDoNotInterleave(t *testing.T) {
 	d := Dir(t.TempDir())
 	l := logged(t, d, anna)
 	var wg sync.WaitGroup
@@ -210,9 +210,9 @@ func TestTwoProcessesWriteWholeLines(t *testing.T) {
 	}
 }
 
-func TestTheOldestLogsGo(t *testing.T) {
+func TestBegin_PrunesOldestLogs(t *testing.T) {
 	d := Dir(t.TempDir())
-	for i := range kept + 5 {
+	for i := range maxLogs + 5 {
 		if err := os.WriteFile(d.file(fmt.Sprintf("20200101T%06dZ-aaaa", i)), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -222,8 +222,8 @@ func TestTheOldestLogsGo(t *testing.T) {
 	}
 	l := logged(t, d, anna)
 	ids, err := d.ids()
-	if err != nil || len(ids) != kept || d.file(ids[0]) != l.Path() {
-		t.Errorf("got %d logs, the newest %s, %v; want %d", len(ids), ids[0], err, kept)
+	if err != nil || len(ids) != maxLogs || d.file(ids[0]) != l.Path() {
+		t.Errorf("got %d logs, the newest %s, %v; want %d", len(ids), ids[0], err, maxLogs)
 	}
 	if slices.Contains(ids, "20200101T000005Z-aaaa") || !slices.Contains(ids, "20200101T000006Z-aaaa") {
 		t.Errorf("the wrong ones went: %q", ids[len(ids)-3:])
@@ -233,7 +233,7 @@ func TestTheOldestLogsGo(t *testing.T) {
 	}
 }
 
-func TestTheLastOfRunsWithinASecondIsTheLast(t *testing.T) {
+func TestFind_OrdersRunsWithinOneSecond(t *testing.T) {
 	d := Dir(t.TempDir())
 	begun := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for i := range 20 {
@@ -250,7 +250,7 @@ func TestTheLastOfRunsWithinASecondIsTheLast(t *testing.T) {
 	}
 }
 
-func TestARunIsFoundByItsBeginning(t *testing.T) {
+func TestFind_MatchesIDPrefix(t *testing.T) {
 	d := Dir(t.TempDir())
 	for _, id := range []string{"20260101T000000Z-aaaa", "20260102T000000Z-bbbb", "20260102T000000Z-cccc"} {
 		if err := os.WriteFile(d.file(id), nil, 0o600); err != nil {
@@ -272,7 +272,7 @@ func TestARunIsFoundByItsBeginning(t *testing.T) {
 
 func TestSecretsAreMasked(t *testing.T) {
 	const key = "-----BEGIN KEY-----\nMIIabc+/=\nZm9vYmFy\n-----END KEY-----\n"
-	for _, c := range []struct{ name, secret, said, want string }{
+	for _, c := range []struct{ name, secret, input, want string }{
 		{"a password", "hunter22", "login with hunter22 failed", "login with [secret] failed"},
 		{"one with quotes, a backslash and a letter beyond ASCII", `p"a\ß<x`, `is p"a\ß<x here`, `is [secret] here`},
 		{"a line of a key", key, "read Zm9vYmFy", "read [secret]"},
@@ -284,7 +284,7 @@ func TestSecretsAreMasked(t *testing.T) {
 			d := Dir(t.TempDir())
 			l := logged(t, d, anna)
 			l.Hide(c.secret)
-			l.Write(Entry{Warning: c.said})
+			l.Write(Entry{Warning: c.input})
 			l.Write(step("m1")) // its keys stay what they are
 			run, entries, err := d.Find(Last)
 			if err != nil || entries[1].Warning != c.want || run.Changed.Steps != 1 {
@@ -294,7 +294,7 @@ func TestSecretsAreMasked(t *testing.T) {
 	}
 }
 
-func TestAnErrorIsTakenApart(t *testing.T) {
+func TestFailures_SplitsErrorByMachine(t *testing.T) {
 	one := 1
 	command := &remote.CommandError{Machine: "m1", Step: "apply", Command: "sh", ExitCode: 1, Stderr: "no\nspace\n"}
 	atStep := &machine.StepError{Machine: "m1", Step: machine.Step{Action: machine.Start, Kind: "service", Target: "x.service"}, Err: command}
@@ -331,7 +331,7 @@ func TestAnErrorIsTakenApart(t *testing.T) {
 	}
 }
 
-func TestALogThatCannotBeWrittenStopsNothing(t *testing.T) {
+func TestLog_WriteErrorsAreNotFatal(t *testing.T) {
 	var none *Log
 	none.Hide("secret")
 	none.Write(Entry{Warning: "x"})

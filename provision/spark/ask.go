@@ -14,7 +14,7 @@ import (
 
 // askLimit bounds one question: a master answers in milliseconds, and a driver that is asked for
 // the first time loads what answers, which takes seconds.
-const askLimit = 10 * time.Second
+const requestTimeout = 10 * time.Second
 
 // View is the cluster as its master sees it.
 type View struct {
@@ -67,7 +67,7 @@ func (s Spec) Lost(v View, machine string) bool {
 }
 
 // Ask asks the master whose console is at an address, through a dialer that reaches it.
-func Ask(ctx context.Context, d remote.Dialer, console string) (View, error) {
+func FetchView(ctx context.Context, d remote.Dialer, console string) (View, error) {
 	var v View
 	if err := Get(ctx, d, "http://"+console+"/json/", &v); err != nil {
 		return v, fmt.Errorf("ask Spark's master: %w", err)
@@ -89,7 +89,7 @@ func AppOf(ctx context.Context, d remote.Dialer, console string) (string, error)
 }
 
 // submitted is the form of times in the answers of a driver.
-const submitted = "2006-01-02T15:04:05.000GMT"
+const timeLayout = "2006-01-02T15:04:05.000GMT"
 
 // Running asks a driver since when the oldest part of its work runs; the time is zero if nothing does.
 func Running(ctx context.Context, d remote.Dialer, console, app string) (oldest time.Time, err error) {
@@ -98,7 +98,7 @@ func Running(ctx context.Context, d remote.Dialer, console, app string) (oldest 
 		return oldest, fmt.Errorf("ask a driver of Spark: %w", err)
 	}
 	for _, j := range jobs {
-		if since, err := time.Parse(submitted, j.SubmissionTime); err == nil && (oldest.IsZero() || since.Before(oldest)) {
+		if since, err := time.Parse(timeLayout, j.SubmissionTime); err == nil && (oldest.IsZero() || since.Before(oldest)) {
 			oldest = since
 		}
 	}
@@ -107,5 +107,5 @@ func Running(ctx context.Context, d remote.Dialer, console, app string) (oldest 
 
 // Get reads what a console of Spark answers in JSON.
 func Get(ctx context.Context, d remote.Dialer, url string, into any) error {
-	return jvm.Request(ctx, d, askLimit, http.MethodGet, url, into)
+	return jvm.Request(ctx, d, requestTimeout, http.MethodGet, url, into)
 }

@@ -21,13 +21,13 @@ func (c console) DialContext(ctx context.Context, network, _ string) (net.Conn, 
 }
 
 // answering is a master that gives one answer; none where that is empty.
-func answering(t *testing.T, answer string) console {
+func fakeMaster(t *testing.T, body string) console {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if answer == "" || r.URL.Path != "/json/" {
+		if body == "" || r.URL.Path != "/json/" {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
-		_, _ = w.Write([]byte(answer))
+		_, _ = w.Write([]byte(body))
 	}))
 	t.Cleanup(server.Close)
 	return console{server.Listener.Addr().String()}
@@ -38,7 +38,7 @@ func TestGates(t *testing.T) {
 	const first = `{"status": "ALIVE", "workers": [{"host": "10.0.0.1", "state": "ALIVE"}, {"host": "10.0.0.2", "state": "DEAD"}]}`
 	recovering := strings.Replace(both, "ALIVE", "RECOVERING", 1)
 	for _, test := range []struct {
-		name, answer                              string
+		name, body                                string
 		before1, before2, after1, after2, healthy bool
 	}{
 		{"all workers registered", both, true, true, true, true, true},
@@ -46,13 +46,13 @@ func TestGates(t *testing.T) {
 		{"a master that still recovers", recovering, true, false, false, false, false},
 		{"no answer", "", true, false, false, false, false},
 	} {
-		w := Workers{Spec: three(), On: answering(t, test.answer)}
+		w := Workers{Spec: three(), On: fakeMaster(t, test.body)}
 		for what, is := range map[string]struct {
 			err  error
 			want bool
 		}{
-			"before m1": {w.Before(t.Context(), "m1"), test.before1}, "before m2": {w.Before(t.Context(), "m2"), test.before2},
-			"after m1": {w.After(t.Context(), "m1"), test.after1}, "after m2": {w.After(t.Context(), "m2"), test.after2},
+			"before m1": {w.CanStop(t.Context(), "m1"), test.before1}, "before m2": {w.CanStop(t.Context(), "m2"), test.before2},
+			"after m1": {w.CheckRejoined(t.Context(), "m1"), test.after1}, "after m2": {w.CheckRejoined(t.Context(), "m2"), test.after2},
 			"healthy": {w.Healthy(t.Context()), test.healthy},
 		} {
 			if (is.err == nil) != is.want {
@@ -63,15 +63,15 @@ func TestGates(t *testing.T) {
 }
 
 // Machines are in the order m2, m4, m1 when they are given; m1 has the master.
-func TestTheOrderOfMachines(t *testing.T) {
+func TestOrder(t *testing.T) {
 	const lost = `{"status": "ALIVE", "workers": [{"host": "10.0.0.1", "state": "ALIVE"}, {"host": "10.0.0.2", "state": "ALIVE"}]}`
 	four := three()
 	four.Nodes, four.Workers = append(four.Nodes, jvm.Node{Machine: "m4", Address: "10.0.0.4"}), append(four.Workers, "m4")
-	for _, test := range []struct{ name, answer, change, restart string }{
+	for _, test := range []struct{ name, body, change, restart string }{
 		{"the fourth was lost", lost, "m1 m4 m2", "m4 m2 m1"},
 		{"no answer", "", "m1 m2 m4", ""},
 	} {
-		w := Workers{Spec: four, On: answering(t, test.answer)}
+		w := Workers{Spec: four, On: fakeMaster(t, test.body)}
 		for _, is := range []struct {
 			guard interface {
 				Order(ctx context.Context, pending []string) ([]rollout.Turn, error)
@@ -90,25 +90,25 @@ func TestTheOrderOfMachines(t *testing.T) {
 	}
 }
 
-func TestRestartsWaitForExecutors(t *testing.T) {
+func TestRestarts_WaitForExecutors(t *testing.T) {
 	const workers = `{"status": "ALIVE", "workers": [{"host": "10.0.0.1", "state": "ALIVE"}, {"host": "10.0.0.2", "state": "ALIVE"}], "activeapps": `
 	for _, test := range []struct {
-		name, answer                           string
+		name, body                             string
 		worker, master, workerBack, masterBack bool
 	}{
 		{"a job with executors", workers + `[{"id": "app-1", "name": "popular", "cores": 2}]}`, true, true, true, true},
 		{"a job without any", workers + `[{"id": "app-1", "name": "popular", "cores": 0}]}`, false, false, true, false},
 		{"no answer", "", false, true, false, false},
 	} {
-		w := Workers{Spec: three(), On: answering(t, test.answer)}
+		w := Workers{Spec: three(), On: fakeMaster(t, test.body)}
 		for what, is := range map[string]struct {
 			err  error
 			want bool
 		}{
-			"before a worker":   {Restarts{Workers: w}.Before(t.Context(), "m1"), test.worker},
-			"before the master": {Restarts{Workers: w, OfMaster: true}.Before(t.Context(), "m1"), test.master},
-			"after a worker":    {Restarts{Workers: w}.After(t.Context(), "m1"), test.workerBack},
-			"after the master":  {Restarts{Workers: w, OfMaster: true}.After(t.Context(), "m1"), test.masterBack},
+			"before a worker":   {Restarts{Workers: w}.CanStop(t.Context(), "m1"), test.worker},
+			"before the master": {Restarts{Workers: w, OfMaster: true}.CanStop(t.Context(), "m1"), test.master},
+			"after a worker":    {Restarts{Workers: w}.CheckRejoined(t.Context(), "m1"), test.workerBack},
+			"after the master":  {Restarts{Workers: w, OfMaster: true}.CheckRejoined(t.Context(), "m1"), test.masterBack},
 		} {
 			if (is.err == nil) != is.want {
 				t.Errorf("%s: %s: got %v, want open %v", test.name, what, is.err, is.want)
@@ -118,8 +118,8 @@ func TestRestartsWaitForExecutors(t *testing.T) {
 }
 
 // A driver says when each of its running jobs was submitted, in GMT.
-func TestADriverSaysSinceWhenItWorks(t *testing.T) {
-	for answer, want := range map[string]string{
+func TestRunning_ReturnsOldestSubmissionTime(t *testing.T) {
+	for body, want := range map[string]string{
 		`[]`: "0001-01-01T00:00:00Z",
 		`[{"jobId": 8, "submissionTime": "2026-12-23T18:02:03.004GMT"}, {"jobId": 7, "submissionTime": "2026-12-23T18:01:02.003GMT"}, {"jobId": 9}]`: "2026-12-23T18:01:02Z",
 	} {
@@ -127,11 +127,11 @@ func TestADriverSaysSinceWhenItWorks(t *testing.T) {
 			if r.URL.String() != "/api/v1/applications/app-1/jobs?status=running" {
 				w.WriteHeader(http.StatusNotFound)
 			}
-			_, _ = w.Write([]byte(answer))
+			_, _ = w.Write([]byte(body))
 		}))
 		since, err := Running(t.Context(), console{server.Listener.Addr().String()}, "127.0.0.1:4040", "app-1")
 		if got := since.Format(time.RFC3339); err != nil || got != want {
-			t.Errorf("%s: got %s and %v, want %s", answer, got, err, want)
+			t.Errorf("%s: got %s and %v, want %s", body, got, err, want)
 		}
 		server.Close()
 	}

@@ -80,12 +80,12 @@ const (
 // WithDefaults returns the job with every field set that has a default.
 func (j Job) WithDefaults() Job {
 	j.Cores = cmp.Or(j.Cores, 2)
-	j.Memory, j.DriverMemory = cmp.Or(j.Memory, leastHeap), cmp.Or(j.DriverMemory, leastHeap)
+	j.Memory, j.DriverMemory = cmp.Or(j.Memory, minHeap), cmp.Or(j.DriverMemory, minHeap)
 	return j
 }
 
 // leastHeap is the smallest heap with which Spark starts a driver or an executor.
-const leastHeap = "512m"
+const minHeap = "512m"
 
 // Console returns the address of the driver's console, which only its own machine reaches.
 func (j Job) Console() string { return "127.0.0.1:" + strconv.Itoa(ConsolePort+j.Number) }
@@ -100,11 +100,11 @@ func ValidateJob(j Job) problem.List {
 	for _, f := range []struct{ at, heap string }{{"memory", j.Memory}, {"driverMemory", j.DriverMemory}} {
 		before := len(p)
 		systemd.CheckHeap(f.at, f.heap, &p)
-		if len(p) == before && systemd.HeapBytes(f.heap) < systemd.HeapBytes(leastHeap) {
-			p.Add(f.at, "is %s; Spark needs %s at least", f.heap, leastHeap)
+		if len(p) == before && systemd.HeapBytes(f.heap) < systemd.HeapBytes(minHeap) {
+			p.Add(f.at, "is %s; Spark needs %s at least", f.heap, minHeap)
 		}
 	}
-	properties.Check("config", j.Config, instead, &p)
+	properties.Check("config", j.Config, managedKeyHint, &p)
 	return p
 }
 

@@ -37,7 +37,7 @@ esac
 	return strings.ReplaceAll(string(out), root, "")
 }
 
-func TestAWorkerHasHalfOfTheMemory(t *testing.T) {
+func TestScript_WorkerDefaultsToHalfOfMemory(t *testing.T) {
 	out := run(t, nil, "worker", "--host", "m1")
 	for _, want := range []string{"memory 2048m\n", "<-Xmx1m>\n<-Xss1m>\n", "<org.apache.spark.deploy.worker.Worker>\n<--host>\n<m1>\n"} {
 		if !strings.Contains(out, want) {
@@ -46,7 +46,7 @@ func TestAWorkerHasHalfOfTheMemory(t *testing.T) {
 	}
 }
 
-func TestADriverHasItsArgumentsAsTheyAre(t *testing.T) {
+func TestScript_PassesDriverArgumentsVerbatim(t *testing.T) {
 	args := []string{"two words", "", `$HOME "x" \`, "two\nlines", "*"}
 	want := "<driver>\n<org.apache.spark.deploy.SparkSubmit>\n"
 	for _, a := range args {

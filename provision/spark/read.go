@@ -20,7 +20,7 @@ import (
 // spec with Cores, Memory and Config, and what the machine has. texts are what it has, by path.
 func Read(texts map[string]string) (s Spec, master, worker bool, err error) {
 	file := s.WithDefaults().Layout.ConfigDir + "/" + defaultsFile
-	if s.Config, err = properties.Own(texts[file]); err != nil {
+	if s.Config, err = properties.Overrides(texts[file]); err != nil {
 		return s, false, false, fmt.Errorf("%s is not as weir writes it: %w", file, err)
 	}
 	_, master = texts[machine.UnitDir+"/"+MasterUnit]
@@ -54,11 +54,11 @@ func ReadJob(unit systemd.Service, texts map[string]string) (j Job, err error) {
 	file := option(unit.Command, propertiesOption)
 	lines, err := properties.Parse(texts[file])
 	if err == nil {
-		j.Config, err = properties.Own(texts[file])
+		j.Config, err = properties.Overrides(texts[file])
 	}
 	jar := slices.IndexFunc(unit.Command, func(word string) bool { return path.Base(word) == JarPlace })
 	if err != nil || jar < 0 || len(lines) == 0 {
-		return j, fmt.Errorf("%s is not as weir writes it: %w", file, cmp.Or(err, errNotAll))
+		return j, fmt.Errorf("%s is not as weir writes it: %w", file, cmp.Or(err, errIncomplete))
 	}
 	j.Class, j.Args = option(unit.Command[:jar], classOption), unit.Command[jar+1:]
 	j.Cores, _ = strconv.Atoi(lines[coresKey]) // what is no number has been changed by hand
@@ -68,7 +68,7 @@ func ReadJob(unit systemd.Service, texts map[string]string) (j Job, err error) {
 	return j, nil
 }
 
-var errNotAll = errors.New("it is missing or incomplete")
+var errIncomplete = errors.New("it is missing or incomplete")
 
 // CheckpointDir is the directory in which jobs on a machine have one each, by their files of
 // settings; empty where there is none.

@@ -70,8 +70,8 @@ func (s Spec) MasterConsole() string {
 	return "127.0.0.1:" + s.port(masterConsoleKey, MasterConsolePort)
 }
 
-func (s Spec) port(key string, byDefault int) string {
-	return cmp.Or(s.Config[key], strconv.Itoa(byDefault))
+func (s Spec) port(key string, defaultPort int) string {
+	return cmp.Or(s.Config[key], strconv.Itoa(defaultPort))
 }
 
 // log4j2 sends everything to the journal, and leaves out what each batch would say.

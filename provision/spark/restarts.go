@@ -22,7 +22,7 @@ type Restarts struct {
 // Guard lists what is asked when servers restart.
 func (r Restarts) Guard() fleet.Guard {
 	const healthy = "all workers are registered, and every job has executors"
-	g := fleet.Guard{Order: r.Order, Before: r.Before, After: r.After, Healthy: r.Healthy}
+	g := fleet.Guard{Order: r.Order, Before: r.CanStop, After: r.CheckRejoined, Healthy: r.Healthy}
 	g.Conditions = rollout.Conditions{Before: "all other workers are registered, and every job has executors", After: "its worker is registered", Healthy: healthy}
 	if r.OfMaster {
 		g.Conditions = rollout.Conditions{Before: healthy, After: healthy, Healthy: healthy}
@@ -45,7 +45,7 @@ func (r Restarts) Order(ctx context.Context, pending []string) ([]rollout.Turn, 
 }
 
 // Before holds for servers that do not work at once.
-func (r Restarts) Before(ctx context.Context, machine string) error {
+func (r Restarts) CanStop(ctx context.Context, machine string) error {
 	v, err := r.view(ctx)
 	switch {
 	case r.OfMaster && err != nil:
@@ -53,19 +53,19 @@ func (r Restarts) Before(ctx context.Context, machine string) error {
 	case err != nil:
 		return err
 	case r.OfMaster:
-		return r.judgeAll(v).Err()
+		return r.evaluateAll(v).Err()
 	case r.Lost(v, machine):
 		return nil
 	}
-	return append(r.judge(v, func(worker string) bool { return worker != machine }), judgeJobs(v)...).Err()
+	return append(r.evaluate(v, func(worker string) bool { return worker != machine }), evaluateJobs(v)...).Err()
 }
 
 // After holds once the machine's worker is registered; for the master, as Healthy does.
-func (r Restarts) After(ctx context.Context, machine string) error {
+func (r Restarts) CheckRejoined(ctx context.Context, machine string) error {
 	if r.OfMaster {
 		return r.Healthy(ctx)
 	}
-	return r.Workers.After(ctx, machine)
+	return r.Workers.CheckRejoined(ctx, machine)
 }
 
 // Healthy holds where all workers are registered and every job has executors.
@@ -74,14 +74,14 @@ func (r Restarts) Healthy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.judgeAll(v).Err()
+	return r.evaluateAll(v).Err()
 }
 
-func (r Restarts) judgeAll(v View) health.Findings {
-	return append(r.judge(v, func(string) bool { return true }), judgeJobs(v)...)
+func (r Restarts) evaluateAll(v View) health.Findings {
+	return append(r.evaluate(v, func(string) bool { return true }), evaluateJobs(v)...)
 }
 
-func judgeJobs(v View) (found health.Findings) {
+func evaluateJobs(v View) (found health.Findings) {
 	for _, app := range v.Apps {
 		if app.Cores == 0 {
 			found.Add("job "+app.Name, "executors on the workers", "it has none")

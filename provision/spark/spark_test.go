@@ -43,7 +43,7 @@ func TestGeneratedFiles(t *testing.T) {
 	}
 }
 
-func TestWorkersHaveWhatIsDeclared(t *testing.T) {
+func TestStates_WorkerUsesDeclaredResources(t *testing.T) {
 	s := three()
 	s.Cores, s.Memory, s.Config = 2, "1g", map[string]string{"spark.worker.ui.port": "8091"}
 	states, err := States(s)
@@ -59,7 +59,7 @@ func TestWorkersHaveWhatIsDeclared(t *testing.T) {
 	}
 }
 
-func TestValidateNamesEveryProblemByItsPath(t *testing.T) {
+func TestValidate_ReportsProblemPaths(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		change func(*Spec)

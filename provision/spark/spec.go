@@ -105,7 +105,7 @@ func Validate(s Spec) problem.List {
 		p.Add("cores", "is %d; write a number above 0, or leave it out for all processors", s.Cores)
 	}
 	systemd.CheckHeap("memory", s.Memory, &p)
-	s.Service.Validate(instead, &p)
+	s.Service.Validate(managedKeyHint, &p)
 	return p
 }
 
@@ -129,4 +129,4 @@ var managed = map[string]string{
 	"spark.driver.memory":            "use the job's driverMemory",
 }
 
-func instead(key string) string { return managed[key] }
+func managedKeyHint(key string) string { return managed[key] }

@@ -24,7 +24,7 @@ func TestCommandLine(t *testing.T) {
 	}
 }
 
-func TestADollarInTheProgramsPathStaysSingle(t *testing.T) {
+func TestCommandLine_DoesNotEscapeDollarInPath(t *testing.T) {
 	if got, want := CommandLine([]string{"/opt/a$b", "$"}), `"/opt/a$b" "$$"`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -55,7 +55,7 @@ func (s Service) Variable(name string) string {
 // JVMSettings returns the heap and the options that [JVMVariables] were made with.
 func (s Service) JVMSettings() (heap, options string) {
 	_, heap, _ = strings.Cut(s.Variable(heapVariable), "-Xmx")
-	_, properties, _ := strings.Cut(s.Variable(commonVariable), endsCommon)
+	_, properties, _ := strings.Cut(s.Variable(commonVariable), lastBuiltinOption)
 	return heap, strings.TrimSpace(s.Variable(optionsVariable) + properties)
 }
 

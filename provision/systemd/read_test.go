@@ -25,7 +25,7 @@ func FuzzAUnitTellsWhatItWasWrittenFrom(f *testing.F) {
 	})
 }
 
-func TestTheJVMsSettingsAreReadAsTheyWereGiven(t *testing.T) {
+func TestJVMSettings_RoundTrip(t *testing.T) {
 	for _, want := range [][2]string{{"", ""}, {"512m", ""}, {"2g", "-XX:+UseSerialGC  -XX:TieredStopAtLevel=1"}} {
 		s := Service{Environment: JVMVariables(want[0], want[1], "/tmp/x", "/var/log/x", "/etc/x")}
 		if heap, options := s.JVMSettings(); heap != want[0] || options != want[1] {
@@ -34,7 +34,7 @@ func TestTheJVMsSettingsAreReadAsTheyWereGiven(t *testing.T) {
 	}
 }
 
-func TestAUnitThatWasCutOffIsAnError(t *testing.T) {
+func TestRead_RejectsTruncatedUnit(t *testing.T) {
 	for _, line := range []string{`ExecStart=/bin/x "a`, `Environment="A=\`, `Environment="A=\xzz"`, `Environment="A=%`} {
 		if s, err := Read(line); err == nil {
 			t.Errorf("%s: got %+v, want an error", line, s)

@@ -196,9 +196,9 @@ const (
 // ("" leaves it to the script), directories and log settings. A virtual
 // machine out of memory is ended, so that systemd starts a sound one.
 func JVMVariables(heap, options, tempDir, logDir, log4j string) []Variable {
-	properties, options := parted(options)
+	properties, options := splitProperties(options)
 	v := []Variable{
-		{commonVariable, "-Djava.io.tmpdir=" + tempDir + endsCommon + properties},
+		{commonVariable, "-Djava.io.tmpdir=" + tempDir + lastBuiltinOption + properties},
 		{"KAFKA_LOG4J_OPTS", loggingOption(path.Clean(log4j))},
 		{"LOG_DIR", logDir},
 	}
@@ -213,10 +213,10 @@ func JVMVariables(heap, options, tempDir, logDir, log4j string) []Variable {
 
 // endsCommon is the last option of weir's own in commonVariable: system properties of a person's
 // follow it. With them in optionsVariable, the script would leave out its own choice.
-const endsCommon = " -XX:+ExitOnOutOfMemoryError"
+const lastBuiltinOption = " -XX:+ExitOnOutOfMemoryError"
 
 // parted returns the system properties among options, each after a space, and the others.
-func parted(options string) (properties, others string) {
+func splitProperties(options string) (properties, others string) {
 	var rest []string
 	for word := range strings.FieldsSeq(options) {
 		if strings.HasPrefix(word, "-D") {

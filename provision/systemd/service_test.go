@@ -33,7 +33,7 @@ func TestServiceText(t *testing.T) {
 	golden.Compare(t, "jvm.service", jvm.String())
 }
 
-func TestHomesAreHiddenButForWhatTheServiceUsesOfThem(t *testing.T) {
+func TestProtectHome_BindsOnlyUsedPaths(t *testing.T) {
 	for _, test := range []struct {
 		name, want string
 		change     func(*Service)
@@ -57,7 +57,7 @@ func TestHomesAreHiddenButForWhatTheServiceUsesOfThem(t *testing.T) {
 	}
 }
 
-func TestADescriptionStaysOnItsLine(t *testing.T) {
+func TestDescription_CannotInjectDirectives(t *testing.T) {
 	s := example()
 	s.Description = "evil\nExecStartPre=/bin/rm \\"
 	for l := range strings.Lines(s.String()) {

@@ -20,7 +20,7 @@ import (
 const Variable = "WEIR_SLOW"
 
 // most bounds the factor: beyond it a limit of seconds would be one of hours.
-const most = 100
+const maxFactor = 100
 
 type key struct{}
 
@@ -30,8 +30,8 @@ func Parse(text string) (float64, error) {
 		return 1, nil
 	}
 	factor, err := strconv.ParseFloat(strings.TrimSuffix(text, "x"), 64)
-	if err != nil || math.IsNaN(factor) || factor < 1 || factor > most {
-		return 1, fmt.Errorf("%q is not how many times longer to wait: want 1 to %d, such as 3", text, most)
+	if err != nil || math.IsNaN(factor) || factor < 1 || factor > maxFactor {
+		return 1, fmt.Errorf("%q is not how many times longer to wait: want 1 to %d, such as 3", text, maxFactor)
 	}
 	return factor, nil
 }
@@ -81,11 +81,11 @@ func Late(ctx context.Context, limit time.Duration) *Error {
 // Why is err, and where that is only how a library tells that ctx ran out of time, the
 // cause of that.
 func Why(ctx context.Context, err error) error {
-	var slow net.Error
-	if !errors.As(err, &slow) || !slow.Timeout() {
+	var netErr net.Error
+	if !errors.As(err, &netErr) || !netErr.Timeout() {
 		return err
 	}
-	if _, told := errors.AsType[*Error](err); told {
+	if _, explained := errors.AsType[*Error](err); explained {
 		return err
 	}
 	// A connection has the same deadline, and may notice it a moment earlier.
@@ -115,7 +115,7 @@ type Error struct {
 func (e *Error) Error() string {
 	text := fmt.Sprintf("%s %s", e.What, e.After)
 	const more = 3
-	if e.factor*more > most {
+	if e.factor*more > maxFactor {
 		return text
 	}
 	return text + fmt.Sprintf("; to wait longer: --slow %g, or %s=%[1]g", math.Ceil(max(1, e.factor)*more), Variable)

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestAFactorIsOneToAHundred(t *testing.T) {
+func TestParse_AcceptsOneToHundred(t *testing.T) {
 	for text, want := range map[string]float64{"": 1, "1": 1, "3": 3, "3x": 3, "2.5": 2.5, "100": 100} {
 		if got, err := Parse(text); got != want || err != nil {
 			t.Errorf("%q: got %v, %v; want %v", text, got, err, want)
@@ -23,7 +23,7 @@ func TestAFactorIsOneToAHundred(t *testing.T) {
 	}
 }
 
-func TestALimitIsAsLongAsItsContextHasIt(t *testing.T) {
+func TestLimit_ScalesByFactor(t *testing.T) {
 	if got := Of(t.Context(), time.Second); got != time.Second {
 		t.Errorf("without a factor: got %s, want 1s", got)
 	}
@@ -42,7 +42,7 @@ func TestALimitIsAsLongAsItsContextHasIt(t *testing.T) {
 	}
 }
 
-func TestWhyIsTheLimitAndNotHowALibraryTellsIt(t *testing.T) {
+func TestWhy_ReplacesGenericTimeoutError(t *testing.T) {
 	ctx, cancel := Limit(t.Context(), time.Millisecond)
 	defer cancel()
 	<-ctx.Done()

@@ -17,16 +17,16 @@ import (
 
 const (
 	// lookTimeout bounds reaching and asking one machine, a slow handshake included.
-	lookTimeout = 8 * time.Second
+	inspectTimeout = 8 * time.Second
 	// lookLimit bounds what a machine says of one unit, in bytes, its last words
 	// included.
-	lookLimit = 64 << 10
+	maxOutputBytes = 64 << 10
 	// fallsTolerated is the number of times that systemd may start a server again by itself
 	// while it comes back. One that falls a third time would go on falling until the timeout.
-	fallsTolerated = 3
+	maxRestarts = 3
 	// sessionFallsTolerated is that number for a broker whose old session in ZooKeeper has not
 	// ended. Sessions last up to 40 s after a broker was killed, and it starts each 5 to 8 s.
-	sessionFallsTolerated = 10
+	maxSessionRestarts = 10
 )
 
 const (
@@ -34,13 +34,13 @@ const (
 	// up: above the time that a program runs which ends over its settings or a port.
 	SteadyAfter = 10 * time.Second
 	// steadyMost is enough after any number of restarts.
-	steadyMost = 2 * time.Minute
+	maxSteadyAfter = 2 * time.Minute
 )
 
 // Steady says whether a service that runs can be expected to go on. systemd has restarted it by itself
 // so many times, and it has run since for so long: the more often it has ended, the longer that must be.
 func Steady(restarts int, running time.Duration) bool {
-	return restarts <= 0 || running >= steadyMost || running >= time.Duration(min(restarts, int(steadyMost/SteadyAfter)))*SteadyAfter
+	return restarts <= 0 || running >= maxSteadyAfter || running >= time.Duration(min(restarts, int(maxSteadyAfter/SteadyAfter)))*SteadyAfter
 }
 
 // Age returns how long a unit has been active, from the machine's uptime in seconds and the unit's
@@ -48,14 +48,14 @@ func Steady(restarts int, running time.Duration) bool {
 // gets the smallest age, because a crash-looping process is seen running mostly at that moment.
 func Age(uptime float64, activeEnter int64) time.Duration {
 	age := time.Duration(uptime*float64(time.Second)) - time.Duration(activeEnter)*time.Microsecond
-	if activeEnter <= 0 || uptime <= 0 || age < -lookTimeout { // some containers virtualize only the uptime
+	if activeEnter <= 0 || uptime <= 0 || age < -inspectTimeout { // some containers virtualize only the uptime
 		return 0
 	}
 	return max(age, time.Millisecond)
 }
 
 // Ended tells that of a service that is not steady.
-func Ended(restarts int, running time.Duration) string {
+func DescribeRestarts(restarts int, running time.Duration) string {
 	times := fmt.Sprintf("%d times", restarts)
 	switch restarts {
 	case 0:
@@ -82,10 +82,10 @@ type Process struct {
 func (p Process) Runs() bool { return p.Active == "active" && p.Sub == "running" }
 
 // Fallen says why a unit that should come up does not; empty where it may.
-func (p Process) Fallen() string {
-	tolerated := fallsTolerated
+func (p Process) FailureReason() string {
+	tolerated := maxRestarts
 	if slices.ContainsFunc(slices.Concat(p.Errors, p.Words), oldSession.MatchString) {
-		tolerated = sessionFallsTolerated
+		tolerated = maxSessionRestarts
 	}
 	if p.Active != "failed" && p.Restarts < tolerated {
 		return ""
@@ -98,27 +98,27 @@ func (p Process) Fallen() string {
 func (p Process) Why() string {
 	why := fmt.Sprintf("its service is %s (%s), started again %d times by systemd", p.Active, p.Sub, p.Restarts)
 	words := slices.DeleteFunc(slices.Clone(p.Words), routine.MatchString)
-	if len(p.Errors) > 0 && !slices.ContainsFunc(words, func(line string) bool { return !logged.MatchString(line) }) {
+	if len(p.Errors) > 0 && !slices.ContainsFunc(words, func(line string) bool { return !ordinaryLogLine.MatchString(line) }) {
 		words = p.Errors // the last lines are those of the next start
 	}
 	if len(words) == 0 {
 		words = p.Words
 	}
-	if last := words[max(0, len(words)-wordsShown):]; len(last) > 0 {
+	if last := words[max(0, len(words)-linesShown):]; len(last) > 0 {
 		why += "; its last words: " + strings.Join(last, " | ")
 	}
 	return why
 }
 
 // logged is a line that the server's own log has while all is well, a setting among them, or a stack trace's.
-var logged = regexp.MustCompile(`^(\[[^]]*\] [A-Z]+ |[a-zA-Z0-9._-]+ =( |$)|\s*at |\.\.\. |Caused by: |[a-zA-Z0-9_.$]+(Exception|Error)\b)`)
+var ordinaryLogLine = regexp.MustCompile(`^(\[[^]]*\] [A-Z]+ |[a-zA-Z0-9._-]+ =( |$)|\s*at |\.\.\. |Caused by: |[a-zA-Z0-9_.$]+(Exception|Error)\b)`)
 
 // oldSession matches what brokers write that find their id registered in ZooKeeper: newer ones, and
 // those of 0.8.
 var oldSession = regexp.MustCompile(`Error while creating ephemeral at /\S*brokers/ids/\d+, node already exists|A broker is already registered on the path`)
 
 // wordsShown are the lines of a journal that a reason repeats.
-const wordsShown = 3
+const linesShown = 3
 
 // routine matches lines that systemd and the JVM write after each fall, and that do not say
 // why.
@@ -148,18 +148,18 @@ func (p Process) Recovering() string {
 
 // wordsKept are lines of a journal that are looked at: an unclean start of a
 // large broker writes one for each of its logs.
-const wordsKept = 40
+const journalLines = 40
 
 // Look asks a machine for one of its units.
-func Look(ctx context.Context, machine remote.Runner, unit string) (Process, error) {
-	ctx, cancel := timeout.Limit(ctx, lookTimeout)
+func Inspect(ctx context.Context, machine remote.Runner, unit string) (Process, error) {
+	ctx, cancel := timeout.Limit(ctx, inspectTimeout)
 	defer cancel()
 	u := remote.Quote(unit)
-	out, err := machine.Run(ctx, remote.Script{Step: "look at " + unit, Root: true, Limit: lookLimit, Text: "export LC_ALL=C\n" +
+	out, err := machine.Run(ctx, remote.Script{Step: "look at " + unit, Root: true, Limit: maxOutputBytes, Text: "export LC_ALL=C\n" +
 		"state=$(systemctl show --property=InvocationID,ActiveState,SubState,NRestarts " + u + ")\nprintf '%s\\n' \"$state\"\n" +
 		"case $state in *ActiveState=failed*|*NRestarts=[1-9]*) # else nobody asks why it fell\n" +
-		"  journalctl --unit " + u + " --since=-15min --no-pager --output cat 2>/dev/null | grep -E -A 1 " + remote.Quote(errorLine) + " | tail -n " + strconv.Itoa(3*wordsShown) + " | cut -c1-300 | sed 's/^/Error=/' ;;\nesac\necho\n" +
-		"journalctl --unit " + u + " --lines " + strconv.Itoa(wordsKept) + " --no-pager --output cat 2>/dev/null | cut -c1-300\n"})
+		"  journalctl --unit " + u + " --since=-15min --no-pager --output cat 2>/dev/null | grep -E -A 1 " + remote.Quote(errorLine) + " | tail -n " + strconv.Itoa(3*linesShown) + " | cut -c1-300 | sed 's/^/Error=/' ;;\nesac\necho\n" +
+		"journalctl --unit " + u + " --lines " + strconv.Itoa(journalLines) + " --no-pager --output cat 2>/dev/null | cut -c1-300\n"})
 	if err != nil {
 		return Process{}, err
 	}
@@ -169,9 +169,9 @@ func Look(ctx context.Context, machine remote.Runner, unit string) (Process, err
 // Down returns the units of weir that start with a machine and do not run, sorted. A job that was
 // stopped by hand does not start with it.
 func Down(ctx context.Context, machine remote.Runner) ([]string, error) {
-	ctx, cancel := timeout.Limit(ctx, lookTimeout)
+	ctx, cancel := timeout.Limit(ctx, inspectTimeout)
 	defer cancel()
-	out, err := machine.Run(ctx, remote.Script{Step: "look at its services", Root: true, Limit: lookLimit, Text: `set -eu
+	out, err := machine.Run(ctx, remote.Script{Step: "look at its services", Root: true, Limit: maxOutputBytes, Text: `set -eu
 export LC_ALL=C
 for unit in $(systemctl list-unit-files --no-legend --no-pager --state=enabled 'weir-*.service' | cut -d' ' -f1 | sort); do
   case $(systemctl show --property=Type,ActiveState "$unit" | sort | xargs) in
@@ -191,12 +191,12 @@ done
 const errorLine = `^\[[^]]*\] (ERROR|FATAL) |^Terminating due to |^Exception in thread `
 
 var (
-	tellsOfError = regexp.MustCompile(errorLine)
-	exception    = regexp.MustCompile(`^[a-zA-Z0-9_.$]+(Exception|Error)\b`)
+	errorLinePattern = regexp.MustCompile(errorLine)
+	exception        = regexp.MustCompile(`^[a-zA-Z0-9_.$]+(Exception|Error)\b`)
 )
 
 // alike says that two lines of a log tell the same, at different times.
-func alike(a, b string) bool {
+func sameMessage(a, b string) bool {
 	_, a, _ = strings.Cut(a, "] ")
 	_, b, _ = strings.Cut(b, "] ")
 	return a == b && a != ""
@@ -213,7 +213,7 @@ func parse(text string) Process {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		switch key {
 		case "Error":
-			if tellsOfError.MatchString(value) {
+			if errorLinePattern.MatchString(value) {
 				p.Errors = append(p.Errors, value)
 			} else if n := len(p.Errors); n > 0 && exception.MatchString(value) {
 				p.Errors[n-1] += ": " + value
@@ -230,7 +230,7 @@ func parse(text string) Process {
 			p.Restarts, _ = strconv.Atoi(value) // 0 where systemd does not count
 		}
 	}
-	p.Errors = slices.CompactFunc(p.Errors, alike)
+	p.Errors = slices.CompactFunc(p.Errors, sameMessage)
 	for line := range strings.Lines(journal) {
 		if line = strings.TrimSpace(line); line != "" {
 			p.Words = append(p.Words, line)

@@ -9,7 +9,7 @@ import (
 
 const first = "11111111111111111111111111111111"
 
-func TestWhatAMachineSaysOfAUnit(t *testing.T) {
+func TestParse_UnitState(t *testing.T) {
 	text := "InvocationID=" + first + "\nActiveState=activating\nSubState=auto-restart\nNRestarts=4\nError=[now] ERROR a=b\n\nnot enough memory\n\n  at x\n"
 	p := parse(text)
 	if p.Invocation != first || p.Runs() || p.Restarts != 4 || !slices.Equal(p.Errors, []string{"[now] ERROR a=b"}) || !slices.Equal(p.Words, []string{"not enough memory", "at x"}) {
@@ -20,7 +20,7 @@ func TestWhatAMachineSaysOfAUnit(t *testing.T) {
 	}
 }
 
-func TestAnErrorIsToldOnceWithItsException(t *testing.T) {
+func TestParse_DeduplicatesErrorsAndAppendsException(t *testing.T) {
 	p := parse("ActiveState=activating\nNRestarts=3\nError=java.lang.Error: cut off\nError=--\n" +
 		"Error=[10:00:01] ERROR Exiting Kafka due to fatal exception (kafka.Kafka$)\nError=java.lang.RuntimeException: No `meta.properties` found in /d\nError=--\n" +
 		"Error=[10:00:09] ERROR Exiting Kafka due to fatal exception (kafka.Kafka$)\nError=java.lang.RuntimeException: No `meta.properties` found in /d\n" +
@@ -31,49 +31,49 @@ func TestAnErrorIsToldOnceWithItsException(t *testing.T) {
 	}
 }
 
-func TestTheLastWordsSayWhyAndNotThatItFell(t *testing.T) {
+func TestFailureReason_QuotesRootCause(t *testing.T) {
 	p := Process{Active: "activating", Sub: "auto-restart", Restarts: 3, Words: []string{
 		"Unrecognized VM option 'UseSerialGCC'", "Did you mean '(+/-)UseSerialGC'?", "Error: Could not create the Java Virtual Machine.",
 		"Error: A fatal exception has occurred. Program will exit.", "weir-kafka.service: Main process exited, code=exited, status=1/FAILURE",
 		"weir-kafka.service: Failed with result 'exit-code'.",
 	}}
-	if why := p.Fallen(); !strings.HasSuffix(why, "its last words: Unrecognized VM option 'UseSerialGCC' | Did you mean '(+/-)UseSerialGC'?") {
+	if why := p.FailureReason(); !strings.HasSuffix(why, "its last words: Unrecognized VM option 'UseSerialGCC' | Did you mean '(+/-)UseSerialGC'?") {
 		t.Errorf("got %q, want the reason alone", why)
 	}
 	p.Errors = []string{"[2026-12-20 11:30:00] ERROR Shutdown broker because all log dirs have failed"}
-	if why := p.Fallen(); !strings.HasSuffix(why, "'(+/-)UseSerialGC'?") {
+	if why := p.FailureReason(); !strings.HasSuffix(why, "'(+/-)UseSerialGC'?") {
 		t.Errorf("got %q, want what the JVM says, and no error from before", why)
 	}
 	next := p
 	next.Words = []string{"java.io.IOException: No space left on device", "	at x.y(Z.java:1)", "Started weir-kafka.service - Kafka broker 2.", "[2026-12-20 11:30:07] INFO starting"}
-	if why := next.Fallen(); !strings.HasSuffix(why, "its last words: "+p.Errors[0]) {
+	if why := next.FailureReason(); !strings.HasSuffix(why, "its last words: "+p.Errors[0]) {
 		t.Errorf("got %q, want the error, and not what the next start says", why)
 	}
 	next.Words = []string{"[2026-12-20 11:30:07] INFO KafkaConfig values:", "advertised.listeners = PLAINTEXT://a:9092", "authorizer.class.name ="}
-	if why := next.Fallen(); !strings.HasSuffix(why, "its last words: "+p.Errors[0]) {
+	if why := next.FailureReason(); !strings.HasSuffix(why, "its last words: "+p.Errors[0]) {
 		t.Errorf("got %q, want the error, and not the settings of the next start", why)
 	}
 	p.Errors, p.Words = nil, p.Words[4:]
-	if why := p.Fallen(); !strings.Contains(why, "Main process exited") {
+	if why := p.FailureReason(); !strings.Contains(why, "Main process exited") {
 		t.Errorf("got %q, want what there is", why)
 	}
 }
 
-func TestABrokerMayFallUntilItsOldSessionHasEnded(t *testing.T) {
+func TestFailureReason_ToleratesUnexpiredSession(t *testing.T) {
 	p := Process{Active: "activating", Sub: "auto-restart", Restarts: 4}
-	if p.Fallen() == "" {
+	if p.FailureReason() == "" {
 		t.Error("a broker that falls a fourth time is waited for")
 	}
 	p.Errors = []string{"[2026-12-23 00:32:30,101] ERROR Error while creating ephemeral at /brokers/ids/3, node already exists and owner '72057' does not match current session '72058' (kafka.zk.KafkaZkClient$CheckedEphemeral)"}
-	if why := p.Fallen(); why != "" {
+	if why := p.FailureReason(); why != "" {
 		t.Errorf("given up, though its session ends within 40 s: %s", why)
 	}
-	if p.Restarts = 10; p.Fallen() == "" {
+	if p.Restarts = 10; p.FailureReason() == "" {
 		t.Error("waited for without end: two brokers may have one id")
 	}
 }
 
-func TestAServiceThatEndsAgainAndAgainIsNotSteady(t *testing.T) {
+func TestSteady_DetectsCrashLoop(t *testing.T) {
 	for _, c := range []struct {
 		restarts int
 		running  time.Duration

@@ -29,7 +29,7 @@ type Leaver struct {
 }
 
 // smallest is the number of members that must stay: of two, each stops the other.
-const smallest = 3
+const minMembers = 3
 
 func (e Ensemble) leaver(machine string) (Leaver, bool) {
 	i := slices.IndexFunc(e.Leaving, func(l Leaver) bool { return l.Machine == machine })
@@ -66,11 +66,11 @@ func (e Ensemble) parting() []Member {
 
 // MayLeave says why members cannot be spared. Interrupted are the machines whose
 // members the change will stop or restart.
-func (e Ensemble) MayLeave(ctx context.Context, silent, interrupted []string) error {
-	if err := e.holdsOn(ctx, silent); err != nil {
+func (e Ensemble) MayLeave(ctx context.Context, unreachable, interrupted []string) error {
+	if err := e.checkReplacedStopped(ctx, unreachable); err != nil {
 		return err
 	}
-	if err := e.remembers(); err != nil {
+	if err := e.checkReplacementCount(); err != nil {
 		return err
 	}
 	if err := e.oneByOne(ctx, interrupted); err != nil {
@@ -81,34 +81,34 @@ func (e Ensemble) MayLeave(ctx context.Context, silent, interrupted []string) er
 		return nil
 	}
 	was, stay := len(e.Members)+len(parting), len(e.Members)
-	if stay < smallest {
+	if stay < minMembers {
 		return fmt.Errorf("an ensemble of %d cannot become one of %d while it serves: it would lose its quorum on the way, and each of two members stops the other; "+
-			"keep %d members: declare %s, or another machine with replaces: %s", was, stay, smallest, names(parting), parting[0].Machine)
+			"keep %d members: declare %s, or another machine with replaces: %s", was, stay, minMembers, names(parting), parting[0].Machine)
 	}
 	if stay < quorum(was) {
 		return fmt.Errorf("%d of %d members leave at once, and the %d that stay are not a quorum of %d; take away at most %d at a time",
-			len(parting), was, stay, was, was-max(quorum(was), smallest))
+			len(parting), was, stay, was, was-max(quorum(was), minMembers))
 	}
 	all := e
 	all.Members = slices.Concat(e.Members, parting)
-	return spared(all.Ask(ctx), parting, interrupted)
+	return checkRestartQuorum(all.ProbeAll(ctx), parting, interrupted)
 }
 
 // remembers refuses to replace so many members at once that the new ones, which know
 // nothing yet, could be a quorum by themselves and begin anew without the data.
-func (e Ensemble) remembers() error {
+func (e Ensemble) checkReplacementCount() error {
 	replaced := map[int]bool{} // by id: a change that failed may have begun to replace one by another machine
 	for _, l := range e.Leaving {
 		if l.Replaced {
 			replaced[l.ID] = true
 		}
 	}
-	most := len(e.Members) - quorum(len(e.Members))
-	if len(replaced) <= most {
+	limit := len(e.Members) - quorum(len(e.Members))
+	if len(replaced) <= limit {
 		return nil
 	}
 	return fmt.Errorf("%d of %d members would be replaced at once: the new ones start without data, and could form a quorum without it; replace at most %d at a time",
-		len(replaced), len(e.Members), most)
+		len(replaced), len(e.Members), limit)
 }
 
 // oneByOne refuses to replace a member that runs together with others.
@@ -116,11 +116,11 @@ func (e Ensemble) oneByOne(ctx context.Context, interrupted []string) error {
 	if !slices.ContainsFunc(e.Leaving, func(l Leaver) bool { return slices.Contains(interrupted, l.Machine) }) {
 		return nil
 	}
-	answers := e.Ask(ctx)
+	results := e.ProbeAll(ctx)
 	var replaced []rollout.Replaced
 	for _, l := range e.Leaving {
 		if l.Replaced {
-			back := slices.ContainsFunc(answers, func(a Answer) bool { return a.Member.ID == l.ID && a.Serves() })
+			back := slices.ContainsFunc(results, func(a ProbeResult) bool { return a.Member.ID == l.ID && a.Serves() })
 			replaced = append(replaced, rollout.Replaced{Machine: l.Machine, ID: l.ID, Runs: slices.Contains(interrupted, l.Machine), Back: back})
 		}
 	}
@@ -129,34 +129,34 @@ func (e Ensemble) oneByOne(ctx context.Context, interrupted []string) error {
 
 // spared checks, on the answers of all members, that each follower that stays can
 // be spared for its restart.
-func spared(answers []Answer, parting []Member, interrupted []string) error {
-	followers, serving, mute := 0, 0, []string(nil)
-	for _, a := range answers {
+func checkRestartQuorum(results []ProbeResult, parting []Member, interrupted []string) error {
+	followers, serving, notServing := 0, 0, []string(nil)
+	for _, a := range results {
 		leaves := slices.ContainsFunc(parting, func(m Member) bool { return m.Machine == a.Member.Machine })
 		switch {
 		case !a.Serves():
-			mute = append(mute, a.Member.Machine)
+			notServing = append(notServing, a.Member.Machine)
 			continue
 		case !leaves && a.Status.Mode != Leader && slices.Contains(interrupted, a.Member.Machine):
 			followers++
 		}
 		serving++
 	}
-	if was := len(answers); followers > 0 && serving-1 < quorum(was) {
+	if was := len(results); followers > 0 && serving-1 < quorum(was) {
 		return fmt.Errorf("%d of %d members serve, and not %s: with one more away for its restart there would be no quorum of %d; start them first, "+
-			"or put another machine in the place of one that is lost, with replaces", serving, was, strings.Join(mute, ", "), quorum(was))
+			"or put another machine in the place of one that is lost, with replaces", serving, was, strings.Join(notServing, ", "), quorum(was))
 	}
 	return nil
 }
 
 // holdsOn finds a member that still runs on a machine that cannot be reached, while
 // another machine is to have its id. It need not serve, or answer in time.
-func (e Ensemble) holdsOn(ctx context.Context, silent []string) error {
-	if len(silent) == 0 || len(e.Members) == 0 {
+func (e Ensemble) checkReplacedStopped(ctx context.Context, unreachable []string) error {
+	if len(unreachable) == 0 || len(e.Members) == 0 {
 		return nil
 	}
 	for _, l := range e.Leaving {
-		if !l.Replaced || !slices.Contains(silent, l.Machine) {
+		if !l.Replaced || !slices.Contains(unreachable, l.Machine) {
 			continue
 		}
 		// Its own machine cannot be asked to dial: one that stays is.
@@ -181,13 +181,13 @@ func listens(ctx context.Context, dial remote.Dialer, address string) bool {
 }
 
 // spare checks the further conditions for disturbing a machine while others leave.
-func (e Ensemble) spare(_ context.Context, answers []Answer, machine string) error {
+func (e Ensemble) checkListsUpdated(_ context.Context, results []ProbeResult, machine string) error {
 	l, leaves := e.leaver(machine)
 	if !leaves || l.Replaced {
 		return nil
 	}
 	var f health.Findings
-	for _, a := range answers {
+	for _, a := range results {
 		if len(a.Status.Membership) == 0 || a.Status.Mode == Leader {
 			continue
 		}
@@ -199,7 +199,7 @@ func (e Ensemble) spare(_ context.Context, answers []Answer, machine string) err
 }
 
 // withLeavers puts machines that leave after the followers and before the leader.
-func (e Ensemble) withLeavers(answers []Answer, pending []string) ([]rollout.Turn, error) {
+func (e Ensemble) withLeavers(results []ProbeResult, pending []string) ([]rollout.Turn, error) {
 	var leavers []rollout.Turn
 	for _, m := range pending {
 		if _, ok := e.leaver(m); ok {
@@ -209,12 +209,12 @@ func (e Ensemble) withLeavers(answers []Answer, pending []string) ([]rollout.Tur
 	if len(leavers) == len(pending) && len(pending) > 0 {
 		return leavers, nil
 	}
-	turns, err := Order(answers, pending)
+	turns, err := Order(results, pending)
 	if err != nil || len(leavers) == 0 {
 		return turns, err
 	}
 	leads := func(t rollout.Turn) bool {
-		return slices.ContainsFunc(answers, func(a Answer) bool {
+		return slices.ContainsFunc(results, func(a ProbeResult) bool {
 			return a.Member.Machine == t.Machine && a.Serves() && a.Status.Mode == Leader
 		})
 	}

@@ -13,7 +13,7 @@ import (
 // members are 1, 2, … on m1, m2, ….
 func members(n int) []Member {
 	var all []Member
-	for _, a := range answers(slices.Repeat([]string{Follower}, n)...) {
+	for _, a := range resultsOf(slices.Repeat([]string{Follower}, n)...) {
 		all = append(all, a.Member)
 	}
 	return all
@@ -27,11 +27,11 @@ func leavers(list []Member) []Leaver {
 	return all
 }
 
-func TestAnEnsembleShrinksOnlyWhereAQuorumStays(t *testing.T) {
+func TestMayLeave_RejectsShrinkingBelowQuorum(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		was, stay int
-		says      string
+		wantErr   string
 	}{
 		{"three become two", 3, 2, "an ensemble of 3 cannot become one of 2"},
 		{"three become one", 3, 1, "an ensemble of 3 cannot become one of 1"},
@@ -42,14 +42,14 @@ func TestAnEnsembleShrinksOnlyWhereAQuorumStays(t *testing.T) {
 			all := members(c.was)
 			e := Ensemble{Members: all[:c.stay], Leaving: leavers(all[c.stay:])}
 			err := e.MayLeave(t.Context(), nil, nil)
-			if err == nil || !strings.Contains(err.Error(), c.says) {
-				t.Errorf("%d of %d stay: got %v, want %q", c.stay, c.was, err, c.says)
+			if err == nil || !strings.Contains(err.Error(), c.wantErr) {
+				t.Errorf("%d of %d stay: got %v, want %q", c.stay, c.was, err, c.wantErr)
 			}
 		})
 	}
 }
 
-func TestSoManyAreReplacedThatTheOthersAreAQuorum(t *testing.T) {
+func TestMayLeave_LimitsSimultaneousReplacements(t *testing.T) {
 	for _, c := range []struct{ members, replaced, most int }{{3, 1, 1}, {3, 2, 1}, {5, 2, 2}, {5, 3, 2}, {2, 1, 0}} {
 		all := members(c.members)
 		e := Ensemble{Members: all}
@@ -65,16 +65,16 @@ func TestSoManyAreReplacedThatTheOthersAreAQuorum(t *testing.T) {
 }
 
 // A change that failed may have left the id with a machine that is lost, too.
-func TestAMemberWhoseHeirIsLostIsReplacedByAnother(t *testing.T) {
+func TestMayLeave_AllowsReplacingLostReplacement(t *testing.T) {
 	all := members(3)
-	heir := Member{Machine: "m4", ID: 3}
-	e := Ensemble{Members: []Member{all[0], all[1], {Machine: "m5", ID: 3}}, Leaving: []Leaver{{Member: all[2], Replaced: true}, {Member: heir, Replaced: true}}}
+	replacement := Member{Machine: "m4", ID: 3}
+	e := Ensemble{Members: []Member{all[0], all[1], {Machine: "m5", ID: 3}}, Leaving: []Leaver{{Member: all[2], Replaced: true}, {Member: replacement, Replaced: true}}}
 	if err := e.MayLeave(t.Context(), nil, nil); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestAnIdIsNotGivenOnWhileItsMemberRunsOutOfReach(t *testing.T) {
+func TestMayLeave_RejectsUnreachableRunningMember(t *testing.T) {
 	for mode, runs := range map[string]bool{Follower: true, "waits": true, "silent": true, "": false} {
 		synctest.Test(t, func(t *testing.T) {
 			e := Ensemble{Members: members(3), Leaving: []Leaver{{Member: Member{Machine: "lost", ID: 3}, Replaced: true}},
@@ -87,9 +87,9 @@ func TestAnIdIsNotGivenOnWhileItsMemberRunsOutOfReach(t *testing.T) {
 	}
 }
 
-func TestMembersThatRunAreReplacedOneByOne(t *testing.T) {
-	serves := pretended{mode: Follower}
-	e := ensembleOf([]int{1, 2, 3}, map[int]pretended{1: {mode: Leader}, 2: serves, 3: serves, 4: serves, 5: serves})
+func TestMayLeave_ReplacesRunningMembersOneAtATime(t *testing.T) {
+	serves := fakeMember{mode: Follower}
+	e := ensembleOf([]int{1, 2, 3}, map[int]fakeMember{1: {mode: Leader}, 2: serves, 3: serves, 4: serves, 5: serves})
 	for i := range e.Leaving {
 		e.Leaving[i].Replaced = true
 		e.Members = append(e.Members, Member{Machine: "heir", ID: e.Leaving[i].ID}) // which does not run
@@ -102,13 +102,13 @@ func TestMembersThatRunAreReplacedOneByOne(t *testing.T) {
 	}
 }
 
-func TestAMemberLeavesOnlyWhereEachStepKeepsAQuorum(t *testing.T) {
+func TestCheckRestartQuorum_MemberLeavesOnlyWithQuorum(t *testing.T) {
 	parting := members(5)[3:] // m4 and m5
 	for _, c := range []struct {
 		name        string
 		modes       []string
 		interrupted []string
-		says        string // nothing where it may
+		wantErr     string // nothing where it may
 	}{
 		{"all serve", []string{Follower, Leader, Follower, Follower, Follower}, []string{"m1", "m2", "m3", "m4", "m5"}, ""},
 		{"one that leaves is down", []string{Follower, Leader, Follower, "", Follower}, []string{"m1", "m2", "m3", "m5"}, ""},
@@ -117,15 +117,15 @@ func TestAMemberLeavesOnlyWhereEachStepKeepsAQuorum(t *testing.T) {
 		{"one that leaves leads, and will resign first", []string{Follower, Follower, Follower, Follower, Leader}, []string{"m1", "m5"}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			err := spared(answers(c.modes...), parting, c.interrupted)
-			if c.says == "" && err != nil || c.says != "" && (err == nil || !strings.Contains(err.Error(), c.says)) {
-				t.Errorf("%q, restarting %q: got %v, want %q", c.modes, c.interrupted, err, c.says)
+			err := checkRestartQuorum(resultsOf(c.modes...), parting, c.interrupted)
+			if c.wantErr == "" && err != nil || c.wantErr != "" && (err == nil || !strings.Contains(err.Error(), c.wantErr)) {
+				t.Errorf("%q, restarting %q: got %v, want %q", c.modes, c.interrupted, err, c.wantErr)
 			}
 		})
 	}
 }
 
-func TestThoseThatLeaveGoBehindTheFollowersAndBeforeTheLeader(t *testing.T) {
+func TestWithLeavers_OrdersLeaversBeforeLeader(t *testing.T) {
 	all := members(5)
 	e := Ensemble{Members: all[:3], Leaving: leavers(all[3:])}
 	for _, c := range []struct{ pending, want string }{
@@ -134,7 +134,7 @@ func TestThoseThatLeaveGoBehindTheFollowersAndBeforeTheLeader(t *testing.T) {
 		{"m4 m5", "m4 m5"},
 		{"m1 m5", "m5 m1"},
 	} {
-		turns, err := e.withLeavers(answers(Leader, Follower, Follower), strings.Fields(c.pending))
+		turns, err := e.withLeavers(resultsOf(Leader, Follower, Follower), strings.Fields(c.pending))
 		var got []string
 		for _, turn := range turns {
 			got = append(got, turn.Machine)

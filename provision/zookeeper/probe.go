@@ -21,7 +21,7 @@ const (
 	// within milliseconds, and one that garbage collects for longer is not well.
 	probeTimeout = 5 * time.Second
 	// answerLimit bounds an answer in bytes; srvr and conf need about one KiB.
-	answerLimit = 64 << 10
+	maxResponseBytes = 64 << 10
 )
 
 // The modes a member can be in.
@@ -57,24 +57,24 @@ func (e *NotServingError) Error() string { return "does not serve: " + e.Answer 
 // Probe asks the member at address (host:port) for its status, twice through
 // dial. A member that answers without serving is a *NotServingError.
 func Probe(ctx context.Context, dial remote.Dialer, address string) (Status, error) {
-	answer, err := ask(ctx, dial, address, "srvr")
+	resp, err := sendCommand(ctx, dial, address, "srvr")
 	if err != nil {
 		return Status{}, err
 	}
-	s, err := parseServer(answer)
+	s, err := parseServer(resp)
 	if err != nil {
 		return Status{}, err
 	}
-	answer, err = ask(ctx, dial, address, "conf")
+	resp, err = sendCommand(ctx, dial, address, "conf")
 	if err != nil {
 		return Status{}, err
 	}
-	s.ID, s.Membership = parseConf(answer)
+	s.ID, s.Membership = parseConf(resp)
 	return s, nil
 }
 
 // ask sends one four-letter word and reads until the member closes.
-func ask(ctx context.Context, dial remote.Dialer, address, word string) ([]byte, error) {
+func sendCommand(ctx context.Context, dial remote.Dialer, address, word string) ([]byte, error) {
 	ctx, cancel := timeout.Limit(ctx, probeTimeout)
 	defer cancel()
 	conn, err := dial.DialContext(ctx, "tcp", address)
@@ -86,12 +86,12 @@ func ask(ctx context.Context, dial remote.Dialer, address, word string) ([]byte,
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
 	if _, err = io.WriteString(conn, word); err == nil {
-		var answer []byte
-		if answer, err = io.ReadAll(io.LimitReader(conn, answerLimit+1)); err == nil {
-			if len(answer) > answerLimit {
-				return nil, fmt.Errorf("zookeeper %s: the answer to %s is longer than %d bytes", address, word, answerLimit)
+		var resp []byte
+		if resp, err = io.ReadAll(io.LimitReader(conn, maxResponseBytes+1)); err == nil {
+			if len(resp) > maxResponseBytes {
+				return nil, fmt.Errorf("zookeeper %s: the answer to %s is longer than %d bytes", address, word, maxResponseBytes)
 			}
-			return answer, nil
+			return resp, nil
 		}
 	}
 	if ctx.Err() != nil {
@@ -101,13 +101,13 @@ func ask(ctx context.Context, dial remote.Dialer, address, word string) ([]byte,
 }
 
 // parseServer reads the answer to srvr: "Name: value" lines.
-func parseServer(answer []byte) (Status, error) {
-	fields := maps.Collect(lines(answer, ":"))
+func parseServer(resp []byte) (Status, error) {
+	fields := maps.Collect(lines(resp, ":"))
 	s := Status{Mode: fields["Mode"]}
 	switch s.Mode {
 	case Leader, Follower, Observer, Standalone:
 	default:
-		return Status{}, &NotServingError{Answer: firstLine(answer)}
+		return Status{}, &NotServingError{Answer: firstLine(resp)}
 	}
 	// "3.8.4-9316c2a, built on 2024-02-12 22:16 UTC"
 	version, _, _ := strings.Cut(fields["Zookeeper version"], ",")
@@ -123,8 +123,8 @@ func parseServer(answer []byte) (Status, error) {
 }
 
 // parseConf reads myid and membership from the answer to conf: "name=value" lines.
-func parseConf(answer []byte) (id int, membership []string) {
-	for key, value := range lines(answer, "=") {
+func parseConf(resp []byte) (id int, membership []string) {
+	for key, value := range lines(resp, "=") {
 		switch {
 		case key == "serverId":
 			id, _ = strconv.Atoi(value)
@@ -154,8 +154,8 @@ func lines(text []byte, separator string) func(yield func(string, string) bool) 
 // quotedLimit bounds what of a stranger's answer goes into a message.
 const quotedLimit = 120
 
-func firstLine(answer []byte) string {
-	line, _, _ := strings.Cut(strings.TrimSpace(string(answer)), "\n")
+func firstLine(resp []byte) string {
+	line, _, _ := strings.Cut(strings.TrimSpace(string(resp)), "\n")
 	if line == "" {
 		return "empty answer"
 	}
@@ -176,7 +176,7 @@ type Disk struct {
 
 // diskAnswer limits the script's output, in bytes: it has room for a line of each of 255
 // members.
-const diskAnswer = 64 << 10
+const maxDiskOutput = 64 << 10
 
 // diskScript says "epoch N", "holds" and the lines "server.N=…". What a member writes
 // when it starts for the first time is a snapshot of nothing, snapshot.0
@@ -194,7 +194,7 @@ done
 // ReadDisk looks at what the member on a machine has in its data directory.
 func (s Spec) ReadDisk(ctx context.Context, r remote.Runner) (Disk, error) {
 	script := fmt.Sprintf(diskScript, remote.Quote(s.ConfigFile()), remote.QuoteAll(s.dataDirs()...))
-	res, err := r.Run(ctx, remote.Script{Step: "look at the ensemble's data", Text: script, Root: true, Limit: diskAnswer})
+	res, err := r.Run(ctx, remote.Script{Step: "look at the ensemble's data", Text: script, Root: true, Limit: maxDiskOutput})
 	if err != nil {
 		return Disk{}, err
 	}

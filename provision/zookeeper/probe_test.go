@@ -13,7 +13,7 @@ import (
 
 // Answers as ZooKeeper 3.8.4 gives them.
 const (
-	serverAnswer = `Zookeeper version: 3.8.4-9316c2a7a97e1666d8f4593f34dd6fc36ecc436c, built on 2024-02-12 22:16 UTC
+	srvrResponse = `Zookeeper version: 3.8.4-9316c2a7a97e1666d8f4593f34dd6fc36ecc436c, built on 2024-02-12 22:16 UTC
 Latency min/avg/max: 0/0.5/12
 Received: 120
 Sent: 119
@@ -24,7 +24,7 @@ Mode: leader
 Node count: 29
 Proposal sizes last/min/max: 48/48/92
 `
-	confAnswer = `clientPort=2181
+	confResponse = `clientPort=2181
 secureClientPort=-1
 dataDir=/var/lib/weir/zookeeper/version-2
 tickTime=2000
@@ -37,16 +37,16 @@ server.1=192.168.1.1:2888:3888:participant
 server.3=192.168.1.3:2888:3888:participant;0.0.0.0:2181
 version=0
 `
-	silentAnswer  = "This ZooKeeper instance is not currently serving requests\n"
-	refusedAnswer = "srvr is not executed because it is not in the whitelist.\n"
+	notServingResponse     = "This ZooKeeper instance is not currently serving requests\n"
+	notWhitelistedResponse = "srvr is not executed because it is not in the whitelist.\n"
 )
 
-func TestStatusIsReadFromTheAnswers(t *testing.T) {
-	got, err := parseServer([]byte(serverAnswer))
+func TestParse_SrvrAndConfResponses(t *testing.T) {
+	got, err := parseServer([]byte(srvrResponse))
 	if err != nil {
 		t.Fatal(err)
 	}
-	got.ID, got.Membership = parseConf([]byte(confAnswer))
+	got.ID, got.Membership = parseConf([]byte(confResponse))
 	want := Status{
 		Mode: Leader, Version: "3.8.4", ID: 3, ZxID: 0x100000007, Connections: 4, Outstanding: 1,
 		Membership: []string{
@@ -60,34 +60,34 @@ func TestStatusIsReadFromTheAnswers(t *testing.T) {
 	}
 }
 
-func TestAMemberThatDoesNotServeSaysWhy(t *testing.T) {
-	for answer, want := range map[string]string{
-		silentAnswer:            "does not serve: This ZooKeeper instance is not currently serving requests",
-		refusedAnswer:           "does not serve: srvr is not executed because it is not in the whitelist.",
+func TestParseServer_ReturnsNotServingError(t *testing.T) {
+	for resp, want := range map[string]string{
+		notServingResponse:      "does not serve: This ZooKeeper instance is not currently serving requests",
+		notWhitelistedResponse:  "does not serve: srvr is not executed because it is not in the whitelist.",
 		"":                      "does not serve: empty answer",
 		"SSH-2.0-OpenSSH_9.2\n": "does not serve: SSH-2.0-OpenSSH_9.2",
 		"Mode: \x1b[31mking\n":  `does not serve: Mode: \x1b[31mking`,
 	} {
-		_, err := parseServer([]byte(answer))
+		_, err := parseServer([]byte(resp))
 		if _, ok := errors.AsType[*NotServingError](err); !ok || err.Error() != want {
-			t.Errorf("for %q got %v, want %s", answer, err, want)
+			t.Errorf("for %q got %v, want %s", resp, err, want)
 		}
 	}
 }
 
 func FuzzAnswers(f *testing.F) {
-	for _, seed := range []string{serverAnswer, confAnswer, silentAnswer, refusedAnswer, "Mode: leader\nZxid: 0x\n", "Mode:leader\nZxid:-1"} {
+	for _, seed := range []string{srvrResponse, confResponse, notServingResponse, notWhitelistedResponse, "Mode: leader\nZxid: 0x\n", "Mode:leader\nZxid:-1"} {
 		f.Add([]byte(seed))
 	}
-	f.Fuzz(func(t *testing.T, answer []byte) {
-		s, err := parseServer(answer)
+	f.Fuzz(func(t *testing.T, resp []byte) {
+		s, err := parseServer(resp)
 		if err == nil && !strings.Contains("leader follower observer standalone", s.Mode) {
 			t.Errorf("accepted the mode %q", s.Mode)
 		}
 		if silent, ok := errors.AsType[*NotServingError](err); ok && len(silent.Answer) > 4*quotedLimit+len("empty answer") {
-			t.Errorf("an answer of %d bytes makes a message of %d", len(answer), len(silent.Answer))
+			t.Errorf("an answer of %d bytes makes a message of %d", len(resp), len(silent.Answer))
 		}
-		if _, membership := parseConf(answer); !reflect.DeepEqual(membership, sortedCopy(membership)) {
+		if _, membership := parseConf(resp); !reflect.DeepEqual(membership, sortedCopy(membership)) {
 			t.Errorf("membership is not sorted: %q", membership)
 		}
 	})
@@ -119,9 +119,9 @@ func member(t *testing.T, serve func(conn net.Conn, word string)) string {
 	return l.Addr().String()
 }
 
-func TestProbeAsksOverTheNetwork(t *testing.T) {
+func TestProbe_OverTCP(t *testing.T) {
 	address := member(t, func(conn net.Conn, word string) {
-		io.WriteString(conn, map[string]string{"srvr": serverAnswer, "conf": confAnswer}[word])
+		io.WriteString(conn, map[string]string{"srvr": srvrResponse, "conf": confResponse}[word])
 	})
 	s, err := Probe(t.Context(), &net.Dialer{}, address)
 	if err != nil || s.Mode != Leader || s.ID != 3 {
@@ -129,7 +129,7 @@ func TestProbeAsksOverTheNetwork(t *testing.T) {
 	}
 }
 
-func TestAnAnswerWithoutEndIsCutOffAndReported(t *testing.T) {
+func TestProbe_OversizedResponseIsCutOff(t *testing.T) {
 	address := member(t, func(conn net.Conn, _ string) {
 		line := []byte(strings.Repeat("x", 1<<10) + "\n")
 		for {
@@ -143,7 +143,7 @@ func TestAnAnswerWithoutEndIsCutOffAndReported(t *testing.T) {
 	}
 }
 
-func TestAMemberThatHangsIsGivenUpWithTheContext(t *testing.T) {
+func TestProbe_HonorsContextDeadline(t *testing.T) {
 	release := make(chan struct{})
 	t.Cleanup(func() { close(release) })
 	address := member(t, func(net.Conn, string) { <-release })
@@ -154,7 +154,7 @@ func TestAMemberThatHangsIsGivenUpWithTheContext(t *testing.T) {
 	}
 }
 
-func TestAMachineThatRefusesIsAnError(t *testing.T) {
+func TestProbe_ConnectionRefused(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

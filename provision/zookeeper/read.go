@@ -18,7 +18,7 @@ import (
 // serverLine is a member as States writes it: its id, address and two ports.
 var serverLine = regexp.MustCompile(`(?m)^server\.(\d+)=\[?(.+?)\]?:(\d+):(\d+)$`)
 
-var errNotAll = errors.New("it is missing or incomplete")
+var errIncomplete = errors.New("it is missing or incomplete")
 
 // Read returns the spec that a member's files were written by, and that member's id: the
 // inverse of [States], for one machine. texts are what it has, by path. Members are
@@ -49,12 +49,12 @@ func Read(texts map[string]string) (s Spec, id int, err error) {
 	if id = number(strings.TrimSpace(texts[myid])); id == 0 {
 		return s, 0, errorIn(myid, nil)
 	}
-	s.Config, err = s.own(texts[file], lines)
+	s.Config, err = s.userConfig(texts[file], lines)
 	return s, id, err
 }
 
 func errorIn(file string, err error) error {
-	return fmt.Errorf("%s is not as weir writes it: %w", file, cmp.Or(err, errNotAll))
+	return fmt.Errorf("%s is not as weir writes it: %w", file, cmp.Or(err, errIncomplete))
 }
 
 // number returns 0 for a text that is not a number: a port or limit that is left out has
@@ -66,8 +66,8 @@ func number(text string) int {
 
 // own returns the settings that the user gave: those that are marked so, and those whose
 // values differ from the ones that weir would write.
-func (s Spec) own(text string, lines map[string]string) (map[string]string, error) {
-	own, err := properties.Own(text)
+func (s Spec) userConfig(text string, lines map[string]string) (map[string]string, error) {
+	own, err := properties.Overrides(text)
 	if err != nil {
 		return nil, err
 	}

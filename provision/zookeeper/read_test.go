@@ -28,7 +28,7 @@ func textsOf(s machine.State) map[string]string {
 	return texts
 }
 
-func TestAMembersFilesTellWhatTheyWereWrittenBy(t *testing.T) {
+func TestRead_RoundTrip(t *testing.T) {
 	for name, change := range map[string]func(*Spec){
 		"with all defaults": nil,
 		"with everything else": func(s *Spec) {
@@ -68,7 +68,7 @@ func TestAMembersFilesTellWhatTheyWereWrittenBy(t *testing.T) {
 	}
 }
 
-func TestFilesThatSayTooLittleAreNamed(t *testing.T) {
+func TestRead_RejectsMissingFiles(t *testing.T) {
 	want := readable(nil)
 	states, err := States(want)
 	if err != nil {

@@ -40,7 +40,7 @@ func (s Spec) state(m Member) machine.State {
 	config := s.Layout.ConfigFile("zookeeper.properties", s.properties().String())
 	logging := s.Layout.LoggingFile(Component, "log4j.properties", log4j)
 	unit := s.unit(m, config.Path, logging.Path).File(Unit)
-	config.Fixed, unit.Fixed = s.fixed(), []machine.Fixed{machine.FixedUser(Component, stopAll)}
+	config.Fixed, unit.Fixed = s.fixed(), []machine.Fixed{machine.FixedUser(Component, hintStopAll)}
 	myid := machine.File{
 		Path: s.Layout.DataDir + "/myid", Owner: s.Layout.User, Group: s.Layout.User, Mode: 0o644,
 		Content: fmt.Sprintf("%d\n", m.ID),

@@ -30,15 +30,15 @@ func (e Ensemble) Steps(ctx context.Context) ([]fleet.Step, error) {
 	}
 	all := e
 	all.Members = slices.Concat(e.Members, e.parting())
-	answers := all.Ask(ctx)
-	serving := slices.DeleteFunc(slices.Clone(answers), func(a Answer) bool { return !a.Serves() })
+	results := all.ProbeAll(ctx)
+	serving := slices.DeleteFunc(slices.Clone(results), func(a ProbeResult) bool { return !a.Serves() })
 	if len(serving) == 0 {
-		return e.awaken(ctx)
+		return e.coldStartSteps(ctx)
 	}
-	if err := e.apart(serving); err != nil {
+	if err := e.checkSingleEnsemble(serving); err != nil {
 		return nil, err
 	}
-	if err := e.tellLists(ctx, serving); err != nil {
+	if err := e.readServerLists(ctx, serving); err != nil {
 		return nil, err
 	}
 	if err := e.mayMove(serving); err != nil {
@@ -52,7 +52,7 @@ func (e Ensemble) Steps(ctx context.Context) ([]fleet.Step, error) {
 }
 
 // path compares the list that those that serve have with the declared one.
-func (e Ensemble) path(serving []Answer) path {
+func (e Ensemble) path(serving []ProbeResult) path {
 	ids, settled := listed(serving, len(e.Members))
 	p := path{unsettled: !settled}
 	for _, a := range serving {
@@ -68,11 +68,11 @@ func (e Ensemble) path(serving []Answer) path {
 		}
 	}
 	for _, l := range e.Leaving { // one that runs stops only while all on the list serve, and who joins does not yet
-		back := slices.ContainsFunc(serving, func(a Answer) bool { return a.Member.ID == l.ID })
+		back := slices.ContainsFunc(serving, func(a ProbeResult) bool { return a.Member.ID == l.ID })
 		p.unsettled = p.unsettled || l.Replaced && !back && len(p.joining) > 0
 	}
 	for _, m := range e.parting() {
-		serves := slices.ContainsFunc(serving, func(a Answer) bool { return a.Member == m })
+		serves := slices.ContainsFunc(serving, func(a ProbeResult) bool { return a.Member == m })
 		if ids == nil && serves || ids[m.ID] {
 			p.counted, p.parting = append(p.counted, m), append(p.parting, m)
 		}
@@ -82,7 +82,7 @@ func (e Ensemble) path(serving []Answer) path {
 
 // tellLists asks the configuration of members that do not tell their list themselves:
 // those before 3.5, and those that were started by hand and answer srvr alone.
-func (e Ensemble) tellLists(ctx context.Context, serving []Answer) error {
+func (e Ensemble) readServerLists(ctx context.Context, serving []ProbeResult) error {
 	for i, a := range serving {
 		if len(a.Status.Membership) > 0 || a.Status.Mode == Standalone {
 			continue
@@ -99,19 +99,19 @@ func (e Ensemble) tellLists(ctx context.Context, serving []Answer) error {
 // listed returns the ids on the lists of the members that serve, and whether all have the
 // same list. Where no list can be seen, it returns nil if the members that serve are a
 // majority of the declared ones, else their own ids.
-func listed(serving []Answer, declared int) (ids map[int]bool, settled bool) {
+func listed(serving []ProbeResult, declared int) (ids map[int]bool, settled bool) {
 	ids, settled = map[int]bool{}, true
-	told := 0
+	entries := 0
 	for i, a := range serving {
 		settled = settled && slices.Equal(a.Status.Membership, serving[0].Status.Membership)
 		for _, line := range serving[i].Status.Membership {
 			id, _, _ := strings.Cut(strings.TrimPrefix(line, "server."), "=")
 			if n, err := strconv.Atoi(id); err == nil {
-				ids[n], told = true, told+1
+				ids[n], entries = true, entries+1
 			}
 		}
 	}
-	if told > 0 {
+	if entries > 0 {
 		return ids, settled
 	}
 	if len(serving) >= quorum(declared) {
@@ -124,8 +124,8 @@ func listed(serving []Answer, declared int) (ids map[int]bool, settled bool) {
 }
 
 // apart finds members that serve, and not with each other.
-func (e Ensemble) apart(serving []Answer) error {
-	i := slices.IndexFunc(serving, func(a Answer) bool { return a.Status.Mode == Standalone })
+func (e Ensemble) checkSingleEnsemble(serving []ProbeResult) error {
+	i := slices.IndexFunc(serving, func(a ProbeResult) bool { return a.Status.Mode == Standalone })
 	if i < 0 || len(serving) == 1 {
 		return nil
 	}
@@ -143,17 +143,17 @@ func (e Ensemble) apart(serving []Answer) error {
 
 // mayMove refuses to replace a member by one that the others would look for at the old address: before 3.5, those with
 // higher ids connect to it, and not it to them, by their own lists (QuorumCnxManager.receiveConnection).
-func (e Ensemble) mayMove(serving []Answer) error {
+func (e Ensemble) mayMove(serving []ProbeResult) error {
 	v := serving[0].Status.Version
 	if !strings.HasPrefix(v, "3.4.") {
 		return nil
 	}
 	for _, l := range e.Leaving {
 		for _, m := range e.Members {
-			serves := slices.ContainsFunc(serving, func(a Answer) bool { return a.Member == m })
-			if m.ID == l.ID && m.Address != l.Address && !serves && e.lookedFor(serving, l) {
+			serves := slices.ContainsFunc(serving, func(a ProbeResult) bool { return a.Member == m })
+			if m.ID == l.ID && m.Address != l.Address && !serves && e.listsOldAddress(serving, l) {
 				return backoff.Permanent(fmt.Errorf("%s takes the place of %s, and members of ZooKeeper %s with higher ids than %d would look for it at the old address: give it that address, %s, or %s",
-					m.Machine, l.Machine, v, m.ID, l.Address, startTogether))
+					m.Machine, l.Machine, v, m.ID, l.Address, hintStartTogether))
 			}
 		}
 	}
@@ -161,16 +161,16 @@ func (e Ensemble) mayMove(serving []Answer) error {
 }
 
 // lookedFor says that a member with a higher id has the leaver's address on its list.
-func (e Ensemble) lookedFor(serving []Answer, l Leaver) bool {
+func (e Ensemble) listsOldAddress(serving []ProbeResult, l Leaver) bool {
 	place := fmt.Sprintf("server.%d=%s", l.ID, address.WithPort(l.Address, e.Spec.PeerPort))
-	return slices.ContainsFunc(serving, func(a Answer) bool {
+	return slices.ContainsFunc(serving, func(a ProbeResult) bool {
 		return a.Member.ID > l.ID && slices.ContainsFunc(a.Status.Membership, func(line string) bool { return strings.HasPrefix(line, place+":") })
 	})
 }
 
 // mayJoin refuses a new member that would not follow: a member that knows of a later leader
 // than the ensemble does, or has data where the other served alone, is followed itself.
-func (e Ensemble) mayJoin(ctx context.Context, serving []Answer, p path) error {
+func (e Ensemble) mayJoin(ctx context.Context, serving []ProbeResult, p path) error {
 	if len(p.joining) == 0 {
 		return nil
 	}
@@ -183,15 +183,15 @@ func (e Ensemble) mayJoin(ctx context.Context, serving []Answer, p path) error {
 		}
 	}
 	d, err := e.Spec.ReadDisk(ctx, e.Runner(next.Machine))
-	if _, away := errors.AsType[*remote.ConnectError](err); away {
+	if _, unreachable := errors.AsType[*remote.ConnectError](err); unreachable {
 		return nil // a preview; nothing is done to a machine that is away
 	}
 	epoch := uint64(0) // a follower tells that of the last transaction it had, which may be older
 	for _, a := range serving {
 		epoch = max(epoch, a.Status.ZxID>>32)
 	}
-	alone := serving[0].Status.Mode == Standalone
-	if err != nil || !(d.Holds && alone || d.Epoch > epoch) {
+	standalone := serving[0].Status.Mode == Standalone
+	if err != nil || !(d.Holds && standalone || d.Epoch > epoch) {
 		return err
 	}
 	return backoff.Permanent(fmt.Errorf("%s is to join %s and has data of another ensemble, which would take the place of theirs: move %s on %s away, and run this again",
@@ -199,7 +199,7 @@ func (e Ensemble) mayJoin(ctx context.Context, serving []Answer, p path) error {
 }
 
 // awaken has those that have data serve before any that has none is started.
-func (e Ensemble) awaken(ctx context.Context) ([]fleet.Step, error) {
+func (e Ensemble) coldStartSteps(ctx context.Context) ([]fleet.Step, error) {
 	holding, empty, err := e.disks(ctx)
 	switch {
 	case err != nil:
@@ -224,7 +224,7 @@ func (e Ensemble) awaken(ctx context.Context) ([]fleet.Step, error) {
 func (e Ensemble) mayBegin(ctx context.Context) error {
 	for _, l := range e.Leaving {
 		d, err := e.Spec.ReadDisk(ctx, e.Runner(l.Machine))
-		if _, away := errors.AsType[*remote.ConnectError](err); away {
+		if _, unreachable := errors.AsType[*remote.ConnectError](err); unreachable {
 			continue
 		}
 		if err != nil {
@@ -268,7 +268,7 @@ func (e Ensemble) steps(moves []move) ([]fleet.Step, error) {
 		if m.only != nil {
 			maps.DeleteFunc(states, func(machine string, _ machine.State) bool { return !has(m.only, machine) })
 		}
-		next := e.madeBy(m, i == len(moves)-1)
+		next := e.ensembleAfter(m, i == len(moves)-1)
 		s := fleet.Step{Text: m.text, States: states, Guard: next.Guard()}
 		if m.resigns != "" {
 			s.Restart, s.On = Unit, m.resigns
@@ -282,7 +282,7 @@ func (e Ensemble) steps(moves []move) ([]fleet.Step, error) {
 }
 
 // madeBy returns the ensemble that a move makes.
-func (e Ensemble) madeBy(m move, last bool) Ensemble {
+func (e Ensemble) ensembleAfter(m move, last bool) Ensemble {
 	leaving := e.Leaving
 	e.Members, e.Leaving, e.counted = m.members, nil, m.counted
 	if m.only != nil {
@@ -367,23 +367,23 @@ func (p path) rank(m Member) int {
 
 // awaited says that a member that served alone has yet to be restarted for another one,
 // which runs and waits for it: two elect no leader without each other.
-func (e Ensemble) awaited(answers []Answer) bool {
-	serving, waiting := apartBy(answers)
-	return e.counted == 1 && len(serving) == 1 && serving[0].Status.Mode == Standalone && len(waiting) == len(answers)-1
+func (e Ensemble) awaitsStandalone(results []ProbeResult) bool {
+	serving, waiting := splitByQuorum(results)
+	return e.counted == 1 && len(serving) == 1 && serving[0].Status.Mode == Standalone && len(waiting) == len(results)-1
 }
 
 // outvoted says that of two members the one was restarted for a third, and that these
 // two have elected a leader. The other one, which counts by the list of two, finds none
 // until it is restarted itself, and is next.
-func (e Ensemble) outvoted(answers []Answer, restarted string) bool {
-	serving, waiting := apartBy(answers)
-	return e.counted == 2 && len(serving) == 2 && len(waiting) == 1 && waiting[0].Member.Machine != restarted && len(sound(serving)) == 0
+func (e Ensemble) outvoted(results []ProbeResult, restarted string) bool {
+	serving, waiting := splitByQuorum(results)
+	return e.counted == 2 && len(serving) == 2 && len(waiting) == 1 && waiting[0].Member.Machine != restarted && len(checkRoles(serving)) == 0
 }
 
 // apartBy tells members that serve from those that run and have no quorum to serve with.
-func apartBy(answers []Answer) (serving, waiting []Answer) {
-	for _, a := range answers {
-		if a.waits() {
+func splitByQuorum(results []ProbeResult) (serving, waiting []ProbeResult) {
+	for _, a := range results {
+		if a.waitingForQuorum() {
 			waiting = append(waiting, a)
 		} else if a.Serves() {
 			serving = append(serving, a)

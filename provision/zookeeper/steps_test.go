@@ -23,7 +23,7 @@ import (
 // pretended holds a member's answers, and the data on its machine's disk. A mode of "waits"
 // is one that runs without a quorum; one that is empty does not run. One that is "silent", or
 // "refuses" the question, may serve.
-type pretended struct {
+type fakeMember struct {
 	mode, version string
 	zxid          string
 	list          []int
@@ -31,7 +31,7 @@ type pretended struct {
 }
 
 // dialer answers four-letter words as a member does; one that does not run refuses.
-type dialer pretended
+type dialer fakeMember
 
 func (d dialer) DialContext(context.Context, string, string) (net.Conn, error) {
 	if d.mode == "" {
@@ -46,9 +46,9 @@ func (d dialer) DialContext(context.Context, string, string) (net.Conn, error) {
 		}
 		switch {
 		case d.mode == "waits":
-			_, _ = io.WriteString(there, silentAnswer)
+			_, _ = io.WriteString(there, notServingResponse)
 		case d.mode == "refuses":
-			_, _ = io.WriteString(there, refusedAnswer)
+			_, _ = io.WriteString(there, notWhitelistedResponse)
 		case d.mode == "silent":
 			_, _ = io.Copy(io.Discard, there)
 		case string(word) == "srvr":
@@ -63,10 +63,10 @@ func (d dialer) DialContext(context.Context, string, string) (net.Conn, error) {
 }
 
 // ensembleOf declares the members that stay, of machines m1, m2, … that are as told.
-func ensembleOf(stay []int, all map[int]pretended) Ensemble {
+func ensembleOf(stay []int, all map[int]fakeMember) Ensemble {
 	e := Ensemble{Spec: three().WithDefaults(), ClientPort: 2181}
 	e.Spec.Members = nil
-	by := map[string]pretended{}
+	by := map[string]fakeMember{}
 	for _, m := range members(len(all)) {
 		m.Address, by[m.Machine] = m.Machine, all[m.ID]
 		if slices.Contains(stay, m.ID) {
@@ -91,10 +91,10 @@ func ensembleOf(stay []int, all map[int]pretended) Ensemble {
 	return e
 }
 
-func TestAnEnsembleChangesOneMemberAtATime(t *testing.T) {
-	on := func(mode string, list ...int) pretended { return pretended{mode: mode, list: list} }
-	old := func(mode string, list ...int) pretended {
-		p := pretended{mode: mode, version: "3.4.6"}
+func TestSteps_ChangeOneMemberAtATime(t *testing.T) {
+	on := func(mode string, list ...int) fakeMember { return fakeMember{mode: mode, list: list} }
+	old := func(mode string, list ...int) fakeMember {
+		p := fakeMember{mode: mode, version: "3.4.6"}
 		for _, id := range list {
 			p.disk += fmt.Sprintf("server.%d=m%d:2888:3888\n", id, id)
 		}
@@ -104,32 +104,32 @@ func TestAnEnsembleChangesOneMemberAtATime(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		stay []int
-		is   map[int]pretended
+		is   map[int]fakeMember
 		want string // the steps, or what the refusal says
 	}{
-		{"a first install is made at once", []int{1, 2, 3}, map[int]pretended{1: {}, 2: {}, 3: {}}, ""},
-		{"so is one that was cut off when one member had started", []int{1, 2, 3}, map[int]pretended{1: {mode: "waits", disk: "epoch 0\n"}, 2: {}, 3: {}}, ""},
-		{"or two, which serve", []int{1, 2, 3}, map[int]pretended{1: on(Follower, 1, 2, 3), 2: on(Leader, 1, 2, 3), 3: {}}, ""},
-		{"one becomes three by way of two", []int{1, 2, 3}, map[int]pretended{1: on(Standalone), 2: {}, 3: {}}, "m2 joins; m3 joins"},
-		{"and goes on from two", []int{1, 2, 3}, map[int]pretended{1: on(Leader, 1, 2), 2: on(Follower, 1, 2), 3: {}}, "m3 joins"},
-		{"or from one that waits for the second", []int{1, 2, 3}, map[int]pretended{1: on(Standalone), 2: {mode: "waits", disk: "epoch 0\n"}, 3: {}}, "m2 joins; m3 joins"},
-		{"three become five by way of four", []int{1, 2, 3, 4, 5}, map[int]pretended{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3), 3: on(Follower, 1, 2, 3), 4: {}, 5: {}}, "m4 joins; m5 joins"},
+		{"a first install is made at once", []int{1, 2, 3}, map[int]fakeMember{1: {}, 2: {}, 3: {}}, ""},
+		{"so is one that was cut off when one member had started", []int{1, 2, 3}, map[int]fakeMember{1: {mode: "waits", disk: "epoch 0\n"}, 2: {}, 3: {}}, ""},
+		{"or two, which serve", []int{1, 2, 3}, map[int]fakeMember{1: on(Follower, 1, 2, 3), 2: on(Leader, 1, 2, 3), 3: {}}, ""},
+		{"one becomes three by way of two", []int{1, 2, 3}, map[int]fakeMember{1: on(Standalone), 2: {}, 3: {}}, "m2 joins; m3 joins"},
+		{"and goes on from two", []int{1, 2, 3}, map[int]fakeMember{1: on(Leader, 1, 2), 2: on(Follower, 1, 2), 3: {}}, "m3 joins"},
+		{"or from one that waits for the second", []int{1, 2, 3}, map[int]fakeMember{1: on(Standalone), 2: {mode: "waits", disk: "epoch 0\n"}, 3: {}}, "m2 joins; m3 joins"},
+		{"three become five by way of four", []int{1, 2, 3, 4, 5}, map[int]fakeMember{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3), 3: on(Follower, 1, 2, 3), 4: {}, 5: {}}, "m4 joins; m5 joins"},
 		{"and all have four on their lists before the fifth joins", []int{1, 2, 3, 4, 5},
-			map[int]pretended{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3, 4), 3: on(Follower, 1, 2, 3), 4: on(Follower, 1, 2, 3, 4), 5: {}}, "all get the list m1, m2, m3, m4; m5 joins"},
-		{"members before 3.5 have their lists in a file", []int{1, 2, 3, 4, 5}, map[int]pretended{1: old(Leader, 1, 2, 3), 2: old(Follower, 1, 2, 3), 3: old(Follower, 1, 2, 3), 4: {}, 5: {}}, "m4 joins; m5 joins"},
-		{"and hear only those with a higher id", []int{1, 2, 3, 4}, map[int]pretended{1: old(Leader, 1, 2, 4), 2: old(Follower, 1, 2, 4), 3: {}, 4: old(Follower, 1, 2, 4)}, "give it one above 4"},
-		{"a member that lost its disk comes back to those that serve", []int{1, 2, 3}, map[int]pretended{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3), 3: {}}, ""},
-		{"those that have data serve before one that has none", []int{1, 2, 3}, map[int]pretended{1: {disk: holds}, 2: {disk: holds}, 3: {}}, "start m1, m2, with the data; start m3"},
-		{"two that lost their disks do not begin anew", []int{1, 2, 3}, map[int]pretended{1: {mode: "waits", disk: holds}, 2: {}, 3: {}}, "m1 of 3 members has the ensemble's data and does not serve, and m2, m3 would begin without it"},
-		{"nor do new members while the one with the data leaves", []int{2, 3, 4}, map[int]pretended{1: {disk: holds}, 2: {}, 3: {}, 4: {}}, "m1 leaves with the ensemble's data"},
-		{"a cluster that comes up by itself is waited for", []int{1, 2, 3}, map[int]pretended{1: {mode: "waits", disk: holds}, 2: {mode: "waits", disk: holds}, 3: {mode: "waits", disk: holds}}, ""},
-		{"two ensembles are not joined", []int{1, 2, 3}, map[int]pretended{1: on(Standalone), 2: on(Follower, 1, 2, 3), 3: on(Leader, 1, 2, 3)}, "m1 serves alone, and m2, m3 as another ensemble"},
-		{"a new member with other data does not join one that serves alone", []int{1, 2}, map[int]pretended{1: on(Standalone), 2: {disk: holds}}, "m2 is to join m1 and has data of another ensemble"},
-		{"nor one with a later epoch a larger ensemble", []int{1, 2, 3}, map[int]pretended{1: on(Leader, 1, 2), 2: on(Follower, 1, 2), 3: {disk: "epoch 9\n"}}, "m3 is to join m1, m2 and has data of another ensemble"},
-		{"one that was a member before may", []int{1, 2, 3}, map[int]pretended{1: on(Leader, 1, 2), 2: on(Follower, 1, 2), 3: {disk: holds}}, "m3 joins"},
-		{"five become three by way of four, the leader last", []int{1, 2, 3}, map[int]pretended{1: on(Follower, 1, 2, 3, 4, 5), 2: on(Follower, 1, 2, 3, 4, 5), 3: on(Follower, 1, 2, 3, 4, 5), 4: on(Leader, 1, 2, 3, 4, 5), 5: on(Follower, 1, 2, 3, 4, 5)}, "m5 leaves; m4 leaves"},
-		{"a leader that leaves has another one lead first", []int{1, 2, 3}, map[int]pretended{1: on(Follower, 1, 2, 3, 4), 2: on(Follower, 1, 2, 3, 4), 3: on(Follower, 1, 2, 3, 4), 4: on(Leader, 1, 2, 3, 4)}, "m4 leaves and leads: it is restarted, so that another one leads; m4 leaves"},
-		{"new members join before old ones leave", []int{1, 2, 4}, map[int]pretended{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3), 3: on(Follower, 1, 2, 3), 4: {}}, "m4 joins; m3 leaves"},
+			map[int]fakeMember{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3, 4), 3: on(Follower, 1, 2, 3), 4: on(Follower, 1, 2, 3, 4), 5: {}}, "all get the list m1, m2, m3, m4; m5 joins"},
+		{"members before 3.5 have their lists in a file", []int{1, 2, 3, 4, 5}, map[int]fakeMember{1: old(Leader, 1, 2, 3), 2: old(Follower, 1, 2, 3), 3: old(Follower, 1, 2, 3), 4: {}, 5: {}}, "m4 joins; m5 joins"},
+		{"and hear only those with a higher id", []int{1, 2, 3, 4}, map[int]fakeMember{1: old(Leader, 1, 2, 4), 2: old(Follower, 1, 2, 4), 3: {}, 4: old(Follower, 1, 2, 4)}, "give it one above 4"},
+		{"a member that lost its disk comes back to those that serve", []int{1, 2, 3}, map[int]fakeMember{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3), 3: {}}, ""},
+		{"those that have data serve before one that has none", []int{1, 2, 3}, map[int]fakeMember{1: {disk: holds}, 2: {disk: holds}, 3: {}}, "start m1, m2, with the data; start m3"},
+		{"two that lost their disks do not begin anew", []int{1, 2, 3}, map[int]fakeMember{1: {mode: "waits", disk: holds}, 2: {}, 3: {}}, "m1 of 3 members has the ensemble's data and does not serve, and m2, m3 would begin without it"},
+		{"nor do new members while the one with the data leaves", []int{2, 3, 4}, map[int]fakeMember{1: {disk: holds}, 2: {}, 3: {}, 4: {}}, "m1 leaves with the ensemble's data"},
+		{"a cluster that comes up by itself is waited for", []int{1, 2, 3}, map[int]fakeMember{1: {mode: "waits", disk: holds}, 2: {mode: "waits", disk: holds}, 3: {mode: "waits", disk: holds}}, ""},
+		{"two ensembles are not joined", []int{1, 2, 3}, map[int]fakeMember{1: on(Standalone), 2: on(Follower, 1, 2, 3), 3: on(Leader, 1, 2, 3)}, "m1 serves alone, and m2, m3 as another ensemble"},
+		{"a new member with other data does not join one that serves alone", []int{1, 2}, map[int]fakeMember{1: on(Standalone), 2: {disk: holds}}, "m2 is to join m1 and has data of another ensemble"},
+		{"nor one with a later epoch a larger ensemble", []int{1, 2, 3}, map[int]fakeMember{1: on(Leader, 1, 2), 2: on(Follower, 1, 2), 3: {disk: "epoch 9\n"}}, "m3 is to join m1, m2 and has data of another ensemble"},
+		{"one that was a member before may", []int{1, 2, 3}, map[int]fakeMember{1: on(Leader, 1, 2), 2: on(Follower, 1, 2), 3: {disk: holds}}, "m3 joins"},
+		{"five become three by way of four, the leader last", []int{1, 2, 3}, map[int]fakeMember{1: on(Follower, 1, 2, 3, 4, 5), 2: on(Follower, 1, 2, 3, 4, 5), 3: on(Follower, 1, 2, 3, 4, 5), 4: on(Leader, 1, 2, 3, 4, 5), 5: on(Follower, 1, 2, 3, 4, 5)}, "m5 leaves; m4 leaves"},
+		{"a leader that leaves has another one lead first", []int{1, 2, 3}, map[int]fakeMember{1: on(Follower, 1, 2, 3, 4), 2: on(Follower, 1, 2, 3, 4), 3: on(Follower, 1, 2, 3, 4), 4: on(Leader, 1, 2, 3, 4)}, "m4 leaves and leads: it is restarted, so that another one leads; m4 leaves"},
+		{"new members join before old ones leave", []int{1, 2, 4}, map[int]fakeMember{1: on(Leader, 1, 2, 3), 2: on(Follower, 1, 2, 3), 3: on(Follower, 1, 2, 3), 4: {}}, "m4 joins; m3 leaves"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			steps, err := ensembleOf(c.stay, c.is).Steps(t.Context())
@@ -150,9 +150,9 @@ func TestAnEnsembleChangesOneMemberAtATime(t *testing.T) {
 	}
 }
 
-func TestAMemberIsReplacedBeforeOthersJoin(t *testing.T) {
-	follows := pretended{mode: Follower, list: []int{1, 2, 3}}
-	e := ensembleOf([]int{1, 2, 3, 4}, map[int]pretended{1: {}, 2: follows, 3: {mode: Leader, list: []int{1, 2, 3}}, 4: {}})
+func TestSteps_ReplaceBeforeJoin(t *testing.T) {
+	follows := fakeMember{mode: Follower, list: []int{1, 2, 3}}
+	e := ensembleOf([]int{1, 2, 3, 4}, map[int]fakeMember{1: {}, 2: follows, 3: {mode: Leader, list: []int{1, 2, 3}}, 4: {}})
 	e.Leaving = []Leaver{{Member: Member{Machine: "old", ID: 1}, Replaced: true}}
 	steps, err := e.Steps(t.Context())
 	if err != nil || len(steps) != 2 || steps[0].Text != "all get the list m1, m2, m3" || !slices.Contains(steps[0].Leaving, "old") {
@@ -161,23 +161,23 @@ func TestAMemberIsReplacedBeforeOthersJoin(t *testing.T) {
 }
 
 // Its heir would wait for good, and the gate before each restart that tells the others of it, too.
-func TestAMemberIsReplacedOnlyWhereTheOthersFindItsHeir(t *testing.T) {
+func TestSteps_RejectUnreachableReplacementOnZooKeeper34(t *testing.T) {
 	for _, c := range []struct {
 		name, version, address string
 		id                     int
-		heir                   pretended
+		replacement            fakeMember
 		lists                  string // the heir's place on the lists of the others
 		refused                bool
 	}{
-		{"others have higher ids", "3.4.6", "old", 1, pretended{}, "old", true},
-		{"and an earlier run has started it", "3.4.6", "old", 1, pretended{mode: "waits"}, "old", true},
-		{"its id is the highest", "3.4.6", "old", 3, pretended{}, "old", false},
-		{"it has the old address", "3.4.6", "m1", 1, pretended{}, "m1", false},
-		{"the others were started with its address", "3.4.6", "old", 1, pretended{}, "m1", false},
-		{"they have found it", "3.4.6", "old", 1, pretended{mode: Follower, version: "3.4.6"}, "old", false},
-		{"members tell their addresses", "3.5.5", "old", 1, pretended{}, "old", false},
+		{"others have higher ids", "3.4.6", "old", 1, fakeMember{}, "old", true},
+		{"and an earlier run has started it", "3.4.6", "old", 1, fakeMember{mode: "waits"}, "old", true},
+		{"its id is the highest", "3.4.6", "old", 3, fakeMember{}, "old", false},
+		{"it has the old address", "3.4.6", "m1", 1, fakeMember{}, "m1", false},
+		{"the others were started with its address", "3.4.6", "old", 1, fakeMember{}, "m1", false},
+		{"they have found it", "3.4.6", "old", 1, fakeMember{mode: Follower, version: "3.4.6"}, "old", false},
+		{"members tell their addresses", "3.5.5", "old", 1, fakeMember{}, "old", false},
 	} {
-		is := map[int]pretended{}
+		is := map[int]fakeMember{}
 		for id := range 3 {
 			disk := fmt.Sprintf("server.%d=%s:2888:3888\n", c.id, c.lists)
 			for other := range 3 {
@@ -185,9 +185,9 @@ func TestAMemberIsReplacedOnlyWhereTheOthersFindItsHeir(t *testing.T) {
 					disk += fmt.Sprintf("server.%d=m%[1]d:2888:3888\n", other+1)
 				}
 			}
-			is[id+1] = pretended{mode: Follower, version: c.version, disk: disk}
+			is[id+1] = fakeMember{mode: Follower, version: c.version, disk: disk}
 		}
-		is[c.id] = c.heir
+		is[c.id] = c.replacement
 		e := ensembleOf([]int{1, 2, 3}, is)
 		e.Leaving = []Leaver{{Member: Member{Machine: "lost", ID: c.id, Address: c.address}, Replaced: true}}
 		_, err := e.Steps(t.Context())
@@ -199,7 +199,7 @@ func TestAMemberIsReplacedOnlyWhereTheOthersFindItsHeir(t *testing.T) {
 
 // Whatever way is taken, each majority of a list has a member in common with each
 // majority of the next.
-func TestMajoritiesOfOneStepAndTheNextMeet(t *testing.T) {
+func TestPath_ConsecutiveMajoritiesOverlap(t *testing.T) {
 	all := members(7)
 	for was := 1; was <= 7; was++ {
 		for keeps := 0; keeps <= was; keeps++ {
@@ -224,13 +224,13 @@ func TestMajoritiesOfOneStepAndTheNextMeet(t *testing.T) {
 	}
 }
 
-func TestEachStepHasTheListThatItSays(t *testing.T) {
-	e := ensembleOf([]int{1, 2, 3}, map[int]pretended{1: {mode: Standalone}, 2: {}, 3: {}})
+func TestSteps_StatesMatchServerList(t *testing.T) {
+	e := ensembleOf([]int{1, 2, 3}, map[int]fakeMember{1: {mode: Standalone}, 2: {}, 3: {}})
 	steps, err := e.Steps(t.Context())
 	if err != nil || len(steps) != 2 {
 		t.Fatalf("got %v, %v; want two steps", steps, err)
 	}
-	moves := e.path(slices.DeleteFunc(e.Ask(t.Context()), func(a Answer) bool { return !a.Serves() })).moves()
+	moves := e.path(slices.DeleteFunc(e.ProbeAll(t.Context()), func(a ProbeResult) bool { return !a.Serves() })).moves()
 	for i, want := range []string{"server.1 server.2", "server.1 server.2 server.3"} {
 		for name, state := range steps[i].States {
 			if got := strings.Join(serversOf(state), " "); got != want {
@@ -240,7 +240,7 @@ func TestEachStepHasTheListThatItSays(t *testing.T) {
 		if len(steps[i].States) != i+2 {
 			t.Errorf("step %d changes %d machines, want %d", i+1, len(steps[i].States), i+2)
 		}
-		if g := e.madeBy(moves[i], i == 1); steps[i].Guard.Healthy == nil || len(g.Members) != i+2 || g.counted != i+1 {
+		if g := e.ensembleAfter(moves[i], i == 1); steps[i].Guard.Healthy == nil || len(g.Members) != i+2 || g.counted != i+1 {
 			t.Errorf("step %d has the guard of %+v, want one for %d members, of which one joins", i+1, g, i+2)
 		}
 	}
@@ -258,7 +258,7 @@ func serversOf(s machine.State) (ids []string) {
 }
 
 // Gates of a step that starts from one member, or two: these cannot spare one.
-func TestASmallEnsembleIsNotWaitedForWhereItCannotServe(t *testing.T) {
+func TestGates_TolerateQuorumLossWhileGrowingSmallEnsemble(t *testing.T) {
 	const waits = "waits"
 	for _, c := range []struct {
 		name  string
@@ -268,19 +268,19 @@ func TestASmallEnsembleIsNotWaitedForWhereItCannotServe(t *testing.T) {
 		opens bool
 	}{
 		{"the second waits for the first", []string{Standalone, waits}, 1, func(e Ensemble) error { return e.Joined(t.Context()) }, true},
-		{"so that this may be restarted", []string{Standalone, waits}, 1, func(e Ensemble) error { return e.Before(t.Context(), "m1") }, true},
-		{"which then has to serve", []string{waits, waits}, 1, func(e Ensemble) error { return e.After(t.Context(), "m1") }, false},
-		{"but not before the second runs", []string{Standalone, ""}, 1, func(e Ensemble) error { return e.Before(t.Context(), "m1") }, false},
-		{"nor where nobody joins", []string{Standalone, waits}, 0, func(e Ensemble) error { return e.Before(t.Context(), "m1") }, false},
-		{"two of three leave the other one behind", []string{Follower, waits, Leader}, 2, func(e Ensemble) error { return e.After(t.Context(), "m1") }, true},
-		{"not the one that was just restarted", []string{Follower, waits, Leader}, 2, func(e Ensemble) error { return e.After(t.Context(), "m2") }, false},
+		{"so that this may be restarted", []string{Standalone, waits}, 1, func(e Ensemble) error { return e.CanStop(t.Context(), "m1") }, true},
+		{"which then has to serve", []string{waits, waits}, 1, func(e Ensemble) error { return e.CheckRejoined(t.Context(), "m1") }, false},
+		{"but not before the second runs", []string{Standalone, ""}, 1, func(e Ensemble) error { return e.CanStop(t.Context(), "m1") }, false},
+		{"nor where nobody joins", []string{Standalone, waits}, 0, func(e Ensemble) error { return e.CanStop(t.Context(), "m1") }, false},
+		{"two of three leave the other one behind", []string{Follower, waits, Leader}, 2, func(e Ensemble) error { return e.CheckRejoined(t.Context(), "m1") }, true},
+		{"not the one that was just restarted", []string{Follower, waits, Leader}, 2, func(e Ensemble) error { return e.CheckRejoined(t.Context(), "m2") }, false},
 		{"nor at the end", []string{Follower, waits, Leader}, 2, func(e Ensemble) error { return e.Healthy(t.Context()) }, false},
-		{"nor among others", []string{Follower, waits, Leader}, 0, func(e Ensemble) error { return e.After(t.Context(), "m1") }, false},
+		{"nor among others", []string{Follower, waits, Leader}, 0, func(e Ensemble) error { return e.CheckRejoined(t.Context(), "m1") }, false},
 	} {
-		all := map[int]pretended{}
+		all := map[int]fakeMember{}
 		var stay []int
 		for i, mode := range c.modes {
-			all[i+1], stay = pretended{mode: mode}, append(stay, i+1)
+			all[i+1], stay = fakeMember{mode: mode}, append(stay, i+1)
 		}
 		e := ensembleOf(stay, all)
 		e.counted = c.was
@@ -291,7 +291,7 @@ func TestASmallEnsembleIsNotWaitedForWhereItCannotServe(t *testing.T) {
 }
 
 // A real shell reads a real directory.
-func TestADiskTellsWhetherAMemberHadData(t *testing.T) {
+func TestReadDisk(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		files map[string]string
@@ -312,7 +312,7 @@ func TestADiskTellsWhetherAMemberHadData(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s := Spec{Service: jvm.Service{Layout: layout.Own("", dir+"/conf", dir+"/data"), Config: map[string]string{"dataLogDir": dir + "/it's log/"}}}
+		s := Spec{Service: jvm.Service{Layout: layout.Custom("", dir+"/conf", dir+"/data"), Config: map[string]string{"dataLogDir": dir + "/it's log/"}}}
 		shell := remotetest.New("m").On(remotetest.Any(), func(s remote.Script, _ []byte) (remote.Result, error) {
 			out, err := exec.Command("sh", "-c", s.Text).Output()
 			return remote.Result{Stdout: out}, err

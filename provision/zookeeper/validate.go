@@ -14,7 +14,7 @@ import (
 const maxID = 255
 
 // leastHeap is the smallest heap with which a member runs, in megabytes: 3.8 ended with 8 (Java 17).
-const leastHeap = 9
+const minHeap = 9
 
 // Validate returns everything that is wrong with the spec, in its order.
 func Validate(s Spec) problem.List {
@@ -33,9 +33,9 @@ func Validate(s Spec) problem.List {
 			p.Add(f.path, "%d is not a positive number", f.value)
 		}
 	}
-	s.Service.Validate(instead, &p)
-	if size := systemd.HeapBytes(s.Heap) >> 20; size > 0 && size < leastHeap {
-		p.Add("heap", "is %s, and a member does not run with less than %dm; write 128m or more", s.Heap, leastHeap)
+	s.Service.Validate(managedKeyHint, &p)
+	if size := systemd.HeapBytes(s.Heap) >> 20; size > 0 && size < minHeap {
+		p.Add("heap", "is %s, and a member does not run with less than %dm; write 128m or more", s.Heap, minHeap)
 	}
 	configdef.Ensemble.Validate(configdef.ZooKeeper, "config", s.Config, &p)
 	return p
@@ -100,7 +100,7 @@ var managed = map[string]string{
 }
 
 // instead says what to write in place of a managed key; "" accepts the key.
-func instead(key string) string {
+func managedKeyHint(key string) string {
 	if strings.HasPrefix(key, "server.") {
 		return "use members"
 	}

@@ -48,7 +48,7 @@ func TestGeneratedFiles(t *testing.T) {
 	}
 }
 
-func TestTheArticlesLayoutAndOneMember(t *testing.T) {
+func TestStates_SingleMemberWithCustomLayout(t *testing.T) {
 	s := three()
 	s.Members = []Member{{Machine: "only", ID: 255, Address: "zk.example.org"}}
 	s.Heap = ""
@@ -65,7 +65,7 @@ func TestTheArticlesLayoutAndOneMember(t *testing.T) {
 	}
 }
 
-func TestStatesAreSoundAndTheSameEachTime(t *testing.T) {
+func TestStates_ValidAndDeterministic(t *testing.T) {
 	first, err := States(three())
 	if err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func TestStatesAreSoundAndTheSameEachTime(t *testing.T) {
 	}
 }
 
-func TestAMemberReachesTheOthersAndRestartsWithWhatItReads(t *testing.T) {
+func TestStates_ReachAndWatches(t *testing.T) {
 	states, err := States(three())
 	if err != nil {
 		t.Fatal(err)
@@ -108,7 +108,7 @@ func TestAMemberReachesTheOthersAndRestartsWithWhatItReads(t *testing.T) {
 	}
 }
 
-func TestAddressesOfEveryFamilyAreWritten(t *testing.T) {
+func TestStates_BracketsIPv6Addresses(t *testing.T) {
 	s := three()
 	s.Members[0].Address = "2001:db8::1"
 	states, err := States(s)
@@ -123,7 +123,7 @@ func TestAddressesOfEveryFamilyAreWritten(t *testing.T) {
 	}
 }
 
-func TestValidateNamesEveryProblemByItsPath(t *testing.T) {
+func TestValidate_ReportsProblemPaths(t *testing.T) {
 	for _, test := range []struct {
 		name   string
 		change func(*Spec)
@@ -165,7 +165,7 @@ func TestValidateNamesEveryProblemByItsPath(t *testing.T) {
 	}
 }
 
-func TestMembersStartedByHandAreDisplacedOnlyWhereThatIsDeclared(t *testing.T) {
+func TestStates_AdoptsMembersOnlyWhenDeclared(t *testing.T) {
 	for _, adopt := range []bool{false, true} {
 		s := three()
 		s.Adopt, s.Layout.DataDir = adopt, "/home/fams/zk_data"

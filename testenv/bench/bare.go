@@ -12,16 +12,16 @@ import (
 
 // everywhere runs a script as root on all machines at once, without SSH, and
 // returns the output of each.
-func everywhere(ctx context.Context, all []testenv.Machine, script string) ([]string, error) {
-	said := make([]string, len(all))
+func runOnAll(ctx context.Context, all []testenv.Machine, script string) ([]string, error) {
+	outputs := make([]string, len(all))
 	group, ctx := errgroup.WithContext(ctx)
 	for i, m := range all {
 		group.Go(func() (err error) {
-			said[i], err = m.Exec(ctx, "sh", "-ec", script)
+			outputs[i], err = m.Exec(ctx, "sh", "-ec", script)
 			return err
 		})
 	}
-	return said, group.Wait()
+	return outputs, group.Wait()
 }
 
 // pythonScript installs Python on a machine, as Ansible needs it there; weir needs nothing.
@@ -40,7 +40,7 @@ const wipeScript = `for unit in $(cd /etc/systemd/system && ls -d weir-*.service
   systemctl kill --signal KILL "$unit" 2>/dev/null || true
   systemctl stop "$unit" 2>/dev/null || true
 done
-rm -rf ` + ours + ` /run/weir /root/.ansible
+rm -rf ` + installedPaths + ` /run/weir /root/.ansible
 systemctl daemon-reload
 systemctl reset-failed
 for user in weir-kafka weir-zookeeper; do
@@ -49,19 +49,19 @@ done
 sync`
 
 // ours lists the paths where an installation leaves something.
-const ours = `/etc/weir /opt/weir /var/lib/weir /var/log/weir /etc/systemd/system/weir-* /etc/systemd/system/*.wants/weir-* /etc/sysctl.d/60-weir-* /etc/security/limits.d/60-weir*`
+const installedPaths = `/etc/weir /opt/weir /var/lib/weir /var/log/weir /etc/systemd/system/weir-* /etc/systemd/system/*.wants/weir-* /etc/sysctl.d/60-weir-* /etc/security/limits.d/60-weir*`
 
 // traces lists the remains of an installation: after a wipe it must print nothing.
-const traces = `ls -d ` + ours + ` 2>/dev/null || true
+const leftoversScript = `ls -d ` + installedPaths + ` 2>/dev/null || true
 getent passwd | grep weir || true
 pgrep -a java || true`
 
 // wipe makes the machines bare again and looks whether they are.
 func wipe(ctx context.Context, all []testenv.Machine) error {
-	if _, err := everywhere(ctx, all, wipeScript); err != nil {
+	if _, err := runOnAll(ctx, all, wipeScript); err != nil {
 		return err
 	}
-	left, err := everywhere(ctx, all, traces)
+	left, err := runOnAll(ctx, all, leftoversScript)
 	if err != nil {
 		return err
 	}

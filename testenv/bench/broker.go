@@ -31,13 +31,13 @@ func (l *lab) startBroker(ctx context.Context) (stop func(), err error) {
 		return nil, err
 	}
 	clients, err1 := freeAddress()
-	closed, err2 := freeAddress()
+	secured, err2 := freeAddress()
 	controllers, err3 := freeAddress()
 	dir := filepath.Join(l.dir, "broker")
 	if err := errors.Join(err1, err2, err3, os.MkdirAll(dir, 0o755)); err != nil {
 		return nil, err
 	}
-	security, err := closedListener(dir)
+	security, err := mtlsListener(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ log.dirs=%s/data
 offsets.topic.replication.factor=1
 transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1
-%s`, clients, closed, controllers, dir, security)
+%s`, clients, secured, controllers, dir, security)
 	if err := os.WriteFile(settings, []byte(text), 0o644); err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ transaction.state.log.min.isr=1
 		return nil, err
 	}
 	stop = func() {
-		l.broker, l.closed = "", ""
+		l.broker, l.secured = "", ""
 		_ = broker.Process.Kill()
 		_ = broker.Wait()
 		_ = os.RemoveAll(dir)
@@ -75,7 +75,7 @@ transaction.state.log.min.isr=1
 	for deadline := time.Now().Add(brokerTimeout); ; time.Sleep(100 * time.Millisecond) {
 		c, err := net.Dial("tcp", clients)
 		if err == nil {
-			l.broker, l.closed = clients, closed
+			l.broker, l.secured = clients, secured
 			return stop, c.Close()
 		}
 		if time.Now().After(deadline) || ctx.Err() != nil {

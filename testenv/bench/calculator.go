@@ -21,7 +21,7 @@ const tenMillion = 10_000_000
 
 // beside measures the calculator and another engine over the same topic: ours,
 // theirs, theirs, ours, and so on. leastProcessor is the least ratio of processors' time.
-func (l *lab) beside(ctx context.Context, other engine, what string, leastProcessor float64) (findings, error) {
+func (l *lab) compareEngines(ctx context.Context, other engine, what string, minCPURatio float64) (findings, error) {
 	in, err := l.input(ctx, articlePages, millions*million)
 	if err != nil {
 		return findings{}, err
@@ -29,17 +29,17 @@ func (l *lab) beside(ctx context.Context, other engine, what string, leastProces
 	ours := timing("count ten million messages on one core, durable every 2 s: `weir-popularity`", 0)
 	theirs := slower("… "+what, ours, 0)
 	oursCPU := timing("… processors' time of `weir-popularity`", 0)
-	theirsCPU := slower("… processors' time of "+what, oursCPU, leastProcessor)
+	theirsCPU := slower("… processors' time of "+what, oursCPU, minCPURatio)
 	calculator, err := newCalculator()
 	if err != nil {
 		return findings{}, err
 	}
-	for i := range 2 * runsOfOne {
-		e, wall, processor := calculator, ours, oursCPU
+	for i := range 2 * numRuns {
+		e, wall, cpu := calculator, ours, oursCPU
 		if i%4 == 1 || i%4 == 2 {
-			e, wall, processor = other, theirs, theirsCPU
+			e, wall, cpu = other, theirs, theirsCPU
 		}
-		if err := l.measureCount(ctx, e, in, wall, processor); err != nil {
+		if err := l.measureCount(ctx, e, in, wall, cpu); err != nil {
 			return findings{}, err
 		}
 	}
@@ -49,15 +49,15 @@ func (l *lab) beside(ctx context.Context, other engine, what string, leastProces
 }
 
 // measureCount runs an engine once.
-func (l *lab) measureCount(ctx context.Context, e engine, in *input, wall, processor *measurement) error {
+func (l *lab) measureCount(ctx context.Context, e engine, in *input, wall, cpu *measurement) error {
 	reports, err := l.count(ctx, e, in)
 	if err != nil {
 		return err
 	}
 	counted, took, used := window(reports, in.messages*e.warm/100, in.messages)
 	per := func(d time.Duration) time.Duration { return time.Duration(float64(d) / float64(counted) * tenMillion) }
-	l.note(wall, per(took))
-	l.note(processor, per(used))
+	l.record(wall, per(took))
+	l.record(cpu, per(used))
 	return nil
 }
 
@@ -85,7 +85,7 @@ func calculatorAt(metrics string, args ...string) engine {
 			n, err := records(metrics)
 			return n, err == nil
 		},
-		conclude: func(c *counting) (map[string]string, error) {
+		finish: func(c *engineProcess) (map[string]string, error) {
 			c.kill() // what is committed is there, however it ends
 			return stored(c.dir)
 		},
@@ -110,8 +110,8 @@ func records(metrics string) (int64, error) {
 		return 0, err
 	}
 	defer response.Body.Close()
-	const most = 1 << 20
-	page, err := io.ReadAll(io.LimitReader(response.Body, most))
+	const maxResponseBytes = 1 << 20
+	page, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
 	found := recordsTotal.FindStringSubmatch(string(page))
 	if err != nil || found == nil {
 		return 0, errors.Join(err, errors.New("the metrics tell no weir_popularity_records_total"))
@@ -147,7 +147,7 @@ func stored(dir string) (sums map[string]string, err error) {
 	}
 	sums = make(map[string]string, len(totals))
 	for page, total := range totals {
-		sums[page] = written(*total)
+		sums[page] = formatTotals(*total)
 	}
 	return sums, nil
 }

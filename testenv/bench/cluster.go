@@ -108,7 +108,7 @@ func (c cluster) components() ([]component, error) {
 	for _, states := range []map[string]machine.State{hosts, ensemble, brokers} {
 		targets := component{}
 		for _, m := range c.machines {
-			targets[m.Name] = fleet.Target{Host: reached(m), State: states[m.Name]}
+			targets[m.Name] = fleet.Target{Host: sshHost(m), State: states[m.Name]}
 		}
 		all = append(all, targets)
 	}
@@ -116,6 +116,6 @@ func (c cluster) components() ([]component, error) {
 }
 
 // reached returns the address and the keys with which a machine is reached over SSH.
-func reached(m testenv.Machine) remote.Host {
+func sshHost(m testenv.Machine) remote.Host {
 	return remote.Host{Name: m.Name, Address: m.Address, User: "root", PrivateKeyFile: m.PrivateKeyFile, HostKey: m.HostKey}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // paper returns a cluster of machines that do not exist.
-func paper() cluster {
+func fakeCluster() cluster {
 	c := cluster{digest: strings.Repeat("ab", 32), retention: 24, jvmOptions: quickStart}
 	for i, name := range []string{"weir-1", "weir-2", "weir-3"} {
 		c.machines = append(c.machines, testenv.Machine{
@@ -27,12 +27,12 @@ func paper() cluster {
 
 // Both sides must be compared with the cluster that the program declares for the
 // config of `ops up`.
-func TestTheConfigIsThatOfTheClusterThatIsCompared(t *testing.T) {
+func TestConfig_MatchesComparedCluster(t *testing.T) {
 	key := filepath.Join(t.TempDir(), "id")
 	if err := os.WriteFile(key, []byte("a key"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := paper()
+	c := fakeCluster()
 	for i := range c.machines {
 		c.machines[i].PrivateKeyFile = key
 	}
@@ -45,13 +45,13 @@ func TestTheConfigIsThatOfTheClusterThatIsCompared(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for by, mode := range map[ruling]string{byEnsemble: "", byBoth: "kraft", byKRaft: "kraft"} {
-		_, section, _ := strings.Cut(c.ruledBy(by), "  weir:cluster:\n")
+	for by, mode := range map[metadataMode]string{modeZooKeeper: "", modeDualWrite: "kraft", modeKRaft: "kraft"} {
+		_, section, _ := strings.Cut(c.configFor(by), "  weir:cluster:\n")
 		is, err := program.Parse(program.Source{
 			Stack: "bench", Root: t.TempDir(), Cluster: []byte(section),
 			Exists: func(path string) bool { _, err := os.Stat(path); return err == nil },
 		})
-		if err != nil || is.Kafka.Mode != mode || (is.ZooKeeper != nil) != (by < byKRaft) {
+		if err != nil || is.Kafka.Mode != mode || (is.ZooKeeper != nil) != (by < modeKRaft) {
 			t.Errorf("ruled by %d: got mode %q with ZooKeeper %t, error %v", by, is.Kafka.Mode, is.ZooKeeper != nil, err)
 		}
 	}
@@ -60,8 +60,8 @@ func TestTheConfigIsThatOfTheClusterThatIsCompared(t *testing.T) {
 	}
 }
 
-func TestARollChangesOneLineOfOneFile(t *testing.T) {
-	c := paper()
+func TestRoll_ChangesOneLineOfOneFile(t *testing.T) {
+	c := fakeCluster()
 	before, err := c.components()
 	if err != nil {
 		t.Fatal(err)
@@ -86,8 +86,8 @@ func TestARollChangesOneLineOfOneFile(t *testing.T) {
 	}
 }
 
-func TestRemainsNameAllThatTheStatesDeclare(t *testing.T) {
-	all, err := paper().components()
+func TestFingerprintScript_CoversAllDeclaredFiles(t *testing.T) {
+	all, err := fakeCluster().components()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestRemainsNameAllThatTheStatesDeclare(t *testing.T) {
 	for _, targets := range all {
 		states = append(states, targets["weir-1"].State)
 	}
-	script := remainsScript(states)
+	script := fingerprintScript(states)
 	for _, s := range states {
 		for _, f := range s.AllFiles() {
 			if !strings.Contains(script, f.Path) {

@@ -12,11 +12,11 @@ import (
 )
 
 // computer describes the computer that the figures were measured on, and its other load.
-type computer struct {
-	processor string
-	cores     int
-	memory    int64 // bytes
-	kernel    string
+type hostInfo struct {
+	cpuModel string
+	cores    int
+	memory   int64 // bytes
+	kernel   string
 	// load is the load average over the last minute, and busy the part of the
 	// processors' time, from 0 to 1, that others used just before the start: a load
 	// average still includes a build that has ended.
@@ -24,18 +24,18 @@ type computer struct {
 }
 
 // busyFor is the time for which the computer is watched to measure its other load.
-const busyFor = 3 * time.Second
+const loadSampleTime = 3 * time.Second
 
 // lookAround describes this computer; it takes busyFor.
-func lookAround(ctx context.Context) (computer, error) {
+func inspectHost(ctx context.Context) (hostInfo, error) {
 	before, err := os.ReadFile("/proc/stat")
 	if err != nil {
-		return computer{}, fmt.Errorf("this measures on Linux only: %w", err)
+		return hostInfo{}, fmt.Errorf("this measures on Linux only: %w", err)
 	}
 	select {
-	case <-time.After(busyFor):
+	case <-time.After(loadSampleTime):
 	case <-ctx.Done():
-		return computer{}, ctx.Err()
+		return hostInfo{}, ctx.Err()
 	}
 	after, err1 := os.ReadFile("/proc/stat")
 	model, err2 := os.ReadFile("/proc/cpuinfo")
@@ -43,15 +43,15 @@ func lookAround(ctx context.Context) (computer, error) {
 	kernel, err4 := os.ReadFile("/proc/sys/kernel/osrelease")
 	load, err5 := os.ReadFile("/proc/loadavg")
 	if err := errors.Join(err1, err2, err3, err4, err5); err != nil {
-		return computer{}, err
+		return hostInfo{}, err
 	}
-	return computer{
-		processor: field(string(model), "model name"),
-		cores:     runtime.NumCPU(),
-		memory:    int64(number(field(string(memory), "MemTotal"))) << 10,
-		kernel:    strings.TrimSpace(string(kernel)),
-		load:      number(string(load)),
-		busy:      busy(string(before), string(after)),
+	return hostInfo{
+		cpuModel: field(string(model), "model name"),
+		cores:    runtime.NumCPU(),
+		memory:   int64(number(field(string(memory), "MemTotal"))) << 10,
+		kernel:   strings.TrimSpace(string(kernel)),
+		load:     number(string(load)),
+		busy:     busy(string(before), string(after)),
 	}, nil
 }
 
@@ -103,23 +103,23 @@ func ticks(stat string) (all, idle float64) {
 	return all, idle
 }
 
-func (c computer) String() string {
-	processor := c.processor
-	if processor == "" { // arm64 has no model name
-		processor = runtime.GOARCH
+func (c hostInfo) String() string {
+	cpuModel := c.cpuModel
+	if cpuModel == "" { // arm64 has no model name
+		cpuModel = runtime.GOARCH
 	}
 	return fmt.Sprintf("%d cores (%s), %d GiB of memory, Linux %s, load average %.2f at the start",
-		c.cores, processor, (c.memory+1<<29)>>30, c.kernel, c.load)
+		c.cores, cpuModel, (c.memory+1<<29)>>30, c.kernel, c.load)
 }
 
 // idleEnough is the part of the processors' time that other programs may use: a
 // desktop's clock and the like.
-const idleEnough = 0.05
+const maxBackgroundLoad = 0.05
 
 // warning returns the reason why the figures are not reliable; it is empty if the
 // computer had nothing else to do.
-func (c computer) warning() string {
-	if c.busy <= idleEnough {
+func (c hostInfo) warning() string {
+	if c.busy <= maxBackgroundLoad {
 		return ""
 	}
 	return fmt.Sprintf("This computer was busy: others used %.0f%% of its processors before the start. The figures are too high.", 100*c.busy)

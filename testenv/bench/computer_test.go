@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestBusyIsWhatOthersUsedBetweenTwoReadings(t *testing.T) {
+func TestBusy_ComputesCPUUsageBetweenReadings(t *testing.T) {
 	const before = "cpu  100 0 100 700 100 0 0 0 50 0\ncpu0 1 2 3 4\n"
 	for _, c := range []struct {
 		name, after string
@@ -26,16 +26,16 @@ func TestBusyIsWhatOthersUsedBetweenTwoReadings(t *testing.T) {
 	}
 }
 
-func TestOnlyABusyComputerIsWarnedOf(t *testing.T) {
-	if got := (computer{busy: 0.03, load: 4}).warning(); got != "" {
+func TestWarning_OnlyForBusyHost(t *testing.T) {
+	if got := (hostInfo{busy: 0.03, load: 4}).warning(); got != "" {
 		t.Errorf("an idle computer with an old load average: got %q, want nothing", got)
 	}
-	if got := (computer{busy: 0.5}).warning(); !strings.Contains(got, "50%") {
+	if got := (hostInfo{busy: 0.5}).warning(); !strings.Contains(got, "50%") {
 		t.Errorf("a busy computer: got %q, want it to say 50%%", got)
 	}
 }
 
-func TestAFieldIsFoundByItsWholeName(t *testing.T) {
+func TestField_MatchesWholeName(t *testing.T) {
 	const text = "MemTotalOther: 1 kB\nMemTotal:       24689756 kB\nmodel name\t: A: B\n"
 	for name, want := range map[string]string{"MemTotal": "24689756 kB", "model name": "A: B", "Mem": ""} {
 		if got := field(text, name); got != want {
@@ -47,8 +47,8 @@ func TestAFieldIsFoundByItsWholeName(t *testing.T) {
 	}
 }
 
-func TestThisComputerCanBeDescribed(t *testing.T) {
-	c, err := lookAround(t.Context())
+func TestInspectHost(t *testing.T) {
+	c, err := inspectHost(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

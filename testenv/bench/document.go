@@ -10,7 +10,7 @@ import (
 )
 
 // figures returns the text with the findings of one run, which command started.
-func figures(c computer, found findings, command string, at time.Time) string {
+func formatResults(c hostInfo, found findings, command string, at time.Time) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Measured on %s with `%s` on %s.\n", at.UTC().Format(time.DateOnly), command, c)
 	if warning := c.warning(); warning != "" {
@@ -38,22 +38,22 @@ const newDocument = "# Performance\n\n" + opening + "\n" + closing + "\n"
 
 // replaceFigures replaces the text between the opening and the closing line of a
 // file, which is created if it is missing.
-func replaceFigures(path, text string) error {
-	was, err := os.ReadFile(path)
+func replaceResults(path, text string) error {
+	current, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		was, err = []byte(newDocument), nil
+		current, err = []byte(newDocument), nil
 	}
 	if err != nil {
 		return err
 	}
-	is, err := between(string(was), text)
+	updated, err := replaceBetweenMarkers(string(current), text)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	return os.WriteFile(path, []byte(is), 0o644)
+	return os.WriteFile(path, []byte(updated), 0o644)
 }
 
-func between(whole, text string) (string, error) {
+func replaceBetweenMarkers(whole, text string) (string, error) {
 	before, rest, opened := strings.Cut(whole, opening+"\n")
 	_, after, closed := strings.Cut(rest, closing+"\n")
 	if !opened || !closed {

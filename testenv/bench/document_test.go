@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-func TestOnlyWhatIsBetweenTheLinesOfADocumentIsReplaced(t *testing.T) {
+func TestReplaceResults_OnlyChangesTextBetweenMarkers(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "performance.md")
-	people := "# Speed\n\nWhy it matters.\n\n" + opening + "\nold figures\n" + closing + "\n\nWhat it means.\n"
-	if err := os.WriteFile(path, []byte(people), 0o644); err != nil {
+	original := "# Speed\n\nWhy it matters.\n\n" + opening + "\nold figures\n" + closing + "\n\nWhat it means.\n"
+	if err := os.WriteFile(path, []byte(original), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	for _, text := range []string{"first\n", "second\n"} {
-		if err := replaceFigures(path, text); err != nil {
+		if err := replaceResults(path, text); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -22,14 +22,14 @@ func TestOnlyWhatIsBetweenTheLinesOfADocumentIsReplaced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := strings.Replace(people, "old figures", "second", 1); string(got) != want {
+	if want := strings.Replace(original, "old figures", "second", 1); string(got) != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
 
-func TestADocumentIsMadeWhereThereIsNone(t *testing.T) {
+func TestReplaceResults_CreatesMissingDocument(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "performance.md")
-	if err := replaceFigures(path, "figures\n"); err != nil {
+	if err := replaceResults(path, "figures\n"); err != nil {
 		t.Fatal(err)
 	}
 	got, err := os.ReadFile(path)
@@ -41,13 +41,13 @@ func TestADocumentIsMadeWhereThereIsNone(t *testing.T) {
 	}
 }
 
-func TestADocumentWithoutAPlaceForFiguresIsLeftAsItIs(t *testing.T) {
+func TestReplaceResults_RejectsDocumentWithoutMarkers(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "performance.md")
 	for _, text := range []string{"", "no lines\n", opening + "\nand no end\n", closing + "\nbefore\n" + opening + "\n"} {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if err := replaceFigures(path, "figures\n"); err == nil {
+		if err := replaceResults(path, "figures\n"); err == nil {
 			t.Errorf("%q: want an error that tells which lines to add", text)
 		}
 		if got, err := os.ReadFile(path); err != nil || string(got) != text {

@@ -23,7 +23,7 @@ type engine struct {
 	// virtual machines compile meanwhile.
 	warm int64
 	// anywhere lets it use all cores, if nothing is compared.
-	anywhere bool
+	unpinned bool
 	// command reads a topic; dir is empty, and for whatever the program keeps.
 	command func(in *input, dir string) []string
 	// counted returns the number of messages that are counted by a line of the
@@ -31,25 +31,25 @@ type engine struct {
 	counted func(line string) (int64, bool)
 	// conclude ends the program, which has counted everything, and returns its
 	// sums.
-	conclude func(c *counting) (map[string]string, error)
+	finish func(c *engineProcess) (map[string]string, error)
 }
 
 // counting is a running engine.
-type counting struct {
+type engineProcess struct {
 	*exec.Cmd
-	dir     string
-	in      *input
-	lines   *bufio.Scanner
-	reports []report
-	said    bytes.Buffer
+	dir       string
+	in        *input
+	lines     *bufio.Scanner
+	reports   []report
+	errOutput bytes.Buffer
 }
 
 // report holds the number of messages counted up to a time, and the processor time
 // spent by then.
 type report struct {
-	counted   int64
-	at        time.Time
-	processor time.Duration
+	counted int64
+	at      time.Time
+	cpu     time.Duration
 }
 
 // countTimeout bounds one run of the slowest engine over the longest topic.
@@ -66,8 +66,8 @@ func (l *lab) count(ctx context.Context, e engine, in *input) ([]report, error) 
 	}
 	defer os.RemoveAll(dir)
 	start := l.start
-	if e.anywhere {
-		start = l.startAnywhere
+	if e.unpinned {
+		start = l.startUnpinned
 	}
 	c, err := start(ctx, e.command(in, dir), in, dir)
 	if err != nil {
@@ -76,10 +76,10 @@ func (l *lab) count(ctx context.Context, e engine, in *input) ([]report, error) 
 	defer c.kill()
 	sums, err := c.follow(e)
 	if err == nil {
-		err = same(sums, in.sums)
+		err = compareTotals(sums, in.sums)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w\n%s", e.name, err, c.said.String())
+		return nil, fmt.Errorf("%s: %w\n%s", e.name, err, c.errOutput.String())
 	}
 	return c.reports, nil
 }
@@ -92,13 +92,13 @@ func lastCore(command []string) []string {
 	return append([]string{"taskset", "-c", strconv.Itoa(runtime.NumCPU() - 1)}, command...)
 }
 
-func (l *lab) start(ctx context.Context, command []string, in *input, dir string) (*counting, error) {
-	return l.startAnywhere(ctx, lastCore(command), in, dir)
+func (l *lab) start(ctx context.Context, command []string, in *input, dir string) (*engineProcess, error) {
+	return l.startUnpinned(ctx, lastCore(command), in, dir)
 }
 
-func (l *lab) startAnywhere(ctx context.Context, command []string, in *input, dir string) (*counting, error) {
-	c := &counting{Cmd: exec.CommandContext(ctx, command[0], command[1:]...), in: in, dir: dir}
-	c.Stderr = &c.said
+func (l *lab) startUnpinned(ctx context.Context, command []string, in *input, dir string) (*engineProcess, error) {
+	c := &engineProcess{Cmd: exec.CommandContext(ctx, command[0], command[1:]...), in: in, dir: dir}
+	c.Stderr = &c.errOutput
 	out, err := c.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func (l *lab) startAnywhere(ctx context.Context, command []string, in *input, di
 }
 
 // kill ends the processes that have not ended by themselves.
-func (c *counting) kill() {
+func (c *engineProcess) kill() {
 	if c.ProcessState == nil {
 		_ = c.Process.Kill()
 		_ = c.Wait()
@@ -117,7 +117,7 @@ func (c *counting) kill() {
 }
 
 // follow reads the program's output until everything is counted.
-func (c *counting) follow(e engine) (map[string]string, error) {
+func (c *engineProcess) follow(e engine) (map[string]string, error) {
 	for c.lines.Scan() {
 		n, ok := e.counted(c.lines.Text())
 		if !ok {
@@ -125,11 +125,11 @@ func (c *counting) follow(e engine) (map[string]string, error) {
 		}
 		r := report{counted: n, at: time.Now()}
 		var err error
-		if r.processor, err = processorTime(c.Process.Pid); err != nil {
+		if r.cpu, err = cpuTime(c.Process.Pid); err != nil {
 			return nil, err
 		}
 		if c.reports = append(c.reports, r); n >= c.in.messages {
-			return e.conclude(c)
+			return e.finish(c)
 		}
 	}
 	return nil, fmt.Errorf("it ended before it had counted %d messages: %v", c.in.messages, c.Wait())
@@ -137,7 +137,7 @@ func (c *counting) follow(e engine) (map[string]string, error) {
 
 // processorTime returns the processor time that a process has used, all threads
 // together; see proc(5).
-func processorTime(pid int) (time.Duration, error) {
+func cpuTime(pid int) (time.Duration, error) {
 	stat, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
 	if err != nil {
 		return 0, err
@@ -156,7 +156,7 @@ func processorTime(pid int) (time.Duration, error) {
 // time that they took: from the first report after the warm-up to the last before
 // the end, as the last messages may only have waited for an interval to end. A run
 // too short for that counts whole.
-func window(reports []report, warm, messages int64) (counted int64, wall, processor time.Duration) {
+func window(reports []report, warm, messages int64) (counted int64, wall, cpu time.Duration) {
 	first, last := reports[0], reports[len(reports)-1]
 	for _, r := range reports {
 		if r.counted >= max(1, warm) {
@@ -172,11 +172,11 @@ func window(reports []report, warm, messages int64) (counted int64, wall, proces
 	if last.counted <= first.counted {
 		first, last = reports[0], reports[len(reports)-1]
 	}
-	return last.counted - first.counted, last.at.Sub(first.at), last.processor - first.processor
+	return last.counted - first.counted, last.at.Sub(first.at), last.cpu - first.cpu
 }
 
 // same returns an error if two programs have different sums.
-func same(got, want map[string]string) error {
+func compareTotals(got, want map[string]string) error {
 	if len(got) != len(want) {
 		return fmt.Errorf("it has sums of %d pages, the producer of %d", len(got), len(want))
 	}
@@ -189,7 +189,7 @@ func same(got, want map[string]string) error {
 }
 
 // saysCounted reads "counted N".
-func saysCounted(line string) (int64, bool) {
+func parseCounted(line string) (int64, bool) {
 	text, ok := strings.CutPrefix(line, "counted ")
 	if !ok {
 		return 0, false
@@ -199,7 +199,7 @@ func saysCounted(line string) (int64, bool) {
 }
 
 // saySums reads "sum PAGE N CLICKS STAY LIKE" until the program ends.
-func saySums(c *counting) (map[string]string, error) {
+func readTotals(c *engineProcess) (map[string]string, error) {
 	sums := map[string]string{}
 	for c.lines.Scan() {
 		if text, ok := strings.CutPrefix(c.lines.Text(), "sum "); ok {

@@ -20,7 +20,7 @@ func reportsOf(counted ...int64) []report {
 	return all
 }
 
-func TestAWindowLeavesOutTheWarmUpAndTheEnd(t *testing.T) {
+func TestWindow_ExcludesWarmUpAndTail(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		counted []int64
@@ -34,17 +34,17 @@ func TestAWindowLeavesOutTheWarmUpAndTheEnd(t *testing.T) {
 		{"a run with one report counts whole", []int64{0, 100}, 0, 100, time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			counted, wall, processor := window(reportsOf(c.counted...), c.warm, 100)
-			if counted != c.want || wall != c.took || processor != c.took/2 {
-				t.Errorf("of %v: %d in %s, %s of processors; want %d in %s, half of it", c.counted, counted, wall, processor, c.want, c.took)
+			counted, wall, cpu := window(reportsOf(c.counted...), c.warm, 100)
+			if counted != c.want || wall != c.took || cpu != c.took/2 {
+				t.Errorf("of %v: %d in %s, %s of processors; want %d in %s, half of it", c.counted, counted, wall, cpu, c.want, c.took)
 			}
 		})
 	}
 }
 
-func TestSumsThatDifferAreAnError(t *testing.T) {
-	want := map[string]string{"page1": written(behavior.Sums{N: 2, Clicks: 3, StayNano: behavior.Uint128{Lo: 4}, Like: -1}), "page2": "1 1 1 1"}
-	if err := same(map[string]string{"page1": "2 3 4 -1", "page2": "1 1 1 1"}, want); err != nil {
+func TestCompareTotals_DetectsDifferences(t *testing.T) {
+	want := map[string]string{"page1": formatTotals(behavior.Sums{N: 2, Clicks: 3, StayNano: behavior.Uint128{Lo: 4}, Like: -1}), "page2": "1 1 1 1"}
+	if err := compareTotals(map[string]string{"page1": "2 3 4 -1", "page2": "1 1 1 1"}, want); err != nil {
 		t.Error(err)
 	}
 	for name, got := range map[string]map[string]string{
@@ -52,26 +52,26 @@ func TestSumsThatDifferAreAnError(t *testing.T) {
 		"one unit":          {"page1": "2 3 5 -1", "page2": "1 1 1 1"},
 		"another page":      {"page1": "2 3 4 -1", "page3": "1 1 1 1"},
 	} {
-		if err := same(got, want); err == nil {
+		if err := compareTotals(got, want); err == nil {
 			t.Errorf("%s: want an error", name)
 		}
 	}
 }
 
-func TestAProcessHasUsedTime(t *testing.T) {
+func TestCPUTime_IsPositive(t *testing.T) {
 	for start := time.Now(); time.Since(start) < 50*time.Millisecond; { // uses some
 	}
-	if used, err := processorTime(os.Getpid()); err != nil || used <= 0 {
+	if used, err := cpuTime(os.Getpid()); err != nil || used <= 0 {
 		t.Errorf("got %s, %v; want that this process has used some", used, err)
 	}
 }
 
-func TestOnlyItsOwnLineTellsWhatIsCounted(t *testing.T) {
-	if n, ok := saysCounted("counted 12"); !ok || n != 12 {
+func TestParseCounted_IgnoresOtherLines(t *testing.T) {
+	if n, ok := parseCounted("counted 12"); !ok || n != 12 {
 		t.Errorf("got %d, %v", n, ok)
 	}
 	for _, line := range []string{"", "counted", "counted x", "has counted 12"} {
-		if n, ok := saysCounted(line); ok {
+		if n, ok := parseCounted(line); ok {
 			t.Errorf("%q was read as %d", line, n)
 		}
 	}
@@ -79,7 +79,7 @@ func TestOnlyItsOwnLineTellsWhatIsCounted(t *testing.T) {
 
 // The digest depends on the files that determine what is fetched and compiled:
 // another version of one gives another digest.
-func TestAChangedProgramIsBuiltAnew(t *testing.T) {
+func TestDigestOf_ChangesWithFileContents(t *testing.T) {
 	files := fstest.MapFS{"pom.xml": {Data: []byte("1")}, "A.java": {Data: []byte("2")}}
 	before, sources, err := digestOf(files)
 	if err != nil || strings.Join(sources, " ") != "A.java" {

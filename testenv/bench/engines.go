@@ -29,13 +29,13 @@ const mavenTimeout = 20 * time.Minute
 
 // measureStreams compares the calculator with a Kafka Streams program.
 func measureStreams(ctx context.Context, l *lab) (findings, error) {
-	return l.besideJava(ctx, "streams", "Kafka Streams 3.9.2, a store for each partition, exactly_once_v2", 7, 25, func(java []string, in *input, dir string) []string {
+	return l.compareJava(ctx, "streams", "Kafka Streams 3.9.2, a store for each partition, exactly_once_v2", 7, 25, func(java []string, in *input, dir string) []string {
 		return append(java, "-Xmx2g", "StreamsSums", in.brokers, in.topic, fmt.Sprint(in.messages), dir)
 	})
 }
 
 // besideJava calls beside, for a program of engines/NAME.
-func (l *lab) besideJava(ctx context.Context, name, what string, leastProcessor float64, warm int64, command func(java []string, in *input, dir string) []string) (findings, error) {
+func (l *lab) compareJava(ctx context.Context, name, what string, minCPURatio float64, warm int64, command func(java []string, in *input, dir string) []string) (findings, error) {
 	dir, err := buildJava(ctx, name)
 	if errors.Is(err, errNoEngine) && ctx.Err() == nil {
 		why, _, _ := strings.Cut(err.Error(), "\n")
@@ -45,10 +45,10 @@ func (l *lab) besideJava(ctx context.Context, name, what string, leastProcessor 
 		return findings{}, err
 	}
 	java := []string{"java", "-cp", filepath.Join(dir, "classes") + ":" + filepath.Join(dir, "jars", "*")}
-	return l.beside(ctx, engine{
-		name: name, warm: warm, counted: saysCounted, conclude: saySums,
+	return l.compareEngines(ctx, engine{
+		name: name, warm: warm, counted: parseCounted, finish: readTotals,
 		command: func(in *input, dir string) []string { return command(java[:len(java):len(java)], in, dir) },
-	}, what, leastProcessor)
+	}, what, minCPURatio)
 }
 
 // buildJava fetches a program's dependencies with Maven, and compiles it, unless an earlier run

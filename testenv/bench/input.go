@@ -31,14 +31,14 @@ type input struct {
 // How much is counted, and how often. The variables are for who works on the
 // rows: figures of short runs are worth nothing, as most of them is start-up.
 var (
-	millions  = setting("WEIR_BENCH_MILLIONS", 40)
-	runsOfOne = setting("WEIR_BENCH_RUNS", 5)
+	millions = setting("WEIR_BENCH_MILLIONS", 40)
+	numRuns  = setting("WEIR_BENCH_RUNS", 5)
 )
 
-func setting(name string, otherwise int64) int64 {
+func setting(name string, fallback int64) int64 {
 	n, err := strconv.ParseInt(cmp.Or(os.Getenv(name), "-"), 10, 64)
 	if err != nil || n < 1 {
-		return otherwise
+		return fallback
 	}
 	return n
 }
@@ -59,9 +59,9 @@ func (l *lab) input(ctx context.Context, pages int, messages int64) (*input, err
 		}
 		in.brokers = strings.Join(s.brokers().Bootstrap(), ",")
 	}
-	place := in.brokers + " " + in.topic
-	if l.inputs[place] != nil {
-		return l.inputs[place], nil
+	key := in.brokers + " " + in.topic
+	if l.inputs[key] != nil {
+		return l.inputs[key], nil
 	}
 	fmt.Fprintf(l.progress, "  fill %s with %d messages, which does not count\n", in.topic, messages)
 	if err := in.makeTopics(1); err != nil {
@@ -77,7 +77,7 @@ func (l *lab) input(ctx context.Context, pages int, messages int64) (*input, err
 	if l.inputs == nil {
 		l.inputs = map[string]*input{}
 	}
-	l.inputs[place] = in
+	l.inputs[key] = in
 	return in, nil
 }
 
@@ -91,9 +91,9 @@ func (in *input) makeTopics(replicas int16) error {
 		return err
 	}
 	compact := map[string]*string{"cleanup.policy": new("compact")}
-	copies := int16(min(3, 1+strings.Count(in.brokers, ",")))
+	outputReplicas := int16(min(3, 1+strings.Count(in.brokers, ",")))
 	for _, suffix := range []string{goResults, ".dead-letter", sparkResults, ".spark.dead-letter"} {
-		if err := admin.CreateTopic(in.topic+suffix, &sarama.TopicDetail{NumPartitions: 1, ReplicationFactor: copies, ConfigEntries: compact}, false); err != nil {
+		if err := admin.CreateTopic(in.topic+suffix, &sarama.TopicDetail{NumPartitions: 1, ReplicationFactor: outputReplicas, ConfigEntries: compact}, false); err != nil {
 			return errors.Join(err, admin.Close())
 		}
 	}
@@ -112,11 +112,11 @@ func job(name string) string {
 func (in *input) produce(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, job("producer"), append([]string{"--bootstrap-server", in.brokers, "--topic", in.topic,
 		"--seed", "1", "--quiet", "--metrics-address", "127.0.0.1:0"}, args...)...)
-	said, err := cmd.CombinedOutput()
+	output, err := cmd.CombinedOutput()
 	if err != nil {
-		return "", fmt.Errorf("weir-producer: %w\n%s", err, said)
+		return "", fmt.Errorf("weir-producer: %w\n%s", err, output)
 	}
-	return string(said), nil
+	return string(output), nil
 }
 
 func (in *input) readManifest(path string) error {
@@ -132,12 +132,12 @@ func (in *input) readManifest(path string) error {
 		return fmt.Errorf("the producer of %s has %d messages acknowledged, and %d unknown; want %d", in.topic, m.Acknowledged, m.Unknown, in.messages)
 	}
 	for page, sums := range m.Pages {
-		in.sums[page] = written(sums)
+		in.sums[page] = formatTotals(sums)
 	}
 	return nil
 }
 
 // written returns sums in the form in which all engines write them.
-func written(s behavior.Sums) string {
+func formatTotals(s behavior.Sums) string {
 	return fmt.Sprintf("%d %d %s %d", s.N, s.Clicks, s.StayNano, s.Like)
 }

@@ -14,7 +14,7 @@ import (
 func measureInstall(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.site(ctx)
 	if err == nil {
-		err = l.invite(ctx, s)
+		err = l.prepareAnsible(ctx, s)
 	}
 	if err != nil {
 		return findings{}, err
@@ -45,7 +45,7 @@ type installs struct {
 	lab  *lab
 	site *site
 	// left holds the remains of the first installation on the machines.
-	left []string
+	reference []string
 }
 
 // run has one side install on bare machines, and checks the result.
@@ -57,19 +57,19 @@ func (i *installs) run(ctx context.Context, t turn) error {
 	if err != nil {
 		return err
 	}
-	left, err := i.site.remains(ctx)
+	left, err := i.site.fingerprint(ctx)
 	if err != nil {
 		return err
 	}
-	if i.left == nil {
-		i.left = left
+	if i.reference == nil {
+		i.reference = left
 	}
 	for n := range left {
-		if left[n] != i.left[n] {
-			return fmt.Errorf("%s: it did not come to the same as the first installation:\n%s", t.m.work, difference(i.left[n], left[n]))
+		if left[n] != i.reference[n] {
+			return fmt.Errorf("%s: it did not come to the same as the first installation:\n%s", t.m.work, difference(i.reference[n], left[n]))
 		}
 	}
-	i.lab.note(t.m, took)
+	i.lab.record(t.m, took)
 	return nil
 }
 

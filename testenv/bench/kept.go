@@ -16,11 +16,11 @@ import (
 
 // keptFor limits the age of a section's figures that a run with -resume takes
 // instead of measuring again: those of one evening on one computer.
-const keptFor = 12 * time.Hour
+const resumeMaxAge = 12 * time.Hour
 
 // kept holds the figures of one section, for another run that continues where this
 // one was stopped.
-type kept struct {
+type savedSection struct {
 	Section string
 	At      time.Time
 	// Build is the digest of the programs that were measured.
@@ -28,13 +28,13 @@ type kept struct {
 	// Warning is the reason why the figures are not reliable, if they are not.
 	Warning  string
 	Versions []string
-	Rows     []keptRow
+	Rows     []savedRow
 	Notes    []string
 }
 
 // keptRow is a measurement; To is the index of the row that it is compared
 // with, of the same section, or -1.
-type keptRow struct {
+type savedRow struct {
 	Work   string
 	Unit   unit
 	Most   float64
@@ -43,26 +43,26 @@ type keptRow struct {
 	Least  float64
 }
 
-func (k *kept) put(f findings) {
+func (k *savedSection) put(f findings) {
 	k.Notes = f.notes
 	for _, m := range f.rows {
-		row := keptRow{Work: m.work, Unit: m.unit, Most: m.most, Values: m.values, To: -1}
+		row := savedRow{Work: m.work, Unit: m.unit, Most: m.limit, Values: m.values, To: -1}
 		if m.ratio != nil {
-			row.To, row.Least = slices.Index(f.rows, m.ratio.to), m.ratio.least
+			row.To, row.Least = slices.Index(f.rows, m.ratio.to), m.ratio.minRatio
 		}
 		k.Rows = append(k.Rows, row)
 	}
 }
 
 // findings returns the findings of the section, with a note on their age.
-func (k kept) findings() findings {
+func (k savedSection) findings() findings {
 	f := findings{notes: slices.Clone(k.Notes)}
 	for _, row := range k.Rows {
-		f.rows = append(f.rows, &measurement{work: row.Work, unit: row.Unit, most: row.Most, values: row.Values})
+		f.rows = append(f.rows, &measurement{work: row.Work, unit: row.Unit, limit: row.Most, values: row.Values})
 	}
 	for i, row := range k.Rows {
 		if row.To >= 0 && row.To < len(f.rows) {
-			f.rows[i].ratio = &ratio{of: f.rows[i], to: f.rows[row.To], least: row.Least}
+			f.rows[i].ratio = &ratio{of: f.rows[i], to: f.rows[row.To], minRatio: row.Least}
 		}
 	}
 	note := fmt.Sprintf("The rows of %s were measured by a run before this one, of the same programs, at %s.", k.Section, k.At.UTC().Format("2006-01-02 15:04 MST"))
@@ -74,14 +74,14 @@ func (k kept) findings() findings {
 }
 
 // keptPath returns the file in which a section's figures are kept.
-func keptPath(dir, section string) string { return filepath.Join(dir, "kept", section+".json") }
+func savedPath(dir, section string) string { return filepath.Join(dir, "kept", section+".json") }
 
-func (k kept) save(dir string) error {
+func (k savedSection) save(dir string) error {
 	text, err := json.MarshalIndent(k, "", "  ")
 	if err != nil {
 		return err
 	}
-	path := keptPath(dir, k.Section)
+	path := savedPath(dir, k.Section)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
@@ -90,9 +90,9 @@ func (k kept) save(dir string) error {
 
 // load returns a section's figures, where there are some of the same programs
 // that are not too old.
-func load(dir, section, build string, now time.Time) (kept, bool, error) {
-	var k kept
-	text, err := os.ReadFile(keptPath(dir, section))
+func load(dir, section, build string, now time.Time) (savedSection, bool, error) {
+	var k savedSection
+	text, err := os.ReadFile(savedPath(dir, section))
 	if errors.Is(err, fs.ErrNotExist) {
 		return k, false, nil
 	}
@@ -100,9 +100,9 @@ func load(dir, section, build string, now time.Time) (kept, bool, error) {
 		err = json.Unmarshal(text, &k)
 	}
 	if err != nil {
-		return k, false, fmt.Errorf("figures of a run before: %w; remove the file %s", err, keptPath(dir, section))
+		return k, false, fmt.Errorf("figures of a run before: %w; remove the file %s", err, savedPath(dir, section))
 	}
-	return k, k.Section == section && k.Build == build && now.Sub(k.At) < keptFor, nil
+	return k, k.Section == section && k.Build == build && now.Sub(k.At) < resumeMaxAge, nil
 }
 
 // programs lists the programs that are measured.

@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-func TestARunGoesOnWhereOneBeforeWasStopped(t *testing.T) {
+func TestResume_ReusesRecentResultsOfSameBuild(t *testing.T) {
 	dir, now := t.TempDir(), time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 	ours := timing("install", time.Minute)
 	theirs := slower("… the rival", ours, 3)
 	ours.values, theirs.values = []float64{10, 12}, []float64{33}
-	was := kept{Section: "install", At: now, Build: "b"}
+	was := savedSection{Section: "install", At: now, Build: "b"}
 	was.put(findings{rows: []*measurement{ours, theirs}, notes: []string{"a note"}})
 	if err := was.save(dir); err != nil {
 		t.Fatal(err)
@@ -24,7 +24,7 @@ func TestARunGoesOnWhereOneBeforeWasStopped(t *testing.T) {
 	}{
 		{"the same programs, an hour later", "install", "b", now.Add(time.Hour), true},
 		{"other programs", "install", "c", now.Add(time.Hour), false},
-		{"the next day", "install", "b", now.Add(keptFor), false},
+		{"the next day", "install", "b", now.Add(resumeMaxAge), false},
 		{"another section", "roll", "b", now, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -47,12 +47,12 @@ func TestARunGoesOnWhereOneBeforeWasStopped(t *testing.T) {
 	}
 }
 
-func TestKeptFiguresThatCannotBeReadAreNamed(t *testing.T) {
+func TestResume_FailsOnCorruptResults(t *testing.T) {
 	dir := t.TempDir()
-	if err := (kept{Section: "roll"}).save(dir); err != nil {
+	if err := (savedSection{Section: "roll"}).save(dir); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(keptPath(dir, "roll"), []byte("{"), 0o644); err != nil {
+	if err := os.WriteFile(savedPath(dir, "roll"), []byte("{"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if _, ok, err := load(dir, "roll", "", time.Now()); err == nil || ok {
@@ -60,7 +60,7 @@ func TestKeptFiguresThatCannotBeReadAreNamed(t *testing.T) {
 	}
 }
 
-func TestFiguresOfAnotherBuildOfAnyProgramAreNotTaken(t *testing.T) {
+func TestBuildDigest_CoversEveryBinary(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write := func(path, text string) {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {

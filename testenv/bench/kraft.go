@@ -13,10 +13,10 @@ import (
 
 const (
 	// migrationMost is the promised limit for the whole migration from ZooKeeper to KRaft.
-	migrationMost = 90 * time.Second
+	migrationTarget = 90 * time.Second
 	// pauseLeast promises that a write waits at most one and a half times as long during the
 	// migration as in a plain roll.
-	pauseLeast = 1 / 1.5
+	minPauseRatio = 1 / 1.5
 )
 
 // measureKRaft installs and rolls clusters without ZooKeeper beside such with it, and leads one
@@ -26,20 +26,20 @@ func measureKRaft(ctx context.Context, l *lab) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	k := keepers{lab: l, site: s}
+	k := kraftBench{lab: l, site: s}
 	installs := timing("install Kafka without ZooKeeper, and a topic, on three bare machines", 0)
 	installsMore := slower("… with ZooKeeper", installs, 0)
 	rolls := timing("one changed line of server.properties rolled over three brokers without ZooKeeper", 0)
 	rollsMore := slower("… with ZooKeeper", rolls, 0)
-	leads := timing("lead a cluster from ZooKeeper to KRaft, with a way back, and on without ZooKeeper", migrationMost)
+	migration := timing("lead a cluster from ZooKeeper to KRaft, with a way back, and on without ZooKeeper", migrationTarget)
 	waits := timing("… the longest that a write waited meanwhile", 0)
-	waitsLess := slower("… and in these rolls, which restart as many brokers", waits, pauseLeast)
+	waitsLess := slower("… and in these rolls, which restart as many brokers", waits, minPauseRatio)
 	var longest time.Duration
 	for _, turn := range []struct {
-		of              ruling
+		of              metadataMode
 		installs, rolls *measurement
-	}{{byKRaft, installs, rolls}, {byEnsemble, installsMore, rollsMore}, {byKRaft, installs, rolls}, {byEnsemble, installsMore, rollsMore}} {
-		if err := k.fresh(ctx); err != nil {
+	}{{modeKRaft, installs, rolls}, {modeZooKeeper, installsMore, rollsMore}, {modeKRaft, installs, rolls}, {modeZooKeeper, installsMore, rollsMore}} {
+		if err := k.reset(ctx); err != nil {
 			return findings{}, err
 		}
 		if _, err := k.up(ctx, turn.of, turn.installs); err != nil {
@@ -55,30 +55,30 @@ func measureKRaft(ctx context.Context, l *lab) (findings, error) {
 		}
 		longest = max(longest, pause)
 	}
-	waitsLess.took(longest)
-	if err := k.lead(ctx, leads, waits); err != nil {
+	waitsLess.add(longest)
+	if err := k.migrate(ctx, migration, waits); err != nil {
 		return findings{}, err
 	}
-	return findings{rows: []*measurement{installs, installsMore, rolls, rollsMore, leads, waits, waitsLess}}, k.fresh(ctx)
+	return findings{rows: []*measurement{installs, installsMore, rolls, rollsMore, migration, waits, waitsLess}}, k.reset(ctx)
 }
 
 // ruling determines where the metadata of the site's cluster is kept.
-type ruling int
+type metadataMode int
 
 const (
-	byEnsemble ruling = iota
-	byBoth            // of a cluster that was led to KRaft, and can go back
-	byKRaft           // of one without ZooKeeper
+	modeZooKeeper metadataMode = iota
+	modeDualWrite              // of a cluster that was led to KRaft, and can go back
+	modeKRaft                  // of one without ZooKeeper
 )
 
 // keepers holds clusters on the same machines, by where their metadata is kept.
-type keepers struct {
+type kraftBench struct {
 	lab  *lab
 	site *site
 }
 
 // fresh leaves bare machines, and a project that has never seen them.
-func (k keepers) fresh(ctx context.Context) error {
+func (k kraftBench) reset(ctx context.Context) error {
 	s := k.site
 	s.installed = false
 	if err := wipe(ctx, s.machines); err != nil {
@@ -93,21 +93,21 @@ func (k keepers) fresh(ctx context.Context) error {
 }
 
 // lead migrates a cluster from ZooKeeper to KRaft in two steps, as people do.
-func (k keepers) lead(ctx context.Context, leads, waits *measurement) error {
+func (k kraftBench) migrate(ctx context.Context, migration, waits *measurement) error {
 	both, end := timing("", 0), timing("", 0)
-	first, err := k.up(ctx, byBoth, both)
+	first, err := k.up(ctx, modeDualWrite, both)
 	if err != nil {
 		return err
 	}
-	last, err := k.up(ctx, byKRaft, end, "--yes-finish")
+	last, err := k.up(ctx, modeKRaft, end, "--yes-finish")
 	if err != nil {
 		return err
 	}
 	if first == 0 || last == 0 {
 		return errNoPause
 	}
-	waits.took(max(first, last))
-	k.lab.note(leads, time.Duration((both.median()+end.median())*float64(time.Second)))
+	waits.add(max(first, last))
+	k.lab.record(migration, time.Duration((both.median()+end.median())*float64(time.Second)))
 	return nil
 }
 
@@ -117,37 +117,37 @@ var errNoPause = errors.New("ops up had no receipt, or one without a pause in se
 var longestPause = regexp.MustCompile(`receipt: .* longest pause ([0-9.]+) s`)
 
 // up makes the cluster that which its config says, and returns the longest that a write waited.
-func (k keepers) up(ctx context.Context, by ruling, m *measurement, flags ...string) (pause time.Duration, err error) {
+func (k kraftBench) up(ctx context.Context, mode metadataMode, m *measurement, flags ...string) (pause time.Duration, err error) {
 	s := k.site
-	if err := os.WriteFile(filepath.Join(s.project.dir, "Pulumi."+stack+".yaml"), []byte(s.ruledBy(by)), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(s.project.dir, "Pulumi."+stack+".yaml"), []byte(s.configFor(mode)), 0o644); err != nil {
 		return 0, err
 	}
-	said, took, err := s.ops(ctx, append([]string{"up", "--yes", "--no-verify"}, flags...)...)
+	output, took, err := s.ops(ctx, append([]string{"up", "--yes", "--no-verify"}, flags...)...)
 	if err != nil {
 		return 0, err
 	}
-	if strings.Contains(said, nothingToChange) {
-		return 0, fmt.Errorf("%s: there was nothing to change:\n%s", m.work, said)
+	if strings.Contains(output, nothingToChange) {
+		return 0, fmt.Errorf("%s: there was nothing to change:\n%s", m.work, output)
 	}
 	if m.work == "" {
-		m.took(took)
+		m.add(took)
 	} else {
-		k.lab.note(m, took)
+		k.lab.record(m, took)
 	}
-	if found := longestPause.FindStringSubmatch(said); found != nil {
+	if found := longestPause.FindStringSubmatch(output); found != nil {
 		pause = time.Duration(number(found[1]) * float64(time.Second))
 	}
 	return pause, nil
 }
 
 // ruledBy returns the stack's config with its metadata kept elsewhere.
-func (c cluster) ruledBy(by ruling) string {
+func (c cluster) configFor(mode metadataMode) string {
 	text := c.config()
-	if by == byEnsemble {
+	if mode == modeZooKeeper {
 		return text
 	}
 	text = strings.Replace(text, "    kafka: {", "    kafka: {mode: kraft, ", 1)
-	if by == byBoth {
+	if mode == modeDualWrite {
 		return text
 	}
 	before, rest, _ := strings.Cut(text, "    zookeeper:")

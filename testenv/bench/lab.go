@@ -27,7 +27,7 @@ type lab struct {
 	// broker is the address of a broker on this computer, for sections that need no others.
 	broker string
 	// closed is another address of that broker, where clients need a certificate.
-	closed string
+	secured string
 
 	shared *site
 	inputs map[string]*input // of the calculator, by brokers and topic
@@ -37,9 +37,9 @@ type lab struct {
 const cache = ".weir/bench"
 
 // note records a time and reports it.
-func (l *lab) note(m *measurement, took time.Duration) {
-	m.took(took)
-	fmt.Fprintf(l.progress, "  %s: %s (load average %s)\n", m.work, seconds.write(took.Seconds()), loadAverage())
+func (l *lab) record(m *measurement, took time.Duration) {
+	m.add(took)
+	fmt.Fprintf(l.progress, "  %s: %s (load average %s)\n", m.work, seconds.format(took.Seconds()), loadAverage())
 }
 
 // loadAverage returns the load average of the last minute, as the kernel writes it.
@@ -58,8 +58,8 @@ type site struct {
 	project
 	// rival is nil if Ansible is not available, for the reason in why, and before
 	// invite is called.
-	rival *rival
-	why   error
+	rival    *rival
+	rivalErr error
 	// pack is the packed release on this computer.
 	pack string
 	// installed tells that the last installation there was made by `ops up`.
@@ -88,15 +88,15 @@ func (l *lab) site(ctx context.Context) (*site, error) {
 }
 
 // invite prepares the rivals, for sections that measure them.
-func (l *lab) invite(ctx context.Context, s *site) error {
-	if s.rival != nil || s.why != nil {
+func (l *lab) prepareAnsible(ctx context.Context, s *site) error {
+	if s.rival != nil || s.rivalErr != nil {
 		return nil
 	}
-	if err := s.invite(ctx, l.dir); err != nil {
+	if err := s.prepareAnsible(ctx, l.dir); err != nil {
 		return err
 	}
-	if s.why != nil {
-		fmt.Fprintf(l.progress, "WITHOUT RIVALS: %v\n", s.why)
+	if s.rivalErr != nil {
+		fmt.Fprintf(l.progress, "WITHOUT RIVALS: %v\n", s.rivalErr)
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (s *site) fetch(ctx context.Context) error {
 
 // invite prepares the rivals, here and on the machines. If they are not available,
 // it records the reason for the sections.
-func (s *site) invite(ctx context.Context, dir string) error {
+func (s *site) prepareAnsible(ctx context.Context, dir string) error {
 	keep, err := filepath.Abs(cache)
 	if err != nil {
 		return err
@@ -130,13 +130,13 @@ func (s *site) invite(ctx context.Context, dir string) error {
 	if err == nil {
 		python, cancel := context.WithTimeout(ctx, pythonTimeout)
 		defer cancel()
-		if _, err = everywhere(python, s.machines, pythonScript); err != nil {
+		if _, err = runOnAll(python, s.machines, pythonScript); err != nil {
 			err = fmt.Errorf("%w: no Python on the machines: %w", errNoRival, err)
 		}
 	}
 	switch {
 	case errors.Is(err, errNoRival) && ctx.Err() == nil:
-		s.why = err
+		s.rivalErr = err
 		return nil
 	case err != nil:
 		return err
@@ -151,12 +151,12 @@ func (s *site) up(ctx context.Context, changes bool) (time.Duration, error) {
 	if err := os.WriteFile(filepath.Join(s.project.dir, "Pulumi."+stack+".yaml"), []byte(s.config()), 0o644); err != nil {
 		return 0, err
 	}
-	said, took, err := s.ops(ctx, "up", "--no-verify")
+	output, took, err := s.ops(ctx, "up", "--no-verify")
 	if err != nil {
 		return 0, err
 	}
-	if strings.Contains(said, nothingToChange) == changes {
-		return 0, fmt.Errorf("want an ops up that changes something to be %t, it said:\n%s", changes, said)
+	if strings.Contains(output, nothingToChange) == changes {
+		return 0, fmt.Errorf("want an ops up that changes something to be %t, it said:\n%s", changes, output)
 	}
 	s.installed = true
 	return took, nil
@@ -171,16 +171,16 @@ func (s *site) compared(ours []*measurement, rivals ...*measurement) findings {
 			f.rows = append(f.rows, m)
 			continue
 		}
-		why, _, _ := strings.Cut(s.why.Error(), "\n")
+		why, _, _ := strings.Cut(s.rivalErr.Error(), "\n")
 		f.notes = append(f.notes, fmt.Sprintf("**Not measured:** %s, %s: %s.", ours[0].work, strings.TrimPrefix(m.work, "… "), why))
 	}
 	return f
 }
 
 // question returns the question for a look at the whole site.
-func (s *site) question() (question, error) {
+func (s *site) checkRequest() (checkRequest, error) {
 	all, err := s.components()
-	return question{Components: all, Topic: s.topic(), Bootstrap: s.brokers().Bootstrap()}, err
+	return checkRequest{Components: all, Topic: s.topic(), Bootstrap: s.brokers().Bootstrap()}, err
 }
 
 // ensureInstalled returns a site with a cluster, for sections that begin with one.

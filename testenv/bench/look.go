@@ -24,7 +24,7 @@ import (
 
 // question is the input of a separate process that only looks: are these machines,
 // and this topic, as they should be?
-type question struct {
+type checkRequest struct {
 	Components []component
 	// Topic is checked if Bootstrap names brokers.
 	Topic     kafka.Topic
@@ -32,50 +32,50 @@ type question struct {
 }
 
 // lookCommand makes this program answer a question: it reads one on its standard input.
-const lookCommand = "look"
+const checkCommand = "look"
 
 // glance holds the cost of a process that looked.
-type glance struct {
+type checkCost struct {
 	// took is the time from the process's start to its end.
-	took, processor time.Duration
+	took, cpu time.Duration
 	// memory is the most that the process had resident, in bytes.
 	memory int64
 }
 
 // lookTimeout bounds one look at up to a hundred machines.
-const lookTimeout = time.Minute
+const checkTimeout = time.Minute
 
 // look starts a process that checks everything: the provisioner alone, from no connection to the
 // result. A difference is an error, as then other work was measured.
-func look(ctx context.Context, q question) (glance, error) {
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+func runCheck(ctx context.Context, q checkRequest) (checkCost, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	input, err := json.Marshal(q)
 	if err != nil {
-		return glance{}, err
+		return checkCost{}, err
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return glance{}, err
+		return checkCost{}, err
 	}
-	var said bytes.Buffer
-	cmd := exec.CommandContext(ctx, self, lookCommand)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(input), &said, &said
+	var output bytes.Buffer
+	cmd := exec.CommandContext(ctx, self, checkCommand)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(input), &output, &output
 	start := time.Now()
 	err = cmd.Run()
-	g := glance{took: time.Since(start)}
+	g := checkCost{took: time.Since(start)}
 	if err != nil {
-		return g, fmt.Errorf("look at %d components: %w\n%s", len(q.Components), err, said.String())
+		return g, fmt.Errorf("look at %d components: %w\n%s", len(q.Components), err, output.String())
 	}
 	usage := cmd.ProcessState.SysUsage().(*syscall.Rusage)
-	g.processor = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	g.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	g.memory = usage.Maxrss << 10 // Linux counts in KiB
 	return g, nil
 }
 
 // answer reads a question, and returns the differences from the expected state as an error.
-func answer(ctx context.Context, stdin io.Reader) error {
-	var q question
+func serveCheck(ctx context.Context, stdin io.Reader) error {
+	var q checkRequest
 	if err := json.NewDecoder(stdin).Decode(&q); err != nil {
 		return fmt.Errorf("read the question: %w", err)
 	}
@@ -95,9 +95,9 @@ func answer(ctx context.Context, stdin io.Reader) error {
 // unchanged looks at a component's machines and compares.
 func unchanged(ctx context.Context, f *fleet.Fleet, targets component) error {
 	var errs []error
-	sights := f.Look(ctx, targets)
+	observations := f.Observe(ctx, targets)
 	for _, name := range slices.Sorted(maps.Keys(targets)) {
-		s := sights[name]
+		s := observations[name]
 		if s.Err != nil {
 			errs = append(errs, s.Err)
 			continue
@@ -109,17 +109,17 @@ func unchanged(ctx context.Context, f *fleet.Fleet, targets component) error {
 	return errors.Join(errs...)
 }
 
-func topicUnchanged(ctx context.Context, q question) error {
-	admin, err := askBrokers(q.Bootstrap)
+func topicUnchanged(ctx context.Context, q checkRequest) error {
+	admin, err := newAdmin(q.Bootstrap)
 	if err != nil {
 		return err
 	}
 	defer admin.Close()
-	is, err := admin.Describe(ctx, q.Topic.Name)
+	actual, err := admin.Describe(ctx, q.Topic.Name)
 	if err != nil {
 		return err
 	}
-	if change := kafka.Compare(q.Topic, is); !change.Empty() {
+	if change := kafka.Compare(q.Topic, actual); !change.Empty() {
 		return fmt.Errorf("topic %s differs, though nothing was changed: %s", q.Topic.Name, change)
 	}
 	return nil

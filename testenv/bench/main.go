@@ -32,8 +32,8 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	do := run
-	if len(os.Args) == 2 && os.Args[1] == lookCommand {
-		do = func(ctx context.Context, _ []string, _, _ io.Writer) error { return answer(ctx, os.Stdin) }
+	if len(os.Args) == 2 && os.Args[1] == checkCommand {
+		do = func(ctx context.Context, _ []string, _, _ io.Writer) error { return serveCheck(ctx, os.Stdin) }
 	}
 	if err := do(ctx, os.Args[1:], os.Stdout, os.Stderr); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
@@ -50,7 +50,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	rounds := flags.Int("rounds", 2, "how often the cluster of the rows ops is made anew and measured")
 	rows := flags.String("rows", "all", "which rows to measure, of "+names(sections)+", with commas between them")
 	write := flags.Bool("write", false, "write the figures into "+document)
-	resume := flags.Bool("resume", false, "take the rows that a run of the same programs has measured within the last "+keptFor.String()+", and measure the others")
+	resume := flags.Bool("resume", false, "take the rows that a run of the same programs has measured within the last "+resumeMaxAge.String()+", and measure the others")
 	switch err := flags.Parse(args); {
 	case errors.Is(err, flag.ErrHelp):
 		return nil
@@ -63,7 +63,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	here, err := lookAround(ctx)
+	here, err := inspectHost(ctx)
 	if err != nil {
 		return err
 	}
@@ -75,16 +75,16 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("%w\nwhat was measured is kept: `-resume` (make bench RESUME=1) goes on from there", err)
 	}
-	text := figures(here, found, asked(*rows, *resume), time.Now())
+	text := formatResults(here, found, commandLine(*rows, *resume), time.Now())
 	fmt.Fprint(stdout, text)
 	if *write {
-		return replaceFigures(document, text)
+		return replaceResults(document, text)
 	}
 	return nil
 }
 
 // asked returns the command with which a run was started.
-func asked(rows string, resume bool) string {
+func commandLine(rows string, resume bool) string {
 	command := "make bench"
 	if rows != "all" {
 		command += " ROWS=" + rows
@@ -194,15 +194,15 @@ func measure(ctx context.Context, chosen []section, l *lab, resume bool) (found 
 }
 
 // measure measures one section and keeps what it found.
-func (l *lab) measure(ctx context.Context, s section) (findings, kept, error) {
+func (l *lab) measure(ctx context.Context, s section) (findings, savedSection, error) {
 	start := time.Now()
 	fmt.Fprintf(l.progress, "%s (load average %s)\n", s.name, loadAverage())
 	found, err := s.measure(ctx, l)
 	if err != nil {
-		return found, kept{}, err
+		return found, savedSection{}, err
 	}
 	fmt.Fprintf(l.progress, "%s took %s in all\n", s.name, time.Since(start).Round(time.Second))
-	k := kept{Section: s.name, At: time.Now(), Build: l.build, Warning: l.warning}
+	k := savedSection{Section: s.name, At: time.Now(), Build: l.build, Warning: l.warning}
 	k.put(found)
 	if k.Versions, err = l.versions(ctx); err != nil {
 		return found, k, err

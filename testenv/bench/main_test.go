@@ -10,8 +10,8 @@ import (
 
 // TestMain lets look start this test's own program, as it starts bench.
 func TestMain(m *testing.M) {
-	if len(os.Args) == 2 && os.Args[1] == lookCommand {
-		if err := answer(context.Background(), os.Stdin); err != nil {
+	if len(os.Args) == 2 && os.Args[1] == checkCommand {
+		if err := serveCheck(context.Background(), os.Stdin); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
@@ -20,8 +20,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestRowsAreChosenByNameAndMeasuredInTheirOrder(t *testing.T) {
-	for _, c := range []struct{ list, want, says string }{
+func TestChoose_SelectsSectionsInTableOrder(t *testing.T) {
+	for _, c := range []struct{ list, want, wantErr string }{
 		{"all", names(sections), ""},
 		{"noop,install", "install,noop", ""},
 		{"kraft", "kraft", ""},
@@ -29,9 +29,9 @@ func TestRowsAreChosenByNameAndMeasuredInTheirOrder(t *testing.T) {
 		{"", "", `""`},
 	} {
 		got, err := choose(sections, c.list)
-		if c.says != "" {
-			if err == nil || !strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), names(sections)) {
-				t.Errorf("%q: got error %v, want one that says %s and names all", c.list, err, c.says)
+		if c.wantErr != "" {
+			if err == nil || !strings.Contains(err.Error(), c.wantErr) || !strings.Contains(err.Error(), names(sections)) {
+				t.Errorf("%q: got error %v, want one that says %s and names all", c.list, err, c.wantErr)
 			}
 			continue
 		}

@@ -12,7 +12,7 @@ import (
 
 const (
 	// metricsMost is two hundredths of the time between two requests of Prometheus.
-	metricsMost = monitoring.DefaultInterval / 50
+	scrapeTarget = monitoring.DefaultInterval / 50
 	// widePartitions is a number that a broker of that size has in production.
 	widePartitions = 2000
 	// metricsRequests are measured together, as a single one takes little time.
@@ -38,20 +38,20 @@ func measureMetrics(ctx context.Context, l *lab) (findings, error) {
 			return findings{}, err
 		}
 	}
-	row := timing(fmt.Sprintf("processors' time of a broker with %d partitions for each request of Prometheus, one in %s", widePartitions, monitoring.DefaultInterval), metricsMost)
-	for range runsOfOne {
-		took, err := s.processorOf(ctx)
+	row := timing(fmt.Sprintf("processors' time of a broker with %d partitions for each request of Prometheus, one in %s", widePartitions, monitoring.DefaultInterval), scrapeTarget)
+	for range numRuns {
+		took, err := s.scrapeCost(ctx)
 		if err != nil {
 			return findings{}, err
 		}
-		l.note(row, took)
+		l.record(row, took)
 	}
 	return findings{rows: []*measurement{row}}, nil
 }
 
 // processorScript prints the processors' time that a broker takes while it does nothing else, for a time, and then
 // while it answers requests, each with how long that was, in hundredths of a second.
-const processorScript = `systemctl stop weir-prometheus.service 2>/dev/null || true
+const cpuScript = `systemctl stop weir-prometheus.service 2>/dev/null || true
 pid=$(systemctl show --property=MainPID --value weir-kafka.service)
 used() { sed 's/.*) //' "/proc/$pid/stat" | { read -r _ _ _ _ _ _ _ _ _ _ _ user system _; echo $((user + system)); }; }
 now() { read -r up _ </proc/uptime; echo "${up%%.*}${up#*.}"; }
@@ -65,16 +65,16 @@ measure ask
 `
 
 // processorOf returns what a request costs the first broker.
-func (s *site) processorOf(ctx context.Context) (time.Duration, error) {
+func (s *site) scrapeCost(ctx context.Context) (time.Duration, error) {
 	m := s.machines[0]
 	_, port := monitoring.AgentTarget("weir-kafka.service")
-	said, err := m.Exec(ctx, "sh", "-ec", fmt.Sprintf(processorScript, metricsRequests, m.Address, port))
+	output, err := m.Exec(ctx, "sh", "-ec", fmt.Sprintf(cpuScript, metricsRequests, m.Address, port))
 	if err != nil {
-		return 0, fmt.Errorf("%w\n%s", err, said)
+		return 0, fmt.Errorf("%w\n%s", err, output)
 	}
 	var idle, idleFor, busy, busyFor float64
-	if _, err := fmt.Sscan(said, &idle, &idleFor, &busy, &busyFor); err != nil || idleFor == 0 {
-		return 0, fmt.Errorf("processors' time: %q: %w", said, err)
+	if _, err := fmt.Sscan(output, &idle, &idleFor, &busy, &busyFor); err != nil || idleFor == 0 {
+		return 0, fmt.Errorf("processors' time: %q: %w", output, err)
 	}
 	return time.Duration((busy - idle/idleFor*busyFor) / metricsRequests * float64(10*time.Millisecond)), nil
 }

@@ -7,14 +7,14 @@ import (
 
 // looks is the number of times that our side looks in each turn: one look takes a
 // third of a second, where one of Ansible's runs takes half a minute.
-const looks = 3
+const checksPerTurn = 3
 
 // measureNoop has all sides check a cluster on which nothing is to be done. Ours is
 // the provisioner alone, in a process of its own.
 func measureNoop(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.ensureInstalled(ctx)
 	if err == nil {
-		err = l.invite(ctx, s)
+		err = l.prepareAnsible(ctx, s)
 	}
 	if err != nil {
 		return findings{}, err
@@ -23,11 +23,11 @@ func measureNoop(ctx context.Context, l *lab) (findings, error) {
 	theirs := slower("… the Ansible playbook", ours, 60)
 	faster := slower("… the Ansible playbook with Mitogen", ours, 25)
 	n := noop{lab: l, site: s}
-	look := n.look(ours)
+	check := n.check(ours)
 	ansible, withMitogen := n.play(theirs, linear), n.play(faster, mitogen)
-	steps := []step{look, ansible, withMitogen, withMitogen, ansible, look, look, ansible, withMitogen}
+	steps := []step{check, ansible, withMitogen, withMitogen, ansible, check, check, ansible, withMitogen}
 	if s.rival == nil {
-		steps = []step{look, look}
+		steps = []step{check, check}
 	} else if err := s.rival.declare(s.cluster, s.pack); err != nil {
 		return findings{}, err
 	}
@@ -48,18 +48,18 @@ type noop struct {
 	site *site
 }
 
-func (n noop) look(m *measurement) step {
+func (n noop) check(m *measurement) step {
 	return func(ctx context.Context) error {
-		q, err := n.site.question()
+		q, err := n.site.checkRequest()
 		if err != nil {
 			return err
 		}
-		for range looks {
-			g, err := look(ctx, q)
+		for range checksPerTurn {
+			g, err := runCheck(ctx, q)
 			if err != nil {
 				return err
 			}
-			n.lab.note(m, g.took)
+			n.lab.record(m, g.took)
 		}
 		return nil
 	}
@@ -74,7 +74,7 @@ func (n noop) play(m *measurement, strategy string) step {
 		if err != nil {
 			return err
 		}
-		n.lab.note(m, took)
+		n.lab.record(m, took)
 		return nil
 	}
 }

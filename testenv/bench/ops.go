@@ -76,18 +76,18 @@ func (r round) run(ctx context.Context, n repeats) error {
 	if _, err := makeMachines(ctx, filepath.Join(r.dir, ".weir", stack)); err != nil {
 		return err
 	}
-	said, took, err := r.ops(ctx, "up", "--no-verify")
+	output, took, err := r.ops(ctx, "up", "--no-verify")
 	if err != nil {
 		return err
 	}
-	if strings.Contains(said, nothingToChange) {
-		return fmt.Errorf("the first ops up on new machines changed nothing:\n%s", said)
+	if strings.Contains(output, nothingToChange) {
+		return fmt.Errorf("the first ops up on new machines changed nothing:\n%s", output)
 	}
-	r.lab.note(r.rows.firstUp, took)
+	r.lab.record(r.rows.firstUp, took)
 	if took, err = r.untilHealthy(ctx); err != nil {
 		return err
 	}
-	r.lab.note(r.rows.healthy, took)
+	r.lab.record(r.rows.healthy, took)
 	for _, measure := range []func(context.Context, repeats) error{r.repeatUp, r.repeatRest} {
 		if err := measure(ctx, n); err != nil {
 			return err
@@ -115,14 +115,14 @@ func (r round) untilHealthy(ctx context.Context) (time.Duration, error) {
 
 func (r round) repeatUp(ctx context.Context, n repeats) error {
 	for range n.up {
-		said, took, err := r.ops(ctx, "up", "--no-verify")
+		output, took, err := r.ops(ctx, "up", "--no-verify")
 		if err != nil {
 			return err
 		}
-		if !strings.Contains(said, nothingToChange) {
-			return fmt.Errorf("an ops up that should have changed nothing said:\n%s", said)
+		if !strings.Contains(output, nothingToChange) {
+			return fmt.Errorf("an ops up that should have changed nothing said:\n%s", output)
 		}
-		r.lab.note(r.rows.secondUp, took)
+		r.lab.record(r.rows.secondUp, took)
 	}
 	return nil
 }
@@ -133,14 +133,14 @@ func (r round) repeatRest(ctx context.Context, n repeats) error {
 		if err != nil {
 			return err
 		}
-		r.lab.note(r.rows.status, took)
+		r.lab.record(r.rows.status, took)
 	}
 	for range n.verify {
 		_, took, err := r.ops(ctx, "verify")
 		if err != nil {
 			return err
 		}
-		r.lab.note(r.rows.verify, took)
+		r.lab.record(r.rows.verify, took)
 	}
 	return nil
 }

@@ -13,9 +13,9 @@ import (
 const (
 	// pagesMost is the promised limit for ten million messages of many pages: 1.5
 	// million a second.
-	pagesMost = 20 * time.Second / 3
+	pagesTarget = 20 * time.Second / 3
 	// restartMost is the promised limit for a start with a large state.
-	restartMost = 5 * time.Second
+	restartTarget = 5 * time.Second
 )
 
 // measurePages counts a million distinct pages, and then starts again and again
@@ -25,17 +25,17 @@ func measurePages(ctx context.Context, l *lab) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	took := timing("count ten million messages of 1,000,000 pages, all-time sums, durable every 2 s, on one core: `weir-popularity`", pagesMost)
-	processor := timing("… processors' time", 0)
+	took := timing("count ten million messages of 1,000,000 pages, all-time sums, durable every 2 s, on one core: `weir-popularity`", pagesTarget)
+	cpu := timing("… processors' time", 0)
 	// Sums are published once a minute, as people with so many pages are advised.
 	calculator, err := newCalculator("--keep-minutes", "0", "--keep-hours", "0", "--snapshot-interval", "1m")
 	if err != nil {
 		return findings{}, err
 	}
 	kept := ""
-	calculator.conclude = keeping(calculator.conclude, &kept, l.dir)
-	for range runsOfOne {
-		if err := l.measureCount(ctx, calculator, in, took, processor); err != nil {
+	calculator.finish = withStateCopy(calculator.finish, &kept, l.dir)
+	for range numRuns {
+		if err := l.measureCount(ctx, calculator, in, took, cpu); err != nil {
 			return findings{}, err
 		}
 	}
@@ -45,13 +45,13 @@ func measurePages(ctx context.Context, l *lab) (findings, error) {
 	}
 	note := fmt.Sprintf("With 1,000,000 pages: %d messages in three partitions, --keep-minutes 0 --keep-hours 0 --snapshot-interval 1m; "+
 		"the sums of all pages equal those of the producer in every run.", in.messages)
-	return findings{rows: []*measurement{took, processor, restart, memory}, notes: []string{note}}, nil
+	return findings{rows: []*measurement{took, cpu, restart, memory}, notes: []string{note}}, nil
 }
 
 // keeping keeps the state of a calculator that has ended.
-func keeping(conclude func(*counting) (map[string]string, error), kept *string, dir string) func(*counting) (map[string]string, error) {
-	return func(c *counting) (map[string]string, error) {
-		sums, err := conclude(c)
+func withStateCopy(finish func(*engineProcess) (map[string]string, error), kept *string, dir string) func(*engineProcess) (map[string]string, error) {
+	return func(c *engineProcess) (map[string]string, error) {
+		sums, err := finish(c)
 		if err == nil && *kept == "" {
 			*kept = filepath.Join(dir, "kept")
 			err = os.CopyFS(*kept, os.DirFS(c.dir))
@@ -65,34 +65,34 @@ func keeping(conclude func(*counting) (map[string]string, error), kept *string, 
 func (l *lab) measureRestarts(ctx context.Context, in *input, state string) (restart, memory *measurement, err error) {
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
-	restart = timing("from kill -9 and a start to the first result, with 1,000,000 pages", restartMost)
+	restart = timing("from kill -9 and a start to the first result, with 1,000,000 pages", restartTarget)
 	memory = &measurement{work: "… memory of its process by then", unit: mebibytes}
-	for range runsOfOne {
+	for range numRuns {
 		command := []string{job("popularity"), "--bootstrap-server", in.brokers, "--topic", in.topic, "--state-dir", state,
 			"--keep-minutes", "0", "--keep-hours", "0", "--snapshot-interval", "1m", "--metrics-address", "127.0.0.1:0"}
-		c, err := l.startAnywhere(ctx, command, in, state)
+		c, err := l.startUnpinned(ctx, command, in, state)
 		if err != nil {
 			return nil, nil, err
 		}
 		for c.lines.Scan() && !strings.HasPrefix(c.lines.Text(), "(page") {
 		}
 		took := time.Since(c.reports[0].at)
-		resident, err := residentMost(c.Process.Pid)
+		resident, err := peakRSS(c.Process.Pid)
 		c.kill()
 		if err != nil {
-			return nil, nil, fmt.Errorf("%w\n%s", err, c.said.String())
+			return nil, nil, fmt.Errorf("%w\n%s", err, c.errOutput.String())
 		}
 		if signal := c.ProcessState.Sys().(syscall.WaitStatus).Signal(); signal != syscall.SIGKILL {
-			return nil, nil, fmt.Errorf("the calculator ended by itself:\n%s", c.said.String())
+			return nil, nil, fmt.Errorf("the calculator ended by itself:\n%s", c.errOutput.String())
 		}
-		l.note(restart, took)
+		l.record(restart, took)
 		memory.values = append(memory.values, float64(resident)/(1<<20))
 	}
 	return restart, memory, nil
 }
 
 // residentMost returns the most memory that a process has had resident, in bytes.
-func residentMost(pid int) (int64, error) {
+func peakRSS(pid int) (int64, error) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return 0, err

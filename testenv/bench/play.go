@@ -29,9 +29,9 @@ const playTimeout = 8 * time.Minute
 func (r rival) play(ctx context.Context, playbook, strategy string) (changed int, took time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, playTimeout)
 	defer cancel()
-	var said bytes.Buffer
+	var output bytes.Buffer
 	cmd := exec.CommandContext(ctx, filepath.Join(r.bin, "ansible-playbook"), playbook)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = r.dir, &said, &said
+	cmd.Dir, cmd.Stdout, cmd.Stderr = r.dir, &output, &output
 	if cmd.Env, err = r.environ(strategy); err != nil {
 		return 0, 0, err
 	}
@@ -40,10 +40,10 @@ func (r rival) play(ctx context.Context, playbook, strategy string) (changed int
 	err = cmd.Run()
 	took = time.Since(start)
 	if err == nil {
-		changed, err = recap(said.String())
+		changed, err = recap(output.String())
 	}
 	if err != nil {
-		return 0, took, fmt.Errorf("ansible-playbook %s (%s): %w\n%s", playbook, strategy, err, said.String())
+		return 0, took, fmt.Errorf("ansible-playbook %s (%s): %w\n%s", playbook, strategy, err, output.String())
 	}
 	return changed, took, nil
 }
@@ -69,8 +69,8 @@ func (r rival) environ(strategy string) ([]string, error) {
 var recapLine = regexp.MustCompile(`(?m)^\S+\s+: ok=\d+\s+changed=(\d+)\s+unreachable=(\d+)\s+failed=(\d+)`)
 
 // recap adds up the changes of all machines. Tasks that failed are an error.
-func recap(said string) (changed int, err error) {
-	lines := recapLine.FindAllStringSubmatch(said, -1)
+func recap(output string) (changed int, err error) {
+	lines := recapLine.FindAllStringSubmatch(output, -1)
 	if len(lines) == 0 {
 		return 0, fmt.Errorf("it ended without a recap")
 	}

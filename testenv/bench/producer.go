@@ -49,8 +49,8 @@ func measureProducer(ctx context.Context, l *lab) (findings, error) {
 	oursCPU := timing("… processors' time of `weir-producer`", 0)
 	theirsCPU := slower("… processors' time of kafka-producer-perf-test.sh", oursCPU, 0)
 	a, b := p.ours(ours, oursCPU), p.theirs(theirs, theirsCPU)
-	unseen := timing("warm-up of the brokers", 0)
-	c, d := p.ours(unseen, unseen), p.theirs(unseen, unseen)
+	warmUp := timing("warm-up of the brokers", 0)
+	c, d := p.ours(warmUp, warmUp), p.theirs(warmUp, warmUp)
 	for _, do := range []step{c, d, c, c, a, b, b, a, a, b, b, a, a, b} {
 		if err := do(ctx); err != nil {
 			return findings{}, err
@@ -77,7 +77,7 @@ const (
 
 // prepare brings our program to the machine, and makes messages of it.
 func (p *producers) prepare(ctx context.Context) error {
-	client, err := remote.Dial(ctx, reached(p.machine))
+	client, err := remote.Dial(ctx, sshHost(p.machine))
 	if err != nil {
 		return err
 	}
@@ -109,20 +109,20 @@ func (p *producers) topic(ctx context.Context) error {
 	return err
 }
 
-func (p *producers) ours(wall, processor *measurement) step {
-	return p.run(wall, processor, oursSent, fmt.Sprintf("%s --metrics-address 127.0.0.1:0 --bootstrap-server %s --throughput -1 --seed 1 --producer-props %s",
+func (p *producers) ours(wall, cpuRow *measurement) step {
+	return p.run(wall, cpuRow, oursSent, fmt.Sprintf("%s --metrics-address 127.0.0.1:0 --bootstrap-server %s --throughput -1 --seed 1 --producer-props %s",
 		producerPath, remote.Quote(p.bootstrap()), producerProps))
 }
 
-func (p *producers) theirs(wall, processor *measurement) step {
-	return p.run(wall, processor, theirsSent, fmt.Sprintf(
+func (p *producers) theirs(wall, cpuRow *measurement) step {
+	return p.run(wall, cpuRow, theirsSent, fmt.Sprintf(
 		"/opt/weir/kafka/current/bin/kafka-producer-perf-test.sh --payload-file %s --throughput -1 --producer-props bootstrap.servers=%s %s",
 		payloadPath, remote.Quote(p.bootstrap()), producerProps))
 }
 
 // watched runs a producer. After its output it prints the processor time that it
 // had used when it printed its first line, and in all.
-const watched = `out=$(mktemp)
+const watchScript = `out=$(mktemp)
 %s --topic %s --num-records %d >$out 2>&1 &
 pid=$!
 used() { awk '{print $14 + $15}' /proc/$pid/stat 2>/dev/null; }
@@ -138,12 +138,12 @@ echo "processors $first $last $(getconf CLK_TCK)"
 rm $out`
 
 // run measures one producer once, on an empty topic.
-func (p *producers) run(wall, processor *measurement, messages int, command string) step {
+func (p *producers) run(wall, cpuRow *measurement, messages int, command string) step {
 	return func(ctx context.Context) error {
 		if err := p.topic(ctx); err != nil {
 			return err
 		}
-		out, err := p.machine.Exec(ctx, "bash", "-c", fmt.Sprintf(watched, command, producerTopic, messages))
+		out, err := p.machine.Exec(ctx, "bash", "-c", fmt.Sprintf(watchScript, command, producerTopic, messages))
 		if err != nil {
 			return err
 		}
@@ -151,8 +151,8 @@ func (p *producers) run(wall, processor *measurement, messages int, command stri
 		if err != nil {
 			return fmt.Errorf("%w in:\n%s", err, out)
 		}
-		p.lab.note(wall, took)
-		p.lab.note(processor, used)
+		p.lab.record(wall, took)
+		p.lab.record(cpuRow, used)
 		return nil
 	}
 }

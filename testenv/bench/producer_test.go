@@ -13,7 +13,7 @@ const perfOutput = `500000 records sent, 100000.0 records/sec (2.70 MB/sec), 400
 processors 900 1600 100
 `
 
-func TestWhatAMillionTookLeavesTheFirstSecondsOut(t *testing.T) {
+func TestPerMillion_ExcludesWarmUp(t *testing.T) {
 	took, used, err := perMillion(perfOutput, 4_000_000)
 	if err != nil {
 		t.Fatal(err)
@@ -24,7 +24,7 @@ func TestWhatAMillionTookLeavesTheFirstSecondsOut(t *testing.T) {
 	}
 }
 
-func TestOutputThatProvesNothingIsAnError(t *testing.T) {
+func TestPerMillion_RejectsIncompleteOutput(t *testing.T) {
 	for name, out := range map[string]string{
 		"nothing":           "",
 		"another number":    strings.Replace(perfOutput, "4000000 records", "3999999 records", 1),

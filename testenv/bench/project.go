@@ -87,7 +87,7 @@ func (p project) configure(ctx context.Context) error {
 
 // move puts the local stack's config on the network of this one.
 func move(local string) (string, error) {
-	const place = "    machines:\n"
+	const anchor = "    machines:\n"
 	moved := strings.ReplaceAll(local, localPrefix, prefix)
 	for name, address := range machines {
 		if !strings.Contains(moved, "{name: "+name+", address: "+address+", container: true}") {
@@ -95,7 +95,7 @@ func move(local string) (string, error) {
 				name, localPrefix, strings.TrimPrefix(address, prefix), local)
 		}
 	}
-	return strings.Replace(moved, place, "    containers: {subnet: "+subnet+"}\n"+place, 1), nil
+	return strings.Replace(moved, anchor, "    containers: {subnet: "+subnet+"}\n"+anchor, 1), nil
 }
 
 // commandTimeout bounds one command; each ends within half a minute, even on
@@ -115,12 +115,12 @@ func (p project) ops(ctx context.Context, args ...string) (stdout string, took t
 
 // exitError means that a command ended with an exit code other than 0.
 type exitError struct {
-	command, said string
-	code          int
+	command, output string
+	code            int
 }
 
 func (e *exitError) Error() string {
-	return fmt.Sprintf("%s: exit code %d\n%s", e.command, e.code, e.said)
+	return fmt.Sprintf("%s: exit code %d\n%s", e.command, e.code, e.output)
 }
 
 func (p project) run(ctx context.Context, program string, args ...string) (string, time.Duration, error) {

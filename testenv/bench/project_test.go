@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestACommandThatFailsSaysWhichItWasAndAllThatItSaid(t *testing.T) {
+func TestProjectRun_ErrorIncludesCommandAndOutput(t *testing.T) {
 	p := project{t.TempDir()}
 	_, _, err := p.run(t.Context(), "sh", "-c", "echo out; echo err >&2; exit 10")
 	exit := (*exitError)(nil)
@@ -21,21 +21,21 @@ func TestACommandThatFailsSaysWhichItWasAndAllThatItSaid(t *testing.T) {
 	}
 }
 
-func TestACommandIsTimedFromItsStartToItsEnd(t *testing.T) {
+func TestProjectRun_MeasuresDuration(t *testing.T) {
 	p := project{t.TempDir()}
-	said, took, err := p.run(t.Context(), "sh", "-c", "sleep 0.2; echo $WEIR_ROOT")
+	output, took, err := p.run(t.Context(), "sh", "-c", "sleep 0.2; echo $WEIR_ROOT")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if strings.TrimSpace(said) != p.dir {
-		t.Errorf("WEIR_ROOT: got %q, want %q", said, p.dir)
+	if strings.TrimSpace(output) != p.dir {
+		t.Errorf("WEIR_ROOT: got %q, want %q", output, p.dir)
 	}
 	if took < 200*time.Millisecond || took > commandTimeout {
 		t.Errorf("got %s, want at least 200ms", took)
 	}
 }
 
-func TestTheLocalStacksConfigIsMovedToAnotherNetwork(t *testing.T) {
+func TestMove_RewritesSubnet(t *testing.T) {
 	const local = `config:
   weir:cluster:
     machines:

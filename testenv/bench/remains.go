@@ -18,7 +18,7 @@ import (
 // each machine, and one of the cluster. Two installations of the same have the same
 // remains, whichever side made them; files that only one side keeps, such as
 // manifests, are not in them.
-func (s *site) remains(ctx context.Context) ([]string, error) {
+func (s *site) fingerprint(ctx context.Context) ([]string, error) {
 	all, err := s.components()
 	if err != nil {
 		return nil, err
@@ -27,7 +27,7 @@ func (s *site) remains(ctx context.Context) ([]string, error) {
 	for _, targets := range all {
 		states = append(states, targets[s.machines[0].Name].State)
 	}
-	left, err := everywhere(ctx, s.machines, remainsScript(states))
+	left, err := runOnAll(ctx, s.machines, fingerprintScript(states))
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (s *site) remains(ctx context.Context) ([]string, error) {
 // remainsScript returns a script that prints the present state of everything that
 // states name: the kind, owner and contents of paths, the release file by file,
 // users, links, and units.
-func remainsScript(states []machine.State) string {
+func fingerprintScript(states []machine.State) string {
 	var b strings.Builder
 	b.WriteString("export LC_ALL=C\n")
 	releases := map[string]bool{}
@@ -73,7 +73,7 @@ func remainsScript(states []machine.State) string {
 
 // describeTopic asks the brokers.
 func (s *site) describeTopic(ctx context.Context) (kafka.Topic, error) {
-	admin, err := askBrokers(s.brokers().Bootstrap())
+	admin, err := newAdmin(s.brokers().Bootstrap())
 	if err != nil {
 		return kafka.Topic{}, err
 	}
@@ -81,7 +81,7 @@ func (s *site) describeTopic(ctx context.Context) (kafka.Topic, error) {
 	return admin.Describe(ctx, s.topic().Name)
 }
 
-func askBrokers(bootstrap []string) (*kafkacluster.Admin, error) {
+func newAdmin(bootstrap []string) (*kafkacluster.Admin, error) {
 	version, _ := kafka.LookUp(kafka.DefaultVersion) // it is in the table
 	return kafkacluster.NewAdmin(bootstrap, version, &net.Dialer{}, nil)
 }

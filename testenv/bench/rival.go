@@ -80,9 +80,9 @@ func (r rival) install(ctx context.Context, venv string, pinned []byte) error {
 
 // versions returns the versions of the installed packages, and of Python.
 func (r rival) versions(ctx context.Context) (string, error) {
-	const ask = `import platform; from importlib.metadata import version
+	const script = `import platform; from importlib.metadata import version
 print(", ".join(f"{name} {version(name)}" for name in ("ansible-core", "mitogen")), "on Python", platform.python_version())`
-	out, err := exec.CommandContext(ctx, filepath.Join(r.bin, "python"), "-c", ask).Output()
+	out, err := exec.CommandContext(ctx, filepath.Join(r.bin, "python"), "-c", script).Output()
 	return strings.TrimSpace(string(out)), err
 }
 

@@ -8,12 +8,12 @@ import (
 	"testing"
 )
 
-func TestARecapIsTheSumOfItsMachines(t *testing.T) {
+func TestRecap_SumsChangesAcrossHosts(t *testing.T) {
 	const recapOf = "TASK [x] ***\nok: [weir-1]\n\nPLAY RECAP ****\n"
 	for _, c := range []struct {
-		name, said string
-		changed    int
-		says       string
+		name, output string
+		changed      int
+		wantErr      string
 	}{
 		{"changes are added up", recapOf +
 			"weir-1                     : ok=19   changed=2    unreachable=0    failed=0    skipped=3    rescued=0    ignored=0   \n" +
@@ -24,9 +24,9 @@ func TestARecapIsTheSumOfItsMachines(t *testing.T) {
 		{"there is none", "ERROR! no such playbook\n", 0, "without a recap"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got, err := recap(c.said)
-			if (err != nil) != (c.says != "") || err != nil && !strings.Contains(err.Error(), c.says) {
-				t.Errorf("got error %v, want one that says %q", err, c.says)
+			got, err := recap(c.output)
+			if (err != nil) != (c.wantErr != "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+				t.Errorf("got error %v, want one that says %q", err, c.wantErr)
 			}
 			if got != c.changed {
 				t.Errorf("got %d changes, want %d", got, c.changed)
@@ -36,9 +36,9 @@ func TestARecapIsTheSumOfItsMachines(t *testing.T) {
 }
 
 // The rival's files are ours, byte for byte, and its playbook names no others.
-func TestTheRivalGetsTheSameFiles(t *testing.T) {
+func TestAnsible_GetsSameFiles(t *testing.T) {
 	r := rival{dir: t.TempDir()}
-	c := paper()
+	c := fakeCluster()
 	if err := r.declare(c, "/cache/kafka.tar"); err != nil {
 		t.Fatal(err)
 	}
@@ -65,11 +65,11 @@ func TestTheRivalGetsTheSameFiles(t *testing.T) {
 	}
 }
 
-func TestWithoutARivalTheRowsAreMissedAloud(t *testing.T) {
+func TestCompared_AddsNoteWhenAnsibleIsUnavailable(t *testing.T) {
 	ours := timing("install", 0)
 	theirs := slower("… an Ansible playbook", ours, 3)
 	ours.values = []float64{1}
-	s := &site{why: errors.Join(errNoRival, errors.New("no network\nand a long story"))}
+	s := &site{rivalErr: errors.Join(errNoRival, errors.New("no network\nand a long story"))}
 	got := s.compared([]*measurement{ours}, theirs)
 	if len(got.rows) != 1 || len(got.notes) != 1 || !strings.Contains(got.notes[0], "Not measured") || !strings.Contains(got.notes[0], "an Ansible playbook") {
 		t.Errorf("got %+v, want our row, and a note of the missing one", got)
@@ -80,7 +80,7 @@ func TestWithoutARivalTheRowsAreMissedAloud(t *testing.T) {
 	}
 }
 
-func TestTheRivalIsPinned(t *testing.T) {
+func TestAnsible_VersionsArePinned(t *testing.T) {
 	text, err := rivalFiles.ReadFile("rival/requirements.txt")
 	if err != nil {
 		t.Fatal(err)

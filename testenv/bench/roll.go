@@ -16,7 +16,7 @@ import (
 func measureRoll(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.ensureInstalled(ctx)
 	if err == nil {
-		err = l.invite(ctx, s)
+		err = l.prepareAnsible(ctx, s)
 	}
 	if err != nil {
 		return findings{}, err
@@ -62,16 +62,16 @@ func (r roll) run(ctx context.Context, t turn) error {
 			return fmt.Errorf("%s: the broker of machine %s was not restarted", t.m.work, m.Name)
 		}
 	}
-	if err := r.rolled(ctx); err != nil {
+	if err := r.verifyRolled(ctx); err != nil {
 		return fmt.Errorf("%s: %w", t.m.work, err)
 	}
-	r.lab.note(t.m, took)
+	r.lab.record(t.m, took)
 	return nil
 }
 
 // processes returns the processes of the brokers on all machines.
 func (r roll) processes(ctx context.Context) ([]string, error) {
-	return everywhere(ctx, r.site.machines, "systemctl show --property=MainPID --value "+kafka.Unit)
+	return runOnAll(ctx, r.site.machines, "systemctl show --property=MainPID --value "+kafka.Unit)
 }
 
 // settleTimeout limits the wait for a healthy cluster after a side has reported
@@ -80,15 +80,15 @@ const settleTimeout = time.Minute
 
 // rolled returns an error unless the machines are as declared, whichever side
 // changed them, and the brokers are in sync.
-func (r roll) rolled(ctx context.Context) error {
-	q, err := r.site.question()
+func (r roll) verifyRolled(ctx context.Context) error {
+	q, err := r.site.checkRequest()
 	if err != nil {
 		return err
 	}
-	if _, err := look(ctx, q); err != nil {
+	if _, err := runCheck(ctx, q); err != nil {
 		return err
 	}
-	admin, err := askBrokers(q.Bootstrap)
+	admin, err := newAdmin(q.Bootstrap)
 	if err != nil {
 		return err
 	}

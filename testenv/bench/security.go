@@ -27,14 +27,14 @@ func measureSecurity(ctx context.Context, l *lab) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	open, err := newCalculator()
+	plainCalculator, err := newCalculator()
 	if err != nil {
 		return findings{}, err
 	}
-	closed, secured := open, *plain
-	secured.brokers = l.closed
-	closed.command = func(in *input, dir string) []string {
-		return append([]string{"env", l.login()}, open.command(in, dir)...)
+	tlsCalculator, secured := plainCalculator, *plain
+	secured.brokers = l.secured
+	tlsCalculator.command = func(in *input, dir string) []string {
+		return append([]string{"env", l.credentialsEnv()}, plainCalculator.command(in, dir)...)
 	}
 
 	sends := timing("send a million messages: `weir-producer` in plain text", 0)
@@ -45,11 +45,11 @@ func measureSecurity(ctx context.Context, l *lab) (findings, error) {
 	countsMore := slower("… with TLS and a login", counts, 0)
 	countsCPU := timing("… processors' time in plain text", 0)
 	countsMoreCPU := slower("… processors' time with TLS and a login", countsCPU, 0)
-	for i := range 2 * int(runsOfOne) {
+	for i := range 2 * int(numRuns) {
 		if i%4 == 1 || i%4 == 2 {
-			err = errors.Join(l.send(ctx, i, l.closed, sendsMore, sendsMoreCPU), l.measureCount(ctx, closed, &secured, countsMore, countsMoreCPU))
+			err = errors.Join(l.send(ctx, i, l.secured, sendsMore, sendsMoreCPU), l.measureCount(ctx, tlsCalculator, &secured, countsMore, countsMoreCPU))
 		} else {
-			err = errors.Join(l.send(ctx, i, l.broker, sends, sendsCPU), l.measureCount(ctx, open, plain, counts, countsCPU))
+			err = errors.Join(l.send(ctx, i, l.broker, sends, sendsCPU), l.measureCount(ctx, plainCalculator, plain, counts, countsCPU))
 		}
 		if err != nil {
 			return findings{}, err
@@ -59,40 +59,42 @@ func measureSecurity(ctx context.Context, l *lab) (findings, error) {
 }
 
 // send runs the producer once, on a topic of its own.
-func (l *lab) send(ctx context.Context, run int, address string, wall, processor *measurement) error {
+func (l *lab) send(ctx context.Context, run int, address string, wall, cpu *measurement) error {
 	in := &input{topic: fmt.Sprintf("bench-security-%d", run), brokers: l.broker}
 	if err := in.makeTopics(1); err != nil {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, job("producer"), "--bootstrap-server", address, "--topic", in.topic, "--seed", "1", "--quiet",
 		"--metrics-address", "127.0.0.1:0", "--throughput", "-1", "--num-records", fmt.Sprint(securitySent))
-	if address == l.closed {
-		cmd.Env = append(os.Environ(), l.login())
+	if address == l.secured {
+		cmd.Env = append(os.Environ(), l.credentialsEnv())
 	}
 	began := time.Now()
-	if said, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("weir-producer: %w\n%s", err, said)
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("weir-producer: %w\n%s", err, output)
 	}
 	per := func(d time.Duration) time.Duration { return d * million / securitySent }
-	l.note(wall, per(time.Since(began)))
-	l.note(processor, per(cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime()))
+	l.record(wall, per(time.Since(began)))
+	l.record(cpu, per(cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime()))
 	return nil
 }
 
 // login is the variable by which our programs find their certificate, as systemd sets it.
-func (l *lab) login() string { return "CREDENTIALS_DIRECTORY=" + filepath.Join(l.dir, "broker") }
+func (l *lab) credentialsEnv() string {
+	return "CREDENTIALS_DIRECTORY=" + filepath.Join(l.dir, "broker")
+}
 
 // closedListener returns the settings of a broker's listener that wants certificates, which it makes in dir.
-func closedListener(dir string) (string, error) {
+func mtlsListener(dir string) (string, error) {
 	now := time.Now()
-	authority, err := certificate.NewAuthority("bench", now)
+	ca, err := certificate.NewCA("bench", now)
 	if err != nil {
 		return "", err
 	}
-	broker, err1 := authority.Issue("127.0.0.1", now)
-	user, err2 := authority.IssueUser("job", now)
+	broker, err1 := ca.Issue("127.0.0.1", now)
+	user, err2 := ca.IssueUser("job", now)
 	for name, text := range map[string]string{
-		"broker.pem": broker.Key + broker.Certificate, "authority.pem": authority.Certificate, "kafka.pem": user.Key + user.Certificate + authority.Certificate,
+		"broker.pem": broker.Key + broker.Certificate, "authority.pem": ca.Certificate, "kafka.pem": user.Key + user.Certificate + ca.Certificate,
 	} {
 		err1 = errors.Join(err1, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}

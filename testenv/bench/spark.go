@@ -22,11 +22,11 @@ const (
 	// goResults and sparkResults name the snapshot topics, behind the counted one.
 	goResults, sparkResults = ".popularity", ".spark.popularity"
 	// sparkMost is how many messages a batch has at most: as many as serve its throughput.
-	sparkMost = 4 * million
+	sparkMaxBatch = 4 * million
 	// sparkProcessor is how much more of a processor the Spark job needs at least.
-	sparkProcessor = 10
+	sparkCPURatio = 10
 	// shownTimeout bounds the wait for a result after a start: Java loads Spark first.
-	shownTimeout = 5 * time.Minute
+	resultTimeout = 5 * time.Minute
 )
 
 // measureSpark compares the calculator with its Spark job.
@@ -44,7 +44,7 @@ func measureSpark(ctx context.Context, l *lab) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	found, err := l.beside(ctx, job, job.name, sparkProcessor)
+	found, err := l.compareEngines(ctx, job, job.name, sparkCPURatio)
 	for _, e := range []engine{calculator, job} {
 		if err == nil {
 			var more findings
@@ -91,10 +91,10 @@ func sparkJob(ctx context.Context, l *lab) (engine, error) {
 				"-cp", spark + "/jars/*", "org.apache.spark.deploy.SparkSubmit", "--properties-file", settings,
 				"--class", "weir.popularity.WebPagePopularityValueCalculator", "bin/jobs/weir-popularity-spark.jar",
 				"--bootstrap-server", in.brokers, "--topic", in.topic,
-				"--state-dir", dir + "/state", "--max-offsets-per-trigger", fmt.Sprint(max(100_000, min(sparkMost, in.messages/10)))}
+				"--state-dir", dir + "/state", "--max-offsets-per-trigger", fmt.Sprint(max(100_000, min(sparkMaxBatch, in.messages/10)))}
 		},
 		counted: func(line string) (int64, bool) { return counted.Load(), strings.HasPrefix(line, "Time: ") },
-		conclude: func(c *counting) (map[string]string, error) {
+		finish: func(c *engineProcess) (map[string]string, error) {
 			c.kill()
 			return c.in.published()
 		},
@@ -150,7 +150,7 @@ func (in *input) published() (map[string]string, error) {
 			if err := total.Add(more); err != nil {
 				return nil, err
 			}
-			totals[page], sums[page] = total, written(total)
+			totals[page], sums[page] = total, formatTotals(total)
 		}
 	}
 	return sums, nil
@@ -168,9 +168,9 @@ func (l *lab) live(ctx context.Context, e engine) (findings, error) {
 		return findings{}, err
 	}
 	command := e.command(in, dir)
-	start := func() (*counting, time.Duration, error) {
+	start := func() (*engineProcess, time.Duration, error) {
 		began := time.Now()
-		c, err := l.startAnywhere(ctx, command, in, dir)
+		c, err := l.startUnpinned(ctx, command, in, dir)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -178,9 +178,9 @@ func (l *lab) live(ctx context.Context, e engine) (findings, error) {
 			for c.lines.Scan() {
 			}
 		}()
-		err = in.awaitShown(ctx, e.results)
+		err = in.awaitRanked(ctx, e.results)
 		if err != nil {
-			err = fmt.Errorf("%s: %w\n%s", e.name, err, c.said.String())
+			err = fmt.Errorf("%s: %w\n%s", e.name, err, c.errOutput.String())
 		}
 		return c, time.Since(began), err
 	}
@@ -188,23 +188,23 @@ func (l *lab) live(ctx context.Context, e engine) (findings, error) {
 	memory := &measurement{work: "… memory", unit: mebibytes}
 	recovery := timing("… from a kill to results again", 0)
 	c, _, err := start()
-	for range runsOfOne {
+	for range numRuns {
 		if err != nil {
 			break
 		}
 		for range 10 {
 			began := time.Now()
-			if err = in.awaitShown(ctx, e.results); err != nil {
+			if err = in.awaitRanked(ctx, e.results); err != nil {
 				break
 			}
-			latency.took(time.Since(began))
+			latency.add(time.Since(began))
 		}
 		memory.values = append(memory.values, resident(c.Process.Pid))
 		c.kill()
 		command = slices.DeleteFunc(command, func(word string) bool { return word == "--rebuild" })
 		var took time.Duration
 		if c, took, err = start(); err == nil {
-			l.note(recovery, took)
+			l.record(recovery, took)
 		}
 	}
 	if c != nil {
@@ -214,7 +214,7 @@ func (l *lab) live(ctx context.Context, e engine) (findings, error) {
 }
 
 // awaitShown sends a message, and waits until a published top has it.
-func (in *input) awaitShown(ctx context.Context, results string) error {
+func (in *input) awaitRanked(ctx context.Context, results string) error {
 	tops, stop, err := in.tops(results)
 	if err != nil {
 		return err
@@ -231,7 +231,7 @@ func (in *input) awaitShown(ctx context.Context, results string) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, shownTimeout)
+	ctx, cancel := context.WithTimeout(ctx, resultTimeout)
 	defer cancel()
 	for {
 		select {
@@ -240,7 +240,7 @@ func (in *input) awaitShown(ctx context.Context, results string) error {
 				return nil
 			}
 		case <-ctx.Done():
-			return fmt.Errorf("no published top ten has a message that was sent %s ago", shownTimeout)
+			return fmt.Errorf("no published top ten has a message that was sent %s ago", resultTimeout)
 		}
 	}
 }
@@ -272,8 +272,8 @@ func (in *input) tops(results string) (tops <-chan published, stop func(), err e
 	if err != nil {
 		return nil, nil, errors.Join(err, consumer.Close())
 	}
-	const room = 1000 // more than come while nobody listens
-	all := make(chan published, room)
+	const bufferSize = 1000 // more than come while nobody listens
+	all := make(chan published, bufferSize)
 	go func() {
 		for m := range from.Messages() {
 			if string(m.Key) != snapshot.TopKey {

@@ -18,7 +18,7 @@ const (
 
 // write writes a value with its unit: times to a hundredth of a second, the
 // rest in whole units.
-func (u unit) write(value float64) string {
+func (u unit) format(value float64) string {
 	if u == seconds {
 		return fmt.Sprintf("%.2f s", value)
 	}
@@ -30,7 +30,7 @@ type measurement struct {
 	work string
 	unit unit
 	// most is the promised limit of the median; 0 if there is none.
-	most   float64
+	limit  float64
 	values []float64
 	// ratio compares with another measurement of the same run; nil does not.
 	ratio *ratio
@@ -40,27 +40,27 @@ type measurement struct {
 type ratio struct {
 	of, to *measurement
 	// least is the promised minimum of the ratio; 0 if there is none.
-	least float64
+	minRatio float64
 }
 
 // value returns the quotient.
 func (r *ratio) value() float64 { return r.of.median() / r.to.median() }
 
 // timing returns a measurement of time, with a promised limit; 0 is no promise.
-func timing(work string, most time.Duration) *measurement {
-	return &measurement{work: work, unit: seconds, most: most.Seconds()}
+func timing(work string, limit time.Duration) *measurement {
+	return &measurement{work: work, unit: seconds, limit: limit.Seconds()}
 }
 
 // slower returns a measurement of a rival's time: the promise is that the same work
 // takes it at least that many times as long as ours.
-func slower(work string, ours *measurement, least float64) *measurement {
+func slower(work string, ours *measurement, minRatio float64) *measurement {
 	m := timing(work, 0)
-	m.ratio = &ratio{of: m, to: ours, least: least}
+	m.ratio = &ratio{of: m, to: ours, minRatio: minRatio}
 	return m
 }
 
 // took adds a time.
-func (m *measurement) took(d time.Duration) { m.values = append(m.values, d.Seconds()) }
+func (m *measurement) add(d time.Duration) { m.values = append(m.values, d.Seconds()) }
 
 // median returns the middle value, or the mean of the two in the middle.
 func (m *measurement) median() float64 {
@@ -80,10 +80,10 @@ const none = "–"
 
 func (m *measurement) target() string {
 	switch {
-	case m.most > 0:
-		return "≤ " + m.unit.write(m.most)
-	case m.ratio != nil && m.ratio.least > 0:
-		return fmt.Sprintf("≥ %.4g ×", m.ratio.least)
+	case m.limit > 0:
+		return "≤ " + m.unit.format(m.limit)
+	case m.ratio != nil && m.ratio.minRatio > 0:
+		return fmt.Sprintf("≥ %.4g ×", m.ratio.minRatio)
 	}
 	return none
 }
@@ -91,35 +91,35 @@ func (m *measurement) target() string {
 // met tells whether the median is within the target, and how many runs were, if the
 // runs differ in that. For a ratio, which has no runs, it only tells whether.
 func (m *measurement) met() string {
-	if m.most == 0 {
+	if m.limit == 0 {
 		return m.ratioMet()
 	}
 	within := 0
 	for _, value := range m.values {
-		if value <= m.most {
+		if value <= m.limit {
 			within++
 		}
 	}
-	kept := m.median() <= m.most
+	ok := m.median() <= m.limit
 	agree := within
-	if !kept {
+	if !ok {
 		agree = len(m.values) - within
 	}
 	if agree == len(m.values) {
-		return verdict(kept)
+		return yesNo(ok)
 	}
-	return fmt.Sprintf("%s (%d of %d within)", verdict(kept), within, len(m.values))
+	return fmt.Sprintf("%s (%d of %d within)", yesNo(ok), within, len(m.values))
 }
 
 func (m *measurement) ratioMet() string {
-	if m.ratio == nil || m.ratio.least == 0 {
+	if m.ratio == nil || m.ratio.minRatio == 0 {
 		return none
 	}
-	return verdict(m.ratio.value() >= m.ratio.least)
+	return yesNo(m.ratio.value() >= m.ratio.minRatio)
 }
 
-func verdict(kept bool) string {
-	if kept {
+func yesNo(ok bool) string {
+	if ok {
 		return "yes"
 	}
 	return "**no**"
@@ -131,8 +131,8 @@ func (m *measurement) row() []string {
 		quotient = fmt.Sprintf("%.2f ×", m.ratio.value())
 	}
 	return []string{
-		m.work, fmt.Sprint(len(m.values)), m.unit.write(m.median()),
-		m.unit.write(slices.Min(m.values)), m.unit.write(slices.Max(m.values)),
+		m.work, fmt.Sprint(len(m.values)), m.unit.format(m.median()),
+		m.unit.format(slices.Min(m.values)), m.unit.format(slices.Max(m.values)),
 		quotient, m.target(), m.met(),
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestTheVerdictIsTheMediansAndTellsWhereRunsDisagree(t *testing.T) {
+func TestMet_UsesMedianAndReportsDisagreeingRuns(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		target time.Duration
@@ -35,11 +35,11 @@ func TestTheVerdictIsTheMediansAndTellsWhereRunsDisagree(t *testing.T) {
 	}
 }
 
-func TestARivalIsAsManyTimesSlowerAsItsMedianSays(t *testing.T) {
+func TestRatio_ComparesMedians(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		ours, theirs []float64
-		least        float64
+		minRatio     float64
 		ratio        float64
 		target, met  string
 	}{
@@ -49,7 +49,7 @@ func TestARivalIsAsManyTimesSlowerAsItsMedianSays(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			ours := timing("ours", 0)
-			theirs := slower("theirs", ours, c.least)
+			theirs := slower("theirs", ours, c.minRatio)
 			ours.values, theirs.values = c.ours, c.theirs
 			if got := theirs.ratio.value(); got != c.ratio {
 				t.Errorf("%v to %v: got %v times, want %v", c.theirs, c.ours, got, c.ratio)
@@ -78,10 +78,10 @@ func measured() findings {
 	}
 }
 
-func TestTheFiguresReadWell(t *testing.T) {
-	c := computer{processor: "A Processor", cores: 2, memory: 24 << 30, kernel: "6.1.0", load: 0.31, busy: 0.42}
+func TestFormatResults_MatchesGoldenFiles(t *testing.T) {
+	c := hostInfo{cpuModel: "A Processor", cores: 2, memory: 24 << 30, kernel: "6.1.0", load: 0.31, busy: 0.42}
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	golden.File(t, "testdata/figures.md", figures(c, measured(), asked("all", false), at))
+	golden.File(t, "testdata/figures.md", formatResults(c, measured(), commandLine("all", false), at))
 	c.busy = 0
-	golden.File(t, "testdata/figures-of-some-rows.md", figures(c, findings{rows: measured().rows[:1]}, asked("ops,noop", true), at))
+	golden.File(t, "testdata/figures-of-some-rows.md", formatResults(c, findings{rows: measured().rows[:1]}, commandLine("ops,noop", true), at))
 }

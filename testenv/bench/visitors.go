@@ -25,11 +25,11 @@ const (
 	listenedInputs, listenedRuns = 8, 3
 	// listenedMost is the promised part of the calculator's speed that is left
 	// while they listen.
-	listenedMost = 0.9
+	minListenedSpeed = 0.9
 	// answerMost is the promised limit of the API, for 99 in 100 requests.
-	answerMost = 10 * time.Millisecond
+	apiTarget = 10 * time.Millisecond
 	// usableMost is the promised limit of the page.
-	usableMost = time.Second
+	pageLoadTarget = time.Second
 	// requests are enough for several intervals: the first of each is ranked anew.
 	requests, requestEvery = 2000, 5 * time.Millisecond
 )
@@ -37,32 +37,32 @@ const (
 // measureVisitors measures how long people and programs wait for the popular pages, and how
 // much of the calculator's speed they cost.
 func measureVisitors(ctx context.Context, l *lab) (findings, error) {
-	found, err := l.listened(ctx)
+	found, err := l.measureListeners(ctx)
 	if err != nil {
 		return found, err
 	}
-	more, err := l.visited(ctx)
+	more, err := l.measureWeb(ctx)
 	found.add(more)
 	return found, err
 }
 
 // listened compares counting with and without clients that listen to events.
-func (l *lab) listened(ctx context.Context) (findings, error) {
+func (l *lab) measureListeners(ctx context.Context) (findings, error) {
 	in, err := l.input(ctx, articlePages, listenedInputs*millions*million)
 	if err != nil {
 		return findings{}, err
 	}
 	shortest := time.Duration(math.MaxInt64)
 	with := timing(fmt.Sprintf("count ten million messages while %d clients listen to the page's events", listeners), 0)
-	without := slower("… while nobody does", with, listenedMost)
-	processor := timing("… processors' time with them", 0)
+	without := slower("… while nobody does", with, minListenedSpeed)
+	cpu := timing("… processors' time with them", 0)
 	idle := timing("… processors' time without them", 0)
 	for i := range 2 * listenedRuns {
 		address, err := freeAddress()
 		if err != nil {
 			return findings{}, err
 		}
-		e, wall, used := heardBy(calculatorAt(address), address, &shortest), with, processor
+		e, wall, used := withListeners(calculatorAt(address), address, &shortest), with, cpu
 		if i%4 == 1 || i%4 == 2 {
 			e, wall, used = calculatorAt(address), without, idle
 		}
@@ -71,36 +71,36 @@ func (l *lab) listened(ctx context.Context) (findings, error) {
 		}
 	}
 	note := fmt.Sprintf("%d clients listened to events for at least %.0f s in each of %d runs.", listeners, shortest.Seconds(), listenedRuns)
-	return findings{rows: []*measurement{with, without, processor, idle}, notes: []string{note}}, nil
+	return findings{rows: []*measurement{with, without, cpu, idle}, notes: []string{note}}, nil
 }
 
 // heardBy returns an engine to whose events clients listen, from its first result to
 // its end. It records the shortest time that they listened.
-func heardBy(e engine, address string, shortest *time.Duration) engine {
+func withListeners(e engine, address string, shortest *time.Duration) engine {
 	var all *audience
-	counted, conclude := e.counted, e.conclude
+	counted, finish := e.counted, e.finish
 	e.counted = func(line string) (int64, bool) {
 		if all == nil {
 			all = listen("http://" + address + "/v1/events")
 		}
 		return counted(line)
 	}
-	e.conclude = func(c *counting) (map[string]string, error) {
+	e.finish = func(c *engineProcess) (map[string]string, error) {
 		if err := all.leave(); err != nil {
 			return nil, err
 		}
 		*shortest = min(*shortest, time.Since(all.since))
-		return conclude(c)
+		return finish(c)
 	}
 	return e
 }
 
 // audience holds the clients that listen to events.
 type audience struct {
-	since time.Time
-	stop  context.CancelFunc
-	all   sync.WaitGroup
-	heard atomic.Int64
+	since  time.Time
+	stop   context.CancelFunc
+	all    sync.WaitGroup
+	served atomic.Int64
 }
 
 func listen(address string) *audience {
@@ -118,7 +118,7 @@ func listen(address string) *audience {
 			}
 			defer response.Body.Close()
 			if n, _ := io.Copy(io.Discard, response.Body); n > 0 && response.StatusCode == http.StatusOK {
-				a.heard.Add(1)
+				a.served.Add(1)
 			}
 		})
 	}
@@ -129,14 +129,14 @@ func listen(address string) *audience {
 func (a *audience) leave() error {
 	a.stop()
 	a.all.Wait()
-	if n := a.heard.Load(); n != listeners {
+	if n := a.served.Load(); n != listeners {
 		return fmt.Errorf("%d of %d clients heard events", n, listeners)
 	}
 	return nil
 }
 
 // visited asks a calculator that has a million pages, and looks at its page.
-func (l *lab) visited(ctx context.Context) (findings, error) {
+func (l *lab) measureWeb(ctx context.Context) (findings, error) {
 	in, err := l.input(ctx, manyPages, millions*million/2)
 	if err != nil {
 		return findings{}, err
@@ -145,19 +145,19 @@ func (l *lab) visited(ctx context.Context) (findings, error) {
 	if err != nil {
 		return findings{}, err
 	}
-	answer := &measurement{work: "answer of the API with 1,000,000 pages: `GET /v1/top`, 99th percentile", unit: milliseconds, most: answerMost.Seconds() * 1000}
-	usable := timing("from opening the page in a browser until it shows the top ten", usableMost)
-	found := findings{rows: []*measurement{answer}}
+	latency := &measurement{work: "answer of the API with 1,000,000 pages: `GET /v1/top`, 99th percentile", unit: milliseconds, limit: apiTarget.Seconds() * 1000}
+	usable := timing("from opening the page in a browser until it shows the top ten", pageLoadTarget)
+	found := findings{rows: []*measurement{latency}}
 	calculator := calculatorAt(address, "--keep-minutes", "0", "--keep-hours", "0", "--snapshot-interval", "1m")
-	calculator.anywhere = true // as people run it
-	conclude := calculator.conclude
-	calculator.conclude = func(c *counting) (map[string]string, error) {
-		for range runsOfOne {
-			p99, err := answers(ctx, "http://"+address+"/v1/top")
+	calculator.unpinned = true // as people run it
+	finish := calculator.finish
+	calculator.finish = func(c *engineProcess) (map[string]string, error) {
+		for range numRuns {
+			p99, err := p99Latency(ctx, "http://"+address+"/v1/top")
 			if err != nil {
 				return nil, err
 			}
-			answer.values = append(answer.values, p99.Seconds()*1000)
+			latency.values = append(latency.values, p99.Seconds()*1000)
 		}
 		switch err := l.open(ctx, "http://"+address+"/", usable); {
 		case errors.Is(err, exec.ErrNotFound):
@@ -167,14 +167,14 @@ func (l *lab) visited(ctx context.Context) (findings, error) {
 		default:
 			found.rows = append(found.rows, usable)
 		}
-		return conclude(c)
+		return finish(c)
 	}
 	_, err = l.count(ctx, calculator, in)
 	return found, err
 }
 
 // answers asks again and again, and returns how long 99 in 100 requests take at most.
-func answers(ctx context.Context, address string) (time.Duration, error) {
+func p99Latency(ctx context.Context, address string) (time.Duration, error) {
 	var took []time.Duration
 	for range requests {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
@@ -218,7 +218,7 @@ func (l *lab) open(ctx context.Context, address string, usable *measurement) err
 	defer end()
 	tab, closed := chromedp.NewContext(allocated)
 	defer closed()
-	for i := range runsOfOne + 1 {
+	for i := range numRuns + 1 {
 		if err := chromedp.Do(tab, chromedp.Navigate(address)); err != nil {
 			return err
 		}
@@ -227,7 +227,7 @@ func (l *lab) open(ctx context.Context, address string, usable *measurement) err
 			return err
 		}
 		if i > 0 { // the browser's own start
-			l.note(usable, time.Duration(took*float64(time.Millisecond)))
+			l.record(usable, time.Duration(took*float64(time.Millisecond)))
 		}
 	}
 	return nil

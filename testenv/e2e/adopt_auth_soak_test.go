@@ -65,7 +65,7 @@ oauth.KafkaServer {
 
 // authBroker is a manually started broker with PLAIN users and an OAuth listener.
 type authBroker struct {
-	handMade
+	existingCluster
 	project
 	stack string
 	key   *rsa.PrivateKey
@@ -84,9 +84,9 @@ func newAuthBroker(t *testing.T, number int, version, settings, options string) 
 	jwks := fmt.Sprintf(`{"keys":[{"kty":"RSA","kid":"1","alg":"RS256","use":"sig","e":"AQAB","n":%q}]}`, base64.RawURLEncoding.EncodeToString(key.N.Bytes()))
 	script := "mkdir /etc/auth\nprintf %s " + remote.Quote(jwks) + " >/etc/auth/jwks.json\nprintf %s " + remote.Quote(authJAAS) + " >/etc/auth/jaas.conf\n" +
 		"chown kafka: /etc/auth/*\nchmod 0600 /etc/auth/*\n" + format + options + "\nby_hand kafka server\n"
-	h := setUp{kraft: true, settings: authSettings + settings, script: script}.made(t, packed(t, lock), number)
+	h := adoptCase{kraft: true, settings: authSettings + settings, script: script}.install(t, packRelease(t, lock), number)
 	b := authBroker{h, newTestProject(t), fmt.Sprintf("%s-auth-%d", adoptStack, number), key}
-	eventuallyWithin(t, 2*settling, "the broker accepts clients", func() bool {
+	eventuallyWithin(t, 2*settleTimeout, "the broker accepts clients", func() bool {
 		return errors.Join(b.authenticate(9092, "late", "late-example"), b.authenticate(9096, "", b.token(t, "kafka")), b.authenticate(9097, "raw", "voil\u00c3\u00a0")) == nil
 	})
 	b.wantUsers(t, "before adoption")
@@ -203,9 +203,9 @@ func TestSoakAdoptKeepsAuthentication(t *testing.T) {
 		b := newAuthBroker(t, 64, kafka.DefaultVersion, "secured.OAuthBearerValidatorCallbackHandler\n", "export JAVA_TOOL_OPTIONS='"+jaas+"'")
 		b.adopt(t)
 		up := []string{"up", "--stack", b.stack, "--yes"}
-		rewritten(t, b.project, b.stack, func(_, k map[string]any) { k["version"] = kafka.Newest })
+		editStackFile(t, b.project, b.stack, func(_, k map[string]any) { k["version"] = kafka.Newest })
 		b.wantRefusal(t, up, "set "+expectedIssuer)
-		rewritten(t, b.project, b.stack, func(_, k map[string]any) { k["config"].(map[string]any)[expectedIssuer] = "idp" })
+		editStackFile(t, b.project, b.stack, func(_, k map[string]any) { k["config"].(map[string]any)[expectedIssuer] = "idp" })
 		wantAll(t, b.mustOps(t, 0, up...).stdout, "is healthy")
 		wantAll(t, on(t, b.machines[0], "readlink /opt/weir/kafka/current"), kafka.Newest)
 		b.wantUsers(t, "after the upgrade")

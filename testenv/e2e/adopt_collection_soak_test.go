@@ -35,17 +35,17 @@ import (
 
 // secured is a cluster of three as Confluent's Ansible collection sets it up: each machine has a controller and a broker, which
 // units of its own start, with properties, key stores and passwords in the collection's places.
-type secured struct {
-	handMade
+type confluentCluster struct {
+	existingCluster
 	// mechanism is that of SASL for brokers and clients; with none, they have certificates. store is the format of key stores.
 	mechanism, store string
-	authority        *x509.Certificate
+	caCert           *x509.Certificate
 	key              *ecdsa.PrivateKey
 }
 
 const (
 	// certificateLife is that of certbot's certificates.
-	certificateLife = 90 * 24 * time.Hour
+	certValidity = 90 * 24 * time.Hour
 
 	storePassword = "confluentkeystorestorepass"
 	adminPassword = "admin-secret"
@@ -53,11 +53,11 @@ const (
 )
 
 // issue makes a certificate, and signs it by the company's authority; that of the authority itself if there is none yet.
-func (s *secured) issue(t *testing.T, name, address string, end time.Time) (*x509.Certificate, *ecdsa.PrivateKey) {
+func (s *confluentCluster) issue(t *testing.T, name, address string, end time.Time) (*x509.Certificate, *ecdsa.PrivateKey) {
 	t.Helper()
 	serial, _ := rand.Int(rand.Reader, big.NewInt(1<<62))
 	begin := time.Now().Add(-time.Hour)
-	if whole := end.Add(-certificateLife); whole.Before(begin) {
+	if whole := end.Add(-certValidity); whole.Before(begin) {
 		begin = whole
 	}
 	c := &x509.Certificate{
@@ -71,7 +71,7 @@ func (s *secured) issue(t *testing.T, name, address string, end time.Time) (*x50
 	if err != nil {
 		t.Fatal(err)
 	}
-	parent, by := s.authority, s.key
+	parent, by := s.caCert, s.key
 	if parent == nil {
 		c.IsCA, c.BasicConstraintsValid, c.KeyUsage, c.ExtKeyUsage = true, true, x509.KeyUsageCertSign, nil
 		parent, by = c, key
@@ -88,7 +88,7 @@ func (s *secured) issue(t *testing.T, name, address string, end time.Time) (*x50
 }
 
 // stores returns a key store and a trust store in the cluster's format.
-func (s *secured) stores(t *testing.T, c *x509.Certificate, key *ecdsa.PrivateKey) (own, trust []byte) {
+func (s *confluentCluster) stores(t *testing.T, c *x509.Certificate, key *ecdsa.PrivateKey) (own, trust []byte) {
 	t.Helper()
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
@@ -100,17 +100,17 @@ func (s *secured) stores(t *testing.T, c *x509.Certificate, key *ecdsa.PrivateKe
 		for _, b := range []pem.Block{{Type: "PRIVATE KEY", Bytes: der}, {Type: "CERTIFICATE", Bytes: c.Raw}} {
 			_ = pem.Encode(&keys, &b)
 		}
-		_ = pem.Encode(&trusted, &pem.Block{Type: "CERTIFICATE", Bytes: s.authority.Raw})
+		_ = pem.Encode(&trusted, &pem.Block{Type: "CERTIFICATE", Bytes: s.caCert.Raw})
 	case "JKS":
-		chain := []keystore.Certificate{{Type: "X509", Content: c.Raw}, {Type: "X509", Content: s.authority.Raw}}
+		chain := []keystore.Certificate{{Type: "X509", Content: c.Raw}, {Type: "X509", Content: s.caCert.Raw}}
 		a, b := keystore.New(), keystore.New()
 		err = errors.Join(
 			a.SetPrivateKeyEntry("localhost", keystore.PrivateKeyEntry{CreationTime: time.Now(), PrivateKey: der, CertificateChain: chain}, []byte(storePassword)),
 			b.SetTrustedCertificateEntry("caroot", keystore.TrustedCertificateEntry{CreationTime: time.Now(), Certificate: chain[1]}),
 			a.Store(&keys, []byte(storePassword)), b.Store(&trusted, []byte(storePassword)))
 	default:
-		text, bad := pkcs12.Modern.Encode(key, c, []*x509.Certificate{s.authority}, storePassword)
-		known, bad2 := pkcs12.Modern.EncodeTrustStore([]*x509.Certificate{s.authority}, storePassword)
+		text, bad := pkcs12.Modern.Encode(key, c, []*x509.Certificate{s.caCert}, storePassword)
+		known, bad2 := pkcs12.Modern.EncodeTrustStore([]*x509.Certificate{s.caCert}, storePassword)
 		keys.Write(text)
 		trusted.Write(known)
 		err = errors.Join(bad, bad2)
@@ -122,7 +122,7 @@ func (s *secured) stores(t *testing.T, c *x509.Certificate, key *ecdsa.PrivateKe
 }
 
 // certify writes the key stores of a machine, as the collection names them.
-func (s *secured) certify(t *testing.T, m testenv.Machine, end time.Time) {
+func (s *confluentCluster) installKeystores(t *testing.T, m testenv.Machine, end time.Time) {
 	t.Helper()
 	var text strings.Builder
 	text.WriteString("install -d -m 0755 /var/ssl/private\n")
@@ -138,7 +138,7 @@ func (s *secured) certify(t *testing.T, m testenv.Machine, end time.Time) {
 }
 
 // listener returns the settings that the collection writes for a listener.
-func (s *secured) listener(server, name, mechanism string) string {
+func (s *confluentCluster) listener(server, name, mechanism string) string {
 	of := "listener.name." + strings.ToLower(name) + "."
 	text := fmt.Sprintf(`%[1]sssl.truststore.location=/var/ssl/private/%[2]s.truststore.jks
 %[1]sssl.keystore.location=/var/ssl/private/%[2]s.keystore.jks
@@ -165,7 +165,7 @@ func (s *secured) listener(server, name, mechanism string) string {
 }
 
 // properties returns the files of the controller and the broker of machine i.
-func (s *secured) properties(i int) (controller, broker string) {
+func (s *confluentCluster) properties(i int) (controller, broker string) {
 	protocol, controllers := "SASL_SSL", "PLAIN"
 	if s.mechanism == "" {
 		protocol, controllers = "SSL", ""
@@ -204,7 +204,7 @@ super.users=User:admin;%[3]s
 }
 
 // install unpacks Kafka on a machine, and starts its servers by units.
-func (s *secured) install(t *testing.T, i int, tree release.Pack) {
+func (s *confluentCluster) install(t *testing.T, i int, tree release.Pack) {
 	m := s.machines[i]
 	software, err := tree.Open()
 	if err != nil {
@@ -213,7 +213,7 @@ func (s *secured) install(t *testing.T, i int, tree release.Pack) {
 	}
 	defer software.Close()
 	on(t, m, "groupadd confluent; useradd --system --gid confluent --home-dir /var/empty cp-kafka")
-	s.certify(t, m, time.Now().Add(30*24*time.Hour))
+	s.installKeystores(t, m, time.Now().Add(30*24*time.Hour))
 	controller, broker := s.properties(i)
 	scram := ""
 	if strings.HasPrefix(s.mechanism, "SCRAM") {
@@ -240,7 +240,7 @@ END
 `, unit, dir, quickJVM)
 	}
 	text += "systemctl daemon-reload\nsystemctl enable --quiet --now confluent-kcontroller confluent-kafka\n"
-	root, err := remote.Dial(t.Context(), reached(m))
+	root, err := remote.Dial(t.Context(), sshHost(m))
 	if err != nil {
 		t.Error(err)
 		return
@@ -252,15 +252,15 @@ END
 }
 
 // client returns the settings of a client that logs in as a user, as the cluster's clients do.
-func (s *secured) client(t *testing.T, user, password string) *sarama.Config {
+func (s *confluentCluster) client(t *testing.T, user, password string) *sarama.Config {
 	t.Helper()
 	c := loadConfig()
-	trusted := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.authority.Raw})
+	trusted := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.caCert.Raw})
 	switch s.mechanism {
 	case "":
 		own, key := s.issue(t, user, "", time.Now().Add(time.Hour))
 		roots := x509.NewCertPool()
-		roots.AddCert(s.authority)
+		roots.AddCert(s.caCert)
 		c.Net.TLS.Enable, c.Net.TLS.Config = true, &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{{Certificate: [][]byte{own.Raw}, PrivateKey: key}}}
 	case "PLAIN":
 		if err := (broker.Login{User: user, Password: password, Mechanism: "SCRAM-SHA-512", Authority: string(trusted)}).Apply(c); err != nil {
@@ -276,23 +276,23 @@ func (s *secured) client(t *testing.T, user, password string) *sarama.Config {
 }
 
 // newSecured sets up such a cluster, with rights for the user shop and none for guest.
-func newSecured(t *testing.T, mechanism, store string, numbers ...int) *secured {
+func newConfluentCluster(t *testing.T, mechanism, store string, numbers ...int) *confluentCluster {
 	t.Helper()
-	s := &secured{mechanism: mechanism, store: store}
-	s.authority, s.key = s.issue(t, "Example Root", "", time.Now().Add(365*24*time.Hour))
+	s := &confluentCluster{mechanism: mechanism, store: store}
+	s.caCert, s.key = s.issue(t, "Example Root", "", time.Now().Add(365*24*time.Hour))
 	t.Cleanup(func() {
 		for _, n := range numbers {
-			if err := testenv.Remove(withoutEnd(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
+			if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
 				t.Error(err)
 			}
 		}
 	})
-	s.machines = bares(t, numbers...)
+	s.machines = bareMachines(t, numbers...)
 	t.Cleanup(func() {
 		for _, m := range s.machines {
 			if t.Failed() {
-				said, err := m.Exec(withoutEnd(t), "sh", "-c", "journalctl --no-pager --output cat --lines 15 --unit 'confluent-*'; journalctl --no-pager --output cat --lines 25 --unit 'weir-*'")
-				t.Logf("%s: %v\n%s", m.Name, err, said)
+				output, err := m.Exec(cleanupContext(t), "sh", "-c", "journalctl --no-pager --output cat --lines 15 --unit 'confluent-*'; journalctl --no-pager --output cat --lines 25 --unit 'weir-*'")
+				t.Logf("%s: %v\n%s", m.Name, err, output)
 			}
 		}
 	})
@@ -303,14 +303,14 @@ func newSecured(t *testing.T, mechanism, store string, numbers ...int) *secured 
 	if err != nil {
 		t.Fatal(err)
 	}
-	tree := packed(t, lock)
+	tree := packRelease(t, lock)
 	var wg sync.WaitGroup
 	for i := range s.machines {
 		wg.Go(func() { s.install(t, i, tree) })
 	}
 	wg.Wait()
 	admin := s.client(t, s.admin(), adminPassword)
-	eventuallyWithin(t, 2*settling, "the cluster takes rights", func() bool {
+	eventuallyWithin(t, 2*settleTimeout, "the cluster takes rights", func() bool {
 		a, err := sarama.NewClusterAdmin(s.brokers, admin)
 		if err != nil {
 			return false
@@ -332,7 +332,7 @@ func newSecured(t *testing.T, mechanism, store string, numbers ...int) *secured 
 }
 
 // admin is a user who may do everything; with certificates, those of brokers may.
-func (s *secured) admin() string {
+func (s *confluentCluster) admin() string {
 	if s.mechanism == "" {
 		return s.machines[0].Name
 	}
@@ -340,7 +340,7 @@ func (s *secured) admin() string {
 }
 
 // refused returns what a user without rights is told.
-func (s *secured) refused(t *testing.T) string {
+func (s *confluentCluster) unauthorizedError(t *testing.T) string {
 	t.Helper()
 	p, err := sarama.NewSyncProducer(s.brokers, s.client(t, "guest", shopPassword))
 	if err != nil {
@@ -352,7 +352,7 @@ func (s *secured) refused(t *testing.T) string {
 }
 
 // ends returns when the certificates end that a machine's servers show, by port.
-func ends(t *testing.T, m testenv.Machine) map[string]string {
+func certExpiries(t *testing.T, m testenv.Machine) map[string]string {
 	t.Helper()
 	found := map[string]string{}
 	for _, port := range []string{"9091", "9092", "9093"} {
@@ -373,15 +373,15 @@ func ends(t *testing.T, m testenv.Machine) map[string]string {
 	return found
 }
 
-func TestASecuredClusterIsTakenOverAndItsCertificatesAreRenewed(t *testing.T) {
+func TestAdopt_SecuredClusterAndCertificateRenewal_Soak(t *testing.T) {
 	t.Parallel() // it has machines of its own
-	newSecured(t, "SCRAM-SHA-512", "PKCS12", 51, 52, 53).wantTakenOver(t, nil)
+	newConfluentCluster(t, "SCRAM-SHA-512", "PKCS12", 51, 52, 53).wantAdopted(t, nil)
 }
 
 // flags returns those by which ops logs in to the machines, as root.
-func (s *secured) flags(t *testing.T) []string {
+func (s *confluentCluster) flags(t *testing.T) []string {
 	t.Helper()
-	all := s.handMade.flags(t)
+	all := s.existingCluster.flags(t)
 	for i, m := range s.machines {
 		all[2*i+1] = fmt.Sprintf("%s=root@%s", m.Name, m.Address)
 	}
@@ -389,9 +389,9 @@ func (s *secured) flags(t *testing.T) []string {
 }
 
 // wantTakenOver takes the cluster over, changes a setting, and renews certificates, while a client writes.
-func (s *secured) wantTakenOver(t *testing.T, then func(p project, stack string), flags ...string) {
+func (s *confluentCluster) wantAdopted(t *testing.T, then func(p project, stack string), flags ...string) {
 	l := startLoadAs(t, "meanwhile", s.brokers, s.client(t, "shop", shopPassword))
-	before := s.refused(t)
+	before := s.unauthorizedError(t)
 	if !strings.Contains(before, "not authorized") {
 		t.Fatalf("a user without rights is told %q", before)
 	}
@@ -407,7 +407,7 @@ func (s *secured) wantTakenOver(t *testing.T, then func(p project, stack string)
 	}
 
 	if thorough { // all servers restart again
-		rewritten(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)["socket.request.max.bytes"] = 104857601 })
+		editStackFile(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)["socket.request.max.bytes"] = 104857601 })
 		wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--yes").stdout, "is healthy")
 	}
 
@@ -421,17 +421,17 @@ func (s *secured) wantTakenOver(t *testing.T, then func(p project, stack string)
 	m := s.machines[1]
 	pids := on(t, m, "pgrep java | sort")
 	end := time.Now().Add(200 * 24 * time.Hour)
-	s.certify(t, m, end)
+	s.installKeystores(t, m, end)
 	on(t, m, "/etc/weir/kafka/certificates.sh") // which its service runs every five minutes
 	want := end.UTC().Format(time.DateOnly)
 	eventually(t, "the servers show the new certificates", func() bool {
-		all := ends(t, m)
+		all := certExpiries(t, m)
 		return all["9091"] == want && all["9092"] == want && all["9093"] == want
 	})
 	if after := on(t, m, "pgrep java | sort"); after != pids {
 		t.Errorf("servers were restarted for it: they were %q, and are %q", pids, after)
 	}
-	if after := s.refused(t); after != before {
+	if after := s.unauthorizedError(t); after != before {
 		t.Errorf("a user without rights was told %q, and is told %q", before, after)
 	}
 	l.finish(t)

@@ -16,9 +16,9 @@ import (
 
 // newNodes makes a cluster without ZooKeeper by hand, as the quick start of Kafka 3.9 has it:
 // each broker is a controller, and their files list them all.
-func newNodes(t *testing.T, tree release.Pack, numbers ...int) handMade {
+func newCombinedNodes(t *testing.T, tree release.Pack, numbers ...int) existingCluster {
 	t.Helper()
-	return newKRaft(t, tree, numbers, len(numbers), func(i int, m testenv.Machine, at func(i int) string) []string {
+	return newExistingKRaft(t, tree, numbers, len(numbers), func(i int, m testenv.Machine, at func(i int) string) []string {
 		var voters []string
 		for i := range numbers {
 			voters = append(voters, fmt.Sprintf("%d@%s:9093", i+1, at(i)))
@@ -36,9 +36,9 @@ log.retention.hours=48
 
 // newDedicatedNodes makes a cluster with separate brokers and controllers: there are brokers on
 // all machines but the last, and controllers on all but the first.
-func newDedicatedNodes(t *testing.T, numbers ...int) handMade {
+func newDedicatedNodes(t *testing.T, numbers ...int) existingCluster {
 	t.Helper()
-	return newKRaft(t, kafkaTree(t), numbers, len(numbers)-1, func(i int, m testenv.Machine, at func(i int) string) (files []string) {
+	return newExistingKRaft(t, kafkaTree(t), numbers, len(numbers)-1, func(i int, m testenv.Machine, at func(i int) string) (files []string) {
 		var voters []string
 		for i := range numbers[1:] {
 			voters = append(voters, fmt.Sprintf("%d@%s:9093", 101+i, at(i+1)))
@@ -68,17 +68,17 @@ log.retention.hours=48
 
 // newKRaft makes machines, the first of which have brokers, and starts the servers that
 // their properties files declare; at returns a machine's address.
-func newKRaft(t *testing.T, tree release.Pack, numbers []int, brokers int, files func(i int, m testenv.Machine, at func(i int) string) []string) handMade {
+func newExistingKRaft(t *testing.T, tree release.Pack, numbers []int, brokers int, files func(i int, m testenv.Machine, at func(i int) string) []string) existingCluster {
 	t.Helper()
-	h := handMade{machines: bares(t, numbers...)}
+	h := existingCluster{machines: bareMachines(t, numbers...)}
 	t.Cleanup(func() {
 		for _, m := range h.machines {
-			if err := testenv.Remove(withoutEnd(t), bareStack, m.Name); err != nil {
+			if err := testenv.Remove(cleanupContext(t), bareStack, m.Name); err != nil {
 				t.Error(err)
 			}
 		}
 	})
-	t.Cleanup(func() { h.explain(t) })
+	t.Cleanup(func() { h.dumpLogs(t) })
 	for _, m := range h.machines[:brokers] {
 		h.brokers = append(h.brokers, m.Address+":9092")
 	}
@@ -88,7 +88,7 @@ func newKRaft(t *testing.T, tree release.Pack, numbers []int, brokers int, files
 }
 
 // installNodes unpacks Kafka, and formats and starts a process for each properties file.
-func (h handMade) installNodes(t *testing.T, m testenv.Machine, tree release.Pack, files []string) {
+func (h existingCluster) installNodes(t *testing.T, m testenv.Machine, tree release.Pack, files []string) {
 	addFams(t, m)
 	software, err := tree.Open()
 	if err != nil {
@@ -109,26 +109,26 @@ nohup bin/kafka-server-start.sh config/node-%[2]d.properties >kafka-%[2]d.log 2>
 	}
 }
 
-func TestSoakAClusterWithoutZooKeeperIsTakenOver(t *testing.T) {
-	newNodes(t, kafkaTree(t), 21, 22, 23).wantNodesTakenOver(t, kafka.DefaultVersion, "3 brokers, which are the controllers")
+func TestAdopt_KRaftCluster_Soak(t *testing.T) {
+	newCombinedNodes(t, kafkaTree(t), 21, 22, 23).wantNodesAdopted(t, kafka.DefaultVersion, "3 brokers, which are the controllers")
 }
 
 // The first version that was for production without ZooKeeper.
-func TestSoakAnOlderClusterWithoutZooKeeperIsTakenOver(t *testing.T) {
-	newNodes(t, olderTree(t, "3.3.2"), 21, 22, 23).wantNodesTakenOver(t, "3.3.2", "3 brokers, which are the controllers")
+func TestAdopt_OlderKRaftCluster_Soak(t *testing.T) {
+	newCombinedNodes(t, olderTree(t, "3.3.2"), 21, 22, 23).wantNodesAdopted(t, "3.3.2", "3 brokers, which are the controllers")
 }
 
-func TestSoakAClusterWithControllersOfItsOwnIsTakenOver(t *testing.T) {
+func TestAdopt_DedicatedControllers_Soak(t *testing.T) {
 	h := newDedicatedNodes(t, 21, 22, 23, 24)
-	p := h.wantNodesTakenOver(t, kafka.DefaultVersion, "3 brokers, 3 controllers")
+	p := h.wantNodesAdopted(t, kafka.DefaultVersion, "3 brokers, 3 controllers")
 	wantAll(t, p.mustOps(t, 0, "describe", "controller", "103", "--stack", adoptStack).stdout, famsHome+"/metadata")
 }
 
 // wantNodesTakenOver takes the cluster over, upgrades it, and has it do without the list of its
 // controllers, under load.
-func (h handMade) wantNodesTakenOver(t *testing.T, version, found string) project {
+func (h existingCluster) wantNodesAdopted(t *testing.T, version, found string) project {
 	t.Helper()
-	h.keep(t, "kept", keptMessages)
+	h.seedTopic(t, "kept", keptMessages)
 	l := startLoad(t, "meanwhile", h.brokers)
 
 	p := newTestProject(t)
@@ -137,12 +137,12 @@ func (h handMade) wantNodesTakenOver(t *testing.T, version, found string) projec
 	wantAll(t, r.stdout, "found Kafka "+version+", cluster "+kraftID+": "+found, "is healthy")
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "nothing to change")
 
-	rewritten(t, p, adoptStack, func(_, k map[string]any) { k["version"] = kafka.Newest })
+	editStackFile(t, p, adoptStack, func(_, k map[string]any) { k["version"] = kafka.Newest })
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--yes-finish").all(), "is healthy")
 
 	// Without its list, a broker would find no controller.
 	before := on(t, h.machines[0], "cat /etc/weir/kafka/server.properties")
-	rewritten(t, p, adoptStack, func(_, k map[string]any) { delete(k["config"].(map[string]any), kafka.VotersKey) })
+	editStackFile(t, p, adoptStack, func(_, k map[string]any) { delete(k["config"].(map[string]any), kafka.VotersKey) })
 	wantAll(t, p.mustOps(t, 1, "preview", "--stack", adoptStack).all(), "put "+kafka.VotersKey+" back under kafka.config")
 	wantAll(t, p.mustOps(t, 1, "up", "--stack", adoptStack, "--yes").all(), "put "+kafka.VotersKey+" back under kafka.config, or run bin/ops up --stack "+adoptStack+" --yes-finish")
 	if after := on(t, h.machines[0], "cat /etc/weir/kafka/server.properties"); after != before {
@@ -152,6 +152,6 @@ func (h handMade) wantNodesTakenOver(t *testing.T, version, found string) projec
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "nothing to change")
 
 	l.finish(t)
-	h.wantKept(t, "kept", keptMessages)
+	h.wantMessages(t, "kept", keptMessages)
 	return p
 }

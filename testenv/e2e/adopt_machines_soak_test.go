@@ -10,7 +10,7 @@ import (
 )
 
 // unitBySteps writes a unit the way that tutorials have it.
-const unitBySteps = `unit() { # NAME FILE REQUIRES
+const tutorialUnit = `unit() { # NAME FILE REQUIRES
   cat >/etc/systemd/system/$1.service <<END
 [Unit]
 Requires=$3
@@ -29,18 +29,18 @@ END
 `
 
 func init() {
-	setUps = append(setUps, setUp{
+	adoptCases = append(adoptCases, adoptCase{
 		name:     "units of a tutorial, and an id that ZooKeeper gave",
 		settings: "log.dirs=/srv/kafka/logs\n",
-		script: unitBySteps + `unit zookeeper zookeeper network.target
+		script: tutorialUnit + `unit zookeeper zookeeper network.target
 unit kafka server zookeeper.service
 systemctl daemon-reload
 systemctl enable --quiet --now zookeeper kafka
 `,
-		says:  []string{"stop and disable kafka.service"},
-		after: "grep -E '^broker.id' /etc/weir/kafka/server.properties; systemctl is-enabled kafka zookeeper || true",
-		left:  "broker.id=1001\nbroker.id.generation.enable=false\ndisabled\ndisabled\n",
-	}, setUp{
+		wantOutput: []string{"stop and disable kafka.service"},
+		after:      "grep -E '^broker.id' /etc/weir/kafka/server.properties; systemctl is-enabled kafka zookeeper || true",
+		wantAfter:  "broker.id=1001\nbroker.id.generation.enable=false\ndisabled\ndisabled\n",
+	}, adoptCase{
 		name:     "runit",
 		settings: "broker.id=3\nlog.dirs=/srv/kafka/logs,\n",
 		script: `apt-get install -qq -y runit runit-systemd >/dev/null 2>&1 || { apt-get update -qq && apt-get install -qq -y runit runit-systemd >/dev/null; }
@@ -56,10 +56,10 @@ by_hand zookeeper zookeeper
 ln -s /etc/sv/kafka /etc/sv/shop /etc/service/
 systemctl restart runit
 `,
-		says:  []string{"have runit not start it again"},
-		after: "sv status /etc/sv/kafka /etc/sv/shop | cut -d: -f1; ls /etc/sv/kafka/down",
-		left:  "down\nrun\n/etc/sv/kafka/down\n",
-	}, setUp{
+		wantOutput: []string{"have runit not start it again"},
+		after:      "sv status /etc/sv/kafka /etc/sv/shop | cut -d: -f1; ls /etc/sv/kafka/down",
+		wantAfter:  "down\nrun\n/etc/sv/kafka/down\n",
+	}, adoptCase{
 		name: "lines without effect, a path after each host, and Debian's names", hosts: "kafka1",
 		settings: `broker.id=1
 log.dirs=/kafka-logs
@@ -80,19 +80,19 @@ export KAFKA_OPTS='-Djava.net.preferIPv4Stack=true -Duser.timezone=Europe/Berlin
 by_hand zookeeper zookeeper
 by_hand kafka server
 `,
-		says:  []string{"settings that have no effect are left out (sasl.enabled.mechanisms, ssl.client.auth, ssl.endpoint.identification.algorithm, super.users)"},
-		after: "ps -C java -o args= | grep -c -- -Duser.timezone=Europe/Berlin; grep zookeeper.connect= /etc/weir/kafka/server.properties",
-		left:  "2\nzookeeper.connect=ADDRESS:2181/kafka,ADDRESS:2181/kafka\n",
-	}, setUp{
+		wantOutput: []string{"settings that have no effect are left out (sasl.enabled.mechanisms, ssl.client.auth, ssl.endpoint.identification.algorithm, super.users)"},
+		after:      "ps -C java -o args= | grep -c -- -Duser.timezone=Europe/Berlin; grep zookeeper.connect= /etc/weir/kafka/server.properties",
+		wantAfter:  "2\nzookeeper.connect=ADDRESS:2181/kafka,ADDRESS:2181/kafka\n",
+	}, adoptCase{
 		name:     "Confluent's package",
 		settings: "broker.id=1\nlog.dirs=/srv/kafka/logs\nconfluent.support.metrics.enable=true\n",
 		script: `mv /opt/kafka/libs/kafka_2.13-` + kafka.DefaultVersion + `.jar /opt/kafka/libs/kafka_2.13-7.9.2-ccs.jar
 by_hand zookeeper zookeeper
 by_hand kafka server
 `,
-		says: []string{"Confluent 7.9.2, which is Kafka 3.9"},
-		then: correctsABrokerThatFalls,
-	}, setUp{
+		wantOutput: []string{"Confluent 7.9.2, which is Kafka 3.9"},
+		then:       repairsCrashLoopingBroker,
+	}, adoptCase{
 		name: "a script that starts a shop too", kraft: true,
 		settings: "log.dirs=/srv/kafka/logs\n",
 		script: format + `cat >/opt/start-all.sh <<'END'
@@ -113,11 +113,11 @@ systemctl start all
 
 // correctsABrokerThatFalls gives the only broker a setting with which it ends some seconds after each start,
 // and then takes that back while it runs: nobody answers who could say that it may change.
-func correctsABrokerThatFalls(t *testing.T, p project, stack string, h handMade) {
+func repairsCrashLoopingBroker(t *testing.T, p project, stack string, h existingCluster) {
 	const key = "authorizer.class.name"
-	rewritten(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)[key] = "no.such.Authorizer" })
+	editStackFile(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)[key] = "no.such.Authorizer" })
 	wantAll(t, p.mustOps(t, 1, "up", "--stack", stack, "--yes", "--no-verify").all(), "does not come back")
-	rewritten(t, p, stack, func(_, k map[string]any) { delete(k["config"].(map[string]any), key) })
+	editStackFile(t, p, stack, func(_, k map[string]any) { delete(k["config"].(map[string]any), key) })
 	eventually(t, "the broker runs, until it falls again", func() bool {
 		return on(t, h.machines[0], "systemctl is-active weir-kafka || true") == "active\n"
 	})

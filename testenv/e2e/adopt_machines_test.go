@@ -16,7 +16,7 @@ import (
 
 // setUp is a machine with one broker as people make it: Kafka is in /opt/kafka, and belongs to the
 // user kafka.
-type setUp struct {
+type adoptCase struct {
 	name string
 	// kraft has no ZooKeeper; settings are lines of server.properties besides usualSettings.
 	kraft    bool
@@ -29,16 +29,16 @@ type setUp struct {
 	refused []string
 	// says lists parts of what adopt shows. after is a script that is run at the end, and left its
 	// expected output.
-	says        []string
-	after, left string
+	wantOutput       []string
+	after, wantAfter string
 	// then does more with the cluster that was taken over.
-	then func(t *testing.T, p project, stack string, h handMade)
+	then func(t *testing.T, p project, stack string, h existingCluster)
 	// fails says that the new server does not come up, and the old one is started again.
 	fails bool
 }
 
 // usualSettings suit a broker without others, as the file that comes with Kafka.
-const usualSettings = `listeners=PLAINTEXT://:9092
+const singleBrokerSettings = `listeners=PLAINTEXT://:9092
 advertised.listeners=PLAINTEXT://ADDRESS:9092
 offsets.topic.replication.factor=1
 transaction.state.log.replication.factor=1
@@ -57,7 +57,7 @@ listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
 `
 
 // prepared makes the user, the files and, without ZooKeeper, the metadata.
-const prepared = `useradd --system --home-dir /opt/kafka --shell /bin/bash kafka
+const adoptPrelude = `useradd --system --home-dir /opt/kafka --shell /bin/bash kafka
 mkdir -p /srv/kafka /srv/zookeeper
 printf 'dataDir=/srv/zookeeper\nclientPort=2181\n' >/opt/kafka/config/zookeeper.properties
 chown -R kafka: /opt/kafka /srv/kafka /srv/zookeeper
@@ -73,7 +73,7 @@ const format = "su kafka -c '/opt/kafka/bin/kafka-storage.sh format --standalone
 const kraftID = "iInmDtGlRV287r7LFor6mg"
 
 // setUps are tried by make test, and further ones by make soak.
-var setUps = []setUp{
+var adoptCases = []adoptCase{
 	{
 		name:     "supervisord, which has a shop too",
 		settings: "broker.id=3\nlog.dirs=/srv/kafka/logs\n",
@@ -90,9 +90,9 @@ END
 by_hand zookeeper zookeeper
 systemctl restart supervisor
 `,
-		says:  []string{"have supervisord not start it again"},
-		after: "supervisorctl status | awk '{ print $1, $2 }'; systemctl restart supervisor; timeout 60 sh -c 'until supervisorctl status shop | grep -q RUNNING; do sleep 1; done'; supervisorctl status | awk '{ print $1, $2 }'",
-		left:  "kafka STOPPED\nshop RUNNING\nkafka STOPPED\nshop RUNNING\n",
+		wantOutput: []string{"have supervisord not start it again"},
+		after:      "supervisorctl status | awk '{ print $1, $2 }'; systemctl restart supervisor; timeout 60 sh -c 'until supervisorctl status shop | grep -q RUNNING; do sleep 1; done'; supervisorctl status | awk '{ print $1, $2 }'",
+		wantAfter:  "kafka STOPPED\nshop RUNNING\nkafka STOPPED\nshop RUNNING\n",
 	},
 	{
 		name: "a script of cloud-init that leaves it in the background", kraft: true,
@@ -111,9 +111,9 @@ END
 systemctl daemon-reload
 systemctl enable --quiet --now cloud-final
 `,
-		after: "systemctl is-enabled cloud-final || true; stat -c %U /data",
-		left:  "disabled\nweir-kafka\n",
-		then:  showsWhatClustersOfTodayHave,
+		after:     "systemctl is-enabled cloud-final || true; stat -c %U /data",
+		wantAfter: "disabled\nweir-kafka\n",
+		then:      testKafka4Features,
 	},
 	{
 		name: "data where systemd hides it", kraft: true,
@@ -132,45 +132,45 @@ exec /usr/bin/java "$@"
 END
 chmod +x /usr/local/bin/java
 `,
-		fails: true,
-		after: "stat -c %U /srv/kafka/logs; ps -o user= -C java; systemctl is-enabled weir-kafka || true",
-		left:  "kafka\nkafka\ndisabled\n",
+		fails:     true,
+		after:     "stat -c %U /srv/kafka/logs; ps -o user= -C java; systemctl is-enabled weir-kafka || true",
+		wantAfter: "kafka\nkafka\ndisabled\n",
 	},
 }
 
 // firstSetUp is the number of the first machine of setUps.
-const firstSetUp = 31
+const firstAdoptMachine = 31
 
-func TestMachinesAsPeopleMadeThemAreTakenOver(t *testing.T) {
+func TestAdopt_TypicalManualInstallations_Soak(t *testing.T) {
 	tree := map[bool]release.Pack{false: kafkaTree(t)}
 	newest, err := kafka.Release(kafka.Newest)
 	if err != nil {
 		t.Fatal(err)
 	}
-	tree[true] = packed(t, newest)
-	for i, s := range setUps {
+	tree[true] = packRelease(t, newest)
+	for i, s := range adoptCases {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
-			s.try(t, tree[s.kraft], firstSetUp+i)
+			s.run(t, tree[s.kraft], firstAdoptMachine+i)
 		})
 	}
 }
 
 // made returns the machine, on which the servers were started.
-func (s setUp) made(t *testing.T, tree release.Pack, number int) handMade {
+func (s adoptCase) install(t *testing.T, tree release.Pack, number int) existingCluster {
 	t.Helper()
 	t.Cleanup(func() {
-		if err := testenv.Remove(withoutEnd(t), bareStack, fmt.Sprintf("bare-%d", number)); err != nil {
+		if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", number)); err != nil {
 			t.Error(err)
 		}
 	})
-	h := handMade{machines: bares(t, number)}
+	h := existingCluster{machines: bareMachines(t, number)}
 	m := h.machines[0]
 	h.brokers = []string{m.Address + ":9092"}
 	t.Cleanup(func() {
 		if t.Failed() {
-			said, err := m.Exec(withoutEnd(t), "sh", "-c", "tail -n 4 /opt/kafka/*.log; journalctl --no-pager --output cat --lines 20 --unit 'weir-*' || true")
-			t.Logf("%v\n%s", err, said)
+			output, err := m.Exec(cleanupContext(t), "sh", "-c", "tail -n 4 /opt/kafka/*.log; journalctl --no-pager --output cat --lines 20 --unit 'weir-*' || true")
+			t.Logf("%v\n%s", err, output)
 		}
 	})
 	software, err := tree.Open()
@@ -178,21 +178,21 @@ func (s setUp) made(t *testing.T, tree release.Pack, number int) handMade {
 		t.Fatal(err)
 	}
 	defer software.Close()
-	root, err := remote.Dial(t.Context(), reached(m))
+	root, err := remote.Dial(t.Context(), sshHost(m))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer root.Close()
-	settings := usualSettings + zooKeeperSettings
+	settings := singleBrokerSettings + zooKeeperSettings
 	if s.kraft {
-		settings = usualSettings + kraftSettings
+		settings = singleBrokerSettings + kraftSettings
 	} else if !strings.Contains(s.script, "zookeeper") {
 		t.Fatal("nothing starts ZooKeeper")
 	}
 	if s.hosts != "" {
 		on(t, m, "echo 127.0.1.1 "+s.hosts+" >>/etc/hosts")
 	}
-	text := "set -e\nmkdir /opt/kafka\ntar -xf - -C /opt/kafka\nprintf %s " + remote.Quote(settings+s.settings) + " >/opt/kafka/config/server.properties\n" + prepared + s.script
+	text := "set -e\nmkdir /opt/kafka\ntar -xf - -C /opt/kafka\nprintf %s " + remote.Quote(settings+s.settings) + " >/opt/kafka/config/server.properties\n" + adoptPrelude + s.script
 	if _, err := root.Run(t.Context(), remote.Script{Step: "set up the machine", Stdin: software, Text: strings.ReplaceAll(text, "ADDRESS", m.Address)}); err != nil {
 		t.Fatal(err)
 	}
@@ -200,11 +200,11 @@ func (s setUp) made(t *testing.T, tree release.Pack, number int) handMade {
 }
 
 // try has a person take the machine over, while a client writes and counts its records.
-func (s setUp) try(t *testing.T, tree release.Pack, number int) {
-	h := s.made(t, tree, number)
+func (s adoptCase) run(t *testing.T, tree release.Pack, number int) {
+	h := s.install(t, tree, number)
 	stack := fmt.Sprintf("%s-%d", adoptStack, number)
 	m := h.machines[0]
-	h.keep(t, "kept", 1000)
+	h.seedTopic(t, "kept", 1000)
 	finish := func(*testing.T) {}
 	if len(s.refused) == 0 { // else it is over too soon to prove anything
 		finish = startLoad(t, "meanwhile", h.brokers).finish
@@ -223,17 +223,17 @@ func (s setUp) try(t *testing.T, tree release.Pack, number int) {
 	case s.fails:
 		wantAll(t, p.mustOps(t, 1, adopt...).all(), "does not come back", "the server from before runs again")
 	default:
-		wantAll(t, p.mustOps(t, 0, adopt...).stdout, append(s.says, "is healthy")...)
+		wantAll(t, p.mustOps(t, 0, adopt...).stdout, append(s.wantOutput, "is healthy")...)
 		wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "nothing to change")
 	}
 	finish(t)
-	h.wantKept(t, "kept", 1000)
+	h.wantMessages(t, "kept", 1000)
 	if s.then != nil {
 		s.then(t, p, stack, h)
 	}
 	if s.after != "" {
-		if left := on(t, m, s.after); left != strings.ReplaceAll(s.left, "ADDRESS", m.Address) {
-			t.Errorf("after the take-over got\n%swant\n%s", left, s.left)
+		if left := on(t, m, s.after); left != strings.ReplaceAll(s.wantAfter, "ADDRESS", m.Address) {
+			t.Errorf("after the take-over got\n%swant\n%s", left, s.wantAfter)
 		}
 	}
 }

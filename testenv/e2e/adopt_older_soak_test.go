@@ -34,13 +34,13 @@ func olderTree(t *testing.T, version string) release.Pack {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return packed(t, lock.With(slices.DeleteFunc(ours.Items, func(i release.Item) bool { return i.Text == "" })...))
+	return packRelease(t, lock.With(slices.DeleteFunc(ours.Items, func(i release.Item) bool { return i.Text == "" })...))
 }
 
 // Apache upgrades in two rolls: new software with the old protocol, then the new protocol.
-func TestSoakAnOlderClusterIsTakenOverAndUpgraded(t *testing.T) {
-	h := newHandMadeOf(t, olderTree(t, "2.8.2"), 21, 22, 23)
-	h.keep(t, "kept", keptMessages)
+func TestAdopt_UpgradesOlderCluster_Soak(t *testing.T) {
+	h := newExistingClusterOf(t, olderTree(t, "2.8.2"), 21, 22, 23)
+	h.seedTopic(t, "kept", keptMessages)
 	before := h.identity(t)
 	l := startLoad(t, "meanwhile", h.brokers)
 
@@ -64,7 +64,7 @@ func TestSoakAnOlderClusterIsTakenOverAndUpgraded(t *testing.T) {
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify").stdout, "nothing to change")
 
 	l.finish(t)
-	h.wantKept(t, "kept", keptMessages)
+	h.wantMessages(t, "kept", keptMessages)
 	if after := h.identity(t); after != before {
 		t.Errorf("ids were changed:\n%s", difference(before, after))
 	}

@@ -15,22 +15,22 @@ import (
 	"time"
 )
 
-func TestSoakAClusterWithMutualTLSIsTakenOver(t *testing.T) {
-	s := newSecured(t, "", "PEM", 54, 55, 56)
-	s.wantTakenOver(t, s.wantWatched(t), "--users")
+func TestAdopt_MutualTLS_Soak(t *testing.T) {
+	s := newConfluentCluster(t, "", "PEM", 54, 55, 56)
+	s.wantAdopted(t, s.postAdoptionChecks(t), "--users")
 }
 
-func TestSoakAClusterWithPlainPasswordsIsTakenOver(t *testing.T) {
-	s := newSecured(t, "PLAIN", "JKS", 57, 58, 59)
-	s.wantTakenOver(t, s.wantWatched(t))
+func TestAdopt_SASLPlain_Soak(t *testing.T) {
+	s := newConfluentCluster(t, "PLAIN", "JKS", 57, 58, 59)
+	s.wantAdopted(t, s.postAdoptionChecks(t))
 }
 
 // wantWatched returns a test of what a cluster gets after it was taken over: monitoring and a job, which log in as brokers do, and
 // users whom the stack file declares.
-func (s *secured) wantWatched(t *testing.T) func(p project, stack string) {
+func (s *confluentCluster) postAdoptionChecks(t *testing.T) func(p project, stack string) {
 	return func(p project, stack string) {
 		t.Helper()
-		rewritten(t, p, stack, func(c, _ map[string]any) {
+		editStackFile(t, p, stack, func(c, _ map[string]any) {
 			c["monitoring"] = map[string]any{}
 			c["topics"] = []any{map[string]any{"name": "behavior", "partitions": 3}}
 			c["jobs"] = []any{map[string]any{"name": "producer", "kind": "producer", "machine": s.machines[0].Name, "topic": "behavior"}}
@@ -44,12 +44,12 @@ func (s *secured) wantWatched(t *testing.T) func(p project, stack string) {
 		wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--yes").stdout, "is healthy")
 		wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "nothing to change")
 		eventually(t, "metrics of the brokers and their certificates", func() bool {
-			said := on(t, s.machines[0], curl(s.machines[0].Address+":9393"))
-			return strings.Contains(said, `weir_broker_up{instance="`+s.machines[1].Name+`"} 1`) && strings.Contains(said, "weir_certificate_end_timestamp_seconds{")
+			output := on(t, s.machines[0], curl(s.machines[0].Address+":9393"))
+			return strings.Contains(output, `weir_broker_up{instance="`+s.machines[1].Name+`"} 1`) && strings.Contains(output, "weir_certificate_end_timestamp_seconds{")
 		})
 		wantAll(t, p.mustOps(t, 0, "user", "list", "--stack", stack).stdout, "late")
 		for _, declared := range []bool{true, false} { // what somebody had given the user before stays, and the client writes on
-			rewritten(t, p, stack, func(c, _ map[string]any) {
+			editStackFile(t, p, stack, func(c, _ map[string]any) {
 				users := c["users"].(map[string]any)
 				delete(users, "shop")
 				if declared {
@@ -76,13 +76,13 @@ func (s *secured) wantWatched(t *testing.T) func(p project, stack string) {
 }
 
 // newCompanys writes the stack file of a new cluster, whose certificates a company signs.
-func newCompanys(t *testing.T, stack, kafka string, numbers ...int) (*secured, project) {
+func newOwnCAStack(t *testing.T, stack, kafka string, numbers ...int) (*confluentCluster, project) {
 	t.Helper()
-	s, p := &secured{store: "PEM"}, newTestProject(t)
-	s.authority, s.key = s.issue(t, "Example Root", "", time.Now().Add(365*24*time.Hour))
+	s, p := &confluentCluster{store: "PEM"}, newTestProject(t)
+	s.caCert, s.key = s.issue(t, "Example Root", "", time.Now().Add(365*24*time.Hour))
 	var machines strings.Builder
 	for _, n := range numbers {
-		m := passing(t, n)
+		m := tempMachine(t, n)
 		s.machines = append(s.machines, m)
 		fmt.Fprintf(&machines, "      - {name: %s, address: %s, hostKey: %s}\n", m.Name, m.Address, m.HostKey)
 	}
@@ -103,9 +103,9 @@ func newCompanys(t *testing.T, stack, kafka string, numbers ...int) (*secured, p
 }
 
 // Files that only root reads, as certbot leaves them, are found new by the machines themselves.
-func TestSoakANewClusterHasCertificatesFromFilesThatAreRenewed(t *testing.T) {
+func TestCertificateFiles_ReloadedAfterRenewal_Soak(t *testing.T) {
 	const stack = adoptStack + "-files"
-	s, p := newCompanys(t, stack, `      listeners: [{name: BROKERS, port: 9092, protocol: SASL_SSL}, {name: CONTROLLER, port: 9093, protocol: SSL}]
+	s, p := newOwnCAStack(t, stack, `      listeners: [{name: BROKERS, port: 9092, protocol: SASL_SSL}, {name: CONTROLLER, port: 9093, protocol: SSL}]
       secrets: [listener.name.brokers.scram-sha-512.sasl.jaas.config]
       config:
         sasl.enabled.mechanisms: SCRAM-SHA-512
@@ -118,8 +118,8 @@ func TestSoakANewClusterHasCertificatesFromFilesThatAreRenewed(t *testing.T) {
 `, 60, 61, 62)
 	set := p.command(t.Context(), "secret", "set", "kafka.listener.name.brokers.scram-sha-512.sasl.jaas.config", "--stack", stack)
 	set.Stdin = strings.NewReader(`org.apache.kafka.common.security.scram.ScramLoginModule required username="broker" password="p\"w, 1";`)
-	if said, err := set.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, said)
+	if output, err := set.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, output)
 	}
 	wantAll(t, p.mustOps(t, 1, "up", "--stack", stack, "--yes").all(), "/etc/ssl/company.pem is missing, or empty")
 	issue := func(end time.Time) {
@@ -142,7 +142,7 @@ func TestSoakANewClusterHasCertificatesFromFilesThatAreRenewed(t *testing.T) {
 	issue(end)
 	eventuallyWithin(t, 7*time.Minute, "the servers show certificates that were renewed", func() bool {
 		for _, m := range s.machines {
-			if all := ends(t, m); all["9092"] != end.UTC().Format(time.DateOnly) || all["9093"] != all["9092"] {
+			if all := certExpiries(t, m); all["9092"] != end.UTC().Format(time.DateOnly) || all["9093"] != all["9092"] {
 				return false
 			}
 			if on(t, m, "pgrep -f '[C]onfigCommand' || true") != "" { // it still tells the broker
@@ -159,9 +159,9 @@ func TestSoakANewClusterHasCertificatesFromFilesThatAreRenewed(t *testing.T) {
 }
 
 // A closed cluster gets a company's authority while clients write.
-func TestSoakACompanysAuthoritySucceedsWeirs(t *testing.T) {
+func TestSecuredCluster_SwitchesToExternalCA_Soak(t *testing.T) {
 	const stack = adoptStack + "-authority"
-	s, p := newCompanys(t, stack, `      tls: {}
+	s, p := newOwnCAStack(t, stack, `      tls: {}
       security: {}
       config: {log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3}
     users:
@@ -172,11 +172,11 @@ func TestSoakACompanysAuthoritySucceedsWeirs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.authority.Raw}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})...)
+	text := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.caCert.Raw}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})...)
 	if err := os.WriteFile(filepath.Join(p.dir, "company.pem"), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	rewritten(t, p, stack, func(_, k map[string]any) { k["tls"] = map[string]any{"authority": "company.pem"} })
+	editStackFile(t, p, stack, func(_, k map[string]any) { k["tls"] = map[string]any{"authority": "company.pem"} })
 	issuer := func() string {
 		return on(t, s.machines[1], "echo | openssl s_client -connect "+s.machines[0].Address+":9096 2>/dev/null | openssl x509 -noout -issuer")
 	}

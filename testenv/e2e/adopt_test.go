@@ -29,44 +29,44 @@ const adoptStack = "e2e-adopted"
 const famsHome = "/home/fams"
 
 // newHandMade makes the cluster on machines that are removed when the test ends.
-func newHandMade(t *testing.T, numbers ...int) handMade {
+func newExistingCluster(t *testing.T, numbers ...int) existingCluster {
 	t.Helper()
-	return newHandMadeOf(t, kafkaTree(t), numbers...)
+	return newExistingClusterOf(t, kafkaTree(t), numbers...)
 }
 
 // newHandMadeOf is newHandMade with another release.
-func newHandMadeOf(t *testing.T, tree release.Pack, numbers ...int) handMade {
+func newExistingClusterOf(t *testing.T, tree release.Pack, numbers ...int) existingCluster {
 	t.Helper()
 	t.Cleanup(func() {
 		for _, n := range numbers {
-			if err := testenv.Remove(withoutEnd(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
+			if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
 				t.Error(err)
 			}
 		}
 	})
-	h := handMade{machines: bares(t, numbers...)}
+	h := existingCluster{machines: bareMachines(t, numbers...)}
 	for _, m := range h.machines {
 		h.brokers = append(h.brokers, m.Address+":9092")
 	}
-	t.Cleanup(func() { h.explain(t) })
+	t.Cleanup(func() { h.dumpLogs(t) })
 	h.each(func(i int, m testenv.Machine) { h.install(t, i, m, tree) })
 	h.each(func(i int, m testenv.Machine) { h.start(t, i, m) })
 	return h
 }
 
 // explain shows the last output of the servers if the test has failed.
-func (h handMade) explain(t *testing.T) {
+func (h existingCluster) dumpLogs(t *testing.T) {
 	if !t.Failed() {
 		return
 	}
 	for _, m := range h.machines {
-		said, err := m.Exec(withoutEnd(t), "sh", "-c", "tail -n 8 "+famsHome+"/kafka/*.log; journalctl --no-pager --output cat --lines 20 --unit 'zookeeper*' --unit 'kafka*' --unit 'weir-*'")
-		t.Logf("%s: %v\n%s", m.Name, err, said)
+		output, err := m.Exec(cleanupContext(t), "sh", "-c", "tail -n 8 "+famsHome+"/kafka/*.log; journalctl --no-pager --output cat --lines 20 --unit 'zookeeper*' --unit 'kafka*' --unit 'weir-*'")
+		t.Logf("%s: %v\n%s", m.Name, err, output)
 	}
 }
 
 // each does something on all machines at once.
-func (h handMade) each(do func(i int, m testenv.Machine)) {
+func (h existingCluster) each(do func(i int, m testenv.Machine)) {
 	var wg sync.WaitGroup
 	for i, m := range h.machines {
 		wg.Go(func() { do(i, m) })
@@ -81,10 +81,10 @@ func kafkaTree(t *testing.T) release.Pack {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return packed(t, lock)
+	return packRelease(t, lock)
 }
 
-func packed(t *testing.T, lock release.Lock) release.Pack {
+func packRelease(t *testing.T, lock release.Lock) release.Pack {
 	t.Helper()
 	cache, err := release.DefaultDir()
 	if err != nil {
@@ -109,7 +109,7 @@ install -m 0600 -o fams -g fams /root/.ssh/authorized_keys `+famsHome+`/.ssh/aut
 }
 
 // install is the article's steps 2 to 6 on one machine.
-func (h handMade) install(t *testing.T, i int, m testenv.Machine, tree release.Pack) {
+func (h existingCluster) install(t *testing.T, i int, m testenv.Machine, tree release.Pack) {
 	addFams(t, m)
 	on(t, m, "sed -i '1i echo Welcome back, fams' "+famsHome+"/.bashrc") // before Debian's own ends where nobody types
 	fams := h.login(t, m)
@@ -147,7 +147,7 @@ zookeeper.connect=` + strings.Join(connect, ",") + `
 log.dirs=` + famsHome + `/kafka-logs
 log.retention.hours=48
 zookeeper.connection.timeout.ms=60000
-` + h.alone() + `END
+` + h.singleBrokerConfig() + `END
 `})
 	if err != nil {
 		t.Error(err)
@@ -156,7 +156,7 @@ zookeeper.connection.timeout.ms=60000
 
 // alone returns the settings that a broker without others needs for its own topics,
 // as in the file that comes with Kafka: without them there are no consumer groups.
-func (h handMade) alone() string {
+func (h existingCluster) singleBrokerConfig() string {
 	if len(h.machines) > 1 {
 		return ""
 	}
@@ -164,8 +164,8 @@ func (h handMade) alone() string {
 }
 
 // login returns a connection to a machine as fams.
-func (h handMade) login(t *testing.T, m testenv.Machine) *remote.Client {
-	host := reached(m)
+func (h existingCluster) login(t *testing.T, m testenv.Machine) *remote.Client {
+	host := sshHost(m)
 	host.User = "fams"
 	c, err := remote.Dial(t.Context(), host)
 	if err != nil {
@@ -176,10 +176,10 @@ func (h handMade) login(t *testing.T, m testenv.Machine) *remote.Client {
 }
 
 // quickLater makes servers start faster still once they run weir's release.
-const quickLater = quickJVM + " -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"
+const quickJVMWithCDS = quickJVM + " -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"
 
 // start is the article's step 7: nohup, but for the last machine's servers.
-func (h handMade) start(t *testing.T, i int, m testenv.Machine) {
+func (h existingCluster) start(t *testing.T, i int, m testenv.Machine) {
 	fams := h.login(t, m)
 	if i == len(h.machines)-1 {
 		on(t, m, famsUnit("zookeeper", "")+famsUnit("kafka", "Requires=zookeeper.service\nAfter=zookeeper.service")+`systemctl daemon-reload
@@ -187,7 +187,7 @@ systemctl enable --quiet --now zookeeper.service kafka.service`)
 		return
 	}
 	if _, err := fams.Run(t.Context(), remote.Script{Step: "start", Text: `cd ~/kafka
-export KAFKA_HEAP_OPTS='-Xmx256m -Xms256m' KAFKA_JVM_PERFORMANCE_OPTS='` + quickLater + `'
+export KAFKA_HEAP_OPTS='-Xmx256m -Xms256m' KAFKA_JVM_PERFORMANCE_OPTS='` + quickJVMWithCDS + `'
 nohup bin/zookeeper-server-start.sh config/zookeeper.properties >zookeeper.log 2>&1 </dev/null &
 nohup bin/kafka-server-start.sh config/server.properties >kafka.log 2>&1 </dev/null &
 `}); err != nil {
@@ -204,7 +204,7 @@ func famsUnit(server, unit string) string {
 [Service]
 User=fams
 WorkingDirectory=` + famsHome + `/kafka
-Environment="KAFKA_HEAP_OPTS=-Xmx256m -Xms256m" "KAFKA_JVM_PERFORMANCE_OPTS=` + quickLater + `"
+Environment="KAFKA_HEAP_OPTS=-Xmx256m -Xms256m" "KAFKA_JVM_PERFORMANCE_OPTS=` + quickJVMWithCDS + `"
 ExecStart=` + famsHome + `/kafka/bin/` + server + `-server-start.sh config/` + file + `.properties
 Restart=always
 RestartSec=5
@@ -215,10 +215,10 @@ END
 }
 
 // keep writes numbered messages to a topic and returns their number by partition.
-func (h handMade) keep(t *testing.T, topic string, count int) {
+func (h existingCluster) seedTopic(t *testing.T, topic string, count int) {
 	t.Helper()
 	config := loadConfig()
-	eventuallyWithin(t, 2*settling, "the cluster by hand takes a topic", func() bool {
+	eventuallyWithin(t, 2*settleTimeout, "the cluster by hand takes a topic", func() bool {
 		admin, err := sarama.NewClusterAdmin(h.brokers, config)
 		if err != nil {
 			return false
@@ -231,11 +231,11 @@ func (h handMade) keep(t *testing.T, topic string, count int) {
 		err = admin.CreateTopic(topic, &sarama.TopicDetail{NumPartitions: 3, ReplicationFactor: int16(min(3, len(h.brokers)))}, false)
 		return err == nil || errors.Is(err, sarama.ErrTopicAlreadyExists) // by the attempt before
 	})
-	number(t, h.brokers, topic, count)
+	produceNumbered(t, h.brokers, topic, count)
 }
 
 // asksForPassword makes sudo ask fams for his password, which is its default.
-func (h handMade) asksForPassword(t *testing.T) {
+func (h existingCluster) requireSudoPassword(t *testing.T) {
 	t.Helper()
 	for _, m := range h.machines {
 		on(t, m, "echo fams:"+usersPassword+" | "+setPasswords+"; echo 'fams ALL=(ALL) ALL' >/etc/sudoers.d/fams")
@@ -243,7 +243,7 @@ func (h handMade) asksForPassword(t *testing.T) {
 }
 
 // identity returns the ids that a take-over must not change: myid, broker.id and cluster.id.
-func (h handMade) identity(t *testing.T) string {
+func (h existingCluster) identity(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
 	for _, m := range h.machines {
@@ -253,7 +253,7 @@ func (h handMade) identity(t *testing.T) string {
 }
 
 // flags returns the flags with which a person names the machines to ops adopt.
-func (h handMade) flags(t *testing.T) []string {
+func (h existingCluster) flags(t *testing.T) []string {
 	t.Helper()
 	known := filepath.Join(t.TempDir(), "known_hosts")
 	var lines, flags []string
@@ -269,10 +269,10 @@ func (h handMade) flags(t *testing.T) []string {
 
 const keptMessages = 10_000
 
-func TestAClusterMadeByHandIsTakenOverWithItsDataAndIds(t *testing.T) {
+func TestAdopt_PreservesDataAndIDs_Soak(t *testing.T) {
 	t.Parallel() // it has machines of its own
-	h := newHandMade(t, 21, 22, 23)
-	h.keep(t, "kept", keptMessages)
+	h := newExistingCluster(t, 21, 22, 23)
+	h.seedTopic(t, "kept", keptMessages)
 	before := h.identity(t)
 	l := startLoad(t, "meanwhile", h.brokers)
 
@@ -281,13 +281,13 @@ func TestAClusterMadeByHandIsTakenOverWithItsDataAndIds(t *testing.T) {
 	refused := p.mustOps(t, 2, adopt...)
 	wantAll(t, refused.stderr, "there is no terminal to confirm on", "--yes")
 	adopt = append(adopt, "--yes")
-	h.asksForPassword(t)
+	h.requireSudoPassword(t)
 	refused = p.mustOps(t, 1, adopt...)
 	wantAll(t, refused.stderr, "user fams cannot become root", "ops secret set sudoPassword --stack "+adoptStack)
 	p.pulumi(t, "", "stack", "init", "--no-select", adoptStack)
 	p.secrets(t, adoptStack, map[string]string{"sudoPassword": usersPassword})
 	r := p.mustOps(t, 0, adopt...)
-	wantPresentable(t, r, nil)
+	wantCleanOutput(t, r, nil)
 	t.Logf("ops adopt said:\n%s", r.stdout)
 	wantAll(t, r.stdout, "found Kafka 3.9.2", "kafka.Kafka "+famsHome+"/kafka/config/server.properties", "stop and disable kafka.service",
 		"while what depends on that unit runs on (kafka.service)",
@@ -299,20 +299,20 @@ func TestAClusterMadeByHandIsTakenOverWithItsDataAndIds(t *testing.T) {
 	r = p.mustOps(t, 0, "up", "--stack", adoptStack, "--no-verify")
 	wantAll(t, r.stdout, "nothing to change")
 	wantNoFileWith(t, p.dir, []string{usersPassword})
-	h.wantTakenOver(t)
+	h.wantAdopted(t)
 	h.wantOneServerAtATime(t)
 
 	if !thorough { // else all servers start twice again
-		toKRaft(t, p)
+		migrateToKRaft(t, p)
 	}
 	l.finish(t)
-	h.wantKept(t, "kept", keptMessages)
+	h.wantMessages(t, "kept", keptMessages)
 	if !thorough {
 		return
 	}
 	p.mustOps(t, 0, "down", "--stack", adoptStack, "--yes")
 	h.each(func(i int, m testenv.Machine) { h.start(t, i, m) })
-	eventuallyWithin(t, 2*settling, "the cluster serves again as it did before it was taken over", func() bool {
+	eventuallyWithin(t, 2*settleTimeout, "the cluster serves again as it did before it was taken over", func() bool {
 		found, _, err := (&load{topic: "kept", brokers: h.brokers, config: loadConfig()}).read(t.Context())
 		return err == nil && len(found) == keptMessages
 	})
@@ -323,7 +323,7 @@ func TestAClusterMadeByHandIsTakenOverWithItsDataAndIds(t *testing.T) {
 
 // wantOneServerAtATime checks that a broker whose unit requires ZooKeeper's ran on
 // until its own turn, and that neither unit is left failed.
-func (h handMade) wantOneServerAtATime(t *testing.T) {
+func (h existingCluster) wantOneServerAtATime(t *testing.T) {
 	t.Helper()
 	last := h.machines[len(h.machines)-1]
 	order := on(t, last, "journalctl --no-pager --output cat --unit kafka.service --unit weir-zookeeper.service | grep -oE '^(Started weir-zookeeper|Stopping kafka)'")
@@ -337,7 +337,7 @@ func (h handMade) wantOneServerAtATime(t *testing.T) {
 
 // wantTakenOver checks that units run the servers, as separate users and with the
 // same settings as before, and that no server runs that was started by hand.
-func (h handMade) wantTakenOver(t *testing.T) {
+func (h existingCluster) wantAdopted(t *testing.T) {
 	t.Helper()
 	for _, m := range h.machines {
 		running := on(t, m, "ps -C java -o user:32=,args= | sed -E 's/^([^ ]+) .* -Xmx([^ ]+) .* (-XX:TieredStopAtLevel=1) .* ([^ ]+) ([^ ]+)$/\\1 \\2 \\3 \\4 \\5/' | sort")
@@ -359,10 +359,10 @@ func (h handMade) wantTakenOver(t *testing.T) {
 
 // impostor starts a program of the name java by hand: it has the class on its
 // command line, listens, and keeps a file open in its data.
-const impostor = takenFiles + "su fams -c 'sh /home/fams/taken/start'"
+const fakeServer = fakeServerFiles + "su fams -c 'sh /home/fams/taken/start'"
 
 // takenFiles creates the impostor's files.
-const takenFiles = `id fams >/dev/null 2>&1 || useradd --create-home --shell /bin/bash fams
+const fakeServerFiles = `id fams >/dev/null 2>&1 || useradd --create-home --shell /bin/bash fams
 chmod 0700 /home/fams
 mkdir -p /home/fams/taken/data/topic-0
 cp /usr/bin/perl /home/fams/taken/java
@@ -375,22 +375,22 @@ END
 `
 
 // takenData is the directory in which the impostor keeps its data.
-const takenData = "/home/fams/taken/data"
+const fakeServerData = "/home/fams/taken/data"
 
 // taking returns a component that takes the impostor's place.
-func taking(t *testing.T, p plain) provision.State {
+func adoptingState(t *testing.T, p machineConn) provision.State {
 	t.Helper()
 	undo(t, p.at, "pkill -u fams || true; userdel --remove fams 2>/dev/null || true; rm -rf /home/fams")
 	want := sleeper("taken")
-	want.Directories[1].Path = takenData
+	want.Directories[1].Path = fakeServerData
 	want.Services[0].Ports = []int{9755}
-	want.Services[0].Takeover = &provision.Takeover{Main: "weir.test.Server", Starts: "start-the-taken", Keys: []string{"log.dirs"}, Data: takenData, Timeout: settling}
+	want.Services[0].Takeover = &provision.Takeover{Main: "weir.test.Server", Starts: "start-the-taken", Keys: []string{"log.dirs"}, Data: fakeServerData, Timeout: settleTimeout}
 	return want
 }
 
 // loops installs a unit that starts a server which ends at once, again and again.
 // The same happens after a reboot if something that the server needs did not start.
-const loops = `cat >/etc/systemd/system/by-hand.service <<'END'
+const crashLoopUnit = `cat >/etc/systemd/system/by-hand.service <<'END'
 [Unit]
 StartLimitIntervalSec=0
 [Service]
@@ -406,13 +406,13 @@ systemctl daemon-reload
 systemctl enable --quiet --now by-hand.service || true`
 
 // A server that fails as soon as it is started has no process that could be found.
-func TestAUnitThatStartsAServerAgainAndAgainIsStoppedAndDisabled(t *testing.T) {
+func TestAdopt_DisablesCrashLoopingUnit(t *testing.T) {
 	p := connect(t)
-	want := taking(t, p)
+	want := adoptingState(t, p)
 	undo(t, p.at, "systemctl disable --quiet --now by-hand.service || true; rm -f /etc/systemd/system/by-hand.service; systemctl daemon-reload")
-	on(t, p.at, takenFiles+loops)
-	plan := p.owned(t, want)
-	if !does(plan, provision.Change, "service", "by-hand.service") || !does(plan, provision.Change, "data", takenData) || plan.Interrupts() {
+	on(t, p.at, fakeServerFiles+crashLoopUnit)
+	plan := p.install(t, want)
+	if !hasStep(plan, provision.Change, "service", "by-hand.service") || !hasStep(plan, provision.Change, "data", fakeServerData) || plan.Interrupts() {
 		t.Errorf("the plan does not stop and disable by-hand.service, hand its data over, and interrupt nothing:\n%s", steps(plan))
 	}
 	if left := on(t, p.at, "systemctl is-enabled by-hand || true; systemctl is-active by-hand || true; systemctl is-active weir-taken"); left != "disabled\nfailed\nactive\n" && left != "disabled\ninactive\nactive\n" {
@@ -422,11 +422,11 @@ func TestAUnitThatStartsAServerAgainAndAgainIsStoppedAndDisabled(t *testing.T) {
 
 // No virtual machine and no cluster is needed to see that a server is ended, its
 // data handed over, and the unit started in its place.
-func TestAUnitTakesThePlaceOfAServerThatSomebodyStarted(t *testing.T) {
+func TestAdopt_ReplacesManuallyStartedServer(t *testing.T) {
 	p := connect(t)
-	want := taking(t, p)
-	const dir = takenData
-	on(t, p.at, impostor)
+	want := adoptingState(t, p)
+	const dir = fakeServerData
+	on(t, p.at, fakeServer)
 	eventually(t, "the server by hand is ready", func() bool {
 		return strings.TrimSpace(on(t, p.at, "ls /home/fams/taken/ready 2>/dev/null || true")) != ""
 	})
@@ -438,12 +438,12 @@ func TestAUnitTakesThePlaceOfAServerThatSomebodyStarted(t *testing.T) {
 	if err := provision.Refuse(p.at.Name, undeclared, p.observe(t, undeclared)); err == nil || !strings.Contains(err.Error(), "port 9755") {
 		t.Errorf("where it is not declared: got %v, want a refusal for the port", err)
 	}
-	is := p.observe(t, want)
-	if err := provision.Refuse(p.at.Name, want, is); err != nil {
+	observed := p.observe(t, want)
+	if err := provision.Refuse(p.at.Name, want, observed); err != nil {
 		t.Fatal(err)
 	}
-	plan := p.owned(t, want)
-	if !does(plan, provision.Stop, "process", pid) || !does(plan, provision.Change, "data", dir) || !plan.Interrupts() {
+	plan := p.install(t, want)
+	if !hasStep(plan, provision.Stop, "process", pid) || !hasStep(plan, provision.Change, "data", dir) || !plan.Interrupts() {
 		t.Errorf("the plan does not end process %s, hand over its data, and interrupt:\n%s", pid, steps(plan))
 	}
 	if left := on(t, p.at, "pgrep -u fams java || true; stat -c '%U:%G %a %n' "+dir+"; stat -c '%U:%G %n' "+dir+"/topic-0/log; systemctl is-active weir-taken"); left !=
@@ -453,7 +453,7 @@ func TestAUnitTakesThePlaceOfAServerThatSomebodyStarted(t *testing.T) {
 }
 
 // dependents makes units that systemd stops whenever the server's unit is stopped.
-const dependents = takenFiles + `
+const dependentUnits = fakeServerFiles + `
 unit() { # NAME TYPE LINE COMMAND
   printf '[Unit]\n%s\n[Service]\nType=%s\nExecStart=%s\nUser=fams\n' "$3" "$2" "$4" >"/etc/systemd/system/by-hand$1.service"
 }
@@ -463,11 +463,11 @@ After=by-hand.service" 'sleep infinity'; done
 systemctl daemon-reload
 systemctl start by-hand by-hand-Requires by-hand-PartOf by-hand-BindsTo`
 
-func TestWhatDependsOnAUnitThatIsTakenOverRunsOn(t *testing.T) {
+func TestAdopt_LeavesDependentUnitsRunning(t *testing.T) {
 	p := connect(t)
-	want := taking(t, p)
+	want := adoptingState(t, p)
 	undo(t, p.at, "systemctl stop 'by-hand*'; rm -f /etc/systemd/system/by-hand*.service; systemctl daemon-reload")
-	on(t, p.at, dependents)
+	on(t, p.at, dependentUnits)
 	eventually(t, "the server by hand is ready", func() bool {
 		return strings.TrimSpace(on(t, p.at, "ls /home/fams/taken/ready 2>/dev/null || true")) != ""
 	})
@@ -480,23 +480,23 @@ func TestWhatDependsOnAUnitThatIsTakenOverRunsOn(t *testing.T) {
 	if err := provision.Refuse(p.at.Name, want, p.observe(t, want)); err != nil {
 		t.Fatalf("once that is written: %v", err)
 	}
-	plan := p.owned(t, want)
-	if says := "what depends on that runs on: by-hand-BindsTo.service, by-hand-PartOf.service, by-hand-Requires.service"; !strings.Contains(steps(plan), says) {
-		t.Errorf("the plan does not say that %s:\n%s", says, steps(plan))
+	plan := p.install(t, want)
+	if wantMsg := "what depends on that runs on: by-hand-BindsTo.service, by-hand-PartOf.service, by-hand-Requires.service"; !strings.Contains(steps(plan), wantMsg) {
+		t.Errorf("the plan does not say that %s:\n%s", wantMsg, steps(plan))
 	}
-	if are := on(t, p.at, "systemctl is-active by-hand by-hand-Requires by-hand-PartOf by-hand-BindsTo weir-taken || true"); are != "inactive\nactive\nactive\nactive\nactive\n" {
-		t.Errorf("after the take-over the units are\n%swant all but the first active", are)
+	if states := on(t, p.at, "systemctl is-active by-hand by-hand-Requires by-hand-PartOf by-hand-BindsTo weir-taken || true"); states != "inactive\nactive\nactive\nactive\nactive\n" {
+		t.Errorf("after the take-over the units are\n%swant all but the first active", states)
 	}
 }
 
-func TestARemovalLeavesDataAsItWasBeforeItWasTakenOver(t *testing.T) {
+func TestRemoval_LeavesAdoptedDataWithOriginalOwner(t *testing.T) {
 	p := connect(t)
-	want := taking(t, p)
-	want.Files = append(want.Files, provision.File{Path: takenData + "/myid", Owner: "weir-taken", Group: "weir-taken", Mode: 0o644, Content: "1\n"})
-	const data = "cd " + takenData + "; stat -c '%U:%G %a %n' . myid topic-0"
-	on(t, p.at, takenFiles+"echo 1 >"+takenData+"/myid; chown -R fams: "+takenData)
+	want := adoptingState(t, p)
+	want.Files = append(want.Files, provision.File{Path: fakeServerData + "/myid", Owner: "weir-taken", Group: "weir-taken", Mode: 0o644, Content: "1\n"})
+	const data = "cd " + fakeServerData + "; stat -c '%U:%G %a %n' . myid topic-0"
+	on(t, p.at, fakeServerFiles+"echo 1 >"+fakeServerData+"/myid; chown -R fams: "+fakeServerData)
 	before := on(t, p.at, data)
-	p.owned(t, want)
+	p.install(t, want)
 	if taken := on(t, p.at, data); !strings.HasPrefix(taken, "weir-taken:weir-taken 750 .\n") {
 		t.Fatalf("the data was not taken over:\n%s", taken)
 	}

@@ -17,24 +17,24 @@ import (
 const articleStack = "e2e-article"
 
 // forum is the article's three machines: each with a user fams, who may use sudo.
-type forum struct {
+type articleCluster struct {
 	project
-	handMade
+	existingCluster
 }
 
 // newForum makes machines that are removed when the test ends, and the stack that
 // ops init writes for them.
-func newForum(t *testing.T) forum {
+func newArticleCluster(t *testing.T) articleCluster {
 	t.Helper()
 	numbers := []int{31, 32, 33}
 	t.Cleanup(func() {
 		for _, n := range numbers {
-			if err := testenv.Remove(withoutEnd(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
+			if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
 				t.Error(err)
 			}
 		}
 	})
-	f := forum{project: newTestProject(t), handMade: handMade{machines: bares(t, numbers...)}}
+	f := articleCluster{project: newTestProject(t), existingCluster: existingCluster{machines: bareMachines(t, numbers...)}}
 	for _, m := range f.machines {
 		f.brokers = append(f.brokers, m.Address+":9092")
 		addFams(t, m)
@@ -58,20 +58,20 @@ func newForum(t *testing.T) forum {
 }
 
 // addresses puts a machine's addresses in the place of the article's.
-func (f forum) addresses(text string) string {
+func (f articleCluster) addresses(text string) string {
 	for i, m := range f.machines {
 		text = strings.ReplaceAll(text, fmt.Sprintf("192.168.1.%d", i+1), m.Address)
 	}
 	return text
 }
 
-func TestTheArticlesClusterToTheLetter(t *testing.T) {
-	f := newForum(t)
+func TestArticle_ClusterMatchesToTheLetter(t *testing.T) {
+	f := newArticleCluster(t)
 	r := f.mustOps(t, 0, "up", "--stack", articleStack)
 	wantAll(t, r.stdout, "cluster "+articleStack+" is healthy")
 	wantAll(t, f.mustOps(t, 0, "up", "--stack", articleStack, "--no-verify").stdout, "nothing to change")
-	f.wantItsFiles(t)
-	f.wantItsUser(t)
+	f.wantConfigFiles(t)
+	f.wantUserAndDataDir(t)
 	t.Run("the errata", f.errata)
 
 	// A change by hand is found and healed, and rolls one broker.
@@ -104,10 +104,10 @@ func TestTheArticlesClusterToTheLetter(t *testing.T) {
 }
 
 // wantReplacement loses the machine whose member has the lowest id: the others look for it at its old address.
-func (f forum) wantReplacement(t *testing.T) {
+func (f articleCluster) wantReplacement(t *testing.T) {
 	t.Helper()
-	lost, heir := f.machines[0], passing(t, 34)
-	addFams(t, heir)
+	lost, replacement := f.machines[0], tempMachine(t, 34)
+	addFams(t, replacement)
 	if err := testenv.Remove(t.Context(), bareStack, lost.Name); err != nil {
 		t.Fatal(err)
 	}
@@ -116,14 +116,14 @@ func (f forum) wantReplacement(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	elsewhere := strings.NewReplacer("machine: "+lost.Name, "machine: "+heir.Name, "{name: "+lost.Name+", address: "+lost.Address,
-		fmt.Sprintf("{name: %s, replaces: %s, hostKey: %s, address: %s", heir.Name, lost.Name, heir.HostKey, heir.Address)).Replace(string(was))
+	elsewhere := strings.NewReplacer("machine: "+lost.Name, "machine: "+replacement.Name, "{name: "+lost.Name+", address: "+lost.Address,
+		fmt.Sprintf("{name: %s, replaces: %s, hostKey: %s, address: %s", replacement.Name, lost.Name, replacement.HostKey, replacement.Address)).Replace(string(was))
 	if err := f.write(articleStack, elsewhere); err != nil {
 		t.Fatal(err)
 	}
 	wantAll(t, f.mustOps(t, 1, "up", "--stack", articleStack, "--no-verify").all(), "give it that address, "+lost.Address)
 
-	addFams(t, bare(t, 31))
+	addFams(t, bareMachine(t, 31))
 	if err := f.write(articleStack, string(was)); err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +132,7 @@ func (f forum) wantReplacement(t *testing.T) {
 
 // wantDeletion removes a topic from brokers on which deletion is disabled, declares
 // it again, and removes it once deletion is enabled.
-func (f forum) wantDeletion(t *testing.T) {
+func (f articleCluster) wantDeletion(t *testing.T) {
 	t.Helper()
 	file := filepath.Join(f.dir, "Pulumi."+articleStack+".yaml")
 	text, err := os.ReadFile(file)
@@ -154,20 +154,20 @@ func (f forum) wantDeletion(t *testing.T) {
 
 	up(0, with)
 	wantAll(t, up(1, without).all(), "topic scratch.1 is still there with its messages", "delete.topic.enable: true")
-	if said := marks(); strings.Contains(said, "scratch") {
-		t.Errorf("a deletion mark was left: %s", said)
+	if output := marks(); strings.Contains(output, "scratch") {
+		t.Errorf("a deletion mark was left: %s", output)
 	}
 	// A mark of a time when the topic was not declared.
 	shell("create /admin/delete_topics/user-behavior-topic x")
-	said := f.mustOps(t, 0, "preview", "--stack", articleStack).all()
-	_, advice, found := strings.Cut(said, "take the mark away first, on a machine: ")
+	output := f.mustOps(t, 0, "preview", "--stack", articleStack).all()
+	_, advice, found := strings.Cut(output, "take the mark away first, on a machine: ")
 	if !found {
-		t.Fatalf("the preview does not tell of the mark:\n%s", said)
+		t.Fatalf("the preview does not tell of the mark:\n%s", output)
 	}
 	advice, _, _ = strings.Cut(advice, "\n")
 	on(t, f.machines[0], advice+" 2>&1")
-	if said := marks(); strings.Contains(said, "user-behavior") {
-		t.Errorf("after %q there is still a mark: %s", advice, said)
+	if output := marks(); strings.Contains(output, "user-behavior") {
+		t.Errorf("after %q there is still a mark: %s", advice, output)
 	}
 	up(0, strings.Replace(without, "    topics:\n", "      config: {delete.topic.enable: \"true\"}\n    topics:\n", 1))
 	eventually(t, "the topic's files are gone", func() bool {
@@ -177,7 +177,7 @@ func (f forum) wantDeletion(t *testing.T) {
 
 // wantConsole writes a record with the client of ops and one with Kafka's tool on a
 // machine, and reads both with either. A compacted topic takes records with keys only.
-func (f forum) wantConsole(t *testing.T) {
+func (f articleCluster) wantConsole(t *testing.T) {
 	t.Helper()
 	topic := []string{"user-behavior-topic.dead-letter", "--stack", articleStack}
 	tool := append(slices.Clone(topic), "--jvm")
@@ -198,7 +198,7 @@ func (f forum) wantConsole(t *testing.T) {
 const articleConfig = famsHome + "/kafka_2.10-0.8.2.1/config"
 
 // wantItsFiles compares the property files and myid, byte by byte.
-func (f forum) wantItsFiles(t *testing.T) {
+func (f articleCluster) wantConfigFiles(t *testing.T) {
 	t.Helper()
 	for _, name := range []string{"zookeeper", "server", "producer", "consumer"} {
 		golden, err := os.ReadFile(filepath.Join("testdata", "article", name+".properties"))
@@ -224,7 +224,7 @@ func (f forum) wantItsFiles(t *testing.T) {
 }
 
 // wantItsUser checks who runs the servers, and where their data is.
-func (f forum) wantItsUser(t *testing.T) {
+func (f articleCluster) wantUserAndDataDir(t *testing.T) {
 	t.Helper()
 	const want = "fams kafka.Kafka\nfams org.apache.zookeeper.server.quorum.QuorumPeerMain\n"
 	for _, m := range f.machines {
@@ -237,7 +237,7 @@ func (f forum) wantItsUser(t *testing.T) {
 }
 
 // processes returns the brokers' process ids.
-func (f forum) processes(t *testing.T) (all []string) {
+func (f articleCluster) processes(t *testing.T) (all []string) {
 	t.Helper()
 	for _, m := range f.machines {
 		all = append(all, strings.TrimSpace(on(t, m, "systemctl show --property=MainPID --value weir-kafka.service")))

@@ -15,10 +15,10 @@ import (
 	"weir/testenv"
 )
 
-const awayStack = "e2e-away"
+const outageStack = "e2e-away"
 
 // away is a closed cluster, as ops init writes it, on machines that are removed when the test ends.
-type away struct {
+type outageCluster struct {
 	project
 	machines []testenv.Machine
 	// file is the stack file, of which written is what ops init wrote; knownHosts lists the machines' keys, which are known.
@@ -26,23 +26,23 @@ type away struct {
 	knownHosts, known string
 }
 
-func newAway(t *testing.T) away {
+func newOutageCluster(t *testing.T) outageCluster {
 	t.Helper()
 	numbers := []int{41, 42, 43}
 	t.Cleanup(func() {
 		for _, n := range numbers {
-			if err := testenv.Remove(withoutEnd(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
+			if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
 				t.Error(err)
 			}
 		}
 	})
-	a := away{project: newTestProject(t), machines: bares(t, numbers...)}
-	flags := []string{"init", awayStack, "--user", "root", "--key", a.machines[0].PrivateKeyFile}
+	a := outageCluster{project: newTestProject(t), machines: bareMachines(t, numbers...)}
+	flags := []string{"init", outageStack, "--user", "root", "--key", a.machines[0].PrivateKeyFile}
 	for _, m := range a.machines {
 		a.known += m.Address + " " + m.HostKey + "\n"
 		flags = append(flags, "--machine", m.Address)
 	}
-	a.knownHosts, a.file = filepath.Join(a.dir, "known_hosts"), filepath.Join(a.dir, "Pulumi."+awayStack+".yaml")
+	a.knownHosts, a.file = filepath.Join(a.dir, "known_hosts"), filepath.Join(a.dir, "Pulumi."+outageStack+".yaml")
 	writeText(t, a.knownHosts, a.known)
 	a.mustOps(t, 0, append(flags, "--known-hosts", a.knownHosts)...)
 	written, err := os.ReadFile(a.file)
@@ -61,20 +61,20 @@ func writeText(t *testing.T, file, text string) {
 }
 
 // declare writes the stack file with settings of the brokers, each with a comma, and further sections.
-func (a away) declare(t *testing.T, broker, rest string) {
+func (a outageCluster) declare(t *testing.T, broker, rest string) {
 	t.Helper()
 	writeText(t, a.file, strings.Replace(a.written, "      security: {}\n", "      security: {}\n      heap: 400m\n      config: {"+broker+"log.cleaner.dedupe.buffer.size: 4194304}\n", 1)+rest)
 }
 
-func (a away) ops(t *testing.T, code int, args ...string) string {
+func (a outageCluster) ops(t *testing.T, code int, args ...string) string {
 	t.Helper()
-	return a.mustOps(t, code, append(args, "--stack", awayStack)...).all()
+	return a.mustOps(t, code, append(args, "--stack", outageStack)...).all()
 }
 
 // A machine of a closed cluster, as ops init writes it, is off while users, passwords, rights, quotas, topics
 // and settings change. It gets its part from the first up after its return, and the next one has nothing to do.
-func TestAClusterChangesWhileAMachineIsOffSoak(t *testing.T) {
-	a := newAway(t)
+func TestUp_AppliesChangesWhileMachineIsDown_Soak(t *testing.T) {
+	a := newOutageCluster(t)
 	declare := func(broker, rest string) { t.Helper(); a.declare(t, broker, rest) }
 	ops := func(code int, args ...string) string { t.Helper(); return a.ops(t, code, args...) }
 	var passwords []string
@@ -85,7 +85,7 @@ func TestAClusterChangesWhileAMachineIsOffSoak(t *testing.T) {
 	declare("", first+"    users:\n      shop: {write: [orders]}\n")
 	ops(0, "up", "--yes")
 
-	off, name := a.machines[2], awayStack+"-3" // as ops init calls it
+	off, name := a.machines[2], outageStack+"-3" // as ops init calls it
 	if err := off.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +100,7 @@ func TestAClusterChangesWhileAMachineIsOffSoak(t *testing.T) {
 		ops(0, strings.Fields(command)...)
 	}
 	for _, user := range []string{"shop", "newcomer"} {
-		u, err := kafkatest.Connect(t, &net.Dialer{}, a.login(t, awayStack, user), passwords[:2]...)
+		u, err := kafkatest.Connect(t, &net.Dialer{}, a.login(t, outageStack, user), passwords[:2]...)
 		if err == nil {
 			err = u.Write("returns")
 		}
@@ -116,7 +116,7 @@ func TestAClusterChangesWhileAMachineIsOffSoak(t *testing.T) {
 	t.Run("a lost disk waits", func(t *testing.T) { // the controllers have no majority
 		on(t, a.machines[1], "systemctl stop weir-kafka.service && rm -r /var/lib/weir/kafka/*")
 		began := time.Now()
-		r, err := a.project.ops(t.Context(), "up", "--yes", "--stack", awayStack)
+		r, err := a.project.ops(t.Context(), "up", "--yes", "--stack", outageStack)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -138,27 +138,27 @@ func TestAClusterChangesWhileAMachineIsOffSoak(t *testing.T) {
 }
 
 // Its broker has the id of another one then.
-func TestAMachineThatWasReplacedWhileItWasOffBootsAgainSoak(t *testing.T) {
-	a := newAway(t)
+func TestUp_CleansUpReplacedMachineThatReturns_Soak(t *testing.T) {
+	a := newOutageCluster(t)
 	a.declare(t, "", "    topics:\n      - {name: orders, partitions: 3}\n")
 	a.ops(t, 0, "up", "--yes", "--no-verify")
-	off, name, heir := a.machines[2], awayStack+"-3", passing(t, 44)
+	off, name, replacement := a.machines[2], outageStack+"-3", tempMachine(t, 44)
 	if err := off.Stop(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	writeText(t, a.knownHosts, a.known+heir.Address+" "+heir.HostKey+"\n")
+	writeText(t, a.knownHosts, a.known+replacement.Address+" "+replacement.HostKey+"\n")
 	text, err := os.ReadFile(a.file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	writeText(t, a.file, strings.Replace(string(text), "{name: "+name+", address: "+off.Address, "{name: heir, replaces: "+name+", address: "+heir.Address, 1))
+	writeText(t, a.file, strings.Replace(string(text), "{name: "+name+", address: "+off.Address, "{name: heir, replaces: "+name+", address: "+replacement.Address, 1))
 	wantAll(t, a.ops(t, 0, "up", "--yes"), "machine "+name+" leaves and cannot be reached")
 	wantNone(t, a.ops(t, 0, "status"), "back again:")
 	if err := off.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "status names it", func() bool {
-		r, err := a.project.ops(t.Context(), "status", "--stack", awayStack)
+		r, err := a.project.ops(t.Context(), "status", "--stack", outageStack)
 		return err == nil && strings.Contains(r.all(), "back again: "+name+" left while it could not be reached")
 	})
 	wantAll(t, a.ops(t, 10, "doctor"), name+" left while it could not be reached")

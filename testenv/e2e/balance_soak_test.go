@@ -18,7 +18,7 @@ import (
 )
 
 // bigger writes so many records of a kilobyte to a topic, as many to each partition.
-func (k kraft) bigger(t *testing.T, topic string, records int) {
+func (k kraft) fillTopic(t *testing.T, topic string, records int) {
 	t.Helper()
 	k.mustOps(t, 0, "topic", "create", topic, "--partitions", "12", "--yes", "--stack", kraftStack)
 	on(t, k.machines[0], fmt.Sprintf("/opt/weir/kafka/current/bin/kafka-producer-perf-test.sh --topic %s --num-records %d --record-size 1000 --throughput -1 --producer-props bootstrap.servers=%s acks=all partitioner.adaptive.partitioning.enable=false",
@@ -26,7 +26,7 @@ func (k kraft) bigger(t *testing.T, topic string, records int) {
 }
 
 // held returns the bytes of each broker, as ops balance plans with them.
-func (k kraft) held(t *testing.T) (all []int64) {
+func (k kraft) brokerBytes(t *testing.T) (all []int64) {
 	t.Helper()
 	var d moves.Document
 	k.decode(t, &d, "balance", "--dry-run", "--stack", kraftStack)
@@ -37,7 +37,7 @@ func (k kraft) held(t *testing.T) (all []int64) {
 }
 
 // racked declares so many machines, in three racks.
-func (k kraft) racked(t *testing.T, machines int) {
+func (k kraft) declareRacks(t *testing.T, machines int) {
 	t.Helper()
 	text := strings.NewReplacer("VERSION", balanceSettings, "RELEASE", "4.4.0", "SETTINGS", "").Replace(kraftConfig)
 	list, _, _ := strings.Cut(text[strings.Index(text, "      - {name: kraft-1"):], "    containers: ")
@@ -53,7 +53,7 @@ func (k kraft) racked(t *testing.T, machines int) {
 const balanceSettings = "4.4.0, tls: {}, balance: always"
 
 // crowded names the partitions of a topic that have two replicas in a rack.
-func crowded(t *testing.T, admin sarama.ClusterAdmin, topic string) (all []string) {
+func rackViolations(t *testing.T, admin sarama.ClusterAdmin, topic string) (all []string) {
 	t.Helper()
 	brokers, _, err := admin.DescribeCluster()
 	if err != nil {
@@ -81,21 +81,21 @@ func crowded(t *testing.T, admin sarama.ClusterAdmin, topic string) (all []strin
 }
 
 // Three brokers become five, and these four, while clients write and nobody types anything but ops up, which is killed once.
-func TestSoakBrokersShareTheData(t *testing.T) {
+func TestUp_RebalancesWhenScaling_Soak(t *testing.T) {
 	if room, err := hasRoom(); err != nil || !room {
 		t.Fatalf("the disk of this computer has less than a fifth of its space left, and gets no more replicas: %v", err)
 	}
 	k := newKraft(t, balanceSettings)
-	k.racked(t, 3)
+	k.declareRacks(t, 3)
 	k.up(t, "--no-verify")
-	k.bigger(t, "big", 1_000_000)
-	before := k.held(t)
+	k.fillTopic(t, "big", 1_000_000)
+	before := k.brokerBytes(t)
 	var loads []*load
 	for i := range 3 {
 		loads = append(loads, startLoad(t, fmt.Sprintf("meanwhile-%d", i), k.brokers))
 	}
 
-	k.racked(t, 5)
+	k.declareRacks(t, 5)
 	halfWay := func(entries []runlog.Entry) bool {
 		n := 0
 		for _, e := range entries {
@@ -110,10 +110,10 @@ func TestSoakBrokersShareTheData(t *testing.T) {
 	if _, last, struck := g.interrupted(t, faultOf(t, "ops is killed"), halfWay, up...); !struck {
 		t.Errorf("all had moved before the kill, at %s", last)
 	}
-	killed := k.held(t)
+	killed := k.brokerBytes(t)
 	began := time.Now()
 	t.Logf("ops up after the kill said:\n%s", k.mustOps(t, 0, up...).all())
-	after := k.held(t)
+	after := k.brokerBytes(t)
 	t.Logf("the brokers had %d bytes, %d after the kill, and have %d, %s later", before, killed, after, time.Since(began).Round(time.Second))
 	for _, rack := range [][]int{{0, 3}, {1, 4}} { // broker 2 is alone in the third
 		if len(after) != 5 || min(after[rack[0]], after[rack[1]])*4 < max(after[rack[0]], after[rack[1]])*3 {
@@ -125,18 +125,18 @@ func TestSoakBrokersShareTheData(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer admin.Close()
-	if all := crowded(t, admin, "big"); len(all) > 0 {
+	if all := rackViolations(t, admin, "big"); len(all) > 0 {
 		t.Errorf("two replicas are in one rack: partition %s", strings.Join(all, ", "))
 	}
 
-	k.racked(t, 4)
+	k.declareRacks(t, 4)
 	leaves := g.begin(t, up...)
 	cordoned := false
 	for ended := false; !ended; {
 		select {
 		case err := <-leaves.ended:
 			if ended = true; err != nil {
-				t.Fatalf("ops up: %v\n%s", err, leaves.said.String())
+				t.Fatalf("ops up: %v\n%s", err, leaves.res.String())
 			}
 		case <-time.After(time.Second):
 			settings, err := admin.DescribeConfig(sarama.ConfigResource{Type: sarama.BrokerResource, Name: fmt.Sprint(len(after) - 1), ConfigNames: []string{broker.Cordoned}})
@@ -146,7 +146,7 @@ func TestSoakBrokersShareTheData(t *testing.T) {
 	if !cordoned {
 		t.Error("the broker that left could have got new partitions")
 	}
-	if left := k.held(t); len(left) != 4 || slices.Min(left) == 0 {
+	if left := k.brokerBytes(t); len(left) != 4 || slices.Min(left) == 0 {
 		t.Errorf("after one has left, the brokers have %d bytes", left)
 	}
 	for _, l := range loads {

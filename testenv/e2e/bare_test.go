@@ -22,7 +22,7 @@ const firstBare = 11
 // bare returns a machine that belongs to no cluster, as a person who rents
 // machines gets them. It is made where it is not there yet; a test leaves it
 // without traces.
-func bare(t *testing.T, number int) testenv.Machine {
+func bareMachine(t *testing.T, number int) testenv.Machine {
 	t.Helper()
 	m, err := testenv.Ensure(t.Context(), testenv.Spec{
 		Stack: bareStack, Distribution: bareSystem, Name: fmt.Sprintf("bare-%d", number), Subnet: bareSubnet,
@@ -35,12 +35,12 @@ func bare(t *testing.T, number int) testenv.Machine {
 }
 
 // bares returns several bare machines, made at once.
-func bares(t *testing.T, numbers ...int) []testenv.Machine {
+func bareMachines(t *testing.T, numbers ...int) []testenv.Machine {
 	t.Helper()
 	machines := make([]testenv.Machine, len(numbers))
 	var wg sync.WaitGroup
 	for i, number := range numbers {
-		wg.Go(func() { machines[i] = bare(t, number) })
+		wg.Go(func() { machines[i] = bareMachine(t, number) })
 	}
 	wg.Wait()
 	if t.Failed() {
@@ -50,19 +50,19 @@ func bares(t *testing.T, numbers ...int) []testenv.Machine {
 }
 
 // bareAddress returns an address of the bare machines' network.
-func bareAddress(t *testing.T, place int) string {
+func bareAddress(t *testing.T, offset int) string {
 	t.Helper()
 	subnet, err := netip.ParsePrefix(bareSubnet)
 	if err != nil {
 		t.Fatal(err)
 	}
 	address := subnet.Masked().Addr().As4()
-	address[3] += byte(place)
+	address[3] += byte(offset)
 	return netip.AddrFrom4(address).String()
 }
 
 // reached returns the address and the keys with which a bare machine is reached over SSH.
-func reached(m testenv.Machine) remote.Host {
+func sshHost(m testenv.Machine) remote.Host {
 	return remote.Host{Name: m.Name, Address: m.Address, PrivateKeyFile: m.PrivateKeyFile, HostKey: m.HostKey}
 }
 
@@ -80,7 +80,7 @@ func on(t *testing.T, m testenv.Machine, script string) string {
 func undo(t *testing.T, m testenv.Machine, script string) {
 	t.Helper()
 	t.Cleanup(func() {
-		if out, err := m.Exec(withoutEnd(t), "sh", "-ec", script); err != nil {
+		if out, err := m.Exec(cleanupContext(t), "sh", "-ec", script); err != nil {
 			t.Errorf("machine %s is not as it was: %v\n%s", m.Name, err, out)
 		}
 	})
@@ -88,7 +88,7 @@ func undo(t *testing.T, m testenv.Machine, script string) {
 
 // withoutEnd returns a context for cleaning up after a test, whose own context has
 // ended by then.
-func withoutEnd(t *testing.T) context.Context { return context.WithoutCancel(t.Context()) }
+func cleanupContext(t *testing.T) context.Context { return context.WithoutCancel(t.Context()) }
 
 // fingerprintScript lists everything that weir could change: files with their kinds, modes,
 // owners, sizes and times, users, packages, enabled and running units. It leaves out things that
@@ -163,19 +163,19 @@ func (p project) pulumi(t *testing.T, input string, args ...string) string {
 
 // passing returns a bare machine that is removed with all that is on it when
 // the test ends: quicker than taking a cluster off it.
-func passing(t *testing.T, number int) testenv.Machine {
+func tempMachine(t *testing.T, number int) testenv.Machine {
 	t.Helper()
 	t.Cleanup(func() {
-		if err := testenv.Remove(withoutEnd(t), bareStack, fmt.Sprintf("bare-%d", number)); err != nil {
+		if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", number)); err != nil {
 			t.Error(err)
 		}
 	})
-	return bare(t, number)
+	return bareMachine(t, number)
 }
 
 // personsKey adds a new key to the shared cluster's machines, and returns the flags with
 // which ops logs in with it.
-func personsKey(t *testing.T, machines []testenv.Machine) []string {
+func authorizeNewKey(t *testing.T, machines []testenv.Machine) []string {
 	t.Helper()
 	dir := t.TempDir()
 	key, known := filepath.Join(dir, "key"), filepath.Join(dir, "known_hosts")
@@ -189,7 +189,7 @@ func personsKey(t *testing.T, machines []testenv.Machine) []string {
 		address := strings.Fields(on(t, m, "hostname -I"))[0]
 		on(t, m, "cp -p /root/.ssh/authorized_keys /root/.ssh/kept && echo '"+public+"' >>/root/.ssh/authorized_keys")
 		t.Cleanup(func() {
-			if out, err := m.Exec(withoutEnd(t), "mv", "/root/.ssh/kept", "/root/.ssh/authorized_keys"); err != nil {
+			if out, err := m.Exec(cleanupContext(t), "mv", "/root/.ssh/kept", "/root/.ssh/authorized_keys"); err != nil {
 				t.Errorf("%s keeps the key: %v\n%s", m.Name, err, out)
 			}
 		})
@@ -206,7 +206,7 @@ func personsKey(t *testing.T, machines []testenv.Machine) []string {
 
 func heal(t *testing.T, m testenv.Machine) {
 	t.Helper()
-	if err := m.Heal(withoutEnd(t)); err != nil {
+	if err := m.Heal(cleanupContext(t)); err != nil {
 		t.Errorf("machine %s stays cut off: %v", m.Name, err)
 	}
 }

@@ -41,13 +41,13 @@ type rotatingClient struct{ current atomic.Pointer[tls.Config] }
 
 func (c *rotatingClient) use(t *testing.T, bundle string, own certificate.Pair) {
 	t.Helper()
-	c.current.Store(holding(t, certificate.Pair{Certificate: bundle}, own))
+	c.current.Store(clientTLSConfig(t, certificate.Pair{Certificate: bundle}, own))
 }
 
 func (c *rotatingClient) config() *tls.Config {
 	return &tls.Config{
 		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection checks against the current trust store
-		VerifyConnection:   func(s tls.ConnectionState) error { return certificate.Serving(s, c.current.Load().RootCAs, "") },
+		VerifyConnection:   func(s tls.ConnectionState) error { return certificate.VerifyServer(s, c.current.Load().RootCAs, "") },
 		GetClientCertificate: func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			return c.current.Load().GetClientCertificate(request)
 		},
@@ -55,16 +55,16 @@ func (c *rotatingClient) config() *tls.Config {
 }
 
 // rotation is the cluster whose CA is rotated.
-type rotation struct{ closed }
+type rotation struct{ securedCluster }
 
 func newRotation(t *testing.T) rotation {
 	t.Helper()
-	r := rotation{closed{project: newTestProject(t)}}
+	r := rotation{securedCluster{project: newTestProject(t)}}
 	for i := range 3 {
 		r.machines = append(r.machines, testenv.Machine{Stack: rotationStack, Name: fmt.Sprintf("ca-%d", i+1)})
 	}
 	sweep := func() {
-		if _, err := testenv.Sweep(withoutEnd(t), rotationStack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), rotationStack); err != nil {
 			t.Error(err)
 		}
 	}
@@ -95,7 +95,7 @@ func (r rotation) run(t *testing.T, code int, args ...string) result {
 func (r rotation) wantConnects(t *testing.T, who string, config *tls.Config, want bool) {
 	t.Helper()
 	for _, address := range r.at(9094) {
-		err := ask(address, config)
+		err := fetchMetadata(address, config)
 		if want && err != nil || !want && (err == nil || !strings.Contains(err.Error(), "certificate")) {
 			t.Errorf("%s at %s: got error %v, want a connection: %t", who, address, err, want)
 		}
@@ -132,7 +132,7 @@ func TestSoakCARotation_UnderLoad(t *testing.T) {
 	r := newRotation(t)
 	r.run(t, 0, "up", "--no-verify")
 	issue := func() certificate.Pair {
-		issued, err := r.project.authority(t, rotationStack).IssueUser("shop", time.Now())
+		issued, err := r.project.ca(t, rotationStack).IssueUser("shop", time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -157,7 +157,7 @@ func TestSoakCARotation_UnderLoad(t *testing.T) {
 	r.run(t, 0, "up", "--no-verify")
 	wantAll(t, r.run(t, 0, "status").stdout, "step 2 of 3", "is complete", "--drop-old-ca")
 	r.wantConnects(t, "a client with the old certificate", client.config(), true)
-	r.wantConnects(t, "a client with only the old CA", holding(t, certificate.Pair{Certificate: oldCA}, oldCertificate), false)
+	r.wantConnects(t, "a client with only the old CA", clientTLSConfig(t, certificate.Pair{Certificate: oldCA}, oldCertificate), false)
 	newCertificate := issue()
 	client.use(t, bundle, newCertificate)
 
@@ -168,7 +168,7 @@ func TestSoakCARotation_UnderLoad(t *testing.T) {
 	}
 	client.use(t, final, newCertificate)
 	r.wantConnects(t, "a client with the new certificate", client.config(), true)
-	r.wantConnects(t, "a client with the old certificate", holding(t, certificate.Pair{Certificate: final}, oldCertificate), false)
+	r.wantConnects(t, "a client with the old certificate", clientTLSConfig(t, certificate.Pair{Certificate: final}, oldCertificate), false)
 	load.finish(t)
 	for _, m := range r.machines {
 		if failed := on(t, m, "journalctl -u weir-kafka.service -o cat | grep 'Connection to node.*failed authentication' | head -3"); strings.TrimSpace(failed) != "" {

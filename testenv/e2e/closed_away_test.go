@@ -15,33 +15,33 @@ import (
 )
 
 // edit replaces a text in the stack file, which has it.
-func (c closed) edit(t *testing.T, old, now string) {
+func (c securedCluster) edit(t *testing.T, old, now string) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(c.dir, "Pulumi."+closedStack+".yaml"))
+	text, err := os.ReadFile(filepath.Join(c.dir, "Pulumi."+securedStack+".yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(text), old) {
 		t.Fatalf("the stack file lacks %q:\n%s", old, text)
 	}
-	if err := c.write(closedStack, strings.Replace(string(text), old, now, 1)); err != nil {
+	if err := c.write(securedStack, strings.Replace(string(text), old, now, 1)); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // oneAway has users, passwords, topics and settings change while a machine has neither sshd nor a broker. It
 // gets its part from the first up that reaches it.
-func (c closed) oneAway(t *testing.T) {
+func (c securedCluster) testMachineDown(t *testing.T) {
 	t.Helper()
-	away := c.machines[2]
-	on(t, away, "systemctl stop weir-kafka.service 'ssh.*'")
+	down := c.machines[2]
+	on(t, down, "systemctl stop weir-kafka.service 'ssh.*'")
 	c.edit(t, "    topics:\n", "    topics:\n      - {name: meanwhile, partitions: 1}\n")
 	c.edit(t, "config: {", "config: {log.retention.ms: 86400000, ")
 	c.edit(t, "    users:\n", "    users:\n      newcomer: {write: [meanwhile], quotas: {producer_byte_rate: 1000000}}\n")
-	said := c.mustOps(t, 10, "up", "--stack", closedStack, "--no-verify").all()
-	wantAll(t, said, "closed-3 lacks its part of a change of Kafka kafka")
+	output := c.mustOps(t, 10, "up", "--stack", securedStack, "--no-verify").all()
+	wantAll(t, output, "closed-3 lacks its part of a change of Kafka kafka")
 
-	c.mustOps(t, 0, "user", "password", "newcomer", "--yes", "--stack", closedStack)
+	c.mustOps(t, 0, "user", "password", "newcomer", "--yes", "--stack", securedStack)
 	newcomer, err := kafkatest.Connect(t, &net.Dialer{}, c.login(t, "newcomer"), c.at(9096)[:2]...)
 	if err == nil {
 		err = newcomer.Write("meanwhile")
@@ -50,21 +50,21 @@ func (c closed) oneAway(t *testing.T) {
 		t.Errorf("a user that was made while a machine was off: %v", err)
 	}
 	const value = "grep -c '^log.retention.ms=86400000' /etc/weir/kafka/server.properties || true"
-	if here, there := strings.TrimSpace(on(t, c.machines[0], value)), strings.TrimSpace(on(t, away, value)); here != "1" || there != "0" {
+	if here, there := strings.TrimSpace(on(t, c.machines[0], value)), strings.TrimSpace(on(t, down, value)); here != "1" || there != "0" {
 		t.Errorf("the new setting is in %s files of closed-1 and in %s of closed-3; want it in that of closed-1 alone", here, there)
 	}
-	wantAll(t, c.mustOps(t, 10, "status", "--stack", closedStack).stdout, "waiting: closed-3 lacks its part of a change of Kafka kafka")
+	wantAll(t, c.mustOps(t, 10, "status", "--stack", securedStack).stdout, "waiting: closed-3 lacks its part of a change of Kafka kafka")
 
-	on(t, away, "systemctl start ssh.service weir-kafka.service")
+	on(t, down, "systemctl start ssh.service weir-kafka.service")
 	password := c.login(t, "newcomer")
-	if err := rollout.Wait(t.Context(), settling, func(ctx context.Context) error { return c.eachLetsIn(ctx, password) }, nil); err != nil {
+	if err := rollout.Wait(t.Context(), settleTimeout, func(ctx context.Context) error { return c.authenticateAll(ctx, password) }, nil); err != nil {
 		t.Fatal(err)
 	}
-	c.mustOps(t, 0, "user", "password", "newcomer", "--end-old", "--yes", "--stack", closedStack)
+	c.mustOps(t, 0, "user", "password", "newcomer", "--end-old", "--yes", "--stack", securedStack)
 	c.up(t, "--no-verify")
-	if there := strings.TrimSpace(on(t, away, value)); there != "1" {
+	if there := strings.TrimSpace(on(t, down, value)); there != "1" {
 		t.Errorf("the machine is back, and lacks the setting after an up")
 	}
 	wantAll(t, c.up(t, "--no-verify"), "nothing to change")
-	wantNone(t, c.mustOps(t, 0, "status", "--stack", closedStack).stdout, "waiting:")
+	wantNone(t, c.mustOps(t, 0, "status", "--stack", securedStack).stdout, "waiting:")
 }

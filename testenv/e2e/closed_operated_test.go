@@ -15,37 +15,37 @@ import (
 
 // operated has commands of ops, and Kafka's tools on a machine, work on a closed cluster without any
 // further option.
-func (c closed) operated(t *testing.T) {
+func (c securedCluster) testCommands(t *testing.T) {
 	t.Helper()
-	wantAll(t, c.mustOps(t, 0, "status", "--stack", closedStack).stdout, "RESTART BY")
+	wantAll(t, c.mustOps(t, 0, "status", "--stack", securedStack).stdout, "RESTART BY")
 	for _, command := range []string{
 		"drift", "topic create tried --yes", "topic alter tried --config retention.ms=3600000 --yes", "topic describe tried",
 		"topic reassign tried --to 0,1 --replication-factor 2 --yes", "topic elect tried --yes", "config get topic tried", "config set topic tried max.message.bytes=2000000 --yes",
 		"group list", "describe broker 0", "doctor", "inventory", "bench producer --records 1000 --yes",
 	} {
-		c.mustOps(t, 0, append(strings.Fields(command), "--stack", closedStack)...)
+		c.mustOps(t, 0, append(strings.Fields(command), "--stack", securedStack)...)
 	}
 	for _, way := range [][]string{nil, {"--jvm"}} {
-		producer := c.command(t.Context(), append([]string{"console", "producer", "tried", "--stack", closedStack}, way...)...)
+		producer := c.command(t.Context(), append([]string{"console", "producer", "tried", "--stack", securedStack}, way...)...)
 		producer.Stdin = strings.NewReader("a record\n")
 		if out, err := producer.CombinedOutput(); err != nil {
 			t.Errorf("console producer %v: %v\n%s", way, err, out)
 		}
 	}
-	r := c.mustOps(t, 0, "console", "consumer", "tried", "--from-beginning", "--count", "2", "--timeout", "20s", "--jvm", "--stack", closedStack)
+	r := c.mustOps(t, 0, "console", "consumer", "tried", "--from-beginning", "--count", "2", "--timeout", "20s", "--jvm", "--stack", securedStack)
 	if got := strings.Count(r.stdout, "a record\n"); got != 2 {
 		t.Errorf("%d of 2 records were read back:\n%s", got, r.all())
 	}
 	on(t, c.machines[0], "/opt/weir/kafka/current/bin/kafka-topics.sh --bootstrap-server 172.30.130.11:9091 --command-config /etc/weir/kafka/login.properties --list")
-	c.mustOps(t, 0, "topic", "delete", "tried", "--yes", "--stack", closedStack)
+	c.mustOps(t, 0, "topic", "delete", "tried", "--yes", "--stack", securedStack)
 }
 
 // keepsKeys searches for the private keys of the authority and of a broker in everything that weir has
 // written: runs, state, a bundle, journals. They are in their own files alone.
-func (c closed) keepsKeys(t *testing.T) {
+func (c securedCluster) wantNoKeyLeaks(t *testing.T) {
 	t.Helper()
 	bundle := t.TempDir()
-	c.mustOps(t, 0, "support-bundle", "--no-verify", "--file", bundle+"/all.tar.gz", "--stack", closedStack)
+	c.mustOps(t, 0, "support-bundle", "--no-verify", "--file", bundle+"/all.tar.gz", "--stack", securedStack)
 	if out, err := exec.CommandContext(t.Context(), "tar", "-xzf", bundle+"/all.tar.gz", "-C", bundle).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -53,7 +53,7 @@ func (c closed) keepsKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	keys := map[string]string{
-		"the authority's": strings.Split(c.authority(t).Key, "\n")[1],
+		"the authority's": strings.Split(c.ca(t).Key, "\n")[1],
 		"a broker's":      strings.TrimSpace(on(t, c.machines[0], "sed -n 2p /etc/weir/kafka/broker-*.pem")),
 	}
 	searched := 0
@@ -85,20 +85,20 @@ func (c closed) keepsKeys(t *testing.T) {
 
 // recovered manages the cluster by its machines alone, as somebody does who has lost the stack's file, state and
 // keys. An earlier version of weir set them up, without the authority's key. Clients go on with what they have.
-func (c closed) recovered(t *testing.T, client broker.Login) {
+func (c securedCluster) testRecover(t *testing.T, client broker.Login) {
 	t.Helper()
 	for _, m := range c.machines {
 		on(t, m, "rm /etc/weir/kafka/authority-*.key")
 	}
 	p := newTestProject(t)
-	p.mustOps(t, 0, append([]string{"recover", "anew"}, personsKey(t, c.machines)...)...)
+	p.mustOps(t, 0, append([]string{"recover", "anew"}, authorizeNewKey(t, c.machines)...)...)
 	text, err := os.ReadFile(filepath.Join(p.dir, "Pulumi.anew.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, string(text), "name: "+closedStack+"\n", "security: {}", "- {name: orders, partitions: 3}")
+	wantAll(t, string(text), "name: "+securedStack+"\n", "security: {}", "- {name: orders, partitions: 3}")
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", "anew", "--yes", "--no-verify").all(), "a new authority is added to the old one")
 	wantAll(t, p.mustOps(t, 0, "verify", "--stack", "anew", "--only", "access").stdout, "attempts without a key refused")
-	c.connect(t, client).OnlyMay(t)
-	c.refuses(t, "managed from another computer")
+	c.connect(t, client).AssertShopPermissions(t)
+	c.wantAccessControl(t, "managed from another computer")
 }

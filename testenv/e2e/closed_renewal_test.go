@@ -12,11 +12,11 @@ import (
 )
 
 // renewed gives the brokers new keys and certificates, which they show without a restart.
-func (c closed) renewed(t *testing.T) {
+func (c securedCluster) testRenewal(t *testing.T) {
 	t.Helper()
-	before, ran := c.shown(t), c.processes(t)
-	wantNone(t, c.mustOps(t, 0, "certificate", "--renew", "--yes", "--stack", closedStack).all(), "old certificate")
-	for address, certificate := range c.shown(t) {
+	before, ran := c.servedCerts(t), c.processes(t)
+	wantNone(t, c.mustOps(t, 0, "certificate", "--renew", "--yes", "--stack", securedStack).all(), "old certificate")
+	for address, certificate := range c.servedCerts(t) {
 		if certificate == before[address] {
 			t.Errorf("%s shows the same certificate as before", address)
 		}
@@ -27,7 +27,7 @@ func (c closed) renewed(t *testing.T) {
 }
 
 // processes returns the brokers' process ids.
-func (c closed) processes(t *testing.T) (all []string) {
+func (c securedCluster) processes(t *testing.T) (all []string) {
 	t.Helper()
 	for _, m := range c.machines {
 		all = append(all, strings.TrimSpace(on(t, m, "systemctl show --property=MainPID --value weir-kafka.service")))
@@ -36,7 +36,7 @@ func (c closed) processes(t *testing.T) (all []string) {
 }
 
 // shown returns the certificate that each listener shows, by address.
-func (c closed) shown(t *testing.T) map[string]string {
+func (c securedCluster) servedCerts(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	for _, port := range []int{9091, 9094, 9096, 9097} {
@@ -45,11 +45,11 @@ func (c closed) shown(t *testing.T) map[string]string {
 			if err != nil {
 				t.Fatal(err)
 			}
-			secured := tls.Client(conn, &tls.Config{InsecureSkipVerify: true, VerifyPeerCertificate: func(chain [][]byte, _ [][]*x509.Certificate) error { //nolint:gosec // it is only compared
+			tlsConn := tls.Client(conn, &tls.Config{InsecureSkipVerify: true, VerifyPeerCertificate: func(chain [][]byte, _ [][]*x509.Certificate) error { //nolint:gosec // it is only compared
 				all[address] = string(chain[0])
 				return nil
 			}})
-			_ = secured.HandshakeContext(t.Context()) // refused without a certificate, after the server has shown its own
+			_ = tlsConn.HandshakeContext(t.Context()) // refused without a certificate, after the server has shown its own
 			_ = conn.Close()
 		}
 	}

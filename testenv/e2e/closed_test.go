@@ -23,9 +23,9 @@ import (
 )
 
 // closedStack is a cluster that refuses who has no key.
-var closedStack = stackName + "-closed"
+var securedStack = stackName + "-closed"
 
-const closedConfig = `config:
+const securedConfig = `config:
   weir:cluster:
     machines:
       - {name: closed-1, address: 172.30.130.11, container: true}
@@ -42,24 +42,24 @@ const closedConfig = `config:
 `
 
 // closed is such a cluster, and its project.
-type closed struct {
+type securedCluster struct {
 	project
 	config   string
 	machines []testenv.Machine
 }
 
 // newClosed prepares the stack; its machines are removed when the test ends.
-func newClosed(t *testing.T) closed {
+func newSecuredCluster(t *testing.T) securedCluster {
 	t.Helper()
-	c := closed{project: newTestProject(t), config: closedConfig}
+	c := securedCluster{project: newTestProject(t), config: securedConfig}
 	for i := range 3 {
-		c.machines = append(c.machines, testenv.Machine{Stack: closedStack, Name: fmt.Sprintf("closed-%d", i+1)})
+		c.machines = append(c.machines, testenv.Machine{Stack: securedStack, Name: fmt.Sprintf("closed-%d", i+1)})
 	}
-	if _, err := testenv.Sweep(t.Context(), closedStack); err != nil { // what a killed run left
+	if _, err := testenv.Sweep(t.Context(), securedStack); err != nil { // what a killed run left
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if _, err := testenv.Sweep(withoutEnd(t), closedStack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), securedStack); err != nil {
 			t.Error(err)
 		}
 	})
@@ -67,34 +67,34 @@ func newClosed(t *testing.T) closed {
 }
 
 // declare writes the stack file, with kafka.security or without.
-func (c closed) declare(t *testing.T, secure bool) {
+func (c securedCluster) declare(t *testing.T, secure bool) {
 	t.Helper()
 	security := map[bool]string{true: "security: {}, "}[secure]
-	if err := c.write(closedStack, strings.Replace(c.config, "SECURITY", security, 1)); err != nil {
+	if err := c.write(securedStack, strings.Replace(c.config, "SECURITY", security, 1)); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (c closed) up(t *testing.T, args ...string) string {
+func (c securedCluster) up(t *testing.T, args ...string) string {
 	t.Helper()
-	return c.mustOps(t, 0, append([]string{"up", "--stack", closedStack}, args...)...).all()
+	return c.mustOps(t, 0, append([]string{"up", "--stack", securedStack}, args...)...).all()
 }
 
 // at returns the brokers' addresses with a port.
-func (c closed) at(port int) (all []string) {
+func (c securedCluster) at(port int) (all []string) {
 	for i := range c.machines {
 		all = append(all, fmt.Sprintf("172.30.130.%d:%d", 11+i, port))
 	}
 	return all
 }
 
-func (c closed) authority(t *testing.T) certificate.Pair {
+func (c securedCluster) ca(t *testing.T) certificate.Pair {
 	t.Helper()
-	return c.project.authority(t, closedStack)
+	return c.project.ca(t, securedStack)
 }
 
 // authority returns the one that signs the certificates of a stack's cluster.
-func (p project) authority(t *testing.T, stack string) certificate.Pair {
+func (p project) ca(t *testing.T, stack string) certificate.Pair {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(p.dir, ".weir", stack, "authority.pem"))
 	if err != nil {
@@ -105,21 +105,21 @@ func (p project) authority(t *testing.T, stack string) certificate.Pair {
 }
 
 // user returns the settings of a client with a user's certificate.
-func user(t *testing.T, authority certificate.Pair, name string, now time.Time) *tls.Config {
+func userTLSConfig(t *testing.T, ca certificate.Pair, name string, now time.Time) *tls.Config {
 	t.Helper()
-	issued, err := authority.IssueUser(name, now)
+	issued, err := ca.IssueUser(name, now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return holding(t, authority, issued)
+	return clientTLSConfig(t, ca, issued)
 }
 
 // holding returns the settings of a client that trusts an authority, and has a certificate where
 // there is one.
-func holding(t *testing.T, authority, own certificate.Pair) *tls.Config {
+func clientTLSConfig(t *testing.T, ca, own certificate.Pair) *tls.Config {
 	t.Helper()
 	config := &tls.Config{RootCAs: x509.NewCertPool()}
-	if !config.RootCAs.AppendCertsFromPEM([]byte(authority.Certificate)) {
+	if !config.RootCAs.AppendCertsFromPEM([]byte(ca.Certificate)) {
 		t.Fatal("no authority")
 	}
 	if own.Key != "" {
@@ -134,15 +134,15 @@ func holding(t *testing.T, authority, own certificate.Pair) *tls.Config {
 
 // refuses tries everything that a closed cluster must refuse, and a broker's own certificate, which it
 // must not.
-func (c closed) refuses(t *testing.T, when string) {
+func (c securedCluster) wantAccessControl(t *testing.T, when string) {
 	t.Helper()
 	now := time.Now()
-	own := c.authority(t)
-	stranger, err := certificate.NewAuthority("stranger", now)
+	own := c.ca(t)
+	otherCA, err := certificate.NewCA("stranger", now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	foreign, err := stranger.IssueUser("shop", now)
+	foreign, err := otherCA.IssueUser("shop", now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -151,31 +151,31 @@ func (c closed) refuses(t *testing.T, when string) {
 		t.Fatal(err)
 	}
 	const years = 365 * 24 * time.Hour
-	nobody := holding(t, own, certificate.Pair{})
+	anonymous := clientTLSConfig(t, own, certificate.Pair{})
 	rows := []struct {
 		name string
 		port int
 		tls  *tls.Config
 		want string
 	}{
-		{"a broker's own certificate", 9091, holding(t, own, broker), ""},
-		{"no certificate, as a client", 9094, nobody, "certificate required"},
-		{"no certificate, as a broker", 9091, nobody, "certificate required"},
-		{"no certificate, as a controller", 9097, nobody, "certificate required"},
-		{"a certificate of another authority", 9094, holding(t, own, foreign), "unknown certificate authority|unknown certificate|bad certificate"},
-		{"an expired certificate", 9094, user(t, own, "shop", now.Add(-6*years)), "expired certificate|unknown certificate|bad certificate"},
-		{"a certificate for servers alone", 9094, holding(t, own, serving(t, own)), "unsupported certificate|unknown certificate|bad certificate"},
-		{"a server of another authority", 9094, holding(t, stranger, certificate.Pair{}), "signed by unknown authority"},
-		{"a user without rights", 9094, user(t, own, "shop", now), errNotAllowed.Error()},
-		{"a user without rights, as a broker", 9091, user(t, own, "broker", now), errNotAllowed.Error()},
-		{"no password", 9096, nobody, "EOF|closed|reset"},
+		{"a broker's own certificate", 9091, clientTLSConfig(t, own, broker), ""},
+		{"no certificate, as a client", 9094, anonymous, "certificate required"},
+		{"no certificate, as a broker", 9091, anonymous, "certificate required"},
+		{"no certificate, as a controller", 9097, anonymous, "certificate required"},
+		{"a certificate of another authority", 9094, clientTLSConfig(t, own, foreign), "unknown certificate authority|unknown certificate|bad certificate"},
+		{"an expired certificate", 9094, userTLSConfig(t, own, "shop", now.Add(-6*years)), "expired certificate|unknown certificate|bad certificate"},
+		{"a certificate for servers alone", 9094, clientTLSConfig(t, own, serverOnlyCert(t, own)), "unsupported certificate|unknown certificate|bad certificate"},
+		{"a server of another authority", 9094, clientTLSConfig(t, otherCA, certificate.Pair{}), "signed by unknown authority"},
+		{"a user without rights", 9094, userTLSConfig(t, own, "shop", now), errNotAllowed.Error()},
+		{"a user without rights, as a broker", 9091, userTLSConfig(t, own, "broker", now), errNotAllowed.Error()},
+		{"no password", 9096, anonymous, "EOF|closed|reset"},
 		{"no TLS, where it is needed", 9094, nil, "EOF|closed|reset|invalid|timeout"},
 		{"the port without TLS", 9092, nil, "refused"},
 		{"the controllers' port without TLS", 9093, nil, "refused"},
 	}
 	for _, row := range rows {
 		got := "let in"
-		if err := ask(c.at(row.port)[0], row.tls); err != nil {
+		if err := fetchMetadata(c.at(row.port)[0], row.tls); err != nil {
 			got = err.Error()
 		}
 		matches := false
@@ -192,10 +192,10 @@ func (c closed) refuses(t *testing.T, when string) {
 var errNotAllowed = errors.New("no topic is shown")
 
 // ask connects to one broker and asks for its topics, as every client does first.
-func ask(address string, secured *tls.Config) error {
+func fetchMetadata(address string, tlsConfig *tls.Config) error {
 	config := loadConfig()
 	config.Net.DialTimeout, config.Net.ReadTimeout = 5*time.Second, 5*time.Second
-	config.Net.TLS.Enable, config.Net.TLS.Config = secured != nil, secured
+	config.Net.TLS.Enable, config.Net.TLS.Config = tlsConfig != nil, tlsConfig
 	b := sarama.NewBroker(address)
 	if err := b.Open(config); err != nil {
 		return err
@@ -204,42 +204,42 @@ func ask(address string, secured *tls.Config) error {
 	if _, err := b.Connected(); err != nil {
 		return err
 	}
-	answer, err := b.GetMetadata(sarama.NewMetadataRequest(config.Version, []string{"orders"}))
+	resp, err := b.GetMetadata(sarama.NewMetadataRequest(config.Version, []string{"orders"}))
 	if err != nil {
 		return err
 	}
-	if len(answer.Topics) != 1 || errors.Is(answer.Topics[0].Err, sarama.ErrTopicAuthorizationFailed) {
+	if len(resp.Topics) != 1 || errors.Is(resp.Topics[0].Err, sarama.ErrTopicAuthorizationFailed) {
 		return errNotAllowed
 	}
 	return nil
 }
 
 // serving returns a certificate with which nobody may log in.
-func serving(t *testing.T, authority certificate.Pair) certificate.Pair {
+func serverOnlyCert(t *testing.T, ca certificate.Pair) certificate.Pair {
 	t.Helper()
-	return signed(t, authority, &x509.Certificate{
+	return signCert(t, ca, &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "broker"}, IPAddresses: []net.IP{net.IPv4(172, 30, 130, 1)},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	})
 }
 
 // The cluster refuses the same after the next up, and after a reboot.
-func TestOnlyWhoHasAKeyGetsIn(t *testing.T) {
-	c := newClosed(t)
+func TestSecuredCluster_EnforcesAccessControl(t *testing.T) {
+	c := newSecuredCluster(t)
 	c.declare(t, true)
 	c.up(t, "--no-verify")
-	c.refuses(t, "a new cluster")
-	c.operated(t)
-	c.keepsKeys(t)
-	seller := c.users(t)
-	c.renewed(t)
-	c.oneAway(t)
+	c.wantAccessControl(t, "a new cluster")
+	c.testCommands(t)
+	c.wantNoKeyLeaks(t)
+	seller := c.testUsers(t)
+	c.testRenewal(t)
+	c.testMachineDown(t)
 	for _, m := range c.machines {
 		if err := m.Kill(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
 	c.up(t, "--no-verify")
-	c.refuses(t, "after a reboot and an up")
-	c.recovered(t, seller)
+	c.wantAccessControl(t, "after a reboot and an up")
+	c.testRecover(t, seller)
 }

@@ -21,13 +21,13 @@ import (
 
 // closedUsers are a user with kafkatest's ShopRights, and closedTopics the topics that those are about.
 const (
-	closedTopics = `    topics:
+	securedTopics = `    topics:
       - {name: orders.old}
       - {name: prices}
       - {name: prices.eu}
       - {name: prices.secret}
 `
-	closedUsers = `    users:
+	securedUsers = `    users:
       seller:
         write: [orders]
         read: [prices.*]
@@ -37,9 +37,9 @@ const (
 	leavingUser = "      leaving: {write: [orders]}\n"
 )
 
-func (c closed) login(t *testing.T, user string) broker.Login {
+func (c securedCluster) login(t *testing.T, user string) broker.Login {
 	t.Helper()
-	return c.project.login(t, closedStack, user)
+	return c.project.login(t, securedStack, user)
 }
 
 // login returns what ops env writes for the clients of a user.
@@ -56,15 +56,15 @@ func (p project) login(t *testing.T, stack, user string) broker.Login {
 		_, value, _ := strings.Cut(string(text), "\n"+name+"=")
 		*into, _, _ = strings.Cut(value, "\n")
 	}
-	authority, err := os.ReadFile(filepath.Join(dir, "ca.pem"))
+	caPEM, err := os.ReadFile(filepath.Join(dir, "ca.pem"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.Authority = string(authority)
+	l.Authority = string(caPEM)
 	return l
 }
 
-func (c closed) connect(t *testing.T, l broker.Login) kafkatest.User {
+func (c securedCluster) connect(t *testing.T, l broker.Login) kafkatest.User {
 	t.Helper()
 	u, err := kafkatest.Connect(t, &net.Dialer{}, l, c.at(9096)...)
 	if err != nil {
@@ -73,12 +73,12 @@ func (c closed) connect(t *testing.T, l broker.Login) kafkatest.User {
 	return u
 }
 
-func (c closed) eachLetsIn(ctx context.Context, l broker.Login) error {
-	return eachLetsIn(ctx, l, c.at(9096))
+func (c securedCluster) authenticateAll(ctx context.Context, l broker.Login) error {
+	return authenticateAll(ctx, l, c.at(9096))
 }
 
 // eachLetsIn says that every broker takes a password.
-func eachLetsIn(ctx context.Context, l broker.Login, brokers []string) error {
+func authenticateAll(ctx context.Context, l broker.Login, brokers []string) error {
 	access := broker.Access{Client: "a test", Version: sarama.V3_9_0_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	for _, address := range brokers {
 		if err := access.LogIn(ctx, address, l); err != nil {
@@ -90,59 +90,59 @@ func eachLetsIn(ctx context.Context, l broker.Login, brokers []string) error {
 
 // users has users in the cluster, who may do what is declared and nothing else, also after the
 // next up. It returns the login of one.
-func (c closed) users(t *testing.T) broker.Login {
+func (c securedCluster) testUsers(t *testing.T) broker.Login {
 	t.Helper()
-	file := filepath.Join(c.dir, "Pulumi."+closedStack+".yaml")
+	file := filepath.Join(c.dir, "Pulumi."+securedStack+".yaml")
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	staying := strings.Replace(string(text), "    topics:\n", closedTopics, 1) + closedUsers
-	if err := c.write(closedStack, staying+leavingUser); err != nil {
+	staying := strings.Replace(string(text), "    topics:\n", securedTopics, 1) + securedUsers
+	if err := c.write(securedStack, staying+leavingUser); err != nil {
 		t.Fatal(err)
 	}
 	c.up(t, "--no-verify")
 	seller, leaving := c.login(t, "seller"), c.connect(t, c.login(t, "leaving"))
-	c.connect(t, seller).OnlyMay(t)
+	c.connect(t, seller).AssertShopPermissions(t)
 	if err := leaving.Write("orders"); err != nil {
 		t.Error(err)
 	}
 
 	on(t, c.machines[0], "/opt/weir/kafka/current/bin/kafka-acls.sh --bootstrap-server 172.30.130.11:9091 --command-config /etc/weir/kafka/login.properties --add --allow-principal User:mallory --operation Read --topic orders")
-	if err := c.write(closedStack, staying); err != nil {
+	if err := c.write(securedStack, staying); err != nil {
 		t.Fatal(err)
 	}
 	wantAll(t, c.up(t, "--no-verify"), "1 removed")
 	if err := leaving.Write("orders"); !errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
 		t.Errorf("a removed user writes on an open connection: got %v", err)
 	}
-	c.connect(t, seller).OnlyMay(t)
-	wantAll(t, c.mustOps(t, 10, "drift", "--stack", closedStack).stdout, "right mallory: Read on topic orders")
-	c.mustOps(t, 0, "acl", "delete", "--yes", "--stack", closedStack)
-	wantNone(t, c.mustOps(t, 0, "acl", "list", "--stack", closedStack).stdout, "mallory", "leaving")
-	return c.rotated(t, seller)
+	c.connect(t, seller).AssertShopPermissions(t)
+	wantAll(t, c.mustOps(t, 10, "drift", "--stack", securedStack).stdout, "right mallory: Read on topic orders")
+	c.mustOps(t, 0, "acl", "delete", "--yes", "--stack", securedStack)
+	wantNone(t, c.mustOps(t, 0, "acl", "list", "--stack", securedStack).stdout, "mallory", "leaving")
+	return c.testRotation(t, seller)
 }
 
 // rotated gives a user a new password while the old one works, and then ends that.
-func (c closed) rotated(t *testing.T, old broker.Login) broker.Login {
+func (c securedCluster) testRotation(t *testing.T, old broker.Login) broker.Login {
 	t.Helper()
-	said := c.mustOps(t, 0, "user", "password", old.User, "--yes", "--stack", closedStack).all()
+	output := c.mustOps(t, 0, "user", "password", old.User, "--yes", "--stack", securedStack).all()
 	next := c.login(t, old.User)
-	if err := errors.Join(c.eachLetsIn(t.Context(), old), c.eachLetsIn(t.Context(), next)); err != nil || old.Password == next.Password {
+	if err := errors.Join(c.authenticateAll(t.Context(), old), c.authenticateAll(t.Context(), next)); err != nil || old.Password == next.Password {
 		t.Errorf("during a rotation: %v", err)
 	}
-	c.mustOps(t, 2, "user", "password", old.User, "--end-old="+next.Mechanism, "--yes", "--stack", closedStack)
-	said += c.mustOps(t, 0, "user", "password", old.User, "--end-old", "--yes", "--stack", closedStack).all()
-	ended := func(ctx context.Context) error {
-		if err := c.eachLetsIn(ctx, old); !errors.Is(err, broker.ErrWrongPassword) {
+	c.mustOps(t, 2, "user", "password", old.User, "--end-old="+next.Mechanism, "--yes", "--stack", securedStack)
+	output += c.mustOps(t, 0, "user", "password", old.User, "--end-old", "--yes", "--stack", securedStack).all()
+	revoked := func(ctx context.Context) error {
+		if err := c.authenticateAll(ctx, old); !errors.Is(err, broker.ErrWrongPassword) {
 			return errors.New("the old password still works")
 		}
-		return c.eachLetsIn(ctx, next)
+		return c.authenticateAll(ctx, next)
 	}
-	if err := rollout.Wait(t.Context(), 30*time.Second, ended, nil); err != nil {
+	if err := rollout.Wait(t.Context(), 30*time.Second, revoked, nil); err != nil {
 		t.Error(err)
 	}
-	wantNone(t, said, old.Password, next.Password)
+	wantNone(t, output, old.Password, next.Password)
 	wantNoFileWith(t, c.dir, []string{old.Password, next.Password})
 	for _, m := range c.machines {
 		for _, password := range []string{old.Password, next.Password} {

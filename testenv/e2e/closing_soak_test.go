@@ -14,32 +14,32 @@ import (
 
 // A running cluster is closed while clients write 600 messages a second, first to the open port, and
 // then with a certificate. It closes no port that one of them uses. The first run is killed.
-func TestAnOpenClusterClosesUnderLoad(t *testing.T) {
+func TestSecurity_EnabledUnderLoad_Soak(t *testing.T) {
 	for _, kind := range []struct{ name, was, is string }{
 		{"brokers that are controllers", "", ""},
 		{"dedicated controllers", "version: 4.4.0, ", "version: 4.4.0, brokers: {closed-1: 1, closed-2: 2, closed-3: 3}, controllers: {closed-1: 3001, closed-2: 3002, closed-3: 3003}, "},
 	} {
 		t.Run(kind.name, func(t *testing.T) {
-			c := newClosed(t)
+			c := newSecuredCluster(t)
 			c.config = strings.Replace(c.config, kind.was, kind.is, 1)
-			c.closes(t)
+			c.testEnableAuth(t)
 		})
 	}
 }
 
 // The oldest version can be closed from the start, and not later.
-func TestSoakTheOldestVersionStaysClosed(t *testing.T) {
-	c := newClosed(t)
+func TestSecurity_CannotBeDisabledOnOldestVersion_Soak(t *testing.T) {
+	c := newSecuredCluster(t)
 	c.config = strings.Replace(c.config, "version: 4.4.0, ", "version: 3.9.2, ", 1)
 	c.declare(t, true)
 	c.up(t, "--no-verify")
-	c.refuses(t, "Kafka 3.9.2")
+	c.wantAccessControl(t, "Kafka 3.9.2")
 	c.declare(t, false)
-	wantAll(t, c.mustOps(t, 1, "up", "--stack", closedStack, "--no-verify").stderr, "can be neither closed nor opened")
-	c.refuses(t, "Kafka 3.9.2, after an attempt to open it")
+	wantAll(t, c.mustOps(t, 1, "up", "--stack", securedStack, "--no-verify").stderr, "can be neither closed nor opened")
+	c.wantAccessControl(t, "Kafka 3.9.2, after an attempt to open it")
 }
 
-func (c closed) closes(t *testing.T) {
+func (c securedCluster) testEnableAuth(t *testing.T) {
 	t.Helper()
 	c.declare(t, false)
 	c.up(t, "--no-verify")
@@ -48,13 +48,13 @@ func (c closed) closes(t *testing.T) {
 		before = append(before, startLoad(t, fmt.Sprintf("open-%d", i), c.at(9092)))
 	}
 	c.declare(t, true)
-	c.upFor(t, closedStack, 40*time.Second)
+	c.killUpAfter(t, securedStack, 40*time.Second)
 	wantAll(t, c.up(t, "--no-verify"), "still open")
 	wantAll(t, c.up(t, "--no-verify"), "still open", "172.30.130.1 at port 9092")
 	c.permit(t, "mover")
 
 	config := loadConfig()
-	config.Net.TLS.Enable, config.Net.TLS.Config = true, user(t, c.authority(t), "mover", time.Now())
+	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, c.ca(t), "mover", time.Now())
 	for i := range 3 {
 		after = append(after, startLoadAs(t, fmt.Sprintf("closed-%d", i), c.at(9094), config))
 	}
@@ -65,11 +65,11 @@ func (c closed) closes(t *testing.T) {
 	for _, l := range after {
 		l.finish(t)
 	}
-	c.refuses(t, "a cluster that was open")
+	c.wantAccessControl(t, "a cluster that was open")
 }
 
 // permit gives a user all rights for topics, while everybody may do so.
-func (c closed) permit(t *testing.T, name string) {
+func (c securedCluster) permit(t *testing.T, name string) {
 	t.Helper()
 	admin, err := sarama.NewClusterAdmin(c.at(9092), loadConfig())
 	if err != nil {
@@ -85,8 +85,8 @@ func (c closed) permit(t *testing.T, name string) {
 }
 
 // A closed cluster serves everybody again, while clients with a certificate go on.
-func TestAClosedClusterOpensAgainUnderLoad(t *testing.T) {
-	c := newClosed(t)
+func TestSecurity_DisabledUnderLoad_Soak(t *testing.T) {
+	c := newSecuredCluster(t)
 	c.declare(t, true)
 	c.up(t, "--no-verify")
 	config := loadConfig()
@@ -94,19 +94,19 @@ func TestAClosedClusterOpensAgainUnderLoad(t *testing.T) {
 	l := startLoadAs(t, "opened", c.at(9094), config)
 	c.declare(t, false)
 	wantNone(t, c.up(t, "--no-verify"), "certificate)", "still open")
-	if err := ask(c.at(9092)[0], nil); err != nil {
+	if err := fetchMetadata(c.at(9092)[0], nil); err != nil {
 		t.Errorf("a client without a key is not served: %v", err)
 	}
 	l.finish(t)
 }
 
 // operator returns the settings of a client that may do everything.
-func (c closed) operator(t *testing.T) *tls.Config {
+func (c securedCluster) operator(t *testing.T) *tls.Config {
 	t.Helper()
-	own := c.authority(t)
+	own := c.ca(t)
 	issued, err := own.Issue("172.30.130.1", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	return holding(t, own, issued)
+	return clientTLSConfig(t, own, issued)
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestTheClusterIsHealthyAndASecondUpChangesNothing(t *testing.T) {
+func TestUp_SecondRunChangesNothing(t *testing.T) {
 	p := cluster(t)
 	p.mustOps(t, 0, "verify", "--stack", stackName)
 	r := p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
@@ -40,7 +40,7 @@ type report struct {
 	} `json:"checks"`
 }
 
-func TestAStoppedBrokerIsNamedByVerifyAndHealedByUp(t *testing.T) {
+func TestStoppedBroker_ReportedByVerifyAndStartedByUp(t *testing.T) {
 	p := cluster(t)
 	inside(t, "weir-2", "systemctl", "stop", "weir-kafka.service")
 	r := p.mustOps(t, 10, "verify", "--stack", stackName, "-o", "json")
@@ -65,7 +65,7 @@ func TestAStoppedBrokerIsNamedByVerifyAndHealedByUp(t *testing.T) {
 	}
 }
 
-func TestAChangeByHandIsShownByPreviewAndHealedByUp(t *testing.T) {
+func TestManualChange_ShownByPreviewAndRevertedByUp(t *testing.T) {
 	p := cluster(t)
 	const file = "/etc/weir/kafka/server.properties"
 	pid := mainPID(t, "weir-1", "weir-kafka.service")
@@ -81,7 +81,7 @@ func TestAChangeByHandIsShownByPreviewAndHealedByUp(t *testing.T) {
 	}
 }
 
-func TestTheArticlesCommandsWorkOnTheMachines(t *testing.T) {
+func TestKafkaTools_AcceptLegacyFlagsFromArticle(t *testing.T) {
 	cluster(t)
 	const bin = "/opt/weir/kafka/current/bin/"
 	out := inside(t, "weir-1", bin+"kafka-topics.sh", "--create", "--zookeeper", "172.30.78.11:2181,172.30.78.12:2181,172.30.78.13:2181",
@@ -95,14 +95,14 @@ func TestTheArticlesCommandsWorkOnTheMachines(t *testing.T) {
 }
 
 // Kafka's own tool, without the additions of weir's programs in bin.
-func TestTodaysToolRefusesTheAbbreviation(t *testing.T) {
+func TestKafkaTools_UpstreamRejectsAbbreviatedFlag(t *testing.T) {
 	cluster(t)
 	out := inside(t, "weir-1", "sh", "-c", tools+"kafka-run-class.sh org.apache.kafka.tools.TopicCommand --create --bootstrap-server "+brokers[0]+
 		" --replication-factor 3 --partition 3 --topic abbreviated 2>&1 || true")
 	wantAll(t, out, "partition is not a recognized option")
 }
 
-func TestTheCalculatorSurvivesKillsWithoutLossOrDoubleCount(t *testing.T) {
+func TestCalculator_CountsExactlyOnceAcrossKills(t *testing.T) {
 	p := cluster(t)
 	for kill := range 5 {
 		inside(t, "weir-2", "systemctl", "kill", "--signal", "KILL", "weir-job-popularity.service")
@@ -116,7 +116,7 @@ func TestTheCalculatorSurvivesKillsWithoutLossOrDoubleCount(t *testing.T) {
 	p.mustOps(t, 0, "verify", "--stack", stackName, "--only", "jobs")
 }
 
-func TestStatusKnowsWhoLeadsAndWhatRuns(t *testing.T) {
+func TestStatus_ReportsLeadersAndServices(t *testing.T) {
 	p := cluster(t)
 	var r result
 	eventually(t, "the calculator, which was killed five times, counts as running", func() bool {

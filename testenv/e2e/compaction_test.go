@@ -32,7 +32,7 @@ func compactable() map[string]*string {
 
 // compacted waits until a partition has each of its keys once, and returns the remaining
 // records. The key of the records that begin new segments may occur more often.
-func (l *flood) compacted(topic string, partition int32) (left []*sarama.ConsumerMessage) {
+func (l *floodTopic) compacted(topic string, partition int32) (left []*sarama.ConsumerMessage) {
 	l.t.Helper()
 	l.until(fmt.Sprintf("%s-%d is compacted", topic, partition), func() bool {
 		l.write(topic, partition, &sarama.ProducerMessage{Key: sarama.StringEncoder(snapshot.TopKey)}) // begins a new segment
@@ -49,7 +49,7 @@ func (l *flood) compacted(topic string, partition int32) (left []*sarama.Consume
 }
 
 // write writes messages to a partition, in one go, and waits until readers see them.
-func (l *flood) write(topic string, partition int32, messages ...*sarama.ProducerMessage) {
+func (l *floodTopic) write(topic string, partition int32, messages ...*sarama.ProducerMessage) {
 	l.t.Helper()
 	config := *l.client.Config()
 	config.Producer.Return.Successes = true

@@ -10,10 +10,10 @@ import (
 
 // A wrong config is refused before any machine is contacted: nothing answers at
 // these addresses, and that is never noticed.
-func TestMistakesInAConfigAreAllToldAtOnceAndNothingIsDone(t *testing.T) {
+func TestUp_ReportsAllConfigErrorsBeforeConnecting(t *testing.T) {
 	for _, c := range []struct {
 		name, config string
-		says         []string
+		want         []string
 	}{
 		{
 			"two machines with one address or one name, and unknown keys", `
@@ -60,8 +60,8 @@ func TestMistakesInAConfigAreAllToldAtOnceAndNothingIsDone(t *testing.T) {
 				t.Fatal(err)
 			}
 			r := p.mustOps(t, 2, "up", "--stack", "refused")
-			wantAll(t, r.stderr, append(c.says, "Pulumi.refused.yaml")...)
-			wantPresentable(t, r, map[string]string{"sudoPassword": "in-plain-sight"})
+			wantAll(t, r.stderr, append(c.want, "Pulumi.refused.yaml")...)
+			wantCleanOutput(t, r, map[string]string{"sudoPassword": "in-plain-sight"})
 			if _, err := os.Stat(filepath.Join(p.dir, ".weir")); !os.IsNotExist(err) {
 				t.Errorf("a directory .weir was made (stat says: %v)", err)
 			}

@@ -12,11 +12,11 @@ import (
 
 // A person changes brokers, moves replicas and looks at groups as on any cluster, although no
 // broker is a controller.
-func TestSoakAClusterWithControllersOfItsOwnIsOperated(t *testing.T) {
-	a := newApart(t)
+func TestDedicatedControllers_AdminCommands_Soak(t *testing.T) {
+	a := newDedicatedCluster(t)
 	ops := func(args ...string) string {
 		t.Helper()
-		return a.mustOps(t, 0, append(args, "--stack", apartStack)...).all()
+		return a.mustOps(t, 0, append(args, "--stack", dedicatedStack)...).all()
 	}
 	ops("topic", "create", "moved", "--partitions", "3", "--replication-factor", "2", "--yes")
 
@@ -26,22 +26,22 @@ func TestSoakAClusterWithControllersOfItsOwnIsOperated(t *testing.T) {
 	}
 	ops("config", "set", "broker", "all", "--unset", "log.cleaner.threads", "--yes")
 
-	on(t, testenv.Machine{Stack: apartStack, Name: "apart-1"}, `cd /opt/weir/kafka/current/bin
+	on(t, testenv.Machine{Stack: dedicatedStack, Name: "apart-1"}, `cd /opt/weir/kafka/current/bin
 for i in 1 2 3; do echo $i; done | ./kafka-console-producer.sh --bootstrap-server 172.30.102.11:9092 --topic moved
 setsid nohup timeout 100 ./kafka-console-consumer.sh --bootstrap-server 172.30.102.11:9092 --topic moved \
   --consumer-property group.protocol=consumer --group modern --from-beginning >/dev/null 2>&1 </dev/null &`)
-	said := ""
-	for until := time.Now().Add(time.Minute); !strings.Contains(said, "Stable, 1 member"); time.Sleep(time.Second) {
+	output := ""
+	for until := time.Now().Add(time.Minute); !strings.Contains(output, "Stable, 1 member"); time.Sleep(time.Second) {
 		if time.Now().After(until) {
-			t.Fatalf("the group has no member after a minute:\n%s", said)
+			t.Fatalf("the group has no member after a minute:\n%s", output)
 		}
-		r, err := a.ops(t.Context(), "group", "describe", "modern", "--stack", apartStack) // it comes to be
+		r, err := a.ops(t.Context(), "group", "describe", "modern", "--stack", dedicatedStack) // it comes to be
 		if err != nil {
 			t.Fatal(err)
 		}
-		said = r.all()
+		output = r.all()
 	}
-	wantAll(t, said, "console-consumer", "moved-2")
+	wantAll(t, output, "console-consumer", "moved-2")
 
 	ops("topic", "reassign", "moved", "--to", "2,3", "--yes")
 	wantAll(t, ops("topic", "reassign", "moved", "--to", "2,3", "--yes"), "nothing")

@@ -13,9 +13,9 @@ import (
 )
 
 // apartStack is a cluster with dedicated controllers.
-var apartStack = stackName + "-apart"
+var dedicatedStack = stackName + "-apart"
 
-const apartConfig = `config:
+const dedicatedConfig = `config:
   weir:cluster:
     machines:
       - {name: apart-1, address: 172.30.102.11, container: true}
@@ -34,34 +34,34 @@ const apartConfig = `config:
 `
 
 // apart is such a cluster, and its project.
-type apart struct{ project }
+type dedicatedCluster struct{ project }
 
-const threeApart = "apart-1: 3001, apart-4: 3004, apart-5: 3005"
+const threeControllers = "apart-1: 3001, apart-4: 3004, apart-5: 3005"
 
 // newApart brings up such a cluster; its machines are removed when the test ends.
-func newApart(t *testing.T) apart {
+func newDedicatedCluster(t *testing.T) dedicatedCluster {
 	t.Helper()
-	a := apart{newTestProject(t)}
-	if _, err := testenv.Sweep(t.Context(), apartStack); err != nil { // what a killed run left
+	a := dedicatedCluster{newTestProject(t)}
+	if _, err := testenv.Sweep(t.Context(), dedicatedStack); err != nil { // what a killed run left
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if _, err := testenv.Sweep(withoutEnd(t), apartStack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), dedicatedStack); err != nil {
 			t.Error(err)
 		}
 	})
-	a.up(t, threeApart, "--no-verify")
+	a.up(t, threeControllers, "--no-verify")
 	return a
 }
 
 // up declares controllers, runs ops up, and checks that these controllers vote, and no
 // others. It returns the output.
-func (a apart) up(t *testing.T, controllers string, args ...string) string {
+func (a dedicatedCluster) up(t *testing.T, controllers string, args ...string) string {
 	t.Helper()
-	if err := a.write(apartStack, strings.Replace(apartConfig, "CONTROLLERS", controllers, 1)); err != nil {
+	if err := a.write(dedicatedStack, strings.Replace(dedicatedConfig, "CONTROLLERS", controllers, 1)); err != nil {
 		t.Fatal(err)
 	}
-	said := a.mustOps(t, 0, append([]string{"up", "--stack", apartStack}, args...)...)
+	upResult := a.mustOps(t, 0, append([]string{"up", "--stack", dedicatedStack}, args...)...)
 	var status struct {
 		Kafka struct {
 			Controllers []struct {
@@ -75,7 +75,7 @@ func (a apart) up(t *testing.T, controllers string, args ...string) string {
 	var r result
 	eventually(t, "all services run for long enough to count on them", func() bool { // one may have ended while it was repaired
 		var err error
-		r, err = a.ops(t.Context(), "status", "--stack", apartStack, "-o", "json")
+		r, err = a.ops(t.Context(), "status", "--stack", dedicatedStack, "-o", "json")
 		return err == nil && r.code == 0
 	})
 	if err := json.Unmarshal([]byte(r.stdout), &status); err != nil {
@@ -90,65 +90,65 @@ func (a apart) up(t *testing.T, controllers string, args ...string) string {
 	if got := strings.Join(works, ", "); got != controllers || len(status.Away) > 0 {
 		t.Errorf("the controllers at work are %q, want %q; away are %v", got, controllers, status.Away)
 	}
-	return said.all()
+	return upResult.all()
 }
 
 // brokers returns the processes of the brokers, by machine.
-func (a apart) brokers(t *testing.T) map[string]string {
+func (a dedicatedCluster) brokers(t *testing.T) map[string]string {
 	t.Helper()
 	return a.processes(t, "weir-kafka.service", "apart-1", "apart-2", "apart-3")
 }
 
-func (a apart) processes(t *testing.T, unit string, machines ...string) map[string]string {
+func (a dedicatedCluster) processes(t *testing.T, unit string, machines ...string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
 	for _, name := range machines {
-		all[name] = strings.TrimSpace(on(t, testenv.Machine{Stack: apartStack, Name: name}, "systemctl show --property=MainPID --value "+unit))
+		all[name] = strings.TrimSpace(on(t, testenv.Machine{Stack: dedicatedStack, Name: name}, "systemctl show --property=MainPID --value "+unit))
 	}
 	return all
 }
 
 // While a cluster takes messages, its controllers become more and fewer, and one dies with
 // its disk. The brokers run on, until they would know too few of those that stay.
-func TestSoakControllersJoinLeaveAndAreReplaced(t *testing.T) {
-	a := newApart(t)
-	wantAll(t, a.up(t, threeApart, "--no-verify"), "nothing to change")
+func TestDedicatedControllers_AddRemoveAndReplace_Soak(t *testing.T) {
+	a := newDedicatedCluster(t)
+	wantAll(t, a.up(t, threeControllers, "--no-verify"), "nothing to change")
 	l := startLoad(t, "apart", []string{"172.30.102.11:9092", "172.30.102.12:9092", "172.30.102.13:9092"})
 	before := a.brokers(t)
 
 	a.up(t, "apart-1: 3001, apart-2: 3002, apart-3: 3003, apart-4: 3004, apart-5: 3005", "--no-verify")
-	if err := testenv.Remove(t.Context(), apartStack, "apart-5"); err != nil { // and its disk
+	if err := testenv.Remove(t.Context(), dedicatedStack, "apart-5"); err != nil { // and its disk
 		t.Fatal(err)
 	}
-	few := "apart-2: 3002, apart-3: 3003, apart-5: 3005"
-	if err := a.write(apartStack, strings.Replace(apartConfig, "CONTROLLERS", few, 1)); err != nil {
+	remaining := "apart-2: 3002, apart-3: 3003, apart-5: 3005"
+	if err := a.write(dedicatedStack, strings.Replace(dedicatedConfig, "CONTROLLERS", remaining, 1)); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, a.mustOps(t, 1, "up", "--stack", apartStack, "--yes", "--no-verify").all(), "knows 1 of the controllers that stay", "run bin/ops roll --stack "+apartStack)
+	wantAll(t, a.mustOps(t, 1, "up", "--stack", dedicatedStack, "--yes", "--no-verify").all(), "knows 1 of the controllers that stay", "run bin/ops roll --stack "+dedicatedStack)
 	if after := a.brokers(t); !maps.Equal(after, before) {
 		t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
 	}
-	a.mustOps(t, 0, "roll", "--stack", apartStack, "--yes")
-	a.up(t, few, "--no-verify")
+	a.mustOps(t, 0, "roll", "--stack", dedicatedStack, "--yes")
+	a.up(t, remaining, "--no-verify")
 
-	if err := a.write(apartStack, strings.Replace(apartConfig, "CONTROLLERS", "apart-1: 3011, apart-4: 3014", 1)); err != nil {
+	if err := a.write(dedicatedStack, strings.Replace(dedicatedConfig, "CONTROLLERS", "apart-1: 3011, apart-4: 3014", 1)); err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, a.mustOps(t, 1, "up", "--stack", apartStack, "--yes").all(), "nothing was changed", "leave 2 of them in the list")
-	a.up(t, few, "--no-verify")
+	wantAll(t, a.mustOps(t, 1, "up", "--stack", dedicatedStack, "--yes").all(), "nothing was changed", "leave 2 of them in the list")
+	a.up(t, remaining, "--no-verify")
 
-	wantAll(t, a.mustOps(t, 0, "verify", "--stack", apartStack).stdout, "is healthy")
-	a.mustOps(t, 0, "drift", "--stack", apartStack)
+	wantAll(t, a.mustOps(t, 0, "verify", "--stack", dedicatedStack).stdout, "is healthy")
+	a.mustOps(t, 0, "drift", "--stack", dedicatedStack)
 	l.finish(t)
 }
 
-func TestSoakControllersOfTheirOwnAreRestarted(t *testing.T) {
-	a := newApart(t)
-	wantAll(t, a.mustOps(t, 0, "describe", "controller", "apart-4", "--stack", apartStack).stdout, "3004 on apart-4", "172.30.102.14:9093", "version", "4.4.0")
+func TestDedicatedControllers_RollingRestart_Soak(t *testing.T) {
+	a := newDedicatedCluster(t)
+	wantAll(t, a.mustOps(t, 0, "describe", "controller", "apart-4", "--stack", dedicatedStack).stdout, "3004 on apart-4", "172.30.102.14:9093", "version", "4.4.0")
 	l := startLoad(t, "rolled", []string{"172.30.102.11:9092", "172.30.102.12:9092", "172.30.102.13:9092"})
-	wantAll(t, a.mustOps(t, 0, "roll", "--stack", apartStack, "--controllers", "--yes").all(), "its controller leads", "6 servers restarted")
+	wantAll(t, a.mustOps(t, 0, "roll", "--stack", dedicatedStack, "--controllers", "--yes").all(), "its controller leads", "6 servers restarted")
 	before := a.brokers(t)
-	wantAll(t, a.mustOps(t, 0, "roll", "--stack", apartStack, "--only", "3001,apart-4", "--yes").all(), "2 servers restarted", "all controllers vote")
+	wantAll(t, a.mustOps(t, 0, "roll", "--stack", dedicatedStack, "--only", "3001,apart-4", "--yes").all(), "2 servers restarted", "all controllers vote")
 	if after := a.brokers(t); !maps.Equal(after, before) {
 		t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
 	}
@@ -157,37 +157,37 @@ func TestSoakControllersOfTheirOwnAreRestarted(t *testing.T) {
 
 // A controller without its disk falls, and systemd starts it again and again: up repairs it in
 // one go, whether or not it runs at the moment.
-func TestSoakAControllerWithoutItsDiskIsRepairedWhileItFalls(t *testing.T) {
-	a := newApart(t)
+func TestDedicatedControllers_RepairedAfterDiskLoss_Soak(t *testing.T) {
+	a := newDedicatedCluster(t)
 	before := a.brokers(t)
-	on(t, testenv.Machine{Stack: apartStack, Name: "apart-4"}, `unit=weir-kafka-controller.service
+	on(t, testenv.Machine{Stack: dedicatedStack, Name: "apart-4"}, `unit=weir-kafka-controller.service
 find /var/lib/weir/kafka-controller -mindepth 1 -delete
 systemctl kill --signal=KILL $unit
 until [ $(systemctl show --property=NRestarts --value $unit) -ge 3 ]; do sleep 1; done`)
-	a.up(t, threeApart, "--no-verify")
-	wantAll(t, a.mustOps(t, 0, "verify", "--stack", apartStack).stdout, "is healthy")
+	a.up(t, threeControllers, "--no-verify")
+	wantAll(t, a.mustOps(t, 0, "verify", "--stack", dedicatedStack).stdout, "is healthy")
 	if after := a.brokers(t); !maps.Equal(after, before) {
 		t.Errorf("the brokers' processes are %v, were %v; want the same", after, before)
 	}
 }
 
 // Settings that only brokers use are written for controllers too, and restart none.
-func TestSoakASettingOfBrokersRestartsNoController(t *testing.T) {
-	a := newApart(t)
+func TestDedicatedControllers_NotRestartedForBrokerSetting_Soak(t *testing.T) {
+	a := newDedicatedCluster(t)
 	controllers := func() map[string]string {
 		return a.processes(t, "weir-kafka-controller.service", "apart-1", "apart-4", "apart-5")
 	}
 	before, brokers := controllers(), a.brokers(t)
-	set := strings.NewReplacer("CONTROLLERS", threeApart, "heap: 384m", "heap: 384m\n      config: {replica.fetch.wait.max.ms: 400}").Replace(apartConfig)
-	if err := a.write(apartStack, set); err != nil {
+	set := strings.NewReplacer("CONTROLLERS", threeControllers, "heap: 384m", "heap: 384m\n      config: {replica.fetch.wait.max.ms: 400}").Replace(dedicatedConfig)
+	if err := a.write(dedicatedStack, set); err != nil {
 		t.Fatal(err)
 	}
-	a.mustOps(t, 0, "up", "--stack", apartStack, "--yes")
+	a.mustOps(t, 0, "up", "--stack", dedicatedStack, "--yes")
 	if after := controllers(); !maps.Equal(after, before) {
 		t.Errorf("the controllers' processes are %v, were %v; want the same", after, before)
 	}
 	if maps.Equal(a.brokers(t), brokers) {
 		t.Error("no broker was restarted, and each reads the setting when it starts")
 	}
-	wantAll(t, a.mustOps(t, 0, "up", "--stack", apartStack, "--yes", "--no-verify").all(), "nothing to change")
+	wantAll(t, a.mustOps(t, 0, "up", "--stack", dedicatedStack, "--yes", "--no-verify").all(), "nothing to change")
 }

@@ -10,23 +10,23 @@ import (
 
 // All brokers stopped at once, and one of them has lost its disk: it is in sync by the
 // cluster's records, and must not be the first to lead.
-func TestSoakAClusterThatIsDownStartsAnEmptyBrokerLast(t *testing.T) {
+func TestUp_StartsEmptyBrokerLastAfterFullOutage_Soak(t *testing.T) {
 	p := cluster(t)
-	keptOn(t, "kept-while-down", 2, 0)
+	seedTopicOn(t, "kept-while-down", 2, 0)
 	for _, name := range []string{"weir-1", "weir-2", "weir-3"} {
 		inside(t, name, "systemctl", "kill", "--signal", "KILL", "weir-kafka.service")
 		inside(t, name, "systemctl", "stop", "weir-kafka.service")
 	}
 	inside(t, "weir-3", "rm", "-r", "/var/lib/weir/kafka")
 	p.mustOps(t, 0, "up", "--stack", stackName)
-	handMade{brokers: brokers}.wantKept(t, "kept-while-down", countedMessages)
+	existingCluster{brokers: brokers}.wantMessages(t, "kept-while-down", countedMessages)
 }
 
 // Of the copies that are left, the one that Kafka would choose is not the fullest.
-func TestSoakTheFullestCopyLeads(t *testing.T) {
+func TestUncleanElection_PicksReplicaWithMostRecords_Soak(t *testing.T) {
 	p := cluster(t)
 	const topic = "kept-unequally"
-	keptOn(t, topic, 2, 0, 1)
+	seedTopicOn(t, topic, 2, 0, 1)
 	const stop, start = "stop", "start"
 	do := func(what string, machines ...string) {
 		t.Helper()
@@ -35,10 +35,10 @@ func TestSoakTheFullestCopyLeads(t *testing.T) {
 		}
 	}
 	do(stop, "weir-1")
-	number(t, brokers[1:], topic, countedMessages)
+	produceNumbered(t, brokers[1:], topic, countedMessages)
 	do(stop, "weir-2", "weir-3")
 	do(start, "weir-1", "weir-2")
-	t.Cleanup(func() { _, _ = machine("weir-3").Exec(withoutEnd(t), "systemctl", start, "weir-kafka.service") })
+	t.Cleanup(func() { _, _ = machine("weir-3").Exec(cleanupContext(t), "systemctl", start, "weir-kafka.service") })
 	var r result
 	eventually(t, "both copies are counted", func() bool {
 		r, _ = p.ops(t.Context(), "topic", "elect", "--unclean", topic, "--dry-run", "--stack", stackName) // brokers are coming up
@@ -51,9 +51,9 @@ func TestSoakTheFullestCopyLeads(t *testing.T) {
 }
 
 // Each broker fills its new directory from the others before the next one's turn.
-func TestSoakBrokersKeepTheirDataElsewhereUnderLoad(t *testing.T) {
+func TestDataDir_ChangedUnderLoad_Soak(t *testing.T) {
 	p := cluster(t)
-	asBefore(t, p)
+	restoreOnCleanup(t, p)
 	l := startLoad(t, "moving-house", brokers)
 	if err := p.write(stackName, strings.Replace(stackConfig, "kafka: {", "kafka: {dataDir: /srv/kafka, ", 1)); err != nil {
 		t.Fatal(err)
@@ -64,35 +64,35 @@ func TestSoakBrokersKeepTheirDataElsewhereUnderLoad(t *testing.T) {
 }
 
 var (
-	takeAlong = regexp.MustCompile(`as root on \S+: (.*/)`)
-	giveUp    = regexp.MustCompile(`bin/ops (up --give-up \S+ --stack \S+)`)
+	copyHint    = regexp.MustCompile(`as root on \S+: (.*/)`)
+	discardHint = regexp.MustCompile(`bin/ops (up --give-up \S+ --stack \S+)`)
 )
 
 // A single broker's data is taken to another directory as the refusal says, and not left
 // there when the first one is declared again.
-func TestSoakDataIsTakenAlongToAnotherDirectory(t *testing.T) {
+func TestDataDir_SingleBrokerRequiresManualCopy_Soak(t *testing.T) {
 	g := newSmall(t, 31)
 	g.mustOps(t, 0, "up", "--stack", smallName, "--no-verify")
-	h := handMade{machines: g.machines, brokers: []string{g.machines[0].Address + ":9092"}}
-	h.keep(t, "taken-along", countedMessages)
+	h := existingCluster{machines: g.machines, brokers: []string{g.machines[0].Address + ":9092"}}
+	h.seedTopic(t, "taken-along", countedMessages)
 	here := fill(t, smallStack, map[string]any{"machine": g.machines[0], "queued": 500})
 	for _, config := range []string{strings.Replace(here, "kafka: {", "kafka: {dataDir: /srv/kafka, ", 1), here} {
 		if err := g.write(g.stack, config); err != nil {
 			t.Fatal(err)
 		}
 		r := g.mustOps(t, 1, "up", "--stack", smallName, "--no-verify")
-		command := takeAlong.FindStringSubmatch(r.all())
+		command := copyHint.FindStringSubmatch(r.all())
 		if command == nil {
 			t.Fatalf("it does not say how to take the data along:\n%s", r.all())
 		}
 		on(t, g.machines[0], "rm -rf "+strings.Fields(command[1])[6]+"; "+command[1])
 		g.mustOps(t, 0, "up", "--stack", smallName)
-		h.wantKept(t, "taken-along", countedMessages)
+		h.wantMessages(t, "taken-along", countedMessages)
 	}
 
 	on(t, g.machines[0], "systemctl stop weir-kafka.service; rm -r /var/lib/weir/kafka")
 	r := g.mustOps(t, 1, "up", "--stack", smallName, "--no-verify")
-	command := giveUp.FindStringSubmatch(r.all())
+	command := discardHint.FindStringSubmatch(r.all())
 	if command == nil {
 		t.Fatalf("it does not say how to begin anew:\n%s", r.all())
 	}

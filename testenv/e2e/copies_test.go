@@ -12,13 +12,13 @@ import (
 )
 
 // behind is a topic with replicas on two brokers, one of which is not in sync.
-type behind struct {
+type laggingTopic struct {
 	topic, machine string
 	lagging        int32
 }
 
 // keptOn makes a topic of one partition on these brokers, with numbered messages.
-func keptOn(t *testing.T, topic string, replicas ...int32) {
+func seedTopicOn(t *testing.T, topic string, replicas ...int32) {
 	t.Helper()
 	admin, err := sarama.NewClusterAdmin(brokers, loadConfig())
 	if err != nil {
@@ -39,23 +39,23 @@ func keptOn(t *testing.T, topic string, replicas ...int32) {
 			_ = admin.Close()
 		}
 	})
-	number(t, brokers, topic, countedMessages)
+	produceNumbered(t, brokers, topic, countedMessages)
 }
 
 // leaveBehind stops the second broker, so that the first alone is in sync.
-func leaveBehind(t *testing.T, ahead, lagging int32) behind {
+func newLaggingTopic(t *testing.T, ahead, lagging int32) laggingTopic {
 	t.Helper()
-	b := behind{topic: "kept-by-one", machine: fmt.Sprintf("weir-%d", lagging+1), lagging: lagging}
-	keptOn(t, b.topic, ahead, lagging)
+	b := laggingTopic{topic: "kept-by-one", machine: fmt.Sprintf("weir-%d", lagging+1), lagging: lagging}
+	seedTopicOn(t, b.topic, ahead, lagging)
 	inside(t, b.machine, "systemctl", "stop", "weir-kafka.service")
 	return b
 }
 
-var advised = regexp.MustCompile(`bin/ops (topic elect --unclean [^;]*);`)
+var electHint = regexp.MustCompile(`bin/ops (topic elect --unclean [^;]*);`)
 
 // lead starts the broker that is not in sync, and makes it the leader, as an up that
 // refuses to continue advises.
-func (b behind) lead(t *testing.T, p project) {
+func (b laggingTopic) lead(t *testing.T, p project) {
 	t.Helper()
 	inside(t, b.machine, "systemctl", "start", "weir-kafka.service")
 	var r result
@@ -65,7 +65,7 @@ func (b behind) lead(t *testing.T, p project) {
 	})
 	t.Logf("ops up said:\n%s", r.all())
 	wantAll(t, r.all(), "nothing was changed", "would start on weir-3 without its data")
-	command := advised.FindStringSubmatch(r.all())
+	command := electHint.FindStringSubmatch(r.all())
 	if command == nil {
 		t.Fatal("it advises no election")
 	}
@@ -73,14 +73,14 @@ func (b behind) lead(t *testing.T, p project) {
 	t.Logf("ops %s said:\n%s", command[1], r.all())
 }
 
-func (b behind) wantKept(t *testing.T) {
+func (b laggingTopic) wantKept(t *testing.T) {
 	t.Helper()
-	handMade{brokers: brokers}.wantKept(t, b.topic, countedMessages)
+	existingCluster{brokers: brokers}.wantMessages(t, b.topic, countedMessages)
 }
 
-func TestAnOnlyCopyIsNotLeftInAnotherDirectory(t *testing.T) {
+func TestDataDir_RejectsChangeThatLosesOnlyReplica(t *testing.T) {
 	p := cluster(t)
-	keptOn(t, "kept-once", 0)
+	seedTopicOn(t, "kept-once", 0)
 	config := strings.Replace(stackConfig, "kafka: {", "kafka: {dataDir: /srv/kafka, ", 1)
 	if err := p.write(stackName, config); err != nil {
 		t.Fatal(err)

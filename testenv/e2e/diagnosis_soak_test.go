@@ -102,7 +102,7 @@ func TestSoakDiagnosis(t *testing.T) {
 	d := diagnosed{project: newTestProject(t)}
 	var addresses []string
 	for n := range 3 {
-		m := passing(t, n+1)
+		m := tempMachine(t, n+1)
 		on(t, m, "mount --make-rprivate /")
 		d.machines, addresses = append(d.machines, m), append(addresses, m.Address)
 	}
@@ -120,7 +120,7 @@ func TestSoakDiagnosis(t *testing.T) {
 		wantAll(t, on(t, d.machines[monitored], "systemctl show -p NRestarts,SubState "+exporterUnit), "NRestarts=0\n", "SubState=running")
 	})
 	t.Run("ssh through a jump host", func(t *testing.T) {
-		jump, target := reached(d.machines[0]), reached(d.machines[1])
+		jump, target := sshHost(d.machines[0]), sshHost(d.machines[1])
 		target.Jump = &jump
 		if out, err := exec.CommandContext(t.Context(), "sh", "-c", target.SSHCommand("hostname")).Output(); err != nil || strings.TrimSpace(string(out)) != target.Name {
 			t.Errorf("%s: got %q, %v", target.SSHCommand("hostname"), out, err)

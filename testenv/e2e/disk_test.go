@@ -14,7 +14,7 @@ import (
 
 // A disk may fill at any time. The error names the file that was being written, and
 // nothing else was begun; once there is room, the next run does the rest.
-func TestADiskThatFillsUpIsNamedAndNothingIsHalfSwitched(t *testing.T) {
+func TestApply_FullDiskFailsWithoutPartialChanges(t *testing.T) {
 	p := connect(t)
 	for _, c := range []struct {
 		name, dir string // the disk
@@ -38,7 +38,7 @@ func TestADiskThatFillsUpIsNamedAndNothingIsHalfSwitched(t *testing.T) {
 			want := sleeper("filled")
 			undo(t, p.at, "umount "+c.dir+" 2>/dev/null || true")
 			on(t, p.at, "mkdir -p "+c.dir+"; mount -t tmpfs -o size=1m,mode=0755 small "+c.dir)
-			p.owned(t, want)
+			p.install(t, want)
 			pid := p.pid(t, "weir-filled.service")
 			next := want
 			next.Services = append([]provision.Service(nil), want.Services...)

@@ -40,7 +40,7 @@ func (r driftReport) listed() []string {
 }
 
 // drifted asks `ops drift` and expects an exit code.
-func (p project) drifted(t *testing.T, code int) driftReport {
+func (p project) drift(t *testing.T, code int) driftReport {
 	t.Helper()
 	var r driftReport
 	got := p.mustOps(t, code, "drift", "--stack", stackName, "-o", "json")
@@ -51,7 +51,7 @@ func (p project) drifted(t *testing.T, code int) driftReport {
 }
 
 // changedOn holds the manual changes on each machine of the cluster.
-var changedOn = map[string]string{
+var manualChanges = map[string]string{
 	// Changes that need no restart of a broker or member.
 	"weir-1": `chmod 0600 /etc/weir/kafka/producer.properties
 systemctl disable --quiet --now weir-job-producer
@@ -70,18 +70,18 @@ sed -i 's|/etc/weir/kafka/log4j.properties|/etc/hostname|' /var/lib/weir/manifes
 }
 
 // disturbed lists the services that must have been restarted then, and no more.
-var disturbed = []string{
+var wantRestarted = []string{
 	"weir-1 weir-job-producer", "weir-2 weir-kafka", "weir-2 weir-zookeeper", "weir-3 weir-kafka",
 }
 
-func TestDriftIsListedOnEveryMachineAndUpHealsExactlyThat(t *testing.T) {
+func TestDrift_ReportedAndRepairedWithMinimalRestarts(t *testing.T) {
 	p := cluster(t)
-	if calm := p.drifted(t, 0); calm.Drifted || len(calm.Machines) != 3 {
-		t.Fatalf("before anything was changed: %+v", calm)
+	if initial := p.drift(t, 0); initial.Drifted || len(initial.Machines) != 3 {
+		t.Fatalf("before anything was changed: %+v", initial)
 	}
 	before := processes(t)
-	for _, name := range slices.Sorted(maps.Keys(changedOn)) {
-		inside(t, name, "sh", "-ec", changedOn[name])
+	for _, name := range slices.Sorted(maps.Keys(manualChanges)) {
+		inside(t, name, "sh", "-ec", manualChanges[name])
 	}
 	inside(t, "weir-1", "/opt/weir/kafka/current/bin/kafka-configs.sh", "--bootstrap-server", "172.30.78.11:9092",
 		"--alter", "--topic", "user-behavior-topic", "--add-config", "retention.ms=86400000")
@@ -103,7 +103,7 @@ func TestDriftIsListedOnEveryMachineAndUpHealsExactlyThat(t *testing.T) {
 		"weir-3 kafka stranger /etc/systemd/system/weir-kafka.service.d/nice.conf: a drop-in of weir-kafka.service",
 		"weir-3 zookeeper directory /var/log/weir/zookeeper: 0750 nobody:weir-zookeeper",
 	}
-	listed := p.drifted(t, 10).listed()
+	listed := p.drift(t, 10).listed()
 	if !slices.EqualFunc(listed, want, strings.HasPrefix) {
 		t.Errorf("listed are\n%s\nwant\n%s", strings.Join(listed, "\n"), strings.Join(want, "\n"))
 	}
@@ -112,11 +112,11 @@ func TestDriftIsListedOnEveryMachineAndUpHealsExactlyThat(t *testing.T) {
 	wantAll(t, text, "    +log.roll.jitter.hours=1\n", "libs/stray.jar was added", "bin/kafka-topics.sh was changed", "14 differences;")
 
 	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
-	p.drifted(t, 0)
+	p.drift(t, 0)
 	after := processes(t)
 	for name, pid := range before {
-		if another := after[name] != pid; another != slices.Contains(disturbed, name) {
-			t.Errorf("%s is process %s, was %s; want another: %v", name, after[name], pid, !another)
+		if restarted := after[name] != pid; restarted != slices.Contains(wantRestarted, name) {
+			t.Errorf("%s is process %s, was %s; want another: %v", name, after[name], pid, !restarted)
 		}
 	}
 	kept := inside(t, "weir-1", "sh", "-c", "cat /var/lib/weir/aside/*/etc/weir/*note*; test -s /etc/hostname; ls /opt/weir/releases")
@@ -124,17 +124,17 @@ func TestDriftIsListedOnEveryMachineAndUpHealsExactlyThat(t *testing.T) {
 	wantNone(t, kept, "kafka-0.0.1")
 }
 
-func TestAMachineThatDoesNotAnswerIsNotCalm(t *testing.T) {
+func TestDrift_ReportsUnreachableMachine(t *testing.T) {
 	p := cluster(t)
 	inside(t, "weir-2", "systemctl", "stop", "ssh")
 	inside(t, "weir-3", "chmod", "0600", "/etc/weir/kafka/producer.properties")
-	r := p.drifted(t, 10)
+	r := p.drift(t, 10)
 	inside(t, "weir-2", "systemctl", "start", "ssh")
 	if len(r.Machines) != 3 || r.Machines[0].Unreachable != "" || !strings.Contains(r.Machines[1].Unreachable, "weir-2") || len(r.Machines[2].Differences) != 1 {
 		t.Errorf("want weir-2 unreachable, and weir-3's difference all the same; got %+v", r)
 	}
 	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
-	p.drifted(t, 0)
+	p.drift(t, 0)
 }
 
 // processes returns the main processes of weir's services: "weir-1 weir-kafka".

@@ -41,7 +41,7 @@ func newEnsemble(t *testing.T, number int, tree release.Pack) *ensemble {
 	}
 	t.Cleanup(func() {
 		for _, n := range numbers {
-			if err := testenv.Remove(withoutEnd(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
+			if err := testenv.Remove(cleanupContext(t), bareStack, fmt.Sprintf("bare-%d", n)); err != nil {
 				t.Error(err)
 			}
 		}
@@ -49,7 +49,7 @@ func newEnsemble(t *testing.T, number int, tree release.Pack) *ensemble {
 	pool := remote.NewPool()
 	t.Cleanup(func() { _ = pool.Close() })
 	return &ensemble{
-		machines: bares(t, numbers...), fleet: &fleet.Fleet{Pool: pool, Holder: "a test"},
+		machines: bareMachines(t, numbers...), fleet: &fleet.Fleet{Pool: pool, Holder: "a test"},
 		software: provision.Release{Name: "kafka", Version: kafka.DefaultVersion, Digest: tree.Digest, Root: "/opt/weir/zookeeper"},
 		packs: func(context.Context, provision.Release) (provision.Pack, error) {
 			return provision.Pack{Size: tree.Size, Gzip: tree.Encoding == release.Gzip, Open: tree.Open}, nil
@@ -68,7 +68,7 @@ func (e *ensemble) spec(ids []int) zookeeper.Spec {
 
 // become applies the list of these members, as the provider does, and returns the
 // members that were switched, in their order.
-func (e *ensemble) become(t *testing.T, ids ...int) (switched []string, err error) {
+func (e *ensemble) apply(t *testing.T, ids ...int) (switched []string, err error) {
 	t.Helper()
 	spec, was := e.spec(ids), e.spec(e.declared)
 	guard := zookeeper.Ensemble{
@@ -95,9 +95,9 @@ func (e *ensemble) become(t *testing.T, ids ...int) (switched []string, err erro
 	return switched, err
 }
 
-func (e *ensemble) mustBecome(t *testing.T, ids ...int) []string {
+func (e *ensemble) mustApply(t *testing.T, ids ...int) []string {
 	t.Helper()
-	switched, err := e.become(t, ids...)
+	switched, err := e.apply(t, ids...)
 	if err != nil {
 		t.Fatalf("from %v to %v: %v; done: %q", e.declared, ids, err, switched)
 	}
@@ -121,14 +121,14 @@ func (e *ensemble) targets(t *testing.T, s zookeeper.Spec) map[string]fleet.Targ
 	return targets
 }
 
-func (e *ensemble) host(name string) remote.Host { return reached(e.machines[e.id(name)-1]) }
+func (e *ensemble) host(name string) remote.Host { return sshHost(e.machines[e.id(name)-1]) }
 
 func (e *ensemble) id(name string) int {
 	return 1 + slices.IndexFunc(e.machines, func(m testenv.Machine) bool { return m.Name == name })
 }
 
 // ask runs a command of ZooKeeper's own shell at one member.
-func (e *ensemble) ask(t *testing.T, id int, command string) string {
+func (e *ensemble) zkShell(t *testing.T, id int, command string) string {
 	t.Helper()
 	m := e.machines[id-1]
 	return on(t, m, "/opt/weir/zookeeper/current/bin/zookeeper-shell.sh "+m.Address+":2181 "+command+" 2>&1")
@@ -136,15 +136,15 @@ func (e *ensemble) ask(t *testing.T, id int, command string) string {
 
 // An ensemble of one member becomes one of three: the two that are new would be a
 // majority without it, and it would lose all to them.
-func TestAnEnsembleGrowsFromOneMemberToThreeWithItsData(t *testing.T) {
+func TestEnsemble_GrowsFromOneToThreeWithoutDataLoss(t *testing.T) {
 	e := newEnsemble(t, 3, kafkaTree(t))
-	e.mustBecome(t, 1)
-	e.ask(t, 1, "create /kept before")
-	if got := e.mustBecome(t, 1, 2, 3); got[0] != "start 2" || got[1] != "restart 1" || got[2] != "start 3" {
+	e.mustApply(t, 1)
+	e.zkShell(t, 1, "create /kept before")
+	if got := e.mustApply(t, 1, 2, 3); got[0] != "start 2" || got[1] != "restart 1" || got[2] != "start 3" {
 		t.Errorf("got %q, want the second member with the first before the third", got)
 	}
-	wantAll(t, e.ask(t, 3, "get /kept"), "\nbefore")
-	if again := e.mustBecome(t, 1, 2, 3); len(again) > 0 {
+	wantAll(t, e.zkShell(t, 3, "get /kept"), "\nbefore")
+	if again := e.mustApply(t, 1, 2, 3); len(again) > 0 {
 		t.Errorf("a second run did %q", again)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // errata shows, with the article's own software on its own machines, which of its
 // instructions cannot work as printed: docs/demo.md lists each.
-func (f forum) errata(t *testing.T) {
+func (f articleCluster) errata(t *testing.T) {
 	m := f.machines[0]
 	bin := tools
 	java := "export KAFKA_HEAP_OPTS=-Xmx128m KAFKA_JVM_PERFORMANCE_OPTS='" + quickJVM + "'\n"
@@ -53,7 +53,7 @@ kill "$pid"; wait; rm -rf /tmp/shipped*`)
 	})
 
 	if thorough { // it takes several elections
-		t.Run("server.2 with the address of server.3: member 2 never leads", f.twoEqualAddresses)
+		t.Run("server.2 with the address of server.3: member 2 never leads", f.testDuplicateAddress)
 	}
 
 	t.Run("--partition is taken by 0.8.2.1", func(t *testing.T) {
@@ -62,13 +62,13 @@ kill "$pid"; wait; rm -rf /tmp/shipped*`)
 	})
 
 	t.Run("commands as printed fail", func(t *testing.T) {
-		for _, printed := range []struct{ command, says string }{
+		for _, printed := range []struct{ command, want string }{
 			{"tar –xvf kafka_2.10-0.8.2.1", "invalid option"}, {"tar -xvf kafka_2.10-0.8.2.1", "No such file"},
 			{"ps –ef", "error"}, {"cat 1 > /tmp/printed-myid", "No such file"},
 			{"sh -c 'set -- --jars one.jar, two.jar; test $# = 2'", ""},
 		} {
 			out := on(t, m, "{ "+printed.command+"; } 2>&1 && echo it worked || true; rm -f /tmp/printed-myid")
-			wantAll(t, out, printed.says)
+			wantAll(t, out, printed.want)
 			wantNone(t, out, "it worked")
 		}
 	})
@@ -86,7 +86,7 @@ kill "$pid"; wait; rm -rf /tmp/shipped*`)
 // that no member can follow it: only two of three members can lead. Whether it joins
 // as a follower, and whether members 1 and 2 continue without member 3, depends on
 // whose vote wins; that it never leads does not.
-func (f forum) twoEqualAddresses(t *testing.T) {
+func (f articleCluster) testDuplicateAddress(t *testing.T) {
 	file := f.addresses("tickTime=2000\ndataDir=/tmp/two\nclientPort=2191\ninitLimit=5\nsyncLimit=2\n" +
 		"server.1=192.168.1.1:2898:3898\nserver.2=192.168.1.3:2898:3898\nserver.3=192.168.1.3:2898:3898\n")
 	f.each(func(i int, m testenv.Machine) {
@@ -96,14 +96,14 @@ func (f forum) twoEqualAddresses(t *testing.T) {
 	})
 	t.Cleanup(func() {
 		for _, m := range f.machines {
-			if out, err := m.Exec(withoutEnd(t), "sh", "-c", "pkill -9 -f '[t]wo.properties'; rm -rf /tmp/two*"); err != nil {
+			if out, err := m.Exec(cleanupContext(t), "sh", "-c", "pkill -9 -f '[t]wo.properties'; rm -rf /tmp/two*"); err != nil {
 				t.Errorf("on %s: %v\n%s", m.Name, err, out)
 			}
 		}
 	})
 	mode := func(i int) string {
-		said := on(t, f.machines[i], `timeout 5 bash -c 'exec 3<>/dev/tcp/127.0.0.1/2191 && echo srvr >&3 && cat <&3' 2>&1 || true`)
-		_, after, _ := strings.Cut(said, "Mode: ")
+		output := on(t, f.machines[i], `timeout 5 bash -c 'exec 3<>/dev/tcp/127.0.0.1/2191 && echo srvr >&3 && cat <&3' 2>&1 || true`)
+		_, after, _ := strings.Cut(output, "Mode: ")
 		word, _, _ := strings.Cut(after, "\n")
 		return word
 	}

@@ -9,11 +9,11 @@ import (
 )
 
 // A partition that is added while a calculator works is counted from its beginning.
-func TestANewPartitionIsCounted(t *testing.T) {
+func TestCalculator_CountsNewPartition(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	x := newTrial(t, "exact-growth", faultSeed(t), "--state-dir", dir)
-	x.count(0)
-	x.says(0, "partition taken", 3)
+	x.startCalculator(0)
+	x.awaitLog(0, "partition taken", 3)
 	if err := x.admin.CreatePartitions(x.topic, 4, nil, false); err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +22,7 @@ func TestANewPartitionIsCounted(t *testing.T) {
 		_, err := x.client.Leader(x.topic, 3)
 		return err == nil
 	})
-	x.plantAt(3, "page1|2|1.5|1")
+	x.injectAt(3, "page1|2|1.5|1")
 	x.until("it is counted", func() bool { return x.mirroredOf(3)[0] == 1 })
 	x.stop(0, syscall.SIGTERM, 0)
 	state, err := onDisk(dir)()

@@ -13,26 +13,26 @@ import (
 // topic is counted in a state. before is an earlier copy of that state, and beyond one that
 // was started on the topic that [trial.beyond] describes. Records that the last check deletes
 // are not counted any more.
-func (x *trial) refusals(state, before string, beyond *trial) {
+func (x *trial) testInvalidStates(state, before string, beyond *trial) {
 	x.t.Run("a state that is missing is refused, and made anew with --rebuild", func(t *testing.T) {
 		x := x.in(t)
 		dir := filepath.Join(t.TempDir(), "state")
-		x.refused(dir, "the state is missing", "--rebuild")
-		x.where, x.starts = []string{"--state-dir", dir, "--rebuild"}, 2
+		x.wantStartFailure(dir, "the state is missing", "--rebuild")
+		x.storeFlags, x.starts = []string{"--state-dir", dir, "--rebuild"}, 2
 		x.group += ".rebuilt" // the other says already that all is counted
-		x.count(0)
-		x.countedAll()
+		x.startCalculator(0)
+		x.awaitCounted()
 		x.stop(0, syscall.SIGTERM, 0)
-		if err := x.verdict(onDisk(dir)); err != nil {
+		if err := x.checkTotals(onDisk(dir)); err != nil {
 			t.Fatal(err)
 		}
 	})
 	x.t.Run("a state that another process uses is refused", func(t *testing.T) {
 		x := x.in(t)
-		x.where = []string{"--state-dir", state}
-		x.count(0)
-		x.says(0, "partition taken", 3)
-		x.refusedAs(1, state, "another process uses this state directory")
+		x.storeFlags = []string{"--state-dir", state}
+		x.startCalculator(0)
+		x.awaitLog(0, "partition taken", 3)
+		x.wantStartFailureOf(1, state, "another process uses this state directory")
 		x.stop(0, syscall.SIGTERM, 0)
 	})
 	x.t.Run("an offset above the log's end is refused", func(t *testing.T) {
@@ -45,27 +45,27 @@ func (x *trial) refusals(state, before string, beyond *trial) {
 		if err := x.admin.DeleteRecords(x.topic, map[int32]int64{0: ends[0]}); err != nil {
 			t.Fatal(err)
 		}
-		x.in(t).refused(copied(t, before), "partition 0", "is below the start of its log", "were deleted before they were counted", "--rebuild")
+		x.in(t).wantStartFailure(copyState(t, before), "partition 0", "is below the start of its log", "were deleted before they were counted", "--rebuild")
 	})
 }
 
 // beyond starts a calculator on a copy of a state that has counted more than the topic holds. It waits
 // half a minute for the rest while the test continues, so it publishes to topics of its own.
-func (x *trial) beyond(before string) *trial {
+func (x *trial) startBeyondEnd(before string) *trial {
 	x.t.Helper()
-	dir := copied(x.t, before)
+	dir := copyState(x.t, before)
 	if err := shiftOffset(x.t, dir, 100_000_000); err != nil {
 		x.t.Fatal(err)
 	}
 	late := x.in(x.t)
-	snapshots, letters := x.topic+".beyond", x.topic+".beyond-letters"
-	late.published(snapshots, letters)
-	late.countWith(0, "--group", x.group+".beyond", "--state-dir", dir, "--snapshot-topic", snapshots, "--dead-letter-topic", letters)
+	snapshots, deadLetters := x.topic+".beyond", x.topic+".beyond-letters"
+	late.createOutputTopics(snapshots, deadLetters)
+	late.startCalculatorWith(0, "--group", x.group+".beyond", "--state-dir", dir, "--snapshot-topic", snapshots, "--dead-letter-topic", deadLetters)
 	return late
 }
 
 // copied returns a copy of a state.
-func copied(t *testing.T, state string) (dir string) {
+func copyState(t *testing.T, state string) (dir string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "state")
 	if err := os.CopyFS(dir, os.DirFS(state)); err != nil {
@@ -75,14 +75,14 @@ func copied(t *testing.T, state string) (dir string) {
 }
 
 // refused starts a calculator on a state, and wants it to end and say why.
-func (x *trial) refused(dir string, want ...string) {
+func (x *trial) wantStartFailure(dir string, want ...string) {
 	x.t.Helper()
-	x.refusedAs(0, dir, want...)
+	x.wantStartFailureOf(0, dir, want...)
 }
 
-func (x *trial) refusedAs(instance int, dir string, want ...string) {
+func (x *trial) wantStartFailureOf(instance int, dir string, want ...string) {
 	x.t.Helper()
-	x.countWith(instance, "--group", x.group, "--state-dir", dir)
+	x.startCalculatorWith(instance, "--group", x.group, "--state-dir", dir)
 	x.await(x.calculators[instance], 1)
 	wantAll(x.t, x.calculators[instance].text(), want...)
 }

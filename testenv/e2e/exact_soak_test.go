@@ -20,9 +20,9 @@ const soakFaults = 12
 
 // Whatever happens in whatever order, in the end every sum is right. A round has a
 // topic and a state of its own; WEIR_SOAK_ROUNDS and WEIR_SOAK_SEED are as above.
-func TestSoakExactness(t *testing.T) {
+func TestCalculator_ExactlyOnceUnderRandomFaults_Soak(t *testing.T) {
 	seed := faultSeed(t)
-	for i := range setting(t, "WEIR_SOAK_ROUNDS", 20) {
+	for i := range envInt(t, "WEIR_SOAK_ROUNDS", 20) {
 		ok := t.Run(fmt.Sprintf("a directory, round %d", i+1), func(t *testing.T) { soakDirectory(t, seed+uint64(i), i) }) &&
 			t.Run(fmt.Sprintf("PostgreSQL, round %d", i+1), func(t *testing.T) { soakShared(t, seed+uint64(i), i) })
 		if !ok {
@@ -32,13 +32,13 @@ func TestSoakExactness(t *testing.T) {
 }
 
 // common returns the faults that any trial can have.
-func (x *trial) common(instances int) []func() {
+func (x *trial) commonFaults(instances int) []func() {
 	broker := func() string { return fmt.Sprintf("weir-%d", 1+x.random.IntN(3)) }
 	return []func(){
 		func() { x.killAndRestart(x.random.IntN(instances)) },
 		func() { x.moveLeaders() },
 		func() { x.killBroker(broker(), func() { x.killAndRestart(x.random.IntN(instances)) }) },
-		func() { x.killBroker(broker(), func() { x.moment(5 * time.Second) }) },
+		func() { x.killBroker(broker(), func() { x.sleepRandom(5 * time.Second) }) },
 		func() { x.suspend(x.producer.Process.Signal) },
 		func() { x.suspend(x.calculators[x.random.IntN(instances)].Process.Signal) },
 	}
@@ -59,7 +59,7 @@ func (x *trial) suspend(signal func(os.Signal) error) {
 
 func (x *trial) soak(faults []func()) {
 	for range soakFaults {
-		x.more(5_000)
+		x.awaitRecords(5_000)
 		faults[x.random.IntN(len(faults))]()
 	}
 }
@@ -68,15 +68,15 @@ func soakDirectory(t *testing.T, seed uint64, round int) {
 	dir, limited := smallDisk(t, stateDisk)
 	state := filepath.Join(dir, "state")
 	x := newTrial(t, fmt.Sprintf("soak-disk-%d", round), seed, "--state-dir", state)
-	x.count(0)
+	x.startCalculator(0)
 	x.produce()
-	faults := x.common(1)
+	faults := x.commonFaults(1)
 	if limited {
 		faults = append(faults, func() { x.fullDisk(dir) })
 	}
 	x.soak(faults)
 	x.finish()
-	if err := x.verdict(onDisk(state)); err != nil {
+	if err := x.checkTotals(onDisk(state)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -85,17 +85,17 @@ func soakShared(t *testing.T, seed uint64, round int) {
 	url := database.URL(t)
 	x := newTrial(t, fmt.Sprintf("soak-shared-%d", round), seed, "--store", url)
 	x.produce()
-	x.count(0)
-	x.count(1)
+	x.startCalculator(0)
+	x.startCalculator(1)
 	drain := func() { // and the other takes over its partitions
 		instance := x.random.IntN(2)
 		x.stop(instance, syscall.SIGTERM, 0)
-		x.moment(5 * time.Second)
-		x.count(instance)
+		x.sleepRandom(5 * time.Second)
+		x.startCalculator(instance)
 	}
-	x.soak(append(x.common(2), drain, drain))
+	x.soak(append(x.commonFaults(2), drain, drain))
 	x.finish()
-	if err := x.verdict(func() (store.Store, error) { return postgres.Open(t.Context(), url, "reader", false) }); err != nil {
+	if err := x.checkTotals(func() (store.Store, error) { return postgres.Open(t.Context(), url, "reader", false) }); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -20,43 +20,43 @@ import (
 // commits, each of which takes its 18 MB at once.
 const stateDisk = 256 << 20
 
-func TestNothingIsLostOrCountedTwiceWhateverIsKilled(t *testing.T) {
+func TestCalculator_NothingIsLostOrCountedTwiceUnderFaults(t *testing.T) {
 	dir, limited := smallDisk(t, stateDisk)
 	state := filepath.Join(dir, "state")
 	x := newTrial(t, "exact-disk", faultSeed(t), "--state-dir", state)
-	x.count(0)
+	x.startCalculator(0)
 	x.produce()
-	x.more(20_000)
+	x.awaitRecords(20_000)
 	x.killAndRestart(0)
 	for i := 0; thorough && i < 2; i++ {
 		x.killAndRestart(0)
 	}
-	x.more(5_000)
+	x.awaitRecords(5_000)
 	if limited {
 		x.fullDisk(dir)
 	}
 	x.killBroker("weir-3", func() {
 		x.killAndRestart(0)
-		x.more(5_000)
+		x.awaitRecords(5_000)
 	})
 	x.moveLeaders()
-	x.more(5_000)
+	x.awaitRecords(5_000)
 	x.abort()
-	x.more(5_000)
+	x.awaitRecords(5_000)
 
 	// What comes now is counted by those below as well, from a copy of the state.
 	x.stop(0, syscall.SIGTERM, 0)
-	before := copied(t, state)
-	beyond := x.beyond(before)
-	x.more(20_000)
-	x.count(0)
+	before := copyState(t, state)
+	beyond := x.startBeyondEnd(before)
+	x.awaitRecords(20_000)
+	x.startCalculator(0)
 	x.finish()
-	if err := x.verdict(onDisk(state)); err != nil {
+	if err := x.checkTotals(onDisk(state)); err != nil {
 		t.Fatal(err)
 	}
-	t.Run("a batch that is counted twice is noticed", func(t *testing.T) { x.in(t).planted(before, -1000) })
-	t.Run("a batch that is lost is noticed", func(t *testing.T) { x.in(t).planted(before, 1000) })
-	x.refusals(state, before, beyond)
+	t.Run("a batch that is counted twice is noticed", func(t *testing.T) { x.in(t).wantShiftDetected(before, -1000) })
+	t.Run("a batch that is lost is noticed", func(t *testing.T) { x.in(t).wantShiftDetected(before, 1000) })
+	x.testInvalidStates(state, before, beyond)
 }
 
 // abort writes a transaction to every partition and aborts it: no reader of
@@ -87,18 +87,18 @@ func (x *trial) abort() {
 // planted makes a calculator's state one that has counted some records and does
 // not know it, or has not and believes so: it moves the offset and leaves the
 // sums. Counting goes on from there; the comparison that passed must fail.
-func (x *trial) planted(before string, shift int64) {
+func (x *trial) wantShiftDetected(before string, shift int64) {
 	t := x.t
-	dir := copied(t, before)
+	dir := copyState(t, before)
 	if err := shiftOffset(t, dir, shift); err != nil {
 		t.Fatal(err)
 	}
 	x.group = fmt.Sprintf("%s.planted.%d", x.topic, shift)
-	x.where = []string{"--state-dir", dir}
-	x.count(0)
-	x.countedAll()
+	x.storeFlags = []string{"--state-dir", dir}
+	x.startCalculator(0)
+	x.awaitCounted()
 	x.stop(0, syscall.SIGTERM, 0)
-	err := x.verdict(onDisk(dir))
+	err := x.checkTotals(onDisk(dir))
 	if err == nil || !strings.HasPrefix(err.Error(), "the state: partition 0: page") {
 		t.Errorf("with %d offsets of partition 0 between the sums and the position: got %v, want a page whose sums differ", shift, err)
 	}

@@ -10,11 +10,11 @@ import (
 
 // A setting has a broker fall each time that it has just registered. Another value is its cure,
 // which waits for no healthy cluster; the other brokers are changed once it is back.
-func TestSoakABrokerThatFallsAgainAndAgainIsCorrected(t *testing.T) {
+func TestUp_RepairsCrashLoopingBroker_Soak(t *testing.T) {
 	p := cluster(t)
-	asBefore(t, p)
+	restoreOnCleanup(t, p)
 	l := startLoad(t, "corrected", brokers)
-	before := servers(t)
+	before := serverPIDs(t)
 	declare := func(settings string) {
 		t.Helper()
 		if err := p.write(stackName, stacktest.Change(t, stackConfig, map[string]string{"Kafka.config": settings})); err != nil {
@@ -28,7 +28,7 @@ func TestSoakABrokerThatFallsAgainAndAgainIsCorrected(t *testing.T) {
 	declare("{queued.max.requests: 400}")
 	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
 	const kafka = 1
-	for i, pid := range servers(t)[kafka] {
+	for i, pid := range serverPIDs(t)[kafka] {
 		if pid == before[kafka][i] {
 			t.Errorf("the broker on weir-%d does not have the new setting", i+1)
 		}

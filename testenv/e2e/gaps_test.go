@@ -18,7 +18,7 @@ import (
 
 // The calculator's own fetch loop must skip the gaps that compaction leaves: records
 // within batches, the ends of batches, and whole ones.
-func TestGapsInALogArePassed(t *testing.T) {
+func TestFetch_SkipsCompactionGaps(t *testing.T) {
 	x := newTrial(t, "gaps", faultSeed(t))
 	quickCleaner(t)
 	topic := x.snapshots()
@@ -45,11 +45,11 @@ func TestGapsInALogArePassed(t *testing.T) {
 	left = slices.DeleteFunc(left, func(m *sarama.ConsumerMessage) bool { return string(m.Key) == snapshot.TopKey }) // they go on being compacted
 	want := make([]string, len(left))
 	for i, m := range left {
-		want[i] = shown(m.Offset, m.Key, m.Value)
+		want[i] = formatRecord(m.Offset, m.Key, m.Value)
 	}
 	for from := int64(0); from < end; from += 7 { // in gaps, and in the middle of batches
 		first, _ := slices.BinarySearchFunc(left, from, func(m *sarama.ConsumerMessage, offset int64) int { return int(m.Offset - offset) })
-		if got := x.fetched(topic, from, end); !slices.Equal(got, want[first:]) {
+		if got := x.fetchRange(topic, from, end); !slices.Equal(got, want[first:]) {
 			t.Fatalf("from offset %d: %d records, want %d\ngot  %.300v\nwant %.300v", from, len(got), len(want)-first, got, want[first:])
 		}
 	}
@@ -57,13 +57,13 @@ func TestGapsInALogArePassed(t *testing.T) {
 }
 
 // fetched returns the records that the calculator's reader finds in partition 0.
-func (l *flood) fetched(topic string, from, until int64) (all []string) {
+func (l *floodTopic) fetchRange(topic string, from, until int64) (all []string) {
 	l.t.Helper()
 	ctx, cancel := context.WithTimeout(l.t.Context(), floodTimeout)
 	defer cancel()
 	err := fetch.Range(ctx, l.client, topic, 0, from, until, func(r *fetch.Record) {
 		if string(r.Key) != snapshot.TopKey {
-			all = append(all, shown(r.Offset, r.Key, r.Value))
+			all = append(all, formatRecord(r.Offset, r.Key, r.Value))
 		}
 	})
 	if err != nil {
@@ -72,14 +72,14 @@ func (l *flood) fetched(topic string, from, until int64) (all []string) {
 	return all
 }
 
-func shown(offset int64, key, value []byte) string {
+func formatRecord(offset int64, key, value []byte) string {
 	return fmt.Sprintf("%d: %s=%s", offset, key, value)
 }
 
 // If the beginning of a log was deleted, reading continues in the middle of a batch,
 // and never as if the deleted records had not existed.
-func TestALogThatWasCutIsReadFromWhereItBeginsOrNotAtAll(t *testing.T) {
-	l := newFlood(t, "cut")
+func TestFetch_RejectsOffsetBelowLogStart(t *testing.T) {
+	l := newFloodTopic(t, "cut")
 	var messages []*sarama.ProducerMessage
 	for i := range 100 {
 		messages = append(messages, &sarama.ProducerMessage{Value: sarama.StringEncoder(fmt.Sprint(i))})
@@ -90,16 +90,16 @@ func TestALogThatWasCutIsReadFromWhereItBeginsOrNotAtAll(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, from := range []int64{start, start + 1, 99} {
-		got := l.fetched(l.topic, from, 100)
-		if len(got) != int(100-from) || got[0] != shown(from, nil, fmt.Append(nil, from)) {
+		got := l.fetchRange(l.topic, from, 100)
+		if len(got) != int(100-from) || got[0] != formatRecord(from, nil, fmt.Append(nil, from)) {
 			t.Errorf("from offset %d: got %v, want the records from there on", from, got)
 		}
 	}
-	reader := fetch.NewReader(l.client, fetch.Place{Topic: l.topic, Next: start - 1, LeaderEpoch: -1}, slog.New(slog.DiscardHandler))
+	reader := fetch.NewReader(l.client, fetch.Position{Topic: l.topic, Next: start - 1, LeaderEpoch: -1}, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithTimeout(t.Context(), floodTimeout)
 	defer cancel()
-	var gone *fetch.OffsetError
-	if err := reader.Run(ctx, make(chan fetch.Chunk)); !errors.As(err, &gone) || gone.LogStart != start || gone.Diverged {
+	var offsetErr *fetch.OffsetError
+	if err := reader.Run(ctx, make(chan fetch.Chunk)); !errors.As(err, &offsetErr) || offsetErr.LogStart != start || offsetErr.Diverged {
 		t.Errorf("from offset %d: got %v, want that the log begins at %d", start-1, err, start)
 	}
 }

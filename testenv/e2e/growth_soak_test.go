@@ -10,17 +10,17 @@ import (
 )
 
 // shares matches the command that verify prints for a broker without replicas.
-var shares = regexp.MustCompile(`broker 3 has yet to carry a part of .*: ops (topic reassign .*)`)
+var reassignHint = regexp.MustCompile(`broker 3 has yet to carry a part of .*: ops (topic reassign .*)`)
 
-func TestSoakAClusterThatGrewIsHealthyAndSaysHowTheNewBrokerGetsItsShare(t *testing.T) {
+func TestAddBroker_VerifySuggestsReassignment_Soak(t *testing.T) {
 	p := cluster(t)
-	asBefore(t, p)
+	restoreOnCleanup(t, p)
 	if err := p.write(stackName, fourBrokers); err != nil {
 		t.Fatal(err)
 	}
 	r := p.mustOps(t, 0, "up", "--stack", stackName)
-	said := shares.FindStringSubmatch(r.stdout)
-	if said == nil || strings.Contains(r.all(), "checking again: topics") {
+	hint := reassignHint.FindStringSubmatch(r.stdout)
+	if hint == nil || strings.Contains(r.all(), "checking again: topics") {
 		t.Fatalf("want a healthy cluster, at once, and what gives broker 3 its share; got\n%s", r.all())
 	}
 	t.Cleanup(func() { // before the config is as it was
@@ -29,9 +29,9 @@ func TestSoakAClusterThatGrewIsHealthyAndSaysHowTheNewBrokerGetsItsShare(t *test
 			t.Errorf("broker 3 is not empty: %v\n%s", err, r.all())
 		}
 	})
-	p.mustOps(t, 0, append(strings.Fields(said[1]), "--stack", stackName, "--yes")...)
+	p.mustOps(t, 0, append(strings.Fields(hint[1]), "--stack", stackName, "--yes")...)
 	r = p.mustOps(t, 0, "verify", "--stack", stackName)
 	if strings.Contains(r.stdout, "yet to carry") {
-		t.Errorf("after %q, verify says\n%s", said[0], r.stdout)
+		t.Errorf("after %q, verify says\n%s", hint[0], r.stdout)
 	}
 }

@@ -45,9 +45,9 @@ func wantEndState(t *testing.T, m testenv.Machine, want string) {
 }
 
 // passage is a plan that is interrupted: from one state of a machine to another.
-type passage struct {
+type transition struct {
 	name string
-	p    plain
+	p    machineConn
 	// was is the state before; nil if the machine has nothing of the component yet.
 	was *provision.State
 	now provision.State
@@ -55,7 +55,7 @@ type passage struct {
 }
 
 // begin puts the machine where the passage begins, and returns the plan.
-func (g *passage) begin(t *testing.T) provision.Plan {
+func (g *transition) begin(t *testing.T) provision.Plan {
 	t.Helper()
 	if g.was != nil {
 		g.p.converge(t, *g.was)
@@ -72,14 +72,14 @@ func (g *passage) begin(t *testing.T) provision.Plan {
 }
 
 // finish makes the next run do the rest.
-func (g *passage) finish(t *testing.T) {
+func (g *transition) finish(t *testing.T) {
 	t.Helper()
 	g.p.converge(t, g.now)
 	wantEndState(t, g.p.at, g.end)
 }
 
 // passages returns an installation, and a change of every kind of thing.
-func passages(t *testing.T) []passage {
+func transitions(t *testing.T) []transition {
 	t.Helper()
 	p := connect(t)
 	first, second := sleeper("halfway"), sleeper("halfway")
@@ -92,8 +92,8 @@ func passages(t *testing.T) []passage {
 	second.Files[0].Content, second.Files[0].Mode = "2\n", 0o600
 	second.Files[1] = rootFile("/etc/weir/halfway/another", "new\n") // and "ignored" is no longer declared
 	second.Directories = append(second.Directories, provision.Directory{Path: "/etc/weir/halfway-too", Owner: "weir-halfway", Group: "root", Mode: 0o750})
-	all := []passage{{name: "an installation", p: p, now: first}, {name: "a change", p: p, was: &first, now: second}}
-	p.owned(t, second) // which takes it off when the test ends
+	all := []transition{{name: "an installation", p: p, now: first}, {name: "a change", p: p, was: &first, now: second}}
+	p.install(t, second) // which takes it off when the test ends
 	for i := range all {
 		all[i].begin(t)
 		p.converge(t, all[i].now)
@@ -104,8 +104,8 @@ func passages(t *testing.T) []passage {
 
 // Every number of steps may be all that a run came to: the next one ends where
 // an uninterrupted one would have, and leaves nothing that it would not have left.
-func TestAPlanThatIsCutOffBehindAnyStepIsFinishedByTheNext(t *testing.T) {
-	for _, g := range passages(t) {
+func TestApply_RecoversWhenCutOffAfterAnyStep(t *testing.T) {
+	for _, g := range transitions(t) {
 		t.Run(g.name, func(t *testing.T) {
 			steps := len(g.begin(t).Steps)
 			if steps < 8 {
@@ -122,14 +122,14 @@ func TestAPlanThatIsCutOffBehindAnyStepIsFinishedByTheNext(t *testing.T) {
 				}
 				g.finish(t)
 				if t.Failed() {
-					t.Fatalf("cut off behind %d of %d steps, the last done: %s", done, steps, lastOf(cut))
+					t.Fatalf("cut off behind %d of %d steps, the last done: %s", done, steps, lastStep(cut))
 				}
 			}
 		})
 	}
 }
 
-func lastOf(p provision.Plan) string {
+func lastStep(p provision.Plan) string {
 	if len(p.Steps) == 0 {
 		return "none"
 	}
@@ -138,12 +138,12 @@ func lastOf(p provision.Plan) string {
 
 // dying makes a script that changes a machine die before one of its lines, the
 // first time that it gets there, as in a power cut: nothing of it ends in order.
-type dying struct {
+type crashingRunner struct {
 	remote.Runner
 	before int
 }
 
-func (d dying) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+func (d crashingRunner) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
 	if s.Step == "apply" {
 		lines := strings.Split(s.Text, "\n")
 		s.Text = strings.Join(append(append(append([]string(nil), lines[:d.before]...), "kill -KILL $$"), lines[d.before:]...), "\n")
@@ -153,7 +153,7 @@ func (d dying) Run(ctx context.Context, s remote.Script) (remote.Result, error) 
 
 // deaths returns the lines, with their text, before which a script may die: those
 // of its functions that change something. Continuation lines do not count.
-func deaths(script string) map[int]string {
+func crashPoints(script string) map[int]string {
 	found := map[int]string{}
 	lines := strings.Split(script, "\n")
 	for i, line := range lines {
@@ -165,7 +165,7 @@ func deaths(script string) map[int]string {
 }
 
 // scriptOf returns the script that a machine would be sent for the plan's phase.
-func (p plain) scriptOf(t *testing.T, plan provision.Plan, phase provision.Phase) string {
+func (p machineConn) scriptOf(t *testing.T, plan provision.Plan, phase provision.Phase) string {
 	t.Helper()
 	scripts, err := provision.Scripts(t.Context(), plan, "nobody", p.packs)
 	if err != nil {
@@ -182,17 +182,17 @@ func (p plain) scriptOf(t *testing.T, plan provision.Plan, phase provision.Phase
 
 // A script may die within a step too: between a file's content and its name,
 // between a tree's name and the list of what is in it.
-func TestAScriptThatDiesWithinAStepIsFinishedByTheNext(t *testing.T) {
-	died, all := 0, passages(t)
+func TestApply_RecoversWhenScriptDiesWithinStep(t *testing.T) {
+	died, all := 0, transitions(t)
 	if !thorough {
 		all = all[1:] // a change has all that an installation has
 	}
 	for _, g := range all {
 		for _, phase := range []provision.Phase{provision.Stage, provision.Switch} {
 			script := g.p.scriptOf(t, g.begin(t), phase)
-			lines := deaths(script)
+			lines := crashPoints(script)
 			for line := range strings.Count(script, "\n") {
-				if text, may := lines[line]; may && (thorough || dangerous(text)) {
+				if text, may := lines[line]; may && (thorough || isCriticalLine(text)) {
 					died += g.die(t, phase, line, text)
 				}
 			}
@@ -206,17 +206,17 @@ func TestAScriptThatDiesWithinAStepIsFinishedByTheNext(t *testing.T) {
 
 // dangerous lines are those between which a thing is there and has no name yet,
 // or has it and is not complete.
-func dangerous(line string) bool {
+func isCriticalLine(line string) bool {
 	return strings.HasPrefix(line, "sync ") || strings.HasPrefix(line, "mv ") || strings.HasPrefix(line, "tree ")
 }
 
 // die returns the number of scripts that died: one, or 0 if none came to the line.
-func (g *passage) die(t *testing.T, phase provision.Phase, line int, text string) (died int) {
+func (g *transition) die(t *testing.T, phase provision.Phase, line int, text string) (died int) {
 	t.Helper()
 	plan := g.begin(t)
 	// Both phases begin with the same lines, and only one is to die.
 	runners := map[provision.Phase]remote.Runner{provision.Stage: g.p.Client, provision.Switch: g.p.Client}
-	runners[phase] = dying{g.p.Client, line}
+	runners[phase] = crashingRunner{g.p.Client, line}
 	err := provision.Apply(t.Context(), runners[provision.Stage], plan, provision.Stage, g.p.packs, nil)
 	if err == nil {
 		err = provision.Apply(t.Context(), runners[provision.Switch], plan, provision.Switch, g.p.packs, nil)

@@ -12,7 +12,7 @@ import (
 )
 
 // A file survives a rolling restart, the loss of a machine, and the machine that takes its place.
-func TestSoakAFileSystemLosesAMachine(t *testing.T) {
+func TestHDFS_SurvivesMachineLoss_Soak(t *testing.T) {
 	p, machines := newHDFS(t)
 	p.mustOps(t, 0, "up", "--stack", hdfsStack, "--yes")
 	const hdfs = "/opt/weir/hdfs/current/bin/hdfs dfs "
@@ -56,7 +56,7 @@ func TestSoakAFileSystemLosesAMachine(t *testing.T) {
 // The NameNode and the DataNodes use a disk that is added, and then do without the old one: what was in it has been
 // copied from machine to machine. A file system that lacks blocks, as nobody waited for that, has them back once the
 // old disk is listed again.
-func TestSoakAFileSystemMovesToAnotherDisk(t *testing.T) {
+func TestHDFS_MovesToAnotherDisk_Soak(t *testing.T) {
 	p, machines := newHDFS(t)
 	p.mustOps(t, 0, "up", "--stack", hdfsStack, "--yes")
 	const dfs = "HADOOP_USER_NAME=spark /opt/weir/hdfs/current/bin/hdfs dfs "

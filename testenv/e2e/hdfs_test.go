@@ -33,7 +33,7 @@ func newHDFS(t *testing.T) (p project, machines []testenv.Machine) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if _, err := testenv.Sweep(withoutEnd(t), hdfsStack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), hdfsStack); err != nil {
 			t.Error(err)
 		}
 	})
@@ -45,7 +45,7 @@ func newHDFS(t *testing.T) (p project, machines []testenv.Machine) {
 
 // A file system comes up, keeps a file, is left alone where nothing differs, and is never
 // formatted while there is a block of it.
-func TestAFileSystemKeepsWhatIsInIt(t *testing.T) {
+func TestHDFS_PreservesData(t *testing.T) {
 	p, machines := newHDFS(t)
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", hdfsStack, "--yes").stdout, "3 of 3 DataNodes live", "cluster "+hdfsStack+" is healthy")
 	on(t, machines[1], "head -c 3000000 /dev/urandom >/root/sent && HADOOP_USER_NAME=spark /opt/weir/hdfs/current/bin/hdfs dfs -put /root/sent /spark/kept")
@@ -72,8 +72,8 @@ func TestAFileSystemKeepsWhatIsInIt(t *testing.T) {
 	// The NameNode's disk is lost: what the DataNodes hold must stay readable.
 	on(t, machines[0], "systemctl stop weir-hdfs-namenode && mv /var/lib/weir/hdfs/name /root/lost")
 	wantAll(t, p.mustOps(t, 1, "up", "--stack", hdfsStack, "--yes").all(), "its NameNode has lost its files", "/var/lib/weir/hdfs/checkpoint on hdfs-2")
-	if is := strings.TrimSpace(on(t, machines[0], "ls /var/lib/weir/hdfs")); strings.Contains(is, "name") {
-		t.Errorf("a file system was made where blocks of another one are: %s", is)
+	if listing := strings.TrimSpace(on(t, machines[0], "ls /var/lib/weir/hdfs")); strings.Contains(listing, "name") {
+		t.Errorf("a file system was made where blocks of another one are: %s", listing)
 	}
 	on(t, machines[0], "mv /root/lost /var/lib/weir/hdfs/name")
 	p.mustOps(t, 0, "up", "--stack", hdfsStack, "--yes", "--no-verify")

@@ -19,24 +19,24 @@ import (
 )
 
 // desk is an operator's computer: a machine with weir's package, and without Go or a checkout.
-type desk struct {
+type workstation struct {
 	testenv.Machine
 	client *remote.Client
 }
 
 // The package is all that a computer needs besides the Pulumi CLI: a cluster comes up from a Git repository
 // of a person's own, with software from a directory, and outlives the package.
-func TestInstalledItWorksInAnyDirectory(t *testing.T) {
-	d := newDesk(t, passing(t, 41))
-	brokers := []testenv.Machine{passing(t, 42), passing(t, 43), passing(t, 44)}
-	first := packaged(t, "", "tar.gz deb rpm")
+func TestPackage_WorksWithoutCheckout(t *testing.T) {
+	d := newWorkstation(t, tempMachine(t, 41))
+	brokers := []testenv.Machine{tempMachine(t, 42), tempMachine(t, 43), tempMachine(t, 44)}
+	first := buildPackages(t, "", "tar.gz deb rpm")
 	d.install(t, first)
 	wantAll(t, d.run(t, "! command -v go; ops version; weir version --short"), "0.1.0")
 	// Its answer would be what somebody has typed ahead.
 	wantNone(t, d.run(t, "TERM=xterm script -qec 'ops version --short' /dev/null | cat -v"), "^[")
 
-	d.carry(t, "/usr/local/bin", filepath.Dir(findPulumi(t)), "pulumi")
-	d.carry(t, "/srv/fetched", fetchedSoftware(t, d.Machine), ".")
+	d.upload(t, "/usr/local/bin", filepath.Dir(findPulumi(t)), "pulumi")
+	d.upload(t, "/srv/fetched", fetchedSoftware(t, d.Machine), ".")
 	d.run(t, "mkdir -p /root/our/kafka")
 	d.login(t, append(brokers, d.Machine))
 	machines := ""
@@ -48,17 +48,17 @@ func TestInstalledItWorksInAnyDirectory(t *testing.T) {
 	// The heap would be a quarter of this computer's memory for each broker.
 	d.run(t, `sed -i 's|^      version: .*|&\n      heap: 384m\n      jvmOptions: "`+quickJVM+` -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa"|' /root/our/kafka/Pulumi.shop.yaml`)
 	wantAll(t, d.run(t, in+"ops preview"), "create Kafka")
-	said := d.run(t, in+"ops up --yes")
-	wantAll(t, said, "ops status")
-	wantNone(t, said, "bin/ops", "$PATH")
+	output := d.run(t, in+"ops up --yes")
+	wantAll(t, output, "ops status")
+	wantNone(t, output, "bin/ops", "$PATH")
 	d.run(t, in+"ops verify")
-	wantColleague(t, d)
+	wantSharedRunHistory(t, d)
 	wantPipeline(t, d)
 
 	wantTracked(t, d, "/root/our/kafka", "Pulumi.shop.yaml", "Pulumi.yaml")
-	wantRestChanged(t, d, in)
+	wantUpWithoutMachine(t, d, in)
 
-	d.install(t, packaged(t, "0.2.0", "deb"))
+	d.install(t, buildPackages(t, "0.2.0", "deb"))
 	wantAll(t, d.run(t, "ops version --short"), "0.2.0")
 	wantAll(t, d.run(t, in+"ops up --yes --no-verify"), "nothing to change")
 
@@ -70,35 +70,35 @@ func TestInstalledItWorksInAnyDirectory(t *testing.T) {
 	wantAll(t, on(t, brokers[0], "find /var/lib/weir/manifest -type f 2>/dev/null | wc -l"), "0\n")
 }
 
-func newDesk(t *testing.T, m testenv.Machine) desk {
+func newWorkstation(t *testing.T, m testenv.Machine) workstation {
 	t.Helper()
-	client, err := remote.Dial(t.Context(), reached(m))
+	client, err := remote.Dial(t.Context(), sshHost(m))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = client.Close() })
-	return desk{m, client}
+	return workstation{m, client}
 }
 
 // run runs a script at the desk, and returns its output.
-func (d desk) run(t *testing.T, script string) string {
+func (d workstation) run(t *testing.T, script string) string {
 	t.Helper()
-	return d.feed(t, script, nil)
+	return d.runWithInput(t, script, nil)
 }
 
-func (d desk) feed(t *testing.T, script string, input io.Reader) string {
+func (d workstation) runWithInput(t *testing.T, script string, input io.Reader) string {
 	t.Helper()
 	text := "(\nset -e\n" + script + "\n) 2>&1\necho \"exit $?\"\n"
 	r, err := d.client.Run(t.Context(), remote.Script{Step: "type", Text: text, Stdin: input})
-	said, sound := strings.CutSuffix(string(r.Stdout), "exit 0\n")
-	if err != nil || !sound {
-		t.Fatalf("%s: %v\n%s", script, err, said)
+	output, succeeded := strings.CutSuffix(string(r.Stdout), "exit 0\n")
+	if err != nil || !succeeded {
+		t.Fatalf("%s: %v\n%s", script, err, output)
 	}
-	return said
+	return output
 }
 
 // carry copies a file or directory, named as from dir, into a directory at the desk.
-func (d desk) carry(t *testing.T, to, dir, name string) {
+func (d workstation) upload(t *testing.T, to, dir, name string) {
 	t.Helper()
 	tar := exec.CommandContext(t.Context(), "tar", "-C", dir, "-ch", name)
 	out, err := tar.StdoutPipe()
@@ -108,14 +108,14 @@ func (d desk) carry(t *testing.T, to, dir, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.feed(t, "mkdir -p "+remote.Quote(to)+" && tar -C "+remote.Quote(to)+" -x", out)
+	d.runWithInput(t, "mkdir -p "+remote.Quote(to)+" && tar -C "+remote.Quote(to)+" -x", out)
 	if err := tar.Wait(); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // packaged returns a directory with packages of weir, in the source's version or another one.
-func packaged(t *testing.T, version, formats string) string {
+func buildPackages(t *testing.T, version, formats string) string {
 	t.Helper()
 	repo, err := repository()
 	if err != nil {
@@ -131,34 +131,34 @@ func packaged(t *testing.T, version, formats string) string {
 }
 
 // install checks packages at the desk, and installs the .deb.
-func (d desk) install(t *testing.T, packages string) {
+func (d workstation) install(t *testing.T, packages string) {
 	t.Helper()
-	d.carry(t, "/root/package", packages, ".")
+	d.upload(t, "/root/package", packages, ".")
 	d.run(t, "cd /root/package && sha256sum --check --quiet SHA256SUMS && dpkg --install *.deb && rm -r /root/package")
 }
 
 // login gives the desk's user the key of machines, and their host keys.
-func (d desk) login(t *testing.T, machines []testenv.Machine) {
+func (d workstation) login(t *testing.T, machines []testenv.Machine) {
 	t.Helper()
 	key, err := os.ReadFile(machines[0].PrivateKeyFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.feed(t, "umask 077; mkdir -p /root/.ssh; cat >/root/.ssh/machines", bytes.NewReader(key))
+	d.runWithInput(t, "umask 077; mkdir -p /root/.ssh; cat >/root/.ssh/machines", bytes.NewReader(key))
 	known := ""
 	for _, m := range machines {
 		known += fmt.Sprintf("%s %s\n", m.Address, m.HostKey)
 	}
-	d.feed(t, "cat >/root/.ssh/known_hosts", strings.NewReader(known))
+	d.runWithInput(t, "cat >/root/.ssh/known_hosts", strings.NewReader(known))
 }
 
 // wantRestChanged adds a machine that is not fit, and a topic: the topic need not wait for the machine.
-func wantRestChanged(t *testing.T, d desk, in string) {
+func wantUpWithoutMachine(t *testing.T, d workstation, in string) {
 	t.Helper()
 	d.run(t, "mv /usr/bin/flock /usr/bin/flock.away; cd /root/our/kafka; cp Pulumi.shop.yaml /root/shop.yaml\n"+
 		"sed -i 's/^    ssh:/      - {name: new, address: "+d.Address+"}\\n    topics: [{name: orders, replicationFactor: 3}]\\n&/' Pulumi.shop.yaml")
-	said := d.run(t, in+"! ops up --yes --no-verify")
-	wantAll(t, said, "it has no flock", "new can join later", "ops up --stack shop --without new")
+	output := d.run(t, in+"! ops up --yes --no-verify")
+	wantAll(t, output, "it has no flock", "new can join later", "ops up --stack shop --without new")
 	d.run(t, in+"ops up --yes --without new")
 	wantAll(t, d.run(t, in+"ops topic list"), "orders")
 	wantAll(t, d.run(t, in+"! ops up --yes --without new,shop-3"), "shop-3", "part of the cluster")
@@ -193,15 +193,15 @@ func fetchedSoftware(t *testing.T, m testenv.Machine) string {
 }
 
 // wantColleague checks that another project with the same state lists what was done from the first one.
-func wantColleague(t *testing.T, d desk) {
+func wantSharedRunHistory(t *testing.T, d workstation) {
 	t.Helper()
-	said := d.run(t, "cp -r /root/our /root/theirs && cd /root/theirs/kafka && rm -r .weir/shop/runs && NO_COLOR=1 ops runs; rm -r /root/theirs")
-	wantAll(t, said, "up --yes", "done")
+	output := d.run(t, "cp -r /root/our /root/theirs && cd /root/theirs/kafka && rm -r .weir/shop/runs && NO_COLOR=1 ops runs; rm -r /root/theirs")
+	wantAll(t, output, "up --yes", "done")
 }
 
 // wantPipeline runs the steps of the manual's workflow for GitHub on a checkout that has no state, as a runner does: without
 // a terminal, and with two secrets. The comment is not sent.
-func wantPipeline(t *testing.T, d desk) {
+func wantPipeline(t *testing.T, d workstation) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(repositoryOf(t), "docs", "teams.md"))
 	if err != nil {
@@ -221,7 +221,7 @@ func wantPipeline(t *testing.T, d desk) {
 }
 
 // wantTracked checks which files of a directory at the desk Git would track.
-func wantTracked(t *testing.T, d desk, dir string, want ...string) {
+func wantTracked(t *testing.T, d workstation, dir string, want ...string) {
 	t.Helper()
 	here := t.TempDir()
 	tar := exec.CommandContext(t.Context(), "tar", "-C", here, "-x")

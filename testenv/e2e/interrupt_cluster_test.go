@@ -13,7 +13,7 @@ import (
 )
 
 // opened returns a condition: a gate has opened a number of times.
-func opened(gate rollout.Step, times int) func([]runlog.Entry) bool {
+func gatePassed(gate rollout.Step, times int) func([]runlog.Entry) bool {
 	return func(entries []runlog.Entry) bool {
 		count := 0
 		for _, e := range entries {
@@ -25,13 +25,13 @@ func opened(gate rollout.Step, times int) func([]runlog.Entry) bool {
 	}
 }
 
-func TestSoakARollThatIsInterruptedIsFinishedByTheNextAndLosesNothing(t *testing.T) {
+func TestRollingRestart_ResumesWithoutLossWhenInterrupted_Soak(t *testing.T) {
 	g := target{cluster(t), stackName, []testenv.Machine{machine("weir-1"), machine("weir-2"), machine("weir-3")}}
 	up := []string{"up", "--stack", stackName, "--no-verify"}
 	t.Cleanup(func() {
 		err := g.write(stackName, stackConfig)
 		if err == nil {
-			_, err = g.ops(withoutEnd(t), up...)
+			_, err = g.ops(cleanupContext(t), up...)
 		}
 		if err != nil {
 			t.Error(err)
@@ -46,17 +46,17 @@ func TestSoakARollThatIsInterruptedIsFinishedByTheNextAndLosesNothing(t *testing
 		fault, moment string
 		when          func([]runlog.Entry) bool
 	}{
-		{"the provider is killed", "between the config of the first broker and its restart", done("Kafka kafka", "/etc/weir/kafka/server.properties")},
-		{"a machine is rebooted", "once the second may change", opened(rollout.Before, 2)},
+		{"the provider is killed", "between the config of the first broker and its restart", stepDone("Kafka kafka", "/etc/weir/kafka/server.properties")},
+		{"a machine is rebooted", "once the second may change", gatePassed(rollout.Before, 2)},
 	} {
-		said, last, struck := g.interrupted(t, faultOf(t, c.fault), c.when, up...)
-		if !struck {
-			t.Fatalf("the run ended before %s %s:\n%s", c.moment, c.fault, said.all())
+		res, last, injected := g.interrupted(t, faultOf(t, c.fault), c.when, up...)
+		if !injected {
+			t.Fatalf("the run ended before %s %s:\n%s", c.moment, c.fault, res.all())
 		}
-		wantPresentable(t, said, nil)
-		t.Logf("%s %s, behind %q; it ended with %d and said:\n%s", c.moment, c.fault, last, said.code, said.all())
+		wantCleanOutput(t, res, nil)
+		t.Logf("%s %s, behind %q; it ended with %d and said:\n%s", c.moment, c.fault, last, res.code, res.all())
 	}
-	g.finished(t)
+	g.wantResumed(t)
 	l.finish(t)
 	for i, pid := range pids(t, "weir-kafka.service") {
 		if pid == before[i] {
@@ -69,9 +69,9 @@ func TestSoakARollThatIsInterruptedIsFinishedByTheNextAndLosesNothing(t *testing
 // fewMessages is large enough to see that none is lost.
 const fewMessages = 1000
 
-func TestSoakATakeOverThatIsInterruptedIsFinishedByTheNextUp(t *testing.T) {
-	h := newHandMade(t, 32)
-	h.keep(t, "kept", fewMessages)
+func TestAdopt_ResumesWhenInterrupted_Soak(t *testing.T) {
+	h := newExistingCluster(t, 32)
+	h.seedTopic(t, "kept", fewMessages)
 	ids := h.identity(t)
 	g := target{newTestProject(t), adoptStack, h.machines}
 	up := []string{"up", "--stack", adoptStack, "--no-verify"}
@@ -84,19 +84,19 @@ func TestSoakATakeOverThatIsInterruptedIsFinishedByTheNextUp(t *testing.T) {
 			func(entries []runlog.Entry) bool {
 				return slices.ContainsFunc(entries, func(e runlog.Entry) bool { return e.Step != nil && e.Step.Kind == "process" })
 			}},
-		{"a machine is rebooted", "when the broker's data has been handed over", up, done("Kafka kafka", famsHome+"/kafka-logs")},
+		{"a machine is rebooted", "when the broker's data has been handed over", up, stepDone("Kafka kafka", famsHome+"/kafka-logs")},
 	} {
-		said, last, struck := g.interrupted(t, faultOf(t, c.fault), c.when, c.args...)
-		if !struck {
-			t.Fatalf("the run ended before %s %s:\n%s", c.moment, c.fault, said.all())
+		res, last, injected := g.interrupted(t, faultOf(t, c.fault), c.when, c.args...)
+		if !injected {
+			t.Fatalf("the run ended before %s %s:\n%s", c.moment, c.fault, res.all())
 		}
-		wantPresentable(t, said, nil)
-		t.Logf("%s %s, behind %q; it ended with %d and said:\n%s", c.moment, c.fault, last, said.code, said.all())
+		wantCleanOutput(t, res, nil)
+		t.Logf("%s %s, behind %q; it ended with %d and said:\n%s", c.moment, c.fault, last, res.code, res.all())
 	}
-	g.finished(t)
-	h.wantKept(t, "kept", fewMessages)
+	g.wantResumed(t)
+	h.wantMessages(t, "kept", fewMessages)
 	if now := h.identity(t); now != ids {
 		t.Errorf("ids were changed:\n%s", difference(ids, now))
 	}
-	h.wantTakenOver(t)
+	h.wantAdopted(t)
 }

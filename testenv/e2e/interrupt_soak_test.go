@@ -30,9 +30,9 @@ type scenario struct {
 //
 // WEIR_SOAK_STEPS ("10-19") selects the steps after which faults occur, to soak in
 // parts; -run selects the scenario.
-func TestSoakInterruptedBehindEveryStep(t *testing.T) {
+func TestUp_ResumesWhenInterruptedAfterAnyStep_Soak(t *testing.T) {
 	first, last := stepsToSoak(t)
-	for _, s := range []scenario{installing(), changing(t), takingOver()} {
+	for _, s := range []scenario{installScenario(), changeScenario(t), adoptScenario()} {
 		t.Run(s.name, func(t *testing.T) { s.soak(t, first, last) })
 	}
 }
@@ -53,20 +53,20 @@ func (s scenario) soak(t *testing.T, first, last int) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		whole = points(entries)
+		whole = interruptionPoints(entries)
 	}
-	struck, n := 0, s.ends
+	injected, n := 0, s.ends
 	for k := first; k <= min(last, len(whole)-1); k++ {
 		f := faults[k%len(faults)]
 		t.Run(fmt.Sprintf("%d of %d, %s", k, len(whole), f.name), func(t *testing.T) {
 			g, args := s.begin(t, n)
-			said, behind, hit := g.interrupted(t, f, func(entries []runlog.Entry) bool { return len(points(entries)) > k }, args...)
-			wantPresentable(t, said, nil)
+			res, lastEntry, hit := g.interrupted(t, f, func(entries []runlog.Entry) bool { return len(interruptionPoints(entries)) > k }, args...)
+			wantCleanOutput(t, res, nil)
 			if hit {
-				struck++
-				t.Logf("%s behind %q, exit code %d", f.name, behind, said.code)
+				injected++
+				t.Logf("%s behind %q, exit code %d", f.name, lastEntry, res.code)
 			}
-			g.finished(t)
+			g.wantResumed(t)
 			g.mustOps(t, 0, "verify", "--stack", g.stack, "--only", "machines,topics")
 			for i, m := range g.machines {
 				wantEndState(t, m, ends[n%s.ends][i])
@@ -75,15 +75,15 @@ func (s scenario) soak(t *testing.T, first, last int) {
 				s.check(t)
 			}
 			if t.Failed() {
-				t.Logf("what was interrupted said:\n%s", said.all())
+				t.Logf("what was interrupted said:\n%s", res.all())
 			}
 		})
 		n++
 	}
-	t.Logf("%s: %d steps, %d interruptions in %v", s.name, len(whole), struck, time.Since(began).Round(time.Second))
+	t.Logf("%s: %d steps, %d interruptions in %v", s.name, len(whole), injected, time.Since(began).Round(time.Second))
 }
 
-func installing() scenario {
+func installScenario() scenario {
 	return scenario{name: "install", ends: 1, begin: func(t *testing.T, _ int) (target, []string) {
 		return newSmall(t, 31), []string{"up", "--stack", smallName, "--no-verify"}
 	}}
@@ -91,7 +91,7 @@ func installing() scenario {
 
 // changing returns a scenario in which the brokers restart for a setting that
 // changes back and forth.
-func changing(parent *testing.T) scenario {
+func changeScenario(parent *testing.T) scenario {
 	var g target
 	return scenario{name: "change", ends: 2, begin: func(t *testing.T, n int) (target, []string) {
 		args := []string{"up", "--stack", smallName, "--no-verify"}
@@ -105,25 +105,25 @@ func changing(parent *testing.T) scenario {
 	}}
 }
 
-func takingOver() scenario {
-	var h handMade
+func adoptScenario() scenario {
+	var h existingCluster
 	var ids string
 	return scenario{name: "adopt", ends: 1,
 		begin: func(t *testing.T, _ int) (target, []string) {
 			if err := testenv.Remove(t.Context(), bareStack, "bare-32"); err != nil { // which the run before has left
 				t.Fatal(err)
 			}
-			h = newHandMade(t, 32)
-			h.keep(t, "kept", fewMessages)
+			h = newExistingCluster(t, 32)
+			h.seedTopic(t, "kept", fewMessages)
 			ids = h.identity(t)
 			return target{newTestProject(t), adoptStack, h.machines}, slices.Concat([]string{"adopt", adoptStack}, h.flags(t), []string{"--yes"})
 		},
 		check: func(t *testing.T) {
-			h.wantKept(t, "kept", fewMessages)
+			h.wantMessages(t, "kept", fewMessages)
 			if now := h.identity(t); now != ids {
 				t.Errorf("ids were changed:\n%s", difference(ids, now))
 			}
-			h.wantTakenOver(t)
+			h.wantAdopted(t)
 		},
 	}
 }

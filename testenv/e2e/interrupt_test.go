@@ -29,10 +29,10 @@ type target struct {
 }
 
 // running is an ops process that changes a target.
-type running struct {
+type opsProcess struct {
 	target
 	cmd   *exec.Cmd
-	said  bytes.Buffer
+	res   bytes.Buffer
 	ended chan error
 }
 
@@ -40,10 +40,10 @@ type running struct {
 const logPoll = 2 * time.Millisecond
 
 // begin begins an ops.
-func (g target) begin(t *testing.T, args ...string) *running {
+func (g target) begin(t *testing.T, args ...string) *opsProcess {
 	t.Helper()
-	r := &running{target: g, cmd: g.command(t.Context(), args...), ended: make(chan error, 1)}
-	r.cmd.Stdout, r.cmd.Stderr = &r.said, &r.said
+	r := &opsProcess{target: g, cmd: g.command(t.Context(), args...), ended: make(chan error, 1)}
+	r.cmd.Stdout, r.cmd.Stderr = &r.res, &r.res
 	r.cmd.WaitDelay = time.Second // for what outlives an ops that was killed alone
 	if err := r.cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -53,7 +53,7 @@ func (g target) begin(t *testing.T, args ...string) *running {
 }
 
 // entries returns the entries that the run has logged so far.
-func (r *running) entries() []runlog.Entry {
+func (r *opsProcess) entries() []runlog.Entry {
 	run, entries, err := runlog.In(r.dir, r.stack).Find(runlog.Last)
 	if err != nil || run.PID != r.cmd.Process.Pid {
 		return nil // it has not begun to be logged
@@ -63,7 +63,7 @@ func (r *running) entries() []runlog.Entry {
 
 // points returns the entries between which a run may be interrupted: those of work,
 // steps, and gates that opened.
-func points(entries []runlog.Entry) []runlog.Entry {
+func interruptionPoints(entries []runlog.Entry) []runlog.Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e runlog.Entry) bool {
 		return e.Work == nil && e.Step == nil && (e.Gate == nil || e.Gate.Phase != rollout.Finished)
 	})
@@ -87,21 +87,21 @@ func describe(e runlog.Entry) string {
 // fault ends a run, or something that it needs, without a warning.
 type fault struct {
 	name   string
-	strike func(t *testing.T, r *running)
+	inject func(t *testing.T, r *opsProcess)
 }
 
 // faults lists all faults, the most frequent in practice first.
 var faults = []fault{
-	{"all processes are killed", func(t *testing.T, r *running) { r.kill(t, "") }},
-	{"the provider is killed", func(t *testing.T, r *running) { r.kill(t, "pulumi-resource-weir") }},
-	{"ops is killed", func(t *testing.T, r *running) { _ = r.cmd.Process.Kill() }},
-	{"the connections are cut", func(t *testing.T, r *running) {
+	{"all processes are killed", func(t *testing.T, r *opsProcess) { r.kill(t, "") }},
+	{"the provider is killed", func(t *testing.T, r *opsProcess) { r.kill(t, "pulumi-resource-weir") }},
+	{"ops is killed", func(t *testing.T, r *opsProcess) { _ = r.cmd.Process.Kill() }},
+	{"the connections are cut", func(t *testing.T, r *opsProcess) {
 		for _, m := range r.machines {
 			on(t, m, `for p in $(pgrep -f '^sshd: .*(@|\[priv)'); do kill -KILL "$p" 2>/dev/null || true; done`)
 		}
 	}},
-	{"the engine is killed", func(t *testing.T, r *running) { r.kill(t, "pulumi") }},
-	{"a machine is rebooted", func(t *testing.T, r *running) { reboot(t, r.at()) }},
+	{"the engine is killed", func(t *testing.T, r *opsProcess) { r.kill(t, "pulumi") }},
+	{"a machine is rebooted", func(t *testing.T, r *opsProcess) { reboot(t, r.at()) }},
 }
 
 func faultOf(t *testing.T, name string) fault {
@@ -114,7 +114,7 @@ func faultOf(t *testing.T, name string) fault {
 }
 
 // at returns the machine on which the run did something last, or the first one.
-func (r *running) at() testenv.Machine {
+func (r *opsProcess) at() testenv.Machine {
 	for _, e := range slices.Backward(r.entries()) {
 		name := ""
 		if e.Step != nil {
@@ -146,7 +146,7 @@ func reboot(t *testing.T, m testenv.Machine) {
 
 // kill kills the processes of the run that have a program's name; of all names
 // where it is empty.
-func (r *running) kill(t *testing.T, program string) {
+func (r *opsProcess) kill(t *testing.T, program string) {
 	t.Helper()
 	if err := r.project.kill(program); err != nil {
 		t.Fatal(err)
@@ -161,13 +161,13 @@ const endTimeout = 3 * time.Minute
 // interrupted runs ops until when holds, and then causes a fault. It returns the
 // output of the run, and its last entry before the fault; struck is false if the
 // run ended before, which must have been successful.
-func (g target) interrupted(t *testing.T, f fault, when func([]runlog.Entry) bool, args ...string) (said result, last string, struck bool) {
+func (g target) interrupted(t *testing.T, f fault, when func([]runlog.Entry) bool, args ...string) (res result, last string, injected bool) {
 	t.Helper()
 	r := g.begin(t, args...)
 	for {
 		entries := r.entries()
 		if when(entries) {
-			if all := points(entries); len(all) > 0 {
+			if all := interruptionPoints(entries); len(all) > 0 {
 				last = describe(all[len(all)-1])
 			}
 			break
@@ -175,25 +175,25 @@ func (g target) interrupted(t *testing.T, f fault, when func([]runlog.Entry) boo
 		select {
 		case err := <-r.ended:
 			if err != nil {
-				t.Fatalf("ops %s ended before %s: %v\n%s", strings.Join(args, " "), f.name, err, r.said.String())
+				t.Fatalf("ops %s ended before %s: %v\n%s", strings.Join(args, " "), f.name, err, r.res.String())
 			}
-			return result{stdout: r.said.String()}, "", false
+			return result{stdout: r.res.String()}, "", false
 		case <-time.After(logPoll):
 		}
 	}
-	f.strike(t, r)
+	f.inject(t, r)
 	select {
 	case <-r.ended:
 	case <-time.After(endTimeout):
 		_ = r.killAll()
 		<-r.ended
-		t.Fatalf("%v after that %s behind %q, ops was still at work:\n%s", endTimeout, f.name, last, r.said.String())
+		t.Fatalf("%v after that %s behind %q, ops was still at work:\n%s", endTimeout, f.name, last, r.res.String())
 	}
-	return result{stdout: r.said.String(), code: r.cmd.ProcessState.ExitCode()}, last, true
+	return result{stdout: r.res.String(), code: r.cmd.ProcessState.ExitCode()}, last, true
 }
 
 // finished makes the next run do the rest, and expects that nothing is left to do.
-func (g target) finished(t *testing.T) {
+func (g target) wantResumed(t *testing.T) {
 	t.Helper()
 	first := g.mustOps(t, 0, "up", "--stack", g.stack, "--no-verify")
 	r := g.mustOps(t, 0, "up", "--stack", g.stack, "--no-verify")
@@ -229,11 +229,11 @@ const smallName = "small"
 func newSmall(t *testing.T, number int) target {
 	t.Helper()
 	name := fmt.Sprintf("bare-%d", number)
-	remove := func() error { return testenv.Remove(withoutEnd(t), bareStack, name) }
+	remove := func() error { return testenv.Remove(cleanupContext(t), bareStack, name) }
 	if err := remove(); err != nil {
 		t.Fatal(err)
 	}
-	g := target{project: newTestProject(t), stack: smallName, machines: []testenv.Machine{bare(t, number)}}
+	g := target{project: newTestProject(t), stack: smallName, machines: []testenv.Machine{bareMachine(t, number)}}
 	on(t, g.machines[0], `for pack in /var/cache/weir/*.tar; do [ ! -f "$pack" ] || mount --bind /dev/null "$pack"; done`) // it is sent them, as others are
 	t.Cleanup(func() {
 		if err := errors.Join(g.killAll(), remove()); err != nil {
@@ -254,7 +254,7 @@ func (g target) declare(t *testing.T, queued int) {
 }
 
 // done returns a condition: a step of a run is done on a machine.
-func done(resource, target string) func([]runlog.Entry) bool {
+func stepDone(resource, target string) func([]runlog.Entry) bool {
 	return func(entries []runlog.Entry) bool {
 		return slices.ContainsFunc(entries, func(e runlog.Entry) bool {
 			return e.Resource == resource && e.Step != nil && e.Step.Target == target
@@ -263,7 +263,7 @@ func done(resource, target string) func([]runlog.Entry) bool {
 }
 
 // The test interrupts at the most dangerous moments; `make soak` does so after each step.
-func TestAFirstInstallThatIsInterruptedEndsAsOneThatWasNot(t *testing.T) {
+func TestInstall_ResumesWhenInterrupted(t *testing.T) {
 	whole := newSmall(t, 31)
 	whole.mustOps(t, 0, "up", "--stack", smallName, "--no-verify")
 	want := endState(t, whole.machines[0])
@@ -277,27 +277,27 @@ func TestAFirstInstallThatIsInterruptedEndsAsOneThatWasNot(t *testing.T) {
 			_, err := g.machines[0].Exec(t.Context(), "sh", "-c", "ls -d /opt/weir/releases/.new-kafka*")
 			return err == nil
 		}},
-		{"a machine is rebooted", "before the broker is started", done("Kafka kafka", "/etc/weir/kafka/server.properties")},
-		{"ops is killed", "while the broker comes up", done("Kafka kafka", "weir-kafka.service")},
+		{"a machine is rebooted", "before the broker is started", stepDone("Kafka kafka", "/etc/weir/kafka/server.properties")},
+		{"ops is killed", "while the broker comes up", stepDone("Kafka kafka", "weir-kafka.service")},
 	} {
-		said, last, struck := g.interrupted(t, faultOf(t, c.fault), c.when, "up", "--stack", smallName, "--no-verify")
-		if !struck {
-			t.Fatalf("%s: the run ended before %s:\n%s", c.moment, c.fault, said.all())
+		res, last, injected := g.interrupted(t, faultOf(t, c.fault), c.when, "up", "--stack", smallName, "--no-verify")
+		if !injected {
+			t.Fatalf("%s: the run ended before %s:\n%s", c.moment, c.fault, res.all())
 		}
-		wantPresentable(t, said, nil)
-		t.Logf("%s %s, behind %q; it said:\n%s", c.moment, c.fault, last, said.all())
+		wantCleanOutput(t, res, nil)
+		t.Logf("%s %s, behind %q; it said:\n%s", c.moment, c.fault, last, res.all())
 	}
-	g.finished(t)
+	g.wantResumed(t)
 	g.mustOps(t, 0, "verify", "--stack", smallName)
 	wantEndState(t, g.machines[0], want)
-	g.unsay(t)
-	g.finished(t)
+	g.dropOutputs(t)
+	g.wantResumed(t)
 	g.mustOps(t, 0, "status", "--stack", smallName)
 }
 
 // unsay removes the stack's outputs from the state. A run records them last, so one
 // that was killed after its last change has not recorded them.
-func (g target) unsay(t *testing.T) {
+func (g target) dropOutputs(t *testing.T) {
 	t.Helper()
 	file := filepath.Join(g.dir, ".weir/state/.pulumi/stacks/weir", g.stack+".json")
 	text, err := os.ReadFile(file)

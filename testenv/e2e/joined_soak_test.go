@@ -11,7 +11,7 @@ import (
 
 // formatAsBefore gives a broker the bootstrap metadata of earlier versions of weir: the feature
 // levels of the software, instead of those that are in force.
-const formatAsBefore = `set -e
+const legacyFormatScript = `set -e
 cd /
 data=/var/lib/weir/kafka file=bootstrap.checkpoint
 own=$(mktemp -d)
@@ -33,7 +33,7 @@ func (k kraft) withFourth(t *testing.T, config, version string) {
 }
 
 // A broker joins while new software works with the old feature levels. It is rolled back with the others.
-func TestSoakABrokerThatJoinsMeanwhileGoesBack(t *testing.T) {
+func TestDowngrade_IncludesBrokerAddedDuringUpgrade_Soak(t *testing.T) {
 	k := newKraft(t, "3.9.2")
 	k.up(t, "--no-verify")
 	l := startLoad(t, "meanwhile", k.brokers)
@@ -43,9 +43,9 @@ func TestSoakABrokerThatJoinsMeanwhileGoesBack(t *testing.T) {
 	if n := strings.TrimSpace(on(t, joined, "grep -c share.version /var/lib/weir/kafka/bootstrap.checkpoint || true")); n != "0" {
 		t.Error("the broker that joined was formatted with levels that are not in force")
 	}
-	on(t, joined, formatAsBefore)
+	on(t, joined, legacyFormatScript)
 	k.withFourth(t, kraftConfig, "3.9.2")
 	k.up(t, "--yes", "--no-verify")
-	k.asTold(t, "3.9.2")
+	k.wantFeatureTable(t, "3.9.2")
 	l.finish(t)
 }

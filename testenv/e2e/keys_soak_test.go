@@ -15,21 +15,21 @@ import (
 
 // Every key of the servers is changed there and back. Those that one roll can
 // change are changed together, as a roll takes most of the time.
-func TestSoakAllKeysAreChangedThereAndBackAndNoMessageIsLost(t *testing.T) {
+func TestSettings_ChangedAndRevertedWithoutLoss_Soak(t *testing.T) {
 	p := cluster(t)
-	asBefore(t, p)
+	restoreOnCleanup(t, p)
 	l := startLoad(t, "all-keys", brokers)
-	there := changedAs(stack.Rolls)
-	maps.Copy(there, changedAs(stack.Live))
-	delete(there, "Kafka.dataDir")  // a test of its own looks for only copies
-	delete(there, "Kafka.dataDirs") // and another for what lies on a disk
-	for _, config := range []string{stacktest.Change(t, stackConfig, there), stackConfig} {
-		before := servers(t)
+	changes := changedAs(stack.Rolls)
+	maps.Copy(changes, changedAs(stack.Live))
+	delete(changes, "Kafka.dataDir")  // a test of its own looks for only copies
+	delete(changes, "Kafka.dataDirs") // and another for what lies on a disk
+	for _, config := range []string{stacktest.Change(t, stackConfig, changes), stackConfig} {
+		before := serverPIDs(t)
 		if err := p.write(stackName, config); err != nil {
 			t.Fatal(err)
 		}
 		p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
-		for i, pids := range servers(t) {
+		for i, pids := range serverPIDs(t) {
 			for j, pid := range pids {
 				if pid == before[i][j] {
 					t.Errorf("server %d of weir-%d was not restarted", i, j+1)
@@ -42,9 +42,9 @@ func TestSoakAllKeysAreChangedThereAndBackAndNoMessageIsLost(t *testing.T) {
 
 // Settings that no roll changes are changed as the messages say, and all records
 // that were acknowledged before are there afterwards.
-func TestSoakWhatNoRollChangesIsChangedWhileAllServersAreStopped(t *testing.T) {
+func TestSettings_ChangedWithClusterStopped_Soak(t *testing.T) {
 	p := cluster(t)
-	asBefore(t, p)
+	restoreOnCleanup(t, p)
 	t.Cleanup(func() {
 		if t.Failed() { // wherever they are, they come back together
 			stopAll(t)
@@ -82,9 +82,9 @@ func TestSoakWhatNoRollChangesIsChangedWhileAllServersAreStopped(t *testing.T) {
 	}
 }
 
-func TestSoakAnOptionThatJavaRefusesTouchesNoService(t *testing.T) {
+func TestUp_RejectsInvalidJVMOptionBeforeRestart_Soak(t *testing.T) {
 	p := cluster(t)
-	asBefore(t, p)
+	restoreOnCleanup(t, p)
 	l := startLoad(t, "one-falls", brokers)
 	if err := p.write(stackName, stacktest.Change(t, stackConfig, map[string]string{"Kafka.jvmOptions": "-XX:+NoSuchOption"})); err != nil {
 		t.Fatal(err)

@@ -20,12 +20,12 @@ func changedAs(how stack.How) map[string]string {
 }
 
 // servers returns the processes of all brokers and members.
-func servers(t *testing.T) [2][3]string {
+func serverPIDs(t *testing.T) [2][3]string {
 	t.Helper()
 	return [2][3]string{pids(t, "weir-zookeeper.service"), pids(t, "weir-kafka.service")}
 }
 
-func TestWhatWouldPartTheServersIsRefusedAndNothingIsTouched(t *testing.T) {
+func TestUp_RejectsSettingsThatWouldSplitCluster(t *testing.T) {
 	p := cluster(t)
 	t.Cleanup(func() {
 		if err := p.write(stackName, stackConfig); err != nil {
@@ -33,7 +33,7 @@ func TestWhatWouldPartTheServersIsRefusedAndNothingIsTouched(t *testing.T) {
 		}
 	})
 	const files = "cat /etc/weir/*/*.properties /etc/systemd/system/weir-*.service /var/lib/weir/manifest/*; stat -c '%n %U %a' /var/lib/weir/*"
-	before, was := servers(t), inside(t, "weir-1", "sh", "-c", files)
+	before, filesBefore := serverPIDs(t), inside(t, "weir-1", "sh", "-c", files)
 	for _, c := range []struct{ verb, section string }{{"preview", "Kafka."}, {"up", "ZooKeeper."}} {
 		refused := changedAs(stack.Refused)
 		// Another version is refused by the ensemble, which comes first.
@@ -44,16 +44,16 @@ func TestWhatWouldPartTheServersIsRefusedAndNothingIsTouched(t *testing.T) {
 		if err := p.write(stackName, stacktest.Change(t, stackConfig, refused)); err != nil {
 			t.Fatal(err)
 		}
-		said := p.mustOps(t, 1, c.verb, "--stack", stackName).all()
+		output := p.mustOps(t, 1, c.verb, "--stack", stackName).all()
 		for _, key := range slices.Sorted(maps.Keys(refused)) {
 			section, name, _ := strings.Cut(key, ".")
-			wantAll(t, said, strings.ToLower(section)+"."+name+" is ")
+			wantAll(t, output, strings.ToLower(section)+"."+name+" is ")
 		}
 	}
-	if now := servers(t); now != before {
+	if now := serverPIDs(t); now != before {
 		t.Errorf("servers were restarted: %v, were %v", now, before)
 	}
-	if is := inside(t, "weir-1", "sh", "-c", files); is != was {
-		t.Errorf("the machine is not as it was:\n%s", difference(was, is))
+	if filesAfter := inside(t, "weir-1", "sh", "-c", files); filesAfter != filesBefore {
+		t.Errorf("the machine is not as it was:\n%s", difference(filesBefore, filesAfter))
 	}
 }

@@ -29,7 +29,7 @@ const brokerPID = "systemctl show --property=MainPID --value weir-kafka.service"
 func TestSoakRenewedFilesAreValidatedBeforeTheyReplaceAKeyStore(t *testing.T) {
 	t.Parallel()
 	const stack = adoptStack + "-stores"
-	s, p := newCompanys(t, stack, `      listeners: [{name: BROKERS, port: 9092, protocol: SSL}, {name: CONTROLLER, port: 9093, protocol: SSL}]
+	s, p := newOwnCAStack(t, stack, `      listeners: [{name: BROKERS, port: 9092, protocol: SSL}, {name: CONTROLLER, port: 9093, protocol: SSL}]
       config:
         ssl.keystore.location: /etc/pki/kafka/broker.key,/etc/pki/kafka/broker.crt
         ssl.truststore.location: /etc/pki/kafka/ca.pem
@@ -41,7 +41,7 @@ func TestSoakRenewedFilesAreValidatedBeforeTheyReplaceAKeyStore(t *testing.T) {
 	ops := func(code int, args ...string) string { return p.loggedOps(t, code, append(args, "--stack", stack)...) }
 	on(t, m, storeFiles+"issue 100")
 	ops(0, "up", "--yes", "--no-verify")
-	pid, first := on(t, m, brokerPID), ends(t, m)["9092"]
+	pid, first := on(t, m, brokerPID), certExpiries(t, m)["9092"]
 
 	// An upgrade of weir replaces the helper's files.
 	on(t, m, "rm -f /etc/weir/kafka/StoreCheck.java; echo '# an earlier version' >>/etc/weir/kafka/certificates.sh")
@@ -49,7 +49,7 @@ func TestSoakRenewedFilesAreValidatedBeforeTheyReplaceAKeyStore(t *testing.T) {
 
 	on(t, m, storeFiles+"issue 200; rewrite rsa -traditional; /etc/weir/kafka/certificates.sh")
 	eventually(t, "the listeners present the certificate of the PKCS #1 key", func() bool {
-		all := ends(t, m)
+		all := certExpiries(t, m)
 		return all["9092"] != first && all["9093"] == all["9092"]
 	})
 
@@ -61,7 +61,7 @@ func TestSoakRenewedFilesAreValidatedBeforeTheyReplaceAKeyStore(t *testing.T) {
 	if out, err := set.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	rewritten(t, p, stack, func(_, k map[string]any) { k["secrets"] = []any{"ssl.key.password"} })
+	editStackFile(t, p, stack, func(_, k map[string]any) { k["secrets"] = []any{"ssl.key.password"} })
 	wantAll(t, ops(1, "up", "--yes", "--no-verify"), "no service was touched", mismatch)
 	if now := on(t, m, brokerPID); now != pid {
 		t.Errorf("the broker was restarted: it was process %s, and is %s", pid, now)
@@ -80,7 +80,7 @@ func TestSoakRenewedFilesAreValidatedBeforeTheyReplaceAKeyStore(t *testing.T) {
 func TestSoakANodeThatCouldNotRestartIsReported(t *testing.T) {
 	t.Parallel()
 	const stack = adoptStack + "-restart"
-	s, p := newCompanys(t, stack, `      tls: {authority: issuer.pem, sign: sh sign.sh}
+	s, p := newOwnCAStack(t, stack, `      tls: {authority: issuer.pem, sign: sh sign.sh}
       security: {}
       config: {log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 1}
 `, 72)
@@ -149,19 +149,19 @@ KAFKA_HEAP_OPTS=-Xmx320m KAFKA_JVM_PERFORMANCE_OPTS='` + quickJVM + `' setsid /o
 func TestSoakAdoptReadsKeyStoresAsKafkaDoes(t *testing.T) {
 	t.Parallel()
 	const stack = adoptStack + "-keys"
-	s, p := &secured{}, newTestProject(t)
-	m := passing(t, 73)
+	s, p := &confluentCluster{}, newTestProject(t)
+	m := tempMachine(t, 73)
 	s.machines = append(s.machines, m)
 	lock, err := kafka.Release(kafka.Newest)
 	if err != nil {
 		t.Fatal(err)
 	}
-	software, err := packed(t, lock).Open()
+	software, err := packRelease(t, lock).Open()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer software.Close()
-	root, err := remote.Dial(t.Context(), reached(m))
+	root, err := remote.Dial(t.Context(), sshHost(m))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,20 +10,20 @@ import (
 	"weir/testenv"
 )
 
-func TestSoakAClusterOfKafka3WithoutZooKeeper(t *testing.T) {
+func TestKRaft_Kafka3_Soak(t *testing.T) {
 	k := newKraft(t, "3.9.2, tls: {}")
 	wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
 	wantAll(t, k.up(t, "--no-verify"), "nothing to change")
 	leader := k.leader(t)
 	k.mustOps(t, 0, "roll", "--stack", kraftStack, "--yes")
-	if order := k.started(t); order[2] != leader {
+	if order := k.startOrder(t); order[2] != leader {
 		t.Errorf("the brokers were restarted in the order %v, want the controllers' leader, %s, last", order, leader)
 	}
 }
 
 // Brokers that run get TLS, and lose it, while they take messages. A run is killed once the first
 // has other listeners than the others.
-func TestSoakListenersGetTLSAndLoseIt(t *testing.T) {
+func TestTLS_EnabledAndDisabledUnderLoad_Soak(t *testing.T) {
 	k := newKraft(t, "4.4.0")
 	k.up(t, "--no-verify")
 	l := startLoad(t, "secured", k.brokers)
@@ -36,15 +36,15 @@ func TestSoakListenersGetTLSAndLoseIt(t *testing.T) {
 		}
 	}
 	k.declare(t, "4.4.0, tls: {}")
-	if err := killedUp(t, k.project, kraftStack, changed("BROKERS://"), "--yes"); err != nil {
+	if err := killUpWhen(t, k.project, kraftStack, changed("BROKERS://"), "--yes"); err != nil {
 		t.Fatal(err)
 	}
 	wantAll(t, k.up(t, "--yes"), "cluster "+kraftStack+" is healthy")
-	k.writesWithTLS(t)
+	k.wantTLSWrites(t)
 	wantAll(t, k.up(t, "--no-verify"), "nothing to change")
 
 	k.declare(t, "4.4.0")
-	if err := killedUp(t, k.project, kraftStack, changed("listener.name=PLAINTEXT"), "--yes"); err != nil {
+	if err := killUpWhen(t, k.project, kraftStack, changed("listener.name=PLAINTEXT"), "--yes"); err != nil {
 		t.Fatal(err)
 	}
 	wantAll(t, k.up(t, "--yes"), "cluster "+kraftStack+" is healthy")

@@ -50,7 +50,7 @@ func newKraft(t *testing.T, version string) kraft {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if _, err := testenv.Sweep(withoutEnd(t), kraftStack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), kraftStack); err != nil {
 			t.Error(err)
 		}
 	})
@@ -95,15 +95,15 @@ func (k kraft) formatted(ctx context.Context) bool {
 
 // The life of such a cluster, while it takes messages: an installation that is killed, changes,
 // and the loss of a machine.
-func TestAClusterWithoutZooKeeper(t *testing.T) {
+func TestKRaft_Lifecycle(t *testing.T) {
 	k := newKraft(t, "4.4.0, tls: {}")
-	if err := killedUp(t, k.project, kraftStack, k.formatted); err != nil {
+	if err := killUpWhen(t, k.project, kraftStack, k.formatted); err != nil {
 		t.Fatal(err)
 	}
 	wantNone(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--no-verify").all(), "feature levels")
-	k.asTold(t, "4.4.0")
+	k.wantFeatureTable(t, "4.4.0")
 	l := startLoad(t, "lived", k.brokers)
-	k.writesWithTLS(t)
+	k.wantTLSWrites(t)
 
 	on(t, k.machines[2], "echo num.io.threads=3 >>/etc/weir/kafka/server.properties")
 	wantAll(t, k.mustOps(t, 10, "drift", "--stack", kraftStack).stdout, "kraft-3", "num.io.threads=3")

@@ -15,15 +15,15 @@ import (
 
 // A machine is added, the up is interrupted once its broker was started, and the
 // machine is taken out of the brokers again.
-func TestABrokerThatAnInterruptedUpHadStartedIsStopped(t *testing.T) {
+func TestRemoveBroker_StopsBrokerStartedByInterruptedUp(t *testing.T) {
 	p := cluster(t)
-	asBefore(t, p)
+	restoreOnCleanup(t, p)
 	if err := p.write(stackName, fourBrokers); err != nil {
 		t.Fatal(err)
 	}
 	before := p.mustOps(t, 0, "inventory", "--stack", stackName).stdout
 	g := target{p, stackName, []testenv.Machine{machine("weir-4")}}
-	interrupt := fault{"it is interrupted", func(t *testing.T, r *running) {
+	interrupt := fault{"it is interrupted", func(t *testing.T, r *opsProcess) {
 		if err := r.cmd.Process.Signal(os.Interrupt); err != nil {
 			t.Error(err)
 		}
@@ -33,9 +33,9 @@ func TestABrokerThatAnInterruptedUpHadStartedIsStopped(t *testing.T) {
 			return e.Step != nil && e.Step.Machine == "weir-4" && e.Step.Action == provision.Start && e.Step.Target == "weir-kafka.service"
 		})
 	}
-	said, last, struck := g.interrupted(t, interrupt, started, "up", "--stack", stackName, "--no-verify")
-	t.Logf("interrupted behind %q, it said:\n%s", last, said.all())
-	if !struck || mainPID(t, "weir-4", "weir-kafka.service") == "0" {
+	res, last, injected := g.interrupted(t, interrupt, started, "up", "--stack", stackName, "--no-verify")
+	t.Logf("interrupted behind %q, it said:\n%s", last, res.all())
+	if !injected || mainPID(t, "weir-4", "weir-kafka.service") == "0" {
 		t.Fatal("no broker was started on weir-4 before the interrupt")
 	}
 	if now := p.mustOps(t, 0, "inventory", "--stack", stackName).stdout; now != before {

@@ -18,7 +18,7 @@ var fourBrokers = strings.NewReplacer(
 ).Replace(stackConfig)
 
 // asBefore brings the shared cluster back to its own config, whatever a test did.
-func asBefore(t *testing.T, p project) {
+func restoreOnCleanup(t *testing.T, p project) {
 	t.Helper()
 	t.Cleanup(func() {
 		err := p.write(stackName, stackConfig)
@@ -34,9 +34,9 @@ func asBefore(t *testing.T, p project) {
 	})
 }
 
-func TestABrokerLeavesOnceItsReplicasWereMovedAndNoMessageIsLost(t *testing.T) {
+func TestBroker_LeavesClusterOnlyAfterDrain(t *testing.T) {
 	p := cluster(t)
-	asBefore(t, p)
+	restoreOnCleanup(t, p)
 	if err := p.write(stackName, fourBrokers); err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 
 // A broker leaves in the run that upgrades the software. Its registration, which knows no level of the new
 // version, must not keep the next run from raising them.
-func TestSoakLevelsAreRaisedAfterABrokerHasLeft(t *testing.T) {
+func TestUpgrade_FinalizesAfterBrokerRemoval_Soak(t *testing.T) {
 	k := newKraft(t, "4.3.2")
 	empty, _, _ := strings.Cut(kraftConfig, "    topics:") // so that it holds nothing
 	k.withFourth(t, empty, "4.3.2")
@@ -18,5 +18,5 @@ func TestSoakLevelsAreRaisedAfterABrokerHasLeft(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finish", "--no-verify").stderr, "metadata.version 30 of 33", "the run that upgrades the software does not raise them")
-	k.finished(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finish", "--no-verify"))
+	k.wantFinalized(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finish", "--no-verify"))
 }

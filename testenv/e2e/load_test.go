@@ -35,7 +35,7 @@ const (
 	// loadRate is the number of messages per second.
 	loadRate = 200
 	// loadPause makes messages go together: a request for each takes brokers a third of two cores.
-	loadPause = 250 * time.Millisecond
+	loadLinger = 250 * time.Millisecond
 	// loadTimeout limits the time for which a message waits, as Kafka's delivery.timeout.ms does.
 	// It bounds the reading of the topic too.
 	loadTimeout = 2 * time.Minute
@@ -64,17 +64,17 @@ func startLoadAs(t *testing.T, topic string, brokers []string, config *sarama.Co
 	if err != nil {
 		t.Fatal(err)
 	}
-	patient := *l.config
-	patient.Metadata.Retry.Max = leaderRetries
-	patient.Producer.Flush.Frequency = loadPause
-	if l.producer, err = sarama.NewAsyncProducer(brokers, &patient); err != nil {
+	producerConfig := *l.config
+	producerConfig.Metadata.Retry.Max = leaderRetries
+	producerConfig.Producer.Flush.Frequency = loadLinger
+	if l.producer, err = sarama.NewAsyncProducer(brokers, &producerConfig); err != nil {
 		t.Fatal(err)
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	l.stop = stop
 	l.done.Go(func() { l.send(ctx) })
-	l.done.Go(l.count)
-	l.done.Go(l.complain)
+	l.done.Go(l.collectAcks)
+	l.done.Go(l.collectErrors)
 	t.Cleanup(func() {
 		stop()
 		if admin, err := sarama.NewClusterAdmin(brokers, l.config); err == nil {
@@ -112,7 +112,7 @@ func (l *load) send(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
-			l.settle()
+			l.drain()
 			return
 		case <-tick.C:
 			l.producer.Input() <- &sarama.ProducerMessage{Topic: l.topic, Value: sarama.StringEncoder(strconv.Itoa(l.sent)), Metadata: l.sent}
@@ -123,7 +123,7 @@ func (l *load) send(ctx context.Context) {
 
 // settle waits until the outcome of all messages is known: the library fails those
 // that it has to send again once it is told to end.
-func (l *load) settle() {
+func (l *load) drain() {
 	for deadline := time.Now().Add(loadTimeout); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		l.mu.Lock()
 		known := len(l.acked) + len(l.failed)
@@ -134,7 +134,7 @@ func (l *load) settle() {
 	}
 }
 
-func (l *load) count() {
+func (l *load) collectAcks() {
 	for m := range l.producer.Successes() {
 		l.mu.Lock()
 		l.acked[m.Metadata.(int)] = true
@@ -142,7 +142,7 @@ func (l *load) count() {
 	}
 }
 
-func (l *load) complain() {
+func (l *load) collectErrors() {
 	for err := range l.producer.Errors() {
 		l.mu.Lock()
 		l.failed = append(l.failed, err)
@@ -275,7 +275,7 @@ func unpreferred(t *testing.T, brokers []string) []string {
 }
 
 // number writes numbered messages, all acknowledged.
-func number(t *testing.T, brokers []string, topic string, count int) {
+func produceNumbered(t *testing.T, brokers []string, topic string, count int) {
 	t.Helper()
 	producer, err := sarama.NewSyncProducer(brokers, loadConfig())
 	if err != nil {
@@ -304,13 +304,13 @@ const countedMessages = 1000
 // directory below his home, files by hand, and nohup. His home is closed to
 // others, his shell greets him at each command, and the last machine's servers are
 // started by units that he wrote, of which the broker's requires ZooKeeper's.
-type handMade struct {
+type existingCluster struct {
 	machines []testenv.Machine
 	brokers  []string
 }
 
 // wantKept checks that each message is there once and in order.
-func (h handMade) wantKept(t *testing.T, topic string, count int) {
+func (h existingCluster) wantMessages(t *testing.T, topic string, count int) {
 	t.Helper()
 	l := &load{topic: topic, brokers: h.brokers, config: loadConfig()}
 	found, disordered, err := l.read(t.Context())

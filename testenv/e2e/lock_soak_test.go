@@ -15,13 +15,13 @@ import (
 	"weir/provision/remote"
 )
 
-// TestSoakALockEndsWithARunThatVanished cuts one run's connection like a pulled
+// TestLock_ExpiresAfterSilentDisconnect_Soak cuts one run's connection like a pulled
 // cable: neither side is notified. The run is in the middle of a script that waits
 // for more input, and of another that has ended its step's work.
-func TestSoakALockEndsWithARunThatVanished(t *testing.T) {
+func TestLock_ExpiresAfterSilentDisconnect_Soak(t *testing.T) {
 	p := connect(t)
 	var cut net.Conn
-	vanishing, err := remote.Dial(t.Context(), reached(p.at), remote.WithDialer(dialer(func(ctx context.Context, network, address string) (c net.Conn, err error) {
+	vanishing, err := remote.Dial(t.Context(), sshHost(p.at), remote.WithDialer(dialer(func(ctx context.Context, network, address string) (c net.Conn, err error) {
 		cut, err = new(net.Dialer).DialContext(ctx, network, address)
 		return cut, err
 	})))
@@ -29,7 +29,7 @@ func TestSoakALockEndsWithARunThatVanished(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = vanishing.Close() })
-	lock := take(t, vanishing, "the vanished run", 0)
+	lock := acquireLock(t, vanishing, "the vanished run", 0)
 	ran := make(chan error, 1)
 	waiting, end := io.Pipe()
 	t.Cleanup(func() { _ = end.Close() })
@@ -53,12 +53,12 @@ func TestSoakALockEndsWithARunThatVanished(t *testing.T) {
 		t.Fatalf("right after the cut: got %v, want that the vanished run still has the lock", err)
 	}
 	vanished := time.Now()
-	next := take(t, second, "bert's run", lockStale)
+	next := acquireLock(t, second, "bert's run", lockStale)
 	t.Logf("the lock was free %v after its holder vanished", time.Since(vanished).Round(time.Second))
-	if err := <-ran; !is[*remote.LostError](err) {
+	if err := <-ran; !isErrorType[*remote.LostError](err) {
 		t.Errorf("the vanished run's script: got %v, want that its connection was lost", err)
 	}
-	if err := lock.Lost(); !is[*provision.LockLostError](err) {
+	if err := lock.Lost(); !isErrorType[*provision.LockLostError](err) {
 		t.Errorf("got %v, want that the vanished run knows that it lost its lock", err)
 	}
 	// Its other script ended with the lock, and did nothing more.
@@ -82,7 +82,7 @@ func (d dialer) DialContext(ctx context.Context, network, address string) (net.C
 }
 
 // is reports whether an error is, or wraps, one of a type.
-func is[E error](err error) bool {
+func isErrorType[E error](err error) bool {
 	var e E
 	return errors.As(err, &e)
 }

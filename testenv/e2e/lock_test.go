@@ -22,7 +22,7 @@ const (
 )
 
 // take takes the machine's lock as soon as it is free.
-func take(t *testing.T, r remote.Runner, holder string, within time.Duration) *provision.Lock {
+func acquireLock(t *testing.T, r remote.Runner, holder string, within time.Duration) *provision.Lock {
 	t.Helper()
 	for deadline := time.Now().Add(within); ; {
 		lock, err := provision.Acquire(t.Context(), r, holder)
@@ -37,10 +37,10 @@ func take(t *testing.T, r remote.Runner, holder string, within time.Duration) *p
 	}
 }
 
-func TestALockNamesItsHolderAndEndsWithItsConnection(t *testing.T) {
+func TestLock_ReportsHolderAndIsReleasedOnDisconnect(t *testing.T) {
 	p := connect(t)
 	first, second := dial(t, p.at), dial(t, p.at)
-	lock := take(t, first, "anna's run\non desk", 0)
+	lock := acquireLock(t, first, "anna's run\non desk", 0)
 	_, err := provision.Acquire(t.Context(), second, "bert's run")
 	var locked *provision.LockedError
 	if !errors.As(err, &locked) || locked.Machine != p.at.Name || locked.Holder != "anna's run on desk" || locked.Held > lockStale {
@@ -50,22 +50,22 @@ func TestALockNamesItsHolderAndEndsWithItsConnection(t *testing.T) {
 		t.Errorf("a lock that is held says that it is lost: %v", err)
 	}
 	_ = first.Close()
-	again := take(t, second, "bert's run", lockGone)
+	again := acquireLock(t, second, "bert's run", lockGone)
 	var lost *provision.LockLostError
 	if err := lock.Lost(); !errors.As(err, &lost) || lost.Machine != p.at.Name {
 		t.Errorf("got %v, want that the first lock is lost", err)
 	}
 	lock.Release() // does nothing, and does not wait
 	again.Release()
-	take(t, second, "bert's run", 0)
+	acquireLock(t, second, "bert's run", 0)
 }
 
-// TestAChangeWaitsForTheStepThatADeadRunLeftBehind: a machine ends the scripts
+// TestApply_WaitsForOrphanedStep: a machine ends the scripts
 // of a lost connection only when they next say something.
-func TestAChangeWaitsForTheStepThatADeadRunLeftBehind(t *testing.T) {
+func TestApply_WaitsForOrphanedStep(t *testing.T) {
 	p := connect(t)
 	want := sleeper("patient")
-	p.owned(t, want)
+	p.install(t, want)
 	want.Files[1].Content = "2\n"
 	plan := p.diff(t, want)
 	on(t, p.at, "systemd-run --quiet --unit left-behind sh -c 'exec 8>>/run/weir/applying; flock 8; : >/run/weir/left-behind; sleep 3; rm /run/weir/left-behind'\n"+

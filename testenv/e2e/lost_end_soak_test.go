@@ -15,10 +15,10 @@ import (
 
 // A replica that was not in sync became the leader (an unclean election), and others wrote
 // where the lost records had been: a reader of those records must not continue.
-func TestSoakALogThatLostItsEndIsNotReadOn(t *testing.T) {
-	l := newFlood(t, "lost-end-of-others") // for its client; it is not written to
+func TestFetch_DetectsLogTruncation_Soak(t *testing.T) {
+	l := newFloodTopic(t, "lost-end-of-others") // for its client; it is not written to
 	const topic = "lost-end"
-	keptOn(t, topic, 0, 1)
+	seedTopicOn(t, topic, 0, 1)
 	yes := "true"
 	unclean := map[string]sarama.IncrementalAlterConfigsEntry{"unclean.leader.election.enable": {Operation: sarama.IncrementalAlterConfigsOperationSet, Value: &yes}}
 	if err := l.admin.IncrementalAlterConfig(sarama.TopicResource, topic, unclean, false); err != nil {
@@ -28,11 +28,11 @@ func TestSoakALogThatLostItsEndIsNotReadOn(t *testing.T) {
 	do := func(what, machine string) { inside(t, machine, "systemctl", what, "weir-kafka.service") }
 	t.Cleanup(func() {
 		for _, name := range []string{"weir-1", "weir-2"} {
-			_, _ = machine(name).Exec(withoutEnd(t), "systemctl", start, "weir-kafka.service")
+			_, _ = machine(name).Exec(cleanupContext(t), "systemctl", start, "weir-kafka.service")
 		}
 	})
 	do(stop, "weir-1")
-	number(t, brokers[1:], topic, countedMessages)
+	produceNumbered(t, brokers[1:], topic, countedMessages)
 	do(stop, "weir-2")
 	do(start, "weir-1")
 	l.until("the copy that was behind leads", func() bool {
@@ -40,17 +40,17 @@ func TestSoakALogThatLostItsEndIsNotReadOn(t *testing.T) {
 		leader, err := l.client.Leader(topic, 0)
 		return err == nil && leader.ID() == 0
 	})
-	number(t, brokers, topic, countedMessages)
+	produceNumbered(t, brokers, topic, countedMessages)
 	do(start, "weir-2")
 	l.until("all brokers are in sync", l.healthy)
 
 	const lostEpoch = 1 // of broker 1; 0 was broker 0's
-	place := fetch.Place{Topic: topic, Next: countedMessages + 5, LeaderEpoch: lostEpoch}
+	place := fetch.Position{Topic: topic, Next: countedMessages + 5, LeaderEpoch: lostEpoch}
 	ctx, cancel := context.WithTimeout(t.Context(), floodTimeout)
 	defer cancel()
-	var gone *fetch.OffsetError
+	var offsetErr *fetch.OffsetError
 	err := fetch.NewReader(l.client, place, slog.New(slog.DiscardHandler)).Run(ctx, make(chan fetch.Chunk))
-	if !errors.As(err, &gone) || !gone.Diverged || gone.LogEnd != countedMessages {
+	if !errors.As(err, &offsetErr) || !offsetErr.Diverged || offsetErr.LogEnd != countedMessages {
 		t.Errorf("got %v, want that the log was cut at %d", err, countedMessages)
 	}
 }

@@ -22,17 +22,17 @@ import (
 const lostStack = "e2e-lost"
 
 // lost is a closed cluster on machines of one's own, and the computer from which it is managed.
-type lost struct {
+type lostStateCluster struct {
 	project
 	machines []testenv.Machine
 }
 
-func newLost(t *testing.T, numbers ...int) lost {
+func newLostStateCluster(t *testing.T, numbers ...int) lostStateCluster {
 	t.Helper()
-	l := lost{project: newTestProject(t)}
+	l := lostStateCluster{project: newTestProject(t)}
 	var machines strings.Builder
 	for _, n := range numbers {
-		m := passing(t, n)
+		m := tempMachine(t, n)
 		l.machines = append(l.machines, m)
 		fmt.Fprintf(&machines, "      - {name: %s, address: %s, hostKey: %s}\n", m.Name, m.Address, m.HostKey)
 	}
@@ -51,7 +51,7 @@ func newLost(t *testing.T, numbers ...int) lost {
 }
 
 // lose leaves the stack file as Git has it, and the machines.
-func (l lost) lose(t *testing.T) {
+func (l lostStateCluster) loseState(t *testing.T) {
 	t.Helper()
 	file := filepath.Join(l.dir, "Pulumi."+lostStack+".yaml")
 	text, err := os.ReadFile(file)
@@ -69,7 +69,7 @@ func (l lost) lose(t *testing.T) {
 	}
 }
 
-func (l lost) each(t *testing.T, script string) (all []string) {
+func (l lostStateCluster) each(t *testing.T, script string) (all []string) {
 	t.Helper()
 	for _, m := range l.machines {
 		all = append(all, on(t, m, script))
@@ -77,7 +77,7 @@ func (l lost) each(t *testing.T, script string) (all []string) {
 	return all
 }
 
-func (l lost) at(port int) (all []string) {
+func (l lostStateCluster) at(port int) (all []string) {
 	for _, m := range l.machines {
 		all = append(all, fmt.Sprintf("%s:%d", m.Address, port))
 	}
@@ -85,7 +85,7 @@ func (l lost) at(port int) (all []string) {
 }
 
 // staysClosed looks, until the test ends, for the ports that a closed cluster does not have.
-func (l lost) staysClosed(t *testing.T) {
+func (l lostStateCluster) watchPlaintextPorts(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	var done sync.WaitGroup
 	for _, address := range slices.Concat(l.at(9092), l.at(9093)) {
@@ -104,12 +104,12 @@ func (l lost) staysClosed(t *testing.T) {
 }
 
 // A closed cluster whose stack lost its state is managed again, and clients go on with the password that they have.
-func TestSoakAClosedClusterOutlivesItsStacksState(t *testing.T) {
+func TestSecuredCluster_SurvivesStateLoss_Soak(t *testing.T) {
 	for _, numbers := range [][]int{{41}, {41, 42, 43}} {
 		t.Run(fmt.Sprintf("%d machines", len(numbers)), func(t *testing.T) {
-			l := newLost(t, numbers...)
+			l := newLostStateCluster(t, numbers...)
 			l.mustOps(t, 0, "up", "--stack", lostStack, "--yes", "--no-verify")
-			l.staysClosed(t)
+			l.watchPlaintextPorts(t)
 			login := l.login(t, lostStack, "shop")
 			config := loadConfig()
 			if err := login.Apply(config); err != nil {
@@ -119,29 +119,29 @@ func TestSoakAClosedClusterOutlivesItsStacksState(t *testing.T) {
 			up := func() string {
 				t.Helper()
 				l.mustOps(t, 0, "preview", "--stack", lostStack)
-				said := l.mustOps(t, 0, "up", "--stack", lostStack, "--yes").all()
-				if err := eachLetsIn(t.Context(), login, l.at(9096)); err != nil {
+				output := l.mustOps(t, 0, "up", "--stack", lostStack, "--yes").all()
+				if err := authenticateAll(t.Context(), login, l.at(9096)); err != nil {
 					t.Errorf("a client is refused with the password that it has: %v", err)
 				}
-				return said
+				return output
 			}
 
 			const runs = "systemctl show --property=InvocationID weir-kafka.service"
 			before := l.each(t, runs)
-			l.lose(t)
+			l.loseState(t)
 			up()
 			if now := l.each(t, runs); !slices.Equal(now, before) {
 				t.Errorf("brokers restarted, and their machines have all that is needed: got %v, want %v", now, before)
 			}
 
-			l.lose(t)
+			l.loseState(t)
 			l.each(t, "rm /etc/weir/kafka/authority-*.key") // which earlier versions did not write
 			wantAll(t, l.mustOps(t, 0, "up", "--stack", lostStack, "--yes").all(), "shop --end-old="+access.SCRAM256)
 			l.mustOps(t, 0, "user", "password", "shop", "--end-old="+access.SCRAM256, "--yes", "--stack", lostStack)
 			up()
 			load.finish(t)
 
-			l.lose(t)
+			l.loseState(t)
 			l.each(t, "rm /etc/weir/kafka/authority-*.key; systemctl stop weir-kafka.service")
 			wantAll(t, l.mustOps(t, 0, "up", "--stack", lostStack, "--yes").all(), "shop --end-old="+access.SCRAM256)
 			l.mustOps(t, 0, "user", "password", "shop", "--end-old="+access.SCRAM256, "--yes", "--stack", lostStack)

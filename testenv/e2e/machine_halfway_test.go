@@ -21,7 +21,7 @@ import (
 )
 
 // engineUntil returns the provider as Pulumi's engine uses it, until ctx ends.
-func engineUntil(ctx context.Context, t *testing.T) integration.Server {
+func providerServer(ctx context.Context, t *testing.T) integration.Server {
 	t.Helper()
 	env := &provider.Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
 	t.Cleanup(func() { _ = env.Close() })
@@ -38,7 +38,7 @@ func engineUntil(ctx context.Context, t *testing.T) integration.Server {
 
 // A container whose boot was cut off would run on, known to nobody, once its machine
 // is taken out of the stack file.
-func TestAMachineWhoseBootWasCutOffIsKnownAndMadeReadyByTheNextRun(t *testing.T) {
+func TestMachine_RecoversWhenBootIsCutOff(t *testing.T) {
 	const name = "halfway"
 	at := testenv.Machine{Stack: bareStack, Name: name}
 	const urn = resource.URN("urn:pulumi:test::weir::weir:index:Machine::halfway")
@@ -47,11 +47,11 @@ func TestAMachineWhoseBootWasCutOffIsKnownAndMadeReadyByTheNextRun(t *testing.T)
 		"address": property.New(bareAddress(t, 40)), "keysDir": property.New(filepath.Join(shared.dir, "bare-keys")), "power": property.New("running"),
 	})
 	t.Cleanup(func() {
-		if err := testenv.Remove(withoutEnd(t), at.Stack, at.Name); err != nil {
+		if err := testenv.Remove(cleanupContext(t), at.Stack, at.Name); err != nil {
 			t.Error(err)
 		}
 	})
-	bare(t, 1) // the network and the image are there: what is cut off is the boot
+	bareMachine(t, 1) // the network and the image are there: what is cut off is the boot
 	ctx, cut := context.WithCancel(t.Context())
 	go func() {
 		defer cut()
@@ -62,11 +62,11 @@ func TestAMachineWhoseBootWasCutOffIsKnownAndMadeReadyByTheNextRun(t *testing.T)
 			time.Sleep(10 * time.Millisecond)
 		}
 	}()
-	made, err := engineUntil(ctx, t).Create(p.CreateRequest{Urn: urn, Properties: inputs})
+	made, err := providerServer(ctx, t).Create(p.CreateRequest{Urn: urn, Properties: inputs})
 	if err == nil || made.PartialState == nil {
 		t.Fatalf("got %v and a state %v, want an error and the machine kept", err, made.PartialState)
 	}
-	s := engineUntil(t.Context(), t)
+	s := providerServer(t.Context(), t)
 	power := func(known property.Map) (property.Map, string) {
 		t.Helper()
 		res, err := s.Read(p.ReadRequest{ID: name, Urn: urn, Properties: known, Inputs: inputs})
@@ -75,15 +75,15 @@ func TestAMachineWhoseBootWasCutOffIsKnownAndMadeReadyByTheNextRun(t *testing.T)
 		}
 		return res.Properties, res.Inputs.Get("power").AsString()
 	}
-	known, is := power(made.Properties)
-	if is != "not ready" {
-		t.Errorf("after the cut: got power %q, want that the next up sees to it", is)
+	known, got := power(made.Properties)
+	if got != "not ready" {
+		t.Errorf("after the cut: got power %q, want that the next up sees to it", got)
 	}
 	up, err := s.Update(p.UpdateRequest{ID: name, Urn: urn, State: known, OldInputs: inputs, Inputs: inputs})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, is := power(up.Properties); is != "running" {
-		t.Errorf("after the next run: got power %q, want it running", is)
+	if _, got := power(up.Properties); got != "running" {
+		t.Errorf("after the next run: got power %q, want it running", got)
 	}
 }

@@ -15,20 +15,20 @@ import (
 )
 
 // faulty damages the input of a plan's steps on its way to the machine.
-type faulty struct {
+type corruptingRunner struct {
 	remote.Runner
-	damage func(io.Reader) io.Reader
+	corrupt func(io.Reader) io.Reader
 }
 
-func (f faulty) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
+func (f corruptingRunner) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
 	if s.Step == "apply" {
-		s.Stdin = f.damage(s.Stdin)
+		s.Stdin = f.corrupt(s.Stdin)
 	}
 	return f.Runner.Run(ctx, s)
 }
 
 // damages holds the ways in which a network or a full disk damages a stream.
-var damages = map[string]func(io.Reader) io.Reader{
+var corruptions = map[string]func(io.Reader) io.Reader{
 	"with one bit changed": func(r io.Reader) io.Reader {
 		content, _ := io.ReadAll(r)
 		content[len(content)/2] ^= 1
@@ -40,14 +40,14 @@ var damages = map[string]func(io.Reader) io.Reader{
 	},
 }
 
-func TestADamagedFileIsRefusedAndTheOldOneStays(t *testing.T) {
+func TestApply_RejectsCorruptedFile(t *testing.T) {
 	p := connect(t)
 	want := sleeper("damaged")
-	p.owned(t, want)
+	p.install(t, want)
 	want.Files[1].Content = strings.Repeat("new\n", 1000)
-	for name, damage := range damages {
+	for name, corrupt := range corruptions {
 		t.Run(name, func(t *testing.T) {
-			err := provision.Apply(t.Context(), faulty{p, damage}, p.diff(t, want), provision.Switch, nil, nil)
+			err := provision.Apply(t.Context(), corruptingRunner{p, corrupt}, p.diff(t, want), provision.Switch, nil, nil)
 			var step *provision.StepError
 			if !errors.As(err, &step) || step.Step.Target != want.Files[1].Path || !strings.Contains(err.Error(), "damaged") {
 				t.Errorf("got %v, want a StepError at %s that says damaged", err, want.Files[1].Path)
@@ -62,19 +62,19 @@ func TestADamagedFileIsRefusedAndTheOldOneStays(t *testing.T) {
 	}
 }
 
-func TestAReleaseIsUnpackedVerifiedAndHealed(t *testing.T) {
+func TestRelease_UnpackVerifyAndRepair(t *testing.T) {
 	p := connect(t)
 	want := provision.State{Cluster: plainCluster, Component: "software"}
 	want.Releases = []provision.Release{p.pack(t, "#!/bin/sh\necho first\n")}
-	p.owned(t, want)
+	p.install(t, want)
 	const run = "/opt/weir/software/current/bin/hello"
 	if out := on(t, p.at, run); out != "first\n" {
 		t.Fatalf("the program says %q", out)
 	}
 
 	on(t, p.at, "echo 'echo altered' >>"+run)
-	if is := p.observe(t, want).Releases[want.Releases[0].Dir()]; !is.Altered {
-		t.Errorf("a changed file in the release was not seen: %+v", is)
+	if observed := p.observe(t, want).Releases[want.Releases[0].Dir()]; !observed.Altered {
+		t.Errorf("a changed file in the release was not seen: %+v", observed)
 	}
 	p.converge(t, want)
 	if out := on(t, p.at, run); out != "first\n" {
@@ -82,18 +82,18 @@ func TestAReleaseIsUnpackedVerifiedAndHealed(t *testing.T) {
 	}
 	const list = "; ls -A " + provision.ReleaseDir + " | grep hello"
 	tree := strings.TrimPrefix(want.Releases[0].Dir(), provision.ReleaseDir+"/")
-	alone := tree + "\n" + tree + ".tree\n"
-	if out := on(t, p.at, ":"+list); out != alone {
+	wantListing := tree + "\n" + tree + ".tree\n"
+	if out := on(t, p.at, ":"+list); out != wantListing {
 		t.Errorf("healing left beside the release:\n%s", out)
 	}
 
 	next := want
 	next.Releases = []provision.Release{p.pack(t, "#!/bin/sh\necho second\n")}
-	for name, damage := range damages {
-		if err := provision.Apply(t.Context(), faulty{p, damage}, p.diff(t, next), provision.Stage, p.packs, nil); err == nil {
+	for name, corrupt := range corruptions {
+		if err := provision.Apply(t.Context(), corruptingRunner{p, corrupt}, p.diff(t, next), provision.Stage, p.packs, nil); err == nil {
 			t.Errorf("a release %s was taken", name)
 		}
-		if out := on(t, p.at, run+list); out != "first\n"+alone {
+		if out := on(t, p.at, run+list); out != "first\n"+wantListing {
 			t.Errorf("a release %s: the program and the releases are\n%s", name, out)
 		}
 	}
@@ -101,13 +101,13 @@ func TestAReleaseIsUnpackedVerifiedAndHealed(t *testing.T) {
 	if out := on(t, p.at, run); out != "second\n" {
 		t.Errorf("after the switch the program says %q", out)
 	}
-	if plan := p.converge(t, want); does(plan, provision.Create, "release", "hello "+want.Releases[0].Version) {
+	if plan := p.converge(t, want); hasStep(plan, provision.Create, "release", "hello "+want.Releases[0].Version) {
 		t.Errorf("going back unpacks again what is there:\n%s", steps(plan))
 	}
 }
 
 // pack makes a release of one program, and has p.packs find it.
-func (p *plain) pack(t *testing.T, program string) provision.Release {
+func (p *machineConn) pack(t *testing.T, program string) provision.Release {
 	t.Helper()
 	lock, err := release.FromFiles("hello", "", release.File{Place: "bin/hello", Path: newFile(t, "hello", program), Executable: true})
 	if err != nil {

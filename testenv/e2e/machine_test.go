@@ -18,7 +18,7 @@ import (
 const plainCluster = "plain"
 
 // plain is a bare machine and a connection to it.
-type plain struct {
+type machineConn struct {
 	at testenv.Machine
 	*remote.Client
 	packs provision.Packs
@@ -26,15 +26,15 @@ type plain struct {
 
 // connect returns the machine of these tests. Each test has a component of its
 // own there, and takes it off when it ends.
-func connect(t *testing.T) plain {
+func connect(t *testing.T) machineConn {
 	t.Helper()
-	m := bare(t, 4)
-	return plain{at: m, Client: dial(t, m)}
+	m := bareMachine(t, 4)
+	return machineConn{at: m, Client: dial(t, m)}
 }
 
 func dial(t *testing.T, m testenv.Machine) *remote.Client {
 	t.Helper()
-	c, err := remote.Dial(t.Context(), reached(m))
+	c, err := remote.Dial(t.Context(), sshHost(m))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,21 +42,21 @@ func dial(t *testing.T, m testenv.Machine) *remote.Client {
 	return c
 }
 
-func (p plain) observe(t *testing.T, want provision.State) provision.Observed {
+func (p machineConn) observe(t *testing.T, want provision.State) provision.Observed {
 	t.Helper()
-	is, err := provision.Observe(t.Context(), p, want)
+	observed, err := provision.Observe(t.Context(), p, want)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return is
+	return observed
 }
 
-func (p plain) diff(t *testing.T, want provision.State) provision.Plan {
+func (p machineConn) diff(t *testing.T, want provision.State) provision.Plan {
 	t.Helper()
 	return provision.Diff(p.at.Name, want, p.observe(t, want))
 }
 
-func (p plain) apply(ctx context.Context, plan provision.Plan) error {
+func (p machineConn) apply(ctx context.Context, plan provision.Plan) error {
 	if err := provision.Apply(ctx, p, plan, provision.Stage, p.packs, nil); err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (p plain) apply(ctx context.Context, plan provision.Plan) error {
 
 // converge applies a state to the machine, and expects no difference afterwards. It
 // returns the plan that was carried out.
-func (p plain) converge(t *testing.T, want provision.State) provision.Plan {
+func (p machineConn) converge(t *testing.T, want provision.State) provision.Plan {
 	t.Helper()
 	plan := p.diff(t, want)
 	if err := p.apply(t.Context(), plan); err != nil {
@@ -78,14 +78,14 @@ func (p plain) converge(t *testing.T, want provision.State) provision.Plan {
 }
 
 // owned puts a component on the machine, and takes it off when the test ends.
-func (p plain) owned(t *testing.T, want provision.State) provision.Plan {
+func (p machineConn) install(t *testing.T, want provision.State) provision.Plan {
 	t.Helper()
 	t.Cleanup(func() {
-		is, err := provision.Observe(withoutEnd(t), p, want)
+		observed, err := provision.Observe(cleanupContext(t), p, want)
 		if err == nil {
 			var removal provision.Plan
-			if removal, err = provision.Removal(p.at.Name, want, is, true); err == nil {
-				err = p.apply(withoutEnd(t), removal)
+			if removal, err = provision.Removal(p.at.Name, want, observed, true); err == nil {
+				err = p.apply(cleanupContext(t), removal)
 			}
 		}
 		if err != nil {
@@ -95,12 +95,12 @@ func (p plain) owned(t *testing.T, want provision.State) provision.Plan {
 	return p.converge(t, want)
 }
 
-func (p plain) pid(t *testing.T, unit string) string {
+func (p machineConn) pid(t *testing.T, unit string) string {
 	t.Helper()
 	return strings.TrimSpace(on(t, p.at, "systemctl show --property=MainPID --value "+unit))
 }
 
-func (p plain) read(t *testing.T, path string) string {
+func (p machineConn) read(t *testing.T, path string) string {
 	t.Helper()
 	return on(t, p.at, "cat -- "+remote.Quote(path))
 }
@@ -114,7 +114,7 @@ func steps(p provision.Plan) string {
 }
 
 // does reports whether a plan has a step of that kind.
-func does(p provision.Plan, action provision.Action, kind, target string) bool {
+func hasStep(p provision.Plan, action provision.Action, kind, target string) bool {
 	return slices.ContainsFunc(p.Steps, func(s provision.Step) bool {
 		return s.Action == action && s.Kind == kind && s.Target == target
 	})
@@ -144,7 +144,7 @@ func rootFile(path, content string) provision.File {
 	return provision.File{Path: path, Owner: "root", Group: "root", Mode: 0o644, Content: content}
 }
 
-func TestAwkwardPathsAndContentsArriveAsTheyAre(t *testing.T) {
+func TestApply_PreservesSpecialCharacters(t *testing.T) {
 	p := connect(t)
 	want := sleeper("awkward")
 	for name, content := range map[string]string{
@@ -160,8 +160,8 @@ func TestAwkwardPathsAndContentsArriveAsTheyAre(t *testing.T) {
 			Path: "/etc/weir/awkward/" + name, Owner: "weir-awkward", Group: "root", Mode: 0o640, Content: content,
 		})
 	}
-	plan := p.owned(t, want)
-	if !does(plan, provision.Start, "service", "weir-awkward.service") {
+	plan := p.install(t, want)
+	if !hasStep(plan, provision.Start, "service", "weir-awkward.service") {
 		t.Errorf("the plan does not start the service:\n%s", steps(plan))
 	}
 	for _, f := range want.Files {
@@ -178,11 +178,11 @@ func TestAwkwardPathsAndContentsArriveAsTheyAre(t *testing.T) {
 	}
 }
 
-func TestOnlyTheServiceThatWatchesAChangedFileIsRestarted(t *testing.T) {
+func TestApply_RestartsOnlyServicesWatchingChangedFile(t *testing.T) {
 	p := connect(t)
 	one, two := sleeper("one"), sleeper("two")
-	p.owned(t, one)
-	p.owned(t, two)
+	p.install(t, one)
+	p.install(t, two)
 	before := []string{p.pid(t, "weir-one.service"), p.pid(t, "weir-two.service")}
 
 	one.Files[1].Content, two.Files[1].Content = "2\n", "2\n" // ignored
@@ -201,13 +201,13 @@ func TestOnlyTheServiceThatWatchesAChangedFileIsRestarted(t *testing.T) {
 	}
 }
 
-func TestAUnitForTheNextBootIsEnabledWithoutThatSystemdReadsAllAgain(t *testing.T) {
+func TestApply_EnablesBootUnitWithoutDaemonReload(t *testing.T) {
 	p := connect(t)
 	read := func() string { return on(t, p.at, "systemctl show --property=UnitsLoadTimestampMonotonic") }
 	want := sleeper("boot")
 	want.Services = []provision.Service{{Unit: "weir-boot.service", AtBoot: true}}
 	before := read()
-	p.owned(t, want) // which finds the unit enabled, and no reload owed
+	p.install(t, want) // which finds the unit enabled, and no reload owed
 	if now := read(); now != before {
 		t.Errorf("systemd read all units again: at %s, before at %s", now, before)
 	}
@@ -219,16 +219,16 @@ func TestAUnitForTheNextBootIsEnabledWithoutThatSystemdReadsAllAgain(t *testing.
 	on(t, p.at, `cd /etc/systemd/system; printf '[Service]\nExecStart=false\n' >weir-stale.service
 systemctl daemon-reload; systemctl start weir-stale.service; sleep 0.5; systemctl is-failed weir-stale.service; rm weir-stale.service`)
 	before = read()
-	p.owned(t, stale)
+	p.install(t, stale)
 	if now := read(); now == before {
 		t.Error("systemd did not read a unit again that it had from another file")
 	}
 }
 
-func TestARestartThatACutRunOwesIsMadeByTheNext(t *testing.T) {
+func TestApply_CompletesPendingRestart(t *testing.T) {
 	p := connect(t)
 	want := sleeper("owed")
-	p.owned(t, want)
+	p.install(t, want)
 	before := p.pid(t, "weir-owed.service")
 	want.Files[0].Content = "2\n"
 	cut := p.diff(t, want)
@@ -240,11 +240,11 @@ func TestARestartThatACutRunOwesIsMadeByTheNext(t *testing.T) {
 	if err := p.apply(t.Context(), cut); err != nil {
 		t.Fatal(err)
 	}
-	if is := p.observe(t, want).Services["weir-owed.service"]; !is.RestartPending || !is.Running() {
-		t.Errorf("after the cut run: %+v, want a running service with a restart pending", is)
+	if observed := p.observe(t, want).Services["weir-owed.service"]; !observed.RestartPending || !observed.Running() {
+		t.Errorf("after the cut run: %+v, want a running service with a restart pending", observed)
 	}
 	rest := p.converge(t, want)
-	if len(rest.Steps) != 1 || !does(rest, provision.Restart, "service", "weir-owed.service") {
+	if len(rest.Steps) != 1 || !hasStep(rest, provision.Restart, "service", "weir-owed.service") {
 		t.Errorf("want nothing but the restart, got\n%s", steps(rest))
 	}
 	if now := p.pid(t, "weir-owed.service"); now == before {
@@ -253,17 +253,17 @@ func TestARestartThatACutRunOwesIsMadeByTheNext(t *testing.T) {
 }
 
 // byHand is a manual change on a machine, with the expected messages and actions of weir.
-type byHand struct {
+type driftCase struct {
 	name, script string
 	// kind, target and the beginning of found describe the difference that is listed.
 	kind, target, found string
 	// heals is the action that repairs the target; restarts tells whether the
 	// service is another process afterwards.
-	heals    provision.Action
+	repair   provision.Action
 	restarts bool
 }
 
-var changesByHand = []byHand{
+var driftCases = []driftCase{
 	{"a line was added", "echo 2 >>/etc/weir/drift/watched", "file", "/etc/weir/drift/watched", "other content", provision.Change, true},
 	{"the mode was changed", "chmod 0666 /etc/weir/drift/watched", "file", "/etc/weir/drift/watched", "0666 root:root", provision.Change, false},
 	{"the owner was changed", "chown nobody /var/lib/weir/drift", "directory", "/var/lib/weir/drift", "0750 nobody:weir-drift", provision.Change, false},
@@ -317,12 +317,12 @@ var changesByHand = []byHand{
 	{"the user is gone", "systemctl stop weir-drift; userdel weir-drift", "user", "weir-drift", "missing", provision.Create, true},
 }
 
-func TestWhatWasChangedByHandIsListedAndHealedAndNothingElse(t *testing.T) {
+func TestDrift_DetectsAndRepairsManualChanges(t *testing.T) {
 	p := connect(t)
 	want := sleeper("drift")
-	p.owned(t, want)
+	p.install(t, want)
 	const unit = "weir-drift.service"
-	for _, c := range changesByHand {
+	for _, c := range driftCases {
 		t.Run(c.name, func(t *testing.T) {
 			before := p.pid(t, unit)
 			on(t, p.at, c.script)
@@ -337,9 +337,9 @@ func TestWhatWasChangedByHandIsListedAndHealedAndNothingElse(t *testing.T) {
 			}
 			plan := p.converge(t, want)
 			if !slices.ContainsFunc(plan.Steps, func(s provision.Step) bool {
-				return s.Action == c.heals && s.Kind == c.kind && provision.Printable(s.Target) == c.target
+				return s.Action == c.repair && s.Kind == c.kind && provision.Printable(s.Target) == c.target
 			}) {
-				t.Errorf("want %s %s %s in the plan, got\n%s", c.heals, c.kind, c.target, steps(plan))
+				t.Errorf("want %s %s %s in the plan, got\n%s", c.repair, c.kind, c.target, steps(plan))
 			}
 			if now := p.pid(t, unit); (now != before) != c.restarts {
 				t.Errorf("the service is process %s, was %s; want another: %v; the plan:\n%s", now, before, c.restarts, steps(plan))
@@ -354,10 +354,10 @@ func TestWhatWasChangedByHandIsListedAndHealedAndNothingElse(t *testing.T) {
 	wantAll(t, kept, "700\n", "/etc/weir/drift/it's a $(stranger)", "/etc/systemd/system/weir-drift.service.d/nice.conf", "precious\nprecious\n")
 }
 
-func TestDropInsOfAllServicesAreNotWeirs(t *testing.T) {
+func TestDrift_IgnoresGlobalDropIns(t *testing.T) {
 	p := connect(t)
 	want := sleeper("plainly")
-	p.owned(t, want)
+	p.install(t, want)
 	undo(t, p.at, "rm -r /etc/systemd/system/service.d; systemctl daemon-reload")
 	on(t, p.at, "mkdir /etc/systemd/system/service.d; echo '[Service]' >/etc/systemd/system/service.d/10-all.conf; systemctl daemon-reload")
 	if plan := p.diff(t, want); !plan.Empty() {
@@ -365,16 +365,16 @@ func TestDropInsOfAllServicesAreNotWeirs(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoLongerDeclaredIsRemovedAndDataIsNot(t *testing.T) {
+func TestApply_RemovesUndeclaredResourcesButKeepsData(t *testing.T) {
 	p := connect(t)
 	want := sleeper("obsolete")
-	p.owned(t, want)
+	p.install(t, want)
 	on(t, p.at, "echo precious >/var/lib/weir/obsolete/data")
 
 	less := want
 	less.Services, less.Files, less.Directories = nil, want.Files[:1], want.Directories[:1]
 	plan := p.converge(t, less)
-	if !does(plan, provision.Stop, "service", "weir-obsolete.service") || !does(plan, provision.Remove, "file", "/etc/weir/obsolete/ignored") {
+	if !hasStep(plan, provision.Stop, "service", "weir-obsolete.service") || !hasStep(plan, provision.Remove, "file", "/etc/weir/obsolete/ignored") {
 		t.Errorf("the plan leaves what is obsolete:\n%s", steps(plan))
 	}
 	left := on(t, p.at, "ls /etc/weir/obsolete; systemctl is-enabled weir-obsolete 2>&1 || true; systemctl is-active weir-obsolete || true; cat /var/lib/weir/obsolete/data")
@@ -383,7 +383,7 @@ func TestWhatIsNoLongerDeclaredIsRemovedAndDataIsNot(t *testing.T) {
 	}
 }
 
-func TestRemovalKeepsDataUnlessItIsTold(t *testing.T) {
+func TestRemoval_KeepsDataByDefault(t *testing.T) {
 	p := connect(t)
 	want := sleeper("removed")
 	for _, deleteData := range []bool{false, true} {
@@ -406,23 +406,23 @@ func TestRemovalKeepsDataUnlessItIsTold(t *testing.T) {
 	}
 }
 
-func TestAMachineIsNeitherChangedNorTidiedForAnotherCluster(t *testing.T) {
+func TestProvision_RejectsMachineOfAnotherCluster(t *testing.T) {
 	p := connect(t)
 	mine := sleeper("mine")
-	p.owned(t, mine)
+	p.install(t, mine)
 	theirs := sleeper("theirs")
 	theirs.Cluster = "another"
-	is := p.observe(t, theirs)
+	observed := p.observe(t, theirs)
 	mine.Cluster = "another"
-	_, removal := provision.Removal(p.at.Name, mine, is, true)
+	_, removal := provision.Removal(p.at.Name, mine, observed, true)
 	mine.Cluster = plainCluster
-	for what, err := range map[string]error{"refuse": provision.Refuse(p.at.Name, theirs, is), "removal": removal} {
+	for what, err := range map[string]error{"refuse": provision.Refuse(p.at.Name, theirs, observed), "removal": removal} {
 		var refusal *provision.Refusal
 		if !errors.As(err, &refusal) || !strings.Contains(err.Error(), `cluster "plain"`) {
 			t.Errorf("%s: got %v, want a Refusal that names cluster plain", what, err)
 		}
 	}
-	if err := provision.Refuse(p.at.Name, mine, is); err != nil {
+	if err := provision.Refuse(p.at.Name, mine, observed); err != nil {
 		t.Errorf("its own cluster is refused: %v", err)
 	}
 }

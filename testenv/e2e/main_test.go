@@ -92,7 +92,7 @@ func TestMain(m *testing.M) {
 func run(m *testing.M) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	dir, err := "", alone()
+	dir, err := "", lockStacks()
 	if err == nil {
 		dir, err = projectDir()
 	}
@@ -120,7 +120,7 @@ func run(m *testing.M) int {
 
 // alone returns an error if another run uses the same stacks, as the machines of that
 // run would be removed. The locks are held until this process ends.
-func alone() error {
+func lockStacks() error {
 	for _, stack := range []string{stackName, bareStack} {
 		file, err := os.OpenFile(filepath.Join(os.TempDir(), "weir-e2e-"+stack+".lock"), os.O_CREATE|os.O_RDWR, 0o600)
 		if err == nil {
@@ -190,19 +190,19 @@ func elect(t *testing.T, brokers []string) {
 		t.Fatal(err)
 	}
 	defer admin.Close()
-	away := map[string][]int32{}
+	partitions := map[string][]int32{}
 	for _, p := range unpreferred(t, brokers) {
 		i := strings.LastIndex(p, "-")
 		id, err := strconv.Atoi(p[i+1:])
 		if err != nil {
 			t.Fatal(err)
 		}
-		away[p[:i]] = append(away[p[:i]], int32(id))
+		partitions[p[:i]] = append(partitions[p[:i]], int32(id))
 	}
-	if len(away) == 0 {
+	if len(partitions) == 0 {
 		return
 	}
-	if _, err := admin.ElectLeaders(sarama.PreferredElection, away); err != nil {
+	if _, err := admin.ElectLeaders(sarama.PreferredElection, partitions); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "every partition is led as it should be", func() bool { return len(unpreferred(t, brokers)) == 0 })
@@ -213,14 +213,14 @@ func elect(t *testing.T, brokers []string) {
 // may be in sync in the eyes of others until its session ends.
 func inSync(brokers []string) error {
 	for _, broker := range brokers {
-		if err := seesAll(broker, len(brokers)); err != nil {
+		if err := checkBrokerMetadata(broker, len(brokers)); err != nil {
 			return fmt.Errorf("broker %s: %w", broker, err)
 		}
 	}
 	return nil
 }
 
-func seesAll(broker string, count int) error {
+func checkBrokerMetadata(broker string, count int) error {
 	config := loadConfig()
 	config.Metadata.Retry.Max = 0
 	client, err := sarama.NewClient([]string{broker}, config)
@@ -268,7 +268,7 @@ func bringUp(t *testing.T) error {
 			out, err := machine("weir-2").Exec(ctx, "ls", "/etc/weir")
 			return err == nil && strings.Contains(out, "kafka")
 		}
-		if err := killedUp(t, p, stackName, begun); err != nil {
+		if err := killUpWhen(t, p, stackName, begun); err != nil {
 			return err
 		}
 	}
@@ -284,12 +284,12 @@ func bringUp(t *testing.T) error {
 }
 
 // killedUp begins a first install and kills it, with all of its processes, as soon as when holds.
-func killedUp(t *testing.T, p project, stack string, when func(context.Context) bool, args ...string) error {
+func killUpWhen(t *testing.T, p project, stack string, when func(context.Context) bool, args ...string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), opsTimeout)
 	defer cancel()
 	cmd := p.command(ctx, append([]string{"up", "--stack", stack}, args...)...)
-	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &said, &said
+	var output bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -298,7 +298,7 @@ func killedUp(t *testing.T, p project, stack string, when func(context.Context) 
 	for {
 		select {
 		case err := <-ended:
-			return fmt.Errorf("ops up ended before it could be killed: %v\n%s", err, said.String())
+			return fmt.Errorf("ops up ended before it could be killed: %v\n%s", err, output.String())
 		case <-time.After(200 * time.Millisecond):
 		}
 		if when(ctx) {

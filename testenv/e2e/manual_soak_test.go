@@ -45,7 +45,7 @@ func inProject(t *testing.T, stack string, files map[string]string) shell {
 		t.Fatal(err)
 	}
 	sweep := func() {
-		if _, err := testenv.Sweep(withoutEnd(t), stack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), stack); err != nil {
 			t.Error(err)
 		}
 	}
@@ -54,12 +54,12 @@ func inProject(t *testing.T, stack string, files map[string]string) shell {
 	return shell{p, stack, dir + string(os.PathListSeparator) + os.Getenv("PATH")}
 }
 
-func TestSoakTheGoProgramOfTheManualRuns(t *testing.T) {
+func TestManual_GoExampleRuns_Soak(t *testing.T) {
 	const stack = "e2e-ours"
 	s := inProject(t, stack, map[string]string{
 		"main.go":                   fromManual(t, "pulumi.md", "go"),
 		"Pulumi.yaml":               "name: ours\nruntime: go\nplugins: {providers: [{name: weir, path: ../weir/bin}]}\n",
-		"Pulumi." + stack + ".yaml": strings.ReplaceAll(typedConfig, "172.30.80", "172.30.91"),
+		"Pulumi." + stack + ".yaml": strings.ReplaceAll(pulumiCLIConfig, "172.30.80", "172.30.91"),
 	})
 	s.must(t, 0, "go mod init ours && go mod edit -require weir@v0.0.0 -replace weir="+repositoryOf(t)+" && go mod tidy")
 	s.must(t, 0, "pulumi stack init "+stack)
@@ -76,7 +76,7 @@ func TestSoakTheGoProgramOfTheManualRuns(t *testing.T) {
 // yamlHost is Pulumi's program for projects in YAML, which its releases come with.
 const yamlHost = "github.com/pulumi/pulumi-yaml/cmd/pulumi-language-yaml@v1.36.0"
 
-func TestSoakTheYAMLProgramOfTheManualRuns(t *testing.T) {
+func TestManual_YAMLExampleRuns_Soak(t *testing.T) {
 	const stack = "lab"
 	s := inProject(t, stack, map[string]string{"Pulumi.yaml": fromManual(t, "pulumi.md", "yaml"), "Pulumi.lab.yaml": "config: {}\n"})
 	if _, err := exec.LookPath("pulumi-language-yaml"); err != nil {

@@ -15,7 +15,7 @@ import (
 )
 
 // passed returns a condition: a machine's file has a line that shows how far a migration is.
-func passed(file, line string) func(context.Context) bool {
+func configHasLine(file, line string) func(context.Context) bool {
 	m := testenv.Machine{Stack: migrateStack, Name: "migrate-2"}
 	return func(ctx context.Context) bool {
 		_, err := m.Exec(ctx, "grep", "-qE", line, "/etc/weir/kafka/"+file)
@@ -24,34 +24,34 @@ func passed(file, line string) func(context.Context) bool {
 }
 
 // There, back, and there for good.
-func TestSoakAClusterGoesBackToZooKeeper(t *testing.T) {
-	m := newMigrating(t)
+func TestMigration_RollbackThenFinalize_Soak(t *testing.T) {
+	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
 	m.migrate(t)
-	m.settingChanged(t, "kraft")
+	m.testDynamicSetting(t, "kraft")
 	m.mustOps(t, 0, "migrate", "rollback", "--stack", migrateStack, "--yes")
 	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "in ZooKeeper\n")
-	m.unchanged(t)
+	m.wantNoChanges(t)
 	m.migrate(t)
 	m.finish(t)
 	l.finish(t)
 }
 
 // settingChanged gives running brokers a setting, and takes it back.
-func (m migrating) settingChanged(t *testing.T, mode string) {
+func (m migratingCluster) testDynamicSetting(t *testing.T, mode string) {
 	t.Helper()
-	is := func() string {
+	current := func() string {
 		return m.mustOps(t, 0, "config", "get", "broker", "1", "log.retention.ms", "--stack", migrateStack).stdout
 	}
-	before := is()
+	before := current()
 	if err := m.write(migrateStack, strings.Replace(m.config(mode), "heap: 320m", "config: {log.retention.ms: 7200000}, heap: 320m", 1)); err != nil {
 		t.Fatal(err)
 	}
 	m.up(t, "--no-verify")
-	wantAll(t, is(), "7200000")
+	wantAll(t, current(), "7200000")
 	m.declare(t, mode)
 	m.up(t, "--no-verify")
-	if after := is(); after != before {
+	if after := current(); after != before {
 		t.Errorf("log.retention.ms is %q once it was taken back, want %q", after, before)
 	}
 }
@@ -64,27 +64,27 @@ type phase struct {
 
 func phasesToKRaft() []phase {
 	return []phase{
-		{"brokers are told of controllers", passed("server.properties", "^zookeeper.metadata.migration.enable=true$")},
-		{"these start", passed("controller.properties", "^process.roles=controller$")},
-		{"brokers change to KRaft", passed("server.properties", "^process.roles=broker$")},
+		{"brokers are told of controllers", configHasLine("server.properties", "^zookeeper.metadata.migration.enable=true$")},
+		{"these start", configHasLine("controller.properties", "^process.roles=controller$")},
+		{"brokers change to KRaft", configHasLine("server.properties", "^process.roles=broker$")},
 	}
 }
 
 // cutOff begins the migration, and kills it in a phase.
-func (m migrating) cutOff(t *testing.T, p phase) {
+func (m migratingCluster) killInPhase(t *testing.T, p phase) {
 	t.Helper()
 	m.declare(t, "kraft")
-	if err := killedUp(t, m.project, migrateStack, p.when); err != nil {
+	if err := killUpWhen(t, m.project, migrateStack, p.when); err != nil {
 		t.Fatalf("%s: %v", p.name, err)
 	}
 }
 
 // A run is killed in each phase, and the cluster goes back from there.
-func TestSoakAMigrationIsCutOffAnywhereAndTakenBack(t *testing.T) {
-	m := newMigrating(t)
+func TestMigration_RollsBackFromAnyPhase_Soak(t *testing.T) {
+	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
 	for _, p := range phasesToKRaft() {
-		m.cutOff(t, p)
+		m.killInPhase(t, p)
 		m.mustOps(t, 0, "migrate", "rollback", "--stack", migrateStack, "--yes")
 		wantAll(t, m.up(t, "--no-verify"), "nothing to change")
 	}
@@ -92,45 +92,45 @@ func TestSoakAMigrationIsCutOffAnywhereAndTakenBack(t *testing.T) {
 }
 
 // A run is killed in each phase, and the next goes on from there.
-func TestSoakAMigrationIsCutOffAnywhereAndGoesOn(t *testing.T) {
-	m := newMigrating(t)
+func TestMigration_ResumesFromAnyPhase_Soak(t *testing.T) {
+	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
 	for _, p := range phasesToKRaft() {
-		m.cutOff(t, p)
+		m.killInPhase(t, p)
 	}
-	m.agreed(t)
+	m.wantSameController(t)
 	wantAll(t, m.up(t), "may stay so")
 	m.declare(t, "finished")
 	for _, when := range []func(context.Context) bool{
-		passed("server.properties", "^process.roles=broker,controller$"),
-		func(ctx context.Context) bool { return !passed("controller.properties", "^process.roles=")(ctx) },
+		configHasLine("server.properties", "^process.roles=broker,controller$"),
+		func(ctx context.Context) bool { return !configHasLine("controller.properties", "^process.roles=")(ctx) },
 	} {
-		if err := killedUp(t, m.project, migrateStack, when, "--yes-finish"); err != nil {
+		if err := killUpWhen(t, m.project, migrateStack, when, "--yes-finish"); err != nil {
 			t.Fatal(err)
 		}
 	}
 	wantAll(t, m.up(t, "--yes-finish"), "cluster "+migrateStack+" is healthy")
-	m.unchanged(t)
-	m.upgraded(t)
+	m.wantNoChanges(t)
+	m.testUpgrade(t)
 	l.finish(t)
 }
 
 // agreed checks that ops status reports the same controller for all brokers, while some still use
 // ZooKeeper: those name another one each time.
-func (m migrating) agreed(t *testing.T) {
+func (m migratingCluster) wantSameController(t *testing.T) {
 	t.Helper()
 	for range 5 {
-		var is status.Status
+		var current status.Status
 		r, err := m.ops(t.Context(), "status", "--stack", migrateStack, "-o", "json") // a broker may be down
 		if err == nil {
-			err = json.Unmarshal([]byte(r.stdout), &is)
+			err = json.Unmarshal([]byte(r.stdout), &current)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, b := range is.Kafka.Brokers {
-			if b.Answers && b.Controller != is.Kafka.Controller {
-				t.Errorf("broker %d is said to have controller %d, and the cluster %d", b.ID, b.Controller, is.Kafka.Controller)
+		for _, b := range current.Kafka.Brokers {
+			if b.Answers && b.Controller != current.Kafka.Controller {
+				t.Errorf("broker %d is said to have controller %d, and the cluster %d", b.ID, b.Controller, current.Kafka.Controller)
 			}
 		}
 	}
@@ -138,22 +138,22 @@ func (m migrating) agreed(t *testing.T) {
 
 // upgraded brings the cluster to Kafka 4.4, with its feature levels: Kafka 3.9 remembers the
 // controllers of the migration, and would not raise any for their sake.
-func (m migrating) upgraded(t *testing.T) {
+func (m migratingCluster) testUpgrade(t *testing.T) {
 	t.Helper()
 	if err := m.write(migrateStack, strings.Replace(m.config("finished"), "heap: 320m", "version: 4.4.0, heap: 320m", 1)); err != nil {
 		t.Fatal(err)
 	}
 	wantAll(t, m.up(t, "--yes", "--no-verify"), "metadata.version 21 of 33")
 	wantNone(t, m.up(t, "--yes-finish"), "older feature levels")
-	m.unchanged(t)
+	m.wantNoChanges(t)
 }
 
 // A majority of the controllers starts first, and has copied all when the run is gone. The next
 // one begins with the controller that is missing, also where settings were changed.
-func TestSoakAControllerThatWasNotStartedIsTheFirst(t *testing.T) {
-	m := newMigrating(t)
+func TestMigration_StartsMissingControllerFirst_Soak(t *testing.T) {
+	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
-	m.cutOff(t, phase{"a majority has started", func(ctx context.Context) bool {
+	m.killInPhase(t, phase{"a majority has started", func(ctx context.Context) bool {
 		running := 0
 		for i := range m.brokers {
 			c := testenv.Machine{Stack: migrateStack, Name: fmt.Sprintf("migrate-%d", i+1)}
@@ -175,12 +175,12 @@ func TestSoakAControllerThatWasNotStartedIsTheFirst(t *testing.T) {
 }
 
 // The controllers wait for all brokers. One that does not find them is restarted.
-func TestSoakABrokerThatDoesNotFindTheControllersIsRestarted(t *testing.T) {
-	m := newMigrating(t)
+func TestMigration_RestartsBrokerThatCannotFindControllers_Soak(t *testing.T) {
+	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
 	m.declare(t, "kraft")
-	const told = "^zookeeper.metadata.migration.enable=true$"
-	if err := killedUp(t, m.project, migrateStack, passed("server.properties", told)); err != nil {
+	const migrationEnabled = "^zookeeper.metadata.migration.enable=true$"
+	if err := killUpWhen(t, m.project, migrateStack, configHasLine("server.properties", migrationEnabled)); err != nil {
 		t.Fatal(err)
 	}
 	// The broker's file is as declared, but its process has not read it. The work that the
@@ -198,30 +198,30 @@ systemctl restart weir-kafka.service
 timeout 60 sh -c 'until ss -Hltn sport = :9092 | grep -q .; do sleep 0.2; done' # it has read its file by then
 mv told server.properties
 rm -f /run/weir/restart/weir-kafka.service`)
-	said := m.up(t, "--yes")
-	wantAll(t, said, "cluster "+migrateStack+" is healthy", "may stay so")
+	output := m.up(t, "--yes")
+	wantAll(t, output, "cluster "+migrateStack+" is healthy", "may stay so")
 	wantAll(t, m.mustOps(t, 0, "runs", "show", "last", "--stack", migrateStack).stdout, "the controllers wait for a broker that does not find them")
-	m.unchanged(t)
+	m.wantNoChanges(t)
 	l.finish(t)
 }
 
 // The controllers take over once all brokers are there. One that comes back just then has to
 // get in sync again: its leaders may have lost what they asked for.
-func TestSoakABrokerComesBackAsTheControllersTakeOver(t *testing.T) {
-	m := newMigrating(t)
+func TestMigration_BrokerRejoinsDuringControllerHandover_Soak(t *testing.T) {
+	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
 	m.declare(t, "kraft")
-	type answer struct {
+	type upResult struct {
 		result
 		error
 	}
-	ended := make(chan answer, 1)
+	ended := make(chan upResult, 1)
 	go func() {
 		r, err := m.ops(context.WithoutCancel(t.Context()), "up", "--stack", migrateStack, "--yes")
-		ended <- answer{r, err}
+		ended <- upResult{r, err}
 	}()
 	broker := testenv.Machine{Stack: migrateStack, Name: "migrate-3"}
-	started := passed("controller.properties", "^process.roles=controller$")
+	started := configHasLine("controller.properties", "^process.roles=controller$")
 	eventuallyWithin(t, opsTimeout, "controllers start", func() bool { return started(t.Context()) })
 	on(t, broker, "systemctl stop weir-kafka.service")
 	time.Sleep(30 * time.Second) // they wait for it meanwhile
@@ -229,6 +229,6 @@ func TestSoakABrokerComesBackAsTheControllersTakeOver(t *testing.T) {
 	if a := <-ended; a.error != nil || a.code != 0 {
 		t.Fatalf("%v, exit code %d\n%s", a.error, a.code, a.all())
 	}
-	m.unchanged(t)
+	m.wantNoChanges(t)
 	l.finish(t)
 }

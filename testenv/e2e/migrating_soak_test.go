@@ -27,16 +27,16 @@ const migrateConfig = `config:
 `
 
 // migrating is such a cluster, and its project.
-type migrating struct {
+type migratingCluster struct {
 	project
 	brokers []string
 }
 
 // newMigrating brings the cluster up with ZooKeeper; its machines are removed when the
 // test ends.
-func newMigrating(t *testing.T) migrating {
+func newMigratingCluster(t *testing.T) migratingCluster {
 	t.Helper()
-	m := migrating{project: newTestProject(t)}
+	m := migratingCluster{project: newTestProject(t)}
 	for i := range 3 {
 		m.brokers = append(m.brokers, fmt.Sprintf("172.30.101.%d:9092", 11+i))
 	}
@@ -44,7 +44,7 @@ func newMigrating(t *testing.T) migrating {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if _, err := testenv.Sweep(withoutEnd(t), migrateStack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), migrateStack); err != nil {
 			t.Error(err)
 		}
 	})
@@ -54,7 +54,7 @@ func newMigrating(t *testing.T) migrating {
 }
 
 // config returns the stack with a mode; "finished" is kraft without the ensemble.
-func (m migrating) config(mode string) string {
+func (m migratingCluster) config(mode string) string {
 	if mode == "finished" {
 		return strings.Replace(m.config("kraft"), "    zookeeper: {heap", "    # zookeeper: {heap", 1)
 	}
@@ -62,7 +62,7 @@ func (m migrating) config(mode string) string {
 }
 
 // declare writes the stack with a mode.
-func (m migrating) declare(t *testing.T, mode string) {
+func (m migratingCluster) declare(t *testing.T, mode string) {
 	t.Helper()
 	if err := m.write(migrateStack, m.config(mode)); err != nil {
 		t.Fatal(err)
@@ -70,30 +70,30 @@ func (m migrating) declare(t *testing.T, mode string) {
 }
 
 // up runs `ops up` and returns its output.
-func (m migrating) up(t *testing.T, args ...string) string {
+func (m migratingCluster) up(t *testing.T, args ...string) string {
 	t.Helper()
 	return m.mustOps(t, 0, append([]string{"up", "--stack", migrateStack}, args...)...).all()
 }
 
 // migrate migrates the cluster to KRaft, up to the last step that can be rolled back.
-func (m migrating) migrate(t *testing.T) {
+func (m migratingCluster) migrate(t *testing.T) {
 	t.Helper()
 	m.declare(t, "kraft")
 	wantAll(t, m.mustOps(t, 0, "preview", "--stack", migrateStack).stdout, "start a controller beside each broker", "they copy the metadata", "there is a way back")
 	wantAll(t, m.up(t, "--yes"), "cluster "+migrateStack+" is healthy", "may stay so")
 	m.wantReceipt(t, migrateStack)
-	m.unchanged(t)
+	m.wantNoChanges(t)
 	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "in KRaft, with a way back to ZooKeeper")
 }
 
 // finish completes the migration, which cannot be undone.
-func (m migrating) finish(t *testing.T) {
+func (m migratingCluster) finish(t *testing.T) {
 	t.Helper()
 	m.declare(t, "finished")
 	wantAll(t, m.mustOps(t, 1, "up", "--stack", migrateStack, "--yes").all(), "nothing was changed", "--yes-finish")
 	wantAll(t, m.up(t, "--yes-finish"), "cluster "+migrateStack+" is healthy")
 	m.wantReceipt(t, migrateStack)
-	m.unchanged(t)
+	m.wantNoChanges(t)
 	wantAll(t, m.mustOps(t, 0, "migrate", "--stack", migrateStack).stdout, "in KRaft\n", "nothing to migrate")
 	for _, name := range []string{"migrate-1", "migrate-2", "migrate-3"} {
 		on(t, testenv.Machine{Stack: migrateStack, Name: name}, "for unit in weir-zookeeper weir-kafka-controller; do ! systemctl cat $unit.service 2>/dev/null || exit 1; done; ! test -e /var/lib/weir/kafka-controller")
@@ -101,7 +101,7 @@ func (m migrating) finish(t *testing.T) {
 }
 
 // unchanged checks that the cluster is as it is declared.
-func (m migrating) unchanged(t *testing.T) {
+func (m migratingCluster) wantNoChanges(t *testing.T) {
 	t.Helper()
 	wantAll(t, m.up(t, "--no-verify"), "nothing to change")
 	m.mustOps(t, 0, "drift", "--stack", migrateStack)

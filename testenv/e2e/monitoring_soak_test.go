@@ -18,7 +18,7 @@ import (
 )
 
 // quick is the section of a stack whose alerts do not wait.
-func quick(parts ...string) string {
+func fastAlerts(parts ...string) string {
 	var all []string
 	for _, a := range monitoring.Alerts {
 		if slices.Contains(append(parts, ""), a.Part) {
@@ -28,16 +28,16 @@ func quick(parts ...string) string {
 	return "    monitoring: {interval: 5s, alerts: {" + strings.Join(all, ", ") + "}}\n"
 }
 
-// TestSoakAlertsAreCaused has a cluster go wrong in many ways. The other alerts have tests of their own.
-func TestSoakAlertsAreCaused(t *testing.T) {
-	w := newWatched(t)
-	w.up(t, quick())
+// TestAlerts_FireOnClusterFaults_Soak has a cluster go wrong in many ways. The other alerts have tests of their own.
+func TestAlerts_FireOnClusterFaults_Soak(t *testing.T) {
+	w := newMonitoredCluster(t)
+	w.up(t, fastAlerts())
 	for _, topic := range [][]string{
 		{"single", "--partitions", "9", "--replication-factor", "1"},
 		{"strict", "--config", "min.insync.replicas=3"},
 		{"unclean", "--partitions", "9", "--replication-factor", "2", "--config", "unclean.leader.election.enable=true", "--config", "min.insync.replicas=1"},
 	} {
-		w.mustOps(t, 0, append([]string{"topic", "create", "--yes", "--stack", watchedStack}, topic...)...)
+		w.mustOps(t, 0, append([]string{"topic", "create", "--yes", "--stack", monitoredStack}, topic...)...)
 	}
 	const stop, start = "systemctl stop weir-kafka.service", "systemctl start weir-kafka.service"
 
@@ -60,48 +60,48 @@ func TestSoakAlertsAreCaused(t *testing.T) {
 	w.firing(t, "DiskFills")
 }
 
-// TestSoakAlertsOfABusyClusterAreCaused has too much work for a closed cluster, wrong passwords, a certificate that
+// TestAlerts_FireOnOverloadedSecuredCluster_Soak has too much work for a closed cluster, wrong passwords, a certificate that
 // nobody has renewed, and a disk that takes no more files.
-func TestSoakAlertsOfABusyClusterAreCaused(t *testing.T) {
-	c := newClosed(t)
+func TestAlerts_FireOnOverloadedSecuredCluster_Soak(t *testing.T) {
+	c := newSecuredCluster(t)
 	config := strings.NewReplacer(
 		"SECURITYconfig: {", "security: {}, dataDirs: [/var/lib/weir/kafka, /var/lib/weir/kafka-2], config: {num.io.threads: 1, num.network.threads: 1, ",
 		"-XX:+UseSerialGC", "-XX:+UseSerialGC -XX:NewSize=1m -XX:MaxNewSize=1m",
-	).Replace(closedConfig)
-	if err := c.write(closedStack, config+quick()); err != nil {
+	).Replace(securedConfig)
+	if err := c.write(securedStack, config+fastAlerts()); err != nil {
 		t.Fatal(err)
 	}
 	c.up(t, "--no-verify")
-	const most = 10 * time.Minute
+	const alertTimeout = 10 * time.Minute
 
 	const day = 24 * time.Hour
-	old, err := c.authority(t).Issue("172.30.130.13", time.Now().Add(-(5*365-20)*day))
+	old, err := c.ca(t).Issue("172.30.130.13", time.Now().Add(-(5*365-20)*day))
 	if err != nil {
 		t.Fatal(err)
 	}
 	on(t, c.machines[2], "cat >$(ls /etc/weir/kafka/broker-*.pem) <<'END'\n"+old.Key+old.Certificate+"END\nsystemctl restart weir-kafka.service")
-	c.alerts(t, closedStack, most, "CertificateExpires")
+	c.alerts(t, securedStack, alertTimeout, "CertificateExpires")
 	on(t, c.machines[1], "chown -R root /var/lib/weir/kafka-2 && chmod -R 500 /var/lib/weir/kafka-2")
-	c.alerts(t, closedStack, most, "LogDirectoryOffline")
+	c.alerts(t, securedStack, alertTimeout, "LogDirectoryOffline")
 
-	c.mustOps(t, 0, "topic", "create", "--yes", "--stack", closedStack, "packed", "--partitions", "3", "--config", "compression.type=gzip", "--config", "compression.gzip.level=9", "--config", "retention.bytes=100000000", "--config", "segment.bytes=20000000")
+	c.mustOps(t, 0, "topic", "create", "--yes", "--stack", securedStack, "packed", "--partitions", "3", "--config", "compression.type=gzip", "--config", "compression.gzip.level=9", "--config", "retention.bytes=100000000", "--config", "segment.bytes=20000000")
 	on(t, c.machines[0], "for i in 1 2; do systemd-run --unit=much-$i -E KAFKA_HEAP_OPTS=-Xmx256m /opt/weir/kafka/current/bin/kafka-producer-perf-test.sh --topic packed --num-records 1000000000 --record-size 10000 --throughput -1"+
 		" --command-property acks=1 batch.size=500000 linger.ms=50 --bootstrap-server 172.30.130.11:9094 --command-config /etc/weir/kafka/login.properties; done")
 	stop := c.hammer(t)
-	c.alerts(t, closedStack, most, "BrokerBusy", "NetworkBusy", "GarbageCollection", "LoginsFail")
+	c.alerts(t, securedStack, alertTimeout, "BrokerBusy", "NetworkBusy", "GarbageCollection", "LoginsFail")
 	stop()
 }
 
 // hammer asks a broker for more than its one network thread can answer, and tries wrong passwords.
-func (c closed) hammer(t *testing.T) (stop func()) {
+func (c securedCluster) hammer(t *testing.T) (stop func()) {
 	t.Helper()
-	own := c.authority(t)
+	own := c.ca(t)
 	issued, err := own.Issue("172.30.130.11", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
 	config := loadConfig()
-	config.Net.TLS.Enable, config.Net.TLS.Config = true, holding(t, own, issued)
+	config.Net.TLS.Enable, config.Net.TLS.Config = true, clientTLSConfig(t, own, issued)
 	access := broker.Access{Client: "a test", Version: sarama.V3_9_0_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	wrong := broker.Login{User: "shop", Password: "guessed", Mechanism: sarama.SASLTypeSCRAMSHA512, Authority: own.Certificate}
 

@@ -14,9 +14,9 @@ import (
 )
 
 // watchedStack is a cluster that gets monitoring while it runs.
-var watchedStack = stackName + "-watched"
+var monitoredStack = stackName + "-watched"
 
-const watchedConfig = `config:
+const monitoredConfig = `config:
   weir:cluster:
     machines:
       - {name: watched-1, address: 172.30.137.11, container: true}
@@ -32,22 +32,22 @@ const watchedConfig = `config:
 `
 
 // watched is such a cluster, and its project.
-type watched struct {
+type monitoredCluster struct {
 	project
 	machines []testenv.Machine
 }
 
-func newWatched(t *testing.T) watched {
+func newMonitoredCluster(t *testing.T) monitoredCluster {
 	t.Helper()
-	w := watched{project: newTestProject(t)}
+	w := monitoredCluster{project: newTestProject(t)}
 	for i := range 3 {
-		w.machines = append(w.machines, testenv.Machine{Stack: watchedStack, Name: fmt.Sprintf("watched-%d", i+1)})
+		w.machines = append(w.machines, testenv.Machine{Stack: monitoredStack, Name: fmt.Sprintf("watched-%d", i+1)})
 	}
-	if _, err := testenv.Sweep(t.Context(), watchedStack); err != nil { // what a killed run left
+	if _, err := testenv.Sweep(t.Context(), monitoredStack); err != nil { // what a killed run left
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if _, err := testenv.Sweep(withoutEnd(t), watchedStack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), monitoredStack); err != nil {
 			t.Error(err)
 		}
 	})
@@ -55,15 +55,15 @@ func newWatched(t *testing.T) watched {
 }
 
 // up runs `ops up` with a section about monitoring, or none.
-func (w watched) up(t *testing.T, monitoring string) string {
+func (w monitoredCluster) up(t *testing.T, monitoring string) string {
 	t.Helper()
-	if err := w.write(watchedStack, watchedConfig+monitoring); err != nil {
+	if err := w.write(monitoredStack, monitoredConfig+monitoring); err != nil {
 		t.Fatal(err)
 	}
-	return w.mustOps(t, 0, "up", "--stack", watchedStack, "--yes", "--no-verify").stdout
+	return w.mustOps(t, 0, "up", "--stack", monitoredStack, "--yes", "--no-verify").stdout
 }
 
-func (w watched) processes(t *testing.T) (all []string) {
+func (w monitoredCluster) processes(t *testing.T) (all []string) {
 	t.Helper()
 	for _, m := range w.machines {
 		all = append(all, strings.TrimSpace(on(t, m, "systemctl show --property=MainPID --value weir-kafka.service")))
@@ -72,9 +72,9 @@ func (w watched) processes(t *testing.T) (all []string) {
 }
 
 // firing waits until `ops status` shows all of some alerts, or where there are none, no alert.
-func (w watched) firing(t *testing.T, alerts ...string) {
+func (w monitoredCluster) firing(t *testing.T, alerts ...string) {
 	t.Helper()
-	w.alerts(t, watchedStack, 4*time.Minute, alerts...)
+	w.alerts(t, monitoredStack, 4*time.Minute, alerts...)
 }
 
 func (p project) alerts(t *testing.T, stack string, within time.Duration, alerts ...string) {
@@ -90,8 +90,8 @@ func (p project) alerts(t *testing.T, stack string, within time.Duration, alerts
 }
 
 // Monitoring comes to a cluster that runs, without a restart; its alerts fire for their causes and no longer.
-func TestAClusterIsWatched(t *testing.T) {
-	w := newWatched(t)
+func TestMonitoring_AlertsFireAndResolve(t *testing.T) {
+	w := newMonitoredCluster(t)
 	w.up(t, "")
 	before := w.processes(t)
 	const monitoring = "    monitoring: {interval: 5s, alerts: {BrokerDown: 5s, ReplicasBehind: 5s, LagGrows: 5s, QuorumMemberMissing: \"off\"}}\n"
@@ -112,11 +112,11 @@ func TestAClusterIsWatched(t *testing.T) {
 
 	b := webtest.Open(t, 320, "172.30.137.11")
 	b.Go("http://172.30.137.11:9090/consoles/weir.html")
-	b.Await(settling, "document.querySelector('#alerts').textContent.includes('BrokerDown') && document.body.dataset.state === 'live'")
+	b.Await(settleTimeout, "document.querySelector('#alerts').textContent.includes('BrokerDown') && document.body.dataset.state === 'live'")
 	if wide := b.Value("document.documentElement.scrollWidth"); wide != "320" {
 		t.Errorf("the page is %s wide in a window of 320", wide)
 	}
-	b.Accessible()
+	b.CheckAccessibility()
 
 	on(t, w.machines[2], "systemctl start weir-kafka.service")
 	on(t, w.machines[1], "systemctl start weir-job-popularity.service")

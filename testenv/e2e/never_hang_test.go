@@ -12,7 +12,7 @@ import (
 
 // bounded describes how a command must behave while something is broken: its exit
 // code, its time limit and the output that it must still show.
-type bounded struct {
+type boundedCommand struct {
 	args   []string
 	code   int
 	within time.Duration
@@ -21,10 +21,10 @@ type bounded struct {
 
 // runBounded runs all commands at once: one that hangs must not make another hang,
 // and the fault lasts as long as the slowest.
-func runBounded(t *testing.T, p project, verbs []bounded) {
+func runBounded(t *testing.T, p project, commands []boundedCommand) {
 	t.Helper()
 	var wg sync.WaitGroup
-	for _, v := range verbs {
+	for _, v := range commands {
 		wg.Go(func() {
 			name := strings.Join(v.args, " ")
 			ctx, cancel := context.WithTimeout(t.Context(), 3*v.within)
@@ -49,7 +49,7 @@ func runBounded(t *testing.T, p project, verbs []bounded) {
 // slack is for seven of these commands at the same time on two busy cores.
 const slack = 20 * time.Second
 
-func TestAPausedMachineMakesNoVerbHang(t *testing.T) {
+func TestCommands_DoNotHangOnPausedMachine(t *testing.T) {
 	p := cluster(t)
 	m := machine("weir-3")
 	if err := m.Pause(t.Context()); err != nil {
@@ -61,7 +61,7 @@ func TestAPausedMachineMakesNoVerbHang(t *testing.T) {
 		}
 	})
 	dir := t.TempDir()
-	runBounded(t, p, []bounded{
+	runBounded(t, p, []boundedCommand{
 		{[]string{"status"}, 10, 8*time.Second + slack, []string{"172.30.78.11  reachable", "172.30.78.13  unreachable: machine weir-3", "missing or not running: machine weir-3, "}},
 		{[]string{"verify"}, 10, 30*time.Second + slack, []string{"machine weir-3 (172.30.78.13:22)", "its container is paused", "caused by unreachable machines: weir-3"}},
 		{[]string{"logs", "-n", "2"}, 1, 10*time.Second + slack, []string{"weir-1 weir-", "weir-2 weir-", "machine weir-3 (172.30.78.13:22)"}},

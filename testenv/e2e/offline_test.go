@@ -13,8 +13,8 @@ import (
 // The machine has no way out, the cache is empty, and every request to the network
 // goes to a server that refuses and counts it. Without the fetched directory there
 // are such requests: this shows that none is needed with it.
-func TestAClusterIsInstalledWithTheNetworkRefused(t *testing.T) {
-	m := passing(t, 9)
+func TestInstall_OfflineWithNetworkRefused(t *testing.T) {
+	m := tempMachine(t, 9)
 	m.Address = ipv6(t, m) // so the test covers IPv6 too
 	p := newTestProject(t)
 	p.writeRelease(t, m, "")
@@ -27,7 +27,7 @@ func TestAClusterIsInstalledWithTheNetworkRefused(t *testing.T) {
 	t.Setenv("WEIR_CACHE", t.TempDir())
 	r = p.mustOps(t, 1, "up", "--stack", "sources", "--no-verify")
 	wantAll(t, r.stderr, "release kafka 3.9.2", "mvn did not fetch 105 files: ", "name a directory of fetched files", "refused (http://127.0.0.1:")
-	wantPresentable(t, r, nil)
+	wantCleanOutput(t, r, nil)
 	if door.Load() == 0 {
 		t.Error("nobody asked the network, though the software had to come from there: the refusal is not in its way")
 	}
@@ -50,14 +50,14 @@ func refuseNetwork(t *testing.T) *atomic.Int64 {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = door.Close() })
-	knocks := new(atomic.Int64)
+	connections := new(atomic.Int64)
 	go func() {
 		for {
 			conn, err := door.Accept()
 			if err != nil {
 				return
 			}
-			knocks.Add(1)
+			connections.Add(1)
 			_ = conn.Close()
 		}
 	}()
@@ -74,5 +74,5 @@ func refuseNetwork(t *testing.T) *atomic.Int64 {
 	for _, variable := range []string{"HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "http_proxy", "https_proxy", "all_proxy"} {
 		t.Setenv(variable, address)
 	}
-	return knocks
+	return connections
 }

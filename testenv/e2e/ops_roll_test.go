@@ -22,26 +22,26 @@ const brokenStart = "/run/systemd/system/weir-kafka.service.d/zz-broken.conf"
 
 // breakBroker keeps the broker from coming back after its next restart, until mend; then somebody
 // has to start it, as systemd has given up.
-func breakBroker(t *testing.T, name string) (mend func()) {
+func breakBroker(t *testing.T, name string) (repair func()) {
 	t.Helper()
 	inside(t, name, "sh", "-c", "mkdir -p ${0%/*} && printf '[Service]\\nExecStartPre=/bin/false\\nRestart=no\\n' >$0 && systemctl daemon-reload", brokenStart)
-	mend = sync.OnceFunc(func() {
+	repair = sync.OnceFunc(func() {
 		_, err := machine(name).Exec(context.WithoutCancel(t.Context()), "sh", "-c", "rm -rf ${0%/*} && systemctl daemon-reload", brokenStart)
 		if err != nil {
 			t.Error(err)
 		}
 	})
 	t.Cleanup(func() {
-		mend()
+		repair()
 		_, err := machine(name).Exec(context.WithoutCancel(t.Context()), "sh", "-c", "systemctl reset-failed weir-kafka; systemctl start weir-kafka")
 		if err != nil {
 			t.Error(err)
 		}
 	})
-	return mend
+	return repair
 }
 
-func TestOpsRollUnderLoadStopsAtABrokerThatDoesNotComeBackAndGoesOnFromThere(t *testing.T) {
+func TestRollingRestart_StopsAtFailedBrokerAndResumes(t *testing.T) {
 	p := cluster(t)
 	began := pids(t, "weir-kafka.service")
 	order := dryRoll(t, p)
@@ -49,23 +49,23 @@ func TestOpsRollUnderLoadStopsAtABrokerThatDoesNotComeBackAndGoesOnFromThere(t *
 		t.Fatalf("--dry-run restarted a broker: processes %v, were %v", now, began)
 	}
 	l := startLoad(t, "rolled-by-ops", brokers)
-	w := watchSync(t)
+	w := watchISR(t)
 	first, broken, last := order[0], order[1], order[2]
-	mend := breakBroker(t, broken)
+	repair := breakBroker(t, broken)
 
 	r := p.mustOps(t, 1, "roll", "--stack", stackName, "--yes", "--reason", "a test")
 	wantAll(t, r.stderr, broken, "could not restart service weir-kafka.service", "bin/ops roll --stack "+stackName+" continues from there")
 	stopped := pids(t, "weir-kafka.service")
-	if of(stopped, first) == of(began, first) || of(stopped, last) != of(began, last) {
+	if forMachine(stopped, first) == forMachine(began, first) || forMachine(stopped, last) != forMachine(began, last) {
 		t.Errorf("processes %v, were %v: want %s restarted, and %s not", stopped, began, first, last)
 	}
-	mend()
+	repair()
 	wantAll(t, p.mustOps(t, 0, "roll", "--stack", stackName, "--dry-run").stdout,
 		"resumes run ", "-  "+first+"  (restarted since the roll began)", "1. "+broken+"  (its broker is not registered)")
 	r = p.mustOps(t, 0, "roll", "--stack", stackName, "--yes")
 	wantAll(t, r.stdout, "2 servers restarted in")
 	ended := pids(t, "weir-kafka.service")
-	if of(ended, first) != of(stopped, first) || of(ended, broken) == of(stopped, broken) || of(ended, last) == of(stopped, last) {
+	if forMachine(ended, first) != forMachine(stopped, first) || forMachine(ended, broken) == forMachine(stopped, broken) || forMachine(ended, last) == forMachine(stopped, last) {
 		t.Errorf("processes %v, were %v: want %s left alone, the others restarted", ended, stopped, first)
 	}
 	l.finish(t)
@@ -97,10 +97,10 @@ func dryRoll(t *testing.T, p project) []string {
 }
 
 // of returns the element for a machine from a list for the three machines.
-func of(all [3]string, machine string) string { return all[machine[len(machine)-1]-'1'] }
+func forMachine(all [3]string, machine string) string { return all[machine[len(machine)-1]-'1'] }
 
 // syncWatch follows which brokers lack a replica in sync while a roll goes on.
-type syncWatch struct {
+type isrWatcher struct {
 	stop context.CancelFunc
 	done sync.WaitGroup
 	// seen are the states, as they came: the ids of the brokers that lag.
@@ -111,10 +111,10 @@ type syncWatch struct {
 // gates and two scripts over SSH.
 const watchEvery = 25 * time.Millisecond
 
-func watchSync(t *testing.T) *syncWatch {
+func watchISR(t *testing.T) *isrWatcher {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
-	w := &syncWatch{stop: stop}
+	w := &isrWatcher{stop: stop}
 	t.Cleanup(stop)
 	w.done.Go(func() {
 		for tick := time.NewTicker(watchEvery); ; {
@@ -151,15 +151,15 @@ func laggingBy(address string) ([]int32, error) {
 		return nil, err
 	}
 	defer broker.Close()
-	answer, err := broker.GetMetadata(sarama.NewMetadataRequest(config.Version, nil))
+	resp, err := broker.GetMetadata(sarama.NewMetadataRequest(config.Version, nil))
 	if err != nil {
 		return nil, err
 	}
-	if len(answer.Topics) == 0 {
+	if len(resp.Topics) == 0 {
 		return nil, fmt.Errorf("broker %s knows no topic yet", address)
 	}
 	var missing []int32
-	for _, topic := range answer.Topics {
+	for _, topic := range resp.Topics {
 		for _, p := range topic.Partitions {
 			for _, id := range p.Replicas {
 				if !slices.Contains(p.Isr, id) && !slices.Contains(missing, id) {
@@ -174,7 +174,7 @@ func laggingBy(address string) ([]int32, error) {
 
 // finish checks that never two brokers lagged, and that between two of them none
 // did: the next restart waited for the one before.
-func (w *syncWatch) finish(t *testing.T) {
+func (w *isrWatcher) finish(t *testing.T) {
 	t.Helper()
 	w.stop()
 	w.done.Wait()

@@ -25,12 +25,12 @@ const (
 
 func sweepOwned(t *testing.T) {
 	t.Helper()
-	if _, err := testenv.Sweep(withoutEnd(t), ownedStack); err != nil {
+	if _, err := testenv.Sweep(cleanupContext(t), ownedStack); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func TestAStackOfAnotherProjectOfThatNameIsLeftAlone(t *testing.T) {
+func TestOwnership_ProtectsOtherProjectsStack(t *testing.T) {
 	t.Parallel()  // it has machines of its own
 	sweepOwned(t) // what a killed run left
 	t.Cleanup(func() { sweepOwned(t) })

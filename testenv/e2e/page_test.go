@@ -46,7 +46,7 @@ func visit(t *testing.T, clicks int, pages ...string) {
 }
 
 // onEach does something to the broker of each machine at once.
-func onEach(t *testing.T, action string) {
+func systemctlBrokers(t *testing.T, action string) {
 	t.Helper()
 	var all sync.WaitGroup
 	for _, name := range []string{"weir-1", "weir-2", "weir-3"} {
@@ -59,7 +59,7 @@ func onEach(t *testing.T, action string) {
 	all.Wait()
 }
 
-func TestThePageShowsWhatHappensToTheCluster(t *testing.T) {
+func TestDashboard_UpdatesLiveAndReportsOutages(t *testing.T) {
 	p := cluster(t)
 	pages := append([]string{}, hostilePages...)
 	for i := range 10_000 {
@@ -75,15 +75,15 @@ func TestThePageShowsWhatHappensToTheCluster(t *testing.T) {
 	if b.Value("window.broken") != "undefined" || b.Value("document.documentElement.scrollWidth") != "320" {
 		t.Error("an id became markup, or makes the page wider than the window")
 	}
-	b.Accessible()
+	b.CheckAccessibility()
 	b.Value("window.loaded = 'once'")
 
 	visit(t, 2_000_000, "breaking-news")
 	b.Await(pageTimeout, shown+"[0] === 'breaking-news'")
 
-	onEach(t, "stop")
+	systemctlBrokers(t, "stop")
 	b.Await(pageTimeout, "document.body.dataset.state === 'stale'")
-	onEach(t, "start")
+	systemctlBrokers(t, "start")
 	b.Await(pageTimeout, "document.body.dataset.state === 'live'")
 	visit(t, 3_000_000, "after-the-outage")
 	b.Await(pageTimeout, shown+"[0] === 'after-the-outage'")
@@ -102,6 +102,6 @@ func TestThePageShowsWhatHappensToTheCluster(t *testing.T) {
 	b.Press(kb.Tab)
 	b.Press(kb.ArrowRight) // the view
 	b.Await(pageTimeout, "location.search === '?lang=zh-CN&view=today' && document.body.dataset.state === 'live' && "+shown+"[0] === 'after-the-outage'")
-	b.Accessible()
+	b.CheckAccessibility()
 	p.mustOps(t, 0, "verify", "--stack", stackName, "--only", "jobs")
 }

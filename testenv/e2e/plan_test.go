@@ -11,7 +11,7 @@ import (
 )
 
 // shownPlan holds the fields that `ops preview -o json` promises to programs.
-type shownPlan struct {
+type previewJSON struct {
 	Changes   bool
 	Resources []struct {
 		Type, Name, Action, Unknown string
@@ -31,7 +31,7 @@ type shownPlan struct {
 type planStep struct{ Phase, Action, Kind, Target, Detail, Diff string }
 
 // shownRun holds the fields that `ops runs` and `ops runs show` promise.
-type shownRun struct {
+type runJSON struct {
 	Command, Outcome, Who string
 	Changed               struct{ Created, Changed, Removed, Steps, Machines int }
 	Entries               []struct {
@@ -52,7 +52,7 @@ func (s planStep) line(machine string) string {
 
 // whatChanges turns the shared cluster's config into one that differs in a line
 // of server.properties, the brokers' heap, a topic's setting, and a job that is gone.
-func whatChanges(t *testing.T) string {
+func changedConfig(t *testing.T) string {
 	t.Helper()
 	config := stackConfig
 	for was, now := range map[string]string{
@@ -69,7 +69,7 @@ func whatChanges(t *testing.T) string {
 	return config
 }
 
-func TestWhatAPreviewShowsIsWhatAnUpDoes(t *testing.T) {
+func TestPreview_MatchesUp(t *testing.T) {
 	p := cluster(t)
 	t.Cleanup(func() {
 		if err := p.write(stackName, stackConfig); err != nil {
@@ -79,10 +79,10 @@ func TestWhatAPreviewShowsIsWhatAnUpDoes(t *testing.T) {
 	for _, c := range []struct {
 		name, config string
 		// byHand makes the manual changes that precede the preview.
-		byHand func()
-		says   []string
+		manualChange func()
+		want         []string
 	}{
-		{"a config line, a heap, a topic's setting, a job that is gone, and a file changed by hand", whatChanges(t),
+		{"a config line, a heap, a topic's setting, a job that is gone, and a file changed by hand", changedConfig(t),
 			func() { inside(t, "weir-3", "sh", "-c", "echo acks=0 >>/etc/weir/kafka/producer.properties") },
 			[]string{"+log.retention.hours=72", "-acks=0", "set retention.ms=86400000", "remove Job producer", "stop service weir-job-producer.service", "controller"}},
 		{"and all of that back", stackConfig, func() {},
@@ -92,14 +92,14 @@ func TestWhatAPreviewShowsIsWhatAnUpDoes(t *testing.T) {
 			if err := p.write(stackName, c.config); err != nil {
 				t.Fatal(err)
 			}
-			c.byHand()
-			wantAll(t, p.mustOps(t, 0, "preview", "--stack", stackName).stdout, c.says...)
-			var shown shownPlan
+			c.manualChange()
+			wantAll(t, p.mustOps(t, 0, "preview", "--stack", stackName).stdout, c.want...)
+			var shown previewJSON
 			p.decode(t, &shown, "preview", "--stack", stackName)
 			p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
-			var run shownRun
+			var run runJSON
 			p.decode(t, &run, "runs", "show", "last", "--stack", stackName)
-			compare(t, shown, run)
+			wantRunMatchesPreview(t, shown, run)
 			if run.Outcome != "done" || run.Who == "" || !strings.HasPrefix(run.Command, "up ") {
 				t.Errorf("the run is logged as %+v", run)
 			}
@@ -119,7 +119,7 @@ func (p project) decode(t *testing.T, into any, args ...string) {
 
 // compare checks for each resource that the steps shown are the steps done: those
 // that go at once in the order of each machine, the others in the order of all.
-func compare(t *testing.T, shown shownPlan, run shownRun) {
+func wantRunMatchesPreview(t *testing.T, shown previewJSON, run runJSON) {
 	t.Helper()
 	want, got := map[string][]string{}, map[string][]string{}
 	for _, r := range shown.Resources {
@@ -169,9 +169,9 @@ func compare(t *testing.T, shown shownPlan, run shownRun) {
 	}
 }
 
-func TestRunsAreListedWithHowTheyEndedAlsoTheKilledOne(t *testing.T) {
+func TestRuns_ListsOutcomesIncludingKilledRun(t *testing.T) {
 	p := cluster(t)
-	var list []shownRun
+	var list []runJSON
 	p.decode(t, &list, "runs", "--stack", stackName)
 	if len(list) < 2 {
 		t.Fatalf("%d runs are listed, want the killed up and the one after it", len(list))

@@ -9,7 +9,7 @@ import (
 
 // The power fails on all machines, and they come back in each order, one of them with an empty disk
 // or an old copy of it.
-func TestSoakNothingIsLostUnnoticedAfterPowerCuts(t *testing.T) {
+func TestPowerFailure_NoSilentDataLossInAnyRestartOrder_Soak(t *testing.T) {
 	for _, version := range []string{"4.4.0", "3.9.2"} {
 		t.Run(version, func(t *testing.T) {
 			k := newKraft(t, version)

@@ -54,9 +54,9 @@ func (c powerCut) survive(t *testing.T, k kraft, run int) {
 		on(t, k.machines[c.damaged], "for d in "+brokerDisks+"; do if [ -d $d ]; then rm -rf $d.old; cp -a $d $d.old; touch -d '-1 hour' $d.old/replication-offset-checkpoint; fi; done")
 	}
 	for topic := range topics {
-		number(t, k.brokers, topic, countedMessages)
+		produceNumbered(t, k.brokers, topic, countedMessages)
 	}
-	h := handMade{machines: k.machines, brokers: k.brokers}
+	h := existingCluster{machines: k.machines, brokers: k.brokers}
 	h.each(func(_ int, m testenv.Machine) {
 		on(t, m, "systemctl kill --signal KILL weir-kafka.service; systemctl stop weir-kafka.service")
 	})
@@ -71,12 +71,12 @@ func (c powerCut) survive(t *testing.T, k kraft, run int) {
 	if len(c.back) > 1 { // a majority of the controllers: Kafka misses the third broker
 		eventually(t, "the brokers that are back answer", func() bool { return len(leaders(k.brokers[c.back[0]], topics)) == len(topics) })
 	}
-	given := k.recover(t)
+	lostTopics := k.recover(t)
 	for topic := range topics {
-		eventually(t, "the new leader of "+topic+" tells its offsets", func() bool { return tellsOffset(k.brokers, topic) })
+		eventually(t, "the new leader of "+topic+" tells its offsets", func() bool { return servesEndOffset(k.brokers, topic) })
 		switch {
-		case !slices.Contains(given, topic):
-			h.wantKept(t, topic, countedMessages)
+		case !slices.Contains(lostTopics, topic):
+			h.wantMessages(t, topic, countedMessages)
 		case topic != fmt.Sprintf("once-%d", run):
 			t.Errorf("%s was to be given up, and others have copies of it", topic)
 		}
@@ -85,7 +85,7 @@ func (c powerCut) survive(t *testing.T, k kraft, run int) {
 
 // recover runs ops up, and follows its advice, until it succeeds; given holds the topics that it
 // reported as lost.
-func (k kraft) recover(t *testing.T) (given []string) {
+func (k kraft) recover(t *testing.T) (lostTopics []string) {
 	t.Helper()
 	args := []string{"up", "--stack", kraftStack, "--no-verify", "--yes"}
 	const attempts = 6
@@ -95,7 +95,7 @@ func (k kraft) recover(t *testing.T) (given []string) {
 			t.Fatal(err)
 		}
 		if r.code == 0 {
-			return given
+			return lostTopics
 		}
 		t.Logf("ops %s said:\n%s", strings.Join(args, " "), r.stderr)
 		_, advice, _ := strings.Cut(r.stderr, "error: ") // warnings above it repeat what an earlier run advised
@@ -111,7 +111,7 @@ func (k kraft) recover(t *testing.T) (given []string) {
 			}
 		}
 		if topics := giveUpAdvice.FindStringSubmatch(advice); topics != nil {
-			given = strings.Split(topics[1], ",")
+			lostTopics = strings.Split(topics[1], ",")
 			args = append(args, "--give-up", topics[1])
 			advised = true
 		}
@@ -141,7 +141,7 @@ func (k kraft) assign(t *testing.T, topics map[string][]int32) {
 
 // tellsOffset reports whether the leader returns the end of the topic. It does not before its
 // followers have confirmed its high watermark after an election.
-func tellsOffset(brokers []string, topic string) bool {
+func servesEndOffset(brokers []string, topic string) bool {
 	client, err := sarama.NewClient(brokers, loadConfig())
 	if err != nil {
 		return false
@@ -163,11 +163,11 @@ func leaders(broker string, topics map[string][]int32) map[string]int32 {
 	if err != nil {
 		return all
 	}
-	answer, err := b.GetMetadata(sarama.NewMetadataRequest(sarama.V3_9_2_0, nil))
+	resp, err := b.GetMetadata(sarama.NewMetadataRequest(sarama.V3_9_2_0, nil))
 	if err != nil {
 		return all
 	}
-	for _, topic := range answer.Topics {
+	for _, topic := range resp.Topics {
 		if _, asked := topics[topic.Name]; asked {
 			all[topic.Name] = topic.Partitions[0].Leader
 		}
@@ -176,7 +176,7 @@ func leaders(broker string, topics map[string][]int32) map[string]int32 {
 }
 
 // Two machines are back before Kafka has missed the third, which comes back with an empty disk.
-func TestNothingIsLostUnnoticedAfterAPowerCut(t *testing.T) {
+func TestPowerFailure_NothingIsLostSilently(t *testing.T) {
 	k := newKraft(t, "4.4.0")
 	k.up(t, "--no-verify")
 	powerCut{back: []int{0, 1}, damaged: 2}.survive(t, k, 0)

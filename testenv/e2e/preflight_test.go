@@ -12,7 +12,7 @@ import (
 )
 
 // checked holds the fields that `ops preflight -o json` promises to programs.
-type checked struct {
+type preflightReport struct {
 	result
 	Fit    bool `json:"fit"`
 	Checks []struct {
@@ -27,9 +27,9 @@ type finding struct {
 }
 
 // preflight checks machines and expects an exit code.
-func (p project) preflight(t *testing.T, code int, args ...string) checked {
+func (p project) preflight(t *testing.T, code int, args ...string) preflightReport {
 	t.Helper()
-	c := checked{result: p.mustOps(t, code, append([]string{"preflight", "-o", "json"}, args...)...)}
+	c := preflightReport{result: p.mustOps(t, code, append([]string{"preflight", "-o", "json"}, args...)...)}
 	if err := json.Unmarshal([]byte(c.stdout), &c); err != nil {
 		t.Fatalf("preflight -o json: %v\n%s", err, c.all())
 	}
@@ -40,9 +40,11 @@ func (p project) preflight(t *testing.T, code int, args ...string) checked {
 }
 
 // refusal returns the finding for which a check refuses a machine; empty if it does not.
-func (c checked) refusal(check, machine string) finding { return c.finding(check, machine, "refuse") }
+func (c preflightReport) refusal(check, machine string) finding {
+	return c.finding(check, machine, "refuse")
+}
 
-func (c checked) finding(check, machine, severity string) finding {
+func (c preflightReport) finding(check, machine, severity string) finding {
 	for _, result := range c.Checks {
 		for _, f := range result.Findings {
 			if result.Name == check && f.Machine == machine && f.Severity == severity && f.Expected != "" && f.Next != "" {
@@ -54,7 +56,7 @@ func (c checked) finding(check, machine, severity string) finding {
 }
 
 // refused returns the checks that refuse a machine.
-func (c checked) refused() (names []string) {
+func (c preflightReport) refused() (names []string) {
 	for _, result := range c.Checks {
 		if result.Outcome == "refused" {
 			names = append(names, result.Name)
@@ -90,38 +92,38 @@ func mounted(options, dir string) func(*testing.T, testenv.Machine) {
 	}
 }
 
-// TestMachinesThatAreNotFitAreRefusedAndNoneIsChanged covers the findings that up
+// TestUp_RejectsMachinesThatAreNotFit covers the findings that up
 // refuses; preflight alone finds the rest.
-func TestPreflightNamesTheMachineAndTheCheck(t *testing.T) {
-	machines := bares(t, 1, 2)
+func TestPreflight_ReportsMachineAndCheck(t *testing.T) {
+	machines := bareMachines(t, 1, 2)
 	first, second := machines[0], machines[1]
 	p := newTestProject(t)
 	for _, c := range []struct {
 		name, rest, second string
 		arrange            func(*testing.T, testenv.Machine)
 		check, severity    string
-		says               string
+		wantFound          string
 	}{
 		{name: "machines that are in order"},
-		{name: "a clock that is two hours ahead", arrange: wrongClock("2 hours"), check: "clock", severity: "refuse", says: "ahead"},
-		{name: "a clock that is some seconds behind", arrange: wrongClock("10 seconds ago"), check: "clock", severity: "advise", says: "behind"},
+		{name: "a clock that is two hours ahead", arrange: wrongClock("2 hours"), check: "clock", severity: "refuse", wantFound: "ahead"},
+		{name: "a clock that is some seconds behind", arrange: wrongClock("10 seconds ago"), check: "clock", severity: "advise", wantFound: "behind"},
 		{name: "a wrong clock that its owner knows of", arrange: wrongClock("2 hours"), rest: "\n    os: {skipChecks: [clock]}"},
 		{
-			name: "data on a disk in memory", arrange: mounted("size=2g", "/srv/fast"), check: "storage", severity: "refuse", says: "empty after a boot",
+			name: "data on a disk in memory", arrange: mounted("size=2g", "/srv/fast"), check: "storage", severity: "refuse", wantFound: "empty after a boot",
 			rest: "\n    kafka: {dataDir: /srv/fast/kafka}\n    zookeeper: {}",
 		},
 		{
-			name: "data on a disk that is read-only", arrange: mounted("size=2g,ro", "/srv/fixed"), check: "storage", severity: "refuse", says: "read-only",
+			name: "data on a disk that is read-only", arrange: mounted("size=2g,ro", "/srv/fixed"), check: "storage", severity: "refuse", wantFound: "read-only",
 			rest: "\n    kafka: {dataDir: /srv/fixed/kafka}\n    zookeeper: {}",
 		},
-		{name: "programs on a disk that forbids them", arrange: mounted("size=1g,noexec", "/opt/weir"), check: "storage", severity: "refuse", says: "noexec"},
-		{name: "heaps that are larger than the memory", rest: "\n    kafka: {heap: 4000g}\n    zookeeper: {}", check: "memory", severity: "refuse", says: "heaps take"},
+		{name: "programs on a disk that forbids them", arrange: mounted("size=1g,noexec", "/opt/weir"), check: "storage", severity: "refuse", wantFound: "noexec"},
+		{name: "heaps that are larger than the memory", rest: "\n    kafka: {heap: 4000g}\n    zookeeper: {}", check: "memory", severity: "refuse", wantFound: "heaps take"},
 		{
-			name: "an address that is not the machine's", check: "names", severity: "refuse", says: "none of its addresses",
+			name: "an address that is not the machine's", check: "names", severity: "refuse", wantFound: "none of its addresses",
 			second: fmt.Sprintf("{name: bare-2, address: %s, sshAddress: %s, hostKey: %s}", bareAddress(t, 200), second.Address, second.HostKey),
 		},
 		{
-			name: "one machine by two names", check: "names", severity: "refuse", says: "it is the machine that is called bare-1 too",
+			name: "one machine by two names", check: "names", severity: "refuse", wantFound: "it is the machine that is called bare-1 too",
 			second: fmt.Sprintf("{name: bare-2, address: %q, hostKey: {{.first.HostKey}}}", ipv6(t, first)),
 		},
 		{
@@ -131,14 +133,14 @@ func TestPreflightNamesTheMachineAndTheCheck(t *testing.T) {
 				on(t, m, `systemd-run --unit=taken perl -MIO::Socket::INET -e 'my $taken = IO::Socket::INET->new(LocalPort => 9391, Listen => 5) or die; sleep'
 timeout 60 sh -c 'until ss -ltn | grep -q :9391; do sleep 0.1; done'`)
 			},
-			check: "ports", severity: "refuse", says: "port 9391, which weir-kafka.service needs, is taken by perl (pid ",
+			check: "ports", severity: "refuse", wantFound: "port 9391, which weir-kafka.service needs, is taken by perl (pid ",
 		},
 		{
 			name: "services that listen on IPv6, which the machine lacks", rest: "\n    zookeeper: {heap: 256m}\n    kafka: {heap: 256m, bind: \"::\"}", arrange: withoutIPv6,
-			check: "names", severity: "refuse", says: "it has no IPv6",
+			check: "names", severity: "refuse", wantFound: "it has no IPv6",
 		},
 		{
-			name: "a tool that is missing", check: "tools", severity: "refuse", says: "it has no flock",
+			name: "a tool that is missing", check: "tools", severity: "refuse", wantFound: "it has no flock",
 			arrange: func(t *testing.T, m testenv.Machine) {
 				undo(t, m, "mv /usr/bin/flock.away /usr/bin/flock")
 				on(t, m, "mv /usr/bin/flock /usr/bin/flock.away")
@@ -153,8 +155,8 @@ timeout 60 sh -c 'until ss -ltn | grep -q :9391; do sleep 0.1; done'`)
 			code := map[bool]int{true: 10, false: 0}[c.severity == "refuse"]
 			got := p.preflight(t, code, "--stack", "refused")
 			if c.check != "" {
-				if f := got.finding(c.check, second.Name, c.severity); !strings.Contains(f.Found, c.says) {
-					t.Errorf("want check %s to %s %s, as %q; got\n%s", c.check, c.severity, second.Name, c.says, got.stdout)
+				if f := got.finding(c.check, second.Name, c.severity); !strings.Contains(f.Found, c.wantFound) {
+					t.Errorf("want check %s to %s %s, as %q; got\n%s", c.check, c.severity, second.Name, c.wantFound, got.stdout)
 				}
 			}
 			for _, other := range got.refused() {
@@ -167,8 +169,8 @@ timeout 60 sh -c 'until ss -ltn | grep -q :9391; do sleep 0.1; done'`)
 	}
 }
 
-func TestPreflightChangesNothing(t *testing.T) {
-	machines := bares(t, 1, 2)
+func TestPreflight_DoesNotModifyMachines(t *testing.T) {
+	machines := bareMachines(t, 1, 2)
 	first, second := machines[0], machines[1]
 	p := newTestProject(t)
 	refusal{}.write(t, p, map[string]any{"first": first, "second": second})
@@ -180,8 +182,8 @@ func TestPreflightChangesNothing(t *testing.T) {
 	wantUnchanged(t, second, before[1])
 }
 
-func TestPreflightNeedsNeitherAProjectNorMachinesThatAreThere(t *testing.T) {
-	m := bare(t, 1)
+func TestPreflight_WorksWithoutProjectOrContainers(t *testing.T) {
+	m := bareMachine(t, 1)
 	p := newTestProject(t)
 	elsewhere := newFile(t, "Pulumi.elsewhere.yaml", fmt.Sprintf(
 		"config:\n  weir:cluster:\n    machines: [{name: bare-1, address: %s}]\n    ssh: {privateKeyFile: %s, knownHosts: %s}\n", m.Address, m.PrivateKeyFile, m.KnownHosts))
@@ -195,8 +197,8 @@ func TestPreflightNeedsNeitherAProjectNorMachinesThatAreThere(t *testing.T) {
 	wantAll(t, r.stdout, "weir-1, weir-2, weir-3: a container that is not there, or stopped: up makes and starts it", "no machine answered", "are fit")
 }
 
-func TestPreflightBecomesRootWithASecretPassword(t *testing.T) {
-	machines := bares(t, 1, 2)
+func TestPreflight_UsesSudoPasswordSecret(t *testing.T) {
+	machines := bareMachines(t, 1, 2)
 	newUsers(t, machines[1])
 	p := newTestProject(t)
 	p.pulumi(t, "", "stack", "init", "--no-select", "refused")

@@ -24,7 +24,7 @@ import (
 )
 
 // flood is a topic of a test's own, with three partitions, and what is known of it.
-type flood struct {
+type floodTopic struct {
 	t      *testing.T
 	topic  string
 	shape  producer.Shape // of the messages
@@ -33,7 +33,7 @@ type flood struct {
 }
 
 // newFlood makes the topic, and removes it after the test.
-func newFlood(t *testing.T, topic string) *flood {
+func newFloodTopic(t *testing.T, topic string) *floodTopic {
 	t.Helper()
 	cluster(t)
 	config := loadConfig()
@@ -54,24 +54,24 @@ func newFlood(t *testing.T, topic string) *flood {
 			t.Errorf("remove topic %s: %v", topic, err)
 		}
 	})
-	return &flood{t, topic, producer.Article(), client, admin}
+	return &floodTopic{t, topic, producer.Article(), client, admin}
 }
 
 // process is a producer on this computer, with a manifest.
-type process struct {
+type producerProcess struct {
 	*exec.Cmd
 	manifest string
-	said     *bytes.Buffer
+	output   *bytes.Buffer
 }
 
 // start starts a producer of the flood; small batches make for many in flight.
-func (l *flood) start(args ...string) *process {
+func (l *floodTopic) start(args ...string) *producerProcess {
 	l.t.Helper()
-	p := &process{manifest: filepath.Join(l.t.TempDir(), "manifest.json"), said: &bytes.Buffer{}}
+	p := &producerProcess{manifest: filepath.Join(l.t.TempDir(), "manifest.json"), output: &bytes.Buffer{}}
 	p.Cmd = exec.Command(filepath.Join(shared.dir, "bin", "jobs", "linux-"+runtime.GOARCH, "weir-producer"),
 		append([]string{"--bootstrap-server", strings.Join(brokers, ","), "--topic", l.topic, "--throughput", "-1",
 			"--batch-size", "8192", "--quiet", "--metrics-address", "127.0.0.1:0", "--manifest", p.manifest}, args...)...)
-	p.Stdout, p.Stderr = p.said, p.said
+	p.Stdout, p.Stderr = p.output, p.output
 	if err := p.Start(); err != nil {
 		l.t.Fatal(err)
 	}
@@ -81,26 +81,26 @@ func (l *flood) start(args ...string) *process {
 			_ = p.Wait()
 		}
 		if l.t.Failed() {
-			l.t.Logf("a producer said:\n%s", p.said)
+			l.t.Logf("a producer said:\n%s", p.output)
 		}
 	})
 	return p
 }
 
 // end sends a signal and waits for an exit code; -1 is that of a kill.
-func (l *flood) end(p *process, signal syscall.Signal, code int) {
+func (l *floodTopic) end(p *producerProcess, signal syscall.Signal, code int) {
 	l.t.Helper()
 	if err := p.Process.Signal(signal); err != nil {
 		l.t.Fatal(err)
 	}
 	_ = p.Wait() // the exit code says it
 	if got := p.ProcessState.ExitCode(); got != code {
-		l.t.Fatalf("the producer ended with exit code %d, want %d\n%s", got, code, p.said)
+		l.t.Fatalf("the producer ended with exit code %d, want %d\n%s", got, code, p.output)
 	}
 }
 
 // moveLeaders gives each partition another leader, and waits until it has it.
-func (l *flood) moveLeaders() {
+func (l *floodTopic) moveLeaders() {
 	l.t.Helper()
 	topics, err := l.admin.DescribeTopics([]string{l.topic})
 	if err != nil {
@@ -124,10 +124,10 @@ func (l *flood) moveLeaders() {
 
 // healthy asks every broker itself: one that was killed is in sync in the eyes
 // of the others until its session ends.
-func (l *flood) healthy() bool { return inSync(brokers) == nil }
+func (l *floodTopic) healthy() bool { return inSync(brokers) == nil }
 
 // more waits until the topic holds so many more records than now.
-func (l *flood) more(records int64) {
+func (l *floodTopic) awaitRecords(records int64) {
 	l.t.Helper()
 	before := l.size()
 	l.until(fmt.Sprintf("%d more records", records), func() bool { return l.size() >= before+records })
@@ -139,7 +139,7 @@ func (l *flood) more(records int64) {
 const floodTimeout = 3 * time.Minute
 
 // until waits until something holds.
-func (l *flood) until(what string, holds func() bool) {
+func (l *floodTopic) until(what string, holds func() bool) {
 	l.t.Helper()
 	for deadline := time.Now().Add(floodTimeout); !holds(); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(deadline) {
@@ -149,7 +149,7 @@ func (l *flood) until(what string, holds func() bool) {
 }
 
 // size returns the number of offsets in the topic; 0 if a partition's leader does not answer.
-func (l *flood) size() (n int64) {
+func (l *floodTopic) size() (n int64) {
 	for partition := range int32(3) {
 		end, err := l.client.GetOffset(l.topic, partition, sarama.OffsetNewest)
 		if err != nil {
@@ -163,16 +163,16 @@ func (l *flood) size() (n int64) {
 // compare recounts the topic, message by message and in plain arithmetic. Each
 // partition must hold what the seed gives it, from the first message on, once,
 // in order and nothing else; and the sums must be the manifest's.
-func (l *flood) compare(p *process, seed uint64, run string) error {
+func (l *floodTopic) compare(p *producerProcess, seed uint64, run string) error {
 	l.t.Helper()
-	_, err := l.compared(p, seed, run)
+	_, err := l.compareAndCount(p, seed, run)
 	return err
 }
 
 // compared does the same as compare, and returns the counts of each partition.
-func (l *flood) compared(p *process, seed uint64, run string) ([3]held, error) {
+func (l *floodTopic) compareAndCount(p *producerProcess, seed uint64, run string) ([3]partitionCounts, error) {
 	l.t.Helper()
-	var parts [3]held
+	var parts [3]partitionCounts
 	var manifest producer.Manifest
 	text, err := os.ReadFile(p.manifest)
 	if err == nil {
@@ -201,37 +201,37 @@ func (l *flood) compared(p *process, seed uint64, run string) ([3]held, error) {
 	return parts, sums.equal(manifest.Pages)
 }
 
-func TestAnUnlimitedProducerLosesAndRepeatsNothingWhenBrokersDieAndLeadersMove(t *testing.T) {
-	l := newFlood(t, "flood-faults")
+func TestProducer_ExactlyOnceAcrossBrokerKillsAndLeaderChanges(t *testing.T) {
+	l := newFloodTopic(t, "flood-faults")
 	p := l.start("--seed", "11")
 	for _, victim := range []string{"weir-2", "weir-3"}[:victims] {
-		l.more(50_000)
+		l.awaitRecords(50_000)
 		pid := mainPID(t, victim, "weir-kafka.service")
 		inside(t, victim, "kill", "-KILL", pid)
 		l.until("the broker is back in sync", func() bool { return mainPID(t, victim, "weir-kafka.service") != pid && l.healthy() })
-		l.more(50_000)
+		l.awaitRecords(50_000)
 		l.moveLeaders()
 	}
-	l.more(50_000)
+	l.awaitRecords(50_000)
 	l.end(p, syscall.SIGTERM, 0)
-	t.Logf("the producer said:\n%s", p.said)
+	t.Logf("the producer said:\n%s", p.output)
 	if err := l.compare(p, 11, ""); err != nil {
 		t.Fatal(err)
 	}
 	// The comparison can fail: it sees a single record too many.
-	l.plant("page1|1|1.0|1")
+	l.inject("page1|1|1.0|1")
 	if err := l.compare(p, 11, ""); err == nil {
 		t.Error("a record that nobody counted was not noticed")
 	}
 }
 
 // plant puts a record into partition 0.
-func (l *flood) plant(value string) {
+func (l *floodTopic) inject(value string) {
 	l.t.Helper()
-	l.plantAt(0, value)
+	l.injectAt(0, value)
 }
 
-func (l *flood) plantAt(partition int32, value string) {
+func (l *floodTopic) injectAt(partition int32, value string) {
 	l.t.Helper()
 	config := *l.client.Config()
 	config.Producer.Return.Successes = true
@@ -251,38 +251,38 @@ func (l *flood) plantAt(partition int32, value string) {
 	})
 }
 
-func TestAKilledRunGoesOnWithoutLossOrRepetition(t *testing.T) {
-	l := newFlood(t, "flood-runs")
+func TestProducer_ResumesKilledRunExactlyOnce(t *testing.T) {
+	l := newFloodTopic(t, "flood-runs")
 	args := []string{"--seed", "12", "--run-id", "nightly"}
 	for range 4 {
 		p := l.start(args...)
-		l.more(20_000)
+		l.awaitRecords(20_000)
 		time.Sleep(rand.N(300 * time.Millisecond)) // any moment is one to be killed at
 		l.end(p, syscall.SIGKILL, -1)
 	}
 	frozen := l.start(args...)
-	l.more(20_000)
+	l.awaitRecords(20_000)
 	if err := frozen.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
 	last := l.start(args...)
-	l.more(20_000)
+	l.awaitRecords(20_000)
 	l.end(frozen, syscall.SIGCONT, 1)
-	wantAll(t, frozen.said.String(), "another producer has taken over the run")
-	l.more(20_000)
+	wantAll(t, frozen.output.String(), "another producer has taken over the run")
+	l.awaitRecords(20_000)
 	l.end(last, syscall.SIGTERM, 0)
 	if err := l.compare(last, 12, "nightly"); err != nil {
-		t.Fatalf("%v\n%s", err, last.said)
+		t.Fatalf("%v\n%s", err, last.output)
 	}
 }
 
-func TestOneSeedGivesTheSameBytesInTheSamePlaces(t *testing.T) {
+func TestProducer_DeterministicForSeed(t *testing.T) {
 	for _, pace := range []string{"-1", "20000"} {
 		t.Run("throughput "+pace, func(t *testing.T) {
-			l := newFlood(t, "flood-seed"+pace)
+			l := newFloodTopic(t, "flood-seed"+pace)
 			p := l.start("--seed", "13", "--throughput", pace, "--num-records", "30000", "--compression-type", "lz4")
 			if err := p.Wait(); err != nil {
-				t.Fatalf("%v\n%s", err, p.said)
+				t.Fatalf("%v\n%s", err, p.output)
 			}
 			if err := l.compare(p, 13, ""); err != nil {
 				t.Fatal(err)

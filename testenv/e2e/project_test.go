@@ -216,7 +216,7 @@ func (p project) processes(program string) ([]int, error) {
 // eventually waits until something holds.
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	eventuallyWithin(t, settling, what, holds)
+	eventuallyWithin(t, settleTimeout, what, holds)
 }
 
 func eventuallyWithin(t *testing.T, timeout time.Duration, what string, holds func() bool) {
@@ -232,10 +232,10 @@ func eventuallyWithin(t *testing.T, timeout time.Duration, what string, holds fu
 
 // settling bounds the wait for something that a healthy machine does by itself, be the computer
 // as busy as it may.
-const settling = 2 * time.Minute
+const settleTimeout = 2 * time.Minute
 
 // wantPresentable checks that a message is made for people, and contains no secret.
-func wantPresentable(t *testing.T, r result, secrets map[string]string) {
+func wantCleanOutput(t *testing.T, r result, secrets map[string]string) {
 	t.Helper()
 	bad := []string{"goroutine ", "panic:", "runtime error", ".go:", "%!", "<nil>", "PRIVATE KEY", usersPassword}
 	for _, value := range secrets {

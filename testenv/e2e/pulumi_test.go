@@ -22,8 +22,8 @@ import (
 // typedStack is a stack of one machine without services, on which commands of the
 // pulumi CLI are tried from its creation to its end.
 const (
-	typedStack  = "e2e-typed"
-	typedConfig = `config:
+	pulumiCLIStack  = "e2e-typed"
+	pulumiCLIConfig = `config:
   weir:cluster:
     machines:
       - {name: typed-1, address: 172.30.80.11, container: true}
@@ -31,33 +31,33 @@ const (
 `
 )
 
-func TestATypedPulumiRunsAStackFromItsCreationToItsEnd(t *testing.T) {
-	t.Parallel()  // it has machines of its own
-	sweepTyped(t) // what a killed run left
+func TestPulumiCLI_StackLifecycle(t *testing.T) {
+	t.Parallel()           // it has machines of its own
+	sweepPulumiCLIStack(t) // what a killed run left
 	p, err := newProject(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { sweepTyped(t) })
-	if err := p.write(typedStack, typedConfig); err != nil {
+	t.Cleanup(func() { sweepPulumiCLIStack(t) })
+	if err := p.write(pulumiCLIStack, pulumiCLIConfig); err != nil {
 		t.Fatal(err)
 	}
-	shell := newShell(t, p, typedStack)
-	shell.must(t, 0, "pulumi stack init "+typedStack)
+	shell := newShell(t, p, pulumiCLIStack)
+	shell.must(t, 0, "pulumi stack init "+pulumiCLIStack)
 
 	wantAll(t, shell.must(t, 0, "pulumi preview").stdout, "3 to create")
-	if exists(t) {
+	if pulumiCLIMachineExists(t) {
 		t.Fatal("pulumi preview made the machine")
 	}
 	wantAll(t, shell.must(t, 0, "pulumi up --yes").stdout, "3 created")
-	if !exists(t) {
+	if !pulumiCLIMachineExists(t) {
 		t.Fatal("pulumi up made no machine")
 	}
-	wantTypedRun(t, p, func(r shownRun) bool { return r.Changed.Created == 2 && r.Changed.Steps > 2 })
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", typedStack, "--no-verify").stdout, "nothing to change")
+	wantPulumiRun(t, p, func(r runJSON) bool { return r.Changed.Created == 2 && r.Changed.Steps > 2 })
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", pulumiCLIStack, "--no-verify").stdout, "nothing to change")
 	shell.must(t, 0, "pulumi up --yes --expect-no-changes")
 
-	typed := testenv.Machine{Stack: typedStack, Name: "typed-1"}
+	typed := testenv.Machine{Stack: pulumiCLIStack, Name: "typed-1"}
 	on(t, typed, "chmod 700 /etc/weir")
 	shell.must(t, expectedNoChanges, "pulumi preview --expect-no-changes")
 	shown := shell.must(t, 0, "pulumi preview --diff").stdout
@@ -73,26 +73,26 @@ func TestATypedPulumiRunsAStackFromItsCreationToItsEnd(t *testing.T) {
 	shell.must(t, 0, "pulumi refresh --yes --expect-no-changes")
 
 	wantAll(t, shell.must(t, 0, "pulumi destroy --preview-only").stdout, "3 to delete")
-	if !exists(t) {
+	if !pulumiCLIMachineExists(t) {
 		t.Fatal("the preview of pulumi destroy removed the machine")
 	}
 	wantAll(t, shell.must(t, 0, "pulumi destroy --yes").stdout, "3 deleted")
-	wantTypedRun(t, p, func(r shownRun) bool { return r.Changed.Removed > 0 })
-	left, err := testenv.Sweep(t.Context(), typedStack)
+	wantPulumiRun(t, p, func(r runJSON) bool { return r.Changed.Removed > 0 })
+	left, err := testenv.Sweep(t.Context(), pulumiCLIStack)
 	if err != nil || len(left) > 0 {
 		t.Errorf("pulumi destroy left %v, error %v", left, err)
 	}
 	shell.must(t, 0, "pulumi stack rm --yes --preserve-config")
-	if _, err := os.Stat(filepath.Join(p.dir, "Pulumi."+typedStack+".yaml")); err != nil {
+	if _, err := os.Stat(filepath.Join(p.dir, "Pulumi."+pulumiCLIStack+".yaml")); err != nil {
 		t.Error(err)
 	}
 }
 
 // wantTypedRun waits until the newest run was started with the pulumi CLI instead of ops, has
 // ended, and did what is asked for. Its log ends when its provider does.
-func wantTypedRun(t *testing.T, p project, did func(shownRun) bool) {
+func wantPulumiRun(t *testing.T, p project, did func(runJSON) bool) {
 	t.Helper()
-	var list []shownRun
+	var list []runJSON
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("ops runs said: %+v", list)
@@ -100,12 +100,12 @@ func wantTypedRun(t *testing.T, p project, did func(shownRun) bool) {
 	})
 	eventually(t, "ops runs lists what the typed pulumi did", func() bool {
 		list = nil
-		p.decode(t, &list, "runs", "--stack", typedStack)
+		p.decode(t, &list, "runs", "--stack", pulumiCLIStack)
 		return len(list) > 0 && list[0].Command == "pulumi" && list[0].Outcome == "done" && did(list[0])
 	})
 }
 
-func TestATypedPulumiAndOpsShareACluster(t *testing.T) {
+func TestPulumiCLI_SharesStackWithOps(t *testing.T) {
 	p := cluster(t)
 	shell := newShell(t, p, stackName)
 	shell.must(t, 0, "pulumi preview --expect-no-changes")
@@ -213,20 +213,20 @@ var languageHost = sync.OnceValues(func() (string, error) {
 	return dir, nil
 })
 
-func exists(t *testing.T) bool {
+func pulumiCLIMachineExists(t *testing.T) bool {
 	t.Helper()
-	status, err := testenv.Inspect(t.Context(), typedStack, "typed-1")
+	status, err := testenv.Inspect(t.Context(), pulumiCLIStack, "typed-1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	return status.Exists
 }
 
-func sweepTyped(t *testing.T) {
+func sweepPulumiCLIStack(t *testing.T) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), sweepTimeout)
 	defer cancel()
-	if _, err := testenv.Sweep(ctx, typedStack); err != nil {
+	if _, err := testenv.Sweep(ctx, pulumiCLIStack); err != nil {
 		t.Fatal(err)
 	}
 }

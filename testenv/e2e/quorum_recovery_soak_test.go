@@ -49,11 +49,11 @@ func newDisaster(t *testing.T, network string, machines int, version, more strin
 	}
 	t.Cleanup(func() {
 		for i := 1; t.Failed() && i <= machines; i++ {
-			out, _ := d.machine(fmt.Sprint("q", i)).Exec(withoutEnd(t), "sh", "-c",
+			out, _ := d.machine(fmt.Sprint("q", i)).Exec(cleanupContext(t), "sh", "-c",
 				`journalctl --no-pager -o cat -u 'weir-kafka*' | grep -E -A 1 'ERROR|FATAL|transition to' | cut -c1-260 | tail -n 30`)
 			t.Logf("log of q%d:\n%s", i, out)
 		}
-		if _, err := testenv.Sweep(withoutEnd(t), d.stack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), d.stack); err != nil {
 			t.Error(err)
 		}
 	})
@@ -229,7 +229,7 @@ func TestSoakQuorumRecovery_Combined(t *testing.T) {
       shop: {write: [orders], read: [orders], groups: [readers]}
 `)
 	config := loadConfig()
-	config.Net.TLS.Enable, config.Net.TLS.Config = true, user(t, d.authority(t, d.stack), "shop", time.Now())
+	config.Net.TLS.Enable, config.Net.TLS.Config = true, userTLSConfig(t, d.ca(t, d.stack), "shop", time.Now())
 	orders := newLedger("orders", []string{"172.30.146.11:9094"}, config)
 	login := d.login(t, d.stack, "shop")
 	orders.mustWrite(t)

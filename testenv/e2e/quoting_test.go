@@ -15,7 +15,7 @@ import (
 
 // awkward holds values that contain special characters of a shell, systemd or a
 // properties file. None holds a NUL, which no argument can.
-var awkward = map[string]string{
+var specialValues = map[string]string{
 	"quotes":       `it's "quoted" 'twice'`,
 	"newlines":     "one\ntwo\n\nthree\n",
 	"substitution": "$(touch /var/lib/weir/quoted/pwned) `touch /var/lib/weir/quoted/pwned` ${HOME} $$ %n %%",
@@ -27,7 +27,7 @@ var awkward = map[string]string{
 
 // The kernel tells what a unit's program received: it keeps the arguments and the
 // environment of each process as they were given.
-func TestAwkwardValuesReachAServiceAsTheyAre(t *testing.T) {
+func TestService_ReceivesSpecialCharactersUnchanged(t *testing.T) {
 	p := connect(t)
 	const unit, settings = "weir-quoted.service", "/etc/weir/quoted/it's $(touch pwned).properties"
 	service := systemd.Service{
@@ -35,7 +35,7 @@ func TestAwkwardValuesReachAServiceAsTheyAre(t *testing.T) {
 		Command: []string{"/usr/bin/sh", "-c", `sleep infinity & wait`, "sh"}, Writes: []string{"/var/lib/weir/quoted"}, OpenFiles: 1024,
 	}
 	section := properties.Section{Title: "awkward\nvalues = $(touch pwned)"}
-	for name, value := range awkward {
+	for name, value := range specialValues {
 		service.Command = append(service.Command, value)
 		service.Environment = append(service.Environment, systemd.Variable{Name: "AWKWARD_" + strings.ReplaceAll(name, "-", "_"), Value: value})
 		section.Settings = append(section.Settings, properties.Setting{Key: "key of " + name, Value: value})
@@ -43,7 +43,7 @@ func TestAwkwardValuesReachAServiceAsTheyAre(t *testing.T) {
 	want := sleeper("quoted")
 	want.Files[2] = service.File(unit)
 	want.Files = append(want.Files, rootFile(settings, properties.File{section}.String()))
-	p.owned(t, want)
+	p.install(t, want)
 
 	pid := p.pid(t, unit)
 	arguments := strings.Split(strings.TrimSuffix(on(t, p.at, "cat /proc/"+pid+"/cmdline"), "\x00"), "\x00")
@@ -60,7 +60,7 @@ func TestAwkwardValuesReachAServiceAsTheyAre(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, value := range awkward {
+	for name, value := range specialValues {
 		if got := read["key of "+name]; got != value {
 			t.Errorf("setting %s arrived as %q, want %q", name, got, value)
 		}
@@ -71,7 +71,7 @@ func TestAwkwardValuesReachAServiceAsTheyAre(t *testing.T) {
 }
 
 // A state that cannot be written safely is refused before the machine is asked.
-func TestNamesThatCannotBeQuotedAreRefused(t *testing.T) {
+func TestObserve_RejectsUnsafePaths(t *testing.T) {
 	p := connect(t)
 	for _, path := range []string{"/etc/weir/two\nlines", "/etc/weir/../shadow", "relative/path", "/etc/weir/\x1b[2J"} {
 		want := sleeper("refused")

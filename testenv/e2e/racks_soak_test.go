@@ -12,14 +12,14 @@ import (
 
 // racked is the shared cluster with its first machine in a rack of its own, and with two
 // disks a broker.
-var racked = strings.NewReplacer(
+var rackedConfig = strings.NewReplacer(
 	"11, container: true", "11, container: true, rack: north", "12, container: true", "12, container: true, rack: south",
 	"13, container: true", "13, container: true, rack: south", "kafka: {", "kafka: {dataDirs: [/var/lib/weir/kafka, "+secondDisk+"], ",
 ).Replace(stackConfig)
 
 const secondDisk = "/srv/disk2/kafka"
 
-func TestSoakBrokersGetRacksAndADiskThatIsNotTakenWithReplicas(t *testing.T) {
+func TestUp_AppliesRacksAndRejectsRemovingUsedDisk_Soak(t *testing.T) {
 	p := cluster(t)
 	t.Cleanup(func() {
 		if err := p.write(stackName, stackConfig); err != nil {
@@ -29,7 +29,7 @@ func TestSoakBrokersGetRacksAndADiskThatIsNotTakenWithReplicas(t *testing.T) {
 			t.Errorf("the cluster is not as it was: exit code %d, %v\n%s", r.code, err, r.all())
 		}
 	})
-	if err := p.write(stackName, racked); err != nil {
+	if err := p.write(stackName, rackedConfig); err != nil {
 		t.Fatal(err)
 	}
 	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
@@ -51,14 +51,14 @@ func TestSoakBrokersGetRacksAndADiskThatIsNotTakenWithReplicas(t *testing.T) {
 	}
 	eventually(t, "a partition is on the second disk", func() bool { return disks() != "" })
 
-	alone := strings.Replace(racked, ", "+secondDisk, "", 1)
-	if err := p.write(stackName, alone); err != nil {
+	oneDisk := strings.Replace(rackedConfig, ", "+secondDisk, "", 1)
+	if err := p.write(stackName, oneDisk); err != nil {
 		t.Fatal(err)
 	}
-	before := servers(t)
-	said := p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify").all()
-	wantAll(t, said, "broker 0 on weir-1 still has racked-", fmt.Sprintf(" on %s, which would be taken from it", secondDisk))
-	if now := servers(t); now != before {
+	before := serverPIDs(t)
+	output := p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify").all()
+	wantAll(t, output, "broker 0 on weir-1 still has racked-", fmt.Sprintf(" on %s, which would be taken from it", secondDisk))
+	if now := serverPIDs(t); now != before {
 		t.Errorf("servers were restarted: %v, were %v", now, before)
 	}
 }

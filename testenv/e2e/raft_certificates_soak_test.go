@@ -64,7 +64,7 @@ type raftNode struct {
 
 func newRaftCluster(t *testing.T) *raftCluster {
 	t.Helper()
-	ca, err := certificate.NewAuthority("company", time.Now())
+	ca, err := certificate.NewCA("company", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,11 +78,11 @@ func newRaftCluster(t *testing.T) *raftCluster {
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, m := range c.machines {
-				out, _ := m.Exec(withoutEnd(t), "sh", "-c", "journalctl -u 'weir-kafka*' -o cat | grep -v '^\\s' | tail -n 25 | cut -c1-250; cat /run/*.prom")
+				out, _ := m.Exec(cleanupContext(t), "sh", "-c", "journalctl -u 'weir-kafka*' -o cat | grep -v '^\\s' | tail -n 25 | cut -c1-250; cat /run/*.prom")
 				t.Logf("%s:\n%s", m.Name, out)
 			}
 		}
-		if _, err := testenv.Sweep(withoutEnd(t), c.stack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), c.stack); err != nil {
 			t.Error(err)
 		}
 	})
@@ -229,7 +229,7 @@ func TestSoakRaftCertificates_SigningCommand(t *testing.T) {
 func (c *raftCluster) install(t *testing.T, v certificate.Validity) {
 	t.Helper()
 	for i, m := range c.machines {
-		pair := signed(t, c.ca, &x509.Certificate{
+		pair := signCert(t, c.ca, &x509.Certificate{
 			SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: m.Name}, IPAddresses: []net.IP{net.IPv4(172, 30, 140, byte(11+i))},
 			NotBefore: v.NotBefore, NotAfter: v.NotAfter, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 		})

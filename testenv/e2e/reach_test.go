@@ -18,14 +18,14 @@ import (
 
 // way is one way to reach a machine, as a person writes it into a stack, with the
 // preparations that it needs on the machines and on this computer.
-type way struct {
+type sshCase struct {
 	name string
 	// machine holds the fields that follow name and address in the machine's line
 	// of the stack, such as sshAddress; ssh is the section of that name.
 	machine, ssh string
 	secrets      map[string]string
 	// arrange closes every other way and opens this one.
-	arrange func(t *testing.T, net reachable)
+	arrange func(t *testing.T, net sshTopology)
 	// up changes something that way; elsewhere preflight, which becomes root by
 	// the same connection, is shown alone, as it takes a third of the time.
 	up bool
@@ -33,7 +33,7 @@ type way struct {
 
 // reachable holds the machines of these tests: gate and second may pass connections
 // on to inner, which is the one that is set up.
-type reachable struct {
+type sshTopology struct {
 	gate, second, inner testenv.Machine
 	// key opens all of them; encrypted is the same with passphrase.
 	key, encrypted string
@@ -55,12 +55,12 @@ const reachedConfig = `config:
     ssh: {SSH}
 `
 
-var ways = []way{
+var sshCases = []sshCase{
 	{
 		name:    "a jump host, the only one whom the machine lets in",
 		machine: "hostKey: {{.inner.HostKey}}",
 		ssh:     "privateKeyFile: {{.key}}, jump: {address: {{.gate.Address}}, hostKey: {{.gate.HostKey}}}",
-		arrange: func(t *testing.T, n reachable) { letsIn(t, n.inner, "22", n.gate.Address) },
+		arrange: func(t *testing.T, n sshTopology) { allowOnly(t, n.inner, "22", n.gate.Address) },
 	},
 	{
 		up:      true,
@@ -68,25 +68,25 @@ var ways = []way{
 		machine: "hostKey: {{.inner.HostKey}}",
 		ssh: "privateKeyFile: {{.key}}, jump: {address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: ops, port: " + otherPort + ", " +
 			"jump: {address: {{.gate.Address}}, hostKey: {{.gate.HostKey}}}}",
-		arrange: func(t *testing.T, n reachable) {
-			listens(t, n.second, otherPort)
-			letsIn(t, n.second, otherPort, n.gate.Address)
-			letsIn(t, n.inner, "22", n.second.Address)
+		arrange: func(t *testing.T, n sshTopology) {
+			startSSHD(t, n.second, otherPort)
+			allowOnly(t, n.second, otherPort, n.gate.Address)
+			allowOnly(t, n.inner, "22", n.second.Address)
 		},
 	},
 	{
 		name:    "an agent that holds the key, which is in no file",
 		machine: "hostKey: {{.inner.HostKey}}",
 		ssh:     "agent: true",
-		arrange: func(t *testing.T, n reachable) { startAgent(t, n.key) },
+		arrange: func(t *testing.T, n sshTopology) { startAgent(t, n.key) },
 	},
 	{
 		name:    "an encrypted key that the agent holds, through a jump host",
 		machine: "hostKey: {{.inner.HostKey}}",
 		ssh:     "agent: true, privateKeyFile: {{.encrypted}}, jump: {address: {{.gate.Address}}, hostKey: {{.gate.HostKey}}}",
-		arrange: func(t *testing.T, n reachable) {
+		arrange: func(t *testing.T, n sshTopology) {
 			startAgent(t, n.key)
-			letsIn(t, n.inner, "22", n.gate.Address)
+			allowOnly(t, n.inner, "22", n.gate.Address)
 		},
 	},
 	{
@@ -99,15 +99,15 @@ var ways = []way{
 		name:    "an IPv6 address, from a known_hosts file",
 		machine: `sshAddress: "{{.six}}"`,
 		ssh:     "privateKeyFile: {{.key}}, knownHosts: {{.known}}",
-		arrange: func(t *testing.T, n reachable) { letsIn(t, n.inner, "22", "127.0.0.1") },
+		arrange: func(t *testing.T, n sshTopology) { allowOnly(t, n.inner, "22", "127.0.0.1") },
 	},
 	{
 		name:    "another port, and a user of the machine's own whose sudo asks for nothing",
 		machine: "hostKey: {{.inner.HostKey}}, port: " + otherPort + ", user: ops",
 		ssh:     "privateKeyFile: {{.key}}, user: nobody-there",
-		arrange: func(t *testing.T, n reachable) {
-			listens(t, n.inner, otherPort)
-			letsIn(t, n.inner, "22", "127.0.0.1")
+		arrange: func(t *testing.T, n sshTopology) {
+			startSSHD(t, n.inner, otherPort)
+			allowOnly(t, n.inner, "22", "127.0.0.1")
 		},
 	},
 	{
@@ -116,60 +116,60 @@ var ways = []way{
 		machine: "hostKey: {{.inner.HostKey}}, user: anna, port: " + otherPort,
 		ssh:     "",
 		secrets: map[string]string{"sshPassword": usersPassword, "sudoPassword": usersPassword},
-		arrange: func(t *testing.T, n reachable) {
+		arrange: func(t *testing.T, n sshTopology) {
 			newUsers(t, n.inner)
 			on(t, n.inner, "sed -i '1i echo Property of ACME, all use is logged' /home/anna/.bashrc") // before Debian's own ends where nobody types
-			listens(t, n.inner, otherPort, "-o", "MaxSessions=2")
-			letsIn(t, n.inner, "22", "127.0.0.1")
+			startSSHD(t, n.inner, otherPort, "-o", "MaxSessions=2")
+			allowOnly(t, n.inner, "22", "127.0.0.1")
 		},
 	},
 	{
 		name:    "the OpenSSH client's own configuration: names, users, ports, keys, known hosts and a chain of jump hosts",
 		machine: "sshAddress: the-inner-one",
 		ssh:     "config: ~/.ssh/config",
-		arrange: func(t *testing.T, n reachable) {
-			listens(t, n.inner, otherPort)
-			letsIn(t, n.inner, otherPort, n.second.Address)
-			letsIn(t, n.second, "22", n.gate.Address)
+		arrange: func(t *testing.T, n sshTopology) {
+			startSSHD(t, n.inner, otherPort)
+			allowOnly(t, n.inner, otherPort, n.second.Address)
+			allowOnly(t, n.second, "22", n.gate.Address)
 			newHome(t, n)
 		},
 	},
 }
 
 // forgetHost removes the files that weir puts on every machine.
-const forgetHost = "rm -rf /var/lib/weir /etc/weir " + limitsFile + " /etc/sysctl.d/60-weir-host.conf /etc/systemd/system/weir-*; systemctl daemon-reload"
+const resetHost = "rm -rf /var/lib/weir /etc/weir " + limitsFile + " /etc/sysctl.d/60-weir-host.conf /etc/systemd/system/weir-*; systemctl daemon-reload"
 
 // Where up is shown, it begins with the machine being changed by hand, and ends
 // with that undone: that it had nothing to do would prove little.
-func TestAMachineIsReachedInEveryWay(t *testing.T) {
-	machines := bares(t, 1, 2, 3)
-	n := reachable{gate: machines[0], second: machines[1], inner: machines[2], key: machines[2].PrivateKeyFile}
+func TestSSH_MachineIsReachedByEveryMethod(t *testing.T) {
+	machines := bareMachines(t, 1, 2, 3)
+	n := sshTopology{gate: machines[0], second: machines[1], inner: machines[2], key: machines[2].PrivateKeyFile}
 	n.encrypted = encryptedKey(t, n.key)
 	n.values = map[string]any{"gate": n.gate, "second": n.second, "inner": n.inner, "key": n.key, "encrypted": n.encrypted}
 	six := ipv6(t, n.inner)
 	n.values["six"], n.values["known"] = six, newFile(t, "known_hosts", six+" "+n.inner.HostKey+"\n")
 	p := newTestProject(t)
 	p.pulumi(t, "", "stack", "init", "--no-select", "reached")
-	undo(t, n.inner, forgetHost)
-	for _, w := range ways {
+	undo(t, n.inner, resetHost)
+	for _, w := range sshCases {
 		t.Run(w.name, func(t *testing.T) {
 			w.write(t, p, n.values)
 			if w.arrange != nil {
 				w.arrange(t, n)
 			}
 			if !w.up {
-				wantPresentable(t, p.preflight(t, 0, "--stack", "reached").result, w.secrets)
+				wantCleanOutput(t, p.preflight(t, 0, "--stack", "reached").result, w.secrets)
 				return
 			}
 			on(t, n.inner, "rm -f "+limitsFile)
 			r := p.mustOps(t, 0, "up", "--stack", "reached", "--no-verify")
-			wantPresentable(t, r, w.secrets)
+			wantCleanOutput(t, r, w.secrets)
 			on(t, n.inner, "test -s "+limitsFile)
 		})
 	}
 }
 
-func (w way) write(t *testing.T, p project, values map[string]any) {
+func (w sshCase) write(t *testing.T, p project, values map[string]any) {
 	t.Helper()
 	config := strings.NewReplacer("MACHINE", w.machine, "SSH", w.ssh).Replace(reachedConfig)
 	if err := p.write("reached", fill(t, config, values)); err != nil {
@@ -198,12 +198,12 @@ func ipv6(t *testing.T, m testenv.Machine) string {
 
 // letsIn makes a machine's firewall refuse all addresses but one at a port until
 // the test ends, and shows that it refuses this computer.
-func letsIn(t *testing.T, m testenv.Machine, port, from string) {
+func allowOnly(t *testing.T, m testenv.Machine, port, from string) {
 	t.Helper()
 	rule := "INPUT -p tcp --dport " + port + " ! -s " + from + " -j REJECT --reject-with tcp-reset"
 	undo(t, m, "iptables -w -D "+rule)
 	on(t, m, "iptables -w -I "+rule)
-	conn, err := net.DialTimeout("tcp", net.JoinHostPort(m.Address, port), settling)
+	conn, err := net.DialTimeout("tcp", net.JoinHostPort(m.Address, port), settleTimeout)
 	if err == nil {
 		_ = conn.Close()
 		t.Fatalf("port %s of %s is open to this computer in spite of the firewall", port, m.Name)
@@ -211,7 +211,7 @@ func letsIn(t *testing.T, m testenv.Machine, port, from string) {
 }
 
 // listens makes another sshd listen at a port until the test ends.
-func listens(t *testing.T, m testenv.Machine, port string, options ...string) {
+func startSSHD(t *testing.T, m testenv.Machine, port string, options ...string) {
 	t.Helper()
 	undo(t, m, "systemctl stop other-sshd")
 	on(t, m, "systemd-run --quiet --unit other-sshd /usr/sbin/sshd -D -p "+port+" "+remote.QuoteAll(options...)+"\n"+
@@ -251,7 +251,7 @@ func startAgent(t *testing.T, key string) {
 }
 
 // newHome makes a home directory with the files that a person keeps in ~/.ssh.
-func newHome(t *testing.T, n reachable) {
+func newHome(t *testing.T, n sshTopology) {
 	t.Helper()
 	home := t.TempDir()
 	if err := os.Mkdir(filepath.Join(home, ".ssh"), 0o700); err != nil {

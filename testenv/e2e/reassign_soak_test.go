@@ -70,7 +70,7 @@ func TestSoakReassignment(t *testing.T) {
 		c.brokers = append(c.brokers, fmt.Sprintf("%s.%d:9092", reassignNet, 11+i))
 	}
 	sweep := func() {
-		if _, err := testenv.Sweep(withoutEnd(t), c.stack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), c.stack); err != nil {
 			t.Error(err)
 		}
 	}

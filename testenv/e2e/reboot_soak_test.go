@@ -12,13 +12,13 @@ import (
 
 // A roll that reboots machines is killed while one of them is off. The next one starts that, and
 // reboots only the machines that did not reboot before.
-func TestSoakAnInterruptedRollRebootsEachMachineOnce(t *testing.T) {
+func TestRollingReboot_RebootsEachMachineOnceWhenInterrupted_Soak(t *testing.T) {
 	p := cluster(t)
 	l := startLoad(t, "rebooted", brokers)
-	before := starts(t)
-	var said bytes.Buffer
+	before := bootTimes(t)
+	var output bytes.Buffer
 	cmd := p.command(t.Context(), "roll", "--reboot", "--yes", "--stack", stackName)
-	cmd.Stdout, cmd.Stderr = &said, &said
+	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +26,7 @@ func TestSoakAnInterruptedRollRebootsEachMachineOnce(t *testing.T) {
 	eventually(t, "the first machine is off", func() bool {
 		for i := range brokers {
 			name := fmt.Sprintf("weir-%d", i+1)
-			if is, err := testenv.Inspect(t.Context(), stackName, name); err == nil && !is.Running {
+			if status, err := testenv.Inspect(t.Context(), stackName, name); err == nil && !status.Running {
 				off = name
 			}
 		}
@@ -39,9 +39,9 @@ func TestSoakAnInterruptedRollRebootsEachMachineOnce(t *testing.T) {
 
 	r := p.mustOps(t, 0, "roll", "--reboot", "--yes", "--stack", stackName)
 	wantAll(t, r.stdout, "cluster "+stackName+": ")
-	for i, at := range starts(t) {
+	for i, at := range bootTimes(t) {
 		if at == before[i] {
-			t.Errorf("weir-%d did not reboot\n%s%s", i+1, said.String(), r.all())
+			t.Errorf("weir-%d did not reboot\n%s%s", i+1, output.String(), r.all())
 		}
 	}
 	shown := p.mustOps(t, 0, "runs", "show", "last", "--stack", stackName).stdout

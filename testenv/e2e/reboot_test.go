@@ -16,7 +16,7 @@ import (
 )
 
 // After a reboot of the computer its containers are stopped, with their disks.
-func TestAfterARebootUpBringsTheClusterBackWithItsData(t *testing.T) {
+func TestUp_RestoresClusterAfterHostReboot(t *testing.T) {
 	p := cluster(t)
 	inside(t, "weir-1", tools+"kafka-topics.sh", "--bootstrap-server", "172.30.78.11:9092", "--create", "--topic", "kept", "--replication-factor", "3", "--partitions", "1")
 	inside(t, "weir-1", "sh", "-c", "echo written before the reboot | "+tools+"kafka-console-producer.sh --bootstrap-server 172.30.78.11:9092 --topic kept")
@@ -25,9 +25,9 @@ func TestAfterARebootUpBringsTheClusterBackWithItsData(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	believe := everBelieved(t, "kept")
+	stopWatching := watchTopicExists(t, "kept")
 	r := p.mustOps(t, 0, "up", "--stack", stackName)
-	believe()
+	stopWatching()
 	if strings.Contains(r.stdout, "nothing to change") {
 		t.Errorf("up found three stopped machines as they should be:\n%s", r.all())
 	}
@@ -38,13 +38,13 @@ func TestAfterARebootUpBringsTheClusterBackWithItsData(t *testing.T) {
 }
 
 // Updates that wait for a reboot leave a file on Debian, which the reboot removes.
-func TestOneCommandRebootsTheMachineThatNeedsItWithAllOfItsServices(t *testing.T) {
+func TestRollingReboot_RebootsOnlyMachinesThatRequireIt(t *testing.T) {
 	p := cluster(t)
 	roll := []string{"roll", "--reboot", "--if-required", "--stack", stackName}
 	inside(t, "weir-2", "touch", "/run/reboot-required")
-	before := starts(t)
+	before := bootTimes(t)
 	wantAll(t, p.mustOps(t, 0, append(roll, "--yes")...).stdout, "1 machine rebooted in", "receipt: ")
-	after := starts(t)
+	after := bootTimes(t)
 	if after[0] != before[0] || after[1] == before[1] || after[2] != before[2] {
 		t.Errorf("the machines started at %v, were at %v; want weir-2 alone to have started again", after, before)
 	}
@@ -58,7 +58,7 @@ func TestOneCommandRebootsTheMachineThatNeedsItWithAllOfItsServices(t *testing.T
 }
 
 // starts returns when the first process of each machine started, in ticks of the computer's clock.
-func starts(t *testing.T) (all [3]string) {
+func bootTimes(t *testing.T) (all [3]string) {
 	t.Helper()
 	for i := range all {
 		all[i] = strings.Fields(inside(t, fmt.Sprintf("weir-%d", i+1), "cat", "/proc/1/stat"))[21]
@@ -69,19 +69,19 @@ func starts(t *testing.T) (all [3]string) {
 // everBelieved asks each broker for a topic, again and again, until the function
 // that it returns is called. A broker that starts knows no topic at first, and its
 // clients must not conclude that the topic is gone.
-func everBelieved(t *testing.T, topic string) (end func()) {
+func watchTopicExists(t *testing.T, topic string) (end func()) {
 	t.Helper()
 	version, _ := kafka.LookUp(kafka.DefaultVersion)
 	ctx, cancel := context.WithCancel(t.Context())
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, broker := range brokers {
 		admin, err := kafkacluster.NewAdmin([]string{broker}, version, nil, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		asking.Go(func() {
+		wg.Go(func() {
 			defer admin.Close()
-			silent, found := 0, 0
+			failures, found := 0, 0
 			for ctx.Err() == nil {
 				_, err := admin.Describe(ctx, topic)
 				switch {
@@ -89,25 +89,25 @@ func everBelieved(t *testing.T, topic string) (end func()) {
 					t.Errorf("broker %s says that there is no topic %s", broker, topic)
 					return
 				case err != nil:
-					silent++
+					failures++
 				default:
 					found++
 				}
 				select {
 				case <-ctx.Done():
-				case <-time.After(askAgain):
+				case <-time.After(describeInterval):
 				}
 			}
-			if silent == 0 || found == 0 {
-				t.Errorf("broker %s did not answer %d times, and did %d times; want both while it starts", broker, silent, found)
+			if failures == 0 || found == 0 {
+				t.Errorf("broker %s did not answer %d times, and did %d times; want both while it starts", broker, failures, found)
 			}
 		})
 	}
 	return func() {
 		cancel()
-		asking.Wait()
+		wg.Wait()
 	}
 }
 
 // askAgain is short compared with the time for which a broker knows no topic.
-const askAgain = 5 * time.Millisecond
+const describeInterval = 5 * time.Millisecond

@@ -25,7 +25,7 @@ func deleteRecords(t *testing.T, brokers []string) (deleted <-chan struct{}) {
 	})
 	go func() {
 		defer close(done)
-		for ctx.Err() == nil && !deletedRecords(brokers) {
+		for ctx.Err() == nil && !tryDeleteRecords(brokers) {
 			time.Sleep(50 * time.Millisecond)
 		}
 	}()
@@ -34,7 +34,7 @@ func deleteRecords(t *testing.T, brokers []string) (deleted <-chan struct{}) {
 
 // deletedRecords tries once, with a client that knows who leads now: the broker that led a
 // moment ago may be the one that restarts.
-func deletedRecords(brokers []string) bool {
+func tryDeleteRecords(brokers []string) bool {
 	admin, err := sarama.NewClusterAdmin(brokers, loadConfig())
 	if err != nil {
 		return false
@@ -50,7 +50,7 @@ func deletedRecords(brokers []string) bool {
 	return false
 }
 
-func TestARollStopsWhereRecordsAreMissing(t *testing.T) {
+func TestRollingRestart_StopsWhenCanaryRecordsAreLost(t *testing.T) {
 	p := cluster(t)
 	order := dryRoll(t, p)
 	began := pids(t, "weir-kafka.service")
@@ -59,7 +59,7 @@ func TestARollStopsWhereRecordsAreMissing(t *testing.T) {
 	<-deleted
 	wantAll(t, r.all(), "acknowledged records are missing: 3 of ", "partition "+kafkacluster.ReceiptPrefix, "-0, offsets 0 to 2; ", "still to change")
 	stopped := pids(t, "weir-kafka.service")
-	if of(stopped, order[1]) != of(began, order[1]) || of(stopped, order[2]) != of(began, order[2]) {
+	if forMachine(stopped, order[1]) != forMachine(began, order[1]) || forMachine(stopped, order[2]) != forMachine(began, order[2]) {
 		t.Errorf("processes %v, were %v: want only %s restarted", stopped, began, order[0])
 	}
 	wantAll(t, p.mustOps(t, 0, "roll", "--stack", stackName, "--yes").stdout, "2 servers restarted in", "receipt: ")

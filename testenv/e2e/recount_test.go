@@ -87,7 +87,7 @@ func (r recount) equal(counted map[string]behavior.Sums) error {
 }
 
 // held describes the contents of a partition.
-type held struct {
+type partitionCounts struct {
 	messages int64 // bad ones included
 	sums     recount
 	minutes  map[int32]recount // by minutes since 1970 of the records' timestamps
@@ -96,7 +96,7 @@ type held struct {
 }
 
 // add counts a record.
-func (h *held) add(m *sarama.ConsumerMessage) {
+func (h *partitionCounts) add(m *sarama.ConsumerMessage) {
 	h.messages++
 	h.end = m.Offset + 1
 	value := string(m.Value)
@@ -113,9 +113,9 @@ func (h *held) add(m *sarama.ConsumerMessage) {
 
 // recount counts a partition. It must hold exactly the messages that the seed gives
 // it, from the first one on, once and in order.
-func (l *flood) recount(partition int, seed uint64, run string) (held, error) {
+func (l *floodTopic) recount(partition int, seed uint64, run string) (partitionCounts, error) {
 	l.t.Helper()
-	h := held{sums: recount{}, minutes: map[int32]recount{}, bad: map[int64]string{}}
+	h := partitionCounts{sums: recount{}, minutes: map[int32]recount{}, bad: map[int64]string{}}
 	expected := producer.NewGenerator(l.shape, seed)
 	number := 0
 	var wrong error
@@ -138,7 +138,7 @@ func (l *flood) recount(partition int, seed uint64, run string) (held, error) {
 
 // read returns every record of a partition, in order, as a consumer of
 // committed records sees them.
-func (l *flood) read(topic string, partition int32, see func(*sarama.ConsumerMessage)) {
+func (l *floodTopic) read(topic string, partition int32, fn func(*sarama.ConsumerMessage)) {
 	l.t.Helper()
 	end, err := l.client.GetOffset(topic, partition, sarama.OffsetNewest)
 	if err != nil {
@@ -162,7 +162,7 @@ func (l *flood) read(topic string, partition int32, see func(*sarama.ConsumerMes
 	for {
 		select {
 		case m := <-from.Messages():
-			see(m)
+			fn(m)
 			if m.Offset == end-1 {
 				return
 			}

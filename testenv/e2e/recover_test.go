@@ -18,7 +18,7 @@ const runningUnits = "systemctl show --property=Id,InvocationID,MainPID 'weir-*.
 
 // The computer with the stack file, the state and the keys is gone. Only the machines
 // are left, and a person's key that they accept.
-func TestALostStackFileIsWrittenAnewAndNothingIsRestarted(t *testing.T) {
+func TestRecover_RebuildsStackFileWithoutRestart(t *testing.T) {
 	cluster(t)
 	machines := []string{"weir-3", "weir-1", "weir-2"} // as somebody remembers them
 	running := func() string {
@@ -35,9 +35,9 @@ func TestALostStackFileIsWrittenAnewAndNothingIsRestarted(t *testing.T) {
 	for _, name := range machines {
 		all = append(all, machine(name))
 	}
-	flags := personsKey(t, all)
+	flags := authorizeNewKey(t, all)
 	r := p.mustOps(t, 0, slices.Concat([]string{"recover", "anew"}, flags)...)
-	wantPresentable(t, r, nil)
+	wantCleanOutput(t, r, nil)
 	text, err := os.ReadFile(filepath.Join(p.dir, "Pulumi.anew.yaml"))
 	if err != nil {
 		t.Fatal(err)

@@ -29,7 +29,7 @@ type refusal struct {
 	arrange func(t *testing.T, first, second testenv.Machine)
 	// says lists the texts that the message must contain: the machine or the path
 	// in the config, the value that was found, and what was expected or what to do.
-	says []string
+	wantErr []string
 	// check is the check of preflight that finds it on the second machine; "ssh" if empty.
 	check string
 	// long ones are in the soak alone: they wait for time to pass, or differ from
@@ -39,9 +39,9 @@ type refusal struct {
 
 // The parts of a config that is in order.
 const (
-	secondInOrder = "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}}"
-	sshInOrder    = "{privateKeyFile: {{.second.PrivateKeyFile}}}"
-	restInOrder   = `
+	validSecond = "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}}"
+	validSSH    = "{privateKeyFile: {{.second.PrivateKeyFile}}}"
+	validRest   = `
     zookeeper: {heap: 256m}
     kafka: {heap: 256m}`
 )
@@ -61,46 +61,46 @@ const setPasswords = "chpasswd --crypt-method SHA512 --sha-rounds 1000"
 var refusals = []refusal{
 	{
 		name: "a machine that nobody answers for", long: true,
-		second: "{name: bare-2, address: {{.nobody}}, hostKey: {{.second.HostKey}}}",
-		says:   []string{"machine bare-2 ({{.nobody}}:22)", "unreachable", "is the machine on"},
+		second:  "{name: bare-2, address: {{.nobody}}, hostKey: {{.second.HostKey}}}",
+		wantErr: []string{"machine bare-2 ({{.nobody}}:22)", "unreachable", "is the machine on"},
 	},
 	{
-		name:   "a machine with another host key than the pinned one",
-		second: "{name: bare-2, address: {{.second.Address}}, hostKey: {{.first.HostKey}}}",
-		says:   []string{"machine bare-2 ({{.second.Address}}:22)", "host key mismatch: offered ", "expected ", "ssh-keyscan"},
+		name:    "a machine with another host key than the pinned one",
+		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.first.HostKey}}}",
+		wantErr: []string{"machine bare-2 ({{.second.Address}}:22)", "host key mismatch: offered ", "expected ", "ssh-keyscan"},
 	},
 	{
 		name: "a machine that is not in known_hosts", long: true,
 		ssh: "{privateKeyFile: {{.second.PrivateKeyFile}}, knownHosts: {{.empty}}}", second: "{name: bare-2, address: {{.second.Address}}}",
-		says: []string{"machine bare-2", "unknown host", "{{.empty}}", "ssh-keyscan"},
+		wantErr: []string{"machine bare-2", "unknown host", "{{.empty}}", "ssh-keyscan"},
 	},
 	{
-		name: "a private key that the machines do not know",
-		ssh:  "{privateKeyFile: {{.stranger}}}",
-		says: []string{"machine bare-1", "machine bare-2", "authentication failed for user root", "tried publickey", "authorized_keys"},
+		name:    "a private key that the machines do not know",
+		ssh:     "{privateKeyFile: {{.stranger}}}",
+		wantErr: []string{"machine bare-1", "machine bare-2", "authentication failed for user root", "tried publickey", "authorized_keys"},
 	},
 	{
 		name: "a wrong password", long: true, ssh: "{}",
 		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
 		secrets: map[string]string{"sshPassword": "wrong-password-of-anna"},
-		says:    []string{"machine bare-2", "authentication failed for user anna", "password", "check user and password"},
+		wantErr: []string{"machine bare-2", "authentication failed for user anna", "password", "check user and password"},
 	},
 	{
 		name: "a user who may not use sudo", long: true,
 		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: bert}",
 		secrets: map[string]string{"sudoPassword": usersPassword},
-		says:    []string{"machine bare-2", "user bert cannot become root", "the user may not use sudo", "group sudo"},
+		wantErr: []string{"machine bare-2", "user bert cannot become root", "the user may not use sudo", "group sudo"},
 	},
 	{
-		name:   "a user whose sudo asks for a password that is not set",
-		second: "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
-		says:   []string{"machine bare-2", "user anna cannot become root", "sudo asks for a password", "set sudoPassword"},
+		name:    "a user whose sudo asks for a password that is not set",
+		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
+		wantErr: []string{"machine bare-2", "user anna cannot become root", "sudo asks for a password", "set sudoPassword"},
 	},
 	{
 		name: "a wrong password for sudo", long: true,
 		second:  "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}, user: anna}",
 		secrets: map[string]string{"sudoPassword": "wrong-password-of-anna"},
-		says:    []string{"machine bare-2", "user anna cannot become root", "sudo does not accept the password", "set sudoPassword"},
+		wantErr: []string{"machine bare-2", "user anna cannot become root", "sudo does not accept the password", "set sudoPassword"},
 	},
 	{
 		name: "a machine without sudo", long: true,
@@ -109,12 +109,12 @@ var refusals = []refusal{
 			undo(t, second, "mv /usr/bin/sudo.away /usr/bin/sudo")
 			on(t, second, "mv /usr/bin/sudo /usr/bin/sudo.away")
 		},
-		says: []string{"machine bare-2", "user anna cannot become root", "sudo is not installed", "install sudo"},
+		wantErr: []string{"machine bare-2", "user anna cannot become root", "sudo is not installed", "install sudo"},
 	},
 	{
 		name:    "a machine without Java, and no source to install it from",
 		arrange: withoutJava,
-		says:    []string{"machine bare-2", "openjdk-17-jre-headless cannot be installed", "E: ", "give the machine a package source"},
+		wantErr: []string{"machine bare-2", "openjdk-17-jre-headless cannot be installed", "E: ", "give the machine a package source"},
 		check:   "java",
 	},
 	{
@@ -124,8 +124,8 @@ var refusals = []refusal{
 			on(t, second, "systemd-run --quiet --unit squatter /usr/sbin/sshd -D -p 2181\n"+
 				"for i in $(seq 100); do ss -Hltn | grep -q ':2181 ' && exit; sleep 0.05; done; exit 1")
 		},
-		says:  []string{"machine bare-2", "port 2181", "weir-zookeeper.service", "taken by sshd (pid ", "give it another port"},
-		check: "ports",
+		wantErr: []string{"machine bare-2", "port 2181", "weir-zookeeper.service", "taken by sshd (pid ", "give it another port"},
+		check:   "ports",
 	},
 	{
 		name: "a disk that is too small",
@@ -134,8 +134,8 @@ var refusals = []refusal{
 			undo(t, second, "umount /srv/small; rmdir /srv/small")
 			on(t, second, "mkdir -p /srv/small; mount -t tmpfs -o size=64m small /srv/small")
 		},
-		says:  []string{"machine bare-2", "/srv/small/kafka has 64 MiB free", "expected at least 1.0 GiB", "mount a larger disk there"},
-		check: "space",
+		wantErr: []string{"machine bare-2", "/srv/small/kafka has 64 MiB free", "expected at least 1.0 GiB", "mount a larger disk there"},
+		check:   "space",
 	},
 	{
 		name: "machines that do not reach each other's ports",
@@ -145,19 +145,19 @@ var refusals = []refusal{
 				t.Fatal(err)
 			}
 		},
-		says:  []string{"machine bare-2", "no answer from {{.first.Address}}:2181, {{.first.Address}}:2888, {{.first.Address}}:3888", "firewall"},
-		check: "reach",
+		wantErr: []string{"machine bare-2", "no answer from {{.first.Address}}:2181, {{.first.Address}}:2888, {{.first.Address}}:3888", "firewall"},
+		check:   "reach",
 	},
 }
 
-func TestMachinesThatAreNotFitAreRefusedAndNoneIsChanged(t *testing.T) {
+func TestUp_RejectsMachinesThatAreNotFit(t *testing.T) {
 	t.Parallel() // it has machines of its own
-	machines := bares(t, 1, 2)
+	machines := bareMachines(t, 1, 2)
 	first, second := machines[0], machines[1]
 	newUsers(t, second)
 	values := map[string]any{
 		"first": first, "second": second, "nobody": bareAddress(t, 250),
-		"empty": newFile(t, "known_hosts", ""), "stranger": strangersKey(t),
+		"empty": newFile(t, "known_hosts", ""), "stranger": unauthorizedKey(t),
 	}
 	// One stack does for all: nothing that is refused becomes a part of it.
 	p := newTestProject(t)
@@ -173,12 +173,12 @@ func TestMachinesThatAreNotFitAreRefusedAndNoneIsChanged(t *testing.T) {
 			}
 			before := []string{fingerprint(t, first), fingerprint(t, second)}
 			r := p.mustOps(t, 1, "up", "--stack", "refused")
-			for _, part := range c.says {
+			for _, part := range c.wantErr {
 				wantAll(t, r.stderr, fill(t, part, values))
 			}
-			wantPresentable(t, r, c.secrets)
+			wantCleanOutput(t, r, c.secrets)
 			checked := p.preflight(t, 10, "--stack", "refused")
-			wantPresentable(t, checked.result, c.secrets)
+			wantCleanOutput(t, checked.result, c.secrets)
 			found := checked.refusal(cmp.Or(c.check, "ssh"), second.Name).Found
 			if c.check == "" {
 				// The network's own words differ with how long it was waited for.
@@ -202,7 +202,7 @@ func TestMachinesThatAreNotFitAreRefusedAndNoneIsChanged(t *testing.T) {
 func (c refusal) write(t *testing.T, p project, values map[string]any) {
 	t.Helper()
 	config := strings.NewReplacer(
-		"SECOND", cmp.Or(c.second, secondInOrder), "SSH", cmp.Or(c.ssh, sshInOrder), "REST", cmp.Or(c.rest, restInOrder),
+		"SECOND", cmp.Or(c.second, validSecond), "SSH", cmp.Or(c.ssh, validSSH), "REST", cmp.Or(c.rest, validRest),
 	).Replace(refusedConfig)
 	if err := p.write("refused", fill(t, config, values)); err != nil {
 		t.Fatal(err)
@@ -248,7 +248,7 @@ func fill(t *testing.T, text string, values map[string]any) string {
 }
 
 // strangersKey returns a file with a private key that no machine accepts.
-func strangersKey(t *testing.T) string {
+func unauthorizedKey(t *testing.T) string {
 	t.Helper()
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {

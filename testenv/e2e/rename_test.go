@@ -16,10 +16,10 @@ const namedStack = `config:
 
 // The engine makes the resource with the new name before it removes the old one:
 // that removal could take away from the machine what it has just been given.
-func TestAMachineThatGetsAnotherNameKeepsWhatIsOnIt(t *testing.T) {
-	m := bare(t, 3)
+func TestRenameMachine_KeepsFiles(t *testing.T) {
+	m := bareMachine(t, 3)
 	p := newTestProject(t)
-	undo(t, m, forgetHost)
+	undo(t, m, resetHost)
 	named := func(name string) {
 		t.Helper()
 		values := map[string]any{"Address": m.Address, "HostKey": m.HostKey, "PrivateKeyFile": m.PrivateKeyFile}
@@ -42,7 +42,7 @@ func TestAMachineThatGetsAnotherNameKeepsWhatIsOnIt(t *testing.T) {
 	p.mustOps(t, 0, "up", "--stack", "named", "--no-verify")
 	after := state()
 	// The sum covers the name.
-	if without(after, `"sum"`) != without(before, `"sum"`) {
+	if withoutLines(after, `"sum"`) != withoutLines(before, `"sum"`) {
 		t.Errorf("the machine is not as it was:\n%s", difference(before, after))
 	}
 	r = p.mustOps(t, 0, "up", "--stack", "named", "--no-verify")
@@ -50,11 +50,11 @@ func TestAMachineThatGetsAnotherNameKeepsWhatIsOnIt(t *testing.T) {
 }
 
 // People put what grows on a larger disk.
-func TestDirectoriesThatAreLinksStayAsTheyAre(t *testing.T) {
-	m := bare(t, 3)
+func TestUp_PreservesSymlinkedDirectories(t *testing.T) {
+	m := bareMachine(t, 3)
 	p := newTestProject(t)
 	undo(t, m, "rm -rf /srv/large; for d in /var/lib/weir /opt/weir; do if [ -L $d ]; then rm $d; fi; done")
-	undo(t, m, forgetHost)
+	undo(t, m, resetHost)
 	on(t, m, "for d in /var/lib/weir /opt/weir; do rm -rf $d; mkdir -p /srv/large$d; ln -s /srv/large$d $d; done")
 	if err := p.write("linked", fill(t, hostOnly, map[string]any{"machine": m, "user": "root"})+"    ssh: {privateKeyFile: "+m.PrivateKeyFile+"}\n"); err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func TestDirectoriesThatAreLinksStayAsTheyAre(t *testing.T) {
 }
 
 // without returns a text without the lines that contain a word.
-func without(text, word string) string {
+func withoutLines(text, word string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		if !strings.Contains(line, word) {

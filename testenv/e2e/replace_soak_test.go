@@ -12,21 +12,21 @@ import (
 // A machine is lost for good; another one, of another name and address, takes
 // its place: its ids in the ensemble and among the brokers, and its replicas.
 // Then the cluster goes back to its own machine, while the other one is alive.
-func TestSoakALostMachineIsReplacedByANewOneUnderLoad(t *testing.T) {
+func TestReplaceMachine_UnderLoad_Soak(t *testing.T) {
 	p := cluster(t)
-	asBefore(t, p)
+	restoreOnCleanup(t, p)
 	l := startLoad(t, "kept-for-the-heir", brokers[:2])
 	if err := testenv.Remove(t.Context(), stackName, "weir-3"); err != nil {
 		t.Fatal(err)
 	}
-	heir := strings.Replace(stackConfig, "name: weir-3, address: 172.30.78.13", "name: weir-5, address: 172.30.78.15", 1)
-	if err := p.write(stackName, heir); err != nil {
+	replaced := strings.Replace(stackConfig, "name: weir-3, address: 172.30.78.13", "name: weir-5, address: 172.30.78.15", 1)
+	if err := p.write(stackName, replaced); err != nil {
 		t.Fatal(err)
 	}
 	r := p.mustOps(t, 1, "up", "--stack", stackName, "--no-verify")
 	wantAll(t, r.all(), "which was that of weir-3", "replaces: weir-3")
 
-	if err := p.write(stackName, strings.Replace(heir, "name: weir-5,", "name: weir-5, replaces: weir-3,", 1)); err != nil {
+	if err := p.write(stackName, strings.Replace(replaced, "name: weir-5,", "name: weir-5, replaces: weir-3,", 1)); err != nil {
 		t.Fatal(err)
 	}
 	r = p.mustOps(t, 0, "up", "--stack", stackName)
@@ -40,7 +40,7 @@ func TestSoakALostMachineIsReplacedByANewOneUnderLoad(t *testing.T) {
 
 // A machine of a cluster is listed by another name, with its address: nothing on
 // it is stopped, restarted or removed, although its data may go with it.
-func TestSoakAMachineOfAClusterGetsAnotherName(t *testing.T) {
+func TestRenameMachine_KeepsServicesRunning_Soak(t *testing.T) {
 	g := newSmall(t, 31)
 	m := g.machines[0]
 	name := "machines:\n      - {name: " + m.Name + ", "
@@ -53,8 +53,8 @@ func TestSoakAMachineOfAClusterGetsAnotherName(t *testing.T) {
 	}
 	declare(config)
 	g.mustOps(t, 0, "up", "--stack", smallName)
-	h := handMade{machines: g.machines, brokers: []string{m.Address + ":9092"}}
-	h.keep(t, "kept", fewMessages)
+	h := existingCluster{machines: g.machines, brokers: []string{m.Address + ":9092"}}
+	h.seedTopic(t, "kept", fewMessages)
 	pids := func() string {
 		return on(t, m, "systemctl show --property=MainPID,NRestarts weir-zookeeper weir-kafka weir-job-popularity")
 	}
@@ -77,9 +77,9 @@ func TestSoakAMachineOfAClusterGetsAnotherName(t *testing.T) {
 	if now := pids(); now != before {
 		t.Errorf("services were disturbed:\n%s", difference(before, now))
 	}
-	h.wantKept(t, "kept", fewMessages)
+	h.wantMessages(t, "kept", fewMessages)
 	const manifests = "/var/lib/weir/manifest/"
-	if now := endState(t, m); without(now, manifests) != without(end, manifests) {
+	if now := endState(t, m); withoutLines(now, manifests) != withoutLines(end, manifests) {
 		t.Errorf("the machine is not as it was:\n%s", difference(end, now))
 	}
 	r = g.mustOps(t, 0, "up", "--stack", smallName)

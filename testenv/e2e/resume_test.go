@@ -47,7 +47,7 @@ func (m meter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func TestAStreamThatWasCutOffGoesOnWhereItStopped(t *testing.T) {
+func TestUpload_ResumesWhenCutOff(t *testing.T) {
 	p := connect(t)
 	want := provision.State{Cluster: plainCluster, Component: "cut-off"}
 	packed := largeRelease(t, 30) // far more than is under way when a connection is cut
@@ -79,7 +79,7 @@ func TestAStreamThatWasCutOffGoesOnWhereItStopped(t *testing.T) {
 		t.Fatalf("with its first file damaged %d bytes were sent, %v; want all of them", sent, err)
 	}
 	on(t, p.at, "for i in $(seq 100); do pgrep -x tar >/dev/null || exit 0; sleep 0.05; done; exit 1")
-	p.owned(t, want)
+	p.install(t, want)
 	on(t, p.at, "cd "+tree+" && sha256sum --check --strict --quiet SHA256SUMS && test $(find . -type d -perm 0755 | wc -l) -eq $(find . -type d | wc -l)")
 	if got := on(t, p.at, list); got != filepath.Base(tree)+"\n"+filepath.Base(tree)+".tree\n" {
 		t.Errorf("beside the complete release there is\n%s", got)
@@ -96,8 +96,8 @@ func TestAStreamThatWasCutOffGoesOnWhereItStopped(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Logf("of %d bytes %d were sent before the cut and %d after it", packed.Size, half, sent)
-	if most := packed.Size*3/4 + 1; sent > most {
-		t.Errorf("after the cut %d bytes were sent, want at most %d of %d", sent, most, packed.Size)
+	if limit := packed.Size*3/4 + 1; sent > limit {
+		t.Errorf("after the cut %d bytes were sent, want at most %d of %d", sent, limit, packed.Size)
 	}
 	if rest := p.diff(t, want); !rest.Empty() {
 		t.Errorf("there is more to do:\n%s", steps(rest))
@@ -105,7 +105,7 @@ func TestAStreamThatWasCutOffGoesOnWhereItStopped(t *testing.T) {
 }
 
 // Containers can use the packs of this computer's cache.
-func TestAMachineThatHasThePackIsNotSentIt(t *testing.T) {
+func TestUpload_SkippedWhenArchiveIsCached(t *testing.T) {
 	p := connect(t)
 	want := provision.State{Cluster: plainCluster, Component: "at-hand"}
 	packed := largeRelease(t, 5)
@@ -117,10 +117,10 @@ func TestAMachineThatHasThePackIsNotSentIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	there := filepath.Join(classes, packed.Digest+".tar")
-	t.Cleanup(func() { _ = os.Remove(there) })
+	cached := filepath.Join(classes, packed.Digest+".tar")
+	t.Cleanup(func() { _ = os.Remove(cached) })
 	run := func(content []byte) (sent int64, err error) {
-		if err := os.WriteFile(there, content, 0o644); err != nil {
+		if err := os.WriteFile(cached, content, 0o644); err != nil {
 			t.Fatal(err)
 		}
 		m := &metered{Client: dial(t, p.at)}
@@ -134,7 +134,7 @@ func TestAMachineThatHasThePackIsNotSentIt(t *testing.T) {
 		if _, err := run(damaged); err == nil || !strings.Contains(err.Error(), packed.Digest+".tar was damaged, and is removed: run again") {
 			t.Errorf("a pack damaged at %d: got %v, want that it was removed", at, err)
 		}
-		if _, err := os.Stat(there); !errors.Is(err, os.ErrNotExist) {
+		if _, err := os.Stat(cached); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("the pack damaged at %d is still there: %v", at, err)
 		}
 	}
@@ -145,7 +145,7 @@ func TestAMachineThatHasThePackIsNotSentIt(t *testing.T) {
 	if sent, err := run(content); err != nil || sent > 1e5 {
 		t.Errorf("with the pack there: %d bytes were sent, %v; want none of it", sent, err)
 	}
-	p.owned(t, want)
+	p.install(t, want)
 	if rest := p.diff(t, want); !rest.Empty() {
 		t.Errorf("there is more to do:\n%s", steps(rest))
 	}

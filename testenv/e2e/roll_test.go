@@ -29,7 +29,7 @@ func pids(t *testing.T, unit string) [3]string {
 	return all
 }
 
-func TestAConfigChangeRollsTheBrokersAndNoMessageIsLostOrFails(t *testing.T) {
+func TestConfigChange_RollingRestartWithoutMessageLoss(t *testing.T) {
 	p := cluster(t)
 	t.Cleanup(func() {
 		if !t.Failed() {
@@ -43,7 +43,7 @@ func TestAConfigChangeRollsTheBrokersAndNoMessageIsLostOrFails(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	keepers := pids(t, "weir-zookeeper.service")
+	zkPIDs := pids(t, "weir-zookeeper.service")
 	l := startLoad(t, "rolled", brokers)
 
 	before := pids(t, "weir-kafka.service")
@@ -54,7 +54,7 @@ func TestAConfigChangeRollsTheBrokersAndNoMessageIsLostOrFails(t *testing.T) {
 	if after := pids(t, "weir-kafka.service"); after != before {
 		t.Errorf("a setting that brokers take while they run restarted them: processes %v, were %v\n%s", after, before, r.all())
 	}
-	wantInForce(t, "num.io.threads", "12")
+	wantEffectiveConfig(t, "num.io.threads", "12")
 
 	controller := controllerMachine(t)
 	if err := p.write(stackName, withKafka("num.io.threads: 12, queued.max.requests: 400")); err != nil {
@@ -79,14 +79,14 @@ func TestAConfigChangeRollsTheBrokersAndNoMessageIsLostOrFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
-	wantInForce(t, "num.io.threads", "8")
-	if now := pids(t, "weir-zookeeper.service"); now != keepers {
-		t.Errorf("ZooKeeper was restarted: processes %v, were %v", now, keepers)
+	wantEffectiveConfig(t, "num.io.threads", "8")
+	if now := pids(t, "weir-zookeeper.service"); now != zkPIDs {
+		t.Errorf("ZooKeeper was restarted: processes %v, were %v", now, zkPIDs)
 	}
 }
 
 // wantInForce checks by which value of a setting each broker works.
-func wantInForce(t *testing.T, key, value string) {
+func wantEffectiveConfig(t *testing.T, key, value string) {
 	t.Helper()
 	admin, err := sarama.NewClusterAdmin(brokers, loadConfig())
 	if err != nil {
@@ -101,9 +101,9 @@ func wantInForce(t *testing.T, key, value string) {
 	if err != nil || len(found) != len(brokers) {
 		t.Fatalf("got the settings of %d brokers, error %v", len(found), err)
 	}
-	for _, is := range found {
-		if len(is.Configs) != 1 || is.Configs[0].Value != value {
-			t.Errorf("broker %s works by %+v %s; want %s=%s", is.Name, is.Configs, is.ErrorMsg, key, value)
+	for _, got := range found {
+		if len(got.Configs) != 1 || got.Configs[0].Value != value {
+			t.Errorf("broker %s works by %+v %s; want %s=%s", got.Name, got.Configs, got.ErrorMsg, key, value)
 		}
 	}
 }
@@ -139,11 +139,11 @@ func lastStarted(t *testing.T) string {
 
 // The usual recovery: a machine dies with its disks, a new one takes its place. Of one
 // topic it had the only copy in sync, which the new one must not make the leader.
-func TestADeadMachineIsReplacedUnderLoadAndItsReplicasAreRebuilt(t *testing.T) {
+func TestReplaceMachine_RebuildsReplicasUnderLoad(t *testing.T) {
 	p := cluster(t)
 	l := startLoad(t, "kept-by-two", brokers)
 	myid := inside(t, "weir-3", "cat", "/var/lib/weir/zookeeper/myid")
-	left := leaveBehind(t, 2, 1)
+	left := newLaggingTopic(t, 2, 1)
 	if err := testenv.Remove(t.Context(), stackName, "weir-3"); err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ type groupMember struct {
 
 // join GROUP TOPIC: it has partitions when the command ends.
 func (ms *members) join(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 2, "join GROUP TOPIC")
+	checkUsage(ts, neg, args, 2, "join GROUP TOPIC")
 	config := loadConfig()
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	config.Consumer.Offsets.AutoCommit.Interval = 100 * time.Millisecond
@@ -53,14 +53,14 @@ func (ms *members) join(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Defer(m.leave)
 	select {
 	case <-m.assigned:
-	case <-time.After(settling):
-		ts.Fatalf("waited %s for partitions of %s", settling, args[1])
+	case <-time.After(settleTimeout):
+		ts.Fatalf("waited %s for partitions of %s", settleTimeout, args[1])
 	}
 }
 
 // leave GROUP: what was read is committed, and the group is empty.
 func (ms *members) leave(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 1, "leave GROUP")
+	checkUsage(ts, neg, args, 1, "leave GROUP")
 	ms.mu.Lock()
 	m := ms.of[args[0]]
 	ms.mu.Unlock()

@@ -4,6 +4,6 @@ package e2e
 
 import "testing"
 
-// TestSoakVerbs runs the scripts that wait long, or show again in another way what
+// TestLongScripts_Soak runs the scripts that wait long, or show again in another way what
 // a shorter one shows.
-func TestSoakVerbs(t *testing.T) { scripts(t, "testdata/script/long") }
+func TestLongScripts_Soak(t *testing.T) { scripts(t, "testdata/script/long") }

@@ -48,7 +48,7 @@ func TestVerbs(t *testing.T) { scripts(t, "testdata/script") }
 func scripts(t *testing.T, dir string) {
 	p := cluster(t)
 	consumers := &members{of: map[string]*groupMember{}}
-	testscript.RunT(inTurn{t}, testscript.Params{
+	testscript.RunT(sequentialT{t}, testscript.Params{
 		Dir:                 dir,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
@@ -82,34 +82,34 @@ func hasRoom() (bool, error) {
 }
 
 // inTurn runs scripts one after the other: each would see the changes of another to the cluster.
-type inTurn struct{ *testing.T }
+type sequentialT struct{ *testing.T }
 
-func (t inTurn) Parallel()     {}
-func (t inTurn) Verbose() bool { return testing.Verbose() }
-func (t inTurn) Run(name string, f func(testscript.T)) {
-	t.T.Run(name, func(t *testing.T) { f(inTurn{t}) })
+func (t sequentialT) Parallel()     {}
+func (t sequentialT) Verbose() bool { return testing.Verbose() }
+func (t sequentialT) Run(name string, f func(testscript.T)) {
+	t.T.Run(name, func(t *testing.T) { f(sequentialT{t}) })
 }
 
 func waitInSync() error {
 	err := inSync(brokers)
-	for end := time.Now().Add(settling); err != nil && time.Now().Before(end); err = inSync(brokers) {
+	for end := time.Now().Add(settleTimeout); err != nil && time.Now().Before(end); err = inSync(brokers) {
 		time.Sleep(100 * time.Millisecond)
 	}
 	if err != nil {
-		return fmt.Errorf("waited %s until every broker is in sync: %w", settling, err)
+		return fmt.Errorf("waited %s until every broker is in sync: %w", settleTimeout, err)
 	}
 	return nil
 }
 
 // need ends a script that calls a command wrongly.
-func need(ts *testscript.TestScript, neg bool, args []string, count int, usage string) {
+func checkUsage(ts *testscript.TestScript, neg bool, args []string, count int, usage string) {
 	if neg || len(args) < count {
 		ts.Fatalf("usage: %s", usage)
 	}
 }
 
 func exits(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 2, "exits CODE PROGRAM [ARGS...]")
+	checkUsage(ts, neg, args, 2, "exits CODE PROGRAM [ARGS...]")
 	code := 0
 	var exit *exec.ExitError
 	if err := ts.Exec(args[1], args[2:]...); errors.As(err, &exit) {
@@ -123,7 +123,7 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func within(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 2, "within DURATION PROGRAM [ARGS...]")
+	checkUsage(ts, neg, args, 2, "within DURATION PROGRAM [ARGS...]")
 	limit, err := time.ParseDuration(args[0])
 	ts.Check(err)
 	started := time.Now()
@@ -138,46 +138,46 @@ func within(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 func insideMachine(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 2, "inside MACHINE COMMAND [ARGS...]")
+	checkUsage(ts, neg, args, 2, "inside MACHINE COMMAND [ARGS...]")
 	out, err := machine(args[0]).Exec(context.Background(), args[1:]...)
 	fmt.Fprint(ts.Stdout(), out)
 	ts.Check(err)
 }
 
 // stop does something to a machine, and undoes it when the script ends.
-func stop(ts *testscript.TestScript, do func(context.Context) error, undo func(context.Context) error) {
+func injectFault(ts *testscript.TestScript, do func(context.Context) error, undo func(context.Context) error) {
 	ts.Check(do(context.Background()))
 	ts.Defer(func() { _ = undo(context.Background()) }) // already undone, where the script did it
 }
 
 func pause(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 1, "pause MACHINE")
-	stop(ts, machine(args[0]).Pause, machine(args[0]).Unpause)
+	checkUsage(ts, neg, args, 1, "pause MACHINE")
+	injectFault(ts, machine(args[0]).Pause, machine(args[0]).Unpause)
 }
 
 func unpause(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 1, "unpause MACHINE")
+	checkUsage(ts, neg, args, 1, "unpause MACHINE")
 	ts.Check(machine(args[0]).Unpause(context.Background()))
 }
 
 func cutOff(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 1, "cut MACHINE [PEER...]")
+	checkUsage(ts, neg, args, 1, "cut MACHINE [PEER...]")
 	m, err := testenv.Inspect(context.Background(), stackName, args[0])
 	ts.Check(err)
 	one := machine(args[0])
 	one.Address = m.Address
-	stop(ts, func(ctx context.Context) error { return one.Cut(ctx, args[1:]...) }, one.Heal)
+	injectFault(ts, func(ctx context.Context) error { return one.Cut(ctx, args[1:]...) }, one.Heal)
 }
 
 func healCut(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 1, "heal MACHINE")
+	checkUsage(ts, neg, args, 1, "heal MACHINE")
 	ts.Check(machine(args[0]).Heal(context.Background()))
 }
 
 // varies lists patterns for output that differs from run to run, with the text that
 // replaces it. Runs of spaces and of dashes are replaced too: a column is as wide
 // as its contents.
-var varies = []struct {
+var maskRules = []struct {
 	pattern *regexp.Regexp
 	shown   string
 }{
@@ -191,7 +191,7 @@ var varies = []struct {
 
 // mask also takes patterns of the script's own, each "REGEXP=SHOWN".
 func mask(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 0, "mask [PATTERN=SHOWN...]")
+	checkUsage(ts, neg, args, 0, "mask [PATTERN=SHOWN...]")
 	text := ts.ReadFile("stdout")
 	for _, arg := range args {
 		i := strings.LastIndexByte(arg, '=')
@@ -202,33 +202,33 @@ func mask(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Check(err)
 		text = pattern.ReplaceAllString(text, arg[i+1:])
 	}
-	for _, v := range varies {
+	for _, v := range maskRules {
 		text = v.pattern.ReplaceAllString(text, v.shown)
 	}
 	fmt.Fprint(ts.Stdout(), text)
 }
 
 func eventuallyShows(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 2, "eventually PATTERN PROGRAM [ARGS...]")
+	checkUsage(ts, neg, args, 2, "eventually PATTERN PROGRAM [ARGS...]")
 	pattern, err := regexp.Compile("(?m)" + args[0])
 	ts.Check(err)
-	for end := time.Now().Add(settling); ; time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(settleTimeout); ; time.Sleep(100 * time.Millisecond) {
 		err := ts.Exec(args[1], args[2:]...)
 		if err == nil && pattern.MatchString(ts.ReadFile("stdout")) {
 			return
 		}
 		if time.Now().After(end) {
-			ts.Fatalf("waited %s for %q; the last run ended with %v", settling, args[0], err)
+			ts.Fatalf("waited %s for %q; the last run ended with %v", settleTimeout, args[0], err)
 		}
 	}
 }
 
 func healthy(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 0, "healthy")
+	checkUsage(ts, neg, args, 0, "healthy")
 	ts.Check(waitInSync())
 }
 
 func finally(ts *testscript.TestScript, neg bool, args []string) {
-	need(ts, neg, args, 1, "finally PROGRAM [ARGS...]")
+	checkUsage(ts, neg, args, 1, "finally PROGRAM [ARGS...]")
 	ts.Defer(func() { _ = ts.Exec(args[0], args[1:]...) }) // it may be done already
 }

@@ -17,8 +17,8 @@ const hostOnly = `config:
       - {name: bare-3, address: {{.machine.Address}}, hostKey: {{.machine.HostKey}}, user: {{.user}}}
 `
 
-func TestSecretsAppearInNoOutputAndInNoFileOfTheProject(t *testing.T) {
-	m := bare(t, 3)
+func TestSecrets_NotLeakedToOutputOrFiles(t *testing.T) {
+	m := bareMachine(t, 3)
 	newUsers(t, m)
 	key, err := os.ReadFile(m.PrivateKeyFile)
 	if err != nil {
@@ -31,10 +31,10 @@ func TestSecretsAppearInNoOutputAndInNoFileOfTheProject(t *testing.T) {
 	p.pulumi(t, "", "stack", "init", "--no-select", "secretive")
 	p.secrets(t, "secretive", map[string]string{"sshPrivateKey": string(key), "sudoPassword": usersPassword})
 
-	var said strings.Builder
+	var output strings.Builder
 	run := func(args ...string) result {
 		r := p.mustOps(t, 0, append(args, "--stack", "secretive")...)
-		said.WriteString(r.all())
+		output.WriteString(r.all())
 		return r
 	}
 	run("up", "--no-verify")
@@ -43,20 +43,20 @@ func TestSecretsAppearInNoOutputAndInNoFileOfTheProject(t *testing.T) {
 	for range 2 { // after a refresh has kept it, too
 		drifted := p.mustOps(t, 10, "drift", "--stack", "secretive")
 		wantAll(t, drifted.stdout, "bare-3  directory /etc/weir: 0700 root:root; expected 0755 root:root", "1 difference;")
-		said.WriteString(drifted.all())
+		output.WriteString(drifted.all())
 		wantAll(t, run("refresh").stdout, "1 difference;")
 	}
 	state := p.pulumi(t, "", "stack", "export", "--stack", "secretive")
 	wantAll(t, state, "weir:index:Host", "bare-3")
-	said.WriteString(state)
+	output.WriteString(state)
 	secrets := append(bodyLines(string(key)), usersPassword)
 	wantNoFileWith(t, p.dir, secrets)
 	run("down", "--yes")
-	wantNone(t, said.String(), secrets...)
+	wantNone(t, output.String(), secrets...)
 }
 
-func TestAMachineOfAnotherClusterIsRefused(t *testing.T) {
-	machines := bares(t, 1, 3)
+func TestUp_RejectsMachineOfAnotherCluster(t *testing.T) {
+	machines := bareMachines(t, 1, 3)
 	free, taken := machines[0], machines[1]
 	p := newTestProject(t)
 	values := map[string]any{"free": free, "machine": taken, "user": "root"}
@@ -72,7 +72,7 @@ func TestAMachineOfAnotherClusterIsRefused(t *testing.T) {
 	before := []string{fingerprint(t, free), fingerprint(t, taken)}
 	r := p.mustOps(t, 1, "up", "--stack", "second")
 	wantAll(t, r.stderr, "machine bare-3", `belongs to cluster "first"`, `expected none, or cluster "second"`, "/var/lib/weir/manifest/host.json", "take it out of that cluster first")
-	wantPresentable(t, r, nil)
+	wantCleanOutput(t, r, nil)
 	wantUnchanged(t, free, before[0])
 	wantUnchanged(t, taken, before[1])
 	p.mustOps(t, 0, "down", "--stack", "first", "--yes")

@@ -16,9 +16,9 @@ var fiveMembers = strings.NewReplacer(
 
 // An ensemble grows from three members to five and becomes smaller again while
 // messages are sent: none is lost or refused.
-func TestSoakAnEnsembleShrinksFromFiveToThreeUnderLoad(t *testing.T) {
+func TestEnsemble_ShrinksFromFiveToThreeUnderLoad_Soak(t *testing.T) {
 	p := cluster(t)
-	asBefore(t, p)
+	restoreOnCleanup(t, p)
 	l := startLoad(t, "counted-by-five", brokers)
 	if err := p.write(stackName, fiveMembers); err != nil {
 		t.Fatal(err)

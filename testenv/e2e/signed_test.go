@@ -13,9 +13,9 @@ import (
 )
 
 // signed has an authority sign a certificate that weir would not make.
-func signed(t *testing.T, authority certificate.Pair, is *x509.Certificate) certificate.Pair {
+func signCert(t *testing.T, ca certificate.Pair, template *x509.Certificate) certificate.Pair {
 	t.Helper()
-	signer, err := tls.X509KeyPair([]byte(authority.Certificate), []byte(authority.Key))
+	signer, err := tls.X509KeyPair([]byte(ca.Certificate), []byte(ca.Key))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func signed(t *testing.T, authority certificate.Pair, is *x509.Certificate) cert
 	if err != nil {
 		t.Fatal(err)
 	}
-	der, err := x509.CreateCertificate(rand.Reader, is, signer.Leaf, key.Public(), signer.PrivateKey)
+	der, err := x509.CreateCertificate(rand.Reader, template, signer.Leaf, key.Public(), signer.PrivateKey)
 	if err != nil {
 		t.Fatal(err)
 	}

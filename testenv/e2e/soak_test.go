@@ -32,9 +32,9 @@ func soakConfig(hours int) string {
 // longestLife, up to mostKills times in a row: a first install takes less than
 // longestLife on an idle computer, so that every step of it has its turn.
 const (
-	shortestLife = 500 * time.Millisecond
-	longestLife  = 30 * time.Second
-	mostKills    = 5
+	minKillDelay = 500 * time.Millisecond
+	maxKillDelay = 30 * time.Second
+	maxKills     = 5
 )
 
 // Every ops up may be killed at any moment: the next one that is not killed
@@ -42,9 +42,9 @@ const (
 //
 // WEIR_SOAK_ROUNDS is the number of clusters that are made. WEIR_SOAK_SEED repeats
 // the kills of a failed run at the same times.
-func TestSoakKilledUps(t *testing.T) {
-	rounds := setting(t, "WEIR_SOAK_ROUNDS", 20)
-	seed := uint64(setting(t, "WEIR_SOAK_SEED", int(time.Now().Unix())))
+func TestUp_RecoversFromRandomKills_Soak(t *testing.T) {
+	rounds := envInt(t, "WEIR_SOAK_ROUNDS", 20)
+	seed := uint64(envInt(t, "WEIR_SOAK_SEED", int(time.Now().Unix())))
 	t.Logf("%d rounds; to have them again: WEIR_SOAK_SEED=%d", rounds, seed)
 	sweepSoak(t) // what a killed run left
 	t.Cleanup(func() { sweepSoak(t) })
@@ -69,8 +69,8 @@ func soakRound(t *testing.T, random *rand.Rand) {
 		if err := p.write(soakStack, soakConfig(hours)); err != nil {
 			t.Fatal(err)
 		}
-		for range 1 + random.IntN(mostKills) {
-			p.upFor(t, soakStack, shortestLife+time.Duration(random.Int64N(int64(longestLife-shortestLife))))
+		for range 1 + random.IntN(maxKills) {
+			p.killUpAfter(t, soakStack, minKillDelay+time.Duration(random.Int64N(int64(maxKillDelay-minKillDelay))))
 		}
 		p.mustOps(t, 0, "up", "--stack", soakStack) // which also verifies
 		p.mustOps(t, 0, "verify", "--stack", soakStack)
@@ -86,11 +86,11 @@ func soakRound(t *testing.T, random *rand.Rand) {
 
 // upFor begins an ops up and kills it, with all of its processes, after a time.
 // One that ends before must have ended well.
-func (p project) upFor(t *testing.T, stack string, life time.Duration) {
+func (p project) killUpAfter(t *testing.T, stack string, delay time.Duration) {
 	t.Helper()
-	var said bytes.Buffer
+	var output bytes.Buffer
 	cmd := p.command(t.Context(), "up", "--stack", stack, "--no-verify")
-	cmd.Stdout, cmd.Stderr = &said, &said
+	cmd.Stdout, cmd.Stderr = &output, &output
 	cmd.WaitDelay = time.Second // for a process that was born while the others were killed
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -100,16 +100,16 @@ func (p project) upFor(t *testing.T, stack string, life time.Duration) {
 	select {
 	case err := <-ended:
 		if err != nil {
-			t.Fatalf("ops up ended by itself, before it could be killed: %v\n%s", err, said.String())
+			t.Fatalf("ops up ended by itself, before it could be killed: %v\n%s", err, output.String())
 		}
-		t.Logf("ops up ended well before it could be killed after %s", life)
-	case <-time.After(life):
+		t.Logf("ops up ended well before it could be killed after %s", delay)
+	case <-time.After(delay):
 		err := p.killAll()
 		<-ended
 		if err := errors.Join(err, p.killAll()); err != nil { // again, for that one
 			t.Fatal(err)
 		}
-		t.Logf("killed ops up after %s", life)
+		t.Logf("killed ops up after %s", delay)
 	}
 }
 
@@ -133,11 +133,11 @@ func sweepSoak(t *testing.T) (removed []string) {
 }
 
 // setting returns a whole number from the environment.
-func setting(t *testing.T, name string, otherwise int) int {
+func envInt(t *testing.T, name string, fallback int) int {
 	t.Helper()
 	text, ok := os.LookupEnv(name)
 	if !ok {
-		return otherwise
+		return fallback
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {

@@ -24,7 +24,7 @@ import (
 )
 
 // apachesDir is the directory that contains everything in Apache's archive.
-const apachesDir = "kafka_2.13-3.9.2/"
+const archiveRoot = "kafka_2.13-3.9.2/"
 
 const releaseConfig = `config:
   weir:cluster:
@@ -45,21 +45,21 @@ func (p project) writeRelease(t *testing.T, m testenv.Machine, release string) {
 
 // An archive of Apache's shape is made from the jars that are in the cache: a
 // download of the real one is 120 MB, from where not everybody gets to.
-func TestKafkaComesFromAnArchiveOrNothingIsChanged(t *testing.T) {
-	m := passing(t, 8)
-	web := newArchives(t)
+func TestRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
+	m := tempMachine(t, 8)
+	web := newArchiveServer(t)
 	local := newFile(t, "kafka.tgz", string(archive(t, "from a file", nil)))
 	t.Setenv("WEIR_CACHE", t.TempDir())
 	p := newTestProject(t)
 	sum := web.add("good", archive(t, "from the web", nil))
-	escaping := web.add("escaping", archive(t, "", map[string]string{apachesDir + "../../../../etc/cron.d/pwned": "* * * * * root id\n"}))
+	escaping := web.add("escaping", archive(t, "", map[string]string{archiveRoot + "../../../../etc/cron.d/pwned": "* * * * * root id\n"}))
 	cut := web.add("cut", archive(t, "", nil))
 	bad := strings.Repeat("0bad", 16)
 
 	before := fingerprint(t, m)
 	for _, c := range []struct {
 		name, release string
-		says          []string
+		want          []string
 	}{
 		{"an archive with another checksum", web.named("good", bad), []string{"/good", "expected checksum " + bad, "got " + sum, "nothing was kept"}},
 		{"a file with another checksum", fmt.Sprintf("release: {archive: %s, sha256: %s}", local, bad), []string{local, "expected checksum " + bad, "nothing was kept"}},
@@ -70,8 +70,8 @@ func TestKafkaComesFromAnArchiveOrNothingIsChanged(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			p.writeRelease(t, m, c.release)
 			r := p.mustOps(t, 1, "up", "--stack", "sources")
-			wantAll(t, r.stderr, c.says...)
-			wantPresentable(t, r, nil)
+			wantAll(t, r.stderr, c.want...)
+			wantCleanOutput(t, r, nil)
 		})
 	}
 	wantUnchanged(t, m, before)
@@ -98,14 +98,14 @@ func TestKafkaComesFromAnArchiveOrNothingIsChanged(t *testing.T) {
 
 // archives is a web server, with a certificate of its own that programs of this
 // test trust.
-type archives struct {
+type archiveServer struct {
 	*httptest.Server
 	files map[string][]byte
 }
 
-func newArchives(t *testing.T) archives {
+func newArchiveServer(t *testing.T) archiveServer {
 	t.Helper()
-	a := archives{files: map[string][]byte{}}
+	a := archiveServer{files: map[string][]byte{}}
 	a.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := strings.TrimPrefix(r.URL.Path, "/")
 		data, ok := a.files[name]
@@ -127,14 +127,14 @@ func newArchives(t *testing.T) archives {
 }
 
 // add offers a file, and returns its checksum.
-func (a archives) add(name string, data []byte) string {
+func (a archiveServer) add(name string, data []byte) string {
 	a.files[name] = data
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])
 }
 
 // named returns the line of a stack that names the file with a checksum.
-func (a archives) named(name, sum string) string {
+func (a archiveServer) named(name, sum string) string {
 	return fmt.Sprintf("release: {archive: %s/%s, sha256: %s}", a.URL, name, sum)
 }
 
@@ -144,7 +144,7 @@ func fileSum(t *testing.T, path string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return archives{files: map[string][]byte{}}.add("", data)
+	return archiveServer{files: map[string][]byte{}}.add("", data)
 }
 
 // archive returns a distribution of Kafka in the shape that Apache gives it: the
@@ -161,8 +161,8 @@ func archive(t *testing.T, notice string, others map[string]string) []byte {
 	if others == nil {
 		copyJars(t, w)
 		others = map[string]string{
-			apachesDir + "NOTICE": notice, apachesDir + "bin/kafka-topics.sh": "#!/bin/sh\necho this is not weir's\n",
-			apachesDir + "config/server.properties": "broker.id=0\n",
+			archiveRoot + "NOTICE": notice, archiveRoot + "bin/kafka-topics.sh": "#!/bin/sh\necho this is not weir's\n",
+			archiveRoot + "config/server.properties": "broker.id=0\n",
 		}
 	}
 	for name, text := range others {
@@ -191,7 +191,7 @@ func copyJars(t *testing.T, w *tar.Writer) {
 			t.Fatal(err)
 		}
 		if filepath.Ext(h.Name) == ".jar" {
-			add(t, w, &tar.Header{Name: apachesDir + "libs/" + filepath.Base(h.Name), Mode: 0o644, Size: h.Size}, from)
+			add(t, w, &tar.Header{Name: archiveRoot + "libs/" + filepath.Base(h.Name), Mode: 0o644, Size: h.Size}, from)
 		}
 	}
 }

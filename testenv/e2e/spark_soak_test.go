@@ -11,15 +11,15 @@ import (
 )
 
 // Whatever ends, the job goes on from its checkpoint, and counts each message once.
-func TestSoakSparkCountsOnceWhateverEnds(t *testing.T) {
+func TestSparkCountsExactlyOnceUnderFaults_Soak(t *testing.T) {
 	s := newSpark(t)
 	s.begin(t)
 	s.send(t, 500)
-	s.counted(t)
+	s.awaitTotals(t)
 	wantAll(t, s.mustOps(t, 0, "roll", "--spark", "--stack", sparkStack, "--yes").stdout, "4 servers restarted")
-	s.goesOn(t, "the master and the workers are restarted")
+	s.wantRecovery(t, "the master and the workers are restarted")
 	s.killExecutors(t)
-	s.goesOn(t, "all executors are killed")
+	s.wantRecovery(t, "all executors are killed")
 	for _, fault := range []struct {
 		name    string
 		machine int
@@ -34,17 +34,17 @@ func TestSoakSparkCountsOnceWhateverEnds(t *testing.T) {
 		{"a DataNode is lost", 2, "systemctl stop weir-hdfs-datanode.service"},
 	} {
 		on(t, s.machine(fault.machine), fault.script)
-		s.goesOn(t, fault.name)
+		s.wantRecovery(t, fault.name)
 	}
 	s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes") // which starts the DataNode
 }
 
 // goesOn sends messages after a fault, and waits until all are counted.
-func (s *spark) goesOn(t *testing.T, fault string) {
+func (s *spark) wantRecovery(t *testing.T, fault string) {
 	t.Helper()
 	started := time.Now()
 	s.send(t, 500)
-	s.counted(t)
+	s.awaitTotals(t)
 	t.Logf("%s: counted after %s", fault, time.Since(started).Round(time.Second))
 }
 
@@ -60,9 +60,9 @@ func (s *spark) killExecutors(t *testing.T) {
 }
 
 // HDFS gives a DataNode up that has been silent for ten and a half minutes.
-func TestSoakAlertsOfSparkAndHdfsAreCaused(t *testing.T) {
+func TestAlerts_FireOnSparkAndHDFSFaults_Soak(t *testing.T) {
 	s := newSpark(t)
-	if err := s.write(sparkStack, sparkConfig+quick(monitoring.HDFS, monitoring.Spark)); err != nil {
+	if err := s.write(sparkStack, sparkConfig+fastAlerts(monitoring.HDFS, monitoring.Spark)); err != nil {
 		t.Fatal(err)
 	}
 	s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes", "--no-verify")
@@ -76,21 +76,21 @@ func TestSoakAlertsOfSparkAndHdfsAreCaused(t *testing.T) {
 }
 
 // The driver and its executors log in, and nobody finds the job's key in what they write.
-func TestSoakSparkCountsInAClosedCluster(t *testing.T) {
+func TestSparkCountsOnSecuredCluster_Soak(t *testing.T) {
 	s := newSpark(t)
 	if err := s.write(sparkStack, strings.Replace(sparkConfig, "version: 4.4.0, ", "version: 4.4.0, tls: {}, security: {}, ", 1)); err != nil {
 		t.Fatal(err)
 	}
 	s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes", "--no-verify")
-	own, config := s.authority(t, sparkStack), loadConfig()
+	own, config := s.ca(t, sparkStack), loadConfig()
 	issued, err := own.Issue("172.30.97.11", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	config.Net.TLS.Enable, config.Net.TLS.Config = true, holding(t, own, issued)
+	config.Net.TLS.Enable, config.Net.TLS.Config = true, clientTLSConfig(t, own, issued)
 	s.connect(t, "172.30.97.11:9091", config)
 	s.send(t, 1000)
-	s.counted(t)
+	s.awaitTotals(t)
 	s.mustOps(t, 0, "verify", "--stack", sparkStack, "--only", "spark,jobs,access")
 
 	key := on(t, s.machine(3), `sed -n 's/^ssl.keystore.key=[^n]*n\(.\{40\}\).*/\1/p' /etc/weir/job-popular/kafka.properties`)

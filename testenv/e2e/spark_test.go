@@ -58,7 +58,7 @@ func newSpark(t *testing.T) *spark {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if _, err := testenv.Sweep(withoutEnd(t), sparkStack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), sparkStack); err != nil {
 			t.Error(err)
 		}
 	})
@@ -117,7 +117,7 @@ func (s *spark) send(t *testing.T, n int) {
 }
 
 // counted waits until the job has published what it made of all messages, and compares every integer.
-func (s *spark) counted(t *testing.T) {
+func (s *spark) awaitTotals(t *testing.T) {
 	t.Helper()
 	var last error
 	eventuallyWithin(t, sparkTimeout, "the job publishes the sums of all messages", func() bool {
@@ -206,7 +206,7 @@ func TestSparkCountsEveryMessageOnce(t *testing.T) {
 	s := newSpark(t)
 	s.begin(t)
 	s.send(t, 1000)
-	s.counted(t)
+	s.awaitTotals(t)
 	const batch = `counted \d+ rows`
 	eventuallyWithin(t, sparkTimeout, "a program of one's own runs, with its arguments, and its query has results", func() bool {
 		return len(s.printed(t, `sum 999000 \[a b \$x\]`)) > 0 && len(s.printed(t, batch)) > 1
@@ -216,7 +216,7 @@ func TestSparkCountsEveryMessageOnce(t *testing.T) {
 	s.mustOps(t, 0, "job", "restart", "own", "--stack", sparkStack, "--yes")
 	before := len(s.printed(t, batch))
 	s.send(t, 1000)
-	s.counted(t)
+	s.awaitTotals(t)
 	var rows []string
 	eventuallyWithin(t, sparkTimeout, "its query has further results after the restart", func() bool {
 		rows = s.printed(t, batch)

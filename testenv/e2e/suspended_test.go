@@ -22,27 +22,27 @@ const latePages = 12_000
 // An instance is suspended in the middle of a publication, others continue, and it wakes
 // up: its remaining messages about pages must not arrive after newer ones, as compaction
 // keeps the last one.
-func TestWhatASuspendedInstanceStillHadToPublishDoesNotOutliveWhatIsNewer(t *testing.T) {
+func TestCalculator_ResumedInstanceCannotPublishStalePages(t *testing.T) {
 	url := database.URL(t)
 	x := newTrial(t, "late-pages", faultSeed(t), "--store", url, "--snapshot-interval", "100ms")
 	for key, value := range compactable() {
 		alter(t, x.snapshots(), key, *value)
 	}
 	quickCleaner(t)
-	x.count(0)
-	x.says(0, "partition taken", 3)
+	x.startCalculator(0)
+	x.awaitLog(0, "partition taken", 3)
 	visits := x.suspendWhilePublishing(0)
 
-	x.count(1)
-	x.says(1, "partition taken", 3)
+	x.startCalculator(1)
+	x.awaitLog(1, "partition taken", 3)
 	visits += x.visitAll()
-	x.countedAll()
+	x.awaitCounted()
 	x.stop(1, syscall.SIGTERM, 0) // all is published
 	if err := x.calculators[0].Process.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
-	x.says(0, "starting over from what is stored", 1)
-	x.says(0, "partition taken", 6)
+	x.awaitLog(0, "starting over from what is stored", 1)
+	x.awaitLog(0, "partition taken", 6)
 	x.stop(0, syscall.SIGTERM, 0)
 
 	var view snapshot.View
@@ -96,11 +96,11 @@ func (x *trial) suspendWhilePublishing(instance int) (visits int) {
 			}
 		}
 		signal(syscall.SIGSTOP)
-		if x.amidPublication(from) {
+		if x.isMidPublish(from) {
 			return true
 		}
 		signal(syscall.SIGCONT)
-		x.countedAll()
+		x.awaitCounted()
 		return false
 	})
 	return visits
@@ -109,7 +109,7 @@ func (x *trial) suspendWhilePublishing(instance int) (visits int) {
 // amidPublication reports whether the last message that was published from an offset on is
 // a page: the last page is followed by a marker. Messages that were on their way to the
 // brokers have arrived by then.
-func (x *trial) amidPublication(from int64) bool {
+func (x *trial) isMidPublish(from int64) bool {
 	x.t.Helper()
 	time.Sleep(time.Second)
 	last := ""

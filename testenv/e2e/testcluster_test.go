@@ -18,7 +18,7 @@ import (
 )
 
 // A test in Go has a cluster by one call, and sees its own code through the death of a broker.
-func TestATestInGoHasAClusterThatBreaksAndHeals(t *testing.T) {
+func TestTestcluster_KillAndHealBroker(t *testing.T) {
 	repo, err := repository()
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func wantGone(t *testing.T, c *testcluster.Cluster) {
 
 // A command in any language finds its cluster by the environment. The cluster goes however the command
 // ends, and that of a killed ops with the next one.
-func TestACommandHasAClusterOfItsOwn(t *testing.T) {
+func TestOpsTest_RunsCommandWithTemporaryCluster(t *testing.T) {
 	p := newTestProject(t)
 	killed := p.command(t.Context(), "test", "--", "sh", "-c", `echo "$WEIR_ROOT" >where; kill -KILL $PPID`)
 	if err := killed.Run(); err == nil {
@@ -85,8 +85,8 @@ func TestACommandHasAClusterOfItsOwn(t *testing.T) {
 		t.Fatal(err)
 	}
 	const command = `grep "$KAFKA_BOOTSTRAP_SERVERS" "$KAFKA_CLIENT_PROPERTIES" && echo "$WEIR_ROOT" && "$0" topic create made --yes && "$0" topic list && exit 7`
-	said := p.mustOps(t, 7, "test", "--", "sh", "-c", command, filepath.Join(p.dir, "bin", "ops")).stdout
-	wantAll(t, said, "bootstrap.servers=172.30.2", "made", strings.TrimSpace(string(left)))
+	output := p.mustOps(t, 7, "test", "--", "sh", "-c", command, filepath.Join(p.dir, "bin", "ops")).stdout
+	wantAll(t, output, "bootstrap.servers=172.30.2", "made", strings.TrimSpace(string(left)))
 	if _, err := os.Stat(strings.TrimSpace(string(left))); err == nil {
 		t.Errorf("%s is left", left)
 	}

@@ -16,28 +16,28 @@ import (
 
 // writesWithTLS makes a topic and sends a message as clients with TLS do. One that trusts another
 // authority does not talk to the brokers.
-func (k kraft) writesWithTLS(t *testing.T) {
+func (k kraft) wantTLSWrites(t *testing.T) {
 	t.Helper()
-	other, err := certificate.NewAuthority(kraftStack, time.Now())
+	other, err := certificate.NewCA(kraftStack, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []struct{ authority, fails string }{
+	for _, c := range []struct{ caPEM, wantErr string }{
 		{k.mustOps(t, 0, "certificate", "--stack", kraftStack).stdout, ""},
 		{other.Certificate, "certificate signed by unknown authority"},
 	} {
 		config := loadConfig()
 		config.Net.TLS.Enable, config.Net.TLS.Config = true, &tls.Config{RootCAs: x509.NewCertPool()}
-		if !config.Net.TLS.Config.RootCAs.AppendCertsFromPEM([]byte(c.authority)) {
-			t.Fatalf("no certificate: %q", c.authority)
+		if !config.Net.TLS.Config.RootCAs.AppendCertsFromPEM([]byte(c.caPEM)) {
+			t.Fatalf("no certificate: %q", c.caPEM)
 		}
-		var secured []string
+		var tlsBrokers []string
 		for _, b := range k.brokers {
-			secured = append(secured, strings.Replace(b, ":9092", ":9094", 1))
+			tlsBrokers = append(tlsBrokers, strings.Replace(b, ":9092", ":9094", 1))
 		}
-		err := writeTo(secured, config)
-		if (err != nil) != (c.fails != "") || err != nil && !strings.Contains(err.Error(), c.fails) {
-			t.Errorf("got %v, want %q", err, c.fails)
+		err := writeTo(tlsBrokers, config)
+		if (err != nil) != (c.wantErr != "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+			t.Errorf("got %v, want %q", err, c.wantErr)
 		}
 	}
 }
@@ -52,9 +52,9 @@ func writeTo(brokers []string, config *sarama.Config) error {
 	if err := admin.CreateTopic(topic, &sarama.TopicDetail{NumPartitions: 1, ReplicationFactor: 3}, false); err != nil {
 		return err
 	}
-	patient := *config
-	patient.Metadata.Retry.Max = leaderRetries // not every broker knows of the topic yet
-	producer, err := sarama.NewSyncProducer(brokers, &patient)
+	producerConfig := *config
+	producerConfig.Metadata.Retry.Max = leaderRetries // not every broker knows of the topic yet
+	producer, err := sarama.NewSyncProducer(brokers, &producerConfig)
 	if err != nil {
 		return err
 	}

@@ -11,20 +11,20 @@ import (
 )
 
 // toKRaft migrates the cluster to KRaft, and ends its ensemble.
-func toKRaft(t *testing.T, p project) {
+func migrateToKRaft(t *testing.T, p project) {
 	t.Helper()
-	changed(t, p, "may stay so", func(_, kafka map[string]any) {
+	editAndUp(t, p, "may stay so", func(_, kafka map[string]any) {
 		settings, _ := kafka["config"].(map[string]any)
 		kafka["mode"], kafka["config"] = "kraft", merged(settings, map[string]any{"broker.heartbeat.interval.ms": 500, "broker.session.timeout.ms": 5000})
 	}, "--yes", "--no-verify")
-	changed(t, p, "", func(cluster, _ map[string]any) { delete(cluster, "zookeeper") }, "--yes-finish", "--no-verify")
+	editAndUp(t, p, "", func(cluster, _ map[string]any) { delete(cluster, "zookeeper") }, "--yes-finish", "--no-verify")
 }
 
 // changed brings the stack up with a changed file.
-func changed(t *testing.T, p project, says string, change func(cluster, kafka map[string]any), flags ...string) {
+func editAndUp(t *testing.T, p project, want string, change func(cluster, kafka map[string]any), flags ...string) {
 	t.Helper()
-	rewritten(t, p, adoptStack, change)
-	wantAll(t, p.mustOps(t, 0, append([]string{"up", "--stack", adoptStack}, flags...)...).all(), says)
+	editStackFile(t, p, adoptStack, change)
+	wantAll(t, p.mustOps(t, 0, append([]string{"up", "--stack", adoptStack}, flags...)...).all(), want)
 }
 
 func merged(all ...map[string]any) map[string]any {
@@ -36,7 +36,7 @@ func merged(all ...map[string]any) map[string]any {
 }
 
 // rewritten changes a stack file as a person does.
-func rewritten(t *testing.T, p project, stack string, change func(cluster, kafka map[string]any)) {
+func editStackFile(t *testing.T, p project, stack string, change func(cluster, kafka map[string]any)) {
 	t.Helper()
 	file := p.dir + "/Pulumi." + stack + ".yaml"
 	text, err := os.ReadFile(file)

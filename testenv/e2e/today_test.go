@@ -17,7 +17,7 @@ import (
 
 // showsWhatClustersOfTodayHave tries groups of every type, records that were deleted before a group had read
 // them, and a policy that is written twice.
-func showsWhatClustersOfTodayHave(t *testing.T, p project, stack string, h handMade) {
+func testKafka4Features(t *testing.T, p project, stack string, h existingCluster) {
 	client, err := sarama.NewClient(h.brokers, loadConfig())
 	if err != nil {
 		t.Fatal(err)
@@ -27,14 +27,14 @@ func showsWhatClustersOfTodayHave(t *testing.T, p project, stack string, h handM
 	if err != nil {
 		t.Fatal(err)
 	}
-	commits(t, client, "behind", "kept", 0, 10)
-	commits(t, client, "ahead", "kept", 1, 5000)
+	commitGroupOffset(t, client, "behind", "kept", 0, 10)
+	commitGroupOffset(t, client, "ahead", "kept", 1, 5000)
 	if err := admin.DeleteRecords("kept", map[int32]int64{0: 100}); err != nil {
 		t.Fatal(err)
 	}
 	on(t, h.machines[0], "/opt/weir/kafka/current/bin/kafka-run-class.sh org.apache.kafka.tools.consumer.ConsoleShareConsumer --bootstrap-server "+
 		h.brokers[0]+" --topic kept --group sharing --timeout-ms 3000 || true")
-	streams(t, h.brokers[0], "streaming", "kept")
+	joinStreamsGroup(t, h.brokers[0], "streaming", "kept")
 	ops := func(args ...string) string {
 		t.Helper()
 		return p.mustOps(t, 0, append(args, "--stack", stack)...).all()
@@ -49,7 +49,7 @@ func showsWhatClustersOfTodayHave(t *testing.T, p project, stack string, h handM
 	}
 	wantMatch(t, ops("group", "lag"), fmt.Sprintf(`(?m)^behind +kept-0 +10 +%d +%d `, end, end-100), `(?m)^ahead +kept-1 +5000 .*beyond the end`)
 
-	rewritten(t, p, stack, func(cluster, _ map[string]any) {
+	editStackFile(t, p, stack, func(cluster, _ map[string]any) {
 		cluster["topics"] = []any{map[string]any{"name": "orders", "partitions": 1, "replicationFactor": 1, "config": map[string]any{"cleanup.policy": "delete,delete"}}}
 	})
 	ops("up", "--yes", "--no-verify")
@@ -57,7 +57,7 @@ func showsWhatClustersOfTodayHave(t *testing.T, p project, stack string, h handM
 }
 
 // commits has a group commit an offset and leave.
-func commits(t *testing.T, client sarama.Client, group, topic string, partition int32, offset int64) {
+func commitGroupOffset(t *testing.T, client sarama.Client, group, topic string, partition int32, offset int64) {
 	t.Helper()
 	offsets, err := sarama.NewOffsetManagerFromClient(group, client)
 	if err != nil {
@@ -78,18 +78,18 @@ func commits(t *testing.T, client sarama.Client, group, topic string, partition 
 }
 
 // streams has a member of Kafka Streams join a group, as its client does first (KIP-1071).
-func streams(t *testing.T, address, group, topic string) {
+func joinStreamsGroup(t *testing.T, address, group, topic string) {
 	t.Helper()
 	request := kmsg.NewPtrStreamsGroupHeartbeatRequest()
 	request.Version, request.Group, request.MemberID, request.RebalanceTimeoutMillis = 0, group, "member-1", 60_000
 	request.ProcessID = new("process-1")
 	request.ActiveTasks, request.StandbyTasks, request.WarmupTasks = []kmsg.TaskIDs{}, []kmsg.TaskIDs{}, []kmsg.TaskIDs{}
 	request.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{{SubtopologyID: "0", SourceTopics: []string{topic}}}}
-	answer, err := broker.Access{Client: "test", Version: sarama.V4_3_1_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}.Exchange(t.Context(), address, request)
+	resp, err := broker.Access{Client: "test", Version: sarama.V4_3_1_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}.Exchange(t.Context(), address, request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code := sarama.KError(answer.(*kmsg.StreamsGroupHeartbeatResponse).ErrorCode); code != sarama.ErrNoError {
+	if code := sarama.KError(resp.(*kmsg.StreamsGroupHeartbeatResponse).ErrorCode); code != sarama.ErrNoError {
 		t.Fatalf("joining a streams group: %v", code)
 	}
 }

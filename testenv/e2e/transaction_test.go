@@ -12,7 +12,7 @@ import (
 
 // Records after the beginning of an open transaction exist, but cannot be read: a
 // reader that goes to the end says so, and gets them once the transaction has ended.
-func TestAReaderNamesWhatAnOpenTransactionHides(t *testing.T) {
+func TestConsoleConsumer_ReportsOpenTransaction(t *testing.T) {
 	p := cluster(t)
 	const topic = "verbs-transaction"
 	if err := admin(t).CreateTopic(topic, &sarama.TopicDetail{NumPartitions: 1, ReplicationFactor: 3}, false); err != nil {

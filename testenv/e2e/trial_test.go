@@ -24,13 +24,13 @@ import (
 // their own, to which any fault may happen: in the end not a message may be lost or
 // counted twice.
 type trial struct {
-	*flood
+	*floodTopic
 	random *rand.Rand
 	// where holds the flags that name the place of the state.
-	where []string
+	storeFlags []string
 	// group is the consumer group in which offsets are mirrored.
 	group       string
-	producer    *process
+	producer    *producerProcess
 	calculators []*calculator
 	// starts is the number of times that counting began at the topic's beginning.
 	starts int
@@ -49,16 +49,16 @@ const (
 // calculator is a calculator under trial; said is a file.
 type calculator struct {
 	*exec.Cmd
-	said string
+	logFile string
 }
 
 // newTrial makes the topics. The faults of a seed come in the same order again,
 // though not at the same moments of the programs' work.
-func newTrial(t *testing.T, topic string, seed uint64, where ...string) *trial {
+func newTrial(t *testing.T, topic string, seed uint64, storeFlags ...string) *trial {
 	t.Helper()
-	x := &trial{flood: newFlood(t, topic), random: rand.New(rand.NewPCG(seed, 0)), where: where, group: topic, starts: 1}
+	x := &trial{floodTopic: newFloodTopic(t, topic), random: rand.New(rand.NewPCG(seed, 0)), storeFlags: storeFlags, group: topic, starts: 1}
 	x.shape.Bad, x.shape.Late = 0.001, 0.01
-	x.published(x.snapshots(), x.letters())
+	x.createOutputTopics(x.snapshots(), x.deadLetterTopic())
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("in this order again: WEIR_SOAK_SEED=%d", seed)
@@ -68,7 +68,7 @@ func newTrial(t *testing.T, topic string, seed uint64, where ...string) *trial {
 }
 
 // published makes the topics to which a calculator publishes.
-func (x *trial) published(topics ...string) {
+func (x *trial) createOutputTopics(topics ...string) {
 	x.t.Helper()
 	compact := "compact"
 	for _, name := range topics {
@@ -86,9 +86,9 @@ func (x *trial) published(topics ...string) {
 
 // in returns the trial for a subtest.
 func (x *trial) in(t *testing.T) *trial {
-	inner, l := *x, *x.flood
+	inner, l := *x, *x.floodTopic
 	l.t = t
-	inner.flood, inner.calculators = &l, nil
+	inner.floodTopic, inner.calculators = &l, nil
 	return &inner
 }
 
@@ -101,8 +101,8 @@ func (x *trial) removeTopic(name string) error {
 	return errors.Join(admin.DeleteTopic(name), admin.Close())
 }
 
-func (x *trial) snapshots() string { return x.topic + ".popularity" }
-func (x *trial) letters() string   { return x.topic + ".dead-letter" }
+func (x *trial) snapshots() string       { return x.topic + ".popularity" }
+func (x *trial) deadLetterTopic() string { return x.topic + ".dead-letter" }
 
 // produce starts the producer, or goes on with its run.
 func (x *trial) produce() {
@@ -113,23 +113,23 @@ func (x *trial) produce() {
 
 // count starts a calculator, the first or one that has ended before. It commits
 // often, as it is at commits that something can go wrong.
-func (x *trial) count(instance int) {
+func (x *trial) startCalculator(instance int) {
 	x.t.Helper()
-	x.countWith(instance, append([]string{"--group", x.group, "--instance", fmt.Sprintf("instance-%d", instance)}, x.where...)...)
+	x.startCalculatorWith(instance, append([]string{"--group", x.group, "--instance", fmt.Sprintf("instance-%d", instance)}, x.storeFlags...)...)
 }
 
-func (x *trial) countWith(instance int, args ...string) {
+func (x *trial) startCalculatorWith(instance int, args ...string) {
 	x.t.Helper()
-	said, err := os.CreateTemp(x.t.TempDir(), "said-")
+	logFile, err := os.CreateTemp(x.t.TempDir(), "said-")
 	if err != nil {
 		x.t.Fatal(err)
 	}
-	defer said.Close() // the process has it
-	c := &calculator{said: said.Name()}
+	defer logFile.Close() // the process has it
+	c := &calculator{logFile: logFile.Name()}
 	c.Cmd = exec.Command(filepath.Join(shared.dir, "bin", "jobs", "linux-"+runtime.GOARCH, "weir-popularity"),
 		append([]string{"--bootstrap-server", strings.Join(brokers, ","), "--topic", x.topic, "--interval", "100ms",
 			"--snapshot-interval", "1s", "--metrics-address", "127.0.0.1:0"}, args...)...)
-	c.Stderr = said
+	c.Stderr = logFile
 	if err := c.Start(); err != nil {
 		x.t.Fatal(err)
 	}
@@ -147,10 +147,10 @@ func (x *trial) countWith(instance int, args ...string) {
 }
 
 // mostSaid limits how much of a program's output is shown: its end tells most.
-const mostSaid = 8 << 10
+const maxLogBytes = 8 << 10
 
 func (c *calculator) text() string {
-	text, err := os.ReadFile(c.said)
+	text, err := os.ReadFile(c.logFile)
 	if err != nil {
 		return err.Error()
 	}
@@ -160,9 +160,9 @@ func (c *calculator) text() string {
 func (c *calculator) end() string {
 	text := c.text()
 	if before, stacks, dumped := strings.Cut(text, "SIGQUIT"); dumped {
-		return before[max(0, len(before)-mostSaid):] + stacks[:min(len(stacks), 10*mostSaid)]
+		return before[max(0, len(before)-maxLogBytes):] + stacks[:min(len(stacks), 10*maxLogBytes)]
 	}
-	return text[max(0, len(text)-mostSaid):]
+	return text[max(0, len(text)-maxLogBytes):]
 }
 
 // stop sends a signal to a calculator and waits for an exit code; -1 is that of a
@@ -179,13 +179,13 @@ func (x *trial) stop(instance int, signal syscall.Signal, code int) {
 // farewellTimeout limits how long a calculator may take to end after it was told to,
 // or if it cannot continue: it gives itself 20 s to publish its last commit, and 5 to
 // give partitions back.
-const farewellTimeout = time.Minute
+const exitTimeout = time.Minute
 
 // await waits until a calculator ends. One that does not end gets a signal that
 // makes it print its goroutines.
 func (x *trial) await(c *calculator, code int) {
 	x.t.Helper()
-	timer := time.AfterFunc(farewellTimeout, func() { _ = c.Process.Signal(syscall.SIGQUIT) })
+	timer := time.AfterFunc(exitTimeout, func() { _ = c.Process.Signal(syscall.SIGQUIT) })
 	_ = c.Wait() // the exit code says it
 	if timer.Stop(); c.ProcessState.ExitCode() != code {
 		x.t.Fatalf("the calculator ended with exit code %d, want %d\n%s", c.ProcessState.ExitCode(), code, c.end())
@@ -193,7 +193,7 @@ func (x *trial) await(c *calculator, code int) {
 }
 
 // says waits until a calculator has printed a text so many times.
-func (x *trial) says(instance int, what string, times int) {
+func (x *trial) awaitLog(instance int, what string, times int) {
 	x.t.Helper()
 	x.until(fmt.Sprintf("the calculator %d says %q", instance, what), func() bool {
 		return strings.Count(x.calculators[instance].text(), what) >= times
@@ -201,8 +201,8 @@ func (x *trial) says(instance int, what string, times int) {
 }
 
 // moment sleeps for a random time up to a limit, so that a fault can happen at any moment.
-func (x *trial) moment(most time.Duration) {
-	time.Sleep(time.Duration(x.random.Int64N(int64(most))))
+func (x *trial) sleepRandom(limit time.Duration) {
+	time.Sleep(time.Duration(x.random.Int64N(int64(limit))))
 }
 
 // ends returns the offsets after the last records, markers included.
@@ -219,7 +219,7 @@ func (x *trial) ends() (ends [3]int64) {
 }
 
 // countedAll waits until everything that the topic holds is counted and committed.
-func (x *trial) countedAll() {
+func (x *trial) awaitCounted() {
 	x.t.Helper()
 	ends := x.ends()
 	x.until("everything is counted", func() bool { return x.mirrored() == ends })
@@ -244,21 +244,21 @@ func (x *trial) mirroredOf(partitions ...int32) []int64 {
 }
 
 // killBroker kills a broker and does something while it is away.
-func (x *trial) killBroker(name string, meanwhile func()) {
+func (x *trial) killBroker(name string, whileDown func()) {
 	x.t.Helper()
 	pid := mainPID(x.t, name, "weir-kafka.service")
 	inside(x.t, name, "kill", "-KILL", pid)
-	meanwhile()
+	whileDown()
 	x.until("the broker is back in sync", func() bool { return mainPID(x.t, name, "weir-kafka.service") != pid && x.healthy() })
 }
 
 // killAndRestart kills the calculator and the producer, each at a moment of its own.
 func (x *trial) killAndRestart(instance int) {
 	x.t.Helper()
-	x.moment(time.Second)
+	x.sleepRandom(time.Second)
 	x.stop(instance, syscall.SIGKILL, -1)
-	x.count(instance)
-	x.moment(time.Second)
+	x.startCalculator(instance)
+	x.sleepRandom(time.Second)
 	x.end(x.producer, syscall.SIGKILL, -1)
 	x.produce()
 }
@@ -313,18 +313,18 @@ func (x *trial) fullDisk(dir string) {
 	x.t.Helper()
 	empty := fillDisk(x.t, dir)
 	x.await(x.calculators[0], 1)
-	x.count(0)
+	x.startCalculator(0)
 	x.await(x.calculators[0], 1)
 	wantAll(x.t, x.calculators[0].text(), "no space left on device")
 	empty()
-	x.count(0)
+	x.startCalculator(0)
 }
 
 // finish ends the producer, has all of it counted, and ends the calculators.
 func (x *trial) finish() {
 	x.t.Helper()
 	x.end(x.producer, syscall.SIGTERM, 0)
-	x.countedAll()
+	x.awaitCounted()
 	for i := range x.calculators {
 		x.stop(i, syscall.SIGTERM, 0)
 	}

@@ -11,10 +11,10 @@ import (
 )
 
 // An upgrade is taken back, and made again for good.
-func TestSoakAnUpgradeIsTakenBack(t *testing.T) {
+func TestUpgrade_RollbackThenFinalize_Soak(t *testing.T) {
 	k := newKraft(t, "3.9.2")
 	k.up(t, "--no-verify")
-	k.asTold(t, "3.9.2")
+	k.wantFeatureTable(t, "3.9.2")
 	l := startLoad(t, "back", k.brokers)
 	k.declare(t, "4.4.0")
 	k.up(t, "--yes", "--no-verify")
@@ -25,10 +25,10 @@ func TestSoakAnUpgradeIsTakenBack(t *testing.T) {
 }
 
 // One Kafka 4 follows another: there, back, and there for good.
-func TestSoakKafka4IsUpgradedToTheNext(t *testing.T) {
+func TestUpgrade_BetweenKafka4Releases_Soak(t *testing.T) {
 	k := newKraft(t, "4.3.2")
 	k.up(t, "--no-verify")
-	k.asTold(t, "4.3.2")
+	k.wantFeatureTable(t, "4.3.2")
 	l := startLoad(t, "next", k.brokers)
 	k.declare(t, "4.4.0")
 	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes").stderr, "metadata.version 30 of 33", "kafka.version: 4.3.2 leads back")
@@ -37,12 +37,12 @@ func TestSoakKafka4IsUpgradedToTheNext(t *testing.T) {
 	k.declare(t, "4.4.0")
 	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finish", "--no-verify").stderr, "metadata.version 30 of 33", "the run that upgrades the software does not raise them")
 	k.declare(t, "4.4.0, raiseLevels: true") // as a program does, which cannot be asked
-	k.finished(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes"))
+	k.wantFinalized(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes"))
 	l.finish(t)
 }
 
 // started returns the brokers' machines in the order in which they were started last.
-func (k kraft) started(t *testing.T) []string {
+func (k kraft) startOrder(t *testing.T) []string {
 	t.Helper()
 	var all []string
 	for _, m := range k.machines {
@@ -83,14 +83,14 @@ func (k kraft) upgrade(t *testing.T) {
 	leader := k.leader(t)
 	r := k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes", "--no-verify")
 	wantAll(t, r.stderr, "metadata.version 21 of 33", "kafka.version: 3.9.2 or 4.3.2 leads back", "bin/ops up --stack "+kraftStack+" --yes-finish")
-	if order := k.started(t); order[2] != leader {
+	if order := k.startOrder(t); order[2] != leader {
 		t.Errorf("the brokers were changed in the order %v, want the controllers' leader, %s, last", order, leader)
 	}
-	k.asTold(t, "4.4.0")
+	k.wantFeatureTable(t, "4.4.0")
 	wantAll(t, k.mustOps(t, 0, "status", "--stack", kraftStack).stdout, "metadata.version 21 of 33")
 
 	before := k.processes(t)
-	k.finished(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finish", "--no-verify"))
+	k.wantFinalized(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finish", "--no-verify"))
 	k.declare(t, "3.9.2")
 	wantAll(t, k.mustOps(t, 1, "up", "--stack", kraftStack, "--yes").stderr, "metadata.version: is 33, and Kafka 3.9.2 knows none above 21")
 	if after := k.processes(t); !slices.Equal(after, before) {
@@ -99,7 +99,7 @@ func (k kraft) upgrade(t *testing.T) {
 }
 
 // finished checks that levels were raised by a run, and that nothing is left to do.
-func (k kraft) finished(t *testing.T, r result) {
+func (k kraft) wantFinalized(t *testing.T, r result) {
 	t.Helper()
 	wantNone(t, r.stderr, "older feature levels")
 	f := k.features(t)

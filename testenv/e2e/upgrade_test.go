@@ -24,16 +24,16 @@ func (k kraft) features(t *testing.T) broker.Features {
 
 // asTold compares the table of versions with the answer of a broker: if no broker runs, the
 // table decides whether a cluster may be rolled back.
-func (k kraft) asTold(t *testing.T, version string) {
+func (k kraft) wantFeatureTable(t *testing.T, version string) {
 	t.Helper()
 	v, _ := kafka.LookUp(version)
-	told := k.features(t).Supported
+	supported := k.features(t).Supported
 	for name, levels := range v.Levels {
-		if told[name].Max != levels.Max {
-			t.Errorf("Kafka %s: %s goes up to %d, the table says %d", version, name, told[name].Max, levels.Max)
+		if supported[name].Max != levels.Max {
+			t.Errorf("Kafka %s: %s goes up to %d, the table says %d", version, name, supported[name].Max, levels.Max)
 		}
 	}
-	if len(told) != len(v.Levels) {
-		t.Errorf("Kafka %s tells of %d features, the table of %d: %v", version, len(told), len(v.Levels), told)
+	if len(supported) != len(v.Levels) {
+		t.Errorf("Kafka %s tells of %d features, the table of %d: %v", version, len(supported), len(v.Levels), supported)
 	}
 }

@@ -21,9 +21,9 @@ import (
 // verdict compares, integer by integer and page by page: the manifest with an
 // independent recount of the topic, the recount with the state, that with what
 // was published, and the dead letters with the records that are no messages.
-func (x *trial) verdict(open func() (store.Store, error)) error {
+func (x *trial) checkTotals(open func() (store.Store, error)) error {
 	x.t.Helper()
-	parts, err := x.compared(x.producer, trialSeed, trialRun)
+	parts, err := x.compareAndCount(x.producer, trialSeed, trialRun)
 	if err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (x *trial) verdict(open func() (store.Store, error)) error {
 	if err := x.publishedEquals(parts); err != nil {
 		return fmt.Errorf("what was published: %w", err)
 	}
-	return x.lettersEqual(parts)
+	return x.deadLettersEqual(parts)
 }
 
 // onDisk opens the state of a calculator that has ended.
@@ -42,7 +42,7 @@ func onDisk(dir string) func() (store.Store, error) {
 }
 
 // stateEquals compares the state with a recount, partition by partition.
-func (x *trial) stateEquals(parts [3]held, open func() (store.Store, error)) (err error) {
+func (x *trial) stateEquals(parts [3]partitionCounts, open func() (store.Store, error)) (err error) {
 	x.t.Helper()
 	ctx := x.t.Context()
 	state, err := open()
@@ -117,7 +117,7 @@ func minutesEqual(ctx context.Context, state store.Store, partition int32, want 
 }
 
 // publishedEquals compares the snapshots, read from their topic's beginning.
-func (x *trial) publishedEquals(parts [3]held) error {
+func (x *trial) publishedEquals(parts [3]partitionCounts) error {
 	x.t.Helper()
 	var view snapshot.View
 	var bad error
@@ -144,11 +144,11 @@ func (x *trial) publishedEquals(parts [3]held) error {
 
 // mostTwice limits how many letters may have come twice: a killed calculator may
 // leave one request on the network, and it reads its outbox by this many letters.
-const mostTwice = 500
+const maxDuplicateDeadLetters = 500
 
 // lettersEqual checks that there is a dead letter for every bad record, with its
 // value and the reason, and no other letter.
-func (x *trial) lettersEqual(parts [3]held) error {
+func (x *trial) deadLettersEqual(parts [3]partitionCounts) error {
 	x.t.Helper()
 	want, got := map[string]string{}, map[string]string{}
 	for partition, part := range parts {
@@ -157,7 +157,7 @@ func (x *trial) lettersEqual(parts [3]held) error {
 		}
 	}
 	arrived, unexplained := 0, 0
-	x.read(x.letters(), 0, func(m *sarama.ConsumerMessage) {
+	x.read(x.deadLetterTopic(), 0, func(m *sarama.ConsumerMessage) {
 		arrived++
 		got[string(m.Key)] = string(m.Value)
 		if !slices.ContainsFunc(m.Headers, func(h *sarama.RecordHeader) bool { return string(h.Key) == "weir-reason" && len(h.Value) > 0 }) {
@@ -169,7 +169,7 @@ func (x *trial) lettersEqual(parts [3]held) error {
 		return fmt.Errorf("%d records have dead letters, want %d\ngot  %v\nwant %v", len(got), len(want), got, want)
 	case unexplained > 0:
 		return fmt.Errorf("%d dead letters do not say why", unexplained)
-	case arrived > x.starts*len(want)+mostTwice:
+	case arrived > x.starts*len(want)+maxDuplicateDeadLetters:
 		return fmt.Errorf("%d dead letters came for %d records, counted from the beginning %d times", arrived, len(want), x.starts)
 	}
 	x.t.Logf("%d records are no messages, %d dead letters came", len(want), arrived)

@@ -24,12 +24,12 @@ import (
 
 // The units of the shared cluster, and its topics.
 const (
-	kafkaUnit      = "weir-kafka.service"
-	zookeeperUnit  = "weir-zookeeper.service"
-	producerUnit   = "weir-job-producer.service"
-	popularityUnit = "weir-job-popularity.service"
-	behaviorTopic  = "user-behavior-topic"
-	letterTopic    = "user-behavior-topic.dead-letter"
+	kafkaUnit               = "weir-kafka.service"
+	zookeeperUnit           = "weir-zookeeper.service"
+	producerUnit            = "weir-job-producer.service"
+	popularityUnit          = "weir-job-popularity.service"
+	behaviorTopic           = "user-behavior-topic"
+	behaviorDeadLetterTopic = "user-behavior-topic.dead-letter"
 )
 
 const all = "weir-1, weir-2, weir-3"
@@ -127,7 +127,7 @@ func brokenNetworks() []breakage {
 			name: "a machine that is frozen",
 			breaks: func(t *testing.T, _ project) {
 				t.Cleanup(func() {
-					if err := machine("weir-3").Unpause(withoutEnd(t)); err != nil {
+					if err := machine("weir-3").Unpause(cleanupContext(t)); err != nil {
 						t.Error(err)
 					}
 				})
@@ -281,17 +281,17 @@ func brokenTopics() []breakage {
 		{
 			name: "a topic that was deleted", only: []string{"topics"},
 			breaks: func(t *testing.T, p project) {
-				again(t, p)
-				deleteTopic(t, letterTopic)
+				upOnCleanup(t, p)
+				deleteTopic(t, behaviorDeadLetterTopic)
 			},
 			wants: []want{{check: "topics", machine: all, found: "topic user-behavior-topic.dead-letter does not exist"}},
 		},
 		{
 			name: "a partition too many", only: []string{"topics"},
 			breaks: func(t *testing.T, p project) {
-				again(t, p)
-				t.Cleanup(func() { deleteTopic(t, letterTopic) })
-				if err := admin(t).CreatePartitions(letterTopic, 2, nil, false); err != nil {
+				upOnCleanup(t, p)
+				t.Cleanup(func() { deleteTopic(t, behaviorDeadLetterTopic) })
+				if err := admin(t).CreatePartitions(behaviorDeadLetterTopic, 2, nil, false); err != nil {
 					t.Fatal(err)
 				}
 			},
@@ -443,10 +443,10 @@ func configure(t *testing.T, kind sarama.ConfigResourceType, name, key, value st
 }
 
 // again makes the topics again when the test ends.
-func again(t *testing.T, p project) {
+func upOnCleanup(t *testing.T, p project) {
 	t.Helper()
 	t.Cleanup(func() {
-		r, err := p.ops(withoutEnd(t), "up", "--stack", stackName, "--no-verify")
+		r, err := p.ops(cleanupContext(t), "up", "--stack", stackName, "--no-verify")
 		if err != nil || r.code != 0 {
 			t.Errorf("up: %v, exit code %d\n%s", err, r.code, r.all())
 		}

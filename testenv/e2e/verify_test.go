@@ -44,14 +44,14 @@ const verifyBound = 30 * time.Second
 
 // mendTimeout bounds the wait for health once a cluster is mended: above a session
 // of a broker (6 s) and its start on a busy computer.
-const mendTimeout = "2m"
+const recoveryTimeout = "2m"
 
-func TestVerifyNamesWhatIsBroken(t *testing.T) {
-	showAll(t, func(b breakage) bool { return b.quick })
+func TestVerify_ReportsFaults(t *testing.T) {
+	runBreakages(t, func(b breakage) bool { return b.quick })
 }
 
 // showAll breaks the cluster in each chosen way, and wants it healthy after each.
-func showAll(t *testing.T, chosen func(breakage) bool) {
+func runBreakages(t *testing.T, chosen func(breakage) bool) {
 	for _, b := range breakages() {
 		if !chosen(b) {
 			continue
@@ -60,7 +60,7 @@ func showAll(t *testing.T, chosen func(breakage) bool) {
 			p := cluster(t)
 			t.Cleanup(func() { p.wantHealthy(t, b.only) })
 			b.breaks(t, p)
-			b.show(t, p)
+			b.wantReported(t, p)
 		})
 	}
 }
@@ -69,32 +69,32 @@ func showAll(t *testing.T, chosen func(breakage) bool) {
 // those that were registered later, which repair the cluster.
 func (p project) wantHealthy(t *testing.T, only []string) {
 	t.Helper()
-	args := []string{"verify", "--stack", stackName, "--exit-when-healthy", "--interval", "1s", "--timeout", mendTimeout}
+	args := []string{"verify", "--stack", stackName, "--exit-when-healthy", "--interval", "1s", "--timeout", recoveryTimeout}
 	if len(only) > 0 {
 		args = append(args, "--only", strings.Join(only, ","))
 	} else {
 		eventually(t, "every broker is back and in sync", func() bool { return inSync(brokers) == nil })
 		elect(t, brokers)
 	}
-	r, err := p.ops(withoutEnd(t), args...)
+	r, err := p.ops(cleanupContext(t), args...)
 	if err != nil || r.code != 0 {
-		t.Errorf("mended, and not healthy within %s: %v, exit code %d\n%s", mendTimeout, err, r.code, r.all())
+		t.Errorf("mended, and not healthy within %s: %v, exit code %d\n%s", recoveryTimeout, err, r.code, r.all())
 	}
 }
 
 // show verifies until all is named that should be, and nothing else by those checks:
 // it takes brokers a while to miss each other.
-func (b breakage) show(t *testing.T, p project) {
+func (b breakage) wantReported(t *testing.T, p project) {
 	t.Helper()
 	args := []string{"verify", "--stack", stackName, "-o", "json"}
 	if len(b.only) > 0 {
 		args = append(args, "--only", strings.Join(b.only, ","))
 	}
-	var said string
+	var output string
 	var wrong []string
 	defer func() {
 		if t.Failed() {
-			t.Logf("%s; verify said last:\n%s", strings.Join(wrong, "; "), said)
+			t.Logf("%s; verify said last:\n%s", strings.Join(wrong, "; "), output)
 		}
 	}()
 	eventually(t, "verify names what is broken", func() bool {
@@ -106,21 +106,21 @@ func (b breakage) show(t *testing.T, p project) {
 		if err != nil || r.code != 10 && r.code != 0 {
 			t.Fatalf("verify: %v, exit code %d\n%s", err, r.code, r.all())
 		}
-		said = r.stdout
+		output = r.stdout
 		var got report
 		if err := json.Unmarshal([]byte(r.stdout), &got); err != nil {
 			t.Fatalf("verify -o json: %v\n%s", err, r.stdout)
 		}
 		wrong = nil
 		for _, w := range b.wants {
-			wrong = append(wrong, got.lacks(w)...)
+			wrong = append(wrong, got.mismatches(w)...)
 		}
 		return len(wrong) == 0 && r.code == 10
 	})
 }
 
 // lacks returns the differences between a report and an expected finding.
-func (r report) lacks(w want) (wrong []string) {
+func (r report) mismatches(w want) (wrong []string) {
 	found := false
 	for _, c := range r.Checks {
 		if c.Name != w.check {
@@ -145,7 +145,7 @@ func (r report) lacks(w want) (wrong []string) {
 }
 
 // A cluster in order is found so, each time and within the time that verify has.
-func TestVerifyFindsAHealthyClusterHealthyEachTime(t *testing.T) {
+func TestVerify_PassesOnHealthyCluster(t *testing.T) {
 	p := cluster(t)
 	p.staysHealthy(t, 3)
 }
@@ -189,16 +189,16 @@ func commitOffset(t *testing.T, group string) {
 	}
 	request := &sarama.OffsetCommitRequest{Version: 2, ConsumerGroup: group, ConsumerGroupGeneration: sarama.GroupGenerationUndefined, RetentionTime: -1}
 	request.AddBlock("user-behavior-topic", 0, 1, sarama.ReceiveTime, "")
-	answer, err := b.CommitOffset(request)
+	resp, err := b.CommitOffset(request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code := answer.Errors["user-behavior-topic"][0]; code != sarama.ErrNoError {
+	if code := resp.Errors["user-behavior-topic"][0]; code != sarama.ErrNoError {
 		t.Fatal(code)
 	}
 }
 
-func TestVerifyWaitsForHealthAndWatches(t *testing.T) {
+func TestVerify_ExitWhenHealthyAndWatch(t *testing.T) {
 	p := cluster(t)
 	verify := []string{"verify", "--stack", stackName, "--only", "machines", "--interval", "1s"}
 	undo(t, machine("weir-3"), "systemctl enable "+kafkaUnit)
@@ -207,13 +207,13 @@ func TestVerifyWaitsForHealthAndWatches(t *testing.T) {
 	wantAll(t, r.stdout, "weir-3: weir-kafka.service is disabled")
 	wantAll(t, r.stderr, "not healthy yet: machines")
 
-	mended := make(chan error, 1)
+	repaired := make(chan error, 1)
 	go func() {
 		_, err := machine("weir-3").Exec(t.Context(), "systemctl", "enable", kafkaUnit)
-		mended <- err
+		repaired <- err
 	}()
 	wantAll(t, p.mustOps(t, 0, append(verify, "--exit-when-healthy", "--timeout", "1m")...).stdout, "is healthy: 1 ok")
-	if err := <-mended; err != nil {
+	if err := <-repaired; err != nil {
 		t.Fatal(err)
 	}
 

@@ -38,10 +38,10 @@ const strictConfig = `config:
 
 // Brokers restart in the same run in which writes begin, or cease, to need all replicas. No write is
 // refused for want of replicas in sync.
-func TestSoakTopicsTakeWritesWhileTheirMinISRChanges(t *testing.T) {
+func TestMinISR_TopicsStayWritableDuringChange_Soak(t *testing.T) {
 	p := newTestProject(t)
 	sweep := func() {
-		if _, err := testenv.Sweep(withoutEnd(t), strictStack); err != nil {
+		if _, err := testenv.Sweep(cleanupContext(t), strictStack); err != nil {
 			t.Error(err)
 		}
 	}
@@ -56,19 +56,19 @@ func TestSoakTopicsTakeWritesWhileTheirMinISRChanges(t *testing.T) {
 	}
 	wantAll(t, up("384m", "3"), "topic own needs all of its 3 replicas")
 	for _, change := range []struct{ heap, minISR string }{{"385m", "2"}, {"386m", "3"}} {
-		refused := writing(t, []string{"172.30.112.11:9092", "172.30.112.12:9092", "172.30.112.13:9092"}, "default", "own")
+		refused := startWriting(t, []string{"172.30.112.11:9092", "172.30.112.12:9092", "172.30.112.13:9092"}, "default", "own")
 		up(change.heap, change.minISR)
-		refusals, taken := refused()
-		if len(refusals) > 0 || taken < 100 {
-			t.Errorf("min.insync.replicas becomes %s: %d writes were taken, and %d refused: %v", change.minISR, taken, len(refusals), refusals[:min(3, len(refusals))])
+		refusals, accepted := refused()
+		if len(refusals) > 0 || accepted < 100 {
+			t.Errorf("min.insync.replicas becomes %s: %d writes were taken, and %d refused: %v", change.minISR, accepted, len(refusals), refusals[:min(3, len(refusals))])
 		}
-		t.Logf("min.insync.replicas becomes %s: %d writes were taken", change.minISR, taken)
+		t.Logf("min.insync.replicas becomes %s: %d writes were taken", change.minISR, accepted)
 	}
 	wantAll(t, up("386m", "3"), "nothing to change")
 }
 
 // writing writes to topics until it is asked which writes were refused for want of replicas in sync.
-func writing(t *testing.T, brokers []string, topics ...string) (end func() (refusals []string, taken int)) {
+func startWriting(t *testing.T, brokers []string, topics ...string) (end func() (refusals []string, accepted int)) {
 	t.Helper()
 	config := loadConfig()
 	config.Producer.Idempotent, config.Producer.Retry.Max = false, 0
@@ -77,7 +77,7 @@ func writing(t *testing.T, brokers []string, topics ...string) (end func() (refu
 		t.Fatal(err)
 	}
 	var refusals []string
-	var taken int
+	var accepted int
 	ctx, stop := context.WithCancel(t.Context())
 	var done sync.WaitGroup
 	done.Go(func() {
@@ -87,7 +87,7 @@ func writing(t *testing.T, brokers []string, topics ...string) (end func() (refu
 			_, _, err := producer.SendMessage(&sarama.ProducerMessage{Topic: topic, Value: sarama.StringEncoder("x")})
 			switch {
 			case err == nil:
-				taken++
+				accepted++
 			case errors.Is(err, sarama.ErrNotEnoughReplicas) || errors.Is(err, sarama.ErrNotEnoughReplicasAfterAppend):
 				refusals = append(refusals, fmt.Sprintf("%s %s: %v", time.Now().Format(time.TimeOnly), topic, err))
 			}
@@ -97,6 +97,6 @@ func writing(t *testing.T, brokers []string, topics ...string) (end func() (refu
 	return func() ([]string, int) {
 		stop()
 		done.Wait()
-		return refusals, taken
+		return refusals, accepted
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // The last test of the package: files are taken in the order of their names.
-func TestDownLeavesNothing(t *testing.T) {
+func TestDown_LeavesNothingBehind(t *testing.T) {
 	p := cluster(t)
 	refused := p.mustOps(t, 2, "down", "--stack", stackName)
 	wantAll(t, refused.stderr, "--yes")
@@ -29,7 +29,7 @@ func TestDownLeavesNothing(t *testing.T) {
 		t.Errorf("down left %s (stat says: %v)", state, err)
 	}
 	p.wantOnlyLogs(t, stackName)
-	var run shownRun
+	var run runJSON
 	p.decode(t, &run, "runs", "show", "last", "--stack", stackName)
 	if run.Outcome != "done" || run.Changed.Removed == 0 || !strings.HasPrefix(run.Command, "down ") {
 		t.Errorf("the last run is logged as %+v, want the down", run)

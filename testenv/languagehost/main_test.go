@@ -32,7 +32,7 @@ func newEngine(t *testing.T) (string, func()) {
 }
 
 // begin serves as the CLI starts it and returns a client, and how it ended.
-func begin(t *testing.T, ctx context.Context, args ...string) (pulumirpc.LanguageRuntimeClient, <-chan error) {
+func startServer(t *testing.T, ctx context.Context, args ...string) (pulumirpc.LanguageRuntimeClient, <-chan error) {
 	t.Helper()
 	out, stdout := io.Pipe()
 	ended := make(chan error, 1)
@@ -49,11 +49,11 @@ func begin(t *testing.T, ctx context.Context, args ...string) (pulumirpc.Languag
 	return pulumirpc.NewLanguageRuntimeClient(conn), ended
 }
 
-func TestItAnswersTheCLI(t *testing.T) {
+func TestServe_HandlesCLIRequests(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	engine, _ := newEngine(t)
-	client, ended := begin(t, ctx, "-v=9", "--logtostderr", engine)
+	client, ended := startServer(t, ctx, "-v=9", "--logtostderr", engine)
 	if info, err := client.GetPluginInfo(ctx, &emptypb.Empty{}); err != nil || info.Version != "" {
 		t.Errorf("GetPluginInfo: %v, %v; want no version", info, err)
 	}
@@ -75,21 +75,21 @@ func TestItAnswersTheCLI(t *testing.T) {
 	}
 }
 
-func TestItEndsWithTheEngine(t *testing.T) {
+func TestServe_ExitsWhenEngineStops(t *testing.T) {
 	engine, kill := newEngine(t)
-	_, ended := begin(t, t.Context(), engine)
+	_, ended := startServer(t, t.Context(), engine)
 	kill()
 	select {
 	case err := <-ended:
 		if err != nil {
 			t.Error(err)
 		}
-	case <-time.After(soon):
-		t.Errorf("still serving %v after the engine was gone", soon)
+	case <-time.After(testTimeout):
+		t.Errorf("still serving %v after the engine was gone", testTimeout)
 	}
 }
 
-func TestStartedByHandItSaysWhoStartsIt(t *testing.T) {
+func TestServe_RequiresEngineAddress(t *testing.T) {
 	err := serve(t.Context(), nil, io.Discard, io.Discard)
 	if err == nil || !strings.Contains(err.Error(), "CLI") {
 		t.Errorf("got %v, want an error that names the CLI", err)

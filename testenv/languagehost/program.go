@@ -19,7 +19,7 @@ import (
 
 // endGrace limits how long a program may take to end once it is interrupted. It
 // only declares resources, and has nothing to save.
-const endGrace = 5 * time.Second
+const exitGrace = 5 * time.Second
 
 // program returns the executable to run: the runtime's option `binary`, or one that
 // is built from the program's directory. Each directory has its own file, so that
@@ -53,7 +53,7 @@ func (h *host) run(ctx context.Context, path string, req *pulumirpc.RunRequest) 
 	cmd.Dir, cmd.Env = req.GetPwd(), environ
 	cmd.Stdout, cmd.Stderr = h.stdout, h.stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
-	cmd.WaitDelay = endGrace
+	cmd.WaitDelay = exitGrace
 	err = cmd.Run()
 	var exit *exec.ExitError
 	switch {

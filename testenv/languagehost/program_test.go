@@ -38,7 +38,7 @@ func script(t *testing.T, text string) *pulumirpc.RunRequest {
 	return &pulumirpc.RunRequest{Pwd: filepath.Dir(path), Info: &pulumirpc.ProgramInfo{Options: options}}
 }
 
-func TestAProgramGetsWhatTheSDKReads(t *testing.T) {
+func TestEnvironment_SetsSDKVariables(t *testing.T) {
 	req := &pulumirpc.RunRequest{
 		Organization: "organization", Project: "weir", Stack: "local", DryRun: true, Parallel: 4, MonitorAddress: "127.0.0.1:2",
 		Config: map[string]string{"weir:cluster": `{"name":"x"}`}, ConfigSecretKeys: []string{"weir:sshPassword"},
@@ -66,7 +66,7 @@ func TestAProgramGetsWhatTheSDKReads(t *testing.T) {
 	}
 }
 
-func TestHowAProgramEndsIsTold(t *testing.T) {
+func TestRun_ReportsExitStatus(t *testing.T) {
 	for _, c := range []struct {
 		name, text, failure string
 		bail                bool
@@ -88,7 +88,7 @@ func TestHowAProgramEndsIsTold(t *testing.T) {
 	}
 }
 
-func TestAProgramThatIsNotThereIsAnError(t *testing.T) {
+func TestRun_MissingBinary(t *testing.T) {
 	req := script(t, "")
 	if err := os.Remove(req.Info.Options.Fields["binary"].GetStringValue()); err != nil {
 		t.Fatal(err)
@@ -98,7 +98,7 @@ func TestAProgramThatIsNotThereIsAnError(t *testing.T) {
 	}
 }
 
-func TestAProgramIsBuiltAnewFromItsDirectory(t *testing.T) {
+func TestRun_RebuildsChangedProgram(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) {
 		t.Helper()
@@ -127,9 +127,9 @@ func main() { fmt.Println("`+word+`", os.Getenv("PULUMI_STACK")) }
 }
 
 // soon limits things that take milliseconds if they work.
-const soon = 30 * time.Second
+const testTimeout = 30 * time.Second
 
-func TestCancelEndsTheProgram(t *testing.T) {
+func TestCancel_InterruptsProgram(t *testing.T) {
 	begun, out := io.Pipe()
 	h := newHost(t, out)
 	type end struct {
@@ -152,7 +152,7 @@ func TestCancelEndsTheProgram(t *testing.T) {
 		if got.err == nil && got.res.Error == "" {
 			t.Errorf("got response %v without an error, want the program's interruption", got.res)
 		}
-	case <-time.After(soon):
-		t.Fatalf("the program still runs %v after Cancel", soon)
+	case <-time.After(testTimeout):
+		t.Fatalf("the program still runs %v after Cancel", testTimeout)
 	}
 }

@@ -20,16 +20,16 @@ type Ahead struct {
 }
 
 // notSaid is the last stable offset before any answer has reported it.
-const notSaid = -1
+const unknownStable = -1
 
 // Look asks a partition's leader for the state of its log from one offset up to, not
 // including, another. An error means that this is unknown: a leader that is silent,
 // slow or new proves nothing about the log.
-func Look(ctx context.Context, client sarama.Client, topic string, partition int32, from, until int64) (Ahead, error) {
-	r := NewReader(client, Place{topic, partition, from, noEpoch}, slog.New(slog.DiscardHandler))
+func Peek(ctx context.Context, client sarama.Client, topic string, partition int32, from, until int64) (Ahead, error) {
+	r := NewReader(client, Position{topic, partition, from, noEpoch}, slog.New(slog.DiscardHandler))
 	defer r.disconnect()
-	for r.place.Next < until {
-		found, known, err := r.look(ctx, until)
+	for r.pos.Next < until {
+		found, known, err := r.peek(ctx, until)
 		if known || err != nil {
 			return found, err
 		}
@@ -38,11 +38,11 @@ func Look(ctx context.Context, client sarama.Client, topic string, partition int
 }
 
 // look sends one request, and continues after records that no reader sees.
-func (r *Reader) look(ctx context.Context, until int64) (found Ahead, known bool, err error) {
-	r.stable = notSaid
+func (r *Reader) peek(ctx context.Context, until int64) (found Ahead, known bool, err error) {
+	r.stable = unknownStable
 	chunk, err := r.fetch(ctx)
 	if errors.Is(err, ErrOldFormat) { // older than transactions: each of them is seen
-		return Ahead{Next: r.place.Next}, true, nil
+		return Ahead{Next: r.pos.Next}, true, nil
 	}
 	if err != nil {
 		return Ahead{}, false, err
@@ -56,22 +56,22 @@ func (r *Reader) look(ctx context.Context, until int64) (found Ahead, known bool
 		return Ahead{}, false, records.Err()
 	}
 	if chunk.Next > chunk.From {
-		r.place.Next, r.place.LeaderEpoch = chunk.Next, chunk.LeaderEpoch
+		r.pos.Next, r.pos.LeaderEpoch = chunk.Next, chunk.LeaderEpoch
 		return Ahead{}, false, nil
 	}
-	return r.nothing(until)
+	return r.interpretEmpty(until)
 }
 
 // nothing interprets an answer without a batch. Brokers also send none if
 // compaction has deleted everything after the offset (LocalLog.read).
-func (r *Reader) nothing(until int64) (found Ahead, known bool, err error) {
+func (r *Reader) interpretEmpty(until int64) (found Ahead, known bool, err error) {
 	switch {
-	case r.stable == notSaid: // throttled: the log was not read
+	case r.stable == unknownStable: // throttled: the log was not read
 		return Ahead{}, false, nil
 	case r.HighWater() < until:
 		return Ahead{}, false, fmt.Errorf("the leader knows of records up to offset %d, and not yet of those up to %d", r.HighWater(), until)
 	case r.stable < until:
-		return Ahead{Next: max(r.place.Next, r.stable), Open: true}, true, nil
+		return Ahead{Next: max(r.pos.Next, r.stable), Open: true}, true, nil
 	}
 	return Ahead{Next: until}, true, nil
 }

@@ -38,7 +38,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // nextBatch reads the batch that data begins with. It is false where data ends
 // before the batch does: brokers cut the last one off.
-func nextBatch(data []byte) (b batch, rest []byte, whole bool, err error) {
+func nextBatch(data []byte) (b batch, rest []byte, complete bool, err error) {
 	if len(data) < crcStart {
 		return batch{}, nil, false, nil
 	}

@@ -43,26 +43,26 @@ func (c *Chunk) Release() {
 // Parse makes a chunk of record batches that a broker sent, or would have, to who
 // asked for them from an offset.
 func Parse(batches []byte, from int64) (Chunk, error) {
-	return newChunk(response{records: batches}, from, new(buffer), new(unpacker))
+	return newChunk(response{records: batches}, from, new(buffer), new(decompressor))
 }
 
 // newChunk makes a chunk of the response to a request from an offset.
-func newChunk(r response, from int64, memory *buffer, u *unpacker) (Chunk, error) {
+func newChunk(r response, from int64, memory *buffer, u *decompressor) (Chunk, error) {
 	c := Chunk{From: from, Next: from, LeaderEpoch: noEpoch, memory: memory}
 	memory.batches = memory.batches[:0]
 	transactions := newTransactions(r.aborted)
 	for data := r.records; len(data) > 0; {
-		b, rest, whole, err := nextBatch(data)
+		b, rest, complete, err := nextBatch(data)
 		if err != nil {
 			return Chunk{}, err
 		}
-		if !whole {
+		if !complete {
 			break
 		}
 		data = rest
-		if codec := b.attributes & codecMask; codec != plain {
+		if codec := b.attributes & codecMask; codec != codecNone {
 			start := len(memory.scratch)
-			if memory.scratch, err = u.unpack(memory.scratch, codec, b.records); err != nil {
+			if memory.scratch, err = u.decompress(memory.scratch, codec, b.records); err != nil {
 				return Chunk{}, fmt.Errorf("batch at offset %d: %w", b.base, err)
 			}
 			b.records = memory.scratch[start:]

@@ -47,7 +47,7 @@ func log(batches ...fetchtest.Batch) (data []byte) {
 // aborted transactions.
 func chunkOf(t *testing.T, from int64, aborted []transaction, batches ...fetchtest.Batch) Chunk {
 	t.Helper()
-	c, err := newChunk(response{records: log(batches...), aborted: aborted}, from, new(buffer), new(unpacker))
+	c, err := newChunk(response{records: log(batches...), aborted: aborted}, from, new(buffer), new(decompressor))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func offsets(t *testing.T, c Chunk) (all []int64) {
 	return all
 }
 
-func TestAChunkShowsExactlyTheCommittedRecords(t *testing.T) {
+func TestChunk_ContainsOnlyCommittedRecords(t *testing.T) {
 	type aborted = []transaction
 	type batches = []fetchtest.Batch
 	outside := plainBatch(0, 0, 0)
@@ -108,7 +108,7 @@ func TestAChunkShowsExactlyTheCommittedRecords(t *testing.T) {
 	}
 }
 
-func TestABatchThatIsCutOffIsLeftForTheNextFetch(t *testing.T) {
+func TestParse_IgnoresTruncatedLastBatch(t *testing.T) {
 	first, second := log(plainBatch(0, 1, 0, 1)), log(plainBatch(2, 3, 2, 3))
 	for cut := range second {
 		chunk, err := Parse(append(slices.Clone(first), second[:cut]...), 0)
@@ -118,7 +118,7 @@ func TestABatchThatIsCutOffIsLeftForTheNextFetch(t *testing.T) {
 	}
 }
 
-func TestAChunkKnowsTheEpochOfItsLastRecord(t *testing.T) {
+func TestChunk_ReportsLeaderEpochOfLastRecord(t *testing.T) {
 	a, b := plainBatch(0, 0, 0), plainBatch(1, 1, 1)
 	a.LeaderEpoch, b.LeaderEpoch = 4, 6
 	if c := chunkOf(t, 0, nil, a, b); c.LeaderEpoch != 6 {
@@ -126,7 +126,7 @@ func TestAChunkKnowsTheEpochOfItsLastRecord(t *testing.T) {
 	}
 }
 
-func TestRecordsHaveTheTimeTheTopicSays(t *testing.T) {
+func TestRecord_HonorsTimestampType(t *testing.T) {
 	appended := plainBatch(0, 0, 0)
 	appended.Attributes |= fetchtest.LogAppendTime
 	timeless := plainBatch(0, 0, 0)
@@ -144,7 +144,7 @@ func TestRecordsHaveTheTimeTheTopicSays(t *testing.T) {
 	}
 }
 
-func TestEveryCodecGivesTheSameRecords(t *testing.T) {
+func TestChunk_DecompressesAllCodecs(t *testing.T) {
 	b := fetchtest.Batch{First: 3, Last: 202}
 	for offset := b.First; offset <= b.Last; offset++ {
 		b.Records = append(b.Records, fetchtest.Record{
@@ -152,7 +152,7 @@ func TestEveryCodecGivesTheSameRecords(t *testing.T) {
 			Headers: []fetchtest.Header{{Key: "a", Value: "1"}, {Key: "b", Value: fmt.Sprint(offset)}},
 		})
 	}
-	memory, u := new(buffer), new(unpacker) // both are used again
+	memory, u := new(buffer), new(decompressor) // both are used again
 	for codec, name := range []string{"plain", "gzip", "snappy", "lz4", "zstd", "framed snappy"} {
 		t.Run(name, func(t *testing.T) {
 			b.Attributes, b.Xerial = int16(codec), codec == 5
@@ -179,7 +179,7 @@ func TestEveryCodecGivesTheSameRecords(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeReadRightIsAnError(t *testing.T) {
+func TestParse_RejectsMalformedBatches(t *testing.T) {
 	good := log(plainBatch(0, 0, 0))
 	change := func(at int, to byte) []byte {
 		data := slices.Clone(good)
@@ -211,15 +211,15 @@ func TestWhatCannotBeReadRightIsAnError(t *testing.T) {
 	}
 }
 
-func TestWalkingRecordsAllocatesNothing(t *testing.T) {
+func TestCursor_DoesNotAllocatePerRecord(t *testing.T) {
 	values := make([]string, 1000)
 	for i := range values {
 		values[i] = "page37|5|1.5119122|-1"
 	}
 	batch := fetchtest.Values(0, 1000, values...)
-	for _, codec := range []int16{plain, fetchtest.LZ4, fetchtest.Snappy, fetchtest.Zstd} {
+	for _, codec := range []int16{codecNone, fetchtest.LZ4, fetchtest.Snappy, fetchtest.Zstd} {
 		batch.Attributes = codec
-		data, memory, u := batch.Bytes(), new(buffer), new(unpacker)
+		data, memory, u := batch.Bytes(), new(buffer), new(decompressor)
 		seen := 0
 		allocated := testing.AllocsPerRun(10, func() {
 			memory.scratch = memory.scratch[:0]
@@ -272,7 +272,7 @@ func BenchmarkWalk(b *testing.B) {
 	for i := range values {
 		values[i] = fmt.Sprintf("page%d|5|1.5119122|-1", i%100)
 	}
-	data, memory, u, seen := log(fetchtest.Values(0, 1000, values...)), new(buffer), new(unpacker), 0
+	data, memory, u, seen := log(fetchtest.Values(0, 1000, values...)), new(buffer), new(decompressor), 0
 	b.ReportAllocs()
 	for b.Loop() {
 		chunk, err := newChunk(response{records: data}, 0, memory, u)

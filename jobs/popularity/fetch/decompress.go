@@ -15,21 +15,21 @@ import (
 
 // maxUnpacked bounds what a response's records may be once decompressed, so that
 // a hostile batch cannot fill the memory.
-const maxUnpacked = 1 << 30
+const maxDecompressed = 1 << 30
 
-var errUnpacked = fmt.Errorf("records that are larger than %d bytes when decompressed", maxUnpacked)
+var errTooLarge = fmt.Errorf("records that are larger than %d bytes when decompressed", maxDecompressed)
 
 // Codecs, as a batch's attributes tell them.
 const (
-	plain = iota
-	gzipped
-	snapped
-	lz4ed
-	zstded
+	codecNone = iota
+	codecGzip
+	codecSnappy
+	codecLZ4
+	codecZstd
 )
 
 // unpacker decompresses; it keeps its tables between batches.
-type unpacker struct {
+type decompressor struct {
 	input bytes.Reader
 	gzip  *gzip.Reader
 	lz4   *lz4.Reader
@@ -37,10 +37,10 @@ type unpacker struct {
 }
 
 // unpack appends the decompressed records.
-func (u *unpacker) unpack(dst []byte, codec int16, records []byte) (unpacked []byte, err error) {
+func (u *decompressor) decompress(dst []byte, codec int16, records []byte) (out []byte, err error) {
 	u.input.Reset(records)
 	switch codec {
-	case gzipped:
+	case codecGzip:
 		if u.gzip == nil {
 			u.gzip = new(gzip.Reader)
 		}
@@ -48,17 +48,17 @@ func (u *unpacker) unpack(dst []byte, codec int16, records []byte) (unpacked []b
 			return dst, err
 		}
 		return readAll(dst, u.gzip)
-	case snapped:
-		return unsnap(dst, records)
-	case lz4ed:
+	case codecSnappy:
+		return decodeSnappy(dst, records)
+	case codecLZ4:
 		if u.lz4 == nil {
 			u.lz4 = lz4.NewReader(nil)
 		}
 		u.lz4.Reset(&u.input)
 		return readAll(dst, u.lz4)
-	case zstded:
+	case codecZstd:
 		if u.zstd == nil {
-			if u.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxUnpacked)); err != nil {
+			if u.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxDecompressed)); err != nil {
 				return dst, err
 			}
 		}
@@ -70,10 +70,10 @@ func (u *unpacker) unpack(dst []byte, codec int16, records []byte) (unpacked []b
 
 // readAll appends everything that r returns.
 func readAll(dst []byte, r io.Reader) ([]byte, error) {
-	const least = 4096
+	const minRead = 4096
 	for {
-		if cap(dst)-len(dst) < least {
-			dst = append(dst, make([]byte, max(least, len(dst)))...)[:len(dst)]
+		if cap(dst)-len(dst) < minRead {
+			dst = append(dst, make([]byte, max(minRead, len(dst)))...)[:len(dst)]
 		}
 		n, err := r.Read(dst[len(dst):cap(dst)])
 		dst = dst[:len(dst)+n]
@@ -82,8 +82,8 @@ func readAll(dst []byte, r io.Reader) ([]byte, error) {
 			return dst, nil
 		case err != nil:
 			return dst, err
-		case len(dst) > maxUnpacked:
-			return dst, errUnpacked
+		case len(dst) > maxDecompressed:
+			return dst, errTooLarge
 		}
 	}
 }
@@ -92,9 +92,9 @@ func readAll(dst []byte, r io.Reader) ([]byte, error) {
 // use: eight bytes, two versions of four bytes, then blocks with their length.
 const xerial = "\x82SNAPPY\x00"
 
-func unsnap(dst, records []byte) ([]byte, error) {
+func decodeSnappy(dst, records []byte) ([]byte, error) {
 	if !bytes.HasPrefix(records, []byte(xerial)) {
-		return unsnapBlock(dst, records)
+		return decodeSnappyBlock(dst, records)
 	}
 	const header = len(xerial) + 8
 	if len(records) < header {
@@ -106,7 +106,7 @@ func unsnap(dst, records []byte) ([]byte, error) {
 		}
 		end := 4 + binary.BigEndian.Uint32(records)
 		var err error
-		if dst, err = unsnapBlock(dst, records[4:end]); err != nil {
+		if dst, err = decodeSnappyBlock(dst, records[4:end]); err != nil {
 			return dst, err
 		}
 		records = records[end:]
@@ -114,13 +114,13 @@ func unsnap(dst, records []byte) ([]byte, error) {
 	return dst, nil
 }
 
-func unsnapBlock(dst, block []byte) ([]byte, error) {
+func decodeSnappyBlock(dst, block []byte) ([]byte, error) {
 	size, err := snappy.DecodedLen(block)
 	if err != nil {
 		return dst, err
 	}
-	if len(dst)+size > maxUnpacked {
-		return dst, errUnpacked
+	if len(dst)+size > maxDecompressed {
+		return dst, errTooLarge
 	}
 	start := len(dst)
 	if cap(dst)-start < size {

@@ -9,13 +9,13 @@ import (
 // fetchOld asks a broker before 0.10 by way of the client library, whose message
 // sets are few enough for such a cluster.
 func (c *conn) fetchOld(r request) (response, error) {
-	ask := &sarama.FetchRequest{MaxWaitTime: int32(maxWait.Milliseconds()), MinBytes: 1}
-	ask.AddBlock(r.topic, r.partition, r.offset, r.maxBytes, noEpoch)
-	answer, err := c.Broker.Fetch(ask)
+	req := &sarama.FetchRequest{MaxWaitTime: int32(maxWait.Milliseconds()), MinBytes: 1}
+	req.AddBlock(r.topic, r.partition, r.offset, r.maxBytes, noEpoch)
+	resp, err := c.Broker.Fetch(req)
 	if err != nil {
 		return response{}, err
 	}
-	block := answer.GetBlock(r.topic, r.partition)
+	block := resp.GetBlock(r.topic, r.partition)
 	if block == nil {
 		return response{}, nil
 	}

@@ -18,7 +18,7 @@ func Range(ctx context.Context, client sarama.Client, topic string, partition in
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	chunks, done := make(chan Chunk), make(chan error, 1)
-	place := Place{Topic: topic, Partition: partition, Next: from, LeaderEpoch: noEpoch}
+	place := Position{Topic: topic, Partition: partition, Next: from, LeaderEpoch: noEpoch}
 	go func() { done <- NewReader(client, place, slog.New(slog.DiscardHandler)).Run(ctx, chunks) }()
 	for {
 		select {

@@ -25,7 +25,7 @@ const (
 	endGrace = 30 * time.Second
 	// longestPause bounds how long one answer may make us wait: it is a broker's
 	// quota window, and more than that is asked for again.
-	longestPause = time.Second
+	maxThrottle = time.Second
 )
 
 // OffsetError says that a partition's log does not hold the offset to read next,
@@ -54,7 +54,7 @@ func (e *OffsetError) Error() string {
 }
 
 // Place is the position in a partition at which to read.
-type Place struct {
+type Position struct {
 	Topic     string
 	Partition int32
 	// Next is the offset of the next record, LeaderEpoch the epoch under which the
@@ -67,30 +67,30 @@ type Place struct {
 // leader, because a broker answers one request at a time on a connection.
 type Reader struct {
 	client sarama.Client
-	place  Place
+	pos    Position
 	log    *slog.Logger
 
-	unpacker  unpacker
-	free      chan *buffer
-	highWater atomic.Int64
-	heard     atomic.Int64 // UnixNano
-	stable    int64        // the last stable offset, as the leader last said
-	conn      *conn        // nil while not connected
-	epoch     int32        // the leader's, as known when connected
-	failures  int          // in a row
-	said      string       // the last problem that was logged
-	beyond    time.Time    // since when the log does not seem to hold our place
+	unpacker        decompressor
+	free            chan *buffer
+	highWater       atomic.Int64
+	lastResponse    atomic.Int64 // UnixNano
+	stable          int64        // the last stable offset, as the leader last said
+	conn            *conn        // nil while not connected
+	epoch           int32        // the leader's, as known when connected
+	failures        int          // in a row
+	lastLogged      string       // the last problem that was logged
+	outOfRangeSince time.Time    // since when the log does not seem to hold our place
 }
 
 // buffers is the number of chunks that may be in use without new memory: one is
 // counted, one waits, one is read.
-const buffers = 3
+const poolSize = 3
 
 // NewReader returns a reader that begins at a place.
-func NewReader(client sarama.Client, place Place, log *slog.Logger) *Reader {
+func NewReader(client sarama.Client, pos Position, log *slog.Logger) *Reader {
 	return &Reader{
-		client: client, place: place, free: make(chan *buffer, buffers),
-		log: log.With("topic", place.Topic, "partition", place.Partition),
+		client: client, pos: pos, free: make(chan *buffer, poolSize),
+		log: log.With("topic", pos.Topic, "partition", pos.Partition),
 	}
 }
 
@@ -100,8 +100,8 @@ func (r *Reader) HighWater() int64 { return r.highWater.Load() }
 
 // Heard returns the time at which the leader last reported the state of the partition;
 // the zero time before that.
-func (r *Reader) Heard() time.Time {
-	if at := r.heard.Load(); at != 0 {
+func (r *Reader) LastResponse() time.Time {
+	if at := r.lastResponse.Load(); at != 0 {
 		return time.Unix(0, at)
 	}
 	return time.Time{}
@@ -130,7 +130,7 @@ func (r *Reader) Run(ctx context.Context, out chan<- Chunk) error {
 		}
 		select {
 		case out <- chunk:
-			r.place.Next, r.place.LeaderEpoch = chunk.Next, chunk.LeaderEpoch
+			r.pos.Next, r.pos.LeaderEpoch = chunk.Next, chunk.LeaderEpoch
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -143,17 +143,17 @@ func (r *Reader) fetch(ctx context.Context) (Chunk, error) {
 		return Chunk{}, err
 	}
 	memory := r.buffer()
-	answer, err := r.conn.fetch(request{
-		topic: r.place.Topic, partition: r.place.Partition, offset: r.place.Next,
-		leaderEpoch: r.epoch, lastEpoch: r.place.LeaderEpoch, maxBytes: maxBytes,
+	resp, err := r.conn.fetch(request{
+		topic: r.pos.Topic, partition: r.pos.Partition, offset: r.pos.Next,
+		leaderEpoch: r.epoch, lastEpoch: r.pos.LeaderEpoch, maxBytes: maxBytes,
 	}, memory)
 	if err != nil {
 		return Chunk{}, fmt.Errorf("fetch from %s: %w", r.conn.Broker.Addr(), err)
 	}
-	if err := pause(ctx, answer.throttle); err != nil {
+	if err := pause(ctx, resp.throttle); err != nil {
 		return Chunk{}, err
 	}
-	return r.read(answer, memory)
+	return r.read(resp, memory)
 }
 
 func (r *Reader) buffer() *buffer {
@@ -171,41 +171,41 @@ func pause(ctx context.Context, milliseconds int32) error {
 		return nil
 	}
 	select {
-	case <-time.After(min(time.Duration(milliseconds)*time.Millisecond, longestPause)):
+	case <-time.After(min(time.Duration(milliseconds)*time.Millisecond, maxThrottle)):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-func (r *Reader) read(answer response, memory *buffer) (Chunk, error) {
-	nothing := Chunk{From: r.place.Next, Next: r.place.Next, memory: memory, free: r.free}
+func (r *Reader) read(resp response, memory *buffer) (Chunk, error) {
+	empty := Chunk{From: r.pos.Next, Next: r.pos.Next, memory: memory, free: r.free}
 	switch {
-	case !answer.present && answer.throttle > 0:
-		return nothing, nil
-	case !answer.present && answer.err == sarama.ErrNoError:
+	case !resp.present && resp.throttle > 0:
+		return empty, nil
+	case !resp.present && resp.err == sarama.ErrNoError:
 		return Chunk{}, sarama.ErrIncompleteResponse
-	case answer.err != sarama.ErrNoError:
-		return Chunk{}, answer.err
-	case answer.diverges:
-		return Chunk{}, r.offsetError(answer.logStart, answer.divergedAt, true)
+	case resp.err != sarama.ErrNoError:
+		return Chunk{}, resp.err
+	case resp.diverges:
+		return Chunk{}, r.offsetError(resp.logStart, resp.divergedAt, true)
 	}
-	r.highWater.Store(answer.highWater)
-	r.heard.Store(time.Now().UnixNano())
-	r.stable = answer.lastStable
-	if answer.old != nil {
-		chunk := newOldChunk(answer.old, r.place.Next, memory)
+	r.highWater.Store(resp.highWater)
+	r.lastResponse.Store(time.Now().UnixNano())
+	r.stable = resp.lastStable
+	if resp.old != nil {
+		chunk := newOldChunk(resp.old, r.pos.Next, memory)
 		chunk.free = r.free
 		return chunk, nil
 	}
-	chunk, err := newChunk(answer, r.place.Next, memory, &r.unpacker)
+	chunk, err := newChunk(resp, r.pos.Next, memory, &r.unpacker)
 	chunk.free = r.free
 	return chunk, err
 }
 
 func (r *Reader) offsetError(start, end int64, diverged bool) *OffsetError {
 	return &OffsetError{
-		Topic: r.place.Topic, Partition: r.place.Partition, Offset: r.place.Next,
+		Topic: r.pos.Topic, Partition: r.pos.Partition, Offset: r.pos.Next,
 		LogStart: start, LogEnd: end, Diverged: diverged,
 	}
 }
@@ -215,7 +215,7 @@ func (r *Reader) connect(ctx context.Context) error {
 	if r.conn != nil {
 		return nil
 	}
-	leader, epoch, err := r.client.LeaderAndEpoch(r.place.Topic, r.place.Partition)
+	leader, epoch, err := r.client.LeaderAndEpoch(r.pos.Topic, r.pos.Partition)
 	if err != nil {
 		return fmt.Errorf("find the leader: %w", err)
 	}
@@ -238,66 +238,66 @@ func (r *Reader) disconnect() {
 // other is logged, and after a pause the leader is looked up again.
 func (r *Reader) recover(ctx context.Context, err error) error {
 	if errors.Is(err, ErrOldFormat) {
-		return fmt.Errorf("topic %s partition %d: %w", r.place.Topic, r.place.Partition, err)
+		return fmt.Errorf("topic %s partition %d: %w", r.pos.Topic, r.pos.Partition, err)
 	}
 	var gone *OffsetError
 	if errors.Is(err, sarama.ErrOffsetOutOfRange) {
 		gone = r.outOfRange()
 	}
 	if gone != nil || errors.As(err, &gone) {
-		if fatal := r.doubt(gone); fatal != nil {
+		if fatal := r.fatalOffsetError(gone); fatal != nil {
 			return fatal
 		}
 	}
 	r.disconnect()
 	r.failures++
-	if err.Error() != r.said {
-		r.said = err.Error()
-		r.log.Warn("cannot read, retrying", "offset", r.place.Next, "error", err)
+	if err.Error() != r.lastLogged {
+		r.lastLogged = err.Error()
+		r.log.Warn("cannot read, retrying", "offset", r.pos.Next, "error", err)
 	}
 	if cluster.Pause(ctx, r.failures) != nil {
 		return ctx.Err()
 	}
-	if err := r.client.RefreshMetadata(r.place.Topic); err != nil {
+	if err := r.client.RefreshMetadata(r.pos.Topic); err != nil {
 		r.log.Debug("no metadata", "error", err)
 	}
 	return nil
 }
 
 func (r *Reader) recovered() {
-	if r.said != "" {
-		r.log.Info("reading again", "offset", r.place.Next)
+	if r.lastLogged != "" {
+		r.log.Info("reading again", "offset", r.pos.Next)
 	}
-	r.failures, r.said, r.beyond = 0, "", time.Time{}
+	r.failures, r.lastLogged, r.outOfRangeSince = 0, "", time.Time{}
 }
 
 // outOfRange asks for the log's range and returns the error in our place; nil if
 // that cannot be determined, and the next attempt asks again.
 func (r *Reader) outOfRange() *OffsetError {
-	start, err := r.client.GetOffset(r.place.Topic, r.place.Partition, sarama.OffsetOldest)
+	start, err := r.client.GetOffset(r.pos.Topic, r.pos.Partition, sarama.OffsetOldest)
 	if err != nil {
 		return nil
 	}
-	end, err := r.client.GetOffset(r.place.Topic, r.place.Partition, sarama.OffsetNewest)
+	end, err := r.client.GetOffset(r.pos.Topic, r.pos.Partition, sarama.OffsetNewest)
 	if err != nil {
 		return nil
 	}
 	// Where the range holds our offset, the leader does not know the epoch of the
 	// record before it.
-	return r.offsetError(start, end, start <= r.place.Next && r.place.Next <= end)
+	return r.offsetError(start, end, start <= r.pos.Next && r.pos.Next <= end)
 }
 
 // doubt returns the error in our place: at once if records were deleted, and
 // otherwise if the error persists for a while.
-func (r *Reader) doubt(problem *OffsetError) error {
-	if !problem.Diverged && problem.Offset < problem.LogStart {
-		return problem
+func (r *Reader) fatalOffsetError(offsetErr *OffsetError) error {
+	if !offsetErr.Diverged && offsetErr.Offset < offsetErr.LogStart {
+		return offsetErr
 	}
-	if r.beyond.IsZero() {
-		r.beyond = time.Now()
+	if r.outOfRangeSince.IsZero() {
+		r.outOfRangeSince = time.Now()
 	}
-	if time.Since(r.beyond) > endGrace {
-		return problem
+	if time.Since(r.outOfRangeSince) > endGrace {
+		return offsetErr
 	}
 	return nil
 }

@@ -11,10 +11,10 @@ import (
 )
 
 func newTestReader(next int64) *Reader {
-	return NewReader(nil, Place{"t", 3, next, 4}, slog.New(slog.DiscardHandler))
+	return NewReader(nil, Position{"t", 3, next, 4}, slog.New(slog.DiscardHandler))
 }
 
-func TestReadReportsWhatTheBrokerSays(t *testing.T) {
+func TestReader_HandlesFetchResponses(t *testing.T) {
 	r := newTestReader(10)
 	chunk, err := r.read(response{present: true, highWater: 12, records: log(plainBatch(10, 11, 10, 11))}, new(buffer))
 	if err != nil || chunk.From != 10 || chunk.Next != 12 || r.HighWater() != 12 {
@@ -31,28 +31,28 @@ func TestReadReportsWhatTheBrokerSays(t *testing.T) {
 	}
 }
 
-func TestALogThatWasCutIsReportedOnceItCannotPass(t *testing.T) {
+func TestReader_ReportsTruncationAfterGracePeriod(t *testing.T) {
 	r := newTestReader(10)
 	_, err := r.read(response{present: true, diverges: true, divergedAt: 7}, new(buffer))
 	var gone *OffsetError
 	if !errors.As(err, &gone) || !gone.Diverged || gone.LogEnd != 7 {
 		t.Fatalf("got %v, want that the log was cut at 7", err)
 	}
-	if err := r.doubt(gone); err != nil {
+	if err := r.fatalOffsetError(gone); err != nil {
 		t.Errorf("gave up at once: %v", err)
 	}
-	r.beyond = time.Now().Add(-endGrace - time.Second)
-	if err := r.doubt(gone); !errors.Is(err, gone) {
+	r.outOfRangeSince = time.Now().Add(-endGrace - time.Second)
+	if err := r.fatalOffsetError(gone); !errors.Is(err, gone) {
 		t.Errorf("did not give up after %s: %v", endGrace, err)
 	}
 	r.recovered()
 	deleted := &OffsetError{Offset: 5, LogStart: 9}
-	if err := r.doubt(deleted); err == nil {
+	if err := r.fatalOffsetError(deleted); err == nil {
 		t.Error("went on although records were deleted")
 	}
 }
 
-func TestOffsetErrorSaysWhatIsMissing(t *testing.T) {
+func TestOffsetError_Message(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		err  OffsetError
@@ -70,7 +70,7 @@ func TestOffsetErrorSaysWhatIsMissing(t *testing.T) {
 	}
 }
 
-func TestBuffersGoRound(t *testing.T) {
+func TestReader_ReusesReleasedBuffers(t *testing.T) {
 	r := newTestReader(0)
 	b := r.buffer()
 	chunk, err := r.read(response{present: true}, b)

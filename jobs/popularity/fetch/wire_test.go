@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func TestRequestsAreThoseOfTheProtocolGuide(t *testing.T) {
+func TestRequest_EncodingMatchesProtocolGuide(t *testing.T) {
 	r := request{topic: "to", partition: 3, offset: 0x0102, leaderEpoch: 5, lastEpoch: 4, maxBytes: 0x1000}
 	for _, c := range []struct {
 		version int16
@@ -32,7 +32,7 @@ func TestRequestsAreThoseOfTheProtocolGuide(t *testing.T) {
 }
 
 // answer returns a response in the encoding of a version: of another partition, and of this one.
-func answer(version int16, p kmsg.FetchResponseTopicPartition) []byte {
+func encodeResponse(version int16, p kmsg.FetchResponseTopicPartition) []byte {
 	all := kmsg.NewFetchResponse()
 	all.Version, all.ThrottleMillis = version, 3
 	topic, other := kmsg.NewFetchResponseTopic(), kmsg.NewFetchResponseTopicPartition()
@@ -56,7 +56,7 @@ func partition() kmsg.FetchResponseTopicPartition {
 	return p
 }
 
-func TestResponsesOfAllVersionsAreRead(t *testing.T) {
+func TestParseResponse_AllVersions(t *testing.T) {
 	for version := int16(oldestFetch); version <= newestFetch; version++ {
 		want := response{
 			throttle: 3, present: true, err: sarama.ErrOffsetOutOfRange, highWater: 12, lastStable: 11, logStart: 2,
@@ -68,7 +68,7 @@ func TestResponsesOfAllVersionsAreRead(t *testing.T) {
 		if version >= 12 {
 			want.diverges, want.divergedAt = true, 9
 		}
-		frame := answer(version, partition())
+		frame := encodeResponse(version, partition())
 		got, err := parse(frame, version, 7, 3)
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("version %d: %+v, %v; want %+v", version, got, err, want)
@@ -86,7 +86,7 @@ func TestResponsesOfAllVersionsAreRead(t *testing.T) {
 
 func FuzzResponse(f *testing.F) {
 	for version := int16(oldestFetch); version <= newestFetch; version++ {
-		f.Add(answer(version, partition()), version)
+		f.Add(encodeResponse(version, partition()), version)
 	}
 	f.Fuzz(func(_ *testing.T, frame []byte, version int16) {
 		_, _ = parse(frame, version, 7, 3) // it must come back, and not take much memory

@@ -15,7 +15,7 @@ import (
 const Rebuild = ".weir-popularity-rebuild"
 
 // Open reports whether there is such a request in a calculator's working directory.
-func Open(dir, name string) bool {
+func Pending(dir, name string) bool {
 	_, err := os.Stat(filepath.Join(dir, name))
 	return err == nil
 }

@@ -6,26 +6,26 @@ import (
 	"testing"
 )
 
-func TestARequestIsHeededOnce(t *testing.T) {
+func TestRequest_PendingUntilDone(t *testing.T) {
 	dir := t.TempDir()
-	if Open(dir, Rebuild) || Done(dir, Rebuild) != nil {
+	if Pending(dir, Rebuild) || Done(dir, Rebuild) != nil {
 		t.Error("where nobody asked, there is a request, or none to take away is an error")
 	}
 	for _, name := range []string{"rebuild", Rebuild} { // the first is somebody's own
-		if Open(dir, Rebuild) {
+		if Pending(dir, Rebuild) {
 			t.Error("another file is taken for a request")
 		}
 		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if !Open(dir, Rebuild) {
+	if !Pending(dir, Rebuild) {
 		t.Error("a request is not seen")
 	}
-	if err := Done(dir, Rebuild); err != nil || Open(dir, Rebuild) {
+	if err := Done(dir, Rebuild); err != nil || Pending(dir, Rebuild) {
 		t.Errorf("got %v, and the request is there still", err)
 	}
-	if !Open(dir, "rebuild") {
+	if !Pending(dir, "rebuild") {
 		t.Error("a file of somebody's own is gone")
 	}
 }

@@ -12,9 +12,9 @@ import (
 
 // The example reader of docs/examples is another program that reads the topic by its
 // description alone.
-func TestTheExampleReaderAddsUpWhatIsPublished(t *testing.T) {
+func TestExampleConsumer_SumsPublishedTotals(t *testing.T) {
 	var lines bytes.Buffer
-	say := func(state string, partition int32, page string, clicks, likes int64, stay uint64) {
+	emit := func(state string, partition int32, page string, clicks, likes int64, stay uint64) {
 		p := Page{State: state, Epoch: 1, Next: 9, Sums: behavior.Sums{N: 1, Clicks: clicks, StayNano: behavior.Uint128{Lo: stay}, Like: likes}}
 		value, err := p.Encode()
 		if err != nil {
@@ -22,14 +22,14 @@ func TestTheExampleReaderAddsUpWhatIsPublished(t *testing.T) {
 		}
 		fmt.Fprintf(&lines, "%s\t%s\n", PageKey(partition, page), value)
 	}
-	say("1", 0, "of an earlier state", 99, 0, 0)
-	say("2", 0, "a/b|热", 1, 0, 0)
-	say("2", 0, "a/b|热", 4, -1, 1_500_000_001) // the last one counts
-	say("2", 1, "a/b|热", 1, 0, 0)              // and so does each partition
-	say("2", 2, "deleted", 50, 0, 0)
+	emit("1", 0, "of an earlier state", 99, 0, 0)
+	emit("2", 0, "a/b|热", 1, 0, 0)
+	emit("2", 0, "a/b|热", 4, -1, 1_500_000_001) // the last one counts
+	emit("2", 1, "a/b|热", 1, 0, 0)              // and so does each partition
+	emit("2", 2, "deleted", 50, 0, 0)
 	fmt.Fprintf(&lines, "%s\tnull\n%s\t{\"state\":\"2\"}\n%s\t{}\n", PageKey(2, "deleted"), MarkerKey(2), TopKey)
 	for i := range 12 {
-		say("2", 0, fmt.Sprintf("page%02d", i), 1, 0, 0)
+		emit("2", 0, fmt.Sprintf("page%02d", i), 1, 0, 0)
 	}
 	reader := exec.CommandContext(t.Context(), "python3", "../../../docs/examples/popular.py")
 	reader.Stdin = &lines

@@ -132,8 +132,8 @@ func (p Page) Encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	const room = 256
-	dst := append(append(make([]byte, 0, room), `{"state":`...), state...)
+	const initialCap = 256
+	dst := append(append(make([]byte, 0, initialCap), `{"state":`...), state...)
 	dst = strconv.AppendInt(append(dst, `,"epoch":`...), p.Epoch, 10)
 	dst = strconv.AppendInt(append(dst, `,"from":`...), p.From, 10)
 	dst = strconv.AppendInt(append(dst, `,"next":`...), p.Next, 10)

@@ -21,7 +21,7 @@ func sums(n int64) behavior.Sums {
 }
 
 // wire encodes and decodes.
-func wire(t *testing.T, key string, value interface{ Encode() ([]byte, error) }) Message {
+func roundTrip(t *testing.T, key string, value interface{ Encode() ([]byte, error) }) Message {
 	t.Helper()
 	text, err := value.Encode()
 	if err != nil {
@@ -34,27 +34,27 @@ func wire(t *testing.T, key string, value interface{ Encode() ([]byte, error) })
 	return m
 }
 
-func TestMessagesSurviveTheWire(t *testing.T) {
+func TestMessages_RoundTrip(t *testing.T) {
 	added := sums(1)
 	page := Page{State: "s1", Epoch: 3, From: 7, Next: 9, Sums: sums(4), Added: &added}
-	if m := wire(t, PageKey(2, `a/b "é"`), page); m.Partition != 2 || m.PageID != `a/b "é"` || !reflect.DeepEqual(*m.Page, page) {
+	if m := roundTrip(t, PageKey(2, `a/b "é"`), page); m.Partition != 2 || m.PageID != `a/b "é"` || !reflect.DeepEqual(*m.Page, page) {
 		t.Errorf("got %+v", m)
 	}
 	late := Page{State: "s1", Epoch: 3, From: -1, Next: 9, Sums: sums(4)}
-	if m := wire(t, PageKey(2, "p"), late); !reflect.DeepEqual(*m.Page, late) {
+	if m := roundTrip(t, PageKey(2, "p"), late); !reflect.DeepEqual(*m.Page, late) {
 		t.Errorf("got %+v", m.Page)
 	}
 	marker := Marker{Position: position(9), From: 7, Changes: 1, Pages: 2, Total: sums(5)}
-	if m := wire(t, MarkerKey(2), marker); m.Partition != 2 || *m.Marker != marker {
+	if m := roundTrip(t, MarkerKey(2), marker); m.Partition != 2 || *m.Marker != marker {
 		t.Errorf("got %+v", m.Marker)
 	}
 	top := Top{Topic: "t", State: "s1", Time: 4, Offsets: map[int32]int64{0: 3, 1: 2}, Weights: "1,1,1", Pages: []Ranked{{Page: "p", Popularity: "1.5"}}}
-	if m := wire(t, TopKey, top); !reflect.DeepEqual(*m.Top, top) {
+	if m := roundTrip(t, TopKey, top); !reflect.DeepEqual(*m.Top, top) {
 		t.Errorf("got %+v", m.Top)
 	}
 }
 
-func TestTheWireFormIsReadableText(t *testing.T) {
+func TestPage_EncodesAsExpectedJSON(t *testing.T) {
 	added := behavior.Sums{N: 1, Clicks: 5, StayNano: behavior.Uint128{Lo: 1511912200}, Like: -1}
 	text, err := Page{State: "s", Epoch: 3, From: 7, Next: 9, Sums: added, Added: &added}.Encode()
 	const want = `{"state":"s","epoch":3,"from":7,"next":9,` +
@@ -64,7 +64,7 @@ func TestTheWireFormIsReadableText(t *testing.T) {
 	}
 }
 
-func TestDecodeRefusesNonsense(t *testing.T) {
+func TestDecode_RejectsInvalidMessages(t *testing.T) {
 	const page = `{"state":"s","from":1,"next":2,"sums":{},"added":{}}`
 	for _, c := range []struct{ name, key, value string }{
 		{"a key without a partition", "x", "{}"},
@@ -102,7 +102,7 @@ func published(from, next, before int64, pages ...string) []Message {
 	return append(messages, Message{Partition: 2, Marker: &marker})
 }
 
-func TestTheAssemblerYieldsCompletePublicationsOnly(t *testing.T) {
+func TestAssembler_YieldsOnlyCompletePublications(t *testing.T) {
 	first, second := published(5, 8, 0, "a", "b", "c"), published(8, 10, 1, "a", "b")
 	for _, c := range []struct {
 		name     string
@@ -139,7 +139,7 @@ func TestTheAssemblerYieldsCompletePublicationsOnly(t *testing.T) {
 	}
 }
 
-func TestAViewIsCompleteWhereTotalsAgree(t *testing.T) {
+func TestView_CompleteWhenTotalsMatch(t *testing.T) {
 	first, second := published(5, 8, 0, "a", "b"), published(8, 10, 1, "a", "b")
 	both := map[string]behavior.Sums{"a": {N: 2}, "b": {N: 2}}
 	for _, c := range []struct {
@@ -170,7 +170,7 @@ func TestAViewIsCompleteWhereTotalsAgree(t *testing.T) {
 	}
 }
 
-func TestPagesOfAnEarlierStateAreNotInAView(t *testing.T) {
+func TestView_ExcludesPagesOfEarlierState(t *testing.T) {
 	var v View
 	for _, m := range published(5, 8, 0, "old", "kept") {
 		v.Add(m)
@@ -190,7 +190,7 @@ func TestPagesOfAnEarlierStateAreNotInAView(t *testing.T) {
 }
 
 // A topic may hold publications from before every partition of a new state had a marker.
-func TestAPartitionThatANewStateHasNotAnnouncedIsNotInAView(t *testing.T) {
+func TestView_ExcludesPartitionWithoutMarkerFromNewState(t *testing.T) {
 	var v View
 	for _, m := range published(5, 8, 0, "old") {
 		v.Add(m)
@@ -205,7 +205,7 @@ func TestAPartitionThatANewStateHasNotAnnouncedIsNotInAView(t *testing.T) {
 	}
 }
 
-func TestADeletedPageIsGone(t *testing.T) {
+func TestView_TombstoneRemovesPage(t *testing.T) {
 	var v View
 	var a Assembler
 	for _, m := range published(5, 8, 0, "a", "b") {
@@ -224,7 +224,7 @@ func TestADeletedPageIsGone(t *testing.T) {
 	}
 }
 
-func TestKeysSortPagesBehindTheirPartition(t *testing.T) {
+func TestKeys_StartWithPartition(t *testing.T) {
 	if got := fmt.Sprint(MarkerKey(12), " ", PageKey(12, "p/q")); got != "12 12/p/q" {
 		t.Errorf("keys %s", got)
 	}

@@ -58,7 +58,7 @@ func All(s Settings) []View {
 		{Name: "all-time", spans: func(minute) []store.Span { return nil }},
 		{Name: "today", spans: func(latest minute) []store.Span { return since(midnight(latest, s.Zone), latest) }},
 		{Name: "hour", spans: lastHour},
-		{Name: "half-life", Digits: millionth, spans: func(latest minute) []store.Span { return fading(latest, s.HalfLife) }},
+		{Name: "half-life", Digits: factorDigits, spans: func(latest minute) []store.Span { return decaying(latest, s.HalfLife) }},
 		{Name: "rising", Rising: true, spans: rising},
 	}
 }
@@ -73,7 +73,7 @@ func (v View) Plan(kept store.Kept) ([]store.Span, error) {
 		if s.Width == store.Quarter && s.From < kept.QuartersFrom {
 			spans[i] = inMinutes(s)
 		}
-		if err := v.lacks(spans[i], kept); err != nil {
+		if err := v.checkRetained(spans[i], kept); err != nil {
 			return nil, err
 		}
 	}
@@ -89,7 +89,7 @@ func inMinutes(s store.Span) store.Span {
 }
 
 // lacks returns a *MissingError if part of a span has expired.
-func (v View) lacks(s store.Span, kept store.Kept) error {
+func (v View) checkRetained(s store.Span, kept store.Kept) error {
 	from, flag := kept.MinutesFrom, "--keep-minutes"
 	switch s.Width {
 	case store.Quarter:
@@ -104,7 +104,7 @@ func (v View) lacks(s store.Span, kept store.Kept) error {
 }
 
 // Shown returns the ranked pages that belong to the view.
-func (v View) Shown(ranked []store.Scored) []store.Scored {
+func (v View) Filter(ranked []store.Scored) []store.Scored {
 	if !v.Rising {
 		return ranked
 	}
@@ -145,7 +145,7 @@ const LongestDay = 26 * time.Hour
 
 // Divides reports whether some day of the year before or after begins inside an hour of
 // UTC, as in India.
-func (s Settings) Divides(now time.Time) bool {
+func (s Settings) SplitsUTCHour(now time.Time) bool {
 	for day := -366; day <= 366; day++ {
 		if midnight(minute(now.Unix()/60)+minute(day*24*60), s.Zone)%60 != 0 {
 			return true
@@ -196,22 +196,22 @@ func rising(latest minute) []store.Span {
 
 const (
 	// millionth is the unit of factors that are no whole numbers.
-	millionth = 6
+	factorDigits = 6
 	// lives is the number of half-lives after which a visit no longer counts: it
 	// would be 0.4%.
-	lives = 8
+	maxHalfLives = 8
 )
 
 // fading counts a visit half after each half-life. Those of this hour and the one before
 // are counted by minute, others as if they had been made in the last minute of their hour.
-func fading(latest minute, halfLife time.Duration) []store.Span {
+func decaying(latest minute, halfLife time.Duration) []store.Span {
 	factor := func(age minute) int64 { return int64(math.Round(1e6 * math.Exp2(-float64(age)/halfLife.Minutes()))) }
 	var spans []store.Span
 	recent := minute(latest.hour()-1) * 60
 	for m := latest; m >= recent; m-- {
 		spans = append(spans, store.Span{Width: store.Minute, From: int32(m), Until: int32(m) + 1, Factor: factor(latest - m)})
 	}
-	oldest := latest.hour() - int32(lives*halfLife/time.Hour) + 1
+	oldest := latest.hour() - int32(maxHalfLives*halfLife/time.Hour) + 1
 	for h := recent.hour() - 1; h >= oldest; h-- {
 		spans = append(spans, store.Span{Width: store.Hour, From: h, Until: h + 1, Factor: factor(latest - (minute(h)*60 + 59))})
 	}

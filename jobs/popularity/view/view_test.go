@@ -24,7 +24,7 @@ func zone(t *testing.T, name string) *time.Location {
 }
 
 // added adds up visits as a calculator does: by buckets, and then by a view's spans.
-func added(t *testing.T, v View, latest time.Time, visits []time.Time) int64 {
+func sumViaBuckets(t *testing.T, v View, latest time.Time, visits []time.Time) int64 {
 	t.Helper()
 	type key struct {
 		width  store.Width
@@ -93,8 +93,8 @@ func when(b bool) float64 {
 }
 
 // On any kind of day, each view equals a count of the single visits.
-func TestEveryViewIsWhatItsVisitsCount(t *testing.T) {
-	draw := rand.New(rand.NewPCG(4, 2))
+func TestViews_MatchPerVisitCount(t *testing.T) {
+	rng := rand.New(rand.NewPCG(4, 2))
 	for _, c := range []struct{ name, zone, day string }{
 		{"an ordinary day", "Asia/Shanghai", "2026-05-05"},
 		{"23 hours", "Europe/Berlin", "2026-03-29"},
@@ -108,17 +108,17 @@ func TestEveryViewIsWhatItsVisitsCount(t *testing.T) {
 		{"clocks behind UTC by an odd time", "America/St_Johns", "2026-03-08"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := Settings{Zone: zone(t, c.zone), HalfLife: time.Duration(1+draw.IntN(9)) * time.Hour}
+			s := Settings{Zone: zone(t, c.zone), HalfLife: time.Duration(1+rng.IntN(9)) * time.Hour}
 			day, err := time.ParseInLocation(time.DateTime, c.day+" 12:00:00", s.Zone)
 			if err != nil {
 				t.Fatal(err)
 			}
 			for range 60 {
-				latest := day.Add(time.Duration(draw.Int64N(int64(28*time.Hour))) - 14*time.Hour)
+				latest := day.Add(time.Duration(rng.Int64N(int64(28*time.Hour))) - 14*time.Hour)
 				var visits []time.Time
 				for range 400 {
-					back := time.Duration(draw.Int64N(int64(30 * time.Hour)))
-					if draw.IntN(3) == 0 {
+					back := time.Duration(rng.Int64N(int64(30 * time.Hour)))
+					if rng.IntN(3) == 0 {
 						back /= 20 // many are recent
 					}
 					visits = append(visits, latest.Add(-back))
@@ -128,7 +128,7 @@ func TestEveryViewIsWhatItsVisitsCount(t *testing.T) {
 					for _, at := range visits {
 						want += counts[v.Name](s, latest, at)
 					}
-					if got := added(t, v, latest, visits); got != int64(want) {
+					if got := sumViaBuckets(t, v, latest, visits); got != int64(want) {
 						t.Fatalf("%s at %s, half-life %s: got %d, want %.0f", v.Name, latest.In(s.Zone), s.HalfLife, got, want)
 					}
 				}
@@ -137,7 +137,7 @@ func TestEveryViewIsWhatItsVisitsCount(t *testing.T) {
 	}
 }
 
-func TestAViewOfWhatIsNotKeptIsRefused(t *testing.T) {
+func TestPlan_FailsIfBucketsAreNotRetained(t *testing.T) {
 	latest := time.Date(2026, 5, 5, 12, 30, 0, 0, time.UTC)
 	hour, minute := int32(latest.Unix()/3600), int32(latest.Unix()/60)
 	for _, c := range []struct {
@@ -170,27 +170,27 @@ func TestAViewOfWhatIsNotKeptIsRefused(t *testing.T) {
 	}
 }
 
-func TestZonesWhoseDaysBeginInsideAnHourOfUTC(t *testing.T) {
+func TestSplitsUTCHour(t *testing.T) {
 	now := time.Date(2026, 12, 20, 0, 0, 0, 0, time.UTC)
 	for name, want := range map[string]bool{
 		"UTC": false, "Asia/Shanghai": false, "Europe/Berlin": false, "America/Havana": false,
 		"Asia/Kolkata": true, "Asia/Kathmandu": true, "America/St_Johns": true,
 		"Australia/Lord_Howe": true, // half of the year
 	} {
-		if got := (Settings{Zone: zone(t, name)}).Divides(now); got != want {
+		if got := (Settings{Zone: zone(t, name)}).SplitsUTCHour(now); got != want {
 			t.Errorf("%s: got %v, want %v", name, got, want)
 		}
 	}
 }
 
-func TestOnlyWhatRisesIsRising(t *testing.T) {
+func TestFilter_RisingKeepsOnlyPositivePages(t *testing.T) {
 	ranked := []store.Scored{{Page: "up", Popularity: popularity(1)}, {Page: "level"}, {Page: "down", Popularity: popularity(-1)}}
 	for _, v := range All(Settings{Zone: time.UTC, HalfLife: time.Hour}) {
 		want := 3
 		if v.Name == "rising" {
 			want = 1
 		}
-		if got := v.Shown(ranked); !slices.Equal(got, ranked[:want]) {
+		if got := v.Filter(ranked); !slices.Equal(got, ranked[:want]) {
 			t.Errorf("%s shows %v, want the first %d", v.Name, got, want)
 		}
 	}

@@ -24,10 +24,10 @@ type Problem struct {
 // ready reports whether there are results, and new ones come.
 func (s *Server) ready(w http.ResponseWriter, _ *http.Request) {
 	if err := s.Healthy(); err != nil {
-		refuse(w, http.StatusServiceUnavailable, err)
+		writeError(w, http.StatusServiceUnavailable, err)
 		return
 	}
-	say(w, http.StatusOK, state{"ok"})
+	writeJSON(w, http.StatusOK, state{"ok"})
 }
 
 // status returns the status code for an error.
@@ -38,10 +38,10 @@ func status(err error) int {
 	return http.StatusServiceUnavailable // it may pass
 }
 
-func refuse(w http.ResponseWriter, code int, err error) { say(w, code, Problem{err.Error()}) }
+func writeError(w http.ResponseWriter, code int, err error) { writeJSON(w, code, Problem{err.Error()}) }
 
-func say(w http.ResponseWriter, code int, what any) {
-	text, err := json.Marshal(what)
+func writeJSON(w http.ResponseWriter, code int, body any) {
+	text, err := json.Marshal(body)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return

@@ -18,15 +18,15 @@ var files embed.FS
 
 // pageRules is the Content-Security-Policy of a page, without the sites that may frame it:
 // nothing from another host, and no markup with code or style of its own.
-const pageRules = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+const pageCSP = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors "
 
 // assetRules is the Content-Security-Policy of the page's other files, which need
 // not be shown alone.
-const assetRules = "default-src 'none'; frame-ancestors 'none'"
+const assetCSP = "default-src 'none'; frame-ancestors 'none'"
 
 // types holds the files of the page, with their types.
-var types = map[string]string{
+var contentTypes = map[string]string{
 	"page.css":   "text/css; charset=utf-8",
 	"page.js":    "text/javascript; charset=utf-8",
 	"live.js":    "text/javascript; charset=utf-8",
@@ -42,7 +42,7 @@ var types = map[string]string{
 }
 
 // asset serves a file of the page. Browsers keep it, and ask each time whether it changed.
-func asset(name, rules string) http.HandlerFunc { return content(name, read(name), rules) }
+func asset(name, csp string) http.HandlerFunc { return content(name, read(name), csp) }
 
 func read(name string) []byte {
 	text, err := files.ReadFile("page/" + name)
@@ -61,13 +61,13 @@ func (s *Server) page() []byte {
 	return regexp.MustCompile(`.*value="`+view.OnSpark+`".*\n`).ReplaceAll(text, nil)
 }
 
-func content(name string, text []byte, rules string) http.HandlerFunc {
+func content(name string, text []byte, csp string) http.HandlerFunc {
 	sum := sha256.Sum256(text)
 	tag := `"` + hex.EncodeToString(sum[:8]) + `"`
 	return func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
-		h.Set("Content-Type", types[name])
-		h.Set("Content-Security-Policy", rules)
+		h.Set("Content-Type", contentTypes[name])
+		h.Set("Content-Security-Policy", csp)
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-cache")

@@ -12,9 +12,9 @@ import (
 )
 
 // mostBytes limits the size of the page with all its files.
-const mostBytes = 100_000
+const maxPageSize = 100_000
 
-func TestThePageIsSmallAndNeedsNoOtherHost(t *testing.T) {
+func TestPage_IsSmallAndSelfContained(t *testing.T) {
 	h, total := server().Local(), 0
 	elsewhere := regexp.MustCompile(`(?:https?:)?//[a-z]`)
 	err := fs.WalkDir(files, "page", func(path string, d fs.DirEntry, err error) error {
@@ -31,8 +31,8 @@ func TestThePageIsSmallAndNeedsNoOtherHost(t *testing.T) {
 		w := get(t, h, "localhost", "/"+name)
 		body := w.Body.String()
 		total += len(body)
-		rules := w.Header().Get("Content-Security-Policy")
-		if w.Code != 200 || !strings.HasPrefix(rules, "default-src 'none'") || strings.Contains(rules, "unsafe") || w.Header().Get("X-Content-Type-Options") != "nosniff" {
+		csp := w.Header().Get("Content-Security-Policy")
+		if w.Code != 200 || !strings.HasPrefix(csp, "default-src 'none'") || strings.Contains(csp, "unsafe") || w.Header().Get("X-Content-Type-Options") != "nosniff" {
 			t.Errorf("/%s: %d %v", name, w.Code, w.Header())
 		}
 		if found := elsewhere.FindAllString(strings.ReplaceAll(body, "http://www.w3.org/2000/svg", ""), -1); len(found) > 0 {
@@ -40,12 +40,12 @@ func TestThePageIsSmallAndNeedsNoOtherHost(t *testing.T) {
 		}
 		return nil
 	})
-	if err != nil || total == 0 || total > mostBytes {
-		t.Errorf("%v: the page has %d bytes, want at most %d", err, total, mostBytes)
+	if err != nil || total == 0 || total > maxPageSize {
+		t.Errorf("%v: the page has %d bytes, want at most %d", err, total, maxPageSize)
 	}
 }
 
-func TestAPageThatABrowserHasIsNotSentAgain(t *testing.T) {
+func TestAssets_MatchingETagReturnsNotModified(t *testing.T) {
 	h := server().Local()
 	tag := get(t, h, "localhost", "/page.js").Header().Get("ETag")
 	r := httptest.NewRequest(http.MethodGet, "/page.js", nil)
@@ -58,7 +58,7 @@ func TestAPageThatABrowserHasIsNotSentAgain(t *testing.T) {
 	}
 }
 
-func TestThePageHasEveryView(t *testing.T) {
+func TestPage_ListsEveryView(t *testing.T) {
 	s := server()
 	if strings.Contains(get(t, s.Local(), "localhost", "/").Body.String(), view.OnSpark+`"`) {
 		t.Error("the page has the view of Spark, which the calculator lacks")

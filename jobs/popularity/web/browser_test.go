@@ -20,10 +20,10 @@ import (
 )
 
 // soon is longer than the five seconds within which the page receives an event.
-const soon = 20 * time.Second
+const waitTimeout = 20 * time.Second
 
 // stage is a server with data that the test makes up.
-type stage struct {
+type fixture struct {
 	*Server
 	standing atomic.Pointer[Standing]
 	address  string
@@ -44,11 +44,11 @@ func standingOf(pages ...string) *Standing {
 	return &s
 }
 
-func newStage(t *testing.T, pages ...string) *stage {
+func newFixture(t *testing.T, pages ...string) *fixture {
 	if testing.Short() {
 		t.Skip("starts a browser")
 	}
-	s := &stage{Server: server(), address: "127.0.0.1:0"}
+	s := &fixture{Server: server(), address: "127.0.0.1:0"}
 	s.standing.Store(standingOf(pages...))
 	s.Rank = func(_ context.Context, v view.View) (Standing, error) {
 		if v.Name == "rising" {
@@ -61,7 +61,7 @@ func newStage(t *testing.T, pages ...string) *stage {
 	return s
 }
 
-func (s *stage) start(t *testing.T) {
+func (s *fixture) start(t *testing.T) {
 	t.Helper()
 	listener, err := net.Listen("tcp", s.address)
 	if err != nil {
@@ -72,71 +72,71 @@ func (s *stage) start(t *testing.T) {
 	s.running.Start()
 }
 
-func (s *stage) stop() {
+func (s *fixture) stop() {
 	s.running.CloseClientConnections()
 	s.running.Close()
 }
 
-func (s *stage) open(t *testing.T, width int, query string) *webtest.Browser {
+func (s *fixture) open(t *testing.T, width int, query string) *webtest.Browser {
 	t.Helper()
 	b := webtest.Open(t, width, "127.0.0.1")
 	b.Go("http://" + s.address + "/" + query)
-	b.Await(soon, "document.body.dataset.state === 'live'")
+	b.Await(waitTimeout, "document.body.dataset.state === 'live'")
 	return b
 }
 
 // first is an expression for the page in the first row.
 const first = "document.querySelector('#pages bdi').textContent"
 
-func TestThePageIsLiveAndSaysWhenItIsNot(t *testing.T) {
-	s := newStage(t, "old", "other")
+func TestPage_UpdatesLiveAndReportsOutages(t *testing.T) {
+	s := newFixture(t, "old", "other")
 	b := s.open(t, 800, "")
 	b.Value("window.loaded = 'once'")
 	s.standing.Store(standingOf("new", "other", "old"))
-	b.Await(soon, first+" === 'new'")
+	b.Await(waitTimeout, first+" === 'new'")
 	if moves := b.Value("[...document.querySelectorAll('#pages .move')].map((m) => m.textContent)"); moves != "●,,▼2" {
 		t.Errorf("the ranks changed by %s, want a new page, one that stayed and one that fell by 2", moves)
 	}
 	stale := standingOf("new")
 	stale.Stale = true
 	s.standing.Store(stale)
-	b.Await(soon, "document.getElementById('notice').textContent.includes('Kafka does not answer')")
-	b.Accessible()
+	b.Await(waitTimeout, "document.getElementById('notice').textContent.includes('Kafka does not answer')")
+	b.CheckAccessibility()
 	s.standing.Store(standingOf("again"))
-	b.Await(soon, "document.getElementById('notice').textContent === '' && "+first+" === 'again'")
+	b.Await(waitTimeout, "document.getElementById('notice').textContent === '' && "+first+" === 'again'")
 	s.stop()
-	b.Await(soon, "document.getElementById('notice').textContent.includes('connection is lost')")
+	b.Await(waitTimeout, "document.getElementById('notice').textContent.includes('connection is lost')")
 	s.standing.Store(standingOf("restarted"))
 	s.start(t)
-	b.Await(soon, "document.body.dataset.state === 'live' && "+first+" === 'restarted'")
+	b.Await(waitTimeout, "document.body.dataset.state === 'live' && "+first+" === 'restarted'")
 	hide := "Object.defineProperty(document, 'hidden', {value: %t, configurable: true}), document.dispatchEvent(new Event('visibilitychange'))"
 	b.Value(fmt.Sprintf(hide, true))
-	for deadline := time.Now().Add(soon); len(s.feeds.room) > 0; time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout); len(s.feeds.sem) > 0; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("a page that nobody sees keeps listening")
 		}
 	}
 	s.standing.Store(standingOf("meanwhile"))
 	b.Value(fmt.Sprintf(hide, false))
-	b.Await(soon, first+" === 'meanwhile'")
+	b.Await(waitTimeout, first+" === 'meanwhile'")
 	if b.Value("window.loaded") != "once" {
 		t.Error("the page was loaded anew")
 	}
-	for _, address := range b.Asked() {
+	for _, address := range b.Requests() {
 		if !strings.HasPrefix(address, "http://"+s.address+"/") {
 			t.Errorf("the page asked another host: %s", address)
 		}
 	}
 }
 
-func TestHostileIdsAreTextOnASmallScreen(t *testing.T) {
+func TestPage_RendersMaliciousIDsAsTextOnSmallScreen(t *testing.T) {
 	ids := []string{
 		`<img src=x onerror="window.broken=1"><script>window.broken=1</script>`, strings.Repeat("x", behavior.MaxPageBytes),
 		"\u202eshalom \u05e9\u05dc\u05d5\u05dd", "🐟🏳️‍🌈👩‍👩‍👧", "热门", `"onmouseover="window.broken=1`,
 	}
-	s := newStage(t, ids...)
+	s := newFixture(t, ids...)
 	b := s.open(t, 320, "")
-	b.Await(soon, "document.querySelectorAll('#pages polyline').length === "+fmt.Sprint(len(ids)))
+	b.Await(waitTimeout, "document.querySelectorAll('#pages polyline').length === "+fmt.Sprint(len(ids)))
 	for i, id := range ids {
 		if got := b.Value(fmt.Sprintf("document.querySelectorAll('#pages bdi')[%d].textContent", i)); got != id {
 			t.Errorf("page %d is shown as %q, want %q", i+1, got, id)
@@ -150,7 +150,7 @@ func TestHostileIdsAreTextOnASmallScreen(t *testing.T) {
 		huge.Pages[0].Popularity = behavior.Article().Popularity(behavior.Sums{Clicks: clicks})
 		huge.Pages[0].Page = fmt.Sprint(clicks)
 		s.standing.Store(huge)
-		b.Await(soon, first+" === '"+fmt.Sprint(clicks)+"'")
+		b.Await(waitTimeout, first+" === '"+fmt.Sprint(clicks)+"'")
 		if fits := b.Value("[...document.querySelectorAll('#pages td')].every((cell) => cell.scrollWidth <= cell.clientWidth)"); fits != "true" {
 			t.Errorf("the popularity of %d clicks is wider than its column", clicks)
 		}
@@ -158,49 +158,49 @@ func TestHostileIdsAreTextOnASmallScreen(t *testing.T) {
 	if width := b.Value("document.documentElement.scrollWidth"); width != "320" {
 		t.Errorf("the page is %s pixels wide, want the window's 320", width)
 	}
-	b.Accessible()
+	b.CheckAccessibility()
 }
 
-func TestThePageIsUsedByKeyboardAloneAndInBothLanguages(t *testing.T) {
-	s := newStage(t, "a", "b")
+func TestPage_SupportsKeyboardAndBothLanguages(t *testing.T) {
+	s := newFixture(t, "a", "b")
 	b := s.open(t, 800, "")
 	b.Press(kb.Tab) // to the language
 	b.Press(kb.Tab) // to the views
 	b.Press(kb.ArrowRight)
-	b.Await(soon, "location.search === '?view=today' && document.getElementById('meaning').textContent === 'Visits since midnight.'")
+	b.Await(waitTimeout, "location.search === '?view=today' && document.getElementById('meaning').textContent === 'Visits since midnight.'")
 	if style := b.Value("getComputedStyle(document.activeElement.parentElement).outlineStyle"); style != "solid" {
 		t.Errorf("nobody sees where the keyboard is: its outline is %s", style)
 	}
 	b.Press(kb.ArrowLeft + kb.ArrowLeft)
-	b.Await(soon, "document.getElementById('notice').textContent.includes('does not keep the sums')")
+	b.Await(waitTimeout, "document.getElementById('notice').textContent.includes('does not keep the sums')")
 	b.Go("http://" + s.address + "/")
-	b.Await(soon, "document.body.dataset.state === 'live'")
+	b.Await(waitTimeout, "document.body.dataset.state === 'live'")
 	b.Press(kb.Tab)
 	b.Press(kb.Enter)
-	b.Await(soon, "document.documentElement.lang === 'zh-CN' && document.querySelector('h1').textContent === '热门页面'")
+	b.Await(waitTimeout, "document.documentElement.lang === 'zh-CN' && document.querySelector('h1').textContent === '热门页面'")
 	if left := b.Value("document.body.innerText.match(/undefined|\\[object/)"); left != "null" {
 		t.Errorf("a word is missing: %s", left)
 	}
 	for _, dark := range []bool{false, true} {
 		b.Dark(dark)
-		b.Accessible()
+		b.CheckAccessibility()
 	}
 	b.Press(kb.Enter)
-	b.Await(soon, "document.documentElement.lang === 'en'")
+	b.Await(waitTimeout, "document.documentElement.lang === 'en'")
 }
 
-func TestTheModuleForOtherSitesIsAListOfLinks(t *testing.T) {
-	s := newStage(t, `a&b"><script>window.broken=1</script>`, "second")
+func TestEmbed_RendersListOfLinks(t *testing.T) {
+	s := newFixture(t, `a&b"><script>window.broken=1</script>`, "second")
 	var err error
 	if s.Link, err = ParseLink("https://forum.example/read?id={page}"); err != nil {
 		t.Fatal(err)
 	}
 	b := webtest.Open(t, 320, "127.0.0.1")
 	b.Go("http://" + s.address + "/embed?view=all-time&lang=zh")
-	b.Await(soon, "document.links.length === 2")
+	b.Await(waitTimeout, "document.links.length === 2")
 	if first := b.Value("document.links[0].href + ' ' + document.links[0].target + ' ' + document.links[0].textContent"); first !=
 		`https://forum.example/read?id=a%26b%22%3E%3Cscript%3Ewindow.broken%3D1%3C%2Fscript%3E _top a&b"><script>window.broken=1</script>` {
 		t.Errorf("the first link is %s", first)
 	}
-	b.Accessible()
+	b.CheckAccessibility()
 }

@@ -13,48 +13,48 @@ import (
 
 const (
 	// mostListeners limits how many clients may listen for events; each costs some 30 KB.
-	mostListeners = 500
+	maxListeners = 500
 	// slowest limits how long a client may take for an event before it is dropped. Events do
 	// not queue up: a slow client gets the latest one next.
-	slowest = 5 * time.Second
+	writeTimeout = 5 * time.Second
 )
 
 // events sends a client the popular pages whenever there is a new result.
 func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	q, err := parameters(r, "view")
 	if err != nil {
-		refuse(w, http.StatusBadRequest, err)
+		writeError(w, http.StatusBadRequest, err)
 		return
 	}
 	v, err := s.view(q)
 	if err != nil {
-		refuse(w, http.StatusBadRequest, err)
+		writeError(w, http.StatusBadRequest, err)
 		return
 	}
 	select {
-	case s.feeds.room <- struct{}{}:
-		defer func() { <-s.feeds.room }()
+	case s.feeds.sem <- struct{}{}:
+		defer func() { <-s.feeds.sem }()
 	default:
 		w.Header().Set("Retry-After", "10")
-		refuse(w, http.StatusServiceUnavailable, fmt.Errorf("%d clients are listening, as many as there may be", mostListeners))
+		writeError(w, http.StatusServiceUnavailable, fmt.Errorf("%d clients are listening, as many as there may be", maxListeners))
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("X-Accel-Buffering", "no") // nginx would keep events back
-	f := s.feeds.join(v.Name, func(ctx context.Context) []byte { return s.event(ctx, v) }, s.pace())
+	f := s.feeds.join(v.Name, func(ctx context.Context) []byte { return s.event(ctx, v) }, s.eventInterval())
 	defer s.feeds.leave(v.Name)
-	tell(r.Context(), w, f)
+	streamEvents(r.Context(), w, f)
 }
 
 // tell sends a feed's events until the client is gone, or too slow.
-func tell(ctx context.Context, w http.ResponseWriter, f *feed) {
+func streamEvents(ctx context.Context, w http.ResponseWriter, f *feed) {
 	client := http.NewResponseController(w)
 	for {
 		event, next := f.latest()
 		if event != nil {
-			if err := client.SetWriteDeadline(time.Now().Add(slowest)); err != nil && !errors.Is(err, http.ErrNotSupported) {
+			if err := client.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil && !errors.Is(err, http.ErrNotSupported) {
 				return
 			}
 			if _, err := w.Write(event); err != nil || client.Flush() != nil {
@@ -72,22 +72,24 @@ func tell(ctx context.Context, w http.ResponseWriter, f *feed) {
 // The limits for the time between two events to a client, even without a new result:
 // clients treat more than a few seconds of silence as a lost connection.
 const (
-	quickest = time.Second
-	rarest   = 5 * time.Second
+	minEventInterval = time.Second
+	maxEventInterval = 5 * time.Second
 )
 
-func (s *Server) pace() time.Duration { return min(max(s.Interval, quickest), rarest) }
+func (s *Server) eventInterval() time.Duration {
+	return min(max(s.Interval, minEventInterval), maxEventInterval)
+}
 
 // event returns the most popular pages of a view, or the reason why they are not known, in the
 // form of an event stream.
 func (s *Server) event(ctx context.Context, v view.View) []byte {
 	kind := "top"
 	top, err := s.rank(ctx, v, defaultPages)
-	what := any(top)
+	payload := any(top)
 	if err != nil {
-		kind, what = "problem", trouble{status(err), err.Error()}
+		kind, payload = "problem", errorEvent{status(err), err.Error()}
 	}
-	text, err := json.Marshal(what) // one line, as it must be
+	text, err := json.Marshal(payload) // one line, as it must be
 	if err != nil {
 		return nil
 	}
@@ -95,7 +97,7 @@ func (s *Server) event(ctx context.Context, v view.View) []byte {
 }
 
 // trouble holds the reason why there is no ranking.
-type trouble struct {
+type errorEvent struct {
 	Code  int    `json:"code"`
 	Error string `json:"error"`
 }

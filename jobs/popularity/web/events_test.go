@@ -13,12 +13,12 @@ import (
 )
 
 // pipes is a listener whose connections buffer nothing.
-type pipes struct {
+type pipeListener struct {
 	conns  chan net.Conn
 	closed chan struct{}
 }
 
-func (p pipes) Accept() (net.Conn, error) {
+func (p pipeListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-p.conns:
 		return c, nil
@@ -27,11 +27,11 @@ func (p pipes) Accept() (net.Conn, error) {
 	}
 }
 
-func (p pipes) Close() error   { return nil }
-func (p pipes) Addr() net.Addr { return &net.TCPAddr{} }
+func (p pipeListener) Close() error   { return nil }
+func (p pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
 
 // listen asks for events and returns the answer, as it comes.
-func (p pipes) listen(t *testing.T, path string) (net.Conn, *bufio.Reader) {
+func (p pipeListener) listen(t *testing.T, path string) (net.Conn, *bufio.Reader) {
 	t.Helper()
 	ours, theirs := net.Pipe()
 	p.conns <- theirs
@@ -73,15 +73,15 @@ func event(t *testing.T, r *bufio.Reader, schema string) (kind, data string) {
 }
 
 // serve makes a server answer on pipes, until the end of the test.
-func serve(t *testing.T, s *Server) pipes {
-	p := pipes{make(chan net.Conn), make(chan struct{})}
+func serve(t *testing.T, s *Server) pipeListener {
+	p := pipeListener{make(chan net.Conn), make(chan struct{})}
 	h := &http.Server{Handler: s.Local()}
 	go func() { _ = h.Serve(p) }()
 	t.Cleanup(func() { close(p.closed); _ = h.Close() })
 	return p
 }
 
-func TestClientsAreToldWhatIsNew(t *testing.T) {
+func TestEvents_StreamsRankingsAndErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := serve(t, server())
 		began := time.Now()
@@ -95,34 +95,34 @@ func TestClientsAreToldWhatIsNew(t *testing.T) {
 		if took := time.Since(began); took != 2*time.Second {
 			t.Errorf("three events took %s, want one at once and the others after a second each", took)
 		}
-		missing, troubles := p.listen(t, "/v1/events?view=rising")
+		missing, errorEvents := p.listen(t, "/v1/events?view=rising")
 		defer missing.Close()
-		if kind, data := event(t, troubles, "Trouble"); kind != "problem" || !strings.Contains(data, `"code":409`) {
+		if kind, data := event(t, errorEvents, "Trouble"); kind != "problem" || !strings.Contains(data, `"code":409`) {
 			t.Errorf("got %s %s, want a problem", kind, data)
 		}
 	})
 }
 
-func TestAClientThatDoesNotReadIsDropped(t *testing.T) {
+func TestEvents_DisconnectsSlowClient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := server()
 		p := serve(t, s)
 		slow, events := p.listen(t, "/v1/events")
 		defer slow.Close()
 		event(t, events, "Top")
-		quick, news := p.listen(t, "/v1/events")
+		quick, fastEvents := p.listen(t, "/v1/events")
 		defer quick.Close()
 		for range 7 { // one is not held up by the other
-			event(t, news, "Top")
+			event(t, fastEvents, "Top")
 		}
 		synctest.Wait()
-		if listening := len(s.feeds.room); listening != 1 {
+		if listening := len(s.feeds.sem); listening != 1 {
 			t.Errorf("%d clients are listened to, want the one that reads", listening)
 		}
 	})
 }
 
-func TestNothingIsRankedWhileNobodyListens(t *testing.T) {
+func TestEvents_FeedStopsWithoutClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := server()
 		p := serve(t, s)
@@ -131,18 +131,18 @@ func TestNothingIsRankedWhileNobodyListens(t *testing.T) {
 			event(t, events, "Top")
 			conn.Close()
 			time.Sleep(time.Minute) // of the bubble's: the server finds out when it writes
-			if len(s.feeds.of) != 0 || len(s.feeds.room) != 0 {
-				t.Errorf("%d feeds are left, and %d clients", len(s.feeds.of), len(s.feeds.room))
+			if len(s.feeds.byView) != 0 || len(s.feeds.sem) != 0 {
+				t.Errorf("%d feeds are left, and %d clients", len(s.feeds.byView), len(s.feeds.sem))
 			}
 		}
 	})
 }
 
-func TestMoreListenersThanThereIsRoomForAreRefused(t *testing.T) {
+func TestEvents_RejectsClientsOverLimit(t *testing.T) {
 	s := server()
 	h := s.Local()
-	for range mostListeners {
-		s.feeds.room <- struct{}{}
+	for range maxListeners {
+		s.feeds.sem <- struct{}{}
 	}
 	if w := get(t, h, "localhost", "/v1/events"); w.Code != 503 || w.Header().Get("Retry-After") == "" {
 		t.Errorf("got %d %v, want a refusal that says when to come back", w.Code, w.Header())

@@ -9,9 +9,9 @@ import (
 // feeds holds the events for clients, by view. An event is made once for any number of
 // clients, and not at all without a client.
 type feeds struct {
-	room chan struct{} // of all clients
-	mu   sync.Mutex
-	of   map[string]*feed
+	sem    chan struct{} // of all clients
+	mu     sync.Mutex
+	byView map[string]*feed
 }
 
 // feed holds the latest event of a view.
@@ -26,21 +26,21 @@ type feed struct {
 
 // join returns a view's feed. The first client starts it: from then on it makes an event
 // at every pace until the last one has left.
-func (f *feeds) join(view string, event func(context.Context) []byte, pace time.Duration) *feed {
+func (f *feeds) join(view string, event func(context.Context) []byte, interval time.Duration) *feed {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	one := f.of[view]
-	if one == nil {
+	viewFeed := f.byView[view]
+	if viewFeed == nil {
 		ctx, stop := context.WithCancel(context.Background())
-		one = newFeed(stop)
-		if f.of == nil {
-			f.of = map[string]*feed{}
+		viewFeed = newFeed(stop)
+		if f.byView == nil {
+			f.byView = map[string]*feed{}
 		}
-		f.of[view] = one
-		go one.run(ctx, event, pace)
+		f.byView[view] = viewFeed
+		go viewFeed.run(ctx, event, interval)
 	}
-	one.clients++
-	return one
+	viewFeed.clients++
+	return viewFeed
 }
 
 func newFeed(stop context.CancelFunc) *feed { return &feed{stop: stop, next: make(chan struct{})} }
@@ -48,15 +48,15 @@ func newFeed(stop context.CancelFunc) *feed { return &feed{stop: stop, next: mak
 func (f *feeds) leave(view string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	one := f.of[view]
-	if one.clients--; one.clients == 0 {
-		one.stop()
-		delete(f.of, view)
+	viewFeed := f.byView[view]
+	if viewFeed.clients--; viewFeed.clients == 0 {
+		viewFeed.stop()
+		delete(f.byView, view)
 	}
 }
 
-func (f *feed) run(ctx context.Context, event func(context.Context) []byte, pace time.Duration) {
-	ticker := time.NewTicker(pace)
+func (f *feed) run(ctx context.Context, event func(context.Context) []byte, interval time.Duration) {
+	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
 		if e := event(ctx); ctx.Err() == nil {

@@ -11,7 +11,7 @@ import (
 )
 
 // past holds the popularity of a page's visits, minute after minute.
-type past struct {
+type historyResponse struct {
 	Page string `json:"page"`
 	// From is the time at which the first minute begins; the last one is under way.
 	From    time.Time `json:"from"`
@@ -26,19 +26,19 @@ func (s *Server) history(w http.ResponseWriter, r *http.Request) {
 		err = errors.New("page is missing: want the id of one")
 	}
 	if err != nil {
-		refuse(w, http.StatusBadRequest, err)
+		writeError(w, http.StatusBadRequest, err)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), timeout)
 	defer cancel()
 	h, err := s.History(ctx, q["page"])
 	if err != nil {
-		refuse(w, status(err), err)
+		writeError(w, status(err), err)
 		return
 	}
-	p := past{Page: q["page"], From: h.Spans[0].Width.Start(h.Spans[0].From)}
+	p := historyResponse{Page: q["page"], From: h.Spans[0].Width.Start(h.Spans[0].From)}
 	for _, popularity := range h.Popularities {
 		p.Minutes = append(p.Minutes, popularity.String())
 	}
-	say(w, http.StatusOK, p)
+	writeJSON(w, http.StatusOK, p)
 }

@@ -7,23 +7,23 @@ import (
 )
 
 // place stands for a page's id in a pattern.
-const place = "{page}"
+const placeholder = "{page}"
 
 // Link is a pattern for the addresses of pages, such as https://forum.example/read?id={page}.
 // The zero value makes none.
-type Link struct{ before, behind string }
+type Link struct{ before, after string }
 
 // ParseLink parses a pattern. The id must come after the host: users choose it.
 func ParseLink(pattern string) (Link, error) {
 	if pattern == "" {
 		return Link{}, nil
 	}
-	before, behind, found := strings.Cut(pattern, place)
+	before, after, found := strings.Cut(pattern, placeholder)
 	u, err := url.Parse(before)
 	if err != nil || !found || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.Path == "" {
 		return Link{}, errors.New("want one such as https://forum.example/read?id={page}")
 	}
-	return Link{before, behind}, nil
+	return Link{before, after}, nil
 }
 
 // to returns the address of a page; empty if there is no pattern. It escapes all characters
@@ -32,7 +32,7 @@ func (l Link) to(page string) string {
 	if l.before == "" {
 		return ""
 	}
-	return l.before + strings.ReplaceAll(url.QueryEscape(page), "+", "%20") + l.behind
+	return l.before + strings.ReplaceAll(url.QueryEscape(page), "+", "%20") + l.after
 }
 
 // ParseFrames parses the sites that may show /embed in a frame: origins such as

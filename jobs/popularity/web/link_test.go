@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestALinkLeadsToThePageWhateverItIsCalled(t *testing.T) {
+func TestLink_EscapesPageID(t *testing.T) {
 	for pattern, want := range map[string]string{
 		"https://forum.example/read?id={page}&from=top": "https://forum.example/read?id=a%2Fb%20%26%22%3C%E7%83%AD&from=top",
 		"http://forum.example/{page}":                   "http://forum.example/a%2Fb%20%26%22%3C%E7%83%AD",
@@ -23,7 +23,7 @@ func TestALinkLeadsToThePageWhateverItIsCalled(t *testing.T) {
 	}
 }
 
-func TestOnlyTheSitesThatWereNamedMayFrameTheModule(t *testing.T) {
+func TestEmbed_OnlyListedOriginsMayFrame(t *testing.T) {
 	for origins, want := range map[string]string{"": "'none'", "https://a.example  http://b.example:81": "https://a.example http://b.example:81"} {
 		s := server()
 		var err error
@@ -31,11 +31,11 @@ func TestOnlyTheSitesThatWereNamedMayFrameTheModule(t *testing.T) {
 			t.Fatal(err)
 		}
 		h := s.Local()
-		if rules := get(t, h, "localhost", "/embed").Header().Get("Content-Security-Policy"); !strings.HasSuffix(rules, "frame-ancestors "+want) {
-			t.Errorf("%q: got %s", origins, rules)
+		if csp := get(t, h, "localhost", "/embed").Header().Get("Content-Security-Policy"); !strings.HasSuffix(csp, "frame-ancestors "+want) {
+			t.Errorf("%q: got %s", origins, csp)
 		}
-		if rules := get(t, h, "localhost", "/").Header().Get("Content-Security-Policy"); !strings.HasSuffix(rules, "frame-ancestors 'none'") {
-			t.Errorf("the page itself may be framed: %s", rules)
+		if csp := get(t, h, "localhost", "/").Header().Get("Content-Security-Policy"); !strings.HasSuffix(csp, "frame-ancestors 'none'") {
+			t.Errorf("the page itself may be framed: %s", csp)
 		}
 	}
 	for _, origins := range []string{"forum.example", "https://a.example/path", "https://a.example;script-src", "*", "'self'"} {

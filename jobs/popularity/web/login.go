@@ -15,12 +15,12 @@ import (
 
 const (
 	// codeLife limits how long a link can be opened: one person sends it, another reads it.
-	codeLife = 10 * time.Minute
+	codeTTL = 10 * time.Minute
 	// cookieLife limits how long a browser has access after it opened a link.
-	cookieLife = 30 * 24 * time.Hour
+	cookieTTL = 30 * 24 * time.Hour
 	// mostCodes limits how many links may wait to be opened.
-	mostCodes = 1000
-	cookie    = "weir-popularity"
+	maxCodes = 1000
+	cookie   = "weir-popularity"
 )
 
 // errNoLogin is the answer to a request with neither token nor cookie.
@@ -48,9 +48,9 @@ func (l *Login) guard(next http.Handler) http.Handler {
 	mux.HandleFunc("GET /enter", l.enter)
 	mux.Handle("GET /healthz", next) // for load balancers, and says nothing
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		if !l.token(r) && !l.cookie(r) {
+		if !l.hasValidToken(r) && !l.hasValidCookie(r) {
 			w.Header().Set("WWW-Authenticate", "Bearer")
-			refuse(w, http.StatusUnauthorized, errNoLogin)
+			writeError(w, http.StatusUnauthorized, errNoLogin)
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -58,20 +58,20 @@ func (l *Login) guard(next http.Handler) http.Handler {
 	return mux
 }
 
-func (l *Login) token(r *http.Request) bool {
+func (l *Login) hasValidToken(r *http.Request) bool {
 	token, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	sum := sha256.Sum256([]byte(token))
 	return ok && hmac.Equal(sum[:], l.key[:])
 }
 
-func (l *Login) cookie(r *http.Request) bool {
+func (l *Login) hasValidCookie(r *http.Request) bool {
 	c, err := r.Cookie(cookie)
 	if err != nil {
 		return false
 	}
 	until, signature, _ := strings.Cut(c.Value, ".")
-	end, err := strconv.ParseInt(until, 10, 64)
-	return err == nil && l.now().Unix() < end && hmac.Equal([]byte(signature), []byte(l.sign(until)))
+	expiry, err := strconv.ParseInt(until, 10, 64)
+	return err == nil && l.now().Unix() < expiry && hmac.Equal([]byte(signature), []byte(l.sign(until)))
 }
 
 func (l *Login) sign(until string) string {
@@ -88,36 +88,36 @@ type Invitation struct {
 
 // invite makes a link. Only clients that are admitted already get here.
 func (l *Login) invite(w http.ResponseWriter, _ *http.Request) {
-	code, end := rand.Text(), l.now().Add(codeLife)
+	code, expiry := rand.Text(), l.now().Add(codeTTL)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for old, end := range l.codes {
-		if l.now().After(end) {
+	for old, expiry := range l.codes {
+		if l.now().After(expiry) {
 			delete(l.codes, old)
 		}
 	}
-	if len(l.codes) >= mostCodes {
-		refuse(w, http.StatusServiceUnavailable, errors.New("too many links wait to be opened: try again in ten minutes"))
+	if len(l.codes) >= maxCodes {
+		writeError(w, http.StatusServiceUnavailable, errors.New("too many links wait to be opened: try again in ten minutes"))
 		return
 	}
-	l.codes[code] = end
-	say(w, http.StatusOK, Invitation{"/enter?code=" + code, end.UTC().Truncate(time.Second)})
+	l.codes[code] = expiry
+	writeJSON(w, http.StatusOK, Invitation{"/enter?code=" + code, expiry.UTC().Truncate(time.Second)})
 }
 
 // enter takes a link's code for a cookie, once.
 func (l *Login) enter(w http.ResponseWriter, r *http.Request) {
 	code := r.URL.Query().Get("code")
 	l.mu.Lock()
-	end, known := l.codes[code]
+	expiry, known := l.codes[code]
 	delete(l.codes, code)
 	l.mu.Unlock()
-	if !known || l.now().After(end) {
-		refuse(w, http.StatusUnauthorized, errors.New("this link was opened before, or is older than ten minutes: bin/ops open makes another"))
+	if !known || l.now().After(expiry) {
+		writeError(w, http.StatusUnauthorized, errors.New("this link was opened before, or is older than ten minutes: bin/ops open makes another"))
 		return
 	}
-	until := strconv.FormatInt(l.now().Add(cookieLife).Unix(), 10)
+	until := strconv.FormatInt(l.now().Add(cookieTTL).Unix(), 10)
 	http.SetCookie(w, &http.Cookie{
-		Name: cookie, Value: until + "." + l.sign(until), Path: "/", MaxAge: int(cookieLife.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Name: cookie, Value: until + "." + l.sign(until), Path: "/", MaxAge: int(cookieTTL.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode,
 	})
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Referrer-Policy", "no-referrer")

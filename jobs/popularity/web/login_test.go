@@ -18,7 +18,7 @@ type visitor struct {
 	header http.Header
 }
 
-func (v visitor) ask(method, path string) *httptest.ResponseRecorder {
+func (v visitor) do(method, path string) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, path, nil)
 	r.Header = v.header.Clone()
 	r.Host = "forum.example"
@@ -30,11 +30,11 @@ func (v visitor) ask(method, path string) *httptest.ResponseRecorder {
 	return w
 }
 
-func TestOnlyThoseWithATokenALinkOrItsCookieAreLetIn(t *testing.T) {
+func TestLogin_RequiresTokenLinkOrCookie(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
 	s := server()
 	s.Login = NewLogin(secret, func() time.Time { return now })
-	local, open := visitor{s.Local(), http.Header{}}, visitor{s.Open(), http.Header{}}
+	local, open := visitor{s.Local(), http.Header{}}, visitor{s.Remote(), http.Header{}}
 	want := func(what string, w *httptest.ResponseRecorder, code int) {
 		t.Helper()
 		if w.Code != code || strings.Contains(w.Body.String(), secret) {
@@ -42,59 +42,59 @@ func TestOnlyThoseWithATokenALinkOrItsCookieAreLetIn(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"/", "/page.js", "/v1/top", "/v1/events", "/readyz", "/enter", "/enter?code="} {
-		want("a stranger at "+path, open.ask("GET", path), 401)
+		want("a stranger at "+path, open.do("GET", path), 401)
 	}
-	want("a load balancer", open.ask("GET", "/healthz"), 200)
-	want("a stranger who wants a link", open.ask("POST", "/v1/links"), 401)
+	want("a load balancer", open.do("GET", "/healthz"), 200)
+	want("a stranger who wants a link", open.do("POST", "/v1/links"), 401)
 	program := visitor{open.h, http.Header{"Authorization": {"Bearer " + secret}}}
-	want("a program", program.ask("GET", "/v1/top"), 200)
-	want("a program that wants a link", program.ask("POST", "/v1/links"), 200)
-	want("another token", visitor{open.h, http.Header{"Authorization": {"Bearer " + secret + "."}}}.ask("GET", "/v1/top"), 401)
+	want("a program", program.do("GET", "/v1/top"), 200)
+	want("a program that wants a link", program.do("POST", "/v1/links"), 200)
+	want("another token", visitor{open.h, http.Header{"Authorization": {"Bearer " + secret + "."}}}.do("GET", "/v1/top"), 401)
 
-	made := local.ask("POST", "http://localhost/v1/links")
+	made := local.do("POST", "http://localhost/v1/links")
 	var l Invitation
 	if err := json.Unmarshal(made.Body.Bytes(), &l); err != nil || !l.Expires.Equal(now.Add(10*time.Minute)) {
 		t.Fatalf("%v: %s", err, made.Body)
 	}
 	foreign := visitor{local.h, http.Header{"Sec-Fetch-Site": {"cross-site"}}}
-	want("another site's page that wants a link", foreign.ask("POST", "http://localhost/v1/links"), 403)
-	entered := open.ask("GET", l.Path)
+	want("another site's page that wants a link", foreign.do("POST", "http://localhost/v1/links"), 403)
+	entered := open.do("GET", l.Path)
 	want("a link", entered, 303)
 	cookies := entered.Result().Cookies()
 	if len(cookies) != 1 || !cookies[0].HttpOnly || cookies[0].SameSite != http.SameSiteLaxMode || entered.Header().Get("Location") != "/" {
 		t.Fatalf("got %v to %q", cookies, entered.Header().Get("Location"))
 	}
-	want("the same link again", open.ask("GET", l.Path), 401)
+	want("the same link again", open.do("GET", l.Path), 401)
 	guest := visitor{open.h, http.Header{"Cookie": {cookies[0].Name + "=" + cookies[0].Value}}}
-	want("its cookie", guest.ask("GET", "/v1/top"), 200)
+	want("its cookie", guest.do("GET", "/v1/top"), 200)
 	_, signature, _ := strings.Cut(cookies[0].Value, ".")
-	want("a cookie that was made longer", visitor{open.h, http.Header{"Cookie": {cookie + "=9999999999." + signature}}}.ask("GET", "/"), 401)
+	want("a cookie that was made longer", visitor{open.h, http.Header{"Cookie": {cookie + "=9999999999." + signature}}}.do("GET", "/"), 401)
 
 	restarted := server()
 	restarted.Login = NewLogin(secret, func() time.Time { return now })
-	guest.h = restarted.Open()
-	want("its cookie after a restart", guest.ask("GET", "/"), 200)
-	now = now.Add(cookieLife)
-	want("a cookie that is too old", guest.ask("GET", "/"), 401)
+	guest.h = restarted.Remote()
+	want("its cookie after a restart", guest.do("GET", "/"), 200)
+	now = now.Add(cookieTTL)
+	want("a cookie that is too old", guest.do("GET", "/"), 401)
 
-	late := local.ask("POST", "http://localhost/v1/links")
+	late := local.do("POST", "http://localhost/v1/links")
 	if err := json.Unmarshal(late.Body.Bytes(), &l); err != nil {
 		t.Fatal(err)
 	}
-	now = now.Add(codeLife + time.Second)
-	want("a link that is too old", open.ask("GET", l.Path), 401)
+	now = now.Add(codeTTL + time.Second)
+	want("a link that is too old", open.do("GET", l.Path), 401)
 }
 
 // The refusals that programs receive are described, like other answers.
-func TestRefusalsAreDescribed(t *testing.T) {
+func TestOpenAPI_DocumentsAccessErrors(t *testing.T) {
 	var all struct {
 		Paths map[string]map[string]struct{ Responses map[string]json.RawMessage }
 	}
-	if err := json.Unmarshal(description, &all); err != nil {
+	if err := json.Unmarshal(openAPISpec, &all); err != nil {
 		t.Fatal(err)
 	}
-	closed, free := server(), server()
-	closed.Login = NewLogin(secret, time.Now)
+	secured, public := server(), server()
+	secured.Login = NewLogin(secret, time.Now)
 	problem := compile(t, "#/components/responses/Problem/content/application~1json/schema")
 	foreign := http.Header{"Sec-Fetch-Site": {"cross-site"}}
 	tried := 0
@@ -102,10 +102,10 @@ func TestRefusalsAreDescribed(t *testing.T) {
 		for method, described := range methods {
 			method = strings.ToUpper(method)
 			for who, w := range map[string]*httptest.ResponseRecorder{
-				"a stranger":          visitor{closed.Open(), http.Header{}}.ask(method, path),
-				"by another name":     visitor{closed.Local(), http.Header{}}.ask(method, "http://forum.example"+path),
-				"another site's page": visitor{closed.Local(), foreign}.ask("POST", "http://localhost/v1/links"),
-				"without a login":     visitor{free.Open(), http.Header{}}.ask("POST", "/v1/links"),
+				"a stranger":          visitor{secured.Remote(), http.Header{}}.do(method, path),
+				"by another name":     visitor{secured.Local(), http.Header{}}.do(method, "http://forum.example"+path),
+				"another site's page": visitor{secured.Local(), foreign}.do("POST", "http://localhost/v1/links"),
+				"without a login":     visitor{public.Remote(), http.Header{}}.do("POST", "/v1/links"),
 			} {
 				links := who == "another site's page" || who == "without a login"
 				if links && path != "/v1/links" || w.Code == http.StatusOK {
@@ -127,10 +127,10 @@ func TestRefusalsAreDescribed(t *testing.T) {
 	}
 }
 
-func TestAPublicPageIsForAll(t *testing.T) {
-	open := visitor{server().Open(), http.Header{}}
+func TestPublicAccess_NeedsNoAuthentication(t *testing.T) {
+	open := visitor{server().Remote(), http.Header{}}
 	for path, code := range map[string]int{"/": 200, "/v1/top": 200, "/v1/links": 404} {
-		if w := open.ask("GET", path); w.Code != code {
+		if w := open.do("GET", path); w.Code != code {
 			t.Errorf("%s: got %d, want %d", path, w.Code, code)
 		}
 	}

@@ -23,7 +23,7 @@ var update = flag.Bool("update", false, "take the README's pictures again")
 const pictures = "../../../docs/images"
 
 // The README shows the page as it is: whoever changes it takes the pictures again.
-func TestTheReadmesPicturesShowThisPage(t *testing.T) {
+func TestReadmePictures_AreUpToDate(t *testing.T) {
 	sum := sha256.New()
 	err := fs.WalkDir(files, "page", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || strings.Contains(path, "embed") {
@@ -46,7 +46,7 @@ func TestTheReadmesPicturesShowThisPage(t *testing.T) {
 }
 
 func takePictures(t *testing.T, digest string) {
-	s := newStage(t)
+	s := newFixture(t)
 	standing := standingOf()
 	for i, name := range []string{"transfer-news", "match-report-2", "forum-rules", "热门话题", "derby-tickets", "line-ups", "podcast-41", "old-stadium"} {
 		sums := behavior.Sums{N: 1, Clicks: int64(240 - 31*i), Like: int64(60 - 25*(i%3))}
@@ -67,10 +67,10 @@ func takePictures(t *testing.T, digest string) {
 		return h, err
 	}
 	b := s.open(t, 700, "")
-	b.Await(soon, "document.querySelectorAll('#pages polyline').length === 8")
+	b.Await(waitTimeout, "document.querySelectorAll('#pages polyline').length === 8")
 	for name, dark := range map[string]bool{"page-light.png": false, "page-dark.png": true} {
 		b.Dark(dark)
-		if err := os.WriteFile(filepath.Join(pictures, name), b.Picture(), 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(pictures, name), b.Screenshot(), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}

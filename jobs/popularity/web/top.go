@@ -44,17 +44,17 @@ type Page struct {
 }
 
 func (s *Server) top(w http.ResponseWriter, r *http.Request) {
-	v, n, err := s.read(r)
+	v, n, err := s.parseTopQuery(r)
 	if err != nil {
-		refuse(w, http.StatusBadRequest, err)
+		writeError(w, http.StatusBadRequest, err)
 		return
 	}
 	a, err := s.rank(r.Context(), v, n)
 	if err != nil {
-		refuse(w, status(err), err)
+		writeError(w, status(err), err)
 		return
 	}
-	say(w, http.StatusOK, a)
+	writeJSON(w, http.StatusOK, a)
 }
 
 // rank returns the answer with the n most popular pages of a view.
@@ -66,7 +66,7 @@ func (s *Server) rank(ctx context.Context, v view.View, n int) (Top, error) {
 		return Top{}, err
 	}
 	a := Top{
-		View: v.Name, Topic: s.Topic, Weights: s.Weights.String(), Latest: moment(time.UnixMilli(now.Kept.Latest)), AsOf: moment(now.AsOf),
+		View: v.Name, Topic: s.Topic, Weights: s.Weights.String(), Latest: optionalTime(time.UnixMilli(now.Kept.Latest)), AsOf: optionalTime(now.AsOf),
 		Stale: now.Stale, Lag: now.Lag, Offsets: now.Offsets, Pages: []Page{},
 	}
 	for _, p := range now.Pages[:min(n, len(now.Pages))] {
@@ -77,7 +77,7 @@ func (s *Server) rank(ctx context.Context, v view.View, n int) (Top, error) {
 }
 
 // moment returns a time as answers contain it; nil if it is not known.
-func moment(t time.Time) *time.Time {
+func optionalTime(t time.Time) *time.Time {
 	if t.Unix() <= 0 {
 		return nil
 	}
@@ -86,15 +86,15 @@ func moment(t time.Time) *time.Time {
 }
 
 // read reads which view is wanted, and how many pages of it.
-func (s *Server) read(r *http.Request) (v view.View, n int, err error) {
+func (s *Server) parseTopQuery(r *http.Request) (v view.View, n int, err error) {
 	q, err := parameters(r, "view", "n")
 	if err != nil {
 		return v, 0, err
 	}
 	n = defaultPages
-	if text, said := q["n"]; said {
-		if n, err = strconv.Atoi(text); err != nil || n < 1 || n > MostPages {
-			return v, 0, fmt.Errorf("n is %q: want 1 to %d", text, MostPages)
+	if text, present := q["n"]; present {
+		if n, err = strconv.Atoi(text); err != nil || n < 1 || n > MaxPages {
+			return v, 0, fmt.Errorf("n is %q: want 1 to %d", text, MaxPages)
 		}
 	}
 	v, err = s.view(q)
@@ -103,10 +103,10 @@ func (s *Server) read(r *http.Request) (v view.View, n int, err error) {
 
 // view returns the view that the request names, or the article's.
 func (s *Server) view(q map[string]string) (view.View, error) {
-	wanted, said := q["view"]
+	wanted, present := q["view"]
 	var names []string
 	for _, v := range s.Views {
-		if !said || v.Name == wanted {
+		if !present || v.Name == wanted {
 			return v, nil
 		}
 		names = append(names, v.Name)

@@ -39,17 +39,17 @@ import (
 )
 
 // MostPages limits the number of pages in an answer.
-const MostPages = 100
+const MaxPages = 100
 
 const (
 	// timeout limits how long an answer may take: a commit that is under way comes first.
 	timeout = 10 * time.Second
 	// mostAtOnce limits how many requests are answered at a time; others are refused.
-	mostAtOnce = 32
+	maxConcurrent = 32
 )
 
 //go:embed openapi.json
-var description []byte
+var openAPISpec []byte
 
 // ErrStarting says that there is nothing to rank yet.
 var ErrStarting = errors.New("starting")
@@ -76,8 +76,8 @@ type Server struct {
 	Login *Login
 	once  sync.Once
 	// busy has room for the requests that are under way.
-	busy  chan struct{}
-	feeds feeds
+	inFlight chan struct{}
+	feeds    feeds
 }
 
 // Standing is a ranking, and how current it is.
@@ -98,7 +98,7 @@ func (s *Server) Local() http.Handler {
 
 // Open returns the handler for other machines: it serves everybody, or with a login
 // those whom it admits.
-func (s *Server) Open() http.Handler {
+func (s *Server) Remote() http.Handler {
 	if s.Login == nil {
 		return s.pages()
 	}
@@ -108,29 +108,29 @@ func (s *Server) Open() http.Handler {
 // pages serves the page, /v1/, /healthz and /readyz.
 func (s *Server) pages() http.Handler {
 	s.once.Do(func() {
-		s.busy = make(chan struct{}, mostAtOnce)
-		s.feeds.room = make(chan struct{}, mostListeners)
+		s.inFlight = make(chan struct{}, maxConcurrent)
+		s.feeds.sem = make(chan struct{}, maxListeners)
 	})
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /v1/events", s.events)
 	mux.Handle("GET /v1/top", s.limited(s.top))
 	mux.Handle("GET /v1/pages/history", s.limited(s.history))
-	mux.HandleFunc("GET /v1/openapi.json", func(w http.ResponseWriter, _ *http.Request) { write(w, http.StatusOK, description) })
-	mux.HandleFunc("GET /v1/version", func(w http.ResponseWriter, _ *http.Request) { say(w, http.StatusOK, version{s.Version}) })
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { say(w, http.StatusOK, state{"ok"}) })
+	mux.HandleFunc("GET /v1/openapi.json", func(w http.ResponseWriter, _ *http.Request) { write(w, http.StatusOK, openAPISpec) })
+	mux.HandleFunc("GET /v1/version", func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, http.StatusOK, version{s.Version}) })
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, http.StatusOK, state{"ok"}) })
 	mux.HandleFunc("GET /readyz", s.ready)
 	if s.Login != nil {
 		mux.Handle("POST /v1/links", s.links())
 	} else {
 		mux.HandleFunc("/v1/links", func(w http.ResponseWriter, _ *http.Request) {
-			refuse(w, http.StatusNotFound, errors.New("the page is open to all, and needs no link"))
+			writeError(w, http.StatusNotFound, errors.New("the page is open to all, and needs no link"))
 		})
 	}
-	mux.HandleFunc("GET /{$}", content("page.html", s.page(), pageRules+"'none'"))
-	mux.HandleFunc("GET /embed", asset("embed.html", pageRules+cmp.Or(s.Frames, "'none'")))
-	for name := range types {
+	mux.HandleFunc("GET /{$}", content("page.html", s.page(), pageCSP+"'none'"))
+	mux.HandleFunc("GET /embed", asset("embed.html", pageCSP+cmp.Or(s.Frames, "'none'")))
+	for name := range contentTypes {
 		if !strings.HasSuffix(name, ".html") {
-			mux.HandleFunc("GET /"+name, asset(name, assetRules))
+			mux.HandleFunc("GET /"+name, asset(name, assetCSP))
 		}
 	}
 	return mux
@@ -140,7 +140,7 @@ func (s *Server) pages() http.Handler {
 func (s *Server) links() http.Handler {
 	protection := http.NewCrossOriginProtection()
 	protection.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		refuse(w, http.StatusForbidden, errors.New("asked by another site's page"))
+		writeError(w, http.StatusForbidden, errors.New("asked by another site's page"))
 	}))
 	return protection.Handler(http.HandlerFunc(s.Login.invite))
 }
@@ -149,7 +149,7 @@ func (s *Server) links() http.Handler {
 func onlyLocal(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !local(r.Host) {
-			refuse(w, http.StatusForbidden, fmt.Errorf("asked as %q: want localhost, or the address 127.0.0.1 or [::1]", r.Host))
+			writeError(w, http.StatusForbidden, fmt.Errorf("asked as %q: want localhost, or the address 127.0.0.1 or [::1]", r.Host))
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -169,12 +169,12 @@ func local(hostPort string) bool {
 func (s *Server) limited(next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
-		case s.busy <- struct{}{}:
-			defer func() { <-s.busy }()
+		case s.inFlight <- struct{}{}:
+			defer func() { <-s.inFlight }()
 			next(w, r)
 		default:
 			w.Header().Set("Retry-After", "1")
-			refuse(w, http.StatusServiceUnavailable, fmt.Errorf("%d requests are under way, as many as there may be", mostAtOnce))
+			writeError(w, http.StatusServiceUnavailable, fmt.Errorf("%d requests are under way, as many as there may be", maxConcurrent))
 		}
 	})
 }

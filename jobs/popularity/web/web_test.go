@@ -75,36 +75,36 @@ func schemaOf(t *testing.T, path string, code int) *jsonschema.Schema {
 			}
 		}
 	}
-	if err := json.Unmarshal(description, &all); err != nil {
+	if err := json.Unmarshal(openAPISpec, &all); err != nil {
 		t.Fatal(err)
 	}
 	response := string(all.Paths[path].Get.Responses[fmt.Sprint(code)])
-	place := fmt.Sprintf("#/paths/%s/get/responses/%d", strings.ReplaceAll(path, "/", "~1"), code)
+	pointer := fmt.Sprintf("#/paths/%s/get/responses/%d", strings.ReplaceAll(path, "/", "~1"), code)
 	if strings.Contains(response, "#/components/responses/Problem") {
-		place = "#/components/responses/Problem"
+		pointer = "#/components/responses/Problem"
 	} else if response == "" {
 		t.Fatalf("openapi.json has no answer %d of %s", code, path)
 	}
-	return compile(t, place+"/content/application~1json/schema")
+	return compile(t, pointer+"/content/application~1json/schema")
 }
 
 // compile makes the schema that is at a place in openapi.json.
-func compile(t *testing.T, place string) *jsonschema.Schema {
+func compile(t *testing.T, pointer string) *jsonschema.Schema {
 	t.Helper()
 	c := jsonschema.NewCompiler()
 	c.Draft = jsonschema.Draft2020
 	c.AssertFormat = true
-	if err := c.AddResource("openapi.json", bytes.NewReader(description)); err != nil {
+	if err := c.AddResource("openapi.json", bytes.NewReader(openAPISpec)); err != nil {
 		t.Fatal(err)
 	}
-	s, err := c.Compile("openapi.json" + place)
+	s, err := c.Compile("openapi.json" + pointer)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return s
 }
 
-func TestAnswersAreAsDescribed(t *testing.T) {
+func TestResponses_MatchOpenAPISchema(t *testing.T) {
 	h := server().Local()
 	for _, c := range []struct {
 		name, host, path string
@@ -149,18 +149,18 @@ func TestAnswersAreAsDescribed(t *testing.T) {
 	}
 }
 
-func TestTheDescriptionNamesTheViewsThatThereAre(t *testing.T) {
+func TestOpenAPI_ListsAllViews(t *testing.T) {
 	var names []string
 	for _, v := range server().Views {
 		names = append(names, fmt.Sprintf("%q", v.Name))
 	}
 	names = append(names, fmt.Sprintf("%q", view.OnSpark))
-	if want := `{"enum": [` + strings.Join(names, ", ") + `], "default": ` + names[0] + `}`; !strings.Contains(string(description), want) {
+	if want := `{"enum": [` + strings.Join(names, ", ") + `], "default": ` + names[0] + `}`; !strings.Contains(string(openAPISpec), want) {
 		t.Errorf("openapi.json lacks %s", want)
 	}
 }
 
-func TestWhatUsersWriteStaysText(t *testing.T) {
+func TestTop_EscapesMarkupInPageIDs(t *testing.T) {
 	w := get(t, server().Local(), "localhost", "/v1/top")
 	if strings.ContainsAny(w.Body.String(), "<>&\u2028") || w.Header().Get("Content-Type") != "application/json" || w.Header().Get("X-Content-Type-Options") != "nosniff" {
 		t.Errorf("a browser may take this for markup: %v %s", w.Header(), w.Body)
@@ -171,16 +171,16 @@ func TestWhatUsersWriteStaysText(t *testing.T) {
 	}
 }
 
-func TestMoreRequestsThanCanBeAnsweredAreRefused(t *testing.T) {
+func TestServer_RejectsRequestsOverConcurrencyLimit(t *testing.T) {
 	s := server()
 	h := s.Local()
-	for range mostAtOnce {
-		s.busy <- struct{}{}
+	for range maxConcurrent {
+		s.inFlight <- struct{}{}
 	}
 	if w := get(t, h, "localhost", "/v1/top"); w.Code != 503 || w.Header().Get("Retry-After") == "" {
 		t.Errorf("got %d %v, want a refusal that says when to come back", w.Code, w.Header())
 	}
-	<-s.busy
+	<-s.inFlight
 	for range 2 { // it makes room again
 		if w := get(t, h, "localhost", "/v1/top"); w.Code != 200 {
 			t.Errorf("got %d %s", w.Code, w.Body)

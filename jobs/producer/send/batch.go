@@ -33,24 +33,24 @@ type Batch struct {
 	limit int
 	// bytes is the batch as Kafka keeps it ("Record Batch" in its documentation of
 	// the message format): a header, whose room is left, and records.
-	bytes  []byte
-	marks  []mark
-	begun  time.Time
-	first  int64 // timestamps, of the first record and the latest
-	latest int64
-	packer packer
-	packed []byte // the same, compressed; empty where it is not
+	bytes      []byte
+	refs       []recordRef
+	begun      time.Time
+	first      int64 // timestamps, of the first record and the latest
+	latest     int64
+	compressor compressor
+	compressed []byte // the same, compressed; empty where it is not
 
 	generation int // of the producer id that its number belongs to; 0 for none
 	id         Identity
 	sequence   int32
 	state      state
-	again      bool // it has been sent before
+	attempted  bool // it has been sent before
 	offset     int64
 }
 
 // mark holds the position of a record's value, and the time at which it was due.
-type mark struct {
+type recordRef struct {
 	start, end int32
 	due        time.Duration
 }
@@ -60,7 +60,7 @@ type state uint8
 
 const (
 	waiting state = iota
-	flying
+	inFlight
 	acknowledged
 )
 
@@ -72,12 +72,12 @@ func NewBatch(limit int) *Batch {
 
 // reset empties the batch.
 func (b *Batch) reset() {
-	b.bytes, b.marks, b.packed = b.bytes[:headerSize], b.marks[:0], b.packed[:0]
-	b.generation, b.state, b.again, b.offset = 0, waiting, false, 0
+	b.bytes, b.refs, b.compressed = b.bytes[:headerSize], b.refs[:0], b.compressed[:0]
+	b.generation, b.state, b.attempted, b.offset = 0, waiting, false, 0
 }
 
 // Len returns the number of records.
-func (b *Batch) Len() int { return len(b.marks) }
+func (b *Batch) Len() int { return len(b.refs) }
 
 // Size returns the number of bytes of the records as they are sent, before
 // compression.
@@ -91,24 +91,24 @@ func (b *Batch) Begun() time.Time { return b.begun }
 func (b *Batch) Offset() int64 { return b.offset }
 
 // Value returns the value of record i. It must not be kept or changed.
-func (b *Batch) Value(i int) []byte { return b.bytes[b.marks[i].start:b.marks[i].end] }
+func (b *Batch) Value(i int) []byte { return b.bytes[b.refs[i].start:b.refs[i].end] }
 
 // Due returns the time at which record i should have been sent.
-func (b *Batch) Due(i int) time.Duration { return b.marks[i].due }
+func (b *Batch) Due(i int) time.Duration { return b.refs[i].due }
 
 // Add adds a record, unless the batch would get larger than its limit: that is
 // false then. Into an empty one everything goes. now is only used for the first.
 func (b *Batch) Add(r Record, now time.Time) bool {
-	empty := len(b.marks) == 0
+	empty := len(b.refs) == 0
 	if empty {
 		b.first, b.latest = r.Millis, r.Millis
 	}
-	number, delta := int64(len(b.marks)), r.Millis-b.first
+	number, delta := int64(len(b.refs)), r.Millis-b.first
 	n := b.sizeOf(r, number, delta)
 	switch {
 	case empty:
 		b.begun = now
-	case b.Size()+varint(int64(n))+n > b.limit:
+	case b.Size()+varintLen(int64(n))+n > b.limit:
 		return false
 	}
 	b.latest = max(b.latest, r.Millis)
@@ -120,7 +120,7 @@ func (b *Batch) Add(r Record, now time.Time) bool {
 	dst = appendVarint(dst, int64(len(r.Value)))
 	start := len(dst)
 	dst = append(dst, r.Value...)
-	b.marks = append(b.marks, mark{start: int32(start), end: int32(len(dst)), due: r.Due})
+	b.refs = append(b.refs, recordRef{start: int32(start), end: int32(len(dst)), due: r.Due})
 	if len(r.Header) == 0 {
 		b.bytes = append(dst, 0)
 		return true
@@ -136,15 +136,15 @@ func (b *Batch) Add(r Record, now time.Time) bool {
 // sizeOf returns the number of bytes of a record after its length field.
 func (b *Batch) sizeOf(r Record, number, delta int64) int {
 	const fixed = 3 // attributes, no key, number of headers
-	n := fixed + varint(delta) + varint(number) + varint(int64(len(r.Value))) + len(r.Value)
+	n := fixed + varintLen(delta) + varintLen(number) + varintLen(int64(len(r.Value))) + len(r.Value)
 	if len(r.Header) > 0 {
-		n += 1 + len(RunHeader) + varint(int64(len(r.Header))) + len(r.Header)
+		n += 1 + len(RunHeader) + varintLen(int64(len(r.Header))) + len(r.Header)
 	}
 	return n
 }
 
 // varint returns the number of bytes that n takes, zigzag and in groups of seven bits.
-func varint(n int64) int {
+func varintLen(n int64) int {
 	return (bits.Len64(uint64(n<<1)^uint64(n>>63)|1) + 6) / 7
 }
 
@@ -177,8 +177,8 @@ const (
 func (b *Batch) seal(codec sarama.CompressionCodec) error {
 	if codec != sarama.CompressionNone {
 		var err error
-		b.packed = append(b.packed[:0], b.bytes[:headerSize]...)
-		if b.packed, err = b.packer.pack(b.packed, codec, b.bytes[headerSize:]); err != nil {
+		b.compressed = append(b.compressed[:0], b.bytes[:headerSize]...)
+		if b.compressed, err = b.compressor.compress(b.compressed, codec, b.bytes[headerSize:]); err != nil {
 			return fmt.Errorf("compress with %s: %w", codec, err)
 		}
 	}
@@ -188,17 +188,17 @@ func (b *Batch) seal(codec sarama.CompressionCodec) error {
 	be.PutUint32(batch[epochAt:], math.MaxUint32) // as is its epoch
 	batch[formatAt] = 2
 	be.PutUint16(batch[attributesAt:], uint16(codec))
-	be.PutUint32(batch[lastAt:], uint32(len(b.marks)-1))
+	be.PutUint32(batch[lastAt:], uint32(len(b.refs)-1))
 	be.PutUint64(batch[firstTimeAt:], uint64(b.first))
 	be.PutUint64(batch[latestAt:], uint64(b.latest))
-	be.PutUint32(batch[countAt:], uint32(len(b.marks)))
+	be.PutUint32(batch[countAt:], uint32(len(b.refs)))
 	return nil
 }
 
 // sealed returns the batch as it is sent.
 func (b *Batch) sealed() []byte {
-	if len(b.packed) > 0 {
-		return b.packed
+	if len(b.compressed) > 0 {
+		return b.compressed
 	}
 	return b.bytes
 }

@@ -38,7 +38,7 @@ func filled(t *testing.T, codec sarama.CompressionCodec, records []Record) *Batc
 }
 
 // described returns the same batch, encoded by other code.
-func described(records []Record) fetchtest.Batch {
+func referenceBatch(records []Record) fetchtest.Batch {
 	d := fetchtest.Batch{Last: int64(len(records) - 1), LeaderEpoch: -1, FirstTime: records[0].Millis, LatestTime: records[0].Millis, Producer: 41}
 	for i, r := range records {
 		record := fetchtest.Record{Offset: int64(i), Time: r.Millis, Value: append([]byte{}, r.Value...)}
@@ -51,11 +51,11 @@ func described(records []Record) fetchtest.Batch {
 	return d
 }
 
-func TestABatchIsWhatKafkaDescribes(t *testing.T) {
+func TestBatch_MatchesWireFormat(t *testing.T) {
 	for name, records := range records {
 		t.Run(name, func(t *testing.T) {
 			b := filled(t, sarama.CompressionNone, records)
-			if want := described(records).Bytes(); !bytes.Equal(b.sealed(), want) {
+			if want := referenceBatch(records).Bytes(); !bytes.Equal(b.sealed(), want) {
 				t.Errorf("got  %.100x (%d bytes)\nwant %.100x (%d bytes)", b.sealed(), len(b.sealed()), want, len(want))
 			}
 			if got := len(b.sealed()) - headerSize; got != b.Size() {
@@ -71,7 +71,7 @@ func TestABatchIsWhatKafkaDescribes(t *testing.T) {
 }
 
 // A batch that is sent again under another number has another checksum.
-func TestABatchIsStampedAnew(t *testing.T) {
+func TestBatch_RestampUpdatesChecksum(t *testing.T) {
 	records := records["times far apart"]
 	b := filled(t, sarama.CompressionNone, records)
 	first := bytes.Clone(b.sealed())
@@ -85,7 +85,7 @@ func TestABatchIsStampedAnew(t *testing.T) {
 	}
 }
 
-func TestABatchEndsAtItsLimit(t *testing.T) {
+func TestBatch_RespectsSizeLimit(t *testing.T) {
 	b := NewBatch(100)
 	large := Record{Value: make([]byte, 500)}
 	if !b.Add(large, time.Now()) || b.Add(Record{}, time.Now()) || b.Len() != 1 {

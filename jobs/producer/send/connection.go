@@ -13,17 +13,17 @@ const (
 	// window limits how many batches of a partition may be in flight. Since Kafka
 	// 1.0 (KAFKA-5494) a broker remembers the last five of a producer, and it
 	// recognises only those as duplicates.
-	window = 5
+	maxInFlight = 5
 	// answerTimeout limits how long a leader waits for its followers before it
 	// answers that they are late. It is below the 10 s after which the connection
 	// is given up: an answer says more than silence.
-	answerTimeout = 8 * time.Second
+	produceTimeout = 8 * time.Second
 )
 
 // Config returns the settings of the client whose connections writers use.
 func Config(clientID string, v cluster.Version) *sarama.Config {
 	c := cluster.Config(clientID, v)
-	c.Net.MaxOpenRequests = window
+	c.Net.MaxOpenRequests = maxInFlight
 	c.Metadata.Retry.Max = 0 // writers try again themselves, and say why
 	return c
 }
@@ -33,7 +33,7 @@ type connection interface {
 	// produce sends a batch. Unless it returns an error, it calls answer once,
 	// from any goroutine: with the offset of the first record, -1 where that is
 	// not known, or with an error.
-	produce(b *Batch, answer func(offset int64, err error)) error
+	produce(b *Batch, callback func(offset int64, err error)) error
 	// producerID asks for a new one.
 	producerID() (Identity, error)
 	// remembers returns how many of a producer's last batches the broker recognises.
@@ -67,9 +67,9 @@ func (p partition) connect(failed bool) (connection, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &oldLink{p, broker}, nil
+		return &legacyConn{p, broker}, nil
 	}
-	leader, err := p.lead()
+	leader, err := p.findLeader()
 	if err != nil {
 		return nil, err
 	}
@@ -82,10 +82,10 @@ func (p partition) connect(failed bool) (connection, error) {
 		_ = conn.Close() // nothing but questions was sent
 		return nil, err
 	}
-	return newLink(p, conn, version, p.client.Config()), nil
+	return newProduceConn(p, conn, version, p.client.Config()), nil
 }
 
-func (p partition) lead() (*sarama.Broker, error) {
+func (p partition) findLeader() (*sarama.Broker, error) {
 	leader, err := p.client.Leader(p.topic, p.id)
 	if err != nil {
 		return nil, fmt.Errorf("find the leader: %w", err)
@@ -96,7 +96,7 @@ func (p partition) lead() (*sarama.Broker, error) {
 // dial opens a connection of its own to the leader: requests on one connection
 // are answered one after the other.
 func (p partition) dial() (*sarama.Broker, error) {
-	known, err := p.lead()
+	known, err := p.findLeader()
 	if err != nil {
 		return nil, err
 	}

@@ -63,16 +63,16 @@ func (e *FencedError) Unwrap() error { return e.Err }
 
 // ForgottenError means that the cluster can no longer tell whether another process
 // had the run meanwhile.
-type ForgottenError struct{ Run string }
+type ExpiredError struct{ Run string }
 
-func (e *ForgottenError) Error() string {
+func (e *ExpiredError) Error() string {
 	return fmt.Sprintf("the cluster has forgotten who had the run %q: this producer had not reached it for longer than transactional.id.expiration.ms; "+
 		"start it again: it continues after what the topic holds", e.Run)
 }
 
 // refusals lists the answers that a retry does not change. All others may be
 // temporary, also those that are unknown here: the bound limits the retries.
-var refusals = []sarama.KError{
+var nonRetriableErrors = []sarama.KError{
 	sarama.ErrMessageSizeTooLarge, sarama.ErrMessageSetSizeTooLarge, sarama.ErrInvalidTopic,
 	sarama.ErrInvalidRequiredAcks, sarama.ErrTopicAuthorizationFailed, sarama.ErrClusterAuthorizationFailed,
 	sarama.ErrTransactionalIDAuthorizationFailed, sarama.ErrInvalidTimestamp, sarama.ErrUnsupportedVersion,
@@ -82,10 +82,10 @@ var refusals = []sarama.KError{
 
 // refused reports whether an error is one of the refusals, or an error of encoding,
 // after which nothing was sent.
-func refused(err error) bool {
+func nonRetriable(err error) bool {
 	var kafka sarama.KError
 	if errors.As(err, &kafka) {
-		for _, r := range refusals {
+		for _, r := range nonRetriableErrors {
 			if kafka == r {
 				return true
 			}

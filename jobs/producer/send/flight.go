@@ -10,22 +10,22 @@ import (
 )
 
 // answer holds the result of a batch that was sent.
-type answer struct {
+type produceResult struct {
 	batch  *Batch
 	offset int64
 	err    error
 }
 
 // launch sends as many batches as the window allows. An error ends writing.
-func (w *Writer) launch() error {
-	if err := w.overdue(time.Now()); err != nil { // after a sleep, nothing else has looked yet
+func (w *Writer) sendPending() error {
+	if err := w.checkTimeout(time.Now()); err != nil { // after a sleep, nothing else has looked yet
 		return err
 	}
-	for w.trouble == nil && w.flying < w.width() {
-		more, err := w.forward()
+	for w.sendErr == nil && w.numInFlight < w.inFlightLimit() {
+		more, err := w.sendNext()
 		if err != nil {
-			w.hangUp() // those in flight are answered with an error
-			if err := w.final(err); err != nil {
+			w.disconnect() // those in flight are answered with an error
+			if err := w.fatalError(err); err != nil {
 				return err
 			}
 			w.fail(err)
@@ -39,11 +39,11 @@ func (w *Writer) launch() error {
 
 // forward sends the next batch that waits; false if none can be sent now. While an
 // identity is renewed, no batch may be without an answer.
-func (w *Writer) forward() (more bool, err error) {
+func (w *Writer) sendNext() (more bool, err error) {
 	i := slices.IndexFunc(w.open, func(b *Batch) bool { return b.state == waiting })
-	again := i >= 0 && w.open[i].again
-	switch renew := !again && w.stale(time.Now()); {
-	case renew && w.flying == 0:
+	isRetry := i >= 0 && w.open[i].attempted
+	switch renew := !isRetry && w.stale(time.Now()); {
+	case renew && w.numInFlight == 0:
 		return true, w.identify()
 	case renew || i < 0:
 		return false, nil
@@ -53,30 +53,30 @@ func (w *Writer) forward() (more bool, err error) {
 
 // width returns how many batches may be in flight now. Brokers that do not know sequence
 // numbers would accept the batches after a failed one, and then the failed one.
-func (w *Writer) width() int {
+func (w *Writer) inFlightLimit() int {
 	switch {
 	case w.options.Ordered || w.options.Idempotent && !w.known:
 		return 1
 	case w.options.Idempotent && w.conn != nil:
 		return w.conn.remembers()
 	}
-	return window
+	return maxInFlight
 }
 
 func (w *Writer) send(b *Batch) error {
 	if err := w.prepare(b); err != nil {
 		return err
 	}
-	if b.again {
+	if b.attempted {
 		w.resent.Add(1)
 	}
-	b.state, b.again = flying, true
-	w.flying++
+	b.state, b.attempted = inFlight, true
+	w.numInFlight++
 	// The channel has room for the answers to all batches in flight.
-	err := w.conn.produce(b, func(offset int64, err error) { w.answers <- answer{b, offset, err} })
+	err := w.conn.produce(b, func(offset int64, err error) { w.results <- produceResult{b, offset, err} })
 	if err != nil {
 		b.state = waiting
-		w.flying--
+		w.numInFlight--
 		return fmt.Errorf("send: %w", err)
 	}
 	return nil
@@ -90,10 +90,10 @@ func (w *Writer) prepare(b *Batch) (err error) {
 		}
 	}
 	if !w.options.Idempotent {
-		b.stamp(nobody, -1)
+		b.stamp(noIdentity, -1)
 		return nil
 	}
-	if w.renewal {
+	if w.needsRenewal {
 		if err := w.identify(); err != nil {
 			return err
 		}
@@ -117,13 +117,13 @@ func (w *Writer) identify() error {
 
 // adopt begins to send under an identity.
 func (w *Writer) adopt(id Identity) {
-	w.id, w.sequence, w.known, w.renewal, w.renewed = id, 0, false, false, time.Now()
+	w.id, w.sequence, w.known, w.needsRenewal, w.renewed = id, 0, false, false, time.Now()
 	w.generation++
 }
 
 // land takes an answer.
-func (w *Writer) land(a answer) error {
-	w.flying--
+func (w *Writer) handleResult(a produceResult) error {
+	w.numInFlight--
 	a.batch.state = waiting
 	var err error
 	switch {
@@ -133,8 +133,8 @@ func (w *Writer) land(a answer) error {
 		w.known, w.gaps = true, 0
 		w.release(false)
 	default:
-		err = w.judge(a.batch, a.err)
+		err = w.handleError(a.batch, a.err)
 	}
-	w.settle()
+	w.backOff()
 	return err
 }

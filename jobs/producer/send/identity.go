@@ -10,13 +10,13 @@ type Identity struct {
 }
 
 // nobody is the identity that is sent without idempotence, and before there is an id.
-var nobody = Identity{-1, -1}
+var noIdentity = Identity{-1, -1}
 
 // ownIdentity renews an id that no other process has: its epoch can be raised
 // without a request, as Kafka's own producer does (KIP-360).
-func ownIdentity(c connection, was Identity) (Identity, error) {
-	if was != nobody && was.Epoch < math.MaxInt16 {
-		return Identity{was.ID, was.Epoch + 1}, nil
+func bumpEpoch(c connection, prev Identity) (Identity, error) {
+	if prev != noIdentity && prev.Epoch < math.MaxInt16 {
+		return Identity{prev.ID, prev.Epoch + 1}, nil
 	}
 	return c.producerID()
 }

@@ -12,38 +12,38 @@ import (
 
 // gapEvidence is the number of times that a broker must refuse a sequence number
 // before records count as lost: each time its leader is looked up anew.
-const gapEvidence = 3
+const maxSequenceErrors = 3
 
 // judge decides what the failure of a batch means: it returns the error that ends
 // writing, or nil if the batch is sent again.
-func (w *Writer) judge(b *Batch, err error) error {
+func (w *Writer) handleError(b *Batch, err error) error {
 	first := b == w.open[0] // so that all before it is acknowledged
-	if err := w.final(err); err != nil {
+	if err := w.fatalError(err); err != nil {
 		return err
 	}
 	switch {
 	case errors.Is(err, sarama.ErrOutOfOrderSequenceNumber) && first:
-		if w.gaps++; w.gaps >= gapEvidence {
+		if w.gaps++; w.gaps >= maxSequenceErrors {
 			return &LostError{Topic: w.options.Topic, Partition: w.partition, LastOffset: w.lastOffset, Err: err}
 		}
 	case errors.Is(err, sarama.ErrUnknownProducerID) && first:
 		// The brokers before Kafka 2.4 forget a producer with its last record,
 		// when retention takes that: nothing is lost, its numbers begin anew.
-		w.renewal = true
+		w.needsRenewal = true
 	}
 	w.fail(err)
 	return nil
 }
 
 // final returns the error that ends writing if a retry is of no use.
-func (w *Writer) final(err error) error {
-	var forgotten *ForgottenError
+func (w *Writer) fatalError(err error) error {
+	var expired *ExpiredError
 	switch {
-	case errors.As(err, &forgotten):
-		return forgotten
+	case errors.As(err, &expired):
+		return expired
 	case fenced(err) && w.options.Run != "":
 		return &FencedError{Run: w.options.Run, Err: err}
-	case fenced(err), refused(err):
+	case fenced(err), nonRetriable(err):
 		return w.undelivered(err)
 	}
 	return nil
@@ -51,22 +51,22 @@ func (w *Writer) final(err error) error {
 
 // fail stops sending; the first reason counts, others follow from it.
 func (w *Writer) fail(err error) {
-	if w.trouble == nil {
-		w.trouble = err
+	if w.sendErr == nil {
+		w.sendErr = err
 	}
-	w.settle()
+	w.backOff()
 }
 
 // settle ends a failure once there are answers for all that was in flight: the
 // connection is given up, and after a pause sending begins anew.
-func (w *Writer) settle() {
-	if w.trouble == nil || w.flying > 0 || w.pause != nil {
+func (w *Writer) backOff() {
+	if w.sendErr == nil || w.numInFlight > 0 || w.pause != nil {
 		return
 	}
-	w.hangUp()
+	w.disconnect()
 	w.failures++
-	if text := w.trouble.Error(); text != w.said {
-		w.said = text
+	if text := w.sendErr.Error(); text != w.lastLogged {
+		w.lastLogged = text
 		w.log.Warn("cannot send, retrying", "after-offset", w.lastOffset, "error", text)
 	}
 	w.pause = time.After(cluster.Backoff(w.failures, 0))
@@ -74,12 +74,12 @@ func (w *Writer) settle() {
 
 // release gives acknowledged batches back, in order; at the end also those that
 // have one before them that is not acknowledged.
-func (w *Writer) release(end bool) {
+func (w *Writer) release(final bool) {
 	now := time.Now()
 	for i := 0; i < len(w.open); {
 		b := w.open[i]
 		if b.state != acknowledged {
-			if !end {
+			if !final {
 				break
 			}
 			i++
@@ -95,12 +95,12 @@ func (w *Writer) release(end bool) {
 		w.free <- b
 		w.recovered()
 	}
-	w.note()
+	w.updateOldest()
 }
 
 func (w *Writer) recovered() {
-	if w.said != "" {
+	if w.lastLogged != "" {
 		w.log.Info("sending again", "offset", w.lastOffset)
 	}
-	w.failures, w.said = 0, ""
+	w.failures, w.lastLogged = 0, ""
 }

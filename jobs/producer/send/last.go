@@ -14,7 +14,7 @@ const (
 	// firstStep is the number of offsets before the log's end at which Last looks
 	// first. It then goes back four times as far each time, at most by mostStep.
 	firstStep = 10_000
-	mostStep  = 1_000_000
+	maxStep   = 1_000_000
 	// fetchBytes limits the size of one fetch.
 	fetchBytes = 8 << 20
 	// readAttempts bounds how often in a row a part of the log is asked for in
@@ -35,11 +35,11 @@ type Found struct {
 // Last finds the last record of the partition whose header RunHeader belongs to the
 // run, searching backwards from the end; nil if there is none. In that case it
 // reads the whole partition: it calls progress with the offset that it has reached.
-func (w *Writer) Last(ctx context.Context, client sarama.Client, mine func(header []byte) bool, progress func(offset int64)) (*Found, error) {
-	r := &lookBack{partition: partition{client: client, topic: w.options.Topic, id: w.partition}, mine: mine}
-	defer r.hangUp()
+func (w *Writer) Last(ctx context.Context, client sarama.Client, match func(header []byte) bool, progress func(offset int64)) (*Found, error) {
+	r := &reverseScanner{partition: partition{client: client, topic: w.options.Topic, id: w.partition}, match: match}
+	defer r.disconnect()
 	start, end, err := r.bounds(ctx)
-	for step := int64(firstStep); err == nil && end > start && r.found == nil; step = min(4*step, mostStep) {
+	for step := int64(firstStep); err == nil && end > start && r.found == nil; step = min(4*step, maxStep) {
 		from := max(start, end-step)
 		err = r.read(ctx, from, end)
 		end = from
@@ -52,16 +52,16 @@ func (w *Writer) Last(ctx context.Context, client sarama.Client, mine func(heade
 }
 
 // lookBack reads parts of a partition, the later ones first.
-type lookBack struct {
+type reverseScanner struct {
 	partition
-	mine   func([]byte) bool
+	match  func([]byte) bool
 	broker *sarama.Broker
 	found  *Found
 }
 
 // bounds returns the offsets at which the log begins and ends.
-func (r *lookBack) bounds(ctx context.Context) (start, end int64, err error) {
-	err = r.insist(ctx, func() error {
+func (r *reverseScanner) bounds(ctx context.Context) (start, end int64, err error) {
+	err = r.retry(ctx, func() error {
 		if start, err = r.client.GetOffset(r.topic, r.id, sarama.OffsetOldest); err != nil {
 			return err
 		}
@@ -72,9 +72,9 @@ func (r *lookBack) bounds(ctx context.Context) (start, end int64, err error) {
 }
 
 // read looks through the offsets from one to before another.
-func (r *lookBack) read(ctx context.Context, from, to int64) error {
+func (r *reverseScanner) read(ctx context.Context, from, to int64) error {
 	for from < to {
-		err := r.insist(ctx, func() error {
+		err := r.retry(ctx, func() error {
 			next, err := r.fetch(from, to)
 			if errors.Is(err, sarama.ErrOffsetOutOfRange) { // retention has moved on meanwhile
 				if oldest, _ := r.client.GetOffset(r.topic, r.id, sarama.OffsetOldest); oldest > from {
@@ -92,13 +92,13 @@ func (r *lookBack) read(ctx context.Context, from, to int64) error {
 }
 
 // insist repeats a read until it succeeds, for a while.
-func (r *lookBack) insist(ctx context.Context, read func() error) error {
+func (r *reverseScanner) retry(ctx context.Context, read func() error) error {
 	for failures := 1; ; failures++ {
 		err := read()
 		if err == nil || failures == readAttempts || ctx.Err() != nil {
 			return err
 		}
-		r.hangUp()
+		r.disconnect()
 		if cluster.Pause(ctx, failures) != nil {
 			return context.Cause(ctx)
 		}
@@ -107,7 +107,7 @@ func (r *lookBack) insist(ctx context.Context, read func() error) error {
 }
 
 // fetch reads once and returns the offset to go on from.
-func (r *lookBack) fetch(from, to int64) (next int64, err error) {
+func (r *reverseScanner) fetch(from, to int64) (next int64, err error) {
 	if r.broker == nil {
 		if r.broker, err = r.dial(); err != nil {
 			return from, err
@@ -132,7 +132,7 @@ func (r *lookBack) fetch(from, to int64) (next int64, err error) {
 	next = from
 	for _, set := range block.RecordsSet {
 		if set.RecordBatch != nil && !set.RecordBatch.PartialTrailingRecord {
-			next = max(next, r.look(set.RecordBatch, to))
+			next = max(next, r.scanBatch(set.RecordBatch, to))
 		}
 	}
 	if next == from {
@@ -143,14 +143,14 @@ func (r *lookBack) fetch(from, to int64) (next int64, err error) {
 
 // look remembers the batch's last record of the run before an offset, and returns
 // the offset after the batch.
-func (r *lookBack) look(batch *sarama.RecordBatch, before int64) int64 {
+func (r *reverseScanner) scanBatch(batch *sarama.RecordBatch, before int64) int64 {
 	for _, record := range batch.Records {
 		offset := batch.FirstOffset + record.OffsetDelta
 		if offset >= before || batch.Control {
 			break
 		}
 		for _, h := range record.Headers {
-			if string(h.Key) == RunHeader && r.mine(h.Value) {
+			if string(h.Key) == RunHeader && r.match(h.Value) {
 				r.found = &Found{Offset: offset, Header: h.Value, Value: record.Value}
 			}
 		}
@@ -158,7 +158,7 @@ func (r *lookBack) look(batch *sarama.RecordBatch, before int64) int64 {
 	return batch.LastOffset() + 1
 }
 
-func (r *lookBack) hangUp() {
+func (r *reverseScanner) disconnect() {
 	if r.broker != nil {
 		_ = r.broker.Close() // it only reads
 		r.broker = nil

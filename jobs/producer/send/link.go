@@ -22,7 +22,7 @@ const (
 )
 
 // link is a connection for produce requests. Batches are sent as they are in memory.
-type link struct {
+type produceConn struct {
 	partition
 	conn        *cluster.Connection
 	version     int16
@@ -30,28 +30,28 @@ type link struct {
 	timeout     time.Duration // to send a batch, and to wait for an answer
 	correlation int32
 	head        []byte // of a request, reused
-	flying      chan unanswered
+	pending     chan pendingRequest
 	done        chan struct{} // closed when all is answered
 }
 
 // unanswered is a request that was sent.
-type unanswered struct {
+type pendingRequest struct {
 	correlation int32
-	answer      func(offset int64, err error)
+	callback    func(offset int64, err error)
 }
 
-func newLink(p partition, conn *cluster.Connection, version int16, config *sarama.Config) *link {
-	l := &link{
+func newProduceConn(p partition, conn *cluster.Connection, version int16, config *sarama.Config) *produceConn {
+	l := &produceConn{
 		partition: p, conn: conn, version: version, clientID: config.ClientID, timeout: config.Net.ReadTimeout,
-		flying: make(chan unanswered, window), done: make(chan struct{}),
+		pending: make(chan pendingRequest, maxInFlight), done: make(chan struct{}),
 	}
-	go l.listen()
+	go l.readResponses()
 	return l
 }
 
 // produce does not wait for a throttled connection: the broker reads nothing from
 // it meanwhile (KIP-219).
-func (l *link) produce(b *Batch, answer func(offset int64, err error)) error {
+func (l *produceConn) produce(b *Batch, answer func(offset int64, err error)) error {
 	l.correlation++
 	records := b.sealed()
 	l.head = l.appendHead(l.head[:0], len(records))
@@ -66,23 +66,23 @@ func (l *link) produce(b *Batch, answer func(offset int64, err error)) error {
 		answer(-1, nil)
 		return nil
 	}
-	l.flying <- unanswered{l.correlation, answer}
+	l.pending <- pendingRequest{l.correlation, answer}
 	return nil
 }
 
 // appendHead appends the part of a request that precedes a batch of so many bytes.
-func (l *link) appendHead(dst []byte, size int) []byte {
+func (l *produceConn) appendHead(dst []byte, size int) []byte {
 	be := binary.BigEndian
 	dst = append(dst, 0, 0, 0, 0) // the length, when it is known
 	dst = be.AppendUint16(dst, produceKey)
 	dst = be.AppendUint16(dst, uint16(l.version))
 	dst = be.AppendUint32(dst, uint32(l.correlation))
-	dst = appendText(dst, l.clientID)
+	dst = appendString(dst, l.clientID)
 	dst = be.AppendUint16(dst, 0xffff) // no transaction
 	dst = be.AppendUint16(dst, uint16(l.acks))
-	dst = be.AppendUint32(dst, uint32(answerTimeout.Milliseconds()))
+	dst = be.AppendUint32(dst, uint32(produceTimeout.Milliseconds()))
 	dst = be.AppendUint32(dst, 1) // topic
-	dst = appendText(dst, l.topic)
+	dst = appendString(dst, l.topic)
 	dst = be.AppendUint32(dst, 1) // partition
 	dst = be.AppendUint32(dst, uint32(l.id))
 	dst = be.AppendUint32(dst, uint32(size))
@@ -90,44 +90,44 @@ func (l *link) appendHead(dst []byte, size int) []byte {
 	return dst
 }
 
-func appendText(dst []byte, text string) []byte {
+func appendString(dst []byte, text string) []byte {
 	return append(binary.BigEndian.AppendUint16(dst, uint16(len(text))), text...)
 }
 
 // listen reads the answers, which come in the order of the requests; after one that
 // cannot be read, no later one can be read either.
-func (l *link) listen() {
+func (l *produceConn) readResponses() {
 	defer close(l.done)
-	var memory []byte
+	var buf []byte
 	var broken error
-	for u := range l.flying {
+	for u := range l.pending {
 		offset := int64(-1)
 		err := broken
 		if err == nil {
-			if memory, err = l.read(memory); err != nil {
+			if buf, err = l.read(buf); err != nil {
 				broken = fmt.Errorf("answer of %s: %w", l.conn.Broker.Addr(), err)
 				err = broken
 			} else {
-				offset, err = l.outcome(memory, u.correlation)
+				offset, err = l.outcome(buf, u.correlation)
 			}
 		}
-		u.answer(offset, err)
+		u.callback(offset, err)
 	}
 }
 
 // maxAnswer bounds an answer, which has some fifty bytes and a topic's name.
-const maxAnswer = 1 << 16
+const maxResponseBytes = 1 << 16
 
 // read reads an answer, into memory where that has room.
-func (l *link) read(memory []byte) ([]byte, error) {
+func (l *produceConn) read(buf []byte) ([]byte, error) {
 	if err := l.conn.SetReadDeadline(time.Now().Add(l.timeout)); err != nil {
-		return memory, err
+		return buf, err
 	}
-	return l.conn.Frame(maxAnswer, func(size int) []byte { return slices.Grow(memory[:0], size)[:size] })
+	return l.conn.Frame(maxResponseBytes, func(size int) []byte { return slices.Grow(buf[:0], size)[:size] })
 }
 
 // outcome reads an answer: about one topic and one partition, as was asked.
-func (l *link) outcome(answer []byte, correlation int32) (int64, error) {
+func (l *produceConn) outcome(answer []byte, correlation int32) (int64, error) {
 	before := 4 + 4 + 2 + len(l.topic) + 4 // correlation id, topics, the name, partitions
 	const partition = 4 + 2 + 8            // number, error, offset; the rest is not for us
 	if len(answer) < before+partition {
@@ -148,30 +148,30 @@ func (l *link) outcome(answer []byte, correlation int32) (int64, error) {
 }
 
 // remembers depends on the version of produce requests: 5 came with Kafka 1.0.
-func (l *link) remembers() int {
+func (l *produceConn) remembers() int {
 	if l.version < 5 {
 		return 1
 	}
-	return window
+	return maxInFlight
 }
 
 // producerID requests a producer id. Nothing may be in flight meanwhile.
-func (l *link) producerID() (Identity, error) { return askProducerID(l.conn.Broker) }
+func (l *produceConn) producerID() (Identity, error) { return initProducerID(l.conn.Broker) }
 
-func askProducerID(broker *sarama.Broker) (Identity, error) {
+func initProducerID(broker *sarama.Broker) (Identity, error) {
 	r, err := broker.InitProducerID(&sarama.InitProducerIDRequest{Version: 1})
 	if err == nil && !errors.Is(r.Err, sarama.ErrNoError) {
 		err = r.Err
 	}
 	if err != nil {
-		return nobody, fmt.Errorf("get a producer id of %s: %w", broker.Addr(), err)
+		return noIdentity, fmt.Errorf("get a producer id of %s: %w", broker.Addr(), err)
 	}
 	return Identity{r.ProducerID, r.ProducerEpoch}, nil
 }
 
 // close makes the writer send all requests without an answer again.
-func (l *link) close() {
+func (l *produceConn) close() {
 	_ = l.conn.Close()
-	close(l.flying)
+	close(l.pending)
 	<-l.done
 }

@@ -51,7 +51,7 @@ func (l *listener) connect(bool) (connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newLink(partition{topic: "t", id: 0, acks: sarama.WaitForAll}, conn, newestProduce, config), nil
+	return newProduceConn(partition{topic: "t", id: 0, acks: sarama.WaitForAll}, conn, newestProduce, config), nil
 }
 
 // serve answers until the other side hangs up.
@@ -114,9 +114,9 @@ func (l *listener) batchSize(request []byte) int {
 	return int(binary.BigEndian.Uint32(request[before:]))
 }
 
-func TestALinkSendsBatchesAndUnderstandsTheAnswers(t *testing.T) {
-	answers := []sarama.KError{sarama.ErrNoError, sarama.ErrNotEnoughReplicas}
-	l := listen(t, func() sarama.KError { code := answers[0]; answers = answers[1:]; return code })
+func TestProduceConn_SendsBatchesAndDecodesResponses(t *testing.T) {
+	codes := []sarama.KError{sarama.ErrNoError, sarama.ErrNotEnoughReplicas}
+	l := listen(t, func() sarama.KError { code := codes[0]; codes = codes[1:]; return code })
 	c, err := l.connect(false)
 	if err != nil {
 		t.Fatal(err)
@@ -151,7 +151,7 @@ func TestALinkSendsBatchesAndUnderstandsTheAnswers(t *testing.T) {
 	}
 }
 
-func TestALinkThatBreaksAnswersWithAnError(t *testing.T) {
+func TestProduceConn_CloseFailsInFlightRequests(t *testing.T) {
 	l := listen(t, func() sarama.KError { select {} }) // for ever
 	c, err := l.connect(false)
 	if err != nil {
@@ -206,7 +206,7 @@ func BenchmarkRecord(b *testing.B) {
 	}
 }
 
-func TestARecordAllocatesNothing(t *testing.T) {
+func TestWriter_DoesNotAllocatePerRecord(t *testing.T) {
 	if testing.Short() {
 		t.Skip("measures for a second")
 	}

@@ -10,26 +10,26 @@ import (
 // oldLink is a connection to a broker before 0.10, which knows no record batches;
 // the client library encodes what such brokers take: values, without timestamps,
 // headers and numbers.
-type oldLink struct {
+type legacyConn struct {
 	partition
 	broker *sarama.Broker
 }
 
-func (l *oldLink) produce(b *Batch, answer func(offset int64, err error)) error {
+func (l *legacyConn) produce(b *Batch, callback func(offset int64, err error)) error {
 	set := &sarama.MessageSet{Messages: make([]*sarama.MessageBlock, b.Len())}
 	for i := range set.Messages {
 		set.Messages[i] = &sarama.MessageBlock{Offset: int64(i), Msg: &sarama.Message{Value: b.Value(i)}}
 	}
-	request := &sarama.ProduceRequest{RequiredAcks: l.acks, Timeout: int32(answerTimeout.Milliseconds())}
+	request := &sarama.ProduceRequest{RequiredAcks: l.acks, Timeout: int32(produceTimeout.Milliseconds())}
 	request.AddSet(l.topic, l.id, set)
-	err := l.broker.AsyncProduce(request, func(r *sarama.ProduceResponse, err error) { answer(l.outcome(r, err)) })
+	err := l.broker.AsyncProduce(request, func(r *sarama.ProduceResponse, err error) { callback(l.outcome(r, err)) })
 	if err == nil && l.acks == sarama.NoResponse {
-		answer(-1, nil)
+		callback(-1, nil)
 	}
 	return err
 }
 
-func (l *oldLink) outcome(r *sarama.ProduceResponse, err error) (int64, error) {
+func (l *legacyConn) outcome(r *sarama.ProduceResponse, err error) (int64, error) {
 	if err != nil {
 		return -1, fmt.Errorf("answer of %s: %w", l.broker.Addr(), err)
 	}
@@ -43,8 +43,8 @@ func (l *oldLink) outcome(r *sarama.ProduceResponse, err error) (int64, error) {
 	return block.Offset, nil
 }
 
-func (l *oldLink) remembers() int { return 1 }
+func (l *legacyConn) remembers() int { return 1 }
 
-func (l *oldLink) producerID() (Identity, error) { return askProducerID(l.broker) }
+func (l *legacyConn) producerID() (Identity, error) { return initProducerID(l.broker) }
 
-func (l *oldLink) close() { _ = l.broker.Close() } // what had no answer is sent again
+func (l *legacyConn) close() { _ = l.broker.Close() } // what had no answer is sent again

@@ -13,7 +13,7 @@ import (
 )
 
 // packer compresses; it keeps its tables between batches.
-type packer struct {
+type compressor struct {
 	gzip *gzip.Writer
 	lz4  *lz4.Writer
 	zstd *zstd.Encoder
@@ -21,7 +21,7 @@ type packer struct {
 
 // pack appends records, compressed as Kafka's own clients do: snappy in the
 // framing of the Java library, LZ4 in blocks of 64 KiB.
-func (p *packer) pack(dst []byte, codec sarama.CompressionCodec, records []byte) (_ []byte, err error) {
+func (p *compressor) compress(dst []byte, codec sarama.CompressionCodec, records []byte) (_ []byte, err error) {
 	out := bytes.NewBuffer(dst)
 	switch codec {
 	case sarama.CompressionGZIP:

@@ -12,7 +12,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-func TestABatchIsCompressedTimeAndAgain(t *testing.T) {
+func TestBatch_CompressionRoundTripsAfterReuse(t *testing.T) {
 	for codec, unpack := range map[sarama.CompressionCodec]func([]byte) ([]byte, error){
 		sarama.CompressionGZIP: func(packed []byte) ([]byte, error) {
 			r, err := gzip.NewReader(bytes.NewReader(packed))
@@ -57,7 +57,7 @@ func TestABatchIsCompressedTimeAndAgain(t *testing.T) {
 	}
 }
 
-func TestACodecThatIsNoneEndsAWriter(t *testing.T) {
+func TestBatch_SealRejectsUnknownCodec(t *testing.T) {
 	b := NewBatch(100)
 	b.Add(Record{Value: []byte("a")}, b.begun)
 	if err := b.seal(9); err == nil {

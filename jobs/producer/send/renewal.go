@@ -18,12 +18,12 @@ const (
 	// memoryLimit limits how long a batch may be sent again: half of the day after
 	// which leaders forget a producer (producer.id.expiration.ms), and accept a
 	// duplicate as new.
-	memoryLimit = 12 * time.Hour
+	maxResendAge = 12 * time.Hour
 )
 
 // stale reports whether the identity must be renewed before anything new is sent.
 func (w *Writer) stale(now time.Time) bool {
-	return w.lasting && w.generation > 0 && age(now, w.renewed) >= renewInterval
+	return w.autoRenew && w.generation > 0 && age(now, w.renewed) >= renewInterval
 }
 
 // age returns the time since an event, by the clock that has advanced further: the
@@ -35,10 +35,10 @@ func age(now, since time.Time) time.Duration {
 // prolong renews the identity, unless another process has the run. If the cluster
 // has forgotten this identity, a new producer id does not tell whether another
 // process had the run since.
-func prolong(run string, was Identity, initialize func(Identity) (Identity, error)) (Identity, error) {
-	id, err := initialize(was)
-	if err == nil && id.ID != was.ID && was.Epoch < math.MaxInt16-1 { // a new id follows the last epoch
-		return was, &ForgottenError{Run: run}
+func renewRun(run string, prev Identity, initialize func(Identity) (Identity, error)) (Identity, error) {
+	id, err := initialize(prev)
+	if err == nil && id.ID != prev.ID && prev.Epoch < math.MaxInt16-1 { // a new id follows the last epoch
+		return prev, &ExpiredError{Run: run}
 	}
 	return id, err
 }
@@ -47,20 +47,20 @@ func prolong(run string, was Identity, initialize func(Identity) (Identity, erro
 // present id (KIP-360, Kafka 2.5): with earlier versions, the last process that
 // asks has the run.
 const (
-	identifyKey     = 22
-	identifyChecked = 3
+	initProducerIDKey = 22
+	epochCheckVersion = 3
 )
 
 // checks reports whether the coordinator refuses to renew an identity that another
 // process has taken.
-func (o owner) checks() (bool, error) {
+func (o owner) validatesEpoch() (bool, error) {
 	broker, err := o.coordinator()
 	if err != nil {
 		return false, err
 	}
-	version, err := (&cluster.Connection{Broker: broker}).Newest(identifyKey, 0, identifyChecked)
+	version, err := (&cluster.Connection{Broker: broker}).Newest(initProducerIDKey, 0, epochCheckVersion)
 	if err != nil {
 		return false, fmt.Errorf("ask the transaction coordinator: %w", err)
 	}
-	return version >= identifyChecked, nil
+	return version >= epochCheckVersion, nil
 }

@@ -15,30 +15,30 @@ import (
 // (TransactionCoordinator.prepareInitProducerIdTransit), and forgets it after a
 // while without requests.
 type coordinator struct {
-	keeps time.Duration
-	id    Identity
-	heard time.Time
-	ids   int64
+	ttl         time.Duration
+	id          Identity
+	lastRequest time.Time
+	ids         int64
 }
 
-func (c *coordinator) initialize(was Identity) (Identity, error) {
-	fresh := c.heard.IsZero() || time.Since(c.heard) >= c.keeps
+func (c *coordinator) initialize(prev Identity) (Identity, error) {
+	fresh := c.lastRequest.IsZero() || time.Since(c.lastRequest) >= c.ttl
 	if fresh {
 		c.ids++
 		c.id = Identity{100 + c.ids, -1}
 	}
-	if !fresh && was != nobody && was != c.id {
-		return was, sarama.ErrProducerFenced
+	if !fresh && prev != noIdentity && prev != c.id {
+		return prev, sarama.ErrProducerFenced
 	}
 	c.id.Epoch++
-	c.heard = time.Now()
+	c.lastRequest = time.Now()
 	return c.id, nil
 }
 
 // next gives the run to a new process.
 func (c *coordinator) next(t *testing.T) Identity {
 	t.Helper()
-	id, err := c.initialize(nobody)
+	id, err := c.initialize(noIdentity)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,8 +54,8 @@ func (c *coordinator) writer(t *testing.T, r *replica) *Writer {
 	id := c.next(t)
 	r.mark(id)
 	w.adopt(id)
-	w.lasting = true
-	w.renew = func(_ connection, was Identity) (Identity, error) { return prolong(o.Run, was, c.initialize) }
+	w.autoRenew = true
+	w.renew = func(_ connection, prev Identity) (Identity, error) { return renewRun(o.Run, prev, c.initialize) }
 	return w
 }
 
@@ -76,13 +76,13 @@ func (r *replica) mark(id Identity) {
 }
 
 // say sends one record.
-func say(w *Writer, value string) {
+func sendOne(w *Writer, value string) {
 	b := <-w.Free()
 	b.Add(Record{Value: []byte(value)}, time.Now())
 	w.Send(b)
 }
 
-func TestAnOlderProcessIsShutOutHoweverLongItHasRun(t *testing.T) {
+func TestRenewal_LongRunningProcessIsStillFenced(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		every time.Duration // between its records
@@ -90,12 +90,12 @@ func TestAnOlderProcessIsShutOutHoweverLongItHasRun(t *testing.T) {
 	}{{"that sends all the time", 10 * time.Minute, 8 * time.Hour}, {"that had nothing to send", 9 * time.Hour, 8 * time.Hour}} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k, r := &coordinator{keeps: 3 * time.Hour}, &replica{}
+				k, r := &coordinator{ttl: 3 * time.Hour}, &replica{}
 				older := k.writer(t, r)
 				ended := start(t, older)
 				var want []string
 				for at := time.Duration(0); at < c.runs; at += c.every {
-					say(older, fmt.Sprint(at))
+					sendOne(older, fmt.Sprint(at))
 					want = append(want, fmt.Sprint(at))
 					time.Sleep(min(c.every, c.runs-at))
 				}
@@ -104,9 +104,9 @@ func TestAnOlderProcessIsShutOutHoweverLongItHasRun(t *testing.T) {
 				}
 				newer := k.writer(t, r)
 				done := start(t, newer)
-				say(newer, "of the newer")
+				sendOne(newer, "of the newer")
 				time.Sleep(time.Second)
-				say(older, "of the older")
+				sendOne(older, "of the older")
 				older.Close()
 				var fenced *FencedError
 				if err := <-ended; !errors.As(err, &fenced) {
@@ -121,7 +121,7 @@ func TestAnOlderProcessIsShutOutHoweverLongItHasRun(t *testing.T) {
 	}
 }
 
-func TestAProcessThatWasSuspendedAsksBeforeItSends(t *testing.T) {
+func TestRenewal_SuspendedProcessRenewsBeforeSending(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		takeOver bool
@@ -129,19 +129,19 @@ func TestAProcessThatWasSuspendedAsksBeforeItSends(t *testing.T) {
 		want     any
 	}{
 		{"another has the run", true, time.Minute, new(*FencedError)},
-		{"another had it, and is forgotten too", true, 4 * time.Hour, new(*ForgottenError)},
-		{"nobody can tell whether another had it", false, 0, new(*ForgottenError)},
+		{"another had it, and is forgotten too", true, 4 * time.Hour, new(*ExpiredError)},
+		{"nobody can tell whether another had it", false, 0, new(*ExpiredError)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				k, r := &coordinator{keeps: 3 * time.Hour}, &replica{}
+				k, r := &coordinator{ttl: 3 * time.Hour}, &replica{}
 				w := k.writer(t, r)
 				time.Sleep(5 * time.Hour)
 				if c.takeOver {
 					r.mark(k.next(t))
 					time.Sleep(c.later)
 				}
-				say(w, "late")
+				sendOne(w, "late")
 				w.Close()
 				if err := w.Run(t.Context()); !errors.As(err, c.want) || len(r.log) > 0 {
 					t.Errorf("ended with %v and sent %q, want a %T and nothing", err, r.log, c.want)
@@ -151,19 +151,19 @@ func TestAProcessThatWasSuspendedAsksBeforeItSends(t *testing.T) {
 	}
 }
 
-func TestABatchIsNotSentAgainOnceLeadersMayHaveForgottenIt(t *testing.T) {
+func TestWriter_StopsRetryingBeforeProducerIDExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &replica{fate: func() fate { return thin }}
+		r := &replica{fault: func() fault { return notEnoughReplicas }}
 		o := options()
 		o.Bound = 48 * time.Hour
 		w := newWriter(r, 0, o)
-		start := time.Now().Add(10*time.Minute - memoryLimit)
+		start := time.Now().Add(10*time.Minute - maxResendAge)
 		b := <-w.Free()
 		b.Add(Record{Value: []byte("a")}, start)
 		w.Send(b)
 		var undelivered *UndeliveredError
-		if err := w.Run(t.Context()); !errors.As(err, &undelivered) || time.Since(start) > memoryLimit+time.Minute {
-			t.Errorf("ended with %v after %s, want that the message is not acknowledged within %s", err, time.Since(start), memoryLimit)
+		if err := w.Run(t.Context()); !errors.As(err, &undelivered) || time.Since(start) > maxResendAge+time.Minute {
+			t.Errorf("ended with %v after %s, want that the message is not acknowledged within %s", err, time.Since(start), maxResendAge)
 		}
 	})
 }

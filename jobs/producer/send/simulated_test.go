@@ -19,13 +19,13 @@ type replica struct {
 	producers map[int64]*memory
 	ids       int64
 	// fate returns the outcome of the next request; nil lets all succeed.
-	fate func() fate
+	fault func() fault
 	// refuse, where set, answers before anything is looked at.
-	refuse func(b numbered) error
-	flying int // requests sent and not answered, and the most there were
-	most   int
+	refuse       func(b batchID) error
+	numInFlight  int // requests sent and not answered, and the most there were
+	peakInFlight int
 	// memory is the number of a producer's batches that are remembered; 0 for the window.
-	memory int
+	cacheSize int
 }
 
 // memory holds a broker's record of a producer: the next sequence number, and the
@@ -33,43 +33,43 @@ type replica struct {
 type memory struct {
 	epoch int16
 	next  int32
-	last  []remembered
+	last  []cachedBatch
 }
 
-type remembered struct {
+type cachedBatch struct {
 	first  int32
 	offset int64
 }
 
 // fate determines the outcome of a request.
-type fate int
+type fault int
 
 const (
-	well     fate = iota
-	unsent        // the connection breaks before the broker has read it
-	silent        // the broker appends it, and the connection breaks
-	delayed       // the connection breaks, and the broker appends it later
-	timedOut      // appended, but the followers are late
-	moved         // this broker leads no longer: not appended
-	thin          // too few replicas: not appended
-	fates         // how many there are
+	noFault           fault = iota
+	requestLost             // the connection breaks before the broker has read it
+	responseLost            // the broker appends it, and the connection breaks
+	delayed                 // the connection breaks, and the broker appends it later
+	timedOut                // appended, but the followers are late
+	notLeader               // this broker leads no longer: not appended
+	notEnoughReplicas       // too few replicas: not appended
+	numFaults               // how many there are
 )
 
 func (r *replica) connect(bool) (connection, error) {
-	c := &wire{replica: r, requests: make(chan request, window), broken: make(chan struct{}), done: make(chan struct{})}
+	c := &fakeConn{replica: r, requests: make(chan request, maxInFlight), broken: make(chan struct{}), done: make(chan struct{})}
 	go c.serve()
 	return c, nil
 }
 
 // wire is one connection; it is answered in order.
-type wire struct {
+type fakeConn struct {
 	replica      *replica
 	requests     chan request
 	broken, done chan struct{}
 }
 
 // numbered holds the fields by which a broker recognises a batch.
-type numbered struct {
+type batchID struct {
 	Identity
 	sequence int32
 	records  int
@@ -77,13 +77,13 @@ type numbered struct {
 
 // request holds the parts of a batch as it was sent: the batch's memory is used again.
 type request struct {
-	batch  numbered
-	values []string
-	answer func(int64, error)
+	batch    batchID
+	values   []string
+	callback func(int64, error)
 }
 
-func (c *wire) produce(b *Batch, answer func(int64, error)) error {
-	req := request{batch: numbered{b.id, b.sequence, b.Len()}, answer: answer}
+func (c *fakeConn) produce(b *Batch, callback func(int64, error)) error {
+	req := request{batch: batchID{b.id, b.sequence, b.Len()}, callback: callback}
 	for i := range b.Len() {
 		req.values = append(req.values, string(b.Value(i)))
 	}
@@ -92,23 +92,23 @@ func (c *wire) produce(b *Batch, answer func(int64, error)) error {
 	return nil
 }
 
-func (c *wire) producerID() (Identity, error) {
+func (c *fakeConn) producerID() (Identity, error) {
 	c.replica.mu.Lock()
 	defer c.replica.mu.Unlock()
 	c.replica.ids++
 	return Identity{c.replica.ids - 1, 0}, nil
 }
 
-func (c *wire) remembers() int { return cmp.Or(c.replica.memory, window) }
+func (c *fakeConn) remembers() int { return cmp.Or(c.replica.cacheSize, maxInFlight) }
 
-func (c *wire) close() {
+func (c *fakeConn) close() {
 	close(c.broken)
 	close(c.requests)
 	<-c.done
 }
 
 // serve answers in order; once broken, everything with an error.
-func (c *wire) serve() {
+func (c *fakeConn) serve() {
 	defer close(c.done)
 	broken := false
 	for r := range c.requests {
@@ -123,27 +123,27 @@ func (c *wire) serve() {
 			broken = err == io.EOF
 		}
 		c.replica.count(-1)
-		r.answer(offset, err)
+		r.callback(offset, err)
 	}
 }
 
 func (r *replica) count(n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.flying += n
-	r.most = max(r.most, r.flying)
+	r.numInFlight += n
+	r.peakInFlight = max(r.peakInFlight, r.numInFlight)
 }
 
 // handle applies the outcome to a request; io.EOF is a connection that breaks.
 func (r *replica) handle(req request) (int64, error) {
-	what := well
-	if r.fate != nil {
-		what = r.fate()
+	what := noFault
+	if r.fault != nil {
+		what = r.fault()
 	}
 	switch what {
-	case unsent:
+	case requestLost:
 		return -1, io.EOF
-	case silent:
+	case responseLost:
 		_, _ = r.append(req)
 		return -1, io.EOF
 	case delayed:
@@ -154,9 +154,9 @@ func (r *replica) handle(req request) (int64, error) {
 			return -1, err
 		}
 		return -1, sarama.ErrRequestTimedOut
-	case moved:
+	case notLeader:
 		return -1, sarama.ErrNotLeaderForPartition
-	case thin:
+	case notEnoughReplicas:
 		return -1, sarama.ErrNotEnoughReplicas
 	}
 	return r.append(req)
@@ -173,8 +173,8 @@ func (r *replica) append(req request) (offset int64, err error) {
 	}
 	offset = int64(len(r.log))
 	if req.batch.ID >= 0 {
-		if there, err := r.admit(req.batch, offset); err != nil || there >= 0 {
-			return there, err
+		if dupOffset, err := r.admit(req.batch, offset); err != nil || dupOffset >= 0 {
+			return dupOffset, err
 		}
 	}
 	r.log = append(r.log, req.values...)
@@ -182,7 +182,7 @@ func (r *replica) append(req request) (offset int64, err error) {
 }
 
 // admit checks a batch's number; there is the offset of one that is in the log.
-func (r *replica) admit(b numbered, offset int64) (there int64, err error) {
+func (r *replica) admit(b batchID, offset int64) (dupOffset int64, err error) {
 	m := r.producers[b.ID]
 	if m == nil { // of an unknown producer any number is taken
 		if r.producers == nil {
@@ -208,7 +208,7 @@ func (r *replica) admit(b numbered, offset int64) (there int64, err error) {
 		return -1, sarama.ErrOutOfOrderSequenceNumber
 	}
 	m.next = advance(b.sequence, b.records)
-	m.last = append(m.last, remembered{b.sequence, offset})
-	m.last = m.last[max(0, len(m.last)-cmp.Or(r.memory, window)):]
+	m.last = append(m.last, cachedBatch{b.sequence, offset})
+	m.last = m.last[max(0, len(m.last)-cmp.Or(r.cacheSize, maxInFlight)):]
 	return -1, nil
 }

@@ -15,7 +15,7 @@ const (
 	// takeOverLimit bounds TakeOver: above the time that a cluster needs to
 	// elect a leader for the coordinator's partition, and to make the topic of
 	// transactions when they are first used.
-	takeOverLimit = 60 * time.Second
+	takeOverTimeout = 60 * time.Second
 	// transactionTimeout is Kafka's default. No transaction is open for longer
 	// than two requests take.
 	transactionTimeout = 60 * time.Second
@@ -44,34 +44,34 @@ func (o owner) transactionalID() string {
 // they take an offset each.
 func (w *Writer) TakeOver(ctx context.Context, client sarama.Client) error {
 	o := owner{client, w.options.Topic, w.partition, w.options.Run}
-	ctx, cancel := context.WithTimeoutCause(ctx, takeOverLimit, fmt.Errorf("not done within %s", takeOverLimit))
+	ctx, cancel := context.WithTimeoutCause(ctx, takeOverTimeout, fmt.Errorf("not done within %s", takeOverTimeout))
 	defer cancel()
-	id, err := o.mark(ctx)
+	id, err := o.writeMarker(ctx)
 	var checked bool
 	if err == nil {
-		err = o.insist(ctx, func() (err error) { checked, err = o.checks(); return err })
+		err = o.retry(ctx, func() (err error) { checked, err = o.validatesEpoch(); return err })
 	}
 	if err != nil {
 		return fmt.Errorf("take over run %s in topic %s partition %d: %w", o.run, o.topic, o.partition, err)
 	}
 	w.adopt(id)
-	w.renew = func(_ connection, was Identity) (Identity, error) { return prolong(o.run, was, o.initialize) }
-	w.lasting = checked
+	w.renew = func(_ connection, prev Identity) (Identity, error) { return renewRun(o.run, prev, o.initialize) }
+	w.autoRenew = checked
 	return nil
 }
 
 // mark writes a marker to the partition and returns the identity for the records after it.
-func (o owner) mark(ctx context.Context) (id Identity, err error) {
+func (o owner) writeMarker(ctx context.Context) (id Identity, err error) {
 	steps := []func() error{
-		func() error { id, err = o.initialize(nobody); return err },
-		func() error { return o.join(id) },
+		func() error { id, err = o.initialize(noIdentity); return err },
+		func() error { return o.addPartition(id) },
 		func() error { return o.abort(id) },
 		// It is answered when the marker is written, not before.
 		func() error { id, err = o.initialize(id); return err },
 	}
 	for _, step := range steps {
-		if err := o.insist(ctx, step); err != nil {
-			return nobody, err
+		if err := o.retry(ctx, step); err != nil {
+			return noIdentity, err
 		}
 	}
 	return id, nil
@@ -79,7 +79,7 @@ func (o owner) mark(ctx context.Context) (id Identity, err error) {
 
 // insist repeats a step until it is done, another producer has the run, or ctx
 // ends. Each step may be repeated when its outcome is not known.
-func (o owner) insist(ctx context.Context, step func() error) error {
+func (o owner) retry(ctx context.Context, step func() error) error {
 	for failures := 1; ; failures++ {
 		err := step()
 		switch {
@@ -87,7 +87,7 @@ func (o owner) insist(ctx context.Context, step func() error) error {
 			return nil
 		case fenced(err):
 			return &FencedError{Run: o.run, Err: err}
-		case refused(err):
+		case nonRetriable(err):
 			return err
 		}
 		if cluster.Pause(ctx, failures) != nil {
@@ -111,26 +111,26 @@ func (o owner) coordinator() (*sarama.Broker, error) {
 
 // initialize gets the run's identity under the next epoch. With the one it had,
 // it is refused if another has taken the run since.
-func (o owner) initialize(was Identity) (Identity, error) {
+func (o owner) initialize(prev Identity) (Identity, error) {
 	broker, err := o.coordinator()
 	if err != nil {
-		return was, err
+		return prev, err
 	}
 	id := o.transactionalID()
 	r, err := broker.InitProducerID(&sarama.InitProducerIDRequest{
-		Version: 3, TransactionalID: &id, TransactionTimeout: transactionTimeout, ProducerID: was.ID, ProducerEpoch: was.Epoch,
+		Version: 3, TransactionalID: &id, TransactionTimeout: transactionTimeout, ProducerID: prev.ID, ProducerEpoch: prev.Epoch,
 	})
 	if err == nil && !errors.Is(r.Err, sarama.ErrNoError) {
 		err = r.Err
 	}
 	if err != nil {
-		return was, fmt.Errorf("get a producer id: %w", err)
+		return prev, fmt.Errorf("get a producer id: %w", err)
 	}
 	return Identity{r.ProducerID, r.ProducerEpoch}, nil
 }
 
 // join adds the partition to the identity's transaction.
-func (o owner) join(id Identity) error {
+func (o owner) addPartition(id Identity) error {
 	broker, err := o.coordinator()
 	if err != nil {
 		return err

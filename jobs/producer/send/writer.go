@@ -47,29 +47,29 @@ type Writer struct {
 	log       *slog.Logger
 
 	free, in chan *Batch
-	answers  chan answer
+	results  chan produceResult
 
-	handed, acked, resent atomic.Int64
-	oldest                atomic.Int64 // when the first open batch was begun; 0 for none
+	submitted, acked, resent atomic.Int64
+	oldest                   atomic.Int64 // when the first open batch was begun; 0 for none
 
 	// The following fields belong to Run.
-	open       []*Batch // in order; an acknowledged one waits for those before it
-	flying     int
-	closed     bool
-	conn       connection
-	id         Identity
-	renewal    bool // id must be renewed before anything more is sent
-	lasting    bool // id is renewed again and again
-	renewed    time.Time
-	generation int   // of id; 0 before the first
-	sequence   int32 // the next
-	known      bool  // the cluster has acknowledged something under this id
-	trouble    error // why nothing is sent at the moment
-	pause      <-chan time.Time
-	failures   int // in a row
-	gaps       int // in a row: numbers refused though all before is acknowledged
-	said       string
-	lastOffset int64
+	open         []*Batch // in order; an acknowledged one waits for those before it
+	numInFlight  int
+	closed       bool
+	conn         connection
+	id           Identity
+	needsRenewal bool // id must be renewed before anything more is sent
+	autoRenew    bool // id is renewed again and again
+	renewed      time.Time
+	generation   int   // of id; 0 before the first
+	sequence     int32 // the next
+	known        bool  // the cluster has acknowledged something under this id
+	sendErr      error // why nothing is sent at the moment
+	pause        <-chan time.Time
+	failures     int // in a row
+	gaps         int // in a row: numbers refused though all before is acknowledged
+	lastLogged   string
+	lastOffset   int64
 }
 
 // NewWriter returns a writer whose connections have the client's settings, which
@@ -80,14 +80,14 @@ func NewWriter(client sarama.Client, id int32, o Options) *Writer {
 
 func newWriter(l leader, id int32, o Options) *Writer {
 	w := &Writer{
-		options: o, partition: id, leader: l, renew: ownIdentity,
-		log:        o.Log.With("topic", o.Topic, "partition", id),
-		free:       make(chan *Batch, o.Batches),
-		in:         make(chan *Batch, o.Batches),
-		answers:    make(chan answer, window),
-		id:         nobody,
-		renewal:    o.Idempotent,
-		lastOffset: -1,
+		options: o, partition: id, leader: l, renew: bumpEpoch,
+		log:          o.Log.With("topic", o.Topic, "partition", id),
+		free:         make(chan *Batch, o.Batches),
+		in:           make(chan *Batch, o.Batches),
+		results:      make(chan produceResult, maxInFlight),
+		id:           noIdentity,
+		needsRenewal: o.Idempotent,
+		lastOffset:   -1,
 	}
 	for range o.Batches {
 		w.free <- NewBatch(o.BatchSize)
@@ -101,16 +101,16 @@ func (w *Writer) Free() <-chan *Batch { return w.free }
 
 // enough is the number of batches that keep a broker busy: it handles one of a
 // connection at a time, and has the next by then.
-const enough = 2
+const busyBatches = 2
 
 // Busy reports whether enough batches are on their way: one more would only wait,
 // and can be filled up meanwhile. Fewer and larger ones cost brokers less.
-func (w *Writer) Busy() bool { return cap(w.free)-len(w.free)-1 >= enough }
+func (w *Writer) Busy() bool { return cap(w.free)-len(w.free)-1 >= busyBatches }
 
 // Send hands a batch over that Free gave and that holds at least one record. It
 // does not wait, and the batch must not be used any more.
 func (w *Writer) Send(b *Batch) {
-	w.handed.Add(int64(b.Len()))
+	w.submitted.Add(int64(b.Len()))
 	w.in <- b
 }
 
@@ -119,13 +119,13 @@ func (w *Writer) Close() { close(w.in) }
 
 // Handed and Acknowledged are how many records were handed over, and how many
 // of them acknowledged; Resent counts batches that were sent again.
-func (w *Writer) Handed() int64       { return w.handed.Load() }
+func (w *Writer) Submitted() int64    { return w.submitted.Load() }
 func (w *Writer) Acknowledged() int64 { return w.acked.Load() }
 func (w *Writer) Resent() int64       { return w.resent.Load() }
 
 // Waiting returns the time since which the oldest record waits for its
 // acknowledgement; false if none does.
-func (w *Writer) Waiting() (since time.Time, any bool) {
+func (w *Writer) Waiting() (since time.Time, ok bool) {
 	nano := w.oldest.Load()
 	return time.Unix(0, nano), nano != 0
 }
@@ -138,7 +138,7 @@ const watchInterval = 500 * time.Millisecond
 // everything is acknowledged. It ends before with an *UndeliveredError, a
 // *LostError, a *FencedError or a *ForgottenError, or when ctx does.
 func (w *Writer) Run(ctx context.Context) error {
-	defer w.hangUp()
+	defer w.disconnect()
 	watch := time.NewTicker(watchInterval)
 	defer watch.Stop()
 	for !w.closed || len(w.open) > 0 {
@@ -151,18 +151,18 @@ func (w *Writer) Run(ctx context.Context) error {
 }
 
 func (w *Writer) step(ctx context.Context, watch <-chan time.Time) error {
-	if err := w.launch(); err != nil {
+	if err := w.sendPending(); err != nil {
 		return err
 	}
 	select {
 	case b, more := <-w.intake():
 		return w.take(b, more)
-	case a := <-w.answers:
-		return w.land(a)
+	case a := <-w.results:
+		return w.handleResult(a)
 	case <-w.pause:
-		w.pause, w.trouble = nil, nil
+		w.pause, w.sendErr = nil, nil
 	case now := <-watch:
-		return w.overdue(now)
+		return w.checkTimeout(now)
 	case <-ctx.Done():
 		return w.undelivered(context.Cause(ctx))
 	}
@@ -172,7 +172,7 @@ func (w *Writer) step(ctx context.Context, watch <-chan time.Time) error {
 // intake returns the channel of new batches while there is room in the window, and
 // nil otherwise.
 func (w *Writer) intake() <-chan *Batch {
-	if w.closed || len(w.open) >= window {
+	if w.closed || len(w.open) >= maxInFlight {
 		return nil
 	}
 	return w.in
@@ -184,7 +184,7 @@ func (w *Writer) take(b *Batch, more bool) error {
 		return nil
 	}
 	w.open = append(w.open, b)
-	w.note()
+	w.updateOldest()
 	if err := b.seal(w.options.Codec); err != nil {
 		return w.undelivered(err)
 	}
@@ -192,7 +192,7 @@ func (w *Writer) take(b *Batch, more bool) error {
 }
 
 // note makes the oldest batch known to other goroutines.
-func (w *Writer) note() {
+func (w *Writer) updateOldest() {
 	if len(w.open) == 0 {
 		w.oldest.Store(0)
 		return
@@ -201,19 +201,19 @@ func (w *Writer) note() {
 }
 
 // overdue ends writing when the oldest batch has waited for too long.
-func (w *Writer) overdue(now time.Time) error {
+func (w *Writer) checkTimeout(now time.Time) error {
 	if len(w.open) == 0 {
 		return nil
 	}
 	limit, oldest := w.options.Bound, w.open[0]
-	if w.options.Idempotent && oldest.again && age(now, oldest.begun) > memoryLimit {
-		limit = min(limit, memoryLimit)
+	if w.options.Idempotent && oldest.attempted && age(now, oldest.begun) > maxResendAge {
+		limit = min(limit, maxResendAge)
 	} else if now.Sub(oldest.begun) <= limit {
 		return nil
 	}
 	err := fmt.Errorf("no answer within %s", limit)
-	if w.said != "" {
-		err = fmt.Errorf("%w; the last problem was: %s", err, w.said)
+	if w.lastLogged != "" {
+		err = fmt.Errorf("%w; the last problem was: %s", err, w.lastLogged)
 	}
 	return w.undelivered(err)
 }
@@ -222,7 +222,7 @@ func (w *Writer) undelivered(err error) error {
 	if len(w.open) == 0 {
 		return err
 	}
-	e := &UndeliveredError{Topic: w.options.Topic, Partition: w.partition, Open: int(w.handed.Load() - w.acked.Load()), Err: err}
+	e := &UndeliveredError{Topic: w.options.Topic, Partition: w.partition, Open: int(w.submitted.Load() - w.acked.Load()), Err: err}
 	for _, b := range w.open {
 		if b.state != acknowledged {
 			e.Value = string(b.Value(0))
@@ -232,7 +232,7 @@ func (w *Writer) undelivered(err error) error {
 	return e
 }
 
-func (w *Writer) hangUp() {
+func (w *Writer) disconnect() {
 	if w.conn != nil {
 		w.conn.close()
 		w.conn = nil

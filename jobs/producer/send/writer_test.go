@@ -56,7 +56,7 @@ func run(t *testing.T, r *replica, o Options, records int) (acked []string, err 
 	}()
 	err = w.Run(ctx)
 	cancel(err)
-	if handed := w.Handed(); err == nil && (handed != int64(records) || w.Acknowledged() != handed) {
+	if handed := w.Submitted(); err == nil && (handed != int64(records) || w.Acknowledged() != handed) {
 		t.Errorf("%d records handed over, %d acknowledged, want %d", handed, w.Acknowledged(), records)
 	}
 	return acked, err
@@ -71,26 +71,26 @@ func counted(n int) []string {
 	return all
 }
 
-func TestEveryRecordIsThereOnceAndInOrderWhateverHappens(t *testing.T) {
+func TestWriter_ExactlyOnceInOrderUnderFaults(t *testing.T) {
 	const records = 3000
 	for seed := range uint64(40) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			often := 2 + random.IntN(20)
 			// A quarter of the brokers are as old as those that know one batch again.
-			r := &replica{memory: []int{0, 0, 0, 1}[seed%4], fate: func() fate {
+			r := &replica{cacheSize: []int{0, 0, 0, 1}[seed%4], fault: func() fault {
 				if random.IntN(often) > 0 {
-					return well
+					return noFault
 				}
-				return fate(random.IntN(int(fates)))
+				return fault(random.IntN(int(numFaults)))
 			}}
 			acked, err := run(t, r, options(), records)
 			time.Sleep(time.Second) // what was delayed has arrived
 			if err != nil {
 				t.Fatalf("seed %d: %v", seed, err)
 			}
-			if r.memory > 0 && r.most > r.memory {
-				t.Fatalf("seed %d: %d batches were in flight to a broker that knows %d again", seed, r.most, r.memory)
+			if r.cacheSize > 0 && r.peakInFlight > r.cacheSize {
+				t.Fatalf("seed %d: %d batches were in flight to a broker that knows %d again", seed, r.peakInFlight, r.cacheSize)
 			}
 			if want := counted(records); !slices.Equal(r.log, want) || !slices.Equal(acked, want) {
 				t.Fatalf("seed %d: the log has %d records, %d acknowledged, want %d, each once and in order", seed, len(r.log), len(acked), records)
@@ -100,10 +100,10 @@ func TestEveryRecordIsThereOnceAndInOrderWhateverHappens(t *testing.T) {
 }
 
 // The test above must be able to fail: without idempotence it does.
-func TestWithoutIdempotenceTheSameFaultsShow(t *testing.T) {
+func TestWriter_DuplicatesWithoutIdempotence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := 0
-		r := &replica{fate: func() fate { n++; return []fate{well, silent}[n%2] }}
+		r := &replica{fault: func() fault { n++; return []fault{noFault, responseLost}[n%2] }}
 		o := options()
 		o.Idempotent = false
 		if _, err := run(t, r, o, 100); err != nil {
@@ -115,13 +115,13 @@ func TestWithoutIdempotenceTheSameFaultsShow(t *testing.T) {
 	})
 }
 
-func TestFiveBatchesAreInFlightOnceTheFirstIsAcknowledged(t *testing.T) {
+func TestWriter_OpensWindowAfterFirstAck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		firsts, first := 0, true
 		r := &replica{}
-		r.refuse = func(b numbered) error {
-			if first && r.flying > 1 {
-				firsts = r.flying
+		r.refuse = func(b batchID) error {
+			if first && r.numInFlight > 1 {
+				firsts = r.numInFlight
 			}
 			first = false
 			return nil
@@ -129,13 +129,13 @@ func TestFiveBatchesAreInFlightOnceTheFirstIsAcknowledged(t *testing.T) {
 		if _, err := run(t, r, options(), 1000); err != nil {
 			t.Fatal(err)
 		}
-		if firsts > 0 || r.most != window {
-			t.Errorf("%d in flight with the first, then at most %d; want it alone, then %d", firsts, r.most, window)
+		if firsts > 0 || r.peakInFlight != maxInFlight {
+			t.Errorf("%d in flight with the first, then at most %d; want it alone, then %d", firsts, r.peakInFlight, maxInFlight)
 		}
 	})
 }
 
-func TestSequenceNumbersBeginAgainAfterTheLargest(t *testing.T) {
+func TestAdvance_WrapsAround(t *testing.T) {
 	for _, c := range []struct {
 		from int32
 		n    int
@@ -147,25 +147,25 @@ func TestSequenceNumbersBeginAgainAfterTheLargest(t *testing.T) {
 	}
 }
 
-func TestWhatEndsAWriter(t *testing.T) {
+func TestWriter_FatalErrors(t *testing.T) {
 	for _, c := range []struct {
-		name   string
-		refuse func(numbered) error
-		run    string
-		want   any
-		says   string
+		name        string
+		refuse      func(batchID) error
+		run         string
+		want        any
+		wantMessage string
 	}{
-		{"a batch that is too large", func(numbered) error { return sarama.ErrMessageSizeTooLarge }, "",
+		{"a batch that is too large", func(batchID) error { return sarama.ErrMessageSizeTooLarge }, "",
 			new(*UndeliveredError), `message "0" was not acknowledged`},
-		{"no answer within the bound", func(numbered) error { return sarama.ErrNotEnoughReplicas }, "",
+		{"no answer within the bound", func(batchID) error { return sarama.ErrNotEnoughReplicas }, "",
 			new(*UndeliveredError), "no answer within 1h0m0s; the last problem was:"},
-		{"a gap where nothing is missing", func(b numbered) error {
+		{"a gap where nothing is missing", func(b batchID) error {
 			if b.sequence > 0 {
 				return sarama.ErrOutOfOrderSequenceNumber
 			}
 			return nil
 		}, "", new(*LostError), "lost records that it had acknowledged"},
-		{"another producer with the same run", func(b numbered) error {
+		{"another producer with the same run", func(b batchID) error {
 			if b.sequence > 0 {
 				return sarama.ErrInvalidProducerEpoch
 			}
@@ -177,19 +177,19 @@ func TestWhatEndsAWriter(t *testing.T) {
 				o := options()
 				o.Run = c.run
 				_, err := run(t, &replica{refuse: c.refuse}, o, 100)
-				if !errors.As(err, c.want) || !strings.Contains(err.Error(), c.says) {
-					t.Errorf("ended with %v, want a %T that says %q", err, c.want, c.says)
+				if !errors.As(err, c.want) || !strings.Contains(err.Error(), c.wantMessage) {
+					t.Errorf("ended with %v, want a %T that says %q", err, c.want, c.wantMessage)
 				}
 			})
 		})
 	}
 }
 
-func TestABrokerThatForgotTheProducerGetsANewEpoch(t *testing.T) {
+func TestWriter_BumpsEpochOnUnknownProducerID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &replica{}
 		forgot := false
-		r.refuse = func(b numbered) error {
+		r.refuse = func(b batchID) error {
 			if !forgot && b.sequence > 300 {
 				forgot = true
 				clear(r.producers)
@@ -209,9 +209,9 @@ func TestABrokerThatForgotTheProducerGetsANewEpoch(t *testing.T) {
 	})
 }
 
-func TestAWriterThatIsStoppedSaysWhatIsOpen(t *testing.T) {
+func TestWriter_CancelReportsUnacknowledgedRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &replica{fate: func() fate { return moved }}
+		r := &replica{fault: func() fault { return notLeader }}
 		w := newWriter(r, 0, options())
 		b := <-w.Free()
 		b.Add(Record{Value: []byte("a")}, time.Now())
@@ -223,8 +223,8 @@ func TestAWriterThatIsStoppedSaysWhatIsOpen(t *testing.T) {
 		if err := w.Run(ctx); !errors.As(err, &undelivered) || undelivered.Value != "a" || undelivered.Open != 2 || !strings.Contains(err.Error(), "enough") {
 			t.Errorf("ended with %v, want that a and one more are open, and why", err)
 		}
-		if since, any := w.Waiting(); !any || time.Since(since) != time.Minute {
-			t.Errorf("waiting since %v, %v; want a minute", since, any)
+		if since, ok := w.Waiting(); !ok || time.Since(since) != time.Minute {
+			t.Errorf("waiting since %v, %v; want a minute", since, ok)
 		}
 		if w.Resent() < 60 {
 			t.Errorf("sent again %d times in a minute, want about once a second", w.Resent())
@@ -232,23 +232,23 @@ func TestAWriterThatIsStoppedSaysWhatIsOpen(t *testing.T) {
 	})
 }
 
-func TestAcknowledgedBatchesBehindAnOpenOneCountWhenAWriterEnds(t *testing.T) {
+func TestWriter_ReportsOutOfOrderAcksOnFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := options()
 		o.BatchSize = 1 // a record a batch
 		n := 0
-		r := &replica{fate: func() fate { n++; return []fate{well, well, timedOut}[min(n, 3)-1] }}
-		r.refuse = func(b numbered) error {
+		r := &replica{fault: func() fault { n++; return []fault{noFault, noFault, timedOut}[min(n, 3)-1] }}
+		r.refuse = func(b batchID) error {
 			if n > 7 { // nothing more is taken once the rest of the window has been
 				return sarama.ErrNotEnoughReplicas
 			}
 			return nil
 		}
-		r.fate = func() fate {
+		r.fault = func() fault {
 			if n++; n == 3 {
 				return timedOut
 			}
-			return well
+			return noFault
 		}
 		acked, err := run(t, r, o, 20)
 		var undelivered *UndeliveredError
@@ -261,17 +261,17 @@ func TestAcknowledgedBatchesBehindAnOpenOneCountWhenAWriterEnds(t *testing.T) {
 	})
 }
 
-func TestAWriterIsBusyBehindTheBatchesThatKeepABrokerAtWork(t *testing.T) {
+func TestWriter_BusyOnceEnoughBatchesAreInFlight(t *testing.T) {
 	o := options()
-	o.Batches = window
+	o.Batches = maxInFlight
 	w := newWriter(&replica{}, 0, o)
-	for n := range enough + 1 { // the last is the one that is filled
+	for n := range busyBatches + 1 { // the last is the one that is filled
 		if w.Busy() {
-			t.Errorf("it is busy with %d batches on their way, want that from %d on", max(0, n-1), enough)
+			t.Errorf("it is busy with %d batches on their way, want that from %d on", max(0, n-1), busyBatches)
 		}
 		<-w.Free()
 	}
 	if !w.Busy() {
-		t.Errorf("it is not busy with %d batches on their way", enough)
+		t.Errorf("it is not busy with %d batches on their way", busyBatches)
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // Right is one rule of Kafka's authorizer. Fields are only ever added.
-type Right struct {
+type Binding struct {
 	// User is the name in the principal User:NAME; of a certificate that is no user's, its whole subject.
 	User string `json:"user"`
 	access.ACL
@@ -23,7 +23,7 @@ type Right struct {
 }
 
 // Look lists the rules of a user, or of all where that is "", in order.
-func Look(ctx context.Context, s *connect.Session, user string) ([]Right, error) {
+func List(ctx context.Context, s *connect.Session, user string) ([]Binding, error) {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return nil, err
@@ -37,15 +37,15 @@ func Look(ctx context.Context, s *connect.Session, user string) ([]Right, error)
 	if errors.Is(err, cluster.ErrOpenCluster) { // which says all
 		err = cluster.ErrOpenCluster
 	}
-	all := []Right{}
+	all := []Binding{}
 	for _, r := range rules {
-		all = append(all, Right{User: nameIn(r.Principal), ACL: r.ACL, Declared: declares(s.Cluster, r)})
+		all = append(all, Binding{User: nameIn(r.Principal), ACL: r.ACL, Declared: declares(s.Cluster, r)})
 	}
 	return all, err
 }
 
 func nameIn(principal string) string {
-	name, _ := access.UserIn(principal)
+	name, _ := access.ParsePrincipal(principal)
 	return name
 }
 
@@ -56,12 +56,12 @@ func declares(c inventory.Cluster, r access.Rule) bool {
 }
 
 // Undeclared returns those that nobody declared.
-func Undeclared(all []Right) []Right {
-	return slices.DeleteFunc(slices.Clone(all), func(r Right) bool { return r.Declared })
+func Undeclared(all []Binding) []Binding {
+	return slices.DeleteFunc(slices.Clone(all), func(r Binding) bool { return r.Declared })
 }
 
 // Delete deletes rules.
-func Delete(ctx context.Context, s *connect.Session, all []Right) error {
+func Delete(ctx context.Context, s *connect.Session, all []Binding) error {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return err
@@ -98,12 +98,12 @@ type User struct {
 	// OfBrokers says that the brokers log in to each other as this user, and ops to them.
 	OfBrokers bool `json:"ofBrokers,omitempty"`
 	// elsewhere says that others may let the user in, too: the listeners are theirs.
-	elsewhere bool
+	externalAuth bool
 }
 
 // Users lists the users of a cluster, by name.
 func Users(ctx context.Context, s *connect.Session) ([]User, error) {
-	rules, err := Look(ctx, s, "")
+	rules, err := List(ctx, s, "")
 	if err != nil {
 		return nil, err
 	}
@@ -126,13 +126,13 @@ func Users(ctx context.Context, s *connect.Session) ([]User, error) {
 	}
 	brokers, err := s.BrokersUser(ctx)
 	for i := range all {
-		all[i].OfBrokers, all[i].elsewhere = all[i].Name == brokers, true
+		all[i].OfBrokers, all[i].externalAuth = all[i].Name == brokers, true
 	}
 	return all, err
 }
 
 // Tried returns the users with the machines whose brokers refuse their passwords.
-func Tried(ctx context.Context, s *connect.Session, all []User) ([]User, error) {
+func CheckPasswords(ctx context.Context, s *connect.Session, all []User) ([]User, error) {
 	refused, _, err := s.TryPasswords(ctx)
 	for _, r := range refused {
 		if i := slices.IndexFunc(all, func(u User) bool { return u.Name == r.User }); i >= 0 {
@@ -144,7 +144,7 @@ func Tried(ctx context.Context, s *connect.Session, all []User) ([]User, error) 
 
 // Remove takes rights, passwords and quotas from a user, rights first, so that open connections can do nothing.
 func Remove(ctx context.Context, s *connect.Session, u User) error {
-	rules, err := Look(ctx, s, u.Name)
+	rules, err := List(ctx, s, u.Name)
 	if err != nil {
 		return err
 	}
@@ -157,14 +157,14 @@ func Remove(ctx context.Context, s *connect.Session, u User) error {
 	}
 	defer admin.Close() //nolint:errcheck // the answers have come
 	for _, mechanism := range u.Passwords {
-		if err := admin.EndPassword(ctx, u.Name, mechanism); err != nil {
+		if err := admin.RevokePassword(ctx, u.Name, mechanism); err != nil {
 			return err
 		}
 	}
 	return admin.ChangeQuotas(ctx, u.Name, access.PlanQuotas(u.Quotas, u.Quotas, nil))
 }
 
-func merge(rules []Right, passwords map[string][]string, quotas []access.Limits, declared []inventory.User) []User {
+func merge(rules []Binding, passwords map[string][]string, quotas []access.Limits, declared []inventory.User) []User {
 	found := map[string]*User{}
 	named := func(name string) *User {
 		if found[name] == nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // Write writes rules for people.
-func Write(w io.Writer, all []Right, style table.Style) error {
+func Write(w io.Writer, all []Binding, style table.Style) error {
 	if len(all) == 0 {
 		_, err := fmt.Fprintln(w, "no rights: only the cluster's own brokers and ops may do anything")
 		return err
@@ -47,13 +47,13 @@ func WriteUsers(w io.Writer, all []User, style table.Style) error {
 		return err
 	}
 	for _, hint := range []struct {
-		of   func(User) bool
-		text string
+		applies func(User) bool
+		text    string
 	}{
 		{func(u User) bool { return len(u.Passwords) > 1 }, "an old password works until it is ended: ops user password NAME --end-old"},
 		{func(u User) bool { return !u.Declared && !u.OfBrokers }, "a user whom nobody declared stays until: ops user delete NAME"},
 	} {
-		if !slices.ContainsFunc(all, hint.of) {
+		if !slices.ContainsFunc(all, hint.applies) {
 			continue
 		}
 		if _, err := fmt.Fprintln(w, "\n"+hint.text); err != nil {
@@ -77,7 +77,7 @@ func (u User) login() string {
 	}
 	switch len(u.Passwords) {
 	case 0:
-		if u.elsewhere {
+		if u.externalAuth {
 			return "no SCRAM password"
 		}
 		return "certificate"

@@ -17,9 +17,9 @@ import (
 )
 
 // Asked returns an app whose user gives these answers; without answers it has no terminal.
-func Asked(answers string) (*app.App, *strings.Builder) {
-	var said strings.Builder
-	return &app.App{Console: &ui.Console{In: strings.NewReader(answers), Interactive: answers != "", Out: io.Discard, Err: &said, Now: time.Now}}, &said
+func WithInput(input string) (*app.App, *strings.Builder) {
+	var stderr strings.Builder
+	return &app.App{Console: &ui.Console{In: strings.NewReader(input), Interactive: input != "", Out: io.Discard, Err: &stderr, Now: time.Now}}, &stderr
 }
 
 // EngineProject returns a project with Pulumi's own CLI.

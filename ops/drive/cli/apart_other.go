@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// apart gives the CLI a process group of its own, so that Ctrl-C reaches it
+// setProcessGroup gives the CLI a process group of its own, so that Ctrl-C reaches it
 // once, through us: a second signal makes it drop what it is doing.
-func apart(cmd *exec.Cmd) {
+func setProcessGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 }

@@ -53,12 +53,12 @@ func (c *CLI) With(more ...Variable) *CLI {
 }
 
 // Ask runs a command and returns what it printed.
-func (c *CLI) Ask(ctx context.Context, args ...string) (string, error) {
-	return c.Tell(ctx, "", args...)
+func (c *CLI) Output(ctx context.Context, args ...string) (string, error) {
+	return c.OutputWithStdin(ctx, "", args...)
 }
 
 // Tell is like Ask, with an input, which no other user of this computer can read.
-func (c *CLI) Tell(ctx context.Context, input string, args ...string) (string, error) {
+func (c *CLI) OutputWithStdin(ctx context.Context, input string, args ...string) (string, error) {
 	stdout, stderr, _, err := c.run(ctx, strings.NewReader(input), nil, nil, nil, args...)
 	if err != nil {
 		return "", &Error{Command: strings.Join(args[:min(2, len(args))], " "), Said: strings.TrimSpace(stderr), Err: err}
@@ -136,7 +136,7 @@ func (c *CLI) run(ctx context.Context, stdin io.Reader, stdouts, stderrs []io.Wr
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, c.path, offline(args)...)
 	cmd.Dir, cmd.Stdin = c.Dir, stdin
-	cmd.Env = append(append(without(os.Environ()), env...), "PULUMI_AUTOMATION_API=true")
+	cmd.Env = append(append(withoutPulumiVars(os.Environ()), env...), "PULUMI_AUTOMATION_API=true")
 	for _, v := range c.Variables {
 		cmd.Env = append(cmd.Env, v.Name+"="+v.Value)
 	}
@@ -144,7 +144,7 @@ func (c *CLI) run(ctx context.Context, stdin io.Reader, stdouts, stderrs []io.Wr
 	cmd.Stderr = io.MultiWriter(append(slices.Clone(stderrs), &stderr)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = c.Grace
-	apart(cmd)
+	setProcessGroup(cmd)
 	// The signal of apart comes when the thread ends that started the CLI.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -156,7 +156,7 @@ func (c *CLI) run(ctx context.Context, stdin io.Reader, stdouts, stderrs []io.Wr
 
 // without returns the user's environment without settings of Pulumi, which belong to other projects: a passphrase
 // of theirs would even take precedence over our file.
-func without(environ []string) []string {
+func withoutPulumiVars(environ []string) []string {
 	return slices.DeleteFunc(environ, func(v string) bool { return strings.HasPrefix(v, "PULUMI_") })
 }
 

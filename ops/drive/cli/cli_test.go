@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-func TestTheCLIGetsOurVariablesAndNoOtherProjects(t *testing.T) {
+func TestCLI_DropsUserPulumiVariables(t *testing.T) {
 	theirs := []string{"HOME=/root", "PULUMI_CONFIG_PASSPHRASE=theirs", "PULUMI_DEBUG_PROVIDERS=weir:1", "WEIR_CACHE=/cache"}
-	if got, want := without(theirs), []string{"HOME=/root", "WEIR_CACHE=/cache"}; !slices.Equal(got, want) {
+	if got, want := withoutPulumiVars(theirs), []string{"HOME=/root", "WEIR_CACHE=/cache"}; !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 	c := &CLI{Variables: []Variable{{"PULUMI_HOME", "ours"}}}

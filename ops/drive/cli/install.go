@@ -22,24 +22,24 @@ func installDir() (string, error) {
 }
 
 // install fetches the CLI from Pulumi's site, as its SDK does, and returns its path.
-func install(ctx context.Context, dir string, say func(string)) (string, error) {
+func install(ctx context.Context, dir string, notify func(string)) (string, error) {
 	path := filepath.Join(dir, "bin", "pulumi")
-	say(fmt.Sprintf("this stack needs the Pulumi CLI, which is not on PATH: installing version %s in %s, once", sdk.Version, dir))
+	notify(fmt.Sprintf("this stack needs the Pulumi CLI, which is not on PATH: installing version %s in %s, once", sdk.Version, dir))
 	ctx, cancel := context.WithTimeout(ctx, installTimeout)
 	defer cancel()
 	_, err := auto.InstallPulumiCommand(ctx, &auto.PulumiCommandOptions{Version: sdk.Version, Root: dir})
-	if err != nil && build(ctx, path, say) != nil {
+	if err != nil && build(ctx, path, notify) != nil {
 		return "", fmt.Errorf("the Pulumi CLI is not on PATH and could not be installed: %w; install it as pulumi.com/docs/install says, and run this again", err)
 	}
 	return path, nil
 }
 
 // build builds the CLI from its Go module, for computers that do not reach Pulumi's site.
-func build(ctx context.Context, path string, say func(string)) error {
+func build(ctx context.Context, path string, notify func(string)) error {
 	if _, err := exec.LookPath("go"); err != nil {
 		return err
 	}
-	say("Pulumi's site does not answer: building the CLI from its Go module, which takes minutes")
+	notify("Pulumi's site does not answer: building the CLI from its Go module, which takes minutes")
 	dir, err := os.MkdirTemp("", "pulumi-")
 	if err != nil {
 		return err

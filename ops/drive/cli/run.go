@@ -22,15 +22,15 @@ func (c *CLI) Operate(ctx context.Context, stack string, program pulumi.RunFunc,
 	if err != nil {
 		return fmt.Errorf("open the project: %w", err)
 	}
-	s, err := auto.SelectStack(ctx, stack, &unasked{local})
+	s, err := auto.SelectStack(ctx, stack, &minimalWorkspace{local})
 	if err != nil {
 		return fmt.Errorf("open stack %s: %w", stack, err)
 	}
 	var stderr bytes.Buffer
 	stream := make(chan events.EngineEvent)
-	finished, heard := make(chan struct{}), make(chan struct{})
+	finished, drained := make(chan struct{}), make(chan struct{})
 	go func() {
-		defer close(heard)
+		defer close(drained)
 		listen(stream, finished, watch)
 	}()
 	switch {
@@ -52,7 +52,7 @@ func (c *CLI) Operate(ctx context.Context, stack string, program pulumi.RunFunc,
 		}
 	}
 	close(finished)
-	<-heard
+	<-drained
 	switch {
 	case err == nil:
 		return nil
@@ -79,10 +79,12 @@ func listen(stream <-chan events.EngineEvent, finished <-chan struct{}, watch fu
 }
 
 // unasked is a workspace that asks the CLI nothing that is not needed: each question takes 0.4 s.
-type unasked struct{ auto.Workspace }
+type minimalWorkspace struct{ auto.Workspace }
 
 // SelectStack does not select, for that is shared with a person at a terminal: every command names its stack.
-func (*unasked) SelectStack(context.Context, string) error { return nil }
+func (*minimalWorkspace) SelectStack(context.Context, string) error { return nil }
 
 // StackOutputs answers nothing: what is needed of them is read when it is needed.
-func (*unasked) StackOutputs(context.Context, string) (auto.OutputMap, error) { return nil, nil }
+func (*minimalWorkspace) StackOutputs(context.Context, string) (auto.OutputMap, error) {
+	return nil, nil
+}

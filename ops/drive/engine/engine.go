@@ -82,39 +82,39 @@ func (s Stack) Run(ctx context.Context, kind apitype.UpdateKind, dry bool, watch
 		source.Cancel()
 		time.AfterFunc(s.Grace, source.Terminate)
 	})()
-	stream, heard := make(chan engine.Event), make(chan struct{})
+	stream, drained := make(chan engine.Event), make(chan struct{})
 	go func() {
-		defer close(heard)
+		defer close(drained)
 		for e := <-stream; e.Type != engine.CancelEvent; e = <-stream { // which is always the last one
-			if told, ok := convert(e); ok {
-				watch(events.EngineEvent{EngineEvent: told})
+			if out, ok := convert(e); ok {
+				watch(events.EngineEvent{EngineEvent: out})
 			}
 		}
 	}()
-	with := &engine.Context{Cancel: running, Events: stream, BackendClient: neighbours{s}}
-	var k *keeper
+	with := &engine.Context{Cancel: running, Events: stream, BackendClient: siblingStacks{s}}
+	var k *snapshotManager
 	if !dry {
-		k = &keeper{stack: s, name: s.fullName(at.Project), base: at.Target.Snapshot}
+		k = &snapshotManager{stack: s, name: s.fullName(at.Project), base: at.Target.Snapshot}
 		with.SnapshotManager = k
 	}
-	began := time.Now()
+	start := time.Now()
 	_, changes, err := operations[kind](at, with, engine.UpdateOptions{
 		Parallel: int32(4 * runtime.GOMAXPROCS(0)), // as the CLI's
 		Refresh:  true, SkipPluginPreInstall: true, HostFactory: s.host,
 	}, dry)
-	<-heard
+	<-drained
 	if k == nil {
 		return err
 	}
-	return errors.Join(err, k.Close(), s.record(at, kind, began, changes, err))
+	return errors.Join(err, k.Close(), s.record(at, kind, start, changes, err))
 }
 
 // target reads the files of the project, the stack and its state.
 func (s Stack) target(ctx context.Context) (engine.UpdateInfo, error) {
-	none := engine.UpdateInfo{}
+	zero := engine.UpdateInfo{}
 	project, err := workspace.LoadProject(s.Project)
 	if err != nil {
-		return none, err
+		return zero, err
 	}
 	project.Main = "" // it is in this process, as is weir's provider
 	if project.Plugins != nil {
@@ -122,18 +122,18 @@ func (s Stack) target(ctx context.Context) (engine.UpdateInfo, error) {
 	}
 	declared, err := workspace.LoadProjectStack(diag.DefaultSink(os.Stderr, os.Stderr, diag.FormatOptions{Color: "never"}), project, s.File)
 	if err != nil {
-		return none, fmt.Errorf("%s: %w", filepath.Base(s.File), err)
+		return zero, fmt.Errorf("%s: %w", filepath.Base(s.File), err)
 	}
 	key, err := s.Keys.Of(s.Salt)
 	if err != nil {
-		return none, err
+		return zero, err
 	}
 	if err := configured.ValidateStackConfigAndApplyProjectConfig(ctx, s.Name, project, esc.Value{}, declared.Config, key.Encrypter(), key.Decrypter()); err != nil {
-		return none, err
+		return zero, err
 	}
 	base, err := s.snapshot(ctx, key)
 	if err != nil {
-		return none, fmt.Errorf("read the state of stack %s: %w", s.Name, err)
+		return zero, fmt.Errorf("read the state of stack %s: %w", s.Name, err)
 	}
 	return engine.UpdateInfo{Root: filepath.Dir(s.Project), Project: project, Target: &deploy.Target{
 		Name: tokens.MustParseStackName(s.Name), Organization: organization,
@@ -152,38 +152,38 @@ func (s Stack) host(ctx context.Context, messages, status diag.Sink, debug plugi
 }
 
 // convert returns an event in the form in which the CLI tells it, without what ops does not read.
-func convert(e engine.Event) (told apitype.EngineEvent, ok bool) {
+func convert(e engine.Event) (out apitype.EngineEvent, ok bool) {
 	switch p := e.Payload().(type) {
 	case engine.DiagEventPayload:
-		told.DiagnosticEvent = &apitype.DiagnosticEvent{
+		out.DiagnosticEvent = &apitype.DiagnosticEvent{
 			URN: string(p.URN), Prefix: p.Prefix, Message: p.Message, Severity: string(p.Severity), Ephemeral: p.Ephemeral,
 		}
 	case engine.ResourcePreEventPayload:
-		told.ResourcePreEvent = &apitype.ResourcePreEvent{Metadata: metadata(p.Metadata), Planning: p.Planning}
-		return told, !p.Internal
+		out.ResourcePreEvent = &apitype.ResourcePreEvent{Metadata: metadata(p.Metadata), Planning: p.Planning}
+		return out, !p.Internal
 	case engine.ResourceOutputsEventPayload:
-		told.ResOutputsEvent = &apitype.ResOutputsEvent{Metadata: metadata(p.Metadata), Planning: p.Planning}
-		return told, !p.Internal
+		out.ResOutputsEvent = &apitype.ResOutputsEvent{Metadata: metadata(p.Metadata), Planning: p.Planning}
+		return out, !p.Internal
 	case engine.ResourceOperationFailedPayload:
-		told.ResOpFailedEvent = &apitype.ResOpFailedEvent{Metadata: metadata(p.Metadata), Status: int(p.Status), Steps: int(p.Steps)}
+		out.ResOpFailedEvent = &apitype.ResOpFailedEvent{Metadata: metadata(p.Metadata), Status: int(p.Status), Steps: int(p.Steps)}
 	case engine.SummaryEventPayload:
-		told.SummaryEvent = &apitype.SummaryEvent{ResourceChanges: map[apitype.OpType]int{}}
+		out.SummaryEvent = &apitype.SummaryEvent{ResourceChanges: map[apitype.OpType]int{}}
 		for op, n := range p.ResourceChanges {
-			told.SummaryEvent.ResourceChanges[apitype.OpType(op)] = n
+			out.SummaryEvent.ResourceChanges[apitype.OpType(op)] = n
 		}
 	default:
-		return told, false
+		return out, false
 	}
-	return told, true
+	return out, true
 }
 
 func metadata(m engine.StepEventMetadata) apitype.StepEventMetadata {
-	told := apitype.StepEventMetadata{Op: apitype.OpType(m.Op), URN: string(m.URN), Type: string(m.Type)}
+	out := apitype.StepEventMetadata{Op: apitype.OpType(m.Op), URN: string(m.URN), Type: string(m.Type)}
 	if m.New != nil {
 		outputs, _ := stack.SerializeProperties(context.Background(), m.New.Outputs, config.BlindingCrypter, false) // which hides secrets, and does not fail
-		told.New = &apitype.StepEventStateMetadata{URN: told.URN, Type: told.Type, Outputs: outputs}
+		out.New = &apitype.StepEventStateMetadata{URN: out.URN, Type: out.Type, Outputs: outputs}
 	}
-	return told
+	return out
 }
 
 // Keys has the file with a passphrase, which opens secrets.

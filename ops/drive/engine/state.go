@@ -62,14 +62,14 @@ func (s Stack) Outputs(ctx context.Context) (map[string]any, error) {
 		return nil, err
 	}
 	outputs, err := stack.DeserializeStackOutputs(ctx, *saved.Latest, s.Keys)
-	return outputs.MapRepl(nil, open), err
+	return outputs.MapRepl(nil, unwrapSecret), err
 }
 
 // neighbours reads the outputs of other stacks at the same place, to which a user's program may refer.
-type neighbours struct{ Stack }
+type siblingStacks struct{ Stack }
 
 // GetStackOutputs takes the name of a stack of this project, or organization/PROJECT/STACK.
-func (n neighbours) GetStackOutputs(ctx context.Context, name string, _ func(error) error) (property.Map, error) {
+func (n siblingStacks) GetStackOutputs(ctx context.Context, name string, _ func(error) error) (property.Map, error) {
 	parts := strings.Split(name, "/")
 	dir := filepath.Dir(n.State)
 	if len(parts) == 3 {
@@ -85,20 +85,20 @@ func (n neighbours) GetStackOutputs(ctx context.Context, name string, _ func(err
 }
 
 // GetStackResourceOutputs always fails: Pulumi's SDKs no longer ask for it.
-func (neighbours) GetStackResourceOutputs(context.Context, string) (property.Map, error) {
+func (siblingStacks) GetStackResourceOutputs(context.Context, string) (property.Map, error) {
 	return property.Map{}, errors.New("only Pulumi's CLI tells the resources of another stack")
 }
 
 // open returns what a secret hides.
-func open(value resource.PropertyValue) (any, bool) {
+func unwrapSecret(value resource.PropertyValue) (any, bool) {
 	if !value.IsSecret() {
 		return nil, false
 	}
-	return value.SecretValue().Element.MapRepl(nil, open), true
+	return value.SecretValue().Element.MapRepl(nil, unwrapSecret), true
 }
 
 // keeper saves the state before and after each step that changes something.
-type keeper struct {
+type snapshotManager struct {
 	stack Stack
 	name  tokens.QName
 	base  *deploy.Snapshot // the engine changes it in place
@@ -109,7 +109,7 @@ type keeper struct {
 }
 
 // add notes what a step has come to.
-func (k *keeper) add(kind engine.TestJournalEntryKind, step deploy.Step, save bool) error {
+func (k *snapshotManager) add(kind engine.TestJournalEntryKind, step deploy.Step, save bool) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.steps = append(k.steps, engine.TestJournalEntry{Kind: kind, Step: step})
@@ -120,44 +120,44 @@ func (k *keeper) add(kind engine.TestJournalEntryKind, step deploy.Step, save bo
 }
 
 // changes says that a step does more than look.
-func changes(step deploy.Step) bool {
+func mutates(step deploy.Step) bool {
 	return step.Op() != deploy.OpSame && step.Op() != deploy.OpRefresh
 }
 
 // BeginMutation notes that a step begins: if this process is killed, the state tells.
-func (k *keeper) BeginMutation(step deploy.Step) (engine.SnapshotMutation, error) {
-	return k, k.add(engine.TestJournalEntryBegin, step, changes(step))
+func (k *snapshotManager) BeginMutation(step deploy.Step) (engine.SnapshotMutation, error) {
+	return k, k.add(engine.TestJournalEntryBegin, step, mutates(step))
 }
 
 // End notes that a step has ended.
-func (k *keeper) End(step deploy.Step, done bool) error {
+func (k *snapshotManager) End(step deploy.Step, done bool) error {
 	kind := engine.TestJournalEntryFailure
 	if done {
 		kind = engine.TestJournalEntrySuccess
 	}
-	return k.add(kind, step, changes(step))
+	return k.add(kind, step, mutates(step))
 }
 
 // RegisterResourceOutputs notes the outputs of the program or of a component.
-func (k *keeper) RegisterResourceOutputs(step deploy.Step) error {
+func (k *snapshotManager) RegisterResourceOutputs(step deploy.Step) error {
 	was, is := step.Old(), step.New()
 	return k.add(engine.TestJournalEntryOutputs, step, was == nil || is == nil || !was.Outputs.DeepEquals(is.Outputs))
 }
 
 // Write, RebuiltBaseState and SetSnippets do nothing: the engine changes the base in place, and no program has snippets.
-func (*keeper) Write(*deploy.Snapshot) error         { return nil }
-func (*keeper) RebuiltBaseState() error              { return nil }
-func (*keeper) SetSnippets([]resource.Snippet) error { return nil }
+func (*snapshotManager) Write(*deploy.Snapshot) error         { return nil }
+func (*snapshotManager) RebuiltBaseState() error              { return nil }
+func (*snapshotManager) SetSnippets([]resource.Snippet) error { return nil }
 
 // Close saves what was only looked at.
-func (k *keeper) Close() error {
+func (k *snapshotManager) Close() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.save()
 }
 
 // save writes the state: where it does not add up, too, as it tells what was done.
-func (k *keeper) save() error {
+func (k *snapshotManager) save() error {
 	now, broken := k.steps.Snap(k.base)
 	now.Manifest = deploy.Manifest{Time: time.Now(), Version: version.Version}
 	now.Manifest.Magic = now.Manifest.NewMagic()
@@ -210,7 +210,7 @@ func compact(value any) ([]byte, error) {
 }
 
 // Done is one operation in the history of a stack, as the CLI writes and shows it.
-type Done struct {
+type HistoryEntry struct {
 	Kind            apitype.UpdateKind      `json:"kind"`
 	StartTime       int64                   `json:"startTime"`
 	Message         string                  `json:"message"`
@@ -223,8 +223,8 @@ type Done struct {
 }
 
 // record adds an operation to the stack's history, with the state that it left.
-func (s Stack) record(at engine.UpdateInfo, kind apitype.UpdateKind, began time.Time, changed display.ResourceChanges, failed error) error {
-	done := Done{Kind: kind, StartTime: began.Unix(), EndTime: time.Now().Unix(), Config: at.Target.Config, Result: "succeeded", ResourceChanges: changed}
+func (s Stack) record(at engine.UpdateInfo, kind apitype.UpdateKind, start time.Time, changed display.ResourceChanges, failed error) error {
+	done := HistoryEntry{Kind: kind, StartTime: start.Unix(), EndTime: time.Now().Unix(), Config: at.Target.Config, Result: "succeeded", ResourceChanges: changed}
 	if failed != nil {
 		done.Result = "failed"
 	}

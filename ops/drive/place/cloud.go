@@ -29,10 +29,10 @@ func (c cloud) Fetch(ctx context.Context) error {
 	defer cancel()
 	text, err := c.export(ctx)
 	file := c.StateFile()
-	switch is, there := os.Stat(file); {
-	case errors.Is(err, errNone):
+	switch is, statErr := os.Stat(file); {
+	case errors.Is(err, errNoState):
 		return os.RemoveAll(file)
-	case err != nil && there == nil:
+	case err != nil && statErr == nil:
 		c.Say(fmt.Sprintf("%s did not answer: using what was known of the stack at %s", c.URL, is.ModTime().Format(time.DateTime)))
 		return nil
 	case err != nil:
@@ -46,16 +46,16 @@ func (c cloud) Fetch(ctx context.Context) error {
 
 func (c cloud) Saved(ctx context.Context) error { return c.Fetch(ctx) }
 
-func (c cloud) Begin(ctx context.Context) error { return c.ask(ctx, "stack", "init") }
+func (c cloud) Begin(ctx context.Context) error { return c.runCLI(ctx, "stack", "init") }
 
 func (c cloud) export(ctx context.Context) ([]byte, error) {
 	out, err := c.exported(ctx)
 	if err != nil {
-		names, listed := c.Stacks(ctx)
-		if listed != nil || slices.Contains(names, c.Name) {
+		names, listErr := c.Stacks(ctx)
+		if listErr != nil || slices.Contains(names, c.Name) {
 			return nil, err
 		}
-		return nil, errNone
+		return nil, errNoState
 	}
 	var exported struct {
 		Version    int             `json:"version"`
@@ -69,12 +69,12 @@ func (c cloud) export(ctx context.Context) ([]byte, error) {
 
 func (c cloud) Edit(ctx context.Context, change func(state.Object) bool) (changed bool, err error) {
 	err = c.WhenFree(ctx, func() error {
-		if err := c.free(ctx); err != nil { // operations are pending while a run lives, too
+		if err := c.probeLock(ctx); err != nil { // operations are pending while a run lives, too
 			return err
 		}
 		text, err := c.exported(ctx)
 		if err == nil {
-			text, err = edited(text, change, "deployment")
+			text, err = editState(text, change, "deployment")
 		}
 		if text == nil || err != nil {
 			return err
@@ -110,7 +110,7 @@ func (c cloud) Remove(ctx context.Context) error {
 	if _, err := os.Stat(c.StateFile()); err == nil {
 		ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 		defer cancel()
-		if err := c.ask(ctx, "stack", "rm", "--force", "--yes", "--preserve-config"); err != nil {
+		if err := c.runCLI(ctx, "stack", "rm", "--force", "--yes", "--preserve-config"); err != nil {
 			return err
 		}
 	}
@@ -118,12 +118,12 @@ func (c cloud) Remove(ctx context.Context) error {
 }
 
 func (c cloud) Stacks(ctx context.Context) (names []string, err error) {
-	text, err := c.CLI.Ask(ctx, "stack", "ls", "--json")
-	var listed []struct{ Name string }
+	text, err := c.CLI.Output(ctx, "stack", "ls", "--json")
+	var listErr []struct{ Name string }
 	if err == nil {
-		err = json.Unmarshal([]byte(text), &listed)
+		err = json.Unmarshal([]byte(text), &listErr)
 	}
-	for _, one := range listed {
+	for _, one := range listErr {
 		names = append(names, one.Name[strings.LastIndexByte(one.Name, '/')+1:])
 	}
 	return names, err
@@ -131,8 +131,8 @@ func (c cloud) Stacks(ctx context.Context) (names []string, err error) {
 
 // free fails with the CLI's error where another run has the stack's lock: a stack that is renamed to its own name is
 // locked first, and refused then.
-func (c cloud) free(ctx context.Context) error {
-	err := c.ask(ctx, "stack", "rename", c.Name)
+func (c cloud) probeLock(ctx context.Context) error {
+	err := c.runCLI(ctx, "stack", "rename", c.Name)
 	if _, refused := cli.Locks(err); refused {
 		return err
 	}
@@ -140,7 +140,7 @@ func (c cloud) free(ctx context.Context) error {
 }
 
 func (c cloud) Wait(ctx context.Context) error {
-	return c.WhenFree(ctx, func() error { return c.free(ctx) })
+	return c.WhenFree(ctx, func() error { return c.probeLock(ctx) })
 }
 
 func (c cloud) Lock(ctx context.Context) (release func(), err error) { return func() {}, c.Wait(ctx) }
@@ -155,8 +155,8 @@ func (c cloud) Busy() bool {
 }
 
 func (c cloud) Holder(ctx context.Context) (*LockedError, error) {
-	locks, refused := cli.Locks(c.free(ctx))
-	switch held := c.living(locks); {
+	locks, refused := cli.Locks(c.probeLock(ctx))
+	switch held := c.firstLive(locks); {
 	case held != nil:
 		return held.asError(c.Name, held.PID, ""), nil
 	case refused:
@@ -165,4 +165,4 @@ func (c cloud) Holder(ctx context.Context) (*LockedError, error) {
 	return nil, nil
 }
 
-func (c cloud) Unlock(ctx context.Context) error { return c.ask(ctx, "cancel", "--yes") }
+func (c cloud) Unlock(ctx context.Context) error { return c.runCLI(ctx, "cancel", "--yes") }

@@ -64,7 +64,7 @@ func (d directory) write(text []byte) error {
 func (d directory) export(context.Context) ([]byte, error) {
 	text, err := os.ReadFile(d.StateFile())
 	if errors.Is(err, fs.ErrNotExist) {
-		err = errNone
+		err = errNoState
 	}
 	return text, err
 }
@@ -75,7 +75,7 @@ func (d directory) Edit(_ context.Context, change func(state.Object) bool) (bool
 	if err != nil {
 		return false, err
 	}
-	text, err = edited(text, change, "checkpoint", "latest")
+	text, err = editState(text, change, "checkpoint", "latest")
 	if text == nil || err != nil {
 		return false, err
 	}
@@ -140,8 +140,8 @@ func (d directory) tryLock(ctx context.Context, file string) (held *lock, err er
 	if err := d.Wait(ctx); err != nil {
 		return nil, err
 	}
-	me := runlog.Begin{}.Me()
-	text, err := json.Marshal(cli.Lock{PID: me.PID, Who: me.Who, On: me.On, Since: time.Now(), Space: space()})
+	me := runlog.Begin{}.WithCurrentProcess()
+	text, err := json.Marshal(cli.Lock{PID: me.PID, Who: me.Who, On: me.On, Since: time.Now(), Space: pidSpace()})
 	if err != nil {
 		return nil, err
 	}

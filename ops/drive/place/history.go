@@ -52,7 +52,7 @@ func (d directory) History(_ context.Context, limit int) ([]Change, error) {
 }
 
 func (c cloud) History(ctx context.Context, limit int) ([]Change, error) {
-	out, err := c.CLI.Ask(ctx, "stack", "history", "--stack", c.Name, "--json", "--page-size", strconv.Itoa(limit))
+	out, err := c.CLI.Output(ctx, "stack", "history", "--stack", c.Name, "--json", "--page-size", strconv.Itoa(limit))
 	if err != nil {
 		return nil, err
 	}

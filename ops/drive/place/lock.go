@@ -33,7 +33,7 @@ type lock struct {
 
 func newLock(l cli.Lock) *lock {
 	name, err := os.Hostname()
-	here, own := err == nil && name == l.On, space()
+	here, own := err == nil && name == l.On, pidSpace()
 	if boot, _, ok := strings.Cut(l.Space, " "); ok && l.Space != own && strings.HasPrefix(own, boot+" ") {
 		here = false // a container's, whose processes have other numbers here
 	}
@@ -42,7 +42,7 @@ func newLock(l cli.Lock) *lock {
 
 // space names the processes that this one sees: those of a computer since it started, or those of a container there. It
 // is empty without /proc.
-func space() string {
+func pidSpace() string {
 	boot, err1 := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	processes, err2 := os.Readlink("/proc/self/ns/pid")
 	if errors.Join(err1, err2) != nil {
@@ -88,7 +88,7 @@ func alive(pid int) bool {
 func (s Stack) driver(l *lock) (pid int, command string) {
 	all, _ := s.Runs.Runs() // where they cannot be read, the engine is all that is known
 	for _, r := range all {
-		runs := r.Outcome == runlog.Running && r.Command != runlog.Typed && r.On == l.On
+		runs := r.Outcome == runlog.Running && r.Command != runlog.PulumiCommand && r.On == l.On
 		if runs && r.PID != os.Getpid() && r.Started.Before(l.Since) { // others wait, as this one does
 			return r.PID, " (ops " + r.Command + ")"
 		}
@@ -104,7 +104,7 @@ func (l *lock) asError(stack string, pid int, command string) *LockedError {
 	}
 	switch e.Lives = l.alive; {
 	case !e.Lives:
-		e.Next = unlockIt + stack
+		e.Next = unlockHint + stack
 	case errors.Is(syscall.Kill(pid, 0), syscall.EPERM):
 		e.Next = fmt.Sprintf("wait for it to end, or ask %s to stop it", l.Who)
 	default:
@@ -114,7 +114,7 @@ func (l *lock) asError(stack string, pid int, command string) *LockedError {
 }
 
 // unlockIt says what to do about a run of which this computer does not know whether it lives.
-const unlockIt = "wait for it to end; if it is dead: bin/ops state unlock --stack "
+const unlockHint = "wait for it to end; if it is dead: bin/ops state unlock --stack "
 
 // InterruptedError says that a run was stopped on request while it waited for another one.
 type InterruptedError struct {
@@ -160,13 +160,13 @@ func (s Stack) WhenFree(ctx context.Context, do func() error) error {
 			if !refused {
 				return nil, err
 			}
-			if held := s.living(locks); held != nil {
+			if held := s.firstLive(locks); held != nil {
 				return held, nil
 			}
 			if len(locks) == 0 { // Pulumi Cloud does not say whose it is
-				return nil, &LockedError{Stack: s.Name, Holder: "another run", Next: unlockIt + s.Name}
+				return nil, &LockedError{Stack: s.Name, Holder: "another run", Next: unlockHint + s.Name}
 			}
-			if err := s.ask(ctx, "cancel", "--yes"); err != nil {
+			if err := s.runCLI(ctx, "cancel", "--yes"); err != nil {
 				return nil, err
 			}
 			s.Say("cleared the lock of a run that was killed")
@@ -175,7 +175,7 @@ func (s Stack) WhenFree(ctx context.Context, do func() error) error {
 }
 
 // living returns the first lock whose holder lives, or may live.
-func (s Stack) living(locks []cli.Lock) *lock {
+func (s Stack) firstLive(locks []cli.Lock) *lock {
 	for _, l := range locks {
 		if held := newLock(l); !held.here || held.alive || !s.diedHere(l) {
 			return held

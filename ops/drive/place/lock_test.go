@@ -18,7 +18,7 @@ import (
 
 // A lock names the engine's process. The process to stop is ops: if the engine is stopped, the
 // run counts as failed.
-func TestWhoHoldsALockIsTheProcessToStop(t *testing.T) {
+func TestDriver_ReturnsProcessToStop(t *testing.T) {
 	const engine = 4710
 	for _, c := range []struct {
 		name string
@@ -27,7 +27,7 @@ func TestWhoHoldsALockIsTheProcessToStop(t *testing.T) {
 		want int
 	}{
 		{"ops drives the engine", runlog.Begin{Command: "up", On: "here", PID: 4711}, false, 4711},
-		{"the engine was typed", runlog.Begin{Command: runlog.Typed, On: "here", PID: 4711}, false, engine},
+		{"the engine was typed", runlog.Begin{Command: runlog.PulumiCommand, On: "here", PID: 4711}, false, engine},
 		{"ops is on another computer", runlog.Begin{Command: "up", On: "there", PID: 4711}, false, engine},
 		{"ops waits for the engine to end", runlog.Begin{Command: "up", On: "here", PID: 4711}, true, engine},
 		{"it is this process that waits", runlog.Begin{Command: "up", On: "here", PID: os.Getpid()}, false, engine},
@@ -54,7 +54,7 @@ func TestWhoHoldsALockIsTheProcessToStop(t *testing.T) {
 	}
 }
 
-func TestWhoStopsWaitingForAnotherRunIsToldThatNothingWasChanged(t *testing.T) {
+func TestWait_CancellationReportsNoChanges(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	s := Stack{Name: "prod", Project: "weir", Dir: t.TempDir(), Say: func(string) { stop() }}
 	host, err := os.Hostname()
@@ -96,12 +96,12 @@ func startPulumi(t *testing.T) int {
 
 // Computers that share a directory may have one name, and a container that of its host: processes of the one are not
 // those of the other.
-func TestOnlyTheLockOfARunThatIsSurelyDeadIsCleared(t *testing.T) {
+func TestLock_ClearedOnlyIfHolderIsCertainlyDead(t *testing.T) {
 	host, err := os.Hostname()
 	if err != nil {
 		t.Fatal(err)
 	}
-	boot, _, _ := strings.Cut(space(), " ")
+	boot, _, _ := strings.Cut(pidSpace(), " ")
 	if boot == "" {
 		t.Skip("this system does not tell processes of computers apart: it has no /proc")
 	}
@@ -110,7 +110,7 @@ func TestOnlyTheLockOfARunThatIsSurelyDeadIsCleared(t *testing.T) {
 		shared bool
 		clears bool
 	}{
-		"one of this computer":                                 {space(), true, true},
+		"one of this computer":                                 {pidSpace(), true, true},
 		"one that Pulumi's CLI wrote":                          {"", false, true},
 		"one that Pulumi's CLI wrote into a shared directory":  {"", true, false},
 		"a computer's of the same name, in a shared directory": {"another pid:[1]", true, false},
@@ -134,7 +134,7 @@ func TestOnlyTheLockOfARunThatIsSurelyDeadIsCleared(t *testing.T) {
 }
 
 // Where Pulumi finds the file of the newer layout, it finds no stack of the older one.
-func TestStacksOfAnOlderLayoutAreNotHidden(t *testing.T) {
+func TestBegin_RejectsLegacyLayout(t *testing.T) {
 	s := Stack{Name: "prod", Project: "weir", Dir: t.TempDir(), Say: func(string) {}}
 	older := filepath.Join(s.Dir, ".pulumi", "stacks", "theirs.json")
 	if err := errors.Join(os.MkdirAll(filepath.Dir(older), 0o700), os.WriteFile(older, []byte("{}"), 0o600)); err != nil {

@@ -92,7 +92,7 @@ func At(s Stack) Place {
 }
 
 // errNone says that a place has no state of the stack.
-var errNone = errors.New("the stack has no state")
+var errNoState = errors.New("the stack has no state")
 
 // StateFile returns the file in which Pulumi's file backend keeps a stack's state.
 func StateFile(dir, project, stack string) string {
@@ -144,7 +144,7 @@ func (s Stack) removeFiles() error {
 
 // edited returns a state after a change of its latest resources and operations, to which a path leads in it. It returns
 // nothing where they stay as they are.
-func edited(text []byte, change func(state.Object) bool, path ...string) ([]byte, error) {
+func editState(text []byte, change func(state.Object) bool, path ...string) ([]byte, error) {
 	var saved state.Object
 	if err := json.Unmarshal(text, &saved); err != nil {
 		return nil, fmt.Errorf("read the state: %w", err)
@@ -160,42 +160,42 @@ func edited(text []byte, change func(state.Object) bool, path ...string) ([]byte
 }
 
 // ask runs a command of the CLI on the stack.
-func (s Stack) ask(ctx context.Context, args ...string) error {
-	_, err := s.CLI.Ask(ctx, append(args, "--stack", s.Name)...)
+func (s Stack) runCLI(ctx context.Context, args ...string) error {
+	_, err := s.CLI.Output(ctx, append(args, "--stack", s.Name)...)
 	return err
 }
 
 // Copy copies a state to another place, and compares the two. What an interrupted copy left there is replaced.
 func Copy(ctx context.Context, from, to Place) error {
-	here, there := from.stack(), to.stack()
-	defer there.share()
+	src, dst := from.stack(), to.stack()
+	defer dst.share()
 	left, err := to.export(ctx)
-	begun := !errors.Is(err, errNone)
+	begun := !errors.Is(err, errNoState)
 	switch {
 	case begun && err != nil:
 		return err
-	case begun && !here.interrupted(left):
-		return fmt.Errorf("there is a stack %s at %s already", there.Name, there.URL)
-	case !here.Copied && !there.Copied:
-		return here.copyFile(directory{there})
+	case begun && !src.interrupted(left):
+		return fmt.Errorf("there is a stack %s at %s already", dst.Name, dst.URL)
+	case !src.Copied && !dst.Copied:
+		return src.copyFile(directory{dst})
 	case !begun:
-		if err := there.ask(ctx, "stack", "init"); err != nil {
+		if err := dst.runCLI(ctx, "stack", "init"); err != nil {
 			return err
 		}
 	}
-	was, err := here.exported(ctx)
+	was, err := src.exported(ctx)
 	if err != nil {
 		return err
 	}
-	if err := there.replace(ctx, was); err != nil {
+	if err := dst.replace(ctx, was); err != nil {
 		return err
 	}
-	is, err := there.exported(ctx)
+	is, err := dst.exported(ctx)
 	if err != nil {
 		return err
 	}
-	if counted(is) != counted(was) {
-		return fmt.Errorf("%s has %d resources of stack %s, and %d were sent: nothing was changed here", there.URL, counted(is), there.Name, counted(was))
+	if countResources(is) != countResources(was) {
+		return fmt.Errorf("%s has %d resources of stack %s, and %d were sent: nothing was changed here", dst.URL, countResources(is), dst.Name, countResources(was))
 	}
 	return nil
 }
@@ -203,9 +203,9 @@ func Copy(ctx context.Context, from, to Place) error {
 // interrupted reports whether a state at another place is what an interrupted copy left: an empty one, or
 // a copy of the state here.
 func (s Stack) interrupted(left []byte) bool {
-	there, err1 := state.Parse(left)
-	here, err2 := state.Read(s.StateFile())
-	return err1 == nil && err2 == nil && (len(there.Resources) == 0 || there.Manifest == here.Manifest)
+	dst, err1 := state.Parse(left)
+	src, err2 := state.Read(s.StateFile())
+	return err1 == nil && err2 == nil && (len(dst.Resources) == 0 || dst.Manifest == src.Manifest)
 }
 
 // copyFile copies the state from one directory to another.
@@ -222,18 +222,18 @@ func (s Stack) copyFile(to directory) error {
 
 // exported returns the state as the CLI exports it.
 func (s Stack) exported(ctx context.Context) ([]byte, error) {
-	text, err := s.CLI.Ask(ctx, "stack", "export", "--stack", s.Name)
+	text, err := s.CLI.Output(ctx, "stack", "export", "--stack", s.Name)
 	return []byte(text), err
 }
 
 // replace has the CLI import an exported state.
 func (s Stack) replace(ctx context.Context, exported []byte) error {
-	_, err := s.CLI.Tell(ctx, string(exported), "stack", "import", "--stack", s.Name)
+	_, err := s.CLI.OutputWithStdin(ctx, string(exported), "stack", "import", "--stack", s.Name)
 	return err
 }
 
 // counted returns the number of resources of an exported state.
-func counted(text []byte) int {
+func countResources(text []byte) int {
 	var exported struct {
 		Deployment struct{ Resources []json.RawMessage }
 	}

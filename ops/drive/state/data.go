@@ -59,7 +59,7 @@ func (r Resource) inputs() (in inputs, err error) {
 
 // machines returns the component's machines, containers left out.
 func (in inputs) machines() []string {
-	all := own(slices.Concat(in.withData(), in.Controllers, in.Nodes))
+	all := nonContainers(slices.Concat(in.withData(), in.Controllers, in.Nodes))
 	slices.Sort(all)
 	return slices.Compact(all)
 }
@@ -76,7 +76,7 @@ func (in inputs) withData() []server {
 }
 
 // own returns the machines of servers that are not containers.
-func own(servers []server) []string {
+func nonContainers(servers []server) []string {
 	var all []string
 	for _, m := range servers {
 		if m.Machine != "" && !m.Connection.Container {
@@ -88,7 +88,7 @@ func own(servers []server) []string {
 
 // DataGoes names the machines, containers left out, whose data a removal of the stack deletes once that was confirmed:
 // those of components to which deleteData was applied.
-func (s State) DataGoes() []string {
+func (s State) MachinesLosingData() []string {
 	machines := map[string]bool{}
 	for _, r := range s.Resources {
 		if !strings.HasPrefix(r.Type, "weir:") {
@@ -138,11 +138,11 @@ func (s State) Remains(deleteData bool) map[string][]string {
 			continue
 		}
 		if stays := !(deleteData && in.DeleteData); stays {
-			for _, m := range own(in.Controllers) {
+			for _, m := range nonContainers(in.Controllers) {
 				left[m] = append(left[m], cmp.Or(in.ControllerDataDir, controllerDir))
 			}
 			if dirs := r.dataDirs(in); len(dirs) > 0 {
-				for _, m := range own(in.withData()) {
+				for _, m := range nonContainers(in.withData()) {
 					left[m] = append(left[m], dirs...)
 				}
 			}

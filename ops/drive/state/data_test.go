@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestWhoseDataGoesIsReadFromWhatWasApplied(t *testing.T) {
+func TestMachinesLosingData(t *testing.T) {
 	const kafka = `{"type": "weir:index:Kafka", "inputs": {"deleteData": true, "brokers": [
 		{"machine": "b", "connection": {"address": "10.0.0.2"}},
 		{"machine": "a", "connection": {"address": "10.0.0.1"}},
@@ -30,14 +30,14 @@ func TestWhoseDataGoesIsReadFromWhatWasApplied(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := s.DataGoes(); !slices.Equal(got, c.want) {
+			if got := s.MachinesLosingData(); !slices.Equal(got, c.want) {
 				t.Errorf("got %q, want %q; the state is %s", got, c.want, state)
 			}
 		})
 	}
 }
 
-func TestWhatADownLeavesIsReadFromWhatWasApplied(t *testing.T) {
+func TestRemains_ListsDataAndUsers(t *testing.T) {
 	const kafka = `{"type": "weir:index:Kafka", "inputs": {DELETE "dataDir": "/srv/kafka",
 		"machines": {"a": {"users": ["weir-kafka"]}, "c": {"users": ["weir-kafka"]}},
 		"brokers": [{"machine": "a", "connection": {}}, {"machine": "c", "connection": {"container": true}}],

@@ -24,11 +24,11 @@ func EndPending(d Object) bool {
 	var others []any
 	for _, operation := range operations {
 		op, _ := operation.(Object)
-		wished, _ := op["resource"].(Object)
-		provider, _, _ := strings.Cut(fmt.Sprint(wished["type"]), ":")
+		desired, _ := op["resource"].(Object)
+		provider, _, _ := strings.Cut(fmt.Sprint(desired["type"]), ":")
 		switch {
-		case slices.Contains(components, wished["type"]):
-			resources = halfway(resources, op["type"], wished)
+		case slices.Contains(components, desired["type"]):
+			resources = recordPartialFailure(resources, op["type"], desired)
 		case provider != "weir" && provider != "pulumi":
 			others = append(others, operation)
 		}
@@ -51,9 +51,9 @@ var components = []any{"weir:index:Host", "weir:index:ZooKeeper", "weir:index:Ka
 
 // halfway puts into the resources what the provider answers of a change that failed
 // half way, which a killed one could not.
-func halfway(resources []any, operation any, wished Object) []any {
-	i := slices.IndexFunc(resources, func(r any) bool { o, _ := r.(Object); return o["urn"] == wished["urn"] })
-	inputs, _ := wished["inputs"].(Object)
+func recordPartialFailure(resources []any, operation any, desired Object) []any {
+	i := slices.IndexFunc(resources, func(r any) bool { o, _ := r.(Object); return o["urn"] == desired["urn"] })
+	inputs, _ := desired["inputs"].(Object)
 	now := maps.Clone(inputs)
 	if now == nil {
 		return resources
@@ -61,16 +61,16 @@ func halfway(resources []any, operation any, wished Object) []any {
 	now["unfinished"] = "the run was killed"
 	switch {
 	case operation == "creating" && i < 0:
-		urn, _ := wished["urn"].(string)
-		made := maps.Clone(wished)
-		maps.Copy(now, none[wished["type"]])
+		urn, _ := desired["urn"].(string)
+		created := maps.Clone(desired)
+		maps.Copy(now, placeholderOutputs[desired["type"]])
 		delete(now, "deleteData") // no up has applied it
-		made["id"], made["outputs"] = urn[strings.LastIndex(urn, "::")+len("::"):], now
-		return append(resources, made)
+		created["id"], created["outputs"] = urn[strings.LastIndex(urn, "::")+len("::"):], now
+		return append(resources, created)
 	case operation == "updating" && i >= 0:
 		r := resources[i].(Object)
 		was, _ := r["outputs"].(Object)
-		for computed := range none[wished["type"]] {
+		for computed := range placeholderOutputs[desired["type"]] {
 			now[computed] = was[computed]
 		}
 		if lost, ok := was["lost"]; ok { // else nobody would know of them once they boot
@@ -78,7 +78,7 @@ func halfway(resources []any, operation any, wished Object) []any {
 		}
 		earlier, _ := was["before"].([]any)
 		was = maps.Clone(was)
-		maps.DeleteFunc(was, func(key string, _ any) bool { return slices.Contains(seen, key) })
+		maps.DeleteFunc(was, func(key string, _ any) bool { return slices.Contains(observedKeys, key) })
 		now["before"] = append([]any{was}, earlier...)
 		r["outputs"] = now
 	}
@@ -86,10 +86,10 @@ func halfway(resources []any, operation any, wished Object) []any {
 }
 
 // none are outputs that a component always has, and which the next change works out.
-var none = map[any]Object{
+var placeholderOutputs = map[any]Object{
 	"weir:index:Kafka": {"bootstrap": []any{}}, "weir:index:ZooKeeper": {"connect": []any{}}, "weir:index:Job": {"unit": ""},
 	"weir:index:Hdfs": {"uri": ""},
 }
 
 // seen names the outputs that are not declared.
-var seen = []string{"machines", "drift", "unfinished", "before", "waiting", "lost"}
+var observedKeys = []string{"machines", "drift", "unfinished", "before", "waiting", "lost"}

@@ -16,7 +16,7 @@ const killedState = `{"manifest": {"time": "2026-01-01T00:00:00Z"}, "resources":
   {"type": "creating", "resource": {"urn": "urn:pulumi:s::weir::weir:index:Topic::t", "type": "weir:index:Topic", "inputs": {"name": "t"}}},
   {"type": "creating", "resource": {"type": "aws:s3:Bucket"}}]}`
 
-func TestWhatAKilledRunHadBegunIsKnownToTheNext(t *testing.T) {
+func TestEndPending_RecordsPartialFailures(t *testing.T) {
 	var got, want Object
 	if err := json.Unmarshal([]byte(killedState), &got); err != nil {
 		t.Fatal(err)

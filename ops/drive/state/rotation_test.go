@@ -13,7 +13,7 @@ import (
 func TestCARotation(t *testing.T) {
 	var cas [3]string
 	for i := range cas {
-		ca, err := certificate.NewAuthority("lab", time.Now())
+		ca, err := certificate.NewCA("lab", time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestMachinesThatWaitAreReadFromTheState(t *testing.T) {
+func TestWaiting_ListsDeferredMachines(t *testing.T) {
 	s, err := Parse([]byte(`{"checkpoint": {"latest": {"resources": [
 		{"type": "pulumi:pulumi:Stack", "urn": "urn:pulumi:lab::weir::pulumi:pulumi:Stack::weir-lab"},
 		{"type": "weir:index:Kafka", "urn": "urn:pulumi:lab::weir::weir:index:Kafka::kafka", "outputs": {"waiting": {"m3": "it is off", "m1": "it needs m3"}}},

@@ -49,12 +49,12 @@ const (
 	// missed after its session of 18 s, and the next one takes seconds.
 	topicTimeout = 30 * time.Second
 	// stoppedTimeout bounds removing it when somebody has interrupted the measurement, and waits.
-	stoppedTimeout = 5 * time.Second
+	interruptedTimeout = 5 * time.Second
 	// silence is the time without a record after which the rest counts as lost: a leader that
 	// dies is missed after its session of 18 s at the latest.
-	silence = 25 * time.Second
+	idleTimeout = 25 * time.Second
 	// slowest is the highest latency that is recorded; longer ones count as this.
-	slowest = 10 * time.Minute
+	maxLatency = 10 * time.Minute
 )
 
 // Options say how much to send.
@@ -124,11 +124,11 @@ func latencyOf(h *hdrhistogram.Histogram) *Latency {
 
 // newHistogram keeps three digits of microseconds up to slowest.
 func newHistogram() *hdrhistogram.Histogram {
-	return hdrhistogram.New(1, slowest.Microseconds(), 3)
+	return hdrhistogram.New(1, maxLatency.Microseconds(), 3)
 }
 
-func note(h *hdrhistogram.Histogram, d time.Duration) {
-	_ = h.RecordValue(min(max(d.Microseconds(), 1), slowest.Microseconds())) // it is within its range
+func recordLatency(h *hdrhistogram.Histogram, d time.Duration) {
+	_ = h.RecordValue(min(max(d.Microseconds(), 1), maxLatency.Microseconds())) // it is within its range
 }
 
 // run is one measurement under way.
@@ -145,7 +145,7 @@ type run struct {
 
 // Run measures. The topic is gone when it returns, unless the error says that
 // it could not be removed.
-func Run(ctx context.Context, s *connect.Session, what string, o Options) (result Result, err error) {
+func Run(ctx context.Context, s *connect.Session, mode string, o Options) (result Result, err error) {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return Result{}, err
@@ -168,7 +168,7 @@ func Run(ctx context.Context, s *connect.Session, what string, o Options) (resul
 	if err := r.warm(ctx); err != nil {
 		return Result{}, err
 	}
-	switch what {
+	switch mode {
 	case Producer:
 		result, err = r.send(ctx, time.Now(), r.Rate)
 	case Consumer:
@@ -178,7 +178,7 @@ func Run(ctx context.Context, s *connect.Session, what string, o Options) (resul
 	default:
 		result, err = r.endToEnd(ctx)
 	}
-	result.What, result.Topic, result.Partitions, result.Replicas, result.RecordSize = what, r.topic, r.Partitions, r.replicas, r.Size
+	result.What, result.Topic, result.Partitions, result.Replicas, result.RecordSize = mode, r.topic, r.Partitions, r.replicas, r.Size
 	if result.Seconds > 0 {
 		result.PerSecond = float64(result.Records) / result.Seconds
 		result.MBytes = result.PerSecond * float64(r.Size) / 1e6
@@ -227,7 +227,7 @@ func (r *run) create(ctx context.Context, admin *cluster.Admin) error {
 func (r *run) remove(ctx context.Context, admin *cluster.Admin) error {
 	limit := timeout.Of(ctx, topicTimeout)
 	if ctx.Err() != nil {
-		limit = stoppedTimeout
+		limit = interruptedTimeout
 	}
 	err := rollout.Wait(context.WithoutCancel(ctx), limit, func(ctx context.Context) error {
 		err := admin.Delete(ctx, r.topic)

@@ -77,8 +77,8 @@ func (r *run) fetchAll(ctx context.Context, p int32) fetched {
 			return f
 		case err == nil:
 			return f
-		case time.Since(last) > silence:
-			f.err = fmt.Errorf("partition %d was read up to offset %d of %d, then nothing came for %v: %w", p, f.next, r.ends[p], silence, err)
+		case time.Since(last) > idleTimeout:
+			f.err = fmt.Errorf("partition %d was read up to offset %d of %d, then nothing came for %v: %w", p, f.next, r.ends[p], idleTimeout, err)
 			return f
 		}
 		_ = timeout.Pause(ctx, fetchPause)    // the next round looks at ctx
@@ -101,13 +101,13 @@ func (r *run) fetchFrom(ctx context.Context, p int32, f *fetched) error {
 	for f.next < r.ends[p] && ctx.Err() == nil {
 		request := &sarama.FetchRequest{Version: fetchVersion, MinBytes: 1, MaxBytes: fetchBytes, MaxWaitTime: int32(fetchWait.Milliseconds())}
 		request.AddBlock(r.topic, p, f.next, fetchBytes, -1)
-		asked := time.Now()
-		answer, err := b.Fetch(request)
-		took := time.Since(asked)
+		start := time.Now()
+		resp, err := b.Fetch(request)
+		took := time.Since(start)
 		if err != nil {
 			return err
 		}
-		block := answer.GetBlock(r.topic, p)
+		block := resp.GetBlock(r.topic, p)
 		if block == nil {
 			return errors.New("the answer does not mention the partition")
 		}
@@ -115,7 +115,7 @@ func (r *run) fetchFrom(ctx context.Context, p int32, f *fetched) error {
 			return block.Err
 		}
 		if f.take(block) {
-			note(f.took, took)
+			recordLatency(f.took, took)
 		}
 	}
 	return nil

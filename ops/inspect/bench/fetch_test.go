@@ -8,9 +8,9 @@ import (
 )
 
 // answer returns a broker's response to a fetch of partition 0, with records of these offsets.
-func answer(problem sarama.KError, offsets ...int64) *sarama.FetchResponse {
+func fetchResponse(kerr sarama.KError, offsets ...int64) *sarama.FetchResponse {
 	r := &sarama.FetchResponse{Version: fetchVersion}
-	r.AddError("t", 0, problem)
+	r.AddError("t", 0, kerr)
 	for i, o := range offsets {
 		r.AddRecord("t", 0, nil, sarama.StringEncoder("x"), o-offsets[0])
 		batch := r.GetBlock("t", 0).RecordsSet[0].RecordBatch
@@ -19,7 +19,7 @@ func answer(problem sarama.KError, offsets ...int64) *sarama.FetchResponse {
 	return r
 }
 
-func TestFetchesThatBringRecordsAreTimed(t *testing.T) {
+func TestConsume_TimesOnlyNonEmptyFetches(t *testing.T) {
 	const slow = 20 * time.Millisecond
 	broker := sarama.NewMockBroker(t, 1)
 	defer broker.Close()
@@ -27,10 +27,10 @@ func TestFetchesThatBringRecordsAreTimed(t *testing.T) {
 	broker.SetHandlerByMap(map[string]sarama.MockResponse{
 		"MetadataRequest": sarama.NewMockMetadataResponse(t).SetBroker(broker.Addr(), 1).SetLeader("t", 0, 1),
 		"FetchRequest": sarama.NewMockSequence(
-			answer(sarama.ErrNoError, 0, 1, 2),      // from behind what warmed the topic
-			answer(sarama.ErrNotLeaderForPartition), // elsewhere for a moment: it is looked up anew
-			answer(sarama.ErrNoError),               // nothing yet
-			answer(sarama.ErrNoError, 2, 3, 4),      // a batch that begins before
+			fetchResponse(sarama.ErrNoError, 0, 1, 2),      // from behind what warmed the topic
+			fetchResponse(sarama.ErrNotLeaderForPartition), // elsewhere for a moment: it is looked up anew
+			fetchResponse(sarama.ErrNoError),               // nothing yet
+			fetchResponse(sarama.ErrNoError, 2, 3, 4),      // a batch that begins before
 		),
 	})
 	config := sarama.NewConfig()

@@ -46,7 +46,7 @@ func (r *run) send(ctx context.Context, began time.Time, rate int) (Result, erro
 		case m := <-producer.Successes():
 			result.Records++
 			r.ends[m.Partition] = max(r.ends[m.Partition], m.Offset+1)
-			note(histogram, time.Since(began)-m.Metadata.(time.Duration))
+			recordLatency(histogram, time.Since(began)-m.Metadata.(time.Duration))
 		case e := <-producer.Errors():
 			result.Failed++
 			failed = e.Err
@@ -77,7 +77,7 @@ func (r *run) endToEnd(ctx context.Context) (Result, error) {
 	wg.Go(func() {
 		read, readErr = take(ctx, messages, r.Records, func(value []byte) {
 			if len(value) >= minSize {
-				note(histogram, time.Since(began)-time.Duration(binary.BigEndian.Uint64(value)))
+				recordLatency(histogram, time.Since(began)-time.Duration(binary.BigEndian.Uint64(value)))
 			}
 		})
 	})
@@ -138,8 +138,8 @@ func (r *run) subscribe(ctx context.Context) (_ <-chan *sarama.ConsumerMessage, 
 
 // take takes count records, or until nothing arrives any more.
 func take(ctx context.Context, messages <-chan *sarama.ConsumerMessage, count int, do func(value []byte)) (int, error) {
-	quiet := time.NewTimer(silence)
-	defer quiet.Stop()
+	idle := time.NewTimer(idleTimeout)
+	defer idle.Stop()
 	for n := 0; ; {
 		if n == count {
 			return n, nil
@@ -148,9 +148,9 @@ func take(ctx context.Context, messages <-chan *sarama.ConsumerMessage, count in
 		case m := <-messages:
 			n++
 			do(m.Value)
-			quiet.Reset(silence)
-		case <-quiet.C:
-			return n, fmt.Errorf("%d of %d records were read, then none came for %v", n, count, silence)
+			idle.Reset(idleTimeout)
+		case <-idle.C:
+			return n, fmt.Errorf("%d of %d records were read, then none came for %v", n, count, idleTimeout)
 		case <-ctx.Done():
 			return n, context.Cause(ctx)
 		}

@@ -72,7 +72,7 @@ func FindBroker(s *connect.Session, name string) (id int32, machine string, err 
 }
 
 // LookAtBroker asks for all at once; what does not answer is in Problems.
-func LookAtBroker(ctx context.Context, s *connect.Session, id int32, machine string) (Broker, error) {
+func InspectBroker(ctx context.Context, s *connect.Session, id int32, machine string) (Broker, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return Broker{}, err
@@ -87,9 +87,9 @@ func LookAtBroker(ctx context.Context, s *connect.Session, id int32, machine str
 	var groupsErr error
 	var wg sync.WaitGroup
 	wg.Go(func() { machines = status.Machines(ctx, s) })
-	wg.Go(func() { groups, groupsErr = group.Look(ctx, s) })
+	wg.Go(func() { groups, groupsErr = group.ListAll(ctx, s) })
 	if b.Registered {
-		b.ask(ctx, s)
+		b.query(ctx, s)
 	} else {
 		b.Problems = append(b.Problems, fmt.Sprintf("broker %d is not in the cluster", id))
 	}
@@ -126,7 +126,7 @@ func (b *Broker) count(view cluster.View) {
 }
 
 // ask asks the broker itself.
-func (b *Broker) ask(ctx context.Context, s *connect.Session) {
+func (b *Broker) query(ctx context.Context, s *connect.Session) {
 	disks, failed := topic.Sizes(ctx, s, map[int32]string{b.ID: b.Address})
 	if err := failed[b.ID]; err != nil {
 		b.Problems = append(b.Problems, fmt.Sprintf("broker %d does not answer (%v)", b.ID, err))
@@ -141,7 +141,7 @@ func (b *Broker) ask(ctx context.Context, s *connect.Session) {
 		b.Problems = append(b.Problems, err.Error())
 		return
 	}
-	for _, one := range config.Made(all) {
+	for _, one := range config.NonDefault(all) {
 		if one.Source != "file" {
 			b.Settings = append(b.Settings, one)
 		}

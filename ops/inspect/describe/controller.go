@@ -38,7 +38,7 @@ func FindController(s *connect.Session, name string) (machine string, err error)
 	}
 	declared := s.Cluster.Kafka.Controllers
 	switch {
-	case declared == nil && s.KeepsMetadata():
+	case declared == nil && s.IsKRaft():
 		return "", errors.New("the brokers are the controllers; ops describe broker shows one")
 	case declared == nil:
 		return "", errors.New("the stack has no controllers besides its brokers")
@@ -55,7 +55,7 @@ func FindController(s *connect.Session, name string) (machine string, err error)
 }
 
 // LookAtController describes the controller of a machine that has one.
-func LookAtController(ctx context.Context, s *connect.Session, machine string) Controller {
+func InspectController(ctx context.Context, s *connect.Session, machine string) Controller {
 	return controllerOf(status.Collect(ctx, s), machine, s.Cluster.Kafka.Controllers.Port, s.Cluster.Kafka.Controllers.DataDir)
 }
 
@@ -97,17 +97,17 @@ func controllerOf(found status.Status, machine string, port int, dir string) Con
 // WriteController writes the page for people.
 func WriteController(w io.Writer, c Controller, style table.Style) error {
 	t := fields(style)
-	does, behind := c.State, "not known"
+	role, behind := c.State, "not known"
 	switch {
 	case c.State == "leader":
-		does = "leads"
+		role = "leads"
 	case c.Works && c.Leader >= 0:
-		does = fmt.Sprintf("follows %d", c.Leader)
+		role = fmt.Sprintf("follows %d", c.Leader)
 	}
 	if c.BehindSeconds != nil {
 		behind = table.Seconds(*c.BehindSeconds)
 	}
-	t.Row("controller", fmt.Sprintf("%d on %s: %s", c.ID, c.Machine, does))
+	t.Row("controller", fmt.Sprintf("%d on %s: %s", c.ID, c.Machine, role))
 	t.Row("address", c.Address)
 	t.Row("service", service(c.Service))
 	t.Row("behind", behind)

@@ -32,7 +32,7 @@ func threeControllers() status.Status {
 	}
 }
 
-func TestAControllersPageSaysWhetherItLeadsOrFollows(t *testing.T) {
+func TestWriteController_ShowsRole(t *testing.T) {
 	var out strings.Builder
 	for _, machine := range []string{"m-1", "m-2", "m-3"} {
 		c := controllerOf(threeControllers(), machine, 9093, "/var/lib/weir/kafka-controller")
@@ -48,15 +48,15 @@ func TestAControllersPageSaysWhetherItLeadsOrFollows(t *testing.T) {
 	golden.Compare(t, "controllers.txt", out.String()+string(text)+"\n")
 }
 
-func TestAControllerIsFoundByItsIdOrItsMachine(t *testing.T) {
-	apart := &inventory.Kafka{Mode: "kraft", Version: "4.4.0", Brokers: map[string]int32{"a": 1}, Controllers: &inventory.Controllers{Members: map[string]int32{"a": 3001, "b": 3002}}}
+func TestFindController_ByIDOrMachine(t *testing.T) {
+	dedicated := &inventory.Kafka{Mode: "kraft", Version: "4.4.0", Brokers: map[string]int32{"a": 1}, Controllers: &inventory.Controllers{Members: map[string]int32{"a": 3001, "b": 3002}}}
 	for _, c := range []struct {
-		name, word, want, wrong string
-		kafka                   *inventory.Kafka
+		name, arg, want, wantErr string
+		kafka                    *inventory.Kafka
 	}{
-		{"by its id", "3002", "b", "", apart},
-		{"by its machine", "a", "a", "", apart},
-		{"a broker", "1", "", `no controller "1"; it has 3001 (a), 3002 (b)`, apart},
+		{"by its id", "3002", "b", "", dedicated},
+		{"by its machine", "a", "a", "", dedicated},
+		{"a broker", "1", "", `no controller "1"; it has 3001 (a), 3002 (b)`, dedicated},
 		{"where brokers are the controllers", "1", "", "ops describe broker", &inventory.Kafka{Mode: "kraft", Version: "4.4.0", Brokers: map[string]int32{"a": 1}}},
 		{"with ZooKeeper", "1", "", "no controllers", &inventory.Kafka{Version: "3.9.2", Brokers: map[string]int32{"a": 1}}},
 	} {
@@ -65,9 +65,9 @@ func TestAControllerIsFoundByItsIdOrItsMachine(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { s.Close() })
-		got, err := FindController(s, c.word)
-		if got != c.want || (err == nil) != (c.wrong == "") || err != nil && !strings.Contains(err.Error(), c.wrong) {
-			t.Errorf("%s: got %q, %v; want %q, %q", c.name, got, err, c.want, c.wrong)
+		got, err := FindController(s, c.arg)
+		if got != c.want || (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+			t.Errorf("%s: got %q, %v; want %q, %q", c.name, got, err, c.want, c.wantErr)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestABrokersPageCountsWhatItKeepsAndWhatItIsBehindIn(t *testing.T) {
+func TestWriteBroker_CountsReplicasAndLaggingPartitions(t *testing.T) {
 	b := Broker{ID: 1, Machine: "m-1", Registered: true, Controller: true, Address: "a:9092", Bytes: 3 << 20,
 		Service:  status.Service{Unit: "weir-kafka.service", Known: true, Load: "loaded", Active: "active", Sub: "running", PID: 7, SinceSeconds: 90},
 		Dirs:     []topic.Dir{{Path: "/data", TotalBytes: 10 << 30, UsableBytes: 4 << 30}},
@@ -34,7 +34,7 @@ func TestABrokersPageCountsWhatItKeepsAndWhatItIsBehindIn(t *testing.T) {
 	golden.Compare(t, "broker.txt", out.String())
 }
 
-func TestWhatAJobDoesWithATopicIsSaid(t *testing.T) {
+func TestUses_DescribesJobRoles(t *testing.T) {
 	jobs := []inventory.Job{
 		{Name: "p", Kind: "producer", Machine: "m", Topic: "in"},
 		{Name: "c", Kind: "popularity", Machine: "m", Topic: "in", SnapshotTopic: "out", DeadLetterTopic: "bad"},
@@ -50,7 +50,7 @@ func TestWhatAJobDoesWithATopicIsSaid(t *testing.T) {
 	}
 }
 
-func TestAGroupsLagOnATopicIsWhatItIsBehindThere(t *testing.T) {
+func TestLagOf_SumsOnlyGivenTopic(t *testing.T) {
 	g := group.Description{Partitions: []group.Partition{{Topic: "a", Lag: 3}, {Topic: "a", ID: 1, Lag: -1}, {Topic: "b", Lag: 50}}}
 	if lag, reads := lagOf(g, "a"); lag != 3 || !reads {
 		t.Errorf("a: got %d, %t; want 3, true", lag, reads)

@@ -32,7 +32,7 @@ type JobTopic struct {
 }
 
 // LookAtJob describes a job with the topics that it uses.
-func LookAtJob(ctx context.Context, s *connect.Session, name string) (Job, error) {
+func InspectJob(ctx context.Context, s *connect.Session, name string) (Job, error) {
 	i := slices.IndexFunc(s.Cluster.Jobs, func(j inventory.Job) bool { return j.Name == name })
 	if i < 0 {
 		return Job{}, errNoJob(name, s.Cluster.Jobs)

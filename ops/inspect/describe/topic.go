@@ -39,13 +39,13 @@ type Reads struct {
 }
 
 // LookAtTopic describes a topic with the jobs and groups that use it.
-func LookAtTopic(ctx context.Context, s *connect.Session, name string) (Topic, error) {
+func InspectTopic(ctx context.Context, s *connect.Session, name string) (Topic, error) {
 	t := Topic{Jobs: uses(s.Cluster.Jobs, name), Groups: []Reads{}}
 	var groups []group.Description
 	var problems []string
 	var groupsErr, err error
 	var wg sync.WaitGroup
-	wg.Go(func() { groups, problems, groupsErr = group.LookAtLag(ctx, s, nil) })
+	wg.Go(func() { groups, problems, groupsErr = group.DescribeLag(ctx, s, nil) })
 	wg.Go(func() { t.Description, err = topic.Describe(ctx, s, name) })
 	wg.Wait()
 	if err != nil {

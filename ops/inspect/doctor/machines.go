@@ -30,12 +30,12 @@ const (
 
 // Files checks what this computer needs to log in to the machines. made is what
 // to do about files that are made with the machines; empty where they are not.
-func (r *Report) Files(c inventory.Cluster, made string) {
+func (r *Report) Files(c inventory.Cluster, generatedHint string) {
 	seen := map[string]bool{}
 	for _, m := range c.Machines {
 		for h := &m.Host; h != nil; h = h.Jump {
-			r.file(seen, "key", h.PrivateKeyFile, cmp.Or(made, "put the key there, or name the right one: ssh.privateKeyFile"))
-			r.file(seen, "known hosts", h.KnownHosts, cmp.Or(made, "log in to each machine once with ssh, which shows its key and keeps it; or name the file that has them: ssh.knownHosts"))
+			r.file(seen, "key", h.PrivateKeyFile, cmp.Or(generatedHint, "put the key there, or name the right one: ssh.privateKeyFile"))
+			r.file(seen, "known hosts", h.KnownHosts, cmp.Or(generatedHint, "log in to each machine once with ssh, which shows its key and keeps it; or name the file that has them: ssh.knownHosts"))
 			r.file(seen, "passphrase", h.PassphraseFile, "write the key's passphrase there, readable by you alone")
 			if h.Agent && h.AgentSocket == "" && os.Getenv("SSH_AUTH_SOCK") == "" && !seen["agent"] {
 				seen["agent"] = true
@@ -175,14 +175,14 @@ func (r *Report) Disks(full, tight map[string][]status.Disk) {
 }
 
 // Falling tells why services end that systemd starts again and again.
-func (r *Report) Falling(ctx context.Context, s *connect.Session, machines []status.Machine) {
+func (r *Report) CrashLoops(ctx context.Context, s *connect.Session, machines []status.Machine) {
 	for _, m := range machines {
 		for _, v := range m.Services {
-			if !m.Reachable || !v.Falls() {
+			if !m.Reachable || !v.CrashLooping() {
 				continue
 			}
 			why := fmt.Sprintf("systemd has started it again %d times", v.Restarts)
-			if is, err := unit.Look(ctx, s.On(m.Name), v.Unit); err == nil {
+			if is, err := unit.Inspect(ctx, s.On(m.Name), v.Unit); err == nil {
 				why = is.Why()
 			}
 			r.add("machine", m.Name, Bad, v.Unit+" ends again and again: "+table.Clean(why),
@@ -194,8 +194,8 @@ func (r *Report) Falling(ctx context.Context, s *connect.Session, machines []sta
 // Services reports the unavailable services that ops status found. starting names the services that
 // started a moment ago, changing is true if a run is in progress, and repairable is
 // [status.Status.Repairable].
-func (r *Report) Services(away, starting []string, changing, repairable bool) {
-	if len(away) == 0 {
+func (r *Report) Services(down, starting []string, changing, repairable bool) {
+	if len(down) == 0 {
 		r.add("cluster", "services", OK, "all that is declared runs", "")
 		return
 	}
@@ -204,11 +204,11 @@ func (r *Report) Services(away, starting []string, changing, repairable bool) {
 	case len(starting) > 0:
 		fix = strings.Join(starting, ", ") + ": wait until they have started, and look again"
 	case !repairable:
-		r.add("cluster", "services", Bad, "unavailable although no service is stopped: "+strings.Join(away, ", "),
+		r.add("cluster", "services", Bad, "unavailable although no service is stopped: "+strings.Join(down, ", "),
 			"bin/ops verify checks the connections between the machines; bin/ops logs shows their errors")
 		return
 	case changing:
 		fix = "if somebody stopped them, start them on their machines with systemctl: the current run may wait for them"
 	}
-	r.add("cluster", "services", Bad, "missing or not running: "+strings.Join(away, ", "), fix+"; bin/ops logs shows why something ended")
+	r.add("cluster", "services", Bad, "missing or not running: "+strings.Join(down, ", "), fix+"; bin/ops logs shows why something ended")
 }

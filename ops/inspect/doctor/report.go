@@ -49,12 +49,12 @@ func (r *Report) add(part, subject string, state State, found, fix string) {
 }
 
 // Check adds a finding for an error, or that all is well, and says whether it is.
-func (r *Report) Check(part, subject string, err error, well, fix string) bool {
+func (r *Report) Check(part, subject string, err error, okText, fix string) bool {
 	if err != nil {
 		r.add(part, subject, Bad, err.Error(), fix)
 		return false
 	}
-	r.add(part, subject, OK, well, "")
+	r.add(part, subject, OK, okText, "")
 	return true
 }
 

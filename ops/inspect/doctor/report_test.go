@@ -19,7 +19,7 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestWhatAReportLooksLike(t *testing.T) {
+func TestWrite_Golden(t *testing.T) {
 	var r Report
 	r.Check("computer", "project", nil, "/p", "")
 	r.Advise("stack", "state", "it was never brought up", "bin/ops up")
@@ -39,7 +39,7 @@ func TestWhatAReportLooksLike(t *testing.T) {
 	golden.Compare(t, "report.txt", out.String())
 }
 
-func TestAdviceFailsNothing(t *testing.T) {
+func TestConclude_AdviceIsNotFailure(t *testing.T) {
 	var r Report
 	r.Advise("stack", "state", "it was never brought up", "bin/ops up")
 	r.Skip("cluster", "brokers", "none are declared")
@@ -48,19 +48,19 @@ func TestAdviceFailsNothing(t *testing.T) {
 	}
 }
 
-func TestWhatDoesNotRunIsAProblem(t *testing.T) {
+func TestServices_ReportsStoppedService(t *testing.T) {
 	for _, c := range []struct {
-		away []string
-		well bool
+		down    []string
+		healthy bool
 	}{{nil, true}, {[]string{"weir-kafka.service on weir-3"}, false}} {
 		var r Report
-		if r.Services(c.away, nil, false, true); r.Conclude().Well != c.well {
-			t.Errorf("away %q: got %+v, want well %v", c.away, r, c.well)
+		if r.Services(c.down, nil, false, true); r.Conclude().Well != c.healthy {
+			t.Errorf("away %q: got %+v, want well %v", c.down, r, c.healthy)
 		}
 	}
 }
 
-func TestAServiceThatEndsAgainAndAgainIsNamedWithItsLastWords(t *testing.T) {
+func TestCrashLoops_IncludesLastError(t *testing.T) {
 	journal := "InvocationID=\nActiveState=active\nSubState=running\nNRestarts=2\n" +
 		"Error=[now] ERROR Exiting Kafka due to fatal exception (kafka.Kafka$)\nError=java.lang.RuntimeException: No readable meta.properties files found.\n\n" +
 		"Started weir-kafka.service - Kafka broker 1.\n[now] INFO starting\n"
@@ -76,10 +76,10 @@ func TestAServiceThatEndsAgainAndAgainIsNamedWithItsLastWords(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	well := status.Service{Component: "zookeeper", Unit: "weir-zookeeper.service", Active: "active", Sub: "running", PID: 1, SinceSeconds: 1}
-	falls := status.Service{Component: "kafka", Unit: "weir-kafka.service", Active: "active", Sub: "running", PID: 2, SinceSeconds: 1, Restarts: 2}
+	healthy := status.Service{Component: "zookeeper", Unit: "weir-zookeeper.service", Active: "active", Sub: "running", PID: 1, SinceSeconds: 1}
+	crashing := status.Service{Component: "kafka", Unit: "weir-kafka.service", Active: "active", Sub: "running", PID: 2, SinceSeconds: 1, Restarts: 2}
 	var r Report
-	r.Falling(t.Context(), s, []status.Machine{{Name: "a", Reachable: true, Services: []status.Service{well, falls}}})
+	r.CrashLoops(t.Context(), s, []status.Machine{{Name: "a", Reachable: true, Services: []status.Service{healthy, crashing}}})
 	if len(r.Findings) != 1 || r.Conclude().Well {
 		t.Fatalf("got %+v, want one problem", r.Findings)
 	}
@@ -94,7 +94,7 @@ func TestAServiceThatEndsAgainAndAgainIsNamedWithItsLastWords(t *testing.T) {
 	}
 }
 
-func TestWhatStartsIsNotToBeStarted(t *testing.T) {
+func TestServices_AdvisesWaitingDuringStartup(t *testing.T) {
 	var r Report
 	r.Services([]string{"broker 1 on a"}, []string{"weir-kafka.service on a started 9 s ago"}, false, true)
 	if fix := r.Findings[0].Fix; !strings.Contains(fix, "started 9 s ago: wait") || strings.Contains(fix, "ops up") {
@@ -103,9 +103,9 @@ func TestWhatStartsIsNotToBeStarted(t *testing.T) {
 }
 
 // A broker answers without a majority of the controllers, too.
-func TestControllersWithoutALeaderAreAProblem(t *testing.T) {
+func TestCluster_ReportsLeaderlessQuorum(t *testing.T) {
 	for name, leader := range map[string]int32{"one leads": 0, "none leads": -1} {
-		host, port := kafkatest.Controlled(t, leader)
+		host, port := kafkatest.BrokerWithQuorumLeader(t, leader)
 		s, err := connect.Open(t.Context(), inventory.Cluster{
 			Machines: []inventory.Machine{{Name: "a", Address: host}},
 			Kafka:    &inventory.Kafka{Version: "4.4.0", Mode: string(kafka.KRaft), Brokers: map[string]int32{"a": 0}, Port: port, Listeners: []inventory.Listener{{Name: kafka.ControllerListener, Port: port}}},
@@ -116,8 +116,8 @@ func TestControllersWithoutALeaderAreAProblem(t *testing.T) {
 		defer s.Close()
 		var r Report
 		r.Cluster(t.Context(), s)
-		said := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.State == Bad && f.Found == cluster.NoLeader })
-		if bad := leader < 0; said != bad || r.Conclude().Well == bad {
+		reported := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.State == Bad && f.Found == cluster.NoLeader })
+		if bad := leader < 0; reported != bad || r.Conclude().Well == bad {
 			t.Errorf("%s: got %+v, want a problem: %t", name, r.Findings, bad)
 		}
 	}

@@ -56,7 +56,7 @@ func detail() Detail {
 	}}
 }
 
-func TestRunsAreShownToPeopleAndPrograms(t *testing.T) {
+func TestWrite_TextAndJSON(t *testing.T) {
 	for name, write := range map[string]func(*bytes.Buffer) error{
 		"list.txt":  func(b *bytes.Buffer) error { return WriteTable(b, list, time.UTC, table.Style{}) },
 		"list.json": func(b *bytes.Buffer) error { return WriteJSON(b, list) },

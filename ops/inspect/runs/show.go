@@ -17,13 +17,13 @@ import (
 func Write(to io.Writer, d Detail, lines bool, zone *time.Location, style table.Style) error {
 	var out strings.Builder
 	fmt.Fprintf(&out, "run %s of stack %s: %s\n", d.ID, table.Clean(d.Stack), table.Clean(d.Command))
-	fmt.Fprintf(&out, "by %s on %s (process %d), weir %s, begun %s\n", table.Clean(d.Who), table.Clean(d.On), d.PID, table.Clean(d.Version), d.Started.In(zone).Format(timeForm))
+	fmt.Fprintf(&out, "by %s on %s (process %d), weir %s, begun %s\n", table.Clean(d.Who), table.Clean(d.On), d.PID, table.Clean(d.Version), d.Started.In(zone).Format(timeLayout))
 	end := string(d.Outcome)
-	if Ill(d.Outcome) {
+	if Unsuccessful(d.Outcome) {
 		end = style.Bad(end)
 	}
 	fmt.Fprintf(&out, "%s after %s: %s\n\n", end, table.Seconds(d.Seconds), Changed(d.Changed))
-	s := shower{out: &out, began: d.Started, lines: lines, style: style}
+	s := printer{out: &out, began: d.Started, lines: lines, style: style}
 	for _, e := range d.Entries {
 		s.entry(e)
 	}
@@ -34,7 +34,7 @@ func Write(to io.Writer, d Detail, lines bool, zone *time.Location, style table.
 	return err
 }
 
-type shower struct {
+type printer struct {
 	out   *strings.Builder
 	began time.Time
 	lines bool
@@ -42,11 +42,11 @@ type shower struct {
 }
 
 // widths fit a time of hours and "ZooKeeper zookeeper", as in the progress of an up.
-func (s shower) line(at time.Time, who, what string) {
+func (s printer) line(at time.Time, who, what string) {
 	fmt.Fprintf(s.out, "%s %-20s %s\n", s.style.Faint(fmt.Sprintf("%8.1fs", at.Sub(s.began).Seconds())), table.Clean(who), what)
 }
 
-func (s shower) entry(e runlog.Entry) {
+func (s printer) entry(e runlog.Entry) {
 	switch {
 	case e.Work != nil && e.Work.Error != "":
 		s.line(e.At, e.Resource, s.style.Bad(string(e.Work.Action)+" failed")+s.took(e.Work.Seconds))
@@ -56,7 +56,7 @@ func (s shower) entry(e runlog.Entry) {
 		s.line(e.At, e.Resource, string(e.Work.Action))
 	case e.Step != nil:
 		s.line(e.At, cmp.Or(e.Step.Machine, cluster), table.Clean(e.Step.String())+s.took(e.Step.Seconds))
-		s.difference(e.Step.Diff)
+		s.diff(e.Step.Diff)
 	case e.Gate != nil:
 		s.gate(e)
 	case e.Failure != nil:
@@ -71,11 +71,11 @@ func (s shower) entry(e runlog.Entry) {
 // cluster does what no machine does by itself.
 const cluster = "cluster"
 
-func (s shower) took(seconds float64) string {
+func (s printer) took(seconds float64) string {
 	return s.style.Faint(" [" + table.Seconds(seconds) + "]")
 }
 
-func (s shower) gate(e runlog.Entry) {
+func (s printer) gate(e runlog.Entry) {
 	g := e.Gate
 	text := string(g.Gate)
 	switch g.Phase {
@@ -90,7 +90,7 @@ func (s shower) gate(e runlog.Entry) {
 // trial is the step that tries new files before a service stops.
 const trial = "try"
 
-func (s shower) failure(e runlog.Entry) {
+func (s printer) failure(e runlog.Entry) {
 	f := e.Failure
 	text := s.style.Bad("failed")
 	if f.Interrupted {
@@ -114,13 +114,13 @@ func (s shower) failure(e runlog.Entry) {
 	}
 }
 
-func (s shower) error(text string) {
+func (s printer) error(text string) {
 	for line := range strings.Lines(text) {
 		fmt.Fprintf(s.out, "%s%s\n", s.style.Bad("error: "), table.Clean(line))
 	}
 }
 
-func (s shower) difference(text string) {
+func (s printer) diff(text string) {
 	if !s.lines {
 		return
 	}

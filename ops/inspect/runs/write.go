@@ -13,7 +13,7 @@ import (
 )
 
 // timeForm is local time to the second: what a person compares with a clock.
-const timeForm = "2006-01-02 15:04:05"
+const timeLayout = "2006-01-02 15:04:05"
 
 // WriteTable writes a list of runs, a line each.
 func WriteTable(w io.Writer, list []runlog.Run, zone *time.Location, style table.Style) error {
@@ -25,27 +25,27 @@ func WriteTable(w io.Writer, list []runlog.Run, zone *time.Location, style table
 	t.Head("RUN", "STARTED", "WHO", "COMMAND", "CHANGED", "ENDED", "TOOK")
 	for _, r := range list {
 		add := t.Row
-		if Ill(r.Outcome) {
+		if Unsuccessful(r.Outcome) {
 			add = t.BadRow
 		}
-		add(r.ID, r.Started.In(zone).Format(timeForm), r.Who+"@"+r.On, shortened(r.Command), Changed(r.Changed), string(r.Outcome), table.Seconds(r.Seconds))
+		add(r.ID, r.Started.In(zone).Format(timeLayout), r.Who+"@"+r.On, shortened(r.Command), Changed(r.Changed), string(r.Outcome), table.Seconds(r.Seconds))
 	}
 	_, err := t.WriteTo(w)
 	return err
 }
 
 // commandShown limits the characters of a command in the list; one run's page has all.
-const commandShown = 60
+const maxCommandLen = 60
 
 func shortened(command string) string {
-	if all := []rune(command); len(all) > commandShown {
-		return string(all[:commandShown-1]) + "…"
+	if all := []rune(command); len(all) > maxCommandLen {
+		return string(all[:maxCommandLen-1]) + "…"
 	}
 	return command
 }
 
 // Ill says that a run did not end as it should.
-func Ill(o runlog.Outcome) bool { return o != runlog.Done && o != runlog.Running }
+func Unsuccessful(o runlog.Outcome) bool { return o != runlog.Done && o != runlog.Running }
 
 // Changed counts in words: "2 created, 1 removed; 12 steps on 3 machines".
 func Changed(c runlog.Changed) string {

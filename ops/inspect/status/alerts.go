@@ -27,7 +27,7 @@ func Alerts(ctx context.Context, s *connect.Session) *Monitoring {
 	m := queryAlerts(ctx, s)
 	if m != nil && m.Error == "" {
 		if host, err := s.Cluster.Machine(s.Cluster.Monitoring.Machine); err == nil {
-			m.checkExporter([]Machine{look(ctx, s, host)})
+			m.checkExporter([]Machine{probeMachine(ctx, s, host)})
 		}
 	}
 	return m
@@ -50,7 +50,7 @@ func queryAlerts(ctx context.Context, s *connect.Session) *Monitoring {
 	}
 	m := &Monitoring{Prometheus: s.Cluster.Monitoring.Address}
 	var err error
-	if m.Report, err = monitoring.Ask(ctx, s, m.Prometheus); err != nil {
+	if m.Report, err = monitoring.FetchAlerts(ctx, s, m.Prometheus); err != nil {
 		m.Error = err.Error()
 	}
 	return m

@@ -14,7 +14,7 @@ import (
 // read puts a machine's answer into m. It takes only units and paths that were asked for, and
 // only numbers where numbers belong. An answer without its last line is incomplete, which is an
 // error.
-func (q question) read(out []byte, m *Machine) error {
+func (q probe) parse(out []byte, m *Machine) error {
 	lines, err := reply.Lines(out, "end")
 	if err != nil {
 		return err
@@ -70,7 +70,7 @@ func (q question) read(out []byte, m *Machine) error {
 var release = regexp.MustCompile(`/kafka-([0-9][0-9.]{0,16})-[0-9a-f]+$`)
 
 // disk reads "index blocksize blocks available".
-func (q question) disk(text string) (Disk, bool) {
+func (q probe) disk(text string) (Disk, bool) {
 	f := strings.Fields(text)
 	if len(f) != 4 {
 		return Disk{}, false

@@ -5,14 +5,14 @@ import (
 	"testing"
 )
 
-var asked = question{
+var testProbe = probe{
 	services: []Service{{Component: "zookeeper", Unit: "weir-zookeeper.service"}, {Component: "kafka", Unit: "weir-kafka.service"}},
 	disks:    []Disk{{Path: "/var/lib/weir/zookeeper"}, {Path: "/var/lib/weir/kafka"}},
 	myid:     "/var/lib/weir/zookeeper/myid",
 	home:     "/opt/weir/kafka/current",
 }
 
-const healthyAnswer = `uptime 5000.25
+const healthyOutput = `uptime 5000.25
 load 0.42
 booted 1000250000
 disk 0 4096 1000000 250000
@@ -37,9 +37,9 @@ ActiveEnterTimestampMonotonic=0
 end
 `
 
-func TestAnAnswerBecomesAMachine(t *testing.T) {
+func TestProbeParse_FillsMachine(t *testing.T) {
 	var m Machine
-	if err := asked.read([]byte(healthyAnswer), &m); err != nil {
+	if err := testProbe.parse([]byte(healthyOutput), &m); err != nil {
 		t.Fatal(err)
 	}
 	if m.UptimeSeconds != 4000 || m.Load != 0.42 || m.MyID != "2" || m.KafkaVersion != "4.4.0" {
@@ -58,12 +58,12 @@ func TestAnAnswerBecomesAMachine(t *testing.T) {
 	}
 }
 
-func TestAnAnswerIsDistrusted(t *testing.T) {
+func TestProbeParse_HandlesMalformedOutput(t *testing.T) {
 	tests := []struct {
 		name   string
 		change func(string) string
 		want   string // part of the error; empty where the answer is taken
-		look   func(m Machine) bool
+		check  func(m Machine) bool
 	}{
 		{"cut off", func(s string) string { return strings.TrimSuffix(s, "end\n") }, "cut off", nil},
 		{"empty", func(string) string { return "" }, "cut off", nil},
@@ -96,13 +96,13 @@ func TestAnAnswerIsDistrusted(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			var m Machine
-			err := asked.read([]byte(tt.change(healthyAnswer)), &m)
+			err := testProbe.parse([]byte(tt.change(healthyOutput)), &m)
 			switch {
 			case tt.want == "" && err != nil:
 				t.Errorf("got error %v, want the answer taken", err)
 			case tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)):
 				t.Errorf("got error %v, want one with %q", err, tt.want)
-			case tt.look != nil && !tt.look(m):
+			case tt.check != nil && !tt.check(m):
 				t.Errorf("got %+v", m)
 			}
 		})
@@ -110,12 +110,12 @@ func TestAnAnswerIsDistrusted(t *testing.T) {
 }
 
 func FuzzAnswer(f *testing.F) {
-	f.Add([]byte(healthyAnswer))
+	f.Add([]byte(healthyOutput))
 	f.Add([]byte("=\nend"))
 	f.Add([]byte("disk 0 1 1 1\nId=\n\n\nend"))
-	f.Fuzz(func(t *testing.T, answer []byte) {
+	f.Fuzz(func(t *testing.T, output []byte) {
 		var m Machine
-		if asked.read(answer, &m) != nil {
+		if testProbe.parse(output, &m) != nil {
 			return
 		}
 		for _, s := range m.Services {

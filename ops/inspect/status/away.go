@@ -12,7 +12,7 @@ import (
 // away lists the machines that do not answer, the units that do not run, and the members,
 // brokers, topics and jobs that do not answer or do not exist. It does not judge how well the
 // others work, which verify does: replicas out of sync are not away.
-func (s Status) away() []string {
+func (s Status) unavailable() []string {
 	away := []string{}
 	add := func(format string, args ...any) { away = append(away, fmt.Sprintf(format, args...)) }
 	for _, m := range s.Machines {
@@ -25,7 +25,7 @@ func (s Status) away() []string {
 			case v.Down():
 				add("%s on %s", v.Unit, m.Name)
 			case v.Restarting():
-				add("%s on %s (%s)", v.Unit, m.Name, unit.Ended(v.Restarts, v.since()))
+				add("%s on %s (%s)", v.Unit, m.Name, unit.DescribeRestarts(v.Restarts, v.since()))
 			}
 		}
 	}
@@ -49,7 +49,7 @@ func (s Status) away() []string {
 			add("the active controller (unknown)")
 		}
 		for _, c := range s.Kafka.Controllers {
-			if !c.Works && !s.unasked() && !slices.Contains(s.Kafka.quorum.NotLeading, c.Machine) {
+			if !c.Works && !s.noBrokerResponded() && !slices.Contains(s.Kafka.quorum.NotLeading, c.Machine) {
 				add("controller %d on %s", c.ID, c.Machine)
 			}
 		}
@@ -67,7 +67,7 @@ func (s Status) away() []string {
 		}
 	}
 	for _, t := range s.Topics {
-		if t.Declared && !t.Exists && !s.unasked() {
+		if t.Declared && !t.Exists && !s.noBrokerResponded() {
 			add("topic %s", t.Name)
 		}
 	}
@@ -87,11 +87,11 @@ const startLimit = 2 * time.Minute
 // something was stopped, or ends again and again: to wait does not help then.
 func (s Status) Starting() (starting []string) {
 	add := func(who string, seconds float64) bool {
-		young := seconds > 0 && seconds < startLimit.Seconds()
-		if young {
+		recent := seconds > 0 && seconds < startLimit.Seconds()
+		if recent {
 			starting = append(starting, fmt.Sprintf("%s started %.0f s ago", who, seconds))
 		}
-		return young
+		return recent
 	}
 	for _, m := range s.Machines {
 		if add("machine "+m.Name, m.UptimeSeconds) {
@@ -99,7 +99,7 @@ func (s Status) Starting() (starting []string) {
 		}
 		for _, v := range m.Services {
 			switch {
-			case v.Falls():
+			case v.CrashLooping():
 				return nil
 			case v.Active == "activating":
 				v.SinceSeconds = cmp.Or(v.SinceSeconds, 1)
@@ -116,11 +116,11 @@ func (s Status) Starting() (starting []string) {
 // on a reachable machine, or a declared topic. Everything else in Away is running or unknown.
 func (s Status) Repairable() bool {
 	stopped := func(m Machine) bool { return m.Reachable && slices.ContainsFunc(m.Services, Service.Down) }
-	missing := func(t Topic) bool { return t.Declared && !t.Exists && !s.unasked() }
+	missing := func(t Topic) bool { return t.Declared && !t.Exists && !s.noBrokerResponded() }
 	return slices.ContainsFunc(s.Machines, stopped) || slices.ContainsFunc(s.Topics, missing)
 }
 
 // unasked says that no broker answered: of topics nothing is known.
-func (s Status) unasked() bool {
+func (s Status) noBrokerResponded() bool {
 	return s.Kafka != nil && s.Kafka.Err() != nil
 }

@@ -31,7 +31,7 @@ func controllers(declared *inventory.Controllers, found connect.QuorumStatus) []
 	}
 	var all []Controller
 	for machine, id := range declared.Members {
-		c := Controller{ID: id, Machine: machine, BehindSeconds: behind(found.Quorum, id)}
+		c := Controller{ID: id, Machine: machine, BehindSeconds: lagSeconds(found.Quorum, id)}
 		switch {
 		case found.Quorum != nil:
 			c.State, c.Works = roleOf(found.Quorum, id)
@@ -50,9 +50,9 @@ func controllers(declared *inventory.Controllers, found connect.QuorumStatus) []
 
 // roleOf returns a controller's role as the leader reports it.
 func roleOf(quorum *broker.Quorum, id int32) (state string, works bool) {
-	votes := slices.ContainsFunc(quorum.Voters, func(r broker.QuorumReplica) bool { return r.ID == id })
+	isVoter := slices.ContainsFunc(quorum.Voters, func(r broker.QuorumReplica) bool { return r.ID == id })
 	switch {
-	case !votes:
+	case !isVoter:
 		return "no vote", false
 	case id == quorum.Leader:
 		return "leader", true
@@ -64,7 +64,7 @@ func roleOf(quorum *broker.Quorum, id int32) (state string, works bool) {
 
 // behind returns how long a controller has lagged, as the leader reports it, whether it votes
 // or not.
-func behind(quorum *broker.Quorum, id int32) *float64 {
+func lagSeconds(quorum *broker.Quorum, id int32) *float64 {
 	if quorum == nil {
 		return nil
 	}
@@ -79,7 +79,7 @@ func behind(quorum *broker.Quorum, id int32) *float64 {
 
 // seeControllers takes it from the machines where a controller does not run: the leader remembers
 // it for seconds.
-func (s *Status) seeControllers() {
+func (s *Status) markStoppedControllers() {
 	if s.Kafka == nil {
 		return
 	}

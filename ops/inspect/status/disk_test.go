@@ -7,7 +7,7 @@ import (
 	"weir/ops/ui/table"
 )
 
-func TestLittleSpaceIsNamedAndIsNoServiceThatDoesNotRun(t *testing.T) {
+func TestLowSpace_ReportedButNotAsOutage(t *testing.T) {
 	s := Status{Machines: []Machine{
 		{Name: "a", Reachable: true, Disks: []Disk{{Path: "/k", TotalBytes: 200 << 20, FreeBytes: 8 << 20, component: "kafka"}}},
 		{Name: "b", Reachable: true, Disks: []Disk{
@@ -16,7 +16,7 @@ func TestLittleSpaceIsNamedAndIsNoServiceThatDoesNotRun(t *testing.T) {
 			{Path: "/more", TotalBytes: 10 << 40, FreeBytes: 60 << 30, component: "kafka"},
 		}},
 	}}
-	s.Away, s.LittleSpace = s.away(), s.littleSpace()
+	s.Away, s.LittleSpace = s.unavailable(), s.lowSpace()
 	var out strings.Builder
 	if err := WriteTable(&out, s, table.Style{}); err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestAJobsPageIsPartOfItsState(t *testing.T) {
+func TestCollectJob_ProbesWebPage(t *testing.T) {
 	healthy := http.StatusOK
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/healthz" {

@@ -92,7 +92,7 @@ type Registered struct {
 }
 
 // Silent says that a broker is declared and did not answer.
-func (k Kafka) Silent(id int32) bool {
+func (k Kafka) Unresponsive(id int32) bool {
 	return slices.ContainsFunc(k.Brokers, func(b Broker) bool { return b.ID == id && !b.Answers })
 }
 
@@ -112,29 +112,29 @@ func Brokers(ctx context.Context, s *connect.Session) (*Kafka, []Topic) {
 	slices.SortFunc(brokers, func(a, b Broker) int { return cmp.Compare(a.ID, b.ID) })
 	searched := make(chan connect.QuorumStatus, 1)
 	go func() { searched <- s.Quorum(ctx) }()
-	answers := make([]*sarama.MetadataResponse, len(brokers))
-	type answer struct {
+	responses := make([]*sarama.MetadataResponse, len(brokers))
+	type result struct {
 		metadata *sarama.MetadataResponse
 		err      error
 	}
-	for i, a := range parallel.Map(brokers, func(b Broker) (a answer) {
+	for i, a := range parallel.Map(brokers, func(b Broker) (a result) {
 		ctx, cancel := timeout.Limit(ctx, brokerTimeout)
 		defer cancel()
 		a.metadata, a.err = s.Metadata(ctx, b.Machine)
 		return a
 	}) {
-		if answers[i] = a.metadata; a.err != nil {
-			answers[i], brokers[i].Error, brokers[i].err = nil, a.err.Error(), a.err
+		if responses[i] = a.metadata; a.err != nil {
+			responses[i], brokers[i].Error, brokers[i].err = nil, a.err.Error(), a.err
 		}
 	}
 	quorum := <-searched
-	for _, a := range answers {
-		if a != nil && s.KeepsMetadata() {
+	for _, a := range responses {
+		if a != nil && s.IsKRaft() {
 			a.ControllerID = quorum.Leader()
 		}
 	}
-	k := kafkaOf(s.Cluster.Kafka.Version, brokers, answers, quorum)
-	k.succeed(ctx, s)
+	k := kafkaOf(s.Cluster.Kafka.Version, brokers, responses, quorum)
+	k.resolveController(ctx, s)
 	if k.Err() == nil && s.ExpectsLeader() && quorum.Quorum == nil {
 		k.Leaderless, k.LeaderUnknown = quorum.Leaderless, !quorum.Leaderless
 	}
@@ -142,17 +142,17 @@ func Brokers(ctx context.Context, s *connect.Session) (*Kafka, []Topic) {
 		k.Brokers[i].Advertised = s.Cluster.Kafka.ForClients(b.Advertised)
 	}
 	k.Controllers = controllers(s.Cluster.Kafka.Controllers, quorum)
-	if !slices.Contains(answers, nil) { // one that is away may be able to less
-		k.Behind, _ = s.Behind(ctx)
+	if !slices.Contains(responses, nil) { // one that is away may be able to less
+		k.Behind, _ = s.UpgradableFeatures(ctx)
 	}
-	topics := topicsOf(s.Cluster.Topics, best(brokers, answers, quorum))
-	askElectable(ctx, s, topics)
-	return k, judgeNeedsAll(s.Cluster, topics)
+	topics := topicsOf(s.Cluster.Topics, freshest(brokers, responses, quorum))
+	fillElectable(ctx, s, topics)
+	return k, markNeedsAllReplicas(s.Cluster, topics)
 }
 
 // askElectable fills in the brokers that can lead the partitions without a leader. If no broker
 // reports them, they stay unknown.
-func askElectable(ctx context.Context, s *connect.Session, topics []Topic) {
+func fillElectable(ctx context.Context, s *connect.Session, topics []Topic) {
 	if !slices.ContainsFunc(topics, func(t Topic) bool { return t.Leaderless > 0 }) {
 		return
 	}
@@ -175,9 +175,9 @@ func askElectable(ctx context.Context, s *connect.Session, topics []Topic) {
 
 // succeed corrects the controller if brokers name different ones, as in an interrupted
 // migration: once a KRaft controller leads, brokers in ZooKeeper mode name any broker.
-func (k *Kafka) succeed(ctx context.Context, s *connect.Session) {
+func (k *Kafka) resolveController(ctx context.Context, s *connect.Session) {
 	differ := func(b Broker) bool { return b.Answers && b.Controller != k.Controller }
-	if s.Cluster.ZooKeeper == nil || s.KeepsMetadata() || !slices.ContainsFunc(k.Brokers, differ) {
+	if s.Cluster.ZooKeeper == nil || s.IsKRaft() || !slices.ContainsFunc(k.Brokers, differ) {
 		return
 	}
 	ensemble := registry.Registry{ZooKeeper: s.Cluster.ZooKeeperConnect(), Chroot: s.Cluster.Kafka.Chroot, Dialer: s}
@@ -195,9 +195,9 @@ func (k *Kafka) succeed(ctx context.Context, s *connect.Session) {
 
 // best returns the freshest metadata: from the controller, otherwise from a broker that is in contact
 // with the controller, otherwise from the first broker.
-func best(brokers []Broker, answers []*sarama.MetadataResponse, quorum connect.QuorumStatus) *sarama.MetadataResponse {
+func freshest(brokers []Broker, responses []*sarama.MetadataResponse, quorum connect.QuorumStatus) *sarama.MetadataResponse {
 	var first, current *sarama.MetadataResponse
-	for i, a := range answers {
+	for i, a := range responses {
 		if a == nil {
 			continue
 		}
@@ -212,16 +212,16 @@ func best(brokers []Broker, answers []*sarama.MetadataResponse, quorum connect.Q
 	return cmp.Or(current, first)
 }
 
-func kafkaOf(version string, brokers []Broker, answers []*sarama.MetadataResponse, quorum connect.QuorumStatus) *Kafka {
+func kafkaOf(version string, brokers []Broker, responses []*sarama.MetadataResponse, quorum connect.QuorumStatus) *Kafka {
 	k := &Kafka{Version: version, Controller: -1, Brokers: brokers, quorum: quorum}
-	for i, a := range answers {
+	for i, a := range responses {
 		if a == nil {
 			continue
 		}
 		b := &k.Brokers[i]
 		b.Answers, b.ClusterID, b.Controller = true, clusterID(a), a.ControllerID
 	}
-	view := best(brokers, answers, quorum)
+	view := freshest(brokers, responses, quorum)
 	if view == nil {
 		return k
 	}

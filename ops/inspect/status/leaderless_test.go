@@ -13,7 +13,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-func TestControllersWithoutALeaderAreNamed(t *testing.T) {
+func TestBrokers_ReportsLeaderlessQuorum(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		leader     int32
@@ -25,7 +25,7 @@ func TestControllersWithoutALeaderAreNamed(t *testing.T) {
 		{"ZooKeeper has the metadata", -1, kafka.ZooKeeper, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			host, port := kafkatest.Controlled(t, c.leader)
+			host, port := kafkatest.BrokerWithQuorumLeader(t, c.leader)
 			s, err := connect.Open(t.Context(), inventory.Cluster{
 				Machines: []inventory.Machine{{Name: "a", Address: host}},
 				Kafka:    &inventory.Kafka{Version: "4.4.0", Mode: string(c.mode), Brokers: map[string]int32{"a": 0}, Port: port, Listeners: []inventory.Listener{{Name: kafka.ControllerListener, Port: port}}},
@@ -43,8 +43,8 @@ func TestControllersWithoutALeaderAreNamed(t *testing.T) {
 			if err := WriteTable(&out, found, table.Style{}); err != nil {
 				t.Fatal(err)
 			}
-			if said := strings.Contains(out.String(), cluster.NoLeader); said != c.leaderless || slices.Contains(found.away(), "the controllers' leader") != c.leaderless {
-				t.Errorf("got %q and away %q, want it said: %t", out.String(), found.away(), c.leaderless)
+			if reported := strings.Contains(out.String(), cluster.NoLeader); reported != c.leaderless || slices.Contains(found.unavailable(), "the controllers' leader") != c.leaderless {
+				t.Errorf("got %q and away %q, want it said: %t", out.String(), found.unavailable(), c.leaderless)
 			}
 		})
 	}

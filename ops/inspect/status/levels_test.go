@@ -9,7 +9,7 @@ import (
 	"weir/provision/kafka"
 )
 
-func TestLevelsBehindTheSoftwareAreNamed(t *testing.T) {
+func TestWriteTable_ShowsUnfinalizedFeatureLevels(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		behind []kafka.Level

@@ -18,7 +18,7 @@ const (
 	// machineTimeout bounds reaching and asking one machine.
 	machineTimeout = 6 * time.Second
 	// answerLimit bounds a machine's answer in bytes; it sends some 200 a unit.
-	answerLimit = 256 << 10
+	maxOutputBytes = 256 << 10
 )
 
 // Machine is one machine and the services declared on it.
@@ -68,7 +68,7 @@ func (s Service) Restarting() bool {
 }
 
 // Falls says that systemd starts it again and again, as it ends by itself.
-func (s Service) Falls() bool {
+func (s Service) CrashLooping() bool {
 	return s.Restarts > 0 && (s.Active == "activating" || s.Active == "failed" || s.Restarting())
 }
 
@@ -92,19 +92,19 @@ func (s Service) State() string {
 
 // Machines asks all machines at once; the result is in the inventory's order.
 func Machines(ctx context.Context, s *connect.Session) []Machine {
-	return parallel.Map(s.Cluster.Machines, func(m inventory.Machine) Machine { return look(ctx, s, m) })
+	return parallel.Map(s.Cluster.Machines, func(m inventory.Machine) Machine { return probeMachine(ctx, s, m) })
 }
 
-func look(ctx context.Context, s *connect.Session, m inventory.Machine) Machine {
+func probeMachine(ctx context.Context, s *connect.Session, m inventory.Machine) Machine {
 	ctx, cancel := timeout.Limit(ctx, machineTimeout)
 	defer cancel()
-	q := questionFor(s.Cluster, m.Name)
+	q := probeFor(s.Cluster, m.Name)
 	found := Machine{Name: m.Name, Address: m.Address, Services: q.services}
 	result, err := s.Run(ctx, m.Name, remote.Script{
-		Step: "look at services", Text: q.script(), Root: true, Limit: answerLimit,
+		Step: "look at services", Text: q.script(), Root: true, Limit: maxOutputBytes,
 	})
 	if err == nil {
-		err = q.read(result.Stdout, &found)
+		err = q.parse(result.Stdout, &found)
 	}
 	if err != nil {
 		found.Error = err.Error()
@@ -115,15 +115,15 @@ func look(ctx context.Context, s *connect.Session, m inventory.Machine) Machine 
 }
 
 // question names what one machine is asked for.
-type question struct {
+type probe struct {
 	services []Service
 	disks    []Disk // of data directories
 	myid     string // path of the file; empty without a member
 	home     string // of Kafka's software; empty without a broker or controller
 }
 
-func questionFor(c inventory.Cluster, machine string) question {
-	var q question
+func probeFor(c inventory.Cluster, machine string) probe {
+	var q probe
 	for _, service := range c.Services(machine) {
 		q.services = append(q.services, Service{Component: service.Name, Unit: service.Unit, optional: service.Optional})
 		for _, dir := range service.DataDirs {
@@ -143,7 +143,7 @@ func questionFor(c inventory.Cluster, machine string) question {
 
 // script asks everything in one go and changes nothing. Each part's lines begin
 // with its own word, except systemd's, which come as "Key=value".
-func (q question) script() string {
+func (q probe) script() string {
 	var b strings.Builder
 	b.WriteString("export LC_ALL=C\n" +
 		"read -r up idle </proc/uptime && echo \"uptime $up\"\n" +

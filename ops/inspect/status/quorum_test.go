@@ -48,7 +48,7 @@ func TestBrokers_ControllerCutOff(t *testing.T) {
 			if !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), cluster.NoLeader) {
 				t.Errorf("got %s, want %q", &out, c.want)
 			}
-			if away := found.away(); slices.Contains(away, "controller 1 on m1") {
+			if away := found.unavailable(); slices.Contains(away, "controller 1 on m1") {
 				t.Errorf("the healthy controller is listed as not running: %q", away)
 			}
 		})

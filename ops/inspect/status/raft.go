@@ -69,7 +69,7 @@ func raftCertificatesOn(ctx context.Context, s *connect.Session, machine string)
 	}
 	ctx, cancel := timeout.Limit(ctx, machineTimeout)
 	defer cancel()
-	result, err := s.Run(ctx, machine, remote.Script{Step: "inspect Raft certificates", Text: raftcert.Script(nodes) + "\necho end\n", Root: true, Limit: answerLimit})
+	result, err := s.Run(ctx, machine, remote.Script{Step: "inspect Raft certificates", Text: raftcert.Script(nodes) + "\necho end\n", Root: true, Limit: maxOutputBytes})
 	if err != nil {
 		return nil, err
 	}

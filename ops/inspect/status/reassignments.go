@@ -33,7 +33,7 @@ type Reassignment struct {
 // listReassignments queries the controller only if a partition is under-replicated, as it is while a new replica catches
 // up. It returns nothing if the query fails, because an unavailable controller is reported elsewhere.
 func listReassignments(ctx context.Context, s *connect.Session, k *Kafka, topics []Topic) []broker.Reassignment {
-	if k == nil || k.Controller < 0 || s.Speaks(kafka.ReplicaMoves) != nil || !slices.ContainsFunc(topics, func(t Topic) bool { return t.UnderReplicated > 0 }) {
+	if k == nil || k.Controller < 0 || s.RequireFeature(kafka.ReplicaMoves) != nil || !slices.ContainsFunc(topics, func(t Topic) bool { return t.UnderReplicated > 0 }) {
 		return nil
 	}
 	all, _ := s.Reassignments(ctx)

@@ -12,13 +12,13 @@ import (
 )
 
 // shares has what each broker keeps, by id, and in how many days its disks are full, by machine.
-type shares struct {
+type diskUsage struct {
 	disks map[int32]topic.Disk
 	days  map[string]float64
 }
 
 // askShares leaves out what is not told.
-func askShares(ctx context.Context, s *connect.Session) (all shares) {
+func queryDiskUsage(ctx context.Context, s *connect.Session) (all diskUsage) {
 	if s.Cluster.Kafka == nil {
 		return all
 	}
@@ -37,7 +37,7 @@ func askShares(ctx context.Context, s *connect.Session) (all shares) {
 	return all
 }
 
-func (b *Broker) fillShare(from shares) {
+func (b *Broker) fillDiskUsage(from diskUsage) {
 	for _, r := range from.disks[b.ID].Partitions {
 		b.DataBytes += r.Bytes
 	}

@@ -29,7 +29,7 @@ func workers(ctx context.Context, s *connect.Session) *Spark {
 	}
 	spec := spark.Of(s.Cluster)
 	found := &Spark{URL: spec.URL(), Unregistered: []string{}}
-	view, err := spark.Ask(ctx, s.On(spec.Master), spec.MasterConsole())
+	view, err := spark.FetchView(ctx, s.On(spec.Master), spec.MasterConsole())
 	if err != nil {
 		found.Error = err.Error()
 		return found

@@ -2,7 +2,7 @@ package status
 
 import "testing"
 
-func TestSparkInOneLine(t *testing.T) {
+func TestSpark_Summary(t *testing.T) {
 	for _, c := range []struct {
 		is   Spark
 		want string
@@ -17,7 +17,7 @@ func TestSparkInOneLine(t *testing.T) {
 		}
 	}
 	s := Status{Spark: &Spark{Unregistered: []string{"b"}}}
-	if away := s.away(); len(away) != 1 || away[0] != "Spark's worker on b" {
-		t.Errorf("missing are %q, want the worker", away)
+	if unavailable := s.unavailable(); len(unavailable) != 1 || unavailable[0] != "Spark's worker on b" {
+		t.Errorf("missing are %q, want the worker", unavailable)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestServersThatHaveJustStartedAreNamed(t *testing.T) {
+func TestStarting_ListsRecentlyStartedServers(t *testing.T) {
 	running := func(since float64) []Service {
 		return []Service{{Unit: "weir-kafka.service", Active: "active", Sub: "running", SinceSeconds: since, PID: 1}}
 	}

@@ -63,8 +63,8 @@ func Collect(ctx context.Context, s *connect.Session) Status {
 		reassignments = listReassignments(ctx, s, st.Kafka, st.Topics)
 	})
 	wg.Go(func() { st.RaftCertificates, _ = RaftCertificates(ctx, s) }) // Machines reports unreachable machines
-	var kept shares
-	wg.Go(func() { kept = askShares(ctx, s) })
+	var usage diskUsage
+	wg.Go(func() { usage = queryDiskUsage(ctx, s) })
 	wg.Go(func() { st.HDFS = fileSystem(ctx, s) })
 	wg.Go(func() { st.Spark = workers(ctx, s) })
 	wg.Go(func() { st.Jobs = collectJobs(ctx, s) })
@@ -75,13 +75,13 @@ func Collect(ctx context.Context, s *connect.Session) Status {
 	}
 	if st.Kafka != nil {
 		for i := range st.Kafka.Brokers {
-			st.Kafka.Brokers[i].fillShare(kept)
+			st.Kafka.Brokers[i].fillDiskUsage(usage)
 		}
 	}
-	st.Reassignments = reassignmentsOf(reassignments, st.Kafka, kept.disks)
-	st.seeControllers()
+	st.Reassignments = reassignmentsOf(reassignments, st.Kafka, usage.disks)
+	st.markStoppedControllers()
 	st.Monitoring.checkExporter(st.Machines)
-	st.Away, st.LittleSpace = st.away(), st.littleSpace()
+	st.Away, st.LittleSpace = st.unavailable(), st.lowSpace()
 	st.Seconds = time.Since(started).Seconds()
 	return st
 }

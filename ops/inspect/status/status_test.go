@@ -42,17 +42,17 @@ func article() inventory.Cluster {
 	return c
 }
 
-func TestTheQuestionNamesAllThatIsDeclaredOnTheMachine(t *testing.T) {
+func TestProbeScript_CoversDeclaredServices(t *testing.T) {
 	c := article()
 	c.ZooKeeper.DataDir = "/data with a blank/zk"
-	script := questionFor(c, "node1").script()
+	script := probeFor(c, "node1").script()
 	golden.Compare(t, "question.sh", script)
 	if out, err := exec.Command("sh", "-n", "-c", script).CombinedOutput(); err != nil {
 		t.Errorf("the script is no POSIX sh: %v: %s", err, out)
 	}
 }
 
-func TestMachinesThatAnswerAreShownBesideOnesThatDoNot(t *testing.T) {
+func TestMachines_ToleratesUnreachableMachines(t *testing.T) {
 	c := article()
 	s, err := connect.Open(t.Context(), c, connect.Options{Connect: func(_ context.Context, h remote.Host) (connect.Connection, error) {
 		r := remotetest.New(h.Name)
@@ -60,7 +60,7 @@ func TestMachinesThatAnswerAreShownBesideOnesThatDoNot(t *testing.T) {
 		case "node1":
 			return nil, &remote.ConnectError{Machine: "node1", Address: "192.168.1.1:22", Err: errors.New("no route to host")}
 		case "node2":
-			r.On(remotetest.Any(), remotetest.Stdout(healthyAnswer))
+			r.On(remotetest.Any(), remotetest.Stdout(healthyOutput))
 		default:
 			r.On(remotetest.Any(), remotetest.Exit(1, "sh: cannot fork"))
 		}
@@ -114,7 +114,7 @@ func kafkaWithoutBroker2() *Kafka {
 	return kafkaOf("3.9.2", brokers, []*sarama.MetadataResponse{metadata(), metadata(), nil}, connect.QuorumStatus{})
 }
 
-func TestBrokersAreComparedWithThoseDeclared(t *testing.T) {
+func TestKafkaOf_ComparesRegisteredWithDeclared(t *testing.T) {
 	k := kafkaWithoutBroker2()
 	if k.Controller != 1 || k.ClusterID != "T4nY9d0sQZ2" {
 		t.Errorf("got controller %d of cluster %q", k.Controller, k.ClusterID)
@@ -133,19 +133,19 @@ func TestBrokersAreComparedWithThoseDeclared(t *testing.T) {
 	}
 }
 
-func TestWhereNoBrokerAnswersThereIsAnErrorAndNoTopic(t *testing.T) {
+func TestKafkaOf_NoBrokerResponds(t *testing.T) {
 	brokers := []Broker{{ID: 0, Machine: "node1", Error: "refused"}}
 	answers := []*sarama.MetadataResponse{nil}
 	if err := kafkaOf("3.9.2", brokers, answers, connect.QuorumStatus{}).Err(); err == nil {
 		t.Error("no broker answered, and there is no error")
 	}
-	topics := topicsOf(article().Topics, best(brokers, answers, connect.QuorumStatus{}))
+	topics := topicsOf(article().Topics, freshest(brokers, answers, connect.QuorumStatus{}))
 	if len(topics) != 2 || topics[0].Exists || topics[1].Exists {
 		t.Errorf("got %+v, want the two declared topics, missing", topics)
 	}
 }
 
-func TestTopicsAreDescribedAndDeclaredOnesMissed(t *testing.T) {
+func TestTopicsOf_MergesDeclaredAndExisting(t *testing.T) {
 	topics := topicsOf(article().Topics, metadata())
 	var names []string
 	for _, topic := range topics {
@@ -162,14 +162,14 @@ func TestTopicsAreDescribedAndDeclaredOnesMissed(t *testing.T) {
 	}
 }
 
-func TestTwoLeadersAreNoLeader(t *testing.T) {
-	answer := func(machine string, id int) zookeeper.Answer {
-		return zookeeper.Answer{Member: zookeeper.Member{Machine: machine, ID: id}, Status: zookeeper.Status{Mode: zookeeper.Leader, ID: id}}
+func TestEnsembleOf_RequiresExactlyOneLeader(t *testing.T) {
+	response := func(machine string, id int) zookeeper.ProbeResult {
+		return zookeeper.ProbeResult{Member: zookeeper.Member{Machine: machine, ID: id}, Status: zookeeper.Status{Mode: zookeeper.Leader, ID: id}}
 	}
-	if z := EnsembleOf([]zookeeper.Answer{answer("node1", 1)}); z.Leader != "node1" {
+	if z := EnsembleOf([]zookeeper.ProbeResult{response("node1", 1)}); z.Leader != "node1" {
 		t.Errorf("got leader %q, want node1", z.Leader)
 	}
-	if z := EnsembleOf([]zookeeper.Answer{answer("node1", 1), answer("node2", 2)}); z.Leader != "" {
+	if z := EnsembleOf([]zookeeper.ProbeResult{response("node1", 1), response("node2", 2)}); z.Leader != "" {
 		t.Errorf("got leader %q, want none", z.Leader)
 	}
 }
@@ -180,23 +180,23 @@ func sample() Status {
 		Cluster: "article", Taken: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Seconds: 0.61,
 		Kafka: kafkaWithoutBroker2(), Topics: topicsOf(article().Topics, metadata()),
 	}
-	ensemble := EnsembleOf([]zookeeper.Answer{
+	ensemble := EnsembleOf([]zookeeper.ProbeResult{
 		{Member: zookeeper.Member{Machine: "node1", ID: 1}, Status: zookeeper.Status{Mode: zookeeper.Leader, Version: "3.8.4", ID: 1, Connections: 4}},
 		{Member: zookeeper.Member{Machine: "node2", ID: 2}, Status: zookeeper.Status{Mode: zookeeper.Follower, Version: "3.8.4", ID: 2, Connections: 2}},
 		{Member: zookeeper.Member{Machine: "node3", ID: 3}, Err: &zookeeper.NotServingError{Answer: "This ZooKeeper instance is not currently serving requests"}},
 	})
 	node2 := Machine{Name: "node2", Address: "192.168.1.2", Reachable: true}
-	if err := asked.read([]byte(healthyAnswer), &node2); err != nil {
+	if err := testProbe.parse([]byte(healthyOutput), &node2); err != nil {
 		panic(err)
 	}
 	s.ZooKeeper = &ensemble
 	gib := int64(1 << 30)
-	kept := shares{disks: map[int32]topic.Disk{
+	usage := diskUsage{disks: map[int32]topic.Disk{
 		0: {Partitions: map[topic.Partition]topic.Replica{{Topic: "t"}: {Bytes: 2 * gib}, {Topic: "t", ID: 1}: {Bytes: gib}}, Dirs: []topic.Dir{{TotalBytes: 4 * gib}, {TotalBytes: 8 * gib}}},
 		1: {Partitions: map[topic.Partition]topic.Replica{{Topic: "t"}: {Bytes: 2 * gib}}, Dirs: []topic.Dir{{TotalBytes: -1}}}, // as before Kafka 3.3
 	}, days: map[string]float64{"node1": 11.7, "node2": 365}}
 	for i := range s.Kafka.Brokers {
-		s.Kafka.Brokers[i].fillShare(kept)
+		s.Kafka.Brokers[i].fillDiskUsage(usage)
 	}
 	s.Machines = []Machine{node2, {Name: "node3", Address: "192.168.1.3", Error: "no route\nto \x1b[31mhost", Services: []Service{{Component: "kafka", Unit: "weir-kafka.service"}}}}
 	s.Jobs = []Job{
@@ -205,11 +205,11 @@ func sample() Status {
 			Metrics: connect.Metrics{"weir_producer_messages_acknowledged_total": 1234567, "weir_producer_last_acknowledgement_timestamp_seconds": 1.7e9}},
 		{Name: "popularity", Kind: "popularity", Machine: "node3", Service: Service{Component: "popularity", Unit: "weir-popularity.service"}, Error: "no route to host"},
 	}
-	s.Away = s.away()
+	s.Away = s.unavailable()
 	return s
 }
 
-func TestTheTableIsPlainInAPipe(t *testing.T) {
+func TestWriteTable_Golden(t *testing.T) {
 	var out bytes.Buffer
 	if err := WriteTable(&out, sample(), table.Style{}); err != nil {
 		t.Fatal(err)
@@ -217,7 +217,7 @@ func TestTheTableIsPlainInAPipe(t *testing.T) {
 	golden.Compare(t, "table.txt", out.String())
 }
 
-func TestTheJSONFormIsStable(t *testing.T) {
+func TestStatus_JSONIsStable(t *testing.T) {
 	var out bytes.Buffer
 	if err := indent.JSON(&out, sample()); err != nil {
 		t.Fatal(err)
@@ -225,9 +225,9 @@ func TestTheJSONFormIsStable(t *testing.T) {
 	golden.Compare(t, "status.json", out.String())
 }
 
-func TestWhatIsDeclaredAndNotAtWorkIsAway(t *testing.T) {
+func TestUnavailable_ListsFailedComponents(t *testing.T) {
 	running := Service{Component: "kafka", Unit: "weir-kafka.service", Known: true, Load: "loaded", Active: "active", Sub: "running", PID: 1}
-	atWork := func() Status {
+	healthy := func() Status {
 		return Status{
 			Machines:  []Machine{{Name: "node1", Reachable: true, Services: []Service{running}}},
 			ZooKeeper: &ZooKeeper{Members: []Member{{Machine: "node1", ID: 1, Mode: zookeeper.Leader}}},
@@ -262,16 +262,16 @@ func TestWhatIsDeclaredAndNotAtWorkIsAway(t *testing.T) {
 		{"a job's page", func(s *Status) { s.Jobs[0].Error = "refused" }, []string{"job producer on node1"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := atWork()
+			s := healthy()
 			c.lose(&s)
-			if got := s.away(); !slices.Equal(got, c.want) {
+			if got := s.unavailable(); !slices.Equal(got, c.want) {
 				t.Errorf("away: got %q, want %q", got, c.want)
 			}
 		})
 	}
 }
 
-func TestTopicsOfBrokersThatAreDownAreNotCalledMissing(t *testing.T) {
+func TestTopicBlock_StateUnknownWhenBrokersAreDown(t *testing.T) {
 	s := Status{Kafka: &Kafka{Brokers: []Broker{{ID: 0, Machine: "a"}}}, Topics: []Topic{{Name: "clicks", Declared: true}}}
 	for answers, want := range map[bool]string{false: "not known: no broker answers", true: "declared, missing"} {
 		s.Kafka.Brokers[0].Answers = answers
@@ -279,13 +279,13 @@ func TestTopicsOfBrokersThatAreDownAreNotCalledMissing(t *testing.T) {
 		if _, err := topicBlock(s, table.Style{}).WriteTo(&out); err != nil {
 			t.Fatal(err)
 		}
-		if missing := slices.Contains(s.away(), "topic clicks"); !strings.Contains(out.String(), want) || missing != answers {
+		if missing := slices.Contains(s.unavailable(), "topic clicks"); !strings.Contains(out.String(), want) || missing != answers {
 			t.Errorf("a broker answers %t: got %q, named as missing: %t", answers, out.String(), missing)
 		}
 	}
 }
 
-func TestAPartitionThatASilentBrokerLeadsIsNotInSync(t *testing.T) {
+func TestTopicBlock_FlagsUnresponsiveLeader(t *testing.T) {
 	s := Status{
 		Kafka:  &Kafka{Brokers: []Broker{{ID: 0, Answers: true}, {ID: 1}}},
 		Topics: []Topic{{Name: "clicks", Exists: true, Partitions: []Partition{{ID: 0, Leader: 0}, {ID: 1, Leader: 1}}}},
@@ -299,11 +299,11 @@ func TestAPartitionThatASilentBrokerLeadsIsNotInSync(t *testing.T) {
 	}
 }
 
-func TestATopicThatRefusesWritesWhileABrokerIsAwayIsMarked(t *testing.T) {
+func TestMarkNeedsAllReplicas(t *testing.T) {
 	c := article()
 	c.Kafka.MinInsyncReplicas = 2
 	marked := func() (names []string) {
-		for _, topic := range judgeNeedsAll(c, topicsOf(c.Topics, metadata())) {
+		for _, topic := range markNeedsAllReplicas(c, topicsOf(c.Topics, metadata())) {
 			if topic.NeedsAllReplicas {
 				names = append(names, topic.Name)
 			}
@@ -318,12 +318,12 @@ func TestATopicThatRefusesWritesWhileABrokerIsAwayIsMarked(t *testing.T) {
 		t.Errorf("got %q, want the topic that needs all three", got)
 	}
 	shown := &strings.Builder{}
-	if err := WriteTable(shown, Status{Kafka: &Kafka{}, Topics: judgeNeedsAll(c, topicsOf(c.Topics, metadata()))}, table.Style{}); err != nil || !strings.Contains(shown.String(), "refuses writes while a broker is away") {
+	if err := WriteTable(shown, Status{Kafka: &Kafka{}, Topics: markNeedsAllReplicas(c, topicsOf(c.Topics, metadata()))}, table.Style{}); err != nil || !strings.Contains(shown.String(), "refuses writes while a broker is away") {
 		t.Errorf("got %s, %v", shown, err)
 	}
 }
 
-func TestOfManyTopicsThoseThatAreWellAreCounted(t *testing.T) {
+func TestTopicBlock_CollapsesManyTopics(t *testing.T) {
 	s := Status{Kafka: &Kafka{}}
 	for i := range 1000 {
 		topic := Topic{Name: fmt.Sprintf("t%d", i), Exists: true, Declared: true, Partitions: []Partition{{}, {ID: 1}}, NeedsAllReplicas: i >= 990}

@@ -57,7 +57,7 @@ func (p Partition) Missing() []int32 {
 
 // judgeNeedsAll marks the declared topics, and the one of offsets, which refuse writes while one
 // of their brokers is away. What was set by hand is not asked for: see package verify.
-func judgeNeedsAll(c inventory.Cluster, topics []Topic) []Topic {
+func markNeedsAllReplicas(c inventory.Cluster, topics []Topic) []Topic {
 	declared := map[string]map[string]string{"__consumer_offsets": nil}
 	for _, t := range c.Topics {
 		declared[t.Name] = t.Config

@@ -2,7 +2,7 @@ package status
 
 import "testing"
 
-func TestAnUpgradeUnderWayShowsBothVersions(t *testing.T) {
+func TestVersions_ShowsBothDuringUpgrade(t *testing.T) {
 	on := func(versions ...string) Status {
 		s := Status{Kafka: &Kafka{Version: "3.9.2"}}
 		for i, v := range versions {

@@ -191,7 +191,7 @@ func brokerBlock(k Kafka, style table.Style) *table.Table {
 }
 
 // topicsNamed is the number of topics up to which each has a line; of more, those in the same state share one.
-const topicsNamed = 20
+const maxTopicLines = 20
 
 func topicBlock(s Status, style table.Style) *table.Table {
 	t := &table.Table{Style: style}
@@ -200,8 +200,8 @@ func topicBlock(s Status, style table.Style) *table.Table {
 	for _, topic := range s.Topics {
 		lines = append(lines, s.lineOf(topic))
 	}
-	if len(lines) > topicsNamed {
-		lines = gathered(lines)
+	if len(lines) > maxTopicLines {
+		lines = collapse(lines)
 	}
 	for _, l := range lines {
 		add := t.Row
@@ -222,12 +222,12 @@ type topicLine struct {
 func (s Status) lineOf(topic Topic) topicLine {
 	if !topic.Exists {
 		state := "declared, missing"
-		if s.unasked() {
+		if s.noBrokerResponded() {
 			state = "not known: no broker answers"
 		}
 		return topicLine{topic.Name, "-", "-", "-", state, true}
 	}
-	state := joined(topic.state(), s.ledByNobodyHeard(topic))
+	state := joined(topic.state(), s.unresponsiveLeaders(topic))
 	bad := state != ""
 	if !bad {
 		if state = "in sync"; topic.Internal {
@@ -241,7 +241,7 @@ func (s Status) lineOf(topic Topic) topicLine {
 }
 
 // gathered counts the topics that are well, and names some of those that have the same fault.
-func gathered(lines []topicLine) (all []topicLine) {
+func collapse(lines []topicLine) (all []topicLine) {
 	const named = 3
 	for _, same := range table.Group(lines, func(l topicLine) string { return l.state }) {
 		if len(same) == 1 {
@@ -274,10 +274,10 @@ func gathered(lines []topicLine) (all []topicLine) {
 
 // ledByNobodyHeard says that partitions have leaders that do not answer. Without a
 // controller the other brokers go on telling what was so before.
-func (s Status) ledByNobodyHeard(t Topic) string {
+func (s Status) unresponsiveLeaders(t Topic) string {
 	n := 0
 	for _, p := range t.Partitions {
-		if s.Kafka != nil && s.Kafka.Silent(p.Leader) {
+		if s.Kafka != nil && s.Kafka.Unresponsive(p.Leader) {
 			n++
 		}
 	}
@@ -293,17 +293,17 @@ func joined(parts ...string) string {
 
 // state describes what is wrong, or returns "".
 func (t Topic) state() string {
-	var wrong []string
+	var problems []string
 	if t.Error != "" {
-		wrong = append(wrong, t.Error)
+		problems = append(problems, t.Error)
 	}
 	if t.Leaderless > 0 {
-		wrong = append(wrong, fmt.Sprintf("%d without a leader", t.Leaderless))
+		problems = append(problems, fmt.Sprintf("%d without a leader", t.Leaderless))
 	}
 	if t.UnderReplicated > 0 {
-		wrong = append(wrong, fmt.Sprintf("%d under-replicated", t.UnderReplicated))
+		problems = append(problems, fmt.Sprintf("%d under-replicated", t.UnderReplicated))
 	}
-	return strings.Join(wrong, ", ")
+	return strings.Join(problems, ", ")
 }
 
 // leaders counts the partitions that each broker leads: "1:1 2:1 3:1".

@@ -28,16 +28,16 @@ type Member struct {
 	Connections int    `json:"connections"`
 	Error       string `json:"error,omitempty"`
 
-	answer zookeeper.Answer
+	response zookeeper.ProbeResult
 }
 
 // Answers returns the members' answers as package zookeeper judges them.
-func (z ZooKeeper) Answers() []zookeeper.Answer {
-	answers := make([]zookeeper.Answer, len(z.Members))
+func (z ZooKeeper) Responses() []zookeeper.ProbeResult {
+	responses := make([]zookeeper.ProbeResult, len(z.Members))
 	for i, m := range z.Members {
-		answers[i] = m.answer
+		responses[i] = m.response
 	}
-	return answers
+	return responses
 }
 
 // Ensemble asks all declared members at once; nil where none is declared.
@@ -55,16 +55,16 @@ func Ensemble(ctx context.Context, s *connect.Session) *ZooKeeper {
 			ensemble.Members = append(ensemble.Members, zookeeper.Member{Machine: m.Name, ID: id, Address: m.Address})
 		}
 	}
-	z := EnsembleOf(ensemble.Ask(ctx))
+	z := EnsembleOf(ensemble.ProbeAll(ctx))
 	return &z
 }
 
 // EnsembleOf returns the ensemble that gave these answers.
-func EnsembleOf(answers []zookeeper.Answer) ZooKeeper {
+func EnsembleOf(responses []zookeeper.ProbeResult) ZooKeeper {
 	z := ZooKeeper{Members: []Member{}}
 	leaders := 0
-	for _, a := range answers {
-		m := Member{Machine: a.Member.Machine, ID: a.Member.ID, answer: a}
+	for _, a := range responses {
+		m := Member{Machine: a.Member.Machine, ID: a.Member.ID, response: a}
 		if a.Err != nil {
 			m.Error = a.Err.Error()
 		} else {

@@ -32,13 +32,13 @@ const fileLimit = 8 << 20
 
 // Archive is a bundle in the making.
 type Archive struct {
-	dir   string // all files are below it
-	taken time.Time
-	path  string
-	file  *os.File
-	zip   *gzip.Writer
-	tar   *tar.Writer
-	sieve runlog.Masker
+	dir    string // all files are below it
+	taken  time.Time
+	path   string
+	file   *os.File
+	zip    *gzip.Writer
+	tar    *tar.Writer
+	masker runlog.Masker
 	// missing describes what could not be collected.
 	missing []string
 }
@@ -54,13 +54,13 @@ func Create(path string, taken time.Time, secrets []string) (*Archive, error) {
 	a.dir = strings.TrimSuffix(strings.TrimSuffix(filepath.Base(path), ".gz"), ".tar")
 	a.tar = tar.NewWriter(a.zip)
 	for _, s := range secrets {
-		a.sieve.Hide(forms(s)...)
+		a.masker.Hide(encodings(s)...)
 	}
 	return a, nil
 }
 
 // forms returns the ways in which a text may hold a secret.
-func forms(secret string) []string {
+func encodings(secret string) []string {
 	all := []string{secret, url.QueryEscape(secret), base64.StdEncoding.EncodeToString([]byte(secret))}
 	if text, err := json.Marshal(secret); err == nil {
 		all = append(all, strings.Trim(string(text), `"`))
@@ -75,10 +75,10 @@ var (
 	// named finds settings and options of such names with their values: key=value, key: value,
 	// "key": "value". A value without quotes ends at the next comma or the end of the line; an
 	// option's value is one word.
-	named = regexp.MustCompile(`(?i)((?:^|\s)-[\w.-]*(?:` + properties.Telling + `)[\w.-]*(?:\s*[=:]\s*|\s+))(` + quoted + `|\S+)|` +
-		`((?:` + properties.Telling + `)(?:[_-][\w.-]*)?["']?\s*[=:]\s*)(` + quoted + `|[^,;"'\s][^,;"'\n]*)`)
+	named = regexp.MustCompile(`(?i)((?:^|\s)-[\w.-]*(?:` + properties.SecretKeywords + `)[\w.-]*(?:\s*[=:]\s*|\s+))(` + quoted + `|\S+)|` +
+		`((?:` + properties.SecretKeywords + `)(?:[_-][\w.-]*)?["']?\s*[=:]\s*)(` + quoted + `|[^,;"'\s][^,;"'\n]*)`)
 	// setting is a line that is nothing but such a setting: a value has commas, too.
-	setting = regexp.MustCompile(`(?i)^(\s*[\w.-]*(?:` + properties.Telling + `)s?\s*[=:]\s*)\S[^\n]*`)
+	setting = regexp.MustCompile(`(?i)^(\s*[\w.-]*(?:` + properties.SecretKeywords + `)s?\s*[=:]\s*)\S[^\n]*`)
 	// suspicious are lines in which to look for them: it is found faster.
 	suspicious = []string{"passw", "passphrase", "secret", "credential", "key", "token", "encryptionsalt"}
 )
@@ -88,7 +88,7 @@ var keyBlock = regexp.MustCompile(`(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?(
 
 // Masked returns a text without secrets.
 func (a *Archive) Masked(text string) string {
-	text = keyBlock.ReplaceAllString(a.sieve.Text(text), hidden)
+	text = keyBlock.ReplaceAllString(a.masker.Text(text), hidden)
 	var out strings.Builder
 	for line := range strings.Lines(text) {
 		low := strings.ToLower(line)
@@ -127,11 +127,11 @@ func (a *Archive) AddJSON(name string, v any) error {
 	if err != nil {
 		return err
 	}
-	return a.Add(name, string(a.sieve.JSON(text))+"\n")
+	return a.Add(name, string(a.masker.JSON(text))+"\n")
 }
 
 // Miss notes what could not be had.
-func (a *Archive) Miss(what string, err error) {
+func (a *Archive) RecordMissing(what string, err error) {
 	a.missing = append(a.missing, what+": "+err.Error())
 }
 

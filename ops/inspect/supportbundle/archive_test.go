@@ -31,14 +31,14 @@ var secrets = []string{
 }
 
 // told returns a text that holds a secret in the forms in which logs and configs hold it.
-func told(secret string) string {
+func encodedText(secret string) string {
 	quoted, _ := json.Marshal(map[string]string{"note": secret})
 	return "plain " + secret + " end\n" + string(quoted) + "\nbase64 " + base64.StdEncoding.EncodeToString([]byte(secret)) + "\n"
 }
 
-type machineOf struct{ *remotetest.Runner }
+type fakeMachine struct{ *remotetest.Runner }
 
-func (machineOf) DialContext(context.Context, string, string) (net.Conn, error) {
+func (fakeMachine) DialContext(context.Context, string, string) (net.Conn, error) {
 	return nil, errors.New("nowhere")
 }
 
@@ -47,7 +47,7 @@ func leaky(t *testing.T) *connect.Session {
 	t.Helper()
 	var files, journal strings.Builder
 	for _, s := range secrets {
-		files.WriteString(told(s))
+		files.WriteString(encodedText(s))
 		line, _ := json.Marshal(map[string]string{"__REALTIME_TIMESTAMP": "1000000", "_SYSTEMD_UNIT": "weir-kafka.service", "MESSAGE": "said " + s})
 		journal.WriteString(string(line) + "\n")
 	}
@@ -60,7 +60,7 @@ func leaky(t *testing.T) *connect.Session {
 		if h.Name == "b" {
 			return nil, &remote.ConnectError{Machine: "b", Err: errors.New("no route, and " + secrets[1])}
 		}
-		return machineOf{remotetest.New(h.Name).
+		return fakeMachine{remotetest.New(h.Name).
 			On(remotetest.Step("gather"), remotetest.Stdout(files.String())).
 			On(remotetest.Step("read the journal"), remotetest.Stdout(journal.String())).
 			On(remotetest.Any(), remotetest.Exit(1, "no: "+secrets[0]))}, nil
@@ -72,7 +72,7 @@ func leaky(t *testing.T) *connect.Session {
 	return s
 }
 
-func TestABundleHoldsNoSecretOfTheStackAndNoneThatANameTells(t *testing.T) {
+func TestCollect_RedactsSecrets(t *testing.T) {
 	dir := t.TempDir()
 	stackFile := filepath.Join(dir, "Pulumi.test.yaml")
 	config := "encryptionsalt: v1:c2FsdHNhbHQ=:v1:abcdef\nconfig:\n  weir:sshPassword:\n    secure: v1:Q2lwaGVydGV4dA==\n  weir:cluster:\n    note: " + secrets[0] + "\n"
@@ -85,7 +85,7 @@ func TestABundleHoldsNoSecretOfTheStackAndNoneThatANameTells(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, s := range secrets {
-		log.Write(runlog.Entry{Warning: told(s)})
+		log.Write(runlog.Entry{Warning: encodedText(s)})
 	}
 	if err := log.Close(); err != nil {
 		t.Fatal(err)
@@ -108,8 +108,8 @@ func TestABundleHoldsNoSecretOfTheStackAndNoneThatANameTells(t *testing.T) {
 	hidden := append(slices.Clone(secrets), "b3BlbnNzaC1rZXktdjEAAAAABG5v", "unknown-to-the-stack", "another unknown", "third-unknown", "fourth unknown", "fifth", "with a comma", "sixth", "seventh-unknown", "Q2lwaGVydGV4dA==", "c2FsdHNhbHQ=")
 	for name, text := range files {
 		for _, secret := range hidden {
-			twice, _ := json.Marshal(forms(secret)[3])
-			for _, form := range append(forms(secret), strings.Trim(string(twice), `"`)) {
+			twice, _ := json.Marshal(encodings(secret)[3])
+			for _, form := range append(encodings(secret), strings.Trim(string(twice), `"`)) {
 				if strings.Contains(text, form) {
 					t.Errorf("%s holds %q:\n%s", name, form, text)
 				}
@@ -158,7 +158,7 @@ func unpack(t *testing.T, file string) map[string]string {
 	}
 }
 
-func TestAnArchiveThatIsThereIsNotWrittenOver(t *testing.T) {
+func TestCreate_DoesNotOverwrite(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "b.tar.gz")
 	a, err := Create(file, time.Unix(1, 0), nil)
 	if err != nil {
@@ -173,7 +173,7 @@ func TestAnArchiveThatIsThereIsNotWrittenOver(t *testing.T) {
 	}
 }
 
-func TestALongFileKeepsItsEnd(t *testing.T) {
+func TestAdd_KeepsTailOfLongFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "b.tar.gz")
 	a, err := Create(file, time.Unix(1, 0), nil)
 	if err != nil {

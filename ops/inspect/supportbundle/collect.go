@@ -61,7 +61,7 @@ func Collect(ctx context.Context, a *Archive, s Source) error {
 	var st status.Status
 	var entries []logs.Entry
 	var report *report.Report
-	var silent []logs.Failure
+	var failures []logs.Failure
 	machines := make([]string, len(c.Machines))
 	failed := make([]error, len(c.Machines))
 	wg.Go(func() { st = status.Collect(ctx, s.Session) })
@@ -70,7 +70,7 @@ func Collect(ctx context.Context, a *Archive, s Source) error {
 		for _, m := range c.Machines {
 			names = append(names, m.Name)
 		}
-		entries, _, silent = logs.Read(ctx, s.Session, logs.Query{
+		entries, _, failures = logs.Read(ctx, s.Session, logs.Query{
 			Machines: names, Lines: logLines, Units: func(m string) []string { return logs.Declared(c, m, "") },
 		})
 	})
@@ -81,16 +81,16 @@ func Collect(ctx context.Context, a *Archive, s Source) error {
 		})
 	}
 	for i, m := range c.Machines {
-		wg.Go(func() { machines[i], failed[i] = ask(ctx, s.Session, c, m.Name) })
+		wg.Go(func() { machines[i], failed[i] = collectMachine(ctx, s.Session, c, m.Name) })
 	}
 	wg.Wait()
-	errs = append(errs, a.AddJSON("status.json", st), a.journals(c, entries, silent))
+	errs = append(errs, a.AddJSON("status.json", st), a.journals(c, entries, failures))
 	if report != nil {
 		errs = append(errs, a.AddJSON("verify.json", report))
 	}
 	for i, m := range c.Machines {
 		if failed[i] != nil {
-			a.Miss("files of machine "+m.Name, failed[i])
+			a.RecordMissing("files of machine "+m.Name, failed[i])
 			continue
 		}
 		errs = append(errs, a.Add("machines/"+m.Name+".txt", machines[i]))
@@ -112,7 +112,7 @@ func (s Source) stackFile(a *Archive) error {
 	}
 	text, err := os.ReadFile(s.StackFile)
 	if err != nil {
-		a.Miss("the stack's config", err)
+		a.RecordMissing("the stack's config", err)
 		return nil
 	}
 	return a.Add("stack.yaml", withoutSecure(string(text)))
@@ -134,14 +134,14 @@ func withoutSecure(text string) string {
 func (s Source) runs(a *Archive) error {
 	list, err := s.Runs.Runs()
 	if err != nil {
-		a.Miss("the logs of runs", err)
+		a.RecordMissing("the logs of runs", err)
 		return nil
 	}
 	errs := []error{a.AddJSON("runs.json", list)}
 	for _, r := range list[:min(runsKept, len(list))] {
 		run, entries, err := s.Runs.Find(r.ID)
 		if err != nil {
-			a.Miss("the log of run "+r.ID, err)
+			a.RecordMissing("the log of run "+r.ID, err)
 			continue
 		}
 		errs = append(errs, a.AddJSON("runs/"+r.ID+".json", runs.Detail{Run: run, Entries: entries}))
@@ -150,7 +150,7 @@ func (s Source) runs(a *Archive) error {
 }
 
 // journals adds a file for each service of each machine.
-func (a *Archive) journals(c inventory.Cluster, entries []logs.Entry, silent []logs.Failure) error {
+func (a *Archive) journals(c inventory.Cluster, entries []logs.Entry, failures []logs.Failure) error {
 	texts := map[string]*strings.Builder{}
 	for _, e := range entries {
 		name := "logs/" + e.Machine + "/" + strings.NewReplacer("/", "_").Replace(e.Unit) + ".log"
@@ -168,8 +168,8 @@ func (a *Archive) journals(c inventory.Cluster, entries []logs.Entry, silent []l
 	for _, name := range names {
 		errs = append(errs, a.Add(name, texts[name].String()))
 	}
-	for _, f := range silent {
-		a.Miss("logs of machine "+f.Machine, f.Err)
+	for _, f := range failures {
+		a.RecordMissing("logs of machine "+f.Machine, f.Err)
 	}
 	return errors.Join(errs...)
 }
@@ -183,7 +183,7 @@ func (s Source) metrics(ctx context.Context, a *Archive) error {
 		}
 		m, err := s.Session.Metrics(ctx, j.Machine, j.MetricsAddress)
 		if err != nil {
-			a.Miss("metrics of job "+j.Name, err)
+			a.RecordMissing("metrics of job "+j.Name, err)
 			continue
 		}
 		errs = append(errs, a.AddJSON("metrics/"+j.Name+".json", m))
@@ -192,7 +192,7 @@ func (s Source) metrics(ctx context.Context, a *Archive) error {
 }
 
 // ask has one machine tell of itself and of the files that weir wrote there.
-func ask(ctx context.Context, s *connect.Session, c inventory.Cluster, name string) (string, error) {
+func collectMachine(ctx context.Context, s *connect.Session, c inventory.Cluster, name string) (string, error) {
 	ctx, cancel := timeout.Limit(ctx, machineTimeout)
 	defer cancel()
 	var b strings.Builder

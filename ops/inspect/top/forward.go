@@ -13,17 +13,17 @@ import (
 )
 
 // reachLimit is the time after which a page that does not answer counts as out of reach.
-const reachLimit = 3 * time.Second
+const reachableTimeout = 3 * time.Second
 
 // Reachable says whether a page answers at its own address, host:port, from here.
-func Reachable(ctx context.Context, here remote.Dialer, address string) bool {
-	ctx, cancel := timeout.Limit(ctx, reachLimit)
+func Reachable(ctx context.Context, dialer remote.Dialer, address string) bool {
+	ctx, cancel := timeout.Limit(ctx, reachableTimeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/healthz", nil)
 	if err != nil {
 		return false
 	}
-	client := &http.Client{Transport: &http.Transport{DialContext: here.DialContext, DisableKeepAlives: true}}
+	client := &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true}}
 	response, err := client.Do(r)
 	if err != nil {
 		return false
@@ -45,24 +45,24 @@ func (c Calculator) Forward(ctx context.Context, listener net.Listener) error {
 		if err != nil {
 			return fmt.Errorf("forward the page: %w", err)
 		}
-		go c.carry(ctx, conn)
+		go c.proxyConn(ctx, conn)
 	}
 }
 
 // carry copies both directions until one ends.
-func (c Calculator) carry(ctx context.Context, near net.Conn) {
+func (c Calculator) proxyConn(ctx context.Context, near net.Conn) {
 	defer near.Close()
-	dialling, cancel := timeout.Limit(ctx, answerLimit)
+	dialCtx, cancel := timeout.Limit(ctx, requestTimeout)
 	defer cancel()
-	far, err := c.Machine.DialContext(dialling, "tcp", c.Job.MetricsAddress)
+	far, err := c.Machine.DialContext(dialCtx, "tcp", c.Job.MetricsAddress)
 	if err != nil {
 		return // the browser says that the connection ended, and tries again
 	}
 	defer far.Close()
 	ended := make(chan struct{}, 2)
-	for _, way := range [][2]net.Conn{{near, far}, {far, near}} {
+	for _, pair := range [][2]net.Conn{{near, far}, {far, near}} {
 		go func() {
-			_, _ = io.Copy(way[0], way[1])
+			_, _ = io.Copy(pair[0], pair[1])
 			ended <- struct{}{}
 		}()
 	}

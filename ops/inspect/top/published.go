@@ -25,11 +25,11 @@ type Published struct {
 
 // Ask returns the n most popular pages, but no more than are published, which are those of all
 // time.
-func (p Published) Ask(ctx context.Context, view string, n int) (web.Top, error) {
+func (p Published) Query(ctx context.Context, view string, n int) (web.Top, error) {
 	if all := Views()[0]; view != "" && view != all {
 		return web.Top{}, fmt.Errorf("job %s publishes the view %s alone", p.Job.Name, all)
 	}
-	ctx, cancel := timeout.Limit(ctx, answerLimit)
+	ctx, cancel := timeout.Limit(ctx, requestTimeout)
 	defer cancel()
 	last, err := p.last(ctx, time.Now().Add(-recent).UnixMilli())
 	if err == nil && last == nil {
@@ -68,18 +68,18 @@ func (p Published) last(ctx context.Context, since int64) (top *snapshot.Top, er
 	if err != nil {
 		return nil, err
 	}
-	var wrong error
-	err = records.Stretch{Topic: topic, From: from, To: end}.Read(ctx, p.Client, func(m *sarama.ConsumerMessage) {
+	var decodeErr error
+	err = records.Range{Topic: topic, From: from, To: end}.Read(ctx, p.Client, func(m *sarama.ConsumerMessage) {
 		if string(m.Key) != snapshot.TopKey {
 			return
 		}
 		message, err := snapshot.Decode(m.Key, m.Value)
 		if top = message.Top; err != nil {
-			wrong = err
+			decodeErr = err
 		}
 	})
 	if err == nil {
-		err = wrong
+		err = decodeErr
 	}
 	return top, err
 }

@@ -35,23 +35,23 @@ func published(t *testing.T, values ...string) Published {
 	return Published{Job: inventory.Job{Name: "counts", SnapshotTopic: recordstest.Topic}, Client: client}
 }
 
-func TestTheLastPublishedRankingIsShown(t *testing.T) {
+func TestPublished_ReturnsLatestRanking(t *testing.T) {
 	p := published(t, `{"topic":"t","pages":[{"page":"old","popularity":"1.0"}]}`,
 		`{"topic":"t","weights":"0.8,0.8,1","time":1795408203148,"offsets":{"0":1},"pages":[{"page":"a","popularity":"2.2","clicks":"0.8","stay":"0.4","likes":"1.0"},{"page":"b","popularity":"1.0"}]}`)
-	top, err := p.Ask(t.Context(), "", 1)
+	top, err := p.Query(t.Context(), "", 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(top.Pages) != 1 || top.Pages[0] != (web.Page{Page: "a", Popularity: "2.2", Clicks: "0.8", Stay: "0.4", Likes: "1.0"}) || top.Lag != 1 || top.AsOf.UnixMilli() != 1795408203148 {
 		t.Errorf("got %+v, want page a with 2.2, and one record that is not counted", top)
 	}
-	if _, err := p.Ask(t.Context(), "today", 1); err == nil || !strings.Contains(err.Error(), "all-time alone") {
+	if _, err := p.Query(t.Context(), "today", 1); err == nil || !strings.Contains(err.Error(), "all-time alone") {
 		t.Errorf("another view: got %v, want that it is not published", err)
 	}
 }
 
-func TestACalculatorThatHasPublishedNothingIsNamed(t *testing.T) {
-	if _, err := published(t).Ask(t.Context(), "", 1); err == nil || !strings.Contains(err.Error(), "job counts has published nothing yet") {
+func TestPublished_ErrorsOnEmptyTopic(t *testing.T) {
+	if _, err := published(t).Query(t.Context(), "", 1); err == nil || !strings.Contains(err.Error(), "job counts has published nothing yet") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -21,9 +21,9 @@ import (
 
 const (
 	// answerLimit bounds one answer: a calculator with a million pages takes a second.
-	answerLimit = 15 * time.Second
+	requestTimeout = 15 * time.Second
 	// mostBytes bounds its length; a hundred pages with the longest ids take 700 KB.
-	mostBytes = 4 << 20
+	maxResponseBytes = 4 << 20
 )
 
 // Calculator is one on a machine, reached from there.
@@ -36,7 +36,7 @@ type Calculator struct {
 var ErrOld = errors.New("the calculator does not tell which pages are popular: it is older than this program; ops up brings it up to date")
 
 // Ask returns the n most popular pages of a view; an empty one is the article's.
-func (c Calculator) Ask(ctx context.Context, view string, n int) (top web.Top, err error) {
+func (c Calculator) Query(ctx context.Context, view string, n int) (top web.Top, err error) {
 	query := url.Values{"n": {strconv.Itoa(n)}}
 	if view != "" {
 		query.Set("view", view)
@@ -50,8 +50,8 @@ func (c Calculator) Invite(ctx context.Context) (link web.Invitation, err error)
 }
 
 // do asks the calculator on its machine's own address, which needs no token.
-func (c Calculator) do(ctx context.Context, method, path string, answer any) error {
-	ctx, cancel := timeout.Limit(ctx, answerLimit)
+func (c Calculator) do(ctx context.Context, method, path string, out any) error {
+	ctx, cancel := timeout.Limit(ctx, requestTimeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+c.Job.MetricsAddress+path, nil)
 	if err != nil {
@@ -63,12 +63,12 @@ func (c Calculator) do(ctx context.Context, method, path string, answer any) err
 		return fmt.Errorf("ask job %s on %s: %w", c.Job.Name, c.Job.Machine, err)
 	}
 	defer response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(response.Body, mostBytes))
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
 	if err != nil {
 		return fmt.Errorf("ask job %s on %s: %w", c.Job.Name, c.Job.Machine, err)
 	}
 	if response.StatusCode == http.StatusOK {
-		return json.Unmarshal(text, answer)
+		return json.Unmarshal(text, out)
 	}
 	var problem web.Problem
 	if json.Unmarshal(text, &problem) != nil || problem.Error == "" {

@@ -46,43 +46,43 @@ func served(t *testing.T, h http.Handler) Calculator {
 	return Calculator{Job: inventory.Job{Name: "popularity", Machine: "weir-2", MetricsAddress: server.Listener.Addr().String()}, Machine: &net.Dialer{}}
 }
 
-func TestARankingIsShownToPeopleAndPrograms(t *testing.T) {
+func TestWrite_TableAndCSV(t *testing.T) {
 	c, _ := calculator(t)
-	found, err := c.Ask(t.Context(), "today", 10)
+	found, err := c.Query(t.Context(), "today", 10)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var people, sheet bytes.Buffer
-	if err := errors.Join(Write(&people, found, table.Style{}), WriteCSV(&sheet, found)); err != nil {
+	var tableOut, csvOut bytes.Buffer
+	if err := errors.Join(Write(&tableOut, found, table.Style{}), WriteCSV(&csvOut, found)); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"RANK  PAGE", `1     a[2J,"b"`, "5.00        ####################  5.00", "xxx...", "today of topic clicks, as of ", "; 1 record not counted yet"} {
-		if !strings.Contains(people.String(), want) {
-			t.Errorf("people see\n%s\nwant %q", &people, want)
+		if !strings.Contains(tableOut.String(), want) {
+			t.Errorf("people see\n%s\nwant %q", &tableOut, want)
 		}
 	}
-	if want := "rank,page,popularity,clicks,stay,likes\n1,\"a\x1b[2J,\"\"b\"\"\",5.0,5.0,0.0,0.0\n"; !strings.HasPrefix(sheet.String(), want) {
-		t.Errorf("got %q, want %q", &sheet, want)
+	if want := "rank,page,popularity,clicks,stay,likes\n1,\"a\x1b[2J,\"\"b\"\"\",5.0,5.0,0.0,0.0\n"; !strings.HasPrefix(csvOut.String(), want) {
+		t.Errorf("got %q, want %q", &csvOut, want)
 	}
 }
 
-func TestWhatACalculatorCannotTellIsSaid(t *testing.T) {
+func TestQuery_ReportsCalculatorErrors(t *testing.T) {
 	c, _ := calculator(t)
-	if _, err := c.Ask(t.Context(), "rising", 10); err == nil || !strings.Contains(err.Error(), "job popularity on weir-2") || !strings.Contains(err.Error(), "--keep-hours") {
+	if _, err := c.Query(t.Context(), "rising", 10); err == nil || !strings.Contains(err.Error(), "job popularity on weir-2") || !strings.Contains(err.Error(), "--keep-hours") {
 		t.Errorf("got %v", err)
 	}
-	if _, err := served(t, http.NotFoundHandler()).Ask(t.Context(), "", 10); !errors.Is(err, ErrOld) {
+	if _, err := served(t, http.NotFoundHandler()).Query(t.Context(), "", 10); !errors.Is(err, ErrOld) {
 		t.Errorf("got %v, want that it is older", err)
 	}
 }
 
-func TestALinkLetsOneIn(t *testing.T) {
+func TestInvite_LinkGrantsAccess(t *testing.T) {
 	c, s := calculator(t)
 	link, err := c.Invite(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	open := httptest.NewServer(s.Open())
+	open := httptest.NewServer(s.Remote())
 	defer open.Close()
 	if address := open.Listener.Addr().String(); !Reachable(t.Context(), &net.Dialer{}, address) {
 		t.Errorf("the page at %s is out of reach", address)
@@ -97,7 +97,7 @@ func TestALinkLetsOneIn(t *testing.T) {
 	}
 }
 
-func TestAPageOutOfReachIsForwarded(t *testing.T) {
+func TestForward_ProxiesUntilCanceled(t *testing.T) {
 	c, _ := calculator(t)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -17,7 +17,7 @@ func Write(w io.Writer, top web.Top, style table.Style) error {
 	t := table.Table{Style: style}
 	t.Head("RANK", "PAGE", "POPULARITY", "", "CLICKS", "STAY", "LIKES")
 	for i, p := range top.Pages {
-		t.Row(strconv.Itoa(i+1), short(p.Page), rounded(p.Popularity), bar(p.Popularity, top.Pages[0].Popularity, style), rounded(p.Clicks), rounded(p.Stay), rounded(p.Likes))
+		t.Row(strconv.Itoa(i+1), truncate(p.Page), rounded(p.Popularity), bar(p.Popularity, top.Pages[0].Popularity, style), rounded(p.Clicks), rounded(p.Stay), rounded(p.Likes))
 	}
 	if _, err := t.WriteTo(w); err != nil {
 		return err
@@ -49,11 +49,11 @@ func WriteCSV(w io.Writer, top web.Top) error {
 }
 
 // longest limits the characters of a page's id that are shown.
-const longest = 40
+const maxPageIDLen = 40
 
-func short(page string) string {
-	if r := []rune(page); len(r) > longest {
-		return string(r[:longest-3]) + "..."
+func truncate(page string) string {
+	if r := []rune(page); len(r) > maxPageIDLen {
+		return string(r[:maxPageIDLen-3]) + "..."
 	}
 	return page
 }
@@ -71,9 +71,9 @@ func rounded(decimal string) string {
 const width = 20
 
 // bar returns a bar whose length compares a popularity with the highest.
-func bar(popularity, most string, style table.Style) string {
+func bar(popularity, highest string, style table.Style) string {
 	n, ok1 := new(big.Rat).SetString(popularity)
-	m, ok2 := new(big.Rat).SetString(most)
+	m, ok2 := new(big.Rat).SetString(highest)
 	if !ok1 || !ok2 || m.Sign() <= 0 || n.Sign() <= 0 {
 		return ""
 	}

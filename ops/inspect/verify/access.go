@@ -25,66 +25,66 @@ const accessLimit = 16 * time.Second
 type attempt struct {
 	who  string
 	port int
-	as   connect.Stranger
+	as   connect.ExternalClient
 }
 
 // checkAccess passes if each broker of a closed cluster refuses who has no certificate, no password, or
 // the certificate of another authority, and lets users in with their passwords.
-func checkAccess(ctx context.Context, c *subject, r *record) {
+func checkAccess(ctx context.Context, c *checker, r *recorder) {
 	t := c.cluster.Kafka.TLS
 	if t.Open {
-		r.sum("everybody is still served: the next ops up closes the cluster, once its clients log in")
+		r.summarize("everybody is still served: the next ops up closes the cluster, once its clients log in")
 		return
 	}
-	stranger, err := strange()
+	untrusted, err := untrustedCertificate()
 	if err != nil {
 		r.note("no certificate of another authority could be made: %v", err)
 		return
 	}
 	attempts := []attempt{
-		{"without a certificate, as a broker", t.BrokersPort, c.Stranger(true, nil)},
-		{"without a certificate", t.Port, c.Stranger(true, nil)},
-		{"with a certificate of another authority", t.Port, c.Stranger(true, stranger)},
-		{"without encryption", t.Port, c.Stranger(false, nil)},
-		{"without a password", t.PasswordsPort, c.Stranger(true, nil)},
+		{"without a certificate, as a broker", t.BrokersPort, c.ExternalClient(true, nil)},
+		{"without a certificate", t.Port, c.ExternalClient(true, nil)},
+		{"with a certificate of another authority", t.Port, c.ExternalClient(true, untrusted)},
+		{"without encryption", t.Port, c.ExternalClient(false, nil)},
+		{"without a password", t.PasswordsPort, c.ExternalClient(true, nil)},
 	}
-	r.doing("waiting for brokers to refuse strangers")
+	r.setActivity("waiting for brokers to refuse strangers")
 	var wg sync.WaitGroup
-	var refused, silent atomic.Int32
+	var refused, unreached atomic.Int32
 	names := brokerMachines(c.cluster)
-	r.on(names...)
+	r.addMachines(names...)
 	for _, name := range names {
 		for _, a := range attempts {
 			wg.Go(func() {
 				address := net.JoinHostPort(c.machine(name).Address, strconv.Itoa(a.port))
-				switch err := a.as.Enters(ctx, address); {
+				switch err := a.as.Probe(ctx, address); {
 				case err == nil:
 					r.fail(report.Finding{
 						Machine: name, Found: fmt.Sprintf("its broker answers at %s %s", address, a.who), Expected: "it refuses", Next: "ops preview",
 					})
-				case unanswered(ctx, err):
-					silent.Add(1)
+				case inconclusive(ctx, err):
+					unreached.Add(1)
 				default:
-					c.answered.Store(true)
+					c.anyResponded.Store(true)
 					refused.Add(1)
 				}
 			})
 		}
 	}
 	wg.Wait()
-	switch n := silent.Load(); {
+	switch n := unreached.Load(); {
 	case n == int32(len(names)*len(attempts)):
 		r.fail(report.Finding{Machine: strings.Join(names, ", "), Found: "no broker was reached", Expected: "each refuses who has no key", Next: "ops status", Late: report.AllBrokers})
 		return
 	case n > 0:
 		r.note("%d attempts reached no broker: other checks say why", n)
 	}
-	r.sum("%d attempts without a key refused%s", refused.Load(), c.checkPasswords(ctx, r))
+	r.summarize("%d attempts without a key refused%s", refused.Load(), c.checkPasswords(ctx, r))
 }
 
 // checkPasswords tries the passwords of users, and says how many it tried.
-func (c *subject) checkPasswords(ctx context.Context, r *record) string {
-	r.doing("waiting for brokers to let users in")
+func (c *checker) checkPasswords(ctx context.Context, r *recorder) string {
+	r.setActivity("waiting for brokers to let users in")
 	refused, tried, err := c.TryPasswords(ctx)
 	if err != nil {
 		r.note("no password of a user was tried: %v", err)
@@ -100,19 +100,19 @@ func (c *subject) checkPasswords(ctx context.Context, r *record) string {
 }
 
 // unanswered says that an attempt failed, and no broker refused it.
-func unanswered(ctx context.Context, err error) bool {
-	var slow net.Error
-	return ctx.Err() != nil || errors.Is(err, connect.ErrNotReached) || errors.As(err, &slow) && slow.Timeout()
+func inconclusive(ctx context.Context, err error) bool {
+	var netErr net.Error
+	return ctx.Err() != nil || errors.Is(err, connect.ErrNotReached) || errors.As(err, &netErr) && netErr.Timeout()
 }
 
 // strange returns a certificate that no cluster of weir's knows.
-func strange() (*tls.Certificate, error) {
+func untrustedCertificate() (*tls.Certificate, error) {
 	now := time.Now()
-	authority, err := certificate.NewAuthority("nobody", now)
+	ca, err := certificate.NewCA("nobody", now)
 	if err != nil {
 		return nil, err
 	}
-	issued, err := authority.IssueUser("nobody", now)
+	issued, err := ca.IssueUser("nobody", now)
 	if err != nil {
 		return nil, err
 	}

@@ -14,14 +14,14 @@ import (
 
 // compareEngines compares what jobs on Spark and calculators in Go have published of one topic.
 // watches holds the observed results of each job, or nil for a job without any.
-func (c *subject) compareEngines(ctx context.Context, watches []*recount.Watch, r *record) {
+func (c *checker) compareEngines(ctx context.Context, watches []*recount.Watch, r *recorder) {
 	for _, onSpark := range watches {
 		for _, inGo := range watches {
 			if onSpark == nil || inGo == nil || onSpark.Job.Kind != kindSpark || inGo.Job.Kind != kindCalculator || onSpark.Job.Topic != inGo.Job.Topic {
 				continue
 			}
 			if client, err := c.Client(ctx); err == nil { // checkCalculator has said what is wrong
-				c.sumsAgree(ctx, client, onSpark, inGo, r)
+				c.compareTotals(ctx, client, onSpark, inGo, r)
 			}
 		}
 	}
@@ -29,7 +29,7 @@ func (c *subject) compareEngines(ctx context.Context, watches []*recount.Watch, 
 
 // sumsAgree looks at the sums of two calculators at equal offsets. Where one has counted further, the
 // records in between are added to the sums of the other.
-func (c *subject) sumsAgree(ctx context.Context, client sarama.Client, a, b *recount.Watch, r *record) {
+func (c *checker) compareTotals(ctx context.Context, client sarama.Client, a, b *recount.Watch, r *recorder) {
 	pages, partitions, failed, why := 0, 0, false, "one of them has published no sums yet"
 	for _, p := range slices.Sorted(maps.Keys(a.Spans.Of)) {
 		behind, ahead := a, b
@@ -46,17 +46,17 @@ func (c *subject) sumsAgree(ctx context.Context, client sarama.Client, a, b *rec
 			why = fmt.Sprintf("job %s is %d records behind", behind.Job.Name, to.Until-from.Until)
 			continue
 		}
-		r.doing("comparing jobs %s and %s at offset %d of %s-%d", a.Job.Name, b.Job.Name, to.Until, a.Job.Topic, p)
+		r.setActivity("comparing jobs %s and %s at offset %d of %s-%d", a.Job.Name, b.Job.Name, to.Until, a.Job.Topic, p)
 		between := recount.NewRecount()
-		err := records.Stretch{Topic: a.Job.Topic, Partition: p, From: from.Until, To: to.Until}.Read(ctx, client, func(m *sarama.ConsumerMessage) { between.Add(string(m.Value)) })
+		err := records.Range{Topic: a.Job.Topic, Partition: p, From: from.Until, To: to.Until}.Read(ctx, client, func(m *sarama.ConsumerMessage) { between.Add(string(m.Value)) })
 		if err != nil {
 			r.fail(c.jobFinding(ahead.Job, "a topic that can be read", "%v", err))
 			failed = true
 			continue
 		}
-		compared, wrong := from.Agrees(to, between)
-		if wrong != "" {
-			r.fail(c.jobFinding(ahead.Job, "the sums of job "+behind.Job.Name, "partition %d at offset %d: %s", p, to.Until, wrong))
+		compared, diff := from.Compare(to, between)
+		if diff != "" {
+			r.fail(c.jobFinding(ahead.Job, "the sums of job "+behind.Job.Name, "partition %d at offset %d: %s", p, to.Until, diff))
 			failed = true
 			continue
 		}

@@ -11,22 +11,22 @@ import (
 )
 
 // The cause is said once, and stays: the disk of a broker that does not serve.
-func TestWhatFollowsFromABrokerThatDoesNotServeIsOneLineACheck(t *testing.T) {
+func TestMarkConsequences_BrokerDown(t *testing.T) {
 	findings := []report.Finding{{Machine: "node1, node2", Found: "no probe topic", All: true}, {Machine: "node2", Found: "not in sync"}}
-	follow(findings, ofBrokersSilent, map[string]bool{"node2": true}, []string{"node1", "node2"})
+	markConsequences(findings, causeBrokersDown, map[string]bool{"node2": true}, []string{"node1", "node2"})
 	rest, why := report.WithoutConsequences(append(findings, report.Finding{Machine: "node2", Found: "its disk is full"}))
 	if len(rest) != 1 || rest[0].Found != "its disk is full" || why != "caused by brokers that do not serve: node2" {
 		t.Errorf("got %+v and %q, want the disk alone, and the cause of the others", rest, why)
 	}
 }
 
-func TestWhatFollowsFromAMachineThatIsAwayIsOneLineACheck(t *testing.T) {
-	away := map[string]bool{"node2": true}
+func TestMarkConsequences_MachineUnreachable(t *testing.T) {
+	down := map[string]bool{"node2": true}
 	brokers := []report.Finding{{Machine: "node2", Found: "broker 1 does not answer"}, {Machine: "node2", Found: "broker 1 is not registered"}}
 	topics := []report.Finding{{Machine: "node2", Found: "broker 1 leads nothing"}, {Machine: "node1", Found: "a throttle was left"}, {Machine: "node1, node2", Found: "no leader"},
 		{Machine: "node1", Found: "no way to broker 1", To: "node2"}, {Machine: "node1", Found: "not acknowledged in time", Late: report.AllBrokers}}
 	for _, f := range [][]report.Finding{brokers, topics} {
-		follow(f, ofMachinesAway, away, []string{"node1", "node2"})
+		markConsequences(f, causeUnreachableMachines, down, []string{"node1", "node2"})
 	}
 	r := report.Report{Cluster: "test", Checks: []report.Result{
 		{Name: "machines", Outcome: report.Failed, Findings: []report.Finding{{Machine: "node2", Found: "its container is missing"}}},

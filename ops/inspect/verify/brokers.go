@@ -26,28 +26,28 @@ const (
 )
 
 // answers holds the answers of all brokers about themselves and the topics.
-type answers struct {
+type clusterMetadata struct {
 	kafka  *status.Kafka
 	topics []status.Topic
 }
 
 // ask asks every broker itself; a look that began after from will do.
-func (c *subject) ask(ctx context.Context, from time.Time) (answers, error) {
-	return c.brokers.since(ctx, from, func() answers {
+func (c *checker) queryBrokers(ctx context.Context, from time.Time) (clusterMetadata, error) {
+	return c.brokers.since(ctx, from, func() clusterMetadata {
 		k, topics := status.Brokers(c.ctx, c.Session)
 		for _, b := range k.Brokers {
 			if b.Answers {
-				c.answered.Store(true)
-				c.witnesses.broker(b.Machine)
+				c.anyResponded.Store(true)
+				c.responders.broker(b.Machine)
 			}
 		}
-		return answers{k, topics}
+		return clusterMetadata{k, topics}
 	})
 }
 
 // heard is like ask, for checks that need the answer of one broker.
-func (c *subject) heard(ctx context.Context, from time.Time) (answers, error) {
-	a, err := c.ask(ctx, from)
+func (c *checker) requireMetadata(ctx context.Context, from time.Time) (clusterMetadata, error) {
+	a, err := c.queryBrokers(ctx, from)
 	if err == nil {
 		err = a.kafka.Err()
 	}
@@ -58,44 +58,44 @@ func (c *subject) heard(ctx context.Context, from time.Time) (answers, error) {
 // registered. There must be one cluster id, in meta.properties too, one controller, and one
 // version, which is that of the jar that the process has open. Without ZooKeeper every declared
 // controller votes and follows the leader, and no other node votes.
-func checkBrokers(ctx context.Context, c *subject, r *record) {
-	r.doing("waiting for every broker to answer")
+func checkBrokers(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("waiting for every broker to answer")
 	var k *status.Kafka
-	var sights []observe.State
+	var states []observe.State
 	r.fail(settle(ctx, brokersSettle, func(from time.Time) []report.Finding {
 		var wg sync.WaitGroup
 		wg.Go(func() {
 			if seen, err := c.states(ctx, from); err == nil {
-				sights = seen
+				states = seen
 			}
 		})
-		a, err := c.ask(ctx, from)
+		a, err := c.queryBrokers(ctx, from)
 		wg.Wait()
 		if err != nil {
 			return []report.Finding{noBroker(c.cluster, err)}
 		}
 		k = a.kafka
-		return slices.Concat(judgeBrokers(c.cluster, *k), c.judgeControllers(*k), judgeIdentity(c.cluster, *k, sights), judgeVersions(c.cluster, sights))
+		return slices.Concat(evalBrokers(c.cluster, *k), c.evalControllers(*k), evalIdentity(c.cluster, *k, states), evalVersions(c.cluster, states))
 	})...)
-	r.on(brokerMachines(c.cluster)...)
+	r.addMachines(brokerMachines(c.cluster)...)
 	if k == nil {
 		return
 	}
-	answering := 0
+	responding := 0
 	for _, b := range k.Brokers {
 		if b.Answers && b.Registered {
-			answering++
+			responding++
 			r.note("%s: broker %d at %s leads %d partitions and follows %d", b.Machine, b.ID, b.Advertised, b.Leads, b.Follows)
 		}
 	}
 	r.note("cluster %s", cmp.Or(k.ClusterID, "unknown"))
-	r.sum("%d of %d, controller %d, Kafka %s", answering, len(k.Brokers), k.Controller, cmp.Or(runningVersions(sights), "of an unknown version"))
+	r.summarize("%d of %d, controller %d, Kafka %s", responding, len(k.Brokers), k.Controller, cmp.Or(runningVersions(states), "of an unknown version"))
 }
 
 // runningVersions returns the versions that brokers run, by the files that they have open.
-func runningVersions(sights []observe.State) string {
+func runningVersions(states []observe.State) string {
 	var all []string
-	for _, s := range sights {
+	for _, s := range states {
 		if u, ok := s.Unit(inventory.KafkaService); ok && u.Process != nil && u.Process.Version != "" {
 			all = append(all, u.Process.Version)
 		}
@@ -104,11 +104,11 @@ func runningVersions(sights []observe.State) string {
 	return strings.Join(slices.Compact(all), " and ")
 }
 
-func judgeBrokers(c inventory.Cluster, k status.Kafka) []report.Finding {
+func evalBrokers(c inventory.Cluster, k status.Kafka) []report.Finding {
 	var f []report.Finding
 	for _, b := range k.Brokers {
-		if found, expected := judgeBroker(c, k, b); found != "" {
-			f = append(f, report.Finding{Machine: b.Machine, Found: found, Expected: expected, Next: kafkaLog(c, b.ID)}.After(b.Err(), report.AllBrokers))
+		if found, expected := evalBroker(c, k, b); found != "" {
+			f = append(f, report.Finding{Machine: b.Machine, Found: found, Expected: expected, Next: kafkaLog(c, b.ID)}.WithCause(b.Err(), report.AllBrokers))
 		}
 	}
 	for _, s := range k.Undeclared {
@@ -120,7 +120,7 @@ func judgeBrokers(c inventory.Cluster, k status.Kafka) []report.Finding {
 	if k.Leaderless || k.LeaderUnknown { // reported by judgeControllers
 		return f
 	}
-	if registered(k, k.Controller) || beside(c, k.Controller) || k.Err() != nil {
+	if registered(k, k.Controller) || isSeparateController(c, k.Controller) || k.Err() != nil {
 		return f
 	}
 	return append(f, report.Finding{
@@ -129,7 +129,7 @@ func judgeBrokers(c inventory.Cluster, k status.Kafka) []report.Finding {
 	})
 }
 
-func judgeBroker(c inventory.Cluster, k status.Kafka, b status.Broker) (found, expected string) {
+func evalBroker(c inventory.Cluster, k status.Kafka, b status.Broker) (found, expected string) {
 	switch {
 	case !b.Answers:
 		return fmt.Sprintf("broker %d does not answer at %s: %s", b.ID, b.Address, b.Error), "an answer to a client"
@@ -146,8 +146,8 @@ func judgeBroker(c inventory.Cluster, k status.Kafka, b status.Broker) (found, e
 
 // judgeIdentity looks at whose each data directory says it is: a broker refuses to
 // start on another's, and says so in its log alone.
-func judgeIdentity(c inventory.Cluster, k status.Kafka, sights []observe.State) (f []report.Finding) {
-	for _, s := range sights {
+func evalIdentity(c inventory.Cluster, k status.Kafka, states []observe.State) (f []report.Finding) {
+	for _, s := range states {
 		id, ok := c.Kafka.Brokers[s.Machine]
 		if !ok {
 			continue
@@ -170,8 +170,8 @@ func judgeIdentity(c inventory.Cluster, k status.Kafka, sights []observe.State) 
 
 // judgeVersions takes the version from the jar that a broker's or controller's process has open:
 // what runs is not always what is installed.
-func judgeVersions(c inventory.Cluster, sights []observe.State) (f []report.Finding) {
-	for _, s := range sights {
+func evalVersions(c inventory.Cluster, states []observe.State) (f []report.Finding) {
+	for _, s := range states {
 		for _, component := range []string{inventory.KafkaService, inventory.ControllerService} {
 			u, ok := s.Unit(component)
 			if !ok || u.Process == nil || u.Process.Version == "" || u.Process.Version == c.Kafka.Version {
@@ -192,7 +192,7 @@ func registered(k status.Kafka, id int32) bool {
 
 // beside says that a controller is none of the brokers: one of its own, or one of those beside
 // the brokers while a cluster is between ZooKeeper and KRaft.
-func beside(c inventory.Cluster, controller int32) bool {
+func isSeparateController(c inventory.Cluster, controller int32) bool {
 	if q := c.Kafka.Controllers; q != nil && slices.Contains(slices.Collect(maps.Values(q.Members)), controller) {
 		return true
 	}
@@ -221,5 +221,5 @@ func noBroker(c inventory.Cluster, err error) report.Finding {
 	return report.Finding{
 		Machine: strings.Join(brokerMachines(c), ", "), Found: err.Error(),
 		Expected: "at least one broker that answers", Next: "ops status",
-	}.After(err, report.AllBrokers)
+	}.WithCause(err, report.AllBrokers)
 }

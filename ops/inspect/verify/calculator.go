@@ -31,7 +31,7 @@ const (
 
 // checkCalculator takes what a calculator published and counts the records that
 // it says it added again. Equality is exact, per partition and page. It returns what it saw, or nil.
-func checkCalculator(ctx context.Context, c *subject, job inventory.Job, r *record) *recount.Watch {
+func checkCalculator(ctx context.Context, c *checker, job inventory.Job, r *recorder) *recount.Watch {
 	if job.SnapshotTopic == "" {
 		r.note("job %s publishes no snapshots: only its unit was looked at", job.Name)
 		return nil
@@ -39,39 +39,39 @@ func checkCalculator(ctx context.Context, c *subject, job inventory.Job, r *reco
 	expected := fmt.Sprintf("snapshots of topic %s on %s that equal a recount", job.Topic, job.SnapshotTopic)
 	client, err := c.Client(ctx)
 	if err != nil {
-		r.fail(c.jobFinding(job, expected, "%v", err).After(err, report.AllBrokers))
+		r.fail(c.jobFinding(job, expected, "%v", err).WithCause(err, report.AllBrokers))
 		return nil
 	}
 	input, err := recount.ReadBounds(ctx, client, job.Topic)
 	if err != nil {
-		r.fail(c.jobFinding(job, expected, "%v", err).After(err, report.AllBrokers))
+		r.fail(c.jobFinding(job, expected, "%v", err).WithCause(err, report.AllBrokers))
 		return nil
 	}
-	w := &recount.Watch{Job: job, Input: input, Spans: recount.NewSpans(input.Start, recountLimit), Fed: c.isFed(job.Topic)}
+	w := &recount.Watch{Job: job, Input: input, Spans: recount.NewSpans(input.Start, recountLimit), Fed: c.hasProducer(job.Topic)}
 	margin := calculatorMargin
 	if job.Kind == kindSpark {
 		margin = sparkMargin
 	}
-	limit := seconds(job.IntervalSeconds, calculatorInterval)*2 + c.within(margin)
+	limit := seconds(job.IntervalSeconds, calculatorInterval)*2 + c.scaled(margin)
 	if err := w.Follow(ctx, client, limit); err != nil {
-		r.fail(c.jobFinding(job, expected, "%v", err).After(err, report.AllBrokers))
+		r.fail(c.jobFinding(job, expected, "%v", err).WithCause(err, report.AllBrokers))
 		return nil
 	}
-	r.fail(c.judgeWatch(*w, limit)...)
+	r.fail(c.evalWatch(*w, limit)...)
 	c.recountAll(ctx, client, *w, r)
 	return w
 }
 
 // isFed says whether a producer is declared for the topic: then silence is not
 // a proof of anything.
-func (c *subject) isFed(topic string) bool {
+func (c *checker) hasProducer(topic string) bool {
 	return slices.ContainsFunc(c.cluster.Jobs, func(j inventory.Job) bool {
 		return j.Kind == kindProducer && j.Topic == topic
 	})
 }
 
 // judgeWatch returns a finding for each reason why the snapshots prove nothing.
-func (c *subject) judgeWatch(w recount.Watch, limit time.Duration) (f []report.Finding) {
+func (c *checker) evalWatch(w recount.Watch, limit time.Duration) (f []report.Finding) {
 	for _, reason := range w.Unproven(limit) {
 		f = append(f, c.jobFinding(w.Job, fmt.Sprintf("snapshots that follow topic %s", w.Job.Topic), "%s", reason))
 	}
@@ -80,7 +80,7 @@ func (c *subject) judgeWatch(w recount.Watch, limit time.Duration) (f []report.F
 
 // recountAll counts every stretch once more and compares; where all of it is still
 // there and not too much, from where counting began.
-func (c *subject) recountAll(ctx context.Context, client sarama.Client, w recount.Watch, r *record) {
+func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recount.Watch, r *recorder) {
 	good, bad, pages, whole := 0, 0, 0, 0
 	for _, p := range slices.Sorted(maps.Keys(w.Spans.Of)) {
 		one := w.Spans.Of[p]
@@ -92,9 +92,9 @@ func (c *subject) recountAll(ctx context.Context, client sarama.Client, w recoun
 			r.note("job %s: partition %d has no message between two snapshots", w.Job.Name, p)
 			continue
 		}
-		r.doing("recounting %s-%d from offset %d to %d", w.Job.Topic, p, from, one.Until)
+		r.setActivity("recounting %s-%d from offset %d to %d", w.Job.Topic, p, from, one.Until)
 		counted := recount.NewRecount()
-		err := records.Stretch{Topic: w.Job.Topic, Partition: p, From: from, To: one.Until}.Read(ctx, client, func(m *sarama.ConsumerMessage) {
+		err := records.Range{Topic: w.Job.Topic, Partition: p, From: from, To: one.Until}.Read(ctx, client, func(m *sarama.ConsumerMessage) {
 			all.Add(string(m.Value))
 			if m.Offset >= one.From {
 				counted.Add(string(m.Value))
@@ -108,14 +108,14 @@ func (c *subject) recountAll(ctx context.Context, client sarama.Client, w recoun
 			r.fail(c.jobFinding(w.Job, "a topic that can be read", "%v", err))
 			continue
 		}
-		wrong := cmp.Or(recount.Disagreement(one.Claimed, counted.Pages), one.Jump)
+		diff := cmp.Or(recount.Disagreement(one.Claimed, counted.Pages), one.Jump)
 		if isWhole {
-			wrong = cmp.Or(wrong, one.Contradiction(all))
+			diff = cmp.Or(diff, one.Contradiction(all))
 			whole++
 		}
-		if wrong != "" {
+		if diff != "" {
 			r.fail(c.jobFinding(w.Job, "the sums of an independent recount", "partition %d, offsets %d to %d: %s",
-				p, from, one.Until, wrong))
+				p, from, one.Until, diff))
 		}
 		good, bad, pages = good+all.Good, bad+all.Bad, pages+len(all.Pages)
 	}

@@ -21,9 +21,9 @@ func overdue(c *x509.Certificate) bool {
 }
 
 // certificates connects to each registered broker as clients with TLS do.
-func (c *subject) certificates(ctx context.Context, registered map[string]status.Broker, r *record) {
+func (c *checker) certificates(ctx context.Context, registered map[string]status.Broker, r *recorder) {
 	if len(c.cluster.Kafka.Listeners) > 0 {
-		c.ownCertificates(ctx, r)
+		c.customCertificates(ctx, r)
 	}
 	if k := c.cluster.Kafka; k.TLS == nil || k.TLS.Authority == "" {
 		return
@@ -35,11 +35,11 @@ func (c *subject) certificates(ctx context.Context, registered map[string]status
 		wg.Go(func() {
 			address := c.cluster.Kafka.WithTLS(b.Address)
 			f := report.Finding{Machine: b.Machine, Expected: "a certificate that clients can trust", Next: "ops up"}
-			switch shown, err := c.VerifiedCertificate(ctx, address); {
+			switch cert, err := c.VerifiedCertificate(ctx, address); {
 			case err != nil:
 				f.Found = fmt.Sprintf("its broker cannot be reached with TLS at %s: %v", address, err)
-			case overdue(shown):
-				f.Found = fmt.Sprintf("the certificate of its broker ends on %s", shown.NotAfter.Format(time.DateOnly))
+			case overdue(cert):
+				f.Found = fmt.Sprintf("the certificate of its broker ends on %s", cert.NotAfter.Format(time.DateOnly))
 			default:
 				return
 			}
@@ -51,7 +51,7 @@ func (c *subject) certificates(ctx context.Context, registered map[string]status
 
 // ownCertificates looks at the certificates that the listeners of somebody's own show. They are replaced by others, often a
 // third of their life before they end.
-func (c *subject) ownCertificates(ctx context.Context, r *record) {
+func (c *checker) customCertificates(ctx context.Context, r *recorder) {
 	ctx, cancel := timeout.Limit(ctx, connectLimit)
 	defer cancel()
 	k := c.cluster.Kafka
@@ -70,11 +70,11 @@ func (c *subject) ownCertificates(ctx context.Context, r *record) {
 			}
 			wg.Go(func() {
 				f := report.Finding{Machine: m.Name, Expected: "a certificate for some time yet", Next: "renew the file that kafka.config names: the machine takes a new one within five minutes"}
-				switch shown, err := c.Shown(ctx, address.WithPort(m.Address, l.Port)); {
+				switch cert, err := c.PeerCertificate(ctx, address.WithPort(m.Address, l.Port)); {
 				case err != nil:
 					f.Found = fmt.Sprintf("its listener %s shows no certificate: %v", l.Name, err)
-				case overdue(shown):
-					f.Found = fmt.Sprintf("the certificate of its listener %s ends in %d days, on %s", l.Name, int(time.Until(shown.NotAfter)/(24*time.Hour)), shown.NotAfter.Format(time.DateOnly))
+				case overdue(cert):
+					f.Found = fmt.Sprintf("the certificate of its listener %s ends in %d days, on %s", l.Name, int(time.Until(cert.NotAfter)/(24*time.Hour)), cert.NotAfter.Format(time.DateOnly))
 				default:
 					return
 				}

@@ -26,7 +26,7 @@ const (
 
 // timepiece is a clock that is compared: a machine's, or a broker's, which is its
 // machine's unless somebody arranged otherwise.
-type timepiece struct {
+type clockSample struct {
 	machine, name string
 	offset        observe.Offset
 }
@@ -34,22 +34,22 @@ type timepiece struct {
 // checkClock passes if machines and brokers are within 0.5 s of each other. Brokers stamp their
 // time on the probe's messages. The median counts as correct, so that one wrong clock is named
 // and not all others.
-func checkClock(ctx context.Context, c *subject, r *record) {
-	r.doing("asking the machines for their time")
-	sights, err := c.states(ctx, time.Time{})
+func checkClock(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("asking the machines for their time")
+	states, err := c.states(ctx, time.Time{})
 	if err != nil {
 		return
 	}
-	r.fail(c.unseen(sights)...)
-	var all []timepiece
-	for _, s := range sights {
+	r.fail(c.unprobedMachines(states)...)
+	var all []clockSample
+	for _, s := range states {
 		if s.Err == nil && s.Clock.Known {
-			r.on(s.Machine)
-			all = append(all, timepiece{s.Machine, "its clock", s.Clock})
+			r.addMachines(s.Machine)
+			all = append(all, clockSample{s.Machine, "its clock", s.Clock})
 		}
 	}
 	if c.cluster.Kafka != nil {
-		bounded, cancel := context.WithTimeout(ctx, c.within(stampTimeout))
+		bounded, cancel := context.WithTimeout(ctx, c.scaled(stampTimeout))
 		defer cancel()
 		stamps := c.stamps(bounded)
 		if len(stamps) == 0 {
@@ -57,24 +57,24 @@ func checkClock(ctx context.Context, c *subject, r *record) {
 		}
 		all = append(all, stamps...)
 	}
-	findings, widest := c.judgeClocks(all)
+	findings, widest := c.evalClocks(all)
 	r.fail(findings...)
-	r.sum("%d clocks within %s", len(all), roundSkew(widest))
+	r.summarize("%d clocks within %s", len(all), roundSkew(widest))
 	for _, t := range all {
-		r.note("%s: %s is %s of this computer's (within %s)", t.machine, t.name, skewOf(t.offset.Middle()), roundSkew(t.offset.Doubt()))
+		r.note("%s: %s is %s of this computer's (within %s)", t.machine, t.name, skewOf(t.offset.Middle()), roundSkew(t.offset.Uncertainty()))
 	}
 }
 
 // stamps returns the brokers' clocks, taken from the time stamps of the probe's records; for
 // each broker the most exact one.
-func (c *subject) stamps(ctx context.Context) (all []timepiece) {
-	passages, err := c.passages(ctx)
+func (c *checker) stamps(ctx context.Context) (all []clockSample) {
+	results, err := c.probePartitions(ctx)
 	if err != nil {
 		return nil
 	}
-	for _, p := range passages {
+	for _, p := range results {
 		if p.stamp.Known {
-			all = append(all, timepiece{brokerMachine(c.cluster, p.leader), fmt.Sprintf("the clock of broker %d", p.leader), p.stamp})
+			all = append(all, clockSample{brokerMachine(c.cluster, p.leader), fmt.Sprintf("the clock of broker %d", p.leader), p.stamp})
 		}
 	}
 	return all
@@ -82,15 +82,15 @@ func (c *subject) stamps(ctx context.Context) (all []timepiece) {
 
 // judgeClocks takes the clock in the middle of all, this computer's among them,
 // to be right: a single wrong one is named, and not all the others.
-func (c *subject) judgeClocks(all []timepiece) (f []report.Finding, widest time.Duration) {
-	right := middleOf(all)
+func (c *checker) evalClocks(all []clockSample) (f []report.Finding, widest time.Duration) {
+	reference := medianOffset(all)
 	for _, t := range all {
-		skew := t.offset.Middle() - right.Middle()
-		doubt := t.offset.Doubt() + right.Doubt()
+		skew := t.offset.Middle() - reference.Middle()
+		uncertainty := t.offset.Uncertainty() + reference.Uncertainty()
 		widest = max(widest, skew.Abs())
-		if max(skew.Abs()-doubt, 0) > skewLimit {
+		if max(skew.Abs()-uncertainty, 0) > skewLimit {
 			f = append(f, report.Finding{
-				Machine: t.machine, Found: fmt.Sprintf("%s is %s of the others (within %s)", t.name, skewOf(skew), roundSkew(doubt)),
+				Machine: t.machine, Found: fmt.Sprintf("%s is %s of the others (within %s)", t.name, skewOf(skew), roundSkew(uncertainty)),
 				Expected: "at most " + skewLimit.String(), Next: sshTo(c.machine(t.machine), "timedatectl"),
 			})
 		}
@@ -98,7 +98,7 @@ func (c *subject) judgeClocks(all []timepiece) (f []report.Finding, widest time.
 	return f, widest
 }
 
-func middleOf(all []timepiece) observe.Offset {
+func medianOffset(all []clockSample) observe.Offset {
 	offsets := []observe.Offset{{Known: true}}
 	for _, t := range all {
 		offsets = append(offsets, t.offset)

@@ -37,12 +37,12 @@ const (
 // checkConsole passes if 30 messages of Kafka's console producer on one machine come out of the
 // console consumer on another, each once: the article's own test. Both tools exit 0 when they
 // fail, so messages are counted, at the consumer and again on the partition.
-func checkConsole(ctx context.Context, c *subject, r *record) {
+func checkConsole(ctx context.Context, c *checker, r *recorder) {
 	topic, ok := c.probeTopicFor(ctx, r)
 	if !ok {
 		return
 	}
-	r.doing("waiting for two machines to answer over SSH")
+	r.setActivity("waiting for two machines to answer over SSH")
 	producer, consumer, failed := c.pair(ctx)
 	if producer == "" {
 		r.fail(c.noConsole(failed)...)
@@ -50,14 +50,14 @@ func checkConsole(ctx context.Context, c *subject, r *record) {
 	}
 	trip, err := c.newTrip(ctx, producer, consumer, len(topic.leaders))
 	if err != nil {
-		r.fail(c.unprobed(err))
+		r.fail(c.noProbeTopic(err))
 		return
 	}
-	r.on(producer, consumer)
-	r.doing("waiting for the console producer on %s and the console consumer on %s", producer, consumer)
+	r.addMachines(producer, consumer)
+	r.setActivity("waiting for the console producer on %s and the console consumer on %s", producer, consumer)
 	trip.run(ctx, c)
-	r.fail(c.judgeTrip(trip)...)
-	r.sum("%d of %d messages from %s to %s", trip.received.received(), consoleMessages, producer, consumer)
+	r.fail(c.evalTrip(trip)...)
+	r.summarize("%d of %d messages from %s to %s", trip.received.received(), consoleMessages, producer, consumer)
 	r.note("console producer on %s, console consumer on %s, %s-%d from offset %d: %d of %d messages back, %d on the topic",
 		producer, consumer, ProbeTopic, trip.partition, trip.from, trip.received.received(), consoleMessages, trip.stored)
 }
@@ -81,36 +81,36 @@ type trip struct {
 
 // pair chooses the first two machines with a broker that answer over SSH, or
 // the same one twice where there is but one; failed is why others did not.
-func (c *subject) pair(ctx context.Context) (producer, consumer string, failed []error) {
+func (c *checker) pair(ctx context.Context) (producer, consumer string, failed []error) {
 	names := brokerMachines(c.cluster)
-	answers := parallel.Map(names, func(name string) error { _, err := c.Machine(ctx, name); return err })
+	errs := parallel.Map(names, func(name string) error { _, err := c.Machine(ctx, name); return err })
 	for i, name := range names {
-		if answers[i] != nil {
+		if errs[i] != nil {
 			continue
 		}
-		c.answered.Store(true)
+		c.anyResponded.Store(true)
 		if producer == "" {
 			producer, consumer = name, name
 		} else {
-			return producer, name, answers
+			return producer, name, errs
 		}
 	}
-	return producer, consumer, answers
+	return producer, consumer, errs
 }
 
 // noConsole returns a finding for each machine that failed; failed is in the order of the
 // inventory.
-func (c *subject) noConsole(failed []error) (f []report.Finding) {
+func (c *checker) noConsole(failed []error) (f []report.Finding) {
 	for i, name := range brokerMachines(c.cluster) {
 		f = append(f, report.Finding{
 			Machine: name, Found: "not reached over SSH", Expected: "an answer, to run Kafka's console tools there",
 			Next: sshTo(c.machine(name), ""),
-		}.After(failed[i], report.SomeMachine))
+		}.WithCause(failed[i], report.SomeMachine))
 	}
 	return f
 }
 
-func (c *subject) newTrip(ctx context.Context, producer, consumer string, partitions int) (*trip, error) {
+func (c *checker) newTrip(ctx context.Context, producer, consumer string, partitions int) (*trip, error) {
 	client, err := c.Client(ctx)
 	if err != nil {
 		return nil, err
@@ -125,7 +125,7 @@ func (c *subject) newTrip(ctx context.Context, producer, consumer string, partit
 
 // run starts both tools at once: each takes seconds to start, and the consumer
 // needs no message to be there yet.
-func (t *trip) run(ctx context.Context, c *subject) {
+func (t *trip) run(ctx context.Context, c *checker) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var wg sync.WaitGroup
@@ -142,7 +142,7 @@ func (t *trip) run(ctx context.Context, c *subject) {
 	t.stored, t.storedErr = t.count(context.WithoutCancel(ctx), c)
 }
 
-func (t *trip) produce(ctx context.Context, c *subject) error {
+func (t *trip) produce(ctx context.Context, c *checker) error {
 	var lines strings.Builder
 	for seq := range consoleMessages {
 		fmt.Fprintf(&lines, "%s:%s%d\n", t.key, t.prefix, seq)
@@ -153,7 +153,7 @@ func (t *trip) produce(ctx context.Context, c *subject) error {
 	return err
 }
 
-func (t *trip) consume(ctx context.Context, c *subject) error {
+func (t *trip) consume(ctx context.Context, c *checker) error {
 	_, err := c.Run(ctx, t.consumer, remote.Script{
 		Step: "console consumer", Text: t.consumerScript(c), Limit: consoleOutput, Root: c.cluster.Kafka.LoginFrom() != "",
 		Line: func(line string) {
@@ -180,18 +180,18 @@ export LOG_DIR="$dir" KAFKA_HEAP_OPTS=-Xmx128m
 export KAFKA_JVM_PERFORMANCE_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:CompileThresholdScaling=4" KAFKA_JMX_OPTS=" "
 `
 
-func (t *trip) producerScript(c *subject) string {
+func (t *trip) producerScript(c *checker) string {
 	return toolSettings + connect.ToolArchive(c.cluster, connect.ConsoleProducer, c.archives) + c.toolTimeout() +
 		connect.ProducerTool(c.cluster, ProbeTopic, "--property", "parse.key=true", "--property", "key.separator=:") + " >/dev/null\nkeep $?\n"
 }
 
-func (c *subject) toolTimeout() string {
-	return fmt.Sprintf("timeout -k 2 %.0f ", c.within(toolLimit).Seconds())
+func (c *checker) toolTimeout() string {
+	return fmt.Sprintf("timeout -k 2 %.0f ", c.scaled(toolLimit).Seconds())
 }
 
 // consumerScript ends the consumer as soon as all messages came: grep stops
 // after that many lines. Waiting for its own idle timeout would cost seconds.
-func (t *trip) consumerScript(c *subject) string {
+func (t *trip) consumerScript(c *checker) string {
 	args := []string{"--topic", ProbeTopic, "--partition", strconv.Itoa(int(t.partition)), "--offset", strconv.FormatInt(t.from, 10)}
 	if !has(c.cluster, kafka.BrokerClients) {
 		args = []string{"--topic", ProbeTopic, "--from-beginning"} // as the article does; it knows no other way
@@ -216,7 +216,7 @@ exit 0
 
 // count reads the partition itself: the number that went in, whatever the
 // consumer showed.
-func (t *trip) count(ctx context.Context, c *subject) (int, error) {
+func (t *trip) count(ctx context.Context, c *checker) (int, error) {
 	ctx, cancel := c.bounded(ctx, countLimit, "not done after")
 	defer cancel()
 	client, err := c.Client(ctx)
@@ -228,7 +228,7 @@ func (t *trip) count(ctx context.Context, c *subject) (int, error) {
 		return 0, err
 	}
 	n := 0
-	err = records.Stretch{Topic: ProbeTopic, Partition: t.partition, From: t.from, To: to}.Read(ctx, client, func(m *sarama.ConsumerMessage) {
+	err = records.Range{Topic: ProbeTopic, Partition: t.partition, From: t.from, To: to}.Read(ctx, client, func(m *sarama.ConsumerMessage) {
 		if strings.HasPrefix(string(m.Value), t.prefix) {
 			n++
 		}
@@ -236,43 +236,43 @@ func (t *trip) count(ctx context.Context, c *subject) (int, error) {
 	return n, err
 }
 
-func (c *subject) judgeTrip(t *trip) []report.Finding {
+func (c *checker) evalTrip(t *trip) []report.Finding {
 	expected := fmt.Sprintf("%d messages produced on %s and consumed on %s, each once", consoleMessages, t.producer, t.consumer)
 	finding := func(machine, found string, err error) []report.Finding {
 		f := report.Finding{
 			Machine: machine, Found: found, Expected: expected,
 			Next: sshTo(c.machine(machine), connect.Tool(c.cluster, "kafka-topics.sh", "--describe", "--topic", ProbeTopic)),
-		}.After(err, report.AllBrokers)
-		if endedByTimeout(err) {
+		}.WithCause(err, report.AllBrokers)
+		if timedOut(err) {
 			f.Late = report.AllBrokers
 		}
 		return []report.Finding{f}
 	}
 	switch {
 	case t.produceErr != nil:
-		return finding(t.producer, "the console producer failed: "+c.spoken(t.produceErr), t.produceErr)
+		return finding(t.producer, "the console producer failed: "+c.describeToolError(t.produceErr), t.produceErr)
 	case t.storedErr != nil:
 		return finding(t.producer, "the topic could not be read back: "+t.storedErr.Error(), t.storedErr)
 	case t.stored != consoleMessages:
 		return finding(t.producer, fmt.Sprintf("%d of %d messages of the console producer are on the topic", t.stored, consoleMessages), nil)
-	case t.received.wrong() == "":
+	case t.received.mismatch() == "":
 		return nil
 	case t.consumeErr != nil:
-		return finding(t.consumer, "the console consumer failed: "+c.spoken(t.consumeErr), t.consumeErr)
+		return finding(t.consumer, "the console consumer failed: "+c.describeToolError(t.consumeErr), t.consumeErr)
 	}
-	return finding(t.consumer, "console consumer: "+t.received.wrong(), nil)
+	return finding(t.consumer, "console consumer: "+t.received.mismatch(), nil)
 }
 
 // endedByTimeout says that the tool ran out of toolLimit: timeout(1) exits with 124.
-func endedByTimeout(err error) bool {
+func timedOut(err error) bool {
 	var failed *remote.CommandError
 	return errors.As(err, &failed) && failed.ExitCode == 124
 }
 
 // spoken describes a tool's failure without the command that started it.
-func (c *subject) spoken(err error) string {
-	if endedByTimeout(err) {
-		return fmt.Sprintf("not done after %.0f s", c.within(toolLimit).Seconds())
+func (c *checker) describeToolError(err error) string {
+	if timedOut(err) {
+		return fmt.Sprintf("not done after %.0f s", c.scaled(toolLimit).Seconds())
 	}
 	return err.Error()
 }

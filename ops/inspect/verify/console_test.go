@@ -16,17 +16,17 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestTheToolsAreStartedAsWritten(t *testing.T) {
-	c := &subject{cluster: article()}
+func TestConsoleScripts_Golden(t *testing.T) {
+	c := &checker{cluster: article()}
 	trip := &trip{prefix: "console 1700000000-abc ", key: "1700000000-abc", partition: 2, from: 41}
 	golden.Compare(t, "producer.sh", trip.producerScript(c))
 	golden.Compare(t, "consumer.sh", trip.consumerScript(c))
 }
 
 // tools makes a release whose console tools are the given scripts.
-func tools(t *testing.T, producer, consumer string) *subject {
+func tools(t *testing.T, producer, consumer string) *checker {
 	t.Helper()
-	c := &subject{cluster: article()}
+	c := &checker{cluster: article()}
 	c.cluster.Kafka.Home = filepath.Join(t.TempDir(), "kafka with a blank")
 	bin := filepath.Join(c.cluster.Kafka.Home, "bin")
 	if err := os.MkdirAll(bin, 0o755); err != nil {
@@ -52,7 +52,7 @@ func sh(t *testing.T, script, stdin string) (stdout, stderr string, err error) {
 	return out.String(), errs.String(), err
 }
 
-func TestTheConsumerIsEndedAsSoonAsAllCame(t *testing.T) {
+func TestConsumerScript_StopsAfterLastMessage(t *testing.T) {
 	// It prints what is asked for among other things, then stays, as Kafka's does.
 	c := tools(t, "", `i=0; while [ $i -lt 30 ]; do echo "another run"; echo "console me $i"; i=$((i+1)); done; exec sleep 60`)
 	trip := &trip{prefix: "console me ", received: newTally(consoleMessages)}
@@ -69,7 +69,7 @@ func TestTheConsumerIsEndedAsSoonAsAllCame(t *testing.T) {
 	}
 }
 
-func TestAConsumerThatDiesSaysWhy(t *testing.T) {
+func TestConsumerScript_ForwardsStderrOnFailure(t *testing.T) {
 	c := tools(t, "", `echo "java: command not found" >&2; exit 127`)
 	out, errs, err := sh(t, (&trip{prefix: "console me "}).consumerScript(c), "")
 	if err != nil || out != "" || !strings.Contains(errs, "java: command not found") {
@@ -78,7 +78,7 @@ func TestAConsumerThatDiesSaysWhy(t *testing.T) {
 }
 
 // timeout(1) exits with 124, and so does what stands in for it here.
-func TestAConsumerThatRanOutOfTimeLostNothing(t *testing.T) {
+func TestConsumerScript_TimeoutIsNotMessageLoss(t *testing.T) {
 	c := tools(t, "", `echo "console me 0"; exit 124`)
 	out, _, err := sh(t, (&trip{prefix: "console me "}).consumerScript(c), "")
 	var ended *exec.ExitError
@@ -88,12 +88,12 @@ func TestAConsumerThatRanOutOfTimeLostNothing(t *testing.T) {
 	some := newTally(consoleMessages)
 	some.add(0)
 	late := trip{producer: "node1", consumer: "node2", received: some, stored: consoleMessages, consumeErr: &remote.CommandError{ExitCode: 124}}
-	if got := c.judgeTrip(&late); len(got) != 1 || got[0].Late != report.AllBrokers || !strings.Contains(got[0].Found, "not done after 22 s") {
+	if got := c.evalTrip(&late); len(got) != 1 || got[0].Late != report.AllBrokers || !strings.Contains(got[0].Found, "not done after 22 s") {
 		t.Errorf("got %+v, want that time ran out", got)
 	}
 }
 
-func TestAProducerThatFailsFails(t *testing.T) {
+func TestProducerScript_PropagatesFailure(t *testing.T) {
 	c := tools(t, `cat >/dev/null; echo "no java" >&2; exit 2`, "")
 	if _, errs, err := sh(t, (&trip{}).producerScript(c), "k:v\n"); err == nil || !strings.Contains(errs, "no java") {
 		t.Errorf("got %v, %q; want a failure that says why", err, errs)
@@ -102,7 +102,7 @@ func TestAProducerThatFailsFails(t *testing.T) {
 
 // java stands for a Java that makes an archive as it ends, or crashes with a bad one. The
 // directory of archives, and how busy the machine is, are of the test's making.
-func TestAToolStartsFromTheArchiveThatItMade(t *testing.T) {
+func TestProducerScript_CreatesAndReusesClassArchive(t *testing.T) {
 	dir := t.TempDir()
 	home := filepath.Join(dir, "java")
 	for _, d := range []string{"bin", "lib/server"} {
@@ -130,11 +130,11 @@ esac; done`, "")
 			t.Fatal(err)
 		}
 	}
-	run := func(making bool) (said string, err error) {
-		c.archives = making
+	run := func(create bool) (stderrText string, err error) {
+		c.archives = create
 		script := strings.NewReplacer("/var/tmp/weir-", dir+"/weir-", "/proc/loadavg", dir+"/loadavg").Replace((&trip{}).producerScript(c))
-		_, said, err = sh(t, script, "k:v\n")
-		return said, err
+		_, stderrText, err = sh(t, script, "k:v\n")
+		return stderrText, err
 	}
 	archives := func() []string {
 		found, err := filepath.Glob(filepath.Join(dir, "weir-*", "*"))
@@ -143,11 +143,11 @@ esac; done`, "")
 		}
 		return found
 	}
-	want := func(step, option string, making bool, kept int) {
+	want := func(step, option string, create bool, kept int) {
 		t.Helper()
-		said, err := run(making)
-		if err != nil || !strings.HasPrefix(said, "-Dmine=1") || option != "" && !strings.Contains(said, option) || option == "" && strings.Contains(said, "-XX") {
-			t.Errorf("%s: got options %q, %v; want %q among them", step, said, err, option)
+		stderrText, err := run(create)
+		if err != nil || !strings.HasPrefix(stderrText, "-Dmine=1") || option != "" && !strings.Contains(stderrText, option) || option == "" && strings.Contains(stderrText, "-XX") {
+			t.Errorf("%s: got options %q, %v; want %q among them", step, stderrText, err, option)
 		}
 		if got := archives(); len(got) != kept {
 			t.Errorf("%s: there are %q, want %d archives", step, got, kept)
@@ -168,13 +168,13 @@ esac; done`, "")
 			t.Fatal(err)
 		}
 	}
-	if said, err := run(true); err == nil || len(archives()) != 1 {
-		t.Errorf("Java crashed with an archive: got %q, %v, and there are %q; want it gone", said, err, archives())
+	if stderrText, err := run(true); err == nil || len(archives()) != 1 {
+		t.Errorf("Java crashed with an archive: got %q, %v, and there are %q; want it gone", stderrText, err, archives())
 	}
 	want("Java had crashed with it", "-XX:ArchiveClassesAtExit=", true, 2)
 }
 
-func TestTheRoundTripIsJudgedOnTheRightMachine(t *testing.T) {
+func TestEvalTrip_BlamesCorrectMachine(t *testing.T) {
 	all := newTally(consoleMessages)
 	for seq := range consoleMessages {
 		all.add(seq)
@@ -198,7 +198,7 @@ func TestTheRoundTripIsJudgedOnTheRightMachine(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			tt.trip.producer, tt.trip.consumer = "node1", "node2"
-			got := (&subject{cluster: article()}).judgeTrip(&tt.trip)
+			got := (&checker{cluster: article()}).evalTrip(&tt.trip)
 			switch {
 			case tt.found == "" && len(got) > 0:
 				t.Errorf("got %+v, want nothing", got)

@@ -12,8 +12,8 @@ import (
 
 // judgeControllers checks that there is an active controller and that exactly the declared controllers
 // vote and follow it. It finds nothing in ZooKeeper mode, or if no broker responded.
-func (c *subject) judgeControllers(k status.Kafka) []report.Finding {
-	if !c.KeepsMetadata() || k.Err() != nil {
+func (c *checker) evalControllers(k status.Kafka) []report.Finding {
+	if !c.IsKRaft() || k.Err() != nil {
 		return nil
 	}
 	declared := map[int32]string{}
@@ -33,7 +33,7 @@ func (c *subject) judgeControllers(k status.Kafka) []report.Finding {
 		}
 		if !q.Leaderless {
 			f.Machine, f.Next = strings.Join(q.Unresponsive, ", "), "ops doctor"
-			if report.RanOut(q.Err) {
+			if report.IsTimeout(q.Err) {
 				f.Late = report.AllBrokers
 			}
 		}

@@ -41,7 +41,7 @@ func TestCrashHistory(t *testing.T) {
 			first, crashed := time.Now(), exporterState("activating", "auto-restart", 4, 0)
 			h.record(&crashed, first, first)
 			h.record(&c.retry, first.Add(c.after), first.Add(c.after))
-			found := judgeRestarts(article(), c.retry)
+			found := evalRestarts(article(), c.retry)
 			if fails := len(found) > 0 && found[0].Found != ""; fails != c.fails {
 				t.Errorf("got %+v, want a finding: %t", found, c.fails)
 			}
@@ -55,7 +55,7 @@ func TestCrashHistory(t *testing.T) {
 func TestKeepLastKnown_LostResponseKeepsFinding(t *testing.T) {
 	crashed := []observe.State{exporterState("activating", "auto-restart", 4, 0)}
 	got := keepLastKnown(crashed, []observe.State{{Machine: "node1", Err: errors.New("timeout")}})
-	if len(judgeRestarts(article(), got[0])) == 0 {
+	if len(evalRestarts(article(), got[0])) == 0 {
 		t.Errorf("got %+v, want the crash loop", got)
 	}
 }

@@ -25,55 +25,55 @@ const freeInodes = 5
 // checkDisk passes if data directories have 10 % free (50 GiB are enough on a large disk), at
 // least 1 GiB (ZooKeeper 512 MiB), and 5 % of the inodes. They must be writable and belong to the
 // service's user, and every broker must report its log directories as online.
-func checkDisk(ctx context.Context, c *subject, r *record) {
-	r.doing("asking the machines for their disks, and the brokers for their log directories")
+func checkDisk(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("asking the machines for their disks, and the brokers for their log directories")
 	var wg sync.WaitGroup
 	wg.Go(func() { r.fail(c.logDirs(ctx)...) })
-	sights, err := c.states(ctx, time.Time{})
+	states, err := c.states(ctx, time.Time{})
 	if err == nil {
-		r.fail(c.unseen(sights)...)
-		c.judgeDisks(sights, r)
+		r.fail(c.unprobedMachines(states)...)
+		c.evalDisks(states, r)
 	}
 	wg.Wait()
 }
 
-func (c *subject) judgeDisks(sights []observe.State, r *record) {
+func (c *checker) evalDisks(states []observe.State, r *recorder) {
 	disks, tightest := 0, int64(100)
-	for _, s := range sights {
+	for _, s := range states {
 		for _, d := range s.Disks {
 			disks++
-			r.on(s.Machine)
-			r.fail(c.judgeDisk(s.Machine, d)...)
+			r.addMachines(s.Machine)
+			r.fail(c.evalDisk(s.Machine, d)...)
 			r.note("%s: %s has %s free of %s", s.Machine, d.Path, table.Bytes(d.Free), table.Bytes(d.Total))
 			if d.Total > 0 {
 				tightest = min(tightest, d.Free*100/d.Total)
 			}
 		}
-		if s.Err == nil && len(s.Disks) < len(observe.About(c.cluster, s.Machine).Disks) {
+		if s.Err == nil && len(s.Disks) < len(observe.NewProbe(c.cluster, s.Machine).Disks) {
 			r.fail(report.Finding{
 				Machine: s.Machine, Found: "a data directory is not there, or cannot be looked at", Expected: "the directories of ZooKeeper and Kafka",
-				Next: sshTo(c.machine(s.Machine), "ls -ld "+remote.QuoteAll(dataDirs(observe.About(c.cluster, s.Machine))...)),
+				Next: sshTo(c.machine(s.Machine), "ls -ld "+remote.QuoteAll(dataDirs(observe.NewProbe(c.cluster, s.Machine))...)),
 			})
 		}
 	}
-	r.sum("%d data directories, writable, at least %d %% free", disks, tightest)
+	r.summarize("%d data directories, writable, at least %d %% free", disks, tightest)
 }
 
-func dataDirs(q observe.Question) (all []string) {
+func dataDirs(q observe.Probe) (all []string) {
 	for _, d := range q.Disks {
 		all = append(all, d.Path)
 	}
 	return all
 }
 
-func (c *subject) judgeDisk(machine string, d observe.Disk) (f []report.Finding) {
+func (c *checker) evalDisk(machine string, d observe.Disk) (f []report.Finding) {
 	add := func(expected, found string, args ...any) {
 		f = append(f, report.Finding{
 			Machine: machine, Found: fmt.Sprintf(found, args...), Expected: expected,
 			Next: sshTo(c.machine(machine), "df -h "+remote.Quote(d.Path)),
 		})
 	}
-	want := status.LeastFree(d.Component, d.Total)
+	want := status.MinFree(d.Component, d.Total)
 	if d.Free < want {
 		add(fmt.Sprintf("at least %s", table.Bytes(want)), "%s has %s free of %s", d.Path, table.Bytes(d.Free), table.Bytes(d.Total))
 	}
@@ -93,14 +93,14 @@ func (c *subject) judgeDisk(machine string, d observe.Disk) (f []report.Finding)
 
 // logDirs asks every broker for its log directories: a broker with several goes on
 // without one that failed.
-func (c *subject) logDirs(ctx context.Context) (f []report.Finding) {
+func (c *checker) logDirs(ctx context.Context) (f []report.Finding) {
 	if c.Registry() != nil {
 		return nil // brokers before 1.0 do not tell (KIP-113)
 	}
 	return slices.Concat(parallel.Map(brokerMachines(c.cluster), func(name string) []report.Finding { return c.logDirsOf(ctx, name) })...)
 }
 
-func (c *subject) logDirsOf(ctx context.Context, name string) (f []report.Finding) {
+func (c *checker) logDirsOf(ctx context.Context, name string) (f []report.Finding) {
 	dirs, err := connect.WithBroker(ctx, c.Session, name, func(b *sarama.Broker) ([]sarama.DescribeLogDirsResponseDirMetadata, error) {
 		// Of one topic, as an answer about all may be large.
 		return broker.LogDirs(b, sarama.DescribeLogDirsRequestTopic{Topic: ProbeTopic, PartitionIDs: []int32{0}})
@@ -114,7 +114,7 @@ func (c *subject) logDirsOf(ctx context.Context, name string) (f []report.Findin
 	if err != nil {
 		add("broker %d does not report its log directories: %v", c.cluster.Kafka.Brokers[name], err)
 		f[0].Asked = true
-		return []report.Finding{f[0].After(err, report.AllBrokers)}
+		return []report.Finding{f[0].WithCause(err, report.AllBrokers)}
 	}
 	for _, dir := range dirs {
 		if dir.ErrorCode != sarama.ErrNoError {

@@ -43,33 +43,33 @@ const (
 
 // checkGroups passes if each broker coordinates a group: it takes an offset, returns it, and
 // removes the group. Groups that a killed run left more than 10 minutes ago are removed too.
-func checkGroups(ctx context.Context, c *subject, r *record) {
+func checkGroups(ctx context.Context, c *checker, r *recorder) {
 	if _, ok := c.probeTopicFor(ctx, r); !ok {
 		return
 	}
-	r.on(brokerMachines(c.cluster)...)
-	a, err := c.ask(ctx, time.Time{})
+	r.addMachines(brokerMachines(c.cluster)...)
+	a, err := c.queryBrokers(ctx, time.Time{})
 	if err != nil {
 		return
 	}
 	names := c.groupNames(a.topics)
-	r.doing("committing offsets with %d coordinators", len(names))
-	turns := parallel.Map(names, func(name string) turn { return c.turnOf(ctx, name) })
+	r.setActivity("committing offsets with %d coordinators", len(names))
+	results := parallel.Map(names, func(name string) commitResult { return c.commitWithRetry(ctx, name) })
 	var commits latencies
-	for _, t := range turns {
-		r.fail(c.judgeTurn(t)...)
+	for _, t := range results {
+		r.fail(c.evalCommit(t)...)
 		if t.err == nil {
 			commits = append(commits, t.took)
 			r.note("broker %d on %s: offset %d committed and fetched again in %s, lag 0, group removed",
 				t.coordinator, brokerMachine(c.cluster, t.coordinator), t.committed, t.took.Round(time.Millisecond))
 		}
 	}
-	r.sum("%s, offset committed and fetched again by each within %s", table.Count(len(names), "coordinator"), commits.percentile(100).Round(time.Millisecond))
+	r.summarize("%s, offset committed and fetched again by each within %s", table.Count(len(names), "coordinator"), commits.percentile(100).Round(time.Millisecond))
 }
 
 // groupNames returns names of groups, one for each broker that can coordinate groups; a single
 // name if the topic of offsets does not exist yet.
-func (c *subject) groupNames(topics []status.Topic) []string {
+func (c *checker) groupNames(topics []status.Topic) []string {
 	prefix := ProbeTopic + "-" + c.run + "-"
 	i := slices.IndexFunc(topics, func(t status.Topic) bool { return t.Name == offsetsTopic && len(t.Partitions) > 0 })
 	if i < 0 {
@@ -107,7 +107,7 @@ func groupPartition(group string, partitions int) int {
 }
 
 // turn is one group's commit and what came back.
-type turn struct {
+type commitResult struct {
 	group              string
 	coordinator        int32 // -1 until it is known
 	committed, fetched int64
@@ -116,12 +116,12 @@ type turn struct {
 	err                error
 }
 
-func (c *subject) turnOf(ctx context.Context, group string) turn {
+func (c *checker) commitWithRetry(ctx context.Context, group string) commitResult {
 	ctx, cancel := c.bounded(ctx, groupTimeout, "not done after")
 	defer cancel()
-	t := turn{group: group, coordinator: -1}
+	t := commitResult{group: group, coordinator: -1}
 	for {
-		t.err = c.take(ctx, &t)
+		t.err = c.commitOnce(ctx, &t)
 		if t.err == nil || !transient(t.err) {
 			return t
 		}
@@ -146,7 +146,7 @@ func transient(err error) bool {
 }
 
 // take finds the group's coordinator and asks it directly.
-func (c *subject) take(ctx context.Context, t *turn) error {
+func (c *checker) commitOnce(ctx context.Context, t *commitResult) error {
 	client, err := c.Client(ctx)
 	if err != nil {
 		return err
@@ -183,7 +183,7 @@ func (c *subject) take(ctx context.Context, t *turn) error {
 }
 
 // commit commits and fetches, each as a client outside of any generation.
-func (t *turn) commit(b *sarama.Broker, version int16) error {
+func (t *commitResult) commit(b *sarama.Broker, version int16) error {
 	started := time.Now()
 	request := &sarama.OffsetCommitRequest{
 		Version: version, ConsumerGroup: t.group, ConsumerGroupGeneration: sarama.GroupGenerationUndefined, RetentionTime: -1,
@@ -196,13 +196,13 @@ func (t *turn) commit(b *sarama.Broker, version int16) error {
 	if code := committed.Errors[ProbeTopic][0]; code != sarama.ErrNoError {
 		return fmt.Errorf("commit: %w", code)
 	}
-	question := &sarama.OffsetFetchRequest{Version: 1, ConsumerGroup: t.group}
-	question.AddPartition(ProbeTopic, 0)
-	answer, err := b.FetchOffset(question)
+	fetchReq := &sarama.OffsetFetchRequest{Version: 1, ConsumerGroup: t.group}
+	fetchReq.AddPartition(ProbeTopic, 0)
+	resp, err := b.FetchOffset(fetchReq)
 	if err != nil {
 		return fmt.Errorf("fetch the offset: %w", err)
 	}
-	block := answer.GetBlock(ProbeTopic, 0)
+	block := resp.GetBlock(ProbeTopic, 0)
 	switch {
 	case block == nil:
 		return errors.New("fetch the offset: the answer does not mention the partition")
@@ -215,7 +215,7 @@ func (t *turn) commit(b *sarama.Broker, version int16) error {
 
 // remove deletes the group of this run and those that earlier runs left. What cannot be removed
 // now is left to the next run.
-func (t *turn) remove(b *sarama.Broker) error {
+func (t *commitResult) remove(b *sarama.Broker) error {
 	groups := []string{t.group}
 	listed, err := b.ListGroups(&sarama.ListGroupsRequest{})
 	if err != nil {
@@ -226,11 +226,11 @@ func (t *turn) remove(b *sarama.Broker) error {
 			groups = append(groups, name)
 		}
 	}
-	answer, err := b.DeleteGroups(&sarama.DeleteGroupsRequest{Groups: groups})
+	resp, err := b.DeleteGroups(&sarama.DeleteGroupsRequest{Groups: groups})
 	if err != nil {
 		return fmt.Errorf("remove the group: %w", err)
 	}
-	if code := answer.GroupErrorCodes[t.group]; code != sarama.ErrNoError && code != sarama.ErrGroupIDNotFound {
+	if code := resp.GroupErrorCodes[t.group]; code != sarama.ErrNoError && code != sarama.ErrGroupIDNotFound {
 		return fmt.Errorf("remove the group: %w", code)
 	}
 	return nil
@@ -244,7 +244,7 @@ func leftover(group string, now time.Time) bool {
 	return ours && err == nil && now.Sub(time.Unix(seconds, 0)) > leftoverAge
 }
 
-func (c *subject) judgeTurn(t turn) []report.Finding {
+func (c *checker) evalCommit(t commitResult) []report.Finding {
 	machine, next := strings.Join(brokerMachines(c.cluster), ", "), describe(c.cluster, offsetsTopic)
 	if name := brokerMachine(c.cluster, t.coordinator); name != "" {
 		machine, next = name, kafkaLog(c.cluster, t.coordinator)
@@ -258,5 +258,5 @@ func (c *subject) judgeTurn(t turn) []report.Finding {
 	default:
 		return nil
 	}
-	return []report.Finding{f.After(t.err, report.AllBrokers)}
+	return []report.Finding{f.WithCause(t.err, report.AllBrokers)}
 }

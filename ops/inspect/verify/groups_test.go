@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestAGroupIsALeftoverOnceNoRunCanBeUsingIt(t *testing.T) {
+func TestLeftover_MatchesOnlyOldProbeGroups(t *testing.T) {
 	now := time.Unix(1_795_864_137, 0)
 	for group, want := range map[string]bool{
 		ProbeTopic + "-" + newRunID(now.Add(-leftoverAge-time.Second)) + "-0": true,

@@ -15,23 +15,23 @@ import (
 // yetToCarry names the brokers that have no replica of a declared topic, although it has enough
 // replicas for all brokers, and the command that gives them their part. That is no fault:
 // existing replicas do not move to a new broker.
-func yetToCarry(c inventory.Cluster, topics []status.Topic) string {
+func rebalanceHint(c inventory.Cluster, topics []status.Topic) string {
 	var idle []int32
-	var of []string
+	var affected []string
 	for _, t := range topics {
-		kept, replicas := map[int32]bool{}, 0
+		hasReplica, replicas := map[int32]bool{}, 0
 		for _, p := range t.Partitions {
 			replicas += len(p.Replicas)
 			for _, id := range p.Replicas {
-				kept[id] = true
+				hasReplica[id] = true
 			}
 		}
 		if !t.Declared || replicas < len(c.Kafka.Brokers) {
 			continue
 		}
 		for id := range maps.Values(c.Kafka.Brokers) {
-			if !kept[id] {
-				idle, of = append(idle, id), append(of, t.Name)
+			if !hasReplica[id] {
+				idle, affected = append(idle, id), append(affected, t.Name)
 			}
 		}
 	}
@@ -39,9 +39,9 @@ func yetToCarry(c inventory.Cluster, topics []status.Topic) string {
 		return ""
 	}
 	slices.Sort(idle)
-	slices.Sort(of)
-	of = slices.Compact(of)
-	return fmt.Sprintf("; %s yet to carry a part of %s: %s", brokersHave(slices.Compact(idle)), strings.Join(of, ", "), spreadOver(c, of...))
+	slices.Sort(affected)
+	affected = slices.Compact(affected)
+	return fmt.Sprintf("; %s yet to carry a part of %s: %s", brokersHave(slices.Compact(idle)), strings.Join(affected, ", "), reassignCommand(c, affected...))
 }
 
 func brokersHave(ids []int32) string {
@@ -57,7 +57,7 @@ func commas(ids []int32) string {
 
 // spreadOver returns the command that spreads topics over all declared brokers. Brokers that
 // take no such request are served by Kafka's own tools: there, it is what shows a topic.
-func spreadOver(c inventory.Cluster, topics ...string) string {
+func reassignCommand(c inventory.Cluster, topics ...string) string {
 	if !kafka.Assume(c.Kafka.Version).Features.Has(kafka.AdminProtocol) {
 		return describe(c, topics[0])
 	}

@@ -22,41 +22,41 @@ func grown() (inventory.Cluster, []status.Topic) {
 	return c, []status.Topic{t}
 }
 
-func TestABrokerThatJoinedIsSaidToHaveNothingYet(t *testing.T) {
+func TestRebalanceHint_ListsNewBroker(t *testing.T) {
 	c, topics := grown()
 	none := settings{topics: map[string]topicSettings{}}
-	wantFinding(t, judgeTopics(c, topics, none), "", "")
+	wantFinding(t, evalTopics(c, topics, none), "", "")
 	want := "; broker 3 has yet to carry a part of user-behavior-topic: ops topic reassign user-behavior-topic --to 0,1,2,3"
-	if got := yetToCarry(c, topics); got != want {
+	if got := rebalanceHint(c, topics); got != want {
 		t.Errorf("got %q\nwant %q", got, want)
 	}
 	topics[0].Partitions[3].Replicas = []int32{0, 1, 3}
-	if got := yetToCarry(c, topics); got != "" {
+	if got := rebalanceHint(c, topics); got != "" {
 		t.Errorf("of a broker that has its share: %q", got)
 	}
-	wantFinding(t, judgeTopics(c, topics, none), "node4", "broker 3 is meant to lead no partition")
+	wantFinding(t, evalTopics(c, topics, none), "node4", "broker 3 is meant to lead no partition")
 }
 
 // The partition of a broker that was emptied went to another: it gets a new one when it
 // is there again, however many the probe topic has.
-func TestABrokerThatLeadsNothingOfTheProbeTopicGetsAPartition(t *testing.T) {
+func TestMissingAssignments_CoversEveryBroker(t *testing.T) {
 	c, _ := grown()
 	found := &sarama.TopicMetadata{Name: ProbeTopic}
 	for i, leader := range []int32{0, 1, 2, 0} {
 		found.Partitions = append(found.Partitions, &sarama.PartitionMetadata{ID: int32(i), Replicas: []int32{leader, (leader + 1) % 3}})
 	}
-	got := (&subject{cluster: c}).unled(found)
+	got := (&checker{cluster: c}).missingAssignments(found)
 	if len(got) != 1 || !slices.Equal(got[0], []int32{3, 0, 1}) {
 		t.Errorf("got %v, want a partition that broker 3 leads", got)
 	}
-	if got := (&subject{cluster: c}).unled(&sarama.TopicMetadata{}); len(got) != 4 {
+	if got := (&checker{cluster: c}).missingAssignments(&sarama.TopicMetadata{}); len(got) != 4 {
 		t.Errorf("of no topic: got %v, want a partition for each broker", got)
 	}
 }
 
 // After a broker left, those that stay lead its partitions of the probe topic too.
-func TestMessagesGoThroughBrokersAndNotThroughPartitions(t *testing.T) {
-	if got := leading([]passage{{partition: 0, leader: 0}, {partition: 1, leader: 1}, {partition: 2, leader: 2}, {partition: 3, leader: 0}}); got != 3 {
+func TestLeading_CountsDistinctBrokers(t *testing.T) {
+	if got := leading([]partitionProbe{{partition: 0, leader: 0}, {partition: 1, leader: 1}, {partition: 2, leader: 2}, {partition: 3, leader: 0}}); got != 3 {
 		t.Errorf("got %d leaders, want 3", got)
 	}
 }

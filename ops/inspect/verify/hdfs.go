@@ -22,42 +22,42 @@ const (
 
 // checkHDFS passes if the file system can be written, all DataNodes are live, and every block has
 // the copies that its file asks for, or one on each DataNode.
-func checkHDFS(ctx context.Context, c *subject, r *record) {
-	r.doing("waiting for the NameNode to answer")
+func checkHDFS(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("waiting for the NameNode to answer")
 	spec := hdfs.Of(c.cluster)
 	var view hdfs.View
 	r.fail(settle(ctx, hdfsSettle, func(time.Time) []report.Finding {
 		var v hdfs.View
 		nameNode, err := c.Machine(ctx, spec.NameNode.Machine)
 		if err == nil {
-			c.answered.Store(true)
+			c.anyResponded.Store(true)
 			v, err = spec.Ask(ctx, nameNode)
 		}
 		if err != nil {
 			m := c.machine(spec.NameNode.Machine)
 			return []report.Finding{report.Finding{
 				Machine: m.Name, Found: "HDFS: " + err.Error(), Expected: "a NameNode that answers", Next: logOf(m, hdfs.NameNodeUnit),
-			}.After(err, report.SomeMachine)}
+			}.WithCause(err, report.SomeMachine)}
 		}
 		view = v
-		return judgeHDFS(c.cluster, spec, v)
+		return evalHDFS(c.cluster, spec, v)
 	})...)
 	live := 0
 	for _, d := range spec.DataNodes {
 		node := view.DataNodes[d.Address]
-		r.on(d.Machine)
+		r.addMachines(d.Machine)
 		if node.Live() {
 			live++
 			r.note("%s: %d blocks", d.Machine, node.Blocks)
 		}
 	}
-	if w := tooManyCopies(c.cluster, spec, view); w != "" {
+	if w := replicationWarning(c.cluster, spec, view); w != "" {
 		r.warn(w)
 	}
-	r.sum("%d of %d DataNodes live, %d files, %d blocks", live, len(spec.DataNodes), view.Files, view.Blocks)
+	r.summarize("%d of %d DataNodes live, %d files, %d blocks", live, len(spec.DataNodes), view.Files, view.Blocks)
 }
 
-func judgeHDFS(c inventory.Cluster, spec hdfs.Spec, v hdfs.View) (f []report.Finding) {
+func evalHDFS(c inventory.Cluster, spec hdfs.Spec, v hdfs.View) (f []report.Finding) {
 	nameNode, _ := c.Machine(spec.NameNode.Machine)
 	for _, h := range spec.Judge(v, "") {
 		finding := report.Finding{Machine: nameNode.Name, Found: "HDFS: " + h.Found, Expected: h.Expected, Next: logOf(nameNode, hdfs.NameNodeUnit)}
@@ -78,7 +78,7 @@ func judgeHDFS(c inventory.Cluster, spec hdfs.Spec, v hdfs.View) (f []report.Fin
 
 // tooManyCopies warns of files that ask for more copies than there are DataNodes. Each DataNode has
 // one already: [hdfs.Spec.Judge] finds those that lack more.
-func tooManyCopies(c inventory.Cluster, spec hdfs.Spec, v hdfs.View) string {
+func replicationWarning(c inventory.Cluster, spec hdfs.Spec, v hdfs.View) string {
 	n := len(spec.DataNodes)
 	if v.UnderReplicated == 0 || n >= clientsReplication {
 		return ""

@@ -8,7 +8,7 @@ import (
 	"weir/provision/inventory"
 )
 
-func TestWhatIsWrongWithAFileSystemIsFoundWhereItIs(t *testing.T) {
+func TestEvalHDFS_BlamesCorrectMachine(t *testing.T) {
 	c := article()
 	c.HDFS = &inventory.HDFS{Home: "/opt/weir/hdfs/current", Servers: []inventory.Server{
 		{Name: hdfs.NameNode, Machine: "node1"}, {Name: hdfs.DataNode, Machine: "node1"}, {Name: hdfs.DataNode, Machine: "node2"}, {Name: hdfs.DataNode, Machine: "node3"},
@@ -21,7 +21,7 @@ func TestWhatIsWrongWithAFileSystemIsFoundWhereItIs(t *testing.T) {
 		}
 		return v
 	}
-	if got := judgeHDFS(c, spec, live()); len(got) != 0 {
+	if got := evalHDFS(c, spec, live()); len(got) != 0 {
 		t.Errorf("a sound file system has findings: %+v", got)
 	}
 	for _, w := range []struct {
@@ -36,7 +36,7 @@ func TestWhatIsWrongWithAFileSystemIsFoundWhereItIs(t *testing.T) {
 		t.Run(w.name, func(t *testing.T) {
 			v := live()
 			w.is(&v)
-			got := judgeHDFS(c, spec, v)
+			got := evalHDFS(c, spec, v)
 			if len(got) != 1 || got[0].Machine != w.machine || !strings.Contains(got[0].Found, w.found) || got[0].Expected == "" || got[0].Next == "" {
 				t.Errorf("got %+v, want %q on %s", got, w.found, w.machine)
 			}
@@ -44,7 +44,7 @@ func TestWhatIsWrongWithAFileSystemIsFoundWhereItIs(t *testing.T) {
 	}
 }
 
-func TestFilesThatAskForMoreCopiesThanThereAreDataNodesAreWarnedOf(t *testing.T) {
+func TestReplicationWarning_TooFewDataNodes(t *testing.T) {
 	c := article()
 	c.HDFS = &inventory.HDFS{Home: "/opt/weir/hdfs/current", User: "weir-hdfs", Servers: []inventory.Server{
 		{Name: hdfs.NameNode, Machine: "node1"}, {Name: hdfs.DataNode, Machine: "node1"}, {Name: hdfs.DataNode, Machine: "node2"},
@@ -54,10 +54,10 @@ func TestFilesThatAskForMoreCopiesThanThereAreDataNodesAreWarnedOf(t *testing.T)
 	for _, d := range spec.DataNodes {
 		v.DataNodes[d.Address] = hdfs.Node{State: "In Service"}
 	}
-	if got := judgeHDFS(c, spec, v); len(got) != 0 {
+	if got := evalHDFS(c, spec, v); len(got) != 0 {
 		t.Errorf("each DataNode has a copy, and there are findings: %+v", got)
 	}
-	if got := tooManyCopies(c, spec, v); !strings.Contains(got, "the files of 3 blocks") || !strings.Contains(got, "-setrep 2 /") {
+	if got := replicationWarning(c, spec, v); !strings.Contains(got, "the files of 3 blocks") || !strings.Contains(got, "-setrep 2 /") {
 		t.Errorf("got %q, want the blocks, and the command that helps", got)
 	}
 }

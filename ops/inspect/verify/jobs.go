@@ -28,19 +28,19 @@ const (
 // and page: of what the last publications added, and of everything since counting began if that
 // is at most 100,000 records a partition. Jobs on Spark and in Go that count one topic have equal
 // sums at equal offsets.
-func checkJobs(ctx context.Context, c *subject, r *record) {
-	r.doing("waiting for the jobs to be seen at work")
-	sights, err := c.states(ctx, time.Time{})
+func checkJobs(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("waiting for the jobs to be seen at work")
+	states, err := c.states(ctx, time.Time{})
 	var wg sync.WaitGroup
 	watches := make([]*recount.Watch, len(c.cluster.Jobs))
 	for i, job := range c.cluster.Jobs {
 		if err == nil {
-			r.fail(judgeJob(c.cluster, job, sights)...)
+			r.fail(evalJob(c.cluster, job, states)...)
 		}
-		if isStopped(job, sights) {
+		if isStopped(job, states) {
 			continue // all else would only repeat it
 		}
-		r.on(job.Machine)
+		r.addMachines(job.Machine)
 		switch job.Kind {
 		case kindProducer:
 			wg.Go(func() { checkProducer(ctx, c, job, r) })
@@ -55,13 +55,13 @@ func checkJobs(ctx context.Context, c *subject, r *record) {
 	}
 	wg.Wait()
 	c.compareEngines(ctx, watches, r)
-	r.sum("%s at work", table.Count(len(c.cluster.Jobs), "job"))
+	r.summarize("%s at work", table.Count(len(c.cluster.Jobs), "job"))
 }
 
 // judgeJob looks at the job's unit on its machine.
-func judgeJob(c inventory.Cluster, job inventory.Job, sights []observe.State) []report.Finding {
+func evalJob(c inventory.Cluster, job inventory.Job, states []observe.State) []report.Finding {
 	declared, _ := c.Machine(job.Machine)
-	for _, s := range sights {
+	for _, s := range states {
 		if s.Machine != job.Machine {
 			continue
 		}
@@ -69,7 +69,7 @@ func judgeJob(c inventory.Cluster, job inventory.Job, sights []observe.State) []
 			return []report.Finding{report.Finding{
 				Machine: s.Machine, Found: fmt.Sprintf("job %s cannot be asked: %v", job.Name, s.Err),
 				Expected: "an answer over SSH", Next: sshTo(declared, ""),
-			}.After(s.Err, report.SomeMachine)}
+			}.WithCause(s.Err, report.SomeMachine)}
 		}
 		if u, ok := s.Unit(job.Name); ok && stopped(u) {
 			found := fmt.Sprintf("job %s is stopped", job.Name)
@@ -78,7 +78,7 @@ func judgeJob(c inventory.Cluster, job inventory.Job, sights []observe.State) []
 			}
 			return []report.Finding{{Machine: s.Machine, Found: found, Expected: "a job at work", Next: "ops job start " + job.Name}}
 		} else if ok {
-			f := judgeUnit(declared, u)
+			f := evalUnit(declared, u)
 			for i := range f {
 				f[i].Found = fmt.Sprintf("job %s: %s", job.Name, f[i].Found)
 			}
@@ -89,15 +89,15 @@ func judgeJob(c inventory.Cluster, job inventory.Job, sights []observe.State) []
 }
 
 // isStopped says that somebody has stopped a job.
-func isStopped(job inventory.Job, sights []observe.State) bool {
-	return slices.ContainsFunc(sights, func(s observe.State) bool {
+func isStopped(job inventory.Job, states []observe.State) bool {
+	return slices.ContainsFunc(states, func(s observe.State) bool {
 		u, ok := s.Unit(job.Name)
 		return ok && s.Machine == job.Machine && stopped(u)
 	})
 }
 
 // jobFinding returns a finding about a job on its machine.
-func (c *subject) jobFinding(job inventory.Job, expected, found string, args ...any) report.Finding {
+func (c *checker) jobFinding(job inventory.Job, expected, found string, args ...any) report.Finding {
 	return report.Finding{
 		Machine: job.Machine, Found: fmt.Sprintf("job %s: ", job.Name) + fmt.Sprintf(found, args...),
 		Expected: expected, Next: logOf(c.machine(job.Machine), job.Unit),
@@ -105,9 +105,9 @@ func (c *subject) jobFinding(job inventory.Job, expected, found string, args ...
 }
 
 // seconds returns a declared interval, or a default where none is declared.
-func seconds(declared float64, otherwise time.Duration) time.Duration {
+func seconds(declared float64, fallback time.Duration) time.Duration {
 	if declared <= 0 {
-		return otherwise
+		return fallback
 	}
 	return time.Duration(declared * float64(time.Second))
 }

@@ -19,15 +19,15 @@ import (
 )
 
 // seen holds what the article's cluster reports about itself.
-type seen struct {
+type observed struct {
 	states []observe.State
 	zk     *status.ZooKeeper
 	kafka  *status.Kafka
 }
 
-func healthy() seen {
-	o := seen{kafka: &status.Kafka{Version: "3.9.2", ClusterID: "id", Controller: 1}}
-	var answers []zookeeper.Answer
+func healthy() observed {
+	o := observed{kafka: &status.Kafka{Version: "3.9.2", ClusterID: "id", Controller: 1}}
+	var responses []zookeeper.ProbeResult
 	for i, m := range article().Machines {
 		o.states = append(o.states, observe.State{
 			Machine: m.Name, MyID: string(rune('1' + i)), ClusterID: "id", BrokerID: string(rune('0' + i)),
@@ -42,38 +42,38 @@ func healthy() seen {
 		if i == 2 {
 			mode = zookeeper.Leader
 		}
-		answers = append(answers, zookeeper.Answer{
+		responses = append(responses, zookeeper.ProbeResult{
 			Member: zookeeper.Member{Machine: m.Name, ID: i + 1, Address: m.Address},
 			Status: zookeeper.Status{Mode: mode, ID: i + 1, Membership: []string{
 				"server.1=192.168.1.1:2888:3888:participant", "server.2=192.168.1.2:2888:3888:participant", "server.3=192.168.1.3:2888:3888:participant",
 			}},
 		})
 	}
-	o.zk = ensemble(answers)
+	o.zk = ensemble(responses)
 	return o
 }
 
 // judge returns the findings of the checks that only look.
-func (o seen) judge(c inventory.Cluster) (f []report.Finding) {
+func (o observed) eval(c inventory.Cluster) (f []report.Finding) {
 	for _, s := range o.states {
-		f = append(f, judgeMachine(c, s)...)
+		f = append(f, evalMachine(c, s)...)
 	}
 	if o.zk != nil {
-		f = append(f, judgeEnsemble(c, *o.zk)...)
-		f = append(f, judgeMyIDs(c, o.states)...)
+		f = append(f, evalEnsemble(c, *o.zk)...)
+		f = append(f, evalMyIDs(c, o.states)...)
 	}
-	checked := &subject{cluster: c}
+	checked := &checker{cluster: c}
 	for _, s := range o.states {
 		for _, u := range s.Units {
 			if u.Process != nil {
-				f = append(f, checked.judgeLimits(s, u)...)
+				f = append(f, checked.evalLimits(s, u)...)
 			}
 		}
 		for _, d := range s.Disks {
-			f = append(f, checked.judgeDisk(s.Machine, d)...)
+			f = append(f, checked.evalDisk(s.Machine, d)...)
 		}
 	}
-	return slices.Concat(f, judgeBrokers(c, *o.kafka), judgeIdentity(c, *o.kafka, o.states), judgeVersions(c, o.states), checked.judgeAdvertised(*o.kafka))
+	return slices.Concat(f, evalBrokers(c, *o.kafka), evalIdentity(c, *o.kafka, o.states), evalVersions(c, o.states), checked.evalAdvertised(*o.kafka))
 }
 
 func running(component, name string) observe.Unit {
@@ -87,117 +87,119 @@ func running(component, name string) observe.Unit {
 	return u
 }
 
-func ensemble(answers []zookeeper.Answer) *status.ZooKeeper {
-	z := status.EnsembleOf(answers)
+func ensemble(responses []zookeeper.ProbeResult) *status.ZooKeeper {
+	z := status.EnsembleOf(responses)
 	return &z
 }
 
-func TestAHealthyClusterHasNoFinding(t *testing.T) {
-	if got := healthy().judge(article()); len(got) != 0 {
+func TestEval_HealthyCluster(t *testing.T) {
+	if got := healthy().eval(article()); len(got) != 0 {
 		t.Errorf("got %+v", got)
 	}
 }
 
 // Each way to break the cluster must be found on the machine where it broke.
-func TestWhatIsBrokenIsFoundWhereItBroke(t *testing.T) {
-	room := func(o *seen, d observe.Disk) {
+func TestEval_BlamesCorrectMachine(t *testing.T) {
+	setDisk := func(o *observed, d observe.Disk) {
 		d.Path, d.Component, d.Writable, d.User, d.Owner, d.Mode = "/home/fams/kafka-logs", inventory.KafkaService, true, 999, 999, 0o755
 		o.states[2].Disks = []observe.Disk{d}
 	}
 	tests := []struct {
 		name    string
-		damage  func(o *seen)
+		damage  func(o *observed)
 		machine string
 		found   string
 		next    string
 	}{
-		{"a machine that cannot be reached", func(o *seen) {
+		{"a machine that cannot be reached", func(o *observed) {
 			o.states[1] = observe.State{Machine: "node2", Err: errors.New("no route to host")}
 		}, "node2", "no route to host", "ssh fams@192.168.1.2"},
-		{"a unit that failed", func(o *seen) {
+		{"a unit that failed", func(o *observed) {
 			u := &o.states[0].Units[1]
 			u.Active, u.Sub, u.Result, u.PID, u.Process = "failed", "failed", "oom-kill", 0, nil
 		}, "node1", "weir-kafka.service is failed (failed, oom-kill)", "journalctl -u weir-kafka.service"},
-		{"a unit that is not there", func(o *seen) {
+		{"a unit that is not there", func(o *observed) {
 			u := &o.states[0].Units[0]
 			u.Load, u.Active, u.Sub, u.Enabled, u.PID, u.Process = "not-found", "inactive", "dead", "", 0, nil
 		}, "node1", "weir-zookeeper.service is not-found", "ops up"},
-		{"a job that an old copy of the stack file lacks", func(o *seen) { o.states[1].Jobs = []string{"weir-job-clicks.service"} },
+		{"a job that an old copy of the stack file lacks", func(o *observed) { o.states[1].Jobs = []string{"weir-job-clicks.service"} },
 			"node2", "weir-job-clicks.service is there, and the stack file does not have this job", "systemctl disable --now weir-job-clicks.service"},
-		{"a unit that does not start with its machine", func(o *seen) { o.states[2].Units[1].Enabled = "disabled" },
+		{"a unit that does not start with its machine", func(o *observed) { o.states[2].Units[1].Enabled = "disabled" },
 			"node3", "weir-kafka.service is disabled", "ops up"},
-		{"a process that was stopped by a signal", func(o *seen) { o.states[1].Units[0].Process.State = "T" },
+		{"a process that was stopped by a signal", func(o *observed) { o.states[1].Units[0].Process.State = "T" },
 			"node2", "its process 7 was stopped by a signal", "systemctl kill"},
-		{"a server that does not listen", func(o *seen) { delete(o.states[1].Ports, 9092) },
+		{"a server that does not listen", func(o *observed) { delete(o.states[1].Ports, 9092) },
 			"node2", "nothing listens on port 9092", "weir-kafka.service"},
-		{"a myid changed by hand", func(o *seen) { o.states[2].MyID = "1" },
+		{"a myid changed by hand", func(o *observed) { o.states[2].MyID = "1" },
 			"node3", `/home/fams/zk_data/myid holds "1"`, "ops up"},
-		{"a myid that vanished", func(o *seen) { o.states[2].MyID = "" },
+		{"a myid that vanished", func(o *observed) { o.states[2].MyID = "" },
 			"node3", `myid holds ""`, "ops up"},
-		{"a member that does not serve", func(o *seen) {
-			a := o.zk.Answers()
+		{"a member that does not serve", func(o *observed) {
+			a := o.zk.Responses()
 			a[0].Err = &zookeeper.NotServingError{Answer: "This ZooKeeper instance is not currently serving requests"}
 			o.zk = ensemble(a)
 		}, "node1", "does not serve", "weir-zookeeper.service"},
-		{"an ensemble without a leader", func(o *seen) {
-			a := o.zk.Answers()
+		{"an ensemble without a leader", func(o *observed) {
+			a := o.zk.Responses()
 			a[2].Status.Mode = zookeeper.Follower
 			o.zk = ensemble(a)
 		}, "node1, node2, node3", "0 leaders", "ops status"},
-		{"a member that runs under another's id", func(o *seen) {
-			a := o.zk.Answers()
+		{"a member that runs under another's id", func(o *observed) {
+			a := o.zk.Responses()
 			a[1].Status.ID = 3
 			o.zk = ensemble(a)
 		}, "node2", "id 3", "weir-zookeeper.service"},
-		{"the first member with another ensemble, and not its neighbours", func(o *seen) {
-			a := o.zk.Answers()
+		{"the first member with another ensemble, and not its neighbours", func(o *observed) {
+			a := o.zk.Responses()
 			a[0].Status.Membership = []string{"server.1=192.168.1.1:2888:3888:participant", "server.3=192.168.1.3:2888:3888"}
 			o.zk = ensemble(a)
 		}, "node1", "1=192.168.1.1 3=192.168.1.3", "ops up"},
-		{"a broker that is gone", func(o *seen) {
+		{"a broker that is gone", func(o *observed) {
 			o.kafka.Brokers[2].Answers, o.kafka.Brokers[2].Registered, o.kafka.Brokers[2].Error = false, false, "connection refused"
 		}, "node3", "broker 2 does not answer at 192.168.1.3:9092: connection refused", "journalctl -u weir-kafka.service"},
-		{"a broker that lost its registration", func(o *seen) { o.kafka.Brokers[0].Registered = false },
+		{"a broker that lost its registration", func(o *observed) { o.kafka.Brokers[0].Registered = false },
 			"node1", "broker 0 answers but is not registered", "weir-kafka.service"},
-		{"a broker of another cluster", func(o *seen) { o.kafka.Brokers[0].ClusterID = "other" },
+		{"a broker of another cluster", func(o *observed) { o.kafka.Brokers[0].ClusterID = "other" },
 			"node1", `broker 0 belongs to cluster "other"`, "weir-kafka.service"},
-		{"a broker that follows another controller", func(o *seen) { o.kafka.Brokers[2].Controller = 0 },
+		{"a broker that follows another controller", func(o *observed) { o.kafka.Brokers[2].Controller = 0 },
 			"node3", "broker 2 takes broker 0 for the controller", "weir-kafka.service"},
-		{"a broker that nobody declared", func(o *seen) {
+		{"a broker that nobody declared", func(o *observed) {
 			o.kafka.Undeclared = []status.Registered{{ID: 9, Address: "192.168.1.9:9092"}}
 		}, "192.168.1.9:9092", "broker 9 is registered and not declared", "ops preview"},
-		{"a cluster without a controller", func(o *seen) {
+		{"a cluster without a controller", func(o *observed) {
 			o.kafka.Controller = -1
 			for i := range o.kafka.Brokers {
 				o.kafka.Brokers[i].Controller = -1
 			}
 		}, "node1, node2, node3", "the controller is broker -1", "ops status"},
-		{"data of another cluster", func(o *seen) { o.states[1].ClusterID = "theirs" },
+		{"data of another cluster", func(o *observed) { o.states[1].ClusterID = "theirs" },
 			"node2", `meta.properties says that the data is cluster "theirs"'s`, "weir-kafka.service"},
-		{"data of another broker", func(o *seen) { o.states[1].BrokerID = "2" },
+		{"data of another broker", func(o *observed) { o.states[1].BrokerID = "2" },
 			"node2", "the data is broker 2's", "weir-kafka.service"},
-		{"a broker of another version than its neighbours", func(o *seen) { o.states[0].Units[1].Process.Version = "3.8.0" },
+		{"a broker of another version than its neighbours", func(o *observed) { o.states[0].Units[1].Process.Version = "3.8.0" },
 			"node1", "runs Kafka 3.8.0", "ops preview"},
-		{"an address that nobody declared", func(o *seen) { o.kafka.Brokers[1].Advertised = "10.9.9.9:9092" },
+		{"an address that nobody declared", func(o *observed) { o.kafka.Brokers[1].Advertised = "10.9.9.9:9092" },
 			"node2", "broker 1 advertises 10.9.9.9:9092", "ops preview"},
-		{"a limit that was lowered", func(o *seen) { o.states[0].Units[1].Process.Limit = 1024 },
+		{"a limit that was lowered", func(o *observed) { o.states[0].Units[1].Process.Limit = 1024 },
 			"node1", "weir-kafka.service may open 1024 files", "systemctl cat"},
-		{"a process close to its limit", func(o *seen) { o.states[0].Units[0].Process.Files = 16000 },
+		{"a process close to its limit", func(o *observed) { o.states[0].Units[0].Process.Files = 16000 },
 			"node1", "has 16000 files open of at most 16384", "weir-zookeeper.service"},
-		{"a process close to the kernel's limit of maps", func(o *seen) { o.states[2].Units[1].Process.Maps = 60000 },
+		{"a process close to the kernel's limit of maps", func(o *observed) { o.states[2].Units[1].Process.Maps = 60000 },
 			"node3", "60000 memory maps of at most 65530", "max_map_count"},
-		{"a disk that is too small", func(o *seen) { room(o, observe.Disk{Total: 200 << 20, Free: 150 << 20}) },
+		{"a disk that is too small", func(o *observed) { setDisk(o, observe.Disk{Total: 200 << 20, Free: 150 << 20}) },
 			"node3", "/home/fams/kafka-logs has 150 MiB free of 200 MiB", "df -h"},
-		{"a disk that is nearly full", func(o *seen) { room(o, observe.Disk{Total: 100 << 30, Free: 9 << 30}) },
+		{"a disk that is nearly full", func(o *observed) { setDisk(o, observe.Disk{Total: 100 << 30, Free: 9 << 30}) },
 			"node3", "9.0 GiB free of 100.0 GiB", "df -h"},
-		{"a disk without inodes", func(o *seen) { room(o, observe.Disk{Total: 100 << 30, Free: 50 << 30, Inodes: 1000, FreeInodes: 10}) },
+		{"a disk without inodes", func(o *observed) {
+			setDisk(o, observe.Disk{Total: 100 << 30, Free: 50 << 30, Inodes: 1000, FreeInodes: 10})
+		},
 			"node3", "10 of 1000 inodes free", "df -h"},
-		{"a disk that is read-only", func(o *seen) {
-			room(o, observe.Disk{Total: 100 << 30, Free: 50 << 30})
+		{"a disk that is read-only", func(o *observed) {
+			setDisk(o, observe.Disk{Total: 100 << 30, Free: 50 << 30})
 			o.states[2].Disks[0].Writable = false
 		}, "node3", "/home/fams/kafka-logs is read-only", "df -h"},
-		{"a directory that belongs to somebody else", func(o *seen) {
-			room(o, observe.Disk{Total: 100 << 30, Free: 50 << 30})
+		{"a directory that belongs to somebody else", func(o *observed) {
+			setDisk(o, observe.Disk{Total: 100 << 30, Free: 50 << 30})
 			o.states[2].Disks[0].Owner = 0
 		}, "node3", "/home/fams/kafka-logs belongs to user 0", "df -h"},
 	}
@@ -205,7 +207,7 @@ func TestWhatIsBrokenIsFoundWhereItBroke(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			o := healthy()
 			tt.damage(&o)
-			got := o.judge(article())
+			got := o.eval(article())
 			if len(got) != 1 {
 				t.Fatalf("got %d findings, want 1: %+v", len(got), got)
 			}
@@ -217,19 +219,19 @@ func TestWhatIsBrokenIsFoundWhereItBroke(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoFaultIsNotFound(t *testing.T) {
+func TestEval_NoFalsePositives(t *testing.T) {
 	tests := []struct {
 		name   string
-		change func(o *seen)
+		change func(o *observed)
 	}{
-		{"a container whose engine allows fewer open files", func(o *seen) {
+		{"a container whose engine allows fewer open files", func(o *observed) {
 			o.states[0].Files, o.states[0].Units[0].Process.Limit, o.states[0].Units[1].Process.Limit = 4096, 4096, 4096
 		}},
-		{"a tenth of a large disk", func(o *seen) {
+		{"a tenth of a large disk", func(o *observed) {
 			o.states[0].Disks = []observe.Disk{{Total: 10 << 40, Free: 60 << 30, Writable: true, User: -1}}
 		}},
-		{"a member that does not tell its ensemble", func(o *seen) {
-			a := o.zk.Answers()
+		{"a member that does not tell its ensemble", func(o *observed) {
+			a := o.zk.Responses()
 			a[1].Status.Membership = nil
 			o.zk = ensemble(a)
 		}},
@@ -237,20 +239,20 @@ func TestWhatIsNoFaultIsNotFound(t *testing.T) {
 	for _, tt := range tests {
 		o := healthy()
 		tt.change(&o)
-		if got := o.judge(article()); len(got) != 0 {
+		if got := o.eval(article()); len(got) != 0 {
 			t.Errorf("%s: got %+v", tt.name, got)
 		}
 	}
 }
 
-func TestWithoutZooKeeperAnyBrokerMayBeCalledController(t *testing.T) {
+func TestEvalBrokers_AllowsAnyControllerWithoutZooKeeper(t *testing.T) {
 	c, o := article(), healthy()
 	c.ZooKeeper, o.zk = nil, nil
 	for i := range o.states {
 		o.states[i].Units = o.states[i].Units[1:]
 	}
 	o.kafka.Brokers[0].Controller = 2
-	if got := o.judge(c); len(got) != 0 {
+	if got := o.eval(c); len(got) != 0 {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -266,7 +268,7 @@ func topicOf(name string) status.Topic {
 	return t
 }
 
-func TestPartitionsAreJudged(t *testing.T) {
+func TestEvalPartitions(t *testing.T) {
 	tests := []struct {
 		name    string
 		damage  func(topics []status.Topic)
@@ -300,20 +302,20 @@ func TestPartitionsAreJudged(t *testing.T) {
 			topics[1].Internal = true
 			tt.damage(topics)
 			c := article()
-			wantFinding(t, slices.Concat(judgeReplicas(c, topics, nil), judgeMinISR(c, topics, settings{}), judgeInternal(c, topics)), tt.machine, tt.found)
+			wantFinding(t, slices.Concat(evalReplicas(c, topics, nil), evalMinISR(c, topics, settings{}), evalInternal(c, topics)), tt.machine, tt.found)
 		})
 	}
 }
 
 // Without a majority of the controllers, brokers go on naming leaders that are off.
-func TestLeadersThatDoNotAnswerAreFound(t *testing.T) {
+func TestEvalUnresponsiveLeaders(t *testing.T) {
 	k := status.Kafka{Brokers: []status.Broker{{ID: 0, Machine: "node1", Answers: true}, {ID: 2, Machine: "node3"}}}
-	wantFinding(t, judgeSilentLeaders(article(), k, []status.Topic{topicOf("clicks")}), "node3", "broker 2 leads partition clicks-2, and does not answer")
+	wantFinding(t, evalUnresponsiveLeaders(article(), k, []status.Topic{topicOf("clicks")}), "node3", "broker 2 leads partition clicks-2, and does not answer")
 	k.Brokers[1].Answers = true
-	wantFinding(t, judgeSilentLeaders(article(), k, []status.Topic{topicOf("clicks")}), "", "")
+	wantFinding(t, evalUnresponsiveLeaders(article(), k, []status.Topic{topicOf("clicks")}), "", "")
 }
 
-func TestAPartitionInOneRackIsFoundWhereThereAreSeveral(t *testing.T) {
+func TestEvalRacks_ReportsSingleRackPartition(t *testing.T) {
 	for _, c := range []struct{ name, racks, machine, found string }{
 		{"no racks", "---", "", ""},
 		{"one rack", "aaa", "", ""},
@@ -326,44 +328,44 @@ func TestAPartitionInOneRackIsFoundWhereThereAreSeveral(t *testing.T) {
 				k.Brokers[i].Rack = strings.Trim(string(rack), "-")
 			}
 			topic := status.Topic{Name: "t", Exists: true, Partitions: []status.Partition{{ID: 0, Replicas: []int32{0, 1}}, {ID: 1, Replicas: []int32{1, 2}}, {ID: 2, Replicas: []int32{0}}}}
-			wantFinding(t, judgeRacks(article(), *k, []status.Topic{topic}), c.machine, c.found)
+			wantFinding(t, evalRacks(article(), *k, []status.Topic{topic}), c.machine, c.found)
 		})
 	}
 }
 
-func TestPartitionsThatRefuseWritesAreFoundWhereReplicasAreMissing(t *testing.T) {
+func TestEvalMinISR_BlamesMissingReplicas(t *testing.T) {
 	topics := []status.Topic{topicOf("user-behavior-topic")}
 	topics[0].Partitions[1].ISR = []int32{1}
-	s := settings{topics: map[string]topicSettings{"user-behavior-topic": {inForce: map[string]string{minISRSetting: "2"}}}}
-	wantFinding(t, judgeMinISR(article(), topics, s), "node1, node3", "partition user-behavior-topic-1 refuse writes")
+	s := settings{topics: map[string]topicSettings{"user-behavior-topic": {effective: map[string]string{minISRSetting: "2"}}}}
+	wantFinding(t, evalMinISR(article(), topics, s), "node1, node3", "partition user-behavior-topic-1 refuse writes")
 }
 
 // What min.insync.replicas asks for beyond the replicas is refused by old Kafka, and
 // not asked for by today's.
-func TestMoreInSyncThanThereAreReplicasIsJudgedByVersion(t *testing.T) {
+func TestEvalMinISR_AboveReplicationFactor(t *testing.T) {
 	topics := []status.Topic{topicOf("user-behavior-topic")}
-	s := settings{topics: map[string]topicSettings{"user-behavior-topic": {inForce: map[string]string{minISRSetting: "4"}}}}
+	s := settings{topics: map[string]topicSettings{"user-behavior-topic": {effective: map[string]string{minISRSetting: "4"}}}}
 	c := article()
-	wantFinding(t, judgeMinISR(c, topics, s), "", "")
+	wantFinding(t, evalMinISR(c, topics, s), "", "")
 	c.Kafka.Version = "0.8.2.1"
-	wantFinding(t, judgeMinISR(c, topics, s), "node1, node2, node3", "user-behavior-topic-2) refuse writes")
+	wantFinding(t, evalMinISR(c, topics, s), "node1, node2, node3", "user-behavior-topic-2) refuse writes")
 }
 
-func TestTopicsThatWillRefuseWritesWhileABrokerIsAwayAreWarnedOf(t *testing.T) {
+func TestNeedsAllWarnings(t *testing.T) {
 	topics := []status.Topic{topicOf("user-behavior-topic"), topicOf("__consumer_offsets"), topicOf("meant"), topicOf(cluster.ReceiptPrefix + "x")}
 	s := settings{topics: map[string]topicSettings{}}
 	for _, topic := range topics {
-		s.topics[topic.Name] = topicSettings{inForce: map[string]string{minISRSetting: "2"}}
+		s.topics[topic.Name] = topicSettings{effective: map[string]string{minISRSetting: "2"}}
 	}
 	c := article()
-	if _, got := needingAll(c, topics, s); len(got) > 0 {
+	if _, got := needsAllWarnings(c, topics, s); len(got) > 0 {
 		t.Errorf("each can miss one replica: got %q", got)
 	}
 	for i := range topics {
-		s.topics[topics[i].Name] = topicSettings{inForce: map[string]string{minISRSetting: "3"}}
+		s.topics[topics[i].Name] = topicSettings{effective: map[string]string{minISRSetting: "3"}}
 	}
 	c.Topics = append(c.Topics, inventory.Topic{Name: "meant", NeedsAllReplicas: true})
-	_, got := needingAll(c, topics, s)
+	_, got := needsAllWarnings(c, topics, s)
 	if len(got) != 2 || !strings.HasPrefix(got[0], "topic user-behavior-topic needs all of its 3 replicas") || !strings.HasPrefix(got[1], "topic __consumer_offsets") {
 		t.Errorf("got %q, want the declared topic and that of offsets", got)
 	}
@@ -385,7 +387,7 @@ func wantFinding(t *testing.T, got []report.Finding, machine, found string) {
 	}
 }
 
-func TestTopicsAreJudged(t *testing.T) {
+func TestEvalTopics(t *testing.T) {
 	tests := []struct {
 		name    string
 		damage  func(topics []status.Topic, s *settings)
@@ -403,13 +405,13 @@ func TestTopicsAreJudged(t *testing.T) {
 			ts[0].Partitions[1].Replicas, ts[0].Partitions[1].ISR = []int32{1, 2}, []int32{1, 2}
 		}, "node1, node2, node3", "partition user-behavior-topic-1 has 2 replicas"},
 		{"a setting that nobody declared", func(_ []status.Topic, s *settings) {
-			s.topics["user-behavior-topic"].own["retention.ms"] = "1000"
+			s.topics["user-behavior-topic"].overrides["retention.ms"] = "1000"
 		}, "node1, node2, node3", "retention.ms=1000"},
 		{"unclean elections allowed on the brokers", func(_ []status.Topic, s *settings) {
-			s.topics["user-behavior-topic"].inForce[uncleanSetting] = "true"
+			s.topics["user-behavior-topic"].effective[uncleanSetting] = "true"
 		}, "node1, node2, node3", "unclean.leader.election.enable=true"},
 		{"the brokers' default of what must be in sync changed", func(_ []status.Topic, s *settings) {
-			s.topics["user-behavior-topic"].inForce[minISRSetting] = "1"
+			s.topics["user-behavior-topic"].effective[minISRSetting] = "1"
 		}, "node1, node2, node3", "min.insync.replicas=1"},
 		{"a leader moved off the preferred one", func(ts []status.Topic, _ *settings) { ts[0].Partitions[1].Leader = 0 },
 			"node2", "broker 1 does not lead partition user-behavior-topic-1, as it should"},
@@ -417,7 +419,7 @@ func TestTopicsAreJudged(t *testing.T) {
 			ts[0].Partitions[1].Leader, ts[0].Partitions[1].Replicas = 0, []int32{0, 1, 2}
 		}, "node2", "broker 1 is meant to lead no partition of user-behavior-topic"},
 		{"a throttle of a topic left over", func(_ []status.Topic, s *settings) {
-			s.topics["other"] = topicSettings{inForce: map[string]string{broker.TopicThrottles[0]: "0:1"}}
+			s.topics["other"] = topicSettings{effective: map[string]string{broker.TopicThrottles[0]: "0:1"}}
 		}, "node1, node2, node3", "topic other: a throttle was left, leader.replication.throttled.replicas=0:1"},
 		{"a throttle of a broker left over", func(_ []status.Topic, s *settings) {
 			s.throttled["node3"] = []string{"leader.replication.throttled.rate=1000"}
@@ -434,58 +436,58 @@ func TestTopicsAreJudged(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			s := settings{throttled: map[string][]string{}, moving: map[string][]int32{}, topics: map[string]topicSettings{
-				"user-behavior-topic": {own: map[string]string{}, inForce: map[string]string{minISRSetting: "2", uncleanSetting: "false"}},
+				"user-behavior-topic": {overrides: map[string]string{}, effective: map[string]string{minISRSetting: "2", uncleanSetting: "false"}},
 			}}
 			topics := []status.Topic{topicOf("user-behavior-topic"), topicOf("__consumer_offsets")}
 			tt.damage(topics, &s)
 			c := article()
 			c.Kafka.MinInsyncReplicas = 2
-			wantFinding(t, judgeTopics(c, topics, s), tt.machine, tt.found)
+			wantFinding(t, evalTopics(c, topics, s), tt.machine, tt.found)
 		})
 	}
 }
 
-func TestClocksAreComparedWithEachOther(t *testing.T) {
-	at := func(machine, name string, skew, doubt time.Duration) timepiece {
-		return timepiece{machine, name, observe.Offset{Least: skew - doubt, Most: skew + doubt, Known: true}}
+func TestEvalClocks_ComparesWithMedian(t *testing.T) {
+	at := func(machine, name string, skew, uncertainty time.Duration) clockSample {
+		return clockSample{machine, name, observe.Offset{Least: skew - uncertainty, Most: skew + uncertainty, Known: true}}
 	}
 	const ms = time.Millisecond
 	tests := []struct {
 		name           string
-		all            []timepiece
+		all            []clockSample
 		machine, found string
 	}{
-		{"all agree", []timepiece{at("node1", "its clock", 0, ms), at("node2", "its clock", 20*ms, ms), at("node3", "its clock", -30*ms, ms)}, "", ""},
-		{"one is ahead", []timepiece{at("node1", "its clock", 0, ms), at("node2", "the clock of broker 1", time.Minute, ms), at("node3", "its clock", 0, ms)},
+		{"all agree", []clockSample{at("node1", "its clock", 0, ms), at("node2", "its clock", 20*ms, ms), at("node3", "its clock", -30*ms, ms)}, "", ""},
+		{"one is ahead", []clockSample{at("node1", "its clock", 0, ms), at("node2", "the clock of broker 1", time.Minute, ms), at("node3", "its clock", 0, ms)},
 			"node2", "the clock of broker 1 is 1m0s ahead of the others"},
-		{"this computer's is wrong", []timepiece{at("node1", "its clock", time.Hour, ms), at("node2", "its clock", time.Hour, ms), at("node3", "its clock", time.Hour, ms)}, "", ""},
-		{"one answers slowly", []timepiece{at("node1", "its clock", 0, ms), at("node2", "its clock", 2*time.Second, 2*time.Second), at("node3", "its clock", 0, ms)}, "", ""},
+		{"this computer's is wrong", []clockSample{at("node1", "its clock", time.Hour, ms), at("node2", "its clock", time.Hour, ms), at("node3", "its clock", time.Hour, ms)}, "", ""},
+		{"one answers slowly", []clockSample{at("node1", "its clock", 0, ms), at("node2", "its clock", 2*time.Second, 2*time.Second), at("node3", "its clock", 0, ms)}, "", ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			got, _ := (&subject{cluster: article()}).judgeClocks(tt.all)
+			got, _ := (&checker{cluster: article()}).evalClocks(tt.all)
 			wantFinding(t, got, tt.machine, tt.found)
 		})
 	}
 }
 
-func TestReplicasAndEndsAreJudged(t *testing.T) {
-	records := []held{{5, "a"}, {6, "b"}}
+func TestEvalOffsets(t *testing.T) {
+	records := []storedRecord{{5, "a"}, {6, "b"}}
 	tests := []struct {
 		name  string
-		p     passage
+		p     partitionProbe
 		found string
 	}{
-		{"as sent", passage{from: 5, to: 7, records: records}, ""},
-		{"a record missing", passage{from: 5, to: 8, records: records}, "advanced from offset 5 to 8 and holds 2 records"},
-		{"a gap", passage{from: 5, to: 7, records: []held{{5, "a"}, {9, "b"}}}, "holds offset 9 where 6 should be"},
-		{"not written", passage{err: errors.New("no leader")}, "no leader"},
+		{"as sent", partitionProbe{from: 5, to: 7, records: records}, ""},
+		{"a record missing", partitionProbe{from: 5, to: 8, records: records}, "advanced from offset 5 to 8 and holds 2 records"},
+		{"a gap", partitionProbe{from: 5, to: 7, records: []storedRecord{{5, "a"}, {9, "b"}}}, "holds offset 9 where 6 should be"},
+		{"not written", partitionProbe{err: errors.New("no leader")}, "no leader"},
 	}
 	for _, tt := range tests {
 		tt.p.leader = 1
-		wantFinding(t, (&subject{cluster: article()}).judgeEnd(tt.p), "node2", tt.found)
+		wantFinding(t, (&checker{cluster: article()}).evalOffsets(tt.p), "node2", tt.found)
 	}
-	if got := difference([]held{{5, "a"}, {6, "x"}}, records); !strings.Contains(got, `at offset 6 it holds offset 6, "x", and not "b"`) {
+	if got := difference([]storedRecord{{5, "a"}, {6, "x"}}, records); !strings.Contains(got, `at offset 6 it holds offset 6, "x", and not "b"`) {
 		t.Errorf("got %q", got)
 	}
 	if got := difference(records[:1], records); got != "1 records of 2" {
@@ -493,19 +495,19 @@ func TestReplicasAndEndsAreJudged(t *testing.T) {
 	}
 }
 
-func TestAGroupIsJudgedOnItsCoordinatorsMachine(t *testing.T) {
-	c := &subject{cluster: article()}
-	wantFinding(t, c.judgeTurn(turn{group: "g", coordinator: 2, committed: 7, fetched: 7}), "", "")
-	wantFinding(t, c.judgeTurn(turn{group: "g", coordinator: 2, committed: 7, fetched: 6}), "node3", "offset 7 was committed, and 6 came back")
-	wantFinding(t, c.judgeTurn(turn{group: "g", coordinator: -1, err: errors.New("no coordinator")}), "node1, node2, node3", "no coordinator")
+func TestEvalCommit_BlamesCoordinator(t *testing.T) {
+	c := &checker{cluster: article()}
+	wantFinding(t, c.evalCommit(commitResult{group: "g", coordinator: 2, committed: 7, fetched: 7}), "", "")
+	wantFinding(t, c.evalCommit(commitResult{group: "g", coordinator: 2, committed: 7, fetched: 6}), "node3", "offset 7 was committed, and 6 came back")
+	wantFinding(t, c.evalCommit(commitResult{group: "g", coordinator: -1, err: errors.New("no coordinator")}), "node1, node2, node3", "no coordinator")
 }
 
-func TestEachBrokerCoordinatesAGroup(t *testing.T) {
+func TestGroupNames_OnePerCoordinator(t *testing.T) {
 	offsets := status.Topic{Name: offsetsTopic, Exists: true}
 	for p := range int32(50) {
 		offsets.Partitions = append(offsets.Partitions, status.Partition{ID: p, Leader: p % 3})
 	}
-	c := &subject{cluster: article(), run: "1700000000-abc"}
+	c := &checker{cluster: article(), run: "1700000000-abc"}
 	names := c.groupNames([]status.Topic{offsets})
 	leaders := map[int32]bool{}
 	for _, name := range names {
@@ -520,7 +522,7 @@ func TestEachBrokerCoordinatesAGroup(t *testing.T) {
 }
 
 // The hashes are Java's; "polygenelubricants" has the smallest number there is.
-func TestAGroupsPartitionIsKafkas(t *testing.T) {
+func TestGroupPartition_MatchesKafka(t *testing.T) {
 	for group, want := range map[string]int{"": 0, "a": 97 % 50, "hello": 99162322 % 50, "polygenelubricants": 0} {
 		if got := groupPartition(group, 50); got != want {
 			t.Errorf("group %q: got %d, want %d", group, got, want)
@@ -528,41 +530,41 @@ func TestAGroupsPartitionIsKafkas(t *testing.T) {
 	}
 }
 
-func TestAJobsUnitIsJudgedOnItsMachine(t *testing.T) {
+func TestEvalJob(t *testing.T) {
 	c := article()
 	u := running("producer", "weir-producer.service")
 	u.Active, u.Sub, u.PID, u.Process = "inactive", "dead", 0, nil
-	sights := []observe.State{{Machine: "node1", Units: []observe.Unit{u}}}
-	wantFinding(t, judgeJob(c, c.Jobs[0], sights), "node1", "job producer is stopped")
-	sights[0].Units[0] = running("producer", "weir-producer.service")
-	wantFinding(t, judgeJob(c, c.Jobs[0], sights), "", "")
-	sights[0] = observe.State{Machine: "node1", Err: errors.New("no route to host")}
-	wantFinding(t, judgeJob(c, c.Jobs[0], sights), "node1", "job producer cannot be asked: no route to host")
+	states := []observe.State{{Machine: "node1", Units: []observe.Unit{u}}}
+	wantFinding(t, evalJob(c, c.Jobs[0], states), "node1", "job producer is stopped")
+	states[0].Units[0] = running("producer", "weir-producer.service")
+	wantFinding(t, evalJob(c, c.Jobs[0], states), "", "")
+	states[0] = observe.State{Machine: "node1", Err: errors.New("no route to host")}
+	wantFinding(t, evalJob(c, c.Jobs[0], states), "node1", "job producer cannot be asked: no route to host")
 }
 
-func TestAPassageIsJudgedOnItsLeadersMachine(t *testing.T) {
-	c := &subject{cluster: article()}
+func TestEvalProbe_BlamesLeader(t *testing.T) {
+	c := &checker{cluster: article()}
 	lost := newTally(probeMessages)
 	for seq := range probeMessages - 1 {
 		lost.add(seq)
 	}
 	tests := []struct {
 		name string
-		p    passage
+		p    partitionProbe
 		want string
 	}{
-		{"a message lost", passage{partition: 1, leader: 1, tally: lost, acked: latencies{time.Millisecond}}, "1 lost"},
-		{"not acknowledged", passage{partition: 1, leader: 1, tally: newTally(probeMessages), err: errors.New("not enough in-sync replicas")}, "not enough in-sync replicas"},
+		{"a message lost", partitionProbe{partition: 1, leader: 1, tally: lost, acked: latencies{time.Millisecond}}, "1 lost"},
+		{"not acknowledged", partitionProbe{partition: 1, leader: 1, tally: newTally(probeMessages), err: errors.New("not enough in-sync replicas")}, "not enough in-sync replicas"},
 	}
 	for _, tt := range tests {
-		got := c.judgePassage(tt.p)
+		got := c.evalProbe(tt.p)
 		if len(got) != 1 || got[0].Machine != "node2" || !strings.Contains(got[0].Found, tt.want) {
 			t.Errorf("%s: got %+v, want a finding on node2 that says %q", tt.name, got, tt.want)
 		}
 	}
 }
 
-func TestEachBrokerGetsAPartitionToLead(t *testing.T) {
+func TestAssign_OnePartitionPerBroker(t *testing.T) {
 	tests := []struct {
 		name    string
 		brokers []int32
@@ -580,31 +582,31 @@ func TestEachBrokerGetsAPartitionToLead(t *testing.T) {
 	}
 }
 
-func TestABrokerThatLeadsNothingIsNamed(t *testing.T) {
-	c := &subject{cluster: article()}
-	got := c.leaderless(map[int32]int32{0: 0, 1: 1, 2: 0})
+func TestIdleBrokers(t *testing.T) {
+	c := &checker{cluster: article()}
+	got := c.idleBrokers(map[int32]int32{0: 0, 1: 1, 2: 0})
 	if len(got) != 1 || got[0].Machine != "node3" || !strings.Contains(got[0].Found, "broker 2 leads no partition") {
 		t.Errorf("got %+v", got)
 	}
 }
 
-func TestAServiceThatRunsAtThisInstantIsJudgedByItsRestarts(t *testing.T) {
+func TestEvalRestarts_DetectsCrashLoop(t *testing.T) {
 	c := article()
 	u := running("exporter", "weir-job-exporter.service")
-	judge := func(restarts int64, since time.Duration) []report.Finding {
+	eval := func(restarts int64, since time.Duration) []report.Finding {
 		u.Restarts, u.Since = restarts, since
-		return judgeRestarts(c, observe.State{Machine: "node1", Units: []observe.Unit{u}})
+		return evalRestarts(c, observe.State{Machine: "node1", Units: []observe.Unit{u}})
 	}
-	wantFinding(t, judge(53, 6*time.Second), "node1", "weir-job-exporter.service ended and was restarted 53 times, last 6 s ago")
-	wantFinding(t, judge(53, time.Hour), "", "")
-	if f := judge(0, 3*time.Second); len(f) != 1 || f[0].Found != "" {
+	wantFinding(t, eval(53, 6*time.Second), "node1", "weir-job-exporter.service ended and was restarted 53 times, last 6 s ago")
+	wantFinding(t, eval(53, time.Hour), "", "")
+	if f := eval(0, 3*time.Second); len(f) != 1 || f[0].Found != "" {
 		t.Errorf("just started: got %+v, want that it is looked at again", f)
 	}
 	u.Active, u.Sub = "activating", "auto-restart"
-	wantFinding(t, judge(0, 0), "node1", "weir-job-exporter.service has ended, and will be restarted")
+	wantFinding(t, eval(0, 0), "node1", "weir-job-exporter.service has ended, and will be restarted")
 }
 
-func TestTheVersionIsThatOfTheProcess(t *testing.T) {
+func TestRunningVersions(t *testing.T) {
 	o := healthy()
 	o.states[1].Units[1].Process.Version = "4.4.0"
 	if got := runningVersions(o.states); got != "3.9.2 and 4.4.0" {

@@ -20,25 +20,25 @@ const (
 
 // checkKeyStores passes if Kafka's own code, run on each machine, loads the key stores and trust stores that are on disk now and
 // the nodes would accept each other with them. It also fails for a renewed file that the machine has rejected.
-func checkKeyStores(ctx context.Context, c *subject, r *record) {
-	r.doing("loading the key stores on the machines")
+func checkKeyStores(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("loading the key stores on the machines")
 	k := c.cluster.Kafka
 	var wg sync.WaitGroup
 	for _, m := range c.cluster.Machines {
 		if _, broker := k.Brokers[m.Name]; broker || k.Controllers != nil && k.Controllers.Has(m.Name) {
-			r.on(m.Name)
+			r.addMachines(m.Name)
 			wg.Go(func() { c.keyStoresOf(ctx, m.Name, r) })
 		}
 	}
 	wg.Wait()
-	r.sum("no key store or trust store would prevent a restart")
+	r.summarize("no key store or trust store would prevent a restart")
 }
 
-func (c *subject) keyStoresOf(ctx context.Context, machine string, r *record) {
+func (c *checker) keyStoresOf(ctx context.Context, machine string, r *recorder) {
 	bounded, cancel := c.bounded(ctx, keyStoresBound, "no result within")
 	defer cancel()
 	found, err := kafka.StoreChecker(c.cluster.Kafka.Home).Verify(bounded, c.On(machine))
-	if err != nil && bounded.Err() != nil && ctx.Err() == nil && c.witnesses.heard(machine) { // a busy machine is not a fault
+	if err != nil && bounded.Err() != nil && ctx.Err() == nil && c.responders.responded(machine) { // a busy machine is not a fault
 		r.warn("key stores on " + machine + " were not checked in time; run ops verify --only keystores")
 		return
 	}
@@ -47,10 +47,10 @@ func (c *subject) keyStoresOf(ctx context.Context, machine string, r *record) {
 		return
 	}
 	if err != nil {
-		r.fail(c.unseen([]observe.State{{Machine: machine, Err: err}})...)
+		r.fail(c.unprobedMachines([]observe.State{{Machine: machine, Err: err}})...)
 		return
 	}
-	c.answered.Store(true)
+	c.anyResponded.Store(true)
 	if found.Unsupported {
 		r.warn("key stores on " + machine + " are not validated, because its Java runtime does not have the module jdk.compiler")
 	}

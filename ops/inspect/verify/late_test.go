@@ -50,7 +50,7 @@ func busyCluster(t *testing.T, silent string) *connect.Session {
 	return s
 }
 
-func TestAMachineThatIsSlowIsNotBroken(t *testing.T) {
+func TestRun_SlowMachineIsUnknownNotFailed(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		silent  string
@@ -85,7 +85,7 @@ func TestAMachineThatIsSlowIsNotBroken(t *testing.T) {
 	}
 }
 
-func TestWhoAnsweredIsKnownAtTheEnd(t *testing.T) {
+func TestMarkUnknown_DependsOnResponders(t *testing.T) {
 	slow := func(of report.Party) []report.Finding {
 		return []report.Finding{{Machine: "node2", Found: "not done", Late: of}}
 	}
@@ -97,20 +97,20 @@ func TestWhoAnsweredIsKnownAtTheEnd(t *testing.T) {
 			{Name: "clock", Outcome: report.OK},
 		}
 	}
-	c := &subject{cluster: article()}
+	c := &checker{cluster: article()}
 	for _, step := range []struct {
 		name    string
-		hear    func()
+		respond func()
 		unknown string
 	}{
 		{"nobody", func() {}, ""},
-		{"the machine", func() { c.witnesses.machine("node2") }, "disk"},
-		{"its broker, whose records others must have", func() { c.witnesses.broker("node2") }, "disk"},
-		{"all brokers", func() { c.witnesses.broker("node1"); c.witnesses.broker("node3") }, "disk probe"},
+		{"the machine", func() { c.responders.machine("node2") }, "disk"},
+		{"its broker, whose records others must have", func() { c.responders.broker("node2") }, "disk"},
+		{"all brokers", func() { c.responders.broker("node1"); c.responders.broker("node3") }, "disk probe"},
 	} {
-		step.hear()
+		step.respond()
 		all := results()
-		c.doubt(all)
+		c.markUnknown(all)
 		var unknown []string
 		for _, r := range all {
 			if r.Unknown {
@@ -124,7 +124,7 @@ func TestWhoAnsweredIsKnownAtTheEnd(t *testing.T) {
 }
 
 // A check that runs alone knows of no broker that it lives.
-func TestBrokersThatNobodyAskedAreAskedBeforeTheyAreBlamed(t *testing.T) {
+func TestPingBrokers_AvoidsBlamingLiveBroker(t *testing.T) {
 	cluster := inventory.Cluster{
 		Name: "c", Machines: []inventory.Machine{{Name: "m", Address: "127.0.0.1"}},
 		Kafka: &inventory.Kafka{Version: "3.9.2", Port: recordstest.Serve(t, recordstest.Log{}), Brokers: map[string]int32{"m": 1}},
@@ -134,18 +134,18 @@ func TestBrokersThatNobodyAskedAreAskedBeforeTheyAreBlamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	c := &subject{Session: s, cluster: cluster, ctx: t.Context()}
+	c := &checker{Session: s, cluster: cluster, ctx: t.Context()}
 	late := []report.Result{{Name: "probe", Outcome: report.Failed, Findings: []report.Finding{{Machine: "m", Late: report.AllBrokers}}}}
-	c.callBrokers(late)
-	if c.doubt(late); !late[0].Unknown {
+	c.pingBrokers(late)
+	if c.markUnknown(late); !late[0].Unknown {
 		t.Error("the broker answers, and is blamed for what was not done in time")
 	}
 }
 
-func TestWhatWasNotDoneInTimeIsLookedAtAgain(t *testing.T) {
+func TestReport_TimedOutCheckCanBeRetried(t *testing.T) {
 	late := report.Report{Checks: []report.Result{{Name: "machines", Outcome: report.OK}, {Name: "probe", Outcome: report.Failed, Unknown: true}}}
-	late.Judge()
-	if !late.Late() || late.ExitCode() != exit.Failed || !strings.Contains(late.Error, "probe") || strings.Join(late.Unhealthy(), " ") != "probe" {
+	late.Conclude()
+	if !late.TimedOut() || late.ExitCode() != exit.Failed || !strings.Contains(late.Error, "probe") || strings.Join(late.Unhealthy(), " ") != "probe" {
 		t.Errorf("got %+v, want an error that names the check", late)
 	}
 	var junit bytes.Buffer
@@ -154,19 +154,19 @@ func TestWhatWasNotDoneInTimeIsLookedAtAgain(t *testing.T) {
 		t.Errorf("got %v, want one error and no failure\n%s", err, junit.String())
 	}
 	good := report.Report{Checks: []report.Result{{Name: "machines", Outcome: report.Skipped}, {Name: "probe", Outcome: report.OK}}}
-	if got := late.With(good); got.Late() || got.ExitCode() != exit.OK {
+	if got := late.With(good); got.TimedOut() || got.ExitCode() != exit.OK {
 		t.Errorf("done the second time: got %+v, want a healthy report", got)
 	}
-	if got := late.With(late); !got.Late() || got.ExitCode() != exit.Failed {
+	if got := late.With(late); !got.TimedOut() || got.ExitCode() != exit.Failed {
 		t.Errorf("late again: got %+v, want an error", got)
 	}
 	bad := report.Report{Checks: []report.Result{{Name: "machines", Outcome: report.Failed}, {Name: "probe", Outcome: report.Failed, Unknown: true}}}
-	if bad.Judge(); bad.ExitCode() != exit.Unhealthy || bad.Late() {
+	if bad.Conclude(); bad.ExitCode() != exit.Unhealthy || bad.TimedOut() {
 		t.Errorf("something is wrong besides: got %+v, want it unhealthy", bad)
 	}
 }
 
-func TestNobodyIsSentToTheAddressOfAContainerThatIsNotHere(t *testing.T) {
+func TestEvalMachine_NoSSHHintForMissingContainer(t *testing.T) {
 	c := inventory.Cluster{Machines: []inventory.Machine{{Name: "weir-1", Host: remote.Host{Name: "weir-1", Address: "172.30.77.11"}}}}
 	for err, want := range map[error]string{
 		errors.New("no route to host"):                        "ssh root@172.30.77.11",
@@ -174,7 +174,7 @@ func TestNobodyIsSentToTheAddressOfAContainerThatIsNotHere(t *testing.T) {
 		&remote.NoContainerError{State: "missing"}:            "ops up",
 		&remote.NoContainerError{State: "paused"}:             "ops doctor",
 	} {
-		if f := judgeMachine(c, observe.State{Machine: "weir-1", Err: err}); len(f) != 1 || f[0].Next != want {
+		if f := evalMachine(c, observe.State{Machine: "weir-1", Err: err}); len(f) != 1 || f[0].Next != want {
 			t.Errorf("%v: got %+v, want next %q", err, f, want)
 		}
 	}

@@ -15,10 +15,10 @@ import (
 
 const (
 	// lookLimit is for checks that are content with one look at the machines.
-	lookLimit = 10 * time.Second
+	singleProbeLimit = 10 * time.Second
 	// roomOfLimit is the share of a limit, in percent, beyond which a service is
 	// close to it: what it opens at once, as at an election, is the rest.
-	roomOfLimit = 80
+	maxUsagePercent = 80
 )
 
 // openFiles holds the limit of open files that each component's unit should have.
@@ -27,47 +27,47 @@ var openFiles = map[string]int64{inventory.ZooKeeperService: zookeeper.OpenFiles
 // checkLimits passes if the running processes may open as many files as they should (100,000;
 // ZooKeeper 16,384; less if a container's engine allows less), and use at most 80 % of that and
 // of vm.max_map_count.
-func checkLimits(ctx context.Context, c *subject, r *record) {
-	r.doing("asking the machines for the limits of their processes")
-	sights, err := c.states(ctx, time.Time{})
+func checkLimits(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("asking the machines for the limits of their processes")
+	states, err := c.states(ctx, time.Time{})
 	if err != nil {
 		return
 	}
-	r.fail(c.unseen(sights)...)
+	r.fail(c.unprobedMachines(states)...)
 	processes := 0
-	for _, s := range sights {
+	for _, s := range states {
 		for _, u := range s.Units {
 			if openFiles[u.Component] == 0 || u.Process == nil {
 				continue
 			}
 			processes++
-			r.on(s.Machine)
-			r.fail(c.judgeLimits(s, u)...)
+			r.addMachines(s.Machine)
+			r.fail(c.evalLimits(s, u)...)
 			r.note("%s: %s has %d of %d files open, and %d of %d memory maps", s.Machine, u.Unit,
 				u.Process.Files, u.Process.Limit, u.Process.Maps, s.Maps)
 		}
 	}
-	r.sum("%d processes, each with a sufficient limit of open files", processes)
+	r.summarize("%d processes, each with a sufficient limit of open files", processes)
 }
 
-func (c *subject) judgeLimits(s observe.State, u observe.Unit) (f []report.Finding) {
+func (c *checker) evalLimits(s observe.State, u observe.Unit) (f []report.Finding) {
 	add := func(found, expected, command string) {
 		f = append(f, report.Finding{Machine: s.Machine, Found: u.Unit + found, Expected: expected, Next: command})
 	}
 	// A container's engine may allow less than a unit asks for.
-	want := observe.Least(openFiles[u.Component], s.Files)
+	want := observe.MinKnown(openFiles[u.Component], s.Files)
 	p := u.Process
 	switch {
 	case p.Limit == 0:
 	case p.Limit < want:
 		add(fmt.Sprintf(" may open %d files", p.Limit), fmt.Sprintf("at least %d", want),
 			sshTo(c.machine(s.Machine), "systemctl cat "+u.Unit))
-	case p.Files*100 > p.Limit*roomOfLimit:
-		add(fmt.Sprintf(" has %d files open of at most %d", p.Files, p.Limit), fmt.Sprintf("at most %d %% of its limit", roomOfLimit),
+	case p.Files*100 > p.Limit*maxUsagePercent:
+		add(fmt.Sprintf(" has %d files open of at most %d", p.Files, p.Limit), fmt.Sprintf("at most %d %% of its limit", maxUsagePercent),
 			logOf(c.machine(s.Machine), u.Unit))
 	}
-	if s.Maps > 0 && p.Maps*100 > s.Maps*roomOfLimit {
-		add(fmt.Sprintf(" has %d memory maps of at most %d", p.Maps, s.Maps), fmt.Sprintf("at most %d %% of vm.max_map_count", roomOfLimit),
+	if s.Maps > 0 && p.Maps*100 > s.Maps*maxUsagePercent {
+		add(fmt.Sprintf(" has %d memory maps of at most %d", p.Maps, s.Maps), fmt.Sprintf("at most %d %% of vm.max_map_count", maxUsagePercent),
 			sshTo(c.machine(s.Machine), "sysctl vm.max_map_count"))
 	}
 	return f
@@ -75,13 +75,13 @@ func (c *subject) judgeLimits(s observe.State, u observe.Unit) (f []report.Findi
 
 // unseen returns findings for the machines that could not be looked at: a check must not pass
 // without them.
-func (c *subject) unseen(sights []observe.State) (f []report.Finding) {
-	for _, s := range sights {
+func (c *checker) unprobedMachines(states []observe.State) (f []report.Finding) {
+	for _, s := range states {
 		if s.Err != nil {
 			f = append(f, report.Finding{
 				Machine: s.Machine, Found: "it could not be looked at: " + strings.TrimPrefix(s.Err.Error(), "machine "+s.Machine+" "),
 				Expected: "an answer over SSH", Next: sshTo(c.machine(s.Machine), ""),
-			}.After(s.Err, report.SomeMachine))
+			}.WithCause(s.Err, report.SomeMachine))
 		}
 	}
 	return f

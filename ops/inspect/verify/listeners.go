@@ -25,49 +25,49 @@ const (
 	// milliseconds, and a lost packet is sent again after 1 s.
 	connectLimit = 3 * time.Second
 	// reachBound bounds asking a machine to connect, reaching it included.
-	reachBound = 8 * time.Second
+	remoteConnectLimit = 8 * time.Second
 )
 
 // checkListeners passes if brokers advertise the declared addresses, and each can be reached from
 // this computer and from every broker's machine. No certificate is overdue for renewal, including
 // the certificates that the Raft clients loaded at startup.
-func checkListeners(ctx context.Context, c *subject, r *record) {
-	r.doing("asking a broker for the listeners")
-	a, err := c.heard(ctx, time.Time{})
+func checkListeners(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("asking a broker for the listeners")
+	a, err := c.requireMetadata(ctx, time.Time{})
 	if err != nil {
 		r.fail(noBroker(c.cluster, err))
 		return
 	}
-	r.on(brokerMachines(c.cluster)...)
-	r.fail(c.judgeAdvertised(*a.kafka)...)
+	r.addMachines(brokerMachines(c.cluster)...)
+	r.fail(c.evalAdvertised(*a.kafka)...)
 	advertised := map[string]status.Broker{}
 	for _, b := range a.kafka.Brokers {
 		if b.Registered {
 			advertised[b.Advertised] = b
 		}
 	}
-	r.doing("waiting for connections to the advertised listeners")
+	r.setActivity("waiting for connections to the advertised listeners")
 	var wg sync.WaitGroup
-	wg.Go(func() { c.fromHere(ctx, advertised, r) })
-	ways := make([]int, len(brokerMachines(c.cluster)))
-	used := map[string]status.Broker{} // by which brokers reach each other
+	wg.Go(func() { c.dialFromHere(ctx, advertised, r) })
+	reachable := make([]int, len(brokerMachines(c.cluster)))
+	interBroker := map[string]status.Broker{} // by which brokers reach each other
 	for address, b := range advertised {
-		used[c.cluster.Kafka.AmongBrokers(address)] = b
+		interBroker[c.cluster.Kafka.AmongBrokers(address)] = b
 	}
 	for i, name := range brokerMachines(c.cluster) {
-		wg.Go(func() { ways[i] = c.from(ctx, name, used, r) })
+		wg.Go(func() { reachable[i] = c.dialFrom(ctx, name, interBroker, r) })
 	}
 	wg.Go(func() { c.certificates(ctx, advertised, r) })
 	wg.Go(func() { c.raftCertificates(ctx, r) })
 	wg.Wait()
 	total := 0
-	for _, n := range ways {
+	for _, n := range reachable {
 		total += n
 	}
-	r.sum("%d advertised, %d connections between machines open", len(advertised), total)
+	r.summarize("%d advertised, %d connections between machines open", len(advertised), total)
 }
 
-func (c *subject) judgeAdvertised(k status.Kafka) (f []report.Finding) {
+func (c *checker) evalAdvertised(k status.Kafka) (f []report.Finding) {
 	for _, b := range k.Brokers {
 		if b.Registered && b.Advertised != b.Address {
 			f = append(f, report.Finding{
@@ -80,7 +80,7 @@ func (c *subject) judgeAdvertised(k status.Kafka) (f []report.Finding) {
 
 // fromHere connects to each listener without SSH. Where none is reached this
 // computer is outside of the cluster's network, which is no fault.
-func (c *subject) fromHere(ctx context.Context, advertised map[string]status.Broker, r *record) {
+func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status.Broker, r *recorder) {
 	ctx, cancel := timeout.Limit(ctx, connectLimit)
 	defer cancel()
 	addresses := slices.Sorted(maps.Keys(advertised))
@@ -107,30 +107,30 @@ func (c *subject) fromHere(ctx context.Context, advertised map[string]status.Bro
 }
 
 // from has a machine connect to each listener, and returns how many it reached.
-func (c *subject) from(ctx context.Context, name string, advertised map[string]status.Broker, r *record) int {
-	ctx, cancel := c.bounded(ctx, reachBound, "no answer within")
+func (c *checker) dialFrom(ctx context.Context, name string, advertised map[string]status.Broker, r *recorder) int {
+	ctx, cancel := c.bounded(ctx, remoteConnectLimit, "no answer within")
 	defer cancel()
 	addresses := slices.Sorted(maps.Keys(advertised))
-	result, err := c.Run(ctx, name, remote.Script{Step: "connect", Text: connectScript(addresses, c.within(connectLimit)), Limit: observe.AnswerLimit})
+	result, err := c.Run(ctx, name, remote.Script{Step: "connect", Text: connectScript(addresses, c.scaled(connectLimit)), Limit: observe.MaxOutputBytes})
 	if err != nil {
-		r.fail(c.unseen([]observe.State{{Machine: name, Err: err}})...)
+		r.fail(c.unprobedMachines([]observe.State{{Machine: name, Err: err}})...)
 		return 0
 	}
-	said := strings.Split(strings.TrimSpace(string(result.Stdout)), "\n")
-	if said[0] != "tried" {
+	lines := strings.Split(strings.TrimSpace(string(result.Stdout)), "\n")
+	if lines[0] != "tried" {
 		r.note("%s has no bash, which this check needs: its connections to the others were not tried", name)
 		return 0
 	}
 	open := 0
 	for _, address := range addresses {
-		if slices.Contains(said, address) {
+		if slices.Contains(lines, address) {
 			open++
 			continue
 		}
 		b := advertised[address]
 		r.fail(report.Finding{
 			Machine: name, Found: fmt.Sprintf("%s does not reach broker %d on %s at %s", name, b.ID, b.Machine, address),
-			Expected: fmt.Sprintf("a connection within %.0f s", c.within(connectLimit).Seconds()), Next: sshTo(c.machine(name), "iptables-save; nft list ruleset"),
+			Expected: fmt.Sprintf("a connection within %.0f s", c.scaled(connectLimit).Seconds()), Next: sshTo(c.machine(name), "iptables-save; nft list ruleset"),
 			To: b.Machine,
 		})
 	}

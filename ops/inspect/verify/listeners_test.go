@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTheWayToListenersIsTriedByARealShell(t *testing.T) {
+func TestConnectScript_RunsInShell(t *testing.T) {
 	out, errs, err := sh(t, connectScript([]string{"127.0.0.1:1"}, connectLimit), "")
 	if err != nil || strings.TrimSpace(out) != "tried" {
 		t.Errorf("a closed port: got %q, %q, %v, want that it was tried in vain", out, errs, err)

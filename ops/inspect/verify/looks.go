@@ -8,13 +8,13 @@ import (
 
 // looks has checks share what takes a round trip: those that ask at the same time
 // get the same answer, and whoever wants to look again does.
-type looks[T any] struct {
+type sharedQuery[T any] struct {
 	mu   sync.Mutex
-	last *look[T]
+	last *queryCall[T]
 }
 
 // look is one, begun at a time; its value is there when done closes.
-type look[T any] struct {
+type queryCall[T any] struct {
 	begun time.Time
 	done  chan struct{}
 	value T
@@ -23,21 +23,21 @@ type look[T any] struct {
 // since returns what a look found that began at from or later, and takes one where
 // there was none. The error is ctx's: the look goes on for whoever waits longer,
 // within limits of its own.
-func (l *looks[T]) since(ctx context.Context, from time.Time, take func() T) (T, error) {
+func (l *sharedQuery[T]) since(ctx context.Context, from time.Time, query func() T) (T, error) {
 	l.mu.Lock()
-	one := l.last
-	if one == nil || one.begun.Before(from) {
-		one = &look[T]{begun: time.Now(), done: make(chan struct{})}
-		l.last = one
+	call := l.last
+	if call == nil || call.begun.Before(from) {
+		call = &queryCall[T]{begun: time.Now(), done: make(chan struct{})}
+		l.last = call
 		go func() {
-			defer close(one.done)
-			one.value = take()
+			defer close(call.done)
+			call.value = query()
 		}()
 	}
 	l.mu.Unlock()
 	select {
-	case <-one.done:
-		return one.value, nil
+	case <-call.done:
+		return call.value, nil
 	case <-ctx.Done():
 		var zero T
 		return zero, context.Cause(ctx)

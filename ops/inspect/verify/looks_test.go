@@ -11,42 +11,42 @@ import (
 	"weir/ops/inspect/verify/report"
 )
 
-func TestWhoeverAsksAtTheSameTimeSharesALook(t *testing.T) {
-	var l looks[int32]
+func TestSharedQuery_DeduplicatesConcurrentCalls(t *testing.T) {
+	var l sharedQuery[int32]
 	var taken atomic.Int32
 	release := make(chan struct{})
-	take := func() int32 {
+	query := func() int32 {
 		<-release
 		return taken.Add(1)
 	}
 	var wg sync.WaitGroup
 	for range 5 {
 		wg.Go(func() {
-			if n, err := l.since(t.Context(), time.Time{}, take); n != 1 || err != nil {
+			if n, err := l.since(t.Context(), time.Time{}, query); n != 1 || err != nil {
 				t.Errorf("got %d, %v, want the first look", n, err)
 			}
 		})
 	}
 	close(release)
 	wg.Wait()
-	if n, _ := l.since(t.Context(), time.Time{}, take); n != 1 {
+	if n, _ := l.since(t.Context(), time.Time{}, query); n != 1 {
 		t.Errorf("an old look is good enough: got look %d", n)
 	}
-	if n, _ := l.since(t.Context(), time.Now(), take); n != 2 {
+	if n, _ := l.since(t.Context(), time.Now(), query); n != 2 {
 		t.Errorf("a new look was asked for: got look %d", n)
 	}
 }
 
-func TestWhoeverIsOutOfTimeLeavesTheLookToOthers(t *testing.T) {
-	var l looks[string]
+func TestSharedQuery_SurvivesCallerCancellation(t *testing.T) {
+	var l sharedQuery[string]
 	release := make(chan struct{})
-	take := func() string {
+	query := func() string {
 		<-release
 		return "seen"
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := l.since(ctx, time.Time{}, take); err == nil {
+	if _, err := l.since(ctx, time.Time{}, query); err == nil {
 		t.Error("want the error of a wait that is over")
 	}
 	close(release)
@@ -55,12 +55,12 @@ func TestWhoeverIsOutOfTimeLeavesTheLookToOthers(t *testing.T) {
 	}
 }
 
-func TestWhatWasSeenIsKeptWhereALaterLookIsCutShort(t *testing.T) {
+func TestSettle_KeepsFindingsWhenCanceled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	looks := 0
+	polls := 0
 	got := settle(ctx, 10*time.Second, func(time.Time) []report.Finding {
-		if looks++; looks == 2 {
+		if polls++; polls == 2 {
 			cancel()
 			return []report.Finding{{Found: "the time was over"}}
 		}
@@ -71,12 +71,12 @@ func TestWhatWasSeenIsKeptWhereALaterLookIsCutShort(t *testing.T) {
 	}
 }
 
-func TestACheckThatFindsNothingUntilItsTimeIsOverHasFailed(t *testing.T) {
-	idle := check{"idle", "one that waits", 20 * time.Millisecond, ofMachines, func(ctx context.Context, _ *subject, r *record) {
-		r.doing("waiting for node2")
+func TestCheck_FailsOnTimeout(t *testing.T) {
+	idle := check{"idle", "one that waits", 20 * time.Millisecond, ofMachines, func(ctx context.Context, _ *checker, r *recorder) {
+		r.setActivity("waiting for node2")
 		<-ctx.Done()
 	}}
-	if got := idle.do(t.Context(), &subject{cluster: article()}); got.Outcome != report.Failed {
+	if got := idle.do(t.Context(), &checker{cluster: article()}); got.Outcome != report.Failed {
 		t.Errorf("got %+v, want a failure", got)
 	}
 }

@@ -26,39 +26,39 @@ const stoppedState = "T"
 // checkMachines passes if every machine answers over SSH, the units of all servers run, are
 // enabled and listen on their ports, no process is stopped by a signal, and no service ends
 // again and again.
-func checkMachines(ctx context.Context, c *subject, r *record) {
-	r.doing("waiting for machines to answer")
-	var sights []observe.State
-	look := func(judge func(inventory.Cluster, observe.State) []report.Finding, keep bool) func(time.Time) []report.Finding {
+func checkMachines(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("waiting for machines to answer")
+	var states []observe.State
+	poll := func(eval func(inventory.Cluster, observe.State) []report.Finding, keep bool) func(time.Time) []report.Finding {
 		return func(from time.Time) (f []report.Finding) {
 			if seen, err := c.states(ctx, from); err == nil && keep {
-				sights = keepLastKnown(sights, seen)
+				states = keepLastKnown(states, seen)
 			} else if err == nil {
-				sights = seen
+				states = seen
 			}
-			for _, s := range sights {
-				f = append(f, judge(c.cluster, s)...)
+			for _, s := range states {
+				f = append(f, eval(c.cluster, s)...)
 			}
 			return f
 		}
 	}
-	wrong := settle(ctx, machinesSettle, look(judgeMachine, false))
-	r.fail(wrong...)
-	r.doing("waiting for services that have just started to go on")
+	failures := settle(ctx, machinesSettle, poll(evalMachine, false))
+	r.fail(failures...)
+	r.setActivity("waiting for services that have just started to go on")
 	wait := unit.SteadyAfter
-	if len(wrong) > 0 {
+	if len(failures) > 0 {
 		wait = 0 // the cluster is not healthy anyway
 	}
-	for _, f := range settle(ctx, wait, look(judgeRestarts, true)) {
+	for _, f := range settle(ctx, wait, poll(evalRestarts, true)) {
 		name, _, _ := strings.Cut(f.Found, " ")
-		said := func(w report.Finding) bool { return w.Machine == f.Machine && strings.HasPrefix(w.Found, name) }
-		if name != "" && !slices.ContainsFunc(wrong, said) {
+		alreadyReported := func(w report.Finding) bool { return w.Machine == f.Machine && strings.HasPrefix(w.Found, name) }
+		if name != "" && !slices.ContainsFunc(failures, alreadyReported) {
 			r.fail(f)
 		}
 	}
 	running := 0
-	for _, s := range sights {
-		r.on(s.Machine)
+	for _, s := range states {
+		r.addMachines(s.Machine)
 		r.warn(c.crashes.recovered(s)...)
 		var units []string
 		for _, u := range s.Units {
@@ -74,7 +74,7 @@ func checkMachines(ctx context.Context, c *subject, r *record) {
 			r.note("%s: %s", s.Machine, strings.Join(units, "; "))
 		}
 	}
-	r.sum("%d machines, %d units running", len(sights), running)
+	r.summarize("%d machines, %d units running", len(states), running)
 }
 
 // server returns a declared service, unless it is a job, which have a check of their own, or one that a
@@ -88,17 +88,17 @@ func server(c inventory.Cluster, machine, component string) (inventory.Service, 
 	return inventory.Service{}, false
 }
 
-func judgeMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
+func evalMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
 	declared, _ := c.Machine(s.Machine)
 	if s.Err != nil {
 		return []report.Finding{report.Finding{
 			Machine: s.Machine, Found: s.Err.Error(), Expected: "an answer over SSH", Next: sshTo(declared, ""),
-		}.After(s.Err, report.SomeMachine)}
+		}.WithCause(s.Err, report.SomeMachine)}
 	}
 	for _, u := range s.Units {
 		if service, ok := server(c, s.Machine, u.Component); ok {
-			f = append(f, judgeUnit(declared, u)...)
-			f = append(f, judgePort(c, s, u, service.Port)...)
+			f = append(f, evalUnit(declared, u)...)
+			f = append(f, evalPort(c, s, u, service.Port)...)
 		}
 	}
 	for _, job := range s.Jobs {
@@ -114,13 +114,13 @@ func judgeMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
 
 // judgeRestarts names the services, jobs too, that end again and again. For one that has just started it
 // returns a finding that says nothing: to look again may show more.
-func judgeRestarts(c inventory.Cluster, s observe.State) (f []report.Finding) {
+func evalRestarts(c inventory.Cluster, s observe.State) (f []report.Finding) {
 	m, _ := c.Machine(s.Machine)
 	for _, u := range s.Units {
 		switch {
 		case u.Restarting():
 			f = append(f, report.Finding{
-				Machine: s.Machine, Found: u.Unit + " " + unit.Ended(int(u.Restarts), u.Since), Expected: "a service that goes on", Next: logOf(m, u.Unit),
+				Machine: s.Machine, Found: u.Unit + " " + unit.DescribeRestarts(int(u.Restarts), u.Since), Expected: "a service that goes on", Next: logOf(m, u.Unit),
 			})
 		case u.Running() && u.Since > 0 && u.Since < unit.SteadyAfter:
 			f = append(f, report.Finding{Machine: s.Machine})
@@ -131,7 +131,7 @@ func judgeRestarts(c inventory.Cluster, s observe.State) (f []report.Finding) {
 
 // judgeUnit says what is wrong with a unit: it does not run, its process was
 // stopped, or the next boot would not start it.
-func judgeUnit(m inventory.Machine, u observe.Unit) (f []report.Finding) {
+func evalUnit(m inventory.Machine, u observe.Unit) (f []report.Finding) {
 	switch {
 	case !u.Running():
 		next := logOf(m, u.Unit)
@@ -160,7 +160,7 @@ func stopped(u observe.Unit) bool {
 
 // judgePort looks at the machine itself whether the service listens: what is
 // between it and others is another question.
-func judgePort(c inventory.Cluster, s observe.State, u observe.Unit, port int) []report.Finding {
+func evalPort(c inventory.Cluster, s observe.State, u observe.Unit, port int) []report.Finding {
 	if !u.Running() || port == 0 || s.Ports[port] {
 		return nil
 	}

@@ -22,7 +22,7 @@ func logOf(m inventory.Machine, unit string) string {
 
 // machine returns the declared machine of that name; the zero Machine with the name
 // where there is none, so that a message is never lost.
-func (c *subject) machine(name string) inventory.Machine {
+func (c *checker) machine(name string) inventory.Machine {
 	m, err := c.cluster.Machine(name)
 	if err != nil {
 		m.Name = name

@@ -9,7 +9,7 @@ import (
 
 // checkPage checks that a calculator's page answers on its address for other machines. It asks
 // from the job's own machine, as a firewall may refuse all others on purpose.
-func checkPage(ctx context.Context, c *subject, job inventory.Job, r *record) {
+func checkPage(ctx context.Context, c *checker, job inventory.Job, r *recorder) {
 	if job.Page == nil {
 		return
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // The reference is generated from the comments of the checks, so that it stays up to date.
-func TestTheReferenceOfChecksIsUpToDate(t *testing.T) {
+func TestChecksReference_IsUpToDate(t *testing.T) {
 	comments := comments(t)
 	var page strings.Builder
 	fmt.Fprint(&page, "<!-- Generated from the checks; go test ./ops/inspect/verify -run Reference -update rewrites it. -->\n\n# The checks of ops verify\n\n"+

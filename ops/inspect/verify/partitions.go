@@ -23,7 +23,7 @@ const (
 	// must come into sync.
 	partitionsSettle = 5 * time.Second
 	// named limits the partitions that a message names; a lost broker makes hundreds.
-	named = 5
+	maxNamedPartitions = 5
 	// internalReplicas is the replication factor of Kafka's own topics, where there
 	// are as many brokers.
 	internalReplicas = 3
@@ -33,12 +33,12 @@ const (
 // replicas in sync, and no fewer than min.insync.replicas. Kafka's own topics must have three
 // replicas. If brokers have racks, no partition may have all replicas in one. It warns of topics
 // that need all of their replicas for a write.
-func checkPartitions(ctx context.Context, c *subject, r *record) {
-	r.doing("waiting for a broker to describe the partitions")
+func checkPartitions(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("waiting for a broker to describe the partitions")
 	var topics []status.Topic
 	var s settings
 	r.fail(settle(ctx, partitionsSettle, func(from time.Time) []report.Finding {
-		a, err := c.heard(ctx, from)
+		a, err := c.requireMetadata(ctx, from)
 		if err != nil {
 			return []report.Finding{noBroker(c.cluster, err)}
 		}
@@ -46,9 +46,9 @@ func checkPartitions(ctx context.Context, c *subject, r *record) {
 		if s, err = c.settings(ctx, from, a); err != nil {
 			return []report.Finding{noBroker(c.cluster, err)}
 		}
-		return slices.Concat(judgeSilentLeaders(c.cluster, *a.kafka, topics), judgeReplicas(c.cluster, topics, s.moving), judgeMinISR(c.cluster, topics, s), judgeInternal(c.cluster, topics), judgeRacks(c.cluster, *a.kafka, topics))
+		return slices.Concat(evalUnresponsiveLeaders(c.cluster, *a.kafka, topics), evalReplicas(c.cluster, topics, s.moving), evalMinISR(c.cluster, topics, s), evalInternal(c.cluster, topics), evalRacks(c.cluster, *a.kafka, topics))
 	})...)
-	r.warnOf(needingAll(c.cluster, topics, s))
+	r.warnTopics(needsAllWarnings(c.cluster, topics, s))
 	partitions, internal := 0, 0
 	for _, t := range topics {
 		partitions += len(t.Partitions)
@@ -57,8 +57,8 @@ func checkPartitions(ctx context.Context, c *subject, r *record) {
 			r.note("%s: %d partitions, replication factor %d", t.Name, len(t.Partitions), t.ReplicationFactor)
 		}
 	}
-	r.on(brokerMachines(c.cluster)...)
-	r.sum("%d partitions of %d topics, %d internal, led and in sync", partitions, len(topics), internal)
+	r.addMachines(brokerMachines(c.cluster)...)
+	r.summarize("%d partitions of %d topics, %d internal, led and in sync", partitions, len(topics), internal)
 }
 
 // names returns the names of the topics that exist.
@@ -73,18 +73,18 @@ func names(topics []status.Topic) (all []string) {
 
 // judgeSilentLeaders finds partitions whose leader does not answer. Another broker soon leads them, unless the controllers
 // have no majority.
-func judgeSilentLeaders(c inventory.Cluster, k status.Kafka, topics []status.Topic) (f []report.Finding) {
+func evalUnresponsiveLeaders(c inventory.Cluster, k status.Kafka, topics []status.Topic) (f []report.Finding) {
 	led := map[int32][]string{}
 	for _, t := range topics {
 		for _, p := range t.Partitions {
-			if k.Silent(p.Leader) {
+			if k.Unresponsive(p.Leader) {
 				led[p.Leader] = append(led[p.Leader], fmt.Sprintf("%s-%d", t.Name, p.ID))
 			}
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(led)) {
 		f = append(f, report.Finding{
-			Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d leads %s, and does not answer: clients can neither write nor read there", id, few(led[id])),
+			Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d leads %s, and does not answer: clients can neither write nor read there", id, summarizePartitions(led[id])),
 			Expected: "leaders that answer", Next: kafkaLog(c, id),
 		})
 	}
@@ -93,15 +93,15 @@ func judgeSilentLeaders(c inventory.Cluster, k status.Kafka, topics []status.Top
 
 // judgeReplicas groups by broker: that is where something is to be done. moving has the partitions whose replicas are being
 // moved, by topic.
-func judgeReplicas(c inventory.Cluster, topics []status.Topic, moving map[string][]int32) []report.Finding {
+func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string][]int32) []report.Finding {
 	missing, offline := map[int32][]string{}, map[int32][]string{} // broker to partitions
-	var copied []string
+	var reassigning []string
 	var f []report.Finding
 	for _, t := range topics {
 		for _, p := range t.Partitions {
 			name := fmt.Sprintf("%s-%d", t.Name, p.ID)
 			if slices.Contains(moving[t.Name], p.ID) && len(p.Missing()) > 0 && p.Leader >= 0 {
-				copied = append(copied, name)
+				reassigning = append(reassigning, name)
 				continue
 			}
 			for _, b := range p.Missing() {
@@ -123,9 +123,9 @@ func judgeReplicas(c inventory.Cluster, topics []status.Topic, moving map[string
 			}
 		}
 	}
-	if len(copied) > 0 {
+	if len(reassigning) > 0 {
 		f = append(f, report.Finding{
-			Found: "replicas of " + few(copied) + " are being moved, and not in sync yet", Expected: "all replicas in sync",
+			Found: "replicas of " + summarizePartitions(reassigning) + " are being moved, and not in sync yet", Expected: "all replicas in sync",
 			Next: "ops balance", // which waits for a run of this computer that was killed, and removes its throttles
 		})
 	}
@@ -135,7 +135,7 @@ func judgeReplicas(c inventory.Cluster, topics []status.Topic, moving map[string
 	}{{"offline", offline}, {"not in sync", missing}} {
 		for _, id := range slices.Sorted(maps.Keys(of.where)) {
 			f = append(f, report.Finding{
-				Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d is %s for %s", id, of.is, few(of.where[id])),
+				Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d is %s for %s", id, of.is, summarizePartitions(of.where[id])),
 				Expected: "all replicas in sync", Next: kafkaLog(c, id),
 			})
 		}
@@ -145,7 +145,7 @@ func judgeReplicas(c inventory.Cluster, topics []status.Topic, moving map[string
 
 // judgeMinISR finds partitions that refuse acknowledged writes, on the machines of
 // the replicas that are missing.
-func judgeMinISR(c inventory.Cluster, topics []status.Topic, s settings) (f []report.Finding) {
+func evalMinISR(c inventory.Cluster, topics []status.Topic, s settings) (f []report.Finding) {
 	version := kafka.Assume(c.Kafka.Version)
 	for _, t := range topics {
 		var under []string
@@ -166,7 +166,7 @@ func judgeMinISR(c inventory.Cluster, topics []status.Topic, s settings) (f []re
 			where = machinesOf(c, slices.Compact(missing))
 		}
 		f = append(f, report.Finding{
-			Topic: t.Name, Machine: where, Found: few(under) + " refuse writes that all replicas must acknowledge: too few are in sync",
+			Topic: t.Name, Machine: where, Found: summarizePartitions(under) + " refuse writes that all replicas must acknowledge: too few are in sync",
 			Expected: fmt.Sprintf("at least %d in sync (%s)", want, minISRSetting), Next: describe(c, t.Name),
 		})
 	}
@@ -174,7 +174,7 @@ func judgeMinISR(c inventory.Cluster, topics []status.Topic, s settings) (f []re
 }
 
 // needingAll warns of topics that will refuse writes when any one of their brokers is away.
-func needingAll(c inventory.Cluster, topics []status.Topic, s settings) (names, warnings []string) {
+func needsAllWarnings(c inventory.Cluster, topics []status.Topic, s settings) (names, warnings []string) {
 	version := kafka.Assume(c.Kafka.Version)
 	for _, t := range topics {
 		if len(t.Partitions) > 0 && !c.MeantToNeedAll(t.Name) && !strings.HasPrefix(t.Name, cluster.ReceiptPrefix) && version.NeedsAll(s.topics[t.Name].minISR(), t.ReplicationFactor) {
@@ -189,7 +189,7 @@ func needingAll(c inventory.Cluster, topics []status.Topic, s settings) (names, 
 
 // judgeInternal: offsets and transactions are lost with the one broker that keeps
 // them, where Kafka made its topics while there was but one.
-func judgeInternal(c inventory.Cluster, topics []status.Topic) (f []report.Finding) {
+func evalInternal(c inventory.Cluster, topics []status.Topic) (f []report.Finding) {
 	want := min(internalReplicas, len(c.Kafka.Brokers))
 	for _, t := range topics {
 		if t.Internal && len(t.Partitions) > 0 && t.ReplicationFactor < want {
@@ -204,7 +204,7 @@ func judgeInternal(c inventory.Cluster, topics []status.Topic) (f []report.Findi
 
 // judgeRacks finds partitions whose replicas would all go with one rack, where there are
 // several.
-func judgeRacks(c inventory.Cluster, k status.Kafka, topics []status.Topic) (f []report.Finding) {
+func evalRacks(c inventory.Cluster, k status.Kafka, topics []status.Topic) (f []report.Finding) {
 	racks, of, ids := map[string]bool{}, map[int32]string{}, []string{}
 	for _, b := range k.Brokers {
 		of[b.ID], racks[b.Rack] = b.Rack, true
@@ -214,16 +214,16 @@ func judgeRacks(c inventory.Cluster, k status.Kafka, topics []status.Topic) (f [
 		return nil
 	}
 	for _, t := range topics {
-		var alone []string
+		var singleRack []string
 		for _, p := range t.Partitions {
 			elsewhere := func(id int32) bool { return of[id] != of[p.Replicas[0]] }
 			if len(p.Replicas) > 1 && !slices.ContainsFunc(p.Replicas, elsewhere) {
-				alone = append(alone, fmt.Sprintf("%s-%d", t.Name, p.ID))
+				singleRack = append(singleRack, fmt.Sprintf("%s-%d", t.Name, p.ID))
 			}
 		}
-		if len(alone) > 0 {
+		if len(singleRack) > 0 {
 			f = append(f, report.Finding{
-				Topic: t.Name, Machine: strings.Join(brokerMachines(c), ", "), Found: few(alone) + " would be lost with one rack, which has all replicas",
+				Topic: t.Name, Machine: strings.Join(brokerMachines(c), ", "), Found: summarizePartitions(singleRack) + " would be lost with one rack, which has all replicas",
 				Expected: "replicas in several racks", Next: "ops topic reassign " + t.Name + " --to " + strings.Join(ids, ","),
 			})
 		}
@@ -232,15 +232,15 @@ func judgeRacks(c inventory.Cluster, k status.Kafka, topics []status.Topic) (f [
 }
 
 // few counts partitions and names the first ones.
-func few(names []string) string {
+func summarizePartitions(names []string) string {
 	if len(names) == 1 {
 		return "partition " + names[0]
 	}
 	more := ""
-	if len(names) > named {
+	if len(names) > maxNamedPartitions {
 		more = ", ..."
 	}
-	return fmt.Sprintf("%d partitions (%s%s)", len(names), strings.Join(names[:min(named, len(names))], ", "), more)
+	return fmt.Sprintf("%d partitions (%s%s)", len(names), strings.Join(names[:min(maxNamedPartitions, len(names))], ", "), more)
 }
 
 // machinesOf names the machines of brokers; one that is not declared goes by its id.

@@ -20,73 +20,73 @@ import (
 const (
 	// passLimit bounds the messages of all leaders together: a leader that answers
 	// nothing (3 s) is tried three times.
-	passLimit = 12 * time.Second
+	probeIOLimit = 12 * time.Second
 	// sendLimit ends sending where a cluster under load is slow: what was sent by
 	// then is judged.
 	sendLimit = 6 * time.Second
 	// probeMessages limits the messages through each leader, which are sent within sendTime. A
 	// slower cluster gets fewestMessages: each costs it a write and a read of every replica.
-	probeMessages  = 100
-	fewestMessages = 10
-	sendTime       = 500 * time.Millisecond
+	probeMessages    = 100
+	minProbeMessages = 10
+	sendTime         = 500 * time.Millisecond
 )
 
 // passage holds the results of one partition's messages.
-type passage struct {
+type partitionProbe struct {
 	partition, leader int32
 	// from is the end offset before the first message, to the offset after the last.
 	from, to int64
 	acked    latencies
 	tally    *tally
 	// records holds what the leader then returned from this range.
-	records []held
+	records []storedRecord
 	// stamp is the leader's clock.
 	stamp observe.Offset
 	err   error
 }
 
-type passing struct {
-	passages []passage
-	err      error
+type probeResult struct {
+	partitions []partitionProbe
+	err        error
 }
 
 // passages sends messages through every leader of the probe topic and reads them
 // back. All checks share them.
-func (c *subject) passages(ctx context.Context) ([]passage, error) {
+func (c *checker) probePartitions(ctx context.Context) ([]partitionProbe, error) {
 	topic := c.probeTopicReady(ctx)
 	if topic.err != nil {
 		return nil, topic.err
 	}
-	p, err := c.passed.since(ctx, time.Time{}, func() (p passing) {
-		ctx, cancel := c.bounded(c.ctx, passLimit, "not done after")
+	p, err := c.probeResults.since(ctx, time.Time{}, func() (p probeResult) {
+		ctx, cancel := c.bounded(c.ctx, probeIOLimit, "not done after")
 		defer cancel()
-		p.err = c.mendProbe(ctx, topic)
+		p.err = c.repairProbeTopic(ctx, topic)
 		if p.err == nil {
-			p.passages, p.err = c.passThrough(ctx, topic.leaders)
+			p.partitions, p.err = c.probeLeaders(ctx, topic.leaders)
 		}
 		return p
 	})
 	if err == nil {
 		err = p.err
 	}
-	return p.passages, err
+	return p.partitions, err
 }
 
 // mendProbe sees to the topic's settings. A broker that does not tell them is found
 // wanting by what is sent through it.
-func (c *subject) mendProbe(ctx context.Context, topic probeTopic) error {
+func (c *checker) repairProbeTopic(ctx context.Context, topic probeTopic) error {
 	if c.Registry() != nil {
 		return nil // such a broker tells no settings
 	}
 	machine := brokerMachine(c.cluster, topic.leaders[0])
-	found, err := c.askBroker(machine, []string{ProbeTopic})
+	found, err := c.queryBrokerSettings(machine, []string{ProbeTopic})
 	if err != nil {
 		return nil
 	}
-	return c.mendTopic(ctx, found.topics[ProbeTopic], len(topic.replicas[0]))
+	return c.repairTopicConfig(ctx, found.topics[ProbeTopic], len(topic.replicas[0]))
 }
 
-func (c *subject) passThrough(ctx context.Context, leaders map[int32]int32) ([]passage, error) {
+func (c *checker) probeLeaders(ctx context.Context, leaders map[int32]int32) ([]partitionProbe, error) {
 	client, err := c.Client(ctx)
 	if err != nil {
 		return nil, err
@@ -99,10 +99,10 @@ func (c *subject) passThrough(ctx context.Context, leaders map[int32]int32) ([]p
 	}
 	// Closing waits for what is under way, which limits of its own end.
 	defer func() { go producer.Close() }()
-	return parallel.Map(slices.Sorted(maps.Keys(leaders)), func(partition int32) passage {
-		p := passage{partition: partition, leader: leaders[partition]}
+	return parallel.Map(slices.Sorted(maps.Keys(leaders)), func(partition int32) partitionProbe {
+		p := partitionProbe{partition: partition, leader: leaders[partition]}
 		if p.err = p.run(ctx, c.run, client, producer); len(p.acked) > 0 {
-			c.witnesses.broker(brokerMachine(c.cluster, p.leader))
+			c.responders.broker(brokerMachine(c.cluster, p.leader))
 		}
 		return p
 	}), nil
@@ -120,7 +120,7 @@ func probeConfig(config *sarama.Config) *sarama.Config {
 }
 
 // run sends one message after the other, then reads from where it began.
-func (p *passage) run(ctx context.Context, run string, client sarama.Client, producer sarama.SyncProducer) error {
+func (p *partitionProbe) run(ctx context.Context, run string, client sarama.Client, producer sarama.SyncProducer) error {
 	prefix := "probe " + run + " "
 	from, err := records.End(ctx, client, ProbeTopic, p.partition)
 	if err != nil {
@@ -131,8 +131,8 @@ func (p *passage) run(ctx context.Context, run string, client sarama.Client, pro
 		return err
 	}
 	p.tally = newTally(len(p.acked))
-	return records.Stretch{Topic: ProbeTopic, Partition: p.partition, From: p.from, To: p.to}.Read(ctx, client, func(m *sarama.ConsumerMessage) {
-		p.records = append(p.records, held{m.Offset, string(m.Value)})
+	return records.Range{Topic: ProbeTopic, Partition: p.partition, From: p.from, To: p.to}.Read(ctx, client, func(m *sarama.ConsumerMessage) {
+		p.records = append(p.records, storedRecord{m.Offset, string(m.Value)})
 		if rest, ours := strings.CutPrefix(string(m.Value), prefix); ours {
 			if seq, err := strconv.Atoi(rest); err == nil {
 				p.tally.add(seq)
@@ -141,11 +141,11 @@ func (p *passage) run(ctx context.Context, run string, client sarama.Client, pro
 	})
 }
 
-func (p *passage) send(ctx context.Context, prefix string, producer sarama.SyncProducer) error {
+func (p *partitionProbe) send(ctx context.Context, prefix string, producer sarama.SyncProducer) error {
 	began := time.Now()
 	more := func(seq int) bool {
 		took := time.Since(began)
-		return seq < fewestMessages && took < sendLimit || seq < probeMessages && took < sendTime
+		return seq < minProbeMessages && took < sendLimit || seq < probeMessages && took < sendTime
 	}
 	for seq := 0; more(seq); seq++ {
 		message := &sarama.ProducerMessage{
@@ -159,32 +159,32 @@ func (p *passage) send(ctx context.Context, prefix string, producer sarama.SyncP
 		if err != nil {
 			return fmt.Errorf("message %d of %d was not acknowledged: %w", seq+1, probeMessages, err)
 		}
-		heard := time.Now()
-		p.acked = append(p.acked, heard.Sub(started))
+		ackedAt := time.Now()
+		p.acked = append(p.acked, ackedAt.Sub(started))
 		if offset < p.to {
 			return fmt.Errorf("message %d was acknowledged at offset %d, and others follow it already", seq+1, offset)
 		}
 		p.to = offset + 1
-		p.take(message.Timestamp, started, heard)
+		p.sampleClock(message.Timestamp, started, ackedAt)
 	}
 	return nil
 }
 
 // take keeps the most exact look at the leader's clock. Sarama tells a time where
 // the broker stamped it, which has milliseconds and no more.
-func (p *passage) take(stamped, sent, heard time.Time) {
+func (p *partitionProbe) sampleClock(stamped, sent, ackedAt time.Time) {
 	if stamped.IsZero() {
 		return
 	}
-	o := observe.OffsetBetween(stamped, sent, heard)
+	o := observe.OffsetBetween(stamped, sent, ackedAt)
 	o.Most += time.Millisecond
-	if !p.stamp.Known || o.Doubt() < p.stamp.Doubt() {
+	if !p.stamp.Known || o.Uncertainty() < p.stamp.Uncertainty() {
 		p.stamp = o
 	}
 }
 
 // held is a record as a replica holds it.
-type held struct {
+type storedRecord struct {
 	offset int64
 	value  string
 }

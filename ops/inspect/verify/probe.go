@@ -16,23 +16,23 @@ const probeLimit = 25 * time.Second
 // checkProbe passes if up to 100 messages through the leader of every partition of the topic
 // weir-verify, acknowledged by all in-sync replicas, come back once and in order. Every declared
 // broker must lead one partition.
-func checkProbe(ctx context.Context, c *subject, r *record) {
+func checkProbe(ctx context.Context, c *checker, r *recorder) {
 	topic, ok := c.probeTopicFor(ctx, r)
 	if !ok {
 		return
 	}
-	r.on(brokerMachines(c.cluster)...)
-	r.fail(c.leaderless(topic.leaders)...)
-	r.doing("writing and reading through the leaders of %s", ProbeTopic)
-	passages, err := c.passages(ctx)
+	r.addMachines(brokerMachines(c.cluster)...)
+	r.fail(c.idleBrokers(topic.leaders)...)
+	r.setActivity("writing and reading through the leaders of %s", ProbeTopic)
+	results, err := c.probePartitions(ctx)
 	if err != nil {
-		r.fail(c.unprobed(err))
+		r.fail(c.noProbeTopic(err))
 		return
 	}
 	var all latencies
 	lost, twice, disordered := 0, 0, 0
-	for _, p := range passages {
-		r.fail(c.judgePassage(p)...)
+	for _, p := range results {
+		r.fail(c.evalProbe(p)...)
 		all = append(all, p.acked...)
 		if p.tally != nil {
 			lost, twice, disordered = lost+p.tally.lost(), twice+p.tally.duplicates(), disordered+p.tally.reordered
@@ -41,21 +41,21 @@ func checkProbe(ctx context.Context, c *subject, r *record) {
 			ProbeTopic, p.partition, p.from, len(p.acked), p.acked)
 	}
 	r.note("%d lost, %d duplicated, %d out of order, counted by reading them back", lost, twice, disordered)
-	r.sum("%d messages through %d leaders, %s", len(all), leading(passages), all)
+	r.summarize("%d messages through %d leaders, %s", len(all), leading(results), all)
 }
 
 // leading returns the number of brokers that the messages went through: if a broker has left,
 // others lead several partitions.
-func leading(passages []passage) int {
+func leading(results []partitionProbe) int {
 	leaders := map[int32]bool{}
-	for _, p := range passages {
+	for _, p := range results {
 		leaders[p.leader] = true
 	}
 	return len(leaders)
 }
 
 // leaderless finds declared brokers that lead no partition.
-func (c *subject) leaderless(leaders map[int32]int32) []report.Finding {
+func (c *checker) idleBrokers(leaders map[int32]int32) []report.Finding {
 	leading := slices.Collect(maps.Values(leaders))
 	var f []report.Finding
 	for _, id := range slices.Sorted(maps.Values(c.cluster.Kafka.Brokers)) {
@@ -70,25 +70,25 @@ func (c *subject) leaderless(leaders map[int32]int32) []report.Finding {
 	return f
 }
 
-func (c *subject) judgePassage(p passage) []report.Finding {
+func (c *checker) evalProbe(p partitionProbe) []report.Finding {
 	f := report.Finding{
 		Machine:  brokerMachine(c.cluster, p.leader),
 		Expected: fmt.Sprintf("up to %d messages acknowledged by all in-sync replicas and read back once, in order", probeMessages),
 		Next:     kafkaLog(c.cluster, p.leader),
 	}
-	wrong := ""
+	mismatch := ""
 	if p.tally != nil {
-		wrong = p.tally.wrong()
+		mismatch = p.tally.mismatch()
 	}
 	switch {
 	case p.err != nil:
 		f.Found = fmt.Sprintf("partition %s-%d, led by broker %d: %v", ProbeTopic, p.partition, p.leader, p.err)
 	case len(p.acked) == 0:
 		f.Found = fmt.Sprintf("partition %s-%d, led by broker %d: no message was acknowledged", ProbeTopic, p.partition, p.leader)
-	case wrong != "":
-		f.Found = fmt.Sprintf("partition %s-%d, led by broker %d: %s", ProbeTopic, p.partition, p.leader, wrong)
+	case mismatch != "":
+		f.Found = fmt.Sprintf("partition %s-%d, led by broker %d: %s", ProbeTopic, p.partition, p.leader, mismatch)
 	default:
 		return nil
 	}
-	return []report.Finding{f.After(p.err, report.AllBrokers)}
+	return []report.Finding{f.WithCause(p.err, report.AllBrokers)}
 }

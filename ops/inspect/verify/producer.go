@@ -29,13 +29,13 @@ const (
 
 // checkProducer waits until the number of acknowledged messages rises, unless all of the producer's
 // last round are acknowledged and the next one is not due yet.
-func checkProducer(ctx context.Context, c *subject, job inventory.Job, r *record) {
+func checkProducer(ctx context.Context, c *checker, job inventory.Job, r *recorder) {
 	if job.MetricsAddress == "" {
 		r.note("job %s serves no metrics: only its unit was looked at", job.Name)
 		return
 	}
 	interval := seconds(job.IntervalSeconds, producerRound)
-	limit := interval + c.within(producerMargin)
+	limit := interval + c.scaled(producerMargin)
 	expected := fmt.Sprintf("acknowledged messages rise within %s", limit)
 	read := func() (float64, error) {
 		metrics, err := c.Metrics(ctx, job.Machine, job.MetricsAddress)
@@ -58,7 +58,7 @@ func checkProducer(ctx context.Context, c *subject, job inventory.Job, r *record
 	before, after, waited, err := waitForRise(ctx, limit, read)
 	switch {
 	case err != nil:
-		r.fail(c.jobFinding(job, expected, "%v", err).After(err, report.SomeMachine))
+		r.fail(c.jobFinding(job, expected, "%v", err).WithCause(err, report.SomeMachine))
 	case after <= before:
 		r.fail(c.jobFinding(job, expected, "%.0f acknowledged messages, and no more after %.1f s", before, waited.Seconds()))
 	default:

@@ -10,7 +10,7 @@ import (
 )
 
 // raftCertificates checks the certificates that the Raft clients loaded at startup, which no listener presents.
-func (c *subject) raftCertificates(ctx context.Context, r *record) {
+func (c *checker) raftCertificates(ctx context.Context, r *recorder) {
 	all, errs := status.RaftCertificates(ctx, c.Session)
 	for _, err := range errs { // the machines check reports unreachable machines
 		r.note("restart deadline unknown: %v", err)
@@ -20,7 +20,7 @@ func (c *subject) raftCertificates(ctx context.Context, r *record) {
 	}
 }
 
-func checkRaftCertificate(k inventory.Kafka, node status.RaftCertificate, r *record) {
+func checkRaftCertificate(k inventory.Kafka, node status.RaftCertificate, r *recorder) {
 	raft := node.Report()
 	f := report.Finding{Machine: node.Machine, Expected: "a node that can reconnect after a controller failover", Next: "ops up"}
 	switch {

@@ -28,7 +28,7 @@ func TestCertificates_ThresholdScales(t *testing.T) {
 			if got := overdue(cert); got != c.overdue {
 				t.Errorf("listener: overdue is %t, want %t", got, c.overdue)
 			}
-			var r record
+			var r recorder
 			raft := raftcert.Report{Now: now, Validity: certificate.ValidityOf(cert), KeyStore: "key.pem"}
 			checkRaftCertificate(inventory.Kafka{}, status.NewRaftCertificate("m1", "kafka.service", raft), &r)
 			if text := fmt.Sprint(r.findings, r.evidence); r.failed() != c.overdue || !strings.Contains(text, raft.Deadline()) {

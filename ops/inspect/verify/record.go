@@ -15,7 +15,7 @@ const maxFindings = 20
 
 // record collects the findings of a check while it runs. If the check runs out of time, the
 // record keeps what it has and drops what is added later.
-type record struct {
+type recorder struct {
 	mu       sync.Mutex
 	sealed   bool
 	findings []report.Finding
@@ -31,13 +31,13 @@ type record struct {
 }
 
 // fail adds findings. What is found once the run was stopped follows from that.
-func (r *record) fail(findings ...report.Finding) {
+func (r *recorder) fail(findings ...report.Finding) {
 	if r.stopped == nil || !r.stopped() {
 		r.keep(findings...)
 	}
 }
 
-func (r *record) keep(findings ...report.Finding) {
+func (r *recorder) keep(findings ...report.Finding) {
 	r.add(func() {
 		room := max(0, maxFindings-len(r.findings))
 		kept := min(room, len(findings))
@@ -47,43 +47,43 @@ func (r *record) keep(findings ...report.Finding) {
 }
 
 // note adds evidence: what was seen, also where all is well.
-func (r *record) note(format string, args ...any) {
+func (r *recorder) note(format string, args ...any) {
 	r.add(func() { r.evidence = append(r.evidence, fmt.Sprintf(format, args...)) })
 }
 
 // warn adds what is to be known although nothing is wrong now.
-func (r *record) warn(warnings ...string) {
+func (r *recorder) warn(warnings ...string) {
 	r.add(func() { r.warnings = append(r.warnings, warnings...) })
 }
 
 // warnOf is like warn, for a warning about each of some topics.
-func (r *record) warnOf(topics, warnings []string) {
+func (r *recorder) warnTopics(topics, warnings []string) {
 	r.add(func() { r.warnedOf, r.warnings = append(r.warnedOf, topics...), append(r.warnings, warnings...) })
 }
 
 // sum says in a few words what was seen where all is well.
-func (r *record) sum(format string, args ...any) {
+func (r *recorder) summarize(format string, args ...any) {
 	r.add(func() { r.summary = fmt.Sprintf(format, args...) })
 }
 
 // failed says that something was found.
-func (r *record) failed() bool {
+func (r *recorder) failed() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.findings) > 0
 }
 
 // on names machines that take part.
-func (r *record) on(machines ...string) {
+func (r *recorder) addMachines(machines ...string) {
 	r.add(func() { r.machines = append(r.machines, machines...) })
 }
 
 // doing says what the check waits for from now on, should its time run out.
-func (r *record) doing(format string, args ...any) {
+func (r *recorder) setActivity(format string, args ...any) {
 	r.add(func() { r.waiting = fmt.Sprintf(format, args...) })
 }
 
-func (r *record) add(change func()) {
+func (r *recorder) add(change func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.sealed {
@@ -92,7 +92,7 @@ func (r *record) add(change func()) {
 }
 
 // seal ends the record and returns its result, without name and time.
-func (r *record) seal() report.Result {
+func (r *recorder) seal() report.Result {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sealed = true
@@ -126,7 +126,7 @@ func orEmpty[T any](list []T) []T {
 	return list
 }
 
-func (r *record) waitingFor() string {
+func (r *recorder) waitingFor() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.waiting

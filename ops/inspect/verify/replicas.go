@@ -34,28 +34,28 @@ const (
 // checkReplicas passes if each offset in the part of weir-verify that the probe wrote holds one
 // record and each replica holds the same ones. Followers are read themselves, with Kafka 2.4 and
 // later.
-func checkReplicas(ctx context.Context, c *subject, r *record) {
-	r.doing("waiting for the probe's messages")
+func checkReplicas(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("waiting for the probe's messages")
 	topic := c.probeTopicReady(ctx)
-	passages, err := c.passages(ctx)
+	results, err := c.probePartitions(ctx)
 	if err != nil {
-		r.fail(c.unprobed(err))
+		r.fail(c.noProbeTopic(err))
 		return
 	}
-	r.on(brokerMachines(c.cluster)...)
-	r.doing("reading %s from every replica", ProbeTopic)
-	compares := c.replicasAnswer()
+	r.addMachines(brokerMachines(c.cluster)...)
+	r.setActivity("reading %s from every replica", ProbeTopic)
+	compares := c.canFetchFromFollowers()
 	var wg sync.WaitGroup
-	copies, records := 0, 0
-	for _, p := range passages {
-		r.fail(c.judgeEnd(p)...)
+	followers, records := 0, 0
+	for _, p := range results {
+		r.fail(c.evalOffsets(p)...)
 		if p.err != nil {
 			continue
 		}
 		records += len(p.records)
 		for _, id := range topic.replicas[p.partition] {
 			if compares && id != p.leader {
-				copies++
+				followers++
 				wg.Go(func() { r.fail(c.compare(ctx, p, id)...) })
 			}
 		}
@@ -65,17 +65,17 @@ func checkReplicas(ctx context.Context, c *subject, r *record) {
 	if !compares {
 		r.note("Kafka %s lets only leaders answer: replicas were not read", c.cluster.Kafka.Version)
 	}
-	r.sum("%d records between end offsets as sent, %d replicas equal to their leaders", records, copies)
+	r.summarize("%d records between end offsets as sent, %d replicas equal to their leaders", records, followers)
 }
 
 // replicasAnswer says that brokers of this version let followers be read.
-func (c *subject) replicasAnswer() bool {
+func (c *checker) canFetchFromFollowers() bool {
 	return kafka.Assume(c.cluster.Kafka.Version).Protocol.IsAtLeast(sarama.V2_4_0_0)
 }
 
 // judgeEnd: between the end before and the last acknowledged message each offset
 // holds one record; other runs may have written some of them.
-func (c *subject) judgeEnd(p passage) []report.Finding {
+func (c *checker) evalOffsets(p partitionProbe) []report.Finding {
 	found := ""
 	switch {
 	case p.err != nil:
@@ -96,11 +96,11 @@ func (c *subject) judgeEnd(p passage) []report.Finding {
 	return []report.Finding{report.Finding{
 		Machine: brokerMachine(c.cluster, p.leader), Found: found, Expected: "one record for each offset, as many as were sent",
 		Next: kafkaLog(c.cluster, p.leader),
-	}.After(p.err, report.AllBrokers)}
+	}.WithCause(p.err, report.AllBrokers)}
 }
 
 // compare reads the same offsets from a follower.
-func (c *subject) compare(ctx context.Context, p passage, id int32) []report.Finding {
+func (c *checker) compare(ctx context.Context, p partitionProbe, id int32) []report.Finding {
 	machine := brokerMachine(c.cluster, id)
 	f := report.Finding{
 		Machine: machine, Expected: fmt.Sprintf("the %d records that its leader, broker %d, holds", len(p.records), p.leader),
@@ -119,26 +119,26 @@ func (c *subject) compare(ctx context.Context, p passage, id int32) []report.Fin
 	default:
 		return nil
 	}
-	return []report.Finding{f.After(err, report.AllBrokers)}
+	return []report.Finding{f.WithCause(err, report.AllBrokers)}
 }
 
-func difference(is, want []held) string {
-	for i := range min(len(is), len(want)) {
-		if is[i] != want[i] {
-			return fmt.Sprintf("at offset %d it holds offset %d, %q, and not %q", want[i].offset, is[i].offset, is[i].value, want[i].value)
+func difference(got, want []storedRecord) string {
+	for i := range min(len(got), len(want)) {
+		if got[i] != want[i] {
+			return fmt.Sprintf("at offset %d it holds offset %d, %q, and not %q", want[i].offset, got[i].offset, got[i].value, want[i].value)
 		}
 	}
-	return fmt.Sprintf("%d records of %d", len(is), len(want))
+	return fmt.Sprintf("%d records of %d", len(got), len(want))
 }
 
 // readReplica reads what a broker itself holds of the passage's offsets, and waits
 // until it has all of them.
-func (c *subject) readReplica(ctx context.Context, machine string, p passage) ([]held, error) {
+func (c *checker) readReplica(ctx context.Context, machine string, p partitionProbe) ([]storedRecord, error) {
 	ctx, cancel := c.bounded(ctx, replicaTimeout, "not all there after")
 	defer cancel()
-	return connect.WithBroker(ctx, c.Session, machine, func(b *sarama.Broker) (all []held, err error) {
+	return connect.WithBroker(ctx, c.Session, machine, func(b *sarama.Broker) (all []storedRecord, err error) {
 		for next := p.from; next < p.to; {
-			records, err := fetchHeld(b, p.partition, next)
+			records, err := fetchStored(b, p.partition, next)
 			if err != nil && !errors.Is(err, sarama.ErrOffsetOutOfRange) { // beyond its own end, for a moment
 				return all, err
 			}
@@ -158,27 +158,27 @@ func (c *subject) readReplica(ctx context.Context, machine string, p passage) ([
 	})
 }
 
-func fetchHeld(b *sarama.Broker, partition int32, from int64) ([]held, error) {
+func fetchStored(b *sarama.Broker, partition int32, from int64) ([]storedRecord, error) {
 	request := &sarama.FetchRequest{Version: followerFetch, MaxWaitTime: 100, MinBytes: 1, MaxBytes: replicaBytes, SessionEpoch: -1}
 	request.AddBlock(ProbeTopic, partition, from, replicaBytes, -1)
-	answer, err := b.Fetch(request)
+	resp, err := b.Fetch(request)
 	if err != nil {
 		return nil, err
 	}
-	block := answer.GetBlock(ProbeTopic, partition)
+	block := resp.GetBlock(ProbeTopic, partition)
 	switch {
 	case block == nil:
 		return nil, errors.New("the answer does not mention the partition")
 	case block.Err != sarama.ErrNoError:
 		return nil, block.Err
 	}
-	var all []held
+	var all []storedRecord
 	for _, set := range block.RecordsSet {
 		if set.RecordBatch == nil {
 			continue
 		}
 		for _, r := range set.RecordBatch.Records {
-			all = append(all, held{set.RecordBatch.FirstOffset + r.OffsetDelta, string(r.Value)})
+			all = append(all, storedRecord{set.RecordBatch.FirstOffset + r.OffsetDelta, string(r.Value)})
 		}
 	}
 	return all, nil

@@ -17,7 +17,7 @@ import (
 	"weir/provision/remote"
 )
 
-func TestOptionsThatMakeNoSenseAreUsageErrors(t *testing.T) {
+func TestOptions_InvalidReturnUsageError(t *testing.T) {
 	tests := []struct {
 		name string
 		o    Options
@@ -67,7 +67,7 @@ func dead(t *testing.T) *connect.Session {
 	return s
 }
 
-func TestAClusterThatDoesNotAnswerAtAllCouldNotBeChecked(t *testing.T) {
+func TestRun_UnreachableCluster(t *testing.T) {
 	t.Parallel()
 	started := time.Now()
 	r := Run(t.Context(), dead(t), Options{})
@@ -95,7 +95,7 @@ func TestAClusterThatDoesNotAnswerAtAllCouldNotBeChecked(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatIsAskedForRunsAndTheRestIsSaidToBeSkipped(t *testing.T) {
+func TestRun_SkipsUnselectedChecks(t *testing.T) {
 	t.Parallel()
 	r := Run(t.Context(), dead(t), Options{Only: []string{"topics"}})
 	for _, c := range r.Checks {
@@ -109,16 +109,16 @@ func TestOnlyWhatIsAskedForRunsAndTheRestIsSaidToBeSkipped(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotDeclaredIsNotChecked(t *testing.T) {
+func TestRunAll_SkipsUndeclaredComponents(t *testing.T) {
 	var all []check
 	for _, one := range checks() {
-		one.run = func(_ context.Context, _ *subject, r *record) { r.sum("ran") }
+		one.run = func(_ context.Context, _ *checker, r *recorder) { r.summarize("ran") }
 		all = append(all, one)
 	}
 	cluster := article()
 	cluster.Kafka, cluster.Jobs = nil, nil
 	var ran []string
-	for _, r := range runAll(t.Context(), &subject{cluster: cluster}, all, func(string) bool { return true }) {
+	for _, r := range runAll(t.Context(), &checker{cluster: cluster}, all, func(string) bool { return true }) {
 		switch {
 		case r.Outcome == report.OK:
 			ran = append(ran, r.Name)
@@ -131,16 +131,16 @@ func TestWhatIsNotDeclaredIsNotChecked(t *testing.T) {
 	}
 }
 
-func TestACheckThatIsOutOfTimeLeavesWhatItFound(t *testing.T) {
+func TestCheck_KeepsEvidenceOnTimeout(t *testing.T) {
 	release := make(chan struct{})
 	defer close(release)
-	slow := check{"slow", "a slow one", 20 * time.Millisecond, ofMachines, func(_ context.Context, _ *subject, r *record) {
+	slow := check{"slow", "a slow one", 20 * time.Millisecond, ofMachines, func(_ context.Context, _ *checker, r *recorder) {
 		r.note("the first half is fine")
-		r.doing("waiting for node3")
+		r.setActivity("waiting for node3")
 		<-release
 		r.note("too late")
 	}}
-	got := slow.do(t.Context(), &subject{cluster: article()})
+	got := slow.do(t.Context(), &checker{cluster: article()})
 	if got.Outcome != report.Failed || len(got.Findings) != 1 || !strings.Contains(got.Findings[0].Found, "waiting for node3") {
 		t.Errorf("got %+v, want a failure that says what was waited for", got)
 	}
@@ -149,40 +149,40 @@ func TestACheckThatIsOutOfTimeLeavesWhatItFound(t *testing.T) {
 	}
 }
 
-func TestMoreTimeForARunIsMoreTimeForEachAnswer(t *testing.T) {
+func TestCheck_ScalesTimeouts(t *testing.T) {
 	limit := 40 * time.Millisecond
-	slow := check{"slow", "a slow one", limit, ofMachines, func(ctx context.Context, _ *subject, _ *record) {
+	slow := check{"slow", "a slow one", limit, ofMachines, func(ctx context.Context, _ *checker, _ *recorder) {
 		select {
 		case <-ctx.Done():
 		case <-time.After(5 * limit):
 		}
 	}}
-	for stretch, want := range map[float64]report.Outcome{0: report.Failed, 0.5: report.Failed, 1: report.Failed, 100: report.OK} {
-		if got := slow.do(t.Context(), &subject{cluster: article(), stretch: stretch}); got.Outcome != want {
-			t.Errorf("stretched %v times: got %+v, want %s", stretch, got, want)
+	for factor, want := range map[float64]report.Outcome{0: report.Failed, 0.5: report.Failed, 1: report.Failed, 100: report.OK} {
+		if got := slow.do(t.Context(), &checker{cluster: article(), timeoutFactor: factor}); got.Outcome != want {
+			t.Errorf("stretched %v times: got %+v, want %s", factor, got, want)
 		}
 	}
-	twice := &subject{cluster: article(), stretch: 2}
+	twice := &checker{cluster: article(), timeoutFactor: 2}
 	if script := (&trip{}).producerScript(twice); !strings.Contains(script, "\ntimeout -k 2 44 ") {
 		t.Errorf("a console tool is given 22 s where it should have twice as much:\n%s", script)
 	}
 }
 
-func TestSettlingGivesTransientFaultsTime(t *testing.T) {
-	looks := 0
+func TestSettle_RetriesTransientFailures(t *testing.T) {
+	polls := 0
 	got := settle(t.Context(), 2*time.Second, func(time.Time) []report.Finding {
-		if looks++; looks < 2 {
+		if polls++; polls < 2 {
 			return []report.Finding{{Found: "an election"}}
 		}
 		return nil
 	})
-	if len(got) != 0 || looks != 2 {
-		t.Errorf("got %+v after %d looks, want nothing after 2", got, looks)
+	if len(got) != 0 || polls != 2 {
+		t.Errorf("got %+v after %d looks, want nothing after 2", got, polls)
 	}
 }
 
-func TestARecordKeepsAReportReadable(t *testing.T) {
-	r := new(record)
+func TestRecorder_LimitsFindings(t *testing.T) {
+	r := new(recorder)
 	for range maxFindings + 5 {
 		r.fail(report.Finding{Machine: "node2, node1", Found: "x"})
 	}
@@ -195,7 +195,7 @@ func TestARecordKeepsAReportReadable(t *testing.T) {
 	}
 }
 
-func TestACounterIsWaitedFor(t *testing.T) {
+func TestWaitForRise(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name   string
@@ -222,7 +222,7 @@ func TestACounterIsWaitedFor(t *testing.T) {
 	}
 }
 
-func TestAProducerBetweenTwoRoundsIsAtWork(t *testing.T) {
+func TestBetweenRounds(t *testing.T) {
 	now := time.UnixMilli(1_700_000_005_500)
 	for _, tt := range []struct {
 		name          string

@@ -41,25 +41,25 @@ type settings struct {
 }
 
 // topicSettings are in force, and those of them that were made for the topic.
-type topicSettings struct{ inForce, own map[string]string }
+type topicSettings struct{ effective, overrides map[string]string }
 
 // minISR returns the number of replicas that must be in sync for a write, or 0 if it is not
 // known.
 func (t topicSettings) minISR() int {
-	n, _ := strconv.Atoi(t.inForce[minISRSetting])
+	n, _ := strconv.Atoi(t.effective[minISRSetting])
 	return n
 }
 
 // settings asks the brokers that answered for the settings of the topics that they
 // told of; a look that began after from will do.
-func (c *subject) settings(ctx context.Context, from time.Time, a answers) (settings, error) {
-	return c.configs.since(ctx, from, func() settings { return c.askSettings(a) })
+func (c *checker) settings(ctx context.Context, from time.Time, a clusterMetadata) (settings, error) {
+	return c.configs.since(ctx, from, func() settings { return c.querySettings(a) })
 }
 
-func (c *subject) askSettings(a answers) settings {
+func (c *checker) querySettings(a clusterMetadata) settings {
 	s := settings{topics: map[string]topicSettings{}, throttled: map[string][]string{}, moving: map[string][]int32{}}
 	if !has(c.cluster, kafka.IncrementalConfig) {
-		s.askRegistry(c, names(a.topics))
+		s.queryRegistry(c, names(a.topics))
 		return s // such a broker tells no settings, or not where they come from
 	}
 	var mu sync.Mutex
@@ -70,7 +70,7 @@ func (c *subject) askSettings(a answers) settings {
 			continue
 		}
 		wg.Go(func() {
-			found, err := c.askBroker(b.Machine, names(a.topics))
+			found, err := c.queryBrokerSettings(b.Machine, names(a.topics))
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -87,7 +87,7 @@ func (c *subject) askSettings(a answers) settings {
 	if len(s.topics) == 0 {
 		s.err = errors.Join(failed...)
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, c.within(adminLimit))
+	ctx, cancel := context.WithTimeout(c.ctx, c.scaled(adminLimit))
 	defer cancel()
 	s.moving, _ = c.Reassigning(ctx)
 	return s
@@ -95,7 +95,7 @@ func (c *subject) askSettings(a answers) settings {
 
 // askRegistry knows what topics were set to; what is in force by default is what was
 // declared.
-func (s *settings) askRegistry(c *subject, topics []string) {
+func (s *settings) queryRegistry(c *checker, topics []string) {
 	r := c.Registry()
 	if r == nil {
 		return
@@ -108,7 +108,7 @@ func (s *settings) askRegistry(c *subject, topics []string) {
 		}
 		inForce := map[string]string{minISRSetting: strconv.Itoa(c.cluster.Kafka.MinInsyncReplicas)}
 		maps.Copy(inForce, t.Config)
-		s.topics[name] = topicSettings{inForce: inForce, own: t.Config}
+		s.topics[name] = topicSettings{effective: inForce, overrides: t.Config}
 	}
 }
 
@@ -118,38 +118,38 @@ type brokerSettings struct {
 }
 
 // askBroker asks one broker for its own throttles and for the topics' settings.
-func (c *subject) askBroker(machine string, topics []string) (brokerSettings, error) {
-	itself := broker.One(c.cluster.Kafka.Brokers[machine])
-	asked := []broker.Question{{Subject: itself, Names: broker.BrokerThrottles}}
+func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSettings, error) {
+	self := broker.One(c.cluster.Kafka.Brokers[machine])
+	queries := []broker.ConfigQuery{{Subject: self, Names: broker.BrokerThrottles}}
 	for _, topic := range topics {
-		q := broker.Question{Subject: broker.Topic(topic)}
+		q := broker.ConfigQuery{Subject: broker.Topic(topic)}
 		if !c.declares(topic) && topic != ProbeTopic {
 			q.Names = slices.Concat([]string{minISRSetting}, broker.TopicThrottles)
 		}
-		asked = append(asked, q)
+		queries = append(queries, q)
 	}
-	answers, err := connect.WithBroker(c.ctx, c.Session, machine, func(b *sarama.Broker) ([]broker.Answer, error) {
-		return broker.Settings(b, asked...)
+	responses, err := connect.WithBroker(c.ctx, c.Session, machine, func(b *sarama.Broker) ([]broker.ConfigResult, error) {
+		return broker.Settings(b, queries...)
 	})
 	out := brokerSettings{topics: map[string]topicSettings{}}
 	if err != nil {
 		return out, err
 	}
-	for _, a := range answers {
+	for _, a := range responses {
 		switch {
 		case a.Err != nil: // a topic that went meanwhile
-		case a.Subject == itself:
+		case a.Subject == self:
 			for _, e := range a.Settings {
 				if e.Value != "" && e.Source != sarama.SourceDefault && slices.Contains(broker.BrokerThrottles, e.Name) {
 					out.throttled = append(out.throttled, e.Name+"="+observe.Word(e.Value))
 				}
 			}
 		default:
-			t := topicSettings{inForce: map[string]string{}, own: map[string]string{}}
+			t := topicSettings{effective: map[string]string{}, overrides: map[string]string{}}
 			for _, e := range a.Settings {
-				t.inForce[e.Name] = e.Value
+				t.effective[e.Name] = e.Value
 				if e.Source == sarama.SourceTopic {
-					t.own[e.Name] = e.Value
+					t.overrides[e.Name] = e.Value
 				}
 			}
 			out.topics[a.Subject.Name] = t
@@ -159,7 +159,7 @@ func (c *subject) askBroker(machine string, topics []string) (brokerSettings, er
 }
 
 // declares says that the inventory lists a topic.
-func (c *subject) declares(topic string) bool {
+func (c *checker) declares(topic string) bool {
 	for _, t := range c.cluster.Topics {
 		if t.Name == topic {
 			return true

@@ -15,10 +15,10 @@ import (
 	"weir/provision/remote"
 )
 
-func TestAMoveIsKnownAmongManyTopicsOfASlowController(t *testing.T) {
+func TestQuerySettings_FindsReassignmentWithSlowController(t *testing.T) {
 	server := sarama.NewMockBroker(t, 1)
 	defer server.Close()
-	a := answers{kafka: &status.Kafka{}}
+	a := clusterMetadata{kafka: &status.Kafka{}}
 	metadata := sarama.NewMockMetadataResponse(t).SetController(1).SetBroker(server.Addr(), 1)
 	for i := range 100 {
 		name := fmt.Sprintf("topic-%d", i)
@@ -45,8 +45,8 @@ func TestAMoveIsKnownAmongManyTopicsOfASlowController(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	c := &subject{Session: s, cluster: cluster, ctx: t.Context()}
-	if got := c.askSettings(a).moving; len(got["topic-99"]) != 1 {
+	c := &checker{Session: s, cluster: cluster, ctx: t.Context()}
+	if got := c.querySettings(a).moving; len(got["topic-99"]) != 1 {
 		t.Errorf("got the moves %v, want that of topic-99", got)
 	}
 }

@@ -25,28 +25,28 @@ const (
 
 // checkSpark passes if the master hears from all workers, and each job is registered and has
 // executors. What a job publishes is recounted with the other jobs.
-func checkSpark(ctx context.Context, c *subject, r *record) {
+func checkSpark(ctx context.Context, c *checker, r *recorder) {
 	s := c.cluster.Spark
-	r.doing("waiting for Spark's master")
-	r.on(s.Master)
+	r.setActivity("waiting for Spark's master")
+	r.addMachines(s.Master)
 	master, err := c.Machine(ctx, s.Master)
 	var view spark.View
 	if err == nil {
-		c.answered.Store(true)
-		view, err = spark.Ask(ctx, master, s.Console)
+		c.anyResponded.Store(true)
+		view, err = spark.FetchView(ctx, master, s.Console)
 	}
 	if err != nil {
-		r.fail(c.sparkFinding(s.Master, s.MasterUnit, "a master that answers", "%v", err).After(err, report.SomeMachine))
+		r.fail(c.sparkFinding(s.Master, s.MasterUnit, "a master that answers", "%v", err).WithCause(err, report.SomeMachine))
 		return
 	}
-	r.fail(c.judgeWorkers(view)...)
+	r.fail(c.evalWorkers(view)...)
 	jobs := 0
-	sights, _ := c.states(ctx, time.Time{}) // without them, each job is asked
+	states, _ := c.states(ctx, time.Time{}) // without them, each job is asked
 	for _, job := range c.cluster.Jobs {
 		switch {
 		case job.Kind != kindSpark:
-		case isStopped(job, sights):
-			r.fail(judgeJob(c.cluster, job, sights)...)
+		case isStopped(job, states):
+			r.fail(evalJob(c.cluster, job, states)...)
 		default:
 			jobs++
 			c.checkDriver(ctx, view, job, r)
@@ -58,14 +58,14 @@ func checkSpark(ctx context.Context, c *subject, r *record) {
 			cores, used = cores+w.Cores, used+w.CoresUsed
 		}
 	}
-	r.sum("%s, %d of %d processors used by %s", table.Count(len(s.Workers), "worker"), used, cores, table.Count(jobs, "job"))
+	r.summarize("%s, %d of %d processors used by %s", table.Count(len(s.Workers), "worker"), used, cores, table.Count(jobs, "job"))
 }
 
-func (c *subject) sparkFinding(machine, unit, expected, found string, args ...any) report.Finding {
+func (c *checker) sparkFinding(machine, unit, expected, found string, args ...any) report.Finding {
 	return report.Finding{Machine: machine, Found: fmt.Sprintf(found, args...), Expected: expected, Next: logOf(c.machine(machine), unit)}
 }
 
-func (c *subject) judgeWorkers(v spark.View) (f []report.Finding) {
+func (c *checker) evalWorkers(v spark.View) (f []report.Finding) {
 	s := c.cluster.Spark
 	if v.Status != spark.Alive {
 		f = append(f, c.sparkFinding(s.Master, s.MasterUnit, "a master that is "+spark.Alive, "Spark's master is %s", v.Status))
@@ -80,16 +80,16 @@ func (c *subject) judgeWorkers(v spark.View) (f []report.Finding) {
 
 // checkDriver asks a job's driver, and looks for it among those that the master knows. It notes how
 // long the last batch took; a program without a query has none.
-func (c *subject) checkDriver(ctx context.Context, v spark.View, job inventory.Job, r *record) {
-	r.on(job.Machine)
-	r.doing("waiting for the driver of job %s", job.Name)
+func (c *checker) checkDriver(ctx context.Context, v spark.View, job inventory.Job, r *recorder) {
+	r.addMachines(job.Machine)
+	r.setActivity("waiting for the driver of job %s", job.Name)
 	conn, err := c.Machine(ctx, job.Machine)
 	var id string
 	if err == nil {
 		id, err = spark.AppOf(ctx, conn, job.Console)
 	}
 	if err != nil {
-		r.fail(c.jobFinding(job, "a driver that answers", "%v", err).After(err, report.SomeMachine))
+		r.fail(c.jobFinding(job, "a driver that answers", "%v", err).WithCause(err, report.SomeMachine))
 		return
 	}
 	switch i := slices.IndexFunc(v.Apps, func(a spark.App) bool { return a.ID == id }); {
@@ -118,7 +118,7 @@ func (c *subject) checkDriver(ctx context.Context, v spark.View, job inventory.J
 	if err != nil {
 		return
 	}
-	c.judgeQueries(job, last, running, time.Now(), r)
+	c.evalQueries(job, last, running, time.Now(), r)
 }
 
 const (
@@ -131,7 +131,7 @@ const (
 
 // judgeQueries looks at the streaming queries of a job: last holds how long the last batch of each took, by name,
 // and is 0 before the first has ended; running is when the oldest part of a batch that runs began, or zero.
-func (c *subject) judgeQueries(job inventory.Job, last map[string]time.Duration, running, now time.Time, r *record) {
+func (c *checker) evalQueries(job inventory.Job, last map[string]time.Duration, running, now time.Time, r *recorder) {
 	unnamed, longest := 0, time.Duration(0)
 	for _, query := range slices.Sorted(maps.Keys(last)) {
 		took := last[query]

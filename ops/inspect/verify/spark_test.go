@@ -8,7 +8,7 @@ import (
 	"weir/provision/inventory"
 )
 
-func TestAJobOnSparkHasResultsAndAPlaceForItsState(t *testing.T) {
+func TestEvalQueries_StuckBatchesAndUnnamedQueries(t *testing.T) {
 	const unnamed = "0b5d7a44-3f61-4c7e-9a55-0d2f7f0c1a2b"
 	now := time.Date(2026, time.December, 23, 18, 0, 0, 0, time.UTC)
 	for _, w := range []struct {
@@ -35,8 +35,8 @@ func TestAJobOnSparkHasResultsAndAPlaceForItsState(t *testing.T) {
 			if w.since > 0 {
 				running = now.Add(-w.since)
 			}
-			r := &record{}
-			(&subject{cluster: article()}).judgeQueries(job, w.last, running, now, r)
+			r := &recorder{}
+			(&checker{cluster: article()}).evalQueries(job, w.last, running, now, r)
 			var found []string
 			for _, f := range r.findings {
 				found = append(found, f.Found)

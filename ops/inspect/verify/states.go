@@ -17,24 +17,24 @@ const stateTimeout = 7 * time.Second
 
 // sights looks at all machines at once; a look that began after from will do. The
 // result is in the inventory's order.
-func (c *subject) states(ctx context.Context, from time.Time) ([]observe.State, error) {
+func (c *checker) states(ctx context.Context, from time.Time) ([]observe.State, error) {
 	return c.machines.since(ctx, from, func() []observe.State {
 		return parallel.Map(c.cluster.Machines, func(m inventory.Machine) observe.State { return c.state(m.Name) })
 	})
 }
 
-func (c *subject) state(name string) observe.State {
+func (c *checker) state(name string) observe.State {
 	ctx, cancel := c.bounded(c.ctx, stateTimeout, "no answer within")
 	defer cancel()
 	conn, err := c.Machine(ctx, name) // before the clock is asked for
 	if err != nil {
 		return observe.State{Machine: name, Err: err}
 	}
-	q := observe.About(c.cluster, name)
-	h := reply.Heard{Sent: time.Now()}
-	_, err = conn.Run(ctx, remote.Script{Step: "look", Text: q.Script(), Root: true, Limit: observe.AnswerLimit, Line: func(line string) {
-		c.answered.Store(true)
-		c.witnesses.machine(name)
+	q := observe.NewProbe(c.cluster, name)
+	h := reply.Recorder{Sent: time.Now()}
+	_, err = conn.Run(ctx, remote.Script{Step: "look", Text: q.Script(), Root: true, Limit: observe.MaxOutputBytes, Line: func(line string) {
+		c.anyResponded.Store(true)
+		c.responders.machine(name)
 		h.Line(line)
 	}})
 	if err != nil && ctx.Err() != nil {

@@ -10,11 +10,11 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestTheQuestionIsAskedAsWritten(t *testing.T) {
-	golden.Compare(t, "question.sh", observe.About(article(), "node1").Script())
+func TestProbeScript_Golden(t *testing.T) {
+	golden.Compare(t, "question.sh", observe.NewProbe(article(), "node1").Script())
 }
 
-func TestTheLogOfAUnitIsShownWithoutWhatEachStartWrites(t *testing.T) {
+func TestLogOf_FiltersStartupNoise(t *testing.T) {
 	command := logOf(inventory.Machine{Name: "a"}, "weir-kafka.service")
 	_, pattern, _ := strings.Cut(command, "grep -vE ")
 	pattern, _, _ = strings.Cut(pattern, " | tail")

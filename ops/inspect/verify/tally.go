@@ -59,7 +59,7 @@ func (t *tally) duplicates() (n int) {
 	return n
 }
 
-func (t *tally) strangers() (n int) {
+func (t *tally) unexpected() (n int) {
 	for seq := range t.seen {
 		if seq < 0 || seq >= t.sent {
 			n++
@@ -70,15 +70,15 @@ func (t *tally) strangers() (n int) {
 
 // wrong says in words what differs, or "" where everything came back once and
 // in order.
-func (t *tally) wrong() string {
+func (t *tally) mismatch() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	lost, duplicates, strangers := t.lost(), t.duplicates(), t.strangers()
-	if lost == 0 && duplicates == 0 && strangers == 0 && t.reordered == 0 {
+	lost, duplicates, unexpected := t.lost(), t.duplicates(), t.unexpected()
+	if lost == 0 && duplicates == 0 && unexpected == 0 && t.reordered == 0 {
 		return ""
 	}
 	return fmt.Sprintf("of %d messages %d lost, %d duplicated, %d out of order, %d never sent",
-		t.sent, lost, duplicates, t.reordered, strangers)
+		t.sent, lost, duplicates, t.reordered, unexpected)
 }
 
 // latencies are durations of one kind.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestATallyFindsWhatIsLostDoubledAndOutOfOrder(t *testing.T) {
+func TestTally_DetectsLossDuplicatesAndReordering(t *testing.T) {
 	tests := []struct {
 		name    string
 		arrived []int
@@ -25,14 +25,14 @@ func TestATallyFindsWhatIsLostDoubledAndOutOfOrder(t *testing.T) {
 			for _, seq := range tt.arrived {
 				tally.add(seq)
 			}
-			if got := tally.wrong(); got != tt.want {
+			if got := tally.mismatch(); got != tt.want {
 				t.Errorf("%v: got %q, want %q", tt.arrived, got, tt.want)
 			}
 		})
 	}
 }
 
-func TestPercentilesAreNearestRank(t *testing.T) {
+func TestPercentile_NearestRank(t *testing.T) {
 	var hundred latencies
 	for i := range 100 {
 		hundred = append(hundred, time.Duration(100-i)*time.Millisecond)
@@ -61,7 +61,7 @@ func TestPercentilesAreNearestRank(t *testing.T) {
 	}
 }
 
-func TestAPartitionIsNeverNegative(t *testing.T) {
+func TestJavaPartition_NeverNegative(t *testing.T) {
 	for _, key := range []string{"21", "foobar", "abc", ""} {
 		if p := javaPartition([]byte(key), 3); p < 0 || p > 2 {
 			t.Errorf("javaPartition(%q, 3) = %d", key, p)
@@ -81,7 +81,7 @@ func FuzzTally(f *testing.F) {
 		for i := 0; perfect && i < sent; i++ {
 			perfect = int(arrived[i]) == i
 		}
-		if got := tally.wrong(); (got == "") != perfect {
+		if got := tally.mismatch(); (got == "") != perfect {
 			t.Errorf("%v of %d: got %q", arrived, sent, got)
 		}
 	})

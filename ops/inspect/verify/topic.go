@@ -48,10 +48,10 @@ type probeTopic struct {
 }
 
 // probeTopicFor has a check wait for the topic, and fail where it does not come.
-func (c *subject) probeTopicFor(ctx context.Context, r *record) (topic probeTopic, ok bool) {
-	r.doing("waiting for the probe topic")
+func (c *checker) probeTopicFor(ctx context.Context, r *recorder) (topic probeTopic, ok bool) {
+	r.setActivity("waiting for the probe topic")
 	if topic = c.probeTopicReady(ctx); topic.err != nil {
-		r.fail(c.unprobed(topic.err))
+		r.fail(c.noProbeTopic(topic.err))
 		return topic, false
 	}
 	return topic, true
@@ -59,10 +59,10 @@ func (c *subject) probeTopicFor(ctx context.Context, r *record) (topic probeTopi
 
 // probeTopicReady makes sure that the topic exists, that it has a partition for
 // each broker, and that every broker that can leads one. All checks share it.
-func (c *subject) probeTopicReady(ctx context.Context) probeTopic {
+func (c *checker) probeTopicReady(ctx context.Context) probeTopic {
 	topic, err := c.probe.since(ctx, time.Time{}, func() (t probeTopic) {
 		if t.leaders, t.replicas, t.err = c.prepareTopic(c.ctx); t.err == nil {
-			c.answered.Store(true)
+			c.anyResponded.Store(true)
 		}
 		return t
 	})
@@ -72,8 +72,8 @@ func (c *subject) probeTopicReady(ctx context.Context) probeTopic {
 	return topic
 }
 
-func (c *subject) prepareTopic(ctx context.Context) (leaders map[int32]int32, replicas map[int32][]int32, err error) {
-	ctx, cancel := context.WithTimeout(ctx, c.within(topicReady))
+func (c *checker) prepareTopic(ctx context.Context) (leaders map[int32]int32, replicas map[int32][]int32, err error) {
+	ctx, cancel := context.WithTimeout(ctx, c.scaled(topicReady))
 	defer cancel()
 	changed := false // one change a run: what it does not bring about is found
 	want := len(c.cluster.Kafka.Brokers)
@@ -83,17 +83,17 @@ func (c *subject) prepareTopic(ctx context.Context) (leaders map[int32]int32, re
 			return nil, nil, err
 		}
 		leaders, moved := leadersOf(found)
-		missing := c.unled(found)
+		missing := c.missingAssignments(found)
 		complete := len(found.Partitions) >= want && (len(missing) == 0 || changed)
 		switch {
 		case complete && len(leaders) == len(found.Partitions) && (len(moved) == 0 || changed):
-			if !changed || c.spread(ctx, leaders) {
+			if !changed || c.leadershipPropagated(ctx, leaders) {
 				return leaders, replicasOf(found), nil
 			}
 		case changed:
 		case !complete:
 			had := len(found.Partitions)
-			if err = c.makeTopic(ctx, found, missing); err == nil {
+			if err = c.createOrExtendTopic(ctx, found, missing); err == nil {
 				want = had + len(missing)
 			} else if had >= want { // who leads nothing then is found
 				err = nil
@@ -124,13 +124,13 @@ func replicasOf(t *sarama.TopicMetadata) map[int32][]int32 {
 
 // spread says whether every leader knows by itself that it leads: the controller
 // tells one broker after the other.
-func (c *subject) spread(ctx context.Context, leaders map[int32]int32) bool {
+func (c *checker) leadershipPropagated(ctx context.Context, leaders map[int32]int32) bool {
 	for partition, leader := range leaders {
-		answer, err := c.Metadata(ctx, brokerMachine(c.cluster, leader))
+		resp, err := c.Metadata(ctx, brokerMachine(c.cluster, leader))
 		if err != nil {
 			continue // it is found wanting by what is sent through it
 		}
-		knows := slices.ContainsFunc(answer.Topics, func(t *sarama.TopicMetadata) bool {
+		knows := slices.ContainsFunc(resp.Topics, func(t *sarama.TopicMetadata) bool {
 			return t.Name == ProbeTopic && slices.ContainsFunc(t.Partitions, func(p *sarama.PartitionMetadata) bool {
 				return p.ID == partition && p.Leader == leader
 			})
@@ -143,12 +143,12 @@ func (c *subject) spread(ctx context.Context, leaders map[int32]int32) bool {
 }
 
 // describeTopic returns the topic without partitions where it does not exist.
-func (c *subject) describeTopic(ctx context.Context) (*sarama.TopicMetadata, error) {
-	answer, err := c.AnyMetadata(ctx)
+func (c *checker) describeTopic(ctx context.Context) (*sarama.TopicMetadata, error) {
+	resp, err := c.AnyMetadata(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, t := range answer.Topics {
+	for _, t := range resp.Topics {
 		if t.Name == ProbeTopic {
 			return t, nil
 		}
@@ -176,7 +176,7 @@ func leadersOf(t *sarama.TopicMetadata) (leaders map[int32]int32, moved []int32)
 // unled returns replicas for a new partition for each broker that is the preferred leader of
 // none: a broker that was added later, or whose partition went to others when it was emptied
 // before.
-func (c *subject) unled(found *sarama.TopicMetadata) [][]int32 {
+func (c *checker) missingAssignments(found *sarama.TopicMetadata) [][]int32 {
 	return slices.DeleteFunc(assign(slices.Sorted(maps.Values(c.cluster.Kafka.Brokers))), func(wanted []int32) bool {
 		return slices.ContainsFunc(found.Partitions, func(p *sarama.PartitionMetadata) bool {
 			return len(p.Replicas) > 0 && p.Replicas[0] == wanted[0]
@@ -185,9 +185,9 @@ func (c *subject) unled(found *sarama.TopicMetadata) [][]int32 {
 }
 
 // makeTopic creates the topic with these partitions, or adds them.
-func (c *subject) makeTopic(ctx context.Context, found *sarama.TopicMetadata, assignment [][]int32) error {
+func (c *checker) createOrExtendTopic(ctx context.Context, found *sarama.TopicMetadata, assignment [][]int32) error {
 	if r := c.Registry(); r != nil {
-		return c.makeOldTopic(ctx, r, found, assignment)
+		return c.createOrExtendLegacyTopic(ctx, r, found, assignment)
 	}
 	admin, err := c.Admin(ctx)
 	if err != nil {
@@ -201,8 +201,8 @@ func (c *subject) makeTopic(ctx context.Context, found *sarama.TopicMetadata, as
 	}
 	// A controller that is slow to answer goes on all the same; whether it did
 	// is what the caller looks at next.
-	var slow net.Error
-	if err == nil || errors.Is(err, sarama.ErrTopicAlreadyExists) || cluster.Unfinished(err) || errors.As(err, &slow) && slow.Timeout() {
+	var netErr net.Error
+	if err == nil || errors.Is(err, sarama.ErrTopicAlreadyExists) || cluster.Unfinished(err) || errors.As(err, &netErr) && netErr.Timeout() {
 		return nil
 	}
 	return fmt.Errorf("create topic %s with replicas %v: %w", ProbeTopic, assignment, err)
@@ -221,7 +221,7 @@ func assign(brokers []int32) [][]int32 {
 }
 
 // makeOldTopic does so with Kafka's own tool on a machine.
-func (c *subject) makeOldTopic(ctx context.Context, r *registry.Registry, found *sarama.TopicMetadata, assignment [][]int32) (err error) {
+func (c *checker) createOrExtendLegacyTopic(ctx context.Context, r *registry.Registry, found *sarama.TopicMetadata, assignment [][]int32) (err error) {
 	if had := len(found.Partitions); had > 0 {
 		all := make([][]int32, had) // the tool passes over those that are there
 		for _, p := range found.Partitions {
@@ -258,9 +258,9 @@ func probeSettings(replicas int, stamped bool) map[string]string {
 
 // mendTopic makes the settings that differ what they should be: those of a topic
 // that somebody changed, or that an older weir made.
-func (c *subject) mendTopic(ctx context.Context, is topicSettings, replicas int) error {
+func (c *checker) repairTopicConfig(ctx context.Context, current topicSettings, replicas int) error {
 	change := broker.Change{Set: probeSettings(replicas, true)}
-	maps.DeleteFunc(change.Set, func(k, v string) bool { now, told := is.inForce[k]; return !told || now == v })
+	maps.DeleteFunc(change.Set, func(k, v string) bool { now, known := current.effective[k]; return !known || now == v })
 	if len(change.Set) == 0 {
 		return nil
 	}
@@ -276,11 +276,11 @@ func (c *subject) mendTopic(ctx context.Context, is topicSettings, replicas int)
 
 // elect gives partitions of our own topic back to their preferred leaders:
 // after a restart the brokers do so by themselves only minutes later.
-func (c *subject) elect(ctx context.Context, partitions []int32) error {
+func (c *checker) elect(ctx context.Context, partitions []int32) error {
 	if r := c.Registry(); r != nil {
 		return r.Elect(ctx, map[string][]int32{ProbeTopic: partitions})
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.within(adminLimit))
+	ctx, cancel := context.WithTimeout(ctx, c.scaled(adminLimit))
 	defer cancel()
 	client, err := c.Client(ctx)
 	if err != nil {
@@ -293,12 +293,12 @@ func (c *subject) elect(ctx context.Context, partitions []int32) error {
 }
 
 // unprobed says that there is no usable probe topic.
-func (c *subject) unprobed(err error) report.Finding {
+func (c *checker) noProbeTopic(err error) report.Finding {
 	return report.Finding{
 		Machine: strings.Join(brokerMachines(c.cluster), ", "), Found: err.Error(),
 		Expected: fmt.Sprintf("topic %s with a partition led by each of %d brokers", ProbeTopic, len(c.cluster.Kafka.Brokers)),
 		Next:     describe(c.cluster, ProbeTopic), All: true,
-	}.After(err, report.AllBrokers)
+	}.WithCause(err, report.AllBrokers)
 }
 
 // has says that brokers of the declared version have a feature; one that weir does

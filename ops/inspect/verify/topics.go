@@ -29,12 +29,12 @@ const (
 // and no others. The first replica of each partition must lead it, and every broker with replicas
 // must lead some partitions. A new broker without replicas is named with the command that gives
 // it its share, and so is a throttle that was left behind.
-func checkTopics(ctx context.Context, c *subject, r *record) {
-	r.doing("waiting for a broker to describe the topics")
+func checkTopics(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("waiting for a broker to describe the topics")
 	var topics []status.Topic
 	var s settings
 	r.fail(settle(ctx, topicsSettle, func(from time.Time) []report.Finding {
-		a, err := c.heard(ctx, from)
+		a, err := c.requireMetadata(ctx, from)
 		if err == nil {
 			topics = a.topics
 			s, err = c.settings(ctx, from, a)
@@ -42,9 +42,9 @@ func checkTopics(ctx context.Context, c *subject, r *record) {
 		if err = errors.Join(err, s.err); err != nil {
 			return []report.Finding{noBroker(c.cluster, err)}
 		}
-		return judgeTopics(c.cluster, topics, s)
+		return evalTopics(c.cluster, topics, s)
 	})...)
-	r.on(brokerMachines(c.cluster)...)
+	r.addMachines(brokerMachines(c.cluster)...)
 	declared, elsewhere := 0, 0
 	for _, t := range topics {
 		if t.Declared && t.Exists {
@@ -63,10 +63,10 @@ func checkTopics(ctx context.Context, c *subject, r *record) {
 	if len(s.topics) > 0 && s.moving == nil {
 		r.note("throttles were not checked, as the controller did not tell whether replicas move")
 	}
-	r.sum("%d of %d as declared, led as preferred%s", declared, len(c.cluster.Topics), yetToCarry(c.cluster, topics))
+	r.summarize("%d of %d as declared, led as preferred%s", declared, len(c.cluster.Topics), rebalanceHint(c.cluster, topics))
 }
 
-func judgeTopics(c inventory.Cluster, topics []status.Topic, s settings) []report.Finding {
+func evalTopics(c inventory.Cluster, topics []status.Topic, s settings) []report.Finding {
 	declared := map[string]inventory.Topic{}
 	for _, t := range c.Topics {
 		declared[t.Name] = t
@@ -75,10 +75,10 @@ func judgeTopics(c inventory.Cluster, topics []status.Topic, s settings) []repor
 	var f []report.Finding
 	for _, t := range topics {
 		if want, ok := declared[t.Name]; ok {
-			f = append(f, judgeDeclared(t, want, everywhere)...)
+			f = append(f, evalDeclared(t, want, everywhere)...)
 			if t.Exists {
-				f = append(f, judgeConfig(c, want, s.topics[t.Name])...)
-				f = append(f, judgeLeaders(c, t)...)
+				f = append(f, evalConfig(c, want, s.topics[t.Name])...)
+				f = append(f, evalLeaders(c, t)...)
 			}
 		}
 		if t.Error != "" {
@@ -88,10 +88,10 @@ func judgeTopics(c inventory.Cluster, topics []status.Topic, s settings) []repor
 			})
 		}
 	}
-	return append(f, judgeThrottles(c, s)...)
+	return append(f, evalThrottles(c, s)...)
 }
 
-func judgeDeclared(t status.Topic, want inventory.Topic, machines string) (f []report.Finding) {
+func evalDeclared(t status.Topic, want inventory.Topic, machines string) (f []report.Finding) {
 	switch {
 	case !t.Exists:
 		return []report.Finding{{
@@ -121,8 +121,8 @@ func judgeDeclared(t status.Topic, want inventory.Topic, machines string) (f []r
 
 // judgeConfig compares the topic's own settings with those declared; one that
 // nobody declared counts as much as one that differs.
-func judgeConfig(c inventory.Cluster, want inventory.Topic, is topicSettings) (f []report.Finding) {
-	if len(is.inForce) == 0 {
+func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings) (f []report.Finding) {
+	if len(actual.effective) == 0 {
 		return nil // a version that does not tell
 	}
 	everywhere := strings.Join(brokerMachines(c), ", ")
@@ -130,33 +130,33 @@ func judgeConfig(c inventory.Cluster, want inventory.Topic, is topicSettings) (f
 		f = append(f, report.Finding{Topic: want.Name, Machine: everywhere, Found: "topic " + want.Name + ": " + observe.Word(found), Expected: expected, Next: "ops up"})
 	}
 	change := kafka.Compare(
-		kafka.Topic{Name: want.Name, Config: want.Config}, kafka.Topic{Name: want.Name, Config: is.own},
+		kafka.Topic{Name: want.Name, Config: want.Config}, kafka.Topic{Name: want.Name, Config: actual.overrides},
 	)
 	for _, k := range slices.Sorted(maps.Keys(change.Set)) {
-		add(k+"="+change.Set[k], k+"="+is.inForce[k])
+		add(k+"="+change.Set[k], k+"="+actual.effective[k])
 	}
 	for _, k := range change.Unset {
-		add(k+" at the brokers' default", k+"="+is.own[k])
+		add(k+" at the brokers' default", k+"="+actual.overrides[k])
 	}
-	if _, declared := want.Config[uncleanSetting]; !declared && is.own[uncleanSetting] == "" && is.inForce[uncleanSetting] == "true" {
+	if _, declared := want.Config[uncleanSetting]; !declared && actual.overrides[uncleanSetting] == "" && actual.effective[uncleanSetting] == "true" {
 		add(uncleanSetting+"=false, as a replica that lags would lose messages", uncleanSetting+"=true")
 	}
-	if _, declared := want.Config[minISRSetting]; !declared && is.own[minISRSetting] == "" && c.Kafka.MinInsyncReplicas > 0 && is.minISR() != c.Kafka.MinInsyncReplicas {
-		add(fmt.Sprintf("%s=%d, the brokers' default as declared", minISRSetting, c.Kafka.MinInsyncReplicas), minISRSetting+"="+is.inForce[minISRSetting])
+	if _, declared := want.Config[minISRSetting]; !declared && actual.overrides[minISRSetting] == "" && c.Kafka.MinInsyncReplicas > 0 && actual.minISR() != c.Kafka.MinInsyncReplicas {
+		add(fmt.Sprintf("%s=%d, the brokers' default as declared", minISRSetting, c.Kafka.MinInsyncReplicas), minISRSetting+"="+actual.effective[minISRSetting])
 	}
 	return f
 }
 
 // judgeLeaders: partitions are led by the first of their replicas, so that the
 // work is spread as the assignment meant, and no broker that keeps some is without any.
-func judgeLeaders(c inventory.Cluster, t status.Topic) (f []report.Finding) {
-	away := map[int32][]string{}
+func evalLeaders(c inventory.Cluster, t status.Topic) (f []report.Finding) {
+	displaced := map[int32][]string{}
 	for _, p := range unpreferred(t) {
-		away[p.Replicas[0]] = append(away[p.Replicas[0]], fmt.Sprintf("%s-%d", t.Name, p.ID))
+		displaced[p.Replicas[0]] = append(displaced[p.Replicas[0]], fmt.Sprintf("%s-%d", t.Name, p.ID))
 	}
-	for _, id := range slices.Sorted(maps.Keys(away)) {
+	for _, id := range slices.Sorted(maps.Keys(displaced)) {
 		f = append(f, report.Finding{
-			Topic: t.Name, Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d does not lead %s, as it should", id, few(away[id])),
+			Topic: t.Name, Machine: machinesOf(c, []int32{id}), Found: fmt.Sprintf("broker %d does not lead %s, as it should", id, summarizePartitions(displaced[id])),
 			Expected: "the first of the replicas leads",
 			Next:     "ops topic elect " + t.Name,
 		})
@@ -164,19 +164,19 @@ func judgeLeaders(c inventory.Cluster, t status.Topic) (f []report.Finding) {
 	if len(t.Partitions) < len(c.Kafka.Brokers) {
 		return f
 	}
-	first, keeps := map[int32]bool{}, map[int32]bool{}
+	first, hasReplica := map[int32]bool{}, map[int32]bool{}
 	for _, p := range t.Partitions {
 		for i, id := range p.Replicas {
-			keeps[id] = true
+			hasReplica[id] = true
 			first[id] = first[id] || i == 0
 		}
 	}
 	for _, id := range slices.Sorted(maps.Values(c.Kafka.Brokers)) {
-		if keeps[id] && !first[id] {
+		if hasReplica[id] && !first[id] {
 			f = append(f, report.Finding{
 				Topic: t.Name, Machine: brokerMachine(c, id), Found: fmt.Sprintf("broker %d is meant to lead no partition of %s", id, t.Name),
 				Expected: fmt.Sprintf("every one of %d brokers leads at least one of %d partitions", len(c.Kafka.Brokers), len(t.Partitions)),
-				Next:     spreadOver(c, t.Name),
+				Next:     reassignCommand(c, t.Name),
 			})
 		}
 	}
@@ -194,7 +194,7 @@ func unpreferred(t status.Topic) (all []status.Partition) {
 }
 
 // judgeThrottles finds throttles where nothing moves.
-func judgeThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
+func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 	if s.moving == nil || len(s.moving) > 0 {
 		return nil // they belong to that, or may
 	}
@@ -211,7 +211,7 @@ func judgeThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 	for _, topic := range slices.Sorted(maps.Keys(s.topics)) {
 		for _, k := range broker.TopicThrottles {
 			declared := slices.ContainsFunc(c.Topics, func(t inventory.Topic) bool { return t.Name == topic && t.Config[k] != "" })
-			if value := s.topics[topic].inForce[k]; value != "" && !declared {
+			if value := s.topics[topic].effective[k]; value != "" && !declared {
 				add(strings.Join(brokerMachines(c), ", "), "topic "+topic, k+"="+observe.Word(value))
 			}
 		}

@@ -70,7 +70,7 @@ type check struct {
 	// of names the part of the cluster that it checks: if none is declared, the check is
 	// skipped.
 	of  declared
-	run func(ctx context.Context, c *subject, r *record)
+	run func(ctx context.Context, c *checker, r *recorder)
 }
 
 // declared is a part that a cluster need not have.
@@ -130,9 +130,9 @@ func checks() []check {
 		{"replicas", "end offsets, and every replica the same", replicasLimit, ofKafka, checkReplicas},
 		{"groups", "offsets committed and fetched again", groupsLimit, ofKafka, checkGroups},
 		{"hdfs", "file system open, DataNodes live, every block copied", hdfsLimit, ofHDFS, checkHDFS},
-		{"disk", "room, file systems, log directories", lookLimit, ofMachines, checkDisk},
+		{"disk", "room, file systems, log directories", singleProbeLimit, ofMachines, checkDisk},
 		{"clock", "clocks of machines and brokers", clockLimit, ofMachines, checkClock},
-		{"limits", "limits of the running processes", lookLimit, ofMachines, checkLimits},
+		{"limits", "limits of the running processes", singleProbeLimit, ofMachines, checkLimits},
 		{"spark", "workers registered, jobs with executors", sparkLimit, ofSpark, checkSpark},
 		{"jobs", "jobs at work, results recounted", jobsLimit, ofJobs, checkJobs},
 	}
@@ -148,7 +148,7 @@ func Names() []string {
 }
 
 // subject holds the cluster that is checked, and what the checks share.
-type subject struct {
+type checker struct {
 	*connect.Session
 	cluster inventory.Cluster
 	// ctx is the run's: it bounds what several checks wait for.
@@ -156,10 +156,10 @@ type subject struct {
 	// run tells this run's messages from those of others.
 	run string
 	// stretch is the factor by which all limits are longer than usual; below 1 it counts as 1.
-	stretch float64
+	timeoutFactor float64
 	// answered is set when anything at all has answered, and witnesses keeps who did.
-	answered  atomic.Bool
-	witnesses witnesses
+	anyResponded atomic.Bool
+	responders   responders
 	// archives is that of Options.
 	archives bool
 	// crashes is the history of Options.
@@ -167,11 +167,11 @@ type subject struct {
 	// stopped says that the run was ended from outside; nil is never.
 	stopped func() bool
 
-	machines looks[[]observe.State]
-	brokers  looks[answers]
-	configs  looks[settings]
-	probe    looks[probeTopic]
-	passed   looks[passing]
+	machines     sharedQuery[[]observe.State]
+	brokers      sharedQuery[clusterMetadata]
+	configs      sharedQuery[settings]
+	probe        sharedQuery[probeTopic]
+	probeResults sharedQuery[probeResult]
 }
 
 // Run checks a cluster. It returns within Options.Timeout, or when ctx ends,
@@ -184,43 +184,43 @@ func Run(ctx context.Context, s *connect.Session, o Options) report.Report {
 		return found
 	}
 	limit := cmp.Or(o.Timeout, timeout.Of(ctx, RunLimit))
-	stretch := max(timeout.Factor(ctx), limit.Seconds()/RunLimit.Seconds())
-	limited, cancel := context.WithTimeout(timeout.With(ctx, stretch), limit)
+	timeoutFactor := max(timeout.Factor(ctx), limit.Seconds()/RunLimit.Seconds())
+	limited, cancel := context.WithTimeout(timeout.With(ctx, timeoutFactor), limit)
 	defer cancel()
-	c := &subject{Session: s, cluster: s.Cluster, ctx: limited, run: newRunID(started), stretch: stretch, archives: o.Archives}
+	c := &checker{Session: s, cluster: s.Cluster, ctx: limited, run: newRunID(started), timeoutFactor: timeoutFactor, archives: o.Archives}
 	c.crashes = cmp.Or(o.Crashes, &CrashHistory{})
 	c.stopped = func() bool { return ctx.Err() != nil }
 	found.Checks = runAll(limited, c, checks(), o.chosen)
-	c.callBrokers(found.Checks)
-	c.doubt(found.Checks)
-	c.trace(found.Checks)
+	c.pingBrokers(found.Checks)
+	c.markUnknown(found.Checks)
+	c.attributeCauses(found.Checks)
 	found.Seconds = time.Since(started).Seconds()
 	switch {
 	case ctx.Err() != nil:
 		found.Error = "stopped before the end: " + context.Cause(ctx).Error()
-	case !c.answered.Load():
-		found.Error = report.NobodyAnswered
+	case !c.anyResponded.Load():
+		found.Error = report.NothingResponded
 	}
-	found.Judge()
+	found.Conclude()
 	return found
 }
 
 // within returns a limit for this run. A person who gives a run more time than usual says that
 // the machines are slow, and then each answer takes longer.
-func (c *subject) within(limit time.Duration) time.Duration {
-	if c.stretch <= 1 {
+func (c *checker) scaled(limit time.Duration) time.Duration {
+	if c.timeoutFactor <= 1 {
 		return limit
 	}
-	return time.Duration(float64(limit) * c.stretch).Round(100 * time.Millisecond)
+	return time.Duration(float64(limit) * c.timeoutFactor).Round(100 * time.Millisecond)
 }
 
 // bounded ends ctx after a limit as this run has it, and says so: "no answer within",
 // for example, and how long that was.
-func (c *subject) bounded(ctx context.Context, limit time.Duration, what string) (context.Context, context.CancelFunc) {
-	return timeout.LimitTo(timeout.With(ctx, max(1, c.stretch)), limit, what)
+func (c *checker) bounded(ctx context.Context, limit time.Duration, prefix string) (context.Context, context.CancelFunc) {
+	return timeout.LimitTo(timeout.With(ctx, max(1, c.timeoutFactor)), limit, prefix)
 }
 
-func runAll(ctx context.Context, c *subject, all []check, chosen func(string) bool) []report.Result {
+func runAll(ctx context.Context, c *checker, all []check, chosen func(string) bool) []report.Result {
 	results := make([]report.Result, len(all))
 	var wg sync.WaitGroup
 	for i, one := range all {
@@ -245,12 +245,12 @@ func (one check) skipped(why string) report.Result {
 }
 
 // do runs one check within its limit.
-func (one check) do(ctx context.Context, c *subject) report.Result {
+func (one check) do(ctx context.Context, c *checker) report.Result {
 	started := time.Now()
-	limit := c.within(one.limit)
+	limit := c.scaled(one.limit)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	r := &record{stopped: c.stopped}
+	r := &recorder{stopped: c.stopped}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -262,11 +262,11 @@ func (one check) do(ctx context.Context, c *subject) report.Result {
 		// A check that listens to ctx says better than this what was missing.
 		select {
 		case <-done:
-		case <-time.After(lastWords):
+		case <-time.After(reportGrace):
 		}
 	}
 	if ctx.Err() != nil && !r.failed() { // what was not seen is not good
-		r.keep(one.late(c, limit, r.waitingFor(), time.Since(started)))
+		r.keep(one.timeoutFinding(c, limit, r.waitingFor(), time.Since(started)))
 	}
 	result := r.seal()
 	result.Name, result.Title = one.name, one.title
@@ -275,9 +275,9 @@ func (one check) do(ctx context.Context, c *subject) report.Result {
 }
 
 // lastWords is the time that a check gets to report after its limit has passed.
-const lastWords = 300 * time.Millisecond
+const reportGrace = 300 * time.Millisecond
 
-func (one check) late(c *subject, limit time.Duration, waiting string, after time.Duration) report.Finding {
+func (one check) timeoutFinding(c *checker, limit time.Duration, waiting string, after time.Duration) report.Finding {
 	var machines []string
 	for _, m := range c.cluster.Machines {
 		machines = append(machines, m.Name)
@@ -302,12 +302,12 @@ func (one check) late(c *subject, limit time.Duration, waiting string, after tim
 // the limit is not over: a leader that moves, or a replica that catches up,
 // right now is not a fault. A look may be one that others began, from a time on.
 // It returns what the last look found.
-func settle(ctx context.Context, limit time.Duration, look func(from time.Time) []report.Finding) []report.Finding {
+func settle(ctx context.Context, limit time.Duration, poll func(from time.Time) []report.Finding) []report.Finding {
 	const pause = 500 * time.Millisecond
 	deadline := time.Now().Add(limit)
 	var findings []report.Finding
 	for from := (time.Time{}); ; from = time.Now() {
-		now := look(from)
+		now := poll(from)
 		if ctx.Err() != nil && len(findings) > 0 {
 			return findings // what was seen, and not that the time was over then
 		}

@@ -29,49 +29,49 @@ const (
 
 // checkZooKeeper passes if one member leads and all others follow, each has its own id, in memory
 // and in myid, and each runs with the declared ensemble.
-func checkZooKeeper(ctx context.Context, c *subject, r *record) {
-	r.doing("waiting for ZooKeeper's members to answer")
+func checkZooKeeper(ctx context.Context, c *checker, r *recorder) {
+	r.setActivity("waiting for ZooKeeper's members to answer")
 	var z *status.ZooKeeper
 	r.fail(settle(ctx, zookeeperSettle, func(from time.Time) []report.Finding {
-		var sights []observe.State
+		var states []observe.State
 		var wg sync.WaitGroup
-		wg.Go(func() { sights, _ = c.states(ctx, from) })
+		wg.Go(func() { states, _ = c.states(ctx, from) })
 		z = status.Ensemble(ctx, c.Session)
-		f := judgeEnsemble(c.cluster, *z)
+		f := evalEnsemble(c.cluster, *z)
 		wg.Wait()
-		return append(f, judgeMyIDs(c.cluster, sights)...)
+		return append(f, evalMyIDs(c.cluster, states)...)
 	})...)
 	modes := map[string]int{}
 	for _, m := range z.Members {
-		r.on(m.Machine)
+		r.addMachines(m.Machine)
 		modes[m.Mode]++
 		if m.Error == "" {
-			c.answered.Store(true)
-			c.witnesses.machine(m.Machine)
+			c.anyResponded.Store(true)
+			c.responders.machine(m.Machine)
 			r.note("%s: %s, id %d, version %s, %d connections", m.Machine, m.Mode, m.RunningID, m.Version, m.Connections)
 		}
 	}
 	if len(z.Members) == 1 {
-		r.sum("one member, %s", cmp.Or(z.Members[0].Mode, "not at work"))
+		r.summarize("one member, %s", cmp.Or(z.Members[0].Mode, "not at work"))
 		return
 	}
-	r.sum("leader %s, %d of %d follow", cmp.Or(z.Leader, "none"), modes[zookeeper.Follower], len(z.Members)-1)
+	r.summarize("leader %s, %d of %d follow", cmp.Or(z.Leader, "none"), modes[zookeeper.Follower], len(z.Members)-1)
 }
 
 // judgeEnsemble takes package zookeeper's judgement of roles and ids, the one that
 // gates changes. Memberships are compared with what is declared, so that the
 // member that differs is named and not its neighbours.
-func judgeEnsemble(c inventory.Cluster, z status.ZooKeeper) (f []report.Finding) {
-	answers := z.Answers()
+func evalEnsemble(c inventory.Cluster, z status.ZooKeeper) (f []report.Finding) {
+	responses := z.Responses()
 	var all []string
-	for i, a := range answers {
+	for i, a := range responses {
 		all = append(all, a.Member.Machine)
 		if a.Serves() {
-			f = append(f, judgeMembership(c, a)...)
+			f = append(f, evalMembership(c, a)...)
 		}
-		answers[i].Status.Membership = nil
+		responses[i].Status.Membership = nil
 	}
-	for _, h := range zookeeper.Check(answers) {
+	for _, h := range zookeeper.Check(responses) {
 		machine, found := strings.TrimPrefix(h.Subject, "zookeeper on "), "ZooKeeper: "+h.Found
 		next := "ops status"
 		if m, err := c.Machine(machine); err == nil {
@@ -86,7 +86,7 @@ func judgeEnsemble(c inventory.Cluster, z status.ZooKeeper) (f []report.Finding)
 
 // judgeMembership compares the members that one runs with, by id and address: one
 // that started from another list can find a majority of its own.
-func judgeMembership(c inventory.Cluster, a zookeeper.Answer) []report.Finding {
+func evalMembership(c inventory.Cluster, a zookeeper.ProbeResult) []report.Finding {
 	if len(a.Status.Membership) == 0 { // it does not say, before 3.5; nor does a single member
 		return nil
 	}
@@ -131,8 +131,8 @@ func ensembleText(members map[string]string) string {
 }
 
 // judgeMyIDs looks at the file that the next start would take the id from.
-func judgeMyIDs(c inventory.Cluster, sights []observe.State) (f []report.Finding) {
-	for _, s := range sights {
+func evalMyIDs(c inventory.Cluster, states []observe.State) (f []report.Finding) {
+	for _, s := range states {
 		id, ok := c.ZooKeeper.Members[s.Machine]
 		if ok && s.Err == nil && s.MyID != fmt.Sprint(id) {
 			f = append(f, report.Finding{

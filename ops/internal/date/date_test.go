@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestATimeIsThatOfWhoTypesIt(t *testing.T) {
+func TestParse_UsesLocalTimeZone(t *testing.T) {
 	zone := time.FixedZone("", 9*60*60)
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, zone)
 	for text, want := range map[string]time.Time{

@@ -22,11 +22,11 @@ func JSON(w io.Writer, v any) error {
 }
 
 // text matches a text in JSON.
-var text = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 
 // Texts returns JSON with each of its texts changed.
-func Texts(of []byte, change func(string) string) []byte {
-	return text.ReplaceAllFunc(of, func(quoted []byte) []byte {
+func MapStrings(of []byte, change func(string) string) []byte {
+	return jsonString.ReplaceAllFunc(of, func(quoted []byte) []byte {
 		var was string
 		if json.Unmarshal(quoted, &was) != nil {
 			return quoted
@@ -47,11 +47,11 @@ func Texts(of []byte, change func(string) string) []byte {
 
 // YAML writes v with the fields that JSON would have, in their order.
 func YAML(w io.Writer, v any) error {
-	var text bytes.Buffer
-	if err := JSON(&text, v); err != nil {
+	var jsonString bytes.Buffer
+	if err := JSON(&jsonString, v); err != nil {
 		return err
 	}
-	json := control.ReplaceAllFunc(text.Bytes(), func(c []byte) []byte { return fmt.Appendf(nil, `\u%04x`, []rune(string(c))[0]) })
+	json := control.ReplaceAllFunc(jsonString.Bytes(), func(c []byte) []byte { return fmt.Appendf(nil, `\u%04x`, []rune(string(c))[0]) })
 	var node yaml.Node // JSON is YAML: read so, fields keep their order
 	if err := yaml.Unmarshal(json, &node); err != nil {
 		return err

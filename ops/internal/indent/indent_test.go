@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestYAMLHasTheFieldsOfJSONInTheirOrder(t *testing.T) {
+func TestYAML_PreservesJSONFieldOrder(t *testing.T) {
 	v := struct {
 		Zebra string            `json:"zebra"`
 		Ape   []int             `json:"ape"`
@@ -23,7 +23,7 @@ func TestYAMLHasTheFieldsOfJSONInTheirOrder(t *testing.T) {
 }
 
 // Readers of YAML 1.1, as Python's, take no for false, 12:30 for 750, and stop at a sole =.
-func TestATextStaysATextInEveryYAML(t *testing.T) {
+func TestYAML_QuotesAmbiguousStrings(t *testing.T) {
 	for text, want := range map[string]string{
 		"no": `"no"`, "Y": `"Y"`, "off": `"off"`, "True": `"True"`, "~": `"~"`, "null": `"null"`, "": `""`,
 		"0123": `"0123"`, "1e3": `"1e3"`, "1_000": `"1_000"`, "0x1F": `"0x1F"`, "12:30": `"12:30"`, ".inf": `".inf"`,

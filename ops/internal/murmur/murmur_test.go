@@ -3,7 +3,7 @@ package murmur
 import "testing"
 
 // The hashes are those of Kafka's own UtilsTest.testMurmur2.
-func TestTheHashIsJavas(t *testing.T) {
+func TestMurmur2_MatchesJavaClient(t *testing.T) {
 	for key, want := range map[string]int32{
 		"21": -973932308, "foobar": -790332482, "a-little-bit-long-string": -985981536,
 		"a-little-bit-longer-string": -1486304829, "lkjh234lh9fiuh90y23oiuhsafujhadof229phr9h19h89h8": -58897971,

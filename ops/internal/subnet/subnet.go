@@ -65,7 +65,7 @@ func (r Routing) covers(p netip.Prefix) bool {
 const routeTable = "/proc/net/route"
 
 // Here returns the routes of this computer.
-func Here() (Routing, error) {
+func Local() (Routing, error) {
 	own, err := net.InterfaceAddrs()
 	if err != nil {
 		return Routing{}, err

@@ -10,7 +10,7 @@ import (
 	"weir/ops/exit"
 )
 
-func TestContainersGetANetworkThatHidesNoOther(t *testing.T) {
+func TestFree_AvoidsRoutedNetworks(t *testing.T) {
 	for _, c := range []struct {
 		name, own string
 		routes    []string
@@ -44,7 +44,7 @@ func TestContainersGetANetworkThatHidesNoOther(t *testing.T) {
 	}
 }
 
-func TestTheKernelsRoutesAreRead(t *testing.T) {
+func TestParseRoutes(t *testing.T) {
 	const table = `Iface	Destination	Gateway 	Flags	RefCnt	Use	Metric	Mask		MTU	Window	IRTT
 eth0	00000000	010200C0	0003	0	0	0	00000000	0	0	0
 docker0	000011AC	00000000	0001	0	0	0	0000FFFF	0	0	0

@@ -18,10 +18,10 @@ import (
 const (
 	// kept bounds what is shown of one machine's output, in bytes: more is for a
 	// file there.
-	kept = 1 << 20
+	maxKeptBytes = 1 << 20
 	// endless bounds the output that is read and discarded after that: a command that writes
 	// for ever is stopped.
-	endless = 1 << 30
+	maxReadBytes = 1 << 30
 )
 
 // Outcome is the result of a command on one machine.
@@ -49,20 +49,20 @@ type Options struct {
 
 // Run runs a command on all machines at once. The outcomes are in their order.
 func Run(ctx context.Context, s *connect.Session, machines []string, o Options) []Outcome {
-	return parallel.Map(machines, func(m string) Outcome { return one(ctx, s, m, o) })
+	return parallel.Map(machines, func(m string) Outcome { return runOne(ctx, s, m, o) })
 }
 
-func one(ctx context.Context, s *connect.Session, machine string, o Options) Outcome {
+func runOne(ctx context.Context, s *connect.Session, machine string, o Options) Outcome {
 	began := time.Now()
 	ctx, cancel := context.WithTimeoutCause(ctx, o.Timeout, fmt.Errorf("it did not end within %v", o.Timeout))
 	defer cancel()
 	out := Outcome{Machine: machine}
 	var text strings.Builder
 	_, err := s.Run(ctx, machine, remote.Script{
-		Step: "run the command", Root: o.Root, Limit: endless,
+		Step: "run the command", Root: o.Root, Limit: maxReadBytes,
 		Text: "exec 2>&1 </dev/null\neval " + remote.Quote(o.Line) + "\n",
 		Line: func(line string) {
-			if text.Len()+len(line) > kept {
+			if text.Len()+len(line) > maxKeptBytes {
 				out.Dropped++
 				return
 			}

@@ -17,7 +17,7 @@ import (
 
 // onThree returns a session of three machines: two with a real shell and sshd, and one that
 // does not answer.
-func onThree(t *testing.T) *connect.Session {
+func threeMachines(t *testing.T) *connect.Session {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -40,8 +40,8 @@ func onThree(t *testing.T) *connect.Session {
 	return s
 }
 
-func TestACommandRunsOnAllMachinesAndTheDeadOneIsNamed(t *testing.T) {
-	outcomes := Run(t.Context(), onThree(t), []string{"a", "b", "gone"}, Options{Line: "echo hello; echo wrong >&2; exit 3", Timeout: 10 * time.Second})
+func TestRun_ReportsEveryMachine(t *testing.T) {
+	outcomes := Run(t.Context(), threeMachines(t), []string{"a", "b", "gone"}, Options{Line: "echo hello; echo wrong >&2; exit 3", Timeout: 10 * time.Second})
 	for _, o := range outcomes[:2] {
 		if o.Output != "hello\nwrong\n" || o.ExitCode != 3 || o.Error != "" {
 			t.Errorf("got %+v, want both lines and exit code 3", o)
@@ -55,22 +55,22 @@ func TestACommandRunsOnAllMachinesAndTheDeadOneIsNamed(t *testing.T) {
 	}
 }
 
-func TestACommandThatDoesNotEndIsEnded(t *testing.T) {
+func TestRun_TimesOut(t *testing.T) {
 	began := time.Now()
-	o := Run(t.Context(), onThree(t), []string{"a"}, Options{Line: "echo begun; sleep 60", Timeout: 300 * time.Millisecond})[0]
+	o := Run(t.Context(), threeMachines(t), []string{"a"}, Options{Line: "echo begun; sleep 60", Timeout: 300 * time.Millisecond})[0]
 	if o.ExitCode != -1 || !strings.Contains(o.Error, "it did not end within 300ms") || time.Since(began) > 10*time.Second {
 		t.Errorf("got %+v after %s", o, time.Since(began))
 	}
 }
 
-func TestMuchOutputIsCut(t *testing.T) {
-	o := Run(t.Context(), onThree(t), []string{"a"}, Options{Line: "seq 1000000", Timeout: time.Minute})[0]
-	if o.ExitCode != 0 || len(o.Output) > kept || o.Dropped < 1000 {
+func TestRun_TruncatesOutput(t *testing.T) {
+	o := Run(t.Context(), threeMachines(t), []string{"a"}, Options{Line: "seq 1000000", Timeout: time.Minute})[0]
+	if o.ExitCode != 0 || len(o.Output) > maxKeptBytes || o.Dropped < 1000 {
 		t.Errorf("got exit code %d, %d bytes, %d lines dropped", o.ExitCode, len(o.Output), o.Dropped)
 	}
 }
 
-func TestWhatOutcomesLookLike(t *testing.T) {
+func TestWrite_Golden(t *testing.T) {
 	var out strings.Builder
 	err := Write(&out, []Outcome{
 		{Machine: "a", Output: "one\n\ttwo\x1b[2J\n", Dropped: 2},

@@ -14,7 +14,7 @@ import (
 const window = 400 * time.Millisecond
 
 // ErrSilent says that no machine is left to follow.
-var ErrSilent = errors.New("no machine is left to follow")
+var ErrNoMachinesLeft = errors.New("no machine is left to follow")
 
 // Follow calls show with entries as they are written, in the order of time as far as they
 // arrive within a window, until ctx ends. If a machine's journal ends, it calls lost and
@@ -22,12 +22,12 @@ var ErrSilent = errors.New("no machine is left to follow")
 func Follow(ctx context.Context, s *connect.Session, q Query, show func(Entry), lost func(Failure)) error {
 	entries := make(chan Entry)
 	ends := make(chan Failure)
-	asked := 0
+	active := 0
 	for _, m := range q.Machines {
 		if len(q.Units(m)) == 0 {
 			continue
 		}
-		asked++
+		active++
 		go func() {
 			err := q.read(ctx, s, m, true, func(e Entry) {
 				select {
@@ -44,32 +44,32 @@ func Follow(ctx context.Context, s *connect.Session, q Query, show func(Entry), 
 			}
 		}()
 	}
-	return merge(ctx, asked, entries, ends, show, lost)
+	return merge(ctx, active, entries, ends, show, lost)
 }
 
-func merge(ctx context.Context, asked int, entries <-chan Entry, ends <-chan Failure, show func(Entry), lost func(Failure)) error {
-	var held []Entry
+func merge(ctx context.Context, active int, entries <-chan Entry, ends <-chan Failure, show func(Entry), lost func(Failure)) error {
+	var buffered []Entry
 	var due <-chan time.Time // when what is held is shown
 	flush := func() {
-		sortByTime(held)
-		for _, e := range held {
+		sortByTime(buffered)
+		for _, e := range buffered {
 			show(e)
 		}
-		held, due = nil, nil
+		buffered, due = nil, nil
 	}
-	for asked > 0 {
+	for active > 0 {
 		select {
 		case <-ctx.Done():
 			flush()
 			return nil
 		case e := <-entries:
-			if held = append(held, e); due == nil {
+			if buffered = append(buffered, e); due == nil {
 				due = time.After(window)
 			}
 		case <-due:
 			flush()
 		case f := <-ends:
-			asked--
+			active--
 			flush()
 			if ctx.Err() != nil { // it ended because we were asked to
 				return nil
@@ -77,5 +77,5 @@ func merge(ctx context.Context, asked int, entries <-chan Entry, ends <-chan Fai
 			lost(f)
 		}
 	}
-	return ErrSilent
+	return ErrNoMachinesLeft
 }

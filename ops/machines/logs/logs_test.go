@@ -18,7 +18,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestALineOfAJournal(t *testing.T) {
+func TestParse(t *testing.T) {
 	for _, c := range []struct {
 		name, line string
 		want       Entry
@@ -51,7 +51,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-func TestSinceWhen(t *testing.T) {
+func TestSince(t *testing.T) {
 	now := time.Date(1970, 1, 2, 12, 0, 0, 0, time.FixedZone("", 3600)) // machines can be in another zone
 	for text, want := range map[string]string{
 		"": "", "15m": "-900s", "7d": "-7d", "-1week": "-1week", "1 hour ago": "1 hour ago",
@@ -75,7 +75,7 @@ func (connection) DialContext(context.Context, string, string) (net.Conn, error)
 	return nil, errors.New("nowhere")
 }
 
-func session(t *testing.T, answers map[string]remotetest.Answer) *connect.Session {
+func session(t *testing.T, responses map[string]remotetest.Answer) *connect.Session {
 	t.Helper()
 	c := inventory.Cluster{Name: "test", Kafka: &inventory.Kafka{Unit: "weir-kafka.service", Brokers: map[string]int32{}}}
 	for _, m := range []string{"a", "b", "c"} {
@@ -83,7 +83,7 @@ func session(t *testing.T, answers map[string]remotetest.Answer) *connect.Sessio
 		c.Kafka.Brokers[m] = 1
 	}
 	s, err := connect.Open(t.Context(), c, connect.Options{Connect: func(_ context.Context, h remote.Host) (connect.Connection, error) {
-		return connection{remotetest.New(h.Name).On(remotetest.Any(), answers[h.Name])}, nil
+		return connection{remotetest.New(h.Name).On(remotetest.Any(), responses[h.Name])}, nil
 	}})
 	if err != nil {
 		t.Fatal(err)
@@ -105,19 +105,19 @@ func query(c inventory.Cluster, n int) Query {
 	return Query{Machines: []string{"a", "b", "c"}, Lines: n, Units: func(m string) []string { return Declared(c, m, "") }}
 }
 
-func TestJournalsAreMergedAndASilentMachineHidesNothing(t *testing.T) {
+func TestRead_MergesJournalsDespiteUnreachableMachine(t *testing.T) {
 	s := session(t, map[string]remotetest.Answer{
 		"a": remotetest.Stdout(lines("10 one", "30 three", "50 five")),
 		"b": remotetest.Stdout(lines("20 two", "40 four")),
 		"c": remotetest.Unreachable(errors.New("no route")),
 	})
 	got, cut, failed := Read(t.Context(), s, query(s.Cluster, 2))
-	var said []string
+	var messages []string
 	for _, e := range got {
-		said = append(said, e.Machine+" "+e.Message)
+		messages = append(messages, e.Machine+" "+e.Message)
 	}
-	if want := []string{"b two", "a three", "b four", "a five"}; !slices.Equal(said, want) {
-		t.Errorf("got %q, want %q: the newest two of each", said, want)
+	if want := []string{"b two", "a three", "b four", "a five"}; !slices.Equal(messages, want) {
+		t.Errorf("got %q, want %q: the newest two of each", messages, want)
 	}
 	if !slices.Equal(cut, []string{"a"}) {
 		t.Errorf("%v are said to have more, want a", cut)
@@ -127,7 +127,7 @@ func TestJournalsAreMergedAndASilentMachineHidesNothing(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrittenMeanwhileIsShownInTheOrderOfTime(t *testing.T) {
+func TestMerge_SortsByTime(t *testing.T) {
 	entries, ends := make(chan Entry), make(chan Failure)
 	var shown []string
 	var lost []string
@@ -142,7 +142,7 @@ func TestWhatIsWrittenMeanwhileIsShownInTheOrderOfTime(t *testing.T) {
 	ends <- Failure{"a", errors.New("gone")} // also shows what was held back
 	entries <- Entry{At: time.Unix(3, 0), Message: "03"}
 	ends <- Failure{"b", errors.New("gone")}
-	if err := <-done; !errors.Is(err, ErrSilent) {
+	if err := <-done; !errors.Is(err, ErrNoMachinesLeft) {
 		t.Errorf("got %v, want that nobody is left", err)
 	}
 	if !slices.Equal(shown, []string{"01", "02", "03"}) || !slices.Equal(lost, []string{"a", "b"}) {
@@ -151,7 +151,7 @@ func TestWhatIsWrittenMeanwhileIsShownInTheOrderOfTime(t *testing.T) {
 }
 
 // A journal that ends as the reader was interrupted is no machine that was lost.
-func TestWhoIsInterruptedLosesNoMachine(t *testing.T) {
+func TestMerge_CancellationIsNotFailure(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	for range 100 { // both are there to be taken, and either is
@@ -164,7 +164,7 @@ func TestWhoIsInterruptedLosesNoMachine(t *testing.T) {
 	}
 }
 
-func TestTheScriptQuotesWhatItIsGiven(t *testing.T) {
+func TestScript_QuotesArguments(t *testing.T) {
 	for _, follow := range []bool{false, true} {
 		got := Query{Since: "it's", Lines: 5}.script([]string{"a; rm.service"}, follow)
 		for _, want := range []string{`'a; rm.service'`, remote.Quote("it's")} {
@@ -175,7 +175,7 @@ func TestTheScriptQuotesWhatItIsGiven(t *testing.T) {
 	}
 }
 
-func TestWhatIsAskedOfTheJournal(t *testing.T) {
+func TestScript_JournalctlArguments(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		query  Query

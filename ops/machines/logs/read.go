@@ -72,33 +72,33 @@ func Services(c inventory.Cluster, machines []string) []string {
 
 // Read reads all machines at once. It returns what there is, in the order of
 // time, the machines that have more than Lines, and those that did not tell.
-func Read(ctx context.Context, s *connect.Session, q Query) (all []Entry, cut []string, failed []Failure) {
-	type answer struct {
+func Read(ctx context.Context, s *connect.Session, q Query) (all []Entry, truncated []string, failed []Failure) {
+	type result struct {
 		entries []Entry
 		err     error
 	}
-	answers := parallel.Map(q.Machines, func(m string) (a answer) {
+	results := parallel.Map(q.Machines, func(m string) (a result) {
 		ctx, cancel := timeout.Limit(ctx, readTimeout)
 		defer cancel()
 		a.err = q.read(ctx, s, m, false, func(e Entry) { a.entries = append(a.entries, e) })
 		return a
 	})
-	for i, a := range answers {
+	for i, a := range results {
 		if a.err != nil {
 			failed = append(failed, Failure{q.Machines[i], a.err})
 		}
 		if len(a.entries) > q.Lines { // one more was asked for
 			a.entries = a.entries[1:]
-			cut = append(cut, q.Machines[i])
+			truncated = append(truncated, q.Machines[i])
 		}
 		all = append(all, a.entries...)
 	}
 	sortByTime(all)
-	return all, cut, failed
+	return all, truncated, failed
 }
 
 // read gives each entry of one machine to take.
-func (q Query) read(ctx context.Context, s *connect.Session, machine string, follow bool, take func(Entry)) error {
+func (q Query) read(ctx context.Context, s *connect.Session, machine string, follow bool, fn func(Entry)) error {
 	units := q.Units(machine)
 	if len(units) == 0 {
 		return nil
@@ -111,7 +111,7 @@ func (q Query) read(ctx context.Context, s *connect.Session, machine string, fol
 		Step: "read the journal", Root: true, Text: q.script(units, follow), Limit: limit,
 		Line: func(line string) {
 			if e, ok := parse(machine, line); ok {
-				take(e)
+				fn(e)
 			}
 		},
 	})

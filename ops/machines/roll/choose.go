@@ -60,7 +60,7 @@ func choose(s *connect.Session, o Options) (map[string][]string, error) {
 	}
 	chosen := map[string][]string{}
 	for _, word := range o.Only {
-		machine, components, err := named(s, all, word)
+		machine, components, err := resolveTarget(s, all, word)
 		if err != nil {
 			return nil, err
 		}
@@ -77,9 +77,9 @@ func choose(s *connect.Session, o Options) (map[string][]string, error) {
 // named returns the servers that a word of Options.Only stands for. A machine, or the id of its
 // broker, stands for all of the machine's servers. The id of a dedicated controller, or its
 // machine if that has no broker, stands for the controller alone.
-func named(s *connect.Session, all map[string][]string, word string) (machine string, components []string, err error) {
-	machine, alone, err := find(s, word)
-	if err != nil || alone {
+func resolveTarget(s *connect.Session, all map[string][]string, word string) (machine string, components []string, err error) {
+	machine, controllerOnly, err := find(s, word)
+	if err != nil || controllerOnly {
 		return machine, []string{Controllers}, err
 	}
 	for _, c := range []string{ZooKeeper, Controllers, Kafka} {
@@ -118,8 +118,8 @@ func find(s *connect.Session, word string) (machine string, controller bool, err
 
 // withID returns the machine whose server has an id.
 func withID(servers map[string]int32, id string) (machine string, ok bool) {
-	for m, is := range servers {
-		if strconv.Itoa(int(is)) == id {
+	for m, serverID := range servers {
+		if strconv.Itoa(int(serverID)) == id {
 			return m, true
 		}
 	}

@@ -65,12 +65,12 @@ func (b *Brokers) Before(ctx context.Context, machine string) error {
 		return err
 	}
 	if _, registered := v.Brokers[b.Brokers[machine]]; !registered {
-		p, err := Look(ctx, b.session, machine, b.session.Cluster.Kafka.Unit)
+		p, err := Inspect(ctx, b.session, machine, b.session.Cluster.Kafka.Unit)
 		if err == nil && p.Runs() && p.Recovering() != "" {
 			return fmt.Errorf("its broker is still loading its logs: %s", p.Recovering())
 		}
 	}
-	return b.Roll.Before(ctx, machine)
+	return b.Roll.CanStop(ctx, machine)
 }
 
 // Settled fails while replicas are being moved, and while the controllers change.
@@ -82,7 +82,7 @@ func (b *Brokers) Settled(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return b.Elected(ctx)
+	return b.CheckVoterSet(ctx)
 }
 
 // Healthy gives partitions back to their preferred leaders, and holds once each
@@ -116,7 +116,7 @@ func Members(s *connect.Session) zookeeper.Ensemble {
 
 // watched returns a guard that ends the wait for a server that does not come back: the gate would only say what the
 // cluster misses, until the timeout.
-func watched(g fleet.Guard, s *connect.Session, unit string) fleet.Guard {
+func failFast(g fleet.Guard, s *connect.Session, unit string) fleet.Guard {
 	after := g.IsBack
 	g.Admit = nil
 	g.After = func(ctx context.Context, machine string) error {
@@ -124,8 +124,8 @@ func watched(g fleet.Guard, s *connect.Session, unit string) fleet.Guard {
 		if err == nil {
 			return nil
 		}
-		if p, unseen := Look(ctx, s, machine, unit); unseen == nil {
-			if why := p.Fallen(); why != "" {
+		if p, inspectErr := Inspect(ctx, s, machine, unit); inspectErr == nil {
+			if why := p.FailureReason(); why != "" {
 				return backoff.Permanent(fmt.Errorf("it does not come back: %s", why))
 			}
 		}

@@ -21,8 +21,8 @@ import (
 type Process = unit.Process
 
 // Look asks one machine for its unit.
-func Look(ctx context.Context, s *connect.Session, machine, name string) (Process, error) {
-	return unit.Look(ctx, runner{s, machine}, name)
+func Inspect(ctx context.Context, s *connect.Session, machine, name string) (Process, error) {
+	return unit.Inspect(ctx, runner{s, machine}, name)
 }
 
 // runner is a machine that is connected when it is asked.
@@ -40,7 +40,7 @@ func (r runner) Run(ctx context.Context, script remote.Script) (remote.Result, e
 }
 
 // sight holds what was seen of one machine.
-type sight struct {
+type observation struct {
 	Process
 	// required is [machine.Boot]'s; only a roll that reboots asks.
 	required string
@@ -48,16 +48,16 @@ type sight struct {
 }
 
 // lookAll asks several machines at once.
-func lookAll(ctx context.Context, s *connect.Session, unit string, machines []string) map[string]sight {
+func inspectAll(ctx context.Context, s *connect.Session, unit string, machines []string) map[string]observation {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	seen := map[string]sight{}
+	seen := map[string]observation{}
 	for _, m := range machines {
 		wg.Go(func() {
-			p, err := Look(ctx, s, m, unit)
+			p, err := Inspect(ctx, s, m, unit)
 			mu.Lock()
 			defer mu.Unlock()
-			seen[m] = sight{Process: p, err: err}
+			seen[m] = observation{Process: p, err: err}
 		})
 	}
 	wg.Wait()
@@ -67,7 +67,7 @@ func lookAll(ctx context.Context, s *connect.Session, unit string, machines []st
 // split tells the machines that are still to be restarted from those that were,
 // both sorted: under another invocation than at the roll's beginning, and up. A
 // server that was restarted and did not come back is still to be.
-func split(began map[string]string, now map[string]sight) (pending, done []string) {
+func split(began map[string]string, now map[string]observation) (pending, done []string) {
 	for _, m := range slices.Sorted(maps.Keys(now)) {
 		if was, known := began[m]; known && now[m].Runs() && now[m].Invocation != was {
 			done = append(done, m)

@@ -47,16 +47,16 @@ func chooseMachines(s *connect.Session, only []string) (map[string][]string, err
 }
 
 // lookAtBoots asks several machines at once for their last start.
-func lookAtBoots(ctx context.Context, s *connect.Session, names []string) map[string]sight {
-	seen := map[string]sight{}
-	for i, is := range parallel.Map(names, func(name string) sight {
-		boot, err := machine.LookAtBoot(ctx, runner{s, name})
+func inspectBoots(ctx context.Context, s *connect.Session, names []string) map[string]observation {
+	seen := map[string]observation{}
+	for i, obs := range parallel.Map(names, func(name string) observation {
+		boot, err := machine.ReadBoot(ctx, runner{s, name})
 		if err != nil {
-			return sight{err: err}
+			return observation{err: err}
 		}
-		return sight{Process: Process{Invocation: boot.ID, Active: "active", Sub: "running"}, required: boot.Required}
+		return observation{Process: Process{Invocation: boot.ID, Active: "active", Sub: "running"}, required: boot.Required}
 	}) {
-		seen[names[i]] = is
+		seen[names[i]] = obs
 	}
 	return seen
 }
@@ -77,11 +77,11 @@ type reboots struct {
 	session *connect.Session
 	chosen  []string
 	// servers has the gates by component, brokers last.
-	servers []served
+	servers []componentGuard
 }
 
 // served is a component and the machines with its servers.
-type served struct {
+type componentGuard struct {
 	fleet.Guard
 	component string
 	machines  []string
@@ -90,7 +90,7 @@ type served struct {
 func guardReboots(s *connect.Session, brokers *Brokers, chosen []string) reboots {
 	r := reboots{session: s, chosen: chosen}
 	add := func(component string, g fleet.Guard, machines ...string) {
-		r.servers = append(r.servers, served{g, component, machines})
+		r.servers = append(r.servers, componentGuard{g, component, machines})
 	}
 	c := s.Cluster
 	if c.Spark != nil {
@@ -117,8 +117,8 @@ func guardReboots(s *connect.Session, brokers *Brokers, chosen []string) reboots
 }
 
 // on returns the components with a server on a machine.
-func (r reboots) on(machine string) []served {
-	return slices.DeleteFunc(slices.Clone(r.servers), func(s served) bool { return !slices.Contains(s.machines, machine) })
+func (r reboots) on(machine string) []componentGuard {
+	return slices.DeleteFunc(slices.Clone(r.servers), func(s componentGuard) bool { return !slices.Contains(s.machines, machine) })
 }
 
 // Guard asks the gates of all servers on a machine.
@@ -185,7 +185,7 @@ func (r reboots) Before(ctx context.Context, machine string) error {
 
 // After holds once all services of a machine run, and the cluster has its servers back.
 func (r reboots) After(ctx context.Context, machine string) error {
-	if err := r.run(ctx, machine); err != nil {
+	if err := r.servicesRunning(ctx, machine); err != nil {
 		return err
 	}
 	for _, s := range r.on(machine) {
@@ -197,15 +197,15 @@ func (r reboots) After(ctx context.Context, machine string) error {
 }
 
 // run returns nil if all services of weir run that start with a machine.
-func (r reboots) run(ctx context.Context, machine string) error {
+func (r reboots) servicesRunning(ctx context.Context, machine string) error {
 	on := runner{r.session, machine}
 	down, err := unit.Down(ctx, on)
 	if err != nil || len(down) == 0 {
 		return err
 	}
 	for _, name := range down {
-		if p, err := unit.Look(ctx, on, name); err == nil && p.Fallen() != "" {
-			return backoff.Permanent(fmt.Errorf("%s does not come back: %s", name, p.Fallen()))
+		if p, err := unit.Inspect(ctx, on, name); err == nil && p.FailureReason() != "" {
+			return backoff.Permanent(fmt.Errorf("%s does not come back: %s", name, p.FailureReason()))
 		}
 	}
 	var found health.Findings
@@ -220,11 +220,11 @@ func (r reboots) Healthy(ctx context.Context) error {
 			return err
 		}
 	}
-	return parallel.Each(r.chosen, func(machine string) error { return r.run(ctx, machine) })
+	return parallel.Each(r.chosen, func(machine string) error { return r.servicesRunning(ctx, machine) })
 }
 
 // spare leaves out machines whose updates need no reboot.
-func (p *Part) spare(pending []string, seen map[string]sight) (left []string, err error) {
+func (p *Part) skipUnneeded(pending []string, seen map[string]observation) (left []string, err error) {
 	for _, m := range pending {
 		switch {
 		case seen[m].err == nil && seen[m].required == "no":

@@ -73,7 +73,7 @@ type Part struct {
 	// locked are the machines that no other run may change meanwhile.
 	locked []string
 	// away are machines that an interrupted roll may have left booting.
-	away []string
+	unreachable []string
 }
 
 // pending returns the machines that are to be restarted.
@@ -172,13 +172,13 @@ func Prepare(ctx context.Context, s *connect.Session, brokers *Brokers, o Option
 			part.guard = gates(s, component)
 		}
 		if part.Unit != "" {
-			part.guard = watched(part.guard, s, part.Unit)
+			part.guard = failFast(part.guard, s, part.Unit)
 		}
 		part.Gates = part.guard.Conditions
-		if err := p.look(ctx, s, &part, all, o, earlier, now); err != nil {
+		if err := p.inspect(ctx, s, &part, all, o, earlier, now); err != nil {
 			return p, err
 		}
-		if brokers != nil && (component == Kafka || component == Machines) && len(part.Order) > 0 && len(part.away) == 0 {
+		if brokers != nil && (component == Kafka || component == Machines) && len(part.Order) > 0 && len(part.unreachable) == 0 {
 			if err := brokers.Settled(ctx); err != nil {
 				part.Hindrance = err.Error()
 			}
@@ -189,23 +189,23 @@ func Prepare(ctx context.Context, s *connect.Session, brokers *Brokers, o Option
 }
 
 // look fills in what the machines say.
-func (p *Plan) look(ctx context.Context, s *connect.Session, part *Part, all []string, o Options, earlier []runlog.Run, now time.Time) error {
-	var seen map[string]sight
+func (p *Plan) inspect(ctx context.Context, s *connect.Session, part *Part, all []string, o Options, earlier []runlog.Run, now time.Time) error {
+	var seen map[string]observation
 	if o.Reboot {
-		seen = lookAtBoots(ctx, s, all)
+		seen = inspectBoots(ctx, s, all)
 	} else {
-		seen = lookAll(ctx, s, part.Unit, all)
+		seen = inspectAll(ctx, s, part.Unit, all)
 	}
-	begun := map[string]sight{}
+	begun := map[string]observation{}
 	here := machine.ThisBoot()
-	var unseen []error
+	var inspectErrs []error
 	for _, m := range all {
 		chosen := slices.Contains(part.began.Wanted, m)
 		switch err := seen[m].err; {
 		case err == nil:
 			part.locked = append(part.locked, m)
 		case chosen:
-			unseen, part.away = append(unseen, err), append(part.away, m)
+			inspectErrs, part.unreachable = append(inspectErrs, err), append(part.unreachable, m)
 		default:
 			p.Warnings = append(p.Warnings, fmt.Sprintf("%v: its lock is not held meanwhile", err))
 		}
@@ -216,12 +216,12 @@ func (p *Plan) look(ctx context.Context, s *connect.Session, part *Part, all []s
 			p.Warnings = append(p.Warnings, fmt.Sprintf("machine %s is this computer: its reboot ends this command; run it again then", m))
 		}
 	}
-	run, roll, over := unfinished(earlier, part.began, now)
+	run, roll, superseded := unfinished(earlier, part.began, now)
 	if left, _ := split(roll.Began, begun); len(left) > 0 {
-		over = false
+		superseded = false
 	}
-	resumes := run != "" && !over && !o.Anew
-	if err := errors.Join(unseen...); err != nil && !(o.Reboot && resumes) {
+	resumes := run != "" && !superseded && !o.Anew
+	if err := errors.Join(inspectErrs...); err != nil && !(o.Reboot && resumes) {
 		return fmt.Errorf("nothing was restarted: %w", err)
 	}
 	if resumes {
@@ -236,7 +236,7 @@ func (p *Plan) look(ctx context.Context, s *connect.Session, part *Part, all []s
 	pending, part.Done = split(part.began.Began, begun)
 	if o.IfRequired {
 		var err error
-		if pending, err = part.spare(pending, begun); err != nil {
+		if pending, err = part.skipUnneeded(pending, begun); err != nil {
 			return fmt.Errorf("nothing was restarted: %w", err)
 		}
 	}
@@ -244,7 +244,7 @@ func (p *Plan) look(ctx context.Context, s *connect.Session, part *Part, all []s
 		return nil
 	}
 	turns, err := order(ctx, part.guard, pending)
-	if err != nil && len(part.away) == 0 { // which are waited for
+	if err != nil && len(part.unreachable) == 0 { // which are waited for
 		part.Hindrance = err.Error()
 	}
 	part.Order = turns
@@ -254,9 +254,9 @@ func (p *Plan) look(ctx context.Context, s *connect.Session, part *Part, all []s
 // unfinished returns the newest roll of the same machines, if it did not finish and began not
 // long ago. over says that an up has finished since: if that left nothing to restart, the
 // person wants a new roll.
-func unfinished(earlier []runlog.Run, want runlog.Roll, now time.Time) (run string, roll runlog.Roll, over bool) {
+func unfinished(earlier []runlog.Run, want runlog.Roll, now time.Time) (run string, roll runlog.Roll, superseded bool) {
 	for _, r := range earlier {
-		over = over || r.Outcome == runlog.Done && strings.HasPrefix(r.Command, "up")
+		superseded = superseded || r.Outcome == runlog.Done && strings.HasPrefix(r.Command, "up")
 		for _, roll := range r.Rolls {
 			if roll.Component != want.Component || !slices.Equal(roll.Wanted, want.Wanted) {
 				continue
@@ -265,7 +265,7 @@ func unfinished(earlier []runlog.Run, want runlog.Roll, now time.Time) (run stri
 			if ended || now.Sub(roll.Since) > resumable {
 				return "", runlog.Roll{}, false
 			}
-			return r.ID, roll, over
+			return r.ID, roll, superseded
 		}
 	}
 	return "", runlog.Roll{}, false
@@ -282,16 +282,16 @@ type Observers struct {
 
 // Run carries out a plan. It stops at the first server that does not come back,
 // and before the next one.
-func Run(ctx context.Context, f *fleet.Fleet, s *connect.Session, p Plan, o Options, tell Observers) error {
+func Run(ctx context.Context, f *fleet.Fleet, s *connect.Session, p Plan, o Options, observers Observers) error {
 	if err := checkKeyStores(ctx, s, p); err != nil {
 		return err
 	}
 	for _, part := range p.Parts { // before the first restart: a kill may come any time
-		tell.Began(part.began)
+		observers.Began(part.began)
 	}
 	for _, part := range p.Parts {
 		hosts := map[string]remote.Host{}
-		for _, name := range slices.Concat(part.locked, part.away) {
+		for _, name := range slices.Concat(part.locked, part.unreachable) {
 			m, err := s.Cluster.Machine(name)
 			if err != nil {
 				return err
@@ -300,10 +300,10 @@ func Run(ctx context.Context, f *fleet.Fleet, s *connect.Session, p Plan, o Opti
 		}
 		r := fleet.Restart{
 			Unit: part.Unit, Pending: part.pending(), Guard: part.guard,
-			Timeout: o.Timeout, Witness: tell.Witness, Step: tell.Step, Gate: tell.Gate,
+			Timeout: o.Timeout, Witness: observers.Witness, Step: observers.Step, Gate: observers.Gate,
 		}
 		if part.Component == Machines {
-			r.Reboots = &fleet.Reboots{Since: part.began.Began, Away: part.away, Start: starter(s)}
+			r.Reboots = &fleet.Reboots{Since: part.began.Began, Away: part.unreachable, Start: starter(s)}
 		}
 		err := f.Restart(ctx, hosts, r)
 		if err != nil {

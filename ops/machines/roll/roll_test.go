@@ -22,11 +22,11 @@ const (
 	second = "22222222222222222222222222222222"
 )
 
-func TestAServerThatDoesNotComeBackIsTold(t *testing.T) {
+func TestProcess_DetectsFailedRestart(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		is     Process
-		fallen bool
+		failed bool
 	}{
 		{"one that runs", Process{Active: "active", Sub: "running"}, false},
 		{"one that systemd has started once more", Process{Active: "active", Sub: "running", Restarts: 1}, false},
@@ -35,14 +35,14 @@ func TestAServerThatDoesNotComeBackIsTold(t *testing.T) {
 		{"one that systemd has given up", Process{Active: "failed", Sub: "failed"}, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got := c.is.Fallen(); (got != "") != c.fallen {
-				t.Errorf("Fallen of %+v is %q, want something: %v", c.is, got, c.fallen)
+			if got := c.is.FailureReason(); (got != "") != c.failed {
+				t.Errorf("Fallen of %+v is %q, want something: %v", c.is, got, c.failed)
 			}
 		})
 	}
 }
 
-func TestABrokerThatLoadsItsLogsIsKnown(t *testing.T) {
+func TestProcess_DetectsLogRecovery(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		words []string
@@ -61,12 +61,12 @@ func TestABrokerThatLoadsItsLogsIsKnown(t *testing.T) {
 	}
 }
 
-func TestWhatIsLeftToRestart(t *testing.T) {
-	up := func(invocation string) sight {
-		return sight{Process: Process{Invocation: invocation, Active: "active", Sub: "running"}}
+func TestSplit_PendingAndDone(t *testing.T) {
+	up := func(invocation string) observation {
+		return observation{Process: Process{Invocation: invocation, Active: "active", Sub: "running"}}
 	}
 	began := map[string]string{"a": first, "b": first, "c": first, "d": ""}
-	pending, done := split(began, map[string]sight{
+	pending, done := split(began, map[string]observation{
 		"a": up(second),
 		"b": up(first),
 		"c": {Process: Process{Invocation: second, Active: "activating", Sub: "auto-restart"}},
@@ -78,17 +78,17 @@ func TestWhatIsLeftToRestart(t *testing.T) {
 	}
 }
 
-func TestWhichRollIsGoneOnWith(t *testing.T) {
+func TestUnfinished_SelectsRunToResume(t *testing.T) {
 	now := time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
 	all := []string{"a", "b"}
 	run := func(id string, outcome runlog.Outcome, since time.Duration, wanted ...string) runlog.Run {
 		return runlog.Run{ID: id, Outcome: outcome, Rolls: []runlog.Roll{{Component: Kafka, Wanted: wanted, Since: now.Add(-since)}}}
 	}
 	for _, c := range []struct {
-		name string
-		runs []runlog.Run
-		want string
-		over bool
+		name       string
+		runs       []runlog.Run
+		want       string
+		superseded bool
 	}{
 		{"none, where there is none", []runlog.Run{{ID: "up", Outcome: runlog.Failed}}, "", false},
 		{"the one that failed", []runlog.Run{run("r", runlog.Failed, time.Hour, all...)}, "r", false},
@@ -101,8 +101,8 @@ func TestWhichRollIsGoneOnWith(t *testing.T) {
 		{"none that still runs", []runlog.Run{run("r", runlog.Running, time.Hour, all...)}, "", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got, _, over := unfinished(c.runs, runlog.Roll{Component: Kafka, Wanted: all}, now); got != c.want || over != c.over {
-				t.Errorf("got %q, %t, want %q, %t", got, over, c.want, c.over)
+			if got, _, superseded := unfinished(c.runs, runlog.Roll{Component: Kafka, Wanted: all}, now); got != c.want || superseded != c.superseded {
+				t.Errorf("got %q, %t, want %q, %t", got, superseded, c.want, c.superseded)
 			}
 		})
 	}
@@ -123,12 +123,12 @@ func clusterOf(t *testing.T) *connect.Session {
 	return s
 }
 
-func TestWhichServersAreMeant(t *testing.T) {
+func TestChoose_BrokersAndZooKeeper(t *testing.T) {
 	for _, c := range []struct {
-		name            string
-		o               Options
-		brokers, keeper []string
-		wrong           string
+		name               string
+		o                  Options
+		brokers, zkMembers []string
+		wantErr            string
 	}{
 		{"all brokers", Options{}, []string{"a", "b"}, nil, ""},
 		{"the ensemble too", Options{ZooKeeper: true}, []string{"a", "b"}, []string{"b", "c"}, ""},
@@ -139,20 +139,20 @@ func TestWhichServersAreMeant(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := choose(clusterOf(t), c.o)
-			if c.wrong != "" {
-				if err == nil || !strings.Contains(err.Error(), c.wrong) {
-					t.Errorf("got %v, want %q", err, c.wrong)
+			if c.wantErr != "" {
+				if err == nil || !strings.Contains(err.Error(), c.wantErr) {
+					t.Errorf("got %v, want %q", err, c.wantErr)
 				}
 				return
 			}
-			if err != nil || !slices.Equal(got[Kafka], c.brokers) || !slices.Equal(got[ZooKeeper], c.keeper) {
-				t.Errorf("got %v, %v; want brokers %v, members %v", got, err, c.brokers, c.keeper)
+			if err != nil || !slices.Equal(got[Kafka], c.brokers) || !slices.Equal(got[ZooKeeper], c.zkMembers) {
+				t.Errorf("got %v, %v; want brokers %v, members %v", got, err, c.brokers, c.zkMembers)
 			}
 		})
 	}
 }
 
-func TestWhichControllersAreMeant(t *testing.T) {
+func TestChoose_Controllers(t *testing.T) {
 	s, err := connect.Open(t.Context(), inventory.Cluster{
 		Name:     "test",
 		Machines: []inventory.Machine{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}},
@@ -167,7 +167,7 @@ func TestWhichControllersAreMeant(t *testing.T) {
 		name                 string
 		o                    Options
 		brokers, controllers []string
-		wrong                string
+		wantErr              string
 	}{
 		{"all brokers", Options{}, []string{"a", "b"}, nil, ""},
 		{"the controllers too", Options{Controllers: true}, []string{"a", "b"}, []string{"b", "c"}, ""},
@@ -182,8 +182,8 @@ func TestWhichControllersAreMeant(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := choose(s, c.o)
-			if (err == nil) != (c.wrong == "") || err != nil && !strings.Contains(err.Error(), c.wrong) {
-				t.Fatalf("got %v, want %q", err, c.wrong)
+			if (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+				t.Fatalf("got %v, want %q", err, c.wantErr)
 			}
 			if !slices.Equal(got[Kafka], c.brokers) || !slices.Equal(got[Controllers], c.controllers) {
 				t.Errorf("got %v, want brokers %v, controllers %v", got, c.brokers, c.controllers)
@@ -192,7 +192,7 @@ func TestWhichControllersAreMeant(t *testing.T) {
 	}
 }
 
-func TestWhatAPlanLooksLike(t *testing.T) {
+func TestWrite_Golden(t *testing.T) {
 	var out strings.Builder
 	p := Plan{Cluster: "demo", Resumes: "20260102T030405Z-aaaa", Warnings: []string{"machine d: no route: its lock is not held meanwhile"}, Parts: []Part{{
 		Component: Kafka, Unit: "weir-kafka.service", Done: []string{"a"},
@@ -208,7 +208,7 @@ func TestWhatAPlanLooksLike(t *testing.T) {
 	}
 }
 
-func TestWhichServersOfHDFSAreMeant(t *testing.T) {
+func TestChoose_HDFS(t *testing.T) {
 	s := clusterOf(t)
 	if _, err := choose(s, Options{HDFS: true}); err == nil {
 		t.Error("a cluster without HDFS has servers of it")
@@ -231,7 +231,7 @@ func TestWhichServersOfHDFSAreMeant(t *testing.T) {
 	}
 }
 
-func TestWhichServersOfSparkAreMeant(t *testing.T) {
+func TestChoose_Spark(t *testing.T) {
 	s := clusterOf(t)
 	if _, err := choose(s, Options{Spark: true}); err == nil || err.Error() != "the cluster has no Spark" {
 		t.Errorf("got %v for a cluster without Spark", err)
@@ -244,12 +244,12 @@ func TestWhichServersOfSparkAreMeant(t *testing.T) {
 	}
 }
 
-func TestWhichMachinesReboot(t *testing.T) {
+func TestChoose_Reboot(t *testing.T) {
 	for _, c := range []struct {
-		name  string
-		only  []string
-		want  []string
-		wrong string
+		name    string
+		only    []string
+		want    []string
+		wantErr string
 	}{
 		{"all, also those without a broker", nil, []string{"a", "b", "c"}, ""},
 		{"one without a broker", []string{"c"}, []string{"c"}, ""},
@@ -258,8 +258,8 @@ func TestWhichMachinesReboot(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got, err := choose(clusterOf(t), Options{Reboot: true, Only: c.only})
-			if (err == nil) != (c.wrong == "") || err != nil && !strings.Contains(err.Error(), c.wrong) {
-				t.Fatalf("got %v, want %q", err, c.wrong)
+			if (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+				t.Fatalf("got %v, want %q", err, c.wantErr)
 			}
 			if !slices.Equal(got[Machines], c.want) {
 				t.Errorf("got %v, want %v", got, c.want)
@@ -280,8 +280,8 @@ func inOrder(order []string, down ...string) fleet.Guard {
 	}}
 }
 
-func TestMachinesRebootInTheOrderOfTheirBrokers(t *testing.T) {
-	r := reboots{servers: []served{
+func TestReboots_FollowsBrokerOrder(t *testing.T) {
+	r := reboots{servers: []componentGuard{
 		{inOrder([]string{"c", "b", "d"}, "d"), ZooKeeper, []string{"b", "c", "d"}},
 		{inOrder([]string{"b", "a"}), Kafka, []string{"a", "b"}},
 	}}
@@ -295,13 +295,13 @@ func TestMachinesRebootInTheOrderOfTheirBrokers(t *testing.T) {
 	}
 }
 
-func TestMachinesWhoseUpdatesNeedNoRebootAreSpared(t *testing.T) {
+func TestSkipUnneeded(t *testing.T) {
 	var p Part
-	left, err := p.spare([]string{"a", "b", "c"}, map[string]sight{"a": {required: "yes"}, "b": {required: "no"}, "c": {err: errors.New("it boots")}})
+	left, err := p.skipUnneeded([]string{"a", "b", "c"}, map[string]observation{"a": {required: "yes"}, "b": {required: "no"}, "c": {err: errors.New("it boots")}})
 	if err != nil || !slices.Equal(left, []string{"a", "c"}) || !slices.Equal(p.Spared, []string{"b"}) {
 		t.Errorf("left %v, spared %v; want a, which needs it, and c, which does not answer", left, p.Spared)
 	}
-	if _, err := new(Part).spare([]string{"a"}, map[string]sight{"a": {required: "unknown"}}); err == nil {
+	if _, err := new(Part).skipUnneeded([]string{"a"}, map[string]observation{"a": {required: "unknown"}}); err == nil {
 		t.Error("a machine that does not tell is spared, or reboots each time")
 	}
 	var out strings.Builder

@@ -54,17 +54,17 @@ func (c Client) Write() ([]string, error) {
 		return nil, err
 	}
 	// Git passes over the whole directory: somebody may make it in a project.
-	texts := map[string]string{".gitignore": "*\n"}
+	contents := map[string]string{".gitignore": "*\n"}
 	for _, t := range templates.Templates() {
 		var text strings.Builder
 		if err := t.Execute(&text, c); err != nil {
 			return nil, err
 		}
-		texts[strings.TrimSuffix(t.Name(), ".tmpl")] = text.String()
+		contents[strings.TrimSuffix(t.Name(), ".tmpl")] = text.String()
 	}
-	names := slices.Sorted(maps.Keys(texts))
+	names := slices.Sorted(maps.Keys(contents))
 	for _, name := range names {
-		if err := renameio.WriteFile(filepath.Join(c.Dir, name), []byte(texts[name]), 0o600); err != nil {
+		if err := renameio.WriteFile(filepath.Join(c.Dir, name), []byte(contents[name]), 0o600); err != nil {
 			return nil, err
 		}
 	}

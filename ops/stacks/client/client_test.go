@@ -17,7 +17,7 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestTheFilesOfAClient(t *testing.T) {
+func TestWrite_Golden(t *testing.T) {
 	for name, c := range map[string]Client{
 		"writes": {User: "shop", Password: `p"a\s s`, Mechanism: access.SCRAM512, Topic: "orders", Writes: true},
 		"reads":  {User: "shop", Password: "x", Mechanism: access.SCRAM256, Topic: "prices.eu", Group: "shop.a"},
@@ -49,11 +49,11 @@ func TestTheFilesOfAClient(t *testing.T) {
 const exampleTimeout = 5 * time.Minute
 
 // The examples are for people to copy: they must work as they are.
-func TestTheExamplesWork(t *testing.T) {
+func TestExamples_RunAgainstSecuredBroker(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a broker")
 	}
-	b := kafkatest.StartClosed(t)
+	b := kafkatest.StartSecured(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -61,8 +61,8 @@ func TestTheExamplesWork(t *testing.T) {
 		}
 	}
 	must(b.Admin.Create(t.Context(), kafka.Topic{Name: "orders", Partitions: 1, ReplicationFactor: 1}))
-	rights := access.Rights{Write: []string{"orders"}, Read: []string{"orders"}, Groups: []string{"shop"}}
-	must(b.Admin.ChangeRules(t.Context(), "User:shop", access.Batch{ACLs: rights.ACLs()}))
+	perms := access.Rights{Write: []string{"orders"}, Read: []string{"orders"}, Groups: []string{"shop"}}
+	must(b.Admin.ChangeRules(t.Context(), "User:shop", access.Batch{ACLs: perms.ACLs()}))
 	for _, c := range []Client{
 		{Mechanism: access.SCRAM512, Password: `p"a\s s`, Writes: true}, {Mechanism: access.SCRAM256, Password: "x", Group: "shop"},
 	} {

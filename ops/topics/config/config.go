@@ -45,9 +45,9 @@ type Subject struct {
 	Broker int32
 }
 
-func (s Subject) String() string { return s.asked().String() }
+func (s Subject) String() string { return s.resource().String() }
 
-func (s Subject) asked() broker.Subject {
+func (s Subject) resource() broker.Subject {
 	switch {
 	case s.Topic:
 		return broker.Topic(s.Name)
@@ -58,49 +58,49 @@ func (s Subject) asked() broker.Subject {
 }
 
 // ask asks the broker that knows: the one that it is about, or any.
-func ask[T any](ctx context.Context, s *connect.Session, view cluster.View, of Subject, f func(*sarama.Broker) (T, error)) (T, error) {
-	if of.Topic || of.Name == "" {
-		return connect.AskAny(ctx, s, view.Brokers, f)
+func query[T any](ctx context.Context, s *connect.Session, view cluster.View, subject Subject, f func(*sarama.Broker) (T, error)) (T, error) {
+	if subject.Topic || subject.Name == "" {
+		return connect.QueryAny(ctx, s, view.Brokers, f)
 	}
-	address, registered := view.Brokers[of.Broker]
+	address, registered := view.Brokers[subject.Broker]
 	if !registered {
 		var none T
-		return none, fmt.Errorf("broker %d is not in the cluster; there are %v", of.Broker, slices.Sorted(maps.Keys(view.Brokers)))
+		return none, fmt.Errorf("broker %d is not in the cluster; there are %v", subject.Broker, slices.Sorted(maps.Keys(view.Brokers)))
 	}
-	return connect.Ask(ctx, s, address, f)
+	return connect.Query(ctx, s, address, f)
 }
 
 // ErrNoSetting says that a name is misspelt, or of another version.
 var ErrNoSetting = errors.New("has no setting")
 
 // Get returns the settings of a subject, by name; those of names, or all. The error of an unknown name is ErrNoSetting.
-func Get(ctx context.Context, s *connect.Session, of Subject, names ...string) ([]Setting, error) {
+func Get(ctx context.Context, s *connect.Session, subject Subject, names ...string) ([]Setting, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if of.Topic && len(view.Of(of.Name)) == 0 {
-		return nil, view.NoTopic(of.Name)
+	if subject.Topic && len(view.Of(subject.Name)) == 0 {
+		return nil, view.NoTopic(subject.Name)
 	}
-	entries, err := ask(ctx, s, view, of, func(b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
-		return broker.SettingsOf(b, of.asked(), names...)
+	entries, err := query(ctx, s, view, subject, func(b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
+		return broker.SettingsOf(b, subject.resource(), names...)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("settings of %s: %w", of, err)
+		return nil, fmt.Errorf("settings of %s: %w", subject, err)
 	}
 	all := []Setting{}
 	for _, e := range entries {
 		all = append(all, settingOf(e))
 	}
-	for _, name := range silent {
-		if !of.Topic && slices.Contains(names, name) && !slices.ContainsFunc(all, func(s Setting) bool { return s.Name == name }) {
+	for _, name := range dynamicOnly {
+		if !subject.Topic && slices.Contains(names, name) && !slices.ContainsFunc(all, func(s Setting) bool { return s.Name == name }) {
 			all = append(all, Setting{Name: name, Source: "default"})
 		}
 	}
 	slices.SortFunc(all, func(a, b Setting) int { return cmp.Compare(a.Name, b.Name) })
 	for _, name := range names {
 		if !slices.ContainsFunc(all, func(s Setting) bool { return s.Name == name }) {
-			return nil, fmt.Errorf("%s %w %q", of, ErrNoSetting, name)
+			return nil, fmt.Errorf("%s %w %q", subject, ErrNoSetting, name)
 		}
 	}
 	return all, nil
@@ -108,7 +108,7 @@ func Get(ctx context.Context, s *connect.Session, of Subject, names ...string) (
 
 // silent are settings of brokers that Kafka tells only where they were made, and
 // then calls read only, which they are not (DynamicConfig.Broker).
-var silent = append(slices.Clone(broker.BrokerThrottles), broker.Cordoned)
+var dynamicOnly = append(slices.Clone(broker.BrokerThrottles), broker.Cordoned)
 
 // sources in our words.
 var sources = map[sarama.ConfigSource]string{
@@ -121,7 +121,7 @@ func settingOf(e *sarama.ConfigEntry) Setting {
 		Name: e.Name, Value: e.Value, Secret: e.Sensitive, ReadOnly: e.ReadOnly,
 		Source: cmp.Or(sources[e.Source], e.Source.String()),
 	}
-	s.ReadOnly = s.ReadOnly && !slices.Contains(silent, s.Name)
+	s.ReadOnly = s.ReadOnly && !slices.Contains(dynamicOnly, s.Name)
 	for _, one := range e.Synonyms {
 		if one.Source == sarama.SourceStaticBroker && one.ConfigValue != e.Value && e.Source != sarama.SourceTopic {
 			s.File = one.ConfigValue
@@ -134,7 +134,7 @@ func settingOf(e *sarama.ConfigEntry) Setting {
 }
 
 // Told is a dynamic setting, and whose it is.
-type Told struct {
+type DynamicSetting struct {
 	Of Subject
 	Setting
 }
@@ -142,16 +142,16 @@ type Told struct {
 // ByHand lists the dynamic settings of running brokers that nobody declared. declared has those of server.properties, by
 // broker id; see [kafka.Dynamic]. What weir and Kafka itself give brokers is not listed: throttles of moves, and the
 // cluster's min.insync.replicas.
-func ByHand(ctx context.Context, s *connect.Session, declared map[int32]map[string]string) (all []Told, err error) {
+func Undeclared(ctx context.Context, s *connect.Session, declared map[int32]map[string]string) (all []DynamicSetting, err error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return nil, err
 	}
-	answers, failed := connect.AskAll(ctx, s, view.Brokers, func(id int32, b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
+	responses, failed := connect.QueryAll(ctx, s, view.Brokers, func(id int32, b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
 		return broker.SettingsOf(b, broker.One(id))
 	})
-	for _, id := range slices.Sorted(maps.Keys(answers)) {
-		for _, one := range byHand(id, answers[id], declared[id]) {
+	for _, id := range slices.Sorted(maps.Keys(responses)) {
+		for _, one := range undeclaredOf(id, responses[id], declared[id]) {
 			if !slices.Contains(all, one) {
 				all = append(all, one)
 			}
@@ -162,7 +162,7 @@ func ByHand(ctx context.Context, s *connect.Session, declared map[int32]map[stri
 
 // byHand returns those of one broker. A running broker knows its server.properties as it was when it started: what was
 // declared since then is only in declared.
-func byHand(id int32, settings []*sarama.ConfigEntry, declared map[string]string) (all []Told) {
+func undeclaredOf(id int32, settings []*sarama.ConfigEntry, declared map[string]string) (all []DynamicSetting) {
 	for _, e := range settings {
 		dynamic := e.Source == sarama.SourceDynamicBroker || e.Source == sarama.SourceDynamicDefaultBroker
 		inFile := slices.ContainsFunc(e.Synonyms, func(s *sarama.ConfigSynonym) bool { return s.Source == sarama.SourceStaticBroker })
@@ -170,7 +170,7 @@ func byHand(id int32, settings []*sarama.ConfigEntry, declared map[string]string
 		if !dynamic || inFile || ours || e.Name == kafka.MinISRKey || slices.Contains(broker.BrokerThrottles, e.Name) {
 			continue
 		}
-		one := Told{Subject{Name: strconv.Itoa(int(id)), Broker: id}, settingOf(e)}
+		one := DynamicSetting{Subject{Name: strconv.Itoa(int(id)), Broker: id}, settingOf(e)}
 		if e.Source == sarama.SourceDynamicDefaultBroker {
 			one.Of = Subject{}
 		}
@@ -183,7 +183,7 @@ func byHand(id int32, settings []*sarama.ConfigEntry, declared map[string]string
 }
 
 // Made keeps those that somebody made: in a file, or while the broker ran.
-func Made(all []Setting) []Setting {
+func NonDefault(all []Setting) []Setting {
 	return slices.DeleteFunc(slices.Clone(all), func(s Setting) bool { return s.Source == "default" })
 }
 
@@ -199,7 +199,7 @@ func (c Change) Names() []string {
 }
 
 // Refuse says why a running broker cannot make the change.
-func (c Change) Refuse(now []Setting) error {
+func (c Change) CheckReadOnly(now []Setting) error {
 	var errs []error
 	for _, s := range now {
 		if s.ReadOnly && slices.Contains(c.Names(), s.Name) {
@@ -211,7 +211,7 @@ func (c Change) Refuse(now []Setting) error {
 
 // Told says whether a broker tells its settings as they are after the change, and no
 // longer as before. It writes some values in its own way.
-func (c Change) Told(before, now []Setting) bool {
+func (c Change) DynamicSetting(before, now []Setting) bool {
 	value := map[string]string{}
 	for _, s := range before {
 		value[s.Name] = s.Value
@@ -223,20 +223,20 @@ func (c Change) Told(before, now []Setting) bool {
 }
 
 // Alter makes the change; with try it only has the broker judge it.
-func Alter(ctx context.Context, s *connect.Session, of Subject, c Change, try bool) error {
+func Alter(ctx context.Context, s *connect.Session, subject Subject, c Change, validateOnly bool) error {
 	view, err := s.View(ctx)
 	if err != nil {
 		return err
 	}
-	address, registered := view.Brokers[of.Broker]
-	if of.Topic || of.Name == "" {
-		_, address, registered = s.Front(view)
+	address, registered := view.Brokers[subject.Broker]
+	if subject.Topic || subject.Name == "" {
+		_, address, registered = s.ControllerEndpoint(view)
 	}
 	if !registered {
-		return fmt.Errorf("%s: the cluster has no such broker", of)
+		return fmt.Errorf("%s: the cluster has no such broker", subject)
 	}
-	_, err = connect.Ask(ctx, s, address, func(b *sarama.Broker) (struct{}, error) {
-		return struct{}{}, broker.Alter(b, of.asked(), broker.Change(c), try)
+	_, err = connect.Query(ctx, s, address, func(b *sarama.Broker) (struct{}, error) {
+		return struct{}{}, broker.Alter(b, subject.resource(), broker.Change(c), validateOnly)
 	})
 	var refused *broker.RefusedError
 	if errors.As(err, &refused) {

@@ -7,7 +7,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-func TestASettingTellsWhereItsValueComesFrom(t *testing.T) {
+func TestSettingOf_ReportsSource(t *testing.T) {
 	synonym := func(value string) []*sarama.ConfigSynonym {
 		return []*sarama.ConfigSynonym{{ConfigName: "k", ConfigValue: value, Source: sarama.SourceStaticBroker}}
 	}
@@ -42,26 +42,26 @@ func TestASettingTellsWhereItsValueComesFrom(t *testing.T) {
 	}
 }
 
-func TestWhatNeedsARestartIsRefused(t *testing.T) {
+func TestCheckReadOnly(t *testing.T) {
 	now := []Setting{{Name: "broker.id", ReadOnly: true}, {Name: "log.cleaner.threads"}, {Name: "log.dirs", ReadOnly: true}}
 	change := Change{Set: map[string]string{"broker.id": "9", "log.cleaner.threads": "2"}, Unset: []string{"log.dirs"}}
-	err := change.Refuse(now)
+	err := change.CheckReadOnly(now)
 	if err == nil || !strings.Contains(err.Error(), "broker.id is read only") || !strings.Contains(err.Error(), "log.dirs is read only") ||
 		strings.Contains(err.Error(), "log.cleaner.threads") {
 		t.Errorf("of %+v: got %v, want broker.id and log.dirs refused", change, err)
 	}
-	if err := (Change{Set: map[string]string{"log.cleaner.threads": "2"}}).Refuse(now); err != nil {
+	if err := (Change{Set: map[string]string{"log.cleaner.threads": "2"}}).CheckReadOnly(now); err != nil {
 		t.Errorf("what a running broker takes: %v", err)
 	}
 }
 
-func TestAChangeIsToldOnceTheBrokerHasLearntOfIt(t *testing.T) {
+func TestChange_Applied(t *testing.T) {
 	file, live := Setting{Name: "k", Value: "1", Source: "file"}, Setting{Name: "k", Value: "2", Source: "broker"}
 	set, unset := Change{Set: map[string]string{"k": "3"}}, Change{Unset: []string{"k"}}
 	for name, c := range map[string]struct {
 		change      Change
 		before, now Setting
-		told        bool
+		applied     bool
 	}{
 		"not yet set":                  {set, file, file, false},
 		"still the value before":       {set, live, live, false},
@@ -71,18 +71,18 @@ func TestAChangeIsToldOnceTheBrokerHasLearntOfIt(t *testing.T) {
 		"not yet given back":           {unset, live, live, false},
 		"given back":                   {unset, live, file, true},
 	} {
-		if got := c.change.Told([]Setting{c.before}, []Setting{c.now}); got != c.told {
-			t.Errorf("%s: told %t, want %t", name, got, c.told)
+		if got := c.change.DynamicSetting([]Setting{c.before}, []Setting{c.now}); got != c.applied {
+			t.Errorf("%s: told %t, want %t", name, got, c.applied)
 		}
 	}
 }
 
-func TestASettingByHandIsOneThatNobodyDeclared(t *testing.T) {
+func TestUndeclaredOf(t *testing.T) {
 	declared := map[string]string{"background.threads": "8"}
 	file := []*sarama.ConfigSynonym{{Source: sarama.SourceDynamicBroker}, {Source: sarama.SourceStaticBroker}}
 	for name, c := range map[string]struct {
-		entry  sarama.ConfigEntry
-		byHand bool
+		entry      sarama.ConfigEntry
+		undeclared bool
 	}{
 		"set by hand":                       {sarama.ConfigEntry{Name: "num.io.threads", Source: sarama.SourceDynamicBroker}, true},
 		"set by hand for all brokers":       {sarama.ConfigEntry{Name: "num.io.threads", Source: sarama.SourceDynamicDefaultBroker}, true},
@@ -91,8 +91,8 @@ func TestASettingByHandIsOneThatNobodyDeclared(t *testing.T) {
 		"a default":                         {sarama.ConfigEntry{Name: "num.io.threads", Source: sarama.SourceDefault}, false},
 		"a throttle of a move":              {sarama.ConfigEntry{Name: "leader.replication.throttled.rate", Source: sarama.SourceDynamicBroker}, false},
 	} {
-		if got := byHand(1, []*sarama.ConfigEntry{&c.entry}, declared); len(got) > 0 != c.byHand {
-			t.Errorf("%s: got %+v, want it listed: %t", name, got, c.byHand)
+		if got := undeclaredOf(1, []*sarama.ConfigEntry{&c.entry}, declared); len(got) > 0 != c.undeclared {
+			t.Errorf("%s: got %+v, want it listed: %t", name, got, c.undeclared)
 		}
 	}
 }

@@ -35,7 +35,7 @@ type Start struct {
 }
 
 // Reading says what to read.
-type Reading struct {
+type ConsumeOptions struct {
 	Topic string
 	// Partitions to read; none means all.
 	Partitions []int32
@@ -53,17 +53,17 @@ type Reading struct {
 
 // reader is one run.
 type reader struct {
-	Reading
-	out     io.Writer
-	of      map[int32]*reading
-	read    int
-	lastAny time.Time
+	ConsumeOptions
+	out        io.Writer
+	partitions map[int32]*partitionState
+	read       int
+	lastAny    time.Time
 }
 
 // Consume writes records as lines until it has what it was to read. An error says
 // what it did not get. Without Count and ToEnd it goes on until ctx ends, which
 // is no error.
-func Consume(ctx context.Context, s *connect.Session, r Reading, out io.Writer) (read int, err error) {
+func Consume(ctx context.Context, s *connect.Session, r ConsumeOptions, out io.Writer) (read int, err error) {
 	client, err := s.Client(ctx)
 	if err != nil {
 		return 0, err
@@ -72,7 +72,7 @@ func Consume(ctx context.Context, s *connect.Session, r Reading, out io.Writer) 
 	if err != nil {
 		return 0, err
 	}
-	run := &reader{Reading: r, out: out, of: map[int32]*reading{}}
+	run := &reader{ConsumeOptions: r, out: out, partitions: map[int32]*partitionState{}}
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
 	events, err := run.open(reading, client, consumer)
@@ -102,21 +102,21 @@ func (r *reader) open(ctx context.Context, client sarama.Client, consumer sarama
 	events := make(chan event)
 	r.lastAny = time.Now()
 	for _, p := range partitions {
-		one, err := timeout.Bounded(ctx, func() (*reading, error) { return r.begin(client, p) })
+		one, err := timeout.Bounded(ctx, func() (*partitionState, error) { return r.begin(client, p) })
 		if err != nil {
 			// The others are read nevertheless; how it ends tells of this one.
-			r.of[p] = &reading{end: noEnd, last: time.Now(), over: true}
+			r.partitions[p] = &partitionState{end: noEnd, last: time.Now(), stopped: true}
 			r.fail(p, err)
 			continue
 		}
-		r.of[p] = one
-		go follow(ctx, client, consumer, records.Stretch{Topic: r.Topic, Partition: p, From: one.next, To: one.end}, events)
+		r.partitions[p] = one
+		go follow(ctx, client, consumer, records.Range{Topic: r.Topic, Partition: p, From: one.next, To: one.end}, events)
 	}
 	return events, nil
 }
 
 // begin finds where a partition is read from and to.
-func (r *reader) begin(client sarama.Client, p int32) (*reading, error) {
+func (r *reader) begin(client sarama.Client, p int32) (*partitionState, error) {
 	first, err := client.GetOffset(r.Topic, p, sarama.OffsetOldest)
 	if err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func (r *reader) begin(client sarama.Client, p int32) (*reading, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &reading{next: from, end: end, last: time.Now()}, nil
+	return &partitionState{next: from, end: end, last: time.Now()}, nil
 }
 
 // offset returns the first offset to read in a partition that has the offsets from first to
@@ -165,7 +165,7 @@ func (r *reader) loop(ctx context.Context, events <-chan event) error {
 		}
 		select {
 		case e := <-events:
-			if err := r.hear(e); err != nil {
+			if err := r.handle(e); err != nil {
 				return err
 			}
 		case <-clock.C:
@@ -175,9 +175,9 @@ func (r *reader) loop(ctx context.Context, events <-chan event) error {
 	}
 }
 
-func (r *reader) take(one *reading, m *sarama.ConsumerMessage) error {
+func (r *reader) take(one *partitionState, m *sarama.ConsumerMessage) error {
 	one.next, one.last, one.failing = m.Offset+1, time.Now(), nil
-	defer r.listen(one.last)
+	defer r.markActive(one.last)
 	if r.ToEnd && m.Offset >= one.end {
 		return nil // came after reading began
 	}
@@ -193,10 +193,10 @@ func (r *reader) take(one *reading, m *sarama.ConsumerMessage) error {
 
 // listen notes that a record came. If writing its line took long, because the reader of our
 // output was slow, that time does not count as silence of any partition.
-func (r *reader) listen(since time.Time) {
+func (r *reader) markActive(since time.Time) {
 	r.lastAny = time.Now()
 	if busy := r.lastAny.Sub(since); busy > tick {
-		for _, one := range r.of {
+		for _, one := range r.partitions {
 			one.last = one.last.Add(busy)
 		}
 	}
@@ -208,30 +208,30 @@ func (r *reader) done(now time.Time) (bool, error) {
 		return true, nil
 	}
 	if r.Timeout > 0 && now.Sub(r.lastAny) > r.Timeout {
-		return true, r.short(fmt.Sprintf("no record came for %s", r.Timeout))
+		return true, r.incomplete(fmt.Sprintf("no record came for %s", r.Timeout))
 	}
 	if !r.ToEnd {
 		return false, nil
 	}
 	ended := true
-	for _, one := range r.of {
+	for _, one := range r.partitions {
 		if !one.ended() {
 			ended = false
-			if now.Sub(one.last) > endTimeout || one.over && r.otherwiseEnded() {
-				return true, r.short("not all partitions could be read to their end")
+			if now.Sub(one.last) > endTimeout || one.stopped && r.readablePartitionsEnded() {
+				return true, r.incomplete("not all partitions could be read to their end")
 			}
 		}
 	}
 	if ended && r.Count > 0 {
-		return true, r.short("the partitions end there")
+		return true, r.incomplete("the partitions end there")
 	}
 	return ended, nil
 }
 
 // otherwiseEnded says that all partitions that can be read were.
-func (r *reader) otherwiseEnded() bool {
-	for _, one := range r.of {
-		if !one.over && !one.ended() {
+func (r *reader) readablePartitionsEnded() bool {
+	for _, one := range r.partitions {
+		if !one.stopped && !one.ended() {
 			return false
 		}
 	}
@@ -242,7 +242,7 @@ func (r *reader) otherwiseEnded() bool {
 // left to read.
 func (r *reader) interrupted() error {
 	if r.Count > 0 || r.ToEnd || r.missing() != "" {
-		return r.short("interrupted")
+		return r.incomplete("interrupted")
 	}
 	return nil
 }
@@ -251,16 +251,16 @@ func (r *reader) interrupted() error {
 // ends and were not.
 func (r *reader) missing() string {
 	var names []string
-	for _, p := range slices.Sorted(maps.Keys(r.of)) {
-		if what := r.of[p].missing(r.ToEnd); what != "" {
-			names = append(names, fmt.Sprintf("%s-%d%s", r.Topic, p, what))
+	for _, p := range slices.Sorted(maps.Keys(r.partitions)) {
+		if detail := r.partitions[p].missing(r.ToEnd); detail != "" {
+			names = append(names, fmt.Sprintf("%s-%d%s", r.Topic, p, detail))
 		}
 	}
 	return strings.Join(names, ", ")
 }
 
 // short returns the error of a run that did not read everything that it should.
-func (r *reader) short(why string) error {
+func (r *reader) incomplete(why string) error {
 	text := fmt.Sprintf("%s: %d records read", why, r.read)
 	if r.Count > 0 {
 		text = fmt.Sprintf("%s: %d of %d records read", why, r.read, r.Count)

@@ -9,7 +9,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-func TestWhereReadingBegins(t *testing.T) {
+func TestStart_Offset(t *testing.T) {
 	n := func(n int64) *int64 { return &n }
 	day := time.UnixMilli(0)
 	for _, c := range []struct {
@@ -35,29 +35,29 @@ func TestWhereReadingBegins(t *testing.T) {
 	}
 }
 
-func TestARunEndsAndSaysWhatItDidNotGet(t *testing.T) {
+func TestReader_Done(t *testing.T) {
 	now := time.Unix(1000, 0)
 	fresh, old := now.Add(-time.Second), now.Add(-3*time.Second)
 	for _, c := range []struct {
 		name    string
-		reading Reading
-		of      reading
+		reading ConsumeOptions
+		of      partitionState
 		read    int
 		done    bool
 		err     string
 	}{
-		{"so many as were asked for", Reading{Count: 3}, reading{last: fresh}, 3, true, ""},
-		{"not yet", Reading{Count: 3}, reading{last: fresh}, 2, false, ""},
-		{"the end", Reading{ToEnd: true}, reading{next: 5, end: 5, last: fresh}, 5, true, ""},
-		{"a gap before the end, once the leader sends no more", Reading{ToEnd: true}, reading{next: 4, end: 5, last: old, complete: true}, 4, true, ""},
-		{"a gap that may be filled yet", Reading{ToEnd: true}, reading{next: 4, end: 5, last: fresh}, 4, false, ""},
-		{"a leader that has not answered is not at its end", Reading{ToEnd: true}, reading{next: 4, end: 5, last: old}, 4, false, ""},
-		{"a partition that says nothing for too long", Reading{ToEnd: true}, reading{next: 4, end: 5, last: now.Add(-time.Hour), failing: errors.New("no leader")}, 4, true, "no leader"},
-		{"a partition that could not be begun", Reading{ToEnd: true}, reading{end: 1, last: fresh, over: true, failing: errors.New("no leader")}, 4, true, "no leader"},
-		{"fewer than were asked for", Reading{ToEnd: true, Count: 9}, reading{next: 5, end: 5, last: fresh}, 5, true, "5 of 9 records read"},
-		{"nothing came for too long", Reading{Timeout: time.Second}, reading{last: old}, 0, true, "no record came for 1s"},
+		{"so many as were asked for", ConsumeOptions{Count: 3}, partitionState{last: fresh}, 3, true, ""},
+		{"not yet", ConsumeOptions{Count: 3}, partitionState{last: fresh}, 2, false, ""},
+		{"the end", ConsumeOptions{ToEnd: true}, partitionState{next: 5, end: 5, last: fresh}, 5, true, ""},
+		{"a gap before the end, once the leader sends no more", ConsumeOptions{ToEnd: true}, partitionState{next: 4, end: 5, last: old, complete: true}, 4, true, ""},
+		{"a gap that may be filled yet", ConsumeOptions{ToEnd: true}, partitionState{next: 4, end: 5, last: fresh}, 4, false, ""},
+		{"a leader that has not answered is not at its end", ConsumeOptions{ToEnd: true}, partitionState{next: 4, end: 5, last: old}, 4, false, ""},
+		{"a partition that says nothing for too long", ConsumeOptions{ToEnd: true}, partitionState{next: 4, end: 5, last: now.Add(-time.Hour), failing: errors.New("no leader")}, 4, true, "no leader"},
+		{"a partition that could not be begun", ConsumeOptions{ToEnd: true}, partitionState{end: 1, last: fresh, stopped: true, failing: errors.New("no leader")}, 4, true, "no leader"},
+		{"fewer than were asked for", ConsumeOptions{ToEnd: true, Count: 9}, partitionState{next: 5, end: 5, last: fresh}, 5, true, "5 of 9 records read"},
+		{"nothing came for too long", ConsumeOptions{Timeout: time.Second}, partitionState{last: old}, 0, true, "no record came for 1s"},
 	} {
-		r := &reader{Reading: c.reading, of: map[int32]*reading{0: &c.of}, read: c.read, lastAny: old}
+		r := &reader{ConsumeOptions: c.reading, partitions: map[int32]*partitionState{0: &c.of}, read: c.read, lastAny: old}
 		done, err := r.done(now)
 		if done != c.done || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 			t.Errorf("%s: got %t, %v; want %t, %q", c.name, done, err, c.done, c.err)
@@ -65,8 +65,8 @@ func TestARunEndsAndSaysWhatItDidNotGet(t *testing.T) {
 	}
 }
 
-func TestKeysGoWhereJavaSendsThem(t *testing.T) {
-	p := Writing{}.partitioner("t")
+func TestPartitioner_MatchesJavaClient(t *testing.T) {
+	p := ProduceOptions{}.partitioner("t")
 	for name, c := range map[string]struct {
 		message sarama.ProducerMessage
 		want    int32

@@ -23,7 +23,7 @@ func (f Format) cut(text []byte) (key, value []byte, found bool) {
 	if !f.csv() {
 		return key, value, found
 	}
-	if opens(text) {
+	if startsWithQuote(text) {
 		r := f.reader(text)
 		r.LazyQuotes = true // in the value
 		if cells, err := r.Read(); err == nil && len(cells) > 1 {
@@ -41,7 +41,7 @@ func (f Format) cut(text []byte) (key, value []byte, found bool) {
 
 // unquoted returns what a cell in quotes holds, and any other text as it is.
 func (f Format) unquoted(text []byte) []byte {
-	if !opens(text) {
+	if !startsWithQuote(text) {
 		return text
 	}
 	if cells, err := f.reader(text).Read(); err == nil && len(cells) == 1 {
@@ -51,12 +51,12 @@ func (f Format) unquoted(text []byte) []byte {
 }
 
 // quotes says that a record needs quotes in CSV, to be read back as it is.
-func (f Format) quotes(key, value []byte) bool {
-	return f.csv() && (bytes.Contains(key, []byte(f.Separator)) || opens(key) || opens(value) || bytes.ContainsAny(key, "\r\n") || bytes.ContainsAny(value, "\r\n"))
+func (f Format) needsQuotes(key, value []byte) bool {
+	return f.csv() && (bytes.Contains(key, []byte(f.Separator)) || startsWithQuote(key) || startsWithQuote(value) || bytes.ContainsAny(key, "\r\n") || bytes.ContainsAny(value, "\r\n"))
 }
 
 // opens says that a cell begins with a quote.
-func opens(cell []byte) bool { return bytes.HasPrefix(cell, []byte(`"`)) }
+func startsWithQuote(cell []byte) bool { return bytes.HasPrefix(cell, []byte(`"`)) }
 
 // row returns a record as a line of CSV.
 func (f Format) row(key, value []byte) []byte {
@@ -75,7 +75,7 @@ const rowLimit = 1 << 20
 // and jq print it, and for a row of CSV with a line break in a cell.
 func (f Format) split(data []byte, atEOF bool) (int, []byte, error) {
 	first, line, err := bufio.ScanLines(data, atEOF)
-	if first == 0 || err != nil || !f.begins(line) {
+	if first == 0 || err != nil || !f.startsMultiline(line) {
 		return first, line, err
 	}
 	quotes := bytes.Count(line, []byte(`"`))
@@ -104,10 +104,10 @@ func (f Format) split(data []byte, atEOF bool) (int, []byte, error) {
 }
 
 // begins says that a line can be the first of a record with several.
-func (f Format) begins(line []byte) bool {
+func (f Format) startsMultiline(line []byte) bool {
 	if f.JSON {
 		return string(bytes.TrimSpace(line)) == "{"
 	}
 	_, value, _ := bytes.Cut(line, []byte(f.Separator))
-	return f.csv() && (opens(line) || opens(value)) && bytes.Count(line, []byte(`"`))%2 == 1
+	return f.csv() && (startsWithQuote(line) || startsWithQuote(value)) && bytes.Count(line, []byte(`"`))%2 == 1
 }

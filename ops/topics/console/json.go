@@ -22,17 +22,17 @@ import (
 )
 
 // written is a record in JSON to write: as line has it, or as kcat -J and rpk topic consume print it.
-type written struct {
-	Partition *int32  `json:"partition"`
-	Time      *moment `json:"time"`
-	Timestamp *moment `json:"timestamp"`
-	TS        *moment `json:"ts"` // kcat
-	Key       content `json:"key"`
-	KeyBytes  []byte  `json:"keyBase64"`
-	Value     content `json:"value"`
-	ValBytes  []byte  `json:"valueBase64"`
-	Payload   content `json:"payload"` // kcat
-	Headers   headers `json:"headers"`
+type inputRecord struct {
+	Partition *int32     `json:"partition"`
+	Time      *timestamp `json:"time"`
+	Timestamp *timestamp `json:"timestamp"`
+	TS        *timestamp `json:"ts"` // kcat
+	Key       content    `json:"key"`
+	KeyBytes  []byte     `json:"keyBase64"`
+	Value     content    `json:"value"`
+	ValBytes  []byte     `json:"valueBase64"`
+	Payload   content    `json:"payload"` // kcat
+	Headers   headers    `json:"headers"`
 	// What a new record gets from its topic.
 	Topic  json.RawMessage `json:"topic"`
 	Offset json.RawMessage `json:"offset"`
@@ -45,13 +45,13 @@ var fields = []string{"key", "value", "headers", "partition", "time", "keyBase64
 
 // content is a key or a value: a text, or any other JSON as it is written.
 type content struct {
-	is    bool // also where it is null, which has no bytes
-	bytes []byte
+	present bool // also where it is null, which has no bytes
+	bytes   []byte
 }
 
 // UnmarshalJSON takes any JSON.
 func (c *content) UnmarshalJSON(text []byte) error {
-	c.is = true
+	c.present = true
 	var plain *string
 	if json.Unmarshal(text, &plain) == nil {
 		if plain != nil {
@@ -74,10 +74,10 @@ func (c content) or(other []byte) []byte {
 }
 
 // moment is an ISO 8601 time with its UTC offset, or milliseconds since 1970.
-type moment struct{ time.Time }
+type timestamp struct{ time.Time }
 
 // UnmarshalJSON takes both.
-func (m *moment) UnmarshalJSON(text []byte) error {
+func (m *timestamp) UnmarshalJSON(text []byte) error {
 	if n, err := strconv.ParseInt(strings.Trim(string(text), `"`), 10, 64); err == nil {
 		m.Time = time.UnixMilli(n)
 		return nil
@@ -96,15 +96,15 @@ type headers []sarama.RecordHeader
 
 // UnmarshalJSON takes both.
 func (h *headers) UnmarshalJSON(text []byte) error {
-	var turns []*string
-	if json.Unmarshal(text, &turns) == nil && len(turns)%2 == 0 {
-		for ; len(turns) > 0; turns = turns[2:] {
-			if turns[0] == nil {
-				turns[0] = new(string)
+	var pairs []*string
+	if json.Unmarshal(text, &pairs) == nil && len(pairs)%2 == 0 {
+		for ; len(pairs) > 0; pairs = pairs[2:] {
+			if pairs[0] == nil {
+				pairs[0] = new(string)
 			}
-			one := sarama.RecordHeader{Key: []byte(*turns[0])}
-			if turns[1] != nil {
-				one.Value = []byte(*turns[1])
+			one := sarama.RecordHeader{Key: []byte(*pairs[0])}
+			if pairs[1] != nil {
+				one.Value = []byte(*pairs[1])
 			}
 			*h = append(*h, one)
 		}
@@ -115,7 +115,7 @@ func (h *headers) UnmarshalJSON(text []byte) error {
 		Value    content `json:"value"`
 		ValBytes []byte  `json:"valueBase64"`
 	}
-	if strictly(text, &all) != nil {
+	if decodeStrict(text, &all) != nil {
 		return fmt.Errorf(`%s are no headers; write [{"key": "name", "value": "text"}]`, short(text))
 	}
 	for _, one := range all {
@@ -125,7 +125,7 @@ func (h *headers) UnmarshalJSON(text []byte) error {
 }
 
 // strictly reads one JSON value, and refuses unknown fields.
-func strictly(text []byte, into any) error {
+func decodeStrict(text []byte, into any) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
 	if err := d.Decode(into); err != nil {
@@ -146,11 +146,11 @@ func parseJSON(text []byte, m *sarama.ProducerMessage) error {
 	if !utf8.Valid(text) { // the decoder would put other characters in their place
 		return fmt.Errorf("%q is not JSON, which is in UTF-8; keyBase64 and valueBase64 take any bytes", short(text))
 	}
-	var l written
-	if err := strictly(text, &l); err != nil {
-		return noRecord(text, err)
+	var l inputRecord
+	if err := decodeStrict(text, &l); err != nil {
+		return invalidRecord(text, err)
 	}
-	if !l.Value.is && !l.Payload.is && l.ValBytes == nil {
+	if !l.Value.present && !l.Payload.present && l.ValBytes == nil {
 		return fmt.Errorf(`%q has no value; write "value": null for a tombstone, which deletes the key`, short(text))
 	}
 	if key := l.Key.or(l.KeyBytes); key != nil {
@@ -162,7 +162,7 @@ func parseJSON(text []byte, m *sarama.ProducerMessage) error {
 	if l.Partition != nil {
 		m.Partition = *l.Partition
 	}
-	for _, at := range []*moment{l.Time, l.TS, l.Timestamp} {
+	for _, at := range []*timestamp{l.Time, l.TS, l.Timestamp} {
 		if at != nil {
 			m.Timestamp = at.Time
 		}
@@ -175,7 +175,7 @@ func parseJSON(text []byte, m *sarama.ProducerMessage) error {
 }
 
 // noRecord says what is wrong with a line that is no record, and what to write instead.
-func noRecord(text []byte, err error) error {
+func invalidRecord(text []byte, err error) error {
 	var (
 		kind   *json.UnmarshalTypeError
 		base   base64.CorruptInputError
@@ -192,7 +192,7 @@ func noRecord(text []byte, err error) error {
 		return fmt.Errorf("the field %s cannot be a %s", kind.Field, kind.Value)
 	}
 	for _, name := range slices.Sorted(maps.Keys(object)) {
-		if strictly(fmt.Appendf(nil, "{%q: null}", name), new(written)) == nil {
+		if decodeStrict(fmt.Appendf(nil, "{%q: null}", name), new(inputRecord)) == nil {
 			continue
 		}
 		if near := problem.Nearest(name, fields); near != "" {

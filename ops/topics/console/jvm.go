@@ -34,7 +34,7 @@ const outputLimit = 1 << 40
 // consumerArgs returns the options of kafka-console-consumer.sh for this reading. The tool has
 // none for JSON, for several partitions or for a time. In versions whose tool does not ask the
 // brokers, it has none for most of this.
-func (r Reading) consumerArgs(version kafka.Version) ([]string, error) {
+func (r ConsumeOptions) consumerArgs(version kafka.Version) ([]string, error) {
 	args := []string{"--topic", r.Topic}
 	if version.Features.Has(kafka.Transactions) {
 		args = append(args, "--isolation-level", "read_committed")
@@ -79,7 +79,7 @@ func (r Reading) consumerArgs(version kafka.Version) ([]string, error) {
 
 // ConsumeJVM has the console consumer of a machine do the reading. It exits with
 // 0 whatever it got: its lines are counted.
-func ConsumeJVM(ctx context.Context, s *connect.Session, machine string, r Reading, out io.Writer) (read int, err error) {
+func ConsumeJVM(ctx context.Context, s *connect.Session, machine string, r ConsumeOptions, out io.Writer) (read int, err error) {
 	args, err := r.consumerArgs(kafka.Assume(s.Cluster.Kafka.Version))
 	if err != nil {
 		return 0, err
@@ -113,7 +113,7 @@ func ConsumeJVM(ctx context.Context, s *connect.Session, machine string, r Readi
 // ProduceJVM has the console producer of a machine write the lines. It exits with
 // 0 whatever became of them: how far the topic's ends moved is looked at, which
 // tells only "at least" where others write too.
-func ProduceJVM(ctx context.Context, s *connect.Session, machine string, w Writing, in io.Reader) (Written, error) {
+func ProduceJVM(ctx context.Context, s *connect.Session, machine string, w ProduceOptions, in io.Reader) (Written, error) {
 	switch {
 	case w.Format.JSON:
 		return Written{}, fmt.Errorf("kafka-console-producer.sh reads no JSON; leave out --jvm")
@@ -124,11 +124,11 @@ func ProduceJVM(ctx context.Context, s *connect.Session, machine string, w Writi
 	if w.Format.Key {
 		args = append(args, "--property", "parse.key=true", "--property", "key.separator="+w.Format.Separator)
 	}
-	before, err := ends(ctx, s, w.Topic)
+	before, err := sumEndOffsets(ctx, s, w.Topic)
 	if err != nil {
 		return Written{}, err
 	}
-	counted := &counter{in: &unmarked{in: bufio.NewReader(in)}}
+	counted := &counter{in: &bomReader{in: bufio.NewReader(in)}}
 	_, err = s.Run(ctx, machine, remote.Script{
 		Step: "console producer", Text: toolSettings + connect.ProducerTool(s.Cluster, w.Topic, args...) + "\n", Stdin: counted, Limit: outputLimit, Root: s.Cluster.Kafka.LoginFrom() != "",
 		Line: func(string) {},
@@ -139,7 +139,7 @@ func ProduceJVM(ctx context.Context, s *connect.Session, machine string, w Writi
 		afterwards, cancel = timeout.Limit(afterwards, stoppedTimeout)
 		defer cancel()
 	}
-	after, endErr := ends(afterwards, s, w.Topic)
+	after, endErr := sumEndOffsets(afterwards, s, w.Topic)
 	if endErr != nil {
 		return Written{}, fmt.Errorf("how many records were written is not known: %w", endErr)
 	}
@@ -153,7 +153,7 @@ func ProduceJVM(ctx context.Context, s *connect.Session, machine string, w Writi
 }
 
 // ends returns the sum of a topic's end offsets.
-func ends(ctx context.Context, s *connect.Session, name string) (int64, error) {
+func sumEndOffsets(ctx context.Context, s *connect.Session, name string) (int64, error) {
 	ctx, cancel := timeout.Limit(ctx, endsTimeout)
 	defer cancel()
 	view, err := s.View(ctx)

@@ -37,15 +37,15 @@ func toolSession(t *testing.T, l recordstest.Log, tool remotetest.Answer) *conne
 }
 
 // Kafka's console consumer exits 0 when nothing came for a while, whatever is left.
-func TestAConsoleConsumerThatRanOutOfTimeDidNotGetAll(t *testing.T) {
+func TestConsumeJVM_ReportsIncompleteRead(t *testing.T) {
 	s := toolSession(t, recordstest.Log{}, remotetest.Stdout("a\nb\n"))
 	for _, c := range []struct {
-		reading Reading
+		reading ConsumeOptions
 		err     string
 	}{
-		{Reading{Topic: "t", Timeout: time.Second}, "no record came for 1s: 2 records read"},
-		{Reading{Topic: "t", Timeout: time.Second, Count: 2}, ""},
-		{Reading{Topic: "t", Timeout: time.Second, Count: 3}, "the console consumer ended after 2 of 3 records"},
+		{ConsumeOptions{Topic: "t", Timeout: time.Second}, "no record came for 1s: 2 records read"},
+		{ConsumeOptions{Topic: "t", Timeout: time.Second, Count: 2}, ""},
+		{ConsumeOptions{Topic: "t", Timeout: time.Second, Count: 3}, "the console consumer ended after 2 of 3 records"},
 	} {
 		var out bytes.Buffer
 		read, err := ConsumeJVM(t.Context(), s, "m", c.reading, &out)

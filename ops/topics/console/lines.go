@@ -21,7 +21,7 @@ func (f Format) lines(ctx context.Context, in io.Reader) <-chan input {
 	out := make(chan input)
 	go func() {
 		defer close(out)
-		scanner := bufio.NewScanner(&unmarked{in: bufio.NewReader(in)})
+		scanner := bufio.NewScanner(&bomReader{in: bufio.NewReader(in)})
 		scanner.Buffer(nil, lineLimit)
 		scanner.Split(f.split)
 		send := func(one input) bool {
@@ -47,23 +47,23 @@ func (f Format) lines(ctx context.Context, in io.Reader) <-chan input {
 // unmarked is a text without the byte-order mark that Windows' programs begin it with,
 // and in UTF-8 where the mark says that it is in UTF-16. Without a mark each byte is
 // left as it is.
-type unmarked struct {
-	in    *bufio.Reader
-	begun io.Reader // nil until the beginning was looked at
+type bomReader struct {
+	in      *bufio.Reader
+	decoded io.Reader // nil until the beginning was looked at
 }
 
-func (u *unmarked) Read(p []byte) (int, error) {
-	if u.begun == nil {
-		u.begun = u.begin()
+func (u *bomReader) Read(p []byte) (int, error) {
+	if u.decoded == nil {
+		u.decoded = u.begin()
 	}
-	return u.begun.Read(p)
+	return u.decoded.Read(p)
 }
 
-func (u *unmarked) begin() io.Reader {
+func (u *bomReader) begin() io.Reader {
 	switch {
-	case u.begins("\xef\xbb\xbf"):
+	case u.hasPrefix("\xef\xbb\xbf"):
 		_, _ = u.in.Discard(3) // they are there
-	case u.begins("\xff\xfe"), u.begins("\xfe\xff"):
+	case u.hasPrefix("\xff\xfe"), u.hasPrefix("\xfe\xff"):
 		return transform.NewReader(u.in, unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder())
 	}
 	return u.in
@@ -71,7 +71,7 @@ func (u *unmarked) begin() io.Reader {
 
 // begins looks no further than it must: whoever types a short line waits for what
 // becomes of it.
-func (u *unmarked) begins(mark string) bool {
+func (u *bomReader) hasPrefix(mark string) bool {
 	for n := 1; n <= len(mark); n++ {
 		if got, _ := u.in.Peek(n); !bytes.Equal(got, []byte(mark[:n])) {
 			return false

@@ -26,7 +26,7 @@ func wide(text string, big bool) string {
 	return b.String()
 }
 
-func TestAByteOrderMarkIsNoPartOfTheFirstRecord(t *testing.T) {
+func TestLines_StripsByteOrderMark(t *testing.T) {
 	csv, json := Format{Key: true, Separator: ","}, Format{JSON: true}
 	const text, object = "page1,10\r\npäge2,20\r\n", `{"key":"page1","value":"10"}` + "\r\n" + `{"key":"päge2","value":"20"}` + "\r\n"
 	for _, c := range []struct {
@@ -65,7 +65,7 @@ func TestAByteOrderMarkIsNoPartOfTheFirstRecord(t *testing.T) {
 	}
 }
 
-func TestEmptyLinesThatAreNoRecordsArePassedOver(t *testing.T) {
+func TestWriter_SkipsBlankLines(t *testing.T) {
 	for _, c := range []struct {
 		format  Format
 		in      string
@@ -81,7 +81,7 @@ func TestEmptyLinesThatAreNoRecordsArePassedOver(t *testing.T) {
 		for range c.records {
 			producer.ExpectInputAndSucceed()
 		}
-		w := writer{Writing: Writing{Topic: "t", Format: c.format}, producer: producer, limit: 1000}
+		w := writer{ProduceOptions: ProduceOptions{Topic: "t", Format: c.format}, producer: producer, limit: 1000}
 		w.loop(t.Context(), c.format.lines(t.Context(), strings.NewReader(c.in)))
 		if w.err != nil || w.Acknowledged != c.records {
 			t.Errorf("%q: %d acknowledged, %v; want %d", c.in, w.Acknowledged, w.err, c.records)
@@ -89,7 +89,7 @@ func TestEmptyLinesThatAreNoRecordsArePassedOver(t *testing.T) {
 	}
 }
 
-func TestAShortLineIsTakenBeforeTheNextIsTyped(t *testing.T) {
+func TestLines_DoesNotBlockOnShortLine(t *testing.T) {
 	typed, in := io.Pipe()
 	defer in.Close()
 	all := Format{}.lines(t.Context(), typed)
@@ -101,13 +101,13 @@ func TestAShortLineIsTakenBeforeTheNextIsTyped(t *testing.T) {
 	}
 }
 
-func TestKafkasOwnProducerGetsNoMark(t *testing.T) {
+func TestProduceJVM_StripsByteOrderMark(t *testing.T) {
 	var got string
 	s := toolSession(t, recordstest.Log{}, func(_ remote.Script, stdin []byte) (remote.Result, error) {
 		got = string(stdin)
 		return remote.Result{}, nil
 	})
-	if _, err := ProduceJVM(t.Context(), s, "m", Writing{Topic: recordstest.Topic}, strings.NewReader("\ufeffpage1\n")); err == nil {
+	if _, err := ProduceJVM(t.Context(), s, "m", ProduceOptions{Topic: recordstest.Topic}, strings.NewReader("\ufeffpage1\n")); err == nil {
 		t.Error("a topic that did not grow was written to")
 	}
 	if got != "page1\n" {
@@ -115,7 +115,7 @@ func TestKafkasOwnProducerGetsNoMark(t *testing.T) {
 	}
 }
 
-func TestARecordThatIsTooLargeIsNamedByItsLine(t *testing.T) {
+func TestWriter_ReportsLineOfOversizedRecord(t *testing.T) {
 	const limit = 1048588
 	large := strings.Repeat("x", limit)
 	for _, c := range []struct {
@@ -129,7 +129,7 @@ func TestARecordThatIsTooLargeIsNamedByItsLine(t *testing.T) {
 		{"one of the stack", true, input{text: []byte(large)},
 			"line 3: the record has 1048624 bytes, and topic t takes at most 1048588; to raise that: set max.message.bytes to 2097152 in the topic's config in the stack file, and run ops up"},
 	} {
-		w := writer{Writing: Writing{Topic: "t"}, limit: limit, declared: c.declared}
+		w := writer{ProduceOptions: ProduceOptions{Topic: "t"}, limit: limit, declared: c.declared}
 		if m := w.next(c.in, true, 3); m != nil || w.err == nil || w.err.Error() != c.want {
 			t.Errorf("%s: got %v; want %q", c.name, w.err, c.want)
 		}

@@ -13,13 +13,13 @@ import (
 )
 
 // reading is one partition.
-type reading struct {
+type partitionState struct {
 	// next is the first offset not yet read, end where reading may end.
 	next, end int64
 	last      time.Time
 	// complete says that nothing is left to read before end, over that the partition
 	// is not read further.
-	complete, over bool
+	complete, stopped bool
 	// failing is the reason why the partition returns nothing now.
 	failing error
 }
@@ -28,11 +28,11 @@ type reading struct {
 const noEnd = math.MaxInt64
 
 // ended says that a partition is read to its end.
-func (one *reading) ended() bool { return one.complete || one.next >= one.end }
+func (one *partitionState) ended() bool { return one.complete || one.next >= one.end }
 
 // missing describes the offsets of a partition that were not read, and why, as far as that is
 // known.
-func (one *reading) missing(toEnd bool) string {
+func (one *partitionState) missing(toEnd bool) string {
 	text := ""
 	if toEnd && !one.ended() && one.end != noEnd {
 		text = fmt.Sprintf(" from offset %d to %d", one.next, one.end)
@@ -48,13 +48,13 @@ type event struct {
 	partition int32
 	message   *sarama.ConsumerMessage
 	complete  bool
-	trouble   error
-	over      bool
+	err       error
+	stopped   bool
 }
 
 // follow takes what is new of a partition to the reader, until ctx ends.
-func follow(ctx context.Context, client sarama.Client, consumer sarama.Consumer, s records.Stretch, events chan<- event) {
-	tell := func(e event) {
+func follow(ctx context.Context, client sarama.Client, consumer sarama.Consumer, s records.Range, events chan<- event) {
+	emit := func(e event) {
 		e.partition = s.Partition
 		select {
 		case events <- e:
@@ -62,35 +62,35 @@ func follow(ctx context.Context, client sarama.Client, consumer sarama.Consumer,
 		}
 	}
 	err := records.Follower{
-		Stretch:  s,
-		Each:     func(m *sarama.ConsumerMessage) { tell(event{message: m}) },
-		Complete: func() { tell(event{complete: true}) },
-		Trouble:  func(err error) { tell(event{trouble: err}) },
+		Range:    s,
+		Each:     func(m *sarama.ConsumerMessage) { emit(event{message: m}) },
+		Complete: func() { emit(event{complete: true}) },
+		Trouble:  func(err error) { emit(event{err: err}) },
 	}.Run(ctx, client, consumer)
-	tell(event{trouble: err, over: true})
+	emit(event{err: err, stopped: true})
 }
 
 // hear takes in what is new.
-func (r *reader) hear(e event) error {
-	one := r.of[e.partition]
+func (r *reader) handle(e event) error {
+	one := r.partitions[e.partition]
 	switch {
 	case e.message != nil:
 		return r.take(one, e.message)
 	case e.complete:
 		one.complete, one.failing = true, nil
 	default:
-		one.over = e.over
-		r.fail(e.partition, e.trouble)
+		one.stopped = e.stopped
+		r.fail(e.partition, e.err)
 	}
 	return nil
 }
 
 // fail notes what is in the way, and warns of it where it is new.
 func (r *reader) fail(p int32, trouble error) {
-	one := r.of[p]
+	one := r.partitions[p]
 	var open *records.OpenError
 	switch {
-	case one.over:
+	case one.stopped:
 		r.Warn(fmt.Sprintf("%s-%d cannot be read: %v", r.Topic, p, trouble))
 	case one.failing != nil:
 	case errors.As(trouble, &open):

@@ -11,18 +11,18 @@ import (
 )
 
 // slowly is an output whose reader is slow once.
-type slowly struct {
+type slowWriter struct {
 	bytes.Buffer
 	wait time.Duration
 }
 
-func (s *slowly) Write(p []byte) (int, error) {
+func (s *slowWriter) Write(p []byte) (int, error) {
 	time.Sleep(s.wait)
 	s.wait = 0
 	return s.Buffer.Write(p)
 }
 
-func TestToTheEndIsAllThatIsThereOrAnError(t *testing.T) {
+func TestConsume_ToEndReadsAllOrFails(t *testing.T) {
 	all := recordstest.Values(9, 100)
 	hidden := fetchtest.Values(700, 1, "x")
 	hidden.Attributes, hidden.Producer = fetchtest.Transactional, 5
@@ -42,8 +42,8 @@ func TestToTheEndIsAllThatIsThereOrAnError(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			var warned []string
-			out := slowly{wait: c.wait}
-			r := Reading{Topic: recordstest.Topic, Start: Start{Beginning: true}, ToEnd: true, Timeout: c.timeout, Warn: func(w string) { warned = append(warned, w) }}
+			out := slowWriter{wait: c.wait}
+			r := ConsumeOptions{Topic: recordstest.Topic, Start: Start{Beginning: true}, ToEnd: true, Timeout: c.timeout, Warn: func(w string) { warned = append(warned, w) }}
 			read, err := Consume(t.Context(), toolSession(t, c.log, nil), r, &out)
 			if lines := strings.Count(out.String(), "\n"); read != c.lines || lines != c.lines {
 				t.Errorf("%d records and %d lines, want %d", read, lines, c.lines)

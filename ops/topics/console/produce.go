@@ -41,7 +41,7 @@ const (
 )
 
 // Writing says what to write.
-type Writing struct {
+type ProduceOptions struct {
 	Topic string
 	// Partition takes all records; nil leaves it to their keys.
 	Partition *int32
@@ -59,13 +59,13 @@ type Written struct {
 
 // writer is one run.
 type writer struct {
-	Writing
+	ProduceOptions
 	producer sarama.AsyncProducer
 	// limit is the most bytes of a record that the topic takes; declared says that
 	// the stack file is where that is changed.
 	limit    int
 	declared bool
-	underway flight
+	inFlight flight
 	Written
 	// err is the first reason to stop.
 	err error
@@ -83,9 +83,9 @@ func noTopic(client sarama.Client, name string) error {
 // Produce writes the lines of in as records, each acknowledged by all replicas
 // in sync before it counts. At the first one that fails, or is no record, it
 // stops reading; those before are waited for.
-func Produce(ctx context.Context, s *connect.Session, w Writing, in io.Reader) (Written, error) {
+func Produce(ctx context.Context, s *connect.Session, w ProduceOptions, in io.Reader) (Written, error) {
 	config := s.Config()
-	config.Producer.Idempotent = s.Speaks(kafka.Transactions) == nil
+	config.Producer.Idempotent = s.RequireFeature(kafka.Transactions) == nil
 	config.Net.MaxOpenRequests = 1
 	config.Producer.Retry.Max, config.Producer.Retry.Backoff = retries, retryPause
 	config.Producer.Partitioner = w.partitioner
@@ -110,10 +110,10 @@ func Produce(ctx context.Context, s *connect.Session, w Writing, in io.Reader) (
 	if err != nil {
 		return Written{}, err
 	}
-	run := &writer{Writing: w, producer: producer, limit: config.Producer.MaxMessageBytes, declared: declares(s, w.Topic)}
+	run := &writer{ProduceOptions: w, producer: producer, limit: config.Producer.MaxMessageBytes, declared: declares(s, w.Topic)}
 	run.loop(ctx, w.Format.lines(ctx, in))
 	if late, ok := errors.AsType[*lateError](run.err); ok && ctx.Err() == nil {
-		late.why = whyLate(ctx, s, w.Topic)
+		late.why = diagnoseTopic(ctx, s, w.Topic)
 	}
 	return run.Written, run.err
 }
@@ -142,12 +142,12 @@ func (w *writer) loop(ctx context.Context, in <-chan input) {
 	var waiting *sarama.ProducerMessage
 	clock := time.NewTicker(tick)
 	defer clock.Stop()
-	for n, further := 0, 0; in != nil || waiting != nil || w.underway.records > 0; {
+	for n, further := 0, 0; in != nil || waiting != nil || w.inFlight.records > 0; {
 		var to chan<- *sarama.ProducerMessage
 		from := in
 		if waiting != nil {
 			from = nil
-			if w.underway.bytes < window {
+			if w.inFlight.bytes < window {
 				to = w.producer.Input()
 			}
 		}
@@ -162,14 +162,14 @@ func (w *writer) loop(ctx context.Context, in <-chan input) {
 				in = nil
 			}
 		case to <- waiting:
-			w.underway.add(waiting.Metadata.(*delivery), time.Now())
+			w.inFlight.add(waiting.Metadata.(*delivery), time.Now())
 			waiting = nil
 		case done := <-w.producer.Successes():
 			w.Acknowledged++
-			w.underway.end(done.Metadata.(*delivery))
+			w.inFlight.end(done.Metadata.(*delivery))
 		case failed := <-w.producer.Errors():
 			w.Failed++
-			w.underway.end(failed.Msg.Metadata.(*delivery))
+			w.inFlight.end(failed.Msg.Metadata.(*delivery))
 			w.stop(w.refused(failed))
 			in, waiting = nil, nil
 		case <-ctx.Done():
@@ -178,12 +178,12 @@ func (w *writer) loop(ctx context.Context, in <-chan input) {
 			}
 			in, waiting, ctx = nil, nil, context.WithoutCancel(ctx)
 			limit = stoppedTimeout
-			w.underway.restart(time.Now())
+			w.inFlight.restart(time.Now())
 		case now := <-clock.C:
-			if oldest := w.underway.oldest(); oldest != nil && now.Sub(oldest.since) > limit {
-				w.Failed += w.underway.records
+			if oldest := w.inFlight.oldest(); oldest != nil && now.Sub(oldest.since) > limit {
+				w.Failed += w.inFlight.records
 				if w.err != nil {
-					w.err = fmt.Errorf("%w; %s", w.err, unsure)
+					w.err = fmt.Errorf("%w; %s", w.err, unknownOutcome)
 				}
 				w.stop(&lateError{line: oldest.line, after: limit})
 				return // closing would go on trying
@@ -245,21 +245,21 @@ func (w *writer) next(one input, open bool, n int) *sarama.ProducerMessage {
 	if w.Partition != nil {
 		m.Partition = *w.Partition
 	}
-	if size := m.ByteSize(batches); size > w.limit {
+	if size := m.ByteSize(recordFormatVersion); size > w.limit {
 		w.stop(w.tooLarge(n, size))
 		return nil
 	}
-	m.Metadata = &delivery{line: n, bytes: m.ByteSize(batches)}
+	m.Metadata = &delivery{line: n, bytes: m.ByteSize(recordFormatVersion)}
 	return m
 }
 
 // partitioner chooses as Kafka's own producer does: the record's partition, or
 // its key's, or one after the other.
-func (w Writing) partitioner(topic string) sarama.Partitioner {
-	return &partitioner{around: sarama.NewRoundRobinPartitioner(topic)}
+func (w ProduceOptions) partitioner(topic string) sarama.Partitioner {
+	return &partitioner{roundRobin: sarama.NewRoundRobinPartitioner(topic)}
 }
 
-type partitioner struct{ around sarama.Partitioner }
+type partitioner struct{ roundRobin sarama.Partitioner }
 
 func (p *partitioner) Partition(m *sarama.ProducerMessage, count int32) (int32, error) {
 	switch {
@@ -268,7 +268,7 @@ func (p *partitioner) Partition(m *sarama.ProducerMessage, count int32) (int32, 
 	case m.Partition >= 0:
 		return m.Partition, nil
 	case m.Key == nil:
-		return p.around.Partition(m, count)
+		return p.roundRobin.Partition(m, count)
 	}
 	key, err := m.Key.Encode()
 	if err != nil {

@@ -45,7 +45,7 @@ type header struct {
 }
 
 // split returns bytes as text, or as base64 if they are no text; for null it returns neither.
-func split(b []byte) (*string, []byte) {
+func textOrBytes(b []byte) (*string, []byte) {
 	switch {
 	case b == nil:
 		return nil, nil
@@ -67,11 +67,11 @@ func (f Format) Line(m *sarama.ConsumerMessage) ([]byte, error) {
 	} else {
 		l.Timestamp = new(at.UnixMilli())
 	}
-	l.Key, l.KeyBytes = split(m.Key)
-	l.Value, l.ValBytes = split(m.Value)
+	l.Key, l.KeyBytes = textOrBytes(m.Key)
+	l.Value, l.ValBytes = textOrBytes(m.Value)
 	for _, h := range m.Headers {
 		one := header{Key: string(h.Key)}
-		one.Value, one.ValBytes = split(h.Value)
+		one.Value, one.ValBytes = textOrBytes(h.Value)
 		l.Headers = append(l.Headers, one)
 	}
 	var out bytes.Buffer
@@ -85,7 +85,7 @@ func (f Format) Line(m *sarama.ConsumerMessage) ([]byte, error) {
 const null = "null"
 
 func (f Format) text(m *sarama.ConsumerMessage) []byte {
-	if f.Key && !f.Headers && f.quotes(orNull(m.Key), orNull(m.Value)) {
+	if f.Key && !f.Headers && f.needsQuotes(orNull(m.Key), orNull(m.Value)) {
 		return f.row(orNull(m.Key), orNull(m.Value))
 	}
 	var out bytes.Buffer
@@ -145,9 +145,9 @@ func (f Format) Parse(text []byte) (*sarama.ProducerMessage, error) {
 
 // short returns the beginning of a text, for a message.
 func short(text []byte) string {
-	const enough = 60
-	if len(text) > enough {
-		return string(text[:enough]) + "..."
+	const maxLen = 60
+	if len(text) > maxLen {
+		return string(text[:maxLen]) + "..."
 	}
 	return string(text)
 }

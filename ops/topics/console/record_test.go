@@ -17,7 +17,7 @@ var sample = &sarama.ConsumerMessage{
 	Headers: []*sarama.RecordHeader{{Key: []byte("a"), Value: []byte("1")}, {Key: []byte("b")}},
 }
 
-func TestARecordIsALine(t *testing.T) {
+func TestFormat_Line(t *testing.T) {
 	binary := &sarama.ConsumerMessage{Topic: "t", Value: []byte{0xff, 0x00}, Timestamp: time.UnixMilli(0)}
 	for name, c := range map[string]struct {
 		format Format
@@ -39,7 +39,7 @@ func TestARecordIsALine(t *testing.T) {
 }
 
 // A producer that writes microseconds for milliseconds is in the year 58000.
-func TestARecordWithAnImpossibleTimeIsALineToo(t *testing.T) {
+func TestFormat_OutOfRangeTimestamp(t *testing.T) {
 	f, odd := Format{JSON: true}, &sarama.ConsumerMessage{Topic: "t", Timestamp: time.UnixMilli(1795498246123000)}
 	text, err := f.Line(odd)
 	if want := `{"topic":"t","partition":0,"offset":0,"timestamp":1795498246123000,"key":null,"value":null}` + "\n"; err != nil || string(text) != want {
@@ -50,7 +50,7 @@ func TestARecordWithAnImpossibleTimeIsALineToo(t *testing.T) {
 	}
 }
 
-func TestWhatTheReaderWritesTheProducerTakes(t *testing.T) {
+func TestFormat_JSONRoundTrip(t *testing.T) {
 	f := Format{JSON: true}
 	text, err := f.Line(sample)
 	if err != nil {
@@ -68,7 +68,7 @@ func TestWhatTheReaderWritesTheProducerTakes(t *testing.T) {
 	}
 }
 
-func TestALineThatIsNoRecordIsRefused(t *testing.T) {
+func TestParse_RejectsInvalidRecords(t *testing.T) {
 	for name, c := range map[string]struct {
 		format Format
 		line   string
@@ -121,7 +121,7 @@ func read(t *testing.T, f Format, in string) (all []string) {
 	return all
 }
 
-func TestRecordsOfOtherToolsAreRead(t *testing.T) {
+func TestParse_AcceptsKcatAndRpkOutput(t *testing.T) {
 	for _, c := range []struct{ name, in, want string }{
 		{"a value that is an object", `{"key":"1","value":{"status": "paid", "sum": 1.10}}`, `1={"status":"paid","sum":1.10}`},
 		{"a number as key", `{"key":1,"value":"a"}`, "1=a"},
@@ -141,7 +141,7 @@ func TestRecordsOfOtherToolsAreRead(t *testing.T) {
 	}
 }
 
-func TestCSVIsReadWithItsQuotes(t *testing.T) {
+func TestParse_CSVQuoting(t *testing.T) {
 	comma, semicolon, tab := Format{Key: true, Separator: ","}, Format{Key: true, Separator: ";"}, Format{Key: true, Separator: "\t"}
 	for _, c := range []struct {
 		name   string
@@ -170,7 +170,7 @@ func TestCSVIsReadWithItsQuotes(t *testing.T) {
 }
 
 // What the consumer prints is written again as it was.
-func TestARecordComesBackAsItWas(t *testing.T) {
+func TestFormat_RoundTripsSpecialCharacters(t *testing.T) {
 	texts := []string{"", "42", "Smith, Ann", `"42"`, `{"a":"b","c":"d"}`, `"`, `a"b`, `"a"b`, " x ", "a\nb", "a;b", "null", "<&>", "\u2028ü", "1.10"}
 	for name, f := range map[string]Format{
 		"JSON": {JSON: true}, "CSV": {Key: true, Separator: ","}, "CSV with semicolons": {Key: true, Separator: ";"},

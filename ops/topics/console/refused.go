@@ -13,7 +13,7 @@ import (
 
 // batches is the record format for which sizes are reported: that of Kafka 0.11 and later,
 // which needs a little more than the one before.
-const batches = 2
+const recordFormatVersion = 2
 
 // declares says that the stack declares a topic.
 func declares(s *connect.Session, topic string) bool {
@@ -24,7 +24,7 @@ func declares(s *connect.Session, topic string) bool {
 func (w *writer) refused(failed *sarama.ProducerError) error {
 	line := failed.Msg.Metadata.(*delivery).line
 	if errors.Is(failed.Err, sarama.ErrMessageSizeTooLarge) {
-		return w.tooLarge(line, failed.Msg.ByteSize(batches))
+		return w.tooLarge(line, failed.Msg.ByteSize(recordFormatVersion))
 	}
 	return fmt.Errorf("line %d: %w", line, failed.Err)
 }

@@ -54,7 +54,7 @@ func (f *flight) restart(now time.Time) {
 }
 
 // unsure tells what became of records that were under way at the end.
-const unsure = "records that were not acknowledged may or may not have been written"
+const unknownOutcome = "records that were not acknowledged may or may not have been written"
 
 // lateError says that a record was not acknowledged in time.
 type lateError struct {
@@ -69,28 +69,28 @@ func (e *lateError) Error() string {
 	if e.why != "" {
 		text += ": " + e.why
 	}
-	return text + "; " + unsure
+	return text + "; " + unknownOutcome
 }
 
 // whyTimeout bounds the question why a topic takes no records.
-const whyTimeout = 5 * time.Second
+const diagnoseTimeout = 5 * time.Second
 
 // whyLate returns why a topic may take no records.
-func whyLate(ctx context.Context, s *connect.Session, topic string) string {
-	ctx, cancel := timeout.Limit(ctx, whyTimeout)
+func diagnoseTopic(ctx context.Context, s *connect.Session, topic string) string {
+	ctx, cancel := timeout.Limit(ctx, diagnoseTimeout)
 	defer cancel()
 	view, err := s.View(ctx)
 	if err != nil {
 		return err.Error()
 	}
-	var without []string
+	var leaderless []string
 	for _, p := range view.Of(topic) {
 		if p.Offline() {
-			without = append(without, p.String())
+			leaderless = append(leaderless, p.String())
 		}
 	}
-	if len(without) == 0 {
+	if len(leaderless) == 0 {
 		return ""
 	}
-	return table.Count(len(without), "partition") + " without a leader: " + phrase.Few(without, 3)
+	return table.Count(len(leaderless), "partition") + " without a leader: " + phrase.Few(leaderless, 3)
 }

@@ -40,15 +40,15 @@ func (p *halfDead) Input() chan<- *sarama.ProducerMessage     { return p.input }
 func (p *halfDead) Successes() <-chan *sarama.ProducerMessage { return p.acks }
 func (p *halfDead) Errors() <-chan *sarama.ProducerError      { return p.errors }
 
-func TestAWriterDoesNotWaitForABrokerThatIsGone(t *testing.T) {
+func TestWriter_TimesOutOnDeadLeader(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		interrupted time.Duration
 		within      time.Duration
 		want        string
 	}{
-		{"interrupted", 15 * time.Second, 18 * time.Second, "interrupted; " + unsure},
-		{"left alone", time.Hour, 32 * time.Second, "line 2 was not acknowledged within 30s; " + unsure},
+		{"interrupted", 15 * time.Second, 18 * time.Second, "interrupted; " + unknownOutcome},
+		{"left alone", time.Hour, 32 * time.Second, "line 2 was not acknowledged within 30s; " + unknownOutcome},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			over, end := context.WithCancel(t.Context())
@@ -66,7 +66,7 @@ func TestAWriterDoesNotWaitForABrokerThatIsGone(t *testing.T) {
 				}
 			}()
 			began := time.Now()
-			w := writer{Writing: Writing{Topic: "t"}, producer: startHalfDead(over), limit: 1000}
+			w := writer{ProduceOptions: ProduceOptions{Topic: "t"}, producer: startHalfDead(over), limit: 1000}
 			w.loop(ctx, in)
 			if took := time.Since(began); took > c.within || w.err == nil || w.err.Error() != c.want {
 				t.Errorf("%s: it took %s and ended with %v; want %s at most, and %q", c.name, took, w.err, c.within, c.want)
@@ -78,12 +78,12 @@ func TestAWriterDoesNotWaitForABrokerThatIsGone(t *testing.T) {
 	}
 }
 
-func TestRecordsUnderWayAreBounded(t *testing.T) {
+func TestWriter_LimitsBytesInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, end := context.WithCancel(t.Context())
 		defer end()
 		p := &halfDead{input: make(chan *sarama.ProducerMessage, 1000)} // which takes all, and answers nothing
-		w := writer{Writing: Writing{Topic: "t"}, producer: p, limit: lineLimit}
+		w := writer{ProduceOptions: ProduceOptions{Topic: "t"}, producer: p, limit: lineLimit}
 		w.loop(ctx, (Format{}).lines(ctx, strings.NewReader(strings.Repeat(strings.Repeat("x", 1<<20)+"\n", 100))))
 		if got := len(p.input); got != window>>20 {
 			t.Errorf("%d records of 1 MiB are under way; want %d", got, window>>20)

@@ -12,7 +12,7 @@ import (
 )
 
 // told is a group as its coordinator describes it.
-type told struct {
+type groupInfo struct {
 	state, protocol string
 	members         []reader
 }
@@ -25,52 +25,52 @@ type reader struct {
 
 // describe asks a coordinator for a group. Where its consumers follow the protocol of Kafka 4
 // (KIP-848), the old question is answered as for a group that does not exist.
-func describe(b *sarama.Broker, group string, version sarama.KafkaVersion) (told, error) {
-	is, err := describeOld(b, group)
-	if err != nil || is.state != "Dead" || !version.IsAtLeast(sarama.V4_0_0_0) {
-		return is, err
+func describe(b *sarama.Broker, group string, version sarama.KafkaVersion) (groupInfo, error) {
+	info, err := describeClassic(b, group)
+	if err != nil || info.state != "Dead" || !version.IsAtLeast(sarama.V4_0_0_0) {
+		return info, err
 	}
 	request := sarama.NewConsumerGroupDescribeRequest(version)
 	request.GroupIDs = []string{group}
-	answer, err := b.ConsumerGroupDescribe(request)
+	resp, err := b.ConsumerGroupDescribe(request)
 	switch {
 	case err != nil:
-		return told{}, err
-	case len(answer.Groups) != 1:
-		return told{}, sarama.ErrIncompleteResponse
-	case answer.Groups[0].ErrorCode == sarama.ErrGroupIDNotFound:
-		return is, nil
-	case answer.Groups[0].ErrorCode != sarama.ErrNoError:
-		return told{}, answer.Groups[0].ErrorCode
+		return groupInfo{}, err
+	case len(resp.Groups) != 1:
+		return groupInfo{}, sarama.ErrIncompleteResponse
+	case resp.Groups[0].ErrorCode == sarama.ErrGroupIDNotFound:
+		return info, nil
+	case resp.Groups[0].ErrorCode != sarama.ErrNoError:
+		return groupInfo{}, resp.Groups[0].ErrorCode
 	}
-	return ofNew(answer.Groups[0]), nil
+	return fromConsumerGroup(resp.Groups[0]), nil
 }
 
-func ofNew(g sarama.ConsumerGroupDescription) told {
-	is := told{state: g.GroupState, protocol: g.AssignorName}
+func fromConsumerGroup(g sarama.ConsumerGroupDescription) groupInfo {
+	info := groupInfo{state: g.GroupState, protocol: g.AssignorName}
 	for _, m := range g.Members {
 		r := reader{Member: Member{ID: m.MemberID, Client: m.ClientID, Host: strings.TrimPrefix(m.ClientHost, "/")}}
 		for _, t := range m.Assignment.TopicPartitions {
 			r.add(t.TopicName, t.Partitions)
 		}
-		is.members = append(is.members, r)
+		info.members = append(info.members, r)
 	}
-	slices.SortFunc(is.members, func(a, b reader) int { return cmp.Compare(a.ID, b.ID) })
-	return is
+	slices.SortFunc(info.members, func(a, b reader) int { return cmp.Compare(a.ID, b.ID) })
+	return info
 }
 
-func describeOld(b *sarama.Broker, group string) (told, error) {
-	answer, err := b.DescribeGroups(&sarama.DescribeGroupsRequest{Version: 4, Groups: []string{group}})
+func describeClassic(b *sarama.Broker, group string) (groupInfo, error) {
+	resp, err := b.DescribeGroups(&sarama.DescribeGroupsRequest{Version: 4, Groups: []string{group}})
 	switch {
 	case err != nil:
-		return told{}, err
-	case len(answer.Groups) != 1:
-		return told{}, sarama.ErrIncompleteResponse
-	case answer.Groups[0].Err != sarama.ErrNoError:
-		return told{}, answer.Groups[0].Err
+		return groupInfo{}, err
+	case len(resp.Groups) != 1:
+		return groupInfo{}, sarama.ErrIncompleteResponse
+	case resp.Groups[0].Err != sarama.ErrNoError:
+		return groupInfo{}, resp.Groups[0].Err
 	}
-	g := answer.Groups[0]
-	is := told{state: g.State, protocol: g.Protocol}
+	g := resp.Groups[0]
+	info := groupInfo{state: g.State, protocol: g.Protocol}
 	for _, id := range slices.Sorted(maps.Keys(g.Members)) {
 		m := g.Members[id]
 		r := reader{Member: Member{ID: id, Client: m.ClientId, Host: strings.TrimPrefix(m.ClientHost, "/")}}
@@ -79,9 +79,9 @@ func describeOld(b *sarama.Broker, group string) (told, error) {
 				r.add(name, ids)
 			}
 		}
-		is.members = append(is.members, r)
+		info.members = append(info.members, r)
 	}
-	return is, nil
+	return info, nil
 }
 
 func (r *reader) add(topicName string, ids []int32) {

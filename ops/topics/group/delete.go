@@ -11,14 +11,14 @@ import (
 
 // Delete deletes the group with its offsets. Kafka itself refuses where a consumer has joined meanwhile.
 func (d Description) Delete(ctx context.Context, s *connect.Session) error {
-	answer, err := connect.Ask(ctx, s, d.at, func(b *sarama.Broker) (*sarama.DeleteGroupsResponse, error) {
+	resp, err := connect.Query(ctx, s, d.coordinatorAddr, func(b *sarama.Broker) (*sarama.DeleteGroupsResponse, error) {
 		return b.DeleteGroups(&sarama.DeleteGroupsRequest{Groups: []string{d.Name}})
 	})
 	if err != nil {
 		return fmt.Errorf("group %s: it cannot be deleted: %w", d.Name, err)
 	}
-	switch code, told := answer.GroupErrorCodes[d.Name]; {
-	case !told:
+	switch code, found := resp.GroupErrorCodes[d.Name]; {
+	case !found:
 		return fmt.Errorf("group %s: the coordinator's answer does not mention it", d.Name)
 	case code == sarama.ErrNonEmptyGroup:
 		return fmt.Errorf("group %s: a consumer joined it meanwhile: %w", d.Name, code)

@@ -44,22 +44,22 @@ type Summary struct {
 const listVersion = 5
 
 // Look lists the groups of all brokers, sorted.
-func Look(ctx context.Context, s *connect.Session) (List, error) {
+func ListAll(ctx context.Context, s *connect.Session) (List, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return List{}, err
 	}
-	answers, failed := connect.AskAll(ctx, s, view.Brokers, func(_ int32, b *sarama.Broker) (*sarama.ListGroupsResponse, error) {
-		answer, err := b.ListGroups(&sarama.ListGroupsRequest{Version: listVersion})
-		if err == nil && answer.Err != sarama.ErrNoError {
-			err = answer.Err
+	responses, failed := connect.QueryAll(ctx, s, view.Brokers, func(_ int32, b *sarama.Broker) (*sarama.ListGroupsResponse, error) {
+		response, err := b.ListGroups(&sarama.ListGroupsRequest{Version: listVersion})
+		if err == nil && response.Err != sarama.ErrNoError {
+			err = response.Err
 		}
-		return answer, err
+		return response, err
 	})
 	list := List{Groups: []Summary{}}
-	for id, answer := range answers {
-		for name := range answer.Groups {
-			list.Groups = append(list.Groups, Summary{Name: name, State: answer.GroupsData[name].GroupState, Type: strings.ToLower(answer.GroupsData[name].GroupType), Coordinator: id})
+	for id, response := range responses {
+		for name := range response.Groups {
+			list.Groups = append(list.Groups, Summary{Name: name, State: response.GroupsData[name].GroupState, Type: strings.ToLower(response.GroupsData[name].GroupType), Coordinator: id})
 		}
 	}
 	slices.SortFunc(list.Groups, func(a, b Summary) int { return cmp.Compare(a.Name, b.Name) })
@@ -83,8 +83,8 @@ type Description struct {
 	Partitions []Partition `json:"partitions"`
 	Problems   []string    `json:"problems,omitempty"`
 
-	view cluster.View
-	at   string // the coordinator's address
+	view            cluster.View
+	coordinatorAddr string // the coordinator's address
 }
 
 // Member is one consumer of a group.
@@ -118,13 +118,13 @@ func Describe(ctx context.Context, s *connect.Session, name string) (Description
 	if err != nil {
 		return Description{}, err
 	}
-	coordinator, err := connect.AskAny(ctx, s, view.Brokers, func(b *sarama.Broker) (*sarama.Broker, error) {
+	coordinator, err := connect.QueryAny(ctx, s, view.Brokers, func(b *sarama.Broker) (*sarama.Broker, error) {
 		return findCoordinator(b, name)
 	})
 	if err != nil {
 		return Description{}, fmt.Errorf("group %s: no coordinator is known: %w", name, err)
 	}
-	a, err := ask(ctx, s, coordinator.Addr(), name)
+	a, err := queryCoordinator(ctx, s, coordinator.Addr(), name)
 	if err != nil {
 		return Description{}, fmt.Errorf("group %s: its coordinator, broker %d, does not answer: %w", name, coordinator.ID(), err)
 	}
@@ -133,7 +133,7 @@ func Describe(ctx context.Context, s *connect.Session, name string) (Description
 	}
 	d := Description{
 		Name: name, State: a.state, Type: a.kind, Protocol: a.protocol, Coordinator: coordinator.ID(),
-		Members: []Member{}, view: view, at: coordinator.Addr(),
+		Members: []Member{}, view: view, coordinatorAddr: coordinator.Addr(),
 	}
 	readers := d.addMembers(a.members)
 	d.addPartitions(ctx, s, a.offsets, readers)
@@ -141,16 +141,16 @@ func Describe(ctx context.Context, s *connect.Session, name string) (Description
 }
 
 // answer holds what a coordinator says of a group; kind is its type unless it is a consumer group.
-type answer struct {
-	told
+type response struct {
+	groupInfo
 	kind    string
-	offsets map[topic.Partition]shared
+	offsets map[topic.Partition]position
 }
 
 // ask asks a coordinator for a group of any type.
-func ask(ctx context.Context, s *connect.Session, address, name string) (answer, error) {
-	a, err := connect.Ask(ctx, s, address, func(b *sarama.Broker) (a answer, err error) {
-		if a.told, err = describe(b, name, s.Config().Version); err != nil {
+func queryCoordinator(ctx context.Context, s *connect.Session, address, name string) (response, error) {
+	a, err := connect.Query(ctx, s, address, func(b *sarama.Broker) (a response, err error) {
+		if a.groupInfo, err = describe(b, name, s.Config().Version); err != nil {
 			return a, err
 		}
 		if a.state == "Dead" && s.Config().Version.IsAtLeast(sarama.V4_0_0_0) {
@@ -168,9 +168,9 @@ func ask(ctx context.Context, s *connect.Session, address, name string) (answer,
 	}
 	switch a.kind {
 	case Share:
-		a.told, a.offsets, err = describeShare(ctx, s, address, name)
+		a.groupInfo, a.offsets, err = describeShare(ctx, s, address, name)
 	case Streams:
-		a.told, err = describeStreams(ctx, s, address, name)
+		a.groupInfo, err = describeStreams(ctx, s, address, name)
 	default:
 		a.kind = ""
 	}
@@ -178,34 +178,34 @@ func ask(ctx context.Context, s *connect.Session, address, name string) (answer,
 }
 
 func findCoordinator(b *sarama.Broker, group string) (*sarama.Broker, error) {
-	answer, err := b.FindCoordinator(&sarama.FindCoordinatorRequest{Version: 1, CoordinatorKey: group, CoordinatorType: sarama.CoordinatorGroup})
+	response, err := b.FindCoordinator(&sarama.FindCoordinatorRequest{Version: 1, CoordinatorKey: group, CoordinatorType: sarama.CoordinatorGroup})
 	switch {
 	case err != nil:
 		return nil, err
-	case answer.Err != sarama.ErrNoError:
-		return nil, answer.Err
-	case answer.Coordinator == nil:
+	case response.Err != sarama.ErrNoError:
+		return nil, response.Err
+	case response.Coordinator == nil:
 		return nil, sarama.ErrConsumerCoordinatorNotAvailable
 	}
-	return answer.Coordinator, nil
+	return response.Coordinator, nil
 }
 
-func committedOf(b *sarama.Broker, group string) (map[topic.Partition]shared, error) {
+func committedOf(b *sarama.Broker, group string) (map[topic.Partition]position, error) {
 	// The request of that version asks for one group, and all of its partitions.
-	answer, err := b.FetchOffset(sarama.NewOffsetFetchRequest(sarama.V2_5_0_0, group, nil))
-	if err == nil && answer.Err != sarama.ErrNoError {
-		err = answer.Err
+	response, err := b.FetchOffset(sarama.NewOffsetFetchRequest(sarama.V2_5_0_0, group, nil))
+	if err == nil && response.Err != sarama.ErrNoError {
+		err = response.Err
 	}
 	if err != nil {
 		return nil, err
 	}
-	all := map[topic.Partition]shared{}
-	for name, partitions := range answer.Blocks {
+	all := map[topic.Partition]position{}
+	for name, partitions := range response.Blocks {
 		for id, block := range partitions {
 			if block.Err != sarama.ErrNoError {
 				return nil, fmt.Errorf("partition %s-%d: %w", name, id, block.Err)
 			}
-			all[topic.Partition{Topic: name, ID: id}] = shared{block.Offset, -1}
+			all[topic.Partition{Topic: name, ID: id}] = position{block.Offset, -1}
 		}
 	}
 	return all, nil
@@ -225,7 +225,7 @@ func (d *Description) addMembers(members []reader) map[topic.Partition]string {
 
 // lag counts the records that a group has yet to read, of those that are there; -1 where it has
 // committed nothing. An offset beyond the end is told, as consumers do not go on from there.
-func lag(of shared, earliest, end int64) (n int64, wrong string) {
+func lag(of position, earliest, end int64) (n int64, problem string) {
 	switch {
 	case of.start < 0:
 		return -1, ""
@@ -237,24 +237,24 @@ func lag(of shared, earliest, end int64) (n int64, wrong string) {
 	return end - max(of.start, earliest), ""
 }
 
-func (d *Description) addPartitions(ctx context.Context, s *connect.Session, offsets map[topic.Partition]shared, readers map[topic.Partition]string) {
+func (d *Description) addPartitions(ctx context.Context, s *connect.Session, offsets map[topic.Partition]position, readers map[topic.Partition]string) {
 	for at := range readers {
 		if _, committed := offsets[at]; !committed {
-			offsets[at] = shared{-1, -1}
+			offsets[at] = position{-1, -1}
 		}
 	}
 	read := d.view.With(func(p cluster.Partition) bool {
-		_, is := offsets[topic.Partition{Topic: p.Topic, ID: p.ID}]
-		return is
+		_, ok := offsets[topic.Partition{Topic: p.Topic, ID: p.ID}]
+		return ok
 	})
 	latest, failed := topic.Offsets(ctx, s, d.view, read, topic.Latest)
 	earliest, _ := topic.Offsets(ctx, s, d.view, read, topic.Earliest) // where it is not known, all count
 	d.Partitions = []Partition{}
 	for at, offset := range offsets {
 		p := Partition{Topic: at.Topic, ID: at.ID, Committed: offset.start, Latest: -1, Lag: -1, Member: readers[at]}
-		end, told := latest[at]
+		end, known := latest[at]
 		switch {
-		case told:
+		case known:
 			p.Latest = end
 			p.Lag, p.Error = lag(offset, earliest[at], end)
 			d.Lag += max(0, p.Lag)

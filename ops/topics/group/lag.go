@@ -9,10 +9,10 @@ import (
 
 // LookAtLag describes groups, all where none is named. Problems are what could
 // not be told of them; a group that is named and not there is an error.
-func LookAtLag(ctx context.Context, s *connect.Session, names []string) (all []Description, problems []string, err error) {
+func DescribeLag(ctx context.Context, s *connect.Session, names []string) (all []Description, problems []string, err error) {
 	named := len(names) > 0
 	if !named {
-		list, err := Look(ctx, s)
+		list, err := ListAll(ctx, s)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -26,7 +26,7 @@ func LookAtLag(ctx context.Context, s *connect.Session, names []string) (all []D
 		err error
 	}
 	outcomes := make([]chan outcome, len(names))
-	slots := make(chan struct{}, atOnce)
+	slots := make(chan struct{}, maxConcurrent)
 	for i, name := range names {
 		outcomes[i] = make(chan outcome, 1)
 		go func() {
@@ -54,4 +54,4 @@ func LookAtLag(ctx context.Context, s *connect.Session, names []string) (all []D
 
 // atOnce limits the groups that are asked about at the same time: each takes a connection to
 // several brokers.
-const atOnce = 8
+const maxConcurrent = 8

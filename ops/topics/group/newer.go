@@ -22,61 +22,61 @@ const (
 
 // typeOf returns the type of a group, as its coordinator lists it; empty where there is no such group.
 func typeOf(b *sarama.Broker, name string) (string, error) {
-	answer, err := b.ListGroups(&sarama.ListGroupsRequest{Version: listVersion})
-	if err == nil && answer.Err != sarama.ErrNoError {
-		err = answer.Err
+	resp, err := b.ListGroups(&sarama.ListGroupsRequest{Version: listVersion})
+	if err == nil && resp.Err != sarama.ErrNoError {
+		err = resp.Err
 	}
 	if err != nil {
 		return "", err
 	}
-	return strings.ToLower(answer.GroupsData[name].GroupType), nil
+	return strings.ToLower(resp.GroupsData[name].GroupType), nil
 }
 
 // describeShare asks a coordinator for a share group, and returns its offsets by partition.
-func describeShare(ctx context.Context, s *connect.Session, address, name string) (told, map[topic.Partition]shared, error) {
+func describeShare(ctx context.Context, s *connect.Session, address, name string) (groupInfo, map[topic.Partition]position, error) {
 	request := kmsg.NewPtrShareGroupDescribeRequest()
 	request.Version, request.GroupIDs = 1, []string{name}
-	answer, err := s.Exchange(ctx, address, request)
+	resp, err := s.Exchange(ctx, address, request)
 	if err != nil {
-		return told{}, nil, err
+		return groupInfo{}, nil, err
 	}
-	groups := answer.(*kmsg.ShareGroupDescribeResponse).Groups
+	groups := resp.(*kmsg.ShareGroupDescribeResponse).Groups
 	if len(groups) != 1 {
-		return told{}, nil, sarama.ErrIncompleteResponse
+		return groupInfo{}, nil, sarama.ErrIncompleteResponse
 	}
 	if code := sarama.KError(groups[0].ErrorCode); code != sarama.ErrNoError {
-		return told{}, nil, code
+		return groupInfo{}, nil, code
 	}
-	is := told{state: groups[0].GroupState, protocol: groups[0].Assignor}
+	info := groupInfo{state: groups[0].GroupState, protocol: groups[0].Assignor}
 	for _, m := range groups[0].Members {
 		r := reader{Member: Member{ID: m.MemberID, Client: m.ClientID, Host: strings.TrimPrefix(m.ClientHost, "/")}}
 		for _, t := range m.Assignment.TopicPartitions {
 			r.add(t.Topic, t.Partitions)
 		}
-		is.members = append(is.members, r)
+		info.members = append(info.members, r)
 	}
 	offsets, err := shareOffsets(ctx, s, address, name)
-	return is, offsets, err
+	return info, offsets, err
 }
 
 // shared holds the progress of a group in one partition: it has read all records before start. lag is -1
 // where the broker does not count it.
-type shared struct{ start, lag int64 }
+type position struct{ start, lag int64 }
 
-func shareOffsets(ctx context.Context, s *connect.Session, address, name string) (map[topic.Partition]shared, error) {
+func shareOffsets(ctx context.Context, s *connect.Session, address, name string) (map[topic.Partition]position, error) {
 	request := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
 	request.Groups = []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: name}}
 	request.Version = 1 // which counts the lag (KIP-1226)
-	answer, err := s.Exchange(ctx, address, request)
+	resp, err := s.Exchange(ctx, address, request)
 	if err != nil {
 		request.Version = 0
-		answer, err = s.Exchange(ctx, address, request)
+		resp, err = s.Exchange(ctx, address, request)
 	}
 	if err != nil {
 		return nil, err
 	}
-	all := map[topic.Partition]shared{}
-	for _, g := range answer.(*kmsg.DescribeShareGroupOffsetsResponse).Groups {
+	all := map[topic.Partition]position{}
+	for _, g := range resp.(*kmsg.DescribeShareGroupOffsetsResponse).Groups {
 		if code := sarama.KError(g.ErrorCode); code != sarama.ErrNoError {
 			return nil, code
 		}
@@ -89,7 +89,7 @@ func shareOffsets(ctx context.Context, s *connect.Session, address, name string)
 				if code != sarama.ErrNoError {
 					return nil, fmt.Errorf("partition %s-%d: %w", t.Topic, p.Partition, code)
 				}
-				all[topic.Partition{Topic: t.Topic, ID: p.Partition}] = shared{p.StartOffset, p.Lag}
+				all[topic.Partition{Topic: t.Topic, ID: p.Partition}] = position{p.StartOffset, p.Lag}
 			}
 		}
 	}
@@ -98,27 +98,27 @@ func shareOffsets(ctx context.Context, s *connect.Session, address, name string)
 
 // describeStreams asks a coordinator for a streams group. Its offsets are committed like those of
 // consumers; which tasks read a partition is not told by partition.
-func describeStreams(ctx context.Context, s *connect.Session, address, name string) (told, error) {
+func describeStreams(ctx context.Context, s *connect.Session, address, name string) (groupInfo, error) {
 	request := kmsg.NewPtrStreamsGroupDescribeRequest()
 	request.Version, request.Groups = 0, []string{name}
-	answer, err := s.Exchange(ctx, address, request)
+	resp, err := s.Exchange(ctx, address, request)
 	if err != nil {
-		return told{}, err
+		return groupInfo{}, err
 	}
-	groups := answer.(*kmsg.StreamsGroupDescribeResponse).Groups
+	groups := resp.(*kmsg.StreamsGroupDescribeResponse).Groups
 	if len(groups) != 1 {
-		return told{}, sarama.ErrIncompleteResponse
+		return groupInfo{}, sarama.ErrIncompleteResponse
 	}
 	if code := sarama.KError(groups[0].ErrorCode); code != sarama.ErrNoError {
-		return told{}, code
+		return groupInfo{}, code
 	}
-	is := told{state: groups[0].State}
+	info := groupInfo{state: groups[0].State}
 	for _, m := range groups[0].Members {
 		assigned := 0
 		for _, task := range m.Assignment.ActiveTasks {
 			assigned += len(task.Partitions)
 		}
-		is.members = append(is.members, reader{Member: Member{ID: m.MemberID, Client: m.ClientID, Host: strings.TrimPrefix(m.ClientHost, "/"), Assigned: assigned}})
+		info.members = append(info.members, reader{Member: Member{ID: m.MemberID, Client: m.ClientID, Host: strings.TrimPrefix(m.ClientHost, "/"), Assigned: assigned}})
 	}
-	return is, nil
+	return info, nil
 }

@@ -74,8 +74,8 @@ func (t Target) to(old int64, b bounds) (offset int64, note string, err error) {
 	default:
 		offset = old + *t.Shift
 	}
-	if kept := min(max(offset, b.earliest), b.latest); kept != offset {
-		return kept, fmt.Sprintf("there is no offset %d; the partition has %d to %d", offset, b.earliest, b.latest), nil
+	if clamped := min(max(offset, b.earliest), b.latest); clamped != offset {
+		return clamped, fmt.Sprintf("there is no offset %d; the partition has %d to %d", offset, b.earliest, b.latest), nil
 	}
 	return offset, "", nil
 }
@@ -134,7 +134,7 @@ func (d Description) Reset(ctx context.Context, s *connect.Session, moves []Move
 	for _, m := range moves {
 		request.AddBlockWithLeaderEpoch(m.Topic, m.ID, m.New, noEpoch, 0, "")
 	}
-	answer, err := connect.Ask(ctx, s, d.at, func(b *sarama.Broker) (*sarama.OffsetCommitResponse, error) {
+	resp, err := connect.Query(ctx, s, d.coordinatorAddr, func(b *sarama.Broker) (*sarama.OffsetCommitResponse, error) {
 		return b.CommitOffset(request)
 	})
 	if err != nil {
@@ -142,9 +142,9 @@ func (d Description) Reset(ctx context.Context, s *connect.Session, moves []Move
 	}
 	var errs []error
 	for _, m := range moves {
-		code, told := answer.Errors[m.Topic][m.ID]
+		code, found := resp.Errors[m.Topic][m.ID]
 		switch {
-		case !told:
+		case !found:
 			errs = append(errs, fmt.Errorf("%s-%d: the coordinator's answer does not mention it", m.Topic, m.ID))
 		case code == sarama.ErrUnknownMemberId || code == sarama.ErrRebalanceInProgress:
 			errs = append(errs, fmt.Errorf("%s-%d: a consumer joined the group meanwhile: %w", m.Topic, m.ID, code))

@@ -7,7 +7,7 @@ import (
 
 func at[T any](v T) *T { return &v }
 
-func TestWhereAResetLeads(t *testing.T) {
+func TestTarget_To(t *testing.T) {
 	b := bounds{earliest: 10, latest: 100, at: 40}
 	for _, c := range []struct {
 		name   string
@@ -36,7 +36,7 @@ func TestWhereAResetLeads(t *testing.T) {
 	}
 }
 
-func TestATargetIsOneOfSeveral(t *testing.T) {
+func TestTarget_Validate(t *testing.T) {
 	for name, c := range map[string]struct {
 		target Target
 		valid  bool
@@ -53,7 +53,7 @@ func TestATargetIsOneOfSeveral(t *testing.T) {
 	}
 }
 
-func TestAGroupIsLiveWhileSomebodyMayCommit(t *testing.T) {
+func TestDescription_Live(t *testing.T) {
 	for _, c := range []struct {
 		d    Description
 		live bool

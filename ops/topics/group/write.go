@@ -59,7 +59,7 @@ func WriteLag(w io.Writer, all []Description, style table.Style) error {
 		if len(d.Partitions) > 1 {
 			t.Row(d.Name, fmt.Sprintf("all %d", len(d.Partitions)), "-", "-", number(d.Lag), "-")
 		}
-		for _, p := range slices.SortedStableFunc(slices.Values(d.Partitions), furthest) {
+		for _, p := range slices.SortedStableFunc(slices.Values(d.Partitions), byLag) {
 			name := p.Topic + "-" + strconv.Itoa(int(p.ID))
 			if p.Error != "" {
 				t.BadRow(d.Name, name, number(p.Committed), end(p), "-", p.Error)
@@ -77,7 +77,7 @@ func WriteLag(w io.Writer, all []Description, style table.Style) error {
 }
 
 // furthest sorts partitions with unknown lag first, then those with the largest lag.
-func furthest(a, b Partition) int {
+func byLag(a, b Partition) int {
 	if (a.Error == "") != (b.Error == "") {
 		return cmp.Compare(b.Error, a.Error)
 	}

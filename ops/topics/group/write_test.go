@@ -7,7 +7,7 @@ import (
 	"weir/ops/ui/table"
 )
 
-func TestWhoIsFurthestBehindComesFirst(t *testing.T) {
+func TestWriteLag_SortsByLag(t *testing.T) {
 	all := []Description{
 		{Name: "idle", Partitions: []Partition{{Topic: "t", ID: 0, Committed: 9, Latest: 9}}},
 		{Name: "slow", Lag: 7, Partitions: []Partition{
@@ -31,23 +31,23 @@ idle   t-0        9          9    0    -
 	}
 }
 
-func TestLagCountsRecordsThatAreThere(t *testing.T) {
+func TestLag_CountsOnlyRetainedRecords(t *testing.T) {
 	for _, c := range []struct {
 		name          string
-		of            shared
+		of            position
 		earliest, end int64
 		want          int64
-		wrong         string
+		problem       string
 	}{
-		{"some are read", shared{10, -1}, 0, 1000, 990, ""},
-		{"the rest was deleted", shared{10, -1}, 1000, 1000, 0, ""},
-		{"some of the rest was deleted", shared{10, -1}, 900, 1000, 100, ""},
-		{"nothing is committed", shared{-1, -1}, 0, 1000, -1, ""},
-		{"the topic was made anew", shared{10, -1}, 0, 2, -1, "beyond the end"},
-		{"a share group, of whose records some later ones are done", shared{10, 3}, 0, 1000, 3, ""},
+		{"some are read", position{10, -1}, 0, 1000, 990, ""},
+		{"the rest was deleted", position{10, -1}, 1000, 1000, 0, ""},
+		{"some of the rest was deleted", position{10, -1}, 900, 1000, 100, ""},
+		{"nothing is committed", position{-1, -1}, 0, 1000, -1, ""},
+		{"the topic was made anew", position{10, -1}, 0, 2, -1, "beyond the end"},
+		{"a share group, of whose records some later ones are done", position{10, 3}, 0, 1000, 3, ""},
 	} {
-		if got, wrong := lag(c.of, c.earliest, c.end); got != c.want || (wrong == "") != (c.wrong == "") || !strings.Contains(wrong, c.wrong) {
-			t.Errorf("%s: got %d, %q; want %d, %q", c.name, got, wrong, c.want, c.wrong)
+		if got, problem := lag(c.of, c.earliest, c.end); got != c.want || (problem == "") != (c.problem == "") || !strings.Contains(problem, c.problem) {
+			t.Errorf("%s: got %d, %q; want %d, %q", c.name, got, problem, c.want, c.problem)
 		}
 	}
 }

@@ -46,13 +46,13 @@ func Empty(disks map[int32]topic.Disk, paths []string) ([]DiskMove, error) {
 	var all []DiskMove
 	known := map[string]bool{}
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
-		var leaves []string
+		var draining []string
 		for _, dir := range disks[id].Dirs {
 			if slices.ContainsFunc(paths, func(typed string) bool { return path.Clean(typed) == dir.Path }) {
-				leaves, known[dir.Path] = append(leaves, dir.Path), true
+				draining, known[dir.Path] = append(draining, dir.Path), true
 			}
 		}
-		moves, err := empty(id, disks[id], leaves)
+		moves, err := empty(id, disks[id], draining)
 		if err != nil {
 			return nil, err
 		}
@@ -66,11 +66,11 @@ func Empty(disks map[int32]topic.Disk, paths []string) ([]DiskMove, error) {
 	return all, nil
 }
 
-func empty(id int32, d topic.Disk, leaves []string) (moves []DiskMove, err error) {
-	s := sharesOf(d)
-	from := slices.DeleteFunc(slices.Clone(s.replicas), func(p topic.Partition) bool { return !slices.Contains(leaves, s.at[p]) })
+func empty(id int32, d topic.Disk, draining []string) (moves []DiskMove, err error) {
+	s := newDiskPlan(d)
+	from := slices.DeleteFunc(slices.Clone(s.replicas), func(p topic.Partition) bool { return !slices.Contains(draining, s.at[p]) })
 	slices.SortStableFunc(from, func(a, b topic.Partition) int { return cmp.Compare(d.Partitions[b].Bytes, d.Partitions[a].Bytes) })
-	s.dirs = slices.DeleteFunc(s.dirs, func(dir string) bool { return slices.Contains(leaves, dir) })
+	s.dirs = slices.DeleteFunc(s.dirs, func(dir string) bool { return slices.Contains(draining, dir) })
 	for _, p := range from {
 		fitting := slices.DeleteFunc(slices.Clone(s.dirs), func(dir string) bool { return !s.fits(d.Partitions[p].Bytes, dir) })
 		if len(fitting) == 0 {
@@ -82,22 +82,22 @@ func empty(id int32, d topic.Disk, leaves []string) (moves []DiskMove, err error
 }
 
 // shares tracks what the disks of a broker would hold while a plan is made.
-type shares struct {
+type diskPlan struct {
 	// dirs are the log directories that accept replicas.
 	dirs []string
 	// held and room are the bytes in use and free by disk; -1 if the broker does not report
 	// them.
-	held, room map[string]int64
+	used, free map[string]int64
 	total      int64
 	replicas   []topic.Partition
 	at         map[topic.Partition]string
 }
 
-func sharesOf(d topic.Disk) shares {
-	s := shares{held: map[string]int64{}, room: map[string]int64{}, at: map[topic.Partition]string{}}
+func newDiskPlan(d topic.Disk) diskPlan {
+	s := diskPlan{used: map[string]int64{}, free: map[string]int64{}, at: map[topic.Partition]string{}}
 	for _, dir := range d.Dirs {
 		if dir.Error == "" {
-			s.held[dir.Path], s.room[dir.Path] = 0, dir.UsableBytes
+			s.used[dir.Path], s.free[dir.Path] = 0, dir.UsableBytes
 		}
 		if dir.Error == "" && !dir.Cordoned {
 			s.dirs = append(s.dirs, dir.Path)
@@ -110,8 +110,8 @@ func sharesOf(d topic.Disk) shares {
 		if strings.HasPrefix(p.Topic, cluster.ReceiptPrefix) {
 			continue // it goes with the change that made it
 		}
-		if _, usable := s.held[r.Dir]; usable {
-			s.held[r.Dir] += r.Bytes
+		if _, usable := s.used[r.Dir]; usable {
+			s.used[r.Dir] += r.Bytes
 			s.total += r.Bytes
 			s.at[p] = r.Dir
 		}
@@ -119,21 +119,21 @@ func sharesOf(d topic.Disk) shares {
 	return s
 }
 
-func (s shares) byBytes(a, b string) int { return cmp.Compare(s.held[a], s.held[b]) }
+func (s diskPlan) byBytes(a, b string) int { return cmp.Compare(s.used[a], s.used[b]) }
 
-func (s shares) fits(bytes int64, dir string) bool { return s.room[dir] < 0 || bytes < s.room[dir] }
+func (s diskPlan) fits(bytes int64, dir string) bool { return s.free[dir] < 0 || bytes < s.free[dir] }
 
-func (s shares) move(p topic.Partition, bytes int64, to string) {
-	s.held[s.at[p]] -= bytes
-	s.held[to] += bytes
-	if s.room[to] >= 0 {
-		s.room[to] -= bytes
+func (s diskPlan) move(p topic.Partition, bytes int64, to string) {
+	s.used[s.at[p]] -= bytes
+	s.used[to] += bytes
+	if s.free[to] >= 0 {
+		s.free[to] -= bytes
 	}
 	s.at[p] = to
 }
 
 // moves returns the replicas that the plan puts on another disk.
-func (s shares) moves(id int32, d topic.Disk) (moves []DiskMove) {
+func (s diskPlan) moves(id int32, d topic.Disk) (moves []DiskMove) {
 	for _, p := range s.replicas {
 		if r := d.Partitions[p]; s.at[p] != "" && s.at[p] != r.Dir {
 			moves = append(moves, DiskMove{Broker: id, Topic: p.Topic, ID: p.ID, From: r.Dir, To: s.at[p], Bytes: r.Bytes})
@@ -145,10 +145,10 @@ func (s shares) moves(id int32, d topic.Disk) (moves []DiskMove) {
 // balance takes from the fullest disk to the emptiest what brings them nearest to each other,
 // until they are near enough. Each step makes the largest difference smaller, so it ends.
 func balance(id int32, d topic.Disk) []DiskMove {
-	s := sharesOf(d)
+	s := newDiskPlan(d)
 	for len(s.dirs) > 1 {
 		from, to := slices.MaxFunc(s.dirs, s.byBytes), slices.MinFunc(s.dirs, s.byBytes)
-		gap := s.held[from] - s.held[to]
+		gap := s.used[from] - s.used[to]
 		best, off := -1, gap
 		for i, p := range s.replicas {
 			size := d.Partitions[p].Bytes

@@ -11,7 +11,7 @@ import (
 )
 
 // keeping returns a broker with these disks, each with replicas of that many bytes.
-func keeping(disks ...[]int64) topic.Disk {
+func brokerWithDisks(disks ...[]int64) topic.Disk {
 	d := topic.Disk{Partitions: map[topic.Partition]topic.Replica{}}
 	for i, sizes := range disks {
 		dir := fmt.Sprintf("/disk%d", i)
@@ -23,25 +23,25 @@ func keeping(disks ...[]int64) topic.Disk {
 	return d
 }
 
-func TestDisksAreEvenedOutWithFewMoves(t *testing.T) {
-	full := keeping([]int64{100, 100}, nil)
+func TestBalance_UsesFewMoves(t *testing.T) {
+	full := brokerWithDisks([]int64{100, 100}, nil)
 	full.Dirs[1].UsableBytes = 50
-	broken := keeping([]int64{100, 100}, nil)
+	broken := brokerWithDisks([]int64{100, 100}, nil)
 	broken.Dirs[1].Error = "offline"
 	for _, c := range []struct {
 		name string
 		disk topic.Disk
 		want string
 	}{
-		{"a new disk gets its half", keeping([]int64{100, 100, 100, 100}, nil), "t-0 /disk0 /disk1, t-1 /disk0 /disk1"},
-		{"one replica does what several would", keeping([]int64{10, 10, 200, 10, 170}, nil), "t-2 /disk0 /disk1"},
-		{"what is even enough stays", keeping([]int64{100, 4}, []int64{100}), ""},
-		{"one replica alone stays", keeping([]int64{100}, nil), ""},
-		{"empty replicas stay", keeping([]int64{0, 0, 0}, nil), ""},
-		{"one disk has nobody to share with", keeping([]int64{100, 100}), ""},
+		{"a new disk gets its half", brokerWithDisks([]int64{100, 100, 100, 100}, nil), "t-0 /disk0 /disk1, t-1 /disk0 /disk1"},
+		{"one replica does what several would", brokerWithDisks([]int64{10, 10, 200, 10, 170}, nil), "t-2 /disk0 /disk1"},
+		{"what is even enough stays", brokerWithDisks([]int64{100, 4}, []int64{100}), ""},
+		{"one replica alone stays", brokerWithDisks([]int64{100}, nil), ""},
+		{"empty replicas stay", brokerWithDisks([]int64{0, 0, 0}, nil), ""},
+		{"one disk has nobody to share with", brokerWithDisks([]int64{100, 100}), ""},
 		{"a disk without room gets nothing", full, ""},
 		{"a broken disk gets nothing", broken, ""},
-		{"three disks", keeping([]int64{90, 90, 90}, nil, nil), "t-0 /disk0 /disk1, t-1 /disk0 /disk2"},
+		{"three disks", brokerWithDisks([]int64{90, 90, 90}, nil, nil), "t-0 /disk0 /disk1, t-1 /disk0 /disk2"},
 	} {
 		var got []string
 		for _, m := range Balance(map[int32]topic.Disk{1: c.disk}) {
@@ -53,8 +53,8 @@ func TestDisksAreEvenedOutWithFewMoves(t *testing.T) {
 	}
 }
 
-func TestADiskIsEmptied(t *testing.T) {
-	small := keeping([]int64{5}, []int64{70, 30, 0}, []int64{20})
+func TestEmpty_DrainsDisk(t *testing.T) {
+	small := brokerWithDisks([]int64{5}, []int64{70, 30, 0}, []int64{20})
 	small.Dirs[0].UsableBytes, small.Dirs[2].UsableBytes = 10, 50
 	for _, c := range []struct {
 		name  string
@@ -62,12 +62,12 @@ func TestADiskIsEmptied(t *testing.T) {
 		paths []string
 		want  string
 	}{
-		{"each replica goes where there is the least", keeping([]int64{5}, []int64{70, 30, 0}, []int64{20}), []string{"/disk1"}, "t-1 /disk0, t-2 /disk2, t-3 /disk2"},
-		{"two disks", keeping([]int64{5}, []int64{70}, []int64{20}), []string{"/disk0/", "/disk2"}, "t-0 /disk1, t-2 /disk1"},
-		{"nothing is on it", keeping([]int64{5}, nil), []string{"/disk1"}, ""},
-		{"no disk is left", keeping([]int64{5}), []string{"/disk0"}, "broker 1 has no other disk with room for t-0 (5 B)"},
+		{"each replica goes where there is the least", brokerWithDisks([]int64{5}, []int64{70, 30, 0}, []int64{20}), []string{"/disk1"}, "t-1 /disk0, t-2 /disk2, t-3 /disk2"},
+		{"two disks", brokerWithDisks([]int64{5}, []int64{70}, []int64{20}), []string{"/disk0/", "/disk2"}, "t-0 /disk1, t-2 /disk1"},
+		{"nothing is on it", brokerWithDisks([]int64{5}, nil), []string{"/disk1"}, ""},
+		{"no disk is left", brokerWithDisks([]int64{5}), []string{"/disk0"}, "broker 1 has no other disk with room for t-0 (5 B)"},
 		{"no other disk has room", small, []string{"/disk1"}, "broker 1 has no other disk with room for t-1 (70 B)"},
-		{"no broker has such a disk", keeping([]int64{5}), []string{"/disk7"}, "no broker keeps data in /disk7: ops describe broker shows where it does"},
+		{"no broker has such a disk", brokerWithDisks([]int64{5}), []string{"/disk7"}, "no broker keeps data in /disk7: ops describe broker shows where it does"},
 	} {
 		moves, err := Empty(map[int32]topic.Disk{1: c.disk}, c.paths)
 		var got []string
@@ -84,7 +84,7 @@ func TestADiskIsEmptied(t *testing.T) {
 }
 
 // Whatever brokers keep, nothing is lost or moved twice, and no disk gets more than the fullest had.
-func TestNoPlanForDisksMakesThemWorse(t *testing.T) {
+func TestBalance_NeverIncreasesImbalance(t *testing.T) {
 	for seed := range uint64(300) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		disks := make([][]int64, 1+r.IntN(5))
@@ -94,7 +94,7 @@ func TestNoPlanForDisksMakesThemWorse(t *testing.T) {
 				disks[i][j] = r.Int64N(1 << (1 + r.IntN(30)))
 			}
 		}
-		all := map[int32]topic.Disk{0: keeping(disks...)}
+		all := map[int32]topic.Disk{0: brokerWithDisks(disks...)}
 		moves := Balance(all)
 		d := ShowDisks(all, moves)
 		var before, after []int64

@@ -11,16 +11,16 @@ const (
 	// work, as long as a batch takes that copies nothing.
 	SmallBatch = 256 << 20
 	// mostAtOnce bounds a batch of small partitions: each of them costs the controller some writes.
-	mostAtOnce = 100
+	maxBatchSize = 100
 )
 
 // batches divides moves into batches of least moves each, and of more while those copy no more than
 // small bytes; 0 allows no more.
-func batches[M any](moves []M, least int, small int64, size func(M) int64) (all [][]M) {
+func batches[M any](moves []M, minSize int, small int64, size func(M) int64) (all [][]M) {
 	var bytes int64
 	for _, m := range moves {
 		last := len(all) - 1
-		if last < 0 || len(all[last]) >= least && (small == 0 || bytes+size(m) > small || len(all[last]) >= mostAtOnce) {
+		if last < 0 || len(all[last]) >= minSize && (small == 0 || bytes+size(m) > small || len(all[last]) >= maxBatchSize) {
 			all, bytes = append(all, nil), 0
 			last++
 		}
@@ -42,16 +42,16 @@ func (r Run) sizes(ctx context.Context) func(Move) int64 {
 	}
 	disks, _ := topic.Sizes(ctx, r.Session, view.Brokers)
 	return func(m Move) int64 {
-		var most int64 = -1
+		var largest int64 = -1
 		for _, id := range m.From {
-			if replica, told := disks[id].Partitions[topic.Partition{Topic: m.Topic, ID: m.ID}]; told {
-				most = max(most, replica.Bytes)
+			if replica, known := disks[id].Partitions[topic.Partition{Topic: m.Topic, ID: m.ID}]; known {
+				largest = max(largest, replica.Bytes)
 			}
 		}
-		if most < 0 {
+		if largest < 0 {
 			return r.Small
 		}
-		return most * int64(len(m.Added()))
+		return largest * int64(len(m.Added()))
 	}
 }
 
@@ -59,7 +59,7 @@ func (r Run) sizes(ctx context.Context) func(Move) int64 {
 func (r Run) diskSizes(ctx context.Context) func(DiskMove) int64 {
 	disks, err := Disks(ctx, r.Session)
 	return func(m DiskMove) int64 {
-		if replica, told := disks[m.Broker].Partitions[m.partition()]; told && err == nil {
+		if replica, known := disks[m.Broker].Partitions[m.partition()]; known && err == nil {
 			return replica.Bytes
 		}
 		return r.Small

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestSmallPartitionsMoveTogether(t *testing.T) {
+func TestBatches_GroupsSmallPartitions(t *testing.T) {
 	same := func(n int, size int64) (all []int64) {
 		for range n {
 			all = append(all, size)

@@ -8,8 +8,8 @@ import (
 )
 
 // grown returns a cluster of 12 brokers in three racks, the last three of which are new and empty.
-func grown(topics, partitions int) (cluster.View, Wish) {
-	v, w := racked("abcabcabcabc"), Wish{}
+func grown(topics, partitions int) (cluster.View, Request) {
+	v, w := racked("abcabcabcabc"), Request{}
 	for id := range int32(len(v.Brokers)) {
 		w.To = append(w.To, id)
 	}

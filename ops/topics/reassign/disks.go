@@ -26,7 +26,7 @@ func (r Run) DoDisks(ctx context.Context, moves []DiskMove) error {
 	for i, batch := range batches {
 		name := fmt.Sprintf("batch %d of %d", i+1, len(batches))
 		started := time.Now()
-		if err := r.disks(ctx, name, batch); err != nil {
+		if err := r.moveDiskBatch(ctx, name, batch); err != nil {
 			return batchError(name, err)
 		}
 		r.Step(machine.Event{Step: stepOf(batch), Took: time.Since(started)})
@@ -38,7 +38,7 @@ func (r Run) DoDisks(ctx context.Context, moves []DiskMove) error {
 }
 
 // disks throttles, copies, waits, and takes the throttles away however that ends.
-func (r Run) disks(ctx context.Context, name string, moves []DiskMove) error {
+func (r Run) moveDiskBatch(ctx context.Context, name string, moves []DiskMove) error {
 	var record Record
 	for _, m := range moves {
 		t := Throttle{Broker: m.Broker, Name: broker.DiskRate, Value: strconv.FormatInt(r.Rate, 10)}
@@ -53,13 +53,13 @@ func (r Run) disks(ctx context.Context, name string, moves []DiskMove) error {
 	if err := r.Log.Write(record); err != nil {
 		return err
 	}
-	begun := set(ctx, r.Session, record.Throttles)
-	if begun == nil {
-		begun = r.send(ctx, moves, func(m DiskMove) string { return m.To })
+	startErr := set(ctx, r.Session, record.Throttles)
+	if startErr == nil {
+		startErr = r.send(ctx, moves, func(m DiskMove) string { return m.To })
 	}
 	return r.settle(ctx, record, func() error {
-		if begun != nil {
-			return begun
+		if startErr != nil {
+			return startErr
 		}
 		return r.waitDisks(ctx, name, moves)
 	}, func() error { return r.stopCopying(ctx, moves) })
@@ -72,17 +72,17 @@ func (r Run) stopCopying(ctx context.Context, moves []DiskMove) error {
 		if err != nil {
 			return fmt.Errorf("it is not known whether replicas are still being copied: %w", err)
 		}
-		going := slices.DeleteFunc(slices.Clone(moves), func(m DiskMove) bool {
+		inProgress := slices.DeleteFunc(slices.Clone(moves), func(m DiskMove) bool {
 			_, copying := disks[m.Broker].Copies[m.partition()]
 			return !copying
 		})
-		if len(going) == 0 {
+		if len(inProgress) == 0 {
 			return nil
 		}
-		if err := r.send(ctx, going, func(m DiskMove) string { return m.From }); err != nil {
+		if err := r.send(ctx, inProgress, func(m DiskMove) string { return m.From }); err != nil {
 			return err
 		}
-		return fmt.Errorf("%s still being copied", table.Count(len(going), "replica"))
+		return fmt.Errorf("%s still being copied", table.Count(len(inProgress), "replica"))
 	}, nil)
 }
 

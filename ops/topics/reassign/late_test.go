@@ -15,7 +15,7 @@ import (
 )
 
 // oneBroker returns a session with a broker that gives these answers, and what it was asked.
-func oneBroker(t *testing.T, answers map[string]sarama.MockResponse) (*connect.Session, *sarama.MockBroker) {
+func oneBroker(t *testing.T, responses map[string]sarama.MockResponse) (*connect.Session, *sarama.MockBroker) {
 	t.Helper()
 	server := sarama.NewMockBroker(t, 1)
 	t.Cleanup(server.Close)
@@ -23,9 +23,9 @@ func oneBroker(t *testing.T, answers map[string]sarama.MockResponse) (*connect.S
 	for key, newest := range map[int16]int16{3: 7, 32: 2, 35: 1, 44: 0, 45: 0, 46: 0} { // metadata, settings, moves
 		keys = append(keys, sarama.ApiVersionsResponseKey{ApiKey: key, MaxVersion: newest})
 	}
-	answers["ApiVersionsRequest"] = sarama.NewMockApiVersionsResponse(t).SetApiKeys(keys)
-	answers["MetadataRequest"] = sarama.NewMockMetadataResponse(t).SetController(1).SetBroker(server.Addr(), 1).SetLeader("t", 0, 1)
-	server.SetHandlerByMap(answers)
+	responses["ApiVersionsRequest"] = sarama.NewMockApiVersionsResponse(t).SetApiKeys(keys)
+	responses["MetadataRequest"] = sarama.NewMockMetadataResponse(t).SetController(1).SetBroker(server.Addr(), 1).SetLeader("t", 0, 1)
+	server.SetHandlerByMap(responses)
 	_, port, _ := net.SplitHostPort(server.Addr())
 	n, err := strconv.Atoi(port)
 	if err != nil {
@@ -44,7 +44,7 @@ func oneBroker(t *testing.T, answers map[string]sarama.MockResponse) (*connect.S
 }
 
 // asked counts the requests of one type.
-func asked[T any](b *sarama.MockBroker) int {
+func countRequests[T any](b *sarama.MockBroker) int {
 	return len(slices.DeleteFunc(b.History(), func(r sarama.RequestResponse) bool {
 		_, is := any(r.Request).(T)
 		return !is
@@ -53,7 +53,7 @@ func asked[T any](b *sarama.MockBroker) int {
 
 // A broker that learns of its settings late neither keeps a run's throttle nor has the
 // next batch take it for another's.
-func TestThrottlesAreRemovedFromABrokerThatTellsThemLate(t *testing.T) {
+func TestThrottles_ToleratePropagationDelay(t *testing.T) {
 	throttle := Throttle{Broker: 1, Name: broker.LeaderRate, Value: "1000"}
 	none := &sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{{Type: sarama.BrokerResource, Name: "1"}}}
 	made := &sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{{
@@ -72,7 +72,7 @@ func TestThrottlesAreRemovedFromABrokerThatTellsThemLate(t *testing.T) {
 	if left, err := remove(t.Context(), s, all); len(left) > 0 || err != nil {
 		t.Fatalf("left %v, %v", left, err)
 	}
-	if n := asked[*sarama.IncrementalAlterConfigsRequest](server); n != 2 {
+	if n := countRequests[*sarama.IncrementalAlterConfigsRequest](server); n != 2 {
 		t.Errorf("the settings were changed %d times, want set and removed", n)
 	}
 	if _, err := (Run{Session: s, Log: &Log{}}).claim(t.Context(), all); err != nil {
@@ -81,13 +81,13 @@ func TestThrottlesAreRemovedFromABrokerThatTellsThemLate(t *testing.T) {
 }
 
 // What a busy cluster does not answer at once is asked again before the next batch.
-func TestABatchWaitsForAClusterThatAnswersLate(t *testing.T) {
-	answers := map[string]sarama.MockResponse{}
-	s, server := oneBroker(t, answers)
-	sound := answers["MetadataRequest"]
-	unread := sarama.NewMockWrapper(&sarama.HeartbeatResponse{}) // too short for an answer
-	answers["MetadataRequest"] = sarama.NewMockSequence(unread, unread, sound)
-	server.SetHandlerByMap(answers)
+func TestView_RetriesFailedRequests(t *testing.T) {
+	responses := map[string]sarama.MockResponse{}
+	s, server := oneBroker(t, responses)
+	valid := responses["MetadataRequest"]
+	malformed := sarama.NewMockWrapper(&sarama.HeartbeatResponse{}) // too short for an answer
+	responses["MetadataRequest"] = sarama.NewMockSequence(malformed, malformed, valid)
+	server.SetHandlerByMap(responses)
 	view, err := (Run{Session: s}).view(t.Context())
 	if err != nil || len(view.Brokers) != 1 {
 		t.Errorf("got %v, %v; want the view that came at last", view, err)
@@ -95,7 +95,7 @@ func TestABatchWaitsForAClusterThatAnswersLate(t *testing.T) {
 }
 
 // A controller that needs longer for a batch than a request waits has begun it.
-func TestABatchThatTheControllerTakesLateGoesOn(t *testing.T) {
+func TestBegin_DoesNotResubmitAfterTimeout(t *testing.T) {
 	under := &sarama.ListPartitionReassignmentsResponse{}
 	under.AddBlock("t", 0, []int32{1, 2}, []int32{2}, []int32{1})
 	s, server := oneBroker(t, map[string]sarama.MockResponse{
@@ -106,20 +106,20 @@ func TestABatchThatTheControllerTakesLateGoesOn(t *testing.T) {
 	if started, _, err := (Run{Session: s}).start(t.Context(), moves); err != nil || len(started) != 1 {
 		t.Errorf("a batch that is under way: %v", err)
 	}
-	if n := asked[*sarama.AlterPartitionReassignmentsRequest](server); n != 1 {
+	if n := countRequests[*sarama.AlterPartitionReassignmentsRequest](server); n != 1 {
 		t.Errorf("the controller was told %d times, want once", n)
 	}
 }
 
-func TestThrottlesThatWereLeftAreFoundOnBrokersAndTopics(t *testing.T) {
-	told := func(kind sarama.ConfigResourceType, name, setting, value string, source sarama.ConfigSource) *sarama.DescribeConfigsResponse {
+func TestLeftover_FindsBrokerAndTopicThrottles(t *testing.T) {
+	configResponse := func(kind sarama.ConfigResourceType, name, setting, value string, source sarama.ConfigSource) *sarama.DescribeConfigsResponse {
 		return &sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{{
 			Type: kind, Name: name, Configs: []*sarama.ConfigEntry{{Name: setting, Value: value, Source: source}},
 		}}}
 	}
 	s, _ := oneBroker(t, map[string]sarama.MockResponse{"DescribeConfigsRequest": sarama.NewMockSequence(
-		told(sarama.BrokerResource, "1", broker.LeaderRate, "1000", sarama.SourceDynamicBroker),
-		told(sarama.TopicResource, "t", broker.LeaderReplicas, "0:1", sarama.SourceTopic),
+		configResponse(sarama.BrokerResource, "1", broker.LeaderRate, "1000", sarama.SourceDynamicBroker),
+		configResponse(sarama.TopicResource, "t", broker.LeaderReplicas, "0:1", sarama.SourceTopic),
 	)})
 	got, err := Leftover(t.Context(), s)
 	want := []Throttle{{Broker: 1, Name: broker.LeaderRate, Value: "1000"}, {Topic: "t", Name: broker.LeaderReplicas, Value: "0:1"}}

@@ -12,13 +12,13 @@ type layout struct {
 	targets         []int32
 	racks           map[int32]string // none where brokers have none
 	parts           []*part
-	topics          []*ofTopic // the same parts
-	of              map[string]*ofTopic
+	topics          []*topicLayout // the same parts
+	of              map[string]*topicLayout
 	replicas, leads tally
 }
 
 // ofTopic has the partitions of one topic.
-type ofTopic struct {
+type topicLayout struct {
 	name  string
 	parts []*part
 	// stuck has the brokers between which none of them can move a replica: looking again takes most of a plan's time.
@@ -71,7 +71,7 @@ func (l *layout) add(p cluster.Partition, replicas int) {
 	}
 	l.parts = append(l.parts, one)
 	if l.of[p.Topic] == nil {
-		l.of[p.Topic] = &ofTopic{name: p.Topic, stuck: map[pair]bool{}}
+		l.of[p.Topic] = &topicLayout{name: p.Topic, stuck: map[pair]bool{}}
 		l.topics = append(l.topics, l.of[p.Topic])
 	}
 	l.of[p.Topic].parts = append(l.of[p.Topic].parts, one)
@@ -93,7 +93,7 @@ func (l *layout) place(p *part) {
 		l.drop(p)
 	}
 	for len(p.to) < p.want {
-		id := l.fresh(p)
+		id := l.nextBroker(p)
 		p.to = append(p.to, id)
 		l.replicas.add(p.Topic, id, 1)
 	}
@@ -105,24 +105,24 @@ func (l *layout) place(p *part) {
 	if !slices.ContainsFunc(p.to, inSync) {
 		inSync = func(id int32) bool { return slices.Contains(p.to, id) }
 	}
-	l.lead(p, l.least(l.leads, p.Topic, inSync))
+	l.lead(p, l.leastLoaded(l.leads, p.Topic, inSync))
 }
 
 // fresh returns the broker for one more replica: one in the rack with the fewest replicas of
 // the partition.
-func (l *layout) fresh(p *part) int32 {
+func (l *layout) nextBroker(p *part) int32 {
 	crowd := len(p.to)
 	free := func(id int32) bool { return !slices.Contains(p.to, id) }
 	for _, id := range l.targets {
 		if free(id) {
-			crowd = min(crowd, l.crowd(p, id))
+			crowd = min(crowd, l.rackPeers(p, id))
 		}
 	}
-	return l.least(l.replicas, p.Topic, func(id int32) bool { return free(id) && l.crowd(p, id) == crowd })
+	return l.leastLoaded(l.replicas, p.Topic, func(id int32) bool { return free(id) && l.rackPeers(p, id) == crowd })
 }
 
 // crowd returns the number of a partition's other replicas in the same rack as a broker.
-func (l *layout) crowd(p *part, id int32) (n int) {
+func (l *layout) rackPeers(p *part, id int32) (n int) {
 	for _, other := range p.to {
 		if other != id && l.racks[id] != "" && l.racks[other] == l.racks[id] {
 			n++
@@ -135,7 +135,7 @@ func (l *layout) crowd(p *part, id int32) (n int) {
 // sync first, then one that shares its rack, then that of the fullest broker.
 func (l *layout) drop(p *part) {
 	worst := slices.MaxFunc(p.to[1:], func(a, b int32) int {
-		return cmp.Or(cmp.Compare(missing(p, a), missing(p, b)), cmp.Compare(l.crowd(p, a), l.crowd(p, b)), l.replicas.compare(p.Topic, a, b), cmp.Compare(a, b))
+		return cmp.Or(cmp.Compare(missing(p, a), missing(p, b)), cmp.Compare(l.rackPeers(p, a), l.rackPeers(p, b)), l.replicas.compare(p.Topic, a, b), cmp.Compare(a, b))
 	})
 	p.to = slices.DeleteFunc(p.to, func(id int32) bool { return id == worst })
 	l.replicas.add(p.Topic, worst, -1)
@@ -156,7 +156,7 @@ func (l *layout) lead(p *part, id int32) {
 }
 
 // least returns the target with the lowest count, of those for which the condition holds.
-func (l *layout) least(t tally, topic string, condition func(int32) bool) int32 {
+func (l *layout) leastLoaded(t tally, topic string, condition func(int32) bool) int32 {
 	fit := slices.DeleteFunc(slices.Clone(l.targets), func(id int32) bool { return !condition(id) })
 	return slices.MinFunc(fit, func(a, b int32) int { return cmp.Or(t.compare(topic, a, b), cmp.Compare(a, b)) })
 }

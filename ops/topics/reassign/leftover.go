@@ -26,28 +26,28 @@ func Leftover(ctx context.Context, s *connect.Session) ([]Throttle, error) {
 		for _, name := range broker.BrokerThrottles {
 			group = append(group, Throttle{Broker: id, Name: name})
 		}
-		made, err := now(ctx, s, group)
+		configs, err := currentValues(ctx, s, group)
 		if err != nil {
 			return nil, err
 		}
-		for _, name := range slices.Sorted(maps.Keys(made)) {
-			all = append(all, Throttle{Broker: id, Name: name, Value: made[name]})
+		for _, name := range slices.Sorted(maps.Keys(configs)) {
+			all = append(all, Throttle{Broker: id, Name: name, Value: configs[name]})
 		}
 	}
-	ofTopics, err := connect.AskAny(ctx, s, view.Brokers, func(b *sarama.Broker) ([]Throttle, error) { return topicThrottles(b, view) })
+	ofTopics, err := connect.QueryAny(ctx, s, view.Brokers, func(b *sarama.Broker) ([]Throttle, error) { return topicThrottles(b, view) })
 	return append(all, slices.DeleteFunc(ofTopics, func(t Throttle) bool { return declared(s.Cluster, t) })...), err
 }
 
 // topicThrottles asks for those of all topics at once.
 func topicThrottles(b *sarama.Broker, view cluster.View) (all []Throttle, err error) {
-	var asked []broker.Question
+	var queries []broker.ConfigQuery
 	for _, p := range view.Partitions {
-		if n := len(asked); n == 0 || asked[n-1].Subject.Name != p.Topic {
-			asked = append(asked, broker.Question{Subject: broker.Topic(p.Topic), Names: broker.TopicThrottles})
+		if n := len(queries); n == 0 || queries[n-1].Subject.Name != p.Topic {
+			queries = append(queries, broker.ConfigQuery{Subject: broker.Topic(p.Topic), Names: broker.TopicThrottles})
 		}
 	}
-	answers, err := broker.Settings(b, asked...)
-	for _, a := range answers {
+	responses, err := broker.Settings(b, queries...)
+	for _, a := range responses {
 		for _, c := range a.Settings {
 			if c.Source == sarama.SourceTopic && c.Value != "" {
 				all = append(all, Throttle{Topic: a.Subject.Name, Name: c.Name, Value: c.Value})

@@ -13,7 +13,7 @@ import (
 )
 
 // Leveling says how brokers share the data.
-type Leveling struct {
+type RebalanceOptions struct {
 	// Topics may move; none means all, Kafka's own included.
 	Topics []string
 	// To are the only brokers that get replicas, such as those that have joined; none means all.
@@ -26,21 +26,21 @@ type Leveling struct {
 
 const (
 	// near is the part of the mean share by which brokers may differ: to move more would copy much for little.
-	near = 0.1
+	balanceTolerance = 0.1
 	// fullest is the part of a disk above which it gets no more replicas.
-	fullest = 0.85
+	maxDiskUsage = 0.85
 	// slight is the part of the mean share below which a replica moves for the number of replicas alone.
-	slight = 0.001
+	negligibleSize = 0.001
 	// rounds are more than it takes until nothing is left to move.
-	rounds = 20
+	maxRounds = 20
 )
 
 // Level plans the moves after which brokers use about the same part of their disks, by the fewest bytes. It puts no more
 // replicas of a partition into a rack, and spreads no topic over fewer brokers. Then it evens out the preferred leaders, for
 // which no data moves. Partitions that are not in sync stay where they are.
-func Level(v cluster.View, disks map[int32]topic.Disk, w Leveling) ([]Move, error) {
-	leaves := func(id int32) bool { return slices.Contains(w.Remove, id) }
-	lost := slices.DeleteFunc(slices.Clone(w.Declared), func(id int32) bool { _, registered := v.Brokers[id]; return registered || leaves(id) })
+func Rebalance(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) ([]Move, error) {
+	draining := func(id int32) bool { return slices.Contains(w.Remove, id) }
+	lost := slices.DeleteFunc(slices.Clone(w.Declared), func(id int32) bool { _, registered := v.Brokers[id]; return registered || draining(id) })
 	if len(lost) > 0 {
 		return nil, Unready{fmt.Errorf("brokers %v are not in the cluster now: ops status shows whether they run, and ops up starts them", lost)}
 	}
@@ -49,14 +49,14 @@ func Level(v cluster.View, disks map[int32]topic.Disk, w Leveling) ([]Move, erro
 			return nil, v.NoTopic(name)
 		}
 	}
-	l := &leveler{layout: layout{targets: slices.DeleteFunc(v.Assignable(), leaves), racks: v.Racks, of: map[string]*ofTopic{}, replicas: newTally(), leads: newTally()}, loads: map[int32]*load{}}
+	l := &balancer{layout: layout{targets: slices.DeleteFunc(v.Assignable(), draining), racks: v.Racks, of: map[string]*topicLayout{}, replicas: newTally(), leads: newTally()}, loads: map[int32]*load{}}
 	for _, id := range l.targets {
-		d, told := disks[id]
-		if !told {
+		d, known := disks[id]
+		if !known {
 			return nil, Unready{fmt.Errorf("broker %d does not say what is on its disks", id)}
 		}
 		l.loads[id] = loadOf(d)
-		l.loads[id].gets = len(w.To) == 0 || slices.Contains(w.To, id)
+		l.loads[id].eligible = len(w.To) == 0 || slices.Contains(w.To, id)
 	}
 	if err := l.measure(disks); err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func Level(v cluster.View, disks map[int32]topic.Disk, w Leveling) ([]Move, erro
 		if strings.HasPrefix(p.Topic, cluster.ReceiptPrefix) {
 			continue // it goes with the change that made it
 		}
-		if pinned(v, p, slices.ContainsFunc(p.Replicas, leaves)) {
+		if pinned(v, p, slices.ContainsFunc(p.Replicas, draining)) {
 			for _, id := range p.Replicas {
 				l.replicas.add(p.Topic, id, 1)
 			}
@@ -74,13 +74,13 @@ func Level(v cluster.View, disks map[int32]topic.Disk, w Leveling) ([]Move, erro
 		l.addSized(p, disks, len(w.Topics) == 0 || slices.Contains(w.Topics, p.Topic))
 	}
 	if len(w.Remove) > 0 {
-		if err := l.refill(); err != nil {
+		if err := l.replaceDrained(); err != nil {
 			return nil, err
 		}
 		l.spreadLost()
 	} else {
-		l.level()
-		l.keepChosen()
+		l.balance()
+		l.dropUnmovable()
 		l.spreadLeads()
 	}
 	return l.moves(), nil
@@ -88,12 +88,12 @@ func Level(v cluster.View, disks map[int32]topic.Disk, w Leveling) ([]Move, erro
 
 // load counts the bytes that a broker holds, and those that it has room for.
 type load struct {
-	held, room float64
+	used, free float64
 	// dirs are the log directories that accept new replicas; none if the broker does not report their sizes.
 	dirs []logDir
 	// gets says that it may get replicas.
-	gets  bool
-	parts []*part
+	eligible bool
+	parts    []*part
 	// version counts the changes.
 	version int
 }
@@ -102,7 +102,7 @@ type load struct {
 func loadOf(d topic.Disk) *load {
 	l := &load{}
 	for _, r := range d.Partitions {
-		l.held += float64(r.Bytes)
+		l.used += float64(r.Bytes)
 	}
 	replicas := map[string]int{}
 	for _, r := range d.Partitions {
@@ -110,8 +110,8 @@ func loadOf(d topic.Disk) *load {
 	}
 	for _, dir := range d.Dirs {
 		if dir.TotalBytes > 0 && !dir.Cordoned {
-			room := max(0, float64(dir.UsableBytes)-(1-fullest)*float64(dir.TotalBytes))
-			l.room, l.dirs = l.room+room, append(l.dirs, logDir{replicas[dir.Path], room})
+			room := max(0, float64(dir.UsableBytes)-(1-maxDiskUsage)*float64(dir.TotalBytes))
+			l.free, l.dirs = l.free+room, append(l.dirs, logDir{replicas[dir.Path], room})
 		}
 	}
 	return l
@@ -138,22 +138,22 @@ func (b *load) nextDir() (next *logDir) {
 type size struct {
 	of map[int32]float64
 	// made counts the bytes of a new replica, which copies the leader.
-	made  float64
-	moves bool
+	replicaBytes float64
+	movable      bool
 }
 
 // leveler is a layout that knows sizes.
-type leveler struct {
+type balancer struct {
 	layout
 	loads map[int32]*load
 	sized map[*part]size
 }
 
-func (l *leveler) addSized(p cluster.Partition, disks map[int32]topic.Disk, chosen bool) {
+func (l *balancer) addSized(p cluster.Partition, disks map[int32]topic.Disk, chosen bool) {
 	l.add(p, 0)
 	one, at := l.parts[len(l.parts)-1], topic.Partition{Topic: p.Topic, ID: p.ID}
-	s := size{of: map[int32]float64{}, moves: chosen && !p.Offline() && !p.UnderReplicated()}
-	s.made = float64(disks[p.Leader].Partitions[at].Bytes)
+	s := size{of: map[int32]float64{}, movable: chosen && !p.Offline() && !p.UnderReplicated()}
+	s.replicaBytes = float64(disks[p.Leader].Partitions[at].Bytes)
 	for _, id := range p.Replicas {
 		s.of[id] = float64(disks[id].Partitions[at].Bytes)
 		if broker := l.loads[id]; broker != nil {
@@ -167,50 +167,50 @@ func (l *leveler) addSized(p cluster.Partition, disks map[int32]topic.Disk, chos
 }
 
 // takes reports whether a new replica fits in the log directory that Kafka would choose for it.
-func (b *load) takes(bytes float64) bool {
+func (b *load) fits(bytes float64) bool {
 	dir := b.nextDir()
-	return bytes <= b.room && (dir == nil || bytes <= dir.room)
+	return bytes <= b.free && (dir == nil || bytes <= dir.room)
 }
 
 // capacity returns the bytes that the broker can hold, with those that it holds.
-func (b *load) capacity() float64 { return b.held + b.room }
+func (b *load) capacity() float64 { return b.used + b.free }
 
 // measure fails where no broker has room. Brokers before 3.3 do not tell how large their disks are: all count as equal then.
-func (l *leveler) measure(disks map[int32]topic.Disk) error {
-	total, room, told := 0.0, 0.0, false
+func (l *balancer) measure(disks map[int32]topic.Disk) error {
+	total, room, known := 0.0, 0.0, false
 	for _, id := range l.targets {
-		total, room = total+l.loads[id].held, room+l.loads[id].room
-		told = told || slices.ContainsFunc(disks[id].Dirs, func(dir topic.Dir) bool { return dir.TotalBytes > 0 })
+		total, room = total+l.loads[id].used, room+l.loads[id].free
+		known = known || slices.ContainsFunc(disks[id].Dirs, func(dir topic.Dir) bool { return dir.TotalBytes > 0 })
 	}
-	if told && room == 0 {
-		return Unready{fmt.Errorf("no broker has room for more: each disk is more than %.0f %% full", 100*fullest)}
+	if known && room == 0 {
+		return Unready{fmt.Errorf("no broker has room for more: each disk is more than %.0f %% full", 100*maxDiskUsage)}
 	}
 	for _, b := range l.loads {
-		if !told {
-			b.room = max(1, total*4) - b.held
+		if !known {
+			b.free = max(1, total*4) - b.used
 		}
 	}
 	return nil
 }
 
 // level moves replicas until no move is worth its bytes. Each round looks again at all pairs of brokers.
-func (l *leveler) level() {
+func (l *balancer) balance() {
 	total, capacity := 0.0, 0.0
 	for _, b := range l.loads {
-		total, capacity = total+b.held, capacity+b.capacity()
+		total, capacity = total+b.used, capacity+b.capacity()
 	}
 	mean := total / max(1, capacity)
 	changed := true
-	for range rounds {
+	for range maxRounds {
 		if !changed {
 			return
 		}
 		changed = false
 		for _, more := range []func(pair) *part{
-			func(way pair) *part { return l.worth(way, mean) },
-			func(way pair) *part { return l.slightest(way, mean) },
+			func(route pair) *part { return l.bestBySize(route, mean) },
+			func(route pair) *part { return l.bestByCount(route, mean) },
 		} {
-			for tried := map[pair][2]int{}; l.once(more, mean, tried); {
+			for tried := map[pair][2]int{}; l.moveOne(more, mean, tried); {
 				changed = true
 			}
 		}
@@ -219,22 +219,22 @@ func (l *leveler) level() {
 
 // refill makes the replicas anew that were on brokers to empty, the largest first: in the rack with the fewest of the partition,
 // on the broker with the fewest of the topic, on the emptiest disk.
-func (l *leveler) refill() error {
-	bySize := slices.SortedStableFunc(slices.Values(l.parts), func(a, b *part) int { return cmp.Compare(l.sized[b].made, l.sized[a].made) })
+func (l *balancer) replaceDrained() error {
+	bySize := slices.SortedStableFunc(slices.Values(l.parts), func(a, b *part) int { return cmp.Compare(l.sized[b].replicaBytes, l.sized[a].replicaBytes) })
 	for _, p := range bySize {
 		for len(p.to) < p.want {
-			made := l.sized[p].made
-			free := slices.DeleteFunc(slices.Clone(l.targets), func(id int32) bool { return slices.Contains(p.to, id) || !l.loads[id].takes(made) })
+			replicaBytes := l.sized[p].replicaBytes
+			free := slices.DeleteFunc(slices.Clone(l.targets), func(id int32) bool { return slices.Contains(p.to, id) || !l.loads[id].fits(replicaBytes) })
 			if len(free) == 0 {
-				return Unready{fmt.Errorf("no other broker has room for %s (%s) below %.0f %% of its disk", p, table.Bytes(int64(made)), 100*fullest)}
+				return Unready{fmt.Errorf("no other broker has room for %s (%s) below %.0f %% of its disk", p, table.Bytes(int64(replicaBytes)), 100*maxDiskUsage)}
 			}
 			to := slices.MinFunc(free, func(a, b int32) int {
-				return cmp.Or(cmp.Compare(l.crowd(p, a), l.crowd(p, b)), cmp.Compare(l.replicas.of[p.Topic][a], l.replicas.of[p.Topic][b]),
-					cmp.Compare(l.loads[a].held/max(1, l.loads[a].capacity()), l.loads[b].held/max(1, l.loads[b].capacity())), cmp.Compare(a, b))
+				return cmp.Or(cmp.Compare(l.rackPeers(p, a), l.rackPeers(p, b)), cmp.Compare(l.replicas.of[p.Topic][a], l.replicas.of[p.Topic][b]),
+					cmp.Compare(l.loads[a].used/max(1, l.loads[a].capacity()), l.loads[b].used/max(1, l.loads[b].capacity())), cmp.Compare(a, b))
 			})
 			p.to = append(p.to, to)
 			l.replicas.add(p.Topic, to, 1)
-			l.loads[to].add(made)
+			l.loads[to].add(replicaBytes)
 		}
 		l.place(p) // another leader, where that one leaves
 	}
@@ -242,60 +242,60 @@ func (l *leveler) refill() error {
 }
 
 // add notes a replica that the broker gets.
-func (b *load) add(made float64) {
-	b.held, b.room = b.held+made, b.room-made
+func (b *load) add(replicaBytes float64) {
+	b.used, b.free = b.used+replicaBytes, b.free-replicaBytes
 	if dir := b.nextDir(); dir != nil {
-		dir.replicas, dir.room = dir.replicas+1, dir.room-made
+		dir.replicas, dir.room = dir.replicas+1, dir.room-replicaBytes
 	}
 }
 
 // share is the part of its disks that a broker uses, compared with the mean.
-func (l *leveler) share(id int32, mean float64) float64 {
+func (l *balancer) relativeUsage(id int32, mean float64) float64 {
 	if mean == 0 {
 		return 0
 	}
-	return l.loads[id].held / l.loads[id].capacity() / mean
+	return l.loads[id].used / l.loads[id].capacity() / mean
 }
 
 // once makes one move, from a full broker to an empty one. tried has the pairs without a move, with the versions of the two.
-func (l *leveler) once(choose func(pair) *part, mean float64, tried map[pair][2]int) bool {
+func (l *balancer) moveOne(choose func(pair) *part, mean float64, tried map[pair][2]int) bool {
 	byShare := slices.SortedFunc(slices.Values(l.targets), func(a, b int32) int {
-		return cmp.Or(cmp.Compare(l.share(b, mean), l.share(a, mean)), cmp.Compare(l.replicas.all[b], l.replicas.all[a]), cmp.Compare(a, b))
+		return cmp.Or(cmp.Compare(l.relativeUsage(b, mean), l.relativeUsage(a, mean)), cmp.Compare(l.replicas.all[b], l.replicas.all[a]), cmp.Compare(a, b))
 	})
 	for _, from := range byShare {
 		for _, to := range slices.Backward(byShare) {
-			way, now := pair{from, to}, [2]int{l.loads[from].version, l.loads[to].version}
-			if before, known := tried[way]; from == to || !l.loads[to].gets || known && before == now {
+			route, now := pair{from, to}, [2]int{l.loads[from].version, l.loads[to].version}
+			if before, known := tried[route]; from == to || !l.loads[to].eligible || known && before == now {
 				continue
 			}
-			if p := choose(way); p != nil {
-				l.give(p, way)
+			if p := choose(route); p != nil {
+				l.moveReplica(p, route)
 				return true
 			}
-			tried[way] = now
+			tried[route] = now
 		}
 	}
 	return false
 }
 
 // may says that a replica can change its broker: its topic is spread as evenly then, and no rack has more of the partition.
-func (l *leveler) may(p *part, way pair) bool {
-	return l.sized[p].moves && l.replicas.of[p.Topic][way.from] > l.replicas.of[p.Topic][way.to] && l.passes(p, way) && l.loads[way.to].takes(l.sized[p].made)
+func (l *balancer) canMove(p *part, route pair) bool {
+	return l.sized[p].movable && l.replicas.of[p.Topic][route.from] > l.replicas.of[p.Topic][route.to] && l.canSwap(p, route) && l.loads[route.to].fits(l.sized[p].replicaBytes)
 }
 
 // worth returns the replica whose move brings two brokers nearest to each other; nil if they are near enough, or if none
 // halves what they differ by.
-func (l *leveler) worth(way pair, mean float64) (best *part) {
-	from, to := l.loads[way.from], l.loads[way.to]
-	gap := l.share(way.from, mean) - l.share(way.to, mean)
-	if gap <= near {
+func (l *balancer) bestBySize(route pair, mean float64) (best *part) {
+	from, to := l.loads[route.from], l.loads[route.to]
+	gap := l.relativeUsage(route.from, mean) - l.relativeUsage(route.to, mean)
+	if gap <= balanceTolerance {
 		return nil
 	}
-	most := gap * mean / (1/from.capacity() + 1/to.capacity()) // after which they have the same share
+	ideal := gap * mean / (1/from.capacity() + 1/to.capacity()) // after which they have the same share
 	for _, p := range from.parts {
-		made := l.sized[p].made
-		nearer := best == nil || math.Abs(made-most) < math.Abs(l.sized[best].made-most)
-		if made > slight*mean*to.capacity() && made <= 1.5*most && nearer && l.may(p, way) {
+		replicaBytes := l.sized[p].replicaBytes
+		nearer := best == nil || math.Abs(replicaBytes-ideal) < math.Abs(l.sized[best].replicaBytes-ideal)
+		if replicaBytes > negligibleSize*mean*to.capacity() && replicaBytes <= 1.5*ideal && nearer && l.canMove(p, route) {
 			best = p
 		}
 	}
@@ -303,14 +303,14 @@ func (l *leveler) worth(way pair, mean float64) (best *part) {
 }
 
 // slightest returns the smallest replica where a broker has clearly more of them than another, if the shares stay near.
-func (l *leveler) slightest(way pair, mean float64) (best *part) {
-	from, to := l.replicas.all[way.from], l.replicas.all[way.to]
-	if from-to <= 1 || float64(from-to) <= near*float64(from) || l.share(way.to, mean) > l.share(way.from, mean)+near/2 {
+func (l *balancer) bestByCount(route pair, mean float64) (best *part) {
+	from, to := l.replicas.all[route.from], l.replicas.all[route.to]
+	if from-to <= 1 || float64(from-to) <= balanceTolerance*float64(from) || l.relativeUsage(route.to, mean) > l.relativeUsage(route.from, mean)+balanceTolerance/2 {
 		return nil
 	}
-	for _, p := range l.loads[way.from].parts {
-		made := l.sized[p].made
-		if made <= slight*mean*l.loads[way.to].capacity() && (best == nil || made < l.sized[best].made) && l.may(p, way) {
+	for _, p := range l.loads[route.from].parts {
+		replicaBytes := l.sized[p].replicaBytes
+		if replicaBytes <= negligibleSize*mean*l.loads[route.to].capacity() && (best == nil || replicaBytes < l.sized[best].replicaBytes) && l.canMove(p, route) {
 			best = p
 		}
 	}
@@ -318,12 +318,12 @@ func (l *leveler) slightest(way pair, mean float64) (best *part) {
 }
 
 // give moves a replica.
-func (l *leveler) give(p *part, way pair) {
-	s, from, to := l.sized[p], l.loads[way.from], l.loads[way.to]
-	l.swap(p, way.from, way.to)
-	from.held, from.room = from.held-s.of[way.from], from.room+s.of[way.from]
-	to.add(s.made)
-	s.of[way.to] = s.made
+func (l *balancer) moveReplica(p *part, route pair) {
+	s, from, to := l.sized[p], l.loads[route.from], l.loads[route.to]
+	l.swap(p, route.from, route.to)
+	from.used, from.free = from.used-s.of[route.from], from.free+s.of[route.from]
+	to.add(s.replicaBytes)
+	s.of[route.to] = s.replicaBytes
 	from.parts = slices.DeleteFunc(from.parts, func(other *part) bool { return other == p })
 	to.parts = append(to.parts, p)
 	from.version++
@@ -331,11 +331,11 @@ func (l *leveler) give(p *part, way pair) {
 }
 
 // keepChosen leaves out the partitions that stay as they are: their leaders do, too.
-func (l *leveler) keepChosen() {
-	stays := func(p *part) bool { return !l.sized[p].moves }
+func (l *balancer) dropUnmovable() {
+	stays := func(p *part) bool { return !l.sized[p].movable }
 	l.parts = slices.DeleteFunc(l.parts, stays)
 	for _, t := range l.topics {
 		t.parts = slices.DeleteFunc(t.parts, stays)
 	}
-	l.topics = slices.DeleteFunc(l.topics, func(t *ofTopic) bool { return len(t.parts) == 0 })
+	l.topics = slices.DeleteFunc(l.topics, func(t *topicLayout) bool { return len(t.parts) == 0 })
 }

@@ -14,14 +14,14 @@ import (
 )
 
 // stored is a cluster with what is on its disks.
-type stored struct {
+type sizedCluster struct {
 	cluster.View
 	disks map[int32]topic.Disk
 }
 
 // newStored returns brokers with disks of these sizes in bytes, and nothing on them.
-func newStored(sizes ...int64) stored {
-	s := stored{cluster.View{Brokers: map[int32]string{}, Racks: map[int32]string{}}, map[int32]topic.Disk{}}
+func newSizedCluster(sizes ...int64) sizedCluster {
+	s := sizedCluster{cluster.View{Brokers: map[int32]string{}, Racks: map[int32]string{}}, map[int32]topic.Disk{}}
 	for id, size := range sizes {
 		s.Brokers[int32(id)] = fmt.Sprint("m", id)
 		s.disks[int32(id)] = topic.Disk{Partitions: map[topic.Partition]topic.Replica{}, Dirs: []topic.Dir{{TotalBytes: size, UsableBytes: size}}}
@@ -29,7 +29,7 @@ func newStored(sizes ...int64) stored {
 	return s
 }
 
-func (s stored) add(name string, id int32, bytes int64, replicas ...int32) stored {
+func (s sizedCluster) add(name string, id int32, bytes int64, replicas ...int32) sizedCluster {
 	s.Partitions = append(s.Partitions, cluster.Partition{Topic: name, ID: id, Leader: replicas[0], Replicas: replicas, ISR: replicas})
 	for _, broker := range replicas {
 		s.disks[broker].Partitions[topic.Partition{Topic: name, ID: id}] = topic.Replica{Bytes: bytes}
@@ -39,12 +39,12 @@ func (s stored) add(name string, id int32, bytes int64, replicas ...int32) store
 }
 
 // after returns the cluster after some moves, with their bytes.
-func (s stored) after(moves []Move) (now stored, copied int64) {
+func (s sizedCluster) after(moves []Move) (now sizedCluster, copied int64) {
 	var sizes []int64
 	for _, id := range slices.Sorted(maps.Keys(s.Brokers)) {
 		sizes = append(sizes, s.disks[id].Dirs[0].TotalBytes)
 	}
-	now = newStored(sizes...)
+	now = newSizedCluster(sizes...)
 	now.Racks = s.Racks
 	for _, p := range s.Partitions {
 		bytes := s.disks[p.Leader].Partitions[topic.Partition{Topic: p.Topic, ID: p.ID}].Bytes
@@ -61,7 +61,7 @@ func (s stored) after(moves []Move) (now stored, copied int64) {
 }
 
 // shares returns the part of each broker's disk that is used, in percent.
-func (s stored) shares() (all []float64) {
+func (s sizedCluster) usage() (all []float64) {
 	for _, id := range slices.Sorted(maps.Keys(s.Brokers)) {
 		dir := s.disks[id].Dirs[0]
 		all = append(all, 100*(1-float64(dir.UsableBytes)/float64(dir.TotalBytes)))
@@ -69,21 +69,21 @@ func (s stored) shares() (all []float64) {
 	return all
 }
 
-func apart(shares []float64) float64 { return slices.Max(shares) - slices.Min(shares) }
+func usageRange(shares []float64) float64 { return slices.Max(shares) - slices.Min(shares) }
 
 const gigabyte = 1 << 30
 
-func TestBrokersThatJoinGetTheirPartOfTheData(t *testing.T) {
-	s := newStored(100*gigabyte, 100*gigabyte, 100*gigabyte, 100*gigabyte, 100*gigabyte)
+func TestRebalance_FillsNewBrokers(t *testing.T) {
+	s := newSizedCluster(100*gigabyte, 100*gigabyte, 100*gigabyte, 100*gigabyte, 100*gigabyte)
 	for i := range int32(30) {
 		s = s.add("orders", i, gigabyte, i%3, (i+1)%3, (i+2)%3)
 	}
-	moves, err := Level(s.View, s.disks, Leveling{To: []int32{3, 4}})
+	moves, err := Rebalance(s.View, s.disks, RebalanceOptions{To: []int32{3, 4}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	now, copied := s.after(moves)
-	for id, share := range now.shares() {
+	for id, share := range now.usage() {
 		if math.Abs(share-18) > 2 { // 90 GB on 500
 			t.Errorf("broker %d uses %.0f %% of its disk, want 18", id, share)
 		}
@@ -101,16 +101,16 @@ func TestBrokersThatJoinGetTheirPartOfTheData(t *testing.T) {
 }
 
 // Whatever the cluster, nothing gets worse, and a second run has nothing to move.
-func TestLevellingKeepsCopiesRacksAndTheSpreadOfTopics(t *testing.T) {
+func TestRebalance_PreservesInvariants(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 1))
-		s := randomStored(random)
-		before := s.shares()
-		w := Leveling{}
+		s := randomSizedCluster(random)
+		before := s.usage()
+		w := RebalanceOptions{}
 		if seed%3 == 0 {
 			w.To = []int32{int32(len(s.Brokers) - 1)}
 		}
-		moves, err := Level(s.View, s.disks, w)
+		moves, err := Rebalance(s.View, s.disks, w)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -127,34 +127,34 @@ func TestLevellingKeepsCopiesRacksAndTheSpreadOfTopics(t *testing.T) {
 		if a, b := unevenTopics(s), unevenTopics(now); b > a {
 			t.Fatalf("seed %d: a topic differs by %d replicas between brokers, and by %d before", seed, b, a)
 		}
-		if apart(now.shares()) > apart(before)+0.5 {
-			t.Fatalf("seed %d: the disks were used by %.1f, and are by %.1f", seed, before, now.shares())
+		if usageRange(now.usage()) > usageRange(before)+0.5 {
+			t.Fatalf("seed %d: the disks were used by %.1f, and are by %.1f", seed, before, now.usage())
 		}
-		if again, err := Level(now.View, now.disks, w); err != nil || len(again) > 0 {
+		if again, err := Rebalance(now.View, now.disks, w); err != nil || len(again) > 0 {
 			t.Fatalf("seed %d: a second run moves %+v, %v", seed, again, err)
 		}
 	}
 }
 
-func TestWhatIsOnABrokerThatLeavesGoesToTheOthers(t *testing.T) {
+func TestRebalance_DrainsBroker(t *testing.T) {
 	for seed := range uint64(100) {
-		s := randomStored(rand.New(rand.NewPCG(seed, 2)))
-		leaves := int32(len(s.Brokers) - 1)
+		s := randomSizedCluster(rand.New(rand.NewPCG(seed, 2)))
+		drained := int32(len(s.Brokers) - 1)
 		if slices.ContainsFunc(s.Partitions, func(p cluster.Partition) bool { return len(p.Replicas) == len(s.Brokers) }) {
 			continue // it cannot
 		}
-		moves, err := Level(s.View, s.disks, Leveling{Remove: []int32{leaves}, Declared: []int32{0, leaves}})
+		moves, err := Rebalance(s.View, s.disks, RebalanceOptions{Remove: []int32{drained}, Declared: []int32{0, drained}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		now, _ := s.after(moves)
 		for i, p := range now.Partitions {
 			was := s.Partitions[i]
-			if slices.Contains(p.Replicas, leaves) || len(slices.Compact(slices.Sorted(slices.Values(p.Replicas)))) != len(was.Replicas) {
+			if slices.Contains(p.Replicas, drained) || len(slices.Compact(slices.Sorted(slices.Values(p.Replicas)))) != len(was.Replicas) {
 				t.Fatalf("seed %d: %s had replicas %v, and has %v", seed, p, was.Replicas, p.Replicas)
 			}
 			for _, id := range was.Replicas {
-				if id != leaves && !slices.Contains(p.Replicas, id) {
+				if id != drained && !slices.Contains(p.Replicas, id) {
 					t.Fatalf("seed %d: %s moves off broker %d, which stays", seed, p, id)
 				}
 			}
@@ -162,12 +162,12 @@ func TestWhatIsOnABrokerThatLeavesGoesToTheOthers(t *testing.T) {
 	}
 }
 
-func randomStored(random *rand.Rand) stored {
+func randomSizedCluster(random *rand.Rand) sizedCluster {
 	var sizes []int64
 	for range 3 + random.IntN(6) {
 		sizes = append(sizes, int64(50+random.IntN(3)*50)*gigabyte)
 	}
-	s := newStored(sizes...)
+	s := newSizedCluster(sizes...)
 	if random.IntN(2) == 0 {
 		for id := range s.Brokers {
 			s.Racks[id] = string(rune('a' + id%3))
@@ -187,19 +187,19 @@ func randomStored(random *rand.Rand) stored {
 }
 
 // crowded returns the most replicas of a partition that share a rack.
-func crowded(v cluster.View, p cluster.Partition) (most int) {
+func crowded(v cluster.View, p cluster.Partition) (largest int) {
 	count := map[string]int{}
 	for _, id := range p.Replicas {
 		if v.Racks[id] != "" {
 			count[v.Racks[id]]++
-			most = max(most, count[v.Racks[id]])
+			largest = max(largest, count[v.Racks[id]])
 		}
 	}
-	return most
+	return largest
 }
 
 // unevenTopics returns the largest difference between two brokers in the replicas of one topic.
-func unevenTopics(s stored) (most int) {
+func unevenTopics(s sizedCluster) (largest int) {
 	counts := map[string]map[int32]int{}
 	for _, p := range s.Partitions {
 		if counts[p.Topic] == nil {
@@ -214,50 +214,50 @@ func unevenTopics(s stored) (most int) {
 	}
 	for _, of := range counts {
 		all := slices.Collect(maps.Values(of))
-		most = max(most, slices.Max(all)-slices.Min(all))
+		largest = max(largest, slices.Max(all)-slices.Min(all))
 	}
-	return most
+	return largest
 }
 
-func TestWhatIsNotInSyncStaysWhereItIs(t *testing.T) {
-	s := newStored(100*gigabyte, 100*gigabyte, 100*gigabyte)
+func TestRebalance_SkipsUnderReplicatedPartitions(t *testing.T) {
+	s := newSizedCluster(100*gigabyte, 100*gigabyte, 100*gigabyte)
 	for i := range int32(8) {
 		s = s.add("orders", i, gigabyte, 0, 1)
 		s.Partitions[i].ISR = []int32{0}
 	}
-	if moves, err := Level(s.View, s.disks, Leveling{}); err != nil || len(moves) > 0 {
+	if moves, err := Rebalance(s.View, s.disks, RebalanceOptions{}); err != nil || len(moves) > 0 {
 		t.Errorf("got %+v, %v, want no move", moves, err)
 	}
-	if _, err := Level(s.View, s.disks, Leveling{Declared: []int32{0, 7}}); err == nil {
+	if _, err := Rebalance(s.View, s.disks, RebalanceOptions{Declared: []int32{0, 7}}); err == nil {
 		t.Error("it plans without a broker that is declared")
 	}
 	delete(s.disks, 2)
-	if _, err := Level(s.View, s.disks, Leveling{}); err == nil {
+	if _, err := Rebalance(s.View, s.disks, RebalanceOptions{}); err == nil {
 		t.Error("it plans without knowing a broker's disks")
 	}
 }
 
 // Of 10,000 partitions on 45 brokers, five more get their part.
-func TestLargeClustersAreLevelledWithinSeconds(t *testing.T) {
+func TestRebalance_LargeCluster(t *testing.T) {
 	var sizes []int64
 	for range 50 {
 		sizes = append(sizes, 4096*gigabyte)
 	}
-	s, random := newStored(sizes...), rand.New(rand.NewPCG(1, 2))
+	s, random := newSizedCluster(sizes...), rand.New(rand.NewPCG(1, 2))
 	for i := range int32(10_000) {
 		first := random.Int32N(45)
 		s = s.add(fmt.Sprint("t", i/50), i%50, int64(math.Exp(random.Float64()*6)*float64(gigabyte)/20), first, (first+1)%45, (first+2)%45)
 	}
 	began := time.Now()
-	moves, err := Level(s.View, s.disks, Leveling{})
+	moves, err := Rebalance(s.View, s.disks, RebalanceOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	took := time.Since(began)
 	now, copied := s.after(moves)
 	t.Logf("%d moves of %d GB in %v; the disks were used by %.1f to %.1f %%, and are by %.1f to %.1f", len(moves), copied/gigabyte, took,
-		slices.Min(s.shares()), slices.Max(s.shares()), slices.Min(now.shares()), slices.Max(now.shares()))
-	if apart(now.shares()) > 10 {
-		t.Errorf("the disks differ by %.1f points, want at most 10", apart(now.shares()))
+		slices.Min(s.usage()), slices.Max(s.usage()), slices.Min(now.usage()), slices.Max(now.usage()))
+	if usageRange(now.usage()) > 10 {
+		t.Errorf("the disks differ by %.1f points, want at most 10", usageRange(now.usage()))
 	}
 }

@@ -38,7 +38,7 @@ func TestRackWarnings(t *testing.T) {
 }
 
 func TestCordons(t *testing.T) {
-	s := newStored(100*gigabyte, 100*gigabyte, 100*gigabyte, 100*gigabyte).
+	s := newSizedCluster(100*gigabyte, 100*gigabyte, 100*gigabyte, 100*gigabyte).
 		add("t", 0, gigabyte, 0, 3).add("t", 1, gigabyte, 2, 3).add("t", 2, gigabyte, 0, 2).add("t", 3, gigabyte, 0, 3)
 	s.Cordons = map[int32]broker.Cordon{2: {All: true}}
 	check := func(t *testing.T, moves []Move, err error, want ...string) {
@@ -53,29 +53,29 @@ func TestCordons(t *testing.T) {
 		}
 	}
 	t.Run("drain", func(t *testing.T) {
-		moves, err := Plan(s.View, Wish{Remove: []int32{3}})
+		moves, err := Plan(s.View, Request{Remove: []int32{3}})
 		check(t, moves, err, "t-0", "t-1", "t-3")
 	})
 	t.Run("drain by size", func(t *testing.T) {
-		moves, err := Level(s.View, s.disks, Leveling{Remove: []int32{3}})
+		moves, err := Rebalance(s.View, s.disks, RebalanceOptions{Remove: []int32{3}})
 		check(t, moves, err, "t-0", "t-1", "t-3")
 	})
 	t.Run("spread", func(t *testing.T) {
-		moves, err := Plan(s.View, Wish{To: []int32{0, 1, 2, 3}})
+		moves, err := Plan(s.View, Request{To: []int32{0, 1, 2, 3}})
 		check(t, moves, err)
 	})
 	t.Run("balance", func(t *testing.T) {
-		moves, err := Level(s.View, s.disks, Leveling{})
+		moves, err := Rebalance(s.View, s.disks, RebalanceOptions{})
 		check(t, moves, err)
 	})
 	t.Run("too few brokers", func(t *testing.T) {
-		_, err := Plan(s.View, Wish{To: []int32{1, 2}})
+		_, err := Plan(s.View, Request{To: []int32{1, 2}})
 		if !errors.As(err, new(Unready)) || !strings.Contains(err.Error(), "broker 2 is cordoned") {
 			t.Errorf("got %v, want the cordon as the cause", err)
 		}
 	})
 	t.Run("log directory", func(t *testing.T) {
-		disks := map[int32]topic.Disk{1: keeping([]int64{100, 100}, nil, nil)}
+		disks := map[int32]topic.Disk{1: brokerWithDisks([]int64{100, 100}, nil, nil)}
 		s.Cordons = map[int32]broker.Cordon{1: {Dirs: []string{"/disk1"}}}
 		MarkCordoned(s.View, disks)
 		if moves := Balance(disks); len(moves) != 1 || moves[0].To != "/disk2" {
@@ -96,7 +96,7 @@ func TestLevel_JBODCapacity(t *testing.T) {
 		{"Kafka would fill the small disk", []int64{100, 100, 100, 100, 30}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newStored(1000*gigabyte, 0)
+			s := newSizedCluster(1000*gigabyte, 0)
 			for i := range int32(30) {
 				s = s.add("t", i, 10*gigabyte, 0)
 			}
@@ -105,7 +105,7 @@ func TestLevel_JBODCapacity(t *testing.T) {
 				jbod.Dirs = append(jbod.Dirs, topic.Dir{Path: fmt.Sprint("/disk", i), TotalBytes: 100 * gigabyte, UsableBytes: usable * gigabyte})
 			}
 			s.disks[1] = jbod
-			if moves, err := Level(s.View, s.disks, Leveling{Remove: []int32{0}}); (err == nil) != c.fits {
+			if moves, err := Rebalance(s.View, s.disks, RebalanceOptions{Remove: []int32{0}}); (err == nil) != c.fits {
 				t.Errorf("got %d moves, %v; want success: %t", len(moves), err, c.fits)
 			}
 		})

@@ -21,7 +21,7 @@ import (
 )
 
 // Wish describes the placement that a person asks for.
-type Wish struct {
+type Request struct {
 	// Topics to move; none means all, Kafka's own included.
 	Topics []string
 	// To are the brokers that should keep the replicas, evenly; none leaves them
@@ -96,19 +96,19 @@ func (m Move) PendingIn(v cluster.View) bool {
 }
 
 // selects reports whether the wish applies to a partition.
-func (w Wish) selects(p cluster.Partition) bool {
+func (w Request) selects(p cluster.Partition) bool {
 	return len(w.Topics) == 0 && !p.OfReceipt() || slices.Contains(w.Topics, p.Topic)
 }
 
 // violatedBy reports whether a partition must change to satisfy the wish.
-func (w Wish) violatedBy(p cluster.Partition) bool {
+func (w Request) violatedBy(p cluster.Partition) bool {
 	return w.Replicas > 0 && w.Replicas != len(p.Replicas) || slices.ContainsFunc(p.Replicas, func(id int32) bool {
 		return slices.Contains(w.Remove, id) || len(w.To) > 0 && !slices.Contains(w.To, id)
 	})
 }
 
 // Drained reports whether the brokers of Remove hold no replica of the wish's topics.
-func (w Wish) Drained(v cluster.View) bool {
+func (w Request) Drained(v cluster.View) bool {
 	return !slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool {
 		return w.selects(p) && slices.ContainsFunc(p.Replicas, func(id int32) bool { return slices.Contains(w.Remove, id) })
 	})
@@ -116,13 +116,13 @@ func (w Wish) Drained(v cluster.View) bool {
 
 // Plan says which partitions move where, by topic and id: as few as the wish
 // needs. Brokers that gain are those that have the fewest replicas.
-func Plan(v cluster.View, w Wish) ([]Move, error) {
+func Plan(v cluster.View, w Request) ([]Move, error) {
 	chosen := v.With(func(p cluster.Partition) bool { return w.selects(p) && !pinned(v, p, w.violatedBy(p)) })
 	targets, err := w.check(v, chosen)
 	if err != nil {
 		return nil, err
 	}
-	l := &layout{targets: targets, racks: v.Racks, of: map[string]*ofTopic{}, replicas: newTally(), leads: newTally()}
+	l := &layout{targets: targets, racks: v.Racks, of: map[string]*topicLayout{}, replicas: newTally(), leads: newTally()}
 	for _, p := range chosen {
 		l.add(p, w.Replicas)
 	}
@@ -140,7 +140,7 @@ func Plan(v cluster.View, w Wish) ([]Move, error) {
 }
 
 // check returns the brokers that may keep replicas.
-func (w Wish) check(v cluster.View, chosen []cluster.Partition) ([]int32, error) {
+func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, error) {
 	targets := w.To
 	if len(targets) == 0 {
 		targets = slices.Sorted(maps.Keys(v.Brokers))

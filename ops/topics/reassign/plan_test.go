@@ -34,46 +34,46 @@ func racked(racks string, replicas ...[]int32) cluster.View {
 	return v
 }
 
-func TestAPlanMovesAsLittleAsTheWishNeeds(t *testing.T) {
+func TestPlan_MinimizesMoves(t *testing.T) {
 	three := [][]int32{{0, 1, 2}, {1, 2, 0}, {2, 0, 1}}
 	for _, c := range []struct {
 		name string
 		view cluster.View
-		wish Wish
+		req  Request
 		want string
 	}{
-		{"nothing to do", view(3, three...), Wish{To: []int32{0, 1, 2}}, ""},
-		{"a broker is emptied: only its replicas move", view(4, []int32{0, 1, 2}, []int32{3, 1, 2}, []int32{1, 2, 0}), Wish{Remove: []int32{0}},
+		{"nothing to do", view(3, three...), Request{To: []int32{0, 1, 2}}, ""},
+		{"a broker is emptied: only its replicas move", view(4, []int32{0, 1, 2}, []int32{3, 1, 2}, []int32{1, 2, 0}), Request{Remove: []int32{0}},
 			"t-0 [0 1 2] -> [2 1 3]; t-2 [1 2 0] -> [1 2 3]"},
-		{"what a broker led is led by all that stay", view(4, []int32{1, 2, 0}, []int32{2, 0, 1}, []int32{3, 1, 2}), Wish{Remove: []int32{3}},
+		{"what a broker led is led by all that stay", view(4, []int32{1, 2, 0}, []int32{2, 0, 1}, []int32{3, 1, 2}), Request{Remove: []int32{3}},
 			"t-0 [1 2 0] -> [0 1 2]; t-2 [3 1 2] -> [1 2 0]"},
-		{"a new broker gets its share", view(4, three...), Wish{To: []int32{0, 1, 2, 3}},
+		{"a new broker gets its share", view(4, three...), Request{To: []int32{0, 1, 2, 3}},
 			"t-0 [0 1 2] -> [1 3 2]; t-1 [1 2 0] -> [3 2 0]"},
-		{"more replicas", view(3, []int32{0}, []int32{1}), Wish{Replicas: 2}, "t-0 [0] -> [0 2]; t-1 [1] -> [1 0]"},
-		{"fewer replicas: the preferred leader stays", view(3, three...), Wish{Replicas: 2},
+		{"more replicas", view(3, []int32{0}, []int32{1}), Request{Replicas: 2}, "t-0 [0] -> [0 2]; t-1 [1] -> [1 0]"},
+		{"fewer replicas: the preferred leader stays", view(3, three...), Request{Replicas: 2},
 			"t-0 [0 1 2] -> [0 1]; t-1 [1 2 0] -> [1 2]; t-2 [2 0 1] -> [2 0]"},
-		{"to other brokers altogether", view(4, []int32{0, 1}), Wish{To: []int32{2, 3}}, "t-0 [0 1] -> [2 3]"},
-		{"a broker is emptied: its replica goes to a rack that has none", racked("aabb", []int32{0, 2}), Wish{Remove: []int32{2}}, "t-0 [0 2] -> [0 3]"},
-		{"more replicas go to other racks", racked("aabb", []int32{0}), Wish{Replicas: 2}, "t-0 [0] -> [0 2]"},
-		{"of two in a rack one goes", racked("aab", []int32{0, 1, 2}), Wish{Replicas: 2}, "t-0 [0 1 2] -> [0 2]"},
-		{"what was made before there were racks is spread", racked("aabb", []int32{0, 1}, []int32{2, 3}), Wish{To: []int32{0, 1, 2, 3}},
+		{"to other brokers altogether", view(4, []int32{0, 1}), Request{To: []int32{2, 3}}, "t-0 [0 1] -> [2 3]"},
+		{"a broker is emptied: its replica goes to a rack that has none", racked("aabb", []int32{0, 2}), Request{Remove: []int32{2}}, "t-0 [0 2] -> [0 3]"},
+		{"more replicas go to other racks", racked("aabb", []int32{0}), Request{Replicas: 2}, "t-0 [0] -> [0 2]"},
+		{"of two in a rack one goes", racked("aab", []int32{0, 1, 2}), Request{Replicas: 2}, "t-0 [0 1 2] -> [0 2]"},
+		{"what was made before there were racks is spread", racked("aabb", []int32{0, 1}, []int32{2, 3}), Request{To: []int32{0, 1, 2, 3}},
 			"t-0 [0 1] -> [0 3]; t-1 [2 3] -> [2 1]"},
-		{"an even load does not crowd a rack", racked("aab", []int32{0, 2}, []int32{1, 2}, []int32{0, 2}, []int32{1, 2}), Wish{To: []int32{0, 1, 2}},
+		{"an even load does not crowd a rack", racked("aab", []int32{0, 2}, []int32{1, 2}, []int32{0, 2}, []int32{1, 2}), Request{To: []int32{0, 1, 2}},
 			"t-0 [0 2] -> [2 0]"},
-		{"leaders are spread, without moving data", view(2, []int32{0, 1}, []int32{0, 1}), Wish{To: []int32{0, 1}}, "t-0 [0 1] -> [1 0]"},
+		{"leaders are spread, without moving data", view(2, []int32{0, 1}, []int32{0, 1}), Request{To: []int32{0, 1}}, "t-0 [0 1] -> [1 0]"},
 	} {
-		moves, err := Plan(c.view, c.wish)
+		moves, err := Plan(c.view, c.req)
 		var got []string
 		for _, m := range moves {
 			got = append(got, fmt.Sprintf("%s %v -> %v", m, m.From, m.To))
 		}
 		if text := strings.Join(got, "; "); err != nil || text != c.want {
-			t.Errorf("%s: of %v, %+v came %q, %v; want %q", c.name, c.view.Partitions, c.wish, text, err, c.want)
+			t.Errorf("%s: of %v, %+v came %q, %v; want %q", c.name, c.view.Partitions, c.req, text, err, c.want)
 		}
 	}
 }
 
-func TestAWishThatCannotBeIsRefused(t *testing.T) {
+func TestPlan_RejectsImpossibleRequests(t *testing.T) {
 	offline := view(3, []int32{0, 1})
 	offline.Partitions[0].Leader = -1
 	strict := view(3, []int32{0, 1, 2})
@@ -81,38 +81,38 @@ func TestAWishThatCannotBeIsRefused(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		view cluster.View
-		wish Wish
+		req  Request
 		want string
 		// unready says that the cluster is the reason, and not who typed the command.
 		unready bool
 	}{
-		{"no broker has that number", view(3, []int32{0, 1, 2}), Wish{Remove: []int32{7}}, "broker 7 is not in the cluster, and no replica is assigned to it; there are [0 1 2]", false},
-		{"too few brokers are left", view(3, []int32{0, 1, 2}), Wish{Remove: []int32{2}}, "needs 3 brokers, and 2 are left", false},
-		{"a broker that is not there", view(3, []int32{0}), Wish{To: []int32{7}}, "broker 7 is not in the cluster", false},
-		{"a topic that is not there", view(3, []int32{0}), Wish{Topics: []string{"x"}, Replicas: 1}, "no such topic", false},
-		{"fewer replicas than a write takes", strict, Wish{Replicas: 1}, "needs 2 replicas in sync for a write, and would have 1", false},
-		{"a partition without a leader", offline, Wish{Remove: []int32{0}}, "has no leader", true},
-		{"a broker that has lost its session", view(2, []int32{0, 1}), Wish{To: []int32{0, 2}, Declared: []int32{0, 1, 2}}, "broker 2 is not in the cluster now: ops status", true},
-		{"an empty broker that is away", view(2, []int32{0, 1}), Wish{Remove: []int32{2}, Declared: []int32{0, 1, 2}}, "broker 2 is not in the cluster, and no replica", true},
-		{"too few brokers, as one is away", view(2, []int32{0, 1, 2}), Wish{Replicas: 3, Declared: []int32{0, 1, 2}}, "not in the cluster now: [2]", true},
+		{"no broker has that number", view(3, []int32{0, 1, 2}), Request{Remove: []int32{7}}, "broker 7 is not in the cluster, and no replica is assigned to it; there are [0 1 2]", false},
+		{"too few brokers are left", view(3, []int32{0, 1, 2}), Request{Remove: []int32{2}}, "needs 3 brokers, and 2 are left", false},
+		{"a broker that is not there", view(3, []int32{0}), Request{To: []int32{7}}, "broker 7 is not in the cluster", false},
+		{"a topic that is not there", view(3, []int32{0}), Request{Topics: []string{"x"}, Replicas: 1}, "no such topic", false},
+		{"fewer replicas than a write takes", strict, Request{Replicas: 1}, "needs 2 replicas in sync for a write, and would have 1", false},
+		{"a partition without a leader", offline, Request{Remove: []int32{0}}, "has no leader", true},
+		{"a broker that has lost its session", view(2, []int32{0, 1}), Request{To: []int32{0, 2}, Declared: []int32{0, 1, 2}}, "broker 2 is not in the cluster now: ops status", true},
+		{"an empty broker that is away", view(2, []int32{0, 1}), Request{Remove: []int32{2}, Declared: []int32{0, 1, 2}}, "broker 2 is not in the cluster, and no replica", true},
+		{"too few brokers, as one is away", view(2, []int32{0, 1, 2}), Request{Replicas: 3, Declared: []int32{0, 1, 2}}, "not in the cluster now: [2]", true},
 	} {
-		if _, err := Plan(c.view, c.wish); err == nil || !strings.Contains(err.Error(), c.want) || errors.As(err, new(Unready)) != c.unready {
+		if _, err := Plan(c.view, c.req); err == nil || !strings.Contains(err.Error(), c.want) || errors.As(err, new(Unready)) != c.unready {
 			t.Errorf("%s: got %v, want %q, unready %t", c.name, err, c.want, c.unready)
 		}
 	}
 }
 
-func TestOneReplicaTakesWritesSinceKafka37(t *testing.T) {
+func TestPlan_AllowsReplicasBelowMinISRSinceKafka37(t *testing.T) {
 	v := view(3, []int32{0, 1, 2})
 	v.Partitions[0].MinISR = 2
 	today, _ := kafka.LookUp("3.9.2")
-	if moves, err := Plan(v, Wish{Replicas: 1, Kafka: today}); err != nil || len(moves) != 1 {
+	if moves, err := Plan(v, Request{Replicas: 1, Kafka: today}); err != nil || len(moves) != 1 {
 		t.Errorf("got %v, %v; want one move", moves, err)
 	}
 }
 
 // Whatever is wished for, the outcome is what was asked, and a second plan is empty.
-func TestAPlanIsWhatWasAskedForAndThenNothing(t *testing.T) {
+func TestPlan_IsCorrectAndIdempotent(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 300 {
 		n := 2 + random.IntN(5)
@@ -124,7 +124,7 @@ func TestAPlanIsWhatWasAskedForAndThenNothing(t *testing.T) {
 			}
 			v.Partitions = append(v.Partitions, cluster.Partition{Topic: "t", ID: int32(i), Leader: replicas[0], Replicas: replicas, ISR: replicas})
 		}
-		w := Wish{Replicas: 1 + random.IntN(n)}
+		w := Request{Replicas: 1 + random.IntN(n)}
 		if random.IntN(2) == 0 {
 			for id := range int32(n) {
 				w.To = append(w.To, id)

@@ -98,7 +98,7 @@ func toDeadBroker(t *testing.T, listings int, original int32) (*connect.Session,
 
 func TestDeadBroker(t *testing.T) {
 	moves := []Move{{Topic: "t", From: []int32{1}, To: []int32{2}}}
-	cancellations := asked[*sarama.AlterPartitionReassignmentsRequest]
+	cancellations := countRequests[*sarama.AlterPartitionReassignmentsRequest]
 	t.Run("resume cancels and keeps its throttle on record", func(t *testing.T) {
 		s, server := toDeadBroker(t, 2, 1)
 		s.Cluster.Kafka.Brokers["node2"] = 2

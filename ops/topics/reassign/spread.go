@@ -11,12 +11,12 @@ import (
 type allowed func(topic string, from, to int32) bool
 
 // step gives something of these topics on where two brokers differ by more than one, as far as it may.
-type step func(among []*ofTopic, count map[int32]int, may allowed) bool
+type step func(among []*topicLayout, count map[int32]int, may allowed) bool
 
 // evenOf has a step made until no two brokers differ by more than one in what they have
 // of a topic.
-func evenOf(one *ofTopic, t tally, more step) {
-	for more([]*ofTopic{one}, t.of[one.name], func(string, int32, int32) bool { return true }) {
+func evenTopic(one *topicLayout, t tally, more step) {
+	for more([]*topicLayout{one}, t.of[one.name], func(string, int32, int32) bool { return true }) {
 	}
 }
 
@@ -24,31 +24,33 @@ func evenOf(one *ofTopic, t tally, more step) {
 // stays even.
 func (l *layout) even(t tally, more step) {
 	for _, one := range l.topics {
-		evenOf(one, t, more)
+		evenTopic(one, t, more)
 	}
 	for more(l.topics, t.all, func(topic string, from, to int32) bool { return t.of[topic][from] > t.of[topic][to] }) {
 	}
 }
 
 // spread moves replicas from full brokers to empty ones.
-func (l *layout) spread() { l.even(l.replicas, l.pass) }
+func (l *layout) spread() { l.even(l.replicas, l.replicaStep) }
 
 // spreadRacks moves replicas that share a rack to racks that have fewer of the partition.
 func (l *layout) spreadRacks() {
 	for _, p := range l.parts {
-		for l.parted(p) {
+		for l.moveToBetterRack(p) {
 		}
 	}
 }
 
 // parted moves one such replica, the preferred leader last; false where none is better
 // off elsewhere.
-func (l *layout) parted(p *part) bool {
+func (l *layout) moveToBetterRack(p *part) bool {
 	for _, out := range slices.Backward(p.to) {
 		rest := &part{Partition: p.Partition, to: slices.DeleteFunc(slices.Clone(p.to), func(id int32) bool { return id == out })}
-		better := func(id int32) bool { return !slices.Contains(p.to, id) && l.crowd(rest, id) < l.crowd(rest, out) }
+		better := func(id int32) bool {
+			return !slices.Contains(p.to, id) && l.rackPeers(rest, id) < l.rackPeers(rest, out)
+		}
 		if slices.ContainsFunc(l.targets, better) {
-			l.swap(p, out, l.least(l.replicas, p.Topic, better))
+			l.swap(p, out, l.leastLoaded(l.replicas, p.Topic, better))
 			return true
 		}
 	}
@@ -57,21 +59,21 @@ func (l *layout) parted(p *part) bool {
 
 // crowds says that a swap would put more replicas of the partition into one rack.
 func (l *layout) crowds(p *part, out, in int32) bool {
-	shared := l.crowd(p, in)
+	shared := l.rackPeers(p, in)
 	if l.racks[in] != "" && l.racks[in] == l.racks[out] {
 		shared-- // which goes
 	}
-	return shared > l.crowd(p, out)
+	return shared > l.rackPeers(p, out)
 }
 
 // spreadLeads makes others the first replica. No data moves for it.
-func (l *layout) spreadLeads() { l.even(l.leads, l.hand) }
+func (l *layout) spreadLeads() { l.even(l.leads, l.leaderStep) }
 
 // spreadLost does so for the topics that lose a preferred leader with a broker.
 func (l *layout) spreadLost() {
 	for _, p := range l.parts {
 		if !slices.Contains(l.targets, p.from[0]) {
-			evenOf(l.of[p.Topic], l.leads, l.hand)
+			evenTopic(l.of[p.Topic], l.leads, l.leaderStep)
 		}
 	}
 }
@@ -84,7 +86,7 @@ func (l *layout) fullest(count map[int32]int) []int32 {
 }
 
 // pass moves one replica to a broker that has at least two fewer.
-func (l *layout) pass(among []*ofTopic, count map[int32]int, may allowed) bool {
+func (l *layout) replicaStep(among []*topicLayout, count map[int32]int, may allowed) bool {
 	byCount := l.fullest(count)
 	for _, full := range byCount {
 		for _, empty := range slices.Backward(byCount) {
@@ -92,7 +94,7 @@ func (l *layout) pass(among []*ofTopic, count map[int32]int, may allowed) bool {
 				break
 			}
 			for _, t := range among {
-				if may(t.name, full, empty) && l.passOf(t, pair{full, empty}) {
+				if may(t.name, full, empty) && l.moveTopicReplica(t, pair{full, empty}) {
 					return true
 				}
 			}
@@ -102,30 +104,30 @@ func (l *layout) pass(among []*ofTopic, count map[int32]int, may allowed) bool {
 }
 
 // passOf moves one replica of a topic.
-func (l *layout) passOf(t *ofTopic, way pair) bool {
-	if t.stuck[way] {
+func (l *layout) moveTopicReplica(t *topicLayout, route pair) bool {
+	if t.stuck[route] {
 		return false
 	}
 	for _, p := range t.parts {
-		if l.passes(p, way) {
-			l.swap(p, way.from, way.to)
+		if l.canSwap(p, route) {
+			l.swap(p, route.from, route.to)
 			return true
 		}
 	}
-	t.stuck[way] = true
+	t.stuck[route] = true
 	return false
 }
 
 // passes says that a partition can move a replica, and crowds no rack by that.
-func (l *layout) passes(p *part, way pair) bool {
-	return slices.Contains(p.to, way.from) && !slices.Contains(p.to, way.to) && !l.crowds(p, way.from, way.to)
+func (l *layout) canSwap(p *part, route pair) bool {
+	return slices.Contains(p.to, route.from) && !slices.Contains(p.to, route.to) && !l.crowds(p, route.from, route.to)
 }
 
 func (l *layout) swap(p *part, out, in int32) {
 	p.to = slices.Clone(p.to)
 	at := slices.Index(p.to, out)
 	p.to[at] = in
-	maps.DeleteFunc(l.of[p.Topic].stuck, func(way pair, _ bool) bool { return l.passes(p, way) })
+	maps.DeleteFunc(l.of[p.Topic].stuck, func(route pair, _ bool) bool { return l.canSwap(p, route) })
 	l.replicas.add(p.Topic, out, -1)
 	l.replicas.add(p.Topic, in, 1)
 	if at == 0 {
@@ -136,14 +138,14 @@ func (l *layout) swap(p *part, out, in int32) {
 
 // hand gives one lead to a broker that has at least two fewer. Where the two share no
 // partition, others between them give one on for each that they get.
-func (l *layout) hand(among []*ofTopic, count map[int32]int, may allowed) bool {
+func (l *layout) leaderStep(among []*topicLayout, count map[int32]int, may allowed) bool {
 	byCount := l.fullest(count)
-	for _, most := range byCount {
-		if count[most]-count[byCount[len(byCount)-1]] <= 1 {
+	for _, first := range byCount {
+		if count[first]-count[byCount[len(byCount)-1]] <= 1 {
 			return false
 		}
-		by := map[int32]*part{most: nil} // the partition by which a broker gets one
-		for reached := []int32{most}; len(reached) > 0; reached = reached[1:] {
+		by := map[int32]*part{first: nil} // the partition by which a broker gets one
+		for reached := []int32{first}; len(reached) > 0; reached = reached[1:] {
 			at := reached[0]
 			for p := range led(among, at) {
 				for _, id := range p.to[1:] {
@@ -151,8 +153,8 @@ func (l *layout) hand(among []*ofTopic, count map[int32]int, may allowed) bool {
 						continue
 					}
 					by[id] = p
-					if count[most]-count[id] > 1 {
-						l.giveOn(by, id, most)
+					if count[first]-count[id] > 1 {
+						l.shiftLeaders(by, id, first)
 						return true
 					}
 					reached = append(reached, id)
@@ -164,7 +166,7 @@ func (l *layout) hand(among []*ofTopic, count map[int32]int, may allowed) bool {
 }
 
 // led yields the partitions whose first replica a broker has.
-func led(among []*ofTopic, by int32) iter.Seq[*part] {
+func led(among []*topicLayout, by int32) iter.Seq[*part] {
 	return func(yield func(*part) bool) {
 		for _, t := range among {
 			for _, p := range t.parts {
@@ -178,8 +180,8 @@ func led(among []*ofTopic, by int32) iter.Seq[*part] {
 
 // giveOn makes each broker on the way from most to last the leader of the partition by
 // which it was reached.
-func (l *layout) giveOn(by map[int32]*part, last, most int32) {
-	for last != most {
+func (l *layout) shiftLeaders(by map[int32]*part, last, first int32) {
+	for last != first {
 		p := by[last]
 		before := p.to[0]
 		l.leads.add(p.Topic, before, -1)

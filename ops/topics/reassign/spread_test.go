@@ -12,12 +12,12 @@ import (
 // What --to evens out is what verify looks at: each topic by itself, so that every broker
 // leads some of each that has enough partitions. All topics together are as even as that
 // allows.
-func TestEveryTopicIsSpreadOverTheBrokers(t *testing.T) {
+func TestPlan_BalancesEachTopic(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	for round := range 200 {
 		n := 2 + random.IntN(5)
 		v := view(n)
-		w := Wish{}
+		w := Request{}
 		for id := range int32(n) {
 			w.To = append(w.To, id)
 		}

@@ -56,7 +56,7 @@ func throttles(moves []Move, rate int64, registered map[int32]string) []Throttle
 	}
 	var all []Throttle
 	for _, id := range slices.Sorted(maps.Keys(brokers)) {
-		if _, is := registered[id]; is {
+		if _, ok := registered[id]; ok {
 			value := strconv.FormatInt(rate, 10)
 			all = append(all, Throttle{Broker: id, Name: broker.LeaderRate, Value: value}, Throttle{Broker: id, Name: broker.FollowerRate, Value: value})
 		}
@@ -70,7 +70,7 @@ func throttles(moves []Move, rate int64, registered map[int32]string) []Throttle
 }
 
 // now returns a subject's own throttles, by name, as far as group has them.
-func now(ctx context.Context, s *connect.Session, group []Throttle) (map[string]string, error) {
+func currentValues(ctx context.Context, s *connect.Session, group []Throttle) (map[string]string, error) {
 	own, names := "broker", make([]string, len(group))
 	if group[0].Topic != "" {
 		own = "topic"
@@ -79,19 +79,19 @@ func now(ctx context.Context, s *connect.Session, group []Throttle) (map[string]
 		names[i] = t.Name
 	}
 	found, err := config.Get(ctx, s, group[0].subject(), names...)
-	made := map[string]string{}
+	values := map[string]string{}
 	for _, one := range found {
 		if one.Source == own && one.Value != "" {
-			made[one.Name] = one.Value
+			values[one.Name] = one.Value
 		}
 	}
-	return made, err
+	return values, err
 }
 
 // current is like now, but retries on errors.
 func current(ctx context.Context, s *connect.Session, group []Throttle) (values map[string]string, err error) {
 	err = rollout.Wait(ctx, timeout.Of(ctx, settleTimeout), func(ctx context.Context) error {
-		if values, err = now(ctx, s, group); topicDeleted(err) {
+		if values, err = currentValues(ctx, s, group); topicDeleted(err) {
 			return nil
 		}
 		return err

@@ -32,14 +32,14 @@ func each(all []Throttle, do func(group []Throttle) error) (left []Throttle, err
 
 // toldTimeout bounds the wait until a broker tells its settings as they were changed:
 // it learns of a change from ZooKeeper, or from the controller, a moment later.
-const toldTimeout = 15 * time.Second
+const propagationTimeout = 15 * time.Second
 
 // told waits until brokers report throttles as they were set, or as removed. A run that asked
 // sooner would leave a throttle that it had just set, or mistake one that it had just removed
 // for another tool's.
-func told(ctx context.Context, s *connect.Session, group []Throttle, set bool) error {
-	return rollout.Wait(ctx, timeout.Of(ctx, toldTimeout), func(ctx context.Context) error {
-		made, err := now(ctx, s, group)
+func awaitPropagation(ctx context.Context, s *connect.Session, group []Throttle, set bool) error {
+	return rollout.Wait(ctx, timeout.Of(ctx, propagationTimeout), func(ctx context.Context) error {
+		values, err := currentValues(ctx, s, group)
 		if topicDeleted(err) {
 			return backoff.Permanent(err)
 		}
@@ -47,8 +47,8 @@ func told(ctx context.Context, s *connect.Session, group []Throttle, set bool) e
 			return err
 		}
 		for _, t := range group {
-			if (made[t.Name] == t.Value) != set {
-				return fmt.Errorf("%s is still reported as %q", t, made[t.Name])
+			if (values[t.Name] == t.Value) != set {
+				return fmt.Errorf("%s is still reported as %q", t, values[t.Name])
 			}
 		}
 		return nil
@@ -88,7 +88,7 @@ func setGroup(ctx context.Context, s *connect.Session, group []Throttle) error {
 	if err != nil {
 		return err
 	}
-	return told(ctx, s, group, true)
+	return awaitPropagation(ctx, s, group, true)
 }
 
 // release removes throttles and cordons of the run. Settings that cannot be removed now stay on record for a later run. A
@@ -135,11 +135,11 @@ func remove(ctx context.Context, s *connect.Session, all []Throttle) (left []Thr
 
 // removeOf takes away those of one subject that are still as they were set.
 func removeOf(ctx context.Context, s *connect.Session, group []Throttle) error {
-	made, err := now(ctx, s, group)
+	values, err := currentValues(ctx, s, group)
 	if err != nil {
 		return err
 	}
-	ours := slices.DeleteFunc(slices.Clone(group), func(t Throttle) bool { return made[t.Name] != t.Value })
+	ours := slices.DeleteFunc(slices.Clone(group), func(t Throttle) bool { return values[t.Name] != t.Value })
 	if len(ours) == 0 {
 		return nil
 	}
@@ -150,5 +150,5 @@ func removeOf(ctx context.Context, s *connect.Session, group []Throttle) error {
 	if err := config.Alter(ctx, s, group[0].subject(), change, false); err != nil {
 		return err
 	}
-	return told(ctx, s, ours, false)
+	return awaitPropagation(ctx, s, ours, false)
 }

@@ -12,7 +12,7 @@ import (
 
 // Leaders are throttled for all replicas there are, followers for the new ones
 // alone; brokers that are gone are not told; what moves no data is not throttled.
-func TestThrottlesAreThoseOfTheMovesAlone(t *testing.T) {
+func TestThrottles_CoverOnlyMovingReplicas(t *testing.T) {
 	moves := []Move{
 		{Topic: "t", ID: 0, From: []int32{0, 1}, To: []int32{1, 2}},
 		{Topic: "t", ID: 1, From: []int32{9}, To: []int32{0}},
@@ -31,7 +31,7 @@ func TestThrottlesAreThoseOfTheMovesAlone(t *testing.T) {
 	}
 }
 
-func TestARecordOutlivesItsRunAndIsHeldByOne(t *testing.T) {
+func TestLog_PersistsAndIsExclusive(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "stack")
 	first, left, err := OpenLog(dir)
 	if err != nil || !left.empty() {
@@ -63,7 +63,7 @@ func TestARecordOutlivesItsRunAndIsHeldByOne(t *testing.T) {
 
 // Kafka writes a subject's settings as a whole: two requests at a time, and one is
 // lost.
-func TestThrottlesOfOneSubjectGoInOneRequest(t *testing.T) {
+func TestBySubject_GroupsThrottles(t *testing.T) {
 	all := throttles([]Move{{Topic: "t", From: []int32{0}, To: []int32{0, 1}}}, 5, map[int32]string{0: "", 1: ""})
 	groups := bySubject(all)
 	if len(groups) != 3 {

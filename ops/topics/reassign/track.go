@@ -61,7 +61,7 @@ const (
 
 // gracePeriods is how long a state must last before it is acted on. A completed move looks abandoned until the broker
 // that serves the metadata has caught up with the controller.
-var gracePeriods = map[moveState]time.Duration{targetDown: brokerDownTimeout, abandoned: toldTimeout}
+var gracePeriods = map[moveState]time.Duration{targetDown: brokerDownTimeout, abandoned: propagationTimeout}
 
 func (o observation) state(m Move) moveState {
 	p, exists := m.find(o.view)

@@ -66,8 +66,8 @@ func Show(v cluster.View, moves []Move, sizes map[int32]topic.Disk) Document {
 		if !moves {
 			m = Move{From: p.Replicas, To: p.Replicas}
 		}
-		made := sizes[p.Leader].Partitions[key].Bytes
-		d.Bytes += int64(len(m.Added())) * made
+		replicaBytes := sizes[p.Leader].Partitions[key].Bytes
+		d.Bytes += int64(len(m.Added())) * replicaBytes
 		for _, id := range m.From {
 			of(id).Before++
 			of(id).During++
@@ -79,9 +79,9 @@ func Show(v cluster.View, moves []Move, sizes map[int32]topic.Disk) Document {
 		}
 		for _, id := range m.Added() {
 			of(id).During++
-			of(id).BytesAfter += made
-			sent[p.Leader] += made
-			received[id] += made
+			of(id).BytesAfter += replicaBytes
+			sent[p.Leader] += replicaBytes
+			received[id] += replicaBytes
 			d.busiest = max(d.busiest, sent[p.Leader], received[id])
 		}
 		for _, id := range m.To {
@@ -137,7 +137,7 @@ func writeBoth(w io.Writer, moves, loads table.Table, bytes int64) error {
 }
 
 // WriteLevel writes what brokers have before and after the moves, and how long those take at a rate of bytes a second.
-func WriteLevel(w io.Writer, d Document, rate int64, style table.Style) error {
+func WriteRebalance(w io.Writer, d Document, rate int64, style table.Style) error {
 	t := table.Table{Style: style}
 	t.Head("BROKER", "DATA", "AFTER", "DISK", "USED", "AFTER", "REPLICAS", "AFTER", "SHOULD LEAD", "AFTER")
 	for _, l := range d.Brokers {

@@ -19,10 +19,10 @@ import (
 
 // silence is the time without a record after which the leader is asked for the last offset: a
 // fetch that finds records takes milliseconds.
-const silence = 250 * time.Millisecond
+const idleInterval = 250 * time.Millisecond
 
 // Stretch is a partition's records from one offset up to, not including, another.
-type Stretch struct {
+type Range struct {
 	Topic     string
 	Partition int32
 	From, To  int64
@@ -42,7 +42,7 @@ func (e *OpenError) Error() string {
 // Follower reads on from the beginning of a stretch, beyond its end too. Its functions
 // are called by one goroutine.
 type Follower struct {
-	Stretch
+	Range
 	// Each is given the committed records in order.
 	Each func(*sarama.ConsumerMessage)
 	// Complete is called once all of the stretch was given.
@@ -53,16 +53,16 @@ type Follower struct {
 }
 
 // following is a run of a Follower.
-type following struct {
+type followerRun struct {
 	Follower
 	client   sarama.Client
 	next     int64 // the offset after the last record
 	complete bool
-	asking   bool
-	answers  chan answer
+	checking bool
+	results  chan checkResult
 }
 
-type answer struct {
+type checkResult struct {
 	ahead fetch.Ahead
 	err   error
 }
@@ -77,36 +77,36 @@ func (f Follower) Run(ctx context.Context, client sarama.Client, consumer sarama
 		return err
 	}
 	defer pc.AsyncClose() // one whose broker is dead would take its time
-	run := &following{Follower: f, client: client, next: f.From, answers: make(chan answer, 1)}
+	run := &followerRun{Follower: f, client: client, next: f.From, results: make(chan checkResult, 1)}
 	run.reached(f.From)
 	return run.loop(ctx, pc)
 }
 
-func (f *following) loop(ctx context.Context, pc sarama.PartitionConsumer) error {
-	quiet := time.NewTimer(silence)
-	defer quiet.Stop()
+func (f *followerRun) loop(ctx context.Context, pc sarama.PartitionConsumer) error {
+	idle := time.NewTimer(idleInterval)
+	defer idle.Stop()
 	for {
 		select {
 		case m, open := <-pc.Messages():
 			if !open {
-				return ended(pc)
+				return finalError(pc)
 			}
 			f.Each(m)
 			f.reached(m.Offset + 1)
-			quiet.Reset(silence)
+			idle.Reset(idleInterval)
 		case err, open := <-pc.Errors():
 			if open {
 				f.Trouble(err.Err)
 			}
-		case <-quiet.C:
-			if !f.complete && !f.asking {
-				f.asking = true
-				go f.ask(ctx, f.next)
+		case <-idle.C:
+			if !f.complete && !f.checking {
+				f.checking = true
+				go f.checkRemaining(ctx, f.next)
 			}
-		case a := <-f.answers:
-			f.asking = false
-			f.hear(a)
-			quiet.Reset(silence)
+		case a := <-f.results:
+			f.checking = false
+			f.handleResult(a)
+			idle.Reset(idleInterval)
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -114,7 +114,7 @@ func (f *following) loop(ctx context.Context, pc sarama.PartitionConsumer) error
 }
 
 // ended returns the reason why a partition is not read further.
-func ended(pc sarama.PartitionConsumer) error {
+func finalError(pc sarama.PartitionConsumer) error {
 	last := errors.New("the reader stopped")
 	for err := range pc.Errors() {
 		last = err.Err
@@ -123,7 +123,7 @@ func ended(pc sarama.PartitionConsumer) error {
 }
 
 // reached notes that all before an offset was given.
-func (f *following) reached(next int64) {
+func (f *followerRun) reached(next int64) {
 	f.next = max(f.next, next)
 	if !f.complete && f.next >= f.To {
 		f.complete = true
@@ -132,19 +132,19 @@ func (f *following) reached(next int64) {
 }
 
 // ask asks the leader, and looks up the leader again if it does not answer.
-func (f *following) ask(ctx context.Context, from int64) {
+func (f *followerRun) checkRemaining(ctx context.Context, from int64) {
 	ahead, err := timeout.Bounded(ctx, func() (fetch.Ahead, error) {
-		return fetch.Look(ctx, f.client, f.Topic, f.Partition, from, f.To)
+		return fetch.Peek(ctx, f.client, f.Topic, f.Partition, from, f.To)
 	})
 	if err != nil && ctx.Err() == nil {
 		_, _ = timeout.Bounded(ctx, func() (struct{}, error) { return struct{}{}, f.client.RefreshMetadata(f.Topic) })
 	}
-	f.answers <- answer{ahead, err}
+	f.results <- checkResult{ahead, err}
 }
 
 // hear takes an answer. An error is no trouble by itself: the reader has its own where
 // it is in any.
-func (f *following) hear(a answer) {
+func (f *followerRun) handleResult(a checkResult) {
 	switch {
 	case a.err != nil:
 	case a.ahead.Open && a.ahead.Next >= f.next:

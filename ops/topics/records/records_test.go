@@ -33,12 +33,12 @@ func marker(offset int64, kind byte) fetchtest.Batch {
 	return b
 }
 
-func given(b fetchtest.Batch) fetchtest.Batch {
+func transactional(b fetchtest.Batch) fetchtest.Batch {
 	b.Attributes, b.Producer = fetchtest.Transactional, 5
 	return b
 }
 
-func TestAStretchIsReadToItsEndOrItsReaderSaysWhatIsLeft(t *testing.T) {
+func TestRead_CompletesOrReportsRemainder(t *testing.T) {
 	all := recordstest.Values(4, 10) // offsets 0 to 39
 	for _, c := range []struct {
 		name string
@@ -53,10 +53,10 @@ func TestAStretchIsReadToItsEndOrItsReaderSaysWhatIsLeft(t *testing.T) {
 			recordstest.Log{Batches: all, End: 40, Pause: 2500 * time.Millisecond, PauseAt: 20}, 40, 40, ""},
 		{"a marker at the end", recordstest.Log{Batches: append(recordstest.Values(4, 10), marker(40, 1)), End: 41}, 41, 40, ""},
 		{"a transaction that was given up",
-			recordstest.Log{Batches: append(recordstest.Values(3, 10), given(fetchtest.Values(30, 1, "a", "b")), marker(32, 0)), End: 33, Aborted: map[int64]int64{5: 30}},
+			recordstest.Log{Batches: append(recordstest.Values(3, 10), transactional(fetchtest.Values(30, 1, "a", "b")), marker(32, 0)), End: 33, Aborted: map[int64]int64{5: 30}},
 			33, 30, ""},
 		{"an end that compaction left without records", recordstest.Log{Batches: all[:2], End: 40}, 40, 20, ""},
-		{"an open transaction", recordstest.Log{Batches: append(recordstest.Values(3, 10), given(fetchtest.Values(30, 1, "a"))), End: 40, Stable: 30}, 40, 30,
+		{"an open transaction", recordstest.Log{Batches: append(recordstest.Values(3, 10), transactional(fetchtest.Values(30, 1, "a"))), End: 40, Stable: 30}, 40, 30,
 			"t-0 was read up to offset 30 of 40: context deadline exceeded: a transaction is open at offset 30: the 10 offsets from there on cannot be read before it ends"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -68,7 +68,7 @@ func TestAStretchIsReadToItsEndOrItsReaderSaysWhatIsLeft(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), limit)
 			defer cancel()
 			read, next := 0, int64(0)
-			err := Stretch{recordstest.Topic, 0, 0, c.to}.Read(ctx, clientOf(t, c.log), func(m *sarama.ConsumerMessage) {
+			err := Range{recordstest.Topic, 0, 0, c.to}.Read(ctx, clientOf(t, c.log), func(m *sarama.ConsumerMessage) {
 				if m.Offset != next {
 					t.Errorf("offset %d came, want %d", m.Offset, next)
 				}

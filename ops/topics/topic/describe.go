@@ -61,17 +61,17 @@ func Describe(ctx context.Context, s *connect.Session, name string) (Description
 		return Description{}, view.NoTopic(name)
 	}
 	d := Description{Name: name, Internal: Internal(name)}
-	sizes, silent := Sizes(ctx, s, view.Brokers)
+	sizes, sizeErrs := Sizes(ctx, s, view.Brokers)
 	earliest, _ := Offsets(ctx, s, view, partitions, Earliest)
 	latest, failed := Offsets(ctx, s, view, partitions, Latest)
-	d.Problems = problems(s.Cluster, view, silent)
+	d.Problems = problems(s.Cluster, view, sizeErrs)
 	if d.Config, err = Config(ctx, s, view, name); err != nil {
 		d.Problems = append(d.Problems, err.Error())
 	}
 	for _, p := range partitions {
 		at := Partition{p.Topic, p.ID}
 		state := State{ID: p.ID, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR,
-			Earliest: or(earliest, at), Latest: or(latest, at)}
+			Earliest: offsetOrUnknown(earliest, at), Latest: offsetOrUnknown(latest, at)}
 		if p.Offline() {
 			state.Electable = p.Electable()
 		}
@@ -87,8 +87,8 @@ func Describe(ctx context.Context, s *connect.Session, name string) (Description
 	return d, nil
 }
 
-func or(offsets map[Partition]int64, at Partition) int64 {
-	if n, told := offsets[at]; told {
+func offsetOrUnknown(offsets map[Partition]int64, at Partition) int64 {
+	if n, ok := offsets[at]; ok {
 		return n
 	}
 	return -1
@@ -106,11 +106,11 @@ func (d *Description) compare(declared []inventory.Topic) {
 	}
 	d.Declared = true
 	want := kafka.Topic{Name: declared[i].Name, Partitions: declared[i].Partitions, ReplicationFactor: declared[i].ReplicationFactor, Config: declared[i].Config}
-	is := kafka.Topic{Name: d.Name, Partitions: int32(len(d.Partitions)), ReplicationFactor: int16(d.ReplicationFactor), Config: d.Config}
+	actual := kafka.Topic{Name: d.Name, Partitions: int32(len(d.Partitions)), ReplicationFactor: int16(d.ReplicationFactor), Config: d.Config}
 	if d.Config == nil {
-		is.Config = want.Config // not told, which is said elsewhere
+		actual.Config = want.Config // not told, which is said elsewhere
 	}
-	for _, one := range kafka.Drift(want, is) {
+	for _, one := range kafka.Drift(want, actual) {
 		d.Drift = append(d.Drift, fmt.Sprintf("%s; declared: %s", one.Found, one.Expected))
 	}
 }
@@ -118,12 +118,12 @@ func (d *Description) compare(declared []inventory.Topic) {
 // Config returns the settings that were made for a topic; defaults are not among
 // them.
 func Config(ctx context.Context, s *connect.Session, view cluster.View, name string) (map[string]string, error) {
-	return connect.AskAny(ctx, s, view.Brokers, func(b *sarama.Broker) (map[string]string, error) {
-		made, err := broker.Made(b, name)
+	return connect.QueryAny(ctx, s, view.Brokers, func(b *sarama.Broker) (map[string]string, error) {
+		overrides, err := broker.TopicOverrides(b, name)
 		if err != nil {
 			return nil, err
 		}
-		return made[0], nil
+		return overrides[0], nil
 	})
 }
 

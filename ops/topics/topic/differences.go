@@ -10,18 +10,18 @@ import (
 
 // Differences says what a change makes of a topic, a line each: what it is, and
 // what it will be.
-func Differences(want, is kafka.Topic) []string {
+func Differences(want, current kafka.Topic) []string {
 	var lines []string
-	if want.Partitions != is.Partitions {
-		lines = append(lines, fmt.Sprintf("partitions: %d -> %d", is.Partitions, want.Partitions))
+	if want.Partitions != current.Partitions {
+		lines = append(lines, fmt.Sprintf("partitions: %d -> %d", current.Partitions, want.Partitions))
 	}
-	keys := maps.Clone(is.Config)
+	keys := maps.Clone(current.Config)
 	if keys == nil {
 		keys = map[string]string{}
 	}
 	maps.Copy(keys, want.Config)
 	for _, k := range slices.Sorted(maps.Keys(keys)) {
-		before, had := is.Config[k]
+		before, had := current.Config[k]
 		after, has := want.Config[k]
 		switch {
 		case had && !has:

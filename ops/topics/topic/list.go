@@ -40,7 +40,7 @@ type Summary struct {
 }
 
 // Look lists the topics, sorted; those of Kafka itself only where internal is set.
-func Look(ctx context.Context, s *connect.Session, internal bool) (List, error) {
+func ListAll(ctx context.Context, s *connect.Session, internal bool) (List, error) {
 	view, err := s.View(ctx)
 	if err != nil {
 		return List{}, err
@@ -141,7 +141,7 @@ type Dir struct {
 
 // Sizes asks each broker what it keeps.
 func Sizes(ctx context.Context, s *connect.Session, brokers map[int32]string) (map[int32]Disk, map[int32]error) {
-	return connect.AskAll(ctx, s, brokers, func(_ int32, b *sarama.Broker) (Disk, error) {
+	return connect.QueryAll(ctx, s, brokers, func(_ int32, b *sarama.Broker) (Disk, error) {
 		dirs, err := broker.LogDirs(b)
 		return diskOf(dirs), err
 	})

@@ -20,7 +20,7 @@ const (
 // after a time: -1 where there is none. What could not be told is in failed.
 func Offsets(ctx context.Context, s *connect.Session, view cluster.View, partitions []cluster.Partition, when int64) (map[Partition]int64, map[Partition]error) {
 	offsets, failed := map[Partition]int64{}, map[Partition]error{}
-	leaders, of := map[int32]string{}, map[int32][]cluster.Partition{}
+	leaders, byLeader := map[int32]string{}, map[int32][]cluster.Partition{}
 	for _, p := range partitions {
 		address, known := view.Brokers[p.Leader]
 		if !known {
@@ -28,24 +28,24 @@ func Offsets(ctx context.Context, s *connect.Session, view cluster.View, partiti
 			continue
 		}
 		leaders[p.Leader] = address
-		of[p.Leader] = append(of[p.Leader], p)
+		byLeader[p.Leader] = append(byLeader[p.Leader], p)
 	}
 	version := s.Config().Version
-	answers, silent := connect.AskAll(ctx, s, leaders, func(id int32, b *sarama.Broker) (*sarama.OffsetResponse, error) {
+	responses, errs := connect.QueryAll(ctx, s, leaders, func(id int32, b *sarama.Broker) (*sarama.OffsetResponse, error) {
 		request := sarama.NewOffsetRequest(version)
-		for _, p := range of[id] {
+		for _, p := range byLeader[id] {
 			request.AddBlock(p.Topic, p.ID, when, 1)
 		}
 		return b.GetAvailableOffsets(request)
 	})
-	for id, all := range of {
+	for id, all := range byLeader {
 		for _, p := range all {
 			at := Partition{p.Topic, p.ID}
-			if silent[id] != nil {
+			if errs[id] != nil {
 				failed[at] = fmt.Errorf("its leader, broker %d, does not answer", id)
 				continue
 			}
-			switch block := answers[id].GetBlock(p.Topic, p.ID); {
+			switch block := responses[id].GetBlock(p.Topic, p.ID); {
 			case block == nil:
 				failed[at] = sarama.ErrIncompleteResponse
 			case block.Err != sarama.ErrNoError:

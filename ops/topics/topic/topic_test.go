@@ -14,7 +14,7 @@ import (
 )
 
 // ill returns a cluster whose broker 3 is gone, and where one partition has no leader.
-func ill() (cluster.View, inventory.Cluster) {
+func degradedCluster() (cluster.View, inventory.Cluster) {
 	view := cluster.View{
 		Brokers: map[int32]string{1: "a:9092", 2: "b:9092"},
 		Partitions: []cluster.Partition{
@@ -29,8 +29,8 @@ func ill() (cluster.View, inventory.Cluster) {
 	}
 }
 
-func TestTheListShowsWhatLacksReplicasAndLeaders(t *testing.T) {
-	view, cluster := ill()
+func TestSummaries_CountsUnderReplicatedAndLeaderless(t *testing.T) {
+	view, cluster := degradedCluster()
 	sizes := map[int32]Disk{
 		1: {Partitions: map[Partition]Replica{{"clicks", 0}: {Bytes: 1 << 20}}},
 		2: {Partitions: map[Partition]Replica{{"clicks", 0}: {Bytes: 1 << 20}, {"clicks", 1}: {Bytes: 1 << 10}}},
@@ -47,8 +47,8 @@ func TestTheListShowsWhatLacksReplicasAndLeaders(t *testing.T) {
 	golden.Compare(t, "list.txt", out.String())
 }
 
-func TestBrokersThatSayNothingOrAreGoneAreNamed(t *testing.T) {
-	view, cluster := ill()
+func TestProblems_ListsUnresponsiveAndUnregisteredBrokers(t *testing.T) {
+	view, cluster := degradedCluster()
 	got := problems(cluster, view, map[int32]error{2: errors.New("i/o timeout")})
 	want := []string{"broker 2 does not answer (i/o timeout)", "broker 3 on m-3 is not in the cluster"}
 	if !slices.Equal(got, want) {
@@ -56,7 +56,7 @@ func TestBrokersThatSayNothingOrAreGoneAreNamed(t *testing.T) {
 	}
 }
 
-func TestDifferencesShowBothSides(t *testing.T) {
+func TestDifferences_ShowsOldAndNewValues(t *testing.T) {
 	is := kafka.Topic{Partitions: 3, Config: map[string]string{"retention.ms": "1", "cleanup.policy": "compact", "same": "x"}}
 	want := kafka.Topic{Partitions: 6, Config: map[string]string{"retention.ms": "2", "segment.ms": "5", "same": "x"}}
 	got := Differences(want, is)

@@ -32,8 +32,8 @@ func UncleanLeaders(ctx context.Context, s *connect.Session, admin *cluster.Admi
 	if len(offline) == 0 {
 		return nil, nil
 	}
-	held, _ := admin.Copies(ctx, offline)
-	marks := marksOf(ctx, s, offline)
+	held, _ := admin.ReplicaLogs(ctx, offline)
+	marks := highWatermarks(ctx, s, offline)
 	var leaders []UncleanLeader
 	var errs []error
 	for _, p := range offline {
@@ -54,14 +54,14 @@ func UncleanLeaders(ctx context.Context, s *connect.Session, admin *cluster.Admi
 
 // marksOf reads the high watermarks that electable brokers noted on their machines, by broker.
 // There are none where the data, or the machine, is gone.
-func marksOf(ctx context.Context, s *connect.Session, offline []cluster.Partition) map[int32]map[string]int64 {
+func highWatermarks(ctx context.Context, s *connect.Session, offline []cluster.Partition) map[int32]map[string]int64 {
 	all := map[int32]map[string]int64{}
 	for machine, disk := range s.BrokerDisks() {
 		id := s.Cluster.Kafka.Brokers[machine]
 		if !slices.ContainsFunc(offline, func(p cluster.Partition) bool { return slices.Contains(p.Electable(), id) }) {
 			continue
 		}
-		if marks, err := disk.Marks(ctx); err == nil && len(marks) > 0 {
+		if marks, err := disk.HighWatermarks(ctx); err == nil && len(marks) > 0 {
 			all[id] = marks
 		}
 	}

@@ -2,11 +2,11 @@ package table
 
 // Group puts together what is the same, in the order in which each was met first: what
 // holds for several machines is then said once, with all of them named.
-func Group[T any](all []T, same func(T) string) [][]T {
+func Group[T any](all []T, keyOf func(T) string) [][]T {
 	var groups [][]T
 	at := map[string]int{}
 	for _, one := range all {
-		key := same(one)
+		key := keyOf(one)
 		i, known := at[key]
 		if !known {
 			i = len(groups)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestCellsAreAlignedAndRowsEndWithoutBlanks(t *testing.T) {
+func TestTable_AlignsColumns(t *testing.T) {
 	var out bytes.Buffer
 	tab := Table{Indent: "  "}
 	tab.Head("NAME", "STATE", "SINCE")
@@ -25,7 +25,7 @@ func TestCellsAreAlignedAndRowsEndWithoutBlanks(t *testing.T) {
 	}
 }
 
-func TestTextFromElsewhereCannotMoveTheCursor(t *testing.T) {
+func TestClean_RemovesControlCharacters(t *testing.T) {
 	for in, want := range map[string]string{
 		"plain":                "plain",
 		"two\nlines\r\n":       "two lines",
@@ -41,7 +41,7 @@ func TestTextFromElsewhereCannotMoveTheCursor(t *testing.T) {
 	}
 }
 
-func TestOnlyATerminalGetsColourAndSigns(t *testing.T) {
+func TestStyleOf_PlainWithoutTerminal(t *testing.T) {
 	env := func(string) string { return "en_US.UTF-8" }
 	if got := StyleOf(new(bytes.Buffer), env); got != (Style{}) {
 		t.Errorf("a pipe got %+v", got)
@@ -54,7 +54,7 @@ func TestOnlyATerminalGetsColourAndSigns(t *testing.T) {
 	}
 }
 
-func TestDurationsAndSizesAreReadable(t *testing.T) {
+func TestSecondsAndBytes(t *testing.T) {
 	for in, want := range map[float64]string{0.04: "0.0 s", 59.94: "59.9 s", 600: "10 min", 7300: "2 h", 500000: "6 d"} {
 		if got := Seconds(in); got != want {
 			t.Errorf("Seconds(%v) = %q, want %q", in, got, want)

@@ -29,7 +29,7 @@ func resource(t *testing.T, kind, name, outputs string) drive.Resource {
 	return r
 }
 
-func calm(t *testing.T) []drive.Resource {
+func inSync(t *testing.T) []drive.Resource {
 	return []drive.Resource{
 		resource(t, "Host", "weir-1", `{"cluster": "a", "machine": "weir-1", "machines": {"weir-1": {"files": {}}}}`),
 		resource(t, "Kafka", "kafka", `{"machines": {"weir-1": {}, "weir-2": {}}, "brokers": [{"connection": {"privateKey": "[secret]"}}]}`),
@@ -55,8 +55,8 @@ func drifted(t *testing.T) []drive.Resource {
 	}
 }
 
-func TestTheReport(t *testing.T) {
-	for name, resources := range map[string][]drive.Resource{"calm": calm(t), "drifted": drifted(t)} {
+func TestReport_Golden(t *testing.T) {
+	for name, resources := range map[string][]drive.Resource{"calm": inSync(t), "drifted": drifted(t)} {
 		t.Run(name, func(t *testing.T) {
 			r, err := New("lab", resources)
 			if err != nil {
@@ -81,14 +81,14 @@ func TestTheReport(t *testing.T) {
 	}
 }
 
-func TestAMachineThatCannotBeLookedAtIsNotCalm(t *testing.T) {
+func TestReport_UnreachableMachineCountsAsDrift(t *testing.T) {
 	r, err := New("lab", []drive.Resource{resource(t, "Host", "a", `{"machines": {"a": {"unreachable": "it is off"}}}`)})
 	if err != nil || !r.Drifted || r.Count() != 0 {
 		t.Errorf("got %+v, %v; want it drifted with no difference known", r, err)
 	}
 }
 
-func TestWhatAnUpDoesNotCorrectHasItsOwnCommand(t *testing.T) {
+func TestWriteText_ExplainsDriftThatUpCannotFix(t *testing.T) {
 	for _, c := range []struct{ found, expected, want string }{
 		{"2 replicas", "3", "corrects what differs\n"},
 		{"5 partitions", "2", "corrects what differs, once the stack file declares 5 partitions of topic clicks"},
@@ -109,7 +109,7 @@ func TestWhatAnUpDoesNotCorrectHasItsOwnCommand(t *testing.T) {
 	}
 }
 
-func TestSettingsAreThoseThatAnUpGivesRunningBrokers(t *testing.T) {
+func TestSettings_ReturnsAppliedDynamicConfigs(t *testing.T) {
 	for name, c := range map[string]struct {
 		outputs string
 		want    map[string]string

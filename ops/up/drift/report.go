@@ -143,7 +143,7 @@ func (b *builder) add(r drive.Resource) error {
 	case "Machine":
 		b.container(r, out)
 	case "Topic", "User":
-		b.ofCluster(r, out)
+		b.addClusterResource(r, out)
 	default:
 		b.component(r, out)
 	}
@@ -162,7 +162,7 @@ func (b *builder) container(r drive.Resource, out outputs) {
 }
 
 // ofCluster adds a topic or a user, which are on no machine.
-func (b *builder) ofCluster(r drive.Resource, out outputs) {
+func (b *builder) addClusterResource(r drive.Resource, out outputs) {
 	kind := strings.ToLower(r.Type)
 	add := func(found, expected string) {
 		b.cluster = append(b.cluster, Difference{Component: kind + "s", Kind: kind, Target: r.Name, Found: found, Expected: expected})

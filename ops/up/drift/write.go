@@ -29,7 +29,7 @@ func WriteText(w io.Writer, r Report, style table.Style) error {
 	if out.Len() > 0 {
 		out.WriteString("\n")
 	}
-	out.WriteString(verdict(r, style) + "\n")
+	out.WriteString(summaryLine(r, style) + "\n")
 	_, err := io.WriteString(w, out.String())
 	return err
 }
@@ -61,18 +61,18 @@ func diffLine(line string, style table.Style) string {
 }
 
 // verdict returns the last line, which sums up the report.
-func verdict(r Report, style table.Style) string {
-	silent := 0
+func summaryLine(r Report, style table.Style) string {
+	unreachable := 0
 	for _, m := range r.Machines {
 		if m.Unreachable != "" {
-			silent++
+			unreachable++
 		}
 	}
 	name := "stack " + table.Clean(r.Stack)
-	heals := "bin/ops up --stack " + table.Clean(r.Stack) + " corrects what differs"
+	hint := "bin/ops up --stack " + table.Clean(r.Stack) + " corrects what differs"
 	for _, d := range r.Cluster {
-		if text, ok := strings.CutSuffix(d.Found, " partitions"); ok && d.Kind == "topic" && more(text, d.Expected) {
-			heals += fmt.Sprintf(", once the stack file declares %s partitions of topic %s: Kafka cannot take any away", text, table.Clean(d.Target))
+		if text, ok := strings.CutSuffix(d.Found, " partitions"); ok && d.Kind == "topic" && greater(text, d.Expected) {
+			hint += fmt.Sprintf(", once the stack file declares %s partitions of topic %s: Kafka cannot take any away", text, table.Clean(d.Target))
 		}
 	}
 	undeclared, stay := 0, []string{}
@@ -88,24 +88,24 @@ func verdict(r Report, style table.Style) string {
 		}
 	}
 	if undeclared > 0 && undeclared == r.Count() {
-		heals = strings.Join(stay, "; ")
+		hint = strings.Join(stay, "; ")
 	} else {
-		heals = strings.Join(append([]string{heals}, stay...), "; ")
+		hint = strings.Join(append([]string{hint}, stay...), "; ")
 	}
 	switch n := r.Count(); {
 	case !r.Drifted:
 		return fmt.Sprintf("%s is %s on %s", name, style.Good("as it was last applied"), table.Count(len(r.Machines), "machine"))
 	case n == 0:
-		return fmt.Sprintf("%s: %s", name, style.Bad(table.Count(silent, "machine")+" could not be looked at"))
-	case silent > 0:
-		return fmt.Sprintf("%s: %s, and %s could not be looked at; %s", name, style.Bad(table.Count(n, "difference")), table.Count(silent, "machine"), heals)
+		return fmt.Sprintf("%s: %s", name, style.Bad(table.Count(unreachable, "machine")+" could not be looked at"))
+	case unreachable > 0:
+		return fmt.Sprintf("%s: %s, and %s could not be looked at; %s", name, style.Bad(table.Count(n, "difference")), table.Count(unreachable, "machine"), hint)
 	default:
-		return fmt.Sprintf("%s: %s; %s", name, style.Bad(table.Count(n, "difference")), heals)
+		return fmt.Sprintf("%s: %s; %s", name, style.Bad(table.Count(n, "difference")), hint)
 	}
 }
 
 // more says that a number is above another one.
-func more(text, than string) bool {
+func greater(text, than string) bool {
 	n, err := strconv.Atoi(text)
 	least, err2 := strconv.Atoi(than)
 	return err == nil && err2 == nil && n > least

@@ -41,14 +41,14 @@ func (c *Collector) operation(m apitype.StepEventMetadata) {
 	if !shown || strings.HasPrefix(m.Type, "pulumi:") { // the engine's own: the stack, the provider
 		return
 	}
-	o := Operation{Type: after(m.Type), Name: after(m.URN), Action: action}
+	o := Operation{Type: afterColon(m.Type), Name: afterColon(m.URN), Action: action}
 	if !slices.Contains(c.operations, o) { // a replacement is announced in parts
 		c.operations = append(c.operations, o)
 	}
 }
 
 // after returns the last part of a type, or of a URN.
-func after(text string) string { return text[strings.LastIndexByte(text, ':')+1:] }
+func afterColon(text string) string { return text[strings.LastIndexByte(text, ':')+1:] }
 
 // Document returns the document that Compose makes of the collected events.
 func (c *Collector) Document(stack string, plans []runlog.Entry) Document {
@@ -58,13 +58,13 @@ func (c *Collector) Document(stack string, plans []runlog.Entry) Document {
 }
 
 // Complete completes the commands in what the document says, for example why a machine waits. It leaves the lines of files alone.
-func (d Document) Complete(typed func(string) string) {
+func (d Document) Complete(expand func(string) string) {
 	for i := range d.Resources {
 		r := &d.Resources[i]
-		r.Unknown, r.Note = typed(r.Unknown), typed(r.Note)
+		r.Unknown, r.Note = expand(r.Unknown), expand(r.Note)
 		for j := range r.Machines {
 			m := &r.Machines[j]
-			m.Later, m.Refused, m.Unreachable = typed(m.Later), typed(m.Refused), typed(m.Unreachable)
+			m.Later, m.Refused, m.Unreachable = expand(m.Later), expand(m.Refused), expand(m.Unreachable)
 		}
 	}
 }

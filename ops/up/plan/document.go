@@ -114,7 +114,7 @@ func Compose(stack string, operations []Operation, entries []runlog.Entry) Docum
 		}
 		d.Resources = append(d.Resources, Resource{o.Type, o.Name, o.Action, plan.Unknown, plan.Note, plan.Plan})
 	}
-	d.Away = away(operations, entries)
+	d.Away = unreachableHosts(operations, entries)
 	d.dropUnchanged()
 	d.dropGone()
 	d.dropRenamed()
@@ -126,8 +126,8 @@ func Compose(stack string, operations []Operation, entries []runlog.Entry) Docum
 
 // away returns the machines whose host did not answer, without those that leave and containers that are started.
 // The last entry counts: a machine may answer by a new address, or with a new password.
-func away(operations []Operation, entries []runlog.Entry) (names []string) {
-	silent := map[string]bool{}
+func unreachableHosts(operations []Operation, entries []runlog.Entry) (names []string) {
+	unreachable := map[string]bool{}
 	for _, e := range entries {
 		name, host := strings.CutPrefix(e.Resource, "Host ")
 		leaves := func(o Operation) bool {
@@ -136,10 +136,10 @@ func away(operations []Operation, entries []runlog.Entry) (names []string) {
 		if !host || e.Plan == nil || slices.ContainsFunc(operations, leaves) {
 			continue
 		}
-		silent[name] = slices.ContainsFunc(e.Plan.Machines, func(m fleet.MachinePlan) bool { return m.Unreachable != "" })
+		unreachable[name] = slices.ContainsFunc(e.Plan.Machines, func(m fleet.MachinePlan) bool { return m.Unreachable != "" })
 	}
-	for _, name := range slices.Sorted(maps.Keys(silent)) {
-		if silent[name] {
+	for _, name := range slices.Sorted(maps.Keys(unreachable)) {
+		if unreachable[name] {
 			names = append(names, name)
 		}
 	}
@@ -157,7 +157,7 @@ func planKey(resource string, removal bool) string {
 // because the brokers change, which it does not make.
 func (d *Document) dropUnchanged() {
 	stays := func(r Resource) bool {
-		return r.Type == "User" && r.Action == Change && r.Unknown+r.Note == "" && r.Plan.Empty() && !hidden(r.Machines)
+		return r.Type == "User" && r.Action == Change && r.Unknown+r.Note == "" && r.Plan.Empty() && !stepsUnknown(r.Machines)
 	}
 	if slices.ContainsFunc(d.Resources, func(r Resource) bool { return !stays(r) }) {
 		d.Resources = slices.DeleteFunc(d.Resources, stays)

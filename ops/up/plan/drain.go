@@ -26,7 +26,7 @@ func (d *Drain) text(style table.Style) string {
 	}
 	var out strings.Builder
 	fmt.Fprintf(&out, "ops up first drains broker %s:\n", strings.ReplaceAll(topic.IDs(d.Brokers), " ", ", "))
-	_ = reassign.WriteLevel(&out, d.Plan, d.Throttle, style) // a Builder never fails
+	_ = reassign.WriteRebalance(&out, d.Plan, d.Throttle, style) // a Builder never fails
 	return out.String() + "\n"
 }
 

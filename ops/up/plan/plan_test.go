@@ -75,7 +75,7 @@ func document() Document {
 	return d
 }
 
-func TestADocumentIsShownToPeopleAndPrograms(t *testing.T) {
+func TestDocument_Golden(t *testing.T) {
 	d := document()
 	for name, write := range map[string]func(*bytes.Buffer) error{
 		"plan.txt":        func(b *bytes.Buffer) error { return Write(b, d, table.Style{}, false) },
@@ -100,7 +100,7 @@ func TestADocumentIsShownToPeopleAndPrograms(t *testing.T) {
 	}
 }
 
-func TestWhereNothingChangesThatIsAllThatIsSaid(t *testing.T) {
+func TestWrite_NoChanges(t *testing.T) {
 	var text, object bytes.Buffer
 	d := Compose("demo", nil, []runlog.Entry{entry("Job producer", true, changed("m1"))})
 	if err := Write(&text, d, table.Style{}, false); err != nil || text.String() != "stack demo: nothing to change\n" {
@@ -112,13 +112,13 @@ func TestWhereNothingChangesThatIsAllThatIsSaid(t *testing.T) {
 	}
 }
 
-func TestTheEnginesEventsBecomeOperations(t *testing.T) {
+func TestCollector_ConvertsEventsToOperations(t *testing.T) {
 	pre := func(op apitype.OpType, kind, name string) events.EngineEvent {
 		return events.EngineEvent{EngineEvent: apitype.EngineEvent{ResourcePreEvent: &apitype.ResourcePreEvent{Metadata: apitype.StepEventMetadata{
 			Op: op, Type: kind, URN: "urn:pulumi:demo::weir::" + kind + "::" + name,
 		}}}}
 	}
-	say := func(severity, text string) events.EngineEvent {
+	diagnostic := func(severity, text string) events.EngineEvent {
 		return events.EngineEvent{EngineEvent: apitype.EngineEvent{DiagnosticEvent: &apitype.DiagnosticEvent{Severity: severity, Message: text}}}
 	}
 	var c Collector
@@ -127,7 +127,7 @@ func TestTheEnginesEventsBecomeOperations(t *testing.T) {
 		pre(apitype.OpCreate, "pulumi:pulumi:Stack", "weir-demo"), pre(apitype.OpUpdate, "weir:index:Kafka", "kafka"),
 		pre(apitype.OpCreateReplacement, "weir:index:Topic", "t"), pre(apitype.OpReplace, "weir:index:Topic", "t"), pre(apitype.OpDeleteReplaced, "weir:index:Topic", "t"),
 		pre(apitype.OpDelete, "weir:index:Job", "x"),
-		say("warning", "<{%fg 3%}>b is slow<{%reset%}>\n"), say("warning", "b is slow"), say("warning", "a is slow"), say("info", "no news"),
+		diagnostic("warning", "<{%fg 3%}>b is slow<{%reset%}>\n"), diagnostic("warning", "b is slow"), diagnostic("warning", "a is slow"), diagnostic("info", "no news"),
 	} {
 		c.Event(e)
 	}
@@ -140,7 +140,7 @@ func TestTheEnginesEventsBecomeOperations(t *testing.T) {
 	}
 }
 
-func TestAMachineThatOnlyGotAnotherNameIsNotSaidToBeCleared(t *testing.T) {
+func TestCompose_RenamedMachineIsNotShownAsRemoved(t *testing.T) {
 	claimed := changed("new")
 	claimed.Was = "old"
 	other := changed("old")
@@ -155,7 +155,7 @@ func TestAMachineThatOnlyGotAnotherNameIsNotSaidToBeCleared(t *testing.T) {
 	}
 }
 
-func TestTheLinesOfAFirstInstallationAreShownOnRequest(t *testing.T) {
+func TestWrite_ShowsNewFileContentsOnlyOnRequest(t *testing.T) {
 	file := func(a machine.Action, line string) machine.Step {
 		return machine.Step{Phase: machine.Switch, Action: a, Kind: "file", Target: properties, Diff: "--- a\n+++ b\n@@ -0,0 +1 @@\n+" + line + "\n"}
 	}
@@ -179,7 +179,7 @@ func TestTheLinesOfAFirstInstallationAreShownOnRequest(t *testing.T) {
 	}
 }
 
-func TestAPlanBeginsWithWhatItComesTo(t *testing.T) {
+func TestWrite_StartsWithSummary(t *testing.T) {
 	var text bytes.Buffer
 	if err := Write(&text, document(), table.Style{}, false); err != nil {
 		t.Fatal(err)
@@ -193,7 +193,7 @@ func TestAPlanBeginsWithWhatItComesTo(t *testing.T) {
 	}
 }
 
-func TestAPlanSaysWhereAControllerGoesThatMoves(t *testing.T) {
+func TestWriteSummary_ShowsControllerMove(t *testing.T) {
 	on := func(name string, a machine.Action, unit string) fleet.MachinePlan {
 		return fleet.MachinePlan{Plan: machine.Plan{Machine: name, Steps: []machine.Step{{Phase: machine.Switch, Action: a, Kind: "service", Target: unit}}}}
 	}
@@ -210,7 +210,7 @@ func TestAPlanSaysWhereAControllerGoesThatMoves(t *testing.T) {
 }
 
 // The state may know a cluster of which the machines have nothing any more.
-func TestAClusterThatStartsAgainFromNothingIsNamed(t *testing.T) {
+func TestWriteSummary_NotesFullReinstall(t *testing.T) {
 	machines := func(installed int) (all []fleet.MachinePlan) {
 		for i := range 2 {
 			m := fleet.MachinePlan{Plan: machine.Plan{Machine: fmt.Sprintf("m%d", i)}}
@@ -234,7 +234,7 @@ func TestAClusterThatStartsAgainFromNothingIsNamed(t *testing.T) {
 }
 
 // Why a machine waits can name a command. A file may have the same words.
-func TestCommandsAreCompletedButNotInFiles(t *testing.T) {
+func TestComplete_SkipsFileContents(t *testing.T) {
 	m := fleet.MachinePlan{Plan: machine.Plan{Steps: []machine.Step{{Diff: "ops up"}}}, Later: "ops up"}
 	d := Document{Resources: []Resource{{Plan: fleet.Plan{Machines: []fleet.MachinePlan{m}}}}}
 	d.Complete(func(text string) string { return strings.ReplaceAll(text, "ops up", "ops up --stack demo") })
@@ -243,7 +243,7 @@ func TestCommandsAreCompletedButNotInFiles(t *testing.T) {
 	}
 }
 
-func TestAPlanCallsServersByHandWhatTheyAre(t *testing.T) {
+func TestWriteSummary_DescribesUnmanagedProcesses(t *testing.T) {
 	stops := func(pids ...string) fleet.MachinePlan {
 		m := fleet.MachinePlan{Plan: machine.Plan{Machine: "m" + pids[0]}}
 		for _, pid := range pids {
@@ -261,7 +261,7 @@ func TestAPlanCallsServersByHandWhatTheyAre(t *testing.T) {
 }
 
 // A change in steps says at its head what restarts, and how often.
-func TestAChangeInStepsIsAListAtTheHead(t *testing.T) {
+func TestWriteSummary_ListsStagesOfMultiStepChange(t *testing.T) {
 	steps := entry("Kafka kafka", false, changed("m1"))
 	steps.Plan.Order = fleet.Order{OneByOne: []rollout.Turn{{Machine: "m1"}}, Steps: []string{"restart the brokers", "restart them again"}}
 	d := Compose("demo", []Operation{{"Kafka", "kafka", Change}}, []runlog.Entry{steps})
@@ -277,13 +277,13 @@ func TestAChangeInStepsIsAListAtTheHead(t *testing.T) {
 
 // Who agrees to a change reads what users may do afterwards. The engine announces a change of users who stay as
 // they are, too.
-func TestAPlanInShortListsRightsThatChange(t *testing.T) {
+func TestWriteSummary_ListsACLChanges(t *testing.T) {
 	right := func(target string) fleet.MachinePlan {
 		return fleet.MachinePlan{Plan: machine.Plan{Steps: []machine.Step{{Phase: machine.Switch, Action: machine.Create, Kind: "right", Target: target, Detail: "Write on topic orders"}}}}
 	}
-	silent := fleet.MachinePlan{Unreachable: "no broker answers"}
+	unreachable := fleet.MachinePlan{Unreachable: "no broker answers"}
 	d := Compose("demo", []Operation{{"User", "shop", Change}, {"User", "stays", Change}, {"User", "later", Change}},
-		[]runlog.Entry{entry("User shop", false, right("shop")), entry("User stays", false, fleet.MachinePlan{}), entry("User later", false, silent)})
+		[]runlog.Entry{entry("User shop", false, right("shop")), entry("User stays", false, fleet.MachinePlan{}), entry("User later", false, unreachable)})
 	var text bytes.Buffer
 	if err := WriteSummary(&text, d, table.Style{}); err != nil {
 		t.Fatal(err)
@@ -294,14 +294,14 @@ func TestAPlanInShortListsRightsThatChange(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", text.String(), want)
 	}
 	text.Reset()
-	d = Compose("demo", []Operation{{"User", "later", Change}}, []runlog.Entry{entry("User later", false, silent)})
+	d = Compose("demo", []Operation{{"User", "later", Change}}, []runlog.Entry{entry("User later", false, unreachable)})
 	if err := WriteSummary(&text, d, table.Style{}); err != nil || !strings.HasPrefix(text.String(), "stack demo: what is to change on the cluster is not known") {
 		t.Errorf("of a cluster that does not tell: got %q, %v", text.String(), err)
 	}
 }
 
 // What is posted on a change says all that is on the terminal, and no text ends the block that it is in.
-func TestAPlanIsACommentOnAChange(t *testing.T) {
+func TestWriteMarkdown_EscapesAndTruncates(t *testing.T) {
 	topic := entry("Topic ```", false, fleet.MachinePlan{Plan: machine.Plan{Steps: []machine.Step{{Action: machine.Create, Kind: "topic", Target: strings.Repeat("x", markdownLimit)}}}})
 	d := Compose("demo", []Operation{{"Topic", "```", Create}}, []runlog.Entry{topic})
 	d.Error = "m1 has no flock"

@@ -20,7 +20,7 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 		text := fmt.Sprintf("%s %s %s", w.action(string(r.Action)), r.Type, table.Clean(r.Name))
 		if t := (Document{Resources: []Resource{r}}).Tally(); t.Steps > 0 && len(t.Machines) > 0 {
 			text += fmt.Sprintf(" (%s on %s)", table.Count(t.Steps, "step"), table.Count(len(t.Machines), "machine"))
-		} else if t.Steps == 0 && r.Action == Change && r.Unknown+r.Note == "" && !hidden(r.Machines) {
+		} else if t.Steps == 0 && r.Action == Change && r.Unknown+r.Note == "" && !stepsUnknown(r.Machines) {
 			text += " (only the state changes)"
 		}
 		w.line(1, text)
@@ -62,7 +62,7 @@ func (w *writer) summary(d Document) {
 	counts := map[Action]int{}
 	unknown := false // whether something is to change on the cluster
 	for _, r := range d.Resources {
-		if r.Action == Change && r.untold() {
+		if r.Action == Change && r.clusterUnreachable() {
 			unknown = true
 			continue
 		}
@@ -99,7 +99,7 @@ func (w *writer) summary(d Document) {
 }
 
 // untold reports whether the resource is on the cluster, as a topic is, and the cluster did not answer.
-func (r Resource) untold() bool {
+func (r Resource) clusterUnreachable() bool {
 	return len(r.Machines) == 1 && r.Machines[0].Machine == "" && r.Machines[0].Unreachable != "" && len(r.Machines[0].Steps) == 0
 }
 
@@ -174,14 +174,14 @@ func interruptions(r Resource) (all []Interruption) {
 // once.
 func touched(r Resource, actions ...machine.Action) (all []Interruption) {
 	for _, m := range ordered(r.Plan) {
-		byHand := false
+		unmanaged := false
 		for _, s := range m.Steps {
-			if !slices.Contains(actions, s.Action) || s.Kind == "process" && byHand {
+			if !slices.Contains(actions, s.Action) || s.Kind == "process" && unmanaged {
 				continue
 			}
 			what := s.Target
 			if s.Kind == "process" { // whose number says nothing to people; a machine may have two
-				what, byHand = "what was started by hand", true
+				what, unmanaged = "what was started by hand", true
 			}
 			i := slices.IndexFunc(all, func(i Interruption) bool { return i.Action == s.Action && i.Service == what })
 			if i < 0 {
@@ -196,14 +196,14 @@ func touched(r Resource, actions ...machine.Action) (all []Interruption) {
 // ordered returns the machines in the order in which they change: first those that change at
 // once.
 func ordered(p fleet.Plan) []fleet.MachinePlan {
-	at := func(m fleet.MachinePlan) int { return place(p.Order, m.Machine) }
+	at := func(m fleet.MachinePlan) int { return rollIndex(p.Order, m.Machine) }
 	all := slices.Clone(p.Machines)
 	slices.SortStableFunc(all, func(a, b fleet.MachinePlan) int { return at(a) - at(b) })
 	return all
 }
 
 // place returns a machine's index in the order of a roll, or -1 if it has none.
-func place(o fleet.Order, name string) int {
+func rollIndex(o fleet.Order, name string) int {
 	for i, t := range o.OneByOne {
 		if t.Machine == name {
 			return i
@@ -213,15 +213,15 @@ func place(o fleet.Order, name string) int {
 }
 
 // turn returns a machine's name as an entry in the list of an order.
-func turn(o fleet.Order, name string, behind bool) string {
-	i := place(o, name)
+func turn(o fleet.Order, name string, notFirst bool) string {
+	i := rollIndex(o, name)
 	if i < 0 {
 		return name
 	}
 	if why := o.OneByOne[i].Why; why != "" {
 		name += " (" + why + ")"
 	}
-	if behind {
+	if notFirst {
 		name = "then " + name
 	}
 	return name

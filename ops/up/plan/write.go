@@ -104,7 +104,7 @@ func (w *writer) resource(r Resource) {
 			w.line(1, "note: "+table.Clean(note))
 		}
 	}
-	if r.Unknown+r.Note == "" && len(r.Machines) > 0 && r.Plan.Empty() && !hidden(r.Machines) {
+	if r.Unknown+r.Note == "" && len(r.Machines) > 0 && r.Plan.Empty() && !stepsUnknown(r.Machines) {
 		w.line(1, w.style.Faint("nothing to do on the machines: only the state changes"))
 	}
 	for _, m := range r.Machines {
@@ -114,7 +114,7 @@ func (w *writer) resource(r Resource) {
 }
 
 // hidden says that a machine's steps are not known.
-func hidden(machines []fleet.MachinePlan) bool {
+func stepsUnknown(machines []fleet.MachinePlan) bool {
 	for _, m := range machines {
 		if m.Unreachable+m.Refused+m.Later != "" {
 			return true

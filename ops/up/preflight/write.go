@@ -16,14 +16,14 @@ func WriteTable(w io.Writer, r preflight.Report, style table.Style) error {
 	var out strings.Builder
 	for _, c := range r.Checks {
 		fmt.Fprintf(&out, "%s  %-14s%s\n", sign(c.Outcome, style), c.Name, c.Title)
-		for _, f := range together(c.Findings) {
+		for _, f := range mergeFindings(c.Findings) {
 			writeFinding(&out, f, style)
 		}
 		for _, line := range grouped(c.Evidence) {
 			out.WriteString("         " + style.Faint(table.Clean(line)) + "\n")
 		}
 	}
-	out.WriteString("\n" + verdict(r, style) + "\n")
+	out.WriteString("\n" + summaryLine(r, style) + "\n")
 	_, err := io.WriteString(w, out.String())
 	return err
 }
@@ -51,7 +51,7 @@ func machines[T any](of []T, name func(T) string) string {
 
 // together returns the findings, with equal findings about several machines as one that names
 // them all.
-func together(findings []preflight.Finding) []preflight.Finding {
+func mergeFindings(findings []preflight.Finding) []preflight.Finding {
 	var all []preflight.Finding
 	for _, same := range table.Group(findings, func(f preflight.Finding) string {
 		return strings.Join([]string{string(f.Severity), f.Found, f.Expected, f.Evidence, f.Next}, "\n")
@@ -66,7 +66,7 @@ func together(findings []preflight.Finding) []preflight.Finding {
 // Advice returns each piece of advice in a line: where, what was found, and what to do.
 func Advice(r preflight.Report) []string {
 	var lines []string
-	for _, f := range together(r.Findings(preflight.Advise)) {
+	for _, f := range mergeFindings(r.Findings(preflight.Advise)) {
 		lines = append(lines, table.Clean(f.Machine+": "+f.Found+"; "+f.Next))
 	}
 	return lines
@@ -104,8 +104,8 @@ func sign(o preflight.Outcome, style table.Style) string {
 }
 
 // verdict returns the last line, which sums up the report.
-func verdict(r preflight.Report, style table.Style) string {
-	refused, advised := len(together(r.Findings(preflight.Refuse))), len(together(r.Findings(preflight.Advise)))
+func summaryLine(r preflight.Report, style table.Style) string {
+	refused, advised := len(mergeFindings(r.Findings(preflight.Refuse))), len(mergeFindings(r.Findings(preflight.Advise)))
 	counts := fmt.Sprintf("%s, %s, %d checks in %s", table.Count(refused, "refusal"), table.Count(advised, "piece of advice", "pieces of advice"), len(r.Checks), table.Seconds(r.Seconds))
 	word := style.Good("fit")
 	if !r.Fit {

@@ -15,7 +15,7 @@ import (
 )
 
 // found returns a report with one check of each outcome.
-func found() preflight.Report {
+func sampleReport() preflight.Report {
 	return preflight.Report{
 		Cluster: "prod", Started: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Seconds: 0.42,
 		Checks: []preflight.Result{
@@ -36,7 +36,7 @@ func found() preflight.Report {
 func TestWriteTable(t *testing.T) {
 	for name, style := range map[string]table.Style{"report.txt": {}, "report-terminal.txt": {Color: true, Unicode: true}} {
 		var out bytes.Buffer
-		if err := show.WriteTable(&out, found(), style); err != nil {
+		if err := show.WriteTable(&out, sampleReport(), style); err != nil {
 			t.Fatal(err)
 		}
 		golden.Compare(t, name, out.String())
@@ -45,14 +45,14 @@ func TestWriteTable(t *testing.T) {
 
 func TestWriteJSON(t *testing.T) {
 	var out bytes.Buffer
-	if err := indent.JSON(&out, found()); err != nil {
+	if err := indent.JSON(&out, sampleReport()); err != nil {
 		t.Fatal(err)
 	}
 	golden.Compare(t, "report.json", out.String())
 }
 
-func TestWhatHoldsForSeveralMachinesIsOneLine(t *testing.T) {
-	r := found()
+func TestWriteTable_MergesIdenticalFindings(t *testing.T) {
+	r := sampleReport()
 	same := r.Checks[3].Findings[0]
 	same.Machine = "db-2"
 	other := same

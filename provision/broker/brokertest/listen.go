@@ -15,10 +15,10 @@ import (
 // gets a request without its size and returns the answer in the same way; nil hangs up.
 func Listen(t *testing.T, reply func(request []byte) []byte) (address string) {
 	t.Helper()
-	var answering sync.Mutex // reply is called once at a time
+	var mu sync.Mutex // reply is called once at a time
 	return remotetest.Serve(t, func(conn net.Conn) {
-		answering.Lock()
-		defer answering.Unlock()
+		mu.Lock()
+		defer mu.Unlock()
 		serve(conn, reply)
 	})
 }

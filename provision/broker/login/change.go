@@ -12,7 +12,7 @@ import (
 
 // Changing connects to the brokers of a cluster that is being closed or opened. Brokers tell only of
 // those that have the listener by which they are asked. So all are asked by one that all have.
-type Changing struct {
+type TransitionDialer struct {
 	Dialer
 	// Brokers are the hosts of all brokers.
 	Brokers []string
@@ -28,7 +28,7 @@ type Changing struct {
 
 // Choose looks for the listener that all running brokers have. Connections by another one end: what
 // uses them connects again.
-func (c *Changing) Choose(ctx context.Context) {
+func (c *TransitionDialer) Choose(ctx context.Context) {
 	missing := parallel.Map(c.Brokers, func(host string) bool { return !c.listens(ctx, host, c.Secured) && c.listens(ctx, host, c.Open) })
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -43,7 +43,7 @@ func (c *Changing) Choose(ctx context.Context) {
 	c.plain = nil
 }
 
-func (c *Changing) listens(ctx context.Context, host, port string) bool {
+func (c *TransitionDialer) listens(ctx context.Context, host, port string) bool {
 	conn, err := c.Dialer.Dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, port))
 	if err != nil {
 		return false
@@ -54,7 +54,7 @@ func (c *Changing) listens(ctx context.Context, host, port string) bool {
 
 // DialContext connects to a broker by the chosen listener, whichever its address names. Other
 // addresses are those of controllers, which have one of two ports as well.
-func (c *Changing) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+func (c *TransitionDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (c *Changing) DialContext(ctx context.Context, network, address string) (ne
 	return conn, nil
 }
 
-func (c *Changing) port(ctx context.Context) string {
+func (c *TransitionDialer) port(ctx context.Context) string {
 	c.mu.Lock()
 	chosen := c.chosen
 	c.mu.Unlock()
@@ -90,7 +90,7 @@ func (c *Changing) port(ctx context.Context) string {
 }
 
 // controller connects to a controller at its address, or else by its other listener.
-func (c *Changing) controller(ctx context.Context, network, address string) (net.Conn, error) {
+func (c *TransitionDialer) controller(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := c.Dialer.DialContext(ctx, network, address)
 	host, port, _ := net.SplitHostPort(address)
 	if i := slices.Index(c.Controllers[:], port); i >= 0 && remote.Refused(err) {
@@ -105,7 +105,7 @@ func Unsecured(d remote.Dialer) remote.Dialer {
 	switch d := d.(type) {
 	case Dialer:
 		return d.Dialer
-	case *Changing:
+	case *TransitionDialer:
 		return d.Dialer.Dialer
 	}
 	return d

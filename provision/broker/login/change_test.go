@@ -10,8 +10,8 @@ import (
 )
 
 // Brokers tell only of those that have the listener by which they are asked.
-func TestBrokersOfAChangingClusterAreAskedByTheListenerThatAllHave(t *testing.T) {
-	secured, properties := closed(t)
+func TestTransitionDialer_UsesListenerCommonToAllBrokers(t *testing.T) {
+	secured, properties := securedServer(t)
 	open := remotetest.Serve(t, func(c net.Conn) { _, _ = io.WriteString(c, "open") })
 	_, securedPort, _ := net.SplitHostPort(secured)
 	_, openPort, _ := net.SplitHostPort(open)
@@ -20,14 +20,14 @@ func TestBrokersOfAChangingClusterAreAskedByTheListenerThatAllHave(t *testing.T)
 		t.Fatal(err)
 	}
 	_ = listener.Close()
-	_, nothing, _ := net.SplitHostPort(listener.Addr().String())
+	_, unusedPort, _ := net.SplitHostPort(listener.Addr().String())
 	for _, c := range []struct{ name, open, secured, want string }{
 		{"all have both", openPort, securedPort, "welcome"},
-		{"they are closed", nothing, securedPort, "welcome"},
-		{"one has no listener for certificates yet", openPort, nothing, "open"},
+		{"they are closed", unusedPort, securedPort, "welcome"},
+		{"one has no listener for certificates yet", openPort, unusedPort, "open"},
 	} {
 		operator := login.NewOperator(login.Machine{Runner: shell("m1"), Config: properties})
-		d := &login.Changing{
+		d := &login.TransitionDialer{
 			Dialer: login.Dialer{Dialer: &net.Dialer{}, Operator: operator, Ports: []string{c.secured}}, Brokers: []string{"127.0.0.1"}, Open: c.open, Secured: c.secured,
 		}
 		for _, port := range []string{c.open, c.secured} { // whichever the cluster tells
@@ -36,8 +36,8 @@ func TestBrokersOfAChangingClusterAreAskedByTheListenerThatAllHave(t *testing.T)
 				t.Errorf("%s: %v", c.name, err)
 				continue
 			}
-			if heard, _ := io.ReadAll(conn); string(heard) != c.want {
-				t.Errorf("%s: got %q, want %q", c.name, heard, c.want)
+			if received, _ := io.ReadAll(conn); string(received) != c.want {
+				t.Errorf("%s: got %q, want %q", c.name, received, c.want)
 			}
 			_ = conn.Close()
 		}

@@ -29,7 +29,7 @@ type Dialer struct {
 
 // Own returns a dialer for a cluster with listeners of somebody's own: to the brokers at a port, and to the controllers at any
 // other. Config of each machine is the file that [kafka.Spec.LoginFrom] names.
-func Own(d remote.Dialer, port string, machines ...Machine) Dialer {
+func NewCustomDialer(d remote.Dialer, port string, machines ...Machine) Dialer {
 	controllers := slices.Clone(machines)
 	for i := range controllers {
 		controllers[i].Config, controllers[i].toControllers = path.Join(path.Dir(controllers[i].Config), kafka.ControllerLoginFile), true
@@ -97,7 +97,7 @@ func (id Identity) TLS(host string) *tls.Config {
 	if id.AnyName {
 		host = ""
 	}
-	c.VerifyConnection = func(s tls.ConnectionState) error { return certificate.Serving(s, id.Authority, host) }
+	c.VerifyConnection = func(s tls.ConnectionState) error { return certificate.VerifyServer(s, id.Authority, host) }
 	return c
 }
 
@@ -114,7 +114,7 @@ func Secure(ctx context.Context, conn net.Conn, host string, config *tls.Config)
 }
 
 // Shown returns the certificate that a server shows at an address, whoever has signed it.
-func Shown(ctx context.Context, d remote.Dialer, address string) (shown *x509.Certificate, err error) {
+func PeerCertificate(ctx context.Context, d remote.Dialer, address string) (cert *x509.Certificate, err error) {
 	conn, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
@@ -124,12 +124,12 @@ func Shown(ctx context.Context, d remote.Dialer, address string) (shown *x509.Ce
 		InsecureSkipVerify: true, //nolint:gosec // nothing is sent or believed
 		MinVersion:         tls.VersionTLS12,
 		VerifyConnection: func(s tls.ConnectionState) error {
-			shown = s.PeerCertificates[0]
+			cert = s.PeerCertificates[0]
 			return nil
 		},
 	}).HandshakeContext(ctx)
-	if shown != nil { // a server that asks for a certificate may refuse after it has shown its own
-		return shown, nil
+	if cert != nil { // a server that asks for a certificate may refuse after it has shown its own
+		return cert, nil
 	}
 	return nil, err
 }

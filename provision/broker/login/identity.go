@@ -101,7 +101,7 @@ func (id Identity) PEM(host string) (string, error) {
 	for _, c := range id.trusted {
 		block("TRUSTED CERTIFICATE", c.Raw)
 	}
-	more, err := json.Marshal(rest{id.AnyName || id.unnamed(host), id.Password.Mechanism, id.Password.Password, id.Plain, id.Password.User})
+	more, err := json.Marshal(extra{id.AnyName || id.missingSANs(host), id.Password.Mechanism, id.Password.Password, id.Plain, id.Password.User})
 	block(loginBlock, more)
 	return text.String(), err
 }
@@ -110,7 +110,7 @@ func (id Identity) PEM(host string) (string, error) {
 const loginBlock = "LOGIN"
 
 // rest holds the settings in that block.
-type rest struct {
+type extra struct {
 	AnyName   bool   `json:"anyName"`
 	Mechanism string `json:"mechanism"`
 	Password  string `json:"password"`
@@ -119,14 +119,14 @@ type rest struct {
 }
 
 // unnamed reports whether jobs cannot verify host names, because the brokers' certificates match theirs only by Java's rules.
-func (id Identity) unnamed(host string) bool {
+func (id Identity) missingSANs(host string) bool {
 	c := id.Own.Leaf
 	return c != nil && (len(c.DNSNames)+len(c.IPAddresses) == 0 || c.VerifyHostname(host) != nil && certificate.MatchHost(c, host) == nil)
 }
 
 // JavaSettings returns an identity, as [Identity.PEM] writes it, as the settings of a Java client.
 func JavaSettings(text string) (properties.File, error) {
-	var more rest
+	var more extra
 	var key, chain, trusted strings.Builder
 	for block, others := pem.Decode([]byte(text)); block != nil; block, others = pem.Decode(others) {
 		var err error

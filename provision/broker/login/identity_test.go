@@ -20,13 +20,13 @@ import (
 )
 
 // Key stores are read in each form in which a company leaves them, whatever the file is called.
-func TestKeyStoresOfEachFormAreRead(t *testing.T) {
+func TestNewIdentity_ReadsAllKeystoreFormats(t *testing.T) {
 	const password = "changeit"
-	authority, err := certificate.NewAuthority("test", time.Now())
+	ca, err := certificate.NewCA("test", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	issued, err := authority.Issue("db-1", time.Now())
+	issued, err := ca.Issue("db-1", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func TestKeyStoresOfEachFormAreRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root, err := certificate.Parse(authority.Certificate)
+	root, err := certificate.Parse(ca.Certificate)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,8 +56,8 @@ func TestKeyStoresOfEachFormAreRead(t *testing.T) {
 	modern, _ := pkcs12.Modern.WithRand(rand.Reader).Encode(pair.PrivateKey, pair.Leaf, []*x509.Certificate{root}, password)
 	known, _ := pkcs12.Modern.EncodeTrustStore([]*x509.Certificate{root}, password)
 	for name, files := range map[string][2]string{
-		"PEM":                     {issued.Key + issued.Certificate, authority.Certificate},
-		"PEM with a password":     {string(pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: encrypted})) + issued.Certificate, authority.Certificate},
+		"PEM":                     {issued.Key + issued.Certificate, ca.Certificate},
+		"PEM with a password":     {string(pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: encrypted})) + issued.Certificate, ca.Certificate},
 		"JKS":                     {jks.String(), trusted.String()},
 		"PKCS #12":                {string(modern), string(known)},
 		"one store for both ends": {string(modern), string(modern)},
@@ -87,7 +87,7 @@ func TestKeyStoresOfEachFormAreRead(t *testing.T) {
 func TestIdentity_JobsSkipNamesOnlyIfGoCannotMatchThem(t *testing.T) {
 	id := Identity{Own: tls.Certificate{Leaf: &x509.Certificate{Subject: pkix.Name{CommonName: "k1.example.org"}, IPAddresses: []net.IP{{192, 0, 2, 1}}}}}
 	for host, want := range map[string]bool{"k1.example.org": true, "192.0.2.1": false, "k2.example.org": false} {
-		if got := id.unnamed(host); got != want {
+		if got := id.missingSANs(host); got != want {
 			t.Errorf("%s: got %t, want %t", host, got, want)
 		}
 	}

@@ -45,27 +45,27 @@ func (o *Operator) Identity(ctx context.Context) (Identity, error) {
 	if o.found != nil {
 		return *o.found, nil
 	}
-	type answer struct {
+	type result struct {
 		id  Identity
 		err error
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers := make(chan answer, len(o.machines))
+	results := make(chan result, len(o.machines))
 	for _, m := range o.machines {
 		go func() {
 			id, err := m.identity(ctx)
-			answers <- answer{id, err}
+			results <- result{id, err}
 		}()
 	}
 	var errs []error
 	for range o.machines {
-		said := <-answers
-		if said.err == nil {
-			o.found = &said.id
-			return said.id, nil
+		res := <-results
+		if res.err == nil {
+			o.found = &res.id
+			return res.id, nil
 		}
-		errs = append(errs, said.err)
+		errs = append(errs, res.err)
 	}
 	return Identity{}, fmt.Errorf("the brokers ask for a certificate or a password, which no machine gave: %w", errors.Join(errs...))
 }
@@ -101,7 +101,7 @@ fi
 `
 
 // mostFiles bounds what a machine may say, in bytes: the authorities that Java brings are some 200 KB.
-const mostFiles = 8 << 20
+const maxOutputBytes = 8 << 20
 
 // read returns files of the machine, by path: those that Config names, and more ones.
 func (m Machine) read(ctx context.Context, more ...string) (map[string]string, error) {
@@ -110,7 +110,7 @@ func (m Machine) read(ctx context.Context, more ...string) (map[string]string, e
 		fmt.Fprintf(&others, "file %s\n", remote.Quote(f))
 	}
 	result, err := m.Run(ctx, remote.Script{
-		Step: "read the broker's certificate", Text: fmt.Sprintf(readScript, remote.Quote(m.Config), others.String()), Root: true, Limit: mostFiles,
+		Step: "read the broker's certificate", Text: fmt.Sprintf(readScript, remote.Quote(m.Config), others.String()), Root: true, Limit: maxOutputBytes,
 	})
 	if err != nil {
 		return nil, err
@@ -119,8 +119,8 @@ func (m Machine) read(ctx context.Context, more ...string) (map[string]string, e
 	files := map[string]string{}
 	for _, line := range lines {
 		name, content, _ := strings.Cut(line, "\t")
-		text, bad := base64.StdEncoding.DecodeString(content)
-		files[name], err = string(text), errors.Join(err, bad)
+		text, decodeErr := base64.StdEncoding.DecodeString(content)
+		files[name], err = string(text), errors.Join(err, decodeErr)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("machine %s: read the broker's certificate: %w", m.Machine(), err)
@@ -175,7 +175,7 @@ func (m Machine) identity(ctx context.Context) (id Identity, err error) {
 // running returns how the broker that runs on the machine logs in to the others.
 func (m Machine) running(ctx context.Context) (map[string]string, error) {
 	result, err := m.Run(ctx, remote.Script{
-		Step: "look for the broker", Text: "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n" + process.Script(kafka.Main) + "echo end\n", Root: true, Limit: mostFiles,
+		Step: "look for the broker", Text: "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n" + process.Script(kafka.Main) + "echo end\n", Root: true, Limit: maxOutputBytes,
 	})
 	if err != nil {
 		return nil, err
@@ -196,11 +196,11 @@ func (m Machine) running(ctx context.Context) (map[string]string, error) {
 		if settings, err = kafka.WithJAAS(settings, s.JAAS, s.Properties()); err != nil {
 			return nil, err
 		}
-		among := kafka.ReadListeners(settings)[0]
+		listener := kafka.ReadListeners(settings)[0]
 		if m.toControllers {
-			among = kafka.ReadControllerListener(settings)
+			listener = kafka.ReadControllerListener(settings)
 		}
-		client := kafka.ClientSettings(settings, among)
+		client := kafka.ClientSettings(settings, listener)
 		for _, store := range []string{keyStore, trustStore} {
 			if file := client[store]; file != "" && !path.IsAbs(file) {
 				client[store] = s.Absolute(file)

@@ -24,13 +24,13 @@ import (
 
 // closed serves as a broker of a closed cluster does, and returns its address and the files that its
 // machine has.
-func closed(t *testing.T) (address, properties string) {
+func securedServer(t *testing.T) (address, properties string) {
 	t.Helper()
-	authority, err := certificate.NewAuthority("test", time.Now())
+	ca, err := certificate.NewCA("test", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	issued, err := authority.Issue("127.0.0.1", time.Now())
+	issued, err := ca.Issue("127.0.0.1", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,14 +39,14 @@ func closed(t *testing.T) (address, properties string) {
 		t.Fatal(err)
 	}
 	clients := x509.NewCertPool()
-	clients.AppendCertsFromPEM([]byte(authority.Certificate))
+	clients.AppendCertsFromPEM([]byte(ca.Certificate))
 	address = remotetest.Serve(t, func(c net.Conn) {
 		_, _ = io.WriteString(tls.Server(c, &tls.Config{Certificates: []tls.Certificate{pair}, ClientCAs: clients, ClientAuth: tls.RequireAndVerifyClientCert}), "welcome")
 	})
 	dir := t.TempDir()
 	properties = filepath.Join(dir, "server.properties")
 	for path, text := range map[string]string{
-		"key.pem": issued.Key + issued.Certificate, "authority.pem": authority.Certificate,
+		"key.pem": issued.Key + issued.Certificate, "authority.pem": ca.Certificate,
 		"server.properties": "node.id=1\nssl.keystore.location=" + dir + "/key.pem\nssl.truststore.location=" + dir + "/authority.pem\n",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, path), []byte(text), 0o600); err != nil {
@@ -70,17 +70,17 @@ func shell(name string) *remotetest.Runner {
 	})
 }
 
-func TestWeirLogsInByTheCertificateOfAnyMachineThatAnswers(t *testing.T) {
-	address, properties := closed(t)
-	_, others := closed(t)
-	away := remotetest.New("m1").On(remotetest.Any(), remotetest.Unreachable(os.ErrDeadlineExceeded))
+func TestDialer_UsesCertificateFromAnyReachableMachine(t *testing.T) {
+	address, properties := securedServer(t)
+	_, others := securedServer(t)
+	down := remotetest.New("m1").On(remotetest.Any(), remotetest.Unreachable(os.ErrDeadlineExceeded))
 	for _, c := range []struct {
 		name     string
 		machines []login.Machine
 		want     string
 	}{
-		{"one is away", []login.Machine{{Runner: away, Config: properties}, {Runner: shell("m2"), Config: properties}}, "welcome"},
-		{"all are away", []login.Machine{{Runner: away, Config: properties}}, "which no machine gave"},
+		{"one is away", []login.Machine{{Runner: down, Config: properties}, {Runner: shell("m2"), Config: properties}}, "welcome"},
+		{"all are away", []login.Machine{{Runner: down, Config: properties}}, "which no machine gave"},
 		{"a file is missing", []login.Machine{{Runner: shell("m2"), Config: "/nowhere/server.properties"}}, "machine m2"},
 		{"another cluster's machine", []login.Machine{{Runner: shell("m2"), Config: others}}, "unknown authority"},
 	} {
@@ -90,8 +90,8 @@ func TestWeirLogsInByTheCertificateOfAnyMachineThatAnswers(t *testing.T) {
 		if conn, err := d.DialContext(t.Context(), "tcp", address); err != nil {
 			got = err.Error()
 		} else {
-			heard, _ := io.ReadAll(conn)
-			got = string(heard)
+			received, _ := io.ReadAll(conn)
+			got = string(received)
 			_ = conn.Close()
 		}
 		if !strings.Contains(got, c.want) || strings.Contains(got, "PRIVATE") {
@@ -100,7 +100,7 @@ func TestWeirLogsInByTheCertificateOfAnyMachineThatAnswers(t *testing.T) {
 	}
 }
 
-func TestNoMachineIsAskedWhereNothingListens(t *testing.T) {
+func TestDialer_ReadsNoCredentialsIfConnectionRefused(t *testing.T) {
 	m := remotetest.New("m1")
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -114,12 +114,12 @@ func TestNoMachineIsAskedWhereNothingListens(t *testing.T) {
 	}
 }
 
-func TestAWrongPasswordOfAKeyStoreIsFoundBeforeAServerStops(t *testing.T) {
-	authority, err := certificate.NewAuthority("test", time.Now())
+func TestCheckStores_DetectsWrongPassword(t *testing.T) {
+	ca, err := certificate.NewCA("test", time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
-	root, err := certificate.Parse(authority.Certificate)
+	root, err := certificate.Parse(ca.Certificate)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -48,7 +48,7 @@ func TestStoreProblems(t *testing.T) {
 			if err := os.WriteFile(dir+"/login.properties", []byte(config), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			d := login.Own(&net.Dialer{}, "9092", login.Machine{Runner: shell("m1"), Config: dir + "/login.properties"})
+			d := login.NewCustomDialer(&net.Dialer{}, "9092", login.Machine{Runner: shell("m1"), Config: dir + "/login.properties"})
 			problems := d.StoreProblems(t.Context())
 			if got := fmt.Sprint(problems.Err()); (len(problems) == 0) != (want == "") || !strings.Contains(got, want) {
 				t.Fatalf("got %s, want %q", got, want)

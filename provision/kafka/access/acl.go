@@ -130,7 +130,7 @@ func flag(b bool) int {
 func Principal(user string) string { return principal + user }
 
 // UserIn returns the user whom a principal names.
-func UserIn(text string) (user string, is bool) { return strings.CutPrefix(text, principal) }
+func ParsePrincipal(text string) (user string, ok bool) { return strings.CutPrefix(text, principal) }
 
 const principal = "User:"
 

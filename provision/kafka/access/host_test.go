@@ -6,7 +6,7 @@ import (
 )
 
 // The right column is what Java 17 answers: InetAddress.getByName(text).getHostAddress().
-func TestHostsAreWrittenAsJavaWritesThem(t *testing.T) {
+func TestHost_MatchesJavaFormat(t *testing.T) {
 	for text, want := range map[string]string{
 		"10.0.0.7": "10.0.0.7", "fd00:63::1": "fd00:63:0:0:0:0:0:1", "fd00:63:0:0:0:0:0:1": "fd00:63:0:0:0:0:0:1", "2001:DB8::AB": "2001:db8:0:0:0:0:0:ab",
 		"::ffff:10.0.0.1": "10.0.0.1", "::10.0.0.1": "0:0:0:0:0:0:a00:1", "::": "0:0:0:0:0:0:0:0", "1:0:0:2::": "1:0:0:2:0:0:0:0", "fe80::1%2": "fe80:0:0:0:0:0:0:1%2",
@@ -17,7 +17,7 @@ func TestHostsAreWrittenAsJavaWritesThem(t *testing.T) {
 	}
 }
 
-func TestANetworkHasOneForm(t *testing.T) {
+func TestHost_NormalizesCIDR(t *testing.T) {
 	for text, want := range map[string]string{
 		"10.0.0.0/24": "10.0.0.0/24", "10.0.0.5/24": "10.0.0.0/24", "2001:DB8:0:0::5/32": "2001:db8::/32", "::/0": "::/0", "::ffff:10.0.0.0/120": "10.0.0.0/24",
 		Anywhere: Anywhere, "by hand": "by hand",
@@ -32,20 +32,20 @@ func TestANetworkHasOneForm(t *testing.T) {
 }
 
 // Earlier versions of weir gave clusters the text of the stack file.
-func TestARuleInAFormThatMatchesNobodyIsReplaced(t *testing.T) {
+func TestPlan_ReplacesACLWithUnnormalizedHost(t *testing.T) {
 	deny := func(host string) []ACL {
 		return []ACL{{Resource: Topic, Name: "orders", Operation: Read, Deny: true, Host: host}}
 	}
 	declared := Rights{Rules: []Rules{{Deny: []string{Read}, Topics: []string{"orders"}, Hosts: []string{"fd00:63::1"}}}}.ACLs()
-	there := deny("fd00:63::1")
-	for _, b := range Plan(there, there, declared) {
+	current := deny("fd00:63::1")
+	for _, b := range Plan(current, current, declared) {
 		if b.Delete {
-			there = slices.DeleteFunc(there, func(a ACL) bool { return slices.Contains(b.ACLs, a) })
+			current = slices.DeleteFunc(current, func(a ACL) bool { return slices.Contains(b.ACLs, a) })
 		} else {
-			there = append(there, b.ACLs...)
+			current = append(current, b.ACLs...)
 		}
 	}
-	if want := deny("fd00:63:0:0:0:0:0:1"); !slices.Equal(there, want) {
-		t.Errorf("got %v, want %v", there, want)
+	if want := deny("fd00:63:0:0:0:0:0:1"); !slices.Equal(current, want) {
+		t.Errorf("got %v, want %v", current, want)
 	}
 }

@@ -26,15 +26,15 @@ func allows(acls []ACL, operation, resource, name, host string) bool {
 }
 
 // apply returns the rules after a batch.
-func apply(there []ACL, b Batch) []ACL {
+func apply(current []ACL, b Batch) []ACL {
 	if !b.Delete {
-		return append(slices.Clone(there), b.ACLs...)
+		return append(slices.Clone(current), b.ACLs...)
 	}
-	return slices.DeleteFunc(slices.Clone(there), func(a ACL) bool { return slices.Contains(b.ACLs, a) })
+	return slices.DeleteFunc(slices.Clone(current), func(a ACL) bool { return slices.Contains(b.ACLs, a) })
 }
 
 // some returns a random choice of rules that often overlap.
-func some(random *rand.Rand) []ACL {
+func randomACLs(random *rand.Rand) []ACL {
 	var all []ACL
 	for range random.IntN(7) {
 		all = append(all, ACL{
@@ -47,64 +47,64 @@ func some(random *rand.Rand) []ACL {
 }
 
 // questions has something to ask about each rule that some returns.
-func questions(ask func(operation, resource, name, host string)) {
+func forEachRequest(check func(operation, resource, name, host string)) {
 	for _, resource := range []string{Topic, Group} {
 		for _, operation := range []string{Read, Write} {
 			for _, name := range []string{"a", "ab", "abc", "b", "c"} {
 				for _, host := range []string{"10.0.0.1", "10.0.0.2"} {
-					ask(operation, resource, name, host)
+					check(operation, resource, name, host)
 				}
 			}
 		}
 	}
 }
 
-func TestAPlanGivesWhatIsDeclaredAndTouchesNothingElse(t *testing.T) {
+func TestPlan_AppliesDeclaredAndKeepsUnmanagedACLs(t *testing.T) {
 	for seed := range uint64(2000) {
 		random := rand.New(rand.NewPCG(seed, 41))
-		there, before, declared := some(random), some(random), some(random)
+		current, before, declared := randomACLs(random), randomACLs(random), randomACLs(random)
 		if random.IntN(2) == 0 { // as after an up that came to its end
-			there = append(there, before...)
+			current = append(current, before...)
 		}
-		is := there
-		for _, b := range Plan(there, before, declared) {
-			is = apply(is, b)
+		actual := current
+		for _, b := range Plan(current, before, declared) {
+			actual = apply(actual, b)
 		}
 		for _, a := range declared {
-			if !slices.Contains(is, a) {
+			if !slices.Contains(actual, a) {
 				t.Fatalf("seed %d: declared, and not there: %s", seed, a)
 			}
 		}
-		for _, a := range there {
-			if stays := !slices.Contains(before, a) || slices.Contains(declared, a); slices.Contains(is, a) != stays {
+		for _, a := range current {
+			if stays := !slices.Contains(before, a) || slices.Contains(declared, a); slices.Contains(actual, a) != stays {
 				t.Fatalf("seed %d: %s: it stays: %t, want %t", seed, a, !stays, stays)
 			}
 		}
-		for _, a := range is {
-			if !slices.Contains(there, a) && !slices.Contains(declared, a) {
+		for _, a := range actual {
+			if !slices.Contains(current, a) && !slices.Contains(declared, a) {
 				t.Fatalf("seed %d: %s was not declared", seed, a)
 			}
 		}
-		if again := Plan(is, declared, declared); len(again) > 0 {
+		if again := Plan(actual, declared, declared); len(again) > 0 {
 			t.Fatalf("seed %d: a second plan has %v", seed, again)
 		}
 	}
 }
 
-func TestMeanwhileAUserHasNoOtherRightsThanBeforeOrAfter(t *testing.T) {
+func TestPlan_NoTransientPermissionChanges(t *testing.T) {
 	for seed := range uint64(2000) {
 		random := rand.New(rand.NewPCG(seed, 42))
-		there, declared := some(random), some(random)
-		plan := Plan(there, there, declared)
-		after := there
+		current, declared := randomACLs(random), randomACLs(random)
+		plan := Plan(current, current, declared)
+		after := current
 		for _, b := range plan {
 			after = apply(after, b)
 		}
-		is := there
+		actual := current
 		for n, b := range plan {
-			is = apply(is, b)
-			questions(func(operation, resource, name, host string) {
-				had, has, gets := allows(there, operation, resource, name, host), allows(is, operation, resource, name, host), allows(after, operation, resource, name, host)
+			actual = apply(actual, b)
+			forEachRequest(func(operation, resource, name, host string) {
+				had, has, gets := allows(current, operation, resource, name, host), allows(actual, operation, resource, name, host), allows(after, operation, resource, name, host)
 				if has && !had && !gets || !has && had && gets {
 					t.Fatalf("seed %d: after batch %d of %v, %s on %s %s from %s: %t; before %t, at the end %t",
 						seed, n, plan, operation, resource, name, host, has, had, gets)
@@ -114,26 +114,26 @@ func TestMeanwhileAUserHasNoOtherRightsThanBeforeOrAfter(t *testing.T) {
 	}
 }
 
-func TestRemovalLeavesNoRule(t *testing.T) {
+func TestRemoval_LeavesNoACLs(t *testing.T) {
 	for seed := range uint64(500) {
-		there := some(rand.New(rand.NewPCG(seed, 43)))
-		is := there
-		for _, b := range Removal(there) {
-			is = apply(is, b)
+		current := randomACLs(rand.New(rand.NewPCG(seed, 43)))
+		actual := current
+		for _, b := range Removal(current) {
+			actual = apply(actual, b)
 		}
-		if len(is) > 0 {
-			t.Fatalf("seed %d: %v are left of %v", seed, is, there)
+		if len(actual) > 0 {
+			t.Fatalf("seed %d: %v are left of %v", seed, actual, current)
 		}
 	}
 }
 
-func TestQuotasOfNobodyStay(t *testing.T) {
-	there := map[string]float64{"producer_byte_rate": 1, "consumer_byte_rate": 2, "request_percentage": 3}
-	c := PlanQuotas(there, map[string]float64{"producer_byte_rate": 1, "consumer_byte_rate": 2}, map[string]float64{"consumer_byte_rate": 5})
+func TestPlanQuotas_KeepsUnmanagedQuotas(t *testing.T) {
+	current := map[string]float64{"producer_byte_rate": 1, "consumer_byte_rate": 2, "request_percentage": 3}
+	c := PlanQuotas(current, map[string]float64{"producer_byte_rate": 1, "consumer_byte_rate": 2}, map[string]float64{"consumer_byte_rate": 5})
 	if got, want := fmt.Sprint(c), "{map[consumer_byte_rate:5] [producer_byte_rate]}"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	if c := PlanQuotas(there, there, there); !c.Empty() {
+	if c := PlanQuotas(current, current, current); !c.Empty() {
 		t.Errorf("got %v for what is as declared", c)
 	}
 }

@@ -32,7 +32,7 @@ func (r Rights) ACLs() []ACL {
 		names               []string
 	}{{Topic, Write, r.Write}, {Topic, Read, r.Read}, {Group, Read, r.Groups}, {TransactionalID, Write, r.Transactions}} {
 		for _, name := range granted.names {
-			all = append(all, on(granted.resource, name, granted.operation, false, Anywhere))
+			all = append(all, newACL(granted.resource, name, granted.operation, false, Anywhere))
 		}
 	}
 	for _, rules := range r.Rules {
@@ -51,10 +51,10 @@ func (r Rules) acls() (all []ACL) {
 		for _, host := range hosts {
 			host = Host(host)
 			for _, operation := range r.Allow {
-				all = append(all, on(resource, name, operation, false, host))
+				all = append(all, newACL(resource, name, operation, false, host))
 			}
 			for _, operation := range r.Deny {
-				all = append(all, on(resource, name, operation, true, host))
+				all = append(all, newACL(resource, name, operation, true, host))
 			}
 		}
 	}
@@ -70,7 +70,7 @@ func (r Rules) acls() (all []ACL) {
 }
 
 // on returns a rule for the names of a pattern. Kafka takes the literal name * for all names.
-func on(resource, pattern, operation string, deny bool, host string) ACL {
+func newACL(resource, pattern, operation string, deny bool, host string) ACL {
 	name, prefix := strings.CutSuffix(pattern, "*")
 	if name == "" {
 		name, prefix = pattern, false
@@ -126,28 +126,28 @@ type Batch struct {
 //
 // Between batches, the user has no right that is neither an old nor a new one, and keeps all rights that are
 // both: rules that deny are made first and deleted last.
-func Plan(there, before, declared []ACL) []Batch {
-	missing := func(a ACL) bool { return slices.Contains(declared, a) && !slices.Contains(there, a) }
+func Plan(current, before, declared []ACL) []Batch {
+	missing := func(a ACL) bool { return slices.Contains(declared, a) && !slices.Contains(current, a) }
 	dropped := func(a ACL) bool {
-		return slices.Contains(there, a) && slices.Contains(before, a) && !slices.Contains(declared, a)
+		return slices.Contains(current, a) && slices.Contains(before, a) && !slices.Contains(declared, a)
 	}
 	return slices.DeleteFunc([]Batch{
-		{ACLs: those(declared, missing, true)},
-		{ACLs: those(declared, missing, false)},
-		{Delete: true, ACLs: those(there, dropped, false)},
-		{Delete: true, ACLs: those(there, dropped, true)},
+		{ACLs: selectACLs(declared, missing, true)},
+		{ACLs: selectACLs(declared, missing, false)},
+		{Delete: true, ACLs: selectACLs(current, dropped, false)},
+		{Delete: true, ACLs: selectACLs(current, dropped, true)},
 	}, func(b Batch) bool { return len(b.ACLs) == 0 })
 }
 
 // Removal returns the batches that take all rules from a user, also those that nobody declared: with
 // them, an open connection would go on.
-func Removal(there []ACL) []Batch { return Plan(there, there, nil) }
+func Removal(current []ACL) []Batch { return Plan(current, current, nil) }
 
 // those returns the rules that are chosen and deny, or that are chosen and allow, each once and in order.
-func those(all []ACL, chosen func(ACL) bool, deny bool) []ACL {
+func selectACLs(all []ACL, match func(ACL) bool, deny bool) []ACL {
 	var found []ACL
 	for _, a := range all {
-		if a.Deny == deny && chosen(a) {
+		if a.Deny == deny && match(a) {
 			found = append(found, a)
 		}
 	}
@@ -156,6 +156,6 @@ func those(all []ACL, chosen func(ACL) bool, deny bool) []ACL {
 }
 
 // Undeclared returns the rules that nobody declared, in order. declared has the rules of each principal.
-func Undeclared(there []Rule, declared map[string][]ACL) []Rule {
-	return slices.DeleteFunc(slices.Clone(there), func(r Rule) bool { return slices.Contains(declared[r.Principal], r.ACL) })
+func Undeclared(current []Rule, declared map[string][]ACL) []Rule {
+	return slices.DeleteFunc(slices.Clone(current), func(r Rule) bool { return slices.Contains(declared[r.Principal], r.ACL) })
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestRightsBecomeRulesOfKafka(t *testing.T) {
+func TestRights_ACLs(t *testing.T) {
 	r := Rights{
 		Write: []string{"orders"}, Read: []string{"prices.*", "*"}, Groups: []string{"shop.*"}, Transactions: []string{"shop"},
 		Rules: []Rules{
@@ -31,7 +31,7 @@ func TestRightsBecomeRulesOfKafka(t *testing.T) {
 }
 
 // A prefix's neighbour is another topic.
-func TestAPrefixDoesNotCountForItsNeighbours(t *testing.T) {
+func TestRights_PrefixDoesNotMatchSimilarNames(t *testing.T) {
 	acls := Rights{Read: []string{"prices.*"}}.ACLs()
 	for name, want := range map[string]bool{"prices.eu": true, "prices.": true, "prices": false, "price": false, "pricesheet": false} {
 		if got := allows(acls, Read, Topic, name, "10.0.0.1"); got != want {
@@ -40,7 +40,7 @@ func TestAPrefixDoesNotCountForItsNeighbours(t *testing.T) {
 	}
 }
 
-func TestNamesThatCouldBeTheClustersOwnAreRefused(t *testing.T) {
+func TestValidateName_RejectsReservedAndInvalidNames(t *testing.T) {
 	for _, name := range []string{"", "CN=broker", "CN=shop,OU=users", "broker", "Broker", "weir", "ANONYMOUS", "controller", "job-producer", "a b", "User:x", "*", strings.Repeat("x", 65)} {
 		if ValidateName(name) == nil {
 			t.Errorf("%q was accepted as a user's name", name)
@@ -53,7 +53,7 @@ func TestNamesThatCouldBeTheClustersOwnAreRefused(t *testing.T) {
 	}
 }
 
-func TestEveryMistakeInRightsHasItsPlace(t *testing.T) {
+func TestValidate_ReportsProblemPaths(t *testing.T) {
 	r := Rights{
 		Write: []string{"a*b"}, Read: []string{"*", "prices.*", " prices", "größe*"}, Groups: []string{"", "a group"},
 		Rules: []Rules{{}, {Allow: []string{"write"}, Topics: []string{"**"}, Hosts: []string{"shop.example", "10.0.0.0/8"}}},
@@ -71,21 +71,21 @@ func TestEveryMistakeInRightsHasItsPlace(t *testing.T) {
 	}
 }
 
-func TestANewPasswordGetsAMechanismOfItsOwn(t *testing.T) {
+func TestFreeMechanism(t *testing.T) {
 	for _, c := range []struct {
 		taken []string
 		want  string
 	}{{nil, SCRAM512}, {[]string{SCRAM512}, SCRAM256}, {[]string{SCRAM256}, SCRAM512}} {
-		if got, err := Free(c.taken); got != c.want || err != nil {
+		if got, err := FreeMechanism(c.taken); got != c.want || err != nil {
 			t.Errorf("%v taken: got %s, %v; want %s", c.taken, got, err, c.want)
 		}
 	}
-	if _, err := Free(Mechanisms()); !errors.Is(err, ErrTwoPasswords) {
+	if _, err := FreeMechanism(Mechanisms()); !errors.Is(err, ErrTwoPasswords) {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestAPasswordOfOnesOwnIsASCII(t *testing.T) {
+func TestValidatePassword_RequiresPrintableASCII(t *testing.T) {
 	for text, good := range map[string]bool{"correct horse": true, `"\'$`: true, NewPassword(): true, "": false, "a\n": false, "päss": false} {
 		if err := ValidatePassword(text); (err == nil) != good {
 			t.Errorf("%q: got %v", text, err)
@@ -94,7 +94,7 @@ func TestAPasswordOfOnesOwnIsASCII(t *testing.T) {
 }
 
 // Rules of a later Kafka are shown, and can be deleted.
-func TestCodesThatAreNotKnownKeepTheirNumber(t *testing.T) {
+func TestCodes_UnknownCodesRoundTrip(t *testing.T) {
 	for code := range 40 {
 		if name := OperationOf(code); code > 1 && OperationCode(name) != code {
 			t.Errorf("operation %d became %s and then %d", code, name, OperationCode(name))
@@ -109,9 +109,9 @@ func TestCodesThatAreNotKnownKeepTheirNumber(t *testing.T) {
 }
 
 // So a lost stack file is written anew.
-func TestRightsAreReadBackFromTheirRules(t *testing.T) {
+func TestRightsOf_RoundTrip(t *testing.T) {
 	for seed := range uint64(500) {
-		acls := some(rand.New(rand.NewPCG(seed, 44)))
+		acls := randomACLs(rand.New(rand.NewPCG(seed, 44)))
 		acls = slices.DeleteFunc(acls, func(a ACL) bool { return a.Name == "*" && a.Prefix }) // which nobody declares
 		acls = append(acls, ACL{Resource: TransactionalID, Name: "t", Prefix: true, Operation: Write, Host: Anywhere}, ACL{Resource: Cluster, Name: ClusterName, Operation: Describe, Host: Anywhere})
 		slices.SortFunc(acls, Compare)

@@ -21,18 +21,18 @@ type User struct {
 }
 
 // Missing lists the applied rights and quotas that are gone or changed. Others are not listed.
-func Missing(name string, applied, is User) []machine.Difference {
+func Missing(name string, applied, actual User) []machine.Difference {
 	var all []machine.Difference
 	add := func(kind, found, expected string) {
 		all = append(all, machine.Difference{Kind: kind, Target: name, Found: machine.Printable(found), Expected: expected})
 	}
 	for _, a := range applied.ACLs {
-		if !slices.Contains(is.ACLs, a) {
+		if !slices.Contains(actual.ACLs, a) {
 			add("right", "gone", a.String())
 		}
 	}
 	for _, quota := range slices.Sorted(maps.Keys(applied.Quotas)) {
-		limit, set := is.Quotas[quota]
+		limit, set := actual.Quotas[quota]
 		switch {
 		case !set:
 			add("quota", quota+" is not set", QuotaText(quota, applied.Quotas[quota]))
@@ -74,14 +74,14 @@ func (c QuotaChange) Empty() bool { return len(c.Set)+len(c.Remove) == 0 }
 
 // PlanQuotas returns the change that gives a user the declared limits in place of those declared before.
 // Limits that nobody declared stay.
-func PlanQuotas(there, before, declared map[string]float64) QuotaChange {
+func PlanQuotas(current, before, declared map[string]float64) QuotaChange {
 	c := QuotaChange{Set: map[string]float64{}}
 	for name, limit := range declared {
-		if is, set := there[name]; !set || is != limit {
+		if actual, set := current[name]; !set || actual != limit {
 			c.Set[name] = limit
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(there)) {
+	for _, name := range slices.Sorted(maps.Keys(current)) {
 		_, stays := declared[name]
 		if _, ours := before[name]; ours && !stays {
 			c.Remove = append(c.Remove, name)
@@ -116,13 +116,13 @@ var ErrTwoPasswords = errors.New("two passwords work already")
 
 // EndUnused says how a user with two passwords, neither of which is known, gets a new one. Brokers do not tell which
 // password clients use; the clients' settings do.
-func EndUnused(name string) string {
+func RevokeUnusedHint(name string) string {
 	return fmt.Sprintf("end the one that no client uses (sasl.mechanism in their settings says which they use): ops user password %s --end-old=%s, or =%s; then run ops up",
 		name, SCRAM256, SCRAM512)
 }
 
 // Free returns the mechanism for a new password of a user who has passwords for others.
-func Free(taken []string) (string, error) {
+func FreeMechanism(taken []string) (string, error) {
 	for _, m := range Mechanisms() {
 		if !slices.Contains(taken, m) {
 			return m, nil

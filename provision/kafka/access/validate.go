@@ -36,9 +36,9 @@ func ValidateName(name string) error {
 // file: write[0], acls[1].topics[0]. networks is as for [ValidateHost].
 func Validate(r Rights, quotas map[string]float64, networks bool) problem.List {
 	var p problem.List
-	topics("write", r.Write, &p)
-	topics("read", r.Read, &p)
-	patterns("groups", r.Groups, &p)
+	validateTopicPatterns("write", r.Write, &p)
+	validateTopicPatterns("read", r.Read, &p)
+	validatePatterns("groups", r.Groups, &p)
 	for i, rules := range r.Rules {
 		rules.validate(fmt.Sprintf("acls[%d]", i), networks, &p)
 	}
@@ -68,9 +68,9 @@ func (r Rules) validate(path string, networks bool, p *problem.List) {
 			}
 		}
 	}
-	topics(path+".topics", r.Topics, p)
-	patterns(path+".groups", r.Groups, p)
-	patterns(path+".transactionalIds", r.TransactionalIDs, p)
+	validateTopicPatterns(path+".topics", r.Topics, p)
+	validatePatterns(path+".groups", r.Groups, p)
+	validatePatterns(path+".transactionalIds", r.TransactionalIDs, p)
 	for i, host := range r.Hosts {
 		if err := ValidateHost(host, networks); err != nil {
 			p.Add(fmt.Sprintf("%s.hosts[%d]", path, i), "%v", err)
@@ -79,20 +79,20 @@ func (r Rules) validate(path string, networks bool, p *problem.List) {
 }
 
 // inTopics matches the characters that the names of topics can have.
-var inTopics = regexp.MustCompile(`^[A-Za-z0-9._-]*$`)
+var topicChars = regexp.MustCompile(`^[A-Za-z0-9._-]*$`)
 
 // topics checks names of topics that may end with *.
-func topics(path string, names []string, p *problem.List) {
-	patterns(path, names, p)
+func validateTopicPatterns(path string, names []string, p *problem.List) {
+	validatePatterns(path, names, p)
 	for i, name := range names {
-		if !inTopics.MatchString(strings.ReplaceAll(name, "*", "")) {
+		if !topicChars.MatchString(strings.ReplaceAll(name, "*", "")) {
 			p.Add(fmt.Sprintf("%s[%d]", path, i), "is %q; names of topics have letters, digits and . _ - alone", name)
 		}
 	}
 }
 
 // patterns checks names that may end with *.
-func patterns(path string, names []string, p *problem.List) {
+func validatePatterns(path string, names []string, p *problem.List) {
 	for i, name := range names {
 		at := fmt.Sprintf("%s[%d]", path, i)
 		switch {

@@ -24,14 +24,14 @@ func (a *Admin) Rules(ctx context.Context, principal string) (rules []access.Rul
 		if err != nil {
 			return err
 		}
-		rules, err = rulesOf(b, principal)
+		rules, err = describeACLs(b, principal)
 		return err
 	})
 	return rules, err
 }
 
 // Asked of a broker, the rules are those by which it judges now.
-func rulesOf(b *sarama.Broker, principal string) ([]access.Rule, error) {
+func describeACLs(b *sarama.Broker, principal string) ([]access.Rule, error) {
 	filter := sarama.AclFilter{
 		ResourceType: sarama.AclResourceAny, ResourcePatternTypeFilter: sarama.AclPatternAny,
 		Operation: sarama.AclOperationAny, PermissionType: sarama.AclPermissionAny,
@@ -39,15 +39,15 @@ func rulesOf(b *sarama.Broker, principal string) ([]access.Rule, error) {
 	if principal != "" {
 		filter.Principal = &principal
 	}
-	answer, err := b.DescribeAcls(&sarama.DescribeAclsRequest{Version: aclVersion, AclFilter: filter})
+	resp, err := b.DescribeAcls(&sarama.DescribeAclsRequest{Version: aclVersion, AclFilter: filter})
 	if err == nil {
-		err = refused(answer.Err, answer.ErrMsg)
+		err = responseError(resp.Err, resp.ErrMsg)
 	}
 	if err != nil {
 		return nil, err
 	}
 	var rules []access.Rule
-	for _, on := range answer.ResourceAcls {
+	for _, on := range resp.ResourceAcls {
 		for _, rule := range on.Acls {
 			rules = append(rules, access.Rule{Principal: rule.Principal, ACL: access.ACL{
 				Resource: access.ResourceOf(int(on.ResourceType)), Name: on.ResourceName, Prefix: on.ResourcePatternType == sarama.AclPatternPrefixed,
@@ -65,7 +65,7 @@ func rulesOf(b *sarama.Broker, principal string) ([]access.Rule, error) {
 const aclVersion = 2
 
 // refused returns the error of an answer; nil where it has none.
-func refused(code sarama.KError, message *string) error {
+func responseError(code sarama.KError, message *string) error {
 	switch {
 	case code == sarama.ErrNoError:
 		return nil
@@ -99,13 +99,13 @@ func createRules(b *sarama.Broker, principal string, acls []access.ACL) error {
 			Acl:      sarama.Acl{Principal: principal, Host: acl.Host, Operation: sarama.AclOperation(access.OperationCode(acl.Operation)), PermissionType: permission(acl)},
 		})
 	}
-	answer, err := b.CreateAcls(request)
+	resp, err := b.CreateAcls(request)
 	if err != nil {
 		return err
 	}
 	var errs []error
-	for i, made := range answer.AclCreationResponses {
-		if err := refused(made.Err, made.ErrMsg); err != nil && i < len(acls) {
+	for i, created := range resp.AclCreationResponses {
+		if err := responseError(created.Err, created.ErrMsg); err != nil && i < len(acls) {
 			errs = append(errs, fmt.Errorf("%s: %w", acls[i], err))
 		}
 	}
@@ -120,15 +120,15 @@ func deleteRules(b *sarama.Broker, principal string, acls []access.ACL) error {
 			Principal: &principal, Host: &acl.Host, Operation: sarama.AclOperation(access.OperationCode(acl.Operation)), PermissionType: permission(acl),
 		})
 	}
-	answer, err := b.DeleteAcls(request)
+	resp, err := b.DeleteAcls(request)
 	if err != nil {
 		return err
 	}
 	var errs []error
-	for i, gone := range answer.FilterResponses {
-		err := refused(gone.Err, gone.ErrMsg)
-		for _, match := range gone.MatchingAcls {
-			err = errors.Join(err, refused(match.Err, match.ErrMsg))
+	for i, deleted := range resp.FilterResponses {
+		err := responseError(deleted.Err, deleted.ErrMsg)
+		for _, match := range deleted.MatchingAcls {
+			err = errors.Join(err, responseError(match.Err, match.ErrMsg))
 		}
 		if err != nil && i < len(acls) {
 			errs = append(errs, fmt.Errorf("%s: %w", acls[i], err))
@@ -153,13 +153,13 @@ func permission(acl access.ACL) sarama.AclPermissionType {
 
 // EachJudgesBy asks every broker for its rules about a principal, and returns an error where one does not
 // know all of these yet: brokers learn of a change one after the other.
-func (a *Admin) EachJudgesBy(ctx context.Context, principal string, want []access.ACL) error {
+func (a *Admin) CheckACLsPropagated(ctx context.Context, principal string, want []access.ACL) error {
 	view, err := a.View(ctx)
 	if err != nil {
 		return err
 	}
 	for _, id := range slices.Sorted(maps.Keys(view.Brokers)) {
-		rules, err := broker.Ask(ctx, a.access.Config(ctx), view.Brokers[id], func(b *sarama.Broker) ([]access.Rule, error) { return rulesOf(b, principal) })
+		rules, err := broker.WithConn(ctx, a.access.Config(ctx), view.Brokers[id], func(b *sarama.Broker) ([]access.Rule, error) { return describeACLs(b, principal) })
 		if err != nil {
 			return fmt.Errorf("broker %d: %w", id, err)
 		}

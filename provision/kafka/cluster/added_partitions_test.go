@@ -7,7 +7,7 @@ import (
 	"weir/provision/broker"
 )
 
-func TestFurtherPartitionsGoToBrokersWithFewest(t *testing.T) {
+func TestAssignNewPartitions_PrefersLeastLoadedBrokers(t *testing.T) {
 	of := func(replicas ...[]int32) (all []Partition) {
 		for i, r := range replicas {
 			all = append(all, Partition{Topic: "t", ID: int32(i), Leader: r[0], Replicas: r, ISR: r})
@@ -29,7 +29,7 @@ func TestFurtherPartitionsGoToBrokersWithFewest(t *testing.T) {
 		{"a cordoned broker gets none", View{Brokers: three, Cordons: map[int32]broker.Cordon{2: {All: true}}, Partitions: of([]int32{0, 1})}, 2, "[[1 0] [0 1]]"},
 		{"a broker is away", View{Brokers: map[int32]string{0: "a", 1: "b"}, Partitions: of([]int32{0, 1, 2})}, 1, "[]"},
 	} {
-		if got := fmt.Sprint(c.view.more("t", c.more)); got != c.want {
+		if got := fmt.Sprint(c.view.assignNewPartitions("t", c.more)); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}

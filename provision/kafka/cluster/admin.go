@@ -114,15 +114,15 @@ func (a *Admin) drop() error {
 // Who waited while a connection failed shares that failure: ten callers of a
 // cluster that is down wait as long as one.
 func (a *Admin) do(ctx context.Context, what string, op func(sarama.Client, sarama.ClusterAdmin) error) error {
-	asked := time.Now()
+	started := time.Now()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.failed.After(asked) {
+	if a.failed.After(started) {
 		return fmt.Errorf("kafka: %s: %w", what, a.reason)
 	}
 	reused := a.admin != nil
 	err := a.try(ctx, op)
-	if reused && broken(err) && ctx.Err() == nil {
+	if reused && isConnectionError(err) && ctx.Err() == nil {
 		err = a.try(ctx, op)
 	}
 	if err != nil {
@@ -155,7 +155,7 @@ func (a *Admin) try(ctx context.Context, op func(sarama.Client, sarama.ClusterAd
 	select {
 	case err := <-done:
 		a.client, a.admin = client, admin
-		if broken(err) {
+		if isConnectionError(err) {
 			_ = a.drop() // what broke cannot be closed any better
 		}
 		return err
@@ -172,13 +172,13 @@ func (a *Admin) try(ctx context.Context, op func(sarama.Client, sarama.ClusterAd
 }
 
 func (a *Admin) connect(ctx context.Context) (sarama.Client, sarama.ClusterAdmin, error) {
-	first, err := a.answering(ctx)
+	first, err := a.firstResponsive(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	client, err := sarama.NewClient([]string{first}, a.config(ctx))
 	if errors.Is(err, sarama.ErrOutOfBrokers) {
-		return nil, nil, &SilentError{Asked: a.bootstrap, Err: err}
+		return nil, nil, &UnreachableError{Asked: a.bootstrap, Err: err}
 	}
 	if err != nil {
 		return nil, nil, err
@@ -193,34 +193,34 @@ func (a *Admin) connect(ctx context.Context) (sarama.Client, sarama.ClusterAdmin
 
 // answering returns the address of the broker that answers first. Sarama asks one after the other, and waits
 // for each whose machine is off.
-func (a *Admin) answering(ctx context.Context) (string, error) {
-	type answer struct {
+func (a *Admin) firstResponsive(ctx context.Context) (string, error) {
+	type response struct {
 		address string
 		err     error
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers := make(chan answer, len(a.bootstrap))
+	results := make(chan response, len(a.bootstrap))
 	for _, address := range a.bootstrap {
 		go func() {
 			_, err := a.ControllerBy(ctx, address)
-			answers <- answer{address, err}
+			results <- response{address, err}
 		}()
 	}
 	var errs []error
 	for range a.bootstrap {
-		said := <-answers
-		if said.err == nil {
-			return said.address, nil
+		res := <-results
+		if res.err == nil {
+			return res.address, nil
 		}
-		errs = append(errs, said.err)
+		errs = append(errs, res.err)
 	}
-	return "", &SilentError{Asked: a.bootstrap, Err: sarama.Wrap(sarama.ErrOutOfBrokers, errs...)}
+	return "", &UnreachableError{Asked: a.bootstrap, Err: sarama.Wrap(sarama.ErrOutOfBrokers, errs...)}
 }
 
 // broken says that an error came from a connection and not from the cluster's
 // answer. Sarama hands back a broker with a dead connection until it is closed.
-func broken(err error) bool {
+func isConnectionError(err error) bool {
 	var network net.Error
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, net.ErrClosed) ||
 		errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.ECONNREFUSED) ||
@@ -231,9 +231,9 @@ func broken(err error) bool {
 
 // Client returns a separate client for writing and reading: it waits for each answer for
 // the given time. It refreshes metadata only on request. Close it.
-func (a *Admin) Client(ctx context.Context, answer time.Duration) (sarama.Client, error) {
+func (a *Admin) Client(ctx context.Context, response time.Duration) (sarama.Client, error) {
 	own := &Admin{bootstrap: a.bootstrap, version: a.version, access: a.access}
-	own.access.Answer = answer
+	own.access.Answer = response
 	return sarama.NewClient(own.bootstrap, own.config(ctx))
 }
 
@@ -255,9 +255,9 @@ func (a *Admin) CreateAssigned(ctx context.Context, name string, assignment [][]
 }
 
 // Extend adds partitions to a topic that has some, with replicas where the assignment says.
-func (a *Admin) Extend(ctx context.Context, name string, has int, assignment [][]int32) error {
+func (a *Admin) Extend(ctx context.Context, name string, current int, assignment [][]int32) error {
 	return a.do(ctx, "adding partitions to topic "+name, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
-		return admin.CreatePartitions(name, int32(has+len(assignment)), assignment, false)
+		return admin.CreatePartitions(name, int32(current+len(assignment)), assignment, false)
 	})
 }
 
@@ -294,7 +294,7 @@ func (a *Admin) Mark(ctx context.Context, name string) (string, error) {
 }
 
 // answersOld asks a broker itself. It knows the others only once there is a topic.
-func (a *Admin) answersOld(ctx context.Context, id int32) error {
+func (a *Admin) pingLegacy(ctx context.Context, id int32) error {
 	v, err := a.registry.View(ctx)
 	if err != nil {
 		return err
@@ -303,7 +303,7 @@ func (a *Admin) answersOld(ctx context.Context, id int32) error {
 	if !ok {
 		return fmt.Errorf("kafka: broker %d: %w", id, sarama.ErrBrokerNotFound)
 	}
-	_, err = broker.Ask(ctx, a.config(ctx), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
+	_, err = broker.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
 	})
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"weir/provision/remote"
 )
 
-func TestBrokenConnectionsAreToldFromAnswers(t *testing.T) {
+func TestIsConnectionError(t *testing.T) {
 	for _, test := range []struct {
 		err  error
 		want bool
@@ -31,13 +31,13 @@ func TestBrokenConnectionsAreToldFromAnswers(t *testing.T) {
 		{&sarama.TopicError{Err: sarama.ErrInvalidReplicationFactor}, false},
 		{kafka.ErrNoTopic, false},
 	} {
-		if got := broken(test.err); got != test.want {
+		if got := isConnectionError(test.err); got != test.want {
 			t.Errorf("broken(%v) = %v, want %v", test.err, got, test.want)
 		}
 	}
 }
 
-func TestAClusterThatNobodyServesIsAnErrorAndEndsWithTheContext(t *testing.T) {
+func TestView_FailsWhenCanceledOrUnreachable(t *testing.T) {
 	hang := make(chan struct{})
 	defer close(hang)
 	admin := newAdmin(t, dialFunc(func(ctx context.Context) (net.Conn, error) { <-hang; return nil, io.EOF }))
@@ -54,7 +54,7 @@ func TestAClusterThatNobodyServesIsAnErrorAndEndsWithTheContext(t *testing.T) {
 	}
 }
 
-func TestTheDialerOfAnAdminTriesEachMachine(t *testing.T) {
+func TestDialer_TriesEachMachine(t *testing.T) {
 	near, far := net.Pipe()
 	defer far.Close()
 	refused := dialFunc(func(context.Context) (net.Conn, error) { return nil, syscall.ECONNREFUSED })
@@ -82,7 +82,7 @@ func newAdmin(t *testing.T, d remote.Dialer) *Admin {
 	return a
 }
 
-func TestVersionsWithoutTheAdminProtocolNeedARegistry(t *testing.T) {
+func TestNewAdmin_LegacyVersionRequiresRegistry(t *testing.T) {
 	v, _ := kafka.LookUp("0.8.2.1")
 	if _, err := NewAdmin(nil, v, nil, nil); err == nil || !strings.Contains(err.Error(), "0.8.2.1") {
 		t.Errorf("got %v, want a refusal that names the version", err)

@@ -24,7 +24,7 @@ func (a *Admin) View(ctx context.Context) (View, error) {
 	if len(a.controllers) > 0 {
 		return a.viewControllers(ctx)
 	}
-	return a.views.ask(ctx, struct{}{}, func(ctx context.Context, callers []struct{}) ([]View, []error) {
+	return a.views.do(ctx, struct{}{}, func(ctx context.Context, callers []struct{}) ([]View, []error) {
 		v, err := a.view(ctx)
 		views, errs := make([]View, len(callers)), make([]error, len(callers))
 		for i := range callers {
@@ -39,20 +39,20 @@ func (a *Admin) View(ctx context.Context) (View, error) {
 func (a *Admin) view(ctx context.Context) (View, error) {
 	var v View
 	err := a.do(ctx, "asking for the cluster's state", func(client sarama.Client, admin sarama.ClusterAdmin) error {
-		broker, answer, err := a.metadata(client, admin)
+		broker, resp, err := a.metadata(client, admin)
 		if err != nil {
 			return err
 		}
-		if v, err = ViewOf(answer); err != nil {
+		if v, err = ViewOf(resp); err != nil {
 			return err
 		}
-		if err := a.askQuorum(ctx, broker.Addr(), &v); err != nil {
+		if err := a.fetchQuorum(ctx, broker.Addr(), &v); err != nil {
 			return err
 		}
 		if err := v.readMinISR(broker, a.version); err != nil {
 			return err
 		}
-		return a.askEligible(ctx, broker.Addr(), &v)
+		return a.fetchEligible(ctx, broker.Addr(), &v)
 	})
 	if err != nil { // an answer that comes too late may still be written to v
 		return View{}, err
@@ -73,20 +73,20 @@ func (a *Admin) metadata(client sarama.Client, admin sarama.ClusterAdmin) (*sara
 	errs := []error{sarama.ErrOutOfBrokers}
 	for _, b := range brokers {
 		_ = b.Open(client.Config()) // one that is open stays so; what fails shows below
-		answer, err := b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
+		resp, err := b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
 		if err == nil {
-			err = told(b, admin, answer)
+			err = checkMetadataLoaded(b, admin, resp)
 		}
 		if err == nil {
-			return b, answer, nil
+			return b, resp, nil
 		}
 		errs = append(errs, fmt.Errorf("broker %d at %s: %w", b.ID(), b.Addr(), err))
 	}
-	asked := make([]string, len(brokers))
+	queried := make([]string, len(brokers))
 	for i, b := range brokers {
-		asked[i] = b.Addr()
+		queried[i] = b.Addr()
 	}
-	return nil, nil, &SilentError{Asked: asked, Err: errors.Join(errs...)}
+	return nil, nil, &UnreachableError{Asked: queried, Err: errors.Join(errs...)}
 }
 
 // errNoBrokersKnown is a broker's state while it starts (KAFKA-7924).
@@ -100,16 +100,16 @@ var errNoTopicsKnown = errors.New("it knows no topics yet")
 // lacks a permission. Other errors can come before Kafka looks for the topic: a controller
 // that has just started knows of no brokers, and refuses even a single replica
 // (ZkAdminManager.createTopics).
-var behindTheLook = []error{sarama.ErrPolicyViolation, sarama.ErrTopicAuthorizationFailed, sarama.ErrClusterAuthorizationFailed}
+var conclusiveCreateErrors = []error{sarama.ErrPolicyViolation, sarama.ErrTopicAuthorizationFailed, sarama.ErrClusterAuthorizationFailed}
 
 // told returns an error where a broker that has just started does not have the metadata
 // yet. Where it reports no topics and has logs of some, the controller is asked whether
 // these could be created.
-func told(b *sarama.Broker, admin sarama.ClusterAdmin, answer *sarama.MetadataResponse) error {
+func checkMetadataLoaded(b *sarama.Broker, admin sarama.ClusterAdmin, resp *sarama.MetadataResponse) error {
 	switch {
-	case len(answer.Brokers) == 0:
+	case len(resp.Brokers) == 0:
 		return errNoBrokersKnown
-	case len(answer.Topics) > 0:
+	case len(resp.Topics) > 0:
 		return nil
 	}
 	dirs, err := broker.LogDirs(b)
@@ -123,7 +123,7 @@ func told(b *sarama.Broker, admin sarama.ClusterAdmin, answer *sarama.MetadataRe
 			switch {
 			case errors.Is(err, sarama.ErrTopicAlreadyExists):
 				return errNoTopicsKnown
-			case err != nil && !slices.ContainsFunc(behindTheLook, func(e error) bool { return errors.Is(err, e) }):
+			case err != nil && !slices.ContainsFunc(conclusiveCreateErrors, func(e error) bool { return errors.Is(err, e) }):
 				return fmt.Errorf("%w, and the controller does not say whether there are any: %w", errNoTopicsKnown, err)
 			}
 		}
@@ -170,18 +170,18 @@ func ViewOf(m *sarama.MetadataResponse) (View, error) {
 
 // readMinISR asks for the setting of all topics in one request.
 func (v *View) readMinISR(b *sarama.Broker, version kafka.Version) error {
-	var asked []broker.Question
+	var queried []broker.ConfigQuery
 	for _, p := range v.Partitions {
-		if n := len(asked); n == 0 || asked[n-1].Subject.Name != p.Topic {
-			asked = append(asked, broker.Question{Subject: broker.Topic(p.Topic), Names: []string{kafka.MinISRKey}})
+		if n := len(queried); n == 0 || queried[n-1].Subject.Name != p.Topic {
+			queried = append(queried, broker.ConfigQuery{Subject: broker.Topic(p.Topic), Names: []string{kafka.MinISRKey}})
 		}
 	}
-	answers, err := broker.Settings(b, asked...)
+	results, err := broker.Settings(b, queried...)
 	if err != nil {
 		return err
 	}
 	minISR := map[string]int{}
-	for _, a := range answers {
+	for _, a := range results {
 		if a.Err != nil {
 			return a.Err
 		}
@@ -205,7 +205,7 @@ func (v *View) readMinISR(b *sarama.Broker, version kafka.Version) error {
 // error where it does not answer or does not know its cluster.
 func (a *Admin) Answers(ctx context.Context, id int32) error {
 	if a.registry != nil {
-		return a.answersOld(ctx, id)
+		return a.pingLegacy(ctx, id)
 	}
 	return a.do(ctx, fmt.Sprintf("asking broker %d itself", id), func(client sarama.Client, admin sarama.ClusterAdmin) error {
 		// A connection from before a restart is of no worth.
@@ -219,11 +219,11 @@ func (a *Admin) Answers(ctx context.Context, id int32) error {
 		if err != nil {
 			return err
 		}
-		answer, err := broker.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
+		resp, err := broker.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
 		if err != nil {
 			return err
 		}
-		return told(broker, admin, answer)
+		return checkMetadataLoaded(broker, admin, resp)
 	})
 }
 
@@ -262,44 +262,44 @@ type batch[Q, A any] struct {
 
 // pending is the question of one caller, and the answer once there is one.
 type pending[Q, A any] struct {
-	question Q
-	answer   A
-	err      error
-	answered bool
+	query  Q
+	result A
+	err    error
+	done   bool
 }
 
 // ask returns the answer to a question. request answers several, in their order; it runs with the
 // context of one of the callers, and the others ask again if that ends.
-func (b *batch[Q, A]) ask(ctx context.Context, question Q, request func(context.Context, []Q) ([]A, []error)) (A, error) {
-	own := &pending[Q, A]{question: question}
+func (b *batch[Q, A]) do(ctx context.Context, query Q, request func(context.Context, []Q) ([]A, []error)) (A, error) {
+	own := &pending[Q, A]{query: query}
 	b.mu.Lock()
 	b.queue = append(b.queue, own)
 	b.mu.Unlock()
 
 	b.turn.Lock()
 	defer b.turn.Unlock()
-	if own.answered {
-		return own.answer, own.err
+	if own.done {
+		return own.result, own.err
 	}
 	b.mu.Lock()
 	all := b.queue
 	b.queue = nil
 	b.mu.Unlock()
-	questions := make([]Q, len(all))
+	queries := make([]Q, len(all))
 	for i, p := range all {
-		questions[i] = p.question
+		queries[i] = p.query
 	}
-	answers, errs := request(ctx, questions)
+	results, errs := request(ctx, queries)
 	cancelled := ctx.Err() != nil
 	for i, p := range all {
-		p.answer, p.err, p.answered = answers[i], errs[i], !cancelled
+		p.result, p.err, p.done = results[i], errs[i], !cancelled
 		if cancelled && p != own {
 			b.mu.Lock()
 			b.queue = append(b.queue, p)
 			b.mu.Unlock()
 		}
 	}
-	return own.answer, own.err
+	return own.result, own.err
 }
 
 // Reassigning are the partitions whose replicas are being moved, "topic-0",

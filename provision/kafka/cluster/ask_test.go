@@ -10,7 +10,7 @@ import (
 )
 
 // A broker that starts knows of no topic at first. Its logs tell that there are some, or were.
-func TestATopicIsGoneOnlyWhereTheControllerSaysSo(t *testing.T) {
+func TestDescribe_ConfirmsMissingTopicWithController(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		answer sarama.KError

@@ -9,27 +9,27 @@ import (
 	"time"
 )
 
-func TestQuestionsAtTheSameTimeAreOneRequest(t *testing.T) {
+func TestBatch_CoalescesConcurrentCalls(t *testing.T) {
 	var b batch[int, string]
 	requests := 0
 	request := func(_ context.Context, all []int) ([]string, []error) {
 		requests++
-		answers, errs := make([]string, len(all)), make([]error, len(all))
+		results, errs := make([]string, len(all)), make([]error, len(all))
 		for i, q := range all {
-			if answers[i] = fmt.Sprint(q); q == 13 {
+			if results[i] = fmt.Sprint(q); q == 13 {
 				errs[i] = errors.New("unlucky")
 			}
 		}
-		return answers, errs
+		return results, errs
 	}
 	const callers = 50
 	var wg sync.WaitGroup
 	b.turn.Lock() // as while a request is under way
 	for q := range callers {
 		wg.Go(func() {
-			answer, err := b.ask(t.Context(), q, request)
-			if answer != fmt.Sprint(q) || (err != nil) != (q == 13) {
-				t.Errorf("asked %d, got %q and %v", q, answer, err)
+			result, err := b.do(t.Context(), q, request)
+			if result != fmt.Sprint(q) || (err != nil) != (q == 13) {
+				t.Errorf("asked %d, got %q and %v", q, result, err)
 			}
 		})
 	}
@@ -58,7 +58,7 @@ func waitFor[Q, A any](t *testing.T, b *batch[Q, A], callers int) {
 }
 
 // A caller that gives up must not take the others' answers along.
-func TestACancelledCallerLeavesTheOthersTheirAnswers(t *testing.T) {
+func TestBatch_CanceledCallerDoesNotFailOthers(t *testing.T) {
 	var b batch[string, string]
 	ctx, cancel := context.WithCancel(t.Context())
 	other := make(chan error, 1)
@@ -71,10 +71,10 @@ func TestACancelledCallerLeavesTheOthersTheirAnswers(t *testing.T) {
 	}
 	b.turn.Lock() // both wait for the same turn
 	go func() {
-		_, _ = b.ask(ctx, "first", request)
+		_, _ = b.do(ctx, "first", request)
 	}()
 	go func() {
-		_, err := b.ask(t.Context(), "second", request)
+		_, err := b.do(t.Context(), "second", request)
 		other <- err
 	}()
 	waitFor(t, &b, 2)

@@ -22,8 +22,8 @@ const debuggingReplica = -2
 // there is a controller. A cluster that was never there has no partitions.
 func (a *Admin) LastKnown(ctx context.Context) (View, error) {
 	v, err := a.View(ctx)
-	_, silent := errors.AsType[*SilentError](err)
-	if a.ensemble == nil || !silent && (err != nil || len(v.Partitions) > 0) {
+	_, unreachable := errors.AsType[*UnreachableError](err)
+	if a.ensemble == nil || !unreachable && (err != nil || len(v.Partitions) > 0) {
 		return v, err
 	}
 	return a.ensemble.View(ctx)
@@ -37,30 +37,30 @@ func (c Copy) Records() int64 { return c.End - c.First }
 
 // Copies asks each broker that is to have one of the partitions what it holds of it, in
 // sync or not: by partition and broker. Silent are those that do not tell.
-func (a *Admin) Copies(ctx context.Context, partitions []Partition) (held map[string]map[int32]Copy, silent map[int32]error) {
-	held, silent = map[string]map[int32]Copy{}, map[int32]error{}
-	of := map[int32][]Partition{}
+func (a *Admin) ReplicaLogs(ctx context.Context, partitions []Partition) (held map[string]map[int32]Copy, unreachable map[int32]error) {
+	held, unreachable = map[string]map[int32]Copy{}, map[int32]error{}
+	byBroker := map[int32][]Partition{}
 	for _, p := range partitions {
 		held[p.String()] = map[int32]Copy{}
 		for _, id := range p.Replicas {
-			of[id] = append(of[id], p)
+			byBroker[id] = append(byBroker[id], p)
 		}
 	}
 	v, err := a.LastKnown(ctx)
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	for _, id := range slices.Sorted(maps.Keys(of)) {
+	for _, id := range slices.Sorted(maps.Keys(byBroker)) {
 		wg.Go(func() {
 			copies, failed := map[string]Copy(nil), err
 			if address, registered := v.Brokers[id]; registered {
-				copies, failed = a.copies(ctx, address, of[id])
+				copies, failed = a.brokerLogs(ctx, address, byBroker[id])
 			} else if failed == nil {
 				failed = errors.New("it does not run")
 			}
 			mu.Lock()
 			defer mu.Unlock()
 			if failed != nil {
-				silent[id] = failed
+				unreachable[id] = failed
 			}
 			for p, c := range copies {
 				held[p][id] = c
@@ -68,12 +68,12 @@ func (a *Admin) Copies(ctx context.Context, partitions []Partition) (held map[st
 		})
 	}
 	wg.Wait()
-	return held, silent
+	return held, unreachable
 }
 
 // copies asks one broker over a connection of its own, as those of others are busy.
-func (a *Admin) copies(ctx context.Context, address string, partitions []Partition) (map[string]Copy, error) {
-	return broker.Ask(ctx, a.config(ctx), address, func(b *sarama.Broker) (map[string]Copy, error) {
+func (a *Admin) brokerLogs(ctx context.Context, address string, partitions []Partition) (map[string]Copy, error) {
+	return broker.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (map[string]Copy, error) {
 		first, err := a.offsets(b, partitions, sarama.OffsetOldest)
 		end, failed := a.offsets(b, partitions, sarama.OffsetNewest)
 		all := map[string]Copy{}
@@ -86,7 +86,7 @@ func (a *Admin) copies(ctx context.Context, address string, partitions []Partiti
 
 // Leading says of each broker that leads something whether it answers itself: one that
 // died leads on, by the cluster's word, until its session ends.
-func (a *Admin) Leading(ctx context.Context, v View) map[int32]bool {
+func (a *Admin) ProbeLeaders(ctx context.Context, v View) map[int32]bool {
 	all := map[int32]bool{}
 	for _, p := range v.Partitions {
 		if !p.Offline() {
@@ -97,7 +97,7 @@ func (a *Admin) Leading(ctx context.Context, v View) map[int32]bool {
 	var wg sync.WaitGroup
 	for _, id := range slices.Collect(maps.Keys(all)) {
 		wg.Go(func() {
-			_, err := a.copies(ctx, v.Brokers[id], nil)
+			_, err := a.brokerLogs(ctx, v.Brokers[id], nil)
 			mu.Lock()
 			defer mu.Unlock()
 			all[id] = err == nil
@@ -133,7 +133,7 @@ func (a *Admin) offsets(broker *sarama.Broker, partitions []Partition, when int6
 
 // askEligible fills in the eligible leader replicas. Only partitions with fewer replicas in sync
 // than min.insync.replicas have any (KIP-966), so a healthy cluster is not asked.
-func (a *Admin) askEligible(ctx context.Context, address string, v *View) error {
+func (a *Admin) fetchEligible(ctx context.Context, address string, v *View) error {
 	if !a.version.UsesKRaft() {
 		return nil
 	}
@@ -166,29 +166,29 @@ func (v *View) AskEligible(ctx context.Context, access broker.Access, address st
 // others are left as they are. Replicas must have the order that the cluster has.
 func (a *Admin) ElectUnclean(ctx context.Context, partitions []Partition) error {
 	elect := map[string][]int32{}
-	var first, back []Partition
+	var first, restore []Partition
 	for _, p := range partitions {
 		elect[p.Topic] = append(elect[p.Topic], p.ID)
 		if p.Leader != p.Replicas[0] {
 			// Of the replicas that are alive the controller takes the first
 			// (offlinePartitionLeaderElection), however little it has.
-			back = append(back, p)
+			restore = append(restore, p)
 			p.Replicas = slices.Insert(slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return id == p.Leader }), 0, p.Leader)
 			first = append(first, p)
 		}
 	}
-	if err := a.arrange(ctx, first); err != nil {
+	if err := a.reorderReplicas(ctx, first); err != nil {
 		return err
 	}
 	err := a.do(ctx, "electing leaders that are not in sync", func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		return broker.Elect(client, sarama.UncleanElection, elect)
 	})
-	return errors.Join(err, a.arrange(ctx, back))
+	return errors.Join(err, a.reorderReplicas(ctx, restore))
 }
 
 // arrange has the replicas of partitions in another order. That moves no data, and
 // the controller does it at once.
-func (a *Admin) arrange(ctx context.Context, partitions []Partition) error {
+func (a *Admin) reorderReplicas(ctx context.Context, partitions []Partition) error {
 	if len(partitions) == 0 {
 		return nil
 	}

@@ -27,7 +27,7 @@ func (a *Admin) ReadCordons(ctx context.Context, v *View) {
 	defer cancel()
 	ids := slices.Sorted(maps.Keys(v.Brokers))
 	cordons := parallel.Map(ids, func(id int32) broker.Cordon {
-		cordon, _ := broker.Ask(ctx, a.access.Config(ctx), v.Brokers[id], func(b *sarama.Broker) (broker.Cordon, error) { return broker.CordonOf(b, id) })
+		cordon, _ := broker.WithConn(ctx, a.access.Config(ctx), v.Brokers[id], func(b *sarama.Broker) (broker.Cordon, error) { return broker.CordonOf(b, id) })
 		return cordon
 	})
 	v.Cordons = map[int32]broker.Cordon{}

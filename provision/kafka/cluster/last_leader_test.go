@@ -9,7 +9,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-func TestALastLeaderWithoutTheRecordsOfOthersIsNamed(t *testing.T) {
+func TestCheckLastLeader_DetectsMissingRecords(t *testing.T) {
 	all := []int32{1, 2, 3}
 	full, empty := cluster.Copy{0, 1000}, cluster.Copy{0, 0}
 	brokers := map[string]int32{"m1": 1, "m2": 2, "m3": 3}
@@ -24,7 +24,7 @@ func TestALastLeaderWithoutTheRecordsOfOthersIsNamed(t *testing.T) {
 		{"it does not run", kafkatest.Offline(all, nil, []int32{1}), map[int32]cluster.Copy{2: full}, false},
 		{"another one is eligible", kafkatest.Offline(all, []int32{2}, []int32{1}), map[int32]cluster.Copy{1: empty, 2: full}, false},
 		{"two led last, of which the controller elects none", kafkatest.Offline(all, nil, []int32{1, 3}), map[int32]cluster.Copy{1: empty, 2: full}, false},
-		{"the partition has a leader", kafkatest.Copied(all, []int32{2}), map[int32]cluster.Copy{1: empty, 2: full}, false},
+		{"the partition has a leader", kafkatest.Replicated(all, []int32{2}), map[int32]cluster.Copy{1: empty, 2: full}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := c.partition.CheckLastLeader(c.copies, brokers, " --stack s")

@@ -14,7 +14,7 @@ import (
 
 // A topic of thousands of partitions takes a controller longer than an answer may. Who asks again learns that the
 // topic exists, as it does by then.
-func TestATopicWhoseCreationIsAnsweredTooLateIsMade(t *testing.T) {
+func TestCreate_SucceedsAfterTimedOutAttempt(t *testing.T) {
 	b := sarama.NewMockBroker(t, 1)
 	defer b.Close()
 	exists := &sarama.CreateTopicsResponse{Version: 3, TopicErrors: map[string]*sarama.TopicError{"wide": {Err: sarama.ErrTopicAlreadyExists}}}
@@ -42,7 +42,7 @@ func TestATopicWhoseCreationIsAnsweredTooLateIsMade(t *testing.T) {
 }
 
 // What is written to errors that were returned could say that there is no such topic, or that all is well.
-func TestATopicThatIsDescribedTooLateStaysUnknown(t *testing.T) {
+func TestDescribe_IgnoresLateResponse(t *testing.T) {
 	b := sarama.NewMockBroker(t, 1)
 	defer b.Close()
 	b.SetHandlerByMap(map[string]sarama.MockResponse{

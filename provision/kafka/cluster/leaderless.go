@@ -38,21 +38,21 @@ const leaderTimeout = 3 * time.Second
 // for lack of a leader, the error says so, instead of a timeout.
 func (a *Admin) change(ctx context.Context, what string, op func(sarama.Client, sarama.ClusterAdmin) error) error {
 	err := a.do(ctx, what, op)
-	if !a.version.UsesKRaft() || !unanswered(err) || a.led(ctx) {
+	if !a.version.UsesKRaft() || !controllerUnresponsive(err) || a.hasLeader(ctx) {
 		return err
 	}
 	return fmt.Errorf("kafka: %s: %w", what, &LeaderlessError{err})
 }
 
 // unanswered says that some broker was there, and that no controller has answered it.
-func unanswered(err error) bool {
-	var silent *SilentError
-	return !errors.As(err, &silent) &&
-		(broken(err) || errors.Is(err, sarama.ErrRequestTimedOut) || errors.Is(err, sarama.ErrNotController))
+func controllerUnresponsive(err error) bool {
+	var unreachable *UnreachableError
+	return !errors.As(err, &unreachable) &&
+		(isConnectionError(err) || errors.Is(err, sarama.ErrRequestTimedOut) || errors.Is(err, sarama.ErrNotController))
 }
 
 // led says that a controller leads, or that there was no time to ask.
-func (a *Admin) led(ctx context.Context) bool {
+func (a *Admin) hasLeader(ctx context.Context) bool {
 	access := a.access
 	access.Answer = leaderTimeout
 	for _, address := range a.bootstrap {

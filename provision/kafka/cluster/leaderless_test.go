@@ -21,30 +21,30 @@ type leaderless struct{ net.Dialer }
 
 func (d *leaderless) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := d.Dialer.DialContext(ctx, network, address)
-	return &keeping{Conn: conn}, err
+	return &stallingConn{Conn: conn}, err
 }
 
-type keeping struct {
+type stallingConn struct {
 	net.Conn
-	kept bool
+	stalled bool
 }
 
-func (c *keeping) Write(p []byte) (int, error) {
+func (c *stallingConn) Write(p []byte) (int, error) {
 	const key = 4 // after the size
-	if c.kept = len(p) > key+2 && int16(binary.BigEndian.Uint16(p[key:])) == (&kmsg.DescribeQuorumRequest{}).Key(); c.kept {
+	if c.stalled = len(p) > key+2 && int16(binary.BigEndian.Uint16(p[key:])) == (&kmsg.DescribeQuorumRequest{}).Key(); c.stalled {
 		return len(p), nil
 	}
 	return c.Conn.Write(p)
 }
 
-func (c *keeping) Read(p []byte) (int, error) {
-	if c.kept {
+func (c *stallingConn) Read(p []byte) (int, error) {
+	if c.stalled {
 		return 0, os.ErrDeadlineExceeded
 	}
 	return c.Conn.Read(p)
 }
 
-func TestAChangeSaysThatNoControllerLeads(t *testing.T) {
+func TestChange_ReportsLeaderlessQuorum(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		mode       kafka.Mode

@@ -8,25 +8,25 @@ import (
 )
 
 // A broker reads its file when it restarts: a lower value counts before, a higher one afterwards.
-func TestMinISRChangesWhileAllBrokersServe(t *testing.T) {
+func TestMinISRToHold(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		is    inEffect
+		is    effectiveSetting
 		want  int
-		told  int
+		value int
 		lower bool
 	}{
-		{"lower", inEffect{value: "2"}, 1, 1, true},
-		{"lower than it was told", inEffect{value: "3", outlives: true}, 2, 2, true},
-		{"higher: it keeps its own through the restart", inEffect{value: "1"}, 2, 1, false},
-		{"higher than it was told, which it keeps", inEffect{value: "1", outlives: true}, 2, 0, false},
-		{"the same", inEffect{value: "2"}, 2, 0, false},
+		{"lower", effectiveSetting{value: "2"}, 1, 1, true},
+		{"lower than it was told", effectiveSetting{value: "3", persistent: true}, 2, 2, true},
+		{"higher: it keeps its own through the restart", effectiveSetting{value: "1"}, 2, 1, false},
+		{"higher than it was told, which it keeps", effectiveSetting{value: "1", persistent: true}, 2, 0, false},
+		{"the same", effectiveSetting{value: "2"}, 2, 0, false},
 	} {
-		if told, lower := held(c.is, c.want); told != c.told || lower != c.lower {
-			t.Errorf("%s: told %d, lower %t; want %d, %t", c.name, told, lower, c.told, c.lower)
+		if value, lower := minISRToHold(c.is, c.want); value != c.value || lower != c.lower {
+			t.Errorf("%s: told %d, lower %t; want %d, %t", c.name, value, lower, c.value, c.lower)
 		}
 	}
-	want, is := map[string]string{kafka.MinISRKey: "2"}, map[string]inEffect{kafka.MinISRKey: {value: "1"}}
+	want, is := map[string]string{kafka.MinISRKey: "2"}, map[string]effectiveSetting{kafka.MinISRKey: {value: "1"}}
 	if got := outdated(want, is, true); !maps.Equal(got, want) {
 		t.Errorf("the plan of a restart has %v, want the setting that the running broker takes", got)
 	}

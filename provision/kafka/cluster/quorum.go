@@ -21,11 +21,11 @@ import (
 // followed is the longest lag of a controller that counts as one of the majority. It fetches from
 // the leader every 0.5 s, and the leader gives it up after 2 s
 // (controller.quorum.fetch.timeout.ms).
-const followed = 3 * time.Second
+const maxVoterLag = 3 * time.Second
 
 // askQuorum fills in the controllers' leader: brokers that keep the metadata name any of
 // the controllers where clients ask for it.
-func (a *Admin) askQuorum(ctx context.Context, address string, v *View) error {
+func (a *Admin) fetchQuorum(ctx context.Context, address string, v *View) error {
 	if !a.version.UsesKRaft() {
 		return nil
 	}
@@ -38,7 +38,7 @@ func (a *Admin) askQuorum(ctx context.Context, address string, v *View) error {
 }
 
 // Follows says that a controller votes and has nearly all of the metadata.
-func Follows(v broker.QuorumReplica) bool { return v.Behind >= 0 && v.Behind <= followed }
+func CaughtUp(v broker.QuorumReplica) bool { return v.Behind >= 0 && v.Behind <= maxVoterLag }
 
 // Votes reports whether a node is a voter of the metadata quorum.
 func (v View) Votes(id int32) bool {
@@ -51,17 +51,17 @@ func (v View) CanStopController(id int32) (warn, block health.Findings) {
 	if !v.Votes(id) {
 		return nil, nil
 	}
-	all, most, others := len(v.Quorum.Voters), len(v.Quorum.Voters)/2+1, 0
+	all, majority, others := len(v.Quorum.Voters), len(v.Quorum.Voters)/2+1, 0
 	for _, r := range v.Quorum.Voters {
-		if r.ID != id && Follows(r) {
+		if r.ID != id && CaughtUp(r) {
 			others++
 		}
 	}
 	switch {
 	case all < 3:
 		warn.Add("controllers", "", "are %d: nobody leads the cluster while node %d is away", all, id)
-	case others < most:
-		block.Add("controllers", fmt.Sprintf("%d of %d that follow while node %d is away", most, all, id), "%d follow", others)
+	case others < majority:
+		block.Add("controllers", fmt.Sprintf("%d of %d that follow while node %d is away", majority, all, id), "%d follow", others)
 	}
 	return warn, block
 }
@@ -88,7 +88,7 @@ func (v View) CheckQuorum(want map[int32]string) health.Findings {
 			f.Add(subject, "a vote", "none")
 		case voter.Behind < 0:
 			f.Add(subject, "follows the leader, "+strconv.Itoa(int(v.Quorum.Leader)), "does not follow")
-		case !Follows(voter):
+		case !CaughtUp(voter):
 			f.Add(subject, "follows the leader, "+strconv.Itoa(int(v.Quorum.Leader)), "%s behind", voter.Behind.Round(time.Second))
 		}
 	}
@@ -111,29 +111,29 @@ func ExpectedVoters(q broker.Quorum, brokers map[int32]string) map[int32]string 
 	if !dedicated(q, brokers) {
 		return brokers
 	}
-	beside := map[int32]string{}
+	colocated := map[int32]string{}
 	for id, machine := range brokers {
-		beside[kafka.ControllerID(id)] = machine
+		colocated[kafka.ControllerID(id)] = machine
 	}
-	return beside
+	return colocated
 }
 
 // RemoveVoter takes a controller out of the quorum.
-func (a *Admin) RemoveVoter(ctx context.Context, v View, gone broker.QuorumReplica) error {
-	err := a.access.RemoveVoter(ctx, v.AnyBroker(gone.ID), broker.Voter{Cluster: v.ClusterID, ID: gone.ID, Directory: gone.Directory})
+func (a *Admin) RemoveVoter(ctx context.Context, v View, voter broker.QuorumReplica) error {
+	err := a.access.RemoveVoter(ctx, v.AnyBroker(voter.ID), broker.Voter{Cluster: v.ClusterID, ID: voter.ID, Directory: voter.Directory})
 	if err != nil {
-		return fmt.Errorf("taking the vote of controller %d: %w", gone.ID, err)
+		return fmt.Errorf("taking the vote of controller %d: %w", voter.ID, err)
 	}
 	return nil
 }
 
 // AddVoter adds an observer to the quorum, which listens at host and port by a listener.
-func (a *Admin) AddVoter(ctx context.Context, v View, comes broker.QuorumReplica, listener, host string, port uint16) error {
-	err := a.access.AddVoter(ctx, v.AnyBroker(comes.ID), broker.Voter{
-		Cluster: v.ClusterID, ID: comes.ID, Directory: comes.Directory, Listener: listener, Host: host, Port: port,
+func (a *Admin) AddVoter(ctx context.Context, v View, observer broker.QuorumReplica, listener, host string, port uint16) error {
+	err := a.access.AddVoter(ctx, v.AnyBroker(observer.ID), broker.Voter{
+		Cluster: v.ClusterID, ID: observer.ID, Directory: observer.Directory, Listener: listener, Host: host, Port: port,
 	})
 	if err != nil {
-		return fmt.Errorf("giving controller %d its vote: %w", comes.ID, err)
+		return fmt.Errorf("giving controller %d its vote: %w", observer.ID, err)
 	}
 	return nil
 }
@@ -164,38 +164,38 @@ func (a *Admin) OfControllers(controllers []string) *Admin {
 
 // viewControllers asks all controllers, as only their leader answers.
 func (a *Admin) viewControllers(ctx context.Context) (View, error) {
-	type answer struct {
+	type response struct {
 		at   int
 		view View
 		err  error
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers := make(chan answer, len(a.controllers))
+	results := make(chan response, len(a.controllers))
 	for i, at := range a.controllers {
 		go func() {
 			q, err := a.access.DescribeQuorum(ctx, at)
 			if err != nil {
-				answers <- answer{at: i, err: fmt.Errorf("%s: %w", at, err)}
+				results <- response{at: i, err: fmt.Errorf("%s: %w", at, err)}
 				return
 			}
-			answers <- answer{view: View{Controller: q.Leader, Quorum: &q, Brokers: map[int32]string{q.Leader: at}}}
+			results <- response{view: View{Controller: q.Leader, Quorum: &q, Brokers: map[int32]string{q.Leader: at}}}
 		}()
 	}
 	errs := make([]error, len(a.controllers)) // in one order, as the same reason is told once
 	for range a.controllers {
-		said := <-answers
-		if said.err == nil {
-			return said.view, nil
+		res := <-results
+		if res.err == nil {
+			return res.view, nil
 		}
-		errs[said.at] = said.err
+		errs[res.at] = res.err
 	}
 	return View{}, fmt.Errorf("none of the controllers at %s leads: %w", strings.Join(a.controllers, ", "), errors.Join(errs...))
 }
 
 // Behind returns the features that could have a higher level; none where the cluster has
 // ZooKeeper, whose brokers use inter.broker.protocol.version instead.
-func (a *Admin) Behind(ctx context.Context) (behind []kafka.Level, err error) {
+func (a *Admin) UpgradableLevels(ctx context.Context) (behind []kafka.Level, err error) {
 	if !a.version.UsesKRaft() {
 		return nil, nil
 	}
@@ -211,7 +211,7 @@ func (a *Admin) Behind(ctx context.Context) (behind []kafka.Level, err error) {
 			}
 			all = append(all, f)
 		}
-		behind = kafka.Behind(all)
+		behind = kafka.UpgradableLevels(all)
 		return nil
 	})
 	return behind, err
@@ -222,7 +222,7 @@ func (a *Admin) Finalised(ctx context.Context) (levels map[string]int16, err err
 	if len(a.controllers) > 0 {
 		v, err := a.viewControllers(ctx)
 		if err != nil {
-			return nil, &SilentError{Asked: a.controllers, Err: err}
+			return nil, &UnreachableError{Asked: a.controllers, Err: err}
 		}
 		f, err := a.access.Features(ctx, v.Brokers[v.Controller])
 		return f.Finalised, err
@@ -245,7 +245,7 @@ func (a *Admin) Finalised(ctx context.Context) (levels map[string]int16, err err
 func (a *Admin) CheckUpgrade(ctx context.Context) error {
 	var levels, topics problem.List
 	err := a.do(ctx, "asking what the cluster needs of its brokers", func(client sarama.Client, admin sarama.ClusterAdmin) error {
-		b, answer, err := a.metadata(client, admin)
+		b, response, err := a.metadata(client, admin)
 		if err != nil {
 			return err
 		}
@@ -255,16 +255,16 @@ func (a *Admin) CheckUpgrade(ctx context.Context) error {
 		}
 		levels = a.version.RefusedLevels(features.Finalised)
 		var names []string
-		for _, t := range answer.Topics {
+		for _, t := range response.Topics {
 			names = append(names, t.Name)
 		}
-		made, err := broker.Made(b, names...)
+		configs, err := broker.TopicOverrides(b, names...)
 		if err == nil {
-			topics = a.version.RefusedSettings(names, made)
+			topics = a.version.RefusedSettings(names, configs)
 		}
 		return err
 	})
-	if _, silent := errors.AsType[*SilentError](err); silent {
+	if _, unreachable := errors.AsType[*UnreachableError](err); unreachable {
 		return nil
 	}
 	if err != nil {

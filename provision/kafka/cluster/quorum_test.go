@@ -8,7 +8,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-func TestAMajorityOfTheControllersStays(t *testing.T) {
+func TestCanStopController_RequiresMajority(t *testing.T) {
 	const late, never = time.Minute, -1
 	for _, c := range []struct {
 		name   string
@@ -17,13 +17,13 @@ func TestAMajorityOfTheControllersStays(t *testing.T) {
 		may    bool
 		warned bool
 	}{
-		{"all three follow", kafkatest.Led(nil, 1, 2, 3), 3, true, false},
-		{"another one is late", kafkatest.Led(map[int32]time.Duration{2: late}, 1, 2, 3), 3, false, false},
-		{"it is late itself", kafkatest.Led(map[int32]time.Duration{3: late}, 1, 2, 3), 3, true, false},
-		{"another one was never heard of", kafkatest.Led(map[int32]time.Duration{2: never}, 1, 2, 3), 3, false, false},
-		{"one of five is late", kafkatest.Led(map[int32]time.Duration{2: late}, 1, 2, 3, 4, 5), 3, true, false},
-		{"there are two", kafkatest.Led(nil, 1, 2), 2, true, true},
-		{"it does not vote", kafkatest.Led(nil, 1, 2), 3, true, false},
+		{"all three follow", kafkatest.QuorumView(nil, 1, 2, 3), 3, true, false},
+		{"another one is late", kafkatest.QuorumView(map[int32]time.Duration{2: late}, 1, 2, 3), 3, false, false},
+		{"it is late itself", kafkatest.QuorumView(map[int32]time.Duration{3: late}, 1, 2, 3), 3, true, false},
+		{"another one was never heard of", kafkatest.QuorumView(map[int32]time.Duration{2: never}, 1, 2, 3), 3, false, false},
+		{"one of five is late", kafkatest.QuorumView(map[int32]time.Duration{2: late}, 1, 2, 3, 4, 5), 3, true, false},
+		{"there are two", kafkatest.QuorumView(nil, 1, 2), 2, true, true},
+		{"it does not vote", kafkatest.QuorumView(nil, 1, 2), 3, true, false},
 		{"the cluster has ZooKeeper", kafkatest.View(), 3, true, false},
 	} {
 		warn, block := c.view.CanStopController(c.stops)
@@ -33,19 +33,19 @@ func TestAMajorityOfTheControllersStays(t *testing.T) {
 	}
 }
 
-func TestTheDeclaredControllersVote(t *testing.T) {
+func TestCheckQuorum(t *testing.T) {
 	want := map[int32]string{1: "m1", 2: "m2", 3: "m3"}
 	for _, c := range []struct {
 		name  string
 		view  cluster.View
 		found int
 	}{
-		{"all do", kafkatest.Led(nil, 1, 2, 3), 0},
-		{"one does not", kafkatest.Led(nil, 1, 2), 1},
-		{"one is late", kafkatest.Led(map[int32]time.Duration{3: time.Minute}, 1, 2, 3), 1},
-		{"a stranger does", kafkatest.Led(nil, 1, 2, 3, 4), 1},
-		{"those beside the brokers do", kafkatest.Led(nil, 3001, 3002, 3003), 0},
-		{"one of those beside the brokers does not", kafkatest.Led(nil, 3001, 3002), 1},
+		{"all do", kafkatest.QuorumView(nil, 1, 2, 3), 0},
+		{"one does not", kafkatest.QuorumView(nil, 1, 2), 1},
+		{"one is late", kafkatest.QuorumView(map[int32]time.Duration{3: time.Minute}, 1, 2, 3), 1},
+		{"a stranger does", kafkatest.QuorumView(nil, 1, 2, 3, 4), 1},
+		{"those beside the brokers do", kafkatest.QuorumView(nil, 3001, 3002, 3003), 0},
+		{"one of those beside the brokers does not", kafkatest.QuorumView(nil, 3001, 3002), 1},
 		{"the cluster has ZooKeeper", kafkatest.View(), 0},
 	} {
 		if got := c.view.CheckQuorum(want); len(got) != c.found {
@@ -54,19 +54,19 @@ func TestTheDeclaredControllersVote(t *testing.T) {
 	}
 }
 
-func TestControllersBesideTheBrokersAreNoBrokers(t *testing.T) {
+func TestCheckBrokers_AcceptsDedicatedController(t *testing.T) {
 	want := map[int32]string{1: "m1", 2: "m2", 3: "m3"}
-	beside, stranger := kafkatest.Led(nil, 3001, 3002, 3003), kafkatest.Led(nil, 1, 2, 3)
-	stranger.Controller = 4
-	if got := beside.CheckBrokers(want); !beside.HasDedicated() || len(got) > 0 {
-		t.Errorf("apart: %t, got %v; want a controller that is no broker to be sound", beside.HasDedicated(), got)
+	colocated, undeclared := kafkatest.QuorumView(nil, 3001, 3002, 3003), kafkatest.QuorumView(nil, 1, 2, 3)
+	undeclared.Controller = 4
+	if got := colocated.CheckBrokers(want); !colocated.HasDedicated() || len(got) > 0 {
+		t.Errorf("apart: %t, got %v; want a controller that is no broker to be sound", colocated.HasDedicated(), got)
 	}
-	between := kafkatest.Led(nil, 1, 2, 3, 3001)
+	between := kafkatest.QuorumView(nil, 1, 2, 3, 3001)
 	between.Controller = 3001
 	if got := between.CheckBrokers(want); len(got) > 0 {
 		t.Errorf("got %v; want a controller beside voting brokers to be sound", got)
 	}
-	if got := stranger.CheckBrokers(want); stranger.HasDedicated() || len(got) != 1 {
-		t.Errorf("dedicated: %t, got %v; want an undeclared controller to be found", stranger.HasDedicated(), got)
+	if got := undeclared.CheckBrokers(want); undeclared.HasDedicated() || len(got) != 1 {
+		t.Errorf("dedicated: %t, got %v; want an undeclared controller to be found", undeclared.HasDedicated(), got)
 	}
 }

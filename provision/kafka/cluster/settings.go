@@ -45,17 +45,17 @@ func assignments(settings map[string]string) string {
 func (a *Admin) Reconfigure(ctx context.Context, id int32, want map[string]string) (map[string]string, error) {
 	changed := map[string]string{}
 	err := a.do(ctx, fmt.Sprintf("changing the settings of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		is, err := brokerSettings(client, id, slices.Sorted(maps.Keys(want)))
+		current, err := brokerSettings(client, id, slices.Sorted(maps.Keys(want)))
 		if err != nil {
 			return err
 		}
-		if changed = outdated(want, is, false); len(changed) == 0 {
+		if changed = outdated(want, current, false); len(changed) == 0 {
 			return nil
 		}
-		if err := a.approach(client, id, is, changed); err != nil {
+		if err := a.stepThreadCounts(client, id, current, changed); err != nil {
 			return err
 		}
-		err = a.tell(client, id, changed)
+		err = a.alter(client, id, changed)
 		refused, ok := errors.AsType[*broker.RefusedError](err)
 		if ok && (refused.Err == sarama.ErrInvalidConfig || refused.Err == sarama.ErrInvalidRequest) {
 			return backoff.Permanent(&RefusedSettingError{Broker: id, Settings: changed, Err: fmt.Errorf("%w: %s", refused.Err, refused.Reason)})
@@ -85,11 +85,11 @@ func (a *Admin) Reread(ctx context.Context, id int32, files map[string]string) e
 
 // tell changes settings of a running broker. A setting that all brokers must have alike is
 // changed for the whole cluster: a single broker refuses it.
-func (a *Admin) tell(client sarama.Client, id int32, settings map[string]string) error {
-	own := maps.Clone(settings)
-	if value, set := own[kafka.MinISRKey]; set && a.version.Features.Has(kafka.ClusterMinISR) {
-		delete(own, kafka.MinISRKey)
-		if err := broker.AlterByAny(client, broker.All(), broker.Change{Set: map[string]string{kafka.MinISRKey: value}}); err != nil || len(own) == 0 {
+func (a *Admin) alter(client sarama.Client, id int32, settings map[string]string) error {
+	perBroker := maps.Clone(settings)
+	if value, set := perBroker[kafka.MinISRKey]; set && a.version.Features.Has(kafka.ClusterMinISR) {
+		delete(perBroker, kafka.MinISRKey)
+		if err := broker.AlterByAny(client, broker.All(), broker.Change{Set: map[string]string{kafka.MinISRKey: value}}); err != nil || len(perBroker) == 0 {
 			return err
 		}
 	}
@@ -97,52 +97,52 @@ func (a *Admin) tell(client sarama.Client, id int32, settings map[string]string)
 	if err != nil {
 		return err
 	}
-	return broker.Alter(b, broker.One(id), broker.Change{Set: own}, false)
+	return broker.Alter(b, broker.One(id), broker.Change{Set: perBroker}, false)
 }
 
 // Told returns the settings that were changed on a running broker and that outlive
 // restarts, whatever its file says, sorted.
-func (a *Admin) Told(ctx context.Context, id int32, names []string) (told []string, err error) {
+func (a *Admin) DynamicOverrides(ctx context.Context, id int32, names []string) (found []string, err error) {
 	err = a.do(ctx, fmt.Sprintf("asking broker %d for its dynamic settings", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		is, err := brokerSettings(client, id, names)
-		told = nil
-		for _, name := range slices.Sorted(maps.Keys(is)) {
-			if is[name].taken {
-				told = append(told, name)
+		current, err := brokerSettings(client, id, names)
+		found = nil
+		for _, name := range slices.Sorted(maps.Keys(current)) {
+			if current[name].overridden {
+				found = append(found, name)
 			}
 		}
 		return err
 	})
-	return told, err
+	return found, err
 }
 
 // TakeBack deletes the dynamic values of these settings of a running broker: its file, or the
 // default, is in force again. It returns those that had one.
-func (a *Admin) TakeBack(ctx context.Context, id int32, names []string) ([]string, error) {
-	told, err := a.Told(ctx, id, names)
-	if err != nil || len(told) == 0 {
+func (a *Admin) DeleteOverrides(ctx context.Context, id int32, names []string) ([]string, error) {
+	found, err := a.DynamicOverrides(ctx, id, names)
+	if err != nil || len(found) == 0 {
 		return nil, err
 	}
-	return told, a.do(ctx, fmt.Sprintf("taking settings of broker %d back", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		is, err := brokerSettings(client, id, told)
+	return found, a.do(ctx, fmt.Sprintf("taking settings of broker %d back", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
+		current, err := brokerSettings(client, id, found)
 		if err != nil {
 			return err
 		}
-		beneath := map[string]string{}
-		for _, name := range told {
-			beneath[name] = is[name].beneath
+		fallback := map[string]string{}
+		for _, name := range found {
+			fallback[name] = current[name].fallback
 		}
-		if err := a.approach(client, id, is, beneath); err != nil {
+		if err := a.stepThreadCounts(client, id, current, fallback); err != nil {
 			return err
 		}
 		b, err := find(client, id)
 		if err != nil {
 			return err
 		}
-		if err := broker.Alter(b, broker.One(id), broker.Change{Unset: told}, false); err != nil {
+		if err := broker.Alter(b, broker.One(id), broker.Change{Unset: found}, false); err != nil {
 			return err
 		}
-		all := slices.DeleteFunc(slices.Clone(told), func(name string) bool { return !kafka.HasSynonyms(name) })
+		all := slices.DeleteFunc(slices.Clone(found), func(name string) bool { return !kafka.HasSynonyms(name) })
 		if len(all) == 0 {
 			return nil
 		}
@@ -155,8 +155,8 @@ func (a *Admin) TakeBack(ctx context.Context, id int32, names []string) ([]strin
 func (a *Admin) Settings(ctx context.Context, id int32, names ...string) (map[string]string, error) {
 	values := map[string]string{}
 	err := a.do(ctx, fmt.Sprintf("asking broker %d for its settings", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		is, err := brokerSettings(client, id, names)
-		for k, setting := range is {
+		current, err := brokerSettings(client, id, names)
+		for k, setting := range current {
 			values[k] = setting.value
 		}
 		return err
@@ -169,30 +169,30 @@ func (a *Admin) Settings(ctx context.Context, id int32, names ...string) (map[st
 func (a *Admin) Outdated(ctx context.Context, id int32, want map[string]string, restarts bool) (map[string]string, error) {
 	var changed map[string]string
 	err := a.do(ctx, fmt.Sprintf("asking for the settings of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		is, err := brokerSettings(client, id, slices.Sorted(maps.Keys(want)))
-		changed = outdated(want, is, restarts)
+		current, err := brokerSettings(client, id, slices.Sorted(maps.Keys(want)))
+		changed = outdated(want, current, restarts)
 		return err
 	})
 	return changed, err
 }
 
 // inEffect is a setting of a running broker.
-type inEffect struct {
+type effectiveSetting struct {
 	value string
 	// taken says that the value was set while the broker ran, outlives that it stays in
 	// force after a restart. Both also hold for cluster-wide values.
-	taken, outlives bool
+	overridden, persistent bool
 	// beneath is the value that is in force once the broker forgets its own.
-	beneath string
+	fallback string
 }
 
 // outdated returns the settings of want whose reported values differ. With restarts, those
 // that come from a file or a default are right after the restart, except
 // min.insync.replicas: a roll holds it until the last restart.
-func outdated(want map[string]string, is map[string]inEffect, restarts bool) map[string]string {
+func outdated(want map[string]string, current map[string]effectiveSetting, restarts bool) map[string]string {
 	changed, known := map[string]string{}, configdef.Of(kafka.DefaultVersion)
 	for k, v := range want {
-		if now, told := is[k]; told && !known.Equal(configdef.Broker, k, now.value, v) && (now.outlives || !restarts || k == kafka.MinISRKey) {
+		if now, found := current[k]; found && !known.Equal(configdef.Broker, k, now.value, v) && (now.persistent || !restarts || k == kafka.MinISRKey) {
 			changed[k] = v
 		}
 	}
@@ -225,26 +225,26 @@ func (unregistered) Error() string { return "it is not registered in the cluster
 func (unregistered) Unwrap() error { return sarama.ErrBrokerNotFound }
 
 // brokerSettings returns the values in effect on a running broker, as it reports them.
-func brokerSettings(client sarama.Client, id int32, names []string) (map[string]inEffect, error) {
+func brokerSettings(client sarama.Client, id int32, names []string) (map[string]effectiveSetting, error) {
 	b, err := find(client, id)
 	if err != nil {
 		return nil, err
 	}
 	settings, err := broker.SettingsOf(b, broker.One(id), names...)
-	is := map[string]inEffect{}
+	current := map[string]effectiveSetting{}
 	for _, c := range settings {
 		// A cluster-wide value gives way to the broker's own, except where its file sets
 		// the same by another name: weir gives the broker none then.
-		taken := c.Source == sarama.SourceDynamicBroker || c.Source == sarama.SourceDynamicDefaultBroker && kafka.HasSynonyms(c.Name)
-		one := inEffect{value: c.Value, taken: taken, outlives: c.Source == sarama.SourceDynamicBroker || c.Source == sarama.SourceDynamicDefaultBroker}
+		overridden := c.Source == sarama.SourceDynamicBroker || c.Source == sarama.SourceDynamicDefaultBroker && kafka.HasSynonyms(c.Name)
+		one := effectiveSetting{value: c.Value, overridden: overridden, persistent: c.Source == sarama.SourceDynamicBroker || c.Source == sarama.SourceDynamicDefaultBroker}
 		for _, s := range c.Synonyms { // the one in force first
-			if one.beneath == "" && s.Source != sarama.SourceDynamicBroker {
-				one.beneath = s.ConfigValue
+			if one.fallback == "" && s.Source != sarama.SourceDynamicBroker {
+				one.fallback = s.ConfigValue
 			}
 		}
-		is[c.Name] = one
+		current[c.Name] = one
 	}
-	return is, err
+	return current, err
 }
 
 // threadSettings can at most be halved or doubled on a running broker (DynamicThreadPool.validateReconfiguration, and LogCleaner's).
@@ -256,14 +256,14 @@ var threadSettings = []string{
 // approach brings a running broker's numbers of threads to those that it is to have. It fails
 // while they are on their way, and is called again then: a broker that still makes threads
 // refuses more.
-func (a *Admin) approach(client sarama.Client, id int32, is map[string]inEffect, want map[string]string) error {
+func (a *Admin) stepThreadCounts(client sarama.Client, id int32, current map[string]effectiveSetting, want map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(want)) {
-		steps := between(is[name].value, want[name])
+		steps := threadSteps(current[name].value, want[name])
 		if !slices.Contains(threadSettings, name) || len(steps) == 0 {
 			continue
 		}
 		next := steps[0]
-		if err := a.tell(client, id, map[string]string{name: next}); err != nil {
+		if err := a.alter(client, id, map[string]string{name: next}); err != nil {
 			return err
 		}
 		if len(steps) > 1 {
@@ -275,7 +275,7 @@ func (a *Admin) approach(client sarama.Client, id int32, is map[string]inEffect,
 
 // between returns the numbers from one to another, the last included. Each is at least half
 // and at most twice the one before.
-func between(from, to string) (steps []string) {
+func threadSteps(from, to string) (steps []string) {
 	now, err := strconv.Atoi(from)
 	end, err2 := strconv.Atoi(to)
 	if err != nil || err2 != nil || now <= 0 || end <= 0 {

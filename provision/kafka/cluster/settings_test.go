@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-func TestOnlyWhatDiffersIsToldToARunningBroker(t *testing.T) {
+func TestOutdated_ReturnsOnlyChangedSettings(t *testing.T) {
 	want := map[string]string{"a": "2", "b": "2", "c": "2", "d": "2", "e": "2", "log.preallocate": "FALSE"}
-	is := map[string]inEffect{ // d is not told
+	is := map[string]effectiveSetting{ // d is not told
 		"a": {"2", true, true, ""}, "b": {"1", false, false, ""}, "c": {"1", true, true, ""}, "log.preallocate": {"false", true, true, ""},
 		"e": {"1", false, true, ""}, // all brokers were told at once
 	}

@@ -20,27 +20,27 @@ import (
 
 // ControllerBy returns the controller's id according to the broker at an address, host:port.
 func (a *Admin) ControllerBy(ctx context.Context, address string) (int32, error) {
-	answer, err := broker.Ask(ctx, a.config(ctx), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
+	resp, err := broker.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
 	})
 	if err != nil {
 		return -1, err
 	}
-	return answer.ControllerID, nil
+	return resp.ControllerID, nil
 }
 
 // ExcludeSilent returns the view without the brokers that do not answer among the replicas in sync;
 // the broker id, which is to stop, is not asked. Kafka counts a broker that was killed as registered and
 // in sync until its session ends, 18 s by default. The error says which do not answer.
-func (a *Admin) ExcludeSilent(ctx context.Context, v View, id int32) (View, error) {
-	ctx, cancel := timeout.Limit(ctx, AskLimit)
+func (a *Admin) ExcludeUnreachable(ctx context.Context, v View, id int32) (View, error) {
+	ctx, cancel := timeout.Limit(ctx, ProbeTimeout)
 	defer cancel()
 	others := slices.DeleteFunc(slices.Sorted(maps.Keys(v.Brokers)), func(other int32) bool { return other == id })
 	errs := make([]error, len(others))
 	var wg sync.WaitGroup
 	for i, other := range others {
 		wg.Go(func() {
-			_, err := broker.Ask(ctx, a.config(ctx), v.Brokers[other], func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
+			_, err := broker.WithConn(ctx, a.config(ctx), v.Brokers[other], func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
 				return b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, []string{}))
 			})
 			if err != nil {
@@ -53,19 +53,19 @@ func (a *Admin) ExcludeSilent(ctx context.Context, v View, id int32) (View, erro
 	if err == nil {
 		return v, nil
 	}
-	silent := func(id int32) bool {
+	unreachable := func(id int32) bool {
 		i := slices.Index(others, id)
 		return i >= 0 && errs[i] != nil
 	}
 	v.Partitions = slices.Clone(v.Partitions)
 	for i, p := range v.Partitions {
-		v.Partitions[i].ISR = slices.DeleteFunc(slices.Clone(p.ISR), silent)
+		v.Partitions[i].ISR = slices.DeleteFunc(slices.Clone(p.ISR), unreachable)
 	}
 	return v, err
 }
 
 // SilentError says that no broker answers. It wraps sarama.ErrOutOfBrokers.
-type SilentError struct {
+type UnreachableError struct {
 	// Asked are the addresses that were tried, host:port.
 	Asked []string
 	// Err has the reason for each of them.
@@ -74,22 +74,24 @@ type SilentError struct {
 
 // Error has each reason once: sarama's own text repeats it for each broker, and
 // within that for each way to it.
-func (e *SilentError) Error() string {
-	asked := slices.Compact(slices.Sorted(slices.Values(e.Asked)))
-	s := "no broker answers at " + strings.Join(asked, ", ")
+func (e *UnreachableError) Error() string {
+	sample := slices.Compact(slices.Sorted(slices.Values(e.Asked)))
+	s := "no broker answers at " + strings.Join(sample, ", ")
 	if why := remote.Reason(e.without(sarama.ErrOutOfBrokers)); why != "" {
 		s += ": " + why
 	}
 	return s
 }
 
-func (e *SilentError) Unwrap() error { return e.Err }
+func (e *UnreachableError) Unwrap() error { return e.Err }
 
 // Starting says that all addresses refuse connections, as while brokers start.
-func (e *SilentError) Starting() bool { return remote.AllRefused(e.without(sarama.ErrOutOfBrokers)) }
+func (e *UnreachableError) Starting() bool {
+	return remote.AllRefused(e.without(sarama.ErrOutOfBrokers))
+}
 
 // without leaves out the sentinel, which says what this error says already.
-func (e *SilentError) without(sentinel error) error {
+func (e *UnreachableError) without(sentinel error) error {
 	joined, ok := e.Err.(interface{ Unwrap() []error })
 	if !ok {
 		return e.Err
@@ -98,7 +100,7 @@ func (e *SilentError) without(sentinel error) error {
 }
 
 // AskLimit bounds what brokers are asked before a change: one that runs answers in milliseconds.
-const AskLimit = 3 * time.Second
+const ProbeTimeout = 3 * time.Second
 
 // How long a replica may take to fetch what its leader has, and a leader to have one that
 // is level with it taken in sync: healthy brokers need less than a second for either, and are
@@ -117,22 +119,22 @@ const (
 // DefaultAlterPartitionManager of 3.9). It happens where a broker comes back just then: the
 // controllers wait for all brokers, and take over at that moment.
 func (a *Admin) StalledLeaders(ctx context.Context, v View) (map[int32]bool, error) {
-	var asked []Partition // one of each leader
+	var sample []Partition // one of each leader
 	for _, p := range v.Partitions {
-		of := func(other Partition) bool { return other.Leader == p.Leader }
-		if len(v.Lagging(p)) > 0 && !slices.ContainsFunc(asked, of) {
-			asked = append(asked, p)
+		sameLeader := func(other Partition) bool { return other.Leader == p.Leader }
+		if len(v.Lagging(p)) > 0 && !slices.ContainsFunc(sample, sameLeader) {
+			sample = append(sample, p)
 		}
 	}
-	if len(asked) == 0 {
+	if len(sample) == 0 {
 		return nil, nil
 	}
-	before, _ := a.Copies(ctx, asked) // who does not answer has nothing here
-	if joined, err := a.join(ctx, v, asked, fetchPause); err != nil || joined {
+	before, _ := a.ReplicaLogs(ctx, sample) // who does not answer has nothing here
+	if joined, err := a.waitForISR(ctx, v, sample, fetchPause); err != nil || joined {
 		return nil, err
 	}
-	after, _ := a.Copies(ctx, asked)
-	if joined, err := a.join(ctx, v, asked, joinPause); err != nil || joined {
+	after, _ := a.ReplicaLogs(ctx, sample)
+	if joined, err := a.waitForISR(ctx, v, sample, joinPause); err != nil || joined {
 		return nil, err
 	}
 	now, err := a.View(ctx)
@@ -140,11 +142,11 @@ func (a *Admin) StalledLeaders(ctx context.Context, v View) (map[int32]bool, err
 		return nil, err
 	}
 	all := map[int32]bool{}
-	for _, p := range asked {
-		leader, answered := before[p.String()][p.Leader]
+	for _, p := range sample {
+		leader, responded := before[p.String()][p.Leader]
 		for _, id := range v.Lagging(p) {
-			copied, there := after[p.String()][id]
-			if answered && there && copied.End >= leader.End && now.keepsOut(p, id) {
+			copied, found := after[p.String()][id]
+			if responded && found && copied.End >= leader.End && now.stillLagging(p, id) {
 				all[p.Leader] = true
 			}
 		}
@@ -154,14 +156,14 @@ func (a *Admin) StalledLeaders(ctx context.Context, v View) (map[int32]bool, err
 
 // join waits until no leader keeps a replica of these partitions out of sync that was late in
 // the view, for so long at most, and says whether that is so.
-func (a *Admin) join(ctx context.Context, was View, asked []Partition, within time.Duration) (bool, error) {
+func (a *Admin) waitForISR(ctx context.Context, was View, sample []Partition, within time.Duration) (bool, error) {
 	err := rollout.Wait(ctx, within, func(context.Context) error {
 		now, err := a.View(ctx) // a slow answer is waited for: it would be asked again at once
 		if err != nil {
 			return err
 		}
-		for _, p := range asked {
-			if slices.ContainsFunc(was.Lagging(p), func(id int32) bool { return now.keepsOut(p, id) }) {
+		for _, p := range sample {
+			if slices.ContainsFunc(was.Lagging(p), func(id int32) bool { return now.stillLagging(p, id) }) {
 				return errors.New("partition " + p.String() + " lacks a replica")
 			}
 		}
@@ -184,7 +186,7 @@ func (v View) Lagging(p Partition) (all []int32) {
 }
 
 // keepsOut says that a replica is still out of sync, and the leader the same.
-func (v View) keepsOut(was Partition, id int32) bool {
+func (v View) stillLagging(was Partition, id int32) bool {
 	return slices.ContainsFunc(v.Partitions, func(p Partition) bool {
 		return p.String() == was.String() && p.Leader == was.Leader && slices.Contains(v.Lagging(p), id)
 	})

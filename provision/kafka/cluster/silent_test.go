@@ -17,7 +17,7 @@ import (
 )
 
 // At a first installation, all connections are refused until the brokers have started.
-func TestBrokersThatStartAreNoFault(t *testing.T) {
+func TestUnreachableError_ReportsStartingBrokers(t *testing.T) {
 	here := fmt.Errorf("broker 1: %w", syscall.ECONNREFUSED)
 	there := &ssh.OpenChannelError{Reason: ssh.ConnectionFailed, Message: "Connection refused"}
 	for _, c := range []struct {
@@ -33,7 +33,7 @@ func TestBrokersThatStartAreNoFault(t *testing.T) {
 		{"before a change", rollout.Before, rollout.Waiting, []error{here}, false},
 		{"it was waited for in vain", rollout.Healthy, rollout.Failed, []error{here}, false},
 	} {
-		err := fmt.Errorf("asking for the cluster's state: %w", &SilentError{Asked: []string{"a:9092"}, Err: errors.Join(c.causes...)})
+		err := fmt.Errorf("asking for the cluster's state: %w", &UnreachableError{Asked: []string{"a:9092"}, Err: errors.Join(c.causes...)})
 		want := err.Error()
 		if c.starts {
 			want = "the servers are starting"
@@ -55,7 +55,7 @@ func (at onlyAt) DialContext(ctx context.Context, network, address string) (net.
 	return new(net.Dialer).DialContext(ctx, network, address)
 }
 
-func TestTheClusterIsAskedWithoutWaitingForMachinesThatAreOff(t *testing.T) {
+func TestConnect_DoesNotWaitForOfflineMachines(t *testing.T) {
 	b := sarama.NewMockBroker(t, 1)
 	defer b.Close()
 	b.SetHandlerByMap(map[string]sarama.MockResponse{"MetadataRequest": sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), 1).SetController(1)})

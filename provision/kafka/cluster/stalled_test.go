@@ -7,7 +7,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-func TestALeaderThatKeepsALevelReplicaOutIsFound(t *testing.T) {
+func TestStalledLeaders_DetectsCaughtUpReplicaOutsideISR(t *testing.T) {
 	for _, c := range []struct {
 		name             string
 		brokers, in, all []int32

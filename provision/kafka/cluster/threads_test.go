@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestNumbersOfThreadsChangeByHalfOrDoubleAtMost(t *testing.T) {
+func TestThreadSteps(t *testing.T) {
 	for _, c := range []struct {
 		from, to string
 		want     []string
@@ -23,7 +23,7 @@ func TestNumbersOfThreadsChangeByHalfOrDoubleAtMost(t *testing.T) {
 		{"8", "many", nil},
 		{"", "8", nil},
 	} {
-		if got := between(c.from, c.to); !slices.Equal(got, c.want) {
+		if got := threadSteps(c.from, c.to); !slices.Equal(got, c.want) {
 			t.Errorf("from %q to %q: got %q, want %q", c.from, c.to, got, c.want)
 		}
 	}

@@ -20,7 +20,7 @@ func (a *Admin) Describe(ctx context.Context, name string) (kafka.Topic, error) 
 	if a.registry != nil {
 		return a.registry.Describe(ctx, name)
 	}
-	return a.descriptions.ask(ctx, name, func(ctx context.Context, names []string) ([]kafka.Topic, []error) {
+	return a.descriptions.do(ctx, name, func(ctx context.Context, names []string) ([]kafka.Topic, []error) {
 		found, errs := a.describe(ctx, "describing topic "+name, names...)
 		return found, errs
 	})
@@ -49,22 +49,22 @@ func (a *Admin) Topics(ctx context.Context, names ...string) ([]kafka.Topic, err
 func (a *Admin) describe(ctx context.Context, what string, names ...string) ([]kafka.Topic, []error) {
 	all, errs := make([]kafka.Topic, len(names)), make([]error, len(names))
 	err := a.do(ctx, what, func(client sarama.Client, admin sarama.ClusterAdmin) error {
-		b, answer, err := a.metadata(client, admin)
+		b, resp, err := a.metadata(client, admin)
 		if err != nil {
 			return err
 		}
 		var found []string
 		for n, name := range names {
 			all[n], errs[n] = kafka.Topic{Name: name}, kafka.ErrNoTopic
-			for _, t := range answer.Topics {
+			for _, t := range resp.Topics {
 				if t.Name == name {
 					countPartitions(&all[n], t.Partitions)
 					found, errs[n] = append(found, name), nil
 				}
 			}
 		}
-		made, err := broker.Made(b, found...)
-		for i, config := range made {
+		results, err := broker.TopicOverrides(b, found...)
+		for i, config := range results {
 			for n, name := range names {
 				if name == found[i] {
 					all[n].Config = config
@@ -95,7 +95,7 @@ func (a *Admin) Create(ctx context.Context, t kafka.Topic) error {
 	if a.registry != nil {
 		return a.registry.Create(ctx, t)
 	}
-	_, err := a.creations.ask(ctx, t, a.create)
+	_, err := a.creations.do(ctx, t, a.create)
 	return err
 }
 
@@ -110,16 +110,16 @@ func (a *Admin) create(ctx context.Context, topics []kafka.Topic) ([]struct{}, [
 		details[t.Name] = &sarama.TopicDetail{NumPartitions: t.Partitions, ReplicationFactor: t.ReplicationFactor, ConfigEntries: config}
 	}
 	errs := make([]error, len(topics))
-	again := false
+	retried := false
 	err := a.change(ctx, "creating topic "+topics[0].Name, func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		made, err := broker.CreateTopics(client, details)
+		results, err := broker.CreateTopics(client, details)
 		for i, t := range topics {
-			errs[i] = made[t.Name]
-			if again && errors.Is(errs[i], sarama.ErrTopicAlreadyExists) { // it was made, and the answer came too late
+			errs[i] = results[t.Name]
+			if retried && errors.Is(errs[i], sarama.ErrTopicAlreadyExists) { // it was made, and the answer came too late
 				errs[i] = nil
 			}
 		}
-		again = true
+		retried = true
 		return err
 	})
 	if err != nil { // as in describe
@@ -139,15 +139,15 @@ func (a *Admin) Change(ctx context.Context, name string, c kafka.TopicChange) er
 	if a.registry != nil {
 		return a.registry.Change(ctx, name, c)
 	}
-	add := func(only bool) error {
+	add := func(validateOnly bool) error {
 		v, err := a.View(ctx)
 		if err != nil {
 			return err
 		}
 		a.ReadCordons(ctx, &v)
-		added := v.more(name, int(c.Partitions)-len(v.Of(name)))
+		added := v.assignNewPartitions(name, int(c.Partitions)-len(v.Of(name)))
 		return a.change(ctx, fmt.Sprintf("raising topic %s to %d partitions", name, c.Partitions), func(_ sarama.Client, admin sarama.ClusterAdmin) error {
-			return admin.CreatePartitions(name, c.Partitions, added, only)
+			return admin.CreatePartitions(name, c.Partitions, added, validateOnly)
 		})
 	}
 	if c.Partitions > 0 {
@@ -195,8 +195,8 @@ func (a *Admin) TopicReady(ctx context.Context, t kafka.Topic) error {
 	}
 	v.Partitions = v.With(func(p Partition) bool {
 		return slices.ContainsFunc(p.Replicas, func(id int32) bool {
-			_, serves := v.Brokers[id]
-			return serves && !slices.Contains(p.ISR, id)
+			_, live := v.Brokers[id]
+			return live && !slices.Contains(p.ISR, id)
 		})
 	})
 	return v.CheckPartitions().Err()
@@ -209,22 +209,22 @@ func (a *Admin) SpreadLeaders(ctx context.Context, topic string) error {
 	if err != nil {
 		return err
 	}
-	return a.arrange(ctx, v.Unled(topic))
+	return a.reorderReplicas(ctx, v.Unled(topic))
 }
 
 // Unled returns a partition of the topic for each broker that is off and the preferred leader of none, with that
 // broker as the first of its replicas.
 func (v View) Unled(topic string) (changed []Partition) {
-	partitions, leads, off := v.Of(topic), map[int32]int{}, map[int32]bool{}
+	partitions, leads, offline := v.Of(topic), map[int32]int{}, map[int32]bool{}
 	for _, p := range partitions {
 		leads[p.Replicas[0]]++
 		for _, id := range p.Replicas {
-			_, serves := v.Brokers[id]
-			off[id] = !serves
+			_, live := v.Brokers[id]
+			offline[id] = !live
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(off)) {
-		if !off[id] || leads[id] > 0 {
+	for _, id := range slices.Sorted(maps.Keys(offline)) {
+		if !offline[id] || leads[id] > 0 {
 			continue
 		}
 		for i, p := range partitions {
@@ -243,11 +243,11 @@ func (v View) Unled(topic string) (changed []Partition) {
 func (a *Admin) TopicIDs(ctx context.Context) (map[string]string, error) {
 	ids := map[string]string{}
 	err := a.do(ctx, "asking for the topics' ids", func(client sarama.Client, admin sarama.ClusterAdmin) error {
-		_, answer, err := a.metadata(client, admin)
+		_, resp, err := a.metadata(client, admin)
 		if err != nil {
 			return err
 		}
-		for _, t := range answer.Topics {
+		for _, t := range resp.Topics {
 			if t.Uuid != (sarama.Uuid{}) {
 				ids[t.Name] = broker.DirectoryID(t.Uuid).String()
 			}
@@ -261,7 +261,7 @@ func (a *Admin) TopicIDs(ctx context.Context) (map[string]string, error) {
 // that have fewest of it, and to racks apart. Kafka itself goes on from the topic's first
 // partition, which can leave a broker without any. It is nil where too few brokers run: Kafka
 // refuses that with its own words.
-func (v View) more(topic string, partitions int) [][]int32 {
+func (v View) assignNewPartitions(topic string, partitions int) [][]int32 {
 	leads, replicas, all := map[int32]int{}, map[int32]int{}, map[int32]int{}
 	factor := 0
 	for _, p := range v.Partitions {
@@ -290,7 +290,7 @@ func (v View) more(topic string, partitions int) [][]int32 {
 				if len(to) == 0 {
 					first = cmp.Compare(leads[a], leads[b])
 				}
-				return cmp.Or(first, cmp.Compare(v.neighbours(a, to), v.neighbours(b, to)), cmp.Compare(replicas[a], replicas[b]), cmp.Compare(all[a], all[b]), cmp.Compare(a, b))
+				return cmp.Or(first, cmp.Compare(v.sameRackCount(a, to), v.sameRackCount(b, to)), cmp.Compare(replicas[a], replicas[b]), cmp.Compare(all[a], all[b]), cmp.Compare(a, b))
 			})
 			to = append(to, id)
 			replicas[id]++
@@ -303,7 +303,7 @@ func (v View) more(topic string, partitions int) [][]int32 {
 }
 
 // neighbours counts those of these brokers that share a rack with another one.
-func (v View) neighbours(of int32, brokers []int32) (n int) {
+func (v View) sameRackCount(of int32, brokers []int32) (n int) {
 	for _, id := range brokers {
 		if v.Racks[of] != "" && v.Racks[id] == v.Racks[of] {
 			n++
@@ -316,15 +316,15 @@ func (v View) neighbours(of int32, brokers []int32) (n int) {
 // where want is higher.
 func (a *Admin) HoldMinISR(ctx context.Context, id int32, want int) (lowered bool, err error) {
 	err = a.do(ctx, fmt.Sprintf("changing %s of broker %d", kafka.MinISRKey, id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
-		is, err := brokerSettings(client, id, []string{kafka.MinISRKey})
+		current, err := brokerSettings(client, id, []string{kafka.MinISRKey})
 		if err != nil {
 			return err
 		}
-		value, lower := held(is[kafka.MinISRKey], want)
+		value, lower := minISRToHold(current[kafka.MinISRKey], want)
 		if value == 0 {
 			return nil
 		}
-		if err = a.tell(client, id, map[string]string{kafka.MinISRKey: strconv.Itoa(value)}); err == nil {
+		if err = a.alter(client, id, map[string]string{kafka.MinISRKey: strconv.Itoa(value)}); err == nil {
 			lowered = lower
 		}
 		return err
@@ -333,10 +333,10 @@ func (a *Admin) HoldMinISR(ctx context.Context, id int32, want int) (lowered boo
 }
 
 // held returns the value that a broker gets before restarts: 0 leaves it.
-func held(is inEffect, want int) (value int, lower bool) {
-	now, err := strconv.Atoi(is.value)
+func minISRToHold(current effectiveSetting, want int) (value int, lower bool) {
+	now, err := strconv.Atoi(current.value)
 	switch {
-	case err != nil || now == want || now < want && is.outlives:
+	case err != nil || now == want || now < want && current.persistent:
 		return 0, false
 	case now > want:
 		return want, true

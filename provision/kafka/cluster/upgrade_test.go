@@ -9,18 +9,18 @@ import (
 
 // upgraded asks a cluster with these levels and settings whether brokers of a version may
 // start.
-func upgraded(t *testing.T, version string, metadata int16, topic map[string]string) error {
+func checkUpgrade(t *testing.T, version string, metadata int16, topic map[string]string) error {
 	t.Helper()
-	return kafkatest.Levelled(t, version, metadata, topic).CheckUpgrade(t.Context())
+	return kafkatest.WithMetadataVersion(t, version, metadata, topic).CheckUpgrade(t.Context())
 }
 
-func TestWhatAVersionDoesNotStartWithIsFoundBefore(t *testing.T) {
+func TestCheckUpgrade_DetectsIncompatibilities(t *testing.T) {
 	small := map[string]string{"segment.bytes": "100000", "retention.ms": "1000"}
 	for _, c := range []struct {
 		name, version string
 		metadata      int16
 		topic         map[string]string
-		says          string
+		wantErr       string
 	}{
 		{"nothing", "4.4.0", 21, map[string]string{"retention.ms": "1000"}, ""},
 		{"back, before levels were raised", "3.9.2", 21, small, ""},
@@ -28,9 +28,9 @@ func TestWhatAVersionDoesNotStartWithIsFoundBefore(t *testing.T) {
 		{"levels of long ago", "4.4.0", 5, nil, "metadata.version: is 5, and Kafka 4.4.0 knows none below 7"},
 		{"a topic's small segments", "4.4.0", 21, small, "topic t: segment.bytes=100000: write 1048576 or more"},
 	} {
-		err := upgraded(t, c.version, c.metadata, c.topic)
-		if (err == nil) != (c.says == "") || err != nil && !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: got %v, want %q", c.name, err, c.says)
+		err := checkUpgrade(t, c.version, c.metadata, c.topic)
+		if (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+			t.Errorf("%s: got %v, want %q", c.name, err, c.wantErr)
 		}
 	}
 }

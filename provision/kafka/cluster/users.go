@@ -23,7 +23,7 @@ const (
 	scramIterations  = 8192
 	scramSaltInBytes = 24
 	// endedIterations marks a password that has ended: nobody else takes this number.
-	endedIterations = 8191
+	revokedIterations = 8191
 )
 
 // Passwords returns the mechanisms for which users have passwords, by user. Without names it returns all
@@ -31,20 +31,20 @@ const (
 func (a *Admin) Passwords(ctx context.Context, names ...string) (map[string][]string, error) {
 	found := map[string][]string{}
 	err := a.do(ctx, "asking which users have passwords", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
-		answers, err := admin.DescribeUserScramCredentials(names)
+		results, err := admin.DescribeUserScramCredentials(names)
 		if err != nil {
 			return err
 		}
-		for _, user := range answers {
+		for _, user := range results {
 			if user.ErrorCode == errNoSuchUser {
 				continue
 			}
-			if err := refused(user.ErrorCode, user.ErrorMessage); err != nil {
+			if err := responseError(user.ErrorCode, user.ErrorMessage); err != nil {
 				return fmt.Errorf("user %s: %w", user.User, err)
 			}
-			for _, is := range user.CredentialInfos {
-				if is.Iterations != endedIterations {
-					found[user.User] = append(found[user.User], is.Mechanism.String())
+			for _, info := range user.CredentialInfos {
+				if info.Iterations != revokedIterations {
+					found[user.User] = append(found[user.User], info.Mechanism.String())
 				}
 			}
 			slices.Sort(found[user.User])
@@ -63,8 +63,8 @@ func (a *Admin) SetPassword(ctx context.Context, user string, p access.Password)
 //
 // It deletes nothing. A broker that reads the record of a deletion when it starts can forget the passwords of
 // other users: ScramDelta.apply in Kafka 3.5 to 4.4 puts users into a map that the deletion has dropped.
-func (a *Admin) EndPassword(ctx context.Context, user, mechanism string) error {
-	return a.changePassword(ctx, user, access.Password{Mechanism: mechanism, Text: access.NewPassword()}, endedIterations)
+func (a *Admin) RevokePassword(ctx context.Context, user, mechanism string) error {
+	return a.changePassword(ctx, user, access.Password{Mechanism: mechanism, Text: access.NewPassword()}, revokedIterations)
 }
 
 func (a *Admin) changePassword(ctx context.Context, user string, p access.Password, iterations int32) error {
@@ -77,7 +77,7 @@ func (a *Admin) changePassword(ctx context.Context, user string, p access.Passwo
 			Name: user, Mechanism: mechanisms[p.Mechanism], Iterations: iterations, Salt: salt, Password: []byte(p.Text),
 		}})
 		for _, r := range results {
-			err = errors.Join(err, refused(r.ErrorCode, r.ErrorMessage))
+			err = errors.Join(err, responseError(r.ErrorCode, r.ErrorMessage))
 		}
 		return err
 	})
@@ -112,17 +112,17 @@ func (a *Admin) Quotas(ctx context.Context) (all []access.Limits, err error) {
 func limitsOf(e sarama.DescribeClientQuotasEntry) access.Limits {
 	l := access.Limits{Quotas: e.Values}
 	var names []string
-	for _, of := range e.Entity {
+	for _, component := range e.Entity {
 		switch {
-		case of.MatchType == sarama.QuotaMatchDefault:
-			names = append(names, "default "+string(of.EntityType))
-		case of.EntityType == sarama.QuotaEntityUser:
-			names = append(names, of.Name)
+		case component.MatchType == sarama.QuotaMatchDefault:
+			names = append(names, "default "+string(component.EntityType))
+		case component.EntityType == sarama.QuotaEntityUser:
+			names = append(names, component.Name)
 			if len(e.Entity) == 1 {
-				l.User = of.Name
+				l.User = component.Name
 			}
 		default:
-			names = append(names, string(of.EntityType)+" "+of.Name)
+			names = append(names, string(component.EntityType)+" "+component.Name)
 		}
 	}
 	l.Entity = strings.Join(names, ", ")

@@ -19,47 +19,49 @@ import (
 )
 
 // closed is a running broker with a user, who has all rights of a plan.
-type closed struct {
-	kafkatest.ClosedBroker
+type securedFixture struct {
+	kafkatest.SecuredBroker
 	t *testing.T
 }
 
-func (c closed) must(err error) {
+func (c securedFixture) must(err error) {
 	c.t.Helper()
 	if err != nil {
 		c.t.Fatal(err)
 	}
 }
 
-func (c closed) login(user string, p access.Password) broker.Login {
+func (c securedFixture) login(user string, p access.Password) broker.Login {
 	return broker.Login{User: user, Password: p.Text, Mechanism: p.Mechanism, Authority: c.Authority}
 }
 
 // user makes a user, and waits until the broker knows the password and all rights.
-func (c closed) user(name string, r access.Rights) kafkatest.User {
+func (c securedFixture) user(name string, r access.Rights) kafkatest.User {
 	c.t.Helper()
 	p := access.Password{Mechanism: access.SCRAM512, Text: access.NewPassword()}
 	c.must(c.Admin.SetPassword(c.t.Context(), name, p))
 	for _, b := range access.Plan(nil, nil, r.ACLs()) {
 		c.must(c.Admin.ChangeRules(c.t.Context(), access.Principal(name), b))
 	}
-	c.settled(func(ctx context.Context) error { return c.Admin.EachJudgesBy(ctx, access.Principal(name), r.ACLs()) })
-	c.settled(func(ctx context.Context) error { return c.Admin.Access().LogIn(ctx, c.Passwords, c.login(name, p)) })
+	c.eventually(func(ctx context.Context) error {
+		return c.Admin.CheckACLsPropagated(ctx, access.Principal(name), r.ACLs())
+	})
+	c.eventually(func(ctx context.Context) error { return c.Admin.Access().LogIn(ctx, c.Passwords, c.login(name, p)) })
 	u, err := kafkatest.Connect(c.t, &net.Dialer{}, c.login(name, p), c.Passwords)
 	c.must(err)
 	return u
 }
 
-func (c closed) settled(holds func(context.Context) error) {
+func (c securedFixture) eventually(holds func(context.Context) error) {
 	c.t.Helper()
 	c.must(rollout.Wait(c.t.Context(), 30*time.Second, holds, nil))
 }
 
-func TestUsersOfAClosedCluster(t *testing.T) {
+func TestSecuredCluster_Users(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a broker")
 	}
-	c := closed{kafkatest.StartClosed(t), t}
+	c := securedFixture{kafkatest.StartSecured(t), t}
 	for _, name := range kafkatest.ShopTopics {
 		c.must(c.Admin.Create(t.Context(), kafka.Topic{Name: name, Partitions: 1, ReplicationFactor: 1}))
 	}
@@ -71,8 +73,8 @@ func TestUsersOfAClosedCluster(t *testing.T) {
 	t.Run("keep their passwords when the broker starts again", c.restart)
 }
 
-func (c closed) refusals(t *testing.T) {
-	c.user("shop", kafkatest.ShopRights()).OnlyMay(t)
+func (c securedFixture) refusals(t *testing.T) {
+	c.user("shop", kafkatest.ShopRights()).AssertShopPermissions(t)
 	for _, l := range []broker.Login{
 		c.login("nobody", access.Password{Mechanism: access.SCRAM512, Text: "x"}), c.login("shop", access.Password{Mechanism: access.SCRAM512, Text: "x"}),
 	} {
@@ -83,9 +85,9 @@ func (c closed) refusals(t *testing.T) {
 }
 
 // through has clients connect to an address of this computer, and so from it.
-type through string
+type viaAddress string
 
-func (at through) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+func (at viaAddress) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	_, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
@@ -93,8 +95,8 @@ func (at through) DialContext(ctx context.Context, network, address string) (net
 	return new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(string(at), port))
 }
 
-func (c closed) hosts(t *testing.T) {
-	const four, six = through("127.0.0.1"), through("::1")
+func (c securedFixture) hosts(t *testing.T) {
+	const four, six = viaAddress("127.0.0.1"), viaAddress("::1")
 	if l, err := net.Listen("tcp6", "[::1]:0"); err != nil {
 		t.Skipf("this computer has no IPv6: %v", err)
 	} else {
@@ -102,14 +104,14 @@ func (c closed) hosts(t *testing.T) {
 	}
 	for i, rule := range []struct {
 		host            string
-		denied, allowed through
+		denied, allowed viaAddress
 	}{
 		{"::1", six, four}, {"0:0:0:0:0:0:0:1", six, four}, {"::ffff:127.0.0.1", four, six}, {"127.0.0.0/8", four, six}, {"::/64", six, four},
 	} {
 		name, p := fmt.Sprintf("host-%d", i), access.Password{Mechanism: access.SCRAM256, Text: "x"}
 		c.must(c.Admin.SetPassword(t.Context(), name, p))
 		c.user(name, access.Rights{Read: []string{"orders"}, Rules: []access.Rules{{Deny: []string{access.Read}, Topics: []string{"orders"}, Hosts: []string{rule.host}}}})
-		for by, want := range map[through]error{rule.denied: sarama.ErrTopicAuthorizationFailed, rule.allowed: nil} {
+		for by, want := range map[viaAddress]error{rule.denied: sarama.ErrTopicAuthorizationFailed, rule.allowed: nil} {
 			u, err := kafkatest.Connect(t, by, c.login(name, p), c.Passwords)
 			c.must(err)
 			if err := u.Read("orders"); !errors.Is(err, want) {
@@ -119,47 +121,47 @@ func (c closed) hosts(t *testing.T) {
 	}
 }
 
-func (c closed) rotation(t *testing.T) {
+func (c securedFixture) rotation(t *testing.T) {
 	old, next := access.Password{Mechanism: access.SCRAM512, Text: "old"}, access.Password{Mechanism: access.SCRAM256, Text: "new"}
-	enters := func(p access.Password) error {
+	authenticate := func(p access.Password) error {
 		return c.Admin.Access().LogIn(t.Context(), c.Passwords, c.login("rotating", p))
 	}
 	c.must(c.Admin.SetPassword(t.Context(), "rotating", old))
 	c.must(c.Admin.SetPassword(t.Context(), "rotating", next))
-	c.settled(func(context.Context) error { return errors.Join(enters(old), enters(next)) })
+	c.eventually(func(context.Context) error { return errors.Join(authenticate(old), authenticate(next)) })
 	if is, err := c.Admin.Passwords(t.Context(), "rotating", "nobody"); err != nil || !slices.Equal(is["rotating"], []string{access.SCRAM256, access.SCRAM512}) || len(is) != 1 {
 		t.Errorf("got %v, %v", is, err)
 	}
-	c.must(c.Admin.EndPassword(t.Context(), "rotating", old.Mechanism))
-	c.must(c.Admin.EndPassword(t.Context(), "rotating", old.Mechanism)) // which is gone
-	c.settled(func(context.Context) error {
-		if err := enters(old); !errors.Is(err, broker.ErrWrongPassword) {
+	c.must(c.Admin.RevokePassword(t.Context(), "rotating", old.Mechanism))
+	c.must(c.Admin.RevokePassword(t.Context(), "rotating", old.Mechanism)) // which is gone
+	c.eventually(func(context.Context) error {
+		if err := authenticate(old); !errors.Is(err, broker.ErrWrongPassword) {
 			return errors.New("the old password still works")
 		}
-		return enters(next)
+		return authenticate(next)
 	})
 }
 
-func (c closed) removal(t *testing.T) {
+func (c securedFixture) removal(t *testing.T) {
 	leaving := c.user("leaving", access.Rights{Write: []string{"orders"}})
 	c.must(leaving.Write("orders"))
 	by := access.Rule{Principal: access.Principal("leaving"), ACL: access.Rights{Read: []string{"orders"}}.ACLs()[0]}
 	c.must(c.Admin.ChangeRules(t.Context(), by.Principal, access.Batch{ACLs: []access.ACL{by.ACL}})) // by hand
-	var there []access.Rule
-	c.settled(func(ctx context.Context) (err error) {
-		if there, err = c.Admin.Rules(ctx, by.Principal); err == nil && len(there) != 2 {
-			err = fmt.Errorf("got %v, want two rules", there)
+	var current []access.Rule
+	c.eventually(func(ctx context.Context) (err error) {
+		if current, err = c.Admin.Rules(ctx, by.Principal); err == nil && len(current) != 2 {
+			err = fmt.Errorf("got %v, want two rules", current)
 		}
 		return err
 	})
 	var acls []access.ACL
-	for _, rule := range there {
+	for _, rule := range current {
 		acls = append(acls, rule.ACL)
 	}
 	for _, b := range access.Removal(acls) {
 		c.must(c.Admin.ChangeRules(t.Context(), by.Principal, b))
 	}
-	c.settled(func(context.Context) error {
+	c.eventually(func(context.Context) error {
 		if err := leaving.Write("orders"); !errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
 			return errors.New("who was removed still writes")
 		}
@@ -170,10 +172,10 @@ func (c closed) removal(t *testing.T) {
 	}
 }
 
-func (c closed) quotas(t *testing.T) {
+func (c securedFixture) quotas(t *testing.T) {
 	c.must(c.Admin.ChangeQuotas(t.Context(), "q", access.QuotaChange{Set: map[string]float64{"producer_byte_rate": 1024, "request_percentage": 12.5}}))
 	c.must(c.Admin.ChangeQuotas(t.Context(), "q", access.QuotaChange{Remove: []string{"producer_byte_rate"}}))
-	c.settled(func(ctx context.Context) error {
+	c.eventually(func(ctx context.Context) error {
 		if is, err := c.Admin.UserQuotas(ctx, "q"); err != nil || len(is) != 1 || is["request_percentage"] != 12.5 {
 			return errors.New("the quotas are not as set")
 		}
@@ -185,16 +187,16 @@ func (c closed) quotas(t *testing.T) {
 }
 
 // Kafka drops users who follow a deleted one in its map, which has no order: with many who left, some do.
-func (c closed) restart(t *testing.T) {
+func (c securedFixture) restart(t *testing.T) {
 	stays := access.Password{Mechanism: access.SCRAM512, Text: "stays"}
 	c.must(c.Admin.SetPassword(t.Context(), "stays", stays))
 	for i := range 20 {
 		name := fmt.Sprintf("left-%d", i)
 		c.must(c.Admin.SetPassword(t.Context(), name, access.Password{Mechanism: access.SCRAM512, Text: "x"}))
-		c.must(c.Admin.EndPassword(t.Context(), name, access.SCRAM512))
+		c.must(c.Admin.RevokePassword(t.Context(), name, access.SCRAM512))
 	}
 	c.Restart()
-	c.settled(func(ctx context.Context) error {
+	c.eventually(func(ctx context.Context) error {
 		return c.Admin.Access().LogIn(ctx, c.Passwords, c.login("stays", stays))
 	})
 	if is, err := c.Admin.Passwords(t.Context()); err != nil || len(is["left-7"]) > 0 || len(is["stays"]) != 1 {

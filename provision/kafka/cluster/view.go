@@ -183,7 +183,7 @@ func (v *View) SetRack(id int32, rack string) {
 func (v View) Follows(id int32) bool {
 	for _, r := range v.Quorum.Voters {
 		if r.ID == id {
-			return Follows(r)
+			return CaughtUp(r)
 		}
 	}
 	return false

@@ -14,7 +14,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-func TestWhetherABrokerMayStop(t *testing.T) {
+func TestCanStop(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		broker      int32
@@ -28,7 +28,7 @@ func TestWhetherABrokerMayStop(t *testing.T) {
 		{"too few in sync already", 3, kafkatest.Partition(func(p *cluster.Partition) { p.ISR = []int32{1} }), "", "partition t-0: in sync [1] (expected at least 2 in sync)"},
 		{"every replica needed", 1, kafkatest.Partition(func(p *cluster.Partition) { p.MinISR = 3 }), "partition t-0: has 3 replicas and needs 3 in sync: it refuses writes while broker 1 is away", ""},
 		{"a single copy", 1, kafkatest.Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = []int32{1}, []int32{1}, 1 }), "partition t-0: has 1 replica and needs 1 in sync: it refuses writes while broker 1 is away", ""},
-		{"a single copy of what a killed run left", 1, kafkatest.OfReceipt(1), "", ""},
+		{"a single copy of what a killed run left", 1, kafkatest.CanaryPartition(1), "", ""},
 		{"the last of two in sync", 1, kafkatest.Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = []int32{1, 2}, []int32{1}, 1 }), "", "partition t-0: in sync [1] (expected more than 1 in sync before broker 1 stops)"},
 		{"the last in sync where every replica is needed", 1, kafkatest.Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = []int32{1, 2}, []int32{1}, 2 }), "", "partition t-0: in sync [1] (expected more than 2 in sync before broker 1 stops)"},
 		{"one of two in sync", 1, kafkatest.Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = []int32{1, 2}, []int32{1, 2}, 1 }), "", ""},
@@ -49,7 +49,7 @@ func errText(err error) string {
 	return err.Error()
 }
 
-func TestAPartitionIsNamedOnceByItsWorst(t *testing.T) {
+func TestCheckPartitions_ReportsMostSevereCondition(t *testing.T) {
 	v := kafkatest.View(
 		kafkatest.Partition(nil),
 		kafkatest.Partition(func(p *cluster.Partition) { p.ID, p.ISR = 1, []int32{3, 1} }),
@@ -73,7 +73,7 @@ func TestAPartitionIsNamedOnceByItsWorst(t *testing.T) {
 	}
 }
 
-func TestBrokersAreComparedBothWays(t *testing.T) {
+func TestCheckBrokers_ReportsMissingAndUndeclared(t *testing.T) {
 	v := kafkatest.View()
 	v.Brokers[9], v.Controller = "d:9092", -1
 	delete(v.Brokers, 3)
@@ -86,7 +86,7 @@ func TestBrokersAreComparedBothWays(t *testing.T) {
 	}
 }
 
-func TestOnlyLeadersThatCanMoveAreMoved(t *testing.T) {
+func TestUnpreferred_RequiresPreferredReplicaInSync(t *testing.T) {
 	got := kafkatest.View(
 		kafkatest.Partition(nil),
 		kafkatest.Partition(func(p *cluster.Partition) { p.ID, p.Leader = 1, 2 }),
@@ -97,7 +97,7 @@ func TestOnlyLeadersThatCanMoveAreMoved(t *testing.T) {
 	}
 }
 
-func TestMetadataBecomesAViewInOrder(t *testing.T) {
+func TestViewOf_SortsPartitions(t *testing.T) {
 	id := "abc"
 	v, err := cluster.ViewOf(&sarama.MetadataResponse{
 		ClusterID: &id, ControllerID: 3,
@@ -121,7 +121,7 @@ func TestMetadataBecomesAViewInOrder(t *testing.T) {
 	}
 }
 
-func TestABrokerThatIsBehindIsNamedOnce(t *testing.T) {
+func TestCheckReplicas_ReportsLaggingBrokerOnce(t *testing.T) {
 	v := cluster.View{}
 	for id := range int32(60) {
 		v.Partitions = append(v.Partitions, cluster.Partition{Topic: "t", ID: id, Replicas: []int32{1, 2}, ISR: []int32{1}})
@@ -136,7 +136,7 @@ func TestABrokerThatIsBehindIsNamedOnce(t *testing.T) {
 }
 
 // Kafka names a broker that is off last among the replicas of new partitions.
-func TestABrokerThatIsOffGetsItsPartOfANewTopicsLeaders(t *testing.T) {
+func TestLeaderReorderings_IncludesOfflineBroker(t *testing.T) {
 	of := func(id int32, replicas ...int32) cluster.Partition {
 		return kafkatest.Partition(func(p *cluster.Partition) { p.ID, p.Replicas = id, replicas })
 	}

@@ -35,7 +35,7 @@ func Connected(ctx context.Context, disks map[string]storage.Disk, ports ...int)
 	err := parallel.Each(names, func(name string) error {
 		result, err := disks[name].Machine.Run(ctx, remote.Script{Step: "look for clients", Text: connectedScript})
 		if err == nil {
-			found[slices.Index(names, name)] = clients(string(result.Stdout), ports)
+			found[slices.Index(names, name)] = parseClients(string(result.Stdout), ports)
 		}
 		return err
 	})
@@ -50,12 +50,12 @@ func Connected(ctx context.Context, disks map[string]storage.Disk, ports ...int)
 }
 
 // clients reads connections as the kernel prints them.
-func clients(text string, ports []int) (all []Client) {
+func parseClients(text string, ports []int) (all []Client) {
 	for line := range strings.Lines(text) {
-		here, there, _ := strings.Cut(strings.TrimSpace(line), " ")
-		_, port, err := endpoint(here)
-		peer, _, bad := endpoint(there)
-		if err == nil && bad == nil && slices.Contains(ports, port) {
+		localAddr, remoteAddr, _ := strings.Cut(strings.TrimSpace(line), " ")
+		_, port, err := endpoint(localAddr)
+		peer, _, peerErr := endpoint(remoteAddr)
+		if err == nil && peerErr == nil && slices.Contains(ports, port) {
 			all = append(all, Client{peer, port})
 		}
 	}

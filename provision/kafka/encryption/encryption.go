@@ -42,11 +42,11 @@ type Encryption struct {
 
 // What a person reads of the steps.
 const (
-	textPlainly = "restart the brokers one by one: they reach each other without TLS"
-	textOpen    = "restart the brokers one by one: they open the listeners with TLS"
-	textRenew   = "restart the brokers one by one, with certificates from a new authority: clients with TLS need its certificate (ops certificate)"
-	textTLS     = "restart the brokers one by one: they reach each other with TLS"
-	textClose   = "restart the brokers one by one: they close the listeners with TLS"
+	textPlaintext = "restart the brokers one by one: they reach each other without TLS"
+	textOpen      = "restart the brokers one by one: they open the listeners with TLS"
+	textRenew     = "restart the brokers one by one, with certificates from a new authority: clients with TLS need its certificate (ops certificate)"
+	textTLS       = "restart the brokers one by one: they reach each other with TLS"
+	textClose     = "restart the brokers one by one: they close the listeners with TLS"
 )
 
 // Steps returns the rolls that are left; there are none where a single one is enough.
@@ -58,23 +58,23 @@ func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 	if e.Choose != nil {
 		e.Choose(ctx)
 	}
-	logins, silent := e.running(ctx)
+	logins, unreachable := e.running(ctx)
 	now := map[string]*kafka.TLS{}
 	for name, l := range logins {
 		now[name] = l.TLS
 	}
-	if err := e.free(ctx, logins); err != nil {
+	if err := e.checkPortsFree(ctx, logins); err != nil {
 		return nil, err
 	}
-	if steps, err := e.closing(ctx, logins, silent); len(steps) > 0 || err != nil {
+	if steps, err := e.securitySteps(ctx, logins, unreachable); len(steps) > 0 || err != nil {
 		return steps, err
 	}
-	steps, err := e.from(now)
-	if err != nil || len(steps) == 0 && !e.moves(now) {
+	steps, err := e.tlsSteps(now)
+	if err != nil || len(steps) == 0 && !e.interBrokerChanges(now) {
 		return steps, err
 	}
-	if silent != nil { // it may need a listener that the others are about to give up
-		return nil, fmt.Errorf("the inter-broker listener changes, and some brokers did not answer; stop them, or wait until they answer: %w", silent)
+	if unreachable != nil { // it may need a listener that the others are about to give up
+		return nil, fmt.Errorf("the inter-broker listener changes, and some brokers did not answer; stop them, or wait until they answer: %w", unreachable)
 	}
 	if e.Spec.TLS == nil {
 		return steps, nil
@@ -84,8 +84,8 @@ func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 }
 
 // free fails where another program listens at a port that a running broker is to open.
-func (e Encryption) free(ctx context.Context, now map[string]kafka.Login) error {
-	ctx, cancel := timeout.Limit(ctx, cluster.AskLimit)
+func (e Encryption) checkPortsFree(ctx context.Context, now map[string]kafka.Login) error {
+	ctx, cancel := timeout.Limit(ctx, cluster.ProbeTimeout)
 	defer cancel()
 	s := e.Spec.WithDefaults()
 	listeners := s.SecuredListeners()
@@ -93,9 +93,9 @@ func (e Encryption) free(ctx context.Context, now map[string]kafka.Login) error 
 	errs := make([]error, len(s.Brokers)*len(listeners))
 	var wg sync.WaitGroup
 	for i, b := range s.Brokers {
-		is, runs := now[b.Machine]
+		current, runs := now[b.Machine]
 		for j, l := range listeners {
-			if !runs || is.Has(l.Port) {
+			if !runs || current.Has(l.Port) {
 				continue
 			}
 			wg.Go(func() {
@@ -112,14 +112,14 @@ func (e Encryption) free(ctx context.Context, now map[string]kafka.Login) error 
 
 // from returns the steps that lead from the listeners of the running brokers, by machine,
 // to the declared ones.
-func (e Encryption) from(now map[string]*kafka.TLS) ([]fleet.Step, error) {
+func (e Encryption) tlsSteps(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 	s := e.Spec.WithDefaults()
 	var used *kafka.TLS // what some brokers are to give up
 	opens := false
 	for _, t := range now {
 		differs := s.TLS != nil && (t == nil || !e.canFollow(t))
 		if t != nil && !t.PlainInterBroker && (s.TLS == nil || differs) {
-			used = e.known(t)
+			used = e.withKnownCertificates(t)
 		}
 		opens = opens || differs
 	}
@@ -128,13 +128,13 @@ func (e Encryption) from(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 	}
 	leave, open := map[string]*kafka.TLS{}, map[string]*kafka.TLS{}
 	for _, b := range s.Brokers {
-		is, runs := now[b.Machine]
-		if !runs && !e.had(b.Machine) || len(e.Roll.Leaving) > 0 {
+		current, runs := now[b.Machine]
+		if !runs && !e.mayHaveBroker(b.Machine) || len(e.Roll.Leaving) > 0 {
 			return nil, backoff.Permanent(errors.New("machines join or leave the cluster while its inter-broker listener changes: set kafka.tls back, run ops up, and change it then"))
 		}
 		switch {
-		case is != nil:
-			leave[b.Machine] = e.known(is)
+		case current != nil:
+			leave[b.Machine] = e.withKnownCertificates(current)
 		case !runs && used != nil && used.Certificates[b.Machine] != "":
 			leave[b.Machine] = used
 		case !runs:
@@ -151,7 +151,7 @@ func (e Encryption) from(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 		wanted bool
 		text   string
 		tls    map[string]*kafka.TLS
-	}{{used != nil, textPlainly, leave}, {opens, text, open}} {
+	}{{used != nil, textPlaintext, leave}, {opens, text, open}} {
 		if !part.wanted {
 			continue
 		}
@@ -166,7 +166,7 @@ func (e Encryption) from(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 
 // moves says that the inter-broker listener changes, or its port. Where no broker has answered, it
 // is what was declared that tells.
-func (e Encryption) moves(now map[string]*kafka.TLS) bool {
+func (e Encryption) interBrokerChanges(now map[string]*kafka.TLS) bool {
 	for _, t := range now {
 		if t != nil && (t.PlainInterBroker || e.Spec.TLS == nil || t.BrokersPort != e.Spec.TLS.BrokersPort) {
 			return true
@@ -177,7 +177,7 @@ func (e Encryption) moves(now map[string]*kafka.TLS) bool {
 
 // had says that a machine may have a broker: an earlier spec names one, or there is no
 // earlier spec.
-func (e Encryption) had(name string) bool {
+func (e Encryption) mayHaveBroker(name string) bool {
 	return len(e.Was) == 0 || slices.ContainsFunc(e.Was, func(was kafka.Spec) bool {
 		return slices.ContainsFunc(was.Brokers, func(b kafka.Broker) bool { return b.Machine == name })
 	})
@@ -185,31 +185,31 @@ func (e Encryption) had(name string) bool {
 
 // known returns the TLS of a broker, with the declared certificate where there is one: a machine may
 // have lost its own.
-func (e Encryption) known(is *kafka.TLS) *kafka.TLS {
+func (e Encryption) withKnownCertificates(current *kafka.TLS) *kafka.TLS {
 	for _, s := range e.Was {
-		if s.TLS != nil && s.TLS.AuthorityMark == is.AuthorityMark {
+		if s.TLS != nil && s.TLS.AuthorityMark == current.AuthorityMark {
 			return s.TLS
 		}
 	}
-	return is
+	return current
 }
 
 // canFollow reports whether one rolling restart leads from a running broker's trust store to the declared one.
 func (e Encryption) canFollow(running *kafka.TLS) bool {
-	return e.Spec.TLS.CanFollow(running.AuthorityMark, certificate.Bundle(e.known(running).Authority))
+	return e.Spec.TLS.CanFollow(running.AuthorityMark, certificate.Bundle(e.withKnownCertificates(running).Authority))
 }
 
 // running says how the brokers that run let others in, by machine.
 // The error is of those that did not answer, and may run.
 func (e Encryption) running(ctx context.Context) (map[string]kafka.Login, error) {
-	ctx, cancel := timeout.Limit(ctx, cluster.AskLimit)
+	ctx, cancel := timeout.Limit(ctx, cluster.ProbeTimeout)
 	defer cancel()
 	config := e.Roll.Admin.Access().Config(ctx)
-	answers, errs := make([]map[string]string, len(e.Spec.Brokers)), make([]error, len(e.Spec.Brokers))
+	responses, errs := make([]map[string]string, len(e.Spec.Brokers)), make([]error, len(e.Spec.Brokers))
 	var wg sync.WaitGroup
 	for i, address := range e.Spec.Bootstrap() {
 		wg.Go(func() {
-			settings, err := broker.Ask(ctx, config, address, func(b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
+			settings, err := broker.WithConn(ctx, config, address, func(b *sarama.Broker) ([]*sarama.ConfigEntry, error) {
 				return broker.SettingsOf(b, broker.One(e.Spec.Brokers[i].ID), kafka.LoginKeys()...)
 			})
 			if remote.Refused(err) {
@@ -218,15 +218,15 @@ func (e Encryption) running(ctx context.Context) (map[string]kafka.Login, error)
 			if errs[i] = err; err != nil {
 				return
 			}
-			answers[i] = map[string]string{}
+			responses[i] = map[string]string{}
 			for _, c := range settings {
-				answers[i][c.Name] = c.Value
+				responses[i][c.Name] = c.Value
 			}
 		})
 	}
 	wg.Wait()
 	all := map[string]kafka.Login{}
-	for i, lines := range answers {
+	for i, lines := range responses {
 		if lines != nil {
 			all[e.Spec.Brokers[i].Machine] = kafka.ReadLogin(lines)
 		}

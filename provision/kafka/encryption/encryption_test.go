@@ -14,15 +14,15 @@ import (
 
 // Each broker must reach all others at any time: by a listener that all of them have, and with
 // an authority that all of them trust.
-func TestListenersChangeInSteps(t *testing.T) {
+func TestTLSSteps(t *testing.T) {
 	plain, first, second := kafkatest.Combined("4.4.0").WithDefaults(), kafkatest.Encrypted("first"), kafkatest.Encrypted("second")
-	old := authority(t)
-	heir := authority(t).Certificate + old.Certificate
-	has := func(s kafka.Spec, plainly bool) *kafka.TLS {
+	old := newCA(t)
+	successor := newCA(t).Certificate + old.Certificate
+	has := func(s kafka.Spec, plaintext bool) *kafka.TLS {
 		if s.TLS == nil {
 			return nil
 		}
-		return &kafka.TLS{AuthorityMark: s.TLS.AuthorityMark, Port: s.TLS.Port, BrokersPort: s.TLS.BrokersPort, PlainInterBroker: plainly}
+		return &kafka.TLS{AuthorityMark: s.TLS.AuthorityMark, Port: s.TLS.Port, BrokersPort: s.TLS.BrokersPort, PlainInterBroker: plaintext}
 	}
 	all := func(t *kafka.TLS) map[string]*kafka.TLS { return map[string]*kafka.TLS{"m1": t, "m2": t, "m3": t} }
 	for _, c := range []struct {
@@ -37,14 +37,14 @@ func TestListenersChangeInSteps(t *testing.T) {
 		{"on", first, all(nil), []string{textOpen, textTLS}},
 		{"on, cut off while the listeners were opened", first, map[string]*kafka.TLS{"m1": has(first, true), "m2": nil, "m3": nil}, []string{textOpen, textTLS}},
 		{"on, cut off behind that", first, map[string]*kafka.TLS{"m1": has(first, false), "m2": has(first, true), "m3": has(first, true)}, nil},
-		{"off", plain, all(has(first, false)), []string{textPlainly, textClose}},
-		{"off, cut off half way", plain, map[string]*kafka.TLS{"m1": has(first, true), "m2": has(first, false)}, []string{textPlainly, textClose}},
+		{"off", plain, all(has(first, false)), []string{textPlaintext, textClose}},
+		{"off, cut off half way", plain, map[string]*kafka.TLS{"m1": has(first, true), "m2": has(first, false)}, []string{textPlaintext, textClose}},
 		{"off, cut off behind that", plain, map[string]*kafka.TLS{"m1": nil, "m2": has(first, true), "m3": has(first, true)}, nil},
-		{"another authority", second, all(has(first, false)), []string{textPlainly, textRenew, textTLS}},
-		{"an authority that succeeds the old one", kafkatest.Encrypted(heir), all(has(kafkatest.Encrypted(old.Certificate), false)), nil},
+		{"another authority", second, all(has(first, false)), []string{textPlaintext, textRenew, textTLS}},
+		{"an authority that succeeds the old one", kafkatest.Encrypted(successor), all(has(kafkatest.Encrypted(old.Certificate), false)), nil},
 		{"another authority, without TLS meanwhile", second, all(has(first, true)), []string{textOpen, textTLS}},
 	} {
-		steps, err := Encryption{Spec: c.to, Was: []kafka.Spec{first}}.from(c.now)
+		steps, err := Encryption{Spec: c.to, Was: []kafka.Spec{first}}.tlsSteps(c.now)
 		if err != nil {
 			t.Errorf("%s: %v", c.name, err)
 		}
@@ -58,16 +58,16 @@ func TestListenersChangeInSteps(t *testing.T) {
 	}
 }
 
-func TestAPreviewRefusesAMachineThatJoinsWhileListenersChange(t *testing.T) {
+func TestTLSSteps_RejectsNewMachineDuringListenerChange(t *testing.T) {
 	first, two := kafkatest.Encrypted("first"), kafkatest.Combined("4.4.0").WithDefaults()
 	two.Brokers = two.Brokers[:2]
-	_, err := Encryption{Spec: first, Was: []kafka.Spec{two}}.from(map[string]*kafka.TLS{"m1": nil, "m2": nil})
+	_, err := Encryption{Spec: first, Was: []kafka.Spec{two}}.tlsSteps(map[string]*kafka.TLS{"m1": nil, "m2": nil})
 	if _, refused := errors.AsType[*backoff.PermanentError](err); !refused {
 		t.Errorf("got %v, want a refusal that no waiting removes", err)
 	}
 }
 
-func TestBrokersThatDoNotAnswerMatterWhereListenersChange(t *testing.T) {
+func TestInterBrokerChanges(t *testing.T) {
 	plain, first := kafkatest.Combined("4.4.0").WithDefaults(), kafkatest.Encrypted("first")
 	for _, c := range []struct {
 		name  string
@@ -84,17 +84,17 @@ func TestBrokersThatDoNotAnswerMatterWhereListenersChange(t *testing.T) {
 		{"nobody answers", first, []kafka.Spec{plain}, nil, true},
 		{"nobody answers, and nothing changes", first, []kafka.Spec{first}, nil, false},
 	} {
-		if got := (Encryption{Spec: c.to, Was: c.was}).moves(c.now); got != c.moves {
+		if got := (Encryption{Spec: c.to, Was: c.was}).interBrokerChanges(c.now); got != c.moves {
 			t.Errorf("%s: got %t, want %t", c.name, got, c.moves)
 		}
 	}
 }
 
 // A stack's state may be lost, and with it the certificates: machines have them.
-func TestMachinesKeepCertificatesThatNobodyKnows(t *testing.T) {
+func TestTLSSteps_KeepsCertificatesMissingFromState(t *testing.T) {
 	first := kafkatest.Encrypted("first")
 	is := &kafka.TLS{AuthorityMark: first.TLS.AuthorityMark, Port: 9094, BrokersPort: 9091}
-	steps, err := Encryption{Spec: kafkatest.Combined("4.4.0")}.from(map[string]*kafka.TLS{"m1": is, "m2": is})
+	steps, err := Encryption{Spec: kafkatest.Combined("4.4.0")}.tlsSteps(map[string]*kafka.TLS{"m1": is, "m2": is})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +105,7 @@ func TestMachinesKeepCertificatesThatNobodyKnows(t *testing.T) {
 	if f := kafkatest.File(t, state, "broker-"+first.TLS.AuthorityMark+".pem"); !f.Once || !strings.Contains(kafkatest.File(t, state, "server.properties").Content, "\ninter.broker.listener.name=PLAINTEXT\n") {
 		t.Errorf("got %+v; want the file as it is, and brokers that do not need it", f)
 	}
-	lost, err := Encryption{Spec: kafkatest.Combined("4.4.0"), Was: []kafka.Spec{first}}.from(map[string]*kafka.TLS{"m1": is, "m2": is})
+	lost, err := Encryption{Spec: kafkatest.Combined("4.4.0"), Was: []kafka.Spec{first}}.tlsSteps(map[string]*kafka.TLS{"m1": is, "m2": is})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,5 +25,5 @@ func (e Encryption) skipsRotationPhase(now map[string]kafka.Login) bool {
 		earlier := certificate.Bundle(was.TLS.Authority)
 		return earlier.Phase() != certificate.Dropped && earlier.Signer() == signer && was.TLS.Authority != e.Spec.TLS.Authority
 	})
-	return rotating && e.strange(now)
+	return rotating && e.usesOtherCA(now)
 }

@@ -10,8 +10,8 @@ import (
 )
 
 func TestCARotation_OnePhasePerRollingRestart(t *testing.T) {
-	old := certificate.Bundle(authority(t).Certificate)
-	trusted := old.RotateTo(authority(t).Certificate)
+	old := certificate.Bundle(newCA(t).Certificate)
+	trusted := old.RotateTo(newCA(t).Certificate)
 	reissued, _ := trusted.Advance(certificate.Reissued)
 	dropped, _ := reissued.Advance(certificate.Dropped)
 	type bundles = []certificate.Bundle
@@ -26,18 +26,18 @@ func TestCARotation_OnePhasePerRollingRestart(t *testing.T) {
 		{"step 3", dropped, bundles{reissued}, bundles{reissued, reissued}, nil},
 		{"step 3 resumed", dropped, bundles{dropped, reissued}, bundles{dropped, reissued}, nil},
 		{"back to the old CA", trusted.RotateTo(string(old)), bundles{trusted}, bundles{trusted, trusted}, nil},
-		{"another CA after step 2", reissued.RotateTo(authority(t).Certificate), nil, bundles{reissued, reissued}, nil},
+		{"another CA after step 2", reissued.RotateTo(newCA(t).Certificate), nil, bundles{reissued, reissued}, nil},
 		{"state lost in step 1", trusted, nil, bundles{trusted, old}, nil},
 		{"state lost in step 2", reissued, nil, bundles{reissued, trusted}, nil},
 		{"state lost in step 3", reissued, nil, bundles{dropped, reissued}, nil},
 		{"step 2 before all trust the new CA", reissued, bundles{trusted, old}, bundles{trusted, old}, errPhaseUnfinished},
 		{"step 3 before all have restarted", dropped, bundles{reissued, trusted}, bundles{reissued, trusted}, errPhaseUnfinished},
-		{"state restored from step 1", trusted, bundles{trusted}, bundles{dropped, dropped}, errOtherAuthority},
+		{"state restored from step 1", trusted, bundles{trusted}, bundles{dropped, dropped}, errUnknownCA},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e, now := Encryption{Spec: kafkatest.Closed(string(c.to))}, map[string]kafka.Login{}
+			e, now := Encryption{Spec: kafkatest.Secured(string(c.to))}, map[string]kafka.Login{}
 			for _, b := range c.was {
-				e.Was = append(e.Was, kafkatest.Closed(string(b)))
+				e.Was = append(e.Was, kafkatest.Secured(string(b)))
 			}
 			tls := map[string]*kafka.TLS{}
 			for i, b := range c.running {
@@ -45,9 +45,9 @@ func TestCARotation_OnePhasePerRollingRestart(t *testing.T) {
 				tls[machine] = &kafka.TLS{AuthorityMark: certificate.Mark(string(b))}
 				now[machine] = kafka.Login{TLS: tls[machine], Security: e.Spec.Security}
 			}
-			steps, err := e.way(now)
+			steps, err := e.planStages(now)
 			if err == nil && len(steps) == 0 {
-				steps, err = e.from(tls)
+				steps, err = e.tlsSteps(tls)
 			}
 			if len(steps) > 0 || !errors.Is(err, c.want) {
 				t.Errorf("got %d extra steps and error %v, want none and %v", len(steps), err, c.want)

@@ -14,7 +14,7 @@ import (
 )
 
 // Silent is a cluster of KRaft of which no broker answers.
-func Silent(t *testing.T, version string) *cluster.Admin {
+func RefusingAdmin(t *testing.T, version string) *cluster.Admin {
 	t.Helper()
 	a, err := cluster.NewAdmin([]string{"broker.invalid:9092"}, kafka.Assume(version).In(kafka.KRaft), refusing{}, nil)
 	if err != nil {
@@ -80,7 +80,7 @@ func Unreachable(t *testing.T, version string) *cluster.Admin {
 }
 
 // Levelled is a cluster with that metadata.version in force, and a topic with these settings.
-func Levelled(t *testing.T, version string, metadata int16, topic map[string]string) *cluster.Admin {
+func WithMetadataVersion(t *testing.T, version string, metadata int16, topic map[string]string) *cluster.Admin {
 	t.Helper()
 	mock := sarama.NewMockBroker(t, 1)
 	t.Cleanup(mock.Close)

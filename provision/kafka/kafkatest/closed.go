@@ -20,7 +20,7 @@ import (
 )
 
 // ClosedBroker is a running broker of Kafka 4.4.0 that asks who connects.
-type ClosedBroker struct {
+type SecuredBroker struct {
 	// Admin may do everything.
 	Admin *cluster.Admin
 	// Open is the address by which the test itself may do everything, Passwords that of clients with a
@@ -38,18 +38,18 @@ type ClosedBroker struct {
 }
 
 // startLimit is for a Java program to start on a busy computer.
-const startLimit = 2 * time.Minute
+const startTimeout = 2 * time.Minute
 
 // StartClosed starts a broker that ends with the test. Go and Java must be installed.
-func StartClosed(t *testing.T) ClosedBroker {
+func StartSecured(t *testing.T) SecuredBroker {
 	t.Helper()
 	dir, ports, software := t.TempDir(), freePorts(t), Software(t, "4.4.0")
-	authority, err := certificate.NewAuthority("test", time.Now())
+	ca, err := certificate.NewCA("test", time.Now())
 	must(t, err)
-	own, err := authority.Issue("127.0.0.1", time.Now())
+	own, err := ca.Issue("127.0.0.1", time.Now())
 	must(t, err)
 	write(t, dir+"/key.pem", own.Key+own.Certificate)
-	write(t, dir+"/ca.pem", authority.Certificate)
+	write(t, dir+"/ca.pem", ca.Certificate)
 	write(t, dir+"/server.properties", fmt.Sprintf(`process.roles=broker,controller
 node.id=1
 listeners=OPEN://127.0.0.1:%[1]d,PASSWORDS://:%[2]d,CONTROLLERS://127.0.0.1:%[3]d
@@ -79,36 +79,36 @@ listener.name.passwords.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.s
 `, ports[0], ports[1], ports[2], dir))
 	java := []string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", software + "/libs/*"}
 	run(t, "java", append(java, "kafka.tools.StorageTool", "format", "--config", dir+"/server.properties", "--cluster-id", "d2VpciBjbG9zZWQgdGVzdA")...)
-	broker := func() (end func()) {
+	broker := func() (stop func()) {
 		return start(t, dir+"/broker.log", exec.Command("java", append(java, "kafka.Kafka", dir+"/server.properties")...))
 	}
-	end := broker()
-	c := ClosedBroker{Open: fmt.Sprintf("127.0.0.1:%d", ports[0]), Passwords: fmt.Sprintf("127.0.0.1:%d", ports[1]), Authority: authority.Certificate, Issuer: authority, KeyFile: dir + "/key.pem", Software: software}
+	stop := broker()
+	c := SecuredBroker{Open: fmt.Sprintf("127.0.0.1:%d", ports[0]), Passwords: fmt.Sprintf("127.0.0.1:%d", ports[1]), Authority: ca.Certificate, Issuer: ca, KeyFile: dir + "/key.pem", Software: software}
 	version := kafka.Assume("4.4.0").In(kafka.KRaft)
 	c.Admin, err = cluster.NewAdmin([]string{c.Open}, version, nil, nil)
 	must(t, err)
 	t.Cleanup(func() { _ = c.Admin.Close() })
 	c.Restart = func() {
 		t.Helper()
-		end()
-		end = broker()
-		c.answers(t, dir+"/broker.log")
+		stop()
+		stop = broker()
+		c.waitReady(t, dir+"/broker.log")
 	}
-	c.answers(t, dir+"/broker.log")
+	c.waitReady(t, dir+"/broker.log")
 	return c
 }
 
 // answers waits until the broker does.
-func (c ClosedBroker) answers(t *testing.T, log string) {
+func (c SecuredBroker) waitReady(t *testing.T, log string) {
 	t.Helper()
-	for deadline := time.Now().Add(startLimit); ; time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(startTimeout); ; time.Sleep(200 * time.Millisecond) {
 		_, err := c.Admin.View(t.Context())
 		if err == nil {
 			return
 		}
 		if time.Now().After(deadline) {
-			said, _ := os.ReadFile(log)
-			t.Fatalf("no broker after %s: %v\n%s", startLimit, err, said[max(0, len(said)-2000):])
+			output, _ := os.ReadFile(log)
+			t.Fatalf("no broker after %s: %v\n%s", startTimeout, err, output[max(0, len(output)-2000):])
 		}
 	}
 }
@@ -151,19 +151,19 @@ func run(t *testing.T, name string, args ...string) string {
 }
 
 // start starts a program that ends with the test, or by end.
-func start(t *testing.T, log string, c *exec.Cmd) (end func()) {
+func start(t *testing.T, log string, c *exec.Cmd) (stop func()) {
 	t.Helper()
 	out, err := os.Create(log)
 	must(t, err)
 	c.Stdout, c.Stderr, c.SysProcAttr = out, out, child.Bound(syscall.SysProcAttr{})
 	must(t, c.Start())
-	end = sync.OnceFunc(func() {
+	stop = sync.OnceFunc(func() {
 		_ = c.Process.Kill() // it may have ended
 		_ = c.Wait()
 		_ = out.Close()
 	})
-	t.Cleanup(end)
-	return end
+	t.Cleanup(stop)
+	return stop
 }
 
 func write(t *testing.T, name, text string) {

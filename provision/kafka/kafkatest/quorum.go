@@ -26,12 +26,12 @@ func Quorum(t *testing.T, lost int32, voters ...int32) (a *cluster.Admin, remove
 	controller := brokertest.Listen(t, func(request []byte) []byte {
 		client := int(binary.BigEndian.Uint16(request[8:]))
 		body, header := request[2+2+4+2+client+1:], []byte{0, 0, 0, 1, 0} // after key, version, correlation id, client id and tags
-		asked := &kmsg.RemoveRaftVoterRequest{}
-		if int16(binary.BigEndian.Uint16(request)) == asked.Key() {
-			if asked.ReadFrom(body) != nil {
+		req := &kmsg.RemoveRaftVoterRequest{}
+		if int16(binary.BigEndian.Uint16(request)) == req.Key() {
+			if req.ReadFrom(body) != nil {
 				return nil
 			}
-			*removed = append(*removed, asked.VoterID)
+			*removed = append(*removed, req.VoterID)
 			return (&kmsg.RemoveRaftVoterResponse{}).AppendTo(header)
 		}
 		p := kmsg.DescribeQuorumResponseTopicPartition{LeaderID: voters[0]}
@@ -78,18 +78,18 @@ func route(conn net.Conn, broker, controller string) {
 	if key := int16(binary.BigEndian.Uint16(first[4:])); key == (&kmsg.DescribeQuorumRequest{}).Key() || key == (&kmsg.RemoveRaftVoterRequest{}).Key() {
 		to = controller
 	}
-	there, err := net.Dial("tcp", to)
+	upstream, err := net.Dial("tcp", to)
 	if err != nil {
 		return
 	}
-	defer there.Close() //nolint:errcheck // the test looks at the other end
-	go func() { _, _ = io.Copy(there, from) }()
-	_, _ = io.Copy(conn, there)
+	defer upstream.Close() //nolint:errcheck // the test looks at the other end
+	go func() { _, _ = io.Copy(upstream, from) }()
+	_, _ = io.Copy(conn, upstream)
 }
 
 // Controlled starts a broker, 0, whose controllers have this leader, or none where it is negative, and returns the
 // address.
-func Controlled(t *testing.T, leader int32) (host string, port int) {
+func BrokerWithQuorumLeader(t *testing.T, leader int32) (host string, port int) {
 	t.Helper()
 	controller := brokertest.Listen(t, func([]byte) []byte {
 		all := &kmsg.DescribeQuorumResponse{Version: 2, Topics: []kmsg.DescribeQuorumResponseTopic{{Partitions: []kmsg.DescribeQuorumResponseTopicPartition{{LeaderID: leader}}}}}

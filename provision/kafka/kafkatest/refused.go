@@ -21,7 +21,7 @@ func ShopRights() access.Rights {
 }
 
 // OnlyMay tries what a user with [ShopRights] may do, and much that is next to it.
-func (u User) OnlyMay(t *testing.T) {
+func (u User) AssertShopPermissions(t *testing.T) {
 	t.Helper()
 	for _, try := range []struct {
 		name string

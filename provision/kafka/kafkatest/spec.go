@@ -84,9 +84,9 @@ func Dedicated() kafka.Spec {
 }
 
 // Encrypted is the article's cluster without ZooKeeper, with TLS.
-func Encrypted(authority string) kafka.Spec {
+func Encrypted(caCert string) kafka.Spec {
 	s := Combined("4.4.0")
-	s.TLS = &kafka.TLS{Authority: authority, Certificates: map[string]string{}}
+	s.TLS = &kafka.TLS{Authority: caCert, Certificates: map[string]string{}}
 	for _, b := range s.Brokers {
 		s.TLS.Certificates[b.Machine] = "key and certificate of " + b.Machine
 	}
@@ -94,15 +94,15 @@ func Encrypted(authority string) kafka.Spec {
 }
 
 // Closed is the article's cluster without ZooKeeper, where everybody needs a key.
-func Closed(authority string) kafka.Spec {
-	s := Encrypted(authority)
+func Secured(caCert string) kafka.Spec {
+	s := Encrypted(caCert)
 	s.ControllerPort, s.Security = 0, &kafka.Security{}
 	return s.WithDefaults()
 }
 
 // ClosedDedicated is such a cluster with dedicated controllers.
-func ClosedDedicated(authority string) kafka.Spec {
-	s := Closed(authority)
+func SecuredDedicated(caCert string) kafka.Spec {
+	s := Secured(caCert)
 	s.Controllers = Dedicated().Controllers
 	for _, c := range s.Controllers {
 		s.TLS.Certificates[c.Machine] = "key and certificate of " + c.Machine

@@ -21,8 +21,8 @@ type User struct {
 // Connect logs in to the brokers at addresses, through dialer.
 func Connect(t *testing.T, dialer remote.Dialer, l broker.Login, addresses ...string) (User, error) {
 	t.Helper()
-	const answer = 20 * time.Second
-	c := broker.Access{Client: "user", Version: sarama.V3_9_0_0, Negotiates: true, Dialer: dialer, Answer: answer}.Config(context.WithoutCancel(t.Context()))
+	const response = 20 * time.Second
+	c := broker.Access{Client: "user", Version: sarama.V3_9_0_0, Negotiates: true, Dialer: dialer, Answer: response}.Config(context.WithoutCancel(t.Context()))
 	if err := l.Apply(c); err != nil {
 		return User{}, err
 	}
@@ -47,11 +47,11 @@ func (u User) Write(topic string) error {
 	batch := &sarama.RecordBatch{Version: 2, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1, FirstTimestamp: time.Now(), MaxTimestamp: time.Now(), Records: []*sarama.Record{record}}
 	request := &sarama.ProduceRequest{Version: 7, RequiredAcks: sarama.WaitForAll, Timeout: 10000}
 	request.AddBatch(topic, 0, batch)
-	answer, err := leader.Produce(request)
+	response, err := leader.Produce(request)
 	if err != nil {
 		return err
 	}
-	return code(answer.GetBlock(topic, 0).Err)
+	return code(response.GetBlock(topic, 0).Err)
 }
 
 // Read reads partition 0 of a topic from its beginning.
@@ -62,20 +62,20 @@ func (u User) Read(topic string) error {
 	}
 	request := &sarama.FetchRequest{Version: 11, MaxWaitTime: 100, MaxBytes: 1 << 20, SessionEpoch: -1}
 	request.AddBlock(topic, 0, 0, 1<<20, -1)
-	answer, err := leader.Fetch(request)
+	response, err := leader.Fetch(request)
 	if err != nil {
 		return err
 	}
-	block := answer.GetBlock(topic, 0)
+	block := response.GetBlock(topic, 0)
 	if block == nil {
-		return errors.Join(sarama.ErrIncompleteResponse, code(sarama.KError(answer.ErrorCode)))
+		return errors.Join(sarama.ErrIncompleteResponse, code(sarama.KError(response.ErrorCode)))
 	}
 	return code(block.Err)
 }
 
 // Join commits an offset of a topic as a consumer group.
 func (u User) Join(group, topic string) error {
-	return coordinated(func() error { return u.join(group, topic) })
+	return retryCoordinator(func() error { return u.join(group, topic) })
 }
 
 func (u User) join(group, topic string) error {
@@ -85,15 +85,17 @@ func (u User) join(group, topic string) error {
 	}
 	request := &sarama.OffsetCommitRequest{Version: 2, ConsumerGroup: group, ConsumerGroupGeneration: sarama.GroupGenerationUndefined, RetentionTime: -1}
 	request.AddBlock(topic, 0, 0, sarama.ReceiveTime, "")
-	answer, err := coordinator.CommitOffset(request)
+	response, err := coordinator.CommitOffset(request)
 	if err != nil {
 		return err
 	}
-	return code(answer.Errors[topic][0])
+	return code(response.Errors[topic][0])
 }
 
 // Transact begins to use a transactional id.
-func (u User) Transact(id string) error { return coordinated(func() error { return u.transact(id) }) }
+func (u User) Transact(id string) error {
+	return retryCoordinator(func() error { return u.transact(id) })
+}
 
 func (u User) transact(id string) error {
 	coordinator, err := u.client.TransactionCoordinator(id)
@@ -101,20 +103,20 @@ func (u User) transact(id string) error {
 		return err
 	}
 	_ = coordinator.Open(u.client.Config()) // it may be open; if it cannot be, the request fails
-	answer, err := coordinator.InitProducerID(&sarama.InitProducerIDRequest{Version: 1, TransactionalID: &id, TransactionTimeout: time.Minute})
+	response, err := coordinator.InitProducerID(&sarama.InitProducerIDRequest{Version: 1, TransactionalID: &id, TransactionTimeout: time.Minute})
 	if err != nil {
 		return err
 	}
-	return code(answer.Err)
+	return code(response.Err)
 }
 
 // coordinatorLimit is for the first coordinator of a cluster, whose topic is made then.
-const coordinatorLimit = 30 * time.Second
+const coordinatorTimeout = 30 * time.Second
 
 // coordinated repeats what a coordinator cannot answer yet.
-func coordinated(ask func() error) error {
-	for deadline := time.Now().Add(coordinatorLimit); ; time.Sleep(200 * time.Millisecond) {
-		err := ask()
+func retryCoordinator(op func() error) error {
+	for deadline := time.Now().Add(coordinatorTimeout); ; time.Sleep(200 * time.Millisecond) {
+		err := op()
 		starts := errors.Is(err, sarama.ErrConsumerCoordinatorNotAvailable) || errors.Is(err, sarama.ErrOffsetsLoadInProgress)
 		if !starts || time.Now().After(deadline) {
 			return err

@@ -9,7 +9,7 @@ import (
 
 // Led returns a view with these voters, the first of which leads; behind is their lag by
 // id.
-func Led(behind map[int32]time.Duration, voters ...int32) cluster.View {
+func QuorumView(behind map[int32]time.Duration, voters ...int32) cluster.View {
 	v := View()
 	v.Quorum, v.Controller = &broker.Quorum{Leader: voters[0]}, voters[0]
 	for _, id := range voters {
@@ -19,20 +19,20 @@ func Led(behind map[int32]time.Duration, voters ...int32) cluster.View {
 }
 
 // Copied is the partition t-0 with these replicas, of which some are in sync.
-func Copied(replicas, insync []int32) cluster.Partition {
+func Replicated(replicas, insync []int32) cluster.Partition {
 	return Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = replicas, insync, 1 })
 }
 
 // Offline is the partition t-0 as KRaft's controllers describe it where no replica is in sync.
 func Offline(replicas, elr, lastKnown []int32) cluster.Partition {
-	p := Copied(replicas, nil)
+	p := Replicated(replicas, nil)
 	p.Leader, p.ELR, p.LastKnownELR = -1, elr, lastKnown
 	return p
 }
 
 // OfReceipt is a partition of a topic that a killed run left on one broker.
-func OfReceipt(broker int32) cluster.Partition {
-	p := Copied([]int32{broker}, []int32{broker})
+func CanaryPartition(broker int32) cluster.Partition {
+	p := Replicated([]int32{broker}, []int32{broker})
 	p.Topic = cluster.ReceiptPrefix + "x"
 	return p
 }

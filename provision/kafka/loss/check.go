@@ -39,19 +39,19 @@ type Check struct {
 // MayStart returns an error that names the records which would be lost if the brokers started. Those
 // in later may start once the others serve.
 func (c Check) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
-	f, err := c.foresee(ctx, starts)
+	f, err := c.assess(ctx, starts)
 	if err != nil {
 		return nil, err
 	}
 	if err := c.refuse(ctx, f.lost); err != nil {
 		return nil, err
 	}
-	c.tellGivenUp(f.given)
-	return f.later, c.tellMissing(ctx, starts, f.missing)
+	c.warnDiscarded(f.discarded)
+	return f.later, c.warnEmptyDirs(ctx, starts, f.missing)
 }
 
 // tellMissing warns of brokers that start without partitions, as their directories are empty: a disk may not be mounted.
-func (c Check) tellMissing(ctx context.Context, starts []rollout.Start, missing map[int32]int) error {
+func (c Check) warnEmptyDirs(ctx context.Context, starts []rollout.Start, missing map[int32]int) error {
 	for _, s := range starts {
 		id := c.Brokers[s.Machine]
 		if missing[id] == 0 || s.New || c.Warn == nil {
@@ -73,7 +73,7 @@ func (c Check) tellMissing(ctx context.Context, starts []rollout.Start, missing 
 }
 
 // tellGivenUp warns of the partitions that start empty because the user confirmed it.
-func (c Check) tellGivenUp(given []loss) {
+func (c Check) warnDiscarded(given []loss) {
 	for _, l := range given {
 		if c.Warn != nil {
 			c.Warn(l.start.Machine, health.Findings{{Subject: "partition " + l.String(), Found: "starts empty: its records are given up, as --give-up says"}})
@@ -83,7 +83,7 @@ func (c Check) tellGivenUp(given []loss) {
 
 // MayRestart is MayStart for one broker that runs, right before it is stopped.
 func (c Check) MayRestart(ctx context.Context, machine string) error {
-	f, err := c.foresee(ctx, []rollout.Start{{Machine: machine, Runs: true}})
+	f, err := c.assess(ctx, []rollout.Start{{Machine: machine, Runs: true}})
 	if err != nil || len(f.lost) > 0 {
 		return errors.Join(err, c.refuse(ctx, f.lost))
 	}
@@ -96,14 +96,14 @@ func (c Check) MayRestart(ctx context.Context, machine string) error {
 // bare returns the starts whose broker will not find its data: nothing is there, or it has had
 // another directory, or another machine, since. In partly are those with several disks, of which
 // some may be empty.
-func (c Check) bare(ctx context.Context, starts []rollout.Start) (bare, partly map[int32]rollout.Start, err error) {
-	empty, some, errs := make([]bool, len(starts)), make([]bool, len(starts)), make([]error, len(starts))
+func (c Check) findEmpty(ctx context.Context, starts []rollout.Start) (dataless, partly map[int32]rollout.Start, err error) {
+	empty, listPartitions, errs := make([]bool, len(starts)), make([]bool, len(starts)), make([]error, len(starts))
 	var wg sync.WaitGroup
 	for i, s := range starts {
-		wg.Go(func() { empty[i], some[i], errs[i] = c.isBare(ctx, s) })
+		wg.Go(func() { empty[i], listPartitions[i], errs[i] = c.startsEmpty(ctx, s) })
 	}
 	wg.Wait()
-	bare, partly = map[int32]rollout.Start{}, map[int32]rollout.Start{}
+	dataless, partly = map[int32]rollout.Start{}, map[int32]rollout.Start{}
 	var others []string // which start on other data than they run with
 	for i, s := range starts {
 		if !s.New && (empty[i] || !s.Runs) {
@@ -111,24 +111,24 @@ func (c Check) bare(ctx context.Context, starts []rollout.Start) (bare, partly m
 		}
 		switch id := c.Brokers[s.Machine]; {
 		case empty[i]:
-			bare[id] = s
-		case some[i]:
+			dataless[id] = s
+		case listPartitions[i]:
 			partly[id] = s
 		}
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, nil, err
 	}
-	return bare, partly, c.madeAnew(ctx, others)
+	return dataless, partly, c.checkRecreatedTopics(ctx, others)
 }
 
-func (c Check) isBare(ctx context.Context, s rollout.Start) (bare, partly bool, err error) {
+func (c Check) startsEmpty(ctx context.Context, s rollout.Start) (dataless, partly bool, err error) {
 	disk, known := c.Disks[s.Machine]
 	if s.New || !known {
 		return s.New, false, nil
 	}
-	will, is, partly, err := disk.LastUsed(ctx)
-	if err != nil || will == 0 || will < is {
+	nextUsed, currentUsed, partly, err := disk.LastUsed(ctx)
+	if err != nil || nextUsed == 0 || nextUsed < currentUsed {
 		return true, false, err
 	}
 	for machine, id := range c.Replaced {
@@ -136,11 +136,11 @@ func (c Check) isBare(ctx context.Context, s rollout.Start) (bare, partly bool, 
 		if !known || id != c.Brokers[s.Machine] {
 			continue
 		}
-		there, _, _, err := before.LastUsed(ctx)
+		previousUsed, _, _, err := before.LastUsed(ctx)
 		if _, lost := errors.AsType[*remote.ConnectError](err); lost {
 			continue // its data is what its heir has, or nothing
 		}
-		if err != nil || will < there {
+		if err != nil || nextUsed < previousUsed {
 			return true, false, err
 		}
 	}
@@ -148,7 +148,7 @@ func (c Check) isBare(ctx context.Context, s rollout.Start) (bare, partly bool, 
 }
 
 // holdings returns the partitions on the disks of these brokers.
-func (c Check) holdings(ctx context.Context, partly map[int32]rollout.Start) (map[int32]storage.Partitions, error) {
+func (c Check) partitionsOnDisk(ctx context.Context, partly map[int32]rollout.Start) (map[int32]storage.Partitions, error) {
 	all := map[int32]storage.Partitions{}
 	for _, id := range slices.Sorted(maps.Keys(partly)) {
 		h, err := c.Disks[partly[id].Machine].Partitions(ctx)
@@ -162,7 +162,7 @@ func (c Check) holdings(ctx context.Context, partly map[int32]rollout.Start) (ma
 
 // taken refuses to take some of their disks from brokers while replicas lie on them that the
 // cluster counts on. The topic of a change's own receipt does not count: others have its records.
-func (c Check) taken(v cluster.View, partly map[int32]rollout.Start, held map[int32]storage.Partitions) error {
+func (c Check) checkRemovedDirs(v cluster.View, partly map[int32]rollout.Start, held map[int32]storage.Partitions) error {
 	var errs []error
 	for _, id := range slices.Sorted(maps.Keys(held)) {
 		for _, dir := range slices.Sorted(maps.Keys(held[id].Left)) {
@@ -178,14 +178,14 @@ func (c Check) taken(v cluster.View, partly map[int32]rollout.Start, held map[in
 			}
 			errs = append(errs, fmt.Errorf("broker %d on %s still has %s on %.200s, which would be taken from it; put that back into the list and run bin/ops up%[5]s, "+
 				"move them to its other disks (bin/ops topic balance --empty %.200[4]s%[5]s)%[6]s, and take it out then",
-				id, partly[id].Machine, some(on), dir, c.Option(), others))
+				id, partly[id].Machine, listPartitions(on), dir, c.Option(), others))
 		}
 	}
 	return errors.Join(errs...)
 }
 
 // some names the first of many partitions.
-func some(partitions []cluster.Partition) string {
+func listPartitions(partitions []cluster.Partition) string {
 	var names []string
 	for _, p := range partitions {
 		names = append(names, p.String())

@@ -16,15 +16,15 @@ import (
 	"weir/provision/rollout"
 )
 
-func TestABrokerFindsItsDataWhereItWasLast(t *testing.T) {
+func TestFindEmpty_ComparesLastUsedTimes(t *testing.T) {
 	machine := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"}))
 	now := time.Now()
 	for _, c := range []struct {
 		name string
 		// will, is and heirs are when the directory to be, the one in use, and that of
 		// the machine before were used last; zero where they never were.
-		will, is, before time.Time
-		bare             bool
+		next, current, before time.Time
+		dataless              bool
 	}{
 		{"nothing is there", time.Time{}, time.Time{}, time.Time{}, true},
 		{"it has been there all the time", now, time.Time{}, time.Time{}, false},
@@ -42,41 +42,41 @@ func TestABrokerFindsItsDataWhereItWasLast(t *testing.T) {
 				}
 				return filepath.Join(dir, name)
 			}
-			will, is, before := at("it's new", c.will), at("old", c.is), at("before", c.before)
+			next, current, before := at("it's new", c.next), at("old", c.current), at("before", c.before)
 			config := filepath.Join(dir, "server.properties")
-			text := "broker.id=0\nlog.dirs=" + will + "\n"
-			if !c.is.IsZero() {
-				text = "broker.id=0\nlog.dirs=" + is + "\n"
+			text := "broker.id=0\nlog.dirs=" + next + "\n"
+			if !c.current.IsZero() {
+				text = "broker.id=0\nlog.dirs=" + current + "\n"
 			}
 			if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			r := Check{
-				Admin: kafkatest.Silent(t, kafka.DefaultVersion), Brokers: map[string]int32{"m1": 0}, Replaced: map[string]int32{"m0": 0},
-				Disks: map[string]storage.Disk{"m1": {Machine: machine, Dir: will, Config: config}, "m0": {Machine: machine, Dir: before, Config: config}},
+				Admin: kafkatest.RefusingAdmin(t, kafka.DefaultVersion), Brokers: map[string]int32{"m1": 0}, Replaced: map[string]int32{"m0": 0},
+				Disks: map[string]storage.Disk{"m1": {Machine: machine, Dir: next, Config: config}, "m0": {Machine: machine, Dir: before, Config: config}},
 			}
-			bare, _, err := r.bare(t.Context(), []rollout.Start{{Machine: "m1"}})
-			if err != nil || (len(bare) == 1) != c.bare {
-				t.Errorf("got %v, %v; want it without its data: %t", bare, err, c.bare)
+			dataless, _, err := r.findEmpty(t.Context(), []rollout.Start{{Machine: "m1"}})
+			if err != nil || (len(dataless) == 1) != c.dataless {
+				t.Errorf("got %v, %v; want it without its data: %t", dataless, err, c.dataless)
 			}
 		})
 	}
 }
 
 // An interrupted run may leave a replaced disk formatted: its broker must not start as if it had data.
-func TestADirectoryThatWasOnlyFormattedHoldsNoData(t *testing.T) {
+func TestFindEmpty_FormattedDirectoryHasNoData(t *testing.T) {
 	machine, dir := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"})), t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "meta.properties"), []byte("node.id=0\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r := Check{Admin: kafkatest.Silent(t, kafka.DefaultVersion), Brokers: map[string]int32{"m1": 0}, Disks: map[string]storage.Disk{"m1": {Machine: machine, Dir: dir, Config: filepath.Join(dir, "none")}}}
-	if bare, _, err := r.bare(t.Context(), []rollout.Start{{Machine: "m1"}}); err != nil || len(bare) != 1 {
-		t.Errorf("got %v, %v; want it without its data", bare, err)
+	r := Check{Admin: kafkatest.RefusingAdmin(t, kafka.DefaultVersion), Brokers: map[string]int32{"m1": 0}, Disks: map[string]storage.Disk{"m1": {Machine: machine, Dir: dir, Config: filepath.Join(dir, "none")}}}
+	if dataless, _, err := r.findEmpty(t.Context(), []rollout.Start{{Machine: "m1"}}); err != nil || len(dataless) != 1 {
+		t.Errorf("got %v, %v; want it without its data", dataless, err)
 	}
 }
 
 // Broker 1 of three has the partitions t-0 and t-1, each on a disk of its own.
-func TestWhatBecomesOfABrokersDisks(t *testing.T) {
+func TestCheck_JBODChanges(t *testing.T) {
 	machine := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"}))
 	one := func(p *cluster.Partition) { p.ID = 1 }
 	assigned := kafkatest.View(kafkatest.Partition(nil), kafkatest.Partition(one))
@@ -131,15 +131,15 @@ func TestWhatBecomesOfABrokersDisks(t *testing.T) {
 			}
 			then := at(c.then)
 			r := Check{Stack: "s", Brokers: roll.Brokers, Disks: map[string]storage.Disk{"m1": {Machine: machine, Dir: then[0], More: then[1:], Config: config}}}
-			bare, partly, err := r.bare(t.Context(), []rollout.Start{{Machine: "m1", Runs: true}})
-			if err != nil || len(bare) > 0 {
-				t.Fatalf("got %v, %v; want it with its data", bare, err)
+			dataless, partly, err := r.findEmpty(t.Context(), []rollout.Start{{Machine: "m1", Runs: true}})
+			if err != nil || len(dataless) > 0 {
+				t.Fatalf("got %v, %v; want it with its data", dataless, err)
 			}
-			held, err := r.holdings(t.Context(), partly)
+			held, err := r.partitionsOnDisk(t.Context(), partly)
 			if err != nil {
 				t.Fatal(err)
 			}
-			err = r.taken(c.view, partly, held)
+			err = r.checkRemovedDirs(c.view, partly, held)
 			if (err == nil) != (c.refused == "") || err != nil && !strings.Contains(err.Error(), c.refused) {
 				t.Errorf("got %v, want %q", err, c.refused)
 			}
@@ -154,13 +154,13 @@ func TestWhatBecomesOfABrokersDisks(t *testing.T) {
 }
 
 // A disk that is not mounted looks like one that was replaced.
-func TestWhoeverStartsABrokerOnEmptyDirectoriesIsTold(t *testing.T) {
+func TestWarnEmptyDirs(t *testing.T) {
 	machine := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"}))
 	for _, c := range []struct {
-		name         string
-		used         string
-		now, then    string
-		told, silent string
+		name                      string
+		used                      string
+		now, then                 string
+		wantWarning, notMentioned string
 	}{
 		{"its only disk", "", "a", "a", "/a is empty", ""},
 		{"one of two disks", "a", "a,b", "a b", "/b is empty", "/a"},
@@ -186,15 +186,15 @@ func TestWhoeverStartsABrokerOnEmptyDirectoriesIsTold(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			said := ""
+			warnings := ""
 			r := roll
 			r.Disks = map[string]storage.Disk{"m1": {Machine: machine, Dir: then[0], More: then[1:], Config: config}}
-			r.Warn = func(machine string, f health.Findings) { said += machine + ": " + f.Err().Error() }
-			if err := r.tellMissing(t.Context(), []rollout.Start{{Machine: "m1"}}, map[int32]int{1: 12}); err != nil {
+			r.Warn = func(machine string, f health.Findings) { warnings += machine + ": " + f.Err().Error() }
+			if err := r.warnEmptyDirs(t.Context(), []rollout.Start{{Machine: "m1"}}, map[int32]int{1: 12}); err != nil {
 				t.Fatal(err)
 			}
-			if (said == "") != (c.told == "") || !strings.Contains(said, c.told) || c.silent != "" && strings.Contains(said, c.silent+" ") {
-				t.Errorf("got %q, want %q", said, c.told)
+			if (warnings == "") != (c.wantWarning == "") || !strings.Contains(warnings, c.wantWarning) || c.notMentioned != "" && strings.Contains(warnings, c.notMentioned+" ") {
+				t.Errorf("got %q, want %q", warnings, c.wantWarning)
 			}
 		})
 	}

@@ -20,7 +20,7 @@ import (
 
 // oldData separates old data from that of brokers which failed together: a broker writes
 // its high watermarks every 5 s, so that those differ by less.
-const oldData storage.Used = 60
+const staleThreshold storage.Used = 60
 
 // AfterOthers adds to later the brokers whose data is older than that of others, as after a power
 // cut where one machine came back with an old copy of its disk. Kafka may still count such a broker
@@ -34,12 +34,12 @@ func (c Check) AfterOthers(ctx context.Context, starts []rollout.Start, later []
 	if ctx.Err() != nil {
 		return nil, &rollout.UnansweredError{Err: err}
 	}
-	untold := err != nil // nobody answers, or a majority of the controllers is missing
-	if err := c.leadsWithLess(ctx, v, old); err != nil {
+	viewFailed := err != nil // nobody answers, or a majority of the controllers is missing
+	if err := c.checkStaleLeaders(ctx, v, old); err != nil {
 		return nil, backoff.Permanent(err)
 	}
-	waiting := unique(slices.Concat(later, c.notLed(v, c.Admin.Leading(ctx, v), starts, old)))
-	if untold {
+	waiting := unique(slices.Concat(later, c.mustWaitForLeader(v, c.Admin.ProbeLeaders(ctx, v), starts, old)))
+	if viewFailed {
 		waiting = later
 		for _, s := range old {
 			waiting = append(waiting, s.Machine)
@@ -55,30 +55,30 @@ func (c Check) AfterOthers(ctx context.Context, starts []rollout.Start, later []
 // leadsWithLess returns an error where an old broker is the only one that may be elected for a
 // partition, and another one has more records than it had acknowledged: Kafka stops counting brokers
 // as in sync one by one when all fail, and the last one may be that with the old disk.
-func (c Check) leadsWithLess(ctx context.Context, v cluster.View, old map[int32]rollout.Start) error {
+func (c Check) checkStaleLeaders(ctx context.Context, v cluster.View, old map[int32]rollout.Start) error {
 	var errs []error
 	for _, id := range slices.Sorted(maps.Keys(old)) {
-		alone := v.With(func(p cluster.Partition) bool {
+		soleCandidate := v.With(func(p cluster.Partition) bool {
 			return (p.Offline() || p.Leader == id) && slices.Equal(p.Electable(), []int32{id})
 		})
-		if len(alone) == 0 {
+		if len(soleCandidate) == 0 {
 			continue
 		}
 		machine := old[id].Machine
-		marks, err := c.Disks[machine].Marks(ctx)
+		marks, err := c.Disks[machine].HighWatermarks(ctx)
 		if err != nil {
 			return err
 		}
-		held, _ := c.Admin.Copies(ctx, alone)
-		errs = append(errs, c.refuseOld(id, machine, alone, marks, held))
+		held, _ := c.Admin.ReplicaLogs(ctx, soleCandidate)
+		errs = append(errs, c.staleLeaderError(id, machine, soleCandidate, marks, held))
 	}
 	return errors.Join(errs...)
 }
 
 // refuseOld names the partitions of which others have more records than the old broker's marks.
-func (c Check) refuseOld(id int32, machine string, alone []cluster.Partition, marks map[string]int64, held map[string]map[int32]cluster.Copy) error {
+func (c Check) staleLeaderError(id int32, machine string, soleCandidate []cluster.Partition, marks map[string]int64, held map[string]map[int32]cluster.Copy) error {
 	var more, topics []string
-	for _, p := range alone {
+	for _, p := range soleCandidate {
 		copies := held[p.String()]
 		fullest := p.Fullest(copies)
 		if fullest < 0 || copies[fullest].End <= marks[p.String()] {
@@ -103,7 +103,7 @@ func (c Check) outdatedStarts(ctx context.Context, starts []rollout.Start) map[i
 	used, old := c.lastUsed(ctx), map[int32]rollout.Start{}
 	newest := slices.Max(append(slices.Collect(maps.Values(used)), 0))
 	for _, s := range stopped {
-		if at := used[s.Machine]; at > 0 && at < newest-oldData {
+		if at := used[s.Machine]; at > 0 && at < newest-staleThreshold {
 			old[c.Brokers[s.Machine]] = s
 		}
 	}
@@ -134,12 +134,12 @@ func (c Check) lastUsed(ctx context.Context) map[string]storage.Used {
 
 // notLed returns the machines of old brokers that may be elected for a partition which another
 // replica could lead, and does not lead yet.
-func (c Check) notLed(v cluster.View, leading map[int32]bool, starts []rollout.Start, old map[int32]rollout.Start) (machines []string) {
-	does := c.helpers(v, leading, starts, old)
+func (c Check) mustWaitForLeader(v cluster.View, leading map[int32]bool, starts []rollout.Start, old map[int32]rollout.Start) (machines []string) {
+	avail := c.availabilities(v, leading, starts, old)
 	for id, start := range old {
 		if slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool {
 			electable := p.Electable()
-			return slices.Contains(electable, id) && best(does, id, electable) != gone && (p.Leader == id || does[p.Leader] != serves)
+			return slices.Contains(electable, id) && best(avail, id, electable) != unavailable && (p.Leader == id || avail[p.Leader] != serves)
 		}) {
 			machines = append(machines, start.Machine)
 		}
@@ -150,7 +150,7 @@ func (c Check) notLed(v cluster.View, leading map[int32]bool, starts []rollout.S
 // madeAnew refuses brokers on these machines that have, or would start with, copies of topics
 // which were deleted since and made anew under the same name. Brokers of ZooKeeper never get such
 // a partition in sync; those of KRaft move the copy away themselves.
-func (c Check) madeAnew(ctx context.Context, machines []string) error {
+func (c Check) checkRecreatedTopics(ctx context.Context, machines []string) error {
 	if len(machines) == 0 || c.Admin.Version().UsesKRaft() || !c.Admin.Version().Features.Has(kafka.AdminProtocol) {
 		return nil
 	}
@@ -166,22 +166,22 @@ func (c Check) madeAnew(ctx context.Context, machines []string) error {
 		return err
 	}
 	now, err := c.Admin.TopicIDs(ctx)
-	if _, silent := errors.AsType[*cluster.SilentError](err); silent {
+	if _, unreachable := errors.AsType[*cluster.UnreachableError](err); unreachable {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	for i, name := range machines {
-		errs[i] = otherTopics(name, c.Brokers[name], held[i], now)
+		errs[i] = recreatedTopicsError(name, c.Brokers[name], held[i], now)
 	}
 	return backoff.Permanent(errors.Join(errs...))
 }
 
 // Explain returns the reason for which a gate is shut, with that for which it would stay so: some broker
 // has old copies that never get in sync.
-func (c Check) Explain(ctx context.Context, v cluster.View, shut error) error {
-	if shut == nil {
+func (c Check) Explain(ctx context.Context, v cluster.View, gateErr error) error {
+	if gateErr == nil {
 		return nil
 	}
 	late := map[int32]bool{}
@@ -196,12 +196,12 @@ func (c Check) Explain(ctx context.Context, v cluster.View, shut error) error {
 			behind = append(behind, machine)
 		}
 	}
-	return errors.Join(c.madeAnew(ctx, behind), shut)
+	return errors.Join(c.checkRecreatedTopics(ctx, behind), gateErr)
 }
 
 // otherTopics names the partition directories on a machine that are of other topics than the
 // cluster has by that name now.
-func otherTopics(machine string, id int32, held, now map[string]string) error {
+func recreatedTopicsError(machine string, id int32, held, now map[string]string) error {
 	var dirs []string
 	for dir, topic := range held {
 		name := path.Base(dir)

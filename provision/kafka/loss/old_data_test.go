@@ -14,7 +14,7 @@ import (
 	"weir/provision/rollout"
 )
 
-func TestABrokerWithOldDataIsFoundByWhenItWasUsed(t *testing.T) {
+func TestOutdatedStarts_DetectsStaleData(t *testing.T) {
 	machine, dir := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m"})), t.TempDir()
 	now := time.Now()
 	r := Check{Brokers: roll.Brokers, Disks: map[string]storage.Disk{}}
@@ -31,7 +31,7 @@ func TestABrokerWithOldDataIsFoundByWhenItWasUsed(t *testing.T) {
 	}
 }
 
-func TestABrokerWithOldDataStartsOnceOthersLead(t *testing.T) {
+func TestMustWaitForLeader(t *testing.T) {
 	all := []int32{1, 2, 3}
 	start := rollout.Start{Machine: "m1"}
 	for _, c := range []struct {
@@ -39,23 +39,23 @@ func TestABrokerWithOldDataStartsOnceOthersLead(t *testing.T) {
 		view  cluster.View
 		waits bool
 	}{
-		{"the others are coming up", without(kafkatest.View(kafkatest.Copied(all, all)), 1, 2, 3), true},
-		{"another one leads", ledBy(2, without(kafkatest.View(kafkatest.Copied(all, all)), 1)), false},
-		{"the others run, and the cluster still lists it as the leader", ledBy(1, kafkatest.View(kafkatest.Copied(all, all))), true},
-		{"it is the only one in sync", without(kafkatest.View(kafkatest.Copied(all, []int32{1})), 1), false},
-		{"it is not in sync", ledBy(2, without(kafkatest.View(kafkatest.Copied(all, []int32{2, 3})), 1)), false},
-		{"it has the only copy", without(kafkatest.View(kafkatest.Copied([]int32{1}, []int32{1})), 1), false},
+		{"the others are coming up", without(kafkatest.View(kafkatest.Replicated(all, all)), 1, 2, 3), true},
+		{"another one leads", ledBy(2, without(kafkatest.View(kafkatest.Replicated(all, all)), 1)), false},
+		{"the others run, and the cluster still lists it as the leader", ledBy(1, kafkatest.View(kafkatest.Replicated(all, all))), true},
+		{"it is the only one in sync", without(kafkatest.View(kafkatest.Replicated(all, []int32{1})), 1), false},
+		{"it is not in sync", ledBy(2, without(kafkatest.View(kafkatest.Replicated(all, []int32{2, 3})), 1)), false},
+		{"it has the only copy", without(kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), 1), false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			leading := map[int32]bool{2: true, 3: true}
-			if got := roll.notLed(c.view, leading, []rollout.Start{start}, map[int32]rollout.Start{1: start}); slices.Contains(got, "m1") != c.waits {
+			if got := roll.mustWaitForLeader(c.view, leading, []rollout.Start{start}, map[int32]rollout.Start{1: start}); slices.Contains(got, "m1") != c.waits {
 				t.Errorf("got %v, want it to wait: %t", got, c.waits)
 			}
 		})
 	}
 }
 
-func TestABrokerWithOldDataDoesNotLeadWhereOthersHaveMore(t *testing.T) {
+func TestStaleLeaderError_WhenOtherReplicaHasMoreRecords(t *testing.T) {
 	p := kafkatest.Offline([]int32{1, 2, 3}, nil, []int32{1})
 	for _, c := range []struct {
 		name string
@@ -68,7 +68,7 @@ func TestABrokerWithOldDataDoesNotLeadWhereOthersHaveMore(t *testing.T) {
 		{"no other one runs", 10, nil, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			err := Check{Stack: "s"}.refuseOld(1, "m1", []cluster.Partition{p}, map[string]int64{"t-0": c.mark}, map[string]map[int32]cluster.Copy{"t-0": c.held})
+			err := Check{Stack: "s"}.staleLeaderError(1, "m1", []cluster.Partition{p}, map[string]int64{"t-0": c.mark}, map[string]map[int32]cluster.Copy{"t-0": c.held})
 			if (err != nil) != (c.want != "") || err != nil && (!strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "bin/ops topic elect --unclean t --stack s;")) {
 				t.Errorf("got %v, want an error with %q", err, c.want)
 			}

@@ -19,7 +19,7 @@ import (
 )
 
 // known is a cluster of ZooKeeper with a topic t of this id.
-func known(t *testing.T, id broker.DirectoryID) *cluster.Admin {
+func adminWithTopicID(t *testing.T, id broker.DirectoryID) *cluster.Admin {
 	t.Helper()
 	mock := sarama.NewMockBroker(t, 1)
 	t.Cleanup(mock.Close)
@@ -39,7 +39,7 @@ func known(t *testing.T, id broker.DirectoryID) *cluster.Admin {
 	return a
 }
 
-func TestABrokerDoesNotGoBackToCopiesOfATopicThatWasMadeAnew(t *testing.T) {
+func TestFindEmpty_RejectsReplicasOfRecreatedTopic(t *testing.T) {
 	const held = "xx6YmiIOSxyS-2tvKXYYYA" // as Kafka 3.9.2 wrote it
 	same, err := broker.ParseDirectoryID(held)
 	if err != nil {
@@ -56,8 +56,8 @@ func TestABrokerDoesNotGoBackToCopiesOfATopicThatWasMadeAnew(t *testing.T) {
 			kafkatest.Write(t, dir, "it's/t-0/partition.metadata version: 0\ntopic_id: "+held, "new/t-0/partition.metadata version: 0\ntopic_id: "+c.is.String(), "server.properties log.dirs="+dir+"/new\n")
 			kafkatest.Use(t, dir+"/it's", time.Now().Add(-time.Hour))
 			kafkatest.Use(t, dir+"/new", time.Now())
-			r := Check{Admin: known(t, c.is), Brokers: map[string]int32{"m1": 1}, Disks: map[string]storage.Disk{"m1": {Machine: machine, Dir: dir + "/it's", Config: dir + "/server.properties"}}}
-			_, _, err := r.bare(t.Context(), []rollout.Start{{Machine: "m1", Runs: true}})
+			r := Check{Admin: adminWithTopicID(t, c.is), Brokers: map[string]int32{"m1": 1}, Disks: map[string]storage.Disk{"m1": {Machine: machine, Dir: dir + "/it's", Config: dir + "/server.properties"}}}
+			_, _, err := r.findEmpty(t.Context(), []rollout.Start{{Machine: "m1", Runs: true}})
 			if !c.refused {
 				if err != nil {
 					t.Errorf("got %v, want it not refused", err)

@@ -17,18 +17,18 @@ import (
 // and what to do; nil where there are none. No waiting changes it.
 func (c Check) refuse(ctx context.Context, lost []loss) error {
 	lost = slices.Clone(lost)
-	alone := func(l loss) bool { return l.alone }
-	copied := slices.DeleteFunc(slices.Clone(lost), alone)
-	lost = append(copied, slices.DeleteFunc(lost, func(l loss) bool { return !l.alone })...) // an election comes before --give-up
-	for _, l := range lost {                                                                 // one command gives up all
-		if l.alone && !l.serves {
+	isOnlyReplica := func(l loss) bool { return l.onlyReplica }
+	copied := slices.DeleteFunc(slices.Clone(lost), isOnlyReplica)
+	lost = append(copied, slices.DeleteFunc(lost, func(l loss) bool { return !l.onlyReplica })...) // an election comes before --give-up
+	for _, l := range lost {                                                                       // one command gives up all
+		if l.onlyReplica && !l.serves {
 			c.GivenUp = append(slices.Clip(c.GivenUp), l.Topic)
 		}
 	}
 	var steps []string // in one line, as they have an order
 	for len(lost) > 0 {
 		first := lost[0]
-		like := func(l loss) bool { return l.broker == first.broker && l.alone == first.alone }
+		like := func(l loss) bool { return l.broker == first.broker && l.onlyReplica == first.onlyReplica }
 		other := func(l loss) bool { return !like(l) }
 		steps = append(steps, c.refusal(ctx, slices.DeleteFunc(slices.Clone(lost), other)).Error())
 		lost = slices.DeleteFunc(slices.Clone(lost), like)
@@ -42,10 +42,10 @@ func (c Check) refuse(ctx context.Context, lost []loss) error {
 // refusal returns the error for one broker, for partitions with the same remedy.
 func (c Check) refusal(ctx context.Context, lost []loss) error {
 	first, held, start := lost[0], map[string]string{}, ""
-	if !first.alone {
-		var silent []int32
-		held, silent = c.copies(ctx, lost[:min(kafka.ListLimit, len(lost))])
-		start = c.startFirst(silent)
+	if !first.onlyReplica {
+		var unreachable []int32
+		held, unreachable = c.describeReplicas(ctx, lost[:min(kafka.ListLimit, len(lost))])
+		start = c.startFirst(unreachable)
 	}
 	var names []string
 	for _, l := range lost {
@@ -57,16 +57,16 @@ func (c Check) refusal(ctx context.Context, lost []loss) error {
 	}
 	text := kafka.List(names)
 	why := "no other broker in sync has"
-	if first.alone {
+	if first.onlyReplica {
 		why = "no other broker has a copy of"
 	}
-	return fmt.Errorf("broker %d would start on %s without its data, and %s %s; %s", first.broker, first.start.Machine, why, text, start+c.wayOut(lost))
+	return fmt.Errorf("broker %d would start on %s without its data, and %s %s; %s", first.broker, first.start.Machine, why, text, start+c.remedy(lost))
 }
 
 // startFirst advises to start declared brokers that did not tell what they hold.
-func (c Check) startFirst(silent []int32) string {
+func (c Check) startFirst(unreachable []int32) string {
 	text := ""
-	for _, id := range silent {
+	for _, id := range unreachable {
 		if machine, declared := c.machineOf(id); declared {
 			text += fmt.Sprintf("start broker %d first, which may hold more: bin/ops exec%s --machine %s --root -- systemctl start %s; then ", id, c.Option(), machine, kafka.Unit)
 		}
@@ -85,12 +85,12 @@ func (c Check) machineOf(id int32) (machine string, declared bool) {
 }
 
 // copies says, by partition, what the other replicas hold; silent are the brokers that do not tell.
-func (c Check) copies(ctx context.Context, lost []loss) (texts map[string]string, silent []int32) {
+func (c Check) describeReplicas(ctx context.Context, lost []loss) (texts map[string]string, unreachable []int32) {
 	var partitions []cluster.Partition
 	for _, l := range lost {
 		partitions = append(partitions, l.Partition)
 	}
-	held, failed := c.Admin.Copies(ctx, partitions)
+	held, failed := c.Admin.ReplicaLogs(ctx, partitions)
 	texts = map[string]string{}
 	for _, l := range lost {
 		var all []string
@@ -101,13 +101,13 @@ func (c Check) copies(ctx context.Context, lost []loss) (texts map[string]string
 				all = append(all, fmt.Sprintf("broker %d holds %s", id, kafka.Count(copy.Records(), "record")))
 			default:
 				all = append(all, fmt.Sprintf("what broker %d holds is not known: %v", id, failed[id]))
-				silent = append(silent, id)
+				unreachable = append(unreachable, id)
 			}
 		}
 		texts[l.String()] = strings.Join(all, ", ")
 	}
-	slices.Sort(silent)
-	return texts, slices.Compact(silent)
+	slices.Sort(unreachable)
+	return texts, slices.Compact(unreachable)
 }
 
 // Option has a command be about the stack.
@@ -119,7 +119,7 @@ func (c Check) Option() string {
 }
 
 // wayOut returns the advice for partitions that only one broker has.
-func (c Check) wayOut(lost []loss) string {
+func (c Check) remedy(lost []loss) string {
 	var names []string
 	for _, l := range lost {
 		names = append(names, l.Topic)
@@ -130,13 +130,13 @@ func (c Check) wayOut(lost []loss) string {
 		put += ", all that was in " + strings.Join(d.Was, " and ")
 	}
 	switch {
-	case first.alone && first.serves:
-		text := c.byHand(first.start.Machine)
+	case first.onlyReplica && first.serves:
+		text := c.manualMoveHint(first.start.Machine)
 		if len(c.Brokers) > 1 {
 			text = fmt.Sprintf("give them a second copy first (bin/ops topic reassign %s --replication-factor 2%s), or %s", topics, stack, text)
 		}
 		return text
-	case first.alone:
+	case first.onlyReplica:
 		return fmt.Sprintf("%s, or give up what it held: bin/ops up --give-up %s%s", put, strings.Join(unique(c.GivenUp), ","), stack)
 	case first.serves:
 		return "have the others serve first, until they are in sync; then run this again"
@@ -147,7 +147,7 @@ func (c Check) wayOut(lost []loss) string {
 }
 
 // byHand returns the advice for moving data that has no second copy.
-func (c Check) byHand(machine string) string {
+func (c Check) manualMoveHint(machine string) string {
 	d := c.Disks[machine]
 	switch {
 	case len(d.Was) == 0 || d.Was[0] == d.Dir:

@@ -33,68 +33,68 @@ func ledBy(id int32, v cluster.View) cluster.View {
 	return v
 }
 
-func TestABrokerDoesNotStartWithoutDataThatNobodyElseHas(t *testing.T) {
+func TestAssessView_DetectsDataLoss(t *testing.T) {
 	all := []int32{1, 2, 3}
 	m := func(name string) rollout.Start { return rollout.Start{Machine: name} }
 	runs := func(name string) rollout.Start { return rollout.Start{Machine: name, Runs: true} }
-	heir := roll
-	heir.Replaced = map[string]int32{"m0": 1}
+	replacement := roll
+	replacement.Replaced = map[string]int32{"m0": 1}
 	given := roll
 	given.GivenUp = []string{"t"}
 	for _, c := range []struct {
-		name         string
-		roll         Check
-		view         cluster.View
-		starts, bare []rollout.Start
-		dead         []int32 // registered, and no more than that
-		lost, lags   bool
-		later        []string
+		name             string
+		roll             Check
+		view             cluster.View
+		starts, dataless []rollout.Start
+		dead             []int32 // registered, and no more than that
+		lost, lags       bool
+		later            []string
 	}{
-		{name: "others are in sync", view: ledBy(2, without(kafkatest.View(kafkatest.Copied(all, []int32{2, 3})), 1)), bare: []rollout.Start{m("m1")}},
-		{name: "it leads still by the cluster's word", view: kafkatest.View(kafkatest.Copied(all, all)), bare: []rollout.Start{m("m1")}, later: []string{"m1"}},
-		{name: "nobody leads yet of those that came up", view: ledBy(-1, kafkatest.View(kafkatest.Copied(all, all))), bare: []rollout.Start{m("m1")}, later: []string{"m1"}},
-		{name: "all have died a moment ago, and are registered still", view: ledBy(2, kafkatest.View(kafkatest.Copied(all, all))), dead: all, bare: []rollout.Start{m("m1")}, later: []string{"m1"}},
-		{name: "it alone is in sync", view: without(kafkatest.View(kafkatest.Copied(all, []int32{1})), 1), bare: []rollout.Start{m("m1")}, lost: true},
-		{name: "it alone is in sync, and its session lasts still", view: kafkatest.View(kafkatest.Copied(all, []int32{1})), bare: []rollout.Start{m("m1")}, lost: true},
-		{name: "another one alone is in sync, and away", view: without(kafkatest.View(kafkatest.Copied(all, []int32{2})), 1, 2), bare: []rollout.Start{m("m1")}},
-		{name: "it has the only copy", view: without(kafkatest.View(kafkatest.Copied([]int32{1}, []int32{1})), 1), bare: []rollout.Start{m("m1")}, lost: true},
-		{name: "the only copy has no replica in sync", view: without(kafkatest.View(kafkatest.Offline([]int32{1}, []int32{1}, []int32{1})), 1), bare: []rollout.Start{m("m1")}, lost: true},
-		{name: "it is the only eligible leader", view: without(kafkatest.View(kafkatest.Offline(all, []int32{1}, []int32{1})), 1), bare: []rollout.Start{m("m1")}, lost: true},
-		{name: "it led last, and came back empty before", view: kafkatest.View(kafkatest.Offline(all, nil, []int32{1})), bare: []rollout.Start{m("m1")}, lost: true},
-		{name: "another one led last", view: without(kafkatest.View(kafkatest.Offline(all, nil, []int32{2})), 1, 2), bare: []rollout.Start{m("m1")}},
-		{name: "another eligible leader comes too", view: without(kafkatest.View(kafkatest.Offline(all, []int32{1, 2}, nil)), 1, 2), bare: []rollout.Start{m("m1")}, later: []string{"m1"}},
-		{name: "the cluster names nobody, and it has the only copy", view: without(kafkatest.View(kafkatest.Offline([]int32{1}, nil, nil)), 1), bare: []rollout.Start{m("m1")}, lost: true},
-		{name: "it has the only copy of what a killed run left", view: without(kafkatest.View(kafkatest.OfReceipt(1)), 1), bare: []rollout.Start{m("m1")}},
-		{name: "it has the only copy, which was given up", roll: given, view: without(kafkatest.View(kafkatest.Copied([]int32{1}, []int32{1})), 1), bare: []rollout.Start{m("m1")}},
-		{name: "others have copies, which are not given up with it", roll: given, view: without(kafkatest.View(kafkatest.Copied(all, []int32{1})), 1), bare: []rollout.Start{m("m1")}, lost: true},
-		{name: "both that had it come back empty, and it was given up", roll: given, view: kafkatest.View(kafkatest.Copied([]int32{1, 2}, []int32{1, 2})), bare: []rollout.Start{m("m1"), m("m2")}},
-		{name: "two come back empty, who were in sync", view: kafkatest.View(kafkatest.Copied(all, []int32{1, 2})), bare: []rollout.Start{m("m1"), m("m2")}, lost: true},
-		{name: "all are down, and one is empty", view: without(kafkatest.View(kafkatest.Copied(all, all)), 1, 2, 3), starts: []rollout.Start{m("m2"), m("m3")}, bare: []rollout.Start{m("m1")}, later: []string{"m1"}},
-		{name: "one is empty, and the others are coming up", view: without(kafkatest.View(kafkatest.Copied(all, all)), 1, 2, 3), bare: []rollout.Start{m("m1")}, later: []string{"m1"}},
-		{name: "all are to have another directory, one after the other", view: kafkatest.View(kafkatest.Copied(all, all)), bare: []rollout.Start{runs("m1"), runs("m2"), runs("m3")}},
-		{name: "another directory for an only copy", view: kafkatest.View(kafkatest.Copied([]int32{1}, []int32{1})), bare: []rollout.Start{runs("m1")}, lost: true},
-		{name: "another directory while the others lag", view: kafkatest.View(kafkatest.Copied(all, []int32{1})), bare: []rollout.Start{runs("m1")}, lags: true},
-		{name: "another machine takes an only copy's place", roll: heir, view: kafkatest.View(kafkatest.Copied([]int32{1}, []int32{1})), bare: []rollout.Start{m("m1")}, lost: true},
-		{name: "another machine takes its place while the others lag", roll: heir, view: kafkatest.View(kafkatest.Copied(all, []int32{1})), bare: []rollout.Start{m("m1")}, lags: true},
+		{name: "others are in sync", view: ledBy(2, without(kafkatest.View(kafkatest.Replicated(all, []int32{2, 3})), 1)), dataless: []rollout.Start{m("m1")}},
+		{name: "it leads still by the cluster's word", view: kafkatest.View(kafkatest.Replicated(all, all)), dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
+		{name: "nobody leads yet of those that came up", view: ledBy(-1, kafkatest.View(kafkatest.Replicated(all, all))), dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
+		{name: "all have died a moment ago, and are registered still", view: ledBy(2, kafkatest.View(kafkatest.Replicated(all, all))), dead: all, dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
+		{name: "it alone is in sync", view: without(kafkatest.View(kafkatest.Replicated(all, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "it alone is in sync, and its session lasts still", view: kafkatest.View(kafkatest.Replicated(all, []int32{1})), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "another one alone is in sync, and away", view: without(kafkatest.View(kafkatest.Replicated(all, []int32{2})), 1, 2), dataless: []rollout.Start{m("m1")}},
+		{name: "it has the only copy", view: without(kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "the only copy has no replica in sync", view: without(kafkatest.View(kafkatest.Offline([]int32{1}, []int32{1}, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "it is the only eligible leader", view: without(kafkatest.View(kafkatest.Offline(all, []int32{1}, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "it led last, and came back empty before", view: kafkatest.View(kafkatest.Offline(all, nil, []int32{1})), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "another one led last", view: without(kafkatest.View(kafkatest.Offline(all, nil, []int32{2})), 1, 2), dataless: []rollout.Start{m("m1")}},
+		{name: "another eligible leader comes too", view: without(kafkatest.View(kafkatest.Offline(all, []int32{1, 2}, nil)), 1, 2), dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
+		{name: "the cluster names nobody, and it has the only copy", view: without(kafkatest.View(kafkatest.Offline([]int32{1}, nil, nil)), 1), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "it has the only copy of what a killed run left", view: without(kafkatest.View(kafkatest.CanaryPartition(1)), 1), dataless: []rollout.Start{m("m1")}},
+		{name: "it has the only copy, which was given up", roll: given, view: without(kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), 1), dataless: []rollout.Start{m("m1")}},
+		{name: "others have copies, which are not given up with it", roll: given, view: without(kafkatest.View(kafkatest.Replicated(all, []int32{1})), 1), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "both that had it come back empty, and it was given up", roll: given, view: kafkatest.View(kafkatest.Replicated([]int32{1, 2}, []int32{1, 2})), dataless: []rollout.Start{m("m1"), m("m2")}},
+		{name: "two come back empty, who were in sync", view: kafkatest.View(kafkatest.Replicated(all, []int32{1, 2})), dataless: []rollout.Start{m("m1"), m("m2")}, lost: true},
+		{name: "all are down, and one is empty", view: without(kafkatest.View(kafkatest.Replicated(all, all)), 1, 2, 3), starts: []rollout.Start{m("m2"), m("m3")}, dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
+		{name: "one is empty, and the others are coming up", view: without(kafkatest.View(kafkatest.Replicated(all, all)), 1, 2, 3), dataless: []rollout.Start{m("m1")}, later: []string{"m1"}},
+		{name: "all are to have another directory, one after the other", view: kafkatest.View(kafkatest.Replicated(all, all)), dataless: []rollout.Start{runs("m1"), runs("m2"), runs("m3")}},
+		{name: "another directory for an only copy", view: kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), dataless: []rollout.Start{runs("m1")}, lost: true},
+		{name: "another directory while the others lag", view: kafkatest.View(kafkatest.Replicated(all, []int32{1})), dataless: []rollout.Start{runs("m1")}, lags: true},
+		{name: "another machine takes an only copy's place", roll: replacement, view: kafkatest.View(kafkatest.Replicated([]int32{1}, []int32{1})), dataless: []rollout.Start{m("m1")}, lost: true},
+		{name: "another machine takes its place while the others lag", roll: replacement, view: kafkatest.View(kafkatest.Replicated(all, []int32{1})), dataless: []rollout.Start{m("m1")}, lags: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := c.roll
 			if r.Brokers == nil {
 				r = roll
 			}
-			bare := map[int32]rollout.Start{}
-			for _, s := range c.bare {
-				bare[r.Brokers[s.Machine]] = s
+			dataless := map[int32]rollout.Start{}
+			for _, s := range c.dataless {
+				dataless[r.Brokers[s.Machine]] = s
 			}
 			leading := map[int32]bool{}
 			for _, p := range c.view.Partitions {
 				leading[p.Leader] = !slices.Contains(c.dead, p.Leader)
 			}
-			got := r.weigh(c.view, leading, slices.Concat(c.starts, c.bare), bare, nil)
+			got := r.assessView(c.view, leading, slices.Concat(c.starts, c.dataless), dataless, nil)
 			if (len(got.lost) > 0) != c.lost || (len(got.lag) > 0) != c.lags || !slices.Equal(got.later, c.later) {
 				t.Errorf("got %+v; want lost %t, lagging %t, later %v", got, c.lost, c.lags, c.later)
 			}
-			for id := range bare {
+			for id := range dataless {
 				if assigned := slices.Contains(c.view.Partitions[0].Replicas, id) && !c.view.Partitions[0].OfReceipt(); (got.missing[id] > 0) != assigned {
 					t.Errorf("broker %d will miss %d partitions", id, got.missing[id])
 				}
@@ -104,12 +104,12 @@ func TestABrokerDoesNotStartWithoutDataThatNobodyElseHas(t *testing.T) {
 }
 
 // An election is possible while a broker is missing; an up that gives up a topic is not before it.
-func TestTheElectionIsAdvisedBeforeTopicsAreGivenUp(t *testing.T) {
+func TestRefuse_SuggestsElectionBeforeDiscardingTopics(t *testing.T) {
 	r := Check{Admin: kafkatest.Unreachable(t, kafka.DefaultVersion), Brokers: map[string]int32{"m1": 1, "m2": 2}, Stack: "s"}
 	start := rollout.Start{Machine: "m1"}
 	err := r.refuse(t.Context(), []loss{
-		{Partition: kafkatest.Copied([]int32{1}, []int32{1}), broker: 1, start: start, alone: true},
-		{Partition: kafkatest.Copied([]int32{1, 2}, []int32{1}), broker: 1, start: start},
+		{Partition: kafkatest.Replicated([]int32{1}, []int32{1}), broker: 1, start: start, onlyReplica: true},
+		{Partition: kafkatest.Replicated([]int32{1, 2}, []int32{1}), broker: 1, start: start},
 	})
 	if _, final := errors.AsType[*backoff.PermanentError](err); !final {
 		t.Errorf("got %v, which is waited for; no waiting changes it", err)
@@ -124,9 +124,9 @@ func TestTheElectionIsAdvisedBeforeTopicsAreGivenUp(t *testing.T) {
 	}
 }
 
-func TestARefusalSaysTheWayOut(t *testing.T) {
+func TestRefuse_IncludesRemedy(t *testing.T) {
 	const old, now = "0.8.2.1", kafka.DefaultVersion
-	only, some := kafkatest.Copied([]int32{1}, []int32{1}), kafkatest.Copied([]int32{1, 2}, []int32{1})
+	only, some := kafkatest.Replicated([]int32{1}, []int32{1}), kafkatest.Replicated([]int32{1, 2}, []int32{1})
 	for _, c := range []struct {
 		name    string
 		version string
@@ -135,10 +135,10 @@ func TestARefusalSaysTheWayOut(t *testing.T) {
 	}{
 		{"a copy is left", now, loss{Partition: some}, "bin/ops topic elect --unclean t --stack s"},
 		{"a copy is left, and the brokers are old", old, loss{Partition: some}, "kafka-topics.sh --alter"},
-		{"no copy is left", now, loss{Partition: only, alone: true}, "bin/ops up --give-up before,t --stack s"},
-		{"the only copy is still there", now, loss{Partition: only, alone: true, serves: true}, "bin/ops topic reassign t --replication-factor 2 --stack s"},
-		{"and may be taken along", now, loss{Partition: only, alone: true, serves: true}, "cp -a /was/. /will/"},
-		{"and is on two disks", now, loss{Partition: only, alone: true, serves: true, start: rollout.Start{Machine: "m2"}}, "list /will in kafka.dataDirs behind /was and /too, and run bin/ops up --stack s; then empty those (bin/ops topic balance --empty /was,/too --stack s)"},
+		{"no copy is left", now, loss{Partition: only, onlyReplica: true}, "bin/ops up --give-up before,t --stack s"},
+		{"the only copy is still there", now, loss{Partition: only, onlyReplica: true, serves: true}, "bin/ops topic reassign t --replication-factor 2 --stack s"},
+		{"and may be taken along", now, loss{Partition: only, onlyReplica: true, serves: true}, "cp -a /was/. /will/"},
+		{"and is on two disks", now, loss{Partition: only, onlyReplica: true, serves: true, start: rollout.Start{Machine: "m2"}}, "list /will in kafka.dataDirs behind /was and /too, and run bin/ops up --stack s; then empty those (bin/ops topic balance --empty /was,/too --stack s)"},
 	} {
 		r := Check{Admin: kafkatest.Unreachable(t, c.version), Brokers: roll.Brokers, Stack: "s", GivenUp: []string{"before"}, Disks: map[string]storage.Disk{
 			"m1": {Dir: "/will", Was: []string{"/was"}}, "m2": {Dir: "/will", Was: []string{"/was", "/too"}},

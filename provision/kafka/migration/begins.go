@@ -32,12 +32,12 @@ func (b startGates) Guard() fleet.Guard {
 	return g
 }
 
-func (m Migration) fresh(done func(context.Context) error) startGates {
-	return startGates{m.beside(nil, done), &time.Time{}}
+func (m Migration) newStartGates(done func(context.Context) error) startGates {
+	return startGates{m.newCombinedGates(nil, done), &time.Time{}}
 }
 
 // leads limits the time in which the first controllers elect a leader before the others start.
-const leads = 30 * time.Second
+const firstElectionTimeout = 30 * time.Second
 
 // MayStart starts a majority of the controllers first, and the others once one leads. Where all
 // start at once, one that lost the first election may win the next, and a broker that has heard
@@ -48,13 +48,13 @@ func (b startGates) MayStart(ctx context.Context, starts []rollout.Start) (later
 	if err != nil {
 		return nil, err
 	}
-	_, silent := b.controllers.Admin.View(ctx)
+	_, viewErr := b.controllers.Admin.View(ctx)
 	switch {
-	case silent == nil:
+	case viewErr == nil:
 		return later, nil
 	case !b.held.IsZero():
-		if time.Since(*b.held) < timeout.Of(ctx, leads) {
-			return nil, silent
+		if time.Since(*b.held) < timeout.Of(ctx, firstElectionTimeout) {
+			return nil, viewErr
 		}
 		return later, nil
 	}
@@ -69,12 +69,12 @@ func (b startGates) MayStart(ctx context.Context, starts []rollout.Start) (later
 
 // needed returns how many of the controllers that are away a majority needs; all of them where
 // enough run, and yet none leads.
-func (b startGates) needed(away int) int {
+func (b startGates) needed(stopped int) int {
 	all := len(b.controllers.Brokers)
-	if few := all/2 + 1 - (all - away); few > 0 {
-		return few
+	if missing := all/2 + 1 - (all - stopped); missing > 0 {
+		return missing
 	}
-	return away
+	return stopped
 }
 
 // Prepare formats the directories of all controllers: one that is formatted after the first election
@@ -94,7 +94,7 @@ func (b startGates) Order(ctx context.Context, pending []string) ([]rollout.Turn
 	if err != nil {
 		return nil, err
 	}
-	return b.OrderBy(v, pending, "its broker is the controller", b.following(q))
+	return b.OrderBy(v, pending, "its broker is the controller", b.caughtUp(q))
 }
 
 // Healthy holds once all controllers vote, and what else is to be done is.
@@ -108,8 +108,8 @@ func (b startGates) Healthy(ctx context.Context) error {
 // returned returns the guard while brokers go back to ZooKeeper alone. Some may have stalled when the controllers ended,
 // as they do when those take over. It ends with what KRaft left on the brokers' disks: with that, another migration would
 // have them look for controllers that are no more.
-func (m Migration) returned() fleet.Guard {
-	g := excusing(m.Roll, rolling.Roll.Guard)
+func (m Migration) rollbackGuard() fleet.Guard {
+	g := toleratingStalled(m.Roll, rolling.Roll.Guard)
 	g.Healthy = func(ctx context.Context) error {
 		if err := m.Roll.Finish(ctx); err != nil {
 			return err

@@ -21,13 +21,13 @@ type ensemble struct{ registry.Registry }
 
 // holder is the active controller according to ZooKeeper. The znode of a KRaft controller stays when
 // that ends, and brokers in ZooKeeper mode elect none while it is there.
-type holder struct {
+type controllerZnode struct {
 	Broker int32 `json:"brokerid"`
 	// Epoch is that of KRaft's controller; -1, or missing, where a broker of ZooKeeper is it.
 	Epoch *int64 `json:"kraftControllerEpoch"`
 }
 
-func (h holder) kraft() bool { return h.Epoch != nil && *h.Epoch >= 0 }
+func (h controllerZnode) kraft() bool { return h.Epoch != nil && *h.Epoch >= 0 }
 
 // progress is the znode in which KRaft's controllers record the position up to which they
 // have copied.
@@ -36,7 +36,7 @@ type progress struct {
 }
 
 // holder reads who is the controller.
-func (e ensemble) holder(conn *zk.Conn) (h holder, err error) {
+func (e ensemble) readController(conn *zk.Conn) (h controllerZnode, err error) {
 	err = e.Read(conn, &h, "controller")
 	return h, err
 }
@@ -45,8 +45,8 @@ func (e ensemble) holder(conn *zk.Conn) (h holder, err error) {
 // false where none has.
 func Successor(ctx context.Context, r registry.Registry) (id int32, known bool) {
 	e := ensemble{r}
-	err := e.Ask(ctx, func(conn *zk.Conn) error {
-		h, err := e.holder(conn)
+	err := e.WithSession(ctx, func(conn *zk.Conn) error {
+		h, err := e.readController(conn)
 		id, known = h.Broker, h.kraft()
 		return err
 	})
@@ -57,9 +57,9 @@ func Successor(ctx context.Context, r registry.Registry) (id int32, known bool) 
 var errNotTakenOver = errors.New("the metadata is not copied yet")
 
 // copied fails until KRaft's controllers have all metadata and are the ones that change it.
-func (e ensemble) copied(ctx context.Context) error {
-	return e.Ask(ctx, func(conn *zk.Conn) error {
-		h, err := e.holder(conn)
+func (e ensemble) checkCopied(ctx context.Context) error {
+	return e.WithSession(ctx, func(conn *zk.Conn) error {
+		h, err := e.readController(conn)
 		if err != nil {
 			return err
 		}
@@ -82,7 +82,7 @@ func (e ensemble) clusterID(ctx context.Context) (string, error) {
 	var is struct {
 		ID string `json:"id"`
 	}
-	err := e.Ask(ctx, func(conn *zk.Conn) error { return e.Read(conn, &is, "cluster", "id") })
+	err := e.WithSession(ctx, func(conn *zk.Conn) error { return e.Read(conn, &is, "cluster", "id") })
 	if err == nil && is.ID == "" {
 		err = errors.New("the ensemble knows no id of the cluster")
 	}
@@ -93,7 +93,7 @@ func (e ensemble) clusterID(ctx context.Context) (string, error) {
 // not among them.
 func (e ensemble) registered(ctx context.Context) (all map[int32]bool, err error) {
 	v := cluster.View{Brokers: map[int32]string{}}
-	err = e.Ask(ctx, func(conn *zk.Conn) error { return e.Brokers(conn, &v) })
+	err = e.WithSession(ctx, func(conn *zk.Conn) error { return e.Brokers(conn, &v) })
 	all = map[int32]bool{}
 	for id := range v.Brokers {
 		all[id] = true
@@ -111,13 +111,13 @@ const electionTimeout = time.Minute
 // What is left of a migration goes first. With it, other controllers would take their
 // empty metadata for the cluster's, and delete its topics (KAFKA-17146).
 func (e ensemble) release(ctx context.Context) (controller int32, err error) {
-	err = e.Ask(ctx, func(conn *zk.Conn) error {
-		h, err := e.holder(conn)
+	err = e.WithSession(ctx, func(conn *zk.Conn) error {
+		h, err := e.readController(conn)
 		if err != nil && !errors.Is(err, zk.ErrNoNode) {
 			return err
 		}
 		if h.kraft() {
-			if err := e.outrank(conn, *h.Epoch); err != nil {
+			if err := e.bumpEpoch(conn, *h.Epoch); err != nil {
 				return err
 			}
 		}
@@ -130,8 +130,8 @@ func (e ensemble) release(ctx context.Context) (controller int32, err error) {
 		return -1, err
 	}
 	err = rollout.Wait(ctx, timeout.Of(ctx, electionTimeout), func(ctx context.Context) error {
-		return e.Ask(ctx, func(conn *zk.Conn) error {
-			h, err := e.holder(conn)
+		return e.WithSession(ctx, func(conn *zk.Conn) error {
+			h, err := e.readController(conn)
 			if err == nil && h.kraft() {
 				err = errors.New("no broker has become the controller yet")
 			}
@@ -144,7 +144,7 @@ func (e ensemble) release(ctx context.Context) (controller int32, err error) {
 
 // outrank has the next controller's epoch be above that of KRaft's: else it may not choose
 // leaders where that one did (KAFKA-20488).
-func (e ensemble) outrank(conn *zk.Conn, epoch int64) error {
+func (e ensemble) bumpEpoch(conn *zk.Conn, epoch int64) error {
 	at := e.Path("controller_epoch")
 	text, stat, err := conn.Get(at)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // of is a migration of a cluster whose metadata this ensemble has, below /kafka.
-func of(t *testing.T, e *registrytest.Ensemble) Migration {
+func migrationFor(t *testing.T, e *registrytest.Ensemble) Migration {
 	t.Helper()
 	admin, err := cluster.NewAdmin(nil, kafka.Assume(kafka.DefaultVersion).In(kafka.ZooKeeper), e, nil)
 	if err != nil {
@@ -23,9 +23,9 @@ func of(t *testing.T, e *registrytest.Ensemble) Migration {
 	return Migration{Spec: kafka.Spec{ZooKeeper: []string{"192.0.2.1:2181"}, Chroot: "/kafka"}, Roll: rolling.Roll{Admin: admin}}
 }
 
-func TestTheEnsembleTellsHowFarTheControllersAre(t *testing.T) {
+func TestEnsemble_ReportsMigrationProgress(t *testing.T) {
 	e := &registrytest.Ensemble{}
-	m := of(t, e)
+	m := migrationFor(t, e)
 	e.Put("/kafka/cluster/id", `{"version":"1","id":"IXGgHbwnR6K2_FnNpOhgJA"}`)
 	e.Put("/kafka/brokers/ids", "")
 	e.Put("/kafka/brokers/ids/1", `{"host":"b1","port":9092}`)
@@ -42,7 +42,7 @@ func TestTheEnsembleTellsHowFarTheControllersAre(t *testing.T) {
 	} {
 		e.Put("/kafka/controller", c.controller)
 		e.Put("/kafka/migration", c.migration)
-		err := m.ensemble().copied(t.Context())
+		err := m.ensemble().checkCopied(t.Context())
 		if (err == nil) != (c.wants == "") || err != nil && !strings.Contains(err.Error(), c.wants) {
 			t.Errorf("%s, %s: got %v, want %q", c.controller, c.migration, err, c.wants)
 		}
@@ -53,7 +53,7 @@ func TestTheEnsembleTellsHowFarTheControllersAre(t *testing.T) {
 }
 
 // A broker becomes the controller once nothing of KRaft's is left, with an epoch above theirs.
-func TestAClusterIsGivenBackToItsBrokers(t *testing.T) {
+func TestEnsemble_ReleaseRestoresZooKeeperController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := &registrytest.Ensemble{}
 		e.Put("/kafka/controller", `{"brokerid":3001,"kraftControllerEpoch":4}`)
@@ -65,7 +65,7 @@ func TestAClusterIsGivenBackToItsBrokers(t *testing.T) {
 			}
 			e.Put("/kafka/controller", `{"brokerid":2}`)
 		}()
-		id, err := of(t, e).ensemble().release(t.Context())
+		id, err := migrationFor(t, e).ensemble().release(t.Context())
 		if err != nil || id != 2 || e.Has("/kafka/migration") {
 			t.Errorf("got controller %d, %v, and notes of the migration: %t; want broker 2, and none", id, err, e.Has("/kafka/migration"))
 		}

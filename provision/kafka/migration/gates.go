@@ -24,7 +24,7 @@ import (
 type combinedGates struct {
 	rolling.Roll
 	controllers rolling.Roll
-	back        rolling.Restarts
+	restarts    rolling.Restarts
 	// last says that the change ends here: brokers are told then what they take while they run.
 	last bool
 	// ready must hold before anything is done to a machine, done at the end; either may be nil.
@@ -36,7 +36,7 @@ type combinedGates struct {
 // Guard is that of the brokers, and asks the controllers, too.
 func (c combinedGates) Guard() fleet.Guard {
 	g := c.Roll.Guard()
-	g.Order, g.Mend, g.Before, g.Release, g.After, g.Admit = c.Order, c.Mend, c.Before, c.Release, c.After, c.Admit
+	g.Order, g.Mend, g.Before, g.Release, g.After, g.Admit = c.Order, c.RepairQuorum, c.CanStop, c.Release, c.CheckRejoined, c.Admit
 	g.Prepare, g.Healthy = c.Prepare, c.Healthy
 	return g
 }
@@ -60,12 +60,12 @@ func (c combinedGates) Order(ctx context.Context, pending []string) ([]rollout.T
 	if err != nil {
 		return nil, err
 	}
-	v.Controller = c.beside(q.Controller)
-	return c.OrderBy(v, pending, "its controller leads", c.following(q))
+	v.Controller = c.colocatedBroker(q.Controller)
+	return c.OrderBy(v, pending, "its controller leads", c.caughtUp(q))
 }
 
 // following says whose controllers do: while one does not, no other can be missed.
-func (c combinedGates) following(q cluster.View) func(machine string) bool {
+func (c combinedGates) caughtUp(q cluster.View) func(machine string) bool {
 	if q.Quorum == nil {
 		return nil
 	}
@@ -76,7 +76,7 @@ func (c combinedGates) following(q cluster.View) func(machine string) bool {
 }
 
 // beside returns the broker on whose machine a controller runs.
-func (c combinedGates) beside(controller int32) int32 {
+func (c combinedGates) colocatedBroker(controller int32) int32 {
 	for machine, id := range c.controllers.Brokers {
 		if id == controller {
 			return c.Brokers[machine]
@@ -86,13 +86,13 @@ func (c combinedGates) beside(controller int32) int32 {
 }
 
 // Mend takes the votes of lost controllers that leave, too.
-func (c combinedGates) Mend(ctx context.Context) error {
+func (c combinedGates) RepairQuorum(ctx context.Context) error {
 	if c.ready != nil {
 		if err := c.ready(ctx); err != nil {
 			return err
 		}
 	}
-	if err := c.Roll.Mend(ctx); err != nil {
+	if err := c.Roll.RepairQuorum(ctx); err != nil {
 		return err
 	}
 	v, err := c.quorum(ctx)
@@ -103,8 +103,8 @@ func (c combinedGates) Mend(ctx context.Context) error {
 }
 
 // Before looks whether the others' controllers are enough, too.
-func (c combinedGates) Before(ctx context.Context, machine string) error {
-	if err := c.Roll.Before(ctx, machine); err != nil {
+func (c combinedGates) CanStop(ctx context.Context, machine string) error {
+	if err := c.Roll.CanStop(ctx, machine); err != nil {
 		return err
 	}
 	v, err := c.quorum(ctx)
@@ -118,7 +118,7 @@ func (c combinedGates) Before(ctx context.Context, machine string) error {
 
 // Release takes the vote of a controller that leaves, too.
 func (c combinedGates) Release(ctx context.Context, machine string) error {
-	delete(c.back, machine)
+	delete(c.restarts, machine)
 	if err := c.Roll.Release(ctx, machine); err != nil {
 		return err
 	}
@@ -134,9 +134,9 @@ func (c combinedGates) Release(ctx context.Context, machine string) error {
 }
 
 // After is that of the broker. Controllers count by what they ask from now on.
-func (c combinedGates) After(ctx context.Context, machine string) error {
-	c.back.HeardWithin(machine)
-	return c.Roll.After(ctx, machine)
+func (c combinedGates) CheckRejoined(ctx context.Context, machine string) error {
+	c.restarts.MaxFetchAge(machine)
+	return c.Roll.CheckRejoined(ctx, machine)
 }
 
 // Admit waits until the machine's controller follows again, too.
@@ -148,7 +148,7 @@ func (c combinedGates) Admit(ctx context.Context, machine string) error {
 	if err != nil {
 		return err
 	}
-	return c.controllers.GiveVote(ctx, v, machine, c.back.HeardWithin(machine))
+	return c.controllers.EnsureVoter(ctx, v, machine, c.restarts.MaxFetchAge(machine))
 }
 
 // Healthy returns nil once the brokers are healthy, all controllers vote, and done agrees.
@@ -184,7 +184,7 @@ func (c combinedGates) Prepare(ctx context.Context, machines []string) error {
 
 // awaiting returns the guard while brokers are told where controllers are to be. Partitions go back to their preferred
 // leaders before those start: Kafka would move them while the machines are busy with that, and writes would wait longer.
-func (m Migration) awaiting() fleet.Guard {
+func (m Migration) awaitingGuard() fleet.Guard {
 	g := m.Roll.Guard()
 	g.Healthy = func(ctx context.Context) error {
 		if err := m.Roll.Admin.ElectPreferred(ctx); err != nil {
@@ -196,8 +196,8 @@ func (m Migration) awaiting() fleet.Guard {
 }
 
 // copied returns nil once the controllers have the metadata, and the brokers are healthy with them.
-func (m Migration) copied(ctx context.Context) error {
-	if err := m.ensemble().copied(ctx); err != nil {
+func (m Migration) checkCopied(ctx context.Context) error {
+	if err := m.ensemble().checkCopied(ctx); err != nil {
 		if missing := m.allRegistered(ctx); missing != nil { // the controllers wait for all brokers
 			return missing
 		}
@@ -215,15 +215,15 @@ func (m Migration) copied(ctx context.Context) error {
 }
 
 // beside returns the gates for the time in which brokers know the controllers.
-func (m Migration) beside(ready, done func(context.Context) error) combinedGates {
-	return combinedGates{Roll: m.Roll, controllers: m.controllers, back: rolling.Restarts{}, last: done == nil, ready: ready, done: done}
+func (m Migration) newCombinedGates(ready, done func(context.Context) error) combinedGates {
+	return combinedGates{Roll: m.Roll, controllers: m.controllers, restarts: rolling.Restarts{}, last: done == nil, ready: ready, done: done}
 }
 
 // migrating returns the guard of the brokers' change to KRaft.
-func (m Migration) migrating() fleet.Guard {
-	c := m.beside(m.ensemble().copied, nil)
+func (m Migration) kraftGuard() fleet.Guard {
+	c := m.newCombinedGates(m.ensemble().checkCopied, nil)
 	c.format = m.format
-	return excusing(m.Roll, func(r rolling.Roll) fleet.Guard {
+	return toleratingStalled(m.Roll, func(r rolling.Roll) fleet.Guard {
 		c := c
 		c.Roll = r
 		return c.Guard()
@@ -232,27 +232,27 @@ func (m Migration) migrating() fleet.Guard {
 
 // excusing returns a guard that takes stalled brokers first, although they lack replicas, and does not wait for replicas
 // that another one keeps out of sync. of has the guard for a roll that ignores these.
-func excusing(r rolling.Roll, of func(rolling.Roll) fleet.Guard) fleet.Guard {
-	g := of(r)
+func toleratingStalled(r rolling.Roll, guardFor func(rolling.Roll) fleet.Guard) fleet.Guard {
+	g := guardFor(r)
 	g.Order = func(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 		r, err := r.IgnoreStalled(ctx)
 		if err != nil {
 			return nil, err
 		}
-		turns, err := of(r).Order(ctx, pending)
+		turns, err := guardFor(r).Order(ctx, pending)
 		return r.StalledFirst(turns), err
 	}
-	ask := func(which func(fleet.Guard) func(context.Context, string) error) func(context.Context, string) error {
+	wrap := func(which func(fleet.Guard) func(context.Context, string) error) func(context.Context, string) error {
 		return func(ctx context.Context, machine string) error {
 			r, err := r.IgnoreStalled(ctx)
 			if err != nil {
 				return err
 			}
-			return which(of(r))(ctx, machine)
+			return which(guardFor(r))(ctx, machine)
 		}
 	}
-	g.Before = ask(func(g fleet.Guard) func(context.Context, string) error { return g.Before })
-	g.After = ask(func(g fleet.Guard) func(context.Context, string) error { return g.After })
+	g.Before = wrap(func(g fleet.Guard) func(context.Context, string) error { return g.Before })
+	g.After = wrap(func(g fleet.Guard) func(context.Context, string) error { return g.After })
 	return g
 }
 
@@ -283,10 +283,10 @@ func (m Migration) allInKRaft(ctx context.Context) error {
 		b := m.Spec.Brokers[i]
 		switch {
 		case err == nil:
-		case answered(err):
+		case brokerReached(err):
 			return fmt.Errorf("whether broker %d has its metadata from the controllers: %w", b.ID, err)
 		default:
-			return &awayError{b, err}
+			return &brokerDownError{b, err}
 		}
 	}
 	return nil
@@ -294,22 +294,22 @@ func (m Migration) allInKRaft(ctx context.Context) error {
 
 // answered says that a broker was there, although it has not said what it was asked: one that
 // does not know the request hangs up.
-func answered(err error) bool {
+func brokerReached(err error) bool {
 	var code sarama.KError
 	return errors.As(err, &code) || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
 }
 
 // awayError says that a broker is missing where all are needed.
-type awayError struct {
+type brokerDownError struct {
 	broker kafka.Broker
 	err    error
 }
 
-func (e *awayError) Error() string {
+func (e *brokerDownError) Error() string {
 	return fmt.Sprintf("broker %d on %s does not answer, and all have to; if it was stopped, start %s there: %v", e.broker.ID, e.broker.Machine, kafka.Unit, e.err)
 }
 
-func (e *awayError) Unwrap() error { return e.err }
+func (e *brokerDownError) Unwrap() error { return e.err }
 
 // doubling returns the guard while brokers become controllers: each becomes a voter after its restart, as a node does
 // that lost its disk.
@@ -317,19 +317,19 @@ func (e *awayError) Unwrap() error { return e.err }
 // It begins once all brokers have their metadata from the controllers. One that has it
 // from ZooKeeper would be lost as soon as a broker leads the controllers: Kafka itself does not
 // refuse that (KAFKA-20960).
-func (m Migration) doubling(all places) fleet.Guard {
+func (m Migration) combinedModeGuard(all machineStatuses) fleet.Guard {
 	ready := m.allInKRaft
-	if all.any(func(p place) bool { return p.phase() > kafka.Migrated }) { // a broker that is down may be the next
+	if all.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }) { // a broker that is down may be the next
 		ready = nil
 	}
-	g := m.beside(ready, nil).Guard()
-	g.After, g.Admit = m.Roll.After, m.Roll.Admit
-	g.Healthy = m.doubled
+	g := m.newCombinedGates(ready, nil).Guard()
+	g.After, g.Admit = m.Roll.CheckRejoined, m.Roll.Admit
+	g.Healthy = m.checkAllVoters
 	return g
 }
 
 // doubled returns nil once all brokers vote, beside the dedicated controllers.
-func (m Migration) doubled(ctx context.Context) error {
+func (m Migration) checkAllVoters(ctx context.Context) error {
 	v, err := m.Roll.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -337,11 +337,11 @@ func (m Migration) doubled(ctx context.Context) error {
 	if err := append(v.CheckBrokers(m.Roll.Machines()), v.CheckPartitions()...).Err(); err != nil {
 		return err
 	}
-	return m.Roll.GiveVotes(ctx, v)
+	return m.Roll.EnsureVoters(ctx, v)
 }
 
 // unreached reports whether nothing failed but connections to machines.
-func unreached(err error) bool {
+func onlyUnreachable(err error) bool {
 	all, joined := err.(interface{ Unwrap() []error })
 	return joined && !slices.ContainsFunc(all.Unwrap(), func(err error) bool {
 		_, off := errors.AsType[*remote.UnreachableError](err)
@@ -351,18 +351,18 @@ func unreached(err error) bool {
 
 // Agreed fails where the migration is to be finished without a confirmation, as that cannot be undone,
 // and where another version is to run before it is finished. It is judged by the machines that answer.
-func (m Migration) Agreed(ctx context.Context) error {
+func (m Migration) CheckConfirmed(ctx context.Context) error {
 	if m.Spec.Phase() != kafka.InKRaft {
 		return nil
 	}
-	all, err := m.places(ctx)
+	all, err := m.statuses(ctx)
 	switch {
-	case err != nil && (len(all) == 0 || !unreached(err)):
+	case err != nil && (len(all) == 0 || !onlyUnreachable(err)):
 		return err
-	case !m.Spec.CanMigrate() && all.any(func(p place) bool { return p.controller }):
+	case !m.Spec.CanMigrate() && all.any(func(p machineStatus) bool { return p.controller }):
 		return fmt.Errorf("the cluster is still migrated from ZooKeeper: set kafka.version back, finish that, and go to Kafka %s then", m.Spec.Version)
-	case !m.Finish && all.any(place.mayReturn):
-		return ErrNotAgreed
+	case !m.Finish && all.any(machineStatus.canRollBack):
+		return ErrNotConfirmed
 	}
 	return nil
 }

@@ -9,14 +9,14 @@ import (
 	"weir/provision/kafka/rolling"
 )
 
-func TestALostControllerBesideABrokerThatLeavesBlocksNoRestart(t *testing.T) {
+func TestGates_LostDepartingControllerDoesNotBlockRestart(t *testing.T) {
 	a, removed := kafkatest.Quorum(t, 3003, 3001, 3002, 3003)
 	s := kafkatest.InPhase(t, kafka.Migrated)
 	s.Brokers = s.Brokers[:2]
 	s.Brokers[0].ID, s.Brokers[1].ID = 1, 2
 	m := NewMigration(s, rolling.Roll{Admin: a, Brokers: map[string]int32{"m1": 1, "m2": 2}, Leaving: map[string]rolling.Leaver{"m3": {ID: 3}}})
 	m.controllers.Formats = nil // no directory is looked at
-	if err := m.beside(nil, nil).Guard().MayStop(t.Context(), "m1"); err != nil || !slices.Equal(*removed, []int32{3003}) {
+	if err := m.newCombinedGates(nil, nil).Guard().MayStop(t.Context(), "m1"); err != nil || !slices.Equal(*removed, []int32{3003}) {
 		t.Errorf("got %v, and that %v lost their votes; want an open gate, and 3003", err, *removed)
 	}
 }

@@ -38,7 +38,7 @@ type Migration struct {
 func NewMigration(s kafka.Spec, r rolling.Roll) Migration {
 	m := Migration{Spec: s.WithDefaults(), Roll: r}
 	m.controllers = rolling.OfControllers(m.Spec, r)
-	m.controllers.ClusterID, m.controllers.Leaving = m.origin, map[string]rolling.Leaver{}
+	m.controllers.ClusterID, m.controllers.Leaving = m.prepareClusterID, map[string]rolling.Leaver{}
 	for machine, l := range r.Leaving {
 		l.ID = kafka.ControllerID(l.ID)
 		m.controllers.Leaving[machine] = l
@@ -65,7 +65,7 @@ const (
 )
 
 // ErrNotAgreed says that a step cannot be undone, and was not confirmed.
-var ErrNotAgreed = errors.New("from here there is no way back to ZooKeeper, and nobody agreed to that: ops up asks, and ops up --yes-finish does not")
+var ErrNotConfirmed = errors.New("from here there is no way back to ZooKeeper, and nobody agreed to that: ops up asks, and ops up --yes-finish does not")
 
 // Steps returns the steps that are left. There are none where the cluster is in the declared phase
 // and nothing is left of others.
@@ -73,37 +73,37 @@ func (m Migration) Steps(ctx context.Context) ([]fleet.Step, error) {
 	if !m.Spec.CanMigrate() {
 		return nil, nil
 	}
-	all, err := m.places(ctx)
+	all, err := m.statuses(ctx)
 	if err != nil {
 		return nil, err
 	}
-	steps, err := m.from(ctx, all)
+	steps, err := m.stepsFrom(ctx, all)
 	if err == nil && len(steps) > 1 && len(m.Roll.Leaving) > 0 {
 		err = backoff.Permanent(errors.New("machines leave the cluster while it changes between ZooKeeper and KRaft: do one after the other"))
 	}
 	return steps, err
 }
 
-func (m Migration) from(ctx context.Context, all places) ([]fleet.Step, error) {
+func (m Migration) stepsFrom(ctx context.Context, all machineStatuses) ([]fleet.Step, error) {
 	switch m.Spec.Phase() {
 	case kafka.InZooKeeper:
 		if all.settled() {
 			return nil, nil
 		}
 		_, err := m.controllers.Admin.View(ctx)
-		return m.back(sight{places: all, leads: err == nil, inKRaft: m.inKRaft(ctx, all)})
+		return m.rollbackSteps(observation{machineStatuses: all, hasLeader: err == nil, inKRaft: m.inKRaft(ctx, all)})
 	case kafka.Migrated:
 		_, err := m.controllers.Admin.View(ctx)
-		return m.forth(sight{places: all, leads: err == nil, lacks: m.ensemble().copied(ctx)})
+		return m.forwardSteps(observation{machineStatuses: all, hasLeader: err == nil, copyErr: m.ensemble().checkCopied(ctx)})
 	}
-	return m.finish(all)
+	return m.finalizeSteps(all)
 }
 
 // Order returns the brokers' order. Where controllers beside them lead, the machine with
 // the leader of these is the last: brokers name any of themselves as the controller then.
 func (m Migration) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	if m.Spec.Phase() == kafka.Migrated {
-		if turns, err := m.beside(nil, nil).Order(ctx, pending); err == nil {
+		if turns, err := m.newCombinedGates(nil, nil).Order(ctx, pending); err == nil {
 			return turns, nil
 		}
 	}
@@ -111,13 +111,13 @@ func (m Migration) Order(ctx context.Context, pending []string) ([]rollout.Turn,
 }
 
 // sight has the facts from which the next steps follow.
-type sight struct {
-	places
+type observation struct {
+	machineStatuses
 	// leads says that one of the controllers beside the brokers leads the others, and
 	// inKRaft that some broker has its metadata from them.
-	leads, inKRaft bool
+	hasLeader, inKRaft bool
 	// lacks is the reason for which they do not have the cluster's metadata; nil where they do.
-	lacks error
+	copyErr error
 }
 
 // MayBegin fails where there is no cluster that could be migrated, where a migration is to be
@@ -132,44 +132,44 @@ func (m Migration) MayBegin(ctx context.Context, starts []rollout.Start) error {
 			delete(m.Roll.Brokers, s.Machine)
 		}
 	}
-	all, err := m.places(ctx)
+	all, err := m.statuses(ctx)
 	if err != nil {
 		return &rollout.UnansweredError{Err: err}
 	}
 	switch {
 	case m.Spec.Phase() == kafka.InKRaft:
 		return m.mayFinish(ctx, all)
-	case all.any(func(p place) bool { return p.phase() > kafka.Migrated }):
+	case all.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }):
 		return errors.New(kafka.NoRollback)
 	case m.Spec.Phase() == kafka.InZooKeeper:
 		return nil
-	case !all.any(func(p place) bool { return p.installed }):
+	case !all.any(func(p machineStatus) bool { return p.installed }):
 		return errNothingToMigrate
 	case all.settled():
-		return m.Roll.CheckReach(ctx, m.controllers.Admin.Controllers(), whereControllers)
+		return m.Roll.CheckReach(ctx, m.controllers.Admin.Controllers(), controllerPortsPurpose)
 	}
 	return nil
 }
 
 // mayFinish fails where the controllers still write to ZooKeeper, and some broker needs that,
 // or could not become a controller.
-func (m Migration) mayFinish(ctx context.Context, all places) error {
+func (m Migration) mayFinish(ctx context.Context, all machineStatuses) error {
 	var err error
 	switch {
-	case !all.any(place.mayReturn):
+	case !all.any(machineStatus.canRollBack):
 		return nil
-	case len(all) < len(m.Spec.Brokers) || all.any(func(p place) bool { return !p.installed }):
+	case len(all) < len(m.Spec.Brokers) || all.any(func(p machineStatus) bool { return !p.installed }):
 		err = errors.New("some machines have no broker yet")
 	default:
 		err = m.allInKRaft(ctx)
 	}
-	if _, away := errors.AsType[*awayError](err); away {
+	if _, down := errors.AsType[*brokerDownError](err); down {
 		return err
 	}
 	if err != nil {
 		return fmt.Errorf("the cluster has not gone over to KRaft yet: put the section zookeeper back into the config, run ops up, and finish then: %w", err)
 	}
-	return m.Roll.CheckReach(ctx, m.Spec.ControllerAddresses(), whereControllers)
+	return m.Roll.CheckReach(ctx, m.Spec.ControllerAddresses(), controllerPortsPurpose)
 }
 
 // MayBeNew fails where the cluster is to come from ZooKeeper: a new one cannot.
@@ -180,10 +180,10 @@ func (m Migration) MayBeNew() error {
 	return nil
 }
 
-const whereControllers = "where controllers are to listen"
+const controllerPortsPurpose = "where controllers are to listen"
 
 // states returns the state of each machine in its phase.
-func (m Migration) states(phase func(place) kafka.Phase, all places) map[string]machine.State {
+func (m Migration) states(phase func(machineStatus) kafka.Phase, all machineStatuses) map[string]machine.State {
 	states := map[string]machine.State{}
 	for _, b := range m.Spec.Brokers {
 		states[b.Machine] = m.Spec.StateIn(phase(all[b.Machine]), b)
@@ -191,64 +191,66 @@ func (m Migration) states(phase func(place) kafka.Phase, all places) map[string]
 	return states
 }
 
-func same(p kafka.Phase) func(place) kafka.Phase { return func(place) kafka.Phase { return p } }
+func fixedPhase(p kafka.Phase) func(machineStatus) kafka.Phase {
+	return func(machineStatus) kafka.Phase { return p }
+}
 
 // alongside returns the machine's own phase, but at least the one with a controller beside
 // the broker; awaiting at least the one in which the broker knows the controllers'
 // addresses.
-func alongside(p place) kafka.Phase { return max(p.phase(), kafka.Copying) }
+func atLeastCopying(p machineStatus) kafka.Phase { return max(p.phase(), kafka.Copying) }
 
-func awaiting(p place) kafka.Phase { return max(p.phase(), kafka.Awaiting) }
+func atLeastAwaiting(p machineStatus) kafka.Phase { return max(p.phase(), kafka.Awaiting) }
 
-func (m Migration) forth(is sight) ([]fleet.Step, error) {
+func (m Migration) forwardSteps(obs observation) ([]fleet.Step, error) {
 	switch {
-	case !is.any(func(p place) bool { return p.installed }):
+	case !obs.any(func(p machineStatus) bool { return p.installed }):
 		return nil, errNothingToMigrate
-	case is.any(func(p place) bool { return p.phase() > kafka.Migrated }):
+	case obs.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }):
 		return nil, backoff.Permanent(errors.New(kafka.NoRollback))
-	case is.lacks != nil && is.any(func(p place) bool { return p.phase() == kafka.Migrated }):
-		return nil, fmt.Errorf("brokers have their metadata from the controllers already, and ZooKeeper does not tell that it was copied: %w", is.lacks)
+	case obs.copyErr != nil && obs.any(func(p machineStatus) bool { return p.phase() == kafka.Migrated }):
+		return nil, fmt.Errorf("brokers have their metadata from the controllers already, and ZooKeeper does not tell that it was copied: %w", obs.copyErr)
 	}
-	last := fleet.Step{Text: textMigrated, Guard: m.migrating()}
+	last := fleet.Step{Text: textMigrated, Guard: m.kraftGuard()}
 	// A run may have been cut off before it had started all controllers.
-	missing := is.any(func(p place) bool { return p.installed && p.phase() < kafka.Copying })
-	if is.lacks == nil && is.leads && !missing {
+	missing := obs.any(func(p machineStatus) bool { return p.installed && p.phase() < kafka.Copying })
+	if obs.copyErr == nil && obs.hasLeader && !missing {
 		return []fleet.Step{last}, nil
 	}
 	var steps []fleet.Step
-	if is.lacks == nil {
-		return []fleet.Step{{Text: textAgain, States: m.states(alongside, is.places), Guard: m.fresh(nil).Guard()}, last}, nil
+	if obs.copyErr == nil {
+		return []fleet.Step{{Text: textAgain, States: m.states(atLeastCopying, obs.machineStatuses), Guard: m.newStartGates(nil).Guard()}, last}, nil
 	}
-	if is.any(func(p place) bool { return p.phase() < kafka.Awaiting || p.pending }) {
-		steps = append(steps, fleet.Step{Text: textAwait, States: m.states(awaiting, is.places), Guard: m.awaiting()})
+	if obs.any(func(p machineStatus) bool { return p.phase() < kafka.Awaiting || p.pending }) {
+		steps = append(steps, fleet.Step{Text: textAwait, States: m.states(atLeastAwaiting, obs.machineStatuses), Guard: m.awaitingGuard()})
 	}
-	return append(steps, fleet.Step{Text: textCopy, States: m.states(same(kafka.Copying), is.places), Guard: m.fresh(m.takeOver()).Guard()}, last), nil
+	return append(steps, fleet.Step{Text: textCopy, States: m.states(fixedPhase(kafka.Copying), obs.machineStatuses), Guard: m.newStartGates(m.awaitTakeover()).Guard()}, last), nil
 }
 
 var errNothingToMigrate = errors.New("there is no cluster that could be migrated: take the section zookeeper out, and the brokers keep the metadata from the beginning")
 
-func (m Migration) back(is sight) ([]fleet.Step, error) {
-	last := fleet.Step{Text: textReturned, Guard: m.returned()}
+func (m Migration) rollbackSteps(obs observation) ([]fleet.Step, error) {
+	last := fleet.Step{Text: textReturned, Guard: m.rollbackGuard()}
 	switch {
-	case is.any(func(p place) bool { return p.phase() > kafka.Migrated }):
+	case obs.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }):
 		return nil, backoff.Permanent(errors.New(kafka.NoRollback))
-	case !is.inKRaft && !is.any(func(p place) bool { return p.holds }):
+	case !obs.inKRaft && !obs.any(func(p machineStatus) bool { return p.holds }):
 		return []fleet.Step{last}, nil
 	}
 	var steps []fleet.Step
-	if is.inKRaft && !is.leads {
-		steps = append(steps, fleet.Step{Text: textAgain, States: m.states(alongside, is.places), Guard: m.fresh(nil).Guard()})
+	if obs.inKRaft && !obs.hasLeader {
+		steps = append(steps, fleet.Step{Text: textAgain, States: m.states(atLeastCopying, obs.machineStatuses), Guard: m.newStartGates(nil).Guard()})
 	}
-	if is.inKRaft {
-		steps = append(steps, fleet.Step{Text: textReturn, States: m.states(same(kafka.Copying), is.places), Guard: m.beside(m.ensemble().copied, m.allRegistered).Guard()})
+	if obs.inKRaft {
+		steps = append(steps, fleet.Step{Text: textReturn, States: m.states(fixedPhase(kafka.Copying), obs.machineStatuses), Guard: m.newCombinedGates(m.ensemble().checkCopied, m.allRegistered).Guard()})
 	}
 	return append(steps, fleet.Step{Text: textRelease, Do: m.release}, last), nil
 }
 
 // inKRaft says that some broker has its metadata from the controllers: by its file, or, where
 // that was written and the broker not restarted, by what it answers.
-func (m Migration) inKRaft(ctx context.Context, all places) bool {
-	if all.any(func(p place) bool { return p.phase() == kafka.Migrated }) {
+func (m Migration) inKRaft(ctx context.Context, all machineStatuses) bool {
+	if all.any(func(p machineStatus) bool { return p.phase() == kafka.Migrated }) {
 		return true
 	}
 	for _, address := range m.Spec.Bootstrap() {
@@ -273,17 +275,17 @@ func (m Migration) allRegistered(ctx context.Context) error {
 	return nil
 }
 
-func (m Migration) finish(all places) ([]fleet.Step, error) {
-	apart := func(p place) bool { return p.controller || p.holds }
-	if !all.any(apart) {
+func (m Migration) finalizeSteps(all machineStatuses) ([]fleet.Step, error) {
+	hasController := func(p machineStatus) bool { return p.controller || p.holds }
+	if !all.any(hasController) {
 		return nil, nil
 	}
 	if m.Spec.TLS != nil {
 		return nil, backoff.Permanent(errors.New("the migration from ZooKeeper is not finished: take kafka.tls out, run ops up, and add it then"))
 	}
 	var steps []fleet.Step
-	if all.any(func(p place) bool { return p.phase() < kafka.Doubled }) {
-		steps = append(steps, fleet.Step{Text: textDouble, States: m.states(same(kafka.Doubled), all), Guard: m.doubling(all), Final: all.any(place.mayReturn)})
+	if all.any(func(p machineStatus) bool { return p.phase() < kafka.Doubled }) {
+		steps = append(steps, fleet.Step{Text: textDouble, States: m.states(fixedPhase(kafka.Doubled), all), Guard: m.combinedModeGuard(all), Final: all.any(machineStatus.canRollBack)})
 	}
-	return append(steps, fleet.Step{Text: textKRaft, Do: m.part}), nil
+	return append(steps, fleet.Step{Text: textKRaft, Do: m.retireControllers}), nil
 }

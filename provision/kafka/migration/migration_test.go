@@ -22,7 +22,7 @@ import (
 )
 
 // wayTo is the way of the article's cluster to a phase that can be declared.
-func wayTo(t *testing.T, p kafka.Phase) Migration {
+func migrationTo(t *testing.T, p kafka.Phase) Migration {
 	t.Helper()
 	s := kafkatest.InPhase(t, p)
 	admin, err := cluster.NewAdmin(s.Bootstrap(), kafka.Assume(s.Version).In(kafka.ZooKeeper), nil, registry.Registry{ZooKeeper: s.ZooKeeper, Chroot: s.Chroot})
@@ -37,7 +37,7 @@ func wayTo(t *testing.T, p kafka.Phase) Migration {
 }
 
 // Controllers that no majority needs start after the first leader.
-func TestHowManyControllersStartFirst(t *testing.T) {
+func TestStartGates_Needed(t *testing.T) {
 	for _, c := range []struct{ all, away, first int }{
 		{1, 1, 1}, {2, 2, 2}, {3, 3, 2}, {5, 5, 3},
 		{3, 2, 1}, {5, 3, 1},
@@ -54,8 +54,8 @@ func TestHowManyControllersStartFirst(t *testing.T) {
 }
 
 // The others start, too, where the first do not elect a leader.
-func TestControllersWaitForAMajorityOfThemOnlyForSoLong(t *testing.T) {
-	b := wayTo(t, kafka.Migrated).fresh(nil)
+func TestStartGates_WaitForFirstElectionTimesOut(t *testing.T) {
+	b := migrationTo(t, kafka.Migrated).newStartGates(nil)
 	closed, err := cluster.NewAdmin([]string{"127.0.0.1:1"}, kafka.Assume("3.9.2").In(kafka.KRaft), nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -72,60 +72,60 @@ func TestControllersWaitForAMajorityOfThemOnlyForSoLong(t *testing.T) {
 	if _, err := b.MayStart(t.Context(), starts[2:]); err == nil {
 		t.Error("the last may start while none leads")
 	}
-	*b.held = b.held.Add(-leads)
+	*b.held = b.held.Add(-firstElectionTimeout)
 	if held, err := b.MayStart(t.Context(), starts[2:]); err != nil || len(held) > 0 {
 		t.Errorf("none leads in time: held %v, %v", held, err)
 	}
 }
 
-func TestTheWayLeadsOnFromWhereTheClusterIs(t *testing.T) {
-	registered := place{installed: true}
-	awaiting := place{installed: true, copying: "true"}
-	pending := place{installed: true, copying: "true", pending: true}
-	copying := place{installed: true, controller: true, writes: true, holds: true, copying: "true"}
-	migrated := place{installed: true, controller: true, writes: true, holds: true, roles: "broker"}
-	severed := place{installed: true, controller: true, holds: true, roles: "broker"}
-	doubled := place{installed: true, controller: true, holds: true, roles: "broker,controller"}
-	combined := place{installed: true, roles: "broker,controller"}
+func TestSteps_ResumeFromCurrentPhase(t *testing.T) {
+	registered := machineStatus{installed: true}
+	awaiting := machineStatus{installed: true, copying: "true"}
+	pending := machineStatus{installed: true, copying: "true", pending: true}
+	copying := machineStatus{installed: true, controller: true, writes: true, holds: true, copying: "true"}
+	migrated := machineStatus{installed: true, controller: true, writes: true, holds: true, roles: "broker"}
+	severed := machineStatus{installed: true, controller: true, holds: true, roles: "broker"}
+	doubled := machineStatus{installed: true, controller: true, holds: true, roles: "broker,controller"}
+	combined := machineStatus{installed: true, roles: "broker,controller"}
 	uncopied := errors.New("not yet")
 	for _, c := range []struct {
 		name  string
 		to    kafka.Phase
-		is    sight
+		is    observation
 		steps []string
 		fails string
 	}{
-		{"nothing is there", kafka.Migrated, sight{places: places{"m1": {}}, lacks: uncopied}, nil, "no cluster that could be migrated"},
-		{"nothing was begun", kafka.Migrated, sight{places: places{"m1": registered}, lacks: uncopied}, []string{textAwait, textCopy, textMigrated}, ""},
-		{"a broker does not know of the controllers yet", kafka.Migrated, sight{places: places{"m1": registered, "m2": awaiting}, lacks: uncopied}, []string{textAwait, textCopy, textMigrated}, ""},
-		{"a broker was not restarted yet", kafka.Migrated, sight{places: places{"m1": awaiting, "m2": pending}, lacks: uncopied}, []string{textAwait, textCopy, textMigrated}, ""},
-		{"all know of them", kafka.Migrated, sight{places: places{"m1": awaiting}, lacks: uncopied}, []string{textCopy, textMigrated}, ""},
-		{"some controllers run", kafka.Migrated, sight{places: places{"m1": copying, "m2": awaiting}, leads: true, lacks: uncopied}, []string{textCopy, textMigrated}, ""},
-		{"all is copied", kafka.Migrated, sight{places: places{"m1": copying}, leads: true}, []string{textMigrated}, ""},
-		{"all is copied, and a controller was not started", kafka.Migrated, sight{places: places{"m1": copying, "m2": awaiting}, leads: true}, []string{textAgain, textMigrated}, ""},
-		{"all is copied, and the controllers are down", kafka.Migrated, sight{places: places{"m1": copying, "m2": migrated}}, []string{textAgain, textMigrated}, ""},
-		{"it is there, with a controller that is away", kafka.Migrated, sight{places: places{"m1": migrated}, leads: true}, []string{textMigrated}, ""},
-		{"ZooKeeper does not answer", kafka.Migrated, sight{places: places{"m1": migrated, "m2": copying}, leads: true, lacks: uncopied}, nil, "not yet"},
-		{"the way back was given up", kafka.Migrated, sight{places: places{"m1": severed, "m2": migrated}, leads: true}, nil, "no way back"},
+		{"nothing is there", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": {}}, copyErr: uncopied}, nil, "no cluster that could be migrated"},
+		{"nothing was begun", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": registered}, copyErr: uncopied}, []string{textAwait, textCopy, textMigrated}, ""},
+		{"a broker does not know of the controllers yet", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": registered, "m2": awaiting}, copyErr: uncopied}, []string{textAwait, textCopy, textMigrated}, ""},
+		{"a broker was not restarted yet", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": awaiting, "m2": pending}, copyErr: uncopied}, []string{textAwait, textCopy, textMigrated}, ""},
+		{"all know of them", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": awaiting}, copyErr: uncopied}, []string{textCopy, textMigrated}, ""},
+		{"some controllers run", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying, "m2": awaiting}, hasLeader: true, copyErr: uncopied}, []string{textCopy, textMigrated}, ""},
+		{"all is copied", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying}, hasLeader: true}, []string{textMigrated}, ""},
+		{"all is copied, and a controller was not started", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying, "m2": awaiting}, hasLeader: true}, []string{textAgain, textMigrated}, ""},
+		{"all is copied, and the controllers are down", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": copying, "m2": migrated}}, []string{textAgain, textMigrated}, ""},
+		{"it is there, with a controller that is away", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": migrated}, hasLeader: true}, []string{textMigrated}, ""},
+		{"ZooKeeper does not answer", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": migrated, "m2": copying}, hasLeader: true, copyErr: uncopied}, nil, "not yet"},
+		{"the way back was given up", kafka.Migrated, observation{machineStatuses: machineStatuses{"m1": severed, "m2": migrated}, hasLeader: true}, nil, "no way back"},
 
-		{"back before there are controllers", kafka.InZooKeeper, sight{places: places{"m1": awaiting, "m2": registered}}, []string{textReturned}, ""},
-		{"back from the copy", kafka.InZooKeeper, sight{places: places{"m1": copying, "m2": awaiting}, leads: true}, []string{textRelease, textReturned}, ""},
-		{"back from KRaft", kafka.InZooKeeper, sight{places: places{"m1": migrated}, leads: true, inKRaft: true}, []string{textReturn, textRelease, textReturned}, ""},
-		{"back from KRaft, and the controllers are down", kafka.InZooKeeper, sight{places: places{"m1": migrated}, inKRaft: true}, []string{textAgain, textReturn, textRelease, textReturned}, ""},
-		{"back, and the controllers are gone", kafka.InZooKeeper, sight{places: places{"m1": {installed: true, copying: "true"}, "m2": registered}}, []string{textReturned}, ""},
-		{"back from where there is no way", kafka.InZooKeeper, sight{places: places{"m1": severed}, leads: true, inKRaft: true}, nil, "no way back"},
+		{"back before there are controllers", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": awaiting, "m2": registered}}, []string{textReturned}, ""},
+		{"back from the copy", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": copying, "m2": awaiting}, hasLeader: true}, []string{textRelease, textReturned}, ""},
+		{"back from KRaft", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": migrated}, hasLeader: true, inKRaft: true}, []string{textReturn, textRelease, textReturned}, ""},
+		{"back from KRaft, and the controllers are down", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": migrated}, inKRaft: true}, []string{textAgain, textReturn, textRelease, textReturned}, ""},
+		{"back, and the controllers are gone", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": {installed: true, copying: "true"}, "m2": registered}}, []string{textReturned}, ""},
+		{"back from where there is no way", kafka.InZooKeeper, observation{machineStatuses: machineStatuses{"m1": severed}, hasLeader: true, inKRaft: true}, nil, "no way back"},
 
-		{"on from there", kafka.InKRaft, sight{places: places{"m1": migrated}}, []string{textDouble, textKRaft}, ""},
-		{"some controllers have given up ZooKeeper", kafka.InKRaft, sight{places: places{"m1": migrated, "m2": severed}}, []string{textDouble, textKRaft}, ""},
-		{"some brokers are controllers", kafka.InKRaft, sight{places: places{"m1": doubled, "m2": severed}}, []string{textDouble, textKRaft}, ""},
-		{"some controllers have gone", kafka.InKRaft, sight{places: places{"m1": doubled, "m2": combined}}, []string{textKRaft}, ""},
-		{"a cluster of KRaft", kafka.InKRaft, sight{places: places{"m1": combined}}, nil, ""},
+		{"on from there", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": migrated}}, []string{textDouble, textKRaft}, ""},
+		{"some controllers have given up ZooKeeper", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": migrated, "m2": severed}}, []string{textDouble, textKRaft}, ""},
+		{"some brokers are controllers", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": doubled, "m2": severed}}, []string{textDouble, textKRaft}, ""},
+		{"some controllers have gone", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": doubled, "m2": combined}}, []string{textKRaft}, ""},
+		{"a cluster of KRaft", kafka.InKRaft, observation{machineStatuses: machineStatuses{"m1": combined}}, nil, ""},
 	} {
-		m := wayTo(t, c.to)
+		m := migrationTo(t, c.to)
 		lead := map[kafka.Phase]func() (all []string, err error){
-			kafka.Migrated:    func() ([]string, error) { s, err := m.forth(c.is); return namesOf(s), err },
-			kafka.InZooKeeper: func() ([]string, error) { s, err := m.back(c.is); return namesOf(s), err },
-			kafka.InKRaft:     func() ([]string, error) { s, err := m.finish(c.is.places); return namesOf(s), err },
+			kafka.Migrated:    func() ([]string, error) { s, err := m.forwardSteps(c.is); return namesOf(s), err },
+			kafka.InZooKeeper: func() ([]string, error) { s, err := m.rollbackSteps(c.is); return namesOf(s), err },
+			kafka.InKRaft:     func() ([]string, error) { s, err := m.finalizeSteps(c.is.machineStatuses); return namesOf(s), err },
 		}[c.to]
 		got, err := lead()
 		if !slices.Equal(got, c.steps) || (err != nil) != (c.fails != "") || err != nil && !strings.Contains(err.Error(), c.fails) {
@@ -135,30 +135,30 @@ func TestTheWayLeadsOnFromWhereTheClusterIs(t *testing.T) {
 }
 
 // Brokers on the way have no common listener with TLS.
-func TestAMigrationIsFinishedBeforeBrokersGetTLS(t *testing.T) {
-	m := wayTo(t, kafka.InKRaft)
+func TestFinalize_RejectsTLSDuringMigration(t *testing.T) {
+	m := migrationTo(t, kafka.InKRaft)
 	m.Spec.TLS = &kafka.TLS{}
-	if _, err := m.finish(places{"m1": {installed: true, controller: true, writes: true, holds: true, roles: "broker"}}); err == nil || !strings.Contains(err.Error(), "take kafka.tls out") {
+	if _, err := m.finalizeSteps(machineStatuses{"m1": {installed: true, controller: true, writes: true, holds: true, roles: "broker"}}); err == nil || !strings.Contains(err.Error(), "take kafka.tls out") {
 		t.Errorf("got %v, want it refused until then", err)
 	}
-	if steps, err := m.finish(places{"m1": {installed: true, roles: "broker,controller"}}); err != nil || len(steps) > 0 {
+	if steps, err := m.finalizeSteps(machineStatuses{"m1": {installed: true, roles: "broker,controller"}}); err != nil || len(steps) > 0 {
 		t.Errorf("a cluster of KRaft: got %v, %v", steps, err)
 	}
 }
 
 // A machine that has no broker yet would get one that nobody can lead to KRaft any more.
-func TestAMigrationIsFinishedWithAllBrokersOrNotAtAll(t *testing.T) {
-	m := wayTo(t, kafka.InKRaft)
-	migrated := place{installed: true, controller: true, writes: true, holds: true, roles: "broker"}
-	combined := place{installed: true, roles: "broker,controller"}
+func TestFinalize_RequiresAllBrokersInstalled(t *testing.T) {
+	m := migrationTo(t, kafka.InKRaft)
+	migrated := machineStatus{installed: true, controller: true, writes: true, holds: true, roles: "broker"}
+	combined := machineStatus{installed: true, roles: "broker,controller"}
 	for _, c := range []struct {
 		name  string
-		is    places
+		is    machineStatuses
 		fails string
 	}{
-		{"a machine is new", places{"m1": migrated, "m2": migrated}, "some machines have no broker yet"},
-		{"a machine is empty", places{"m1": migrated, "m2": migrated, "m3": {}}, "some machines have no broker yet"},
-		{"a cluster of KRaft grows", places{"m1": combined}, ""},
+		{"a machine is new", machineStatuses{"m1": migrated, "m2": migrated}, "some machines have no broker yet"},
+		{"a machine is empty", machineStatuses{"m1": migrated, "m2": migrated, "m3": {}}, "some machines have no broker yet"},
+		{"a cluster of KRaft grows", machineStatuses{"m1": combined}, ""},
 	} {
 		if err := m.mayFinish(t.Context(), c.is); (err != nil) != (c.fails != "") || err != nil && !strings.Contains(err.Error(), c.fails) {
 			t.Errorf("%s: got %v, want %q", c.name, err, c.fails)
@@ -168,7 +168,7 @@ func TestAMigrationIsFinishedWithAllBrokersOrNotAtAll(t *testing.T) {
 
 // The cluster has gone over, and what is missing is a broker: to put the section zookeeper back
 // would not help.
-func TestAMigrationIsNotFinishedWhileABrokerIsAway(t *testing.T) {
+func TestFinalize_FailsWhileBrokerIsDown(t *testing.T) {
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -183,13 +183,13 @@ func TestAMigrationIsNotFinishedWhileABrokerIsAway(t *testing.T) {
 		Spec: kafka.Spec{Brokers: []kafka.Broker{{ID: 4, Machine: "m1", Address: "127.0.0.1"}}, Listeners: []kafka.Listener{{Name: "PLAINTEXT", Protocol: kafka.Plaintext, Port: port}}},
 		Roll: rolling.Roll{Admin: admin},
 	}
-	err = m.mayFinish(t.Context(), places{"m1": {installed: true, controller: true, writes: true, holds: true, roles: "broker"}})
+	err = m.mayFinish(t.Context(), machineStatuses{"m1": {installed: true, controller: true, writes: true, holds: true, roles: "broker"}})
 	if err == nil || !strings.HasPrefix(err.Error(), "broker 4 on m1 does not answer") || !strings.Contains(err.Error(), "start "+kafka.Unit+" there") {
 		t.Errorf("got %v, want the broker that is away, and what to start", err)
 	}
 }
 
-func TestWhereAMachineIsOnTheWay(t *testing.T) {
+func TestStatus_DetectsPhaseFromFiles(t *testing.T) {
 	runner := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"}))
 	const copying, writes = "zookeeper.metadata.migration.enable=true\n", "process.roles=controller\nzookeeper.metadata.migration.enable=true\n"
 	for _, c := range []struct {
@@ -207,10 +207,10 @@ func TestWhereAMachineIsOnTheWay(t *testing.T) {
 	} {
 		dir := filepath.Join(t.TempDir(), "it's")
 		kafkatest.Write(t, dir, append(c.files, "data/__cluster_metadata-0/0.log x")...)
-		m := wayTo(t, kafka.Migrated)
+		m := migrationTo(t, kafka.Migrated)
 		m.Spec.Layout.ConfigDir = dir
 		m.Roll.Disks = map[string]storage.Disk{"m1": {Machine: runner, Dir: dir + "/data", Config: dir + "/server.properties"}}
-		got, err := m.place(t.Context(), "m1")
+		got, err := m.status(t.Context(), "m1")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // place describes the phase of one machine, as its files show it.
-type place struct {
+type machineStatus struct {
 	machine string
 	// roles are process.roles of the broker, copying its setting for a migration.
 	roles, copying string
@@ -29,7 +29,7 @@ type place struct {
 }
 
 // phase returns the phase that the machine's files belong to.
-func (p place) phase() kafka.Phase {
+func (p machineStatus) phase() kafka.Phase {
 	switch {
 	case p.roles == "" && p.copying == "true" && p.controller:
 		return kafka.Copying
@@ -48,10 +48,10 @@ func (p place) phase() kafka.Phase {
 }
 
 // mayReturn says that the machine can still go back to ZooKeeper.
-func (p place) mayReturn() bool { return p.writes && p.phase() <= kafka.Migrated }
+func (p machineStatus) canRollBack() bool { return p.writes && p.phase() <= kafka.Migrated }
 
 // placeScript prints a word for each thing that is so, and what it is.
-const placeScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
+const statusScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 value() { sed -n "s/^$1=//p" "$2" 2>/dev/null | head -n 1; }
 broker=%s controller=%s holds=%s
 set -f -- %s
@@ -69,14 +69,14 @@ done
 
 // placeBytes limits the script's output, in bytes: a machine with a dozen disks prints
 // less.
-const placeBytes = 4 << 10
+const maxStatusBytes = 4 << 10
 
-func (m Migration) place(ctx context.Context, name string) (place, error) {
-	p, d := place{machine: name}, m.Roll.Disks[name]
+func (m Migration) status(ctx context.Context, name string) (machineStatus, error) {
+	p, d := machineStatus{machine: name}, m.Roll.Disks[name]
 	s := m.Spec
-	text := fmt.Sprintf(placeScript, remote.Quote(d.Config), remote.Quote(s.ControllerFile()), remote.Quote(s.ControllerLayout().DataDir),
+	text := fmt.Sprintf(statusScript, remote.Quote(d.Config), remote.Quote(s.ControllerFile()), remote.Quote(s.ControllerLayout().DataDir),
 		remote.QuoteAll(d.Dirs()...), kafka.ControllerUnit, remote.Quote(machine.PendingPath(kafka.Unit)))
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "look how far its migration is", Text: text, Root: true, Limit: placeBytes})
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "look how far its migration is", Text: text, Root: true, Limit: maxStatusBytes})
 	if err != nil {
 		return p, err
 	}
@@ -105,17 +105,17 @@ func (m Migration) place(ctx context.Context, name string) (place, error) {
 }
 
 // places has the places of all declared machines, by name.
-type places map[string]place
+type machineStatuses map[string]machineStatus
 
-func (m Migration) places(ctx context.Context) (places, error) {
+func (m Migration) statuses(ctx context.Context) (machineStatuses, error) {
 	names := slices.Sorted(maps.Keys(m.Roll.Brokers))
-	all, errs := make([]place, len(names)), make([]error, len(names))
+	all, errs := make([]machineStatus, len(names)), make([]error, len(names))
 	var wg sync.WaitGroup
 	for i, name := range names {
-		wg.Go(func() { all[i], errs[i] = m.place(ctx, name) })
+		wg.Go(func() { all[i], errs[i] = m.status(ctx, name) })
 	}
 	wg.Wait()
-	found := places{}
+	found := machineStatuses{}
 	for i, p := range all {
 		if errs[i] == nil {
 			found[p.machine] = p
@@ -127,7 +127,7 @@ func (m Migration) places(ctx context.Context) (places, error) {
 // Phases says how far each declared machine is that answers, by its files. It needs no more than
 // the spec, the ids of the brokers and their disks.
 func (m Migration) Phases(ctx context.Context) (map[string]kafka.Phase, error) {
-	all, err := m.places(ctx)
+	all, err := m.statuses(ctx)
 	phases := map[string]kafka.Phase{}
 	for name, p := range all {
 		phases[name] = p.phase()
@@ -136,12 +136,14 @@ func (m Migration) Phases(ctx context.Context) (map[string]kafka.Phase, error) {
 }
 
 // settled says that nothing of a migration is on any machine.
-func (ps places) settled() bool {
-	return !ps.any(func(p place) bool { return p.phase() != kafka.InZooKeeper || p.controller || p.holds || p.stale })
+func (ps machineStatuses) settled() bool {
+	return !ps.any(func(p machineStatus) bool {
+		return p.phase() != kafka.InZooKeeper || p.controller || p.holds || p.stale
+	})
 }
 
 // any says that the condition holds for one of them at least.
-func (ps places) any(condition func(place) bool) bool {
+func (ps machineStatuses) any(condition func(machineStatus) bool) bool {
 	for _, p := range ps {
 		if condition(p) {
 			return true

@@ -48,10 +48,10 @@ func (m Migration) release(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := rollout.Wait(ctx, timeout.Of(ctx, electionTimeout), m.known(controller), nil); err != nil {
+	if err := rollout.Wait(ctx, timeout.Of(ctx, electionTimeout), m.brokersAgreeOn(controller), nil); err != nil {
 		return err
 	}
-	return m.onAll(ctx, "remove the controller's metadata", m.clearing)
+	return m.onAll(ctx, "remove the controller's metadata", m.clearScriptFor)
 }
 
 // stop ends the controllers beside the brokers, all at once.
@@ -60,38 +60,38 @@ func (m Migration) stop(ctx context.Context) error {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.Roll.Brokers)) {
-		m.tell(name, machine.Step{Phase: machine.Switch, Action: machine.Stop, Kind: "service", Target: kafka.ControllerUnit})
+		m.emit(name, machine.Step{Phase: machine.Switch, Action: machine.Stop, Kind: "service", Target: kafka.ControllerUnit})
 	}
 	return nil
 }
 
 // part leaves the metadata to the brokers: the controllers beside them lose their votes, and end.
-func (m Migration) part(ctx context.Context) error {
-	if err := rollout.Wait(ctx, timeout.Of(ctx, rollout.DefaultTimeout), m.takeVotes, nil); err != nil {
+func (m Migration) retireControllers(ctx context.Context) error {
+	if err := rollout.Wait(ctx, timeout.Of(ctx, rollout.DefaultTimeout), m.transferVotes, nil); err != nil {
 		return err
 	}
 	if err := m.stop(ctx); err != nil {
 		return err
 	}
-	return m.onAll(ctx, "remove the controller's metadata", m.clearing)
+	return m.onAll(ctx, "remove the controller's metadata", m.clearScriptFor)
 }
 
 // takeVotes holds once all brokers vote and follow, and no controller beside them votes. The one that
 // leads is the last.
-func (m Migration) takeVotes(ctx context.Context) error {
+func (m Migration) transferVotes(ctx context.Context) error {
 	v, err := m.Roll.Admin.View(ctx)
 	if err != nil {
 		return err
 	}
-	if err := m.Roll.GiveVotes(ctx, v); err != nil {
+	if err := m.Roll.EnsureVoters(ctx, v); err != nil {
 		return err
 	}
-	beside := rolling.ByID(m.controllers.Brokers)
+	colocated := rolling.ByID(m.controllers.Brokers)
 	for {
 		if v, err = m.Roll.Admin.View(ctx); err != nil {
 			return err
 		}
-		voters := slices.DeleteFunc(slices.Clone(v.Quorum.Voters), func(r broker.QuorumReplica) bool { return beside[r.ID] == "" })
+		voters := slices.DeleteFunc(slices.Clone(v.Quorum.Voters), func(r broker.QuorumReplica) bool { return colocated[r.ID] == "" })
 		if len(voters) == 0 {
 			return nil
 		}
@@ -104,15 +104,15 @@ func (m Migration) takeVotes(ctx context.Context) error {
 
 // agreeing is the number of times in a row that all brokers must name the same controller: a broker that still takes one of KRaft for it names any broker.
 const (
-	agreeing   = 3
-	agreePause = time.Second
+	agreementRounds   = 3
+	agreementInterval = time.Second
 )
 
 // known fails until all brokers know who is the controller: one that is stopped before
 // waits for minutes for leave to stop, and then stops without it.
-func (m Migration) known(controller int32) func(context.Context) error {
+func (m Migration) brokersAgreeOn(controller int32) func(context.Context) error {
 	return func(ctx context.Context) error {
-		for range agreeing {
+		for range agreementRounds {
 			for _, address := range m.Spec.Bootstrap() {
 				is, err := m.Roll.Admin.ControllerBy(ctx, address)
 				if err != nil {
@@ -125,14 +125,14 @@ func (m Migration) known(controller int32) func(context.Context) error {
 			select {
 			case <-ctx.Done():
 				return context.Cause(ctx)
-			case <-time.After(agreePause):
+			case <-time.After(agreementInterval):
 			}
 		}
 		return nil
 	}
 }
 
-func (m Migration) clearing(string) string {
+func (m Migration) clearScriptFor(string) string {
 	l := m.Spec.ControllerLayout()
 	return fmt.Sprintf(clearScript, remote.QuoteAll(l.DataDir, l.LogDir, l.TempDir), remote.Quote(m.Spec.ControllerFile()))
 }
@@ -143,7 +143,7 @@ func (m Migration) Tidy(ctx context.Context) error {
 	if m.Spec.Phase() != kafka.InKRaft || !m.Spec.CanMigrate() {
 		return nil
 	}
-	all, err := m.places(ctx)
+	all, err := m.statuses(ctx)
 	if err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func (m Migration) Tidy(ctx context.Context) error {
 		if p := all[name]; p.controller || !p.holds {
 			continue
 		}
-		if err := m.run(ctx, name, "remove the controller's metadata", m.clearing(name)); err != nil {
+		if err := m.run(ctx, name, "remove the controller's metadata", m.clearScriptFor(name)); err != nil {
 			return err
 		}
 	}
@@ -183,7 +183,7 @@ func (m Migration) onAll(ctx context.Context, step string, text func(machine str
 	return errors.Join(errs...)
 }
 
-func (m Migration) tell(name string, s machine.Step) {
+func (m Migration) emit(name string, s machine.Step) {
 	if m.Tell != nil {
 		m.Tell(machine.Event{Machine: name, Step: s})
 	}
@@ -191,12 +191,12 @@ func (m Migration) tell(name string, s machine.Step) {
 
 // origin returns the id of the cluster that new controllers are to copy, after it has
 // removed the remains of earlier ones: see [ensemble.release].
-func (m Migration) origin(ctx context.Context) (string, error) {
-	all, err := m.places(ctx)
+func (m Migration) prepareClusterID(ctx context.Context) (string, error) {
+	all, err := m.statuses(ctx)
 	if err != nil {
 		return "", err
 	}
-	if all.any(func(p place) bool { return p.phase() >= kafka.Migrated }) {
+	if all.any(func(p machineStatus) bool { return p.phase() >= kafka.Migrated }) {
 		return "", errors.New("the controllers have lost the metadata, and brokers have none but theirs: mount the controllers' disks again")
 	}
 	if _, err := m.ensemble().release(ctx); err != nil {
@@ -211,9 +211,9 @@ func (m Migration) origin(ctx context.Context) (string, error) {
 const (
 	// registers limits the time in which brokers register with the new controllers: each tries
 	// again within 10 s.
-	registers = time.Minute
+	registerTimeout = time.Minute
 	// registersAgain is the same for a broker that has just restarted.
-	registersAgain = 10 * time.Second
+	reregisterTimeout = 10 * time.Second
 )
 
 // takeOver is [Migration.copied], and restarts the brokers one by one where the controllers
@@ -224,10 +224,10 @@ const (
 // restarts, and registers with no controller
 // (KRaftControlRecordStateMachine.truncateNewEntries, of 4.4 too). No request tells which
 // broker it is.
-func (m Migration) takeOver() func(context.Context) error {
-	left, wait, since := slices.Sorted(maps.Keys(m.Roll.Brokers)), registers, time.Time{}
+func (m Migration) awaitTakeover() func(context.Context) error {
+	left, wait, since := slices.Sorted(maps.Keys(m.Roll.Brokers)), registerTimeout, time.Time{}
 	return func(ctx context.Context) error {
-		err := m.copied(ctx)
+		err := m.checkCopied(ctx)
 		switch {
 		case !errors.Is(err, errNotTakenOver):
 			since = time.Time{}
@@ -240,7 +240,7 @@ func (m Migration) takeOver() func(context.Context) error {
 			}
 			next := turns[0].Machine
 			left = slices.DeleteFunc(left, func(name string) bool { return name == next })
-			wait, since = registersAgain, time.Time{}
+			wait, since = reregisterTimeout, time.Time{}
 			return errors.Join(m.restart(ctx, next), err)
 		}
 		return err
@@ -258,9 +258,9 @@ func (m Migration) restart(ctx context.Context, name string) error {
 	if err := m.run(ctx, name, "restart the broker", "systemctl restart "+remote.Quote(kafka.Unit)); err != nil {
 		return err
 	}
-	m.tell(name, machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: kafka.Unit, Detail: "the controllers wait for a broker that does not find them"})
+	m.emit(name, machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: kafka.Unit, Detail: "the controllers wait for a broker that does not find them"})
 	return gate(func(ctx context.Context, name string) error {
-		if m.copied(ctx) == nil { // its leaders may have forgotten to take it in sync: see [cluster.Admin.StalledLeaders]
+		if m.checkCopied(ctx) == nil { // its leaders may have forgotten to take it in sync: see [cluster.Admin.StalledLeaders]
 			return nil
 		}
 		return m.Roll.Guard().IsBack(ctx, name)

@@ -138,7 +138,7 @@ func (c Cluster) quorum(ctx context.Context) *broker.Quorum {
 // hasMajority reports whether most voters follow the leader. A leader that has just lost its followers responds
 // for a few more seconds before it resigns.
 func hasMajority(q broker.Quorum) bool {
-	return 2*len(filter(q.Voters, cluster.Follows)) > len(q.Voters)
+	return 2*len(filter(q.Voters, cluster.CaughtUp)) > len(q.Voters)
 }
 
 // filter returns the items for which keep is true.

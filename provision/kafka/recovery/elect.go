@@ -64,7 +64,7 @@ func (r *run) elect(ctx context.Context, partitions []cluster.Partition, survivo
 	var copies map[string]map[int32]cluster.Copy
 	if contested := filter(elections, func(p cluster.Partition) bool { return len(p.Replicas) > 1 }); len(contested) > 0 {
 		var failed map[int32]error
-		copies, failed = r.admin.Copies(ctx, contested)
+		copies, failed = r.admin.ReplicaLogs(ctx, contested)
 		for id, err := range failed {
 			return fmt.Errorf("reading the log end offsets of broker %d: %w", id, err)
 		}

@@ -113,7 +113,7 @@ func (r *run) addVoters(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := roll.GiveVotes(ctx, v); err != nil {
+		if err := roll.EnsureVoters(ctx, v); err != nil {
 			return err
 		}
 		for _, n := range filter(r.members(), isController) {

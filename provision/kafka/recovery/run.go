@@ -92,7 +92,7 @@ func (r *run) stopSeed(ctx context.Context) error {
 // stop kills a node, because a controlled shutdown waits for a controller.
 func (r *run) stop(ctx context.Context, n *NodeState) error {
 	const kill = true
-	if err := machine.End(ctx, n.disk.Machine, n.disk.Unit, kill); err != nil {
+	if err := machine.StopUnit(ctx, n.disk.Machine, n.disk.Unit, kill); err != nil {
 		return err
 	}
 	r.Step(n.Machine, fmt.Sprintf("stopped node %d", n.ID))
@@ -151,8 +151,8 @@ func (r *run) wait(ctx context.Context, what string, watched []*NodeState, condi
 			return nil
 		}
 		for _, n := range watched {
-			if process, lookErr := unit.Look(ctx, n.disk.Machine, n.disk.Unit); lookErr == nil && process.Fallen() != "" {
-				return backoff.Permanent(fmt.Errorf("%s keeps crashing: %s", n, process.Fallen()))
+			if process, lookErr := unit.Inspect(ctx, n.disk.Machine, n.disk.Unit); lookErr == nil && process.FailureReason() != "" {
+				return backoff.Permanent(fmt.Errorf("%s keeps crashing: %s", n, process.FailureReason()))
 			}
 		}
 		return err

@@ -24,7 +24,7 @@ const (
 	removalTimeout = 2 * time.Minute
 	// unheeded is the age of a mark beside a sound topic after which the controller evidently
 	// ignores it: one that does takes the leaders away at once.
-	unheeded = 10 * time.Second
+	markIgnoredAfter = 10 * time.Second
 )
 
 // KeptError says that a topic is still there with its messages, as the brokers delete none.
@@ -48,21 +48,21 @@ type removal struct {
 }
 
 // removal looks at the mark first: what goes after it was read is seen as going.
-func (r Registry) removal(ctx context.Context, name string) (is removal, err error) {
-	err = r.Ask(ctx, func(conn *zk.Conn) error {
-		is = removal{}
-		if is.marked, _, err = conn.Exists(r.mark(name)); err != nil {
+func (r Registry) removal(ctx context.Context, name string) (state removal, err error) {
+	err = r.WithSession(ctx, func(conn *zk.Conn) error {
+		state = removal{}
+		if state.marked, _, err = conn.Exists(r.mark(name)); err != nil {
 			return err
 		}
-		there, node, err := conn.Exists(r.Path("brokers", "topics", name))
-		if err != nil || !there {
+		exists, node, err := conn.Exists(r.Path("brokers", "topics", name))
+		if err != nil || !exists {
 			return err
 		}
-		is.topic = node.Czxid
-		is.held, err = r.held(conn, name)
+		state.topic = node.Czxid
+		state.held, err = r.held(conn, name)
 		return err
 	})
-	return is, err
+	return state, err
 }
 
 // held says what keeps a controller from deleting a topic, or that it has begun:
@@ -79,7 +79,7 @@ func (r Registry) held(conn *zk.Conn, name string) (held, err error) {
 		return errors.New("the cluster has no controller now"), err
 	}
 	for _, work := range []string{"reassign_partitions", "preferred_replica_election"} {
-		if under, _, err := conn.Exists(r.Path("admin", work)); err != nil || under {
+		if inProgress, _, err := conn.Exists(r.Path("admin", work)); err != nil || inProgress {
 			return fmt.Errorf("%s is under way", r.Path("admin", work)), err
 		}
 	}
@@ -89,8 +89,8 @@ func (r Registry) held(conn *zk.Conn, name string) (held, err error) {
 // DeletionMark returns the path in ZooKeeper of a deletion that was asked for and that the brokers
 // may not have carried out; "" where there is none.
 func (r Registry) DeletionMark(ctx context.Context, name string) (string, error) {
-	is, err := r.removal(ctx, name)
-	if err != nil || !is.marked {
+	state, err := r.removal(ctx, name)
+	if err != nil || !state.marked {
 		return "", err
 	}
 	return r.mark(name), nil
@@ -103,7 +103,7 @@ func (r Registry) Delete(ctx context.Context, name string) error {
 	if err != nil || was.topic == 0 {
 		return err
 	}
-	err = r.Ask(ctx, func(conn *zk.Conn) error {
+	err = r.WithSession(ctx, func(conn *zk.Conn) error {
 		_, err := conn.Create(r.mark(name), nil, 0, zk.WorldACL(zk.PermAll))
 		if errors.Is(err, zk.ErrNodeExists) {
 			return nil
@@ -113,11 +113,11 @@ func (r Registry) Delete(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := r.unmarked(ctx, name); err != nil {
+	if err := r.waitUnmarked(ctx, name); err != nil {
 		return err
 	}
-	is, err := r.removal(ctx, name)
-	if err == nil && is.topic == was.topic {
+	state, err := r.removal(ctx, name)
+	if err == nil && state.topic == was.topic {
 		return &KeptError{name}
 	}
 	return err
@@ -126,19 +126,19 @@ func (r Registry) Delete(ctx context.Context, name string) error {
 // unmarked waits until a topic has no deletion mark: the controller removes it last of
 // all. One that it evidently does not heed is taken away, so that it does not delete
 // what is written to the topic from now on.
-func (r Registry) unmarked(ctx context.Context, name string) error {
+func (r Registry) waitUnmarked(ctx context.Context, name string) error {
 	var since time.Time // when nothing kept the controller from it first
 	return rollout.Wait(ctx, timeout.Of(ctx, removalTimeout), func(ctx context.Context) error {
-		is, err := r.removal(ctx, name)
+		state, err := r.removal(ctx, name)
 		switch {
-		case err != nil || !is.marked:
+		case err != nil || !state.marked:
 			return err
-		case is.held != nil:
+		case state.held != nil:
 			since = time.Time{}
-			return fmt.Errorf("topic %s is being deleted, and still there: %w", name, is.held)
+			return fmt.Errorf("topic %s is being deleted, and still there: %w", name, state.held)
 		case since.IsZero():
 			since = time.Now()
-		case time.Since(since) >= unheeded:
+		case time.Since(since) >= markIgnoredAfter:
 			return r.unmark(ctx, name)
 		}
 		return fmt.Errorf("topic %s is marked for deletion", name)
@@ -146,7 +146,7 @@ func (r Registry) unmarked(ctx context.Context, name string) error {
 }
 
 func (r Registry) unmark(ctx context.Context, name string) error {
-	err := r.Ask(ctx, func(conn *zk.Conn) error {
+	err := r.WithSession(ctx, func(conn *zk.Conn) error {
 		return conn.Delete(r.mark(name), -1)
 	})
 	if errors.Is(err, zk.ErrNoNode) { // the controller was there first

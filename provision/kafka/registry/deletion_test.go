@@ -30,7 +30,7 @@ func withClicks() *registrytest.Ensemble {
 
 // deletes has a controller delete marked topics, as with delete.topic.enable=true: the
 // leader goes, the files, the topic, the mark.
-func deletes(e *registrytest.Ensemble) {
+func simulateDeletion(e *registrytest.Ensemble) {
 	e.Created = func(path string) {
 		if path != markNode {
 			return
@@ -46,10 +46,10 @@ func deletes(e *registrytest.Ensemble) {
 	}
 }
 
-func TestATopicOfOldBrokersIsGoneOnceItIsDeleted(t *testing.T) {
+func TestDelete_WaitsUntilTopicIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := withClicks()
-		deletes(e)
+		simulateDeletion(e)
 		began := time.Now()
 		if err := registryOf(t, e, nil).Delete(t.Context(), "clicks"); err != nil {
 			t.Fatal(err)
@@ -60,7 +60,7 @@ func TestATopicOfOldBrokersIsGoneOnceItIsDeleted(t *testing.T) {
 	})
 }
 
-func TestATopicThatOldBrokersKeepIsSaidToBeThere(t *testing.T) {
+func TestDelete_FailsWhenDeletionIsDisabled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := withClicks()
 		err := registryOf(t, e, nil).Delete(t.Context(), "clicks")
@@ -74,41 +74,41 @@ func TestATopicThatOldBrokersKeepIsSaidToBeThere(t *testing.T) {
 	})
 }
 
-func TestATopicIsMadeWithoutTheMarkOfAnEarlierOne(t *testing.T) {
+func TestCreate_ClearsStaleDeletionMarker(t *testing.T) {
 	for name, c := range map[string]struct {
-		there   bool // the topic, which the tool finds
-		deletes bool
+		exists           bool // the topic, which the tool finds
+		simulateDeletion bool
 	}{
-		"brokers that delete none": {there: true},
+		"brokers that delete none": {exists: true},
 		"no topic, and a mark":     {},
-		"a deletion under way":     {there: true, deletes: true},
+		"a deletion under way":     {exists: true, simulateDeletion: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			e := withClicks()
-			if !c.there {
+			if !c.exists {
 				e.Remove(topicNode)
 			}
 			e.Put(markNode, "")
-			if c.deletes {
-				deletes(e)
+			if c.simulateDeletion {
+				simulateDeletion(e)
 				e.Created(markNode)
 			}
-			var marked, there bool
+			var marked, exists bool
 			r := registryOf(t, e, func([]string) string {
-				marked, there = e.Has(markNode), e.Has(topicNode)
+				marked, exists = e.Has(markNode), e.Has(topicNode)
 				return "Created topic"
 			})
 			if err := r.Create(t.Context(), kafka.Topic{Name: "clicks", Partitions: 1, ReplicationFactor: 1}); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
-			if want := c.there && !c.deletes; marked || there != want {
-				t.Errorf("%s: when it was made, there was a mark: %t, a topic: %t; want none, and %t", name, marked, there, want)
+			if want := c.exists && !c.simulateDeletion; marked || exists != want {
+				t.Errorf("%s: when it was made, there was a mark: %t, a topic: %t; want none, and %t", name, marked, exists, want)
 			}
 		})
 	}
 }
 
-func TestATopicThatIsMarkedForDeletionSaysSo(t *testing.T) {
+func TestDeletionMark(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := withClicks()
 		r := registryOf(t, e, nil)
@@ -124,7 +124,7 @@ func TestATopicThatIsMarkedForDeletionSaysSo(t *testing.T) {
 
 // A mark that a controller has begun to heed is its own: without it, a controller that
 // takes over would keep a topic of which half is gone.
-func TestAMarkStaysWhileADeletionWaitsForABroker(t *testing.T) {
+func TestDelete_KeepsMarkerWhileBrokerIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := withClicks()
 		e.Put(stateNode, `{"leader":-1,"isr":[0]}`)
@@ -137,7 +137,7 @@ func TestAMarkStaysWhileADeletionWaitsForABroker(t *testing.T) {
 
 // kafka-topics.sh takes the name of a topic that is there for a pattern, and would
 // change a-b for a.b too.
-func TestTheOldToolChangesOneTopic(t *testing.T) {
+func TestChange_EscapesTopicName(t *testing.T) {
 	var ran []string
 	r := registryOf(t, &registrytest.Ensemble{}, func(args []string) string { ran = args; return "" })
 	if err := r.Change(t.Context(), "a.b", kafka.TopicChange{Unset: []string{"retention.ms"}, Partitions: 2}); err != nil {

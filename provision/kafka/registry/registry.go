@@ -36,15 +36,15 @@ const (
 	registrySession = 10 * time.Second
 	// registryLimit bounds one question: members that serve answer within
 	// milliseconds, and the library would try to connect for ever.
-	registryLimit = 8 * time.Second
+	registryTimeout = 8 * time.Second
 )
 
 // ChangesTopics reports whether the ensemble, and a machine that has Kafka's tools, are known.
 func (r Registry) ChangesTopics() bool { return len(r.ZooKeeper) > 0 && r.Tool != nil }
 
 // Ask runs one question with a session of its own.
-func (r Registry) Ask(ctx context.Context, question func(*zk.Conn) error) error {
-	ctx, cancel := timeout.LimitTo(ctx, registryLimit, "no member of the ensemble answered within")
+func (r Registry) WithSession(ctx context.Context, op func(*zk.Conn) error) error {
+	ctx, cancel := timeout.LimitTo(ctx, registryTimeout, "no member of the ensemble answered within")
 	defer cancel()
 	conn, _, err := zk.Connect(r.ZooKeeper, registrySession, zk.WithLogger(silentLog{}), zk.WithLogInfo(false),
 		zk.WithDialer(func(network, address string, limit time.Duration) (net.Conn, error) {
@@ -56,13 +56,13 @@ func (r Registry) Ask(ctx context.Context, question func(*zk.Conn) error) error 
 		return fmt.Errorf("zookeeper %s: %w", strings.Join(r.ZooKeeper, ","), err)
 	}
 	defer conn.Close()
-	answered := make(chan error, 1)
-	go func() { answered <- question(conn) }()
+	done := make(chan error, 1)
+	go func() { done <- op(conn) }()
 	select {
-	case err = <-answered:
+	case err = <-done:
 	case <-ctx.Done():
 		conn.Close() // which ends the question: it writes to what its caller returns
-		<-answered
+		<-done
 		err = context.Cause(ctx)
 	}
 	if err != nil {

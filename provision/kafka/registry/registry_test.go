@@ -12,27 +12,27 @@ import (
 )
 
 // silentEnsemble accepts connections, and answers nothing.
-type silentEnsemble struct{}
+type unresponsiveEnsemble struct{}
 
-func (silentEnsemble) DialContext(context.Context, string, string) (net.Conn, error) {
+func (unresponsiveEnsemble) DialContext(context.Context, string, string) (net.Conn, error) {
 	ours, theirs := net.Pipe()
 	go func() { _, _ = io.Copy(io.Discard, ours) }()
 	return theirs, nil
 }
 
 // asking has a test ask an ensemble that does not answer.
-func asking(t *testing.T, test func(t *testing.T, r Registry)) {
+func withUnresponsiveEnsemble(t *testing.T, test func(t *testing.T, r Registry)) {
 	synctest.Test(t, func(t *testing.T) {
-		test(t, Registry{ZooKeeper: []string{"192.0.2.1:2181"}, Dialer: silentEnsemble{}})
+		test(t, Registry{ZooKeeper: []string{"192.0.2.1:2181"}, Dialer: unresponsiveEnsemble{}})
 		time.Sleep(time.Hour) // until the library has closed its connection
 	})
 }
 
 // A question that went on would write to what its caller has returned, and could take the error away.
-func TestAQuestionEndsBeforeItsAnswerIsGivenUp(t *testing.T) {
-	asking(t, func(t *testing.T, r Registry) {
+func TestWithSession_WaitsForOperationAfterTimeout(t *testing.T) {
+	withUnresponsiveEnsemble(t, func(t *testing.T, r Registry) {
 		ended := false
-		err := r.Ask(t.Context(), func(conn *zk.Conn) error {
+		err := r.WithSession(t.Context(), func(conn *zk.Conn) error {
 			_, _, err := conn.Get("/controller")
 			time.Sleep(time.Minute)
 			ended = true
@@ -45,8 +45,8 @@ func TestAQuestionEndsBeforeItsAnswerIsGivenUp(t *testing.T) {
 }
 
 // With -race, this finds a view that is written while it is returned.
-func TestASilentEnsembleGivesNoView(t *testing.T) {
-	asking(t, func(t *testing.T, r Registry) {
+func TestView_FailsOnUnresponsiveEnsemble(t *testing.T) {
+	withUnresponsiveEnsemble(t, func(t *testing.T, r Registry) {
 		if v, err := r.View(t.Context()); err == nil {
 			t.Errorf("got %+v, want an error", v)
 		}

@@ -20,7 +20,7 @@ import (
 // data structures in Zookeeper", Kafka's wiki). Brokers themselves know of each
 // other only once there is a topic.
 func (r Registry) View(ctx context.Context) (v cluster.View, err error) {
-	err = r.Ask(ctx, func(conn *zk.Conn) error {
+	err = r.WithSession(ctx, func(conn *zk.Conn) error {
 		v = cluster.View{Brokers: map[int32]string{}}
 		if v.Controller, err = r.controller(conn); err != nil {
 			return err
@@ -45,14 +45,14 @@ func (r Registry) View(ctx context.Context) (v cluster.View, err error) {
 
 // controller is the active controller's id, -1 where there is none.
 func (r Registry) controller(conn *zk.Conn) (int32, error) {
-	var answer struct {
+	var data struct {
 		Broker int32 `json:"brokerid"`
 	}
-	err := r.Read(conn, &answer, "controller")
+	err := r.Read(conn, &data, "controller")
 	if errors.Is(err, zk.ErrNoNode) {
 		return -1, nil
 	}
-	return answer.Broker, err
+	return data.Broker, err
 }
 
 // Brokers adds the registered brokers to a view.
@@ -66,18 +66,18 @@ func (r Registry) Brokers(conn *zk.Conn, v *cluster.View) error {
 		if err != nil {
 			return fmt.Errorf("%s holds %q, which is not a broker's id", r.Path("brokers", "ids"), name)
 		}
-		var answer struct {
+		var data struct {
 			Host string `json:"host"`
 			Port int    `json:"port"`
 			Rack string `json:"rack"`
 		}
-		switch err := r.Read(conn, &answer, "brokers", "ids", name); {
+		switch err := r.Read(conn, &data, "brokers", "ids", name); {
 		case errors.Is(err, zk.ErrNoNode): // it went meanwhile
 		case err != nil:
 			return err
 		default:
-			v.Brokers[int32(id)] = net.JoinHostPort(answer.Host, strconv.Itoa(answer.Port))
-			v.SetRack(int32(id), answer.Rack)
+			v.Brokers[int32(id)] = net.JoinHostPort(data.Host, strconv.Itoa(data.Port))
+			v.SetRack(int32(id), data.Rack)
 		}
 	}
 	return nil
@@ -123,19 +123,19 @@ func (r Registry) partitions(conn *zk.Conn, topic string, v *cluster.View) error
 
 // topicConfig are the settings made for a topic; an unknown topic has none.
 func (r Registry) topicConfig(conn *zk.Conn, topic string) (map[string]string, error) {
-	var answer struct {
+	var data struct {
 		Config map[string]string `json:"config"`
 	}
-	err := r.Read(conn, &answer, "config", "topics", topic)
+	err := r.Read(conn, &data, "config", "topics", topic)
 	if errors.Is(err, zk.ErrNoNode) {
 		return nil, nil
 	}
-	return answer.Config, err
+	return data.Config, err
 }
 
 // Describe is a topic as it is; where there is none the error is ErrNoTopic.
 func (r Registry) Describe(ctx context.Context, name string) (t kafka.Topic, err error) {
-	err = r.Ask(ctx, func(conn *zk.Conn) error {
+	err = r.WithSession(ctx, func(conn *zk.Conn) error {
 		var v cluster.View
 		t = kafka.Topic{Name: name}
 		if err := r.partitions(conn, name, &v); err != nil {
@@ -176,7 +176,7 @@ func (r Registry) Elect(ctx context.Context, partitions map[string][]int32) erro
 	if err != nil {
 		return err
 	}
-	return r.Ask(ctx, func(conn *zk.Conn) error {
+	return r.WithSession(ctx, func(conn *zk.Conn) error {
 		_, err := conn.Create(r.Path("admin", "preferred_replica_election"), order, 0, zk.WorldACL(zk.PermAll))
 		if errors.Is(err, zk.ErrNodeExists) {
 			return nil

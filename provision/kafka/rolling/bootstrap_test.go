@@ -22,13 +22,13 @@ func bootstrapOf(t *testing.T, version string) string {
 	return "bootstrap\t/var/lib/weir/kafka\t" + base64.StdEncoding.EncodeToString(file) + "\n"
 }
 
-func TestANodeThatJoinsIsFormattedWithTheLevelsInForce(t *testing.T) {
+func TestPrepare_FormatsJoiningNodeWithFinalizedLevels(t *testing.T) {
 	for version, want := range map[string]string{
 		"3.9.2": "--no-initial-controllers --feature=metadata.version=21",
 		"4.3.2": "--no-initial-controllers --feature=eligible.leader.replicas.version=0 --feature=group.version=0 --feature=metadata.version=21 --feature=share.version=0",
 	} {
-		r, machines := preparing(t, holdsMetadata, holdsMetadata, holdsNothing)
-		r.Admin = kafkatest.Levelled(t, version, 21, nil)
+		r, machines := newFakeRoll(t, holdsMetadata, holdsMetadata, holdsNothing)
+		r.Admin = kafkatest.WithMetadataVersion(t, version, 21, nil)
 		if err := r.Prepare(t.Context(), []string{"m3"}); err != nil {
 			t.Fatal(err)
 		}
@@ -38,10 +38,10 @@ func TestANodeThatJoinsIsFormattedWithTheLevelsInForce(t *testing.T) {
 	}
 }
 
-func TestNodesThatJoinedWithALaterKafkaCanGoBack(t *testing.T) {
+func TestPrepare_ReplacesBootstrapMetadataOnDowngrade(t *testing.T) {
 	for _, c := range []struct {
 		name, was, to string
-		answers       bool
+		reachable     bool
 		replaced      []string
 		refused       string
 	}{
@@ -53,10 +53,10 @@ func TestNodesThatJoinedWithALaterKafkaCanGoBack(t *testing.T) {
 		{"no broker answers", "4.4.0", "3.9.2", false, nil, "machine m3 was formatted with metadata.version 33, which Kafka 3.9.2 does not know"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r, machines := preparing(t, holdsMetadata, holdsMetadata, holdsMetadata+bootstrapOf(t, c.was))
-			r.Admin = kafkatest.Silent(t, c.to)
-			if c.answers {
-				r.Admin = kafkatest.Levelled(t, c.to, 21, nil)
+			r, machines := newFakeRoll(t, holdsMetadata, holdsMetadata, holdsMetadata+bootstrapOf(t, c.was))
+			r.Admin = kafkatest.RefusingAdmin(t, c.to)
+			if c.reachable {
+				r.Admin = kafkatest.WithMetadataVersion(t, c.to, 21, nil)
 			}
 			for _, m := range machines {
 				m.On(remotetest.Step("replace the bootstrap metadata"), remotetest.Stdout(""))

@@ -18,7 +18,7 @@ import (
 // the Roll are controllers here.
 type Controllers struct {
 	Roll
-	back Restarts
+	restarts Restarts
 }
 
 // Restarts has the time of the first question after the restart of each machine's controller. The
@@ -26,12 +26,12 @@ type Controllers struct {
 type Restarts map[string]time.Time
 
 // HeardWithin returns the greatest age of a fetch by the machine's controller that counts.
-func (r Restarts) HeardWithin(machine string) time.Duration {
+func (r Restarts) MaxFetchAge(machine string) time.Duration {
 	now := time.Now()
-	if _, asked := r[machine]; !asked {
+	if _, seen := r[machine]; !seen {
 		r[machine] = now
 	}
-	return min(returned, now.Sub(r[machine]))
+	return min(maxRejoinLag, now.Sub(r[machine]))
 }
 
 // NewControllers returns the gates of these controllers.
@@ -40,7 +40,7 @@ func NewControllers(r Roll) Controllers { return Controllers{r, Restarts{}} }
 // Guard lists what is asked of the controllers when some of them change, and what is done.
 func (c Controllers) Guard() fleet.Guard {
 	return fleet.Guard{
-		Order: c.Order, Mend: c.Mend, Before: c.Before, Release: c.Release, Admit: c.Admit, Prepare: c.Prepare, Healthy: c.Healthy,
+		Order: c.Order, Mend: c.RepairQuorum, Before: c.CanStop, Release: c.Release, Admit: c.Admit, Prepare: c.Prepare, Healthy: c.Healthy,
 		Conditions: rollout.Conditions{
 			Before:  "a majority of the controllers follows without it",
 			After:   "it votes, and follows the controllers' leader",
@@ -74,7 +74,7 @@ func (c Controllers) arrange(v cluster.View, pending []string) []rollout.Turn {
 }
 
 // Mend takes the votes of lost controllers that leave.
-func (c Controllers) Mend(ctx context.Context) error {
+func (c Controllers) RepairQuorum(ctx context.Context) error {
 	v, err := c.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (c Controllers) Mend(ctx context.Context) error {
 }
 
 // Before looks whether a majority goes on without the machine's controller.
-func (c Controllers) Before(ctx context.Context, machine string) error {
+func (c Controllers) CanStop(ctx context.Context, machine string) error {
 	v, err := c.Admin.View(ctx)
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func (c Controllers) Before(ctx context.Context, machine string) error {
 
 // Release takes the vote of a controller that leaves.
 func (c Controllers) Release(ctx context.Context, machine string) error {
-	delete(c.back, machine)
+	delete(c.restarts, machine)
 	if c.Declares(machine) {
 		return nil
 	}
@@ -111,12 +111,12 @@ func (c Controllers) Release(ctx context.Context, machine string) error {
 
 // Admit returns nil once the machine's controller votes and follows. It gives it its vote, where it has none.
 func (c Controllers) Admit(ctx context.Context, machine string) error {
-	heard := c.back.HeardWithin(machine)
+	maxAge := c.restarts.MaxFetchAge(machine)
 	v, err := c.Admin.View(ctx)
 	if err != nil || !c.Declares(machine) {
 		return err
 	}
-	return c.GiveVote(ctx, v, machine, heard)
+	return c.EnsureVoter(ctx, v, machine, maxAge)
 }
 
 // Healthy holds once the declared controllers vote, and no others do.

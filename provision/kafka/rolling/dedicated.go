@@ -40,7 +40,7 @@ func NewDedicated(s kafka.Spec, r Roll, leaving map[string]Leaver) Dedicated {
 			quorum.Disks[machine] = storage.ControllerDisk(s, r.Disks[machine].Machine)
 		}
 	}
-	r.Controllers, r.Formats, r.naming = quorum.Brokers, nil, quorum.Formats
+	r.Controllers, r.Formats, r.controllerFormats = quorum.Brokers, nil, quorum.Formats
 	formats := map[string]storage.Format{}
 	for _, b := range s.Brokers {
 		if s.Release.Digest != "" {
@@ -56,7 +56,7 @@ func (s Dedicated) Guard() fleet.Guard {
 	g := b
 	g.MayStart, g.Order, g.Prepare, g.Joined, g.Healthy = s.MayStart, s.Order, s.Prepare, s.Joined, s.Healthy
 	g.Mend = func(ctx context.Context) error { return errors.Join(b.Mend(ctx), c.Mend(ctx)) }
-	g.Before, g.Release = s.Before, s.Release
+	g.Before, g.Release = s.CanStop, s.Release
 	// A controller that a broker needs is back before it.
 	g.After = func(ctx context.Context, machine string) error {
 		if s.Quorum.has(machine) {
@@ -64,7 +64,7 @@ func (s Dedicated) Guard() fleet.Guard {
 				return err
 			}
 		}
-		if _, serves := s.ID(machine); !serves {
+		if _, hasBroker := s.ID(machine); !hasBroker {
 			return nil
 		}
 		return b.After(ctx, machine)
@@ -85,10 +85,10 @@ func (s Dedicated) Order(ctx context.Context, pending []string) ([]rollout.Turn,
 	if err != nil {
 		return nil, err
 	}
-	serves := func(machine string) bool { _, has := s.ID(machine); return has }
-	alone := slices.DeleteFunc(slices.Clone(pending), serves)
-	turns := s.Quorum.arrange(v, alone)
-	if len(alone) == len(pending) {
+	hasBroker := func(machine string) bool { _, has := s.ID(machine); return has }
+	controllerOnly := slices.DeleteFunc(slices.Clone(pending), hasBroker)
+	turns := s.Quorum.arrange(v, controllerOnly)
+	if len(controllerOnly) == len(pending) {
 		return turns, nil
 	}
 	brokers, err := s.Admin.View(ctx)
@@ -101,39 +101,39 @@ func (s Dedicated) Order(ctx context.Context, pending []string) ([]rollout.Turn,
 			brokers.Controller = broker
 		}
 	}
-	more, err := s.OrderBy(brokers, slices.DeleteFunc(slices.Clone(pending), func(m string) bool { return !serves(m) }), "its controller leads", nil)
+	more, err := s.OrderBy(brokers, slices.DeleteFunc(slices.Clone(pending), func(m string) bool { return !hasBroker(m) }), "its controller leads", nil)
 	return append(turns, more...), err
 }
 
 // Before looks whether the servers of a machine may stop: a broker, a controller, or both.
-func (s Dedicated) Before(ctx context.Context, machine string) error {
-	if _, serves := s.ID(machine); serves {
-		if err := s.Roll.Before(ctx, machine); err != nil {
+func (s Dedicated) CanStop(ctx context.Context, machine string) error {
+	if _, hasBroker := s.ID(machine); hasBroker {
+		if err := s.Roll.CanStop(ctx, machine); err != nil {
 			return err
 		}
 	} else if v, err := s.Admin.View(ctx); err != nil {
 		return err
-	} else if err := s.Quorum.mayList(ctx, v, machine); err != nil {
+	} else if err := s.Quorum.checkStaticAllowed(ctx, v, machine); err != nil {
 		return err
-	} else if _, err := s.mayMove(ctx, v); err != nil {
+	} else if _, err := s.checkConversion(ctx, v); err != nil {
 		return err
 	}
 	if !s.Quorum.has(machine) {
 		return nil
 	}
 	if !s.Quorum.Declares(machine) {
-		if err := s.mayLose(ctx); err != nil {
+		if err := s.canRemoveController(ctx); err != nil {
 			return err
 		}
 	}
-	return s.Quorum.Before(ctx, machine)
+	return s.Quorum.CanStop(ctx, machine)
 }
 
 // Release has the cluster do without the servers of a machine.
 func (s Dedicated) Release(ctx context.Context, machine string) error {
 	v, err := s.Admin.View(ctx)
 	if err == nil {
-		err = s.moveList(ctx, v)
+		err = s.convertQuorum(ctx, v)
 	}
 	if err == nil && s.Quorum.has(machine) {
 		err = s.Quorum.Release(ctx, machine)
@@ -150,7 +150,7 @@ func (s Dedicated) Joined(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.Quorum.GiveVotes(ctx, v); err != nil {
+	if err := s.Quorum.EnsureVoters(ctx, v); err != nil {
 		return err
 	}
 	return s.Roll.Joined(ctx)
@@ -165,17 +165,17 @@ func (s Dedicated) Healthy(ctx context.Context) error {
 }
 
 // serving returns the starts of machines with a broker.
-func (s Dedicated) serving(starts []rollout.Start) []rollout.Start {
+func (s Dedicated) brokerStarts(starts []rollout.Start) []rollout.Start {
 	return slices.DeleteFunc(slices.Clone(starts), func(start rollout.Start) bool { return !s.Declares(start.Machine) })
 }
 
 // MayStart says why servers must not be started with what their machines hold.
 func (s Dedicated) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
-	all, brokers, controllers, err := s.held(ctx, starts...)
+	all, brokers, controllers, err := s.inspectStorage(ctx, starts...)
 	if err != nil || !all.Begun {
 		return nil, err
 	}
-	if err := s.mayForget(ctx, slices.Concat(brokers, controllers), starts); err != nil {
+	if err := s.checkStaticRemoval(ctx, slices.Concat(brokers, controllers), starts); err != nil {
 		return nil, err
 	}
 	if slices.ContainsFunc(controllers, func(d storage.MetadataDir) bool { return d.Restored }) {
@@ -190,18 +190,18 @@ func (s Dedicated) MayStart(ctx context.Context, starts []rollout.Start) (later 
 			}
 		}
 	}
-	if len(s.serving(starts)) == 0 {
+	if len(s.brokerStarts(starts)) == 0 {
 		return nil, nil
 	}
 	if err := s.mayUpgrade(ctx); err != nil {
 		return nil, err
 	}
-	return s.mayReturn(ctx, s.serving(starts), storage.Unformatted(brokers), majority)
+	return s.mayReturn(ctx, s.brokerStarts(starts), storage.Unformatted(brokers), majority)
 }
 
 // stoppedBrokers returns the machines among starts whose broker is not running.
 func (s Dedicated) stoppedBrokers(starts []rollout.Start) (machines []string) {
-	for _, start := range s.serving(starts) {
+	for _, start := range s.brokerStarts(starts) {
 		if !start.Runs {
 			machines = append(machines, start.Machine)
 		}
@@ -210,7 +210,7 @@ func (s Dedicated) stoppedBrokers(starts []rollout.Start) (machines []string) {
 }
 
 // held judges what the machines hold.
-func (s Dedicated) held(ctx context.Context, starts ...rollout.Start) (f storage.Formation, brokers, controllers []storage.MetadataDir, err error) {
+func (s Dedicated) inspectStorage(ctx context.Context, starts ...rollout.Start) (f storage.Formation, brokers, controllers []storage.MetadataDir, err error) {
 	if controllers, err = s.Quorum.nodes().Dirs(ctx, starts...); err != nil {
 		return f, nil, nil, &rollout.UnansweredError{Err: err}
 	}
@@ -229,7 +229,7 @@ func (s Dedicated) held(ctx context.Context, starts ...rollout.Start) (f storage
 // Prepare formats empty directories: those of controllers first, as a new cluster has its id
 // from them.
 func (s Dedicated) Prepare(ctx context.Context, machines []string) error {
-	f, brokers, controllers, err := s.held(ctx)
+	f, brokers, controllers, err := s.inspectStorage(ctx)
 	if err != nil {
 		return err
 	}
@@ -249,14 +249,14 @@ func (s Dedicated) Prepare(ctx context.Context, machines []string) error {
 			return err
 		}
 	}
-	bare := of(storage.Unformatted(brokers))
-	if len(bare) == 0 {
+	unformatted := of(storage.Unformatted(brokers))
+	if len(unformatted) == 0 {
 		return nil
 	}
-	if f, _, _, err = s.held(ctx); err != nil {
+	if f, _, _, err = s.inspectStorage(ctx); err != nil {
 		return err
 	}
-	return nodes.Format(ctx, bare, f.Cluster, options...)
+	return nodes.Format(ctx, unformatted, f.Cluster, options...)
 }
 
 // KnownControllers is the least number of controllers in a running broker's list, as one may be away.
@@ -265,7 +265,7 @@ const KnownControllers = 2
 // mayLose refuses to let a controller go while some broker would look for the others in vain. A
 // broker that misses the leader asks the controllers that its file named when it started, and no
 // others (KafkaRaftClient.pollFollowerAsObserver).
-func (s Dedicated) mayLose(ctx context.Context) error {
+func (s Dedicated) canRemoveController(ctx context.Context) error {
 	declared := s.Machines()
 	for _, id := range slices.Sorted(maps.Keys(declared)) {
 		is, err := s.Admin.Settings(ctx, id, kafka.BootstrapControllersKey)

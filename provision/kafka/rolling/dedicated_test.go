@@ -15,17 +15,17 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestTheControllersLeaderIsTheLast(t *testing.T) {
+func TestControllers_LeaderRestartsLast(t *testing.T) {
 	gates := NewControllers(Roll{Brokers: map[string]int32{"m1": 1, "m2": 2, "m3": 3}, Leaving: map[string]Leaver{"m4": {ID: 4}}})
 	for _, c := range []struct {
 		name string
 		view cluster.View
 		want string
 	}{
-		{"all follow", kafkatest.Led(nil, 2, 1, 3), "m1 m3 m2"},
-		{"one does not follow", kafkatest.Led(map[int32]time.Duration{3: -1}, 2, 1, 3), "m3 m1 m2"},
-		{"one leaves", kafkatest.Led(nil, 1, 2, 3, 4), "m4 m2 m3 m1"},
-		{"the leader leaves", kafkatest.Led(nil, 4, 1, 2, 3), "m1 m2 m3 m4"},
+		{"all follow", kafkatest.QuorumView(nil, 2, 1, 3), "m1 m3 m2"},
+		{"one does not follow", kafkatest.QuorumView(map[int32]time.Duration{3: -1}, 2, 1, 3), "m3 m1 m2"},
+		{"one leaves", kafkatest.QuorumView(nil, 1, 2, 3, 4), "m4 m2 m3 m1"},
+		{"the leader leaves", kafkatest.QuorumView(nil, 4, 1, 2, 3), "m1 m2 m3 m4"},
 	} {
 		pending := []string{"m1", "m2", "m3"}
 		if len(c.view.Quorum.Voters) > 3 {
@@ -42,11 +42,11 @@ func TestTheControllersLeaderIsTheLast(t *testing.T) {
 }
 
 // holdingOf is a machine's answer of a directory that belongs to a cluster.
-func holdingOf(dir, cluster string, id int32, more string) string {
+func formattedOutput(dir, cluster string, id int32, more string) string {
 	return fmt.Sprintf("formatted\t%s\t%s\t%d\tKf4SX7j9T7GjiYcytOI2sA\n%s", dir, cluster, id, more)
 }
 
-func TestControllersAreFormattedBeforeTheirBrokers(t *testing.T) {
+func TestDedicated_PrepareFormatsControllersFirst(t *testing.T) {
 	const cluster, another = "IXGgHbwnR6K2_FnNpOhgJA", "AXGgHbwnR6K2_FnNpOhgJA"
 	const records = "records\t/var/lib/weir/kafka\ninstalled\n"
 	s := kafkatest.Dedicated().WithDefaults()
@@ -59,27 +59,27 @@ func TestControllersAreFormattedBeforeTheirBrokers(t *testing.T) {
 		refused              string
 	}{
 		{"a cluster that is there, with a new controller",
-			map[string]string{"m1": holdingOf(own, cluster, 3001, records), "m4": holdingOf(own, cluster, 3002, records)},
-			map[string]string{"m1": holdingOf(dir, cluster, 0, records), "m2": holdingOf(dir, cluster, 1, records), "m3": holdingOf(dir, cluster, 7, records)},
+			map[string]string{"m1": formattedOutput(own, cluster, 3001, records), "m4": formattedOutput(own, cluster, 3002, records)},
+			map[string]string{"m1": formattedOutput(dir, cluster, 0, records), "m2": formattedOutput(dir, cluster, 1, records), "m3": formattedOutput(dir, cluster, 7, records)},
 			"m5 --no-initial-controllers", ""},
 		{"a cluster that is there, with a new broker",
-			map[string]string{"m1": holdingOf(own, cluster, 3001, records), "m4": holdingOf(own, cluster, 3002, records), "m5": holdingOf(own, cluster, 3003, records)},
-			map[string]string{"m1": holdingOf(dir, cluster, 0, records), "m2": holdingOf(dir, cluster, 1, records)},
+			map[string]string{"m1": formattedOutput(own, cluster, 3001, records), "m4": formattedOutput(own, cluster, 3002, records), "m5": formattedOutput(own, cluster, 3003, records)},
+			map[string]string{"m1": formattedOutput(dir, cluster, 0, records), "m2": formattedOutput(dir, cluster, 1, records)},
 			"m3", ""},
 		{"all controllers have lost the metadata",
 			map[string]string{"m1": "installed\n", "m4": "installed\n", "m5": "installed\n"},
-			map[string]string{"m1": holdingOf(dir, cluster, 0, records)},
+			map[string]string{"m1": formattedOutput(dir, cluster, 0, records)},
 			"", "no controller has the cluster's metadata, but brokers have a copy"},
 		{"all controllers are new, and the brokers are not", nil,
-			map[string]string{"m1": holdingOf(dir, cluster, 0, records)},
+			map[string]string{"m1": formattedOutput(dir, cluster, 0, records)},
 			"", "bin/ops quorum recover --lost m1 --lost m2 --lost m3 --lost m4 --lost m5 --dry-run"},
 		{"a broker has another cluster's data",
-			map[string]string{"m1": holdingOf(own, cluster, 3001, records), "m4": holdingOf(own, cluster, 3002, records), "m5": holdingOf(own, cluster, 3003, records)},
-			map[string]string{"m2": holdingOf(dir, another, 1, records)},
+			map[string]string{"m1": formattedOutput(own, cluster, 3001, records), "m4": formattedOutput(own, cluster, 3002, records), "m5": formattedOutput(own, cluster, 3003, records)},
+			map[string]string{"m2": formattedOutput(dir, another, 1, records)},
 			"", "m2: its broker has data of cluster " + another},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			roll := Roll{Admin: kafkatest.Silent(t, kafka.DefaultVersion), Brokers: map[string]int32{}, Disks: map[string]storage.Disk{},
+			roll := Roll{Admin: kafkatest.RefusingAdmin(t, kafka.DefaultVersion), Brokers: map[string]int32{}, Disks: map[string]storage.Disk{},
 				Formatting: storage.Formatting{Random: bytes.NewReader(bytes.Repeat([]byte{7}, 16))}}
 			machines := map[string]*remotetest.Runner{}
 			for _, name := range []string{"m1", "m2", "m3", "m4", "m5"} {
@@ -110,16 +110,16 @@ func TestControllersAreFormattedBeforeTheirBrokers(t *testing.T) {
 	}
 }
 
-func TestAControllerThatRestartedHasAskedSince(t *testing.T) {
+func TestRestarts_MaxFetchAge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		back := Restarts{}
-		for _, want := range []time.Duration{0, 300 * time.Millisecond, 600 * time.Millisecond, returned, returned} {
-			if got := back.HeardWithin("m1"); got != want {
+		for _, want := range []time.Duration{0, 300 * time.Millisecond, 600 * time.Millisecond, maxRejoinLag, maxRejoinLag} {
+			if got := back.MaxFetchAge("m1"); got != want {
 				t.Errorf("the leader may have heard from it %v ago, want %v", got, want)
 			}
 			time.Sleep(300 * time.Millisecond)
 		}
-		if got := back.HeardWithin("m2"); got != 0 {
+		if got := back.MaxFetchAge("m2"); got != 0 {
 			t.Errorf("another machine's: %v, want none", got)
 		}
 	})

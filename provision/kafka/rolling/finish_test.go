@@ -14,26 +14,26 @@ import (
 
 // A replica that comes in sync while a roll ends is not passed over, whenever that is: broker 1
 // is to lead the partition, and joins after so many looks at the cluster.
-func TestARollEndsWithItsPreferredLeadersHoweverLateTheyJoin(t *testing.T) {
-	for looks := range 12 {
-		t.Run(fmt.Sprint(looks), func(t *testing.T) {
+func TestFinish_ElectsPreferredLeaderThatRejoinsLate(t *testing.T) {
+	for polls := range 12 {
+		t.Run(fmt.Sprint(polls), func(t *testing.T) {
 			one, two := sarama.NewMockBroker(t, 1), sarama.NewMockBroker(t, 2)
 			defer one.Close()
 			defer two.Close()
 			seen := func(isr ...int32) *sarama.MetadataResponse {
-				answer := &sarama.MetadataResponse{Version: 7, ControllerID: 1}
-				answer.AddBroker(one.Addr(), 1)
-				answer.AddBroker(two.Addr(), 2)
-				answer.AddTopicPartition("t", 0, 2, []int32{1, 2}, isr, nil, sarama.ErrNoError)
-				return answer
+				resp := &sarama.MetadataResponse{Version: 7, ControllerID: 1}
+				resp.AddBroker(one.Addr(), 1)
+				resp.AddBroker(two.Addr(), 2)
+				resp.AddTopicPartition("t", 0, 2, []int32{1, 2}, isr, nil, sarama.ErrNoError)
+				return resp
 			}
-			answers := slices.Repeat([]any{seen(2)}, looks)
-			answers = append(answers, seen(1, 2))
+			responses := slices.Repeat([]any{seen(2)}, polls)
+			responses = append(responses, seen(1, 2))
 			all := map[string]sarama.MockResponse{
 				"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
 					{ApiKey: 3, MaxVersion: 7}, {ApiKey: 32, MaxVersion: 2}, {ApiKey: 43, MaxVersion: 2},
 				}),
-				"MetadataRequest": sarama.NewMockSequence(answers...),
+				"MetadataRequest": sarama.NewMockSequence(responses...),
 				"DescribeConfigsRequest": sarama.NewMockSequence(&sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{
 					{Type: sarama.TopicResource, Name: "t", Configs: []*sarama.ConfigEntry{{Name: kafka.MinISRKey, Value: "1"}}},
 				}}),
@@ -51,7 +51,7 @@ func TestARollEndsWithItsPreferredLeadersHoweverLateTheyJoin(t *testing.T) {
 			defer admin.Close()
 			roll := Roll{Admin: admin, Brokers: map[string]int32{"a": 1, "b": 2}}
 			for err = roll.Finish(t.Context()); err != nil; err = roll.Finish(t.Context()) {
-				if looks--; looks < 0 { // each try looks at least once
+				if polls--; polls < 0 { // each try looks at least once
 					t.Fatal(err)
 				}
 			}

@@ -24,22 +24,22 @@ const (
 
 // preparing is the roll of a cluster of three whose machines hold what is given, and the
 // machines by name.
-func preparing(t *testing.T, holds ...string) (Roll, map[string]*remotetest.Runner) {
+func newFakeRoll(t *testing.T, holds ...string) (Roll, map[string]*remotetest.Runner) {
 	t.Helper()
 	spec := kafkatest.Combined("4.4.0").WithDefaults()
-	r := Roll{Admin: kafkatest.Silent(t, kafka.DefaultVersion), Brokers: map[string]int32{}, Disks: map[string]storage.Disk{},
+	r := Roll{Admin: kafkatest.RefusingAdmin(t, kafka.DefaultVersion), Brokers: map[string]int32{}, Disks: map[string]storage.Disk{},
 		Formatting: storage.Formatting{Formats: storage.Formats(spec), Random: bytes.NewReader(bytes.Repeat([]byte{7}, 16))}}
 	machines := map[string]*remotetest.Runner{}
 	for i, b := range spec.Brokers {
-		said := holds[i]
-		if strings.Contains(said, "%d") {
-			said = fmt.Sprintf(said, b.ID)
+		output := holds[i]
+		if strings.Contains(output, "%d") {
+			output = fmt.Sprintf(output, b.ID)
 		}
 		m := remotetest.New(b.Machine)
-		m.On(remotetest.Step("look for the cluster's metadata"), remotetest.Stdout(said))
+		m.On(remotetest.Step("look for the cluster's metadata"), remotetest.Stdout(output))
 		m.On(remotetest.Step("format the broker's directory"), remotetest.Stdout(""))
 		used := "0"
-		if strings.Contains(said, "records") {
+		if strings.Contains(output, "records") {
 			used = "1700000000"
 		}
 		m.On(remotetest.Step("look for the broker's data"), remotetest.Stdout(used+"\n0\n0\n"))
@@ -62,7 +62,7 @@ func formats(machines map[string]*remotetest.Runner) map[string]string {
 	return all
 }
 
-func TestOnlyEmptyDirectoriesAreFormatted(t *testing.T) {
+func TestPrepare_FormatsOnlyEmptyDirectories(t *testing.T) {
 	all := []string{"m1", "m2", "m3"}
 	for _, c := range []struct {
 		name      string
@@ -75,21 +75,21 @@ func TestOnlyEmptyDirectoriesAreFormatted(t *testing.T) {
 		{"one new machine", []string{holdsMetadata, holdsMetadata, holdsNothing}, []string{"m3"}, "IXGgHbwnR6K2_FnNpOhgJA --no-initial-controllers"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r, machines := preparing(t, c.holds...)
+			r, machines := newFakeRoll(t, c.holds...)
 			var mu sync.Mutex
-			var told []string
+			var reported []string
 			r.Formatted = func(machine, _, _ string) {
 				mu.Lock()
 				defer mu.Unlock()
-				told = append(told, machine)
+				reported = append(reported, machine)
 			}
 			if err := r.Prepare(t.Context(), all); err != nil {
 				t.Fatal(err)
 			}
 			got := formats(machines)
-			slices.Sort(told)
-			if names := slices.Sorted(maps.Keys(got)); !slices.Equal(names, c.formatted) || !slices.Equal(told, c.formatted) {
-				t.Errorf("formatted %v, told of %v, want %v", names, told, c.formatted)
+			slices.Sort(reported)
+			if names := slices.Sorted(maps.Keys(got)); !slices.Equal(names, c.formatted) || !slices.Equal(reported, c.formatted) {
+				t.Errorf("formatted %v, told of %v, want %v", names, reported, c.formatted)
 			}
 			for name, text := range got {
 				if !strings.Contains(text, c.with) {
@@ -100,16 +100,16 @@ func TestOnlyEmptyDirectoriesAreFormatted(t *testing.T) {
 	}
 }
 
-func TestNothingIsFormattedWhereAMachineIsRefused(t *testing.T) {
-	r, machines := preparing(t, holdsNothing, "strange\t/var/lib/weir/kafka\tthesis.txt \n", holdsNothing)
+func TestPrepare_FormatsNothingIfAnyMachineIsRejected(t *testing.T) {
+	r, machines := newFakeRoll(t, holdsNothing, "strange\t/var/lib/weir/kafka\tthesis.txt \n", holdsNothing)
 	err := r.Prepare(t.Context(), []string{"m1", "m2", "m3"})
 	if err == nil || !strings.Contains(err.Error(), "m2") || len(formats(machines)) > 0 {
 		t.Errorf("got %v, and %v was formatted; want that m2 is refused, and nothing", err, slices.Collect(maps.Keys(formats(machines))))
 	}
 }
 
-func TestTheScriptThatFormats(t *testing.T) {
-	r, machines := preparing(t, holdsNothing, holdsNothing, holdsNothing)
+func TestPrepare_FormatScriptMatchesGolden(t *testing.T) {
+	r, machines := newFakeRoll(t, holdsNothing, holdsNothing, holdsNothing)
 	if err := r.Prepare(t.Context(), []string{"m2"}); err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +117,7 @@ func TestTheScriptThatFormats(t *testing.T) {
 }
 
 // No broker answers here: what may start follows from the machines alone.
-func TestBrokersThatHaveTheMetadataStartFirst(t *testing.T) {
+func TestMayStart_BrokersWithMetadataStartFirst(t *testing.T) {
 	starts := []rollout.Start{{Machine: "m1"}, {Machine: "m2"}, {Machine: "m3"}}
 	for _, c := range []struct {
 		name    string
@@ -131,7 +131,7 @@ func TestBrokersThatHaveTheMetadataStartFirst(t *testing.T) {
 		{"all have lost their disks", []string{"installed\n", "installed\n", "installed\n"}, nil, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r, machines := preparing(t, c.holds...)
+			r, machines := newFakeRoll(t, c.holds...)
 			later, err := r.MayStart(t.Context(), starts)
 			if !slices.Equal(later, c.later) || (err != nil) != c.refused {
 				t.Errorf("got %v later, %v; want %v, refused %t", later, err, c.later, c.refused)

@@ -23,7 +23,7 @@ import (
 func (r Roll) Guard() fleet.Guard {
 	g := fleet.Guard{
 		MayLeave: r.MayLeave, MayStart: r.MayStart, BeforeFirst: r.HoldMinISR,
-		Order: r.Order, Mend: r.Mend, Before: r.Before, Release: r.Release, After: r.After, Admit: r.Admit,
+		Order: r.Order, Mend: r.RepairQuorum, Before: r.CanStop, Release: r.Release, After: r.CheckRejoined, Admit: r.Admit,
 		Prepare: r.Prepare, Joined: r.Joined, Healthy: r.Healthy,
 		Conditions: rollout.Conditions{
 			Before:  "every partition has all replicas in sync",
@@ -31,8 +31,8 @@ func (r Roll) Guard() fleet.Guard {
 			Healthy: "the declared brokers and no other are registered, and every partition has all replicas in sync",
 		},
 	}
-	if r.spares {
-		g.MayStart, g.Healthy = r.mayStartSparing, r.finishSparing
+	if r.partial {
+		g.MayStart, g.Healthy = r.mayStartPartial, r.finishPartial
 	}
 	return g
 }
@@ -67,13 +67,13 @@ func (r Roll) HoldMinISR(ctx context.Context) error {
 
 // Mend gives controllers the votes that they lost with their disks, also those that were down when the change began, and
 // takes the votes of lost ones that leave: they count for the majority, without which no broker may stop.
-func (r Roll) Mend(ctx context.Context) error {
-	v, err := r.viewLed(ctx)
+func (r Roll) RepairQuorum(ctx context.Context) error {
+	v, err := r.viewAndElect(ctx)
 	if err != nil {
 		return err
 	}
 	if r.combined() && len(v.CheckQuorum(r.voters())) > 0 {
-		_ = r.GiveVotes(ctx, v) // Before judges who cannot have one yet
+		_ = r.EnsureVoters(ctx, v) // Before judges who cannot have one yet
 	}
 	return r.RemoveLost(ctx, v)
 }
@@ -81,38 +81,38 @@ func (r Roll) Mend(ctx context.Context) error {
 // Before looks whether the broker of a machine may stop. One that is not registered may at any time: the change may be
 // its cure. Where no broker answers at all, none can be endangered either, but that is not for one machine to decide: the
 // error stands.
-func (r Roll) Before(ctx context.Context, machine string) error {
+func (r Roll) CanStop(ctx context.Context, machine string) error {
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return err
 	}
 	id, _ := r.ID(machine)
-	seen, silent := r.Admin.ExcludeSilent(ctx, v, id)
-	warn, err := r.judge(seen, machine)
+	seen, unreachable := r.Admin.ExcludeUnreachable(ctx, v, id)
+	warn, err := r.evaluateStop(seen, machine)
 	if err != nil {
-		return errors.Join(silent, r.losses().Explain(ctx, seen, err))
+		return errors.Join(unreachable, r.losses().Explain(ctx, seen, err))
 	}
 	if len(warn) > 0 && r.Warn != nil {
 		r.Warn(machine, warn)
 	}
-	if err := r.mayList(ctx, v, machine); err != nil {
+	if err := r.checkStaticAllowed(ctx, v, machine); err != nil {
 		return err
 	}
-	if _, err := r.mayMove(ctx, v); err != nil || !r.Declares(machine) {
+	if _, err := r.checkConversion(ctx, v); err != nil || !r.Declares(machine) {
 		return err
 	}
 	return r.losses().MayRestart(ctx, machine)
 }
 
 // judge is Before on a given view.
-func (r Roll) judge(v cluster.View, machine string) (warn health.Findings, err error) {
+func (r Roll) evaluateStop(v cluster.View, machine string) (warn health.Findings, err error) {
 	v = v.IgnoreStalled(r.stalled)
 	id, ok := r.ID(machine)
 	if !ok {
 		return nil, errNoBroker(machine)
 	}
 	if l := r.Leaving[machine]; !r.Declares(machine) && !l.Replaced {
-		if err := r.holding(v, nil); err != nil { // moved there since the change began
+		if err := r.checkDrained(v, nil); err != nil { // moved there since the change began
 			return nil, backoff.Permanent(err)
 		}
 	}
@@ -120,8 +120,8 @@ func (r Roll) judge(v cluster.View, machine string) (warn health.Findings, err e
 		return nil, nil
 	}
 	warn, block := v.CanStop(id)
-	few, most := r.CanStopController(v, id)
-	warn, block = append(warn, few...), append(block, most...)
+	quorumWarn, quorumBlock := r.CanStopController(v, id)
+	warn, block = append(warn, quorumWarn...), append(block, quorumBlock...)
 	if !r.AllowUnderReplicated {
 		block = append(block, v.CheckPartitions()...)
 	}
@@ -145,7 +145,7 @@ func (r Roll) Release(ctx context.Context, machine string) error {
 	if err != nil {
 		return err
 	}
-	if err := r.moveList(ctx, v); err != nil {
+	if err := r.convertQuorum(ctx, v); err != nil {
 		return err
 	}
 	if !r.Declares(machine) {
@@ -157,17 +157,17 @@ func (r Roll) Release(ctx context.Context, machine string) error {
 // After looks whether the broker of a machine is back: it is registered, in sync wherever it has a replica, and answers
 // by its own listener. Being registered is not enough: a broker may be so and still load its logs. One that leaves must
 // be gone.
-func (r Roll) After(ctx context.Context, machine string) error {
+func (r Roll) CheckRejoined(ctx context.Context, machine string) error {
 	id, ok := r.ID(machine)
 	if !ok {
 		return errNoBroker(machine)
 	}
-	v, err := r.viewLed(ctx)
+	v, err := r.viewAndElect(ctx)
 	if err != nil {
 		return err
 	}
 	if !r.Declares(machine) {
-		return r.gone(v, machine)
+		return r.checkGone(v, machine)
 	}
 	v = v.IgnoreStalled(r.stalled)
 	var f health.Findings
@@ -191,7 +191,7 @@ func (r Roll) Admit(ctx context.Context, machine string) error {
 	if err != nil {
 		return err
 	}
-	return r.GiveVote(ctx, v, machine, returned)
+	return r.EnsureVoter(ctx, v, machine, maxRejoinLag)
 }
 
 // Prepare formats the empty directories of machines, where brokers keep the cluster's metadata.
@@ -202,7 +202,7 @@ func (r Roll) Prepare(ctx context.Context, machines []string) error {
 // Joined is the gate after the start of new brokers, while others are still to change or to
 // leave: the declared ones are there and all replicas are in sync.
 func (r Roll) Joined(ctx context.Context) error {
-	v, err := r.viewLed(ctx)
+	v, err := r.viewAndElect(ctx)
 	if err != nil {
 		return err
 	}
@@ -218,7 +218,7 @@ func (r Roll) Joined(ctx context.Context) error {
 // Healthy is the gate of the whole cluster: the declared brokers and no other,
 // a controller, every partition with all its replicas in sync.
 func (r Roll) Healthy(ctx context.Context) error {
-	v, err := r.viewLed(ctx)
+	v, err := r.viewAndElect(ctx)
 	if err != nil {
 		return err
 	}
@@ -237,7 +237,7 @@ func (r Roll) Finish(ctx context.Context) error {
 	if err := r.SetVoters(ctx); err != nil { // some settings are told to a healthy cluster alone
 		return err
 	}
-	if err := r.settle(ctx); err != nil {
+	if err := r.applyDynamic(ctx); err != nil {
 		return err
 	}
 	if err := r.Admin.ElectPreferred(ctx); err != nil {

@@ -39,7 +39,7 @@ const (
 // MayLeave says why the brokers that leave cannot be spared: one still holds
 // replicas, or serves on a machine that cannot be reached while another takes
 // its id, or several are replaced at once.
-func (r Roll) MayLeave(ctx context.Context, silent, interrupted []string) error {
+func (r Roll) MayLeave(ctx context.Context, unreachable, interrupted []string) error {
 	if len(r.Leaving) == 0 {
 		return nil
 	}
@@ -48,10 +48,10 @@ func (r Roll) MayLeave(ctx context.Context, silent, interrupted []string) error 
 		if err != nil {
 			return err
 		}
-		if err := r.holding(v, silent); err != nil {
+		if err := r.checkDrained(v, unreachable); err != nil {
 			return backoff.Permanent(err)
 		}
-		if err := r.serving(v, silent); err != nil {
+		if err := r.checkReplacedStopped(v, unreachable); err != nil {
 			return err
 		}
 		return backoff.Permanent(rollout.OneByOne(r.replaced(v, interrupted)))
@@ -70,7 +70,7 @@ func (r Roll) replaced(v cluster.View, interrupted []string) (all []rollout.Repl
 }
 
 // holding names the replicas that brokers would take away.
-func (r Roll) holding(v cluster.View, silent []string) error {
+func (r Roll) checkDrained(v cluster.View, unreachable []string) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
 		l := r.Leaving[machine]
 		held := v.With(func(p cluster.Partition) bool { return slices.Contains(p.Replicas, l.ID) && !p.OfReceipt() })
@@ -82,7 +82,7 @@ func (r Roll) holding(v cluster.View, silent []string) error {
 			names = append(names, p.String())
 		}
 		next := fmt.Sprintf("move them first (bin/ops topic reassign --remove-broker %d, or kafka-reassign-partitions.sh on a machine), with the machine in the config until that is done", l.ID)
-		if slices.Contains(silent, machine) {
+		if slices.Contains(unreachable, machine) {
 			next = fmt.Sprintf("it does not answer: if it is lost, add a machine with replaces: %s, or move its replicas with bin/ops topic reassign --remove-broker %d", machine, l.ID)
 		}
 		return fmt.Errorf("broker %d on %s still holds replicas, of %s; %s", l.ID, machine, kafka.List(names), next)
@@ -92,9 +92,9 @@ func (r Roll) holding(v cluster.View, silent []string) error {
 
 // serving finds brokers that still run on machines that cannot be reached, while another
 // machine is to have their id.
-func (r Roll) serving(v cluster.View, silent []string) error {
+func (r Roll) checkReplacedStopped(v cluster.View, unreachable []string) error {
 	var f health.Findings
-	for _, machine := range silent {
+	for _, machine := range unreachable {
 		l, leaves := r.Leaving[machine]
 		if leaves && l.Replaced && v.Brokers[l.ID] == l.Address {
 			f.Add(fmt.Sprintf("broker %d at %s", l.ID, l.Address), "stopped: another machine takes its id, and two brokers with one id damage each other",
@@ -105,7 +105,7 @@ func (r Roll) serving(v cluster.View, silent []string) error {
 }
 
 // gone is the gate after a broker was removed from its machine.
-func (r Roll) gone(v cluster.View, machine string) error {
+func (r Roll) checkGone(v cluster.View, machine string) error {
 	l := r.Leaving[machine]
 	var f health.Findings
 	if at, registered := v.Brokers[l.ID]; registered && at == l.Address {
@@ -135,8 +135,8 @@ func (r Roll) unregisterLeft(ctx context.Context) error {
 
 // unregisterFenced has the cluster forget brokers that left it in earlier changes.
 func (r Roll) unregisterFenced(ctx context.Context, v cluster.View) error {
-	const nobody = -1
-	fenced, err := r.Admin.Access().Fenced(ctx, v.AnyBroker(nobody))
+	const noBroker = -1
+	fenced, err := r.Admin.Access().Fenced(ctx, v.AnyBroker(noBroker))
 	if errors.Is(err, sarama.ErrUnsupportedVersion) {
 		return nil
 	}

@@ -13,18 +13,18 @@ func shrunk(l Leaver) Roll {
 	return Roll{Brokers: map[string]int32{"m1": 1, "m2": 2}, Leaving: map[string]Leaver{"m3": l}}
 }
 
-func TestABrokerThatHoldsReplicasDoesNotLeave(t *testing.T) {
+func TestCheckDrained_RejectsBrokerWithReplicas(t *testing.T) {
 	leaver := Leaver{ID: 3, Address: "c:9092"}
 	var many []cluster.Partition
 	for i := range int32(14) {
 		many = append(many, kafkatest.Partition(func(p *cluster.Partition) { p.ID = i }))
 	}
 	for _, c := range []struct {
-		name   string
-		leaver Leaver
-		view   cluster.View
-		silent []string
-		says   []string // nothing where it may
+		name        string
+		leaver      Leaver
+		view        cluster.View
+		unreachable []string
+		wantErr     []string // nothing where it may
 	}{
 		{"it holds none", leaver, kafkatest.View(kafkatest.Partition(func(p *cluster.Partition) { p.Replicas = []int32{1, 2} })), nil, nil},
 		{"it holds one", leaver, kafkatest.View(kafkatest.Partition(nil)), nil, []string{"broker 3 on m3", "t-0;", "ops topic reassign --remove-broker 3"}},
@@ -34,11 +34,11 @@ func TestABrokerThatHoldsReplicasDoesNotLeave(t *testing.T) {
 		{"another machine takes its place", Leaver{ID: 3, Replaced: true}, kafkatest.View(kafkatest.Partition(nil)), nil, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			err := shrunk(c.leaver).holding(c.view, c.silent)
-			if len(c.says) == 0 && err != nil {
+			err := shrunk(c.leaver).checkDrained(c.view, c.unreachable)
+			if len(c.wantErr) == 0 && err != nil {
 				t.Errorf("refused: %v", err)
 			}
-			for _, part := range c.says {
+			for _, part := range c.wantErr {
 				if err == nil || !strings.Contains(err.Error(), part) {
 					t.Errorf("got %v, want it to say %q", err, part)
 				}
@@ -47,42 +47,42 @@ func TestABrokerThatHoldsReplicasDoesNotLeave(t *testing.T) {
 	}
 }
 
-func TestAnIdIsNotGivenOnWhileItsBrokerServesOutOfReach(t *testing.T) {
-	heir := shrunk(Leaver{ID: 3, Address: "c:9092", Replaced: true})
-	if err := heir.serving(kafkatest.View(), []string{"m3"}); err == nil || !strings.Contains(err.Error(), "m3 cannot be reached; stop it") {
+func TestCheckReplacedStopped_RejectsUnreachableRunningBroker(t *testing.T) {
+	replaced := shrunk(Leaver{ID: 3, Address: "c:9092", Replaced: true})
+	if err := replaced.checkReplacedStopped(kafkatest.View(), []string{"m3"}); err == nil || !strings.Contains(err.Error(), "m3 cannot be reached; stop it") {
 		t.Errorf("it is registered: got %v, want it refused", err)
 	}
-	if err := heir.serving(kafkatest.View(), nil); err != nil {
+	if err := replaced.checkReplacedStopped(kafkatest.View(), nil); err != nil {
 		t.Errorf("its machine answers, and it will be stopped: got %v", err)
 	}
 	gone := kafkatest.View()
 	delete(gone.Brokers, 3)
-	if err := heir.serving(gone, []string{"m3"}); err != nil {
+	if err := replaced.checkReplacedStopped(gone, []string{"m3"}); err != nil {
 		t.Errorf("it is not registered: got %v", err)
 	}
 	elsewhere := kafkatest.View()
 	elsewhere.Brokers[3] = "d:9092"
-	if err := heir.serving(elsewhere, []string{"m3"}); err != nil {
+	if err := replaced.checkReplacedStopped(elsewhere, []string{"m3"}); err != nil {
 		t.Errorf("the heir is at work already: got %v", err)
 	}
 }
 
-func TestABrokerThatLeavesGoesFirstAndIsGone(t *testing.T) {
+func TestRoll_BrokerThatLeavesStopsFirst(t *testing.T) {
 	r := shrunk(Leaver{ID: 3, Address: "c:9092"})
 	turns, err := r.OrderBy(kafkatest.View(), []string{"m1", "m2", "m3"}, "", nil)
 	if err != nil || len(turns) != 3 || turns[0].Machine != "m3" || turns[0].Why != "it leaves" {
 		t.Errorf("got %v, %v; want m3 first, as it leaves", turns, err)
 	}
-	if err := r.gone(kafkatest.View(), "m3"); err == nil {
+	if err := r.checkGone(kafkatest.View(), "m3"); err == nil {
 		t.Error("a broker that is registered counts as gone")
 	}
-	if _, err := r.judge(kafkatest.View(kafkatest.Partition(nil)), "m3"); err == nil {
+	if _, err := r.evaluateStop(kafkatest.View(kafkatest.Partition(nil)), "m3"); err == nil {
 		t.Error("a broker that was given a replica on the way may be stopped")
 	}
 }
 
 // The first one that stops is missing until the machine in its place starts, which waits for the second one to stop.
-func TestBrokersThatRunAreReplacedOneByOne(t *testing.T) {
+func TestMayLeave_ReplacesRunningBrokersOneAtATime(t *testing.T) {
 	all := []int32{1, 2, 3}
 	for _, c := range []struct {
 		name        string

@@ -28,8 +28,8 @@ type Levels struct {
 // before 4.4 forgets none of them, and raises no level that one of them did not know
 // (KAFKA-20395): those of a migration from ZooKeeper, and of machines that were removed. It
 // takes them for controllers of the declared version from then on.
-func (r Roll) overlook(ctx context.Context, v cluster.View) error {
-	leader, listener, err := r.leads(v)
+func (r Roll) updateStaleControllers(ctx context.Context, v cluster.View) error {
+	leader, listener, err := r.leaderEndpoint(v)
 	if err != nil {
 		return err
 	}
@@ -54,10 +54,10 @@ func (r Roll) overlook(ctx context.Context, v cluster.View) error {
 
 // leads returns the address of the leader among the controllers, host:port, and the name of its
 // listener.
-func (r Roll) leads(v cluster.View) (at, listener string, err error) {
+func (r Roll) leaderEndpoint(v cluster.View) (at, listener string, err error) {
 	formats := r.Formats
-	if r.naming != nil {
-		formats = r.naming
+	if r.controllerFormats != nil {
+		formats = r.controllerFormats
 	}
 	leader := formats[r.voters()[v.Quorum.Leader]]
 	host, port, err := leader.Endpoint()
@@ -76,7 +76,7 @@ func (r Roll) Raises(ctx context.Context) ([]kafka.Level, error) {
 	if !r.raises() {
 		return nil, nil
 	}
-	behind, err := r.Admin.Behind(ctx)
+	behind, err := r.Admin.UpgradableLevels(ctx)
 	if err != nil {
 		return behind, err
 	}
@@ -84,8 +84,8 @@ func (r Roll) Raises(ctx context.Context) ([]kafka.Level, error) {
 	if err != nil {
 		return behind, err
 	}
-	if moves, err := r.moves(ctx, v); err != nil || moves {
-		behind = append(behind, listMoved)
+	if moves, err := r.convertsQuorum(ctx, v); err != nil || moves {
+		behind = append(behind, dynamicQuorumLevel)
 		return behind, err
 	}
 	return behind, nil
@@ -94,7 +94,7 @@ func (r Roll) Raises(ctx context.Context) ([]kafka.Level, error) {
 // raise finalises the levels that all brokers can work with. That cannot be undone: Kafka
 // refuses to lower them.
 func (r Roll) raise(ctx context.Context) error {
-	behind, err := r.Admin.Behind(ctx)
+	behind, err := r.Admin.UpgradableLevels(ctx)
 	if err != nil || len(behind) == 0 {
 		return err
 	}
@@ -106,11 +106,11 @@ func (r Roll) raise(ctx context.Context) error {
 	for _, l := range behind {
 		levels[l.Feature] = l.Can
 	}
-	if err := errors.Join(r.unregisterFenced(ctx, v), r.overlook(ctx, v)); err != nil {
+	if err := errors.Join(r.unregisterFenced(ctx, v), r.updateStaleControllers(ctx, v)); err != nil {
 		return err
 	}
-	const nobody = -1
-	if err := r.Admin.Access().Raise(ctx, v.AnyBroker(nobody), levels); err != nil {
+	const noBroker = -1
+	if err := r.Admin.Access().Raise(ctx, v.AnyBroker(noBroker), levels); err != nil {
 		return fmt.Errorf("raising the feature levels: %w", err)
 	}
 	if r.Raised != nil {
@@ -118,7 +118,7 @@ func (r Roll) raise(ctx context.Context) error {
 	}
 	// Levels decide which settings a broker has of its own: a min.insync.replicas is the
 	// whole cluster's from then on (KIP-966).
-	return r.settle(ctx)
+	return r.applyDynamic(ctx)
 }
 
 // mayUpgrade is [cluster.Admin.CheckUpgrade] where the brokers' version may have changed.

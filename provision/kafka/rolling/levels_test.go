@@ -21,33 +21,33 @@ type controller struct {
 	registered map[int32]map[string]int16
 }
 
-func (c *controller) listen(t *testing.T) (address string) { return brokertest.Listen(t, c.answer) }
+func (c *controller) listen(t *testing.T) (address string) { return brokertest.Listen(t, c.handle) }
 
-func (c *controller) answer(request []byte) []byte {
+func (c *controller) handle(request []byte) []byte {
 	client := int(binary.BigEndian.Uint16(request[8:]))
 	body := request[2+2+4+2+client+1:] // behind key, version, correlation id, client id and tags
-	var answer kmsg.Response
-	switch asked := (&kmsg.ControllerRegistrationRequest{}); int16(binary.BigEndian.Uint16(request)) {
-	case asked.Key():
-		if asked.ReadFrom(body) != nil {
+	var resp kmsg.Response
+	switch req := (&kmsg.ControllerRegistrationRequest{}); int16(binary.BigEndian.Uint16(request)) {
+	case req.Key():
+		if req.ReadFrom(body) != nil {
 			return nil
 		}
-		c.registered[asked.ControllerID] = map[string]int16{}
-		for _, f := range asked.Features {
-			c.registered[asked.ControllerID][f.Name] = f.MaxSupportedVersion
+		c.registered[req.ControllerID] = map[string]int16{}
+		for _, f := range req.Features {
+			c.registered[req.ControllerID][f.Name] = f.MaxSupportedVersion
 		}
-		answer = &kmsg.ControllerRegistrationResponse{}
+		resp = &kmsg.ControllerRegistrationResponse{}
 	default:
 		all := &kmsg.DescribeClusterResponse{Version: 1}
 		for _, id := range c.known {
 			all.Brokers = append(all.Brokers, kmsg.DescribeClusterResponseBroker{NodeID: id, Host: "10.0.0.1", Port: 9095})
 		}
-		answer = all
+		resp = all
 	}
-	return answer.AppendTo([]byte{0, 0, 0, 1, 0})
+	return resp.AppendTo([]byte{0, 0, 0, 1, 0})
 }
 
-func TestControllersThatAreNoMoreHinderNoFeatureLevel(t *testing.T) {
+func TestUpdateStaleControllers_ReregistersRemovedControllers(t *testing.T) {
 	c := &controller{known: []int32{0, 1, 7, 3000}, registered: map[int32]map[string]int16{}}
 	version := kafka.Assume("4.4.0").In(kafka.KRaft)
 	admin, err := cluster.NewAdmin([]string{"127.0.0.1:1"}, version, nil, nil) // which is not asked
@@ -56,12 +56,12 @@ func TestControllersThatAreNoMoreHinderNoFeatureLevel(t *testing.T) {
 	}
 	leader := map[string]storage.Format{"m2": {Voter: "1@" + c.listen(t)}}
 	r := Roll{Admin: admin, Brokers: map[string]int32{"m1": 0, "m2": 1}, Formatting: storage.Formatting{Formats: leader}}
-	apart := Roll{Admin: admin, Brokers: map[string]int32{"m1": 5}, Controllers: map[string]int32{"m2": 1}, naming: leader}
-	if at, _, err := apart.leads(cluster.View{Quorum: &broker.Quorum{Leader: 1}}); err != nil || !strings.HasPrefix(at, "127.0.0.1:") {
+	dedicated := Roll{Admin: admin, Brokers: map[string]int32{"m1": 5}, Controllers: map[string]int32{"m2": 1}, controllerFormats: leader}
+	if at, _, err := dedicated.leaderEndpoint(cluster.View{Quorum: &broker.Quorum{Leader: 1}}); err != nil || !strings.HasPrefix(at, "127.0.0.1:") {
 		t.Errorf("a leader that is no broker: got %q, %v", at, err)
 	}
 	v := cluster.View{Quorum: &broker.Quorum{Leader: 1, Voters: []broker.QuorumReplica{{ID: 0}, {ID: 1}}, Observers: []broker.QuorumReplica{{ID: 7}}}}
-	if err := r.overlook(t.Context(), v); err != nil {
+	if err := r.updateStaleControllers(t.Context(), v); err != nil {
 		t.Fatal(err)
 	}
 	var ids []int32
@@ -73,7 +73,7 @@ func TestControllersThatAreNoMoreHinderNoFeatureLevel(t *testing.T) {
 	}
 }
 
-func TestTheChangeThatUpgradesTheSoftwareRaisesNoLevel(t *testing.T) {
+func TestRaises_NotInSameRunAsSoftwareUpgrade(t *testing.T) {
 	for _, c := range []struct {
 		name               string
 		version            kafka.Version

@@ -19,9 +19,9 @@ import (
 )
 
 // begun returns the id of a new cluster with these machines as its controllers.
-func begun(t *testing.T, names ...string) (id string) {
+func newClusterID(t *testing.T, names ...string) (id string) {
 	t.Helper()
-	r, _ := preparing(t, holdsNothing, holdsNothing, holdsNothing)
+	r, _ := newFakeRoll(t, holdsNothing, holdsNothing, holdsNothing)
 	for name := range r.Disks {
 		if !slices.Contains(names, name) {
 			delete(r.Formats, name)
@@ -40,8 +40,8 @@ func begun(t *testing.T, names ...string) (id string) {
 }
 
 // A server was off while its cluster was deleted, and is now to be in a new one. Nobody answers.
-func TestDataOfADeletedClusterIsNamedAtOnce(t *testing.T) {
-	began, alone := begun(t, "m1", "m2", "m3"), begun(t, "m3")
+func TestMayStart_ReportsDataFromDeletedCluster(t *testing.T) {
+	began, single := newClusterID(t, "m1", "m2", "m3"), newClusterID(t, "m3")
 	const other = "IXGgHbwnR6K2_FnNpOhgJA" // began with other machines
 	holds := func(cluster string) string { return strings.ReplaceAll(holdsMetadata, other, cluster) }
 	all := []rollout.Start{{Machine: "m1"}, {Machine: "m2"}, {Machine: "m3"}}
@@ -56,17 +56,17 @@ func TestDataOfADeletedClusterIsNamedAtOnce(t *testing.T) {
 		{"one of three has data, and runs", []string{holdsNothing, holdsNothing, holds(began)}, all[:2], true, false, nil},
 		{"two of three have data", []string{holdsNothing, holds(began), holds(began)}, all, false, false, []string{"m1"}},
 		{"one has data of a cluster that had other machines", []string{holdsNothing, holdsNothing, holds(other)}, all, false, true, []string{"m1", "m2"}},
-		{"a cluster of one gets two more", []string{holdsNothing, holdsNothing, holds(alone)}, all, false, false, []string{"m1", "m2"}},
+		{"a cluster of one gets two more", []string{holdsNothing, holdsNothing, holds(single)}, all, false, false, []string{"m1", "m2"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r, machines := preparing(t, c.holds...)
-			said := ""
-			r.Warn = func(_ string, f health.Findings) { said += f.Err().Error() }
+			r, machines := newFakeRoll(t, c.holds...)
+			warnings := ""
+			r.Warn = func(_ string, f health.Findings) { warnings += f.Err().Error() }
 			later, err := r.MayStart(t.Context(), c.starts)
-			if (err != nil) != c.refused || (said != "") != c.warned || !slices.Equal(later, c.later) {
-				t.Errorf("got %v later, %v, warned %q; want %v, refused %t, warned %t", later, err, said, c.later, c.refused, c.warned)
+			if (err != nil) != c.refused || (warnings != "") != c.warned || !slices.Equal(later, c.later) {
+				t.Errorf("got %v later, %v, warned %q; want %v, refused %t, warned %t", later, err, warnings, c.later, c.refused, c.warned)
 			}
-			if text := fmt.Sprint(err) + said; c.refused || c.warned {
+			if text := fmt.Sprint(err) + warnings; c.refused || c.warned {
 				for _, part := range []string{
 					"is only on m3, in /var/lib/weir/kafka\nhint: bring back the disks of m1, m2",
 					"bin/ops quorum recover --lost m1 --lost m2 --dry-run",
@@ -103,7 +103,7 @@ func TestDedicatedMayStart_PointsToQuorumRecovery(t *testing.T) {
 			for _, name := range []string{"m1", "m2", "m3", "m4", "m5"} {
 				controller := "installed\n"
 				if name == "m1" {
-					controller = holdingOf(own, id, 3001, "records\t"+own+"\n"+c.survivor)
+					controller = formattedOutput(own, id, 3001, "records\t"+own+"\n"+c.survivor)
 				}
 				m := remotetest.New(name).On(remotetest.Contains("set -f -- "+own), remotetest.Stdout(controller))
 				roll.Disks[name] = storage.Disk{Machine: m, Dir: dir}

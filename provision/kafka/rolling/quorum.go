@@ -36,7 +36,7 @@ func (r Roll) RemoveLost(ctx context.Context, v cluster.View) error {
 		return nil
 	}
 	for _, voter := range v.Quorum.Voters {
-		if cluster.Follows(voter) || !r.parts(voter.ID) {
+		if cluster.CaughtUp(voter) || !r.leavesForGood(voter.ID) {
 			continue
 		}
 		if err := r.Admin.RemoveVoter(ctx, v, voter); err != nil {
@@ -47,7 +47,7 @@ func (r Roll) RemoveLost(ctx context.Context, v cluster.View) error {
 }
 
 // parts says that a node leaves, and that none takes its place.
-func (r Roll) parts(id int32) bool {
+func (r Roll) leavesForGood(id int32) bool {
 	for _, l := range r.Leaving {
 		if l.ID == id && !l.Replaced {
 			return true
@@ -66,22 +66,22 @@ func (r Roll) CheckVoters(ctx context.Context) error {
 }
 
 // GiveVotes makes the declared controllers voters.
-func (r Roll) GiveVotes(ctx context.Context, v cluster.View) error {
+func (r Roll) EnsureVoters(ctx context.Context, v cluster.View) error {
 	var errs []error
 	declared := r.Machines()
 	for _, id := range slices.Sorted(maps.Keys(declared)) {
-		errs = append(errs, r.GiveVote(ctx, v, declared[id], returned))
+		errs = append(errs, r.EnsureVoter(ctx, v, declared[id], maxRejoinLag))
 	}
 	return errors.Join(errs...)
 }
 
 // returned is the longest lag at which a controller counts as returned from a restart. A
 // restart takes longer, so only fetches after it count.
-const returned = 900 * time.Millisecond
+const maxRejoinLag = 900 * time.Millisecond
 
 // Elected fails where others vote than the declared controllers, as in the middle of the end
 // of a migration.
-func (r Roll) Elected(ctx context.Context) error {
+func (r Roll) CheckVoterSet(ctx context.Context) error {
 	v, err := r.Admin.View(ctx)
 	if err != nil || v.Quorum == nil {
 		return err
@@ -108,7 +108,7 @@ func errNoVote(id int32, machine string) error {
 // disk had the directory id by which it was one. The machine is asked for the one
 // that it has, as the leader counts a controller that is gone for seconds more. It must have
 // asked the leader for more within the time that is given.
-func (r Roll) GiveVote(ctx context.Context, v cluster.View, machine string, within time.Duration) error {
+func (r Roll) EnsureVoter(ctx context.Context, v cluster.View, machine string, within time.Duration) error {
 	disk, known := r.Disks[machine]
 	if v.Quorum == nil || !known || r.Formats == nil && v.HasDedicated() {
 		return nil
@@ -117,37 +117,37 @@ func (r Roll) GiveVote(ctx context.Context, v cluster.View, machine string, with
 	if err != nil {
 		return err
 	}
-	gone, comes, err := votesOf(*v.Quorum, n, within)
+	stale, promote, err := voterChanges(*v.Quorum, n, within)
 	switch {
-	case err != nil || comes == nil && len(gone) == 0:
+	case err != nil || promote == nil && len(stale) == 0:
 		return err
 	case r.Formats == nil:
 		return backoff.Permanent(errNoVote(n.ID, machine))
 	}
-	for _, g := range gone {
+	for _, g := range stale {
 		if err := r.Admin.RemoveVoter(ctx, v, g); err != nil {
 			return err
 		}
 	}
-	if comes == nil {
+	if promote == nil {
 		return nil
 	}
 	host, port, err := r.Formats[machine].Endpoint()
 	if err != nil {
 		return backoff.Permanent(err)
 	}
-	return r.Admin.AddVoter(ctx, v, *comes, r.Formats[machine].Listener, host, port)
+	return r.Admin.AddVoter(ctx, v, *promote, r.Formats[machine].Listener, host, port)
 }
 
 // votesOf says which votes under a node's id are no longer its own, and who is to vote in
 // their place; comes is nil where it votes already. The error is what is waited for.
-func votesOf(q broker.Quorum, n storage.MetadataDir, within time.Duration) (gone []broker.QuorumReplica, comes *broker.QuorumReplica, err error) {
+func voterChanges(q broker.Quorum, n storage.MetadataDir, within time.Duration) (stale []broker.QuorumReplica, promote *broker.QuorumReplica, err error) {
 	votes := false
 	for _, voter := range q.Voters {
 		switch {
 		case voter.ID != n.ID:
 		case voter.Directory != (broker.DirectoryID{}) && voter.Directory.String() != n.Directory: // one of a fixed list has none
-			gone = append(gone, voter)
+			stale = append(stale, voter)
 		case voter.Behind < 0 || voter.Behind > within:
 			return nil, nil, fmt.Errorf("node %d on %s does not follow the controllers' leader yet", n.ID, n.Machine)
 		default:
@@ -155,11 +155,11 @@ func votesOf(q broker.Quorum, n storage.MetadataDir, within time.Duration) (gone
 		}
 	}
 	if votes {
-		return gone, nil, nil
+		return stale, nil, nil
 	}
 	for _, o := range q.Observers {
-		if o.ID == n.ID && o.Directory.String() == n.Directory && cluster.Follows(o) {
-			return gone, &o, nil
+		if o.ID == n.ID && o.Directory.String() == n.Directory && cluster.CaughtUp(o) {
+			return stale, &o, nil
 		}
 	}
 	return nil, nil, fmt.Errorf("node %d on %s does not follow the controllers' leader yet", n.ID, n.Machine)
@@ -186,7 +186,7 @@ func (r Roll) SetVoters(ctx context.Context) error {
 		return err
 	}
 	declared := r.Machines()
-	errs := []error{r.GiveVotes(ctx, v)}
+	errs := []error{r.EnsureVoters(ctx, v)}
 	for _, voter := range v.Quorum.Voters {
 		if _, stays := declared[voter.ID]; !stays {
 			errs = append(errs, r.Admin.RemoveVoter(ctx, v, voter))

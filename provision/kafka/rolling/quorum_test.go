@@ -10,16 +10,16 @@ import (
 	"weir/provision/kafka/storage"
 )
 
-func TestANodeVotesAsTheOneThatItIsNow(t *testing.T) {
+func TestVoterChanges_UsesCurrentDirectoryID(t *testing.T) {
 	replica := func(id int32, directory byte, behind time.Duration) broker.QuorumReplica {
 		return broker.QuorumReplica{ID: id, Directory: broker.DirectoryID{directory}, Behind: behind}
 	}
 	others := []broker.QuorumReplica{replica(1, 1, 0), replica(2, 2, 0)}
 	now := storage.MetadataDir{Machine: "m3", ID: 3, Directory: broker.DirectoryID{9}.String()}
 	for _, c := range []struct {
-		name              string
-		voter, observer   broker.QuorumReplica
-		gone, comes, wait bool
+		name                 string
+		voter, observer      broker.QuorumReplica
+		stale, promote, wait bool
 	}{
 		{"it votes", replica(3, 9, 0), replica(4, 4, 0), false, false, false},
 		{"it votes, and is late", replica(3, 9, time.Minute), replica(4, 4, 0), false, false, true},
@@ -28,15 +28,15 @@ func TestANodeVotesAsTheOneThatItIsNow(t *testing.T) {
 		{"it is new", replica(5, 5, 0), replica(3, 9, 0), false, true, false},
 		{"nobody has heard of it", replica(5, 5, 0), replica(4, 4, 0), false, false, true},
 	} {
-		gone, comes, err := votesOf(broker.Quorum{Voters: append(others[:2:2], c.voter), Observers: []broker.QuorumReplica{c.observer}}, now, returned)
-		if (len(gone) > 0) != c.gone || (comes != nil) != c.comes || (err != nil) != c.wait {
-			t.Errorf("%s: got that %v leave and %v comes, %v; want %t, %t, and a wait: %t", c.name, gone, comes, err, c.gone, c.comes, c.wait)
+		stale, promote, err := voterChanges(broker.Quorum{Voters: append(others[:2:2], c.voter), Observers: []broker.QuorumReplica{c.observer}}, now, maxRejoinLag)
+		if (len(stale) > 0) != c.stale || (promote != nil) != c.promote || (err != nil) != c.wait {
+			t.Errorf("%s: got that %v leave and %v comes, %v; want %t, %t, and a wait: %t", c.name, stale, promote, err, c.stale, c.promote, c.wait)
 		}
 	}
 }
 
 // It does not give up its vote itself, and the others have to restart without it.
-func TestALostControllerThatLeavesBlocksNoRestart(t *testing.T) {
+func TestGuard_LostControllerThatLeavesDoesNotBlockRestart(t *testing.T) {
 	for name, gate := range map[string]func(Roll) error{
 		"brokers":               func(r Roll) error { return r.Guard().MayStop(t.Context(), "m1") },
 		"dedicated controllers": func(r Roll) error { return NewControllers(r).Guard().MayStop(t.Context(), "m1") },
@@ -61,7 +61,7 @@ func TestALostControllerThatLeavesBlocksNoRestart(t *testing.T) {
 }
 
 // The other one alone would have no majority, and the machine in its place would get no vote.
-func TestOneOfTwoControllersGivesUpItsVoteBeforeItIsReplaced(t *testing.T) {
+func TestGuard_RemovesOneOfTwoVotersBeforeReplacement(t *testing.T) {
 	const none = -1
 	for _, c := range []struct{ voters, removed []int32 }{{[]int32{1, 2}, []int32{1}}, {[]int32{1, 2, 3}, nil}} {
 		a, removed := kafkatest.Quorum(t, none, c.voters...)
@@ -73,7 +73,7 @@ func TestOneOfTwoControllersGivesUpItsVoteBeforeItIsReplaced(t *testing.T) {
 }
 
 // A controller that lost its disk loses its vote before it gets another: the two others are no majority without each other.
-func TestNoControllerStopsWhileADeclaredOneHasNoVote(t *testing.T) {
+func TestCanStop_BlockedWhileDeclaredControllerIsNotVoter(t *testing.T) {
 	const none = -1
 	for name, c := range map[string]struct {
 		brokers map[string]int32
@@ -83,7 +83,7 @@ func TestNoControllerStopsWhileADeclaredOneHasNoVote(t *testing.T) {
 		"there are only two": {map[string]int32{"m1": 1, "m2": 2}, true},
 	} {
 		a, _ := kafkatest.Quorum(t, none, 1, 2)
-		if err := (Roll{Admin: a, Brokers: c.brokers}).Before(t.Context(), "m1"); (err == nil) != c.open {
+		if err := (Roll{Admin: a, Brokers: c.brokers}).CanStop(t.Context(), "m1"); (err == nil) != c.open {
 			t.Errorf("%s: got %v, want that broker 1 may stop: %t", name, err, c.open)
 		}
 	}

@@ -23,23 +23,23 @@ func diskOf(t *testing.T, dir, was string) storage.Disk {
 	return storage.Disk{Machine: remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"})), Dir: dir, Config: config, Was: []string{was}}
 }
 
-func TestABrokerIsNotRestartedOnAnotherDirectoryWithoutItsOnlyCopy(t *testing.T) {
-	was, will := t.TempDir(), t.TempDir()
+func TestCanStop_RejectsDirectoryChangeThatLosesOnlyReplica(t *testing.T) {
+	was, next := t.TempDir(), t.TempDir()
 	kafkatest.Use(t, was, time.Now())
 	r := Roll{Admin: kafkatest.Broker(t, []int32{1}, []int32{1}, 7), Brokers: map[string]int32{"m1": 1}}
 	for _, c := range []struct {
 		name, dir string
 		refused   bool
-	}{{"the same directory", was, false}, {"an empty one", will, true}} {
+	}{{"the same directory", was, false}, {"an empty one", next, true}} {
 		r.Disks = map[string]storage.Disk{"m1": diskOf(t, c.dir, was)}
-		err := r.Before(t.Context(), "m1")
+		err := r.CanStop(t.Context(), "m1")
 		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "no other broker has a copy of t-0") {
 			t.Errorf("%s: got %v, want it refused: %t", c.name, err, c.refused)
 		}
 	}
 }
 
-func TestARefusalCountsTheOtherCopies(t *testing.T) {
+func TestMayStart_ErrorDescribesOtherReplicas(t *testing.T) {
 	empty := t.TempDir()
 	r := Roll{
 		Admin: kafkatest.Broker(t, []int32{0, 1, 2}, []int32{0}, 1000), Brokers: map[string]int32{"m0": 0, "m1": 1, "m2": 2}, Stack: "s",

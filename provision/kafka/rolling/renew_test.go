@@ -13,11 +13,11 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-func TestARunningBrokerShowsANewCertificate(t *testing.T) {
+func TestRenew_ReloadsCertificateWithoutRestart(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a broker")
 	}
-	b := kafkatest.StartClosed(t)
+	b := kafkatest.StartSecured(t)
 	issued, err := b.Issuer.Issue("127.0.0.1", time.Now())
 	if err != nil {
 		t.Fatal(err)
@@ -29,8 +29,8 @@ func TestARunningBrokerShowsANewCertificate(t *testing.T) {
 	const setting = "listener.name.passwords.ssl.keystore.location"
 	r := Roll{Admin: b.Admin, Brokers: map[string]int32{"m1": 1}}
 	r.Renewals = map[int32]kafka.Renewal{1: {Certificate: pair.Certificate[0], File: b.KeyFile, Settings: map[string]string{b.Passwords: setting}}}
-	told, warned := 0, 0
-	r.Reconfigured = func(string, map[string]string) { told++ }
+	reconfigured, warned := 0, 0
+	r.Reconfigured = func(string, map[string]string) { reconfigured++ }
 	r.Warn = func(string, health.Findings) { warned++ }
 	if err := os.WriteFile(b.KeyFile, []byte(issued.Key+issued.Certificate), 0o600); err != nil {
 		t.Fatal(err)
@@ -40,15 +40,15 @@ func TestARunningBrokerShowsANewCertificate(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if shown := r.shown(t.Context(), b.Passwords); !slices.Equal(shown, pair.Certificate[0]) || told != 1 || warned != 0 {
-		t.Errorf("the broker was told %d times, with %d warnings; it shows the new certificate: %t", told, warned, slices.Equal(shown, pair.Certificate[0]))
+	if shown := r.presentedCert(t.Context(), b.Passwords); !slices.Equal(shown, pair.Certificate[0]) || reconfigured != 1 || warned != 0 {
+		t.Errorf("the broker was told %d times, with %d warnings; it shows the new certificate: %t", reconfigured, warned, slices.Equal(shown, pair.Certificate[0]))
 	}
 	foreign := httptest.NewTLSServer(nil)
 	defer foreign.Close()
-	if old := r.showOther(t.Context(), kafka.Renewal{Certificate: pair.Certificate[0], Settings: map[string]string{foreign.Listener.Addr().String(): setting}}); len(old) > 0 {
+	if old := r.staleCertAddresses(t.Context(), kafka.Renewal{Certificate: pair.Certificate[0], Settings: map[string]string{foreign.Listener.Addr().String(): setting}}); len(old) > 0 {
 		t.Error("a certificate that weir did not make is to be replaced")
 	}
-	if left, err := b.Admin.Told(t.Context(), 1, []string{setting}); err != nil || len(left) > 0 {
+	if left, err := b.Admin.DynamicOverrides(t.Context(), 1, []string{setting}); err != nil || len(left) > 0 {
 		t.Errorf("%v outlives the change, and would hide the file of another authority; %v", left, err)
 	}
 }

@@ -50,11 +50,11 @@ type Roll struct {
 	Warn func(machine string, findings health.Findings)
 
 	// naming has the formats of dedicated controllers, which tell whether the quorum is static.
-	naming map[string]storage.Format
+	controllerFormats map[string]storage.Format
 	// stalled are brokers that have to restart before replicas get in sync with them.
 	stalled map[int32]bool
 	// spares says that machines are left alone, which may be off.
-	spares bool
+	partial bool
 }
 
 // nodes returns the brokers as the nodes that keep the cluster's metadata.
@@ -109,7 +109,7 @@ func (r Roll) combined() bool { return r.Formats != nil }
 // elected. The controller elects them by itself, but up to five minutes later
 // (leader.imbalance.check.interval.seconds), and whatever they have on their disks: no waiting
 // helps where that is less than others have.
-func (r Roll) viewLed(ctx context.Context) (cluster.View, error) {
+func (r Roll) viewAndElect(ctx context.Context) (cluster.View, error) {
 	v, err := r.Admin.View(ctx)
 	if err != nil {
 		return v, err
@@ -122,14 +122,14 @@ func (r Roll) viewLed(ctx context.Context) (cluster.View, error) {
 	if len(waiting) == 0 {
 		return v, nil
 	}
-	held, _ := r.Admin.Copies(ctx, waiting)
+	held, _ := r.Admin.ReplicaLogs(ctx, waiting)
 	elect := map[string][]int32{}
 	for _, p := range waiting {
 		copies := held[p.String()]
 		if err := p.CheckLastLeader(copies, r.Brokers, r.losses().Option()); err != nil {
 			return v, backoff.Permanent(err)
 		}
-		if _, answers := copies[p.LastKnownELR[0]]; answers {
+		if _, responded := copies[p.LastKnownELR[0]]; responded {
 			elect[p.Topic] = append(elect[p.Topic], p.ID)
 		}
 	}
@@ -145,10 +145,10 @@ func (r Roll) CheckReach(ctx context.Context, addresses []string, what string) e
 	var wg sync.WaitGroup
 	for i, name := range names {
 		wg.Go(func() {
-			silent, err := machine.Unreachable(ctx, r.Disks[name].Machine, addresses)
-			if errs[i] = err; err == nil && len(silent) > 0 {
-				_, port, _ := net.SplitHostPort(silent[0])
-				errs[i] = fmt.Errorf("machine %s gets no answer from %s, %s: open port %s between the machines", name, strings.Join(silent, ", "), what, port)
+			blocked, err := machine.Unreachable(ctx, r.Disks[name].Machine, addresses)
+			if errs[i] = err; err == nil && len(blocked) > 0 {
+				_, port, _ := net.SplitHostPort(blocked[0])
+				errs[i] = fmt.Errorf("machine %s gets no answer from %s, %s: open port %s between the machines", name, strings.Join(blocked, ", "), what, port)
 			}
 		})
 	}

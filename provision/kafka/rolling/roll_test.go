@@ -11,7 +11,7 @@ import (
 
 var roll = Roll{Brokers: map[string]int32{"m1": 1, "m2": 2, "m3": 3}}
 
-func TestTheControllerGoesLastAndTheMissingFirst(t *testing.T) {
+func TestOrderBy_UnregisteredFirstAndControllerLast(t *testing.T) {
 	without := func(id int32) cluster.View {
 		v := kafkatest.View()
 		delete(v.Brokers, id)
@@ -50,7 +50,7 @@ func TestTheControllerGoesLastAndTheMissingFirst(t *testing.T) {
 }
 
 // While a broker is away, no other may stop: not even one whose controller has to be started.
-func TestAMissingBrokerGoesBeforeAMissingController(t *testing.T) {
+func TestOrderBy_UnregisteredBrokerBeforeLaggingController(t *testing.T) {
 	r := Roll{Brokers: map[string]int32{"m1": 1, "m2": 2, "m3": 3}}
 	follows := func(machine string) bool { return machine != "m1" }
 	v := kafkatest.View()
@@ -61,7 +61,7 @@ func TestAMissingBrokerGoesBeforeAMissingController(t *testing.T) {
 	}
 }
 
-func TestTheGateBeforeAChange(t *testing.T) {
+func TestEvaluateStop(t *testing.T) {
 	lagging := kafkatest.View(kafkatest.Partition(func(p *cluster.Partition) { p.ISR = []int32{1, 2} }))
 	unrelated := kafkatest.View(kafkatest.Partition(nil), kafkatest.Partition(func(p *cluster.Partition) { p.Topic, p.Replicas, p.ISR, p.MinISR = "u", []int32{2, 3}, []int32{2}, 1 }))
 	missing := kafkatest.View(kafkatest.Partition(func(p *cluster.Partition) { p.ISR = []int32{1, 2} }))
@@ -82,7 +82,7 @@ func TestTheGateBeforeAChange(t *testing.T) {
 		{"which never allows refusing writes", allow, lagging, "m1", false},
 		{"a missing broker may always be changed", roll, missing, "m3", true},
 	} {
-		_, err := test.roll.judge(test.view, test.machine)
+		_, err := test.roll.evaluateStop(test.view, test.machine)
 		if (err == nil) != test.open {
 			t.Errorf("%s: got %v", test.name, err)
 		}

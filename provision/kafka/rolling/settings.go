@@ -37,25 +37,25 @@ type Settings struct {
 }
 
 // settle tells the brokers what they take without a restart.
-func (r Roll) settle(ctx context.Context) error {
+func (r Roll) applyDynamic(ctx context.Context) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
 		if err := r.renew(ctx, machine); err != nil {
 			return err
 		}
-		risky, err := r.cleansAnew(ctx, r.Brokers[machine])
-		if err == nil && risky && r.spares {
-			r.tellLater(machine)
+		risky, err := r.restartsLogCleaner(ctx, r.Brokers[machine])
+		if err == nil && risky && r.partial {
+			r.warnDeferred(machine)
 			continue
 		}
 		if err == nil && risky {
-			err = r.allServe(ctx)
+			err = r.checkAllResponsive(ctx)
 		}
 		if err != nil {
 			return err
 		}
 		changed, err := r.reconfigure(ctx, machine)
 		if err == nil && changed && risky {
-			err = r.endures(ctx, r.Brokers[machine])
+			err = r.checkSurvived(ctx, r.Brokers[machine])
 		}
 		if err != nil {
 			return err
@@ -65,7 +65,7 @@ func (r Roll) settle(ctx context.Context) error {
 }
 
 // tellLater warns of settings for which the cluster must be healthy.
-func (r Roll) tellLater(machine string) {
+func (r Roll) warnDeferred(machine string) {
 	if r.Warn != nil {
 		var f health.Findings
 		f.Add("settings of the log cleaner", "", "the running broker takes them once all brokers run")
@@ -75,26 +75,26 @@ func (r Roll) tellLater(machine string) {
 
 // cleansAnew says that a broker is yet to take, or to forget, settings of what compacts topics:
 // it makes buffers of 128 MB anew then, of which one with a small heap has died.
-func (r Roll) cleansAnew(ctx context.Context, id int32) (bool, error) {
+func (r Roll) restartsLogCleaner(ctx context.Context, id int32) (bool, error) {
 	other := func(name string) bool { return !strings.HasPrefix(name, "log.cleaner.") }
-	takes := maps.Clone(r.Dynamic[id])
-	maps.DeleteFunc(takes, func(name, _ string) bool { return other(name) })
-	if len(takes) > 0 {
-		if changed, err := r.Admin.Outdated(ctx, id, takes, false); err != nil || len(changed) > 0 {
+	toSet := maps.Clone(r.Dynamic[id])
+	maps.DeleteFunc(toSet, func(name, _ string) bool { return other(name) })
+	if len(toSet) > 0 {
+		if changed, err := r.Admin.Outdated(ctx, id, toSet, false); err != nil || len(changed) > 0 {
 			return err == nil, err
 		}
 	}
-	forgets := slices.DeleteFunc(slices.Clone(r.Withdrawn[id]), other)
-	if len(forgets) == 0 {
+	toDelete := slices.DeleteFunc(slices.Clone(r.Withdrawn[id]), other)
+	if len(toDelete) == 0 {
 		return false, nil
 	}
-	told, err := r.Admin.Told(ctx, id, forgets)
-	return len(told) > 0, err
+	overrides, err := r.Admin.DynamicOverrides(ctx, id, toDelete)
+	return len(overrides) > 0, err
 }
 
 // allServe holds while all brokers answer themselves: one that has died is registered for
 // seconds more.
-func (r Roll) allServe(ctx context.Context) error {
+func (r Roll) checkAllResponsive(ctx context.Context) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
 		if err := r.Admin.Answers(ctx, r.Brokers[machine]); err != nil {
 			return err
@@ -104,14 +104,14 @@ func (r Roll) allServe(ctx context.Context) error {
 }
 
 // remade is the time in which a broker makes its buffers, or fails for lack of memory.
-const remade = time.Second
+const cleanerRestartDelay = time.Second
 
 // endures holds if a broker answers a moment after it has taken other settings.
-func (r Roll) endures(ctx context.Context, id int32) error {
+func (r Roll) checkSurvived(ctx context.Context, id int32) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(remade):
+	case <-time.After(cleanerRestartDelay):
 		return r.Admin.Answers(ctx, id)
 	}
 }
@@ -120,41 +120,41 @@ func (r Roll) endures(ctx context.Context, id int32) error {
 func (r Roll) reconfigure(ctx context.Context, machine string) (changed bool, err error) {
 	id := r.Brokers[machine]
 	if len(r.Dynamic[id]) > 0 {
-		taken, err := r.Admin.Reconfigure(ctx, id, r.Dynamic[id])
+		applied, err := r.Admin.Reconfigure(ctx, id, r.Dynamic[id])
 		if err != nil {
 			return false, err
 		}
-		changed = len(taken) > 0
+		changed = len(applied) > 0
 		if changed && r.Reconfigured != nil {
-			r.Reconfigured(machine, taken)
+			r.Reconfigured(machine, applied)
 		}
 	}
 	if len(r.Withdrawn[id]) == 0 {
 		return changed, nil
 	}
-	back, err := r.Admin.TakeBack(ctx, id, r.Withdrawn[id])
-	if len(back) > 0 && err == nil && r.TakenBack != nil {
-		r.TakenBack(machine, back)
+	deleted, err := r.Admin.DeleteOverrides(ctx, id, r.Withdrawn[id])
+	if len(deleted) > 0 && err == nil && r.TakenBack != nil {
+		r.TakenBack(machine, deleted)
 	}
-	return changed || len(back) > 0, err
+	return changed || len(deleted) > 0, err
 }
 
 // Outlived says what Finish would have the running brokers forget, by machine.
-func (r Roll) Outlived(ctx context.Context) (map[string][]string, error) {
+func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
 	all := map[string][]string{}
 	for machine, id := range r.Brokers {
 		if len(r.Withdrawn[id]) == 0 {
 			continue
 		}
-		told, err := r.Admin.Told(ctx, id, r.Withdrawn[id])
+		overrides, err := r.Admin.DynamicOverrides(ctx, id, r.Withdrawn[id])
 		if errors.Is(err, sarama.ErrBrokerNotFound) {
 			continue // what it was told is found at the end of the change
 		}
 		if err != nil {
 			return nil, err
 		}
-		if len(told) > 0 {
-			all[machine] = told
+		if len(overrides) > 0 {
+			all[machine] = overrides
 		}
 	}
 	return all, nil
@@ -190,14 +190,14 @@ func (r Roll) Drift(ctx context.Context, s kafka.Spec) (map[string][]machine.Dif
 	if err != nil {
 		return nil, err
 	}
-	outlived, err := r.Outlived(ctx)
+	stale, err := r.StaleOverrides(ctx)
 	if err != nil {
 		return nil, err
 	}
 	all := map[string][]machine.Difference{}
 	for _, b := range s.WithDefaults().Brokers {
 		names := slices.Sorted(maps.Keys(outdated[b.Machine]))
-		names = append(names, outlived[b.Machine]...)
+		names = append(names, stale[b.Machine]...)
 		if len(names) == 0 {
 			continue
 		}
@@ -230,7 +230,7 @@ func (r Roll) renew(ctx context.Context, machine string) error {
 	if !has {
 		return nil
 	}
-	old := r.showOther(ctx, want)
+	old := r.staleCertAddresses(ctx, want)
 	if len(old) == 0 {
 		return nil
 	}
@@ -246,7 +246,7 @@ func (r Roll) renew(ctx context.Context, machine string) error {
 	}
 	err := rollout.Wait(ctx, timeout.Of(ctx, rereadTimeout), func(ctx context.Context) error {
 		for range networkThreads {
-			if old = r.showOther(ctx, want); len(old) > 0 {
+			if old = r.staleCertAddresses(ctx, want); len(old) > 0 {
 				return errors.New("it shows its old certificate")
 			}
 		}
@@ -262,14 +262,14 @@ func (r Roll) renew(ctx context.Context, machine string) error {
 }
 
 // showOther returns the addresses at which a broker shows another certificate of weir's than the declared one.
-func (r Roll) showOther(ctx context.Context, want kafka.Renewal) []string {
+func (r Roll) staleCertAddresses(ctx context.Context, want kafka.Renewal) []string {
 	var addresses []string
 	for address := range want.Settings {
 		addresses = append(addresses, address)
 	}
 	slices.Sort(addresses)
 	other := parallel.Map(addresses, func(address string) bool {
-		shown := r.shown(ctx, address)
+		shown := r.presentedCert(ctx, address)
 		return !bytes.Equal(shown, want.Certificate) && certificate.Succeeds(want.Certificate, shown, want.Authority)
 	})
 	var old []string
@@ -282,13 +282,13 @@ func (r Roll) showOther(ctx context.Context, want kafka.Renewal) []string {
 }
 
 // shownTimeout is for one connection to a busy broker.
-const shownTimeout = 5 * time.Second
+const handshakeTimeout = 5 * time.Second
 
 // shown returns the certificate that a server shows, in DER; nil if none does.
-func (r Roll) shown(ctx context.Context, address string) []byte {
-	ctx, cancel := timeout.Limit(ctx, shownTimeout)
+func (r Roll) presentedCert(ctx context.Context, address string) []byte {
+	ctx, cancel := timeout.Limit(ctx, handshakeTimeout)
 	defer cancel()
-	is, err := login.Shown(ctx, login.Unsecured(r.Admin.Access().Dialer), address)
+	is, err := login.PeerCertificate(ctx, login.Unsecured(r.Admin.Access().Dialer), address)
 	if err != nil {
 		return nil
 	}

@@ -9,17 +9,17 @@ import (
 )
 
 // The broker that is stalled restarts although it lacks a replica; any other one waits.
-func TestOnlyAStalledBrokerRestartsWithoutItsReplicas(t *testing.T) {
+func TestEvaluateStop_AllowsOnlyStalledLeaderWhileUnderReplicated(t *testing.T) {
 	v := cluster.View{Controller: 3, Brokers: map[int32]string{1: "a:1", 2: "b:1", 3: "c:1"}, Partitions: []cluster.Partition{
 		{Topic: "t", ID: 0, Leader: 2, Replicas: []int32{1, 2, 3}, ISR: []int32{2, 3}, MinISR: 2},
 		{Topic: "t", ID: 1, Leader: 3, Replicas: []int32{1, 2, 3}, ISR: []int32{1, 2, 3}, MinISR: 2},
 	}}
 	r := Roll{Brokers: map[string]int32{"m1": 1, "m2": 2, "m3": 3}}
-	if _, err := r.judge(v, "m2"); err == nil {
+	if _, err := r.evaluateStop(v, "m2"); err == nil {
 		t.Error("a broker whose replica may catch up restarts")
 	}
 	r.stalled = map[int32]bool{2: true}
-	if _, err := r.judge(v, "m2"); err != nil {
+	if _, err := r.evaluateStop(v, "m2"); err != nil {
 		t.Errorf("a stalled broker does not restart: %v", err)
 	}
 	if !v.Partitions[0].UnderReplicated() {
@@ -27,7 +27,7 @@ func TestOnlyAStalledBrokerRestartsWithoutItsReplicas(t *testing.T) {
 	}
 }
 
-func TestAStalledBrokerRestartsFirst(t *testing.T) {
+func TestStalledFirst(t *testing.T) {
 	r := Roll{Brokers: map[string]int32{"m0": 0, "m1": 1, "m2": 2}}
 	turns := []rollout.Turn{{Machine: "gone"}, {Machine: "m0"}, {Machine: "m2", Why: "its broker is the controller"}}
 	if got := r.StalledFirst(slices.Clone(turns)); !slices.Equal(got, turns) {

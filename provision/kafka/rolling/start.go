@@ -49,7 +49,7 @@ func (r Roll) mayForm(ctx context.Context, starts []rollout.Start) (later []stri
 	if err != nil || !f.Begun {
 		return nil, err
 	}
-	if err := errors.Join(r.mayForget(ctx, nodes, starts), r.mayUpgrade(ctx)); err != nil {
+	if err := errors.Join(r.checkStaticRemoval(ctx, nodes, starts), r.mayUpgrade(ctx)); err != nil {
 		return nil, err
 	}
 	return r.mayReturn(ctx, starts, f.Unformatted, func() (bool, error) { return r.nodes().CheckMajority(nodes) })
@@ -74,21 +74,21 @@ func (r Roll) mayBegin(ctx context.Context) error {
 // mayReturn is [loss.Check.MayStart] where the cluster has metadata. Where the cluster does not tell its state,
 // brokers without their data may start later, once the others report it; unless majority, which is
 // [storage.Nodes.CheckMajority] for the controllers, is sure that they never will.
-func (r Roll) mayReturn(ctx context.Context, starts []rollout.Start, bare []string, majority func() (sure bool, err error)) (later []string, err error) {
+func (r Roll) mayReturn(ctx context.Context, starts []rollout.Start, unformatted []string, majority func() (certain bool, err error)) (later []string, err error) {
 	later, err = r.losses().MayStart(ctx, starts)
-	if _, unanswered := errors.AsType[*rollout.UnansweredError](err); !unanswered {
+	if _, noResponse := errors.AsType[*rollout.UnansweredError](err); !noResponse {
 		return later, err
 	}
 	if err := r.checkMajority(starts, majority); err != nil {
 		return nil, err
 	}
-	return postponed(err, starts, bare, func() bool { return r.othersRun(ctx, starts) })
+	return postponed(err, starts, unformatted, func() bool { return r.othersRun(ctx, starts) })
 }
 
 // checkMajority returns an error if the controllers certainly lack a majority, and warns if they may.
-func (r Roll) checkMajority(starts []rollout.Start, majority func() (sure bool, err error)) error {
-	sure, err := majority()
-	if sure {
+func (r Roll) checkMajority(starts []rollout.Start, majority func() (certain bool, err error)) error {
+	certain, err := majority()
+	if certain {
 		return err
 	}
 	if err != nil && r.Warn != nil {
@@ -99,22 +99,22 @@ func (r Roll) checkMajority(starts []rollout.Start, majority func() (sure bool, 
 
 // postponed returns the brokers that wait, as they lack their data, for others that start with theirs, or are about to
 // answer. Brokers that answer and have no controller need a majority of them, which those that wait cannot give.
-func postponed(unanswered error, starts []rollout.Start, bare []string, othersRun func() bool) (later []string, err error) {
+func postponed(noResponse error, starts []rollout.Start, unformatted []string, othersRun func() bool) (later []string, err error) {
 	for _, s := range starts {
-		if s.New || slices.Contains(bare, s.Machine) {
+		if s.New || slices.Contains(unformatted, s.Machine) {
 			later = append(later, s.Machine)
 		}
 	}
-	_, silent := errors.AsType[*cluster.SilentError](unanswered)
+	_, unreachable := errors.AsType[*cluster.UnreachableError](noResponse)
 	switch {
 	case len(later) == 0:
-		return nil, unanswered
-	case len(later) < len(starts) || silent && othersRun():
+		return nil, noResponse
+	case len(later) < len(starts) || unreachable && othersRun():
 		return later, nil
-	case !silent:
-		unanswered = fmt.Errorf("%w; a majority of the cluster's controllers must have their data\nhint: start any machine that is off, or %s", unanswered, storage.LostQuorumHint(later))
+	case !unreachable:
+		noResponse = fmt.Errorf("%w; a majority of the cluster's controllers must have their data\nhint: start any machine that is off, or %s", noResponse, storage.LostQuorumHint(later))
 	}
-	return nil, unanswered
+	return nil, noResponse
 }
 
 // othersRun says that the service of some other broker runs, which may be about to answer: after a
@@ -125,7 +125,7 @@ func (r Roll) othersRun(ctx context.Context, starts []rollout.Start) bool {
 		if !known || slices.ContainsFunc(starts, func(s rollout.Start) bool { return s.Machine == machine }) {
 			continue
 		}
-		if is, err := unit.Look(ctx, disk.Machine, kafka.Unit); err == nil && is.Runs() {
+		if is, err := unit.Inspect(ctx, disk.Machine, kafka.Unit); err == nil && is.Runs() {
 			return true
 		}
 	}
@@ -148,8 +148,8 @@ func (r Roll) losses() loss.Check {
 
 // Spare returns the gates of a change that leaves these machines alone, which may be off. Before a restart, the cluster
 // is judged as ever: with all of its replicas and controllers.
-func (r Roll) Spare(machines []string) Roll {
-	r.Brokers, r.spares, r.Finalise = maps.Clone(r.Brokers), true, false
+func (r Roll) Excluding(machines []string) Roll {
+	r.Brokers, r.partial, r.Finalise = maps.Clone(r.Brokers), true, false
 	maps.DeleteFunc(r.Brokers, func(name string, _ int32) bool { return slices.Contains(machines, name) })
 	return r
 }
@@ -165,9 +165,9 @@ func (r Roll) MayStop(ctx context.Context, machine string, runs bool) error {
 		return err
 	}
 	id, _ := r.ID(machine)
-	v, silent := r.Admin.ExcludeSilent(ctx, v, id)
-	if _, err = r.judge(v, machine); err != nil {
-		return errors.Join(err, silent)
+	v, unreachable := r.Admin.ExcludeUnreachable(ctx, v, id)
+	if _, err = r.evaluateStop(v, machine); err != nil {
+		return errors.Join(err, unreachable)
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (r Roll) MayStop(ctx context.Context, machine string, runs bool) error {
 var errNoMetadata = errors.New("no reachable machine has the cluster's metadata: nothing was formatted\nhint: start the machines that are off; if they are lost for good, see " + storage.RecoveryManual)
 
 // mayStartSparing fails, too, where the machines that are left alone may be the only ones with the metadata.
-func (r Roll) mayStartSparing(ctx context.Context, starts []rollout.Start) ([]string, error) {
+func (r Roll) mayStartPartial(ctx context.Context, starts []rollout.Start) ([]string, error) {
 	if r.combined() {
 		dirs, err := r.nodes().Dirs(ctx)
 		if err != nil {
@@ -190,8 +190,8 @@ func (r Roll) mayStartSparing(ctx context.Context, starts []rollout.Start) ([]st
 }
 
 // finishSparing ends the change. That replicas on the other machines are not in sync is not its matter.
-func (r Roll) finishSparing(ctx context.Context) error {
-	if err := r.settle(ctx); err != nil {
+func (r Roll) finishPartial(ctx context.Context) error {
+	if err := r.applyDynamic(ctx); err != nil {
 		return err
 	}
 	return r.Admin.ElectPreferred(ctx)

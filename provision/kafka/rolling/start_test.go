@@ -12,7 +12,7 @@ import (
 )
 
 // Nothing could be lost of a new cluster: the loss check would not be made.
-func TestTheMetadataDoesNotLeaveWithItsLastMachine(t *testing.T) {
+func TestMayStart_RejectsRemovingLastMachineWithMetadata(t *testing.T) {
 	for _, c := range []struct {
 		name, stays, leaves string
 		refused             bool
@@ -22,7 +22,7 @@ func TestTheMetadataDoesNotLeaveWithItsLastMachine(t *testing.T) {
 		{"nobody has any yet", holdsNothing, holdsNothing, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r, machines := preparing(t, c.leaves, holdsNothing, c.stays)
+			r, machines := newFakeRoll(t, c.leaves, holdsNothing, c.stays)
 			r.Leaving = map[string]Leaver{"m1": {ID: r.Brokers["m1"], Replaced: true}}
 			delete(r.Brokers, "m1")
 			_, err := r.MayStart(t.Context(), []rollout.Start{{Machine: "m2"}})
@@ -37,24 +37,24 @@ func TestTheMetadataDoesNotLeaveWithItsLastMachine(t *testing.T) {
 }
 
 // A broker that runs without a majority of the controllers answers, and does not know the cluster's state.
-func TestBrokersWithTheirDataStartFirstWhereTheStateIsNotTold(t *testing.T) {
-	silent, leaderless := &cluster.SilentError{Err: errors.New("refused")}, errors.New("no controller answers as leader")
+func TestPostponed_BrokersWithDataStartFirst(t *testing.T) {
+	unreachable, leaderless := &cluster.UnreachableError{Err: errors.New("refused")}, errors.New("no controller answers as leader")
 	starts := []rollout.Start{{Machine: "m2"}, {Machine: "m4", New: true}}
 	for _, c := range []struct {
-		name   string
-		err    error
-		starts []rollout.Start
-		bare   []string
-		runs   bool
-		later  []string
-		want   string
+		name        string
+		err         error
+		starts      []rollout.Start
+		unformatted []string
+		runs        bool
+		later       []string
+		want        string
 	}{
 		{"one has its data, and gives the majority back", leaderless, starts, nil, true, []string{"m4"}, ""},
 		{"none has", leaderless, starts, []string{"m2"}, true, nil, "bring back the disks of m2, m4"},
-		{"none has, and another broker is about to answer", silent, starts, []string{"m2"}, true, []string{"m2", "m4"}, ""},
-		{"none has, and no other runs", silent, starts, []string{"m2"}, false, nil, "refused"},
+		{"none has, and another broker is about to answer", unreachable, starts, []string{"m2"}, true, []string{"m2", "m4"}, ""},
+		{"none has, and no other runs", unreachable, starts, []string{"m2"}, false, nil, "refused"},
 	} {
-		later, err := postponed(c.err, c.starts, c.bare, func() bool { return c.runs })
+		later, err := postponed(c.err, c.starts, c.unformatted, func() bool { return c.runs })
 		if !slices.Equal(later, c.later) || (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, %v; want %v, %q", c.name, later, err, c.later, c.want)
 		}

@@ -15,19 +15,19 @@ import (
 
 // registrations is a cluster of KRaft that has these brokers registered and fenced, and the
 // address of one that is at work. It notes whom it was asked to forget.
-func registrations(t *testing.T, fenced ...int32) (address string, forgotten *[]int32) {
+func registrations(t *testing.T, fenced ...int32) (address string, unregistered *[]int32) {
 	t.Helper()
-	forgotten = &[]int32{}
+	unregistered = &[]int32{}
 	return brokertest.Listen(t, func(request []byte) []byte {
 		client := int(binary.BigEndian.Uint16(request[8:]))
 		body := request[2+2+4+2+client+1:] // behind key, version, correlation id, client id and tags
 		header := []byte{0, 0, 0, 1, 0}
-		asked := &kmsg.UnregisterBrokerRequest{}
-		if int16(binary.BigEndian.Uint16(request)) == asked.Key() {
-			if asked.ReadFrom(body) != nil {
+		req := &kmsg.UnregisterBrokerRequest{}
+		if int16(binary.BigEndian.Uint16(request)) == req.Key() {
+			if req.ReadFrom(body) != nil {
 				return nil
 			}
-			*forgotten = append(*forgotten, asked.BrokerID)
+			*unregistered = append(*unregistered, req.BrokerID)
 			return (&kmsg.UnregisterBrokerResponse{}).AppendTo(header)
 		}
 		all := &kmsg.DescribeClusterResponse{Version: 2, Brokers: []kmsg.DescribeClusterResponseBroker{{NodeID: 1}, {NodeID: 2}}}
@@ -35,10 +35,10 @@ func registrations(t *testing.T, fenced ...int32) (address string, forgotten *[]
 			all.Brokers = append(all.Brokers, kmsg.DescribeClusterResponseBroker{NodeID: id, IsFenced: true})
 		}
 		return all.AppendTo(header)
-	}), forgotten
+	}), unregistered
 }
 
-func TestBrokersThatHaveLeftAreUnregistered(t *testing.T) {
+func TestUnregisterFenced_OnlyRemovedBrokers(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		fenced []int32
@@ -51,7 +51,7 @@ func TestBrokersThatHaveLeftAreUnregistered(t *testing.T) {
 		{"one that has just come back", []int32{6}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			address, forgotten := registrations(t, c.fenced...)
+			address, unregistered := registrations(t, c.fenced...)
 			admin, err := cluster.NewAdmin([]string{address}, kafka.Assume("4.4.0").In(kafka.KRaft), nil, nil)
 			if err != nil {
 				t.Fatal(err)
@@ -62,8 +62,8 @@ func TestBrokersThatHaveLeftAreUnregistered(t *testing.T) {
 			if err := r.unregisterFenced(t.Context(), v); err != nil {
 				t.Fatal(err)
 			}
-			if !slices.Equal(*forgotten, c.want) {
-				t.Errorf("unregistered %v, want %v", *forgotten, c.want)
+			if !slices.Equal(*unregistered, c.want) {
+				t.Errorf("unregistered %v, want %v", *unregistered, c.want)
 			}
 		})
 	}

@@ -10,9 +10,9 @@ import (
 )
 
 // Whoever starts without the list that the others go by finds no controller.
-func TestBrokersDoNotStartWithoutTheListThatTheyHad(t *testing.T) {
-	r, machines := preparing(t, holdsMetadata+"listed\n", holdsMetadata+"listed\n", holdsMetadata+"listed\n")
-	r.Admin = kafkatest.Silent(t, kafka.DefaultVersion)
+func TestMayStart_RejectsDroppingStaticVoterList(t *testing.T) {
+	r, machines := newFakeRoll(t, holdsMetadata+"listed\n", holdsMetadata+"listed\n", holdsMetadata+"listed\n")
+	r.Admin = kafkatest.RefusingAdmin(t, kafka.DefaultVersion)
 	starts := []rollout.Start{{Machine: "m1"}, {Machine: "m2"}, {Machine: "m3"}}
 	if _, err := r.MayStart(t.Context(), starts); err == nil || !strings.Contains(err.Error(), "put "+kafka.VotersKey+" back") {
 		t.Errorf("got %v, want it refused", err)

@@ -46,7 +46,7 @@ const dirsInUse = `now=$(sed -n 's/[[:space:]]*,[[:space:]]*/,/g; s/[[:space:]]*
 // A broker writes its replicas' high watermarks every 5 s
 // (replica.high.watermark.checkpoint.interval.ms), and makes the file when it
 // starts. A directory that was only formatted has none.
-const lookScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
+const lastUsedScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 kept() {
   f=$1/replication-offset-checkpoint
   if [ -f "$f" ]; then stat -c %%Y -- "$f"; else echo 0; fi
@@ -76,19 +76,19 @@ echo "$partly"
 
 // LastUsed returns when the broker's directories to be, and others in use, were used last,
 // and whether some of the data may be missing.
-func (d Disk) LastUsed(ctx context.Context) (will, is Used, partly bool, err error) {
-	text := fmt.Sprintf(lookScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
+func (d Disk) LastUsed(ctx context.Context) (desired, current Used, partly bool, err error) {
+	text := fmt.Sprintf(lastUsedScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "look for the broker's data", Text: text, Root: true, Limit: 256})
 	if err != nil {
 		return 0, 0, false, err
 	}
-	said := strings.Fields(string(res.Stdout))
-	if len(said) != 3 {
+	fields := strings.Fields(string(res.Stdout))
+	if len(fields) != 3 {
 		return 0, 0, false, fmt.Errorf("machine %s: look for the broker's data: got %.80q, want two times and 0 or 1", d.Machine.Machine(), res.Stdout)
 	}
-	a, err := strconv.ParseInt(said[0], 10, 64)
-	b, wrong := strconv.ParseInt(said[1], 10, 64)
-	return Used(a), Used(b), said[2] != "0", errors.Join(err, wrong)
+	a, err := strconv.ParseInt(fields[0], 10, 64)
+	b, parseErr := strconv.ParseInt(fields[1], 10, 64)
+	return Used(a), Used(b), fields[2] != "0", errors.Join(err, parseErr)
 }
 
 // emptyScript prints the directories to be that are in use, and hold nothing.
@@ -103,7 +103,7 @@ done
 // replaced, or are not mounted.
 func (d Disk) Empty(ctx context.Context) ([]string, error) {
 	text := fmt.Sprintf(emptyScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "look for empty data directories", Text: text, Root: true, Limit: holdingBytes})
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "look for empty data directories", Text: text, Root: true, Limit: maxListingBytes})
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func (d Disk) Empty(ctx context.Context) ([]string, error) {
 }
 
 // markScript prints up to where each partition was acknowledged.
-const markScript = `for d in %s; do
+const watermarkScript = `for d in %s; do
   f=$d/replication-offset-checkpoint
   if [ -f "$f" ]; then cat -- "$f"; fi
 done
@@ -119,8 +119,8 @@ done
 
 // Marks returns the high watermarks that the broker saved last, by partition; none where
 // its data is gone. It saves them every 5 s, and at a clean shutdown.
-func (d Disk) Marks(ctx context.Context) (map[string]int64, error) {
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "read the high watermarks", Text: fmt.Sprintf(markScript, remote.QuoteAll(d.Dirs()...)), Root: true})
+func (d Disk) HighWatermarks(ctx context.Context) (map[string]int64, error) {
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "read the high watermarks", Text: fmt.Sprintf(watermarkScript, remote.QuoteAll(d.Dirs()...)), Root: true})
 	if err != nil {
 		return nil, err
 	}

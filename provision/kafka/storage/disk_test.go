@@ -12,20 +12,20 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestWhatABrokerNotedLastIsRead(t *testing.T) {
+func TestDisk_HighWatermarks(t *testing.T) {
 	machine, dir := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"})), t.TempDir()
-	if got, err := (Disk{Machine: machine, Dir: dir}).Marks(t.Context()); err != nil || len(got) > 0 {
+	if got, err := (Disk{Machine: machine, Dir: dir}).HighWatermarks(t.Context()); err != nil || len(got) > 0 {
 		t.Errorf("of an empty directory: got %v, %v; want none", got, err)
 	}
 	kafkatest.Use(t, dir, time.Now())
 	want := map[string]int64{"clicks-0": 1000, "many.words-9-12": 7}
-	if got, err := (Disk{Machine: machine, Dir: dir}).Marks(t.Context()); err != nil || !maps.Equal(got, want) {
+	if got, err := (Disk{Machine: machine, Dir: dir}).HighWatermarks(t.Context()); err != nil || !maps.Equal(got, want) {
 		t.Errorf("got %v, %v; want %v", got, err, want)
 	}
 }
 
 // While all brokers are down, no broker can tell whether others have the missing data.
-func TestADirectoryThatIsNewHoldsNothingThatCouldBeMissing(t *testing.T) {
+func TestLastUsed_NewDirectoryIsNotMissingData(t *testing.T) {
 	machine := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"}))
 	for _, c := range []struct {
 		name, file string

@@ -117,9 +117,9 @@ said=$(setpriv --reuid="$user" --regid="$user" --init-groups -- %[5]s format --i
 
 // Format makes an empty directory a node's; how says what it begins with. An id that Kafka
 // gave to a cluster of ZooKeeper may begin with a dash.
-func (d Disk) Format(ctx context.Context, f Format, cluster string, how ...string) error {
+func (d Disk) Format(ctx context.Context, f Format, cluster string, options ...string) error {
 	text := fmt.Sprintf(formatScript, remote.Quote(f.User), remote.Quote(f.TempDir), remote.QuoteAll(d.Dirs()...), remote.Quote(f.Properties),
-		remote.Quote(f.Tool), remote.QuoteAll(append([]string{"--cluster-id=" + cluster}, how...)...), remote.Quote(f.Java))
+		remote.Quote(f.Tool), remote.QuoteAll(append([]string{"--cluster-id=" + cluster}, options...)...), remote.Quote(f.Java))
 	_, err := d.Machine.Run(ctx, remote.Script{Step: "format the broker's directory", Text: text, Root: true})
 	return err
 }

@@ -27,11 +27,11 @@ type Formation struct {
 
 // form judges what the machines hold; voters are all that a new cluster begins with.
 func form(nodes []MetadataDir, voters string) (Formation, error) {
-	return formed(nodes, func(cluster string) bool { return beganWith(cluster, voters) })
+	return formWith(nodes, func(cluster string) bool { return beganWith(cluster, voters) })
 }
 
 // formed is form where began says whether an unfinished cluster began with these voters.
-func formed(nodes []MetadataDir, began func(cluster string) bool) (Formation, error) {
+func formWith(nodes []MetadataDir, began func(cluster string) bool) (Formation, error) {
 	var f Formation
 	var errs []error
 	var lost []string
@@ -39,7 +39,7 @@ func formed(nodes []MetadataDir, began func(cluster string) bool) (Formation, er
 	for _, n := range nodes {
 		errs = append(errs, n.Check(), n.checkNoRecovery())
 		f.Begun = f.Begun || n.Records
-		if cluster := cmp.Or(n.Cluster, n.leaves); cluster != "" {
+		if cluster := cmp.Or(n.Cluster, n.removedDirCluster); cluster != "" {
 			if holders[cluster] == nil {
 				f.Cluster = cluster
 			}
@@ -54,7 +54,7 @@ func formed(nodes []MetadataDir, began func(cluster string) bool) (Formation, er
 	}
 	switch {
 	case len(holders) > 1:
-		errs = append(errs, differ(holders))
+		errs = append(errs, clusterMismatchError(holders))
 	case !f.Begun && len(lost) > 0:
 		errs = append(errs, fmt.Errorf("no machine has the cluster's metadata, and %s had it: nothing was formatted\nhint: mount the disks again; if they are lost for good, see %s", strings.Join(lost, ", "), RecoveryManual))
 	case !f.Begun && len(f.Unformatted) > 0 && f.Cluster != "" && !began(f.Cluster):
@@ -65,7 +65,7 @@ func formed(nodes []MetadataDir, began func(cluster string) bool) (Formation, er
 
 // differ returns the error for machines with data of different clusters, as where a server
 // was used before.
-func differ(holders map[string][]MetadataDir) error {
+func clusterMismatchError(holders map[string][]MetadataDir) error {
 	var all []string
 	for id, nodes := range holders {
 		var places []string
@@ -87,7 +87,7 @@ func newCluster(random io.Reader, voters string) (string, error) {
 		if _, err := io.ReadFull(random, id[:]); err != nil {
 			return "", err
 		}
-		copy(id[len(id)-signed:], signature(voters))
+		copy(id[len(id)-signatureLen:], signature(voters))
 		if text := asUUID(id); text[0] != '-' { // which tools would take for a flag
 			return text, nil
 		}
@@ -95,16 +95,16 @@ func newCluster(random io.Reader, voters string) (string, error) {
 }
 
 // signed is the number of bytes of a cluster's id that are derived from its first voters.
-const signed = 4
+const signatureLen = 4
 
 func signature(voters string) []byte {
 	sum := sha256.Sum256([]byte(voters))
-	return sum[:signed]
+	return sum[:signatureLen]
 }
 
 func beganWith(cluster, voters string) bool {
 	id, err := broker.ParseDirectoryID(cluster)
-	return err == nil && slices.Equal(id[len(id)-signed:], signature(voters))
+	return err == nil && slices.Equal(id[len(id)-signatureLen:], signature(voters))
 }
 
 // asUUID is an id as Kafka writes a random one (RFC 9562, version 4).
@@ -127,13 +127,13 @@ func firstDirectory(cluster, id string) string {
 }
 
 // Unformatted are the nodes that have a directory to format, be it that of a further disk.
-func Unformatted(nodes []MetadataDir) (bare []string) {
+func Unformatted(nodes []MetadataDir) (machines []string) {
 	for _, n := range nodes {
-		if !n.Formatted || n.lacks {
-			bare = append(bare, n.Machine)
+		if !n.Formatted || n.needsFormat {
+			machines = append(machines, n.Machine)
 		}
 	}
-	return bare
+	return machines
 }
 
 // CheckBrokers refuses brokers with another cluster's data than the controllers': with new
@@ -142,15 +142,15 @@ func (f Formation) CheckBrokers(brokers []MetadataDir) error {
 	var errs []error
 	for _, b := range brokers {
 		err := b.Check()
-		if is := cmp.Or(b.Cluster, b.leaves); err == nil && is != "" && is != f.Cluster {
-			err = fmt.Errorf("machine %s: its broker has data of cluster %s, and %s: nothing was formatted; mount the controllers' disks again, or name the machines that have them", b.Machine, is, f.whose())
+		if is := cmp.Or(b.Cluster, b.removedDirCluster); err == nil && is != "" && is != f.Cluster {
+			err = fmt.Errorf("machine %s: its broker has data of cluster %s, and %s: nothing was formatted; mount the controllers' disks again, or name the machines that have them", b.Machine, is, f.describeControllers())
 		}
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }
 
-func (f Formation) whose() string {
+func (f Formation) describeControllers() string {
 	if f.Cluster == "" {
 		return "no controller has its metadata"
 	}

@@ -11,18 +11,18 @@ import (
 
 const voters = "1@a:9093,2@b:9093,3@c:9093"
 
-func TestWhoIsFormatted(t *testing.T) {
+func TestForm(t *testing.T) {
 	begun, err := newCluster(bytes.NewReader(make([]byte, 64)), voters)
 	if err != nil {
 		t.Fatal(err)
 	}
 	empty := func(machine string) MetadataDir { return MetadataDir{Machine: machine, ID: 1} }
 	has := func(machine string, cluster string, records bool) MetadataDir {
-		return MetadataDir{Machine: machine, ID: 1, Formatted: true, as: "1", Cluster: cluster, Records: records, Installed: records, data: "/srv/kafka"}
+		return MetadataDir{Machine: machine, ID: 1, Formatted: true, nodeID: "1", Cluster: cluster, Records: records, Installed: records, data: "/srv/kafka"}
 	}
 	lost := func(machine string) MetadataDir { return MetadataDir{Machine: machine, ID: 1, Installed: true} }
 	moves := func(machine string) MetadataDir {
-		return MetadataDir{Machine: machine, ID: 1, Installed: true, Records: true, leaves: "X"}
+		return MetadataDir{Machine: machine, ID: 1, Installed: true, Records: true, removedDirCluster: "X"}
 	}
 	for _, c := range []struct {
 		name    string
@@ -56,7 +56,7 @@ func TestWhoIsFormatted(t *testing.T) {
 }
 
 // Kafka's tools take an id that begins with a hyphen for a flag.
-func TestIdsAreThoseOfKafka(t *testing.T) {
+func TestNewCluster_GeneratesValidKafkaIDs(t *testing.T) {
 	hyphen, fine := bytes.Repeat([]byte{0xf8}, 16), bytes.Repeat([]byte{1}, 16)
 	id, err := newCluster(bytes.NewReader(append(hyphen, fine...)), voters)
 	if err != nil || strings.HasPrefix(id, "-") || len(id) != 22 {

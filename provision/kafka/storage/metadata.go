@@ -20,14 +20,14 @@ type MetadataDir struct {
 	// as whose, and by which id of its own.
 	Formatted bool
 	Cluster   string
-	as        string
+	nodeID    string
 	Directory string
 	// lacks says that another of its directories is not formatted: it was given a further
 	// disk.
-	lacks bool
+	needsFormat bool
 	// leaves is the cluster of a directory in use that it is to have no more; "" where it
 	// has the same as before.
-	leaves string
+	removedDirCluster string
 	// Records says that it has metadata, installed that it was formatted once: its
 	// server.properties is written after that.
 	Records, Installed bool
@@ -39,19 +39,19 @@ type MetadataDir struct {
 	StaticQuorum bool
 	// behind is a directory that has the metadata and is not the first of several, where
 	// Kafka looks for it.
-	behind string
+	misplaced string
 	// strange are the files in its first directory that belong to no cluster.
-	strange string
+	unexpected string
 	// Bootstrap is the metadata.version of the first directory's bootstrap metadata; 0 where
 	// it has none.
 	bootstrap int16
 }
 
 // lost says that it had metadata and has none now.
-func (n MetadataDir) lost() bool { return n.Installed && !n.Formatted && n.leaves == "" }
+func (n MetadataDir) lost() bool { return n.Installed && !n.Formatted && n.removedDirCluster == "" }
 
 // keeperScript prints a line for each directory, and what else it says.
-const keeperScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
+const metadataScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 value() { sed -n "s/^$1=//p" "$2" 2>/dev/null | head -n 1; }
 records() {
   if [ -n "$(find "$1/__cluster_metadata-0" -name '*.log' -size +0c 2>/dev/null)" ]; then printf 'records\t%%s\n' "$1"; fi
@@ -92,8 +92,8 @@ done
 // there is none.
 func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 	n := MetadataDir{Machine: d.Machine.Machine(), ID: id}
-	text := fmt.Sprintf(keeperScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "look for the cluster's metadata", Text: text, Root: true, Limit: keeperBytes})
+	text := fmt.Sprintf(metadataScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "look for the cluster's metadata", Text: text, Root: true, Limit: maxMetadataOutput})
 	if err != nil {
 		return n, err
 	}
@@ -106,19 +106,19 @@ func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 			others--
 			held = f[1]
 		case f[0] == "formatted" && len(f) == 5:
-			n.Formatted, n.Cluster, n.as, n.Directory = true, f[2], f[3], f[4]
+			n.Formatted, n.Cluster, n.nodeID, n.Directory = true, f[2], f[3], f[4]
 			held = f[1]
 		case f[0] == "leaves" && len(f) == 3:
-			n.leaves, held = f[1], f[2]
+			n.removedDirCluster, held = f[1], f[2]
 		case f[0] == "strange" && len(f) == 3 && f[1] == d.Dir:
-			n.strange = fmt.Sprintf("%s holds %s", d.Dir, strings.Join(strings.Fields(f[2]), ", "))
+			n.unexpected = fmt.Sprintf("%s holds %s", d.Dir, strings.Join(strings.Fields(f[2]), ", "))
 			held = f[1]
 		case f[0] == "bootstrap" && len(f) == 3 && f[1] == d.Dir:
 			n.bootstrap = max(n.bootstrap, bootstrapLevel(f[2]))
 		case f[0] == "records" && len(f) == 2:
 			n.Records = true
 			if slices.Contains(d.More, f[1]) {
-				n.behind = f[1]
+				n.misplaced = f[1]
 			}
 		case f[0] == "installed":
 			n.Installed = true
@@ -133,29 +133,29 @@ func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 			n.data = strings.TrimPrefix(n.data+","+held, ",")
 		}
 	}
-	n.lacks = others > 0
+	n.needsFormat = others > 0
 	return n, nil
 }
 
 // keeperBytes limits the script's output, in bytes: a machine with a dozen disks prints
 // less.
-const keeperBytes = 64 << 10
+const maxMetadataOutput = 64 << 10
 
 // Check returns an error if the directory holds anything that this node must not use.
 func (n MetadataDir) Check() error {
 	switch {
-	case n.behind != "":
-		return fmt.Errorf("machine %s: its cluster metadata is in %s, which has to be the first of kafka.dataDirs: mount its disks in the order of the other machines', or, where all have it there, write it first", n.Machine, n.behind)
-	case !n.Formatted && n.Records && n.leaves == "": // with data of topics beside it
+	case n.misplaced != "":
+		return fmt.Errorf("machine %s: its cluster metadata is in %s, which has to be the first of kafka.dataDirs: mount its disks in the order of the other machines', or, where all have it there, write it first", n.Machine, n.misplaced)
+	case !n.Formatted && n.Records && n.removedDirCluster == "": // with data of topics beside it
 		return fmt.Errorf("machine %s: it has cluster metadata, but no meta.properties that says which cluster it belongs to: nothing was formatted; put that file back", n.Machine)
-	case n.strange != "":
-		return fmt.Errorf("machine %s: %s, and no cluster's data: nothing was formatted\nhint: check that the right disk is mounted; %s", n.Machine, n.strange, foreignDataHint)
+	case n.unexpected != "":
+		return fmt.Errorf("machine %s: %s, and no cluster's data: nothing was formatted\nhint: check that the right disk is mounted; %s", n.Machine, n.unexpected, foreignDataHint)
 	case !n.Formatted:
 		return nil
-	case n.as == "":
+	case n.nodeID == "":
 		return fmt.Errorf("machine %s: its data is of a cluster with ZooKeeper; to migrate that, keep the section zookeeper beside kafka.mode: kraft: docs/upgrades.md", n.Machine)
-	case n.as != strconv.Itoa(int(n.ID)):
-		return fmt.Errorf("machine %s: its data belongs to node %s, but it is declared as node %d\nhint: correct the id or the address in the stack file; %s", n.Machine, n.as, n.ID, foreignDataHint)
+	case n.nodeID != strconv.Itoa(int(n.ID)):
+		return fmt.Errorf("machine %s: its data belongs to node %s, but it is declared as node %d\nhint: correct the id or the address in the stack file; %s", n.Machine, n.nodeID, n.ID, foreignDataHint)
 	}
 	return nil
 }

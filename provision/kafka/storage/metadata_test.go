@@ -9,7 +9,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestWhatAMachineHoldsOfTheMetadata(t *testing.T) {
+func TestDisk_Metadata(t *testing.T) {
 	machine := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"}))
 	const ours = "data/meta.properties #\nversion=1\ncluster.id=AAA\nnode.id=3\ndirectory.id=DDD\n"
 	for _, c := range []struct {
@@ -20,25 +20,25 @@ func TestWhatAMachineHoldsOfTheMetadata(t *testing.T) {
 		refused string
 	}{
 		{"nothing", nil, MetadataDir{}, ""},
-		{"formatted, and never started", []string{ours, "data/__cluster_metadata-0/0.checkpoint x"}, MetadataDir{Formatted: true, Cluster: "AAA", as: "3", Directory: "DDD"}, ""},
+		{"formatted, and never started", []string{ours, "data/__cluster_metadata-0/0.checkpoint x"}, MetadataDir{Formatted: true, Cluster: "AAA", nodeID: "3", Directory: "DDD"}, ""},
 		{"in use", []string{ours, "data/__cluster_metadata-0/0.log x", "server.properties process.roles=broker,controller\n"},
-			MetadataDir{Formatted: true, Cluster: "AAA", as: "3", Directory: "DDD", Records: true, Installed: true}, ""},
+			MetadataDir{Formatted: true, Cluster: "AAA", nodeID: "3", Directory: "DDD", Records: true, Installed: true}, ""},
 		{"it gets a further disk", []string{ours, "data/__cluster_metadata-0/0.log x", "second/"},
-			MetadataDir{Formatted: true, Cluster: "AAA", as: "3", Directory: "DDD", Records: true, lacks: true}, ""},
+			MetadataDir{Formatted: true, Cluster: "AAA", nodeID: "3", Directory: "DDD", Records: true, needsFormat: true}, ""},
 		{"it gets a further disk in front", []string{"second/meta.properties cluster.id=AAA\nnode.id=3\n", "second/__cluster_metadata-0/0.log x"},
-			MetadataDir{Records: true, behind: "second"}, "which has to be the first of kafka.dataDirs"},
-		{"it has two disks", []string{ours, "second/meta.properties cluster.id=AAA\nnode.id=3\n"}, MetadataDir{Formatted: true, Cluster: "AAA", as: "3", Directory: "DDD"}, ""},
+			MetadataDir{Records: true, misplaced: "second"}, "which has to be the first of kafka.dataDirs"},
+		{"it has two disks", []string{ours, "second/meta.properties cluster.id=AAA\nnode.id=3\n"}, MetadataDir{Formatted: true, Cluster: "AAA", nodeID: "3", Directory: "DDD"}, ""},
 		{"a format that was cut off", []string{"data/__cluster_metadata-0/0.checkpoint x"}, MetadataDir{}, ""},
 		{"restored by a quorum recovery", []string{ours, "data/__cluster_metadata-0/0.log x", "data/__cluster_metadata-0/leader-epoch-checkpoint"},
-			MetadataDir{Formatted: true, Cluster: "AAA", as: "3", Directory: "DDD", Records: true, Restored: true}, ""},
+			MetadataDir{Formatted: true, Cluster: "AAA", nodeID: "3", Directory: "DDD", Records: true, Restored: true}, ""},
 		{"its disk is gone", []string{"server.properties process.roles=broker,controller\n"}, MetadataDir{Installed: true}, ""},
 		{"it is to have another directory", []string{"old/meta.properties cluster.id=AAA\nnode.id=3\n", "old/__cluster_metadata-0/0.log x", "server.properties process.roles=broker,controller\nlog.dirs=DIR/old\n"},
-			MetadataDir{leaves: "AAA", Records: true, Installed: true}, ""},
-		{"another node's", []string{"data/meta.properties cluster.id=AAA\nnode.id=4\n"}, MetadataDir{Formatted: true, Cluster: "AAA", as: "4"}, "hint: correct the id or the address"},
+			MetadataDir{removedDirCluster: "AAA", Records: true, Installed: true}, ""},
+		{"another node's", []string{"data/meta.properties cluster.id=AAA\nnode.id=4\n"}, MetadataDir{Formatted: true, Cluster: "AAA", nodeID: "4"}, "hint: correct the id or the address"},
 		{"a broker's with ZooKeeper", []string{"data/meta.properties version=0\nbroker.id=3\ncluster.id=AAA\n"}, MetadataDir{Formatted: true, Cluster: "AAA"}, "a cluster with ZooKeeper"},
 		{"a broker's that came from ZooKeeper", []string{"data/meta.properties version=0\nbroker.id=3\ncluster.id=AAA\n", "server.properties process.roles=broker\n"},
-			MetadataDir{Formatted: true, Cluster: "AAA", as: "3", Installed: true}, ""},
-		{"somebody's files", []string{"data/thesis.txt x"}, MetadataDir{strange: "data holds thesis.txt"}, "data holds thesis.txt, and no cluster's data: nothing was formatted\nhint: check that the right disk is mounted"},
+			MetadataDir{Formatted: true, Cluster: "AAA", nodeID: "3", Installed: true}, ""},
+		{"somebody's files", []string{"data/thesis.txt x"}, MetadataDir{unexpected: "data holds thesis.txt"}, "data holds thesis.txt, and no cluster's data: nothing was formatted\nhint: check that the right disk is mounted"},
 		{"metadata of nobody knows whom", []string{"data/__cluster_metadata-0/0.log x"}, MetadataDir{Records: true}, "no meta.properties"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -56,11 +56,11 @@ func TestWhatAMachineHoldsOfTheMetadata(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.want.Machine, c.want.ID = "m1", 3
-			if c.want.strange != "" {
-				c.want.strange = dir + "/" + c.want.strange
+			if c.want.unexpected != "" {
+				c.want.unexpected = dir + "/" + c.want.unexpected
 			}
-			if c.want.behind != "" {
-				c.want.behind = dir + "/" + c.want.behind
+			if c.want.misplaced != "" {
+				c.want.misplaced = dir + "/" + c.want.misplaced
 			}
 			if got.data != "" && !strings.HasPrefix(got.data, dir) {
 				t.Errorf("data in %s, want a directory of this machine", got.data)

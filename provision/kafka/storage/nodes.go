@@ -92,12 +92,12 @@ func (n Nodes) Prepare(ctx context.Context, machines []string) error {
 	}
 	var options []string
 	if f.Begun {
-		if options, err = n.Join(ctx, dirs, n.beginning(f)...); err != nil {
+		if options, err = n.Join(ctx, dirs, n.initialOptions(f)...); err != nil {
 			return err
 		}
 	}
-	bare := slices.DeleteFunc(Unformatted(dirs), func(m string) bool { return !slices.Contains(machines, m) })
-	if len(bare) == 0 {
+	unformatted := slices.DeleteFunc(Unformatted(dirs), func(m string) bool { return !slices.Contains(machines, m) })
+	if len(unformatted) == 0 {
 		return nil
 	}
 	if f.Cluster == "" {
@@ -106,18 +106,18 @@ func (n Nodes) Prepare(ctx context.Context, machines []string) error {
 		}
 	}
 	if !f.Begun {
-		options = n.beginning(f)
+		options = n.initialOptions(f)
 	}
-	return n.Format(ctx, bare, f.Cluster, options...)
+	return n.Format(ctx, unformatted, f.Cluster, options...)
 }
 
 // Format makes the empty directories of machines nodes' of a cluster, all at once.
-func (n Nodes) Format(ctx context.Context, machines []string, cluster string, how ...string) error {
+func (n Nodes) Format(ctx context.Context, machines []string, cluster string, options ...string) error {
 	errs := make([]error, len(machines))
 	var wg sync.WaitGroup
 	for i, machine := range machines {
 		wg.Go(func() {
-			errs[i] = backoff.Permanent(n.Disks[machine].Format(ctx, n.Formats[machine], cluster, how...))
+			errs[i] = backoff.Permanent(n.Disks[machine].Format(ctx, n.Formats[machine], cluster, options...))
 			if errs[i] == nil && n.Formatted != nil {
 				n.Formatted(machine, n.Disks[machine].Dir, cluster)
 			}
@@ -145,7 +145,7 @@ func (n Nodes) Form(dirs []MetadataDir) (Formation, error) {
 	if lost := slices.IndexFunc(dirs, MetadataDir.lost); lost >= 0 && !slices.ContainsFunc(dirs, func(d MetadataDir) bool { return d.Records }) {
 		return Formation{}, fmt.Errorf("machine %s: its controller has lost the metadata, and no other has it: nothing was formatted; mount the disks again", dirs[lost].Machine)
 	}
-	return formed(dirs, func(cluster string) bool {
+	return formWith(dirs, func(cluster string) bool {
 		return !slices.ContainsFunc(dirs, func(d MetadataDir) bool {
 			return d.Formatted && d.Directory != firstDirectory(n.seed(cluster), strconv.Itoa(int(d.ID)))
 		})
@@ -162,7 +162,7 @@ func (n Nodes) seed(cluster string) string {
 
 // beginning returns the options by which a node begins with the voters of a new cluster, or without
 // any, so that it copies the metadata.
-func (n Nodes) beginning(f Formation) (options []string) {
+func (n Nodes) initialOptions(f Formation) (options []string) {
 	if first := n.firstUser(); first != "" && !f.Begun {
 		options = []string{"--add-scram", first}
 	}
@@ -189,9 +189,9 @@ func (n Nodes) firstUser() string {
 
 // joining returns the levels in force as options of kafka-storage.sh, for nodes that join the
 // cluster; none where no broker answers.
-func (n Nodes) joining(ctx context.Context) ([]string, error) {
+func (n Nodes) featureOptions(ctx context.Context) ([]string, error) {
 	levels, err := n.Admin.Finalised(ctx)
-	if _, silent := errors.AsType[*cluster.SilentError](err); silent {
+	if _, unreachable := errors.AsType[*cluster.UnreachableError](err); unreachable {
 		return nil, nil
 	}
 	if err != nil || levels[kafka.MetadataVersion] == 0 {
@@ -220,7 +220,7 @@ func (n Nodes) Join(ctx context.Context, dirs []MetadataDir, options ...string) 
 	if !slices.ContainsFunc(dirs, func(d MetadataDir) bool { return !d.Formatted || n.Unreadable(d) }) {
 		return options, nil
 	}
-	levels, err := n.joining(ctx)
+	levels, err := n.featureOptions(ctx)
 	if err != nil {
 		return nil, err
 	}

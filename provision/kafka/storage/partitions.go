@@ -34,9 +34,9 @@ func (h Partitions) Copied() bool {
 
 const (
 	// holdingBytes is above what a broker holds: 4,000 partitions are many.
-	holdingBytes = 8 << 20
+	maxListingBytes = 8 << 20
 	// holdingScript prints a line for each directory that may be a partition's.
-	holdingScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
+	listPartitionsScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 list() { # WORD DIR
   set +f
   for p in "$2"/*-[0-9]*; do
@@ -63,8 +63,8 @@ var partitionDir = regexp.MustCompile(`^.+-[0-9]+$`)
 // it does not.
 func (d Disk) Partitions(ctx context.Context) (Partitions, error) {
 	h := Partitions{Stays: map[string]bool{}, Left: map[string][]string{}}
-	text := fmt.Sprintf(holdingScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "list what the broker's disks hold", Text: text, Root: true, Limit: holdingBytes})
+	text := fmt.Sprintf(listPartitionsScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "list what the broker's disks hold", Text: text, Root: true, Limit: maxListingBytes})
 	if err != nil {
 		return h, err
 	}
@@ -100,7 +100,7 @@ find -H %s -mindepth 2 -maxdepth 2 -name partition.metadata -exec grep -H '^topi
 // directory.
 func (d Disk) TopicIDs(ctx context.Context) (map[string]string, error) {
 	text := fmt.Sprintf(topicIDScript, remote.QuoteAll(d.Dirs()...))
-	res, err := d.Machine.Run(ctx, remote.Script{Step: "read the ids of topics", Text: text, Root: true, Limit: holdingBytes})
+	res, err := d.Machine.Run(ctx, remote.Script{Step: "read the ids of topics", Text: text, Root: true, Limit: maxListingBytes})
 	if err != nil {
 		return nil, err
 	}

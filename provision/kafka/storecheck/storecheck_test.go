@@ -298,13 +298,13 @@ func precheckOfOwnStores(h *host) {
 }
 
 func precheckOfIssuedStores(h *host) {
-	ca, err := certificate.NewAuthority("test", time.Now())
+	ca, err := certificate.NewCA("test", time.Now())
 	h.must(err)
 	issued, err := ca.Issue("192.168.1.1", time.Now())
 	h.must(err)
 	other, err := os.ReadFile(h.dir + "/other.crt")
 	h.must(err)
-	h.spec = kafkatest.Closed(ca.Certificate)
+	h.spec = kafkatest.Secured(ca.Certificate)
 	h.spec.TLS.Certificates["m1"] = issued.Key + issued.Certificate
 	h.want(h.precheck())
 	h.spec.TLS.Certificates["m1"] += string(other)

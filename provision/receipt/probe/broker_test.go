@@ -13,25 +13,25 @@ import (
 
 // keeper is a broker that keeps one partition, on a port of this computer. It speaks
 // Kafka's protocol, as far as a probe needs it.
-type keeper struct {
-	t        *testing.T
-	host     string
-	port     int32
-	mu       sync.Mutex
-	log      [][]byte // batches of one record, by offset
-	start    int64
-	refuses  error // what sends are answered with; nil takes them
-	forgets  int   // how many answers to sends are lost
-	sessions []net.Conn
+type fakeBroker struct {
+	t             *testing.T
+	host          string
+	port          int32
+	mu            sync.Mutex
+	log           [][]byte // batches of one record, by offset
+	start         int64
+	produceErr    error // what sends are answered with; nil takes them
+	dropResponses int   // how many answers to sends are lost
+	sessions      []net.Conn
 }
 
-func keep(t *testing.T) *keeper {
+func startFakeBroker(t *testing.T) *fakeBroker {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	at := listener.Addr().(*net.TCPAddr)
-	k := &keeper{t: t, host: at.IP.String(), port: int32(at.Port)}
+	k := &fakeBroker{t: t, host: at.IP.String(), port: int32(at.Port)}
 	var serving sync.WaitGroup
 	serving.Go(func() {
 		for {
@@ -62,7 +62,7 @@ func keep(t *testing.T) *keeper {
 }
 
 // client is a client of the broker.
-func (k *keeper) client() sarama.Client {
+func (k *fakeBroker) client() sarama.Client {
 	c := sarama.NewConfig()
 	c.Version, c.ApiVersionsRequest, c.Metadata.Retry.Max = sarama.V2_1_0_0, false, 0
 	client, err := sarama.NewClient([]string{net.JoinHostPort(k.host, itoa(k.port))}, c)
@@ -73,7 +73,7 @@ func (k *keeper) client() sarama.Client {
 }
 
 // serve answers one request, of which none has tagged fields.
-func (k *keeper) serve(conn net.Conn) error {
+func (k *fakeBroker) serve(conn net.Conn) error {
 	var size int32
 	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
 		return err
@@ -89,64 +89,64 @@ func (k *keeper) serve(conn net.Conn) error {
 		k.t.Errorf("a request cannot be read: %v", err)
 		return err
 	}
-	answer := k.answer(request)
-	if answer == nil {
+	resp := k.handle(request)
+	if resp == nil {
 		return io.EOF
 	}
-	body := answer.AppendTo(append(make([]byte, 4), text[4:8]...))
+	body := resp.AppendTo(append(make([]byte, 4), text[4:8]...))
 	binary.BigEndian.PutUint32(body, uint32(len(body)-4))
 	_, err := conn.Write(body)
 	return err
 }
 
 // answer is nil where the connection ends instead.
-func (k *keeper) answer(request kmsg.Request) kmsg.Response {
+func (k *fakeBroker) handle(request kmsg.Request) kmsg.Response {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	switch r := request.(type) {
 	case *kmsg.MetadataRequest:
 		return k.metadata(r)
 	case *kmsg.ProduceRequest:
-		return k.take(r)
+		return k.produce(r)
 	case *kmsg.FetchRequest:
-		return k.give(r)
+		return k.fetch(r)
 	case *kmsg.ListOffsetsRequest:
-		answer := r.ResponseKind().(*kmsg.ListOffsetsResponse)
-		answer.Topics = []kmsg.ListOffsetsResponseTopic{{Topic: r.Topics[0].Topic, Partitions: []kmsg.ListOffsetsResponseTopicPartition{{Offset: k.start}}}}
-		return answer
+		resp := r.ResponseKind().(*kmsg.ListOffsetsResponse)
+		resp.Topics = []kmsg.ListOffsetsResponseTopic{{Topic: r.Topics[0].Topic, Partitions: []kmsg.ListOffsetsResponseTopicPartition{{Offset: k.start}}}}
+		return resp
 	}
 	k.t.Errorf("unexpected request %T", request)
 	return nil
 }
 
-func (k *keeper) metadata(r *kmsg.MetadataRequest) kmsg.Response {
-	answer := r.ResponseKind().(*kmsg.MetadataResponse)
-	answer.Brokers = []kmsg.MetadataResponseBroker{{NodeID: 1, Host: k.host, Port: k.port}}
+func (k *fakeBroker) metadata(r *kmsg.MetadataRequest) kmsg.Response {
+	resp := r.ResponseKind().(*kmsg.MetadataResponse)
+	resp.Brokers = []kmsg.MetadataResponseBroker{{NodeID: 1, Host: k.host, Port: k.port}}
 	name := "kept"
-	answer.Topics = []kmsg.MetadataResponseTopic{{Topic: &name, Partitions: []kmsg.MetadataResponseTopicPartition{{Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}}}}
-	return answer
+	resp.Topics = []kmsg.MetadataResponseTopic{{Topic: &name, Partitions: []kmsg.MetadataResponseTopicPartition{{Leader: 1, Replicas: []int32{1}, ISR: []int32{1}}}}}
+	return resp
 }
 
-func (k *keeper) take(r *kmsg.ProduceRequest) kmsg.Response {
-	answer := r.ResponseKind().(*kmsg.ProduceResponse)
+func (k *fakeBroker) produce(r *kmsg.ProduceRequest) kmsg.Response {
+	resp := r.ResponseKind().(*kmsg.ProduceResponse)
 	partition := kmsg.ProduceResponseTopicPartition{BaseOffset: int64(len(k.log))}
-	if code, refused := k.refuses.(sarama.KError); refused {
+	if code, refused := k.produceErr.(sarama.KError); refused {
 		partition.ErrorCode = int16(code)
 	} else {
 		batch := r.Topics[0].Partitions[0].Records
 		binary.BigEndian.PutUint64(batch, uint64(len(k.log)))
 		k.log = append(k.log, batch)
 	}
-	answer.Topics = []kmsg.ProduceResponseTopic{{Topic: "kept", Partitions: []kmsg.ProduceResponseTopicPartition{partition}}}
-	if k.forgets > 0 {
-		k.forgets--
+	resp.Topics = []kmsg.ProduceResponseTopic{{Topic: "kept", Partitions: []kmsg.ProduceResponseTopicPartition{partition}}}
+	if k.dropResponses > 0 {
+		k.dropResponses--
 		return nil
 	}
-	return answer
+	return resp
 }
 
-func (k *keeper) give(r *kmsg.FetchRequest) kmsg.Response {
-	answer := r.ResponseKind().(*kmsg.FetchResponse)
+func (k *fakeBroker) fetch(r *kmsg.FetchRequest) kmsg.Response {
+	resp := r.ResponseKind().(*kmsg.FetchResponse)
 	from := r.Topics[0].Partitions[0].FetchOffset
 	partition := kmsg.FetchResponseTopicPartition{LogStartOffset: k.start, HighWatermark: int64(len(k.log))}
 	if from < k.start || from > int64(len(k.log)) {
@@ -156,6 +156,6 @@ func (k *keeper) give(r *kmsg.FetchRequest) kmsg.Response {
 			partition.RecordBatches = append(partition.RecordBatches, batch...)
 		}
 	}
-	answer.Topics = []kmsg.FetchResponseTopic{{Topic: "kept", Partitions: []kmsg.FetchResponseTopicPartition{partition}}}
-	return answer
+	resp.Topics = []kmsg.FetchResponseTopic{{Topic: "kept", Partitions: []kmsg.FetchResponseTopicPartition{partition}}}
+	return resp
 }

@@ -26,7 +26,7 @@ type lane struct {
 	id     int32
 	doing  func() receipt.Pause
 	// asks are gates that wait for a new record; each is closed with it.
-	asks chan chan struct{}
+	waiters chan chan struct{}
 
 	mu      sync.Mutex
 	ledger  receipt.Ledger
@@ -41,15 +41,15 @@ func (l *lane) write(ctx context.Context, pace time.Duration) {
 	next := time.NewTicker(pace)
 	defer next.Stop()
 	for {
-		var asked chan struct{}
+		var waiter chan struct{}
 		select {
 		case <-ctx.Done():
 			return
-		case asked = <-l.asks:
+		case waiter = <-l.waiters:
 		case <-next.C:
 		}
-		if l.send(ctx) && asked != nil {
-			close(asked)
+		if l.send(ctx) && waiter != nil {
+			close(waiter)
 		}
 	}
 }
@@ -96,7 +96,7 @@ func (l *lane) set(since time.Time, failed error) {
 
 // begin waits for the first record, which is no pause of the change.
 func (l *lane) begin(ctx context.Context) error {
-	if err := l.takes(ctx); err != nil {
+	if err := l.awaitAck(ctx); err != nil {
 		return err
 	}
 	l.mu.Lock()
@@ -106,36 +106,36 @@ func (l *lane) begin(ctx context.Context) error {
 }
 
 // takes waits until the partition takes a record that is sent from now on.
-func (l *lane) takes(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout.Of(ctx, takeTimeout))
+func (l *lane) awaitAck(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout.Of(ctx, ackTimeout))
 	defer cancel()
-	asked := make(chan struct{})
+	waiter := make(chan struct{})
 	select {
-	case l.asks <- asked:
+	case l.waiters <- waiter:
 	case <-ctx.Done():
-		return l.still()
+		return l.stalledError()
 	}
 	select {
-	case <-asked:
+	case <-waiter:
 		return nil
 	case <-ctx.Done():
-		return l.still()
+		return l.stalledError()
 	}
 }
 
 // still says that writes stand still.
-func (l *lane) still() error {
+func (l *lane) stalledError() error {
 	l.mu.Lock()
 	why, since := l.failed, l.since
 	l.mu.Unlock()
 	if why == nil {
 		why = errors.New("the broker does not answer")
 	}
-	return fmt.Errorf("%s has taken no record for %s: %w%s", l, time.Since(since).Round(time.Second), why, l.lacks(why))
+	return fmt.Errorf("%s has taken no record for %s: %w%s", l, time.Since(since).Round(time.Second), why, l.outOfSyncHint(why))
 }
 
 // lacks says which brokers a partition waits for that refuses records for want of replicas.
-func (l *lane) lacks(why error) string {
+func (l *lane) outOfSyncHint(why error) string {
 	if !errors.Is(why, sarama.ErrNotEnoughReplicas) && !errors.Is(why, sarama.ErrNotEnoughReplicasAfterAppend) {
 		return ""
 	}
@@ -144,23 +144,23 @@ func (l *lane) lacks(why error) string {
 	if err != nil || syncErr != nil {
 		return ""
 	}
-	away := slices.DeleteFunc(slices.Clone(all), func(id int32) bool { return slices.Contains(inSync, id) })
-	if len(away) == 0 {
+	outOfSync := slices.DeleteFunc(slices.Clone(all), func(id int32) bool { return slices.Contains(inSync, id) })
+	if len(outOfSync) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; brokers %v are not in sync: start them if they were stopped", away)
+	return fmt.Sprintf("; brokers %v are not in sync: start them if they were stopped", outOfSync)
 }
 
 func (l *lane) String() string { return fmt.Sprintf("partition %s-%d", l.topic, l.id) }
 
 // judge reads what was not read yet, and fails where acknowledged records are missing.
-func (l *lane) judge(ctx context.Context) error {
+func (l *lane) verify(ctx context.Context) error {
 	for {
 		l.mu.Lock()
 		first, end := l.ledger.Unread()
 		if first >= end {
 			defer l.mu.Unlock()
-			return l.verdict(l.ledger.Tally())
+			return l.checkTally(l.ledger.Tally())
 		}
 		l.mu.Unlock()
 		if err := ctx.Err(); err != nil {
@@ -173,7 +173,7 @@ func (l *lane) judge(ctx context.Context) error {
 }
 
 // verdict ends all waits where something is missing: it will not come back.
-func (l *lane) verdict(t receipt.Tally) error {
+func (l *lane) checkTally(t receipt.Tally) error {
 	if len(t.Lost) == 0 && t.Ordered {
 		return nil
 	}
@@ -189,7 +189,7 @@ type LostError struct {
 }
 
 // mostNamed bounds how many gaps a message names.
-const mostNamed = 5
+const maxGapsShown = 5
 
 func (e *LostError) Error() string {
 	if len(e.Lost) == 0 {
@@ -200,7 +200,7 @@ func (e *LostError) Error() string {
 		gaps = append(gaps, fmt.Sprintf("%d to %d", gap.First, gap.Last))
 	}
 	return fmt.Sprintf("acknowledged records are missing: %d of %d in partition %s-%d, offsets %s; %s",
-		e.Sent-e.There, e.Sent, e.Topic, e.Partition, phrase.Few(gaps, mostNamed), next)
+		e.Sent-e.There, e.Sent, e.Topic, e.Partition, phrase.Few(gaps, maxGapsShown), next)
 }
 
 const next = "topics of the cluster may have lost some too: compare their copies (bin/ops verify), and look at the brokers' logs (bin/ops logs), before you go on"

@@ -23,13 +23,13 @@ import (
 const (
 	// often is the number of records a second that are written to a partition, and most the
 	// number for all of them: a large cluster has fewer for each.
-	often = 5
-	most  = 100
+	ratePerPartition = 5
+	maxRate          = 100
 	// answerTimeout bounds an answer: a client that waits longer sees a longer pause.
-	answerTimeout = 5 * time.Second
+	responseTimeout = 5 * time.Second
 	// takeTimeout limits how long one look of a gate waits for a new record. Gates look
 	// again.
-	takeTimeout = 5 * time.Second
+	ackTimeout = 5 * time.Second
 	// beginTimeout and endTimeout bound what a change waits for at its ends.
 	beginTimeout = 20 * time.Second
 	endTimeout   = 30 * time.Second
@@ -74,31 +74,31 @@ func (p *Probe) Begin(ctx context.Context, machine string) bool {
 	bounded, cancel := timeout.LimitTo(ctx, beginTimeout, "not begun after")
 	defer cancel()
 	err := p.begin(bounded, machine)
-	if p.begun = !errors.Is(err, errEarly); p.begun && err != nil && p.Warn != nil {
+	if p.begun = !errors.Is(err, errBrokerDown); p.begun && err != nil && p.Warn != nil {
 		p.Warn("there will be no receipt of this change: " + err.Error())
 	}
 	return p.begun
 }
 
-var errEarly = errors.New("its broker is away")
+var errBrokerDown = errors.New("its broker is away")
 
 func (p *Probe) begin(ctx context.Context, machine string) error {
 	v, err := p.Clear(ctx)
-	_, silent := errors.AsType[*cluster.SilentError](err)
-	if p.Off || silent { // nobody is served
+	_, unreachable := errors.AsType[*cluster.UnreachableError](err)
+	if p.Off || unreachable { // nobody is served
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if p.early(v, machine) {
-		return errEarly
+	if p.brokerDown(v, machine) {
+		return errBrokerDown
 	}
 	p.topic = cluster.ReceiptPrefix + strconv.FormatInt(time.Now().UnixMilli(), 36)
 	if err := p.create(ctx, v); err != nil {
 		return errors.Join(err, p.remove(ctx, p.topic))
 	}
-	client, err := p.Admin.Client(context.WithoutCancel(ctx), answerTimeout)
+	client, err := p.Admin.Client(context.WithoutCancel(ctx), responseTimeout)
 	if err != nil {
 		return errors.Join(err, p.remove(ctx, p.topic))
 	}
@@ -110,7 +110,7 @@ func (p *Probe) begin(ctx context.Context, machine string) error {
 }
 
 // early says that the broker of a machine is not part of the cluster.
-func (p *Probe) early(v cluster.View, machine string) bool {
+func (p *Probe) brokerDown(v cluster.View, machine string) bool {
 	id, has := p.Brokers[machine]
 	return has && v.Brokers[id] == ""
 }
@@ -118,7 +118,7 @@ func (p *Probe) early(v cluster.View, machine string) bool {
 // Begins reports whether a change that disturbs these machines one after the other will be watched: the
 // cluster is as in v, and the broker of one of them at least is part of it.
 func (p *Probe) Begins(v cluster.View, machines []string) bool {
-	return !p.Off && slices.ContainsFunc(machines, func(m string) bool { return !p.early(v, m) })
+	return !p.Off && slices.ContainsFunc(machines, func(m string) bool { return !p.brokerDown(v, m) })
 }
 
 // start begins to write to all partitions.
@@ -126,17 +126,17 @@ func (p *Probe) start(ctx context.Context, client sarama.Client) {
 	ctx, p.stop = context.WithCancel(ctx)
 	p.client = client
 	for i := range p.partitions {
-		l := &lane{client: client, topic: p.topic, id: int32(i), doing: p.now, asks: make(chan chan struct{})}
+		l := &lane{client: client, topic: p.topic, id: int32(i), doing: p.now, waiters: make(chan chan struct{})}
 		p.lanes = append(p.lanes, l)
 		p.ended.Go(func() { l.write(ctx, pace(p.partitions)) })
 	}
 }
 
 // rate returns the number of records a second that are written to so many partitions.
-func rate(partitions int) int { return min(often*partitions, most) }
+func rate(partitions int) int { return min(ratePerPartition*partitions, maxRate) }
 
 // Foretell says what a change of a cluster of so many brokers will write to it.
-func Foretell(brokers int) string {
+func Describe(brokers int) string {
 	return fmt.Sprintf("meanwhile, %d numbered records a second are written to a topic made for that, and read back (kafka.receipt)", rate(brokers))
 }
 
@@ -172,10 +172,10 @@ func (p *Probe) Holds(ctx context.Context) error {
 		return nil
 	}
 	return parallel.Each(p.lanes, func(l *lane) error {
-		if err := l.takes(ctx); err != nil {
+		if err := l.awaitAck(ctx); err != nil {
 			return err
 		}
-		return l.judge(ctx)
+		return l.verify(ctx)
 	})
 }
 
@@ -203,7 +203,7 @@ func (p *Probe) finish(ctx context.Context) (*receipt.Receipt, error) {
 	p.ended.Wait()
 	err := parallel.Each(p.lanes, func(l *lane) error {
 		l.ledger.Reread()
-		return rollout.Wait(ctx, timeout.Of(ctx, endTimeout), l.judge, func(error) {
+		return rollout.Wait(ctx, timeout.Of(ctx, endTimeout), l.verify, func(error) {
 			_ = l.client.RefreshMetadata(l.topic) // leaders are given back at the end of a change
 		})
 	})

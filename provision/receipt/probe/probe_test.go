@@ -19,7 +19,7 @@ import (
 func itoa(n int32) string { return strconv.Itoa(int(n)) }
 
 // watch begins to write to a broker.
-func watch(t *testing.T, k *keeper) *Probe {
+func watch(t *testing.T, k *fakeBroker) *Probe {
 	p := &Probe{topic: "kept", partitions: 1}
 	p.start(t.Context(), k.client())
 	t.Cleanup(func() {
@@ -37,20 +37,20 @@ func watch(t *testing.T, k *keeper) *Probe {
 	return p
 }
 
-func TestAGateFindsWhatIsMissing(t *testing.T) {
+func TestHolds_DetectsLostRecords(t *testing.T) {
 	for _, c := range []struct {
 		name    string
-		happens func(*keeper)
+		happens func(*fakeBroker)
 		lost    string // nothing where the gate opens
 	}{
-		{"nothing is", func(*keeper) {}, ""},
-		{"an answer is lost", func(k *keeper) { k.forgets = 2 }, ""},
-		{"the last records are cut", func(k *keeper) { k.log = k.log[:10]; k.forgets = 1 }, "partition kept-0, offsets 10 to "},
-		{"the first records are deleted", func(k *keeper) { k.start = 5 }, "5 of "},
-		{"all records are", func(k *keeper) { k.start = int64(len(k.log)) }, "partition kept-0, offsets 0 to "},
+		{"nothing is", func(*fakeBroker) {}, ""},
+		{"an answer is lost", func(k *fakeBroker) { k.dropResponses = 2 }, ""},
+		{"the last records are cut", func(k *fakeBroker) { k.log = k.log[:10]; k.dropResponses = 1 }, "partition kept-0, offsets 10 to "},
+		{"the first records are deleted", func(k *fakeBroker) { k.start = 5 }, "5 of "},
+		{"all records are", func(k *fakeBroker) { k.start = int64(len(k.log)) }, "partition kept-0, offsets 0 to "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			k := keep(t)
+			k := startFakeBroker(t)
 			p := watch(t, k)
 			k.mu.Lock()
 			c.happens(k)
@@ -71,11 +71,11 @@ func TestAGateFindsWhatIsMissing(t *testing.T) {
 	}
 }
 
-func TestWritesThatStandStillAreWaitedForAndNamedByTheirStep(t *testing.T) {
-	k := keep(t)
+func TestProbe_AttributesStallToCurrentStep(t *testing.T) {
+	k := startFakeBroker(t)
 	p := watch(t, k)
 	k.mu.Lock()
-	k.refuses = sarama.ErrNotEnoughReplicas
+	k.produceErr = sarama.ErrNotEnoughReplicas
 	k.mu.Unlock()
 	p.Mark(rollout.Event{Machine: "m2", Step: rollout.Switch, Phase: rollout.Started})
 	ctx, cancel := context.WithTimeout(t.Context(), 700*time.Millisecond)
@@ -86,7 +86,7 @@ func TestWritesThatStandStillAreWaitedForAndNamedByTheirStep(t *testing.T) {
 	}
 	p.Mark(rollout.Event{Machine: "m2", Step: rollout.After, Phase: rollout.Started})
 	k.mu.Lock()
-	k.refuses = nil
+	k.produceErr = nil
 	k.mu.Unlock()
 	if err := p.Holds(t.Context()); err != nil {
 		t.Error(err)
@@ -97,7 +97,7 @@ func TestWritesThatStandStillAreWaitedForAndNamedByTheirStep(t *testing.T) {
 	}
 }
 
-func TestTheTopicIsLikeMostOfTheClusters(t *testing.T) {
+func TestCommonShape(t *testing.T) {
 	topic := func(name string, replicas, minISR int) cluster.Partition {
 		return cluster.Partition{Topic: name, Replicas: make([]int32, replicas), MinISR: minISR}
 	}
@@ -112,13 +112,13 @@ func TestTheTopicIsLikeMostOfTheClusters(t *testing.T) {
 		{"most cannot", []cluster.Partition{topic("a", 1, 1), topic("b", 1, 1), topic("c", 3, 2)}, shape{1, 1}},
 		{"one has many partitions", []cluster.Partition{topic("a", 1, 1), topic("a", 1, 1), topic("b", 3, 2)}, shape{3, 2}},
 	} {
-		if got := usual(cluster.View{Partitions: c.has}); got != c.want {
+		if got := commonShape(cluster.View{Partitions: c.has}); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", c.name, got, c.want)
 		}
 	}
 }
 
-func TestEachBrokerLeadsAPartition(t *testing.T) {
+func TestAssign_OneLeaderPerBroker(t *testing.T) {
 	got := assign([]int32{1, 4, 7}, 2)
 	if want := [][]int32{{1, 4}, {4, 7}, {7, 1}}; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
@@ -128,7 +128,7 @@ func TestEachBrokerLeadsAPartition(t *testing.T) {
 	}
 }
 
-func TestTheLoadIsBounded(t *testing.T) {
+func TestPace_CapsTotalRate(t *testing.T) {
 	for partitions, want := range map[int]time.Duration{1: 200 * time.Millisecond, 3: 200 * time.Millisecond, 20: 200 * time.Millisecond, 100: time.Second} {
 		if got := pace(partitions); got != want {
 			t.Errorf("%d partitions get a record each %s, want %s", partitions, got, want)

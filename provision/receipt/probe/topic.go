@@ -42,7 +42,7 @@ type shape struct{ replicas, minISR int }
 
 // usual is the shape of most of the cluster's own topics, so that writes stand still when
 // theirs do. Where there are none, it is that of a topic which can spare a broker.
-func usual(v cluster.View) shape {
+func commonShape(v cluster.View) shape {
 	topics := map[shape]int{}
 	for i, p := range v.Partitions {
 		if first := i == 0 || v.Partitions[i-1].Topic != p.Topic; first && !strings.HasPrefix(p.Topic, "__") {
@@ -70,7 +70,7 @@ func assign(brokers []int32, replicas int) [][]int32 {
 
 // create makes the topic and waits until each partition has a leader.
 func (p *Probe) create(ctx context.Context, v cluster.View) error {
-	like := usual(v)
+	like := commonShape(v)
 	without := func(brokers, others []int32) []int32 {
 		return slices.DeleteFunc(brokers, func(id int32) bool { return slices.Contains(others, id) })
 	}
@@ -133,14 +133,14 @@ func (p *Probe) Clear(ctx context.Context) (cluster.View, error) {
 	if len(left) == 0 {
 		return v, nil
 	}
-	was, _ := p.Admin.Copies(ctx, left)
+	before, _ := p.Admin.ReplicaLogs(ctx, left)
 	if timeout.Pause(ctx, timeout.Of(ctx, quiet)) != nil {
 		return v, context.Cause(ctx)
 	}
-	is, _ := p.Admin.Copies(ctx, left)
+	after, _ := p.Admin.ReplicaLogs(ctx, left)
 	written := map[string]bool{}
 	for _, at := range left {
-		written[at.Topic] = written[at.Topic] || !maps.Equal(was[at.String()], is[at.String()])
+		written[at.Topic] = written[at.Topic] || !maps.Equal(before[at.String()], after[at.String()])
 	}
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(written)) {

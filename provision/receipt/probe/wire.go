@@ -15,12 +15,12 @@ const (
 	produceVersion = 3
 	fetchVersion   = 5
 	// mostFetched bounds an answer, in bytes: some ten thousand records.
-	mostFetched = 1 << 20
+	maxFetchBytes = 1 << 20
 	// fetchWait is the time that a broker waits for records that are not readable yet.
 	fetchWait = 100 * time.Millisecond
 	// ackWait is the time that a broker waits for the other replicas. It is shorter than
 	// answerTimeout, so that the broker can report in time that they did not answer.
-	ackWait = answerTimeout * 4 / 5
+	ackWait = responseTimeout * 4 / 5
 )
 
 // produce writes a record, acknowledged by all replicas in sync, and returns its offset.
@@ -30,17 +30,17 @@ func (l *lane) produce(number int64) (int64, error) {
 		return 0, err
 	}
 	now := time.Now()
-	const nobody = -1 // no producer id: a send that is repeated is to be seen
+	const noProducerID = -1 // no producer id: a send that is repeated is to be seen
 	request := &sarama.ProduceRequest{Version: produceVersion, RequiredAcks: sarama.WaitForAll, Timeout: int32(ackWait.Milliseconds())}
 	request.AddBatch(l.topic, l.id, &sarama.RecordBatch{
-		Version: 2, ProducerID: nobody, ProducerEpoch: nobody, FirstSequence: nobody, FirstTimestamp: now, MaxTimestamp: now,
+		Version: 2, ProducerID: noProducerID, ProducerEpoch: noProducerID, FirstSequence: noProducerID, FirstTimestamp: now, MaxTimestamp: now,
 		Records: []*sarama.Record{{Value: strconv.AppendInt(nil, number, 10)}},
 	})
-	answer, err := b.Produce(request)
+	resp, err := b.Produce(request)
 	if err != nil {
 		return 0, err
 	}
-	block := answer.GetBlock(l.topic, l.id)
+	block := resp.GetBlock(l.topic, l.id)
 	if block == nil {
 		return 0, sarama.ErrIncompleteResponse
 	}
@@ -59,18 +59,18 @@ func (l *lane) read(ctx context.Context, first, end int64) error {
 	if err != nil {
 		return err
 	}
-	request := &sarama.FetchRequest{Version: fetchVersion, MaxWaitTime: int32(fetchWait.Milliseconds()), MinBytes: 1, MaxBytes: mostFetched}
-	request.AddBlock(l.topic, l.id, first, mostFetched, -1)
-	answer, err := b.Fetch(request)
+	request := &sarama.FetchRequest{Version: fetchVersion, MaxWaitTime: int32(fetchWait.Milliseconds()), MinBytes: 1, MaxBytes: maxFetchBytes}
+	request.AddBlock(l.topic, l.id, first, maxFetchBytes, -1)
+	resp, err := b.Fetch(request)
 	if err != nil {
 		return err
 	}
-	block := answer.GetBlock(l.topic, l.id)
+	block := resp.GetBlock(l.topic, l.id)
 	switch {
 	case block == nil:
 		return sarama.ErrIncompleteResponse
 	case errors.Is(block.Err, sarama.ErrOffsetOutOfRange):
-		return l.begins(first)
+		return l.updateLogStart(first)
 	case block.Err != sarama.ErrNoError:
 		return block.Err
 	}
@@ -98,7 +98,7 @@ func (l *lane) read(ctx context.Context, first, end int64) error {
 }
 
 // begins notes the log's first offset, where it is higher than the next one to be read.
-func (l *lane) begins(first int64) error {
+func (l *lane) updateLogStart(first int64) error {
 	oldest, err := l.client.GetOffset(l.topic, l.id, sarama.OffsetOldest)
 	if err != nil {
 		return err

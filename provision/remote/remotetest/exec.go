@@ -52,7 +52,7 @@ func (s *Server) exec(command string, channel ssh.Channel, requests <-chan *ssh.
 	if trick != nil {
 		gone := make(chan struct{})
 		go func() {
-			answerAll(requests)
+			rejectRequests(requests)
 			close(gone)
 		}()
 		if tag := scriptTag.FindString(command); tag != "" {
@@ -86,7 +86,7 @@ func (s *Server) shell(command string, channel ssh.Channel, requests <-chan *ssh
 	gone := make(chan struct{})
 	go func() {
 		defer close(gone)
-		answerAll(requests)
+		rejectRequests(requests)
 	}()
 	ended := make(chan error, 1)
 	go func() {

@@ -72,7 +72,7 @@ func (r *Runner) Run(ctx context.Context, s remote.Script) (remote.Result, error
 	}
 	result, err := answer(s, stdin)
 	if err != nil {
-		return remote.Result{}, r.own(s, err)
+		return remote.Result{}, r.annotate(s, err)
 	}
 	return r.deliver(s, result)
 }
@@ -116,7 +116,7 @@ func (r *Runner) deliver(s remote.Script, result remote.Result) (remote.Result, 
 }
 
 // own puts the machine's name and the step on an answer's error.
-func (r *Runner) own(s remote.Script, err error) error {
+func (r *Runner) annotate(s remote.Script, err error) error {
 	switch e := err.(type) {
 	case *remote.CommandError:
 		own := *e

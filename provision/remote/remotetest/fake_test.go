@@ -10,7 +10,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-func TestFakeAnswersAsTold(t *testing.T) {
+func TestRunner_ReturnsConfiguredResults(t *testing.T) {
 	fake := remotetest.New("kafka-1").
 		On(remotetest.Step("observe"), remotetest.Then(remotetest.Stdout("first\n"), remotetest.Stdout("later\n"))).
 		On(remotetest.Contains("rm", "-rf"), remotetest.Exit(3, "refused\n")).
@@ -35,13 +35,13 @@ func TestFakeAnswersAsTold(t *testing.T) {
 	if _, err := run(remote.Script{Step: "other", Text: "echo unheard of"}); err == nil || !strings.Contains(err.Error(), "unheard of") {
 		t.Errorf("an unknown script: got %v", err)
 	}
-	asked := fake.Scripts()
-	if len(asked) != 6 || string(asked[3].Stdin) != "tar" || !asked[3].Root {
-		t.Errorf("recorded %+v", asked)
+	recorded := fake.Scripts()
+	if len(recorded) != 6 || string(recorded[3].Stdin) != "tar" || !recorded[3].Root {
+		t.Errorf("recorded %+v", recorded)
 	}
 }
 
-func TestFakeKeepsTheContract(t *testing.T) {
+func TestRunner_HonorsLineLimitAndContext(t *testing.T) {
 	fake := remotetest.New("m").On(remotetest.Any(), remotetest.Stdout("one\ntwo"))
 	var lines []string
 	result, err := fake.Run(t.Context(), remote.Script{Line: func(l string) { lines = append(lines, l) }})

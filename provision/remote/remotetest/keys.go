@@ -72,7 +72,7 @@ func (c Config) complete() (Config, string, error) {
 	return c, key, nil
 }
 
-var errNo = errors.New("not accepted")
+var errRejected = errors.New("not accepted")
 
 // server is the library's form of the configuration.
 func (c Config) server() *ssh.ServerConfig {
@@ -110,7 +110,7 @@ func (c Config) ask(who ssh.ConnMetadata, challenge ssh.KeyboardInteractiveChall
 
 func (c Config) accept(who ssh.ConnMetadata, proven bool) error {
 	if who.User() != c.User || !proven {
-		return errNo
+		return errRejected
 	}
 	return nil
 }

@@ -9,10 +9,10 @@ import (
 )
 
 // Here connects to this computer alone: machines that tests only name have addresses of somebody else's.
-type Here struct{}
+type LoopbackDialer struct{}
 
 // DialContext connects to a loopback address, and refuses any other.
-func (Here) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+func (LoopbackDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	if to, err := netip.ParseAddrPort(address); err != nil || !to.Addr().IsLoopback() {
 		return nil, fmt.Errorf("%s is not on this computer", address)
 	}

@@ -51,7 +51,7 @@ func (s *Server) serve(conn net.Conn) {
 		return
 	}
 	var open sync.WaitGroup
-	open.Go(func() { answerAll(requests) })
+	open.Go(func() { rejectRequests(requests) })
 	var sessions atomic.Int64
 	for channel := range channels {
 		open.Go(func() { s.channel(channel, &sessions) })
@@ -61,7 +61,7 @@ func (s *Server) serve(conn net.Conn) {
 }
 
 // answerAll answers keepalives as sshd does: with a failure.
-func answerAll(requests <-chan *ssh.Request) {
+func rejectRequests(requests <-chan *ssh.Request) {
 	for r := range requests {
 		if r.WantReply {
 			_ = r.Reply(false, nil)
@@ -107,7 +107,7 @@ func (s *Server) forward(offer ssh.NewChannel) {
 		_ = target.Close()
 		return
 	}
-	go answerAll(requests)
+	go rejectRequests(requests)
 	var both sync.WaitGroup
 	both.Go(func() { copyAndClose(channel, target) })
 	both.Go(func() { copyAndClose(target, channel) })

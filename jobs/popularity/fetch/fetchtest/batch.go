@@ -63,7 +63,7 @@ func (b Batch) Bytes() []byte {
 		body := b.record(r)
 		records = append(binary.AppendVarint(records, int64(len(body))), body...)
 	}
-	records = b.pack(records)
+	records = b.compress(records)
 	be := binary.BigEndian
 	data := be.AppendUint16(nil, uint16(b.Attributes))
 	data = be.AppendUint32(data, uint32(b.Last-b.First))
@@ -102,7 +102,7 @@ func field(dst, value []byte) []byte {
 	return append(binary.AppendVarint(dst, int64(len(value))), value...)
 }
 
-func (b Batch) pack(records []byte) []byte {
+func (b Batch) compress(records []byte) []byte {
 	var out bytes.Buffer
 	var w io.WriteCloser
 	switch b.Attributes & 7 {
@@ -113,7 +113,7 @@ func (b Batch) pack(records []byte) []byte {
 	case Zstd:
 		w, _ = zstd.NewWriter(&out) // its options are right
 	case Snappy:
-		return b.snap(records)
+		return b.compressSnappy(records)
 	default:
 		return records
 	}
@@ -123,7 +123,7 @@ func (b Batch) pack(records []byte) []byte {
 }
 
 // snap compresses in blocks where they are framed.
-func (b Batch) snap(records []byte) []byte {
+func (b Batch) compressSnappy(records []byte) []byte {
 	if !b.Xerial {
 		return snappy.Encode(nil, records)
 	}

@@ -76,7 +76,7 @@ func (e *encoder) sums(b *store.Block) []byte {
 	for column := range columns {
 		e.value = appendColumn(e.value, e.numbers[column][:len(b.Sums)], all[column])
 	}
-	return e.sealed()
+	return e.seal()
 }
 
 // names encodes a block's page ids under e.key.
@@ -86,11 +86,11 @@ func (e *encoder) names(b *store.Block) []byte {
 		name := b.Name(b.First + uint32(i))
 		e.value = append(binary.AppendUvarint(e.value, uint64(len(name))), name...)
 	}
-	return e.sealed()
+	return e.seal()
 }
 
 // sealed returns the value with its checksum.
-func (e *encoder) sealed() []byte {
+func (e *encoder) seal() []byte {
 	e.value = binary.BigEndian.AppendUint32(e.value, checksum(e.key, e.value))
 	return e.value
 }
@@ -121,7 +121,7 @@ type decoder struct {
 }
 
 // unsealed checks a value and returns the number of pages and what follows.
-func unsealed(key, value []byte) (count int, rest []byte, err error) {
+func unseal(key, value []byte) (count int, rest []byte, err error) {
 	end := len(value) - checksumSize
 	if end < countSize || checksum(key, value[:end]) != binary.BigEndian.Uint32(value[end:]) {
 		return 0, nil, fmt.Errorf("%w: a checksum differs", errBlock)
@@ -154,7 +154,7 @@ func (d *decoder) read(partition int32, first uint32, key, value []byte, names *
 
 // readSums reads a block's sums and returns the number of its pages.
 func (d *decoder) readSums(key, value []byte) (int, error) {
-	count, rest, err := unsealed(key, value)
+	count, rest, err := unseal(key, value)
 	if err != nil {
 		return 0, err
 	}
@@ -197,7 +197,7 @@ func readColumn(numbers []uint64, data []byte) (rest []byte, err error) {
 // readNames reads a block's page ids, which are parts of the value, and returns
 // how many there are.
 func (d *decoder) readNames(key, value []byte) (int, error) {
-	count, rest, err := unsealed(key, value)
+	count, rest, err := unseal(key, value)
 	if err != nil {
 		return 0, err
 	}

@@ -16,21 +16,21 @@ import (
 )
 
 // anyBits returns a number of any size, small ones as often as large ones.
-func anyBits(draw *rand.Rand) uint64 { return draw.Uint64() >> draw.IntN(65) }
+func anyBits(rng *rand.Rand) uint64 { return rng.Uint64() >> rng.IntN(65) }
 
 // somePages draws pages: each column is of one size, or of any.
-func somePages(draw *rand.Rand, n int) []store.Page {
+func randomPages(rng *rand.Rand, n int) []store.Page {
 	pages := make([]store.Page, n)
-	shift, from := draw.IntN(65), int64(anyBits(draw)>>1)
+	shift, from := rng.IntN(65), int64(anyBits(rng)>>1)
 	number := func() uint64 {
 		if shift == 64 {
-			return anyBits(draw)
+			return anyBits(rng)
 		}
-		return draw.Uint64() >> shift
+		return rng.Uint64() >> shift
 	}
 	for i := range pages {
 		pages[i] = store.Page{
-			ID: fmt.Sprintf("%s%d", strings.Repeat("ü", draw.IntN(200)), i),
+			ID: fmt.Sprintf("%s%d", strings.Repeat("ü", rng.IntN(200)), i),
 			Sums: behavior.Sums{
 				N: int64(number()), Clicks: int64(number()), Like: int64(number()),
 				StayNano: behavior.Uint128{Hi: number() & -uint64(shift%2), Lo: number()},
@@ -72,8 +72,8 @@ func decoded(keys, values [2][]byte) ([]store.Page, error) {
 	return pages, nil
 }
 
-func TestABlockIsReadAsItWasWritten(t *testing.T) {
-	draw := rand.New(rand.NewPCG(1, 2))
+func TestBlock_RoundTrip(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
 	extremes := []store.Page{
 		{ID: "least", Sums: behavior.Sums{N: math.MinInt64, Clicks: math.MinInt64, Like: math.MinInt64}},
 		{ID: "most", Sums: behavior.Sums{N: math.MaxInt64, Clicks: math.MaxInt64, Like: math.MaxInt64,
@@ -83,7 +83,7 @@ func TestABlockIsReadAsItWasWritten(t *testing.T) {
 	for round := range 500 {
 		want := extremes
 		if round > 0 {
-			want = somePages(draw, 1+draw.IntN(store.BlockPages))
+			want = randomPages(rng, 1+rng.IntN(store.BlockPages))
 		}
 		got, err := decoded(encoded(3, store.Blocks(want...)[0]))
 		if err != nil || !reflect.DeepEqual(got, want) {
@@ -92,15 +92,15 @@ func TestABlockIsReadAsItWasWritten(t *testing.T) {
 	}
 }
 
-func TestABucketsSumsAreReadAsTheyWereWritten(t *testing.T) {
-	draw := rand.New(rand.NewPCG(11, 12))
+func TestBucketSums_RoundTrip(t *testing.T) {
+	rng := rand.New(rand.NewPCG(11, 12))
 	for range 1000 {
-		for _, page := range somePages(draw, 9) {
+		for _, page := range randomPages(rng, 9) {
 			value := appendSums(nil, page.Sums)
 			if got, err := readSums(value); err != nil || got != page.Sums {
 				t.Fatalf("got %+v, %v; want %+v", got, err, page.Sums)
 			}
-			if got, err := readSums(value[:draw.IntN(len(value))]); err == nil {
+			if got, err := readSums(value[:rng.IntN(len(value))]); err == nil {
 				t.Fatalf("cut sums are read as %+v", got)
 			}
 			if got, err := readSums(append(value, 0)); err == nil {
@@ -110,7 +110,7 @@ func TestABucketsSumsAreReadAsTheyWereWritten(t *testing.T) {
 	}
 }
 
-func TestABlockOfVisitsIsSmall(t *testing.T) {
+func TestBlock_EncodingIsCompact(t *testing.T) {
 	pages := make([]store.Page, store.BlockPages)
 	for i := range pages {
 		n := int64(i%40 + 1)
@@ -123,54 +123,54 @@ func TestABlockOfVisitsIsSmall(t *testing.T) {
 	}
 }
 
-// TestADamagedBlockIsAnErrorAndNoWrongSum changes bits, cuts, lengthens and swaps
+// TestBlock_DetectsCorruption changes bits, cuts, lengthens and swaps
 // what was written.
-func TestADamagedBlockIsAnErrorAndNoWrongSum(t *testing.T) {
-	draw := rand.New(rand.NewPCG(3, 4))
-	refused := func(what string, keys, values [2][]byte) {
+func TestBlock_DetectsCorruption(t *testing.T) {
+	rng := rand.New(rand.NewPCG(3, 4))
+	wantRejected := func(what string, keys, values [2][]byte) {
 		t.Helper()
 		if got, err := decoded(keys, values); !errors.Is(err, errBlock) {
 			t.Fatalf("%s: got %+v, %v; want errBlock", what, got, err)
 		}
 	}
 	for range 100 {
-		b := store.Blocks(somePages(draw, 1+draw.IntN(store.BlockPages))...)[0]
+		b := store.Blocks(randomPages(rng, 1+rng.IntN(store.BlockPages))...)[0]
 		for part := range 2 {
 			keys, values := encoded(3, b)
 			whole := values[part]
-			cut := draw.IntN(len(whole))
+			cut := rng.IntN(len(whole))
 			values[part] = whole[:cut]
-			refused(fmt.Sprintf("cut at %d", cut), keys, values)
+			wantRejected(fmt.Sprintf("cut at %d", cut), keys, values)
 			values[part] = append(whole[:len(whole):len(whole)], 0)
-			refused("a byte more", keys, values)
+			wantRejected("a byte more", keys, values)
 			values[part] = append([]byte(nil), whole...)
-			bit := draw.IntN(8 * len(whole))
+			bit := rng.IntN(8 * len(whole))
 			values[part][bit/8] ^= 1 << (bit % 8)
-			refused(fmt.Sprintf("bit %d changed", bit), keys, values)
+			wantRejected(fmt.Sprintf("bit %d changed", bit), keys, values)
 		}
 		keys, values := encoded(3, b)
 		others, _ := encoded(4, b)
-		refused("under another partition's key", others, values)
+		wantRejected("under another partition's key", others, values)
 		b.First += store.BlockPages
 		others, _ = encoded(3, store.Block{First: b.First, Sums: b.Sums, Changed: b.Changed, Name: func(slot uint32) []byte { return nil }})
-		refused("under another block's key", others, values)
+		wantRejected("under another block's key", others, values)
 		values[0], values[1] = values[1], values[0]
-		refused("the other value", keys, values)
+		wantRejected("the other value", keys, values)
 	}
 }
 
 // FuzzDecode decodes whatever comes, under a checksum that is right.
 func FuzzDecode(f *testing.F) {
-	draw := rand.New(rand.NewPCG(5, 6))
+	rng := rand.New(rand.NewPCG(5, 6))
 	for range 8 {
-		_, values := encoded(0, store.Blocks(somePages(draw, 1+draw.IntN(store.BlockPages))...)[0])
+		_, values := encoded(0, store.Blocks(randomPages(rng, 1+rng.IntN(store.BlockPages))...)[0])
 		for _, value := range values {
 			f.Add(value[:len(value)-checksumSize])
 		}
 	}
 	f.Fuzz(func(t *testing.T, value []byte) {
 		e := encoder{key: appendBlockKey(nil, sumsTag, 0, 0), value: value[:len(value):len(value)]}
-		sealed := e.sealed()
+		sealed := e.seal()
 		var d decoder
 		if n, err := d.readSums(e.key, sealed); err != nil && !errors.Is(err, errBlock) || err == nil && (n < 1 || n > store.BlockPages) {
 			t.Errorf("sums: %d, %v", n, err)
@@ -181,27 +181,27 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestPagesKeepTheirOrderOverCommitsAndReopening has a partition grow, a few blocks
+// TestPages_KeepOrderAcrossCommitsAndReopen has a partition grow, a few blocks
 // changing each time, and compares with what was committed last.
-func TestPagesKeepTheirOrderOverCommitsAndReopening(t *testing.T) {
-	draw := rand.New(rand.NewPCG(7, 8))
+func TestPages_KeepOrderAcrossCommitsAndReopen(t *testing.T) {
+	rng := rand.New(rand.NewPCG(7, 8))
 	dir := t.TempDir()
 	s := open(t, dir, false)
 	var want []store.Page
 	for round := range 30 {
 		before, last := len(want), stored(t, s)
-		for _, page := range somePages(draw, draw.IntN(3*store.BlockPages)) {
+		for _, page := range randomPages(rng, rng.IntN(3*store.BlockPages)) {
 			page.ID = fmt.Sprintf("%d.%s", round, page.ID)
 			want = append(want, page)
 		}
 		c := s.NewCommit()
 		for i := range want[:before] {
-			if draw.IntN(100) == 0 {
+			if rng.IntN(100) == 0 {
 				want[i].Sums.Clicks++
 			}
 		}
 		for _, b := range store.Blocks(want...) {
-			if b.New = int(b.First)+len(b.Sums) > before; b.New || draw.IntN(2) == 0 {
+			if b.New = int(b.First)+len(b.Sums) > before; b.New || rng.IntN(2) == 0 {
 				if err := c.Block(0, b); err != nil {
 					t.Fatal(err)
 				}
@@ -238,8 +238,8 @@ func stored(t *testing.T, s *Store) (all []store.Page) {
 	return all
 }
 
-func TestAStateThatLacksABlockIsRefused(t *testing.T) {
-	pages := somePages(rand.New(rand.NewPCG(9, 10)), 5*store.BlockPages/2) // three blocks
+func TestPages_FailsOnMissingBlock(t *testing.T) {
+	pages := randomPages(rand.New(rand.NewPCG(9, 10)), 5*store.BlockPages/2) // three blocks
 	for i := range pages {
 		pages[i].ID = fmt.Sprint(i)
 	}

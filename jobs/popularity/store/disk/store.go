@@ -89,7 +89,7 @@ func (s *Store) open(replace bool, log *slog.Logger) error {
 			return err
 		}
 	}
-	if err := putAside(path); err != nil {
+	if err := moveAside(path); err != nil {
 		return err
 	}
 	return s.openDatabase(path, log)
@@ -115,7 +115,7 @@ func (s *Store) openDatabase(path string, log *slog.Logger) error {
 
 // putAside keeps the last state that a rebuild replaced, for a person who did
 // not mean it.
-func putAside(path string) error {
+func moveAside(path string) error {
 	aside := path + ".replaced"
 	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
 		return nil

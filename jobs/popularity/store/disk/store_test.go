@@ -18,11 +18,11 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-func quiet() *slog.Logger { return slog.New(slog.DiscardHandler) }
+func discardLogger() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
 func open(t *testing.T, dir string, replace bool) *Store {
 	t.Helper()
-	s, err := Open(dir, replace, quiet())
+	s, err := Open(dir, replace, discardLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +59,7 @@ var (
 	letter   = store.DeadLetter{Partition: 1, Offset: math.MaxInt64, Time: 6, Reason: "r", Value: []byte("v\x00"), Size: 2}
 )
 
-func TestWhatWasCommittedIsThereAfterReopening(t *testing.T) {
+func TestCommit_SurvivesReopen(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	s := open(t, dir, false)
 	if _, found, err := s.Identity(t.Context()); found || err != nil {
@@ -74,7 +74,7 @@ func TestWhatWasCommittedIsThereAfterReopening(t *testing.T) {
 	if err = errors.Join(err, s.Close(context.Background())); err != nil {
 		t.Fatal(err)
 	}
-	s, err = Open(dir, false, quiet())
+	s, err = Open(dir, false, discardLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestWhatWasCommittedIsThereAfterReopening(t *testing.T) {
 	}
 }
 
-func TestBucketsAreDroppedUpToOne(t *testing.T) {
+func TestDropBuckets_DeletesOnlyOlderBuckets(t *testing.T) {
 	s := open(t, t.TempDir(), false)
 	c := s.NewCommit()
 	var err error
@@ -128,7 +128,7 @@ func TestBucketsAreDroppedUpToOne(t *testing.T) {
 	}
 }
 
-func TestADiscardedCommitLeavesNothing(t *testing.T) {
+func TestDiscard_WritesNothing(t *testing.T) {
 	s := open(t, t.TempDir(), false)
 	c := s.NewCommit()
 	if err := errors.Join(put(c, 0, store.Page{ID: "p", Sums: sums, Changed: 1}), c.Position(0, store.Position{Next: 1})); err != nil {
@@ -140,7 +140,7 @@ func TestADiscardedCommitLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestDeliveredLettersLeaveTheOutboxInOrder(t *testing.T) {
+func TestOutbox_DrainsInOffsetOrder(t *testing.T) {
 	s := open(t, t.TempDir(), false)
 	c := s.NewCommit()
 	for _, offset := range []int64{300, 2, 256} {
@@ -163,10 +163,10 @@ func TestDeliveredLettersLeaveTheOutboxInOrder(t *testing.T) {
 	}
 }
 
-func TestOneHolderAtATime(t *testing.T) {
+func TestOpen_FailsWhileLocked(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir, false)
-	if _, err := Open(dir, true, quiet()); !errors.Is(err, ErrLocked) {
+	if _, err := Open(dir, true, discardLogger()); !errors.Is(err, ErrLocked) {
 		t.Fatalf("a second holder got %v, want ErrLocked", err)
 	}
 	if err := s.Close(context.Background()); err != nil {
@@ -175,10 +175,10 @@ func TestOneHolderAtATime(t *testing.T) {
 	open(t, dir, false)
 }
 
-func TestReplaceKeepsTheOldStateAside(t *testing.T) {
+func TestOpen_ReplaceKeepsBackup(t *testing.T) {
 	dir := t.TempDir()
 	for range 3 { // a second replacement must get rid of the first one's
-		s, err := Open(dir, true, quiet())
+		s, err := Open(dir, true, discardLogger())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -194,7 +194,7 @@ func TestReplaceKeepsTheOldStateAside(t *testing.T) {
 	}
 }
 
-func TestAReplacementThatIsTriedAgainKeepsTheOldState(t *testing.T) {
+func TestOpen_RetriedReplaceKeepsOriginalBackup(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir, false)
 	if err := errors.Join(s.Begin(t.Context(), identity, nil), s.Close(context.Background())); err != nil {
@@ -220,8 +220,8 @@ func TestAReplacementThatIsTriedAgainKeepsTheOldState(t *testing.T) {
 	}
 }
 
-func TestTheOutboxOfAClosedStateIsAnErrorNotACrash(t *testing.T) {
-	s, err := Open(t.TempDir(), false, quiet())
+func TestOutbox_ReturnsErrClosedAfterClose(t *testing.T) {
+	s, err := Open(t.TempDir(), false, discardLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -236,7 +236,7 @@ func TestTheOutboxOfAClosedStateIsAnErrorNotACrash(t *testing.T) {
 	}
 }
 
-func TestLaterStatesSortLater(t *testing.T) {
+func TestNewState_SortsChronologically(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.FixedZone("", 3600))
 	a, b := store.NewState(now), store.NewState(now.Add(time.Millisecond))
 	if a >= b || a[:19] != "20260102T020405.006" {

@@ -102,7 +102,7 @@ func (c *Commit) Discard() {}
 
 // Apply implements store.Commit.
 func (c *Commit) Apply(ctx context.Context) error {
-	return c.store.lost("commit", c.store.transaction(ctx, func(tx pgx.Tx) error {
+	return c.store.wrapErr("commit", c.store.transaction(ctx, func(tx pgx.Tx) error {
 		for partition, position := range c.positions {
 			if err := c.swap(ctx, tx, partition, position); err != nil {
 				return err
@@ -137,11 +137,11 @@ func (c *Commit) swap(ctx context.Context, tx pgx.Tx, partition int32, position 
 func (s *Store) CommitSums() int { return 1 << 16 }
 
 // batch is the number of rows in one statement: some megabytes.
-const batch = 20_000
+const batchRows = 20_000
 
 func (c *Commit) putPages(ctx context.Context, tx pgx.Tx) error {
-	for from := 0; from < len(c.changed); from += batch {
-		until := min(from+batch, len(c.changed))
+	for from := 0; from < len(c.changed); from += batchRows {
+		until := min(from+batchRows, len(c.changed))
 		_, err := tx.Exec(ctx, `INSERT INTO weir_page (partition, page, n, clicks, stay_nano, likes, changed)
 			SELECT partition, page, n, clicks, stay::numeric, likes, changed
 			FROM unnest($1::int[], $2::text[], $3::bigint[], $4::bigint[], $5::text[], $6::bigint[], $7::bigint[])
@@ -163,8 +163,8 @@ func (c *Commit) putBuckets(ctx context.Context, tx pgx.Tx) error {
 			return fmt.Errorf("old buckets: %w", err)
 		}
 	}
-	for from := 0; from < len(c.widths); from += batch {
-		until := min(from+batch, len(c.widths))
+	for from := 0; from < len(c.widths); from += batchRows {
+		until := min(from+batchRows, len(c.widths))
 		// A bucket that was added to twice is there twice: the later row, with more
 		// messages, has all of them.
 		_, err := tx.Exec(ctx, `INSERT INTO weir_bucket (partition, page, n, clicks, stay_nano, likes, width, bucket)
@@ -200,7 +200,7 @@ func (s *Store) Outbox(ctx context.Context, limit int) (letters []store.DeadLett
 	rows, err := s.pool.Query(ctx, `SELECT letter FROM weir_letter WHERE partition = ANY($1::int[])
 		ORDER BY partition, record_offset LIMIT $2`, s.partitions(), limit)
 	if err != nil {
-		return nil, s.lost("read the outbox", err)
+		return nil, s.wrapErr("read the outbox", err)
 	}
 	var text []byte
 	_, err = pgx.ForEachRow(rows, []any{&text}, func() error {
@@ -209,14 +209,14 @@ func (s *Store) Outbox(ctx context.Context, limit int) (letters []store.DeadLett
 		letters = append(letters, d)
 		return err
 	})
-	return letters, s.lost("read the outbox", err)
+	return letters, s.wrapErr("read the outbox", err)
 }
 
 // Waiting implements store.Store.
 func (s *Store) Waiting(ctx context.Context) (letters, bytes int64, err error) {
 	err = s.pool.QueryRow(ctx, `SELECT count(*), coalesce(sum(least((letter->>'size')::bigint, $2)), 0)::bigint
 		FROM weir_letter WHERE partition = ANY($1::int[])`, s.partitions(), store.MaxLetterBytes).Scan(&letters, &bytes)
-	return letters, bytes, s.lost("count the outbox", err)
+	return letters, bytes, s.wrapErr("count the outbox", err)
 }
 
 // Delivered implements store.Store.
@@ -227,5 +227,5 @@ func (s *Store) Delivered(ctx context.Context, letters []store.DeadLetter) error
 	}
 	_, err := s.pool.Exec(ctx, `DELETE FROM weir_letter USING unnest($1::int[], $2::bigint[]) AS d(partition, record_offset)
 		WHERE weir_letter.partition = d.partition AND weir_letter.record_offset = d.record_offset`, partitions, offsets)
-	return s.lost("empty the outbox", err)
+	return s.wrapErr("empty the outbox", err)
 }

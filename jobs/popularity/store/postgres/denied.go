@@ -26,17 +26,17 @@ func (e *DeniedError) Unwrap() error { return e.Err }
 
 // Codes of refusals (PostgreSQL's documentation, appendix A).
 const (
-	noRight          = "42501"
-	noDatabase       = "3D000"
-	noSchema         = "3F000"
-	noAuthentication = "28" // the class
+	codeInsufficientPrivilege = "42501"
+	codeInvalidCatalogName    = "3D000"
+	codeInvalidSchemaName     = "3F000"
+	classInvalidAuthorization = "28" // the class
 )
 
 // place names the state's database and schema and the role that uses them, quoted for SQL.
-type place struct{ database, schema, role string }
+type location struct{ database, schema, role string }
 
 // placeOf reads them off the URL. Tables are made in the first schema of the path.
-func placeOf(config *pgxpool.Config) place {
+func locationOf(config *pgxpool.Config) location {
 	c := config.ConnConfig
 	first, _, _ := strings.Cut(c.RuntimeParams["search_path"], ",")
 	schema := strings.Trim(strings.TrimSpace(first), `"`)
@@ -44,33 +44,33 @@ func placeOf(config *pgxpool.Config) place {
 		schema = "public"
 	}
 	quote := func(name string) string { return pgx.Identifier{name}.Sanitize() }
-	return place{quote(c.Database), quote(schema), quote(c.User)}
+	return location{quote(c.Database), quote(schema), quote(c.User)}
 }
 
 // denied returns a refusal with advice; nil if the error may be temporary.
 func (s *Store) denied(what string, err error) error {
-	var refusal *pgconn.PgError
-	if !errors.As(err, &refusal) {
+	var pgErr *pgconn.PgError
+	if !errors.As(err, &pgErr) {
 		return nil
 	}
-	p, advice := s.place, ""
-	switch code := refusal.Code; {
-	case code == noDatabase:
+	p, advice := s.location, ""
+	switch code := pgErr.Code; {
+	case code == codeInvalidCatalogName:
 		advice = fmt.Sprintf("create it, as an administrator: CREATE DATABASE %s OWNER %s", p.database, p.role)
-	case code == noSchema: // or one that the role must not use
+	case code == codeInvalidSchemaName: // or one that the role must not use
 		advice = fmt.Sprintf("create or grant it, as an administrator in database %s: CREATE SCHEMA IF NOT EXISTS %s; GRANT USAGE, CREATE ON SCHEMA %s TO %s",
 			p.database, p.schema, p.schema, p.role)
-	case code == noRight && s.made:
+	case code == codeInsufficientPrivilege && s.tablesExist:
 		advice = fmt.Sprintf("grant it, as the tables' owner: GRANT ALL ON %s TO %s", tables(p.schema), p.role)
-	case code == noRight:
+	case code == codeInsufficientPrivilege:
 		advice = fmt.Sprintf("grant it, as an administrator in database %s: GRANT CONNECT ON DATABASE %s TO %s; GRANT USAGE, CREATE ON SCHEMA %s TO %s",
 			p.database, p.database, p.role, p.schema, p.role)
-	case strings.HasPrefix(code, noAuthentication):
+	case strings.HasPrefix(code, classInvalidAuthorization):
 		advice = "check the user and the password of --store, and the server's pg_hba.conf"
 	default:
 		return nil
 	}
-	return &DeniedError{what, refusal, advice}
+	return &DeniedError{what, pgErr, advice}
 }
 
 // tables returns the tables of a state, for a statement.

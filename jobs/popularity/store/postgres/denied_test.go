@@ -12,7 +12,7 @@ import (
 )
 
 // at returns a URL with another user, database or schema; "" keeps the present one.
-func at(t *testing.T, address, user, database, schema string) string {
+func overrideURL(t *testing.T, address, user, database, schema string) string {
 	t.Helper()
 	u, err := url.Parse(address)
 	if err != nil {
@@ -33,7 +33,7 @@ func at(t *testing.T, address, user, database, schema string) string {
 }
 
 // Refusals end the calculator, and the statements that it advises help.
-func TestWhatTheDatabaseRefusesIsNoOutage(t *testing.T) {
+func TestDeniedError_AdviceFixesConfiguration(t *testing.T) {
 	address := server.URL(t)
 	admin := func(t *testing.T, address, statements string) {
 		t.Helper()
@@ -56,7 +56,7 @@ func TestWhatTheDatabaseRefusesIsNoOutage(t *testing.T) {
 		{"a role that must not make tables", "poor role", "", "public"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			where := at(t, address, c.user, c.database, c.schema)
+			where := overrideURL(t, address, c.user, c.database, c.schema)
 			s, err := Open(t.Context(), where, "a", false)
 			var denied *DeniedError
 			var lost *store.LostError
@@ -71,7 +71,7 @@ func TestWhatTheDatabaseRefusesIsNoOutage(t *testing.T) {
 	t.Run("tables of another role", func(t *testing.T) {
 		address := server.URL(t)
 		join(t, address, "a")
-		poor := at(t, address, "poor role", "", "")
+		poor := overrideURL(t, address, "poor role", "", "")
 		_, err := Open(t.Context(), poor, "b", false)
 		var denied *DeniedError
 		if !errors.As(err, &denied) {
@@ -91,7 +91,7 @@ func TestWhatTheDatabaseRefusesIsNoOutage(t *testing.T) {
 	})
 	t.Run("a user that is none", func(t *testing.T) {
 		var denied *DeniedError
-		if _, err := Open(t.Context(), at(t, address, "nobody", "", ""), "a", false); !errors.As(err, &denied) || !strings.Contains(err.Error(), "--store") {
+		if _, err := Open(t.Context(), overrideURL(t, address, "nobody", "", ""), "a", false); !errors.As(err, &denied) || !strings.Contains(err.Error(), "--store") {
 			t.Errorf("got %v, want a refusal that names --store", err)
 		}
 	})

@@ -9,14 +9,14 @@ import (
 // heart renews this instance's lease while it loads or commits, which may take
 // longer than the lease. Other instances would otherwise take its partitions, load
 // for as long, and lose them in turn.
-type heart struct {
-	end  context.CancelFunc
-	done sync.WaitGroup
+type heartbeat struct {
+	cancel context.CancelFunc
+	done   sync.WaitGroup
 }
 
-func (h *heart) start(beat func(context.Context)) {
-	ctx, end := context.WithCancel(context.Background())
-	h.end = end
+func (h *heartbeat) start(beat func(context.Context)) {
+	ctx, cancel := context.WithCancel(context.Background())
+	h.cancel = cancel
 	h.done.Go(func() {
 		ticker := time.NewTicker(lease / 5)
 		defer ticker.Stop()
@@ -31,8 +31,8 @@ func (h *heart) start(beat func(context.Context)) {
 	})
 }
 
-func (h *heart) stop() {
-	h.end()
+func (h *heartbeat) stop() {
+	h.cancel()
 	h.done.Wait()
 }
 

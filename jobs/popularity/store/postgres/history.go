@@ -12,48 +12,48 @@ import (
 
 // History implements store.Ranker. It looks up as many rows as there are partitions and buckets.
 func (s *Store) History(ctx context.Context, page string, weights behavior.Weights, plan store.Plan) (h store.History, err error) {
-	var refused error
+	var planErr error
 	options := pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}
 	err = pgx.BeginTxFunc(ctx, s.viewers, options, func(tx pgx.Tx) error {
 		offsets, kept, err := kept(ctx, tx)
 		if err != nil {
 			return err
 		}
-		if h.Spans, refused = plan(kept); refused != nil {
-			return refused
+		if h.Spans, planErr = plan(kept); planErr != nil {
+			return planErr
 		}
 		h.Popularities, err = history(ctx, tx, page, weights, h.Spans, offsets)
 		return err
 	})
-	if refused != nil {
-		return h, refused
+	if planErr != nil {
+		return h, planErr
 	}
-	return h, s.lost("read a page's history", err)
+	return h, s.wrapErr("read a page's history", err)
 }
 
 // ofOnePage adds up a page's buckets by the span that they are in, in units of 1e-18: no bigint has
 // room for the clicks of a busy minute in those. A subquery looks each up by its key; a join may
 // read the whole table instead, as the planner takes a thousand look-ups for dearer.
-const ofOnePage = `SELECT place, coalesce(sum(factor * (
+const historyQuery = `SELECT place, coalesce(sum(factor * (
 		SELECT clicks::numeric * 1000000000 * $2::bigint + stay_nano * $3::bigint + likes::numeric * 1000000000 * $4::bigint
 		FROM weir_bucket b WHERE (b.width, b.partition, b.bucket, b.page) = (asked.width, asked.partition, asked.bucket, $1))), 0)::text
-	FROM ` + asked + ` GROUP BY place`
+	FROM ` + requestedBuckets + ` GROUP BY place`
 
 func history(ctx context.Context, tx pgx.Tx, page string, weights behavior.Weights, spans []store.Span, partitions map[int32]int64) ([]behavior.Popularity, error) {
 	clicks, stay, like := weights.Nano()
-	rows, err := tx.Query(ctx, ofOnePage, append([]any{page, clicks, stay, like}, bucketsOf(spans, partitions)...)...)
+	rows, err := tx.Query(ctx, historyQuery, append([]any{page, clicks, stay, like}, bucketsOf(spans, partitions)...)...)
 	if err != nil {
 		return nil, err
 	}
 	all := make([]behavior.Popularity, len(spans))
-	var place int64
+	var spanIndex int64
 	var units string
-	_, err = pgx.ForEachRow(rows, []any{&place, &units}, func() error {
+	_, err = pgx.ForEachRow(rows, []any{&spanIndex, &units}, func() error {
 		p, ok := behavior.PopularityOf(units)
 		if !ok {
 			return fmt.Errorf("page %q: %w", page, behavior.ErrOverflow)
 		}
-		all[place] = p
+		all[spanIndex] = p
 		return nil
 	})
 	return all, err

@@ -15,8 +15,8 @@ import (
 	"weir/jobs/popularity/view"
 )
 
-func TestAPageThatIsVisitedOftenHasAHistory(t *testing.T) {
-	s, _ := begun(t, "a")
+func TestHistory_LargeTotalsDoNotOverflow(t *testing.T) {
+	s, _ := newStore(t, "a")
 	share(t, s, 0)
 	const now, clicks = 100, 1e12
 	c := s.NewCommit()
@@ -34,8 +34,8 @@ func TestAPageThatIsVisitedOftenHasAHistory(t *testing.T) {
 }
 
 // The planner decides by statistics, which a new table does not have.
-func TestAPagesHistoryIsLookedUpByKey(t *testing.T) {
-	s, _ := begun(t, "a")
+func TestHistory_UsesIndexLookup(t *testing.T) {
+	s, _ := newStore(t, "a")
 	exec := func(sql string) {
 		t.Helper()
 		if _, err := s.pool.Exec(t.Context(), sql); err != nil {
@@ -51,7 +51,7 @@ func TestAPagesHistoryIsLookedUpByKey(t *testing.T) {
 	spans := []store.Span{{Width: store.Minute, From: 91, Until: 121, Factor: 1}}
 	for _, statistics := range []string{"", "ANALYZE"} {
 		exec(statistics)
-		rows, err := s.pool.Query(t.Context(), `EXPLAIN `+ofOnePage, append([]any{"page7", 1, 1, 1}, bucketsOf(spans, partitions)...)...)
+		rows, err := s.pool.Query(t.Context(), `EXPLAIN `+historyQuery, append([]any{"page7", 1, 1, 1}, bucketsOf(spans, partitions)...)...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -66,8 +66,8 @@ func TestAPagesHistoryIsLookedUpByKey(t *testing.T) {
 	}
 }
 
-func TestTheWebPageKeepsNoCommitWaiting(t *testing.T) {
-	s, url := begun(t, "a")
+func TestWebQueries_DoNotBlockCommits(t *testing.T) {
+	s, url := newStore(t, "a")
 	share(t, s, 0)
 	busy, err := pgx.Connect(t.Context(), url)
 	if err == nil {

@@ -11,7 +11,7 @@ import (
 // forQueries creates the tables and views for people and other programs: the popularity of every page
 // over all partitions, exact, by the weights in force. Multiplying keeps all digits of a numeric;
 // dividing would not. An existing view stays, as only its owner may replace it.
-const forQueries = `
+const publicSchema = `
 CREATE TABLE IF NOT EXISTS weir_weight (
 	one    boolean PRIMARY KEY DEFAULT true CHECK (one),
 	click  numeric NOT NULL,
@@ -30,13 +30,13 @@ END $$`
 
 // Weigh makes weir_popularity weigh as this instance does. Nothing that is counted depends
 // on it.
-func (s *Store) Weigh(ctx context.Context, weights behavior.Weights) error {
+func (s *Store) SetWeights(ctx context.Context, weights behavior.Weights) error {
 	click, minute, like := weights.Nano()
-	return s.lost("make the view weir_popularity", s.transaction(ctx, func(tx pgx.Tx) error {
+	return s.wrapErr("make the view weir_popularity", s.transaction(ctx, func(tx pgx.Tx) error {
 		if err := lock(ctx, tx); err != nil {
 			return err
 		}
-		if _, err := tx.Exec(ctx, forQueries); err != nil {
+		if _, err := tx.Exec(ctx, publicSchema); err != nil {
 			return err
 		}
 		_, err := tx.Exec(ctx, `INSERT INTO weir_weight (click, minute, liked)

@@ -20,13 +20,13 @@ import (
 	"weir/jobs/popularity/view"
 )
 
-func TestAnAnswerIsWaitedForAsLongAsItComes(t *testing.T) {
+func TestTimeoutConn_TimesOutOnlyWhenNoDataArrives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, servers := net.Pipe()
-		c := attentive{ours, answerLimit}
+		c := timeoutConn{ours, readTimeout}
 		go func() {
 			for range 10 {
-				time.Sleep(answerLimit - time.Second)
+				time.Sleep(readTimeout - time.Second)
 				_, _ = servers.Write([]byte{0})
 			}
 		}()
@@ -36,19 +36,19 @@ func TestAnAnswerIsWaitedForAsLongAsItComes(t *testing.T) {
 			}
 		}
 		started := time.Now()
-		if _, err := c.Read(make([]byte, 1)); err == nil || time.Since(started) != answerLimit {
-			t.Errorf("it got %v after %s of silence, want an error after %s", err, time.Since(started), answerLimit)
+		if _, err := c.Read(make([]byte, 1)); err == nil || time.Since(started) != readTimeout {
+			t.Errorf("it got %v after %s of silence, want an error after %s", err, time.Since(started), readTimeout)
 		}
 	})
 }
 
 // wire carries what is written for as long as there is power.
-type wire struct {
+type stallableConn struct {
 	net.Conn
 	power *sync.RWMutex
 }
 
-func (w wire) Write(b []byte) (int, error) {
+func (w stallableConn) Write(b []byte) (int, error) {
 	w.power.RLock()
 	defer w.power.RUnlock()
 	return w.Conn.Write(b)
@@ -74,7 +74,7 @@ func throughProxy(t *testing.T, address string) (proxied string, cut func()) {
 	var power sync.RWMutex
 	forward := func(to, from net.Conn) {
 		defer to.Close()
-		_, _ = io.Copy(wire{to, &power}, from)
+		_, _ = io.Copy(stallableConn{to, &power}, from)
 	}
 	go func() {
 		for {
@@ -103,8 +103,8 @@ func throughProxy(t *testing.T, address string) (proxied string, cut func()) {
 	}
 }
 
-func TestADatabaseThatVanishesIsALostState(t *testing.T) {
-	_, address := begun(t, "other")
+func TestStore_UnresponsiveDatabaseReturnsLostError(t *testing.T) {
+	_, address := newStore(t, "other")
 	proxied, cut := throughProxy(t, address)
 	const limit = 2 * time.Second // no answer of an idle server takes as long
 	s, err := open(t.Context(), proxied, "a", false, limit)
@@ -116,9 +116,9 @@ func TestADatabaseThatVanishesIsALostState(t *testing.T) {
 	cut()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*limit)
 	defer cancel()
-	var asking sync.WaitGroup
-	defer asking.Wait()
-	for name, ask := range map[string]func() error{
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for name, call := range map[string]func() error{
 		"Share":     func() error { _, _, err := s.Share(ctx, []int32{0}); return err },
 		"Apply":     func() error { c := s.NewCommit(); return errors.Join(c.Position(0, store.Position{}), c.Apply(ctx)) },
 		"Owns":      func() error { return s.Owns(ctx, 0) },
@@ -126,9 +126,9 @@ func TestADatabaseThatVanishesIsALostState(t *testing.T) {
 		"Top":       func() error { _, _, err := s.Top(ctx, 1, behavior.Article(), store.Minute, 0); return err },
 		"Rank":      func() error { _, err := s.Rank(ctx, 1, behavior.Article(), view.Recent().Plan); return err },
 	} {
-		asking.Go(func() {
+		wg.Go(func() {
 			var lost *store.LostError
-			if err := ask(); !errors.As(err, &lost) || ctx.Err() != nil {
+			if err := call(); !errors.As(err, &lost) || ctx.Err() != nil {
 				t.Errorf("%s: got %v, want a LostError after %s", name, err, limit)
 			}
 		})

@@ -53,7 +53,7 @@ CREATE TABLE IF NOT EXISTS weir_letter (
 );`
 
 // everything empties a state.
-const everything = `TRUNCATE weir_state, weir_member, weir_partition, weir_page, weir_bucket, weir_letter`
+const truncateAll = `TRUNCATE weir_state, weir_member, weir_partition, weir_page, weir_bucket, weir_letter`
 
 // lockKey is the advisory lock under which instances make the tables and share
 // partitions, one after the other: "weir".

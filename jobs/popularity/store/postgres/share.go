@@ -21,7 +21,7 @@ const lease = 10 * time.Second
 
 // blockedLimit limits how long another session may keep an instance from taking free
 // partitions: it belongs to their last owner, which has not renewed its lease.
-const blockedLimit = lease / 2
+const blockedTimeout = lease / 2
 
 // ownership holds the partitions that this instance owns, and the epochs under
 // which it took them.
@@ -59,7 +59,7 @@ func (s *Store) Share(ctx context.Context, partitions []int32) (taken map[int32]
 		if err := lock(ctx, tx); err != nil {
 			return err
 		}
-		part, err := s.join(ctx, tx, partitions)
+		quota, err := s.join(ctx, tx, partitions)
 		if err != nil {
 			return err
 		}
@@ -67,15 +67,15 @@ func (s *Store) Share(ctx context.Context, partitions []int32) (taken map[int32]
 			return err
 		}
 		owned := s.partitions()
-		if len(owned) > part {
-			surplus = owned[part:]
-		} else if err := s.take(ctx, tx, part-len(owned), taken); err != nil {
+		if len(owned) > quota {
+			surplus = owned[quota:]
+		} else if err := s.take(ctx, tx, quota-len(owned), taken); err != nil {
 			return err
 		}
 		return s.disown(ctx, tx, taken)
 	})
 	if err != nil {
-		return nil, nil, s.lost("share the partitions", err)
+		return nil, nil, s.wrapErr("share the partitions", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -148,23 +148,23 @@ func (s *Store) Owns(ctx context.Context, partition int32) error {
 	if err == nil && !owned {
 		err = fenced(partition)
 	}
-	return s.lost("ask whose a partition is", err)
+	return s.wrapErr("ask whose a partition is", err)
 }
 
 // take takes up to so many free partitions: those of members whose lease has ended,
 // and those of an earlier process of this name.
-func (s *Store) take(ctx context.Context, tx pgx.Tx, most int, taken map[int32]store.Position) error {
-	if most <= 0 {
+func (s *Store) take(ctx context.Context, tx pgx.Tx, limit int, taken map[int32]store.Position) error {
+	if limit <= 0 {
 		return nil
 	}
-	unblock := time.AfterFunc(blockedLimit, func() { s.unblock(ctx, tx.Conn().PgConn().PID()) })
+	unblock := time.AfterFunc(blockedTimeout, func() { s.unblock(ctx, tx.Conn().PgConn().PID()) })
 	defer unblock.Stop()
 	rows, err := tx.Query(ctx, `UPDATE weir_partition SET owner = $1, epoch = epoch + 1
 		WHERE partition IN (
 			SELECT partition FROM weir_partition
 			WHERE partition <> ALL($2::int[]) AND (owner IS NULL OR owner = $1 OR owner NOT IN (SELECT name FROM weir_member))
 			ORDER BY partition LIMIT $3)
-		RETURNING partition, epoch, position`, s.instance, s.partitions(), most)
+		RETURNING partition, epoch, position`, s.instance, s.partitions(), limit)
 	if err != nil {
 		return err
 	}
@@ -209,7 +209,7 @@ func (s *Store) Release(ctx context.Context, partition int32) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.owned, partition)
-	return s.lost("release a partition", err)
+	return s.wrapErr("release a partition", err)
 }
 
 // leave gives everything back.
@@ -220,5 +220,5 @@ func (s *Store) leave(ctx context.Context) error {
 		}
 	}
 	_, err := s.pool.Exec(ctx, `DELETE FROM weir_member WHERE name = $1`, s.instance)
-	return s.lost("leave", err)
+	return s.wrapErr("leave", err)
 }

@@ -55,17 +55,17 @@ type Store struct {
 	// viewers has connections of its own, so that no commit and no heartbeat waits for the web page.
 	viewers *pgxpool.Pool
 	// instance is this process's name among the members.
-	instance string
-	place    place
-	made     bool // the tables are there
+	instance    string
+	location    location
+	tablesExist bool // the tables are there
 	ownership
-	heart heart
+	heartbeat heartbeat
 }
 
 // Open connects to a postgres:// URL and creates missing tables. With replace it
 // deletes an existing state, which only PostgreSQL's own backups can restore.
 func Open(ctx context.Context, url, instance string, replace bool) (*Store, error) {
-	return open(ctx, url, instance, replace, answerLimit)
+	return open(ctx, url, instance, replace, readTimeout)
 }
 
 func open(ctx context.Context, url, instance string, replace bool, limit time.Duration) (*Store, error) {
@@ -73,10 +73,10 @@ func open(ctx context.Context, url, instance string, replace bool, limit time.Du
 	if err != nil {
 		return nil, fmt.Errorf("--store: %w", err)
 	}
-	config.AfterConnect = letGo
-	config.ConnConfig.DialFunc = attentively(config.ConnConfig.DialFunc, limit)
+	config.AfterConnect = setIdleTimeout
+	config.ConnConfig.DialFunc = withReadTimeout(config.ConnConfig.DialFunc, limit)
 	config.PingTimeout = lease // else each idle connection would have the whole limit, one after the other
-	s := &Store{instance: instance, place: placeOf(config), ownership: newOwnership()}
+	s := &Store{instance: instance, location: locationOf(config), ownership: newOwnership()}
 	if s.pool, err = connect(ctx, config, maxConnections); err != nil {
 		return nil, err
 	}
@@ -89,25 +89,25 @@ func open(ctx context.Context, url, instance string, replace bool, limit time.Du
 			return err
 		}
 		_, err := tx.Exec(ctx, schema)
-		s.made = err == nil
+		s.tablesExist = err == nil
 		if err != nil || !replace {
 			return err
 		}
-		_, err = tx.Exec(ctx, everything)
+		_, err = tx.Exec(ctx, truncateAll)
 		return err
 	})
 	if err != nil {
 		s.disconnect()
-		return nil, s.lost("open the state", err)
+		return nil, s.wrapErr("open the state", err)
 	}
-	s.heart.start(s.beat)
+	s.heartbeat.start(s.beat)
 	return s, nil
 }
 
 // connect returns a pool that makes up to so many connections, each when it is first needed.
-func connect(ctx context.Context, config *pgxpool.Config, most int32) (*pgxpool.Pool, error) {
+func connect(ctx context.Context, config *pgxpool.Config, maxConns int32) (*pgxpool.Pool, error) {
 	config = config.Copy()
-	config.MaxConns = most
+	config.MaxConns = maxConns
 	return pgxpool.NewWithConfig(ctx, config)
 }
 
@@ -119,14 +119,14 @@ func (s *Store) disconnect() {
 // letGo makes the server end a transaction that is idle for as long as the lease: an
 // instance that is suspended while it shares partitions would otherwise block all others.
 // It is no parameter of the URL, as poolers refuse parameters that they do not know.
-func letGo(ctx context.Context, c *pgx.Conn) error {
+func setIdleTimeout(ctx context.Context, c *pgx.Conn) error {
 	_, err := c.Exec(ctx, fmt.Sprintf(`SET idle_in_transaction_session_timeout = %d`, lease.Milliseconds()))
 	return err
 }
 
 // Close gives the partitions back, so that others need not wait for the lease.
 func (s *Store) Close(ctx context.Context) error {
-	s.heart.stop()
+	s.heartbeat.stop()
 	err := s.leave(ctx)
 	s.disconnect()
 	return err
@@ -139,7 +139,7 @@ func (s *Store) transaction(ctx context.Context, f func(pgx.Tx) error) error {
 
 // lost returns an error after which the sums in memory may differ from the stored
 // ones, or a *DeniedError.
-func (s *Store) lost(what string, err error) error {
+func (s *Store) wrapErr(what string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -159,7 +159,7 @@ func (s *Store) Identity(ctx context.Context) (id store.Identity, found bool, er
 	if errors.Is(err, pgx.ErrNoRows) {
 		return store.Identity{}, false, nil
 	}
-	return id, err == nil, s.lost("read the identity", err)
+	return id, err == nil, s.wrapErr("read the identity", err)
 }
 
 // Begin implements store.Store. If several instances begin at the same time the first
@@ -168,7 +168,7 @@ func (s *Store) Identity(ctx context.Context) (id store.Identity, found bool, er
 // them and start over, as they have the old values in memory. The positions of these
 // partitions stay: only their owners may change them.
 func (s *Store) Begin(ctx context.Context, id store.Identity, positions map[int32]store.Position) error {
-	return s.lost("begin the state", s.transaction(ctx, func(tx pgx.Tx) error {
+	return s.wrapErr("begin the state", s.transaction(ctx, func(tx pgx.Tx) error {
 		if err := lock(ctx, tx); err != nil {
 			return err
 		}
@@ -196,7 +196,7 @@ func (s *Store) Positions(ctx context.Context) (map[int32]store.Position, error)
 	positions := map[int32]store.Position{}
 	rows, err := s.pool.Query(ctx, `SELECT partition, position FROM weir_partition`)
 	if err != nil {
-		return nil, s.lost("read the positions", err)
+		return nil, s.wrapErr("read the positions", err)
 	}
 	var partition int32
 	var text []byte
@@ -206,7 +206,7 @@ func (s *Store) Positions(ctx context.Context) (map[int32]store.Position, error)
 		positions[partition] = p
 		return err
 	})
-	return positions, s.lost("read the positions", err)
+	return positions, s.wrapErr("read the positions", err)
 }
 
 // sums holds the sums of a row, as they are read.
@@ -223,19 +223,19 @@ func (s *sums) finish() error { return s.StayNano.UnmarshalJSON([]byte(s.stay)) 
 func (s *Store) Pages(ctx context.Context, partition int32, visit func(page []byte, sums behavior.Sums, changed int64) error) error {
 	rows, err := s.pool.Query(ctx, `SELECT page, changed, n, clicks, stay_nano::text, likes FROM weir_page WHERE partition = $1`, partition)
 	if err != nil {
-		return s.lost("read the pages", err)
+		return s.wrapErr("read the pages", err)
 	}
 	var page string
 	var changed int64
 	var row sums
-	var refused error // what is stored is there, and cannot be counted on
+	var visitErr error // what is stored is there, and cannot be counted on
 	_, err = pgx.ForEachRow(rows, append([]any{&page, &changed}, row.columns()...), func() error {
-		if refused = row.finish(); refused == nil {
-			refused = visit([]byte(page), row.Sums, changed)
+		if visitErr = row.finish(); visitErr == nil {
+			visitErr = visit([]byte(page), row.Sums, changed)
 		}
-		return refused
+		return visitErr
 	})
-	return cmp.Or(refused, s.lost("read the pages", err))
+	return cmp.Or(visitErr, s.wrapErr("read the pages", err))
 }
 
 // Buckets implements store.Store.
@@ -243,17 +243,17 @@ func (s *Store) Buckets(ctx context.Context, w store.Width, partition int32, vis
 	rows, err := s.pool.Query(ctx, `SELECT bucket, page, n, clicks, stay_nano::text, likes FROM weir_bucket
 		WHERE width = $1 AND partition = $2`, w.String(), partition)
 	if err != nil {
-		return s.lost("read the buckets", err)
+		return s.wrapErr("read the buckets", err)
 	}
 	var bucket int32
 	var page string
 	var row sums
-	var refused error
+	var visitErr error
 	_, err = pgx.ForEachRow(rows, append([]any{&bucket, &page}, row.columns()...), func() error {
-		if refused = row.finish(); refused == nil {
-			refused = visit(bucket, []byte(page), row.Sums)
+		if visitErr = row.finish(); visitErr == nil {
+			visitErr = visit(bucket, []byte(page), row.Sums)
 		}
-		return refused
+		return visitErr
 	})
-	return cmp.Or(refused, s.lost("read the buckets", err))
+	return cmp.Or(visitErr, s.wrapErr("read the buckets", err))
 }

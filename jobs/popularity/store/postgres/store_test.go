@@ -39,12 +39,12 @@ func join(t *testing.T, url, instance string) *Store {
 
 // kill ends an instance as the end of its process does.
 func kill(s *Store) {
-	s.heart.stop()
+	s.heartbeat.stop()
 	s.disconnect()
 }
 
 // begun returns a state with an identity.
-func begun(t *testing.T, instance string) (*Store, string) {
+func newStore(t *testing.T, instance string) (*Store, string) {
 	t.Helper()
 	url := server.URL(t)
 	s := join(t, url, instance)
@@ -83,8 +83,8 @@ var (
 	letter   = store.DeadLetter{Partition: 1, Offset: math.MaxInt64, Time: 6, Kept: 7, Reason: "r", Value: []byte("v\x00"), Size: 2}
 )
 
-func TestWhatWasCommittedIsThereForTheNextOwner(t *testing.T) {
-	s, url := begun(t, "a")
+func TestCommit_VisibleToNextOwner(t *testing.T) {
+	s, url := newStore(t, "a")
 	if got := share(t, s, 0, 1); got != "[0 1]" {
 		t.Fatalf("alone it owns %s", got)
 	}
@@ -145,8 +145,8 @@ func TestWhatWasCommittedIsThereForTheNextOwner(t *testing.T) {
 	}
 }
 
-func TestMembersShareEvenly(t *testing.T) {
-	a, url := begun(t, "a")
+func TestShare_BalancesPartitions(t *testing.T) {
+	a, url := newStore(t, "a")
 	b, c := join(t, url, "b"), join(t, url, "c")
 	seven := []int32{0, 1, 2, 3, 4, 5, 6}
 	if got := share(t, a, seven...); got != "[0 1 2 3 4 5 6]" {
@@ -180,19 +180,19 @@ func expire(t *testing.T, s *Store, instance string) {
 	}
 }
 
-func TestAZombieIsFenced(t *testing.T) {
-	zombie, url := begun(t, "a")
+func TestCommit_FencesZombie(t *testing.T) {
+	zombie, url := newStore(t, "a")
 	share(t, zombie, 0, 1)
 	late := zombie.NewCommit()
 	if err := errors.Join(late.Position(0, store.Position{Next: 99}), put(late, 0, store.Page{ID: "p", Sums: all, Changed: 99})); err != nil {
 		t.Fatal(err)
 	}
-	heir := join(t, url, "b")
-	expire(t, heir, "a")
-	if got := share(t, heir, 0, 1); got != "[0 1]" {
+	successor := join(t, url, "b")
+	expire(t, successor, "a")
+	if got := share(t, successor, 0, 1); got != "[0 1]" {
 		t.Fatalf("the heir owns %s", got)
 	}
-	c := heir.NewCommit()
+	c := successor.NewCommit()
 	if err := errors.Join(c.Position(0, store.Position{Next: 5}), c.Apply(t.Context())); err != nil {
 		t.Fatal(err)
 	}
@@ -203,11 +203,11 @@ func TestAZombieIsFenced(t *testing.T) {
 	if _, _, err := zombie.Share(t.Context(), []int32{0, 1}); !errors.As(err, &fence) {
 		t.Errorf("the zombie's next share: %v", err)
 	}
-	positions, err := heir.Positions(t.Context())
+	positions, err := successor.Positions(t.Context())
 	if err != nil || positions[0].Next != 5 {
 		t.Errorf("positions %+v, %v", positions, err)
 	}
-	if err := heir.Pages(t.Context(), 0, func(page []byte, _ behavior.Sums, _ int64) error {
+	if err := successor.Pages(t.Context(), 0, func(page []byte, _ behavior.Sums, _ int64) error {
 		t.Errorf("the zombie wrote page %s", page)
 		return nil
 	}); err != nil {
@@ -216,8 +216,8 @@ func TestAZombieIsFenced(t *testing.T) {
 }
 
 // Loading and committing may take longer than the lease.
-func TestAnInstanceIsHeardOfWhileItLoads(t *testing.T) {
-	loading, url := begun(t, "a")
+func TestHeartbeat_RenewsLeaseWhileLoading(t *testing.T) {
+	loading, url := newStore(t, "a")
 	share(t, loading, 0, 1)
 	other := join(t, url, "b")
 	age := func() (seen time.Duration) {
@@ -244,8 +244,8 @@ func TestAnInstanceIsHeardOfWhileItLoads(t *testing.T) {
 	}
 }
 
-func TestAProcessThatIsStartedAgainUnderItsNameNeedNotWait(t *testing.T) {
-	killed, url := begun(t, "a")
+func TestShare_RestartedInstanceReclaimsPartitionsImmediately(t *testing.T) {
+	killed, url := newStore(t, "a")
 	share(t, killed, 0)
 	again := join(t, url, "a")
 	if got := share(t, again, 0); got != "[0]" {
@@ -257,8 +257,8 @@ func TestAProcessThatIsStartedAgainUnderItsNameNeedNotWait(t *testing.T) {
 	}
 }
 
-func TestWhatAKilledProcessHadBeyondItsPartIsForOthers(t *testing.T) {
-	killed, url := begun(t, "a")
+func TestShare_RestartedInstanceFreesSurplusPartitions(t *testing.T) {
+	killed, url := newStore(t, "a")
 	share(t, killed, 0, 1, 2)
 	other := join(t, url, "b")
 	if got := share(t, other, 0, 1, 2); got != "[]" {
@@ -273,8 +273,8 @@ func TestWhatAKilledProcessHadBeyondItsPartIsForOthers(t *testing.T) {
 	}
 }
 
-func TestOneInstanceBeginsAState(t *testing.T) {
-	first, url := begun(t, "a")
+func TestBegin_OnlyFirstInstanceCreatesState(t *testing.T) {
+	first, url := newStore(t, "a")
 	other := identity
 	other.State = "another"
 	var lost *store.LostError
@@ -293,8 +293,8 @@ func TestOneInstanceBeginsAState(t *testing.T) {
 
 // If the snapshot topic was replaced, an instance that starts has everything published again:
 // also by the other instances, and without a change to their counts.
-func TestWhoBeginsAnewTakesBackWhatIsPublishedAndNothingElse(t *testing.T) {
-	counting, url := begun(t, "a")
+func TestBegin_ResetsOnlyPublishedOffsets(t *testing.T) {
+	counting, url := newStore(t, "a")
 	share(t, counting, 0)
 	commit := func(next int64) error {
 		c := counting.NewCommit()
@@ -325,8 +325,8 @@ func TestWhoBeginsAnewTakesBackWhatIsPublishedAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestADamagedPageIsNoLostState(t *testing.T) {
-	s, _ := begun(t, "a")
+func TestPages_CallbackErrorIsNotLostError(t *testing.T) {
+	s, _ := newStore(t, "a")
 	share(t, s, 0)
 	c := s.NewCommit()
 	if err := errors.Join(c.Position(0, store.Position{Next: 1}), put(c, 0, store.Page{ID: "p", Sums: all, Changed: 1}), c.Apply(t.Context())); err != nil {
@@ -339,8 +339,8 @@ func TestADamagedPageIsNoLostState(t *testing.T) {
 	}
 }
 
-func TestAReplacedStateFencesThoseThatCountTheOld(t *testing.T) {
-	old, url := begun(t, "a")
+func TestOpen_ReplaceFencesExistingOwners(t *testing.T) {
+	old, url := newStore(t, "a")
 	share(t, old, 0)
 	replaced, err := Open(t.Context(), url, "b", true)
 	if err != nil {
@@ -364,8 +364,8 @@ func TestAReplacedStateFencesThoseThatCountTheOld(t *testing.T) {
 	}
 }
 
-func TestTheTopIsOverAllPartitionsAndExact(t *testing.T) {
-	s, _ := begun(t, "a")
+func TestTop_IsExactAcrossPartitions(t *testing.T) {
+	s, _ := newStore(t, "a")
 	share(t, s, 0, 1)
 	c := s.NewCommit()
 	one := behavior.Sums{N: 1, Clicks: 1}
@@ -407,17 +407,17 @@ func TestTheTopIsOverAllPartitionsAndExact(t *testing.T) {
 }
 
 // A process that is suspended leaves its transaction open, and its connection as well.
-func TestWhoIsSuspendedWithinATransactionIsNotWaitedFor(t *testing.T) {
+func TestShare_NotBlockedBySuspendedTransaction(t *testing.T) {
 	for _, c := range []struct{ name, holds string }{
 		{"in a commit", `SELECT FROM weir_partition FOR UPDATE`},
 		{"while it shares partitions", fmt.Sprintf(`SELECT pg_advisory_xact_lock(%d)`, lockKey)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			a, url := begun(t, "a")
+			a, url := newStore(t, "a")
 			share(t, a, 0, 1)
 			b := join(t, url, "b")
-			a.heart.stop()
+			a.heartbeat.stop()
 			expire(t, b, "a")
 			tx, err := a.pool.Begin(t.Context())
 			if err == nil {
@@ -440,8 +440,8 @@ func TestWhoIsSuspendedWithinATransactionIsNotWaitedFor(t *testing.T) {
 	}
 }
 
-func TestNewPartitionsAreSharedToo(t *testing.T) {
-	s, _ := begun(t, "a")
+func TestShare_AcquiresNewPartitions(t *testing.T) {
+	s, _ := newStore(t, "a")
 	share(t, s, 0)
 	taken, _, err := s.Share(t.Context(), []int32{0, 1})
 	if got := slices.Collect(maps.Keys(taken)); err != nil || fmt.Sprint(got) != "[1]" || taken[1].Epoch != 1 {
@@ -449,7 +449,7 @@ func TestNewPartitionsAreSharedToo(t *testing.T) {
 	}
 }
 
-func TestADatabaseThatIsOutOfReachIsALostState(t *testing.T) {
+func TestOpen_UnreachableDatabaseReturnsLostError(t *testing.T) {
 	var lost *store.LostError
 	if _, err := Open(t.Context(), "postgres://weir@127.0.0.1:1/none", "a", false); !errors.As(err, &lost) {
 		t.Errorf("got %v, want a LostError", err)

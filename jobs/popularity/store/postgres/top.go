@@ -46,7 +46,7 @@ func (s *Store) Top(ctx context.Context, k int, weights behavior.Weights, w stor
 		pages, err = collect(ctx, tx, query, arguments)
 		return err
 	})
-	return pages, offsets, s.lost("rank the pages", err)
+	return pages, offsets, s.wrapErr("rank the pages", err)
 }
 
 func collect(ctx context.Context, tx pgx.Tx, query string, arguments []any) (pages []store.PageSums, err error) {
@@ -73,9 +73,9 @@ func rankBy(source string) string {
 }
 
 // asked is a table of single buckets, of which bucketsOf returns the columns.
-const asked = `unnest($5::text[], $6::int[], $7::int[], $8::bigint[], $9::int[]) AS asked(width, partition, bucket, factor, place)`
+const requestedBuckets = `unnest($5::text[], $6::int[], $7::int[], $8::bigint[], $9::int[]) AS asked(width, partition, bucket, factor, place)`
 
-const ofBuckets = `weir_bucket JOIN ` + asked + ` USING (width, partition, bucket)`
+const ofBuckets = `weir_bucket JOIN ` + requestedBuckets + ` USING (width, partition, bucket)`
 
 // bucketsOf returns each bucket of some spans in each partition, with its span's factor and place.
 // PostgreSQL finds these by their key; for a range of buckets, or one in any partition, it reads the
@@ -97,15 +97,15 @@ func bucketsOf(spans []store.Span, partitions map[int32]int64) []any {
 
 // Rank implements store.Ranker. It reads all sums that the plan adds up: some seconds for millions.
 func (s *Store) Rank(ctx context.Context, k int, weights behavior.Weights, plan store.Plan) (r store.Ranking, err error) {
-	var refused error // what is stored is there, and the plan wants more
+	var planErr error // what is stored is there, and the plan wants more
 	options := pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}
 	err = pgx.BeginTxFunc(ctx, s.viewers, options, func(tx pgx.Tx) error {
 		if r.Offsets, r.Kept, err = kept(ctx, tx); err != nil {
 			return err
 		}
 		var spans []store.Span
-		if spans, refused = plan(r.Kept); refused != nil {
-			return refused
+		if spans, planErr = plan(r.Kept); planErr != nil {
+			return planErr
 		}
 		clicks, stay, like := weights.Nano()
 		query, arguments := rankBy(`SELECT page, clicks, stay_nano, likes, 1::numeric AS f FROM weir_page`), []any{k, clicks, stay, like}
@@ -116,10 +116,10 @@ func (s *Store) Rank(ctx context.Context, k int, weights behavior.Weights, plan 
 		r.Pages, err = scored(ctx, tx, query, arguments)
 		return err
 	})
-	if refused != nil {
-		return r, refused
+	if planErr != nil {
+		return r, planErr
 	}
-	return r, s.lost("rank the pages", err)
+	return r, s.wrapErr("rank the pages", err)
 }
 
 // kept returns how far each partition is counted, and which sums by time exist for all of them.

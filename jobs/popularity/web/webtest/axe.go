@@ -20,15 +20,15 @@ const findings = `axe.run(document, {resultTypes: ['violations']}).then((r) => r
 	.flatMap((v) => v.nodes.map((n) => v.id + ': ' + v.help + ': ' + n.html + ' ' + n.failureSummary)).join('\n'))`
 
 // Accessible fails the test where the page keeps some people from using it.
-func (b *Browser) Accessible() {
+func (b *Browser) CheckAccessibility() {
 	b.t.Helper()
-	if found := b.Barriers(); found != "" {
+	if found := b.Violations(); found != "" {
 		b.t.Errorf("people who cannot see or point well are kept from the page:\n%s", found)
 	}
 }
 
 // Barriers returns the faults that keep some people from using the page, one a line.
-func (b *Browser) Barriers() string {
+func (b *Browser) Violations() string {
 	b.t.Helper()
 	// Wait for the bars' animations to end: axe-core would check a state that nobody
 	// notices.

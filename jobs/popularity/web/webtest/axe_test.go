@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestWhatKeepsPeopleFromAPageIsFound(t *testing.T) {
+func TestViolations_DetectsUnnamedButton(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a browser")
 	}
@@ -18,7 +18,7 @@ func TestWhatKeepsPeopleFromAPageIsFound(t *testing.T) {
 	t.Cleanup(s.Close)
 	b := Open(t, 800, "127.0.0.1")
 	b.Go(s.URL)
-	if found := b.Barriers(); !strings.Contains(found, "button-name") {
+	if found := b.Violations(); !strings.Contains(found, "button-name") {
 		t.Errorf("a button without a name is no barrier; found are %q", found)
 	}
 }

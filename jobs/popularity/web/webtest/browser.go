@@ -17,11 +17,11 @@ import (
 
 const (
 	// startLimit limits the start of a browser on a busy computer.
-	startLimit = time.Minute
+	startTimeout = time.Minute
 	// stepLimit bounds one command, such as loading the page or a key.
-	stepLimit = 30 * time.Second
+	stepTimeout = 30 * time.Second
 	// look is the interval at which a condition is checked.
-	look = 50 * time.Millisecond
+	pollInterval = 50 * time.Millisecond
 )
 
 // Browser is one window with one page.
@@ -29,7 +29,7 @@ type Browser struct {
 	t   testing.TB
 	ctx context.Context
 	// asked receives the addresses that the page requests.
-	asked chan string
+	requests chan string
 }
 
 // Open starts a browser whose window is so many pixels wide, and that can reach one host, an
@@ -55,10 +55,10 @@ func Open(t testing.TB, width int, host string) *Browser {
 	t.Cleanup(end)
 	ctx, closed := chromedp.NewContext(allocated)
 	t.Cleanup(closed)
-	b := &Browser{t: t, ctx: ctx, asked: make(chan string, 10_000)}
-	started := time.AfterFunc(startLimit, end)
+	b := &Browser{t: t, ctx: ctx, requests: make(chan string, 10_000)}
+	started := time.AfterFunc(startTimeout, end)
 	defer started.Stop()
-	if err := chromedp.Listen(ctx, b.hear); err != nil {
+	if err := chromedp.Listen(ctx, b.onEvent); err != nil {
 		t.Fatalf("start %s: %v", path, err)
 	}
 	b.call(chromedp.EmulateViewport(int64(width), 900))
@@ -67,20 +67,20 @@ func Open(t testing.TB, width int, host string) *Browser {
 	return b
 }
 
-func (b *Browser) hear(event any) {
+func (b *Browser) onEvent(event any) {
 	if request, ok := event.(*network.EventRequestWillBeSent); ok {
 		select {
-		case b.asked <- request.Request.URL:
+		case b.requests <- request.Request.URL:
 		default: // nobody looks at so many
 		}
 	}
 }
 
 // Asked returns the addresses that the page has asked for since the last call.
-func (b *Browser) Asked() (all []string) {
+func (b *Browser) Requests() (all []string) {
 	for {
 		select {
-		case address := <-b.asked:
+		case address := <-b.requests:
 			all = append(all, address)
 		default:
 			return all
@@ -97,7 +97,7 @@ func (b *Browser) must(what string, err error) {
 
 func (b *Browser) call(steps ...chromedp.Action[chromedp.Void]) {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, stepLimit)
+	ctx, cancel := context.WithTimeout(b.ctx, stepTimeout)
 	defer cancel()
 	b.must("ask the browser", chromedp.Do(ctx, steps...))
 }
@@ -125,7 +125,7 @@ func (b *Browser) Dark(dark bool) {
 }
 
 // Picture returns a picture of the window, as PNG.
-func (b *Browser) Picture() []byte {
+func (b *Browser) Screenshot() []byte {
 	b.t.Helper()
 	picture, err := chromedp.Run(b.ctx, chromedp.CaptureScreenshot())
 	b.must("take a picture", err)
@@ -135,7 +135,7 @@ func (b *Browser) Picture() []byte {
 // Value returns the value of a JavaScript expression as text. It waits for promises.
 func (b *Browser) Value(expression string) string {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, stepLimit)
+	ctx, cancel := context.WithTimeout(b.ctx, stepTimeout)
 	defer cancel()
 	value, err := chromedp.Run(ctx, chromedp.Evaluate[string]("(async () => String("+expression+"))()", chromedp.EvalAwaitPromise))
 	b.must(fmt.Sprintf("evaluate %.200s", expression), err)
@@ -146,7 +146,7 @@ func (b *Browser) Value(expression string) string {
 // and shows the page's contents.
 func (b *Browser) Await(limit time.Duration, expression string) {
 	b.t.Helper()
-	for deadline := time.Now().Add(limit); b.Value("Boolean("+expression+")") != "true"; time.Sleep(look) {
+	for deadline := time.Now().Add(limit); b.Value("Boolean("+expression+")") != "true"; time.Sleep(pollInterval) {
 		if time.Now().After(deadline) {
 			b.t.Fatalf("not so after %s: %s\nthe page shows:\n%s", limit, expression, b.Value("document.body.innerText"))
 		}

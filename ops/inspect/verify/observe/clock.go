@@ -17,15 +17,15 @@ type Offset struct {
 func (o Offset) Middle() time.Duration { return (o.Least + o.Most) / 2 }
 
 // Doubt returns the largest possible error of Middle.
-func (o Offset) Doubt() time.Duration { return (o.Most - o.Least) / 2 }
+func (o Offset) Uncertainty() time.Duration { return (o.Most - o.Least) / 2 }
 
 // clockOf returns the offset of a machine's clock, unknown where the text is no time.
-func clockOf(h *reply.Heard, text string) Offset {
-	least, most, err := h.Offset(text)
-	return Offset{least, most, err == nil}
+func clockOf(h *reply.Recorder, text string) Offset {
+	lo, hi, err := h.Offset(text)
+	return Offset{lo, hi, err == nil}
 }
 
 // OffsetBetween returns the offset of a clock that was read between two times of this computer.
-func OffsetBetween(clock, sent, heard time.Time) Offset {
-	return Offset{clock.Sub(heard), clock.Sub(sent), true}
+func OffsetBetween(clock, sent, received time.Time) Offset {
+	return Offset{clock.Sub(received), clock.Sub(sent), true}
 }

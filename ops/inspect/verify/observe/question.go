@@ -10,12 +10,12 @@ import (
 )
 
 // Question is the question for one machine: one read-only script.
-type Question struct {
+type Probe struct {
 	machine string
 	units   []Service
 	// Disks are the directories that hold data, each with the index of the unit
 	// whose they are.
-	Disks []diskAsked
+	Disks []dataDir
 	// myid and meta are ZooKeeper's and Kafka's own files of who they are.
 	myid, meta string
 }
@@ -23,20 +23,20 @@ type Question struct {
 // Service is a component of an inventory with its systemd unit.
 type Service struct{ Component, Unit string }
 
-type diskAsked struct {
+type dataDir struct {
 	Path string
 	unit int
 }
 
 // About returns the question for one machine of a cluster.
-func About(c inventory.Cluster, machine string) Question {
-	q := Question{machine: machine}
+func NewProbe(c inventory.Cluster, machine string) Probe {
+	q := Probe{machine: machine}
 	for _, service := range c.Services(machine) {
 		q.units = append(q.units, Service{service.Name, service.Unit})
 		for i, dir := range service.DataDirs {
 			dir = strings.TrimRight(dir, "/")
 			if dir != "" {
-				q.Disks = append(q.Disks, diskAsked{dir, len(q.units) - 1})
+				q.Disks = append(q.Disks, dataDir{dir, len(q.units) - 1})
 			}
 			switch {
 			case i > 0:
@@ -85,7 +85,7 @@ disk() {
 
 // Script asks everything in one go and changes nothing: a line each, its kind and
 // then fields apart by tabs.
-func (q Question) Script() string {
+func (q Probe) Script() string {
 	var b strings.Builder
 	b.WriteString(prelude)
 	if len(q.units) > 0 {

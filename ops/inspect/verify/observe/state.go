@@ -16,7 +16,7 @@ import (
 
 const (
 	// AnswerLimit bounds a machine's answer in bytes; it sends some 300 a unit.
-	AnswerLimit = 256 << 10
+	MaxOutputBytes = 256 << 10
 	// wordLimit bounds one word of it: longer than any that systemd has, and than
 	// a cluster's id.
 	wordLimit = 64
@@ -117,7 +117,7 @@ func (s State) Unit(component string) (Unit, bool) {
 }
 
 // Parse reads the answer to a question.
-func Parse(h *reply.Heard, q Question) (State, error) {
+func Parse(h *reply.Recorder, q Probe) (State, error) {
 	s := State{Machine: q.machine, Ports: map[int]bool{}}
 	lines, err := h.Lines("end")
 	if err != nil {
@@ -126,7 +126,7 @@ func Parse(h *reply.Heard, q Question) (State, error) {
 	for _, u := range q.units {
 		s.Units = append(s.Units, Unit{Service: u})
 	}
-	shown, uptime := map[string]string{}, 0.0
+	props, uptime := map[string]string{}, 0.0
 	processes := map[int64]*Process{}
 	for _, line := range lines {
 		kind, rest, _ := strings.Cut(line, "\t")
@@ -137,7 +137,7 @@ func Parse(h *reply.Heard, q Question) (State, error) {
 		case kind == "uptime":
 			uptime, _ = strconv.ParseFloat(rest, 64) // 0 where it is no number
 		case kind == "most" && len(f) == 3:
-			s.Files, s.Maps = Least(number(f[0]), number(f[1])), number(f[2])
+			s.Files, s.Maps = MinKnown(number(f[0]), number(f[1])), number(f[2])
 		case kind == "listens":
 			if port, err := strconv.ParseUint(rest, 16, 16); err == nil {
 				s.Ports[int(port)] = true
@@ -145,17 +145,17 @@ func Parse(h *reply.Heard, q Question) (State, error) {
 		case kind == "job":
 			s.Jobs = append(s.Jobs, Word(rest))
 		case kind == "unit" && rest == "":
-			s.takeUnit(shown, uptime)
-			shown = map[string]string{}
+			s.parseUnit(props, uptime)
+			props = map[string]string{}
 		case kind == "unit":
 			key, value, _ := strings.Cut(rest, "=")
-			shown[key] = Word(value)
+			props[key] = Word(value)
 		case kind == "process" && len(f) == 7:
 			processes[number(f[0])] = &Process{
 				State: Word(f[1]), User: number(f[2]), Limit: number(f[3]), Files: number(f[4]), Maps: number(f[5]), Version: Word(f[6]),
 			}
 		case kind == "disk" && len(f) == 9:
-			s.takeDisk(q, f)
+			s.parseDisk(q, f)
 		case kind == "myid":
 			s.MyID = Word(rest)
 		case kind == "meta" && len(f) == 2 && f[0] == "cluster.id":
@@ -168,19 +168,19 @@ func Parse(h *reply.Heard, q Question) (State, error) {
 }
 
 // takeUnit keeps what systemd says of a unit that was asked for.
-func (s *State) takeUnit(shown map[string]string, uptime float64) {
+func (s *State) parseUnit(props map[string]string, uptime float64) {
 	for i := range s.Units {
-		if u := &s.Units[i]; u.Unit == shown["Id"] {
-			u.Load, u.Active, u.Sub = shown["LoadState"], shown["ActiveState"], shown["SubState"]
-			u.Result, u.Enabled = shown["Result"], shown["UnitFileState"]
-			u.PID, u.Restarts = number(shown["MainPID"]), number(shown["NRestarts"])
-			u.Since = unit.Age(uptime, number(shown["ActiveEnterTimestampMonotonic"]))
+		if u := &s.Units[i]; u.Unit == props["Id"] {
+			u.Load, u.Active, u.Sub = props["LoadState"], props["ActiveState"], props["SubState"]
+			u.Result, u.Enabled = props["Result"], props["UnitFileState"]
+			u.PID, u.Restarts = number(props["MainPID"]), number(props["NRestarts"])
+			u.Since = unit.Age(uptime, number(props["ActiveEnterTimestampMonotonic"]))
 		}
 	}
 }
 
 // takeDisk reads "index blocksize blocks available inodes free owner mode rw".
-func (s *State) takeDisk(q Question, f []string) {
+func (s *State) parseDisk(q Probe, f []string) {
 	var n [8]int64
 	for i := range n {
 		base := 10
@@ -208,7 +208,7 @@ func (s *State) takeDisk(q Question, f []string) {
 
 // complete joins processes with units, and refuses an answer that says nothing of
 // what was asked.
-func (s *State) complete(q Question, processes map[int64]*Process) error {
+func (s *State) complete(q Probe, processes map[int64]*Process) error {
 	for i := range s.Units {
 		u := &s.Units[i]
 		if u.Active == "" {
@@ -240,7 +240,7 @@ func number(text string) int64 {
 }
 
 // Least returns the smaller of two numbers; 0 means unknown, and does not count.
-func Least(a, b int64) int64 {
+func MinKnown(a, b int64) int64 {
 	if a == 0 || b > 0 && b < a {
 		return b
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // asked returns a question whose directories are there, on any computer.
-func asked(t *testing.T) Question {
+func localProbe(t *testing.T) Probe {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "a dir")
 	if err := os.Mkdir(dir, 0o755); err != nil {
@@ -24,15 +24,15 @@ func asked(t *testing.T) Question {
 			t.Fatal(err)
 		}
 	}
-	return Question{
-		machine: "node1", Disks: []diskAsked{{dir, -1}, {"/nowhere", -1}},
+	return Probe{
+		machine: "node1", Disks: []dataDir{{dir, -1}, {"/nowhere", -1}},
 		myid: filepath.Join(dir, "myid"), meta: filepath.Join(dir, "meta.properties"),
 	}
 }
 
-func TestARealMachineAnswersTheQuestion(t *testing.T) {
-	q := asked(t)
-	h := reply.Heard{Sent: time.Now()}
+func TestScript_RunsOnLocalHost(t *testing.T) {
+	q := localProbe(t)
+	h := reply.Recorder{Sent: time.Now()}
 	text, err := exec.Command("sh", "-c", q.Script()).Output()
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func TestARealMachineAnswersTheQuestion(t *testing.T) {
 	}
 }
 
-const answer = `clock	1700000000.500000000
+const sampleOutput = `clock	1700000000.500000000
 uptime	100.50
 most	1048576	524288	65530
 listens	2384
@@ -106,16 +106,16 @@ var cluster = inventory.Cluster{
 	Jobs:      []inventory.Job{{Name: "producer", Machine: "node1", Unit: "weir-producer.service"}},
 }
 
-func hear(text string) (State, error) {
-	h := reply.Heard{Sent: time.Unix(1700000000, 0), Now: func() time.Time { return time.Unix(1700000001, 0) }}
+func parseOutput(text string) (State, error) {
+	h := reply.Recorder{Sent: time.Unix(1700000000, 0), Now: func() time.Time { return time.Unix(1700000001, 0) }}
 	for line := range strings.Lines(text) {
 		h.Line(strings.TrimSuffix(line, "\n"))
 	}
-	return Parse(&h, About(cluster, "node1"))
+	return Parse(&h, NewProbe(cluster, "node1"))
 }
 
-func TestAnAnswerBecomesASight(t *testing.T) {
-	s, err := hear(answer)
+func TestParse_FillsState(t *testing.T) {
+	s, err := parseOutput(sampleOutput)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,33 +133,33 @@ func TestAnAnswerBecomesASight(t *testing.T) {
 		t.Errorf("disks: got %+v, want only what was asked for and makes sense", s.Disks)
 	case !s.Ports[9092] || len(s.Ports) != 1 || s.Files != 524288:
 		t.Errorf("got ports %v, files %d", s.Ports, s.Files)
-	case s.Clock.Middle() != 0 || s.Clock.Doubt() != 500*time.Millisecond:
+	case s.Clock.Middle() != 0 || s.Clock.Uncertainty() != 500*time.Millisecond:
 		t.Errorf("clock: got %+v", s.Clock)
 	}
 }
 
-func TestAnAnswerIsDistrusted(t *testing.T) {
+func TestParse_HandlesMalformedOutput(t *testing.T) {
 	for name, text := range map[string]string{
-		"cut off":                       strings.TrimSuffix(answer, "end\n"),
+		"cut off":                       strings.TrimSuffix(sampleOutput, "end\n"),
 		"empty":                         "",
-		"without a unit that was asked": strings.ReplaceAll(answer, "weir-kafka.service", "other.service"),
+		"without a unit that was asked": strings.ReplaceAll(sampleOutput, "weir-kafka.service", "other.service"),
 	} {
-		if s, err := hear(text); err == nil {
+		if s, err := parseOutput(text); err == nil {
 			t.Errorf("%s: got %+v, want an error", name, s)
 		}
 	}
-	s, err := hear(strings.Replace(answer, "SubState=auto-restart", "SubState=\x1b[2J", 1))
+	s, err := parseOutput(strings.Replace(sampleOutput, "SubState=auto-restart", "SubState=\x1b[2J", 1))
 	if u, _ := s.Unit(inventory.KafkaService); err != nil || strings.Contains(u.State(), "\x1b") {
 		t.Errorf("got %q, %v", u.State(), err)
 	}
 }
 
 func FuzzAnswer(f *testing.F) {
-	f.Add(answer)
+	f.Add(sampleOutput)
 	f.Add("clock\t9.9\nend\n")
 	f.Add("disk\t0\t1\t1\t1\t0\t0\t0\t0\trw\nend\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		s, err := hear(text)
+		s, err := parseOutput(text)
 		if err != nil {
 			return
 		}

@@ -11,7 +11,7 @@ import (
 
 // Agrees says how the sums of a calculator that is ahead differ from these with the records in
 // between, or "", and how many pages were compared: those that changed lately in both.
-func (s *span) Agrees(ahead *span, between *recount) (pages int, wrong string) {
+func (s *span) Compare(ahead *span, between *recount) (pages int, diff string) {
 	published, expected := map[string]*totals{}, map[string]*totals{}
 	for page, sums := range ahead.sums {
 		if before, seen := s.sums[page]; seen {
@@ -23,14 +23,14 @@ func (s *span) Agrees(ahead *span, between *recount) (pages int, wrong string) {
 	for _, sums := range between.Pages {
 		all.add(sums)
 	}
-	switch wrong = Disagreement(published, expected); {
-	case wrong != "":
+	switch diff = Disagreement(published, expected); {
+	case diff != "":
 	case !all.equal(TotalsOf(ahead.marker.Total)):
-		wrong = fmt.Sprintf("all pages together: %s and %s", TotalsOf(ahead.marker.Total), all)
+		diff = fmt.Sprintf("all pages together: %s and %s", TotalsOf(ahead.marker.Total), all)
 	case s.Until == ahead.Until && s.marker.Pages != ahead.marker.Pages:
-		wrong = fmt.Sprintf("%d and %d pages", ahead.marker.Pages, s.marker.Pages)
+		diff = fmt.Sprintf("%d and %d pages", ahead.marker.Pages, s.marker.Pages)
 	}
-	return len(published), wrong
+	return len(published), diff
 }
 
 // Disagreement says how claimed sums differ from recounted ones, naming the
@@ -38,22 +38,22 @@ func (s *span) Agrees(ahead *span, between *recount) (pages int, wrong string) {
 func Disagreement(claimed, counted map[string]*totals) string {
 	all := maps.Clone(claimed)
 	maps.Copy(all, counted)
-	var wrong []string
+	var diff []string
 	for _, page := range slices.Sorted(maps.Keys(all)) {
 		a, b := orZero(claimed[page]), orZero(counted[page])
 		if !a.equal(b) {
-			wrong = append(wrong, fmt.Sprintf("page %q: published %s, recounted %s", clip(page), a, b))
+			diff = append(diff, fmt.Sprintf("page %q: published %s, recounted %s", clip(page), a, b))
 		}
 	}
 	const shown = 2
 	switch {
-	case len(wrong) == 0:
+	case len(diff) == 0:
 		return ""
-	case len(wrong) > shown:
-		return fmt.Sprintf("%d of %d pages differ: %s; %s; ...", len(wrong), len(all), wrong[0], wrong[1])
+	case len(diff) > shown:
+		return fmt.Sprintf("%d of %d pages differ: %s; %s; ...", len(diff), len(all), diff[0], diff[1])
 	}
-	out := wrong[0]
-	for _, w := range wrong[1:] {
+	out := diff[0]
+	for _, w := range diff[1:] {
 		out += "; " + w
 	}
 	return out
@@ -114,10 +114,10 @@ func (s *span) Contradiction(all *recount) string {
 	for _, t := range all.Pages {
 		total.add(t)
 	}
-	wrong := Disagreement(known, counted)
+	diff := Disagreement(known, counted)
 	switch {
-	case wrong != "":
-		return wrong
+	case diff != "":
+		return diff
 	case !total.equal(TotalsOf(s.marker.Total)):
 		return fmt.Sprintf("all pages together: published %s, recounted %s", TotalsOf(s.marker.Total), total)
 	case s.marker.Pages != len(all.Pages):
@@ -159,8 +159,8 @@ func (s *spans) add(p snapshot.Publication) {
 	if !follows || one.From < s.start[p.Partition] || p.NextOffset-one.From > s.limit {
 		one.From, one.Claimed = max(p.From, 0), map[string]*totals{}
 	}
-	for page, news := range p.News {
-		one.take(page, news)
+	for page, update := range p.News {
+		one.applyUpdate(page, update)
 	}
 	one.Until, one.marker = p.NextOffset, p.Marker
 	if p.From < s.start[p.Partition] || one.Records() > s.limit { // cannot be recounted
@@ -171,18 +171,18 @@ func (s *spans) add(p snapshot.Publication) {
 
 // take adds a page's news. What it had before, as far as that is known, and what
 // is said to be added must make its sums.
-func (s *span) take(page string, news snapshot.Page) {
-	if news.Added != nil {
+func (s *span) applyUpdate(page string, update snapshot.Page) {
+	if update.Added != nil {
 		before, seen := s.sums[page]
-		if err := before.Add(*news.Added); seen && s.Jump == "" && (err != nil || before != news.Sums) {
-			s.Jump = fmt.Sprintf("page %q: published %s, but it had %s with what was added", clip(page), TotalsOf(news.Sums), TotalsOf(before))
+		if err := before.Add(*update.Added); seen && s.Jump == "" && (err != nil || before != update.Sums) {
+			s.Jump = fmt.Sprintf("page %q: published %s, but it had %s with what was added", clip(page), TotalsOf(update.Sums), TotalsOf(before))
 		}
 		if s.Claimed[page] == nil {
 			s.Claimed[page] = newTotals()
 		}
-		s.Claimed[page].add(TotalsOf(*news.Added))
+		s.Claimed[page].add(TotalsOf(*update.Added))
 	}
-	s.sums[page] = news.Sums
+	s.sums[page] = update.Sums
 }
 
 // TotalsOf converts sums to the plain arithmetic of the recount.

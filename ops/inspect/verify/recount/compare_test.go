@@ -13,7 +13,9 @@ func sums(n, clicks, stay, like int64) behavior.Sums {
 }
 
 // news returns the entry of a page in a publication.
-func news(all, added behavior.Sums) snapshot.Page { return snapshot.Page{Sums: all, Added: &added} }
+func pageUpdate(all, added behavior.Sums) snapshot.Page {
+	return snapshot.Page{Sums: all, Added: &added}
+}
 
 // at returns a publication of partition 0, which was counted from offset 100, with one
 // message of page a for each of its offsets.
@@ -23,7 +25,7 @@ func at(state string, from, next int64) snapshot.Publication {
 			Position: snapshot.Position{Topic: "user-behavior-topic", State: state, Epoch: 1, FirstOffset: 100, NextOffset: next},
 			From:     from, Changes: 1, Pages: 1,
 		},
-		News: map[string]snapshot.Page{"a": news(sums(next-100, 0, 0, 0), sums(next-from, 0, 0, 0))},
+		News: map[string]snapshot.Page{"a": pageUpdate(sums(next-100, 0, 0, 0), sums(next-from, 0, 0, 0))},
 	}
 	if from < 0 {
 		p.News["a"] = snapshot.Page{Sums: sums(next-100, 0, 0, 0)}
@@ -31,11 +33,11 @@ func at(state string, from, next int64) snapshot.Publication {
 	return p
 }
 
-func TestClaimsEqualToTheRecountAreNoDisagreement(t *testing.T) {
+func TestDisagreement_EqualTotals(t *testing.T) {
 	s := NewSpans(map[int32]int64{0: 0}, 1000)
 	first, second := at("s1", 100, 102), at("s1", 102, 103)
-	first.News = map[string]snapshot.Page{"a": news(sums(1, 2, 15, 0), sums(1, 2, 15, 0)), "b": news(sums(1, 2, 3, -1), sums(1, 2, 3, -1))}
-	second.News = map[string]snapshot.Page{"a": news(sums(2, 5, 20, -1), sums(1, 3, 5, -1))}
+	first.News = map[string]snapshot.Page{"a": pageUpdate(sums(1, 2, 15, 0), sums(1, 2, 15, 0)), "b": pageUpdate(sums(1, 2, 3, -1), sums(1, 2, 3, -1))}
+	second.News = map[string]snapshot.Page{"a": pageUpdate(sums(2, 5, 20, -1), sums(1, 3, 5, -1))}
 	s.add(first)
 	s.add(second)
 	counted := NewRecount()
@@ -47,7 +49,7 @@ func TestClaimsEqualToTheRecountAreNoDisagreement(t *testing.T) {
 	}
 }
 
-func TestEveryKindOfWrongSumIsADisagreement(t *testing.T) {
+func TestDisagreement_DetectsWrongTotals(t *testing.T) {
 	counted := NewRecount()
 	counted.Add("a|2|0.000000015|1")
 	for _, tt := range []struct {
@@ -73,18 +75,18 @@ func TestEveryKindOfWrongSumIsADisagreement(t *testing.T) {
 	}
 }
 
-func TestSumsThatDoNotFollowFromTheOnesBeforeAreNoted(t *testing.T) {
+func TestSpans_DetectsInconsistentIncrement(t *testing.T) {
 	s := NewSpans(map[int32]int64{0: 0}, 1000)
 	s.add(at("s1", 100, 120))
 	second := at("s1", 120, 130)
-	second.News["a"] = news(sums(31, 0, 0, 0), sums(10, 0, 0, 0))
+	second.News["a"] = pageUpdate(sums(31, 0, 0, 0), sums(10, 0, 0, 0))
 	s.add(second)
 	if got := s.Of[0].Jump; !strings.Contains(got, `page "a": published n=31`) || !strings.Contains(got, "n=30") {
 		t.Errorf("got %q, want page a with 31 and 30 messages", got)
 	}
 }
 
-func TestManyDisagreementsAreCountedAndNotAllShown(t *testing.T) {
+func TestDisagreement_TruncatesLongList(t *testing.T) {
 	claimed := map[string]*totals{}
 	for _, page := range []string{"a", "b", "c", strings.Repeat("d", 1000)} {
 		claimed[page] = newTotals()
@@ -96,7 +98,7 @@ func TestManyDisagreementsAreCountedAndNotAllShown(t *testing.T) {
 	}
 }
 
-func TestTheLatestStretchThatMayBeRecountedIsKept(t *testing.T) {
+func TestSpans_KeepsLatestRecountableRange(t *testing.T) {
 	tests := []struct {
 		name         string
 		start        int64 // what retention has left
@@ -133,7 +135,7 @@ func TestTheLatestStretchThatMayBeRecountedIsKept(t *testing.T) {
 	}
 }
 
-func TestTheLastSumsAreComparedWithARecountOfAll(t *testing.T) {
+func TestContradiction_ComparesWithFullRecount(t *testing.T) {
 	counted := NewRecount()
 	for range 50 {
 		counted.Add("a|0|0|0")
@@ -173,11 +175,11 @@ func TestTheLastSumsAreComparedWithARecountOfAll(t *testing.T) {
 }
 
 // A calculator that has counted 20 records of page a is compared with one that has counted 10 more.
-func TestTwoCalculatorsAgreeAtEqualOffsets(t *testing.T) {
+func TestCompare_TwoCalculators(t *testing.T) {
 	counted := func(page behavior.Sums, next int64, pages int) *span {
 		s := NewSpans(map[int32]int64{0: 0}, 1000)
 		p := at("s1", 100, next)
-		p.News["a"], p.Total, p.Pages = news(page, page), page, pages
+		p.News["a"], p.Total, p.Pages = pageUpdate(page, page), page, pages
 		s.add(p)
 		return s.Of[0]
 	}
@@ -197,7 +199,7 @@ func TestTwoCalculatorsAgreeAtEqualOffsets(t *testing.T) {
 		{"the same offset", counted(sums(20, 20, 0, 0), 120, 1), NewRecount(), ""},
 		{"one page more", counted(sums(20, 20, 0, 0), 120, 2), NewRecount(), "2 and 1 pages"},
 	} {
-		if pages, got := first.Agrees(tt.ahead, tt.between); pages != 1 || (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) {
+		if pages, got := first.Compare(tt.ahead, tt.between); pages != 1 || (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: got %q of %d pages, want %q of 1", tt.name, got, pages, tt.want)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"weir/jobs/behavior"
 )
 
-func TestTheReferenceReadsTheDescribedFormat(t *testing.T) {
+func TestParseReference(t *testing.T) {
 	long := strings.Repeat("9", 1000)
 	tests := []struct {
 		name   string
@@ -82,7 +82,7 @@ func FuzzReference(f *testing.F) {
 	})
 }
 
-func TestARecountSumsByPage(t *testing.T) {
+func TestRecount_SumsByPage(t *testing.T) {
 	r := NewRecount()
 	for _, record := range []string{"a|1|0.5|1", "b|2|1|0", "a|4|0.25|-1", "broken"} {
 		r.Add(record)

@@ -74,7 +74,7 @@ func (w *Watch) Follow(ctx context.Context, client sarama.Client, limit time.Dur
 	defer wg.Wait()
 	defer cancel()
 	for p, end := range topic.End {
-		old := records.Stretch{Topic: w.Job.SnapshotTopic, Partition: p, From: max(topic.Start[p], end-snapshotTail), To: end}
+		old := records.Range{Topic: w.Job.SnapshotTopic, Partition: p, From: max(topic.Start[p], end-snapshotTail), To: end}
 		wg.Go(func() {
 			if err := tail(ctx, client, consumer, old, messages, complete); err != nil {
 				failures <- err
@@ -164,9 +164,9 @@ func (w *Watch) stalled(p int32) bool {
 
 // tail sends a partition's messages, from the beginning of its old end on, until ctx
 // ends, and its number once the old end was sent.
-func tail(ctx context.Context, client sarama.Client, consumer sarama.Consumer, old records.Stretch, messages chan<- *sarama.ConsumerMessage, complete chan<- int32) error {
+func tail(ctx context.Context, client sarama.Client, consumer sarama.Consumer, old records.Range, messages chan<- *sarama.ConsumerMessage, complete chan<- int32) error {
 	err := records.Follower{
-		Stretch:  old,
+		Range:    old,
 		Each:     func(m *sarama.ConsumerMessage) { send(ctx, messages, m) },
 		Complete: func() { send(ctx, complete, old.Partition) },
 		Trouble:  func(error) {}, // it may pass; what did not come in time is judged
@@ -177,9 +177,9 @@ func tail(ctx context.Context, client sarama.Client, consumer sarama.Consumer, o
 	return fmt.Errorf("read %s-%d from offset %d: %w", old.Topic, old.Partition, old.From, err)
 }
 
-func send[T any](ctx context.Context, to chan<- T, what T) {
+func send[T any](ctx context.Context, to chan<- T, v T) {
 	select {
-	case to <- what:
+	case to <- v:
 	case <-ctx.Done():
 	}
 }

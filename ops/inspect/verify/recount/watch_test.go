@@ -60,7 +60,7 @@ func foldAll(t *testing.T, w *Watch, old int, messages ...*sarama.ConsumerMessag
 	return w.fold(ctx, 1, feed, complete, nil)
 }
 
-func TestTheCalculatorIsWatchedUntilItsSnapshotsProveSomething(t *testing.T) {
+func TestWatch_WaitsForConclusiveSnapshots(t *testing.T) {
 	foreign := at("s1", 100, 999)
 	foreign.Topic = "another-topic"
 	type publications = []snapshot.Publication
@@ -107,7 +107,7 @@ func TestTheCalculatorIsWatchedUntilItsSnapshotsProveSomething(t *testing.T) {
 }
 
 // A topic whose old end is still on its way says nothing of the calculator.
-func TestSnapshotsThatAreNotReadInTimeProveNothing(t *testing.T) {
+func TestWatch_TimesOutReadingTail(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
 	if err := watchOf(true, 10).fold(ctx, 1, nil, nil, nil); !errors.Is(err, context.DeadlineExceeded) {
@@ -115,7 +115,7 @@ func TestSnapshotsThatAreNotReadInTimeProveNothing(t *testing.T) {
 	}
 }
 
-func TestASnapshotThatIsNoSnapshotIsAFinding(t *testing.T) {
+func TestWatch_RejectsMalformedSnapshot(t *testing.T) {
 	w := watchOf(true, 10)
 	err := foldAll(t, w, 1, &sarama.ConsumerMessage{Topic: "popularity-snapshots", Key: []byte("0"), Value: []byte(`{"changes":-1}`)})
 	if err == nil || !strings.Contains(err.Error(), "popularity-snapshots-0, offset 0") {
@@ -123,7 +123,7 @@ func TestASnapshotThatIsNoSnapshotIsAFinding(t *testing.T) {
 	}
 }
 
-func TestADeletionInTheSnapshotTopicIsPassedOver(t *testing.T) {
+func TestWatch_IgnoresTombstones(t *testing.T) {
 	w := watchOf(false, 0)
 	if err := foldAll(t, w, 1, &sarama.ConsumerMessage{Topic: "popularity-snapshots"}); err != nil {
 		t.Error(err)

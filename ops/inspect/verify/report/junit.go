@@ -56,7 +56,7 @@ func WriteJUnit(w io.Writer, r Report) error {
 	}
 	for _, c := range r.Checks {
 		one := testCase{Name: c.Name, Class: s.Name, Time: junitTime(c.Seconds), SystemOut: cleanLines(c.Evidence)}
-		switch c.shown() {
+		switch c.displayOutcome() {
 		case Failed:
 			s.Failures++
 			one.Failure = &failure{Message: table.Clean(c.Findings[0].Found), Text: failureText(c.Findings)}

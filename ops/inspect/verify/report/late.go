@@ -26,19 +26,19 @@ const (
 )
 
 // RanOut reports whether an error is a timeout after a connection was made.
-func RanOut(err error) bool {
-	var refused sarama.KError
-	var unreached *net.OpError
-	if errors.As(err, &refused) || errors.As(err, &unreached) && unreached.Op == "dial" {
+func IsTimeout(err error) bool {
+	var kafkaErr sarama.KError
+	var opErr *net.OpError
+	if errors.As(err, &kafkaErr) || errors.As(err, &opErr) && opErr.Op == "dial" {
 		return false
 	}
-	var slow net.Error
-	return errors.Is(err, context.DeadlineExceeded) || errors.As(err, &slow) && slow.Timeout()
+	var netErr net.Error
+	return errors.Is(err, context.DeadlineExceeded) || errors.As(err, &netErr) && netErr.Timeout()
 }
 
 // After adds to a finding what its error means: a timeout, or a container that does not exist. No
 // login is advised for the latter, as its address may belong to another machine.
-func (f Finding) After(err error, waiting Party) Finding {
+func (f Finding) WithCause(err error, waiting Party) Finding {
 	gone, ok := errors.AsType[*remote.NoContainerError](err)
 	switch {
 	case ok && gone.State == "paused":
@@ -46,7 +46,7 @@ func (f Finding) After(err error, waiting Party) Finding {
 	case ok, errors.Is(err, remote.ErrNoNetwork):
 		f.Next = "ops up"
 	}
-	if RanOut(err) {
+	if IsTimeout(err) {
 		f.Late = waiting
 	}
 	return f

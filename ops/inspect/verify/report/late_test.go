@@ -13,7 +13,7 @@ import (
 	"weir/provision/timeout"
 )
 
-func TestOnlyTimeThatRanOutIsNoFault(t *testing.T) {
+func TestIsTimeout(t *testing.T) {
 	limited, cancel := timeout.LimitTo(t.Context(), 0, "no answer within")
 	defer cancel()
 	<-limited.Done()
@@ -30,7 +30,7 @@ func TestOnlyTimeThatRanOutIsNoFault(t *testing.T) {
 		{"a broker that says why it does not serve", errors.Join(sarama.ErrNotEnoughReplicas, late), false},
 		{"a refusal", errors.New("connection refused"), false},
 	} {
-		if got := RanOut(c.err); got != c.want {
+		if got := IsTimeout(c.err); got != c.want {
 			t.Errorf("%s: got %t, want %t", c.name, got, c.want)
 		}
 	}

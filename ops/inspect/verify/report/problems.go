@@ -17,7 +17,7 @@ func (r Report) Problems() []string {
 			continue
 		}
 		findings, _ := WithoutConsequences(c.Findings)
-		for _, f := range together(findings) {
+		for _, f := range mergeFindings(findings) {
 			all = append(all, c.Name+": "+f.line())
 		}
 	}

@@ -23,7 +23,7 @@ const (
 const unknown Outcome = "unknown"
 
 // shown returns the outcome for people and test reports.
-func (r Result) shown() Outcome {
+func (r Result) displayOutcome() Outcome {
 	if r.Unknown {
 		return unknown
 	}
@@ -124,7 +124,7 @@ func (r Report) ExitCode() exit.Code {
 }
 
 // Late reports whether time ran out for some checks and nothing is known to be wrong.
-func (r Report) Late() bool { return r.late }
+func (r Report) TimedOut() bool { return r.late }
 
 // Unhealthy returns the names of the checks that failed or did not finish in time.
 func (r Report) Unhealthy() []string {
@@ -154,34 +154,34 @@ func (r Report) Reasons() string {
 }
 
 // lasting lists checks whose findings do not go away by waiting.
-var lasting = []string{"disk", "clock", "limits"}
+var persistentChecks = []string{"disk", "clock", "limits"}
 
 // Settles reports whether a finding may go away by itself.
-func (r Report) Settles() bool {
+func (r Report) MayRecover() bool {
 	return slices.ContainsFunc(r.Checks, func(c Result) bool {
-		return c.Outcome == Failed && (!slices.Contains(lasting, c.Name) || slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Asked }))
+		return c.Outcome == Failed && (!slices.Contains(persistentChecks, c.Name) || slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Asked }))
 	})
 }
 
 // With returns the report with the newest results of checks that ran again.
-func (r Report) With(again Report) Report {
-	both := r
-	both.Checks = slices.Clone(r.Checks)
-	for i, c := range again.Checks {
+func (r Report) With(rerun Report) Report {
+	merged := r
+	merged.Checks = slices.Clone(r.Checks)
+	for i, c := range rerun.Checks {
 		if c.Outcome != Skipped {
-			both.Checks[i] = c
+			merged.Checks[i] = c
 		}
 	}
-	both.Healthy, both.Error, both.Seconds, both.late = false, again.Error, r.Seconds+again.Seconds, false
-	if again.late || (r.Error == "" || r.late) && again.Error == NobodyAnswered {
-		both.Error = "" // something answered before
+	merged.Healthy, merged.Error, merged.Seconds, merged.late = false, rerun.Error, r.Seconds+rerun.Seconds, false
+	if rerun.late || (r.Error == "" || r.late) && rerun.Error == NothingResponded {
+		merged.Error = "" // something answered before
 	}
-	both.Judge()
-	return both
+	merged.Conclude()
+	return merged
 }
 
 // Judge sets Healthy from the results, and Error where some checks are unknown and none failed.
-func (r *Report) Judge() {
+func (r *Report) Conclude() {
 	ran, unknown := false, []string(nil)
 	for _, c := range r.Checks {
 		switch {
@@ -199,4 +199,4 @@ func (r *Report) Judge() {
 }
 
 // NobodyAnswered is the error of a report on a cluster in which nothing answered.
-const NobodyAnswered = "no machine and no broker answered, so nothing could be checked"
+const NothingResponded = "no machine and no broker answered, so nothing could be checked"

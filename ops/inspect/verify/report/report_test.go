@@ -7,7 +7,7 @@ import (
 	"weir/ops/exit"
 )
 
-func TestChecksThatRanAgainReplaceTheirOlderResults(t *testing.T) {
+func TestWith_ReplacesRerunChecks(t *testing.T) {
 	first := Report{Seconds: 3, Checks: []Result{{Name: "machines", Outcome: OK}, {Name: "topics", Outcome: Failed}, {Name: "jobs", Outcome: Failed}}}
 	again := Report{Seconds: 2, Checks: []Result{{Name: "machines", Outcome: Skipped}, {Name: "topics", Outcome: OK}, {Name: "jobs", Outcome: Failed}}}
 	got := first.With(again)
@@ -24,9 +24,9 @@ func TestChecksThatRanAgainReplaceTheirOlderResults(t *testing.T) {
 }
 
 // A second look that gets no answer does not change the verdict of a first one that did.
-func TestASecondLookThatReachesNobodyLeavesAVerdict(t *testing.T) {
+func TestWith_UnreachableRerunKeepsResult(t *testing.T) {
 	first := Report{Checks: []Result{{Name: "probe", Outcome: OK}, {Name: "jobs", Outcome: Failed}}}
-	again := Report{Error: NobodyAnswered, Checks: []Result{{Name: "probe", Outcome: Skipped}, {Name: "jobs", Outcome: Failed}}}
+	again := Report{Error: NothingResponded, Checks: []Result{{Name: "probe", Outcome: Skipped}, {Name: "jobs", Outcome: Failed}}}
 	if got := first.With(again); got.ExitCode() != exit.Unhealthy {
 		t.Errorf("got %+v, want it unhealthy and no error", got)
 	}

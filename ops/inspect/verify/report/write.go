@@ -26,39 +26,39 @@ func write(w io.Writer, r Report, style table.Style, wide bool) error {
 	if out.Len() > 0 {
 		out.WriteString("\n")
 	}
-	out.WriteString(verdict(r, style) + "\n")
+	out.WriteString(summaryLine(r, style) + "\n")
 	_, err := io.WriteString(w, out.String())
 	return err
 }
 
 func writeCheck(out *strings.Builder, c Result, style table.Style, wide bool) {
-	head := fmt.Sprintf("%s  %-10s", sign(c.shown(), style), c.Name)
+	head := fmt.Sprintf("%s  %-10s", sign(c.displayOutcome(), style), c.Name)
 	if c.Outcome == Skipped {
 		fmt.Fprintf(out, "%s%9s  %s\n", head, "", style.Faint(table.Clean(c.Reason)))
 		return
 	}
-	said := c.Summary
-	if c.Outcome == Failed || said == "" {
-		said = c.Title
+	text := c.Summary
+	if c.Outcome == Failed || text == "" {
+		text = c.Title
 	}
-	findings, away := c.Findings, ""
+	findings, causedBy := c.Findings, ""
 	if !wide {
-		findings, away = WithoutConsequences(c.Findings)
+		findings, causedBy = WithoutConsequences(c.Findings)
 	}
-	if away != "" && len(findings) == 0 {
-		said = away
+	if causedBy != "" && len(findings) == 0 {
+		text = causedBy
 	}
-	fmt.Fprintf(out, "%s%9s  %s\n", head, table.Seconds(c.Seconds), table.Clean(said))
-	for _, f := range together(findings) {
+	fmt.Fprintf(out, "%s%9s  %s\n", head, table.Seconds(c.Seconds), table.Clean(text))
+	for _, f := range mergeFindings(findings) {
 		writeFinding(out, f, style)
 	}
-	if away != "" && len(findings) > 0 {
-		out.WriteString("      " + style.Faint(table.Clean(away)) + "\n")
+	if causedBy != "" && len(findings) > 0 {
+		out.WriteString("      " + style.Faint(table.Clean(causedBy)) + "\n")
 	}
 	for _, w := range c.warnings() {
 		out.WriteString("      " + style.Bad("warning") + ": " + table.Clean(w) + "\n")
 	}
-	if !wide && (c.Outcome == OK || away != "" && len(findings) == 0) {
+	if !wide && (c.Outcome == OK || causedBy != "" && len(findings) == 0) {
 		return
 	}
 	for _, e := range c.Evidence {
@@ -68,7 +68,7 @@ func writeCheck(out *strings.Builder, c Result, style table.Style, wide bool) {
 
 // WithoutConsequences leaves out findings that follow from machines or brokers that are away, and
 // names these causes.
-func WithoutConsequences(findings []Finding) (rest []Finding, away string) {
+func WithoutConsequences(findings []Finding) (rest []Finding, causedBy string) {
 	machines := map[string][]string{}
 	for _, f := range findings {
 		if f.Follows != "" {
@@ -86,7 +86,7 @@ func WithoutConsequences(findings []Finding) (rest []Finding, away string) {
 }
 
 // together joins equal findings of several machines, or topics, into one that names them all.
-func together(findings []Finding) []Finding {
+func mergeFindings(findings []Finding) []Finding {
 	var all []Finding
 	for _, same := range table.Group(findings, func(f Finding) string { return f.Machine + "\n" + f.withoutTopic() }) {
 		f := same[0]
@@ -94,7 +94,7 @@ func together(findings []Finding) []Finding {
 		for _, other := range same {
 			topics = append(topics, other.Topic)
 		}
-		f.Found += alsoOf(topics)
+		f.Found += extraTopics(topics)
 		all = append(all, f)
 	}
 	joined := all[:0]
@@ -119,15 +119,15 @@ func without(topic, text string) string {
 }
 
 // alsoNamed limits the topics that are named after the first one.
-const alsoNamed = 3
+const maxExtraTopics = 3
 
 // alsoOf names the topics but the first.
-func alsoOf(topics []string) string {
+func extraTopics(topics []string) string {
 	topics = slices.Compact(topics)
 	if len(topics) < 2 {
 		return ""
 	}
-	return " (the same holds for " + phrase.Few(topics[1:], alsoNamed) + ")"
+	return " (the same holds for " + phrase.Few(topics[1:], maxExtraTopics) + ")"
 }
 
 // warnings returns each warning once, with the topics that it is about.
@@ -146,7 +146,7 @@ func (c Result) warnings() (all []string) {
 		for _, w := range same {
 			topics = append(topics, w.topic)
 		}
-		all = append(all, same[0].text+alsoOf(topics))
+		all = append(all, same[0].text+extraTopics(topics))
 	}
 	return all
 }
@@ -176,10 +176,10 @@ func sign(o Outcome, style table.Style) string {
 }
 
 // verdict returns the last line: the state of the cluster.
-func verdict(r Report, style table.Style) string {
+func summaryLine(r Report, style table.Style) string {
 	counts := map[Outcome]int{}
 	for _, c := range r.Checks {
-		counts[c.shown()]++
+		counts[c.displayOutcome()]++
 	}
 	took := fmt.Sprintf("%d ok, %d failed, %d skipped in %s", counts[OK], counts[Failed], counts[Skipped], table.Seconds(r.Seconds))
 	if n := counts[unknown]; n > 0 {

@@ -13,7 +13,7 @@ import (
 	"weir/testenv/golden"
 )
 
-func TestTheExitCodeTellsHowItWent(t *testing.T) {
+func TestExitCode(t *testing.T) {
 	tests := []struct {
 		name   string
 		report Report
@@ -27,7 +27,7 @@ func TestTheExitCodeTellsHowItWent(t *testing.T) {
 		{"wrong options", Report{Error: "no such check", Usage: true}, exit.Misused},
 	}
 	for _, tt := range tests {
-		tt.report.Judge()
+		tt.report.Conclude()
 		if got := tt.report.ExitCode(); got != tt.want {
 			t.Errorf("%s: got %d, want %d", tt.name, got, tt.want)
 		}
@@ -52,7 +52,7 @@ func sample() Report {
 	}
 }
 
-func TestTheReportIsWrittenForEveryReader(t *testing.T) {
+func TestWrite_AllFormats(t *testing.T) {
 	var plain, wide, terminal, object, document, junit bytes.Buffer
 	r := sample()
 	for _, err := range []error{
@@ -71,7 +71,7 @@ func TestTheReportIsWrittenForEveryReader(t *testing.T) {
 	golden.Compare(t, "report.xml", junit.String())
 }
 
-func TestTheVerdictSaysWhatTheExitCodeSays(t *testing.T) {
+func TestSummaryLine_MatchesExitCode(t *testing.T) {
 	tests := []struct {
 		report Report
 		want   string
@@ -82,13 +82,13 @@ func TestTheVerdictSaysWhatTheExitCodeSays(t *testing.T) {
 		{Report{Error: `there is no check "x"`, Usage: true}, `there is no check "x"`},
 	}
 	for _, tt := range tests {
-		if got := verdict(tt.report, table.Style{}); !strings.HasPrefix(got, tt.want) {
+		if got := summaryLine(tt.report, table.Style{}); !strings.HasPrefix(got, tt.want) {
 			t.Errorf("got %q, want %q", got, tt.want)
 		}
 	}
 }
 
-func TestWhatHoldsForManyTopicsIsWrittenOnce(t *testing.T) {
+func TestWriteTable_MergesFindingsAcrossTopics(t *testing.T) {
 	c := Result{Name: "topics", Outcome: Failed}
 	for _, name := range []string{"clicks", "orders", "views", "carts", "visits", "users"} {
 		c.Findings = append(c.Findings, Finding{Topic: name, Machine: "db-1", Found: "topic " + name + ": min.insync.replicas=1", Expected: "min.insync.replicas=2", Next: "ops up"})

@@ -81,7 +81,7 @@ func Serve(t *testing.T, l Log) (port int) {
 }
 
 // stop makes the pause, which all connections share.
-func (b *broker) stop(offset int64) {
+func (b *broker) maybePause(offset int64) {
 	b.pause.Lock()
 	defer b.pause.Unlock()
 	if b.Pause > 0 && offset >= b.PauseAt {

@@ -37,26 +37,26 @@ func (b *broker) serve(c net.Conn) {
 		}
 		key, version, correlation := r.int16(), r.int16(), r.int32()
 		r.text() // who asks
-		answer := be.AppendUint32(nil, uint32(correlation))
+		resp := be.AppendUint32(nil, uint32(correlation))
 		switch key {
 		case versionsKey:
-			answer = versions(answer, version)
+			resp = versions(resp, version)
 		case metadataKey:
-			answer = b.metadata(answer)
+			resp = b.metadata(resp)
 		case offsetsKey:
-			answer = b.offsets(answer, r)
+			resp = b.offsets(resp, r)
 		case fetchKey:
-			answer = b.fetch(answer, r)
+			resp = b.fetch(resp, r)
 		}
-		b.stop(-1)
-		if _, err := c.Write(append(be.AppendUint32(nil, uint32(len(answer))), answer...)); err != nil {
+		b.maybePause(-1)
+		if _, err := c.Write(append(be.AppendUint32(nil, uint32(len(resp))), resp...)); err != nil {
 			return
 		}
 	}
 }
 
 func versions(a []byte, version int16) []byte {
-	all := []struct{ key, least, most uint16 }{
+	all := []struct{ key, minVersion, maxVersion uint16 }{
 		{fetchKey, fetchVersion, fetchVersion}, {offsetsKey, offsetsVersion, offsetsVersion},
 		{metadataKey, metadataVersion, metadataVersion}, {versionsKey, 0, flexible},
 	}
@@ -67,8 +67,8 @@ func versions(a []byte, version int16) []byte {
 		a = be.AppendUint32(a, uint32(len(all)))
 	}
 	for _, one := range all {
-		a = be.AppendUint16(be.AppendUint16(a, one.key), one.least)
-		a = be.AppendUint16(a, one.most)
+		a = be.AppendUint16(be.AppendUint16(a, one.key), one.minVersion)
+		a = be.AppendUint16(a, one.maxVersion)
 		if version >= flexible {
 			a = append(a, 0)
 		}
@@ -124,7 +124,7 @@ func (b *broker) fetch(a []byte, r request) []byte {
 	r.int32()
 	r.int32()
 	offset := r.int64()
-	b.stop(offset)
+	b.maybePause(offset)
 	end := b.End
 	if isolation == 1 {
 		end = b.Stable

@@ -86,7 +86,7 @@ func (e *Ensemble) serve(conn net.Conn) {
 			return
 		}
 		xid, op := in.takeInt(), in.takeInt()
-		code, body := e.answer(op, &in)
+		code, body := e.handle(op, &in)
 		out := message{}
 		out.int(xid).long(1).int(code)
 		if code == 0 {
@@ -98,7 +98,7 @@ func (e *Ensemble) serve(conn net.Conn) {
 	}
 }
 
-func (e *Ensemble) answer(op int32, in *message) (code int32, out message) {
+func (e *Ensemble) handle(op int32, in *message) (code int32, out message) {
 	if op == opPing || op == opClose {
 		return 0, nil
 	}
@@ -115,9 +115,9 @@ func (e *Ensemble) answer(op int32, in *message) (code int32, out message) {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	n, there := e.nodes[at]
+	n, exists := e.nodes[at]
 	switch {
-	case !there:
+	case !exists:
 		return noNode, nil
 	case op == opDelete:
 		delete(e.nodes, at)
@@ -127,12 +127,12 @@ func (e *Ensemble) answer(op int32, in *message) (code int32, out message) {
 	case op == opGet:
 		out.text(n.data)
 	case op == opChildren:
-		out.texts(e.below(at))
+		out.texts(e.children(at))
 	}
 	return 0, *out.stat(n)
 }
 
-func (e *Ensemble) below(at string) (names []string) {
+func (e *Ensemble) children(at string) (names []string) {
 	for p := range e.nodes {
 		if path.Dir(p) == at {
 			names = append(names, path.Base(p))

@@ -26,7 +26,7 @@ import (
 )
 
 // startLimit limits making a database and starting the server, on a busy computer.
-const startLimit = 2 * time.Minute
+const startTimeout = 2 * time.Minute
 
 // Password is the password of the user weir on a server with a port.
 const Password = "for tests"
@@ -127,7 +127,7 @@ func (s *Server) start(initdb string) (err error) {
 
 // await waits until the server answers.
 func (s *Server) await() error {
-	ctx, cancel := context.WithTimeout(context.Background(), startLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	for {
 		c, err := pgx.Connect(ctx, s.address(""))
