@@ -1,4 +1,4 @@
-// Package docs keeps the documentation true where a program can tell.
+// Package docs contains tests that check the documentation against the code.
 package docs
 
 import (
@@ -13,7 +13,7 @@ import (
 	"weir/infra/stack"
 )
 
-// pages returns all texts for people, by their path from this directory.
+// pages returns the contents of all Markdown pages, keyed by path relative to this directory.
 func pages(t *testing.T) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
@@ -64,7 +64,7 @@ func TestDocs_LinksResolve(t *testing.T) {
 	}
 }
 
-// where names something that code declares, and the file.
+// codeRef matches a reference of the form "`Name` in `file.go`".
 var codeRef = regexp.MustCompile("`([\\w.]+)`\\s+in\\s+`([\\w./-]+\\.go)`")
 
 func TestDocs_MentionedIdentifiersExist(t *testing.T) {
@@ -84,7 +84,7 @@ func TestDocs_MentionedIdentifiersExist(t *testing.T) {
 	}
 }
 
-// anchors returns the names of the headings, as renderers of Markdown make them.
+// anchors returns the anchor names that Markdown renderers generate for the headings in text.
 func anchors(text string) []string {
 	var names []string
 	for _, h := range heading.FindAllStringSubmatch(fence.ReplaceAllString(text, ""), -1) {
@@ -115,7 +115,7 @@ func TestDocs_ExampleStackFilesAreValid(t *testing.T) {
 	}
 }
 
-// code returns the text of a page's code blocks and of its spans between backticks, one a line.
+// code returns the contents of a page's fenced code blocks and inline code spans, joined by newlines.
 func code(text string) string {
 	var parts []string
 	for _, block := range fence.FindAllStringSubmatch(text, -1) {
@@ -127,10 +127,10 @@ func code(text string) string {
 	return strings.Join(parts, "\n")
 }
 
-// A removal needs ops and the provider, not the jobs, which take minutes to build.
+// `make down` needs only ops and the provider. It must not build the jobs, which takes minutes.
 func TestMakeDown_DoesNotBuildJobs(t *testing.T) {
 	c := exec.Command("make", "--no-print-directory", "-C", "..", "-n", "down", "YES=1")
-	c.Env = append(os.Environ(), "MAKEFLAGS=") // those of a make that runs this test
+	c.Env = append(os.Environ(), "MAKEFLAGS=") // do not inherit flags from a parent make
 	out, err := c.CombinedOutput()
 	if text := string(out); err != nil || !strings.Contains(text, "-o bin/ ./ops\n") || strings.Contains(text, "jobs") {
 		t.Errorf("make down does this, %v:\n%s", err, out)
@@ -171,7 +171,7 @@ func TestContributing_ListsEveryPackage(t *testing.T) {
 	}
 }
 
-// make deletes the data of a stack only if DELETE_DATA names the stack that it removes.
+// `make down` deletes a stack's data only if DELETE_DATA names that stack.
 func TestMakeDown_DeleteDataRequiresStackName(t *testing.T) {
 	for _, c := range []struct {
 		name    string
@@ -188,7 +188,7 @@ func TestMakeDown_DeleteDataRequiresStackName(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			args := append([]string{"--dry-run", "--directory", "..", "--assume-old", "build", "down", "STACK=prod"}, c.args...)
 			cmd := exec.CommandContext(t.Context(), "make", args...)
-			cmd.Env = append(os.Environ(), "MAKEFLAGS=", "YES=", "DELETE_DATA=") // of a make that runs this
+			cmd.Env = append(os.Environ(), "MAKEFLAGS=", "YES=", "DELETE_DATA=") // do not inherit these from a parent make
 			out, err := cmd.CombinedOutput()
 			matched := regexp.MustCompile(`(?m)^.*`+regexp.QuoteMeta(c.want)+` *$`).Match(out) || c.refuses && strings.Contains(string(out), c.want)
 			if (err != nil) != c.refuses || !matched {
@@ -198,7 +198,7 @@ func TestMakeDown_DeleteDataRequiresStackName(t *testing.T) {
 	}
 }
 
-// make up was asked for by who typed it.
+// Running `make up` counts as confirmation, so it passes --yes.
 func TestMakeUp_DoesNotPrompt(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "make", "--dry-run", "--directory", "..", "--assume-old", "build", "--assume-old", "setup", "up", "STACK=prod")
 	cmd.Env = append(os.Environ(), "MAKEFLAGS=")

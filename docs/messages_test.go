@@ -10,11 +10,11 @@ import (
 )
 
 var (
-	// message is the first cell of a row in the table of messages.
+	// message matches the first cell of a row in the table of messages.
 	message = regexp.MustCompile("(?m)^\\| (`[^|]*`)[^|]*\\|")
-	// variable is a part of a message that differs from case to case.
+	// variable matches the placeholders and other variable parts of a message.
 	variable = regexp.MustCompile("\\.\\.\\.|\\w+\\.[A-Za-z]\\w+|`(, `)?|\"[A-Z]\"|\\b[A-Z]\\b|[0-9][0-9ms.]*")
-	// joined matches a Go string that continues in the next line.
+	// joined matches the concatenation between two halves of a Go string literal that is split across lines.
 	joined = regexp.MustCompile(`" \+\s*"`)
 )
 
@@ -36,7 +36,7 @@ func TestTroubleshooting_MessagesExistInSource(t *testing.T) {
 	}
 }
 
-// source is all code of the product, without its tests.
+// source returns all non-test Go source, concatenated.
 func source(t *testing.T) string {
 	t.Helper()
 	var all strings.Builder

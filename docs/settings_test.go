@@ -8,7 +8,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// reasons holds the reasons for settings on which the generated file has no comment.
+// reasons describes the settings that have no comment in the generated properties files.
 var reasons = map[string]string{
 	"server.1":                            "`zookeeper.members`: a line for each",
 	"server.2":                            "the same",
@@ -76,7 +76,7 @@ func TestSettingsReference_IsUpToDate(t *testing.T) {
 	golden.File(t, "reference/settings.md", page.String())
 }
 
-// settings returns a row for each line of a properties file; the comment above a line is its reason.
+// settings returns a table row for each property in file. The comment above a property becomes its description.
 func settings(file string) (rows []string) {
 	comment := ""
 	for line := range strings.Lines(file) {

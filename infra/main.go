@@ -1,5 +1,5 @@
-// Command infra is the Pulumi program of the project: it declares what the
-// selected stack's config says.
+// Command infra is the project's Pulumi program. It declares the resources described by the selected stack's
+// config.
 package main
 
 import (

@@ -19,10 +19,10 @@ import (
 	"weir/ops/root"
 )
 
-// advised is a command of ops in a text, up to the end of its clause.
+// advised matches an ops command in a message, up to the end of its clause.
 var advised = regexp.MustCompile("(?m)(\\bbin/|^|[ ({])ops ([a-z][^;:,()`\"'\n#%]*)")
 
-// comment matches the comment in a line of a shell script.
+// comment matches a comment in a line of shell script.
 var comment = regexp.MustCompile(`(?m)(^|\s)#.*$`)
 
 // TestSuggestedCommandsExist reads every text of the product's code, and what pages
@@ -35,7 +35,7 @@ func TestSuggestedCommandsExist(t *testing.T) {
 		for _, found := range advised.FindAllStringSubmatch(text, -1) {
 			words := strings.Fields(found[2])
 			if _, _, err := root.Find(words[:1]); err != nil && found[1] != "bin/" {
-				continue // it is ops that a sentence is about
+				continue // prose about ops, not a command
 			}
 			count++
 			if wrong := checkCommandLine(root, words); wrong != "" {
@@ -48,7 +48,7 @@ func TestSuggestedCommandsExist(t *testing.T) {
 	}
 }
 
-// unknown says which word of a command line ops does not know.
+// checkCommandLine returns a description of the first unknown subcommand or flag in words, or "".
 func checkCommandLine(c *cobra.Command, words []string) string {
 	for _, word := range words {
 		name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
@@ -66,7 +66,7 @@ func checkCommandLine(c *cobra.Command, words []string) string {
 			case err == nil && next != c:
 				c = next
 			case c.HasParent() && c.Runnable():
-				return "" // the sentence goes on
+				return "" // the remaining words are prose
 			default:
 				return c.CommandPath() + " has no " + strconv.Quote(name)
 			}
@@ -75,7 +75,7 @@ func checkCommandLine(c *cobra.Command, words []string) string {
 	return ""
 }
 
-// advice returns the texts that the product may show to people, by their place.
+// userFacingText returns all text that may be shown to users, keyed by source position.
 func userFacingText(t *testing.T) map[string]string {
 	t.Helper()
 	texts := map[string]string{}

@@ -43,7 +43,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// The page is generated from the comments of the types, so that it stays up to date.
+// The JSON reference is generated from the comments on the types, so that it stays up to date.
 func TestJSONReferenceIsUpToDate(t *testing.T) {
 	w := documentWriter{t: t, comments: map[string]map[string]string{}, seen: map[reflect.Type]bool{}}
 	fmt.Fprint(&w.page, "<!-- Generated from the types; go test ./ops -run Reference -update rewrites it. -->\n\n"+
@@ -105,8 +105,8 @@ func TestJSONReference_CoversEveryCommand(t *testing.T) {
 type documentWriter struct {
 	t        *testing.T
 	page     bytes.Buffer
-	comments map[string]map[string]string // by package, then by type or "Type.Field"
-	types    []reflect.Type               // to be written
+	comments map[string]map[string]string // keyed by package, then by "Type" or "Type.Field"
+	types    []reflect.Type               // queue of types still to be written
 	seen     map[reflect.Type]bool
 }
 
@@ -119,7 +119,7 @@ func (w *documentWriter) write(t reflect.Type) {
 	w.fields(t)
 }
 
-// title tells types of one name apart by their packages.
+// title qualifies a type's name with its package, because names are not unique.
 func title(t reflect.Type) string { return filepath.Base(t.PkgPath()) + "." + t.Name() }
 
 func (w *documentWriter) fields(t reflect.Type) {
@@ -158,7 +158,7 @@ func (w *documentWriter) kind(t reflect.Type) string {
 	return "number"
 }
 
-// comment returns the source's comment on a type or a field.
+// comment returns the source comment of a type or field.
 func (w *documentWriter) comment(t reflect.Type, name string) string {
 	dir := strings.TrimPrefix(t.PkgPath(), "weir/")
 	if w.comments[dir] == nil {
@@ -192,7 +192,8 @@ func (w *documentWriter) parse(dir string) map[string]string {
 	return found
 }
 
-// note keeps the comments of types; fields that share one each have it.
+// collectComments adds the comments of the declared types and their fields to found. Fields that are declared
+// together share a comment.
 func collectComments(found map[string]string, d *ast.GenDecl) {
 	for _, s := range d.Specs {
 		spec := s.(*ast.TypeSpec)

@@ -1,6 +1,7 @@
-// Command ops is the operator's tool: it brings clusters up and down, and tells how they are.
+// Command ops is the operator CLI. It creates, changes, inspects and removes clusters.
 //
-// By two other names, it is what the pulumi CLI runs: the provider, and the program of a project.
+// When the pulumi CLI invokes it under one of two other names, it acts as the Pulumi provider or as the
+// project's Pulumi program.
 package main
 
 import (
@@ -23,7 +24,7 @@ import (
 func main() {
 	switch filepath.Base(os.Args[0]) {
 	case programs.Provider:
-		debug.SetGCPercent(400) // it lives for seconds, and keeps little
+		debug.SetGCPercent(400) // the provider is short-lived and has a small live heap
 		if err := provider.Run(context.Background()); err != nil {
 			fmt.Fprintln(os.Stderr, programs.Provider+":", err)
 			os.Exit(1)

@@ -20,8 +20,7 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"ops": func() { os.Exit(root.Main(testRoutes)) }, programs.Provider: main})
 }
 
-// testRoutes returns the routes of a computer that is in no other network, with the route that
-// a script names, if any.
+// testRoutes returns an empty routing table, plus the route in $TEST_ROUTE if a script sets one.
 func testRoutes() (subnet.Routing, error) {
 	route, ok := os.LookupEnv("TEST_ROUTE")
 	if !ok {
@@ -31,9 +30,8 @@ func testRoutes() (subnet.Routing, error) {
 	return subnet.Routing{Routes: []netip.Prefix{to}}, err
 }
 
-// Each script is one behaviour of the command line, in a project of its own.
-// What needs an engine is tested in package drive, what needs machines in
-// testenv's end-to-end tests.
+// Each script tests one behavior of the CLI in a fresh project. Tests that need the Pulumi engine are in
+// package drive, and tests that need machines are in testenv's end-to-end suite.
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",
@@ -46,7 +44,7 @@ func TestScripts(t *testing.T) {
 			if err := os.MkdirAll(bin, 0o755); err != nil {
 				return err
 			}
-			// The project is a checkout in which weir was built.
+			// Make the project look like a checkout in which weir has been built.
 			if err := os.WriteFile(filepath.Join(bin, programs.Provider), nil, 0o755); err != nil {
 				return err
 			}
@@ -55,7 +53,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// exits runs a program that must end with that exit code: exits 2 ops nonsense.
+// exits is a script command that runs a program and checks its exit code, as in "exits 2 ops nonsense".
 func exits(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: exits code program [args...]")

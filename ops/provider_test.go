@@ -15,12 +15,12 @@ import (
 )
 
 func TestProvider_ExitsWithEngine(t *testing.T) {
-	engine, err := net.Listen("tcp", "127.0.0.1:0") // it accepts, and never says a word
+	engine, err := net.Listen("tcp", "127.0.0.1:0") // accepts connections but never responds
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer engine.Close()
-	// The shell is in the engine's place: it tells the provider's process and waits.
+	// The shell plays the engine: it starts the provider, prints its PID and waits.
 	cmd := exec.Command("sh", "-c", `"$0" "$1" >/dev/null & echo $!; wait`, programs.Provider, engine.Addr().String())
 	cmd.Env = append(os.Environ(), "HOME="+t.TempDir())
 	stdout, err := cmd.StdoutPipe()
@@ -35,12 +35,12 @@ func TestProvider_ExitsWithEngine(t *testing.T) {
 	if err != nil || err2 != nil {
 		t.Fatalf("got %q, %v: no process", line, err)
 	}
-	running := func() bool { // a zombie does not, whoever is to take note of its end
+	running := func() bool { // a zombie counts as exited, even if it is never reaped
 		stat, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 		return err == nil && !strings.Contains(string(stat), ") Z ")
 	}
 	t.Cleanup(func() { _ = syscall.Kill(pid, syscall.SIGKILL) })
-	time.Sleep(1500 * time.Millisecond) // it is to end with the engine, and not before
+	time.Sleep(1500 * time.Millisecond) // the provider must not exit before its engine
 	if !running() {
 		t.Fatal("the provider ended before its engine")
 	}

@@ -15,12 +15,12 @@ import (
 	"weir/testenv/golden"
 )
 
-// reference is the page of all commands.
+// reference is the path of the command reference.
 const reference = "../docs/reference/ops.md"
 
-// The reference is generated from the commands' own help, so that it stays up to date.
+// The reference is generated from the commands' help text, so that it stays up to date.
 func TestCommandReferenceIsUpToDate(t *testing.T) {
-	t.Setenv("PULUMI_STACK", "") // a default of this computer's
+	t.Setenv("PULUMI_STACK", "") // keep the local default out of the page
 	t.Setenv("PULUMI_HOME", t.TempDir())
 	root := root.New(&app.App{Console: app.NewConsole(strings.NewReader(""), io.Discard, io.Discard)})
 	var page bytes.Buffer
@@ -28,7 +28,7 @@ func TestCommandReferenceIsUpToDate(t *testing.T) {
 	golden.File(t, reference, page.String())
 }
 
-// plain keeps texts from being read as Markdown.
+// markdownEscaper escapes characters that Markdown would interpret.
 var markdownEscaper = strings.NewReplacer("<", `\<`, "|", `\|`)
 
 func writeReference(to io.Writer, root *cobra.Command) {
@@ -50,7 +50,7 @@ func writeReference(to io.Writer, root *cobra.Command) {
 	}
 }
 
-// below returns a command's commands, each followed by its own.
+// descendants returns all subcommands of c in depth-first order.
 func descendants(c *cobra.Command) (all []*cobra.Command) {
 	for _, sub := range c.Commands() {
 		all = append(append(all, sub), descendants(sub)...)
@@ -58,7 +58,7 @@ func descendants(c *cobra.Command) (all []*cobra.Command) {
 	return all
 }
 
-// subject returns the group of a command, or of the one that it belongs to.
+// groupOf returns the group of a command, or of its nearest ancestor that has one.
 func groupOf(c *cobra.Command) string {
 	for c.GroupID == "" && c.HasParent() {
 		c = c.Parent()
@@ -97,7 +97,7 @@ func writeFlags(to io.Writer, flags *pflag.FlagSet) {
 	})
 }
 
-// shownDefault leaves out what says no more than that nothing is set.
+// shownDefault formats a flag's default value, omitting zero values.
 func shownDefault(f *pflag.Flag) string {
 	switch f.DefValue {
 	case "", "[]", "0", "0s", "false":
@@ -106,7 +106,7 @@ func shownDefault(f *pflag.Flag) string {
 	return "`" + f.DefValue + "`"
 }
 
-// hasOwn says whether there are options besides --help.
+// hasVisibleFlags reports whether there are any visible flags besides --help.
 func hasVisibleFlags(flags *pflag.FlagSet) (own bool) {
 	flags.VisitAll(func(f *pflag.Flag) { own = own || !f.Hidden && f.Name != "help" })
 	return own

@@ -16,27 +16,27 @@ import (
 )
 
 const (
-	// bootTimeout bounds the way from start to a login: about 1 s alone, some
-	// seconds for several machines on a busy computer.
+	// bootTimeout bounds the time from container start to a successful SSH login. That takes about 1s for one
+	// machine, and a few seconds for several machines on a busy host.
 	bootTimeout = 90 * time.Second
-	// greetTimeout bounds one try to log in, so that a lost packet costs no more.
+	// loginTimeout bounds a single login attempt, so that a lost packet cannot stall the boot for longer.
 	loginTimeout = 30 * time.Second
-	// bootPoll is the interval at which a login is tried.
+	// bootPoll is the interval between login attempts.
 	bootPoll = 50 * time.Millisecond
-	// consoleLines is the number of lines of the console that an error shows.
+	// consoleLines is the number of console lines to include in an error.
 	consoleLines = "40"
 )
 
-// BootError means that a machine did not come up.
+// BootError is returned when a machine fails to boot.
 type BootError struct {
 	Machine string
-	// Err is the cause: the container ended, or no login succeeded within the time.
+	// Err is the cause: the container exited, or no login succeeded before the timeout.
 	Err error
-	// Console is the end of the machine's console.
+	// Console holds the last lines of the machine's console output.
 	Console string
 }
 
-// Error includes the end of the console.
+// Error returns the cause, followed by the last lines of console output.
 func (e *BootError) Error() string {
 	return fmt.Sprintf("does not boot: %v\nthe end of its console:\n%s", e.Err, e.Console)
 }
@@ -44,8 +44,8 @@ func (e *BootError) Error() string {
 // Unwrap returns the cause.
 func (e *BootError) Unwrap() error { return e.Err }
 
-// boot starts a container in any state, and returns when root can log in with the
-// client key, the machine has the host key, and its systemd has booted.
+// boot starts a container, whatever its current state. It returns once root can log in with the client key, the
+// machine presents the expected host key, and systemd has finished booting.
 func (e *engine) boot(ctx context.Context, s Spec, netCfg netConfig, c container.InspectResponse, k keys, progress func(string)) error {
 	if c.State.Paused {
 		if _, err := e.api.ContainerUnpause(ctx, c.ID, client.ContainerUnpauseOptions{}); err != nil {
@@ -68,7 +68,7 @@ func (e *engine) boot(ctx context.Context, s Spec, netCfg netConfig, c container
 		if _, err := e.api.ContainerStart(ctx, c.ID, client.ContainerStartOptions{}); err != nil {
 			return &BootError{Machine: s.Name, Err: err, Console: e.console(ctx, c.ID)}
 		}
-	case !ok: // its keys were lost here: sshd must take the new ones
+	case !ok: // the local keys were regenerated; restart sshd to load the new ones
 		if _, err := e.exec(ctx, c.ID, "systemctl", "restart", "ssh.service"); err != nil {
 			return err
 		}
@@ -79,7 +79,7 @@ func (e *engine) boot(ctx context.Context, s Spec, netCfg netConfig, c container
 	return nil
 }
 
-// await polls until a login succeeds, and ends early when the container does.
+// waitForLogin polls until a login succeeds. It fails early if the container exits.
 func (e *engine) waitForLogin(ctx context.Context, netCfg netConfig, id string, k keys) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, bootTimeout, fmt.Errorf("no login within %s", bootTimeout))
 	defer cancel()
@@ -98,9 +98,8 @@ func (e *engine) waitForLogin(ctx context.Context, netCfg netConfig, id string, 
 	}
 }
 
-// greet logs in as root and waits until systemd has booted. Neither an open
-// port nor sshd's banner says that: a login is refused while a machine boots or
-// shuts down.
+// tryLogin logs in as root and waits for systemd to finish booting. An open port or an sshd banner is not
+// enough, because logins are refused while a machine is booting or shutting down.
 func tryLogin(ctx context.Context, netCfg netConfig, k keys) error {
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
@@ -110,7 +109,7 @@ func tryLogin(ctx context.Context, netCfg netConfig, k keys) error {
 		return err
 	}
 	defer conn.Close()
-	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // x/crypto's handshake knows no context
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // the x/crypto handshake does not take a context
 	defer stop()
 	c, channels, requests, err := ssh.NewClientConn(conn, address, &ssh.ClientConfig{
 		User:            "root",
@@ -129,11 +128,11 @@ func tryLogin(ctx context.Context, netCfg netConfig, k keys) error {
 	return checkBooted(session.Output(awaitBoot))
 }
 
-// awaitBoot prints systemd's state once it has booted, or after 10 s. Not
-// `systemctl is-system-running --wait`: when the boot ends just as it starts to
-// listen, it waits for ever.
+// awaitBoot is a script that prints systemd's state once it has booted, or after 10s. It avoids `systemctl
+// is-system-running --wait`, which hangs forever if the boot finishes just as it starts listening.
 //
-// Containers of earlier versions do not share their root mount when they start: see start.
+// The mount command is for containers created by earlier versions, which do not make their root mount shared at
+// startup. See initCommand.
 const awaitBoot = `mount --make-rshared / 2>/dev/null
 for i in $(seq 100); do
 	state=$(systemctl is-system-running)
@@ -141,9 +140,9 @@ for i in $(seq 100); do
 done
 echo "$state"`
 
-// booted interprets the output of awaitBoot. A machine that was used before may have units that
-// fail, or that wait for other machines. They are not this package's business, so "degraded" is
-// accepted, and so is "starting" after all that time.
+// checkBooted interprets the output of awaitBoot. A previously used machine may have units that fail or wait
+// for other machines. Those are not this package's concern, so "degraded" is accepted, as is "starting" after
+// the script's full wait.
 func checkBooted(output []byte, err error) error {
 	switch state := strings.TrimSpace(string(output)); state {
 	case "running", "degraded", "starting":
@@ -153,11 +152,11 @@ func checkBooted(output []byte, err error) error {
 	}
 }
 
-// A console has colours and cursor movements; where systemd shortens a line to
-// the screen's width, also the beginnings of some.
+// controlSequence matches the color codes and cursor movements in console output, including sequences that were
+// cut short when systemd truncated a line to the screen width.
 var controlSequence = regexp.MustCompile(`\x1b\[[0-9;?]*[a-zA-Z]?|[\x00-\x09\x0b-\x1f]`)
 
-// console returns the end of the machine's output since its last start.
+// console returns the last lines of the machine's output since it was last started.
 func (e *engine) console(ctx context.Context, id string) string {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), engineTimeout)
 	defer cancel()

@@ -7,26 +7,26 @@ import (
 	"strings"
 )
 
-// distribution describes the source of a machine's image.
+// distribution describes how to build a machine image for one Linux distribution.
 type distribution struct {
-	// name is the name for people; suffix distinguishes its images from others.
+	// name is the display name. suffix is appended to the image repository name.
 	name, suffix string
-	// base is its image in a registry.
+	// base is the base image to pull from a registry.
 	base string
-	// suite and options are mmdebstrap's, where no registry answers. It knows by
-	// itself which mirror a suite comes from.
+	// suite and options are passed to mmdebstrap if no registry is reachable. mmdebstrap derives the mirror
+	// from the suite.
 	suite   string
 	options []string
-	// packages lists the packages that its smallest installation lacks.
+	// packages lists required packages that the minimal installation lacks.
 	packages []string
 }
 
-// debian is the distribution of all machines unless a Spec names another.
+// debian is the default distribution.
 var debian = distribution{name: "Debian", base: "debian:bookworm-slim", suite: "bookworm"}
 
-// distributions holds the other distributions, by their ID in os-release. Ubuntu's
-// packages are verified with its own keyring, which is on every Ubuntu; elsewhere
-// its package ubuntu-keyring has it.
+// distributions holds the other supported distributions, keyed by os-release ID. Ubuntu packages are verified
+// with the Ubuntu keyring, which is preinstalled on Ubuntu and provided by the ubuntu-keyring package
+// elsewhere.
 var distributions = map[string]distribution{
 	"ubuntu": {
 		name: "Ubuntu", suffix: "-ubuntu", base: "ubuntu:24.04",
@@ -46,13 +46,12 @@ func distributionOf(id string) (distribution, error) {
 	return d, nil
 }
 
-// arguments returns the arguments of mmdebstrap, which writes the tree to its
-// standard output.
+// arguments returns the mmdebstrap arguments that write the root filesystem to stdout.
 func (d distribution) arguments() []string {
 	packages := append(strings.Fields(string(recipeFile("packages"))), d.packages...)
 	return slices.Concat([]string{
 		"--variant=minbase", "--include=" + strings.Join(packages, ","),
-		// As the registry's slim image has it.
+		// Exclude the same paths as the registry's slim image.
 		"--dpkgopt=path-exclude=/usr/share/man/*", "--dpkgopt=path-exclude=/usr/share/locale/*",
 		"--dpkgopt=path-exclude=/usr/share/doc/*", "--dpkgopt=path-include=/usr/share/doc/*/copyright",
 		`--setup-hook=mkdir -p "$1/usr/share/man/man1"`,

@@ -1,23 +1,20 @@
-// Package testenv makes machines: Debian with systemd, sshd and a JRE, each in
-// a Docker container with an address of its own. They serve two purposes. The
-// stack "local" keeps them, and end-to-end tests throw them away; both reach
-// them only over SSH with verified host keys, as they would any other machine.
+// Package testenv runs machines as Docker containers. Each machine is a Debian system with systemd, sshd, a JRE
+// and its own IP address. The "local" stack keeps its machines, while end-to-end tests discard theirs. Both
+// access them like any other machine: only over SSH, with host key verification.
 //
-// What it guarantees:
-//   - [Ensure] may be called again at any time, from several goroutines and
-//     processes, after a crash of the caller or a reboot of the computer: it
-//     adopts what exists, and a machine keeps its data, its address, its host
-//     key and its machine-id until it is removed.
-//   - Nothing that lacks this package's labels is changed or removed.
-//   - With Spec.Project, another project's machines are refused: see [Spec.CheckOwner].
-//     Remove and Sweep do not ask whose they are.
-//   - A machine made with Spec.Disposable can be found and removed after its
-//     maker was killed: see [SweepOrphans].
+// Guarantees:
+//   - [Ensure] is idempotent and safe to call from multiple goroutines and processes, including after a caller
+//     crash or a host reboot. It reuses existing containers, and a machine keeps its data, address, host key
+//     and machine-id until it is removed.
+//   - Containers and networks without this package's labels are never modified or removed.
+//   - If Spec.Project is set, machines owned by another project are rejected; see [Spec.CheckOwner]. Remove and
+//     Sweep do not check ownership.
+//   - A machine created with Spec.Disposable can be found and removed after the process that created it is
+//     killed; see [SweepOrphans].
 //
-// What it does not do: the machines are reachable from the Docker host only,
-// so the host must be this computer and run Linux. /proc/sys is read-only in
-// them and their clock is the host's.
+// Limitations: the machines are reachable only from the Docker host, so the engine must run locally and on
+// Linux. Inside a machine, /proc/sys is read-only and the clock is shared with the host.
 //
-// The names: a stack's network is "weir-STACK", a machine's container
-// "weir-STACK-NAME", and both carry the label "weir.stack".
+// A stack's network is named "weir-STACK" and a machine's container "weir-STACK-NAME". Both carry the label
+// "weir.stack".
 package testenv

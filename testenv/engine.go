@@ -14,14 +14,14 @@ import (
 	tclog "github.com/testcontainers/testcontainers-go/log"
 )
 
-// ErrNoEngine is returned if no Docker engine answers.
+// ErrNoEngine is returned if the Docker engine is unreachable.
 var ErrNoEngine = errors.New("no Docker engine answers: start it, or install Docker (in a checkout: make setup), and see that `docker info` works for this user")
 
 // ErrRootless is returned if the Docker engine runs in rootless mode.
 var ErrRootless = errors.New("the Docker engine runs in rootless mode, in which this computer cannot reach the addresses of containers: use the engine of the system: unset DOCKER_HOST; docker context use default (in a checkout, make setup installs it if it is missing)")
 
-// engineTimeout limits how long the engine may take to answer: it is local and
-// answers in milliseconds; a loaded computer is given some more.
+// engineTimeout bounds a request to the engine. The engine is local and normally responds in milliseconds; the
+// rest is headroom for a loaded host.
 const engineTimeout = 10 * time.Second
 
 // engine is a connection to the Docker engine.
@@ -29,21 +29,20 @@ type engine struct {
 	tc       *testcontainers.DockerProvider
 	api      client.APIClient
 	cgroupV2 bool
-	// rootless says that the engine runs without root, with its containers in a network namespace
-	// that this computer has no route to.
+	// rootless is true if the engine runs in rootless mode, which puts containers in a network namespace that
+	// the host cannot route to.
 	rootless bool
 }
 
-// prepareLibrary sets the settings that testcontainers reads once per process. Its
-// reaper removes everything that the process made when it ends, while machines are
-// to be kept, and needs an image from a registry; only the exact word "true" turns
-// it off. Its log would go to stderr, where it is not wanted.
+// configureTestcontainers applies the settings that testcontainers reads once per process. It disables the
+// reaper, which needs an image from a registry and would remove machines that must outlive the process; only
+// the exact value "true" turns it off. It also silences the library's logging to stderr.
 var configureTestcontainers = sync.OnceFunc(func() {
 	_ = os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true")
 	tclog.SetDefault(tclog.NewNoopLogger())
 })
 
-// open connects to the engine; the error is ErrNoEngine when there is none.
+// open connects to the Docker engine. It returns ErrNoEngine if the engine is unreachable.
 func open(ctx context.Context) (*engine, error) {
 	configureTestcontainers()
 	tc, err := testcontainers.NewDockerProvider(
@@ -66,20 +65,20 @@ func open(ctx context.Context) (*engine, error) {
 
 func (e *engine) close() { _ = e.tc.Close() }
 
-// ForeignError means that a name is used by something that this package did not
-// make, or that was made for another project or with other settings. Nothing was changed.
+// ForeignError is returned when a container or network name is already in use by something that this package
+// did not create, or that was created for another project or with different settings. Nothing has been changed.
 type ForeignError struct {
 	// Kind is "container" or "network".
 	Kind string
 	Name string
-	// Reason is the difference, and Fix is the advice.
+	// Reason describes the conflict, and Fix suggests how to resolve it.
 	Reason, Fix string
-	// Project is the directory of another project that it belongs to, "" if there is none or none
-	// is known.
+	// Project is the directory of the project that owns the container or network, or "" if there is no such
+	// project or it is unknown.
 	Project string
 }
 
-// Error names the thing, the difference and the advice.
+// Error returns a message with the container or network, the conflict and the suggested fix.
 func (e *ForeignError) Error() string {
 	return fmt.Sprintf("%s %s exists already and %s: %s", e.Kind, e.Name, e.Reason, e.Fix)
 }

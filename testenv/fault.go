@@ -13,10 +13,10 @@ import (
 	"github.com/moby/moby/api/types/container"
 )
 
-// The faults below are the engine's doing and need nothing of the machine but
-// its kernel, so they also work on one that no longer answers.
+// The faults below are injected through the Docker engine and depend only on the machine's kernel, so they also
+// work on an unresponsive machine.
 
-// ExecError means that a command failed in a machine.
+// ExecError is returned when a command in a machine exits with a non-zero code.
 type ExecError struct {
 	Command []string
 	// Code is the exit code.
@@ -25,14 +25,14 @@ type ExecError struct {
 	Output string
 }
 
-// Error shows the command, its exit code and its output.
+// Error returns the command, its exit code and its output.
 func (e *ExecError) Error() string {
 	return fmt.Sprintf("%s: exit code %d: %s", strings.Join(e.Command, " "), e.Code, strings.TrimSpace(e.Output))
 }
 
-// Exec runs a command as root in the machine, without sshd, and returns its stdout
-// and stderr. The error is an ExecError if it failed. It is for tests that break
-// SSH; everything else uses SSH.
+// Exec runs a command as root in the machine, bypassing sshd, and returns its combined stdout and stderr. If
+// the command fails, the error is an ExecError. Exec is meant for tests that break SSH; all other callers
+// should use SSH.
 func (m Machine) Exec(ctx context.Context, command ...string) (string, error) {
 	var output string
 	err := m.withContainer(ctx, func(e *engine, id string) (err error) {
@@ -42,8 +42,8 @@ func (m Machine) Exec(ctx context.Context, command ...string) (string, error) {
 	return output, err
 }
 
-// Pause freezes all processes of the machine: its peers see a machine that
-// keeps its connections and says nothing. Unpause ends it.
+// Pause freezes all processes on the machine until Unpause is called. To its peers, the machine keeps its
+// connections open but stops responding.
 func (m Machine) Pause(ctx context.Context) error {
 	return m.withContainer(ctx, func(e *engine, id string) error {
 		_, err := e.api.ContainerPause(ctx, id, client.ContainerPauseOptions{})
@@ -59,7 +59,7 @@ func (m Machine) Unpause(ctx context.Context) error {
 	})
 }
 
-// Stop shuts the machine down in order; its data stays. Ensure starts it again.
+// Stop shuts the machine down gracefully and keeps its data. Ensure starts it again.
 func (m Machine) Stop(ctx context.Context) error {
 	return m.withContainer(ctx, func(e *engine, id string) error {
 		_, err := e.api.ContainerStop(ctx, id, client.ContainerStopOptions{})
@@ -67,7 +67,7 @@ func (m Machine) Stop(ctx context.Context) error {
 	})
 }
 
-// Kill pulls the plug: all processes end at once. Ensure starts it again.
+// Kill simulates a power failure by killing all processes at once. Ensure starts the machine again.
 func (m Machine) Kill(ctx context.Context) error {
 	return m.withContainer(ctx, func(e *engine, id string) error {
 		_, err := e.api.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGKILL"})
@@ -83,7 +83,7 @@ func (m Machine) Start(ctx context.Context) error {
 	})
 }
 
-// Console returns the end of the machine's console, without control sequences.
+// Console returns the last lines of the machine's console output, with control sequences removed.
 func (m Machine) Console(ctx context.Context) (string, error) {
 	var text string
 	err := m.withContainer(ctx, func(e *engine, id string) error {
@@ -93,13 +93,13 @@ func (m Machine) Console(ctx context.Context) (string, error) {
 	return text, err
 }
 
-// cutChain holds the rules of Cut and nothing else, so that Heal removes them
-// and nothing else.
+// cutChain is the iptables chain that holds only the rules added by Cut, so that Heal can flush it without
+// affecting other rules.
 const cutChain = "WEIR-CUT"
 
-// Cut drops every packet between the machine and the given addresses, both
-// ways and silently, as a broken switch does; without addresses, between it and
-// everybody. Cuts add up until Heal, and end with the machine's next start.
+// Cut simulates a network partition by silently dropping all packets between the machine and peers, in both
+// directions. With no peers, it isolates the machine completely. Cuts accumulate until Heal is called or the
+// machine restarts.
 func (m Machine) Cut(ctx context.Context, peers ...string) error {
 	if len(peers) == 0 {
 		peers = []string{"0.0.0.0/0"}
@@ -108,7 +108,7 @@ func (m Machine) Cut(ctx context.Context, peers ...string) error {
 		"iptables -w -N " + cutChain + " 2>/dev/null || true",
 		"iptables -w -C INPUT -j " + cutChain + " 2>/dev/null || iptables -w -I INPUT -j " + cutChain,
 		"iptables -w -C OUTPUT -j " + cutChain + " 2>/dev/null || iptables -w -I OUTPUT -j " + cutChain,
-		// Packets of a machine to itself cross no switch.
+		// A network partition does not affect the machine's traffic to itself.
 		"iptables -w -A " + cutChain + " -s 127.0.0.0/8 -j RETURN",
 		fmt.Sprintf("iptables -w -A %s -s %s -d %[2]s -j RETURN", cutChain, m.Address),
 	}
@@ -126,13 +126,13 @@ func (m Machine) Cut(ctx context.Context, peers ...string) error {
 	return err
 }
 
-// Heal ends all cuts of the machine.
+// Heal removes all network partitions that Cut created on the machine.
 func (m Machine) Heal(ctx context.Context) error {
 	_, err := m.Exec(ctx, "sh", "-c", "! iptables -w -L "+cutChain+" -n >/dev/null 2>&1 || iptables -w -F "+cutChain)
 	return err
 }
 
-// engine calls do with the machine's container.
+// withContainer connects to the engine and calls do with the ID of the machine's container.
 func (m Machine) withContainer(ctx context.Context, do func(e *engine, id string) error) error {
 	e, err := open(ctx)
 	if err != nil {
@@ -157,7 +157,7 @@ func (e *engine) exec(ctx context.Context, id string, command ...string) (string
 	if err != nil {
 		return "", err
 	}
-	// Unmultiplexed, the engine puts a header of 8 bytes before each piece.
+	// Without the Multiplexed option, each chunk of output is preceded by the engine's 8-byte header.
 	code, r, err := c.Exec(ctx, command, tcexec.Multiplexed())
 	if err != nil {
 		return "", err

@@ -25,27 +25,25 @@ import (
 //go:embed image
 var recipe embed.FS
 
-// The recipe's files, in the order in which the image's digest takes them:
-// `cat Dockerfile configure.sh packages | sha256sum` in setup.sh is the same.
+// recipeFiles lists the image's source files in the order in which they are hashed. It must match `cat
+// Dockerfile configure.sh packages | sha256sum` in setup.sh.
 var recipeFiles = [...]string{"Dockerfile", "configure.sh", "packages"}
 
 const (
 	imageRepository = "weir-machine"
 
-	// registryTimeout limits how long a registry may take to answer that it has the
-	// base image. One that needs longer would make the build slower than Debian's
-	// packages do.
+	// registryTimeout bounds the check that a registry has the base image. With a registry any slower than
+	// this, building from Debian packages is faster.
 	registryTimeout = 10 * time.Second
-	// imageTimeout bounds a build: 40 s here, most of it download and
-	// unpacking of 150 MB; a slow line and a slow disk are given 15 minutes.
+	// imageTimeout bounds an image build. A build was measured at 40s, mostly spent downloading and unpacking
+	// 150 MB; 15 minutes allows for a slow network and disk.
 	imageTimeout = 15 * time.Minute
 )
 
-// EnsureImage returns the machines' image. It builds the image first if the engine
-// does not have it: from Debian's base image if a registry answers, else from
-// Debian's packages with mmdebstrap. Its tag is a digest of its recipe, so that a
-// changed recipe makes another image. progress, which may be nil, is called with
-// what is being built.
+// EnsureImage returns the reference of the machine image, building it first if the engine does not have it. The
+// image is built from the Debian base image if a registry is reachable, and otherwise from Debian packages with
+// mmdebstrap. The tag is a digest of the image's source files, so changing them produces a new image. If
+// progress is not nil, it is called with status messages during the build.
 func EnsureImage(ctx context.Context, progress func(string)) (ref string, err error) {
 	e, err := open(ctx)
 	if err != nil {
@@ -66,7 +64,7 @@ func (e *engine) ensureImage(ctx context.Context, d distribution, progress func(
 	}
 	defer release()
 	if ok, err := e.hasImage(ctx, ref); ok || err != nil {
-		return ref, err // another run built it while this one waited
+		return ref, err // another process built it while we waited for the lock
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, imageTimeout, fmt.Errorf("no image after %s", imageTimeout))
 	defer cancel()
@@ -100,7 +98,7 @@ func (d distribution) imageRef() string {
 func recipeFile(name string) []byte {
 	data, err := recipe.ReadFile("image/" + name)
 	if err != nil {
-		panic(err) // embedded at build time: it is there
+		panic(err) // unreachable: the files are embedded at build time
 	}
 	return data
 }
@@ -115,7 +113,7 @@ func (e *engine) hasImage(ctx context.Context, ref string) (bool, error) {
 
 func (e *engine) registryReachable(ctx context.Context, baseImage string) bool {
 	if ok, err := e.hasImage(ctx, baseImage); ok && err == nil {
-		return true // nothing to ask for
+		return true // the base image is cached locally
 	}
 	ctx, cancel := context.WithTimeout(ctx, registryTimeout)
 	defer cancel()
@@ -123,7 +121,7 @@ func (e *engine) registryReachable(ctx context.Context, baseImage string) bool {
 	return err == nil
 }
 
-// imageFromRegistry builds with the recipe's Dockerfile.
+// imageFromRegistry builds the image from the embedded Dockerfile.
 func (e *engine) imageFromRegistry(ctx context.Context, d distribution, ref string) error {
 	var files bytes.Buffer
 	w := tar.NewWriter(&files)
@@ -140,7 +138,7 @@ func (e *engine) imageFromRegistry(ctx context.Context, d distribution, ref stri
 		return err
 	}
 	args := map[string]*string{"BASE": &d.base}
-	for _, name := range []string{"http_proxy", "https_proxy", "no_proxy"} { // apt reads lower case only
+	for _, name := range []string{"http_proxy", "https_proxy", "no_proxy"} { // apt reads only the lowercase variables
 		if proxy := cmp.Or(os.Getenv(name), os.Getenv(strings.ToUpper(name))); proxy != "" {
 			args[name] = &proxy
 		}
@@ -153,7 +151,7 @@ func (e *engine) imageFromRegistry(ctx context.Context, d distribution, ref stri
 	return readMessages(res.Body)
 }
 
-// imageFromPackages makes mmdebstrap write a file tree straight into the engine.
+// imageFromPackages builds the image by piping mmdebstrap's output directly into the engine.
 func (e *engine) imageFromPackages(ctx context.Context, d distribution, ref string) error {
 	cmd, err := mmdebstrap(ctx, d)
 	if err != nil {
@@ -170,10 +168,10 @@ func (e *engine) imageFromPackages(ctx context.Context, d distribution, ref stri
 	}
 	importErr := e.importImage(ctx, tree, ref)
 	if importErr != nil {
-		_ = cmd.Cancel() // it would wait for a reader for ever
+		_ = cmd.Cancel() // otherwise mmdebstrap blocks forever writing to the pipe
 	}
 	if err := cmd.Wait(); err != nil && (importErr == nil || len(stderr.data) > 0) {
-		// The engine takes half a tree for a whole one.
+		// The engine imports a truncated filesystem without error, so remove the result.
 		_, _ = e.api.ImageRemove(context.WithoutCancel(ctx), ref, client.ImageRemoveOptions{Force: true})
 		return errors.Join(importErr, fmt.Errorf("mmdebstrap: %w\n%s", err, stderr.data))
 	}
@@ -190,7 +188,7 @@ func (e *engine) importImage(ctx context.Context, tree io.Reader, ref string) er
 	return readMessages(res)
 }
 
-// mmdebstrap returns the command that writes the image's file tree to stdout.
+// mmdebstrap returns a command that writes the image's root filesystem to stdout.
 func mmdebstrap(ctx context.Context, d distribution) (*exec.Cmd, error) {
 	program, err := exec.LookPath("mmdebstrap")
 	if err != nil {
@@ -198,16 +196,16 @@ func mmdebstrap(ctx context.Context, d distribution) (*exec.Cmd, error) {
 	}
 	cmd := exec.CommandContext(ctx, program, d.arguments()...)
 	cmd.Env = append(os.Environ(), "WEIR_CONFIGURE="+string(recipeFile("configure.sh")), "LC_ALL=C.UTF-8")
-	// On an error mmdebstrap sends SIGHUP to its process group: without a group
-	// of its own it takes us along.
+	// On error, mmdebstrap sends SIGHUP to its process group. Run it in a separate group so that it does not
+	// kill this process.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = 10 * time.Second // for removing its temporary tree
+	cmd.WaitDelay = 10 * time.Second // time to clean up its temporary directory
 	return cmd, nil
 }
 
-// imageSettings returns the Dockerfile's settings in the form `docker import`
-// takes; it knows fewer instructions, so the others are given per container.
+// imageSettings returns the Dockerfile's ENV and CMD instructions in the form that `docker import` accepts.
+// Import supports only some instructions, so the rest are set per container.
 func imageSettings() []string {
 	var settings []string
 	for line := range strings.Lines(string(recipeFile("Dockerfile"))) {
@@ -218,8 +216,8 @@ func imageSettings() []string {
 	return settings
 }
 
-// readMessages reads the engine's progress messages to their end and returns
-// the error among them, with the last lines of output before it.
+// readMessages consumes the engine's progress stream. If the stream contains an error, it returns that error
+// along with the last lines of output before it.
 func readMessages(r io.Reader) error {
 	var output tail
 	messages := json.NewDecoder(r)
@@ -240,10 +238,10 @@ func readMessages(r io.Reader) error {
 // tail is a writer that keeps the last few kilobytes.
 type tail struct{ data []byte }
 
-// tailSize limits how much of a program's output an error message holds.
+// tailSize is the maximum number of bytes of program output to include in an error.
 const tailSize = 4 << 10
 
-// Write never fails.
+// Write implements io.Writer. It never returns an error.
 func (t *tail) Write(p []byte) (int, error) {
 	t.data = append(t.data, p...)
 	if over := len(t.data) - tailSize; over > 0 {

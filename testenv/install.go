@@ -12,7 +12,7 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// keyFile is one file of a machine that holds a key.
+// keyFile is an SSH key file to install on a machine.
 type keyFile struct {
 	path     string
 	mode     int64
@@ -20,11 +20,11 @@ type keyFile struct {
 	data     []byte
 }
 
-// authorizedKeysFile lists the keys that log in as root.
+// authorizedKeysFile is the path of root's authorized_keys file, relative to /.
 const authorizedKeysFile = "root/.ssh/authorized_keys"
 
 func (k keys) files() []keyFile {
-	const ops = 1000 // as configure.sh makes the user
+	const ops = 1000 // UID and GID of the ops user created by configure.sh
 	return []keyFile{
 		{"etc/ssh/" + hostKeyFile, 0o600, 0, 0, k.host.private},
 		{"etc/ssh/" + hostKeyFile + ".pub", 0o644, 0, 0, k.host.authorized},
@@ -33,8 +33,8 @@ func (k keys) files() []keyFile {
 	}
 }
 
-// installKeys puts the keys into a container, running or not. They are copied
-// and not mounted, so that a machine outlives a keys directory that was lost.
+// installKeys copies the keys into a container, which need not be running. They are copied rather than mounted
+// so that the machine survives the loss of the keys directory.
 func (e *engine) installKeys(ctx context.Context, id string, k keys) error {
 	return e.install(ctx, id, k.files())
 }
@@ -61,8 +61,8 @@ func (e *engine) install(ctx context.Context, id string, files []keyFile) error 
 	return nil
 }
 
-// hasKeys reports whether a container has the keys. A person may have added others:
-// authorized_keys only needs to contain our line.
+// hasKeys reports whether the keys are installed in a container. A user may have added other keys, so
+// authorized_keys only has to contain our entry.
 func (e *engine) hasKeys(ctx context.Context, id string, k keys) (bool, error) {
 	for _, f := range k.files() {
 		data, err := e.readFile(ctx, id, "/"+f.path)
@@ -79,10 +79,10 @@ func (e *engine) hasKeys(ctx context.Context, id string, k keys) (bool, error) {
 	return true, nil
 }
 
-// maxKeyFile is more than any file of keys holds.
+// maxKeyFile is a generous upper bound on the size of a key file, in bytes.
 const maxKeyFile = 64 << 10
 
-// readFile returns the first maxKeyFile bytes of a container's file.
+// readFile returns up to maxKeyFile bytes of a file in a container.
 func (e *engine) readFile(ctx context.Context, id, path string) ([]byte, error) {
 	res, err := e.api.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{SourcePath: path})
 	if err != nil {

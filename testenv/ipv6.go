@@ -10,9 +10,9 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// IPv6 gives the machine an IPv6 address besides its IPv4 one, and returns it. Its
-// last number is that of the IPv4 address, in a network that only contains the
-// stack's machines and this computer. It may be called again.
+// IPv6 assigns the machine an IPv6 address in addition to its IPv4 address, and returns it. The two addresses
+// have the same last byte. The IPv6 network contains only the stack's machines and the host. IPv6 is
+// idempotent.
 func (m Machine) IPv6(ctx context.Context) (string, error) {
 	own, err := netip.ParseAddr(m.Address)
 	if err != nil {
@@ -25,8 +25,8 @@ func (m Machine) IPv6(ctx context.Context) (string, error) {
 	return address.String(), m.withContainer(ctx, func(e *engine, id string) error { return e.join6(ctx, m, id, prefix, address) })
 }
 
-// prefix6 returns the stack's own prefix: a unique local one (RFC 4193), whose 40
-// random bits are derived from the stack's name.
+// prefix6 returns the stack's unique local IPv6 prefix (RFC 4193). Its 40 random bits are derived from the
+// stack name.
 func prefix6(stack string) netip.Prefix {
 	sum := sha256.Sum256([]byte(stack))
 	bytes := [16]byte{0xfd}
@@ -53,7 +53,7 @@ func (e *engine) join6(ctx context.Context, m Machine, id string, prefix netip.P
 		yes := true
 		_, err = e.api.NetworkCreate(ctx, name, client.NetworkCreateOptions{
 			Driver: "bridge", EnableIPv6: &yes,
-			Internal: true, // the way out stays the machine's other network's
+			Internal: true, // outbound traffic keeps using the IPv4 network
 			Labels:   map[string]string{labelStack: m.Stack},
 			IPAM:     &network.IPAM{Config: []network.IPAMConfig{{Subnet: prefix}}},
 		})

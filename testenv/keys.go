@@ -17,9 +17,8 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// The files of a keys directory. A key's private half is the truth; all other
-// files are written anew from the private keys and the addresses, so that a
-// run that was killed between two of them leaves nothing to repair.
+// File names in a keys directory. The private keys are the source of truth. All other files are regenerated
+// from the private keys and addresses, so a run that is killed between two writes needs no repair.
 const (
 	clientKeyFile  = "id_ed25519"
 	hostKeyFile    = "ssh_host_ed25519_key"
@@ -29,25 +28,26 @@ const (
 	sshConfigFile  = "ssh_config"
 )
 
-// Client returns the files with which others log in to the stack's machines as root.
+// Client returns the paths of the private key and known_hosts file needed to log in to the stack's machines as
+// root.
 func (s Spec) Client() (privateKey, knownHosts string) {
 	return filepath.Join(s.KeysDir, clientKeyFile), filepath.Join(s.KeysDir, knownHostsFile)
 }
 
-// keyPair is an Ed25519 key in OpenSSH's forms.
+// keyPair is an Ed25519 key pair in OpenSSH format.
 type keyPair struct {
 	signer     ssh.Signer
-	private    []byte // PEM
-	authorized []byte // one line, as in authorized_keys
+	private    []byte // PEM-encoded
+	authorized []byte // public key as an authorized_keys line
 }
 
-// keys holds the keys by which a machine and its clients recognise each other.
+// keys holds the client and host key pairs that a machine and its clients use to authenticate each other.
 type keys struct {
 	client, host keyPair
 }
 
-// prepareKeys makes the keys that are missing, and the files that list them.
-// The stack's lock must be held.
+// prepareKeys generates any missing keys and updates known_hosts and ssh_config. The caller must hold the stack
+// lock.
 func prepareKeys(s Spec, netCfg netConfig) (keys, error) {
 	dir := filepath.Join(s.KeysDir, machinesDir, s.Name)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -71,7 +71,7 @@ func prepareKeys(s Spec, netCfg netConfig) (keys, error) {
 	return keys{client, host}, nil
 }
 
-// ensureKey reads the private key at path, or makes one, and sees to its .pub.
+// ensureKey loads the private key at path, generating it if necessary, and writes the matching .pub file.
 func ensureKey(path, comment string) (keyPair, error) {
 	private, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -104,10 +104,9 @@ func newKey(comment string) ([]byte, error) {
 	return pem.EncodeToMemory(block), nil
 }
 
-// writeLists writes known_hosts and ssh_config for all machines of the
-// directory, in the order of their names.
+// writeClientConfig writes known_hosts and ssh_config for all machines in dir, sorted by name.
 func writeClientConfig(dir string) error {
-	absolute, err := filepath.Abs(dir) // ssh is started in any directory
+	absolute, err := filepath.Abs(dir) // ssh may be run from any directory
 	if err != nil {
 		return err
 	}
@@ -121,7 +120,7 @@ func writeClientConfig(dir string) error {
 		at := filepath.Join(dir, machinesDir, m.Name())
 		address, err := os.ReadFile(filepath.Join(at, addressFile))
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // a run was killed here; its next one completes it
+			continue // unlisted, or left incomplete by a killed run; the next Ensure completes it
 		}
 		if err != nil {
 			return err
@@ -142,9 +141,9 @@ func writeClientConfig(dir string) error {
 	return writeFile(filepath.Join(dir, sshConfigFile), []byte(config.String()), 0o644)
 }
 
-// Unlist takes a machine that was removed out of known_hosts and ssh_config. Its keys
-// stay, and it is listed again once it is made anew. A machine of that name at another
-// address stays listed.
+// Unlist deletes a removed machine's entries from known_hosts and ssh_config. Its keys are kept, and the
+// entries return if the machine is recreated. A machine with the same name but a different address stays
+// listed.
 func Unlist(ctx context.Context, s Spec) error {
 	release, err := lock(ctx, "stack-"+s.Stack)
 	if err != nil {
@@ -172,7 +171,7 @@ func withoutComment(authorized []byte) string {
 	return strings.Join(strings.Fields(string(authorized))[:2], " ")
 }
 
-// writeFile writes a file whole or not at all, and not when it is as wanted.
+// writeFile writes a file atomically. If the contents are unchanged, it only sets the mode.
 func writeFile(path string, data []byte, mode fs.FileMode) error {
 	if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, data) {
 		return os.Chmod(path, mode)

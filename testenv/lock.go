@@ -10,16 +10,16 @@ import (
 	"time"
 )
 
-// lockPoll is the interval at which a held lock is tried again: holders keep it for
-// tens of milliseconds, or for the minutes an image takes.
+// lockPoll is the interval between attempts to acquire a lock. Locks are held for tens of milliseconds, or for
+// minutes during an image build.
 const lockPoll = 20 * time.Millisecond
 
-// lock takes the lock of that name, among goroutines and among this user's
-// processes, and returns its release. The kernel releases it when the process
-// dies, so no lock outlives its holder.
+// lock acquires the named lock and returns a function that releases it. The lock is exclusive across goroutines
+// and across the current user's processes. The kernel releases it when the process exits, so it cannot go
+// stale.
 func lock(ctx context.Context, name string) (release func(), err error) {
 	dir, err := os.UserCacheDir()
-	if err != nil { // no home directory, as in a bare service
+	if err != nil { // no home directory, for example in a system service
 		dir = filepath.Join(os.TempDir(), fmt.Sprintf("weir-%d", os.Getuid()))
 	}
 	dir = filepath.Join(dir, "weir", "locks")
@@ -46,7 +46,7 @@ func lock(ctx context.Context, name string) (release func(), err error) {
 	}
 }
 
-// pause waits for d, or returns ctx's cause when that ends first.
+// pause sleeps for d. If ctx is done first, it returns the context's cause.
 func pause(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

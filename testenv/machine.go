@@ -14,28 +14,28 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 )
 
-// Machine is a machine that runs and answers on SSH, for root and for the user
-// ops, who may do everything through sudo; both come in with PrivateKeyFile.
+// Machine is a running machine that accepts SSH logins as root and as the user ops, who has unrestricted sudo.
+// Both users authenticate with PrivateKeyFile.
 type Machine struct {
 	Stack, Name string
-	// Address is the machine's own address, with sshd on port 22.
+	// Address is the machine's IP address. sshd listens on port 22.
 	Address string
-	// HostKey is its public key, as one line of authorized_keys without comment.
+	// HostKey is the public host key in authorized_keys format, without a comment.
 	HostKey string
 	// PrivateKeyFile, KnownHosts and SSHConfig are paths in the keys directory.
 	PrivateKeyFile, KnownHosts, SSHConfig string
-	// Image is the reference that the container was made from.
+	// Image is the reference of the image that the container was created from.
 	Image string
-	// ContainerID is the engine's id of the container; another id means another disk.
+	// ContainerID is the Docker container ID. If it changes, the machine has a new disk.
 	ContainerID string
 }
 
-// Ensure makes the machine, or adopts it in any state, and returns once it answers on SSH and has
-// booted. progress, which may be nil, is called with the steps that take time.
+// Ensure creates the machine, or reuses an existing one in any state, and returns once it has booted and
+// accepts SSH logins. If progress is not nil, it is called for each slow step.
 //
-// The error is ErrNoEngine, ErrRootless, a ForeignError if a container or network of the name
-// does not belong to this Spec, a BootError if the machine does not come up, or an
-// error in the Spec; with a wrong Spec nothing is changed.
+// It may return ErrNoEngine, ErrRootless, a ForeignError if a container or network with the same name does not
+// belong to s, a BootError if the machine fails to boot, or a validation error. If s is invalid, nothing is
+// changed.
 func Ensure(ctx context.Context, s Spec, progress func(string)) (Machine, error) {
 	netCfg, err := s.parse()
 	if err != nil {
@@ -79,8 +79,8 @@ func (s Spec) machine(c container.InspectResponse, k keys) Machine {
 	}
 }
 
-// settle returns the machine's container in its stack's network, and makes it if
-// there is none. Two runs must not do this at once; it is quick.
+// ensureContainer returns the machine's container, attached to the stack's network, creating it if necessary.
+// It holds the stack lock throughout, which is acceptable because it is fast.
 func (e *engine) ensureContainer(ctx context.Context, s Spec, netCfg netConfig, image string) (container.InspectResponse, keys, error) {
 	none := container.InspectResponse{}
 	release, err := lock(ctx, "stack-"+s.Stack)
@@ -113,8 +113,8 @@ func (e *engine) ensureContainer(ctx context.Context, s Spec, netCfg netConfig, 
 	return *found, k, e.reconnect(ctx, s, netCfg, *found)
 }
 
-// adopt returns the machine's container, or nil if there is none, or one that is
-// half removed. A container that belongs to somebody else is an error.
+// adopt returns the machine's existing container, or nil if there is none. If the container is partially
+// removed, adopt finishes the removal and returns nil. A container that does not match s is an error.
 func (e *engine) adopt(ctx context.Context, s Spec, netCfg netConfig) (*container.InspectResponse, error) {
 	found, err := e.find(ctx, s.Stack, s.Name)
 	if found == nil || err != nil {
@@ -136,8 +136,8 @@ func (e *engine) adopt(ctx context.Context, s Spec, netCfg netConfig) (*containe
 	return found, nil
 }
 
-// vacant returns an error if another machine of the stack has the address: a container keeps its
-// name, and only its removal, with all its data, makes the address free.
+// checkAddressFree returns an error if another machine in the stack has the address. Containers are never
+// renamed, so an address can only be freed by removing its container along with all its data.
 func (e *engine) checkAddressFree(ctx context.Context, s Spec, netCfg netConfig) error {
 	all, err := e.containers(ctx, labelStack+"="+s.Stack)
 	if err != nil {
@@ -160,8 +160,8 @@ func fixedAddress(endpoint *network.EndpointSettings) netip.Addr {
 	return endpoint.IPAMConfig.IPv4Address
 }
 
-// find returns the machine's container in any state, nil if there is none, and a
-// ForeignError if the name is taken.
+// find returns the machine's container in any state, or nil if there is none. It returns a ForeignError if an
+// unrelated container has the same name.
 func (e *engine) find(ctx context.Context, stack, name string) (*container.InspectResponse, error) {
 	full := containerName(stack, name)
 	res, err := e.api.ContainerInspect(ctx, full, client.ContainerInspectOptions{})
@@ -190,7 +190,7 @@ func (e *engine) create(ctx context.Context, s Spec, netCfg netConfig, image str
 			endpoints[networkName(s.Stack)] = netCfg.endpoint()
 		},
 	})
-	if errdefs.IsConflict(err) { // another user's run was faster
+	if errdefs.IsConflict(err) { // lost a race with another user's run
 		err = e.checkOwner(ctx, s)
 	}
 	if err != nil {
@@ -207,15 +207,15 @@ func (netCfg netConfig) endpoint() *network.EndpointSettings {
 	return &network.EndpointSettings{IPAMConfig: &network.EndpointIPAMConfig{IPv4Address: netCfg.address}}
 }
 
-// reconnect puts a stopped container into the stack's network again when that
-// was removed and made anew in the meantime (docker network prune does so).
+// reconnect reattaches a stopped container to the stack's network if the network has since been removed (for
+// example by docker network prune) and recreated.
 func (e *engine) reconnect(ctx context.Context, s Spec, netCfg netConfig, c container.InspectResponse) error {
 	name := networkName(s.Stack)
 	current, err := e.findNetwork(ctx, name)
 	if err != nil || current == nil || c.State.Running {
 		return err
 	}
-	if id := c.NetworkSettings.Networks[name].NetworkID; id == current.ID || id == "" { // "": never started
+	if id := c.NetworkSettings.Networks[name].NetworkID; id == current.ID || id == "" { // the ID is empty if the container was never started
 		return nil
 	}
 	_, err = e.api.NetworkDisconnect(ctx, name, client.NetworkDisconnectOptions{Container: c.ID, Force: true})
@@ -229,38 +229,38 @@ func (e *engine) reconnect(ctx context.Context, s Spec, netCfg netConfig, c cont
 	return nil
 }
 
-// stopTimeout limits how long a stopping machine may take before it is killed: a
-// broker hands over its leaderships first.
+// stopTimeout is how long a machine may take to shut down before it is killed. It allows time for a broker to
+// transfer partition leadership.
 const stopTimeout = time.Minute
 
-// start shares the root mount and becomes systemd, which does so itself on a machine. In a container it
-// leaves the mount as the engine made it, which is private, and its services get no credentials.
+// initCommand makes the root mount shared and then execs systemd. On a real machine systemd does this itself,
+// but in a container it leaves the mount private, which prevents it from passing credentials to services.
 const initCommand = "mount --make-rshared /; exec /lib/systemd/systemd"
 
-// configure sets the options that systemd needs as the first process.
+// configure sets the container options that systemd needs to run as PID 1.
 func (s Spec) configure(c *container.Config) {
 	c.Cmd = []string{"/bin/sh", "-c", initCommand}
 	c.Hostname = s.Name
-	c.Tty = true // systemd writes its console there
+	c.Tty = true // systemd writes console output to the TTY
 	c.StopSignal = "SIGRTMIN+3"
 	seconds := int(stopTimeout.Seconds())
 	c.StopTimeout = &seconds
 }
 
-// host sets a container's rights and limits. Not "privileged": that also takes
-// the computer's devices, and fails where root itself lacks a capability.
+// configureHost sets a container's capabilities and resource limits. It avoids privileged mode, which also
+// exposes the host's devices and fails if root on the host lacks any capability.
 func (s Spec) configureHost(h *container.HostConfig, cgroupV2 bool) {
 	h.NetworkMode = container.NetworkMode(networkName(s.Stack))
-	h.CapAdd = []string{"SYS_ADMIN", "NET_ADMIN"} // mounts and units; cutting networks
+	h.CapAdd = []string{"SYS_ADMIN", "NET_ADMIN"} // for mounts and units, and for network partitions
 	h.SecurityOpt = []string{"seccomp=unconfined", "apparmor=unconfined"}
 	h.Tmpfs = map[string]string{
 		"/run":      "",
 		"/run/lock": "",
-		"/tmp":      "exec,mode=1777", // the engine's default is noexec, a server's is not
+		"/tmp":      "exec,mode=1777", // Docker defaults to noexec, unlike a typical server
 	}
-	// systemd makes its groups below the container's own, which it finds only
-	// when it sees the computer's tree. In version 1 the trees of the
-	// controllers are mounts below the bound one and stay writable.
+	// systemd creates its cgroups under the container's cgroup, which it can only find if it sees the host's
+	// hierarchy. With cgroup v1, the per-controller hierarchies are separate mounts under the bind mount and
+	// stay writable.
 	h.CgroupnsMode = container.CgroupnsModeHost
 	h.Binds = []string{"/sys/fs/cgroup:/sys/fs/cgroup:ro"}
 	if cgroupV2 {
@@ -269,11 +269,11 @@ func (s Spec) configureHost(h *container.HostConfig, cgroupV2 bool) {
 	if s.Shared != "" {
 		h.Binds = append(h.Binds, s.Shared+":"+SharedDir)
 	}
-	// After a reboot of the computer machines stay down until somebody wants
-	// them: a cluster takes gigabytes, and Ensure starts them in seconds.
+	// Do not restart machines after a host reboot. A cluster uses gigabytes of memory, and Ensure can start it
+	// in seconds when needed.
 	h.RestartPolicy = container.RestartPolicy{Name: container.RestartPolicyDisabled}
 	h.Memory = int64(s.MemoryMB) << 20
-	h.MemorySwap = h.Memory // no swap on top
+	h.MemorySwap = h.Memory // disables swap
 	noInit := false
-	h.Init = &noInit // systemd is the first process even where the engine's default is another
+	h.Init = &noInit // keep systemd as PID 1 even if the engine injects an init by default
 }

@@ -21,8 +21,8 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// testStack and testSubnet belong to this package's tests alone; other tests
-// may run at the same time.
+// testStack and testSubnet are reserved for this package's tests, because other packages' tests may run
+// concurrently.
 const (
 	testStack  = "testenv"
 	testSubnet = "10.231.77.0/28"
@@ -30,11 +30,11 @@ const (
 	testTimeout = 2 * time.Minute
 )
 
-// ensureOnly is the variable by which a test has this program call Ensure alone, as the library chooses an
-// engine once for each process.
+// ensureOnly is the environment variable that makes the test binary call Ensure and exit. A subprocess is
+// needed because testcontainers selects the engine once per process.
 const ensureOnly = "WEIR_TEST_ENSURE"
 
-// TestMain removes the remains of killed runs, and those of this one.
+// TestMain removes machines left over from killed runs, and cleans up after this run.
 func TestMain(m *testing.M) {
 	if keysDir := os.Getenv(ensureOnly); keysDir != "" {
 		_, err := Ensure(context.Background(), testSpec(keysDir, 1), nil)
@@ -71,7 +71,7 @@ func testSpec(keysDir string, number int) Spec {
 	}
 }
 
-// sweep empties the stack before and after a test.
+// sweep removes the test stack before and after a test.
 func sweep(t *testing.T) {
 	t.Helper()
 	clear := func() {
@@ -92,8 +92,7 @@ func ensure(t *testing.T, ctx context.Context, s Spec) Machine {
 	return m
 }
 
-// run runs a command over SSH as user, with the host key verified against
-// known_hosts: the way everybody else comes in.
+// run runs a command over SSH as user, verifying the host key against known_hosts like a real client.
 func run(t *testing.T, m Machine, user, command string) string {
 	t.Helper()
 	c := dial(t, m, user)
@@ -305,7 +304,7 @@ func TestEnsure_ReusesMachineInAnyState(t *testing.T) {
 	})
 }
 
-// halfMade leaves the remains of a run that is killed between making and starting a container.
+// createWithoutStart simulates a run that was killed after creating a container but before starting it.
 func createWithoutStart(t *testing.T, ctx context.Context, s Spec) {
 	t.Helper()
 	e := testEngine(t, ctx)
@@ -341,7 +340,7 @@ func removeTestNetwork(ctx context.Context) error {
 	return err
 }
 
-// Nobody logs in before its services start.
+// Services must get their credentials even if they start before the first SSH login.
 func TestMachine_SystemdCredentialsWorkAfterPowerLoss(t *testing.T) {
 	sweep(t)
 	ctx := testContext(t)
@@ -377,7 +376,7 @@ func TestEnsure_RejectsRootlessEngine(t *testing.T) {
 			fmt.Fprint(w, `{"CgroupVersion": "2", "SecurityOptions": ["name=seccomp,profile=builtin", "name=rootless", "name=cgroupns"]}`)
 		}
 	})}
-	go engine.Serve(listener) //nolint:errcheck // it is closed
+	go engine.Serve(listener) //nolint:errcheck // returns when the server is closed
 	defer engine.Close()
 	cmd := exec.CommandContext(testContext(t), os.Args[0])
 	cmd.Env = append(os.Environ(), "DOCKER_HOST=unix://"+socket, ensureOnly+"="+t.TempDir())
@@ -508,7 +507,7 @@ func TestSweepOrphans_RemovesOnlyOrphans(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = e.removeContainer(context.WithoutCancel(ctx), orphan.ID) })
-	removed, err := SweepOrphans(ctx) // other packages' orphans may be among them
+	removed, err := SweepOrphans(ctx) // may also remove orphans from other packages' tests
 	if err != nil || !slices.Contains(removed, "weir-testenv-orphan") || slices.Contains(removed, containerName(testStack, "m1")) {
 		t.Errorf("got %q, %v, want the orphan without the machine whose owner lives", removed, err)
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// ensureNetwork makes the stack's network, or adopts it. The stack's lock must
-// be held: the engine of old accepts two networks of one name.
+// ensureNetwork creates the stack's network or reuses the existing one. The caller must hold the stack lock,
+// because older Docker versions allow two networks with the same name.
 func (e *engine) ensureNetwork(ctx context.Context, s Spec, netCfg netConfig) error {
 	name := networkName(s.Stack)
 	found, err := e.findNetwork(ctx, name)
@@ -33,7 +33,7 @@ func (e *engine) ensureNetwork(ctx context.Context, s Spec, netCfg netConfig) er
 	if err == nil {
 		return nil
 	}
-	// Another user's run, which takes another lock, may have been faster.
+	// The lock is per user, so another user's run may have created the network first.
 	if found, findErr := e.findNetwork(ctx, name); findErr == nil && found != nil {
 		return errors.Join(e.checkOwner(ctx, s), checkNetwork(*found, s, netCfg))
 	}
@@ -52,11 +52,11 @@ func (e *engine) ensureNetwork(ctx context.Context, s Spec, netCfg netConfig) er
 	return fmt.Errorf("network %s: %w", name, err)
 }
 
-// taken returns the engine's network that has addresses of a subnet; nil if there is none.
+// overlappingNetwork returns a Docker network that overlaps subnet, or nil if there is none.
 func (e *engine) overlappingNetwork(ctx context.Context, subnet netip.Prefix) *network.Network {
 	list, err := e.api.NetworkList(ctx, client.NetworkListOptions{})
 	if err != nil {
-		return nil // the caller has the engine's first error
+		return nil // the caller reports the original error
 	}
 	for _, n := range list.Items {
 		for _, c := range n.IPAM.Config {
@@ -68,13 +68,13 @@ func (e *engine) overlappingNetwork(ctx context.Context, subnet netip.Prefix) *n
 	return nil
 }
 
-// findNetwork returns the network of exactly that name, nil when there is none.
+// findNetwork returns the network with exactly the given name, or nil if there is none.
 func (e *engine) findNetwork(ctx context.Context, name string) (*network.Network, error) {
 	list, err := e.api.NetworkList(ctx, client.NetworkListOptions{Filters: client.Filters{}.Add("name", name)})
 	if err != nil {
 		return nil, fmt.Errorf("list networks: %w", err)
 	}
-	for _, n := range list.Items { // the filter matches parts of names
+	for _, n := range list.Items { // the name filter also matches substrings
 		if n.Name == name {
 			return &n.Network, nil
 		}
@@ -98,8 +98,8 @@ func checkNetwork(n network.Network, s Spec, netCfg netConfig) error {
 		Fix: fmt.Sprintf("give all machines of stack %s the same subnet, or remove the stack first", s.Stack)}
 }
 
-// removeNetwork removes the stack's networks if nothing is in them any more, and
-// reports whether it did.
+// removeNetwork removes the stack's networks if the stack has no containers left, and reports whether it
+// removed any.
 func (e *engine) removeNetwork(ctx context.Context, stack string) (removed bool, err error) {
 	for _, name := range []string{networkName(stack), network6Name(stack)} {
 		found, err := e.findNetwork(ctx, name)
@@ -122,7 +122,7 @@ func (e *engine) removeNetwork(ctx context.Context, stack string) (removed bool,
 	return removed, nil
 }
 
-// labels returns the labels by which a machine and its network are found again.
+// labels returns the labels that identify a machine and its network.
 func (s Spec) labels() map[string]string {
 	labels := map[string]string{labelStack: s.Stack}
 	maps.Copy(labels, s.projectLabels())

@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// owner names this process so that no other can be mistaken for it: host, boot,
-// process id and start time, with slashes between.
+// owner returns a unique identifier for this process: the hostname, boot ID, PID and start time, separated by
+// slashes.
 func owner() string {
 	host, _ := os.Hostname()
 	return fmt.Sprintf("%s/%s/%d/%s", host, bootID(), os.Getpid(), startTime(os.Getpid()))
 }
 
-// ended reports whether the named process is known to have ended. Of another
-// host's processes nothing is known, so theirs is false.
+// ownerExited reports whether the process with the given owner identifier is known to have exited. It always
+// returns false for processes on other hosts.
 func ownerExited(name string) bool {
 	parts := strings.Split(name, "/")
 	host, _ := os.Hostname()
@@ -34,16 +34,16 @@ func bootID() string {
 	return strings.TrimSpace(string(id))
 }
 
-// startTime returns when a process started, in clock ticks since the boot, or "" if there is none
-// of that id. It distinguishes a process from a later one with the same id.
+// startTime returns a process's start time in clock ticks since boot, or "" if the process does not exist. The
+// start time is used to detect PID reuse.
 func startTime(pid int) string {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return ""
 	}
-	// The second field is the command in parentheses and may hold anything.
+	// The second field is the command name in parentheses, which may contain any character.
 	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-	const start = 22 - 3 // proc(5): field 22; fields begins with the third
+	const start = 22 - 3 // starttime is field 22 in proc(5), and fields starts at field 3
 	if len(fields) <= start {
 		return ""
 	}

@@ -17,20 +17,20 @@ import (
 	"github.com/moby/moby/api/types/container"
 )
 
-// Labels that name the project of a machine or network. The path is for people. It does not
-// identify a directory: two containers, each with its own mounts, may have different ones at the
-// same path. So the directory's file and device numbers are compared too.
+// Labels that identify the project that owns a machine or network. The path is for display and is not unique,
+// because two containers with different mounts can have different directories at the same path. The directory's
+// device and inode numbers are therefore compared as well.
 const (
 	labelProject = "weir.project"
 	labelInode   = "weir.project.inode"
 )
 
-// CheckOwner returns a ForeignError if the stack's machines or its network belong to another
-// project than Project. It uses Stack, Project and KeysDir. Without a Project it checks nothing.
+// CheckOwner returns a ForeignError if the stack's machines or network belong to a project other than
+// s.Project. It uses only Stack, Project and KeysDir, and does nothing if Project is empty.
 //
-// Machines belong to the directory that they were made for, and to whoever has the key that they
-// accept: a project that was moved takes that along. Machines of earlier versions have no label,
-// so that the key alone decides.
+// A machine belongs to the directory it was created for, and also to any project that has an SSH key it
+// accepts, so a project keeps its machines when it is moved. Machines created by earlier versions have no
+// project label, so only the key is checked.
 func (s Spec) CheckOwner(ctx context.Context) error {
 	e, err := open(ctx)
 	if err != nil {
@@ -40,7 +40,8 @@ func (s Spec) CheckOwner(ctx context.Context) error {
 	return e.checkOwner(ctx, s)
 }
 
-// letIn has containers with a key that they accept. Their file takes a tenth of a second to read, and each machine asks.
+// authorizedKeyCache records the (container ID, key) pairs known to be authorized. Reading authorized_keys from
+// a container takes about 100ms, and the check is repeated for every machine.
 var authorizedKeyCache sync.Map
 
 func (e *engine) checkOwner(ctx context.Context, s Spec) error {
@@ -63,7 +64,7 @@ func (e *engine) checkOwner(ctx context.Context, s Spec) error {
 		}
 		accepted, err := e.readFile(ctx, c.ID, "/"+authorizedKeysFile)
 		switch {
-		case errdefs.IsNotFound(err) && c.Labels[labelProject] == "": // it has never run, or is just being removed
+		case errdefs.IsNotFound(err) && c.Labels[labelProject] == "": // the container has never run or is being removed
 		case err != nil && !errdefs.IsNotFound(err):
 			return fmt.Errorf("see whose container %s is: %w", containerName(s.Stack, c.Labels[labelMachine]), err)
 		case key == nil || !bytes.Contains(accepted, key):
@@ -82,9 +83,9 @@ func (e *engine) checkOwner(ctx context.Context, s Spec) error {
 	return s.foreign("network", n.Name, n.Labels, nil)
 }
 
-// Claim lets the project into the stack's machines, which then belong to it: for machines whose own project is
-// lost. It returns a ForeignError where that is still there, and changes nothing else on the machines. It uses
-// Stack, Project and KeysDir.
+// Claim takes ownership of the stack's machines by adding the project's key to their authorized_keys, and
+// changes nothing else on them. It is meant for machines whose original project has been lost, and returns a
+// ForeignError if that project still exists. It uses only Stack, Project and KeysDir.
 func (s Spec) Claim(ctx context.Context) error {
 	e, err := open(ctx)
 	if err != nil {
@@ -127,7 +128,7 @@ func (s Spec) Claim(ctx context.Context) error {
 	return nil
 }
 
-// clientKey returns the public key that the stack's machines accept, or nil if there is none yet.
+// clientKey returns the stack's public client key, or nil if it has not been generated yet.
 func (s Spec) clientKey() ([]byte, error) {
 	text, err := os.ReadFile(filepath.Join(s.KeysDir, clientKeyFile+".pub"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -142,7 +143,8 @@ func (s Spec) clientKey() ([]byte, error) {
 	return []byte(withoutComment(text)), nil
 }
 
-// projectLabels returns the labels of what belongs to the project; none without a project.
+// projectLabels returns the labels that mark a container or network as belonging to s.Project, or nil if
+// Project is empty.
 func (s Spec) projectLabels() map[string]string {
 	if s.Project == "" {
 		return nil
@@ -161,7 +163,7 @@ func sameProject(labels, project map[string]string) bool {
 	return labels[labelProject] == project[labelProject] && labels[labelInode] == project[labelInode]
 }
 
-// inode returns the device and file numbers of a directory, or "" if there is none.
+// inode returns the device and inode numbers of dir, or "" if it does not exist.
 func inode(dir string) string {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -174,12 +176,12 @@ func inode(dir string) string {
 	return fmt.Sprintf("%d:%d", is.Dev, is.Ino)
 }
 
-// foreign returns the error about a container or network of another project.
+// foreign returns a ForeignError for a container or network that belongs to another project.
 func (s Spec) foreign(kind, name string, labels map[string]string, all []container.Summary) error {
 	dir := labels[labelProject]
 	e := &ForeignError{Kind: kind, Name: name, Reason: "belongs to the project in " + dir}
 	_, err := os.Stat(dir)
-	inaccessible := err != nil && !errors.Is(err, fs.ErrNotExist) // another user's, who may be at work on it
+	inaccessible := err != nil && !errors.Is(err, fs.ErrNotExist) // probably another user's project, which may still be in use
 	if dir != "" && (inaccessible || inode(dir) == labels[labelInode]) {
 		e.Project = dir
 		e.Fix = fmt.Sprintf("use another stack here (bin/ops init NAME --containers 3), or remove this one there, with its data: bin/ops down --stack %s", s.Stack)
@@ -198,7 +200,7 @@ func (s Spec) foreign(kind, name string, labels map[string]string, all []contain
 	return e
 }
 
-// removal returns the commands that remove the stack without its project.
+// removalCommand returns a shell command that removes the stack without needing its project directory.
 func (s Spec) removalCommand(all []container.Summary) string {
 	commands := "docker network rm " + networkName(s.Stack)
 	if len(all) == 0 {

@@ -12,14 +12,14 @@ import (
 	"github.com/moby/moby/api/types/container"
 )
 
-// specIn returns the spec of a machine of the project in dir.
+// specIn returns a machine spec for the project in dir.
 func specIn(dir string) Spec {
 	s := testSpec(filepath.Join(dir, ".weir", testStack), 1)
 	s.Project = dir
 	return s
 }
 
-// made makes the container of a machine, with its keys, and does not start it.
+// createWithKeys creates a machine's container and installs its keys without starting it.
 func createWithKeys(t *testing.T, ctx context.Context, s Spec) {
 	t.Helper()
 	e := testEngine(t, ctx)
@@ -59,7 +59,7 @@ func TestCheckOwner_MachineBelongsToCreatingProject(t *testing.T) {
 			t.Errorf("%s: got %v, want that it owns the machine", what, err)
 		}
 	}
-	// wantForeign returns how the message says that the machine is removed.
+	// wantForeign expects a ForeignError and returns the removal command that it suggests.
 	wantForeign := func(what string, s Spec, project, wantMsg string) string {
 		t.Helper()
 		_, err := Ensure(ctx, s, nil)
@@ -95,7 +95,7 @@ func TestCheckOwner_MachineBelongsToCreatingProject(t *testing.T) {
 	}
 }
 
-// A colleague's home directory may be closed to others: his project is not lost.
+// A project in another user's inaccessible home directory must not be treated as lost.
 func TestForeignError_InaccessibleProjectCannotBeClaimed(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
@@ -111,7 +111,7 @@ func TestForeignError_InaccessibleProjectCannotBeClaimed(t *testing.T) {
 	}
 }
 
-// A program that names no project, and earlier versions of weir, make machines without an owner's label.
+// Machines have no project label if they were created without Spec.Project or by an earlier version of weir.
 func TestCheckOwner_UnlabeledMachineBelongsToKeyHolder(t *testing.T) {
 	sweep(t)
 	ctx := testContext(t)

@@ -8,15 +8,15 @@ import (
 	"testing"
 )
 
-// computer is a directory with all the programs that a script can find. Each of
-// them is made up, and records that it was called.
+// fakeHost is a directory that serves as the script's entire PATH. The stub programs in it record their
+// invocations.
 type fakeHost struct {
 	t   *testing.T
 	bin string
 }
 
-// newComputer returns one with the tools of every Linux, a good Go and Git, a user
-// who is not root, and nothing else.
+// newFakeHost returns a fakeHost with only the standard Linux tools, Git, a supported Go version and a non-root
+// user.
 func newFakeHost(t *testing.T) fakeHost {
 	t.Helper()
 	c := fakeHost{t, t.TempDir()}
@@ -45,8 +45,8 @@ func (c fakeHost) stub(program, body string) {
 	}
 }
 
-// setup runs the script of a copy of the tree, and returns what it printed,
-// whether it succeeded, and which made-up programs it called.
+// setup runs setup.sh in a copy of the source tree and returns its output, whether it succeeded, and the stub
+// programs it called.
 func (c fakeHost) setup(arguments ...string) (output string, ok bool, calls string) {
 	c.t.Helper()
 	root := filepath.Join(c.bin, "tree")
@@ -69,7 +69,7 @@ func (c fakeHost) setup(arguments ...string) (output string, ok bool, calls stri
 	return string(out), err == nil, string(noted)
 }
 
-// changes lists the calls that would change a computer.
+// mutatingCalls lists the calls that would modify the host.
 var mutatingCalls = []string{"apt-get", "sudo env", "sudo sh", "sudo apt-get", "systemctl", "dockerd", "make", "changed the tree"}
 
 func TestSetup_FailsBeforeChangingHost(t *testing.T) {
@@ -144,8 +144,8 @@ func TestSetup_OwnFlagDoesNotRequireDocker(t *testing.T) {
 
 func TestSetup_InstallsMissingPackagesOnce(t *testing.T) {
 	c := newFakeHost(t)
-	// apt-get installs the programs of its packages; Docker then answers, and
-	// has neither the image nor a registry.
+	// The apt-get stub installs a stub for each package. The Docker stub responds to `docker info`, but has no
+	// image and cannot reach a registry.
 	c.stub("sudo", `[ "$1" != -n ] || shift
 exec "$@"`)
 	c.stub("env", `shift; exec "$@"`)
@@ -168,8 +168,7 @@ done;; esac`)
 	}
 }
 
-// whenCalled returns a shell command that waits, for some seconds at most, until
-// another made-up program is called.
+// whenCalled returns a shell command that waits up to 10s for another stub to be called.
 func (c fakeHost) whenCalled(call string) string {
 	return `PATH=/usr/bin:/bin; i=0; until grep -q "` + call + `" ` + c.bin + `/calls; do i=$((i + 1)); [ $i -lt 100 ] || exit 1; sleep 0.1; done; `
 }
@@ -189,7 +188,7 @@ func TestSetup_BuildsWhileInstallingPackages(t *testing.T) {
 exec "$@"`)
 			c.stub("docker", "")
 			c.stub("env", `shift; exec "$@"`)
-			// Each waits for the other to have begun.
+			// Each stub blocks until the other has started.
 			c.stub("apt-get", c.whenCalled("^make .*build")+`printf '#!/bin/sh\n' >`+c.bin+`/mvn; chmod +x `+c.bin+`/mvn`)
 			c.stub("make", c.whenCalled("^apt-get .*install")+test.build)
 			if output, ok, calls := c.setup(); ok != test.ok || !strings.Contains(output, test.wants) {

@@ -8,64 +8,60 @@ import (
 	"regexp"
 )
 
-// Spec describes the machine that is wanted.
+// Spec describes the desired state of a machine.
 type Spec struct {
-	// Stack groups machines that share a network and a fate; see Sweep.
+	// Stack groups machines that share a network and are removed together; see Sweep.
 	Stack string
-	// Name is the machine's name, unique in its stack, and its host name.
+	// Name is the machine's name and hostname. It must be unique within the stack.
 	Name string
-	// Subnet is the stack's network, an IPv4 prefix such as 10.89.7.0/24. All
-	// machines of a stack give the same one. Its first address is the
-	// computer's own.
+	// Subnet is the stack's network as an IPv4 prefix, such as 10.89.7.0/24. It must be the same for all
+	// machines in a stack. The host takes the first usable address.
 	Subnet string
-	// Address is the machine's address in that subnet, and never changes.
+	// Address is the machine's address within Subnet. It cannot be changed.
 	Address string
-	// KeysDir is the directory of the stack's keys, known_hosts and
-	// ssh_config. It is made when missing, belongs to one stack, and is never
-	// removed by this package.
+	// KeysDir is the directory for the stack's keys, known_hosts and ssh_config. It is created if missing, must
+	// not be shared between stacks, and is never removed by this package.
 	KeysDir string
-	// Project is the directory of the project that the machine belongs to, "" for none. Another
-	// project's machines and networks are then refused; see [Spec.CheckOwner].
+	// Project is the directory of the project that owns the machine. If it is set, machines and networks owned
+	// by other projects are rejected; see [Spec.CheckOwner].
 	Project string
-	// Distribution is the machine's Linux distribution, by its ID in os-release: ""
-	// for Debian, or "ubuntu".
+	// Distribution is the os-release ID of the machine's Linux distribution: "ubuntu", or "" for Debian.
 	Distribution string
 	// MemoryMB limits the machine's memory, in MiB; 0 means no limit.
 	MemoryMB int
-	// Shared is a directory of this computer that its machines have as [SharedDir]; "" for
-	// none.
+	// Shared is an optional host directory to mount in the machine at [SharedDir].
 	Shared string
-	// Disposable marks the machine as this process's: SweepOrphans removes it
-	// once the process has ended.
+	// Disposable ties the machine to the current process. SweepOrphans removes the machine after the process
+	// exits.
 	Disposable bool
 }
 
-// SharedDir is the directory that machines share.
+// SharedDir is the mount point of Spec.Shared inside a machine.
 const SharedDir = "/var/cache/weir"
 
-// Labels by which containers and networks are recognised as ours.
+// Labels that identify the containers and networks created by this package.
 const (
 	labelStack   = "weir.stack"
 	labelMachine = "weir.machine"
 	labelOwner   = "weir.owner"
 )
 
-// A name is part of a container's name and is a host name: RFC 1123's label,
-// short enough to leave room for the stack in Linux's 64 characters.
+// namePattern matches valid stack and machine names. Names are used in container names and as hostnames, so
+// they must be RFC 1123 labels, short enough that both together fit in Linux's 64-character limit.
 var namePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,28}[a-z0-9])?$`)
 
 func networkName(stack string) string         { return "weir-" + stack }
 func network6Name(stack string) string        { return "weir6-" + stack }
 func containerName(stack, name string) string { return "weir-" + stack + "-" + name }
 
-// place holds a machine's address and subnet: a Spec's texts, parsed.
+// netConfig holds the parsed subnet and address of a Spec.
 type netConfig struct {
 	subnet  netip.Prefix
 	gateway netip.Addr
 	address netip.Addr
 }
 
-// parse checks a Spec as a whole and reports every problem in it.
+// parse validates s and returns its network configuration. The error lists every problem found.
 func (s Spec) parse() (netConfig, error) {
 	var errs []error
 	for what, name := range map[string]string{"stack": s.Stack, "machine": s.Name} {
@@ -86,7 +82,7 @@ func (s Spec) parse() (netConfig, error) {
 	return netCfg, nil
 }
 
-// minMemoryMB is the memory that systemd and sshd need to boot at all.
+// minMemoryMB is the minimum memory that systemd and sshd need to boot.
 const minMemoryMB = 64
 
 func parseNetConfig(subnet, address string) (netConfig, error) {

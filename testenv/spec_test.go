@@ -76,7 +76,7 @@ func TestHostConfig_DependsOnCgroupVersion(t *testing.T) {
 }
 
 func TestPrepareKeys_GeneratesKeysOnceAndWritesSSHConfig(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "a b", "local") // a path may hold spaces
+	dir := filepath.Join(t.TempDir(), "a b", "local") // paths may contain spaces
 	spec := Spec{Stack: "local", Subnet: "10.89.7.0/24", KeysDir: dir}
 	prepare := func(name, address string) keys {
 		t.Helper()
@@ -185,7 +185,7 @@ func TestLock_MutualExclusion(t *testing.T) {
 				return
 			}
 			count(1)
-			time.Sleep(time.Millisecond) // long enough for another to step in, if it could
+			time.Sleep(time.Millisecond) // give another goroutine a chance to acquire the lock
 			count(-1)
 			release()
 		})

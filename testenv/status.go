@@ -15,16 +15,16 @@ import (
 
 // Status describes a machine as the engine reports it.
 type Status struct {
-	// Exists is false when there is no such machine; all else is then empty.
+	// Exists is false if the machine does not exist, in which case all other fields are zero.
 	Exists bool
-	// Running is true also while the machine boots, and while it is paused.
+	// Running is also true while the machine is booting or paused.
 	Running, Paused bool
 	Address, Image  string
 	ContainerID     string
 }
 
-// Inspect returns the state of a machine, without a connection to it. A container
-// of its name that is not ours is a ForeignError.
+// Inspect returns a machine's status without connecting to it. It returns a ForeignError if an unrelated
+// container has the same name.
 func Inspect(ctx context.Context, stack, name string) (Status, error) {
 	e, err := open(ctx)
 	if err != nil {
@@ -42,15 +42,15 @@ func Inspect(ctx context.Context, stack, name string) (Status, error) {
 	return status, nil
 }
 
-// StateAt returns the state of the container at an address, whoever made it: "running",
-// "stopped" or "paused", and "missing" where there is none.
+// StateAt returns the state of the container with the given address, regardless of who created it: "running",
+// "stopped", "paused", or "missing" if there is none.
 func StateAt(ctx context.Context, address string) (string, error) {
 	e, err := open(ctx)
 	if err != nil {
 		return "", err
 	}
 	defer e.close()
-	// Whatever its labels are: those of an earlier version had others.
+	// Do not filter by label, because earlier versions used different labels.
 	all, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true})
 	if err != nil {
 		return "", fmt.Errorf("list containers: %w", err)
@@ -78,10 +78,9 @@ func stateName(s container.ContainerState) string {
 	return "stopped"
 }
 
-// Remove removes a machine with its data, and the stack's network with the last
-// of its machines. Its keys stay, so that a machine made anew is known. A
-// machine that does not exist is no error; one that is not ours is a
-// ForeignError.
+// Remove removes a machine and its data, and also the stack's network if this was the last machine. The keys
+// are kept so that a recreated machine has the same host key. Removing a nonexistent machine is not an error.
+// Remove returns a ForeignError if an unrelated container has the same name.
 func Remove(ctx context.Context, stack, name string) error {
 	e, err := open(ctx)
 	if err != nil {
@@ -101,9 +100,8 @@ func Remove(ctx context.Context, stack, name string) error {
 	return err
 }
 
-// Sweep removes all machines of a stack, finished or half made, and its network,
-// and returns the names of what it removed, sorted. After an error it continues,
-// and returns the error in the end.
+// Sweep removes a stack's network and all its machines, including partially created ones, and returns their
+// sorted names. It continues past errors and returns them at the end.
 func Sweep(ctx context.Context, stack string) (removed []string, err error) {
 	e, err := open(ctx)
 	if err != nil {
@@ -123,9 +121,8 @@ func Sweep(ctx context.Context, stack string) (removed []string, err error) {
 	return removed, errors.Join(err, networkErr)
 }
 
-// SweepOrphans removes the disposable machines and networks of processes that
-// have ended, and returns their names, sorted. Tests call it first, for those
-// that were killed.
+// SweepOrphans removes the disposable machines and networks of processes that have exited, and returns their
+// sorted names. Tests call it at startup to clean up after killed runs.
 func SweepOrphans(ctx context.Context) (removed []string, err error) {
 	e, err := open(ctx)
 	if err != nil {
@@ -154,7 +151,7 @@ func SweepOrphans(ctx context.Context) (removed []string, err error) {
 	return removed, errors.Join(errs...)
 }
 
-// containers lists containers with a label, whatever their state.
+// containers lists all containers with the given label, including stopped ones.
 func (e *engine) containers(ctx context.Context, label string) ([]container.Summary, error) {
 	list, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: client.Filters{}.Add("label", label)})
 	if err != nil {
@@ -163,8 +160,7 @@ func (e *engine) containers(ctx context.Context, label string) ([]container.Summ
 	return list.Items, nil
 }
 
-// removeAll removes containers at the same time and returns the names of those
-// that are gone.
+// removeAll removes containers concurrently and returns the names of those it removed.
 func (e *engine) removeAll(ctx context.Context, all []container.Summary) (removed []string, err error) {
 	errs := make([]error, len(all))
 	var group sync.WaitGroup
@@ -180,14 +176,14 @@ func (e *engine) removeAll(ctx context.Context, all []container.Summary) (remove
 	return removed, errors.Join(errs...)
 }
 
-// removeContainer kills and removes: with the data goes every reason for an
-// orderly shutdown.
+// removeContainer force-removes a container. A graceful shutdown is unnecessary because the data is deleted
+// anyway.
 func (e *engine) removeContainer(ctx context.Context, id string) error {
 	_, err := e.api.ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 	if err == nil || errdefs.IsNotFound(err) {
 		return nil
 	}
-	if !errdefs.IsConflict(err) { // a conflict: another run is removing it
+	if !errdefs.IsConflict(err) { // a conflict means that another run is already removing it
 		return fmt.Errorf("remove container %s: %w", id, err)
 	}
 	return e.awaitGone(ctx, id)
@@ -207,8 +203,8 @@ func (e *engine) awaitGone(ctx context.Context, id string) error {
 	}
 }
 
-// removeStackNetwork calls removeNetwork under the stack's lock, so that no network
-// is removed between its making and its first machine.
+// removeStackNetwork calls removeNetwork with the stack lock held, so that a new network cannot be removed
+// before its first machine is created.
 func (e *engine) removeStackNetwork(ctx context.Context, stack string) (bool, error) {
 	release, err := lock(ctx, "stack-"+stack)
 	if err != nil {

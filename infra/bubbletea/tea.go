@@ -1,11 +1,12 @@
-// Package tea stands in for the terminal library that Pulumi's SDK asks questions with, and ops does not. That library asks the
-// terminal for its colour when a program starts: ops would take for the answer what somebody has typed ahead, and wait five
-// seconds where a terminal does not answer, as in a pipeline. go.mod has it replaced.
+// Package tea is a stub for the Bubble Tea terminal library, substituted by a replace directive in go.mod. The
+// Pulumi SDK imports the library for interactive prompts, which ops does not use. The real library queries the
+// terminal's color at startup, which would swallow the user's type-ahead and block for five seconds if the
+// terminal does not respond, as in a pipeline.
 package tea
 
 import "errors"
 
-// Types of the library's programs.
+// Stubs of the Bubble Tea types that the Pulumi SDK refers to.
 type (
 	Msg   any
 	Cmd   func() Msg
@@ -25,7 +26,7 @@ type (
 	Program       struct{}
 )
 
-// Keys that Pulumi's SDK names.
+// Key types that the Pulumi SDK refers to.
 const (
 	KeyRunes KeyType = iota
 	KeyEnter
@@ -35,7 +36,7 @@ const (
 
 func (k KeyMsg) String() string { return string(k.Runes) }
 
-// What Pulumi's SDK builds its questions from does nothing.
+// Run always fails, because the stub cannot display prompts. The functions below are no-ops.
 func (Program) Run() (Model, error) {
 	return nil, errors.New("Pulumi's SDK cannot ask questions in ops")
 }

@@ -1,7 +1,8 @@
-// Package carry copies the settings of a component between the structs that have them: the stack
-// file's section, the resource's inputs, and the specification.
+// Package carry copies a component's settings between the structs that represent it: the stack file section,
+// the resource inputs and the spec.
 //
-// A setting has one name in all of them. So it is declared in each, and copied here.
+// A setting has the same field name in all three, so it only needs to be declared in each; this package copies
+// it by reflection.
 package carry
 
 import (
@@ -11,17 +12,16 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 )
 
-// Over sets the fields of to, a pointer to a struct, that are empty and that from has too, by the same
-// name and of the same kind. Fields of embedded structs count as the struct's own; capital letters do
-// not. Values and pointers are copied into each other, and into Pulumi's inputs. What from leaves empty
-// stays empty.
+// Over copies the non-zero fields of from into the matching zero-valued fields of to, which must be a pointer
+// to a struct. Fields match if they have the same name (ignoring case) and the same kind. Embedded structs are
+// flattened. Over converts between values and pointers, and from either to Pulumi input types.
 func Over(to, from any) {
 	values := map[string]reflect.Value{}
 	collect(reflect.Indirect(reflect.ValueOf(from)), values)
 	fill(reflect.ValueOf(to).Elem(), values)
 }
 
-// collect lists the fields that are set, by name in small letters.
+// collect adds the non-zero fields of from to values, keyed by lowercase name.
 func collect(from reflect.Value, values map[string]reflect.Value) {
 	for i := range from.NumField() {
 		f, v := from.Type().Field(i), reflect.Indirect(from.Field(i))
@@ -57,7 +57,7 @@ func fill(to reflect.Value, values map[string]reflect.Value) {
 	}
 }
 
-// inputOf returns a value as an input of a resource, or nil if there is none of its kind.
+// inputOf converts v to a Pulumi input. It returns nil if v's type is not supported.
 func inputOf(v reflect.Value) any {
 	switch {
 	case v.Kind() == reflect.String:

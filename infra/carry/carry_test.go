@@ -34,7 +34,7 @@ func TestOver_CopiesFieldsByName(t *testing.T) {
 		Port       int
 		Dirs       []string
 		Kept       string
-		Other      string // of another kind
+		Other      string // not copied, because the kinds differ
 		common
 	}
 	spec.Kept = "mine"

@@ -20,24 +20,24 @@ import (
 	"weir/provision/systemd"
 )
 
-// Runs writes what the provider does to the log of the run that ops started, or to a run log of
-// its own when the pulumi CLI changes something. It writes the plans of a preview to the file
-// that was asked for.
+// Runs records the provider's activity in the log of the current ops run, or in a new run log if the pulumi CLI
+// is making the change. During a preview, it writes the plans to the requested file.
 type Runs struct {
-	// Log and Plans are the files that ops named; either may be empty.
+	// Log and Plans are file paths supplied by ops. Either may be empty.
 	Log, Plans string
-	// Scripts says that plans are to have the scripts, too.
+	// Scripts includes the generated scripts in plans.
 	Scripts bool
-	// Root is the project directory when the pulumi CLI runs; empty if no logs are kept.
+	// Root is the project directory, used when running under the pulumi CLI. If it is empty, no run log is
+	// created.
 	Root string
 
 	mu         sync.Mutex
 	log, plans *runlog.Log
 }
 
-// runsHere returns the Runs for these options. It keeps logs only in a
-// project with a directory .weir, which ops makes. WEIR_ROOT names the project if that is not
-// above the provider's program, for example if bin is a link.
+// newRuns returns a Runs for the given options. Run logs are only created if the project has a .weir directory,
+// which ops creates. WEIR_ROOT sets the project directory if it is not an ancestor of the provider binary, for
+// example because bin is a symlink.
 func newRuns(o Options) *Runs {
 	r := &Runs{Log: o.Log, Plans: o.Plans, Scripts: o.Scripts}
 	if dir, err := findProjectDir(); err == nil {
@@ -48,7 +48,7 @@ func newRuns(o Options) *Runs {
 	return r
 }
 
-// projectHere returns the directory of the project that the engine runs.
+// findProjectDir returns the directory of the Pulumi project that the engine is running.
 func findProjectDir() (dir string, err error) {
 	dir = os.Getenv("WEIR_ROOT")
 	if dir == "" {
@@ -62,7 +62,7 @@ func findProjectDir() (dir string, err error) {
 	return "", errors.Join(errors.New("no Pulumi.yaml here or above"), err)
 }
 
-// logOf returns the log for changes of a stack; nil where there is none.
+// logFor returns the run log for changes to the stack, or nil if logging is disabled.
 func (r *Runs) logFor(stack string) (*runlog.Log, error) {
 	if r == nil {
 		return nil, nil
@@ -80,7 +80,7 @@ func (r *Runs) logFor(stack string) (*runlog.Log, error) {
 	return r.log, err
 }
 
-// plansLog returns the file for plans, or nil if no plans were asked for.
+// plansLog returns the log that receives plans, or nil if plans were not requested.
 func (r *Runs) plansLog() (*runlog.Log, error) {
 	if r == nil || r.Plans == "" {
 		return nil, nil
@@ -103,7 +103,7 @@ func (r *Runs) close() error {
 	return errors.Join(r.log.Close(), r.plans.Close())
 }
 
-// account records the work on one resource. The zero account records nothing.
+// recorder logs the operations on one resource. The zero value discards everything.
 type recorder struct {
 	log      *runlog.Log
 	plans    *runlog.Log
@@ -114,14 +114,14 @@ type recorder struct {
 
 type recorderKey struct{}
 
-// accountOf returns the account of the request that ctx belongs to.
+// recorderFrom returns the request's recorder from ctx.
 func recorderFrom(ctx context.Context) recorder {
 	a, _ := ctx.Value(recorderKey{}).(recorder)
 	return a
 }
 
-// open opens the account of one request. That it cannot be is warned of: a run
-// without a log is better than none.
+// open creates the recorder for one request. Failing to open the log is only a warning, because it should not
+// prevent the run.
 func (r *Runs) open(ctx context.Context, urn resource.URN, changes bool) (context.Context, recorder) {
 	a := recorder{resource: urn.Type().Name().String() + " " + urn.Name(), stack: urn.Stack().String(), scripts: r != nil && r.Scripts}
 	var err error
@@ -136,8 +136,8 @@ func (r *Runs) open(ctx context.Context, urn resource.URN, changes bool) (contex
 	return context.WithValue(ctx, recorderKey{}, a), a
 }
 
-// accounted has each request of the engine open an account: only here, above
-// infer, is it known which resource of which stack a request is about.
+// withRecording attaches a recorder to each engine request. It has to wrap infer, because only this layer knows
+// which stack and resource a request is for.
 func withRecording(provider p.Provider, runs *Runs) p.Provider {
 	read, create, update, remove := provider.Read, provider.Create, provider.Update, provider.Delete
 	provider.Read = func(ctx context.Context, req p.ReadRequest) (p.ReadResponse, error) {
@@ -172,10 +172,10 @@ func withRecording(provider p.Provider, runs *Runs) p.Provider {
 	return provider
 }
 
-// work logs the beginning and the end of each request of the engine. If the engine was killed,
-// it logs no end: a failure after that only follows from the interruption.
+// work logs the start and end of an engine request. If the engine was killed, the end is not logged, because
+// any failure is merely a consequence of the interruption.
 func (r *Runs) work(ctx context.Context, urn resource.URN, action machine.Action, preview bool, do func(context.Context) (*p.InitializationFailed, error)) {
-	request := ctx // it ends with the connection to the engine, and not when that is interrupted
+	request := ctx // canceled when the engine disconnects, but not when it is interrupted
 	ctx, a := r.open(ctx, urn, !preview)
 	start := time.Now()
 	a.write(runlog.Entry{Work: &runlog.Work{Action: action}})
@@ -212,7 +212,7 @@ func (a recorder) failed(err error) {
 	}
 }
 
-// hide masks the secrets of targets in everything that is logged after this call.
+// redact masks the targets' secrets in everything logged after this call.
 func (a recorder) redact(ts targets) {
 	for _, t := range ts {
 		a.redactHost(t.Host)
@@ -238,7 +238,8 @@ func (a recorder) redactBrokers(brokers []BrokerRef) {
 	}
 }
 
-// hideInputs masks what a program has marked as secret, also in the form that it has in a unit.
+// redactInputs masks the inputs that the program marked as secret, including their quoted form in a systemd
+// unit.
 func (a recorder) redactInputs(inputs ...property.Map) {
 	for _, m := range inputs {
 		for _, text := range programSecrets(property.New(m), false) {

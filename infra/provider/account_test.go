@@ -20,7 +20,8 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 )
 
-// looked returns the connection to a server that inspects this computer and changes nothing.
+// connectionTo returns the connection properties for a test SSH server, which gives read-only access to the
+// local host.
 func connectionTo(s *remotetest.Server) property.Value {
 	h := s.Host()
 	return property.New(object{
@@ -28,7 +29,8 @@ func connectionTo(s *remotetest.Server) property.Value {
 	})
 }
 
-// planned returns the plans that a preview left, by resource; removals have a minus.
+// readPlans returns the plans written by a preview, keyed by resource. The keys of removal plans are prefixed
+// with "-".
 func readPlans(t *testing.T, file string) map[string]runlog.Plan {
 	t.Helper()
 	entries, _, err := runlog.Read(file)
@@ -49,15 +51,15 @@ func readPlans(t *testing.T, file string) map[string]runlog.Plan {
 	return plans
 }
 
-// bareHost returns a host that needs nothing but files and directories.
+// bareHost returns the inputs of a host that only needs files and directories.
 func bareHost(t *testing.T, way property.Value) object {
 	declaration := validInputs(t, "Host")
 	declaration["connection"], declaration["java"] = way, property.New(false)
 	return declaration
 }
 
-// mayBeUnfit accepts that this computer, which is looked at, was booted without
-// systemd: the plan is the same.
+// ignoreMissingSystemd fails the test on any error except that the local host does not run systemd, which does
+// not affect the plan.
 func ignoreMissingSystemd(t *testing.T, err error) {
 	t.Helper()
 	if err != nil && !strings.Contains(err.Error(), "systemd does not run there") {
@@ -161,7 +163,7 @@ func TestRead_WritesRemovalPlan(t *testing.T) {
 func TestTopicPreview_ListsClusterSteps(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "plans")
 	s := serveTo(t, &Runs{Plans: file})
-	there := mockCreateTopics(t, sarama.ErrNoError) // which has another topic alone
+	there := mockCreateTopics(t, sarama.ErrNoError) // only has a topic named "other"
 	topic := func(partitions, replicas float64, config object) property.Map {
 		broker := property.New(object{"machine": text("m1"), "address": text(there.Addr()), "connection": connectionAt("127.0.0.1")})
 		return property.NewMap(object{
@@ -182,7 +184,7 @@ func TestTopicPreview_ListsClusterSteps(t *testing.T) {
 	if got, want := steps(), []string{"create topic t (3 partitions, 3 replicas, retention.ms=1)"}; !slices.Equal(got, want) {
 		t.Errorf("create: got %q, want %q", got, want)
 	}
-	unknown := topic(2, 3, object{}).Set("name", text("other")) // to the state; it has a partition
+	unknown := topic(2, 3, object{}).Set("name", text("other")) // not in the state, but exists in the cluster with one partition
 	if _, err := s.Create(p.CreateRequest{Urn: urn("Topic"), Properties: unknown, DryRun: true}); err == nil || !strings.Contains(err.Error(), "replication factor 1, declared is 3") {
 		t.Errorf("a topic that is there: got %v, want what an up would refuse", err)
 	}
@@ -213,7 +215,7 @@ func TestTopicPreview_ListsClusterSteps(t *testing.T) {
 	}
 }
 
-// A cluster without a majority of its controllers answers no question about users.
+// A cluster that has lost its controller quorum cannot describe users.
 func TestUserPreview_DoesNotPlanExistingACLsWhenClusterIsUnreachable(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "plans")
 	s := serveTo(t, &Runs{Plans: file})
@@ -240,7 +242,7 @@ func TestUserPreview_DoesNotPlanExistingACLsWhenClusterIsUnreachable(t *testing.
 	}
 }
 
-// entriesOf returns the only run that is kept, and its entries.
+// lastRun returns the most recent run and its log entries.
 func lastRun(t *testing.T, d runlog.Dir) (runlog.Run, []runlog.Entry) {
 	t.Helper()
 	run, entries, err := d.Find(runlog.Last)
@@ -302,7 +304,7 @@ func TestRuns_MarksRunCutOffWhenEngineIsKilled(t *testing.T) {
 	runs := &Runs{Root: root}
 	ctx, cancel := context.WithCancel(t.Context())
 	runs.work(ctx, urn("Host"), machine.Create, false, func(ctx context.Context) (*p.InitializationFailed, error) {
-		cancel() // as the connection to the engine does
+		cancel() // simulate the engine disconnecting
 		return nil, ctx.Err()
 	})
 	if err := runs.close(); err != nil {

@@ -17,33 +17,32 @@ import (
 	"weir/provision/remote"
 )
 
-// admins are the administrative clients in use, one for each cluster: its topics
-// and its brokers ask over the same connections.
+// admins caches one admin client per cluster, so that the cluster's topic and broker resources share
+// connections.
 type admins struct {
 	mu   sync.Mutex
 	open map[[sha256.Size]byte]*cluster.Admin
 }
 
-// admin returns the cluster's administrative client. It goes through the
-// machines' SSH connections where the brokers' addresses cannot be reached
-// directly.
+// admin returns the cluster's admin client. The client tunnels through the machines' SSH connections if the
+// brokers are not directly reachable.
 //
-// zookeeper are the ensemble's client addresses, and chroot is the cluster's path
-// in there: versions whose brokers take no such requests are asked and changed there.
+// zookeeper lists the ensemble's client addresses and chroot is the cluster's path in ZooKeeper. They are used
+// for Kafka versions whose brokers do not support admin requests.
 func (e *Env) admin(version kafka.Version, brokers []BrokerRef, zookeeper []string, chroot string) (*cluster.Admin, error) {
 	return e.adminVia(version, brokers, zookeeper, chroot, nil)
 }
 
-// adminBy is like admin, with a way to the brokers of its own where changing is not nil.
+// adminVia is like admin, but dials the brokers through changing if it is not nil.
 func (e *Env) adminVia(version kafka.Version, brokers []BrokerRef, zookeeper []string, chroot string, changing *login.TransitionDialer) (*cluster.Admin, error) {
 	text, err := json.Marshal([]any{version.Name, version.Protocol.String(), version.Features, brokers, zookeeper, chroot})
 	if err != nil {
 		return nil, err
 	}
-	if changing != nil { // it knows how far the change is
+	if changing != nil { // not cached, because the dialer tracks the progress of one change
 		return e.newAdmin(version, brokers, zookeeper, chroot, changing)
 	}
-	key := sha256.Sum256(text) // no secrets in map keys
+	key := sha256.Sum256(text) // keep secrets out of map keys
 	e.admins.mu.Lock()
 	defer e.admins.mu.Unlock()
 	if a := e.admins.open[key]; a != nil {
@@ -60,11 +59,11 @@ func (e *Env) adminVia(version kafka.Version, brokers []BrokerRef, zookeeper []s
 	return a, nil
 }
 
-// adminOf returns the administrative client of a cluster that may be closed or opened by this change.
-// choose, where it is not nil, looks for the listener that all brokers have.
+// adminForChange returns an admin client for a change that may enable or disable authentication. If choose is
+// not nil, calling it selects a listener that is available on all brokers.
 func (e *Env) adminForChange(version kafka.Version, k *KafkaArgs, previous []*KafkaArgs) (admin *cluster.Admin, choose func(context.Context), err error) {
 	spec := k.Spec()
-	secured := spec // which brokers have, or had, a listener for certificates
+	secured := spec // the spec, current or previous, that has an mTLS listener
 	unchanged := len(previous) > 0
 	for _, before := range previous {
 		old := before.Spec()
@@ -115,7 +114,8 @@ func (e *Env) newAdmin(version kafka.Version, brokers []BrokerRef, zookeeper []s
 	return cluster.NewAdmin(bootstrap, version, dialer, &registry.Registry{ZooKeeper: zookeeper, Chroot: chroot, Dialer: dialer, Tool: registry.ToolOn(machines...)})
 }
 
-// keyHolders returns the machines by whose certificates weir logs in; none if the cluster is open.
+// credentialSources returns the machines whose credentials weir authenticates with, or nil if the cluster is
+// unauthenticated.
 func credentialSources(brokers []BrokerRef, machines []remote.Runner) (all []login.Machine) {
 	for i, b := range brokers {
 		if b.Properties != nil {
@@ -125,7 +125,7 @@ func credentialSources(brokers []BrokerRef, machines []remote.Runner) (all []log
 	return all
 }
 
-// way returns a dialer to the brokers: direct, or through the machines' SSH connections.
+// brokerDialer returns a dialer that reaches the brokers directly or through an SSH tunnel.
 func (e *Env) brokerDialer(brokers []BrokerRef) remote.Dialer {
 	var tunnels []remote.Dialer
 	var hosts []remote.Host
@@ -136,7 +136,7 @@ func (e *Env) brokerDialer(brokers []BrokerRef) remote.Dialer {
 	return remote.Via(remote.Direct(e.dialer(), nil, hosts...), tunnels...)
 }
 
-// Close ends the connections to brokers and machines, and the accounts of them.
+// Close closes the connections to brokers and machines, and the run logs.
 func (e *Env) Close() error {
 	e.admins.mu.Lock()
 	defer e.admins.mu.Unlock()

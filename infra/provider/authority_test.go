@@ -13,7 +13,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// Clients trust the authority, which is gone with the state unless it is kept with the data.
+// Clients trust the CA, so it must not be lost with the state while the data still exists.
 func TestCA_SurvivesLossOfState(t *testing.T) {
 	root := t.TempDir()
 	server := serveTo(t, &Runs{Root: root})
@@ -36,7 +36,7 @@ func TestCA_SurvivesLossOfState(t *testing.T) {
 	if again := check(property.Map{}); !again.Get(authorityKey).Equals(first.Get(authorityKey)) {
 		t.Error("without the state, there is another authority: clients do not know the brokers any more")
 	}
-	if err := os.Remove(file); err != nil { // as with a stack that is older than the file
+	if err := os.Remove(file); err != nil { // simulate a stack created before the CA file was introduced
 		t.Fatal(err)
 	}
 	check(first)
@@ -52,7 +52,7 @@ func TestCA_SurvivesLossOfState(t *testing.T) {
 	}
 }
 
-// A stack's state may be lost, and with it the certificates: machines have them.
+// If the stack's state is lost, the certificates are recovered from the machines.
 func TestCertify_RecoversCertificatesFromMachines(t *testing.T) {
 	now := time.Now()
 	old, err := certificate.NewCA("test", now)
@@ -67,7 +67,7 @@ func TestCertify_RecoversCertificatesFromMachines(t *testing.T) {
 	m := remotetest.Start(t, remotetest.Config{Name: "m1"})
 	for _, c := range []struct {
 		name, cluster, key string
-		taken, same        bool // the broker's certificate, and the authority
+		taken, same        bool // whether the broker's certificate and the CA, respectively, are reused
 	}{
 		{"a cluster of this version", "test", old.Key, true, true},
 		{"a cluster of an earlier version, whose machines lack the authority's key", "test", "", true, false},

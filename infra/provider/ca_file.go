@@ -88,7 +88,7 @@ func (k *Kafka) Delete(ctx context.Context, req infer.DeleteRequest[KafkaState])
 	return res, err
 }
 
-// parted keeps the authority of brokers that are gone, or removes it with their data.
+// releaseCA keeps the authority of brokers that are gone, or removes it with their data.
 func (e *Env) releaseCA(k *KafkaArgs) error {
 	if k.Authority == nil {
 		return nil
@@ -105,7 +105,7 @@ func (e *Env) releaseCA(k *KafkaArgs) error {
 	return nil
 }
 
-// certificateIn reads a file with a key and its certificate.
+// parseCertificateFile reads a file with a key and its certificate.
 func parseCertificateFile(text string) Certificate {
 	at := max(0, strings.Index(text, "-----BEGIN CERTIFICATE"))
 	return Certificate{Certificate: text[at:], PrivateKey: text[:at]}

@@ -13,32 +13,34 @@ import (
 	"weir/provision/kafka"
 )
 
-// KafkaTLS are the ports of the listeners with encryption, and who signs the certificates.
+// KafkaTLS configures the TLS listeners and the CA that signs their certificates.
 type KafkaTLS struct {
-	// The port of clients with TLS; 9094 where not set.
+	// The port of the TLS listener for clients. Defaults to 9094.
 	Port *int `pulumi:"port,optional"`
-	// The port by which brokers reach each other, and ops reaches them; 9091 where not set.
+	// The port of the inter-broker listener, which ops also connects to. Defaults to 9091.
 	BrokersPort *int `pulumi:"brokersPort,optional"`
-	// A file on this computer with the certificates of your own authority, in PEM: first the one that signs, with its
-	// key unless sign is set. weir makes an authority where not set.
+	// The path of a local PEM file with your own CA's certificate chain. The signing certificate comes first,
+	// together with its private key unless sign is set. If unset, weir generates a CA.
 	Authority *string `pulumi:"authority,optional"`
-	// A command that signs certificates: it reads a request in PEM, and prints the certificate.
+	// A command that signs certificates. It reads a PEM-encoded certificate signing request and prints the
+	// certificate.
 	Sign *string `pulumi:"sign,optional"`
 }
 
-// KafkaSecurity has the settings of a closed cluster.
+// KafkaSecurity configures authentication and authorization.
 type KafkaSecurity struct {
-	// The port of clients with a name and a password; 9096 where not set.
+	// The port for clients that authenticate with a username and password. Defaults to 9096.
 	Port *int `pulumi:"port,optional"`
-	// Computed: the cluster was open, and still serves everybody, as its clients have to move first.
+	// Computed: whether a previously unauthenticated cluster still accepts anonymous clients while they migrate
+	// to the secured listeners.
 	Open *bool `pulumi:"open,optional"`
 }
 
-// Certificate is a certificate and its key, in PEM.
+// Certificate is a PEM-encoded certificate and its private key.
 type Certificate struct {
-	// The certificate, in PEM.
+	// The PEM-encoded certificate.
 	Certificate string `pulumi:"certificate"`
-	// Its private key, in PEM.
+	// The PEM-encoded private key.
 	PrivateKey string `pulumi:"privateKey" provider:"secret"`
 }
 
@@ -48,7 +50,7 @@ func (c Certificate) pair() certificate.Pair {
 
 func (c Certificate) bundle() certificate.Bundle { return certificate.Bundle(c.Certificate) }
 
-// tls returns the settings of the brokers' TLS listeners, or nil if there are none.
+// tls returns the settings of the brokers' TLS listeners, or nil if TLS is disabled.
 func (k *KafkaArgs) tls() *kafka.TLS {
 	if k.TLS == nil {
 		return nil
@@ -67,7 +69,7 @@ func (k *KafkaArgs) tls() *kafka.TLS {
 	return &t
 }
 
-// trust returns the certificate of the authority.
+// trust returns the CA certificate and its chain, or nil if TLS is disabled.
 func (k *KafkaArgs) trust() *string {
 	if k.TLS == nil || k.Authority == nil {
 		return nil
@@ -82,14 +84,14 @@ const (
 	certificatesKey = "certificates"
 )
 
-// certified is a component whose servers prove who they are.
+// certified is implemented by components that need generated certificates or secrets.
 type certified interface {
-	// certify makes the certificates that are missing or expire soon. It keeps the other
-	// certificates of the previous inputs.
+	// certify issues certificates that are missing or about to expire, and carries over the rest from the
+	// previous inputs.
 	certify(ctx context.Context, e *Env, before property.Map) error
 }
 
-// spec returns the security of the brokers, or nil if the cluster is open.
+// spec returns the brokers' security settings, or nil if the cluster is unauthenticated.
 func (s *KafkaSecurity) spec() *kafka.Security {
 	switch {
 	case s == nil:
@@ -100,8 +102,8 @@ func (s *KafkaSecurity) spec() *kafka.Security {
 	return &kafka.Security{Port: value(s.Port)}
 }
 
-// open keeps a cluster that was open so until its clients have moved: the change ends before the
-// open ports are closed, and jobs of the cluster move after it.
+// keepOpen keeps the unauthenticated listeners of a previously unauthenticated cluster until its clients have
+// migrated. The change stops short of closing those ports, so that the cluster's jobs can migrate afterwards.
 func (s *KafkaSecurity) keepOpen(was *KafkaArgs) {
 	if s == nil || len(was.Brokers) == 0 {
 		return
@@ -113,7 +115,7 @@ func (s *KafkaSecurity) keepOpen(was *KafkaArgs) {
 	}
 }
 
-// certified returns the servers that have a certificate.
+// certified returns the servers that need a certificate.
 func (k *KafkaArgs) certified() servers {
 	if k.Security == nil {
 		return k.servers()
@@ -123,7 +125,7 @@ func (k *KafkaArgs) certified() servers {
 
 func (k *KafkaArgs) certify(ctx context.Context, e *Env, inputs property.Map) error {
 	was, _ := decodePrevious[KafkaArgs](inputs)
-	// It stays where TLS is taken out: clients trust it, and TLS may come back.
+	// Keep the CA even if TLS is disabled, because clients trust it and TLS may be enabled again.
 	k.Authority, k.Certificates = was.Authority, nil
 	k.Security.keepOpen(&was)
 	if k.TLS == nil {
@@ -173,7 +175,7 @@ func (k *KafkaArgs) certificateOf(ctx context.Context, e *Env, s *Server, was *K
 	return Certificate{issued.Certificate, issued.Key}, err
 }
 
-// root returns the project's directory; "" where there is none that ops has prepared.
+// root returns the project directory, or "" if there is no project initialized by ops.
 func (e *Env) root() string {
 	if e == nil || e.Runs == nil {
 		return ""

@@ -52,7 +52,7 @@ func TestCertify_KeepsValidBrokerCertificates(t *testing.T) {
 	}
 }
 
-// company is an authority of a company's, whose issuing certificate a root has signed.
+// corporateCAScript creates a root CA, an intermediate CA signed by it, and a signing command.
 const corporateCAScript = `set -e
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 900 -subj "/CN=Company Root" -keyout root.key -out root.pem
 openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=Company Issuer" -keyout issuer.key -out issuer.csr

@@ -12,24 +12,24 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 )
 
-// object holds declared properties; it is shorter than property.NewMap.
+// object is shorthand for a map of input properties.
 type object = map[string]property.Value
 
 func list(items ...property.Value) property.Value { return property.New(items) }
 
 func text(s string) property.Value { return property.New(s) }
 
-// way returns the connection of a machine at an address.
+// connectionAt returns the connection properties for a machine at the given address.
 func connectionAt(address string) property.Value {
 	return property.New(object{"address": text(address), "privateKey": text("a key"), "hostKey": text("ssh-ed25519 AAAA")})
 }
 
-// server returns one member or broker as a program declares it.
+// server returns the inputs for one ZooKeeper member or broker.
 func server(machine string, id float64, address string) property.Value {
 	return property.New(object{"machine": text(machine), "id": property.New(id), "address": text(address), "connection": connectionAt(address)})
 }
 
-// declared returns sound inputs of each kind.
+// validInputs returns valid inputs for the given resource type.
 func validInputs(t *testing.T, kind string) object {
 	t.Helper()
 	inputs := map[string]object{
@@ -46,7 +46,7 @@ func urn(kind string) resource.URN {
 	return resource.URN("urn:pulumi:test::weir::weir:index:" + kind + "::it")
 }
 
-// checked asks the provider to check inputs, given the previous ones.
+// checked calls the provider's Check with the given new and previous inputs.
 func checked(t *testing.T, kind string, inputs object, before property.Map) p.CheckResponse {
 	t.Helper()
 	return checkedBy(t, serve(t), kind, inputs, before)
@@ -61,13 +61,13 @@ func checkedBy(t *testing.T, server integration.Server, kind string, inputs obje
 	return res
 }
 
-// sound is like checked, for inputs that must be accepted.
+// mustCheck is like checked, but fails the test if the inputs are rejected.
 func mustCheck(t *testing.T, kind string, inputs object, before property.Map) property.Map {
 	t.Helper()
 	return mustCheckWith(t, nil, kind, inputs, before)
 }
 
-// soundTo is like sound, for a provider of a project.
+// mustCheckWith is like mustCheck, but uses a provider configured with runs.
 func mustCheckWith(t *testing.T, runs *Runs, kind string, inputs object, before property.Map) property.Map {
 	t.Helper()
 	res := checkedBy(t, serveTo(t, runs), kind, inputs, before)
@@ -77,7 +77,7 @@ func mustCheckWith(t *testing.T, runs *Runs, kind string, inputs object, before 
 	return res.Inputs
 }
 
-// stored returns the inputs and outputs of a resource as the engine stores them.
+// stored adds the outputs to a resource's inputs, as they appear in the engine's state.
 func stored(kind string, inputs property.Map) property.Map {
 	switch kind {
 	case "ZooKeeper":
@@ -90,7 +90,7 @@ func stored(kind string, inputs property.Map) property.Map {
 	return inputs
 }
 
-// at follows the path into a value; what is not there is null.
+// at returns the nested value at path, or null if it does not exist.
 func at(v property.Value, path ...string) property.Value {
 	for _, key := range path {
 		if !v.IsMap() {

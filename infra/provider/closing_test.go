@@ -6,8 +6,8 @@ import (
 	"weir/provision/kafka"
 )
 
-// Clients of an open cluster have to move before it closes: the first change leaves it open, and the
-// next closes it, once a refresh has found nobody.
+// Clients must migrate before authentication is enforced. The first change keeps the unauthenticated listeners,
+// and a later one removes them after a refresh has found no anonymous clients.
 func TestKafkaSecurity_EnforcedAfterClientsMigrate(t *testing.T) {
 	yes, no := true, false
 	with := func(s *KafkaSecurity) KafkaArgs { return KafkaArgs{Brokers: make([]KafkaBroker, 3), Security: s} }

@@ -22,29 +22,28 @@ import (
 	"weir/provision/systemd"
 )
 
-// targets are the machines of a component, with how to reach each and what it
-// should be.
+// targets maps the name of each of a component's machines to its connection settings and desired state.
 type targets = map[string]fleet.Target
 
-// component is implemented by the arguments of Host, ZooKeeper, Kafka and Job. Its methods
-// describe what their machines should be, and change nothing.
+// component is implemented by the arguments of Host, ZooKeeper, Kafka and Job. Its methods describe the desired
+// state of the machines and have no side effects.
 type component interface {
-	// targets fails with a [problem.Error] where the arguments are wrong.
+	// targets returns a [problem.Error] if the arguments are invalid.
 	targets() (targets, error)
-	// shown is the computed input "machines".
+	// shown returns a pointer to the computed input "machines".
 	shown() *map[string]Shown
-	// dataGoes says that a delete takes the data along.
+	// dataGoes reports whether deleting the component also deletes its data.
 	dataGoes() bool
-	// nodeIDs returns the ids that the arguments give to machines; nil if machines have none.
+	// nodeIDs returns the node IDs assigned to the machines, or nil if the component does not use IDs.
 	nodeIDs() *nodeIDs
-	// software is the release that the component runs on, nil where it has none.
+	// software returns the release that the component runs, or nil if it does not use one.
 	software() *software
 }
 
-// onMachines is the part of a component's arguments that Check computes. Its methods are those of a component whose
-// machines have neither ids nor a release, and that keeps its data.
+// onMachines holds the arguments that Check computes. It also provides default methods for a component that has
+// no node IDs and no release, and that keeps its data when deleted.
 type onMachines struct {
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines,optional"`
 }
 
@@ -53,7 +52,7 @@ func (*onMachines) dataGoes() bool             { return false }
 func (*onMachines) nodeIDs() *nodeIDs          { return nil }
 func (*onMachines) software() *software        { return nil }
 
-// targetsOf returns the machines of a component with their states, unless these are wrong.
+// targetsOf pairs each node with its desired state. If stateErr is not nil, it is returned instead.
 func targetsOf[N interface{ place() (string, Connection) }](
 	nodes []N, states map[string]machine.State, stateErr error,
 ) (targets, error) {
@@ -68,7 +67,7 @@ func targetsOf[N interface{ place() (string, Connection) }](
 	return ts, nil
 }
 
-// only returns the one machine of a component with its state, unless that is wrong.
+// singleTarget is like targetsOf for a component that runs on one machine.
 func (c Connection) singleTarget(state machine.State, stateErr error) (targets, error) {
 	if stateErr != nil {
 		return nil, stateErr
@@ -76,9 +75,9 @@ func (c Connection) singleTarget(state machine.State, stateErr error) (targets, 
 	return targets{state.Machine: {Host: c.host(state.Machine), State: state}}, nil
 }
 
-// check decodes the inputs and computes the input "machines" from them: what each machine
-// should be, so that the engine itself compares and shows it. While something is unknown, the
-// previous machines are kept: an empty input would be shown as the removal of every file.
+// check decodes the inputs and computes the "machines" input, the desired state of each machine, so that the
+// engine can diff and display it. If any input is still unknown, the previous value is kept, because an empty
+// input would be displayed as the removal of every file.
 func check[A any, C interface {
 	*A
 	component
@@ -95,7 +94,8 @@ func check[A any, C interface {
 	if err != nil || len(failures) > 0 || unknown {
 		return infer.CheckResponse[A]{Inputs: a, Failures: failures}, err
 	}
-	// The digest is part of what should be; what is wrong without it comes first.
+	// The desired state includes the release digest. Report errors that do not depend on it before computing
+	// it.
 	if _, err := C(&a).targets(); err != nil {
 		return infer.CheckResponse[A]{Inputs: a, Failures: checkFailures(problemsOf(err))}, nil
 	}
@@ -123,7 +123,8 @@ func check[A any, C interface {
 	was, _ := decodePrevious[A](req.OldInputs)
 	for name, t := range ts {
 		desired, last := showState(t.State), (*C(&was).shown())[name]
-		// As far as is known, there is nothing to change. A container is started, or made anew, in the same run.
+		// Nothing is known to differ on this unreachable machine, so avoid a diff. Containers are excluded,
+		// because the same run starts or recreates them.
 		if last.Unreachable != nil && !t.Host.Container && last.equal(desired) {
 			desired.Unreachable = last.Unreachable
 		}
@@ -133,9 +134,9 @@ func check[A any, C interface {
 	return infer.CheckResponse[A]{Inputs: a}, nil
 }
 
-// before returns the arguments that inputs from before held; known is false where there are none, or none
-// that are sound. DefaultCheck gets a context of its own: with that of Check, infer would take the marks of
-// secrets from these inputs, and not from the new ones.
+// decodePrevious decodes the previous inputs. known is false if they are empty or invalid. DefaultCheck gets a
+// fresh context: with Check's context, infer would take the secret markers from these inputs instead of the new
+// ones.
 func decodePrevious[A any](inputs property.Map) (was A, known bool) {
 	was, failures, err := infer.DefaultCheck[A](context.Background(), inputs)
 	if inputs.Len() == 0 || err != nil || len(failures) > 0 {
@@ -145,10 +146,10 @@ func decodePrevious[A any](inputs property.Map) (was A, known bool) {
 	return was, true
 }
 
-// machinesKey is the input that Check computes and Read answers.
+// machinesKey is the input that Check sets to the desired state and Read to the observed state.
 const machinesKey = "machines"
 
-// problemsOf returns the problems that an error lists, or the error as one.
+// problemsOf returns the problems in a [problem.Error], or wraps any other error as a single problem.
 func problemsOf(err error) problem.List {
 	if stateErr, ok := errors.AsType[*problem.Error](err); ok {
 		return stateErr.Problems
@@ -164,7 +165,7 @@ func checkFailures(problems problem.List) []p.CheckFailure {
 	return failures
 }
 
-// propertyOf returns the declared property from which the value at a path was made.
+// propertyOf maps a path in the spec to the input property it was derived from.
 func propertyOf(path string) string {
 	switch path {
 	case "version":
@@ -175,18 +176,16 @@ func propertyOf(path string) string {
 	return strings.TrimPrefix(path, "layout.")
 }
 
-// undecided says that Check could not compute what the machines should be, as
-// something is known only once other resources are there. A preview then has
-// nothing to ask the machines about.
+// hasUnknowns reports whether Check could not compute the desired state because an input depends on resources
+// that do not exist yet. A preview cannot plan anything in that case.
 func hasUnknowns(c component) bool {
 	s := c.software()
 	return *c.shown() == nil || s != nil && *s.digest == nil
 }
 
-// read looks at the machines and stores what it finds in the input machines, where Check stores what
-// should be. A machine that cannot be reached keeps what was last known of it: "gone" would
-// make the engine forget it. What a removal would do is reported for the machines of earlier
-// arguments too.
+// read inspects the machines and stores the observed state in the "machines" input, in which Check stores the
+// desired state. An unreachable machine keeps its last known state, because the engine would forget a machine
+// reported as gone. The removal plan also covers the machines of the earlier arguments.
 func (e *Env) read(ctx context.Context, c component, earlier ...component) (seen Seen, err error) {
 	ts, err := c.targets()
 	if err != nil {
@@ -198,7 +197,7 @@ func (e *Env) read(ctx context.Context, c component, earlier ...component) (seen
 		return seen, err
 	}
 	if s := c.software(); s != nil && s.digest != nil && *s.digest != nil {
-		go s.lock() // while the machines answer: Check asks for it next, and then it is known
+		go s.lock() // warm the cache for the upcoming Check while the machines are being inspected
 	}
 	last := *c.shown()
 	now := make(map[string]Shown, len(ts))
@@ -231,8 +230,8 @@ func (e *Env) read(ctx context.Context, c component, earlier ...component) (seen
 	return seen, nil
 }
 
-// sameHeaps returns the inputs with heaps written as before where they are the same size: 1g after
-// 1024m would change the units, and restart every server.
+// preserveHeapSpelling keeps the previous spelling of any heap size whose value is unchanged. Going from 1024m
+// to 1g would otherwise change the systemd units and restart every server.
 func preserveHeapSpelling(now, previous property.Map) property.Map {
 	for _, key := range []string{"heap", "controllerHeap"} {
 		is, was := now.Get(key), previous.Get(key)
@@ -246,18 +245,18 @@ func preserveHeapSpelling(now, previous property.Map) property.Map {
 	return now
 }
 
-// traveller is a component whose changes can pass through states that are not declared.
+// transitional is implemented by components whose changes can pass through intermediate states.
 type transitional interface {
-	// between returns its machines in each of these states.
+	// between returns the component's targets in each intermediate state.
 	between() []targets
 }
 
-// possible returns the states that the machines may be in, the declared one first: after an
-// unfinished change, some may be in the previous state, or in between.
+// possibleStates returns the states that the machines may be in, starting with the declared one. After an
+// unfinished change, some machines may be in the previous state or an intermediate one.
 func possibleStates(declared []component) []targets {
 	var candidates []targets
 	for _, c := range declared {
-		ts, _ := c.targets() // which mayBeOn found sound
+		ts, _ := c.targets() // already validated by allTargets
 		candidates = append(candidates, ts)
 		if t, ok := c.(transitional); ok && len(declared) > 1 {
 			candidates = append(candidates, t.between()...)
@@ -266,12 +265,12 @@ func possibleStates(declared []component) []targets {
 	return candidates
 }
 
-// lookForEach looks at the machines of ts once for each of the states: a look finds only what
-// its state names.
+// inspectEach inspects the machines in ts once per state, because an inspection only covers the resources
+// listed in its state.
 func (e *Env) inspectEach(ctx context.Context, ts targets, states []targets) []map[string]fleet.Observation {
 	return parallel.Map(states, func(state targets) map[string]fleet.Observation {
 		there := targets{}
-		for name, t := range ts { // by the login of today
+		for name, t := range ts { // connect with the current credentials
 			if was, on := state[name]; on {
 				there[name] = fleet.Target{Host: t.Host, State: was.State}
 			}
@@ -280,9 +279,8 @@ func (e *Env) inspectEach(ctx context.Context, ts targets, states []targets) []m
 	})
 }
 
-// byHand returns the differences between a machine and the closest of its possible states.
-// While a change is unfinished, it leaves out differences in the list of what weir owns: the
-// change made them, not a person.
+// manualDrift returns the differences between a machine and the closest of its possible states. While a change
+// is unfinished, differences in the manifest are ignored, because the change itself caused them.
 func manualDrift(name string, candidates []targets, seen []map[string]fleet.Observation) []machine.Difference {
 	var closest []machine.Difference
 	for i, ts := range candidates {
@@ -302,7 +300,7 @@ func manualDrift(name string, candidates []targets, seen []map[string]fleet.Obse
 	return closest
 }
 
-// apply makes the machines what they should be and reports each step.
+// apply brings the machines to their desired state and reports each step.
 func (e *Env) apply(ctx context.Context, c component, change fleet.Change) error {
 	ts, err := c.targets()
 	if err != nil {
@@ -326,8 +324,7 @@ func (e *Env) apply(ctx context.Context, c component, change fleet.Change) error
 	return err
 }
 
-// remove takes a component off the machines that it may be on, by its latest
-// arguments and by earlier ones.
+// remove uninstalls a component from every machine listed in its current or earlier arguments.
 func (e *Env) remove(ctx context.Context, all ...component) error {
 	ts, err := allTargets(all)
 	if err != nil {
@@ -344,10 +341,10 @@ func (e *Env) remove(ctx context.Context, all ...component) error {
 	return err
 }
 
-// unconfirmed explains why data stays although deleteData was applied.
+// unconfirmed explains why data is kept even though deleteData was applied.
 const unconfirmed = "it goes only where that is confirmed, with --yes-delete-data"
 
-// dataNote returns a note for a removal that keeps data, with the reason.
+// dataNote returns a note explaining why a removal keeps the data, or "" if no data is kept.
 func (e *Env) dataNote(ts targets, all []component) string {
 	for _, t := range ts {
 		if !slices.ContainsFunc(t.State.Directories, func(d machine.Directory) bool { return d.Data }) {
@@ -355,7 +352,7 @@ func (e *Env) dataNote(ts targets, all []component) string {
 		}
 		switch {
 		case slices.ContainsFunc(all, func(c component) bool { return !c.dataGoes() }):
-			if strings.HasPrefix(t.State.Component, "job-") { // a stack file has no deleteData for jobs
+			if strings.HasPrefix(t.State.Component, "job-") { // jobs have no deleteData key in the stack file
 				return "the data stays on machine " + t.State.Machine
 			}
 			return "the data stays: deleteData was not set"
@@ -366,13 +363,13 @@ func (e *Env) dataNote(ts targets, all []component) string {
 	return ""
 }
 
-// warn tells a person what is hardly meant, and the log.
+// warn shows a warning to the user and writes it to the run log.
 func warn(ctx context.Context, text string) {
 	p.GetLogger(ctx).Warning(text)
 	recorderFrom(ctx).write(runlog.Entry{Warning: text})
 }
 
-// steps tells a person what was done, a line a step.
+// stepReporter returns a callback that logs one line per completed step.
 func stepReporter(ctx context.Context) func(machine.Event) {
 	log, a := p.GetLogger(ctx), recorderFrom(ctx)
 	return func(ev machine.Event) {
@@ -381,16 +378,15 @@ func stepReporter(ctx context.Context) func(machine.Event) {
 	}
 }
 
-// theCluster stands for the machine's name in steps that change the cluster as a whole.
+// clusterLabel replaces the machine name in steps that affect the whole cluster.
 const clusterLabel = "cluster"
 
-// silence is the time after which a closed gate is reported: a broker that starts on a busy
-// machine takes as long.
+// gateReportInterval is how long a gate may block before it is reported. A broker can take this long to start
+// on a busy machine.
 const gateReportInterval = 30 * time.Second
 
-// gates tells a person what a roll waited for. That it waits is shown only
-// while it does, and told where it takes long; that a gate opened at once is not
-// worth a line.
+// gateReporter returns a callback that reports the waits during a rolling restart. A wait is shown as a
+// transient status, and logged if it takes long. Gates that pass immediately are not logged.
 func gateReporter(ctx context.Context) func(rollout.Event) {
 	log, logEvent := p.GetLogger(ctx), runlog.Gates(recorderFrom(ctx).write)
 	lastReported := time.Duration(0)

@@ -26,37 +26,38 @@ import (
 	"weir/testenv"
 )
 
-// Machine is a container that serves as a machine: systemd, sshd and an address of its own.
+// Machine is a container that acts as a machine, with systemd, sshd and a dedicated IP address.
 type Machine struct{ env *Env }
 
 // MachineArgs holds the declared settings of a container machine.
 type MachineArgs struct {
-	// Machines of one stack share a network and are swept together.
+	// The name of the stack. Machines in the same stack share a network and are cleaned up together.
 	Stack string `pulumi:"stack"`
-	// The machine's name, unique in its stack.
+	// The name of the machine, which must be unique within the stack.
 	Machine string `pulumi:"machine"`
-	// The stack's network, an IPv4 prefix.
+	// The IPv4 subnet of the stack's network, in CIDR notation.
 	Subnet string `pulumi:"subnet"`
-	// The machine's address in that network.
+	// The machine's IP address in that subnet.
 	Address string `pulumi:"address"`
-	// The directory of the stack's SSH keys, made when missing.
+	// The directory that holds the stack's SSH keys. It is created if it does not exist.
 	KeysDir string `pulumi:"keysDir"`
-	// A limit in MiB; none where it is not set.
+	// The memory limit in MiB. If unset, memory is unlimited.
 	Memory *int `pulumi:"memory,optional"`
-	// Computed: running. A refresh puts here what it finds.
+	// Computed: the desired power state, which is always running. A refresh replaces it with the observed
+	// state.
 	Power *string `pulumi:"power,optional"`
 }
 
 // MachineState holds the stored state of a container machine.
 type MachineState struct {
 	MachineArgs
-	// The file with the key that logs in as root, for the connections of other resources.
+	// The path of the private key for logging in as root, for use in the connections of other resources.
 	PrivateKeyFile *string `pulumi:"privateKeyFile,optional"`
-	// The file with the machine's host key.
+	// The path of the known_hosts file that contains the machine's host key.
 	KnownHosts *string `pulumi:"knownHosts,optional"`
 }
 
-// state returns the stored state of a machine that is made or changed.
+// state returns the state to store for a created or updated machine.
 func (m MachineArgs) state() MachineState {
 	key, known := m.spec().Client()
 	return MachineState{m, &key, &known}
@@ -69,26 +70,26 @@ var (
 	_ infer.CustomDelete[MachineState]              = Machine{}
 )
 
-// What a machine's power can be besides "stopped". One whose boot failed is not ready
-// until an up has seen to it, though its container may run.
+// Power states other than "stopped". A machine that failed to boot is unready until the next ops up repairs it,
+// even if its container is running.
 const (
 	running = "running"
 	unready = "not ready"
 )
 
-// removalTimeout bounds the removal of a container, which an interruption does not end.
+// removalTimeout limits the removal of a container, which is not canceled by an interrupt.
 const removalTimeout = time.Minute
 
-// engineTimeout bounds one question to the container engine, which is on this computer.
+// engineTimeout limits a single request to the local container engine.
 const engineTimeout = 10 * time.Second
 
-// containerAt returns the state of the container at an address, or "" if it runs.
+// containerAt returns the state of the container with the given address, or "" if it is running.
 func containerAt(ctx context.Context, address string) string {
 	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
 	state, err := testenv.StateAt(ctx, address)
 	if err != nil || state == running {
-		return "" // whoever dials it will see
+		return "" // let the dial attempt report any error
 	}
 	return state
 }
@@ -100,8 +101,8 @@ func (m MachineArgs) spec() testenv.Spec {
 	}
 }
 
-// project returns the directory of the project that the machine belongs to. weir's own have their keys in
-// .weir/STACK.
+// project returns the directory of the project that owns the machine. Machines created by weir keep their keys
+// in .weir/STACK.
 func (m MachineArgs) project() string {
 	dir := filepath.Dir(m.KeysDir)
 	if filepath.Base(dir) == workDir {
@@ -112,8 +113,8 @@ func (m MachineArgs) project() string {
 
 const workDir = ".weir"
 
-// checkOwner returns a [testenv.ForeignError] if the container belongs to another project. A project that was
-// moved took its keys along, while its state has their old place.
+// checkOwner returns a [testenv.ForeignError] if the container belongs to another project. If the project
+// directory was moved, the keys moved with it but the state still has their old path.
 func (m MachineArgs) checkOwner(ctx context.Context) error {
 	if _, err := os.Stat(m.KeysDir); errors.Is(err, fs.ErrNotExist) {
 		if root, err := findProjectDir(); err == nil {
@@ -123,10 +124,10 @@ func (m MachineArgs) checkOwner(ctx context.Context) error {
 	return m.spec().CheckOwner(ctx)
 }
 
-// notOurs reports whether an error says that a container belongs to another project.
+// isForeign reports whether err indicates that a container belongs to another project.
 func isForeign(err error) bool { return errors.As(err, new(*testenv.ForeignError)) }
 
-// Check adds that the machine should run.
+// Check sets the desired power state to running and rejects changes to immutable settings.
 func (Machine) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[MachineArgs], error) {
 	a, failures, err := infer.DefaultCheck[MachineArgs](ctx, req.NewInputs)
 	power := running
@@ -137,7 +138,7 @@ func (Machine) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckRe
 	return infer.CheckResponse[MachineArgs]{Inputs: a, Failures: failures}, err
 }
 
-// Create boots the machine, or adopts the one of that name.
+// Create boots the machine, or adopts an existing container with the same name.
 func (m Machine) Create(ctx context.Context, req infer.CreateRequest[MachineArgs]) (infer.CreateResponse[MachineState], error) {
 	res := infer.CreateResponse[MachineState]{ID: req.Name, Output: req.Inputs.state()}
 	if req.DryRun {
@@ -147,7 +148,7 @@ func (m Machine) Create(ctx context.Context, req infer.CreateRequest[MachineArgs
 	return res, m.partialFailure(ctx, &res.Output, err)
 }
 
-// Update starts a machine that was stopped, its data kept.
+// Update starts a stopped machine, preserving its data.
 func (m Machine) Update(ctx context.Context, req infer.UpdateRequest[MachineArgs, MachineState]) (infer.UpdateResponse[MachineState], error) {
 	res := infer.UpdateResponse[MachineState]{Output: req.Inputs.state()}
 	if req.DryRun {
@@ -157,13 +158,13 @@ func (m Machine) Update(ctx context.Context, req infer.UpdateRequest[MachineArgs
 	return res, m.partialFailure(ctx, &res.Output, err)
 }
 
-// halfway keeps a machine that exists although there was an error: the engine would forget it,
-// and it would never be removed. A container of another stack is not kept.
+// partialFailure keeps the machine in the state if its container exists despite the error. Otherwise the engine
+// would forget the container and never remove it. Containers that belong to another stack are not kept.
 func (Machine) partialFailure(ctx context.Context, s *MachineState, err error) error {
 	if err == nil || isForeign(err) {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), engineTimeout) // an interrupt is an error too
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), engineTimeout) // err may be due to an interrupt
 	defer cancel()
 	status, inspectErr := testenv.Inspect(ctx, s.Stack, s.Machine)
 	if inspectErr != nil || !status.Exists || status.Address != s.Address {
@@ -186,7 +187,7 @@ func (m Machine) plan(ctx context.Context, a MachineArgs, removal bool, step mac
 	recorderFrom(ctx).plan(plan)
 }
 
-// ensure carries out one step that brings the machine up.
+// ensure runs the step that brings the machine up. In a preview, it only records the plan.
 func (m Machine) ensure(ctx context.Context, a MachineArgs, step machine.Step, preview bool) error {
 	if preview {
 		m.plan(ctx, a, false, step)
@@ -198,7 +199,7 @@ func (m Machine) ensure(ctx context.Context, a MachineArgs, step machine.Step, p
 	return err
 }
 
-// account tells the log what became of a step.
+// record writes the outcome of a step to the run log.
 func (Machine) record(ctx context.Context, a MachineArgs, step machine.Step, start time.Time, err error) {
 	if err != nil {
 		recorderFrom(ctx).failed(err)
@@ -207,8 +208,8 @@ func (Machine) record(ctx context.Context, a MachineArgs, step machine.Step, sta
 	recorderFrom(ctx).step(machine.Event{Machine: a.Machine, Step: step, Took: time.Since(start)})
 }
 
-// Read asks the container engine. If a machine does not exist, the ID is empty, and the next up
-// makes it again.
+// Read queries the container engine. If the container does not exist, it returns an empty ID so that the next
+// ops up recreates it.
 func (m Machine) Read(ctx context.Context, req infer.ReadRequest[MachineArgs, MachineState]) (infer.ReadResponse[MachineArgs, MachineState], error) {
 	var gone infer.ReadResponse[MachineArgs, MachineState]
 	a := req.Inputs
@@ -233,13 +234,13 @@ func (m Machine) Read(ctx context.Context, req infer.ReadRequest[MachineArgs, Ma
 	return infer.ReadResponse[MachineArgs, MachineState]{ID: req.ID, Inputs: a, State: MachineState{a, req.State.PrivateKeyFile, req.State.KnownHosts}}, nil
 }
 
-// Delete removes the machine with everything in it, unless it belongs to another project.
+// Delete removes the container and all its data, unless it belongs to another project.
 func (m Machine) Delete(ctx context.Context, req infer.DeleteRequest[MachineState]) (infer.DeleteResponse, error) {
 	start := time.Now()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removalTimeout) // the container engine goes on, too
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removalTimeout) // the container engine would continue after an interrupt anyway
 	defer cancel()
 	err := req.State.checkOwner(ctx)
-	if isForeign(err) { // the machine of this state was removed by hand, and another project has its name now
+	if isForeign(err) { // our container was removed manually, and another project has reused its name
 		warn(ctx, err.Error())
 		return infer.DeleteResponse{}, nil
 	}
@@ -259,14 +260,15 @@ func (m Machine) removal(a MachineArgs) machine.Step {
 	return m.step(machine.Remove, a, "with everything in it")
 }
 
-// containers records what this run knows about containers, by address.
+// containers tracks what this run knows about containers, keyed by address.
 type containers struct {
 	mu sync.Mutex
-	// planned says what a preview would do to containers. The engine previews them before what is installed on them.
+	// planned holds the action that a preview plans for each container. The engine previews containers before
+	// the components installed on them.
 	planned map[string]containerPlan
 }
 
-// containerPlan says what a preview would do to a container. The zero value is no change.
+// containerPlan is the action that a preview plans for a container. The zero value means no change.
 type containerPlan int
 
 const (
@@ -289,14 +291,14 @@ func (c *containers) plan(address string) containerPlan {
 	return c.planned[address]
 }
 
-// unmade reports whether the container of a broker is yet to be made.
+// pendingCreation reports whether any broker's container has yet to be created.
 func (e *Env) pendingCreation(brokers []BrokerRef) bool {
 	return slices.ContainsFunc(brokers, func(b BrokerRef) bool {
 		return value(b.Connection.Container) && e.containers.plan(b.Connection.Address) == planCreate
 	})
 }
 
-// state returns the state of the container at an address, for [remote.Present].
+// state returns the state of the container with the given address, for use with [remote.Present].
 func (c *containers) state(ctx context.Context, address string) string {
 	if c.plan(address) == planCreate {
 		return "yet to be made"
@@ -304,10 +306,10 @@ func (c *containers) state(ctx context.Context, address string) string {
 	return containerAt(ctx, address)
 }
 
-// kept refuses changes that no look at the machines would find. One is a container that is no
-// longer declared as one: it would be removed with all that is in it. The other is a fixed
-// setting that changes together with the place of its file: the file with the old value would
-// not be looked at.
+// checkImmutable rejects two changes that inspecting the machines would not detect. The first is a container
+// that is no longer declared as one, which would be removed with all its data. The second is an immutable
+// setting that changes together with the location of its file, because the file with the old value would not be
+// inspected.
 func checkImmutable[A any, C interface {
 	*A
 	component
@@ -335,7 +337,8 @@ func checkImmutable[A any, C interface {
 	return problems
 }
 
-// movedAlong returns a fixed setting that changes together with the place of its file, or "".
+// changedWhileMoved returns the key of an immutable setting that changes together with the location of its
+// file, or "".
 func changedWhileMoved(now, was machine.State) string {
 	observed := machine.Observed{
 		Manifests: map[string]machine.Manifest{now.Component: {}}, Files: map[string]machine.ObservedFile{},
@@ -357,7 +360,7 @@ func changedWhileMoved(now, was machine.State) string {
 	return ""
 }
 
-// keptContainer refuses what a container cannot be given once it is made.
+// checkContainerImmutable rejects changes to settings that are fixed once a container has been created.
 func checkContainerImmutable(now MachineArgs, before property.Map) []p.CheckFailure {
 	const recreateHint = "remove the stack first, with all that is in it: ops down"
 	replaceHint := "replace it: give the machine another name, and add replaces: " + now.Machine

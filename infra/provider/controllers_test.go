@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// withControllers has a broker, and controllers of its own on machines by their ids.
+// withControllers returns the arguments for one broker and a set of dedicated controllers. ids maps machine
+// names to node IDs.
 func withControllers(ids map[string]int) *KafkaArgs {
 	k := &KafkaArgs{Cluster: "test", Brokers: []KafkaBroker{{Server: Server{Machine: "m1", ID: 1, Address: "10.0.0.1"}}}}
 	mode := "kraft"

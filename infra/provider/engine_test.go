@@ -16,8 +16,8 @@ import (
 	"weir/testenv/child"
 )
 
-// stackOf returns a stack of one program, driven by Pulumi's own engine, which looks at the
-// machines first, as the project has it.
+// newStack returns a stack that runs the program on the real Pulumi engine. Like the project, it refreshes
+// before every update.
 func newStack(t *testing.T, declare pulumi.RunFunc) auto.Stack {
 	t.Helper()
 	root, err := filepath.Abs("../..")
@@ -49,7 +49,7 @@ func newStack(t *testing.T, declare pulumi.RunFunc) auto.Stack {
 	return s
 }
 
-// stateOf returns the text of a stack's state.
+// stateOf returns the contents of the stack's state file.
 func stateOf(t *testing.T, s auto.Stack) []byte {
 	t.Helper()
 	state, err := os.ReadFile(filepath.Join(s.Workspace().WorkDir(), ".pulumi/stacks/weir/test.json"))
@@ -59,7 +59,7 @@ func stateOf(t *testing.T, s auto.Stack) []byte {
 	return state
 }
 
-// outputOf returns the program's output that describes the cluster.
+// outputOf returns the stack output that describes the cluster.
 func outputOf(t *testing.T, s auto.Stack) string {
 	t.Helper()
 	var state struct {
@@ -82,7 +82,7 @@ func runUp(t *testing.T, s auto.Stack) (string, error) {
 	return res.StdOut + res.StdErr, err
 }
 
-// aProgram returns the path of a program for a job.
+// fakeBinary writes a dummy job binary and returns its path.
 func fakeBinary(t *testing.T) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "weir-producer")
@@ -92,7 +92,7 @@ func fakeBinary(t *testing.T) string {
 	return binary
 }
 
-// jobOn declares the job producer on a machine.
+// jobOn returns the arguments of a job named producer that runs on m.
 func jobOn(m *jobHost, binary string) *weir.JobArgs {
 	h := m.Host()
 	return &weir.JobArgs{
@@ -136,8 +136,8 @@ func TestEngine_RecoversFromPartialFailure(t *testing.T) {
 	}
 }
 
-// Commands read the program's output as a description of the cluster. A failed run must not add
-// to it what it failed to do.
+// Commands treat the stack output as a description of the actual cluster, so a failed update must not change
+// it.
 func TestEngine_FailedUpdateKeepsStackOutput(t *testing.T) {
 	t.Parallel()
 	m := startJobHost(t, "m1")
@@ -152,7 +152,7 @@ func TestEngine_FailedUpdateKeepsStackOutput(t *testing.T) {
 		config := fmt.Sprintf(`{"name": %q, "machines": [{"name": "m1", "address": %q, "port": %d, "hostKey": %q}], "ssh": {"privateKeyFile": %q}}`,
 			name, h.Address, h.Port, strings.TrimSpace(h.HostKey), keys)
 		file := filepath.Join(s.Workspace().WorkDir(), "Pulumi.test.yaml")
-		text, _ := os.ReadFile(file) // the salt of its secrets stays
+		text, _ := os.ReadFile(file) // preserve the encryption salt
 		salt, _, _ := strings.Cut(string(text), "config:")
 		if err := os.WriteFile(file, []byte(salt+"config:\n  weir:cluster: "+config+"\n"), 0o600); err != nil {
 			t.Fatal(err)

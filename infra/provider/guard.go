@@ -28,16 +28,16 @@ import (
 	"weir/provision/runlog"
 )
 
-// guarded has the guard of a component's change, and what only its plan and receipt need.
+// guarded bundles the guard for a component's change with extra data needed for the plan and the receipt.
 type guarded struct {
 	fleet.Guard
-	// probe uses the cluster while it changes; nil where it cannot be used.
+	// probe sends canary traffic to the cluster during the change. It is nil if the cluster cannot be probed.
 	probe *probe.Probe
-	// emptied are the machines whose brokers will have none of the directories that they have.
+	// emptied lists the machines whose brokers will lose all their current log directories.
 	emptied []string
 }
 
-// guardBrokers asks the cluster itself.
+// guardBrokers returns the guard for a Kafka change. Its checks query the cluster directly.
 func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*KafkaArgs, leaving map[string]fleet.Leaver) (guarded, error) {
 	spec := k.Spec()
 	roll, choose, err := k.roll(ctx, env, previous, leaving)
@@ -71,7 +71,7 @@ func guardBrokers(ctx context.Context, env *Env, k *KafkaArgs, previous []*Kafka
 	return g, nil
 }
 
-// guardCombined returns the guard of brokers that are the controllers too, or that have ZooKeeper.
+// guardCombined returns the guard for a cluster in combined mode or ZooKeeper mode.
 func guardCombined(roll rolling.Roll, migrator migration.Migration, listeners encryption.Encryption) fleet.Guard {
 	g := roll.Guard()
 	g.Agreed, g.MayBeNew, g.Order, g.Foretell = migrator.CheckConfirmed, migrator.MayBeNew, migrator.Order, finalStepsPlanner(roll)
@@ -109,14 +109,14 @@ func guardCombined(roll rolling.Roll, migrator migration.Migration, listeners en
 	return g
 }
 
-// guardDedicated returns the guard of brokers and dedicated controllers.
+// guardDedicated returns the guard for a cluster with dedicated controllers.
 func guardDedicated(gates rolling.Dedicated, listeners encryption.Encryption) fleet.Guard {
 	g := gates.Guard()
 	g.Foretell = finalStepsPlanner(gates.Roll)
 	g.Without = func(ctx context.Context, unreachable []string, plans map[string]machine.Plan) (fleet.Guard, map[string]error) {
 		deferred := deferForMultiStep(ctx, g, plans)
 		for name, p := range plans {
-			if deferred[name] == nil && (p.Interrupts() || p.Starts()) { // a machine may have a broker, a controller or both
+			if deferred[name] == nil && (p.Interrupts() || p.Starts()) { // a machine may run a broker, a controller or both
 				deferred[name] = errors.New("brokers and controllers need each other")
 			}
 		}
@@ -127,10 +127,11 @@ func guardDedicated(gates rolling.Dedicated, listeners encryption.Encryption) fl
 	return g
 }
 
-// errInSteps keeps brokers from changing listeners, authority or metadata while a machine is off.
+// errMultiStep prevents changes to the listeners, CA or metadata mode while a machine is down.
 var errMultiStep = errors.New("they change in several steps, which need all machines")
 
-// waitForSteps has all machines wait that a change in several steps concerns.
+// deferForMultiStep defers every planned machine if the change takes several steps. It returns the reason for
+// each deferred machine.
 func deferForMultiStep(ctx context.Context, g fleet.Guard, plans map[string]machine.Plan) map[string]error {
 	deferred := map[string]error{}
 	if len(plans) == 0 {
@@ -148,7 +149,8 @@ func deferForMultiStep(ctx context.Context, g fleet.Guard, plans map[string]mach
 	return deferred
 }
 
-// guardSparing returns the guard of a change that leaves machines alone: those that are away, and those that wait for them.
+// guardSkipping returns a guard for a change that skips unreachable machines and the machines deferred because
+// of them.
 func guardSkipping(roll rolling.Roll, unreachable []string, deferred map[string]error) fleet.Guard {
 	roll = roll.Excluding(append(slices.Collect(maps.Keys(deferred)), unreachable...))
 	g := roll.Guard()
@@ -156,7 +158,8 @@ func guardSkipping(roll rolling.Roll, unreachable []string, deferred map[string]
 	return g
 }
 
-// roll returns the gates of the brokers, and what looks for the listener by which all can be asked.
+// roll returns the brokers' rolling restart gates, and a function that selects a listener available on all
+// brokers.
 func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, leaving map[string]fleet.Leaver) (rolling.Roll, func(context.Context), error) {
 	spec := k.Spec()
 	version, upgraded, err := versionSince(spec, previous)
@@ -167,7 +170,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 		return rolling.Roll{}, nil, err
 	}
 	mode := spec.Mode
-	if spec.Phase() == kafka.Migrated { // some brokers may not be KRaft's yet
+	if spec.Phase() == kafka.Migrated { // some brokers may still be in ZooKeeper mode
 		mode = kafka.ZooKeeper
 	}
 	admin, choose, err := env.adminForChange(version.In(mode), k, previous)
@@ -179,7 +182,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 		brokers[b.Machine] = b.ID
 	}
 	leavers, withdrawn := map[string]rolling.Leaver{}, kafka.ShadowingKeys(spec)
-	for _, before := range slices.Backward(previous) { // the latest has the last word
+	for _, before := range slices.Backward(previous) { // oldest first, so that the latest arguments win
 		old := before.Spec()
 		for id, settings := range kafka.RemovedDynamic(old, spec) {
 			withdrawn[id] = slices.Compact(slices.Sorted(slices.Values(append(withdrawn[id], settings...))))
@@ -195,7 +198,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 			stepReporter(ctx)(machine.Event{Machine: name, Step: step})
 		}
 	}
-	var warned sync.Map // what is waited for is looked at again and again
+	var warned sync.Map // deduplicates warnings, because gates are polled repeatedly
 	return rolling.Roll{
 		Admin: admin, Brokers: brokers, Leaving: leavers, Disks: k.disksSince(env, previous), GivenUp: env.GiveUp, Stack: recorderFrom(ctx).stack,
 		Warn: func(machine string, f health.Findings) {
@@ -221,7 +224,7 @@ func (k *KafkaArgs) roll(ctx context.Context, env *Env, previous []*KafkaArgs, l
 	}, choose, nil
 }
 
-// running returns the gates of the brokers while nothing changes.
+// running returns the brokers' gates for use outside of a change.
 func (k *KafkaArgs) running(ctx context.Context, env *Env, previous []*KafkaArgs) (rolling.Roll, error) {
 	roll, _, err := k.roll(ctx, env, previous, nil)
 	if spec := k.Spec(); err == nil && spec.HasDedicated() {
@@ -230,11 +233,11 @@ func (k *KafkaArgs) running(ctx context.Context, env *Env, previous []*KafkaArgs
 	return roll, err
 }
 
-// disksSince returns the data directories of the brokers, with those that they had before.
+// disksSince returns each broker's current and previous log directories.
 func (k *KafkaArgs) disksSince(env *Env, previous []*KafkaArgs) map[string]storage.Disk {
 	here := k.disks(env)
 	disks := maps.Clone(here)
-	for _, before := range slices.Backward(previous) { // the latest has the last word
+	for _, before := range slices.Backward(previous) { // oldest first, so that the latest arguments win
 		for name, d := range before.disks(env) {
 			if now, stays := here[name]; stays {
 				now.Was = d.Dirs()
@@ -247,7 +250,8 @@ func (k *KafkaArgs) disksSince(env *Env, previous []*KafkaArgs) map[string]stora
 	return disks
 }
 
-// foretelling says what the end of a change tells the running brokers.
+// finalStepsPlanner returns a function that predicts the dynamic updates applied to running brokers at the end
+// of a change.
 func finalStepsPlanner(r rolling.Roll) func(context.Context, []string) (map[string][]machine.Step, error) {
 	return func(ctx context.Context, restarted []string) (map[string][]machine.Step, error) {
 		outdated, err := r.Outdated(ctx, restarted)
@@ -278,11 +282,12 @@ func finalStepsPlanner(r rolling.Roll) func(context.Context, []string) (map[stri
 	}
 }
 
-// errOtherControllers keeps brokers from looking for the metadata where it is not.
+// errControllerModeChanged prevents a change that would point the brokers at controllers that do not hold the
+// metadata.
 var errControllerModeChanged = errors.New("nothing was changed: who keeps the metadata of a cluster that is there does not change between brokers and controllers of their own; " +
 	"set kafka.controllers back; a cluster with the other is a new one, to which the topics are copied")
 
-// sameControllers refuses to go from controllers that are brokers to others, and back.
+// checkControllerMode rejects switching between combined mode and dedicated controllers.
 func checkControllerMode(now kafka.Spec, previous []*KafkaArgs) error {
 	for _, before := range previous {
 		if before.Spec().HasDedicated() != now.HasDedicated() {
@@ -292,11 +297,11 @@ func checkControllerMode(now kafka.Spec, previous []*KafkaArgs) error {
 	return nil
 }
 
-// controllersOf returns the previous controllers that are no longer declared, by machine. Their
-// ids go to no other machine while they may still run.
+// departingControllers returns the previous controllers that are no longer declared, keyed by machine. It
+// rejects reusing their IDs on other machines, because they may still be running.
 func departingControllers(now *KafkaArgs, previous []*KafkaArgs) (map[string]rolling.Leaver, error) {
 	leaving := map[string]rolling.Leaver{}
-	for _, before := range slices.Backward(previous) { // the latest has the last word
+	for _, before := range slices.Backward(previous) { // oldest first, so that the latest arguments win
 		spec := before.Spec()
 		if err := checkControllerOverlap(now, before); err != nil {
 			return nil, err
@@ -318,8 +323,8 @@ func departingControllers(now *KafkaArgs, previous []*KafkaArgs) (map[string]rol
 	return leaving, nil
 }
 
-// enoughStay refuses to change so many controllers at once that running brokers would not find
-// the leader any more: until they restart, they look for it where the controllers were.
+// checkControllerOverlap rejects replacing so many controllers in one change that running brokers could no
+// longer find the leader. Brokers keep using the old controller addresses until they restart.
 func checkControllerOverlap(now, before *KafkaArgs) error {
 	retained := 0
 	for _, c := range before.Controllers {
@@ -334,7 +339,8 @@ func checkControllerOverlap(now, before *KafkaArgs) error {
 	return nil
 }
 
-// probe returns what uses the brokers that stay while others restart; nil where their version has no requests for it.
+// probe returns a canary that exercises the remaining brokers during restarts, or nil if the Kafka version does
+// not support the required requests.
 func (k *KafkaArgs) probe(ctx context.Context, r rolling.Roll) *probe.Probe {
 	if !r.Admin.CanBeWatched() {
 		return nil
@@ -351,13 +357,13 @@ func (k *KafkaArgs) probe(ctx context.Context, r rolling.Roll) *probe.Probe {
 	return &probe.Probe{Admin: r.Admin, Off: !valueOr(k.Receipt, true), Spare: spare, Bare: bare, Brokers: r.Brokers, Warn: func(text string) { warn(ctx, text) }}
 }
 
-// applyWatched is like apply, with a receipt if the change disturbs running brokers.
+// applyWithProbe is like apply, but also produces a receipt if the change interrupts running brokers.
 func (e *Env) applyWithProbe(ctx context.Context, c component, change fleet.Change, w *probe.Probe) error {
 	if w == nil {
 		return e.apply(ctx, c, change)
 	}
-	if len(change.Leaving) > 0 { // what a killed run left may be on their machines
-		_, _ = w.Clear(ctx) // who does not answer is asked again, and told of, by the guard
+	if len(change.Leaving) > 0 { // canary data from a killed run may still be on the departing machines
+		_, _ = w.Clear(ctx) // best effort; the guard retries and reports unreachable brokers
 	}
 	change.Witness = w
 	err := e.apply(ctx, c, change)
@@ -373,8 +379,8 @@ func (e *Env) applyWithProbe(ctx context.Context, c component, change fleet.Chan
 	return err
 }
 
-// notes returns what a plan says besides its steps: which brokers lose their directories, and what is written to the
-// cluster meanwhile. v is the cluster as it is now.
+// notes returns the remarks that accompany a plan's steps: which brokers lose their log directories, and what
+// the canary writes during the change. v is the current state of the cluster.
 func (g guarded) notes(order fleet.Order, v cluster.View) string {
 	var all []string
 	if len(order.OneByOne) > 0 && len(g.emptied) > 0 {
@@ -390,7 +396,7 @@ func (g guarded) notes(order fleet.Order, v cluster.View) string {
 	return strings.Join(all, "; ")
 }
 
-// view returns the cluster as it is now; it has no brokers where nobody is to be asked, or answers.
+// view returns the current state of the cluster. The view has no brokers if the query is unnecessary or fails.
 func (g guarded) view(ctx context.Context, order fleet.Order) (v cluster.View) {
 	if len(order.OneByOne) > 0 && order.Unknown == "" && g.probe != nil && !g.probe.Off {
 		v, _ = g.probe.Admin.View(ctx)
@@ -398,7 +404,7 @@ func (g guarded) view(ctx context.Context, order fleet.Order) (v cluster.View) {
 	return v
 }
 
-// emptied returns the machines whose brokers will have none of the directories that they have.
+// emptied returns the machines whose brokers will lose all their current log directories.
 func emptied(disks map[string]storage.Disk) (names []string) {
 	for name, d := range disks {
 		if len(d.Was) > 0 && !slices.ContainsFunc(d.Was, func(dir string) bool { return slices.Contains(d.Dirs(), dir) }) {

@@ -11,7 +11,7 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// A guard that leaves out a question of its component goes on unasked.
+// If a guard omits a check that its component implements, the check is silently skipped.
 func TestGuard_IncludesAllComponentChecks(t *testing.T) {
 	for _, component := range []interface{ Guard() fleet.Guard }{
 		zookeeper.Ensemble{}, rolling.Roll{}, rolling.Dedicated{}, hdfs.FileSystem{}, spark.Workers{}, spark.Restarts{},
@@ -20,7 +20,7 @@ func TestGuard_IncludesAllComponentChecks(t *testing.T) {
 		for part, check := range guard.Fields() {
 			m := reflect.ValueOf(component).MethodByName(part.Name)
 			if _, dedicated := component.(rolling.Dedicated); dedicated && part.Name == "Admit" {
-				continue // its After gives the vote, before it asks for the broker
+				continue // its After method adds the voter before checking the broker
 			}
 			if m.IsValid() && m.Type() == part.Type && check.IsNil() {
 				t.Errorf("%T has %s, and its guard leaves it out", component, part.Name)

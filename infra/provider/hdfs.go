@@ -10,7 +10,7 @@ import (
 	"weir/provision/remote"
 )
 
-// Hdfs is a Hadoop file system. A change restarts one machine's servers at a time, the NameNode last.
+// Hdfs is an HDFS cluster. A change restarts its servers one machine at a time, with the NameNode last.
 type Hdfs struct {
 	lifecycle[HdfsArgs, *HdfsArgs, HdfsState]
 }
@@ -28,52 +28,52 @@ func newHdfs(env *Env) *Hdfs {
 	}}
 }
 
-// HdfsServer is a machine with servers of a file system.
+// HdfsServer is a machine that runs a NameNode, a DataNode or both.
 type HdfsServer struct {
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// How the other machines reach it.
+	// The address that other machines use to reach it.
 	Address string `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
 }
 
 func (s HdfsServer) place() (string, Connection) { return s.Machine, s.Connection }
 
-// HdfsArgs declare a file system.
+// HdfsArgs holds the inputs of the Hdfs resource.
 type HdfsArgs struct {
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
-	// The machine that knows which blocks a file has.
+	// The machine that runs the NameNode, which holds the file system metadata.
 	NameNode HdfsServer `pulumi:"nameNode"`
-	// The machines that hold the blocks.
+	// The machines that run DataNodes, which store the blocks.
 	DataNodes []HdfsServer `pulumi:"dataNodes"`
-	// IP addresses that may connect; all may where none is given.
+	// The IP addresses that are allowed to connect. If empty, all addresses are allowed.
 	Clients []string `pulumi:"clients,optional"`
-	// How many copies a block has; 3 where not set, or as many as there are DataNodes.
+	// The replication factor of blocks. Defaults to 3, or to the number of DataNodes if there are fewer.
 	Replication *int `pulumi:"replication,optional"`
-	// The NameNode's heap; 256m where not set.
+	// The NameNode's heap size. Defaults to 256m.
 	NameNodeHeap *string `pulumi:"nameNodeHeap,optional"`
-	// Each DataNode's heap; 128m where not set.
+	// The heap size of each DataNode. Defaults to 128m.
 	DataNodeHeap *string `pulumi:"dataNodeHeap,optional"`
-	// Where data lives on every machine, a directory on each disk; /var/lib/weir/hdfs where not set.
+	// The data directories on every machine, one per disk. Defaults to /var/lib/weir/hdfs.
 	DataDirs []string `pulumi:"dataDirs,optional"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest,optional"`
-	// Lets a delete take the data along.
+	// Whether deleting the resource also deletes its data.
 	DeleteData *bool `pulumi:"deleteData,optional"`
 	onMachines
 }
 
-// HdfsState holds the declaration and what was seen of the machines.
+// HdfsState holds the inputs of the Hdfs resource and the observed state of its machines.
 type HdfsState struct {
 	HdfsArgs
 	Seen
-	// URI is the file system's address for its clients.
+	// The file system URI for clients.
 	URI string `pulumi:"uri"`
 }
 
-// nodeIDs returns an empty one: machines have no ids, so that none takes the place of another.
+// nodeIDs returns an empty set. HDFS machines have no IDs, so no machine ever replaces another.
 func (h *HdfsArgs) nodeIDs() *nodeIDs { return &nodeIDs{at: "dataNodes", retired: &[]Retired{}} }
 
 func (h *HdfsArgs) software() *software {
@@ -82,7 +82,7 @@ func (h *HdfsArgs) software() *software {
 	}
 }
 
-// Spec returns the arguments as the component takes them.
+// Spec converts the arguments to an HDFS spec.
 func (h *HdfsArgs) Spec() hdfs.Spec {
 	s := hdfs.Spec{
 		Cluster: h.Cluster, NameNode: h.NameNode.server(), Clients: h.Clients, Replication: value(h.Replication), DataNodeHeap: value(h.DataNodeHeap),
@@ -96,7 +96,8 @@ func (h *HdfsArgs) Spec() hdfs.Spec {
 
 func (s HdfsServer) server() jvm.Node { return jvm.Node{Machine: s.Machine, Address: s.Address} }
 
-// servers returns the NameNode's machine and those of all DataNodes: one of them may be there twice.
+// servers returns the NameNode's machine followed by the DataNodes' machines. A machine that runs both appears
+// twice.
 func (h *HdfsArgs) servers() []HdfsServer { return append([]HdfsServer{h.NameNode}, h.DataNodes...) }
 
 func (h *HdfsArgs) targets() (targets, error) {
@@ -106,7 +107,7 @@ func (h *HdfsArgs) targets() (targets, error) {
 
 func (h *HdfsArgs) dataGoes() bool { return value(h.DeleteData) }
 
-// fileSystem asks each server through its own machine.
+// fileSystem returns a handle that queries each server from that server's machine.
 func (h *HdfsArgs) fileSystem(env *Env, was []*HdfsArgs, leaving map[string]fleet.Leaver) hdfs.FileSystem {
 	hosts := map[string]remote.Host{}
 	for _, s := range h.servers() {
@@ -116,7 +117,7 @@ func (h *HdfsArgs) fileSystem(env *Env, was []*HdfsArgs, leaving map[string]flee
 	for _, before := range was {
 		f.Former = append(f.Former, before.Spec().Layout.DataDirs()...)
 		for _, s := range before.servers() {
-			_, known := hosts[s.Machine] // by later arguments
+			_, known := hosts[s.Machine] // true if newer arguments already list it
 			if _, leaves := leaving[s.Machine]; leaves && !known {
 				hosts[s.Machine] = s.Connection.host(s.Machine)
 				f.Leaving = append(f.Leaving, s.server())

@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// The file system may still be where it was declared before: by the last change, or by one before that
-// did not finish.
+// The data may still be in the directories of the last change, or of an earlier change that did not finish.
 func TestHdfs_TracksFormerDataDirs(t *testing.T) {
 	on := func(dirs ...string) *HdfsArgs {
 		m := HdfsServer{Machine: "m1", Address: "10.0.0.1"}

@@ -7,7 +7,7 @@ import (
 	"weir/provision/remote"
 )
 
-// Host is a machine that can be reached by SSH: its Java runtime and the settings of its operating system.
+// Host manages the Java runtime and operating system settings of a machine that is reachable over SSH.
 type Host struct {
 	lifecycle[HostArgs, *HostArgs, HostState]
 }
@@ -22,31 +22,33 @@ func newHost(env *Env) *Host {
 
 // HostArgs holds the declared settings of a host.
 type HostArgs struct {
-	// The cluster that owns the machine; a machine of another is refused.
+	// The name of the cluster that owns the machine. A machine that belongs to another cluster is rejected.
 	Cluster string `pulumi:"cluster"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// amd64 or arm64; the machine is refused where it differs.
+	// The expected CPU architecture, amd64 or arm64. A machine with a different architecture is rejected.
 	Architecture *string `pulumi:"architecture,optional"`
-	// Install a Java runtime where no java is on the PATH; on where not set.
+	// Whether to install a Java runtime if java is not on the PATH. Defaults to true.
 	Java *bool `pulumi:"java,optional"`
-	// Settings of its operating system.
+	// The operating system settings.
 	OS *HostOS `pulumi:"os,optional"`
 	onMachines
 }
 
-// HostOS are settings of a host's operating system: a value, "keep", or nothing
-// for the default.
+// HostOS holds a host's operating system settings. Each is a value, "keep" to leave the machine unchanged, or
+// unset for the default.
 type HostOS struct {
-	// Limit of open files for logins as a service's user; 100000 where not set, keep leaves the machine's own.
+	// The open file limit for login sessions of a service user. Defaults to 100000; keep leaves the current
+	// value unchanged.
 	OpenFiles *string `pulumi:"openFiles,optional"`
-	// vm.max_map_count; 262144 where not set, keep leaves the machine's own.
+	// The value of vm.max_map_count. Defaults to 262144; keep leaves the current value unchanged.
 	MaxMapCount *string `pulumi:"maxMapCount,optional"`
-	// vm.swappiness; 1 where not set, keep leaves the machine's own.
+	// The value of vm.swappiness. Defaults to 1; keep leaves the current value unchanged.
 	Swappiness *string `pulumi:"swappiness,optional"`
-	// always, madvise or never; madvise where not set, keep leaves the machine's own.
+	// The transparent huge pages mode: always, madvise or never. Defaults to madvise; keep leaves the current
+	// value unchanged.
 	TransparentHugePages *string `pulumi:"transparentHugePages,optional"`
 }
 
@@ -72,47 +74,49 @@ func (h *HostArgs) targets() (targets, error) {
 	}), problems.Err())
 }
 
-// Connection says how to reach a machine by SSH. A jump host is reached by one
-// too, so that they make chains.
+// Connection holds the SSH settings for a machine. A jump host is a Connection too, so jump hosts can be
+// chained.
 type Connection struct {
-	// DNS name or IP address, without a port.
+	// The DNS name or IP address, without a port.
 	Address string `pulumi:"address"`
-	// sshd's port; 22 where it is not set.
+	// The SSH port. Defaults to 22.
 	Port *int `pulumi:"port,optional"`
-	// Who logs in; root where it is not set. Any other user needs sudo.
+	// The SSH user. Defaults to root; any other user needs sudo.
 	User *string `pulumi:"user,optional"`
-	// A private key in PEM form.
+	// A PEM-encoded private key.
 	PrivateKey *string `pulumi:"privateKey,optional" provider:"secret"`
-	// A file that holds a private key.
+	// The path of a private key file.
 	PrivateKeyFile *string `pulumi:"privateKeyFile,optional"`
-	// Opens an encrypted private key.
+	// The passphrase of an encrypted private key.
 	Passphrase *string `pulumi:"passphrase,optional" provider:"secret"`
-	// A file whose first line opens an encrypted private key, where passphrase is not set; $WEIR_SSH_PASSPHRASE is asked
-	// last.
+	// The path of a file whose first line is the passphrase of an encrypted private key. It is used if
+	// passphrase is unset. $WEIR_SSH_PASSPHRASE is the final fallback.
 	PassphraseFile *string `pulumi:"passphraseFile,optional"`
-	// Tried for the methods password and keyboard-interactive.
+	// The password for password and keyboard-interactive authentication.
 	Password *string `pulumi:"password,optional" provider:"secret"`
-	// Offer the keys of the agent at agentSocket or $SSH_AUTH_SOCK, that of privateKeyFile first.
+	// Whether to offer the keys of the SSH agent at agentSocket or $SSH_AUTH_SOCK. The key that matches
+	// privateKeyFile is offered first.
 	Agent *bool `pulumi:"agent,optional"`
-	// The agent's socket, where $SSH_AUTH_SOCK is not meant.
+	// The path of the SSH agent's socket. Defaults to $SSH_AUTH_SOCK.
 	AgentSocket *string `pulumi:"agentSocket,optional"`
-	// Of the agent's keys, offer that of privateKeyFile alone.
+	// Whether to offer only the agent key that matches privateKeyFile.
 	IdentitiesOnly *bool `pulumi:"identitiesOnly,optional"`
-	// The machine's public keys, one authorized_keys line each.
+	// The machine's public host keys in authorized_keys format, one per line.
 	HostKey *string `pulumi:"hostKey,optional"`
-	// A known_hosts file; this or hostKey is required.
+	// The path of a known_hosts file. Either this or hostKey is required.
 	KnownHosts *string `pulumi:"knownHosts,optional"`
-	// The machine's name in the known_hosts file.
+	// The name under which the machine is listed in the known_hosts file.
 	HostKeyAlias *string `pulumi:"hostKeyAlias,optional"`
-	// A file with public keys, one a line, that no machine may have.
+	// The path of a file that lists revoked host keys, one per line.
 	RevokedHostKeys *string `pulumi:"revokedHostKeys,optional"`
-	// Accept any host key. Whoever is between you and the machine can then take it over.
+	// Whether to accept any host key. This allows a man-in-the-middle attacker to take over the machine.
 	InsecureIgnoreHostKey *bool `pulumi:"insecureIgnoreHostKey,optional"`
-	// Given to sudo where it asks for a password.
+	// The password for sudo, if it prompts for one.
 	SudoPassword *string `pulumi:"sudoPassword,optional" provider:"secret"`
-	// The machine is a resource Machine, which a preview need not find.
+	// Whether the machine is a container managed by a Machine resource, and so may not exist yet during a
+	// preview.
 	Container *bool `pulumi:"container,optional"`
-	// The machine through which this one is reached; it may have one of its own.
+	// The jump host used to reach this machine. It may itself have a jump host.
 	Jump *Connection `pulumi:"jump,optional"`
 }
 
@@ -126,7 +130,7 @@ func (c Connection) host(name string) remote.Host {
 	return h
 }
 
-// connectionOf returns the arguments that [Connection.host] makes h of.
+// connectionOf is the inverse of [Connection.host].
 func connectionOf(h remote.Host) Connection {
 	var c Connection
 	carry.Over(&c, h)
@@ -146,7 +150,7 @@ func value[T any](p *T) T {
 	return *p
 }
 
-// or returns the value that p points to, or a default if p is nil.
+// valueOr returns the value that p points to, or fallback if p is nil.
 func valueOr[T any](p *T, fallback T) T {
 	if p == nil {
 		return fallback

@@ -31,22 +31,23 @@ func newJob(env *Env) *Job {
 	}}
 }
 
-// program has the settings that all jobs have.
+// program holds the settings common to all jobs.
 type program struct {
-	// The cluster that owns the machine.
+	// The name of the cluster that owns the machine.
 	Cluster string `pulumi:"cluster"`
-	// The job's name, unique in the cluster. Another name is another job: the old one is removed first, and its data
-	// stays, unless deleteData was set before.
+	// The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job
+	// is removed first, and its data is kept unless deleteData was already set.
 	Name string `pulumi:"name" provider:"replaceOnChanges"`
-	// The machine that it runs on; of a job on Spark that of its driver, a node of the resource Spark.
+	// The machine that runs the job. For a Spark job, this is the driver's machine, which must be a node of the
+	// Spark resource.
 	Machine string `pulumi:"machine"`
-	// Handed to the program exactly as they are.
+	// The command-line arguments, passed to the program verbatim.
 	Args []string `pulumi:"args,optional"`
-	// How it logs in to a closed cluster; none where everybody may connect.
+	// The job's credentials for a secured cluster. Omit them for an unauthenticated cluster.
 	Login *JobLogin `pulumi:"login,optional"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest,optional"`
-	// Lets a delete take the job's state directory on its machine along.
+	// Whether deleting the job also deletes its state directory on the machine.
 	DeleteData *bool `pulumi:"deleteData,optional"`
 	onMachines
 }
@@ -56,13 +57,13 @@ func (p *program) dataGoes() bool { return value(p.DeleteData) }
 // JobArgs holds the declared settings of a job.
 type JobArgs struct {
 	program
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// A static binary on this computer, for the machine's architecture.
+	// The local path of a static binary built for the machine's architecture.
 	Binary string `pulumi:"binary"`
-	// Units of the same machine that start before it.
+	// The systemd units on the same machine that must start before the job.
 	After []string `pulumi:"after,optional"`
-	// TCP ports it listens on.
+	// The TCP ports that the job listens on.
 	Ports []int `pulumi:"ports,optional"`
 }
 
@@ -70,7 +71,7 @@ type JobArgs struct {
 type JobState struct {
 	JobArgs
 	Seen
-	// The systemd service.
+	// The name of the systemd service.
 	Unit string `pulumi:"unit"`
 }
 
@@ -84,22 +85,22 @@ func (j *JobArgs) spec() job.Spec {
 
 func (j *JobArgs) targets() (targets, error) { return j.Connection.singleTarget(job.State(j.spec())) }
 
-// JobLogin has the certificate by which a job logs in.
+// JobLogin holds the credentials that a job authenticates with.
 type JobLogin struct {
-	// The cluster's authority: the output of its brokers.
+	// The cluster's CA, taken from the outputs of the Kafka resource.
 	Authority Certificate `pulumi:"authority"`
-	// The user that the job is, who has rights of its own.
+	// The Kafka user that the job authenticates as, and whose ACLs apply to it.
 	User string `pulumi:"user"`
-	// Computed: the user's certificate.
+	// Computed: the user's client certificate.
 	Certificate *Certificate `pulumi:"certificate,optional"`
-	// The brokers, where the listeners are your own: the job logs in as the first of them does. Authority and user are
-	// empty then.
+	// The brokers, if the cluster uses custom listeners. The job then authenticates with the first broker's
+	// credentials, and authority and user are empty.
 	Brokers []BrokerRef `pulumi:"brokers,optional"`
-	// Computed: what the brokers log in with.
+	// Computed: the credentials that the brokers authenticate with.
 	Identity *string `pulumi:"identity,optional" provider:"secret"`
 }
 
-// text returns what the job needs to log in, in PEM: its key and certificate, and that of the authority.
+// text returns the job's credentials in PEM format: its private key, its certificate and the CA certificate.
 func (l *JobLogin) text() string {
 	if l != nil && l.Identity != nil {
 		return *l.Identity
@@ -108,16 +109,16 @@ func (l *JobLogin) text() string {
 		return ""
 	}
 	trusted := l.Authority.Certificate
-	if len(l.Certificate.bundle().CAs()) > 1 { // else the first certificate alone is the job's own
+	if len(l.Certificate.bundle().CAs()) > 1 { // distinguish the CA certificates from the job's own chain
 		trusted = strings.ReplaceAll(trusted, " CERTIFICATE-----", " TRUSTED CERTIFICATE-----")
 	}
 	return l.Certificate.PrivateKey + l.Certificate.Certificate + trusted
 }
 
-// properties returns the same as the settings of a Java client.
+// properties returns the job's credentials as Java client properties.
 func (l *JobLogin) properties() string {
 	if l != nil && l.Identity != nil {
-		settings, _ := login.JavaSettings(*l.Identity) // which identify has written
+		settings, _ := login.JavaSettings(*l.Identity) // cannot fail, because fetchIdentity produced the value
 		return settings.String()
 	}
 	if l == nil || l.Certificate == nil {
@@ -133,7 +134,7 @@ func (l *JobLogin) properties() string {
 	}}}.String()
 }
 
-// certify makes the user's certificate, or keeps that of before while it is good.
+// certify issues the user's client certificate, or keeps the previous one if it is still valid.
 func (l *JobLogin) certify(ctx context.Context, e *Env, was *JobLogin) error {
 	if l == nil {
 		return nil
@@ -151,8 +152,9 @@ func (l *JobLogin) certify(ctx context.Context, e *Env, was *JobLogin) error {
 	return err
 }
 
-// identify reads what the first broker logs in with, as each may have a certificate of its own. While it does not answer, what was
-// known last is kept, or another one's is taken. There is none before the brokers are there.
+// fetchIdentity reads the credentials of the first broker; each broker may have a different certificate. If
+// that broker is unreachable, it keeps the last known credentials or falls back to the next broker. Identity
+// stays nil until the brokers exist.
 func (l *JobLogin) fetchIdentity(ctx context.Context, e *Env, was *JobLogin) error {
 	for _, b := range l.Brokers {
 		machine := []remote.Runner{e.Fleet.Pool.On(b.Connection.host(b.Machine))}

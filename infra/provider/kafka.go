@@ -20,8 +20,9 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// Kafka is the brokers and controllers of a cluster. A change restarts one machine's at a time, that of the active
-// controller last; their order is known only then, so that they are one resource.
+// Kafka manages the brokers and controllers of a cluster. A change restarts them one machine at a time, with
+// the active controller last. They form a single resource because the order is only known at the time of the
+// change.
 type Kafka struct {
 	lifecycle[KafkaArgs, *KafkaArgs, KafkaState]
 }
@@ -48,68 +49,70 @@ func newKafka(env *Env) *Kafka {
 // KafkaBroker is one broker and its machine.
 type KafkaBroker struct {
 	Server
-	// What fails as a whole with its machine; copies are spread over racks.
+	// The broker's rack, or failure domain. Replicas are spread across racks.
 	Rack *string `pulumi:"rack,optional"`
 }
 
 // KafkaController is a dedicated controller and its machine.
 type KafkaController struct{ Server }
 
-// KafkaListener is one way into every broker, or controller.
+// KafkaListener is a listener that is configured on every broker or controller.
 type KafkaListener struct {
-	// Its name in Kafka's settings, in capital letters.
+	// The listener's name in Kafka's configuration, in uppercase.
 	Name string `pulumi:"name"`
-	// PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
+	// The security protocol: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
 	Protocol string `pulumi:"protocol"`
-	// The port on every broker.
+	// The listener's port, which is the same on every broker.
 	Port int `pulumi:"port"`
 }
 
 // KafkaArgs holds the declared settings of the brokers and controllers.
 type KafkaArgs struct {
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
-	// The brokers, one a machine.
+	// The brokers, one per machine.
 	Brokers []KafkaBroker `pulumi:"brokers"`
-	// The controllers, where they are no brokers; where not set, each broker is one if the mode is kraft.
+	// The dedicated controllers. If unset in kraft mode, every broker is also a controller (combined mode).
 	Controllers []KafkaController `pulumi:"controllers,optional"`
-	// Where dedicated controllers keep the metadata; /var/lib/weir/kafka-controller where not set.
+	// The metadata directory of dedicated controllers. Defaults to /var/lib/weir/kafka-controller.
 	ControllerDataDir *string `pulumi:"controllerDataDir,optional"`
-	// The heap of dedicated controllers; 192m where not set.
+	// The heap size of dedicated controllers. Defaults to 192m.
 	ControllerHeap *string `pulumi:"controllerHeap,optional"`
-	// The ensemble's client addresses, host:port; none where the mode is kraft.
+	// The ZooKeeper ensemble's client addresses, as host:port. Omit them in kraft mode.
 	ZooKeeper []string `pulumi:"zookeeper,optional"`
-	// Who keeps the cluster's metadata: zookeeper, or kraft, the brokers themselves; zookeeper where not set.
+	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode *string `pulumi:"mode,optional"`
-	// The listener's port; 9092 where not set.
+	// The port of the plaintext listener. Defaults to 9092.
 	Port *int `pulumi:"port,optional"`
-	// 0.0.0.0 or :: to listen on all of a machine's addresses; each broker on its own where not set.
+	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own
+	// address.
 	Bind *string `pulumi:"bind,optional"`
-	// The path in ZooKeeper below which the cluster keeps everything; the whole of it where not set.
+	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 	Chroot *string `pulumi:"chroot,optional"`
-	// Listeners of your own, in place of port, tls and security: that of the brokers among themselves first, and
-	// CONTROLLER for the controllers.
+	// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name
+	// the controller listener CONTROLLER.
 	Listeners []KafkaListener `pulumi:"listeners,optional"`
-	// Settings of the servers whose values are secret, such as ssl.keystore.password.
+	// Server settings with secret values, such as ssl.keystore.password.
 	Secrets map[string]string `pulumi:"secrets,optional" provider:"secret"`
-	// Settings of dedicated controllers that differ from config.
+	// Settings that override config on dedicated controllers.
 	ControllerConfig map[string]string `pulumi:"controllerConfig,optional"`
-	// Further directories of data, as on other disks, beside dataDir.
+	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs []string `pulumi:"moreDataDirs,optional"`
-	// Have each change that restarts brokers write numbered records to a topic of its own meanwhile, and count them at
-	// its end; true where not set.
+	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts
+	// them at the end. Defaults to true.
 	Receipt *bool `pulumi:"receipt,optional"`
-	// Adds a listener with TLS for clients, and one by which the brokers reach each other; none where not set.
+	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	TLS *KafkaTLS `pulumi:"tls,optional"`
-	// Computed: the cluster's authority, which signs the brokers' certificates.
+	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority *Certificate `pulumi:"authority,optional"`
-	// Computed: the brokers' certificates, by machine.
+	// Computed: the brokers' certificates, keyed by machine name.
 	Certificates map[string]Certificate `pulumi:"certificates,optional"`
-	// Computed: the certificates above that of your own authority.
+	// Computed: the issuer chain of your own CA.
 	Chain *string `pulumi:"chain,optional"`
-	// Has every listener ask who connects, and refuse who has no rights; everybody may do everything where not set.
+	// Enables authentication on every listener and enforces ACLs. If unset, any client can perform any
+	// operation.
 	Security *KafkaSecurity `pulumi:"security,optional"`
-	// Computed: the cluster's feature levels, where a run is to raise them.
+	// Computed: the cluster's current feature levels, set only if this run will raise them.
 	Levels map[string]int `pulumi:"levels,optional"`
 	kafka.Inputs[*string, *bool, *int]
 	JavaService
@@ -119,9 +122,9 @@ type KafkaArgs struct {
 type KafkaState struct {
 	KafkaArgs
 	Seen
-	// Bootstrap are the brokers' client addresses.
+	// The brokers' bootstrap addresses.
 	Bootstrap []string `pulumi:"bootstrap"`
-	// Trust is the certificate by which clients know brokers with TLS.
+	// The CA certificate that clients use to verify the brokers over TLS.
 	Trust *string `pulumi:"trust,optional"`
 }
 
@@ -145,7 +148,7 @@ func (k *KafkaArgs) nodeIDs() *nodeIDs { return k.servers().nodeIDs("brokers", &
 
 func (k *KafkaArgs) software() *software { return k.Release.forComponent(kafka.Component, &k.Digest) }
 
-// Spec returns the specification of the brokers' and controllers' machines.
+// Spec converts the arguments to a Kafka spec.
 func (k *KafkaArgs) Spec() kafka.Spec {
 	s := kafka.Spec{Version: k.software().version, Service: k.service(k.software().release())}
 	carry.Over(&s, k)
@@ -171,7 +174,7 @@ func (k *KafkaArgs) Spec() kafka.Spec {
 	return s.WithDefaults()
 }
 
-// after names the units that a broker waits for when its machine boots.
+// after returns the systemd units that the broker starts after at boot.
 func (k *KafkaArgs) after(b KafkaBroker) []string {
 	for _, z := range k.ZooKeeper {
 		if strings.HasPrefix(z, b.Address+":") || strings.HasPrefix(z, "["+b.Address+"]:") {
@@ -186,7 +189,7 @@ func (k *KafkaArgs) targets() (targets, error) {
 	return targetsOf(k.all(), states, err)
 }
 
-// hintOpen says what everybody should know who brings up brokers without a lock.
+// unsecuredWarning returns a warning if the cluster accepts unauthenticated clients, or "".
 func unsecuredWarning(k *KafkaArgs) string {
 	if !k.Spec().Open() {
 		return ""
@@ -203,10 +206,10 @@ func unsecuredWarning(k *KafkaArgs) string {
 	return "the brokers' listener has no encryption and no authentication: keep its port inside a network that you trust"
 }
 
-// versionSince returns the declared version, limited to what brokers of the previous versions
-// understand, and whether some may still run another one.
+// versionSince returns the declared Kafka version, with its protocol capped at the oldest of the previous
+// versions. upgraded reports whether some brokers may still be running a different version.
 func versionSince(now kafka.Spec, previous []*KafkaArgs) (version kafka.Version, upgraded bool, err error) {
-	version, _ = kafka.LookUp(now.Version) // Validate has refused what is not in the table
+	version, _ = kafka.LookUp(now.Version) // Validate has already rejected unknown versions
 	for _, before := range previous {
 		old := before.Spec()
 		if err := now.Moved(old); err != nil && len(old.Brokers) > 0 {
@@ -226,11 +229,12 @@ func versionSince(now kafka.Spec, previous []*KafkaArgs) (version kafka.Version,
 	return version, upgraded || len(previous) == 0, nil
 }
 
-// errTwoWays refuses two changes at once that can each be rolled back: together they could not
-// be.
+// errVersionAndMode rejects changing the Kafka version and the metadata mode together. Each change can be
+// rolled back individually, but the combination cannot.
 var errVersionAndMode = errors.New("nothing was changed: kafka.version changes together with who keeps the metadata")
 
-// keepClasses has the brokers start faster next time. They start without it as well.
+// archiveClasses creates a class data sharing archive that speeds up the brokers' next start. It is only an
+// optimization, so failures are warnings.
 func archiveClasses(ctx context.Context, env *Env, k *KafkaArgs) {
 	spec := k.Spec()
 	var wg sync.WaitGroup
@@ -244,7 +248,7 @@ func archiveClasses(ctx context.Context, env *Env, k *KafkaArgs) {
 	wg.Wait()
 }
 
-// disks returns the data directories of each broker's machine.
+// disks returns the log directories of each server, keyed by machine.
 func (k *KafkaArgs) disks(env *Env) map[string]storage.Disk {
 	spec, all := k.Spec(), map[string]storage.Disk{}
 	for _, b := range k.all() {
@@ -253,7 +257,7 @@ func (k *KafkaArgs) disks(env *Env) map[string]storage.Disk {
 	return all
 }
 
-// withdrawalSteps returns the steps that remove settings from a running broker.
+// withdrawalSteps returns the steps that delete dynamic configs from a running broker.
 func withdrawalSteps(settings []string) []machine.Step {
 	var all []machine.Step
 	for _, k := range settings {
@@ -274,17 +278,18 @@ func settingSteps(settings map[string]string) []machine.Step {
 	return all
 }
 
-// BrokerRef is a broker's client address and how to reach its machine where
-// the address itself is out of reach.
+// BrokerRef holds a broker's client address, and the SSH connection to tunnel through if that address is not
+// directly reachable.
 type BrokerRef struct {
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// The broker's client address, host:port; in a closed cluster, that of the brokers' own listener.
+	// The broker's address, as host:port. In a secured cluster, this is the address of the inter-broker
+	// listener.
 	Address string `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// Where brokers ask for a certificate or a password, a properties file on the broker's machine that says how they
-	// log in to each other: weir does the same.
+	// The path of a properties file on the broker's machine with the inter-broker credentials, if the brokers
+	// require a certificate or a password. weir authenticates with the same credentials.
 	Properties *string `pulumi:"properties,optional"`
 }
 
@@ -299,15 +304,15 @@ func brokerRefs(brokers []KafkaBroker, spec kafka.Spec) []BrokerRef {
 	return refs
 }
 
-// lookAtBrokers notes what running brokers have otherwise than declared.
+// inspectBrokers records how the running brokers differ from their declaration.
 func inspectBrokers(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
 	inspectDynamicConfigs(ctx, env, k, seen)
 	inspectFeatureLevels(ctx, env, k)
-	inspectAnonymousClients(ctx, env, k) // last: it says that the ports may close
+	inspectAnonymousClients(ctx, env, k) // must run last, because it may allow the unauthenticated ports to be closed
 }
 
-// lookAtLevels notes the feature levels that this run will raise. Nobody declares them, so the
-// engine sees a difference and changes the cluster even if nothing else differs.
+// inspectFeatureLevels records the feature levels that this run will raise. The program never declares Levels,
+// so the engine sees a diff and updates the cluster even if nothing else changed.
 func inspectFeatureLevels(ctx context.Context, env *Env, k *KafkaArgs) {
 	k.Levels = nil
 	if !k.raisesLevels(env) {
@@ -332,7 +337,7 @@ func inspectFeatureLevels(ctx context.Context, env *Env, k *KafkaArgs) {
 	}
 }
 
-// raises says that somebody agreed to raise the feature levels.
+// raisesLevels reports whether the user has agreed to raise the feature levels.
 func (k *KafkaArgs) raisesLevels(env *Env) bool { return env.Finish || value(k.RaiseLevels) }
 
 func levelSteps(levels []kafka.Level) []machine.Step {
@@ -346,9 +351,8 @@ func levelSteps(levels []kafka.Level) []machine.Step {
 	return all
 }
 
-// lookAtSettings notes the settings that running brokers have otherwise than in their
-// server.properties. It asks the brokers whose machine has answered: a stopped broker is
-// reported as a service.
+// inspectDynamicConfigs records the dynamic configs of running brokers that differ from server.properties. It
+// only queries brokers on reachable machines. A stopped broker is reported as service drift instead.
 func inspectDynamicConfigs(ctx context.Context, env *Env, k *KafkaArgs, seen *Seen) {
 	roll, err := k.running(ctx, env, nil)
 	if err != nil {
@@ -377,11 +381,11 @@ func inspectDynamicConfigs(ctx context.Context, env *Env, k *KafkaArgs, seen *Se
 	}
 }
 
-// mostClients are named, of those that a closed cluster would refuse.
+// maxListedClients limits how many anonymous clients a warning lists.
 const maxListedClients = 5
 
-// lookAtClients warns of who still uses the open ports of a cluster that is to close. Once nobody does,
-// the next change closes them.
+// inspectAnonymousClients warns about clients that still use the unauthenticated ports of a cluster that is
+// being secured. Once they are gone, the next change closes those ports.
 func inspectAnonymousClients(ctx context.Context, env *Env, k *KafkaArgs) {
 	if k.Security == nil || !value(k.Security.Open) {
 		return

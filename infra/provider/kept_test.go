@@ -8,7 +8,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 )
 
-// made returns a container machine as a program declares it.
+// machineInputs returns the inputs of a container machine.
 func machineInputs() object {
 	return object{
 		"stack": text("s"), "machine": text("m1"), "subnet": text("10.0.0.0/24"), "address": text("10.0.0.1"), "keysDir": text("/keys"),
@@ -53,7 +53,7 @@ func TestCheck_RejectsImmutableChanges(t *testing.T) {
 	}
 }
 
-// contained returns a connection to a machine that weir makes.
+// asContainer marks a connection as belonging to a container that weir manages.
 func asContainer(connection property.Value) property.Value {
 	return property.New(connection.AsMap().Set("container", property.New(true)))
 }

@@ -13,20 +13,20 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 )
 
-// Retired is an id that a machine had and gave up. It is kept with the resource,
-// which is the one place that outlives every machine: the one that had the id may
-// be gone with its disks, and none of the others stands for the cluster.
+// Retired is a node ID that a removed machine used to have. It is stored with the resource, the only place that
+// outlives every machine: the machine that had the ID may be gone along with its disks, and no other machine is
+// authoritative for the cluster.
 type Retired struct {
-	// The id.
+	// The retired node ID.
 	ID int `pulumi:"id"`
-	// Who had it.
+	// The name of the machine that had the ID.
 	Machine string `pulumi:"machine"`
 }
 
-// retiredKey is the input that Check computes from what was before.
+// retiredKey is the input that Check computes from the previous inputs.
 const retiredKey = "retired"
 
-// nodeIDs lists the ids that a component's arguments give to machines.
+// nodeIDs holds the node IDs that a component's arguments assign to machines.
 type nodeIDs struct {
 	at      string
 	nodes   []nodeid.Node
@@ -41,13 +41,13 @@ func (r *nodeIDs) retiredNodes() []nodeid.Node {
 	return all
 }
 
-// since returns the changes of ids compared with the previous ids.
+// since returns the change from the previous ID assignment to r.
 func (r *nodeIDs) since(previous *nodeIDs) nodeid.Change {
 	return nodeid.Change{At: r.at, Was: previous.nodes, Retired: previous.retiredNodes(), Now: r.nodes}
 }
 
-// retire refuses ids that would go to another machine by accident, and notes
-// those that are given up.
+// retire rejects accidental reuse of a node ID by another machine, and records the IDs that are no longer in
+// use.
 func retire[A any, C interface {
 	*A
 	component
@@ -61,7 +61,7 @@ func retire[A any, C interface {
 	return change.Check()
 }
 
-// retire notes the ids that a change gives up.
+// retire records the IDs that the change retires.
 func (r *nodeIDs) retire(change nodeid.Change) {
 	*r.retired = nil
 	for _, s := range change.Retire() {
@@ -69,9 +69,9 @@ func (r *nodeIDs) retire(change nodeid.Change) {
 	}
 }
 
-// leaving returns the previous machines that a component is removed from. A machine that was
-// only renamed does not leave. was holds the previous arguments, the latest first; data is
-// deleted only if all of them said so.
+// leaving returns the machines that the component is being removed from, excluding machines that were only
+// renamed. previous holds the previous arguments, newest first. Data is deleted only if all of them set
+// deleteData.
 func leaving[A any, C interface {
 	*A
 	component
@@ -97,20 +97,20 @@ func leaving[A any, C interface {
 	return all, nil
 }
 
-// replaced says that another machine takes the place of one that leaves. Where
-// machines have no ids, the component itself moves.
+// replaced reports whether another machine replaces the named departing machine. It is always true for a
+// component without node IDs, which simply moves to the new machine.
 func replaced(now component, previous []component, name string) bool {
 	r := now.nodeIDs()
 	return r == nil || slices.ContainsFunc(previous, func(w component) bool { return r.since(w.nodeIDs()).Kept(name) })
 }
 
-// reached says that one of the machines is that host.
+// containsHost reports whether any target in ts is the host h.
 func containsHost(ts targets, h remote.Host) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(ts)), func(t fleet.Target) bool { return sameHost(t.Host, h) })
 }
 
-// dataGoes reports whether data is deleted with a component: deleteData was applied before, and
-// confirmed.
+// dataGoes reports whether removing the components deletes their data. This requires that deleteData was
+// applied earlier and that the user confirmed the deletion.
 func (e *Env) dataGoes(cs ...component) bool {
 	return !e.KeepData && !slices.ContainsFunc(cs, func(c component) bool { return !c.dataGoes() })
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 )
 
-// heir returns a server that takes the place of another machine.
+// replacement returns the inputs of a server that replaces another machine.
 func replacement(machine string, id float64, address, replaces string) property.Value {
 	return property.New(server(machine, id, address).AsMap().Set("replaces", text(replaces)))
 }
@@ -30,7 +30,7 @@ func TestCheck_RetiresIDOfRemovedMachine(t *testing.T) {
 			if !retired.IsArray() || retired.AsArray().Len() != 1 || at(retired.AsArray().Get(0), "machine").AsString() != "m3" {
 				t.Fatalf("once m3 has left: got retired ids %v, want that of m3", retired)
 			}
-			// Long after, it is still known.
+			// The ID stays retired across later changes.
 			third := mustCheck(t, kind, with(m1, m2), second)
 			if again := third.Get(retiredKey); !again.Equals(retired) {
 				t.Errorf("a change later: got %v, want %v", again, retired)

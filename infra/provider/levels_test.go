@@ -9,7 +9,7 @@ import (
 	"weir/provision/kafka"
 )
 
-// inVersion returns the declaration of brokers of a version, with an ensemble if one is named.
+// kafkaArgs returns arguments for the given Kafka version and mode, with an optional ZooKeeper ensemble.
 func kafkaArgs(version, mode string, ensemble ...string) *KafkaArgs {
 	return &KafkaArgs{Cluster: "c", Mode: &mode, ZooKeeper: ensemble, JavaService: JavaService{Release: &Release{Version: &version}}}
 }

@@ -18,25 +18,25 @@ import (
 	"weir/provision/runlog"
 )
 
-// lifecycle implements what Host, ZooKeeper, Kafka and Job have in common. A is the type of a
-// component's arguments, S that of its state.
+// lifecycle implements the resource operations shared by Host, ZooKeeper, Kafka and Job. A is the component's
+// argument type and S is its state type.
 type lifecycle[A any, C interface {
 	*A
 	component
 }, S interface{ seen() Seen }] struct {
 	env *Env
-	// state returns the stored state for arguments and for what was seen. args returns the
-	// arguments that a stored state holds.
+	// state builds the stored state from the arguments and observations. args extracts the arguments from a
+	// stored state.
 	state func(A, Seen) S
 	args  func(*S) *A
-	// guard returns the conditions of a change; nil if machines do not need each other. It is
-	// given the previous arguments, the latest first, and those of their machines that leave.
+	// guard returns the safety checks for a change. It receives the previous arguments, newest first, and the
+	// machines being removed. It is nil if the machines are independent of each other.
 	guard func(ctx context.Context, env *Env, now *A, previous []*A, leaving map[string]fleet.Leaver) (guarded, error)
-	// hint returns a warning for each change, or ""; it may be nil.
+	// hint, if not nil, returns a warning to show on every change, or "".
 	hint func(*A) string
-	// look looks at the cluster itself after the machines; it may be nil.
+	// inspect, if not nil, inspects the cluster itself after the machines have been read.
 	inspect func(ctx context.Context, env *Env, a *A, seen *Seen)
-	// done does what is left after a successful change; it may be nil.
+	// done, if not nil, runs after a successful change.
 	done func(ctx context.Context, env *Env, a *A)
 }
 
@@ -47,14 +47,14 @@ var (
 	_ infer.CustomDelete[HostState]           = lifecycle[HostArgs, *HostArgs, HostState]{}
 )
 
-// Check validates the arguments and renders what the machines should be.
+// Check validates the arguments and computes the desired state of the machines.
 func (l lifecycle[A, C, S]) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[A], error) {
 	return check[A, C](ctx, l.env, req)
 }
 
-// Create installs the component, or adopts what a killed run left. Once a machine was changed,
-// a failure keeps the resource: the next run resumes the change, and a destroy removes what
-// exists.
+// Create installs the component, or adopts the partial installation of a killed run. If it fails after changing
+// a machine, the resource stays in the state, so that the next run resumes the change and a destroy cleans it
+// up.
 func (l lifecycle[A, C, S]) Create(ctx context.Context, req infer.CreateRequest[A]) (infer.CreateResponse[S], error) {
 	res := infer.CreateResponse[S]{ID: req.Name, Output: l.state(req.Inputs, Seen{})}
 	if req.DryRun {
@@ -67,9 +67,8 @@ func (l lifecycle[A, C, S]) Create(ctx context.Context, req infer.CreateRequest[
 	return res, err
 }
 
-// Update makes the machines what they should be. A preview shows what it would
-// do to all of them, even where one cannot be reached. Once a machine was changed,
-// a failure keeps both what was declared now and what was before.
+// Update brings the machines to their desired state. A preview shows the plan for all machines, even if one is
+// unreachable. If it fails after changing a machine, the state keeps both the new and the previous arguments.
 func (l lifecycle[A, C, S]) Update(ctx context.Context, req infer.UpdateRequest[A, S]) (infer.UpdateResponse[S], error) {
 	previous, err := l.appliedArgs(&req.State)
 	if err == nil && !req.DryRun {
@@ -90,15 +89,15 @@ func (l lifecycle[A, C, S]) Update(ctx context.Context, req infer.UpdateRequest[
 		res.Output, err = l.deferredState(req.Inputs, previous, req.State.seen(), omitted.deferred)
 	}
 	seen := res.Output.seen()
-	if len(omitted.lost) > 0 { // an empty list would be a difference
+	if len(omitted.lost) > 0 { // an empty list would show up as a diff
 		seen.Lost = omitted.lost
 	}
 	res.Output = l.state(req.Inputs, seen)
 	return res, err
 }
 
-// undone lists the machines that a change left out: those whose part waits, with the reason, and those that left while
-// they could not be reached.
+// skipped lists the machines that a change did not apply to: those that were deferred, with the reason, and
+// those that were removed while unreachable.
 type skipped struct {
 	deferred map[string]string
 	lost     []LostMachine
@@ -120,8 +119,8 @@ func (l lifecycle[A, C, S]) preview(ctx context.Context, a *A, previous []*A, x 
 	return l.env.preview(ctx, C(a), x)
 }
 
-// apply says whether it had begun to change machines when it ended. lost are the machines that left before, and
-// could not be reached then.
+// apply applies the change. begun reports whether it started to modify machines, even if it then failed. lost
+// lists the machines that were removed earlier while unreachable.
 func (l lifecycle[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost []LostMachine) (begun bool, omitted skipped, err error) {
 	omitted = skipped{map[string]string{}, lost}
 	leaving, err := leaving[A, C](l.env, a, previous...)
@@ -155,16 +154,16 @@ func (l lifecycle[A, C, S]) apply(ctx context.Context, a *A, previous []*A, lost
 	return begun, omitted, err
 }
 
-// Read looks at the machines. Where the last change failed half way, or a machine that answers lacks its
-// part, that is said each time: the engine then has the next up go on with it, whatever differs.
+// Read inspects the machines. If the last change failed partway, or a machine that missed a change is reachable
+// again, it returns an initialization error, so that the next ops up updates the resource even without a diff.
 func (l lifecycle[A, C, S]) Read(ctx context.Context, req infer.ReadRequest[A, S]) (infer.ReadResponse[A, S], error) {
 	known, err := l.appliedArgs(&req.State)
 	if err != nil {
 		return infer.ReadResponse[A, S]{}, err
 	}
 	a := req.Inputs
-	// After a failed change, the inputs are those from before it; the state has what was
-	// applied. An import has none.
+	// After a failed change, the inputs are still the old ones, while the state holds the arguments that were
+	// applied. An import has no state.
 	if *C(known[0]).shown() != nil {
 		a = *known[0]
 	}
@@ -172,7 +171,7 @@ func (l lifecycle[A, C, S]) Read(ctx context.Context, req infer.ReadRequest[A, S
 	back := make(chan []LostMachine, 1)
 	go func() { back <- l.env.reachableAgain(ctx, last.Lost) }()
 	seen, err := l.env.read(ctx, C(&a), components[A, C](known[1:])...)
-	if err == nil && l.inspect != nil && len(known) == 1 { // else what was told last is nobody's drift
+	if err == nil && l.inspect != nil && len(known) == 1 { // during an unfinished change, differences are not drift
 		l.inspect(ctx, l.env, &a, &seen)
 	}
 	seen.Unfinished, seen.Before, seen.Waiting, seen.Lost = last.Unfinished, last.Before, last.Waiting, last.Lost
@@ -188,8 +187,7 @@ func (l lifecycle[A, C, S]) Read(ctx context.Context, req infer.ReadRequest[A, S
 	return infer.ReadResponse[A, S]{ID: req.ID, Inputs: a, State: l.state(a, seen)}, err
 }
 
-// Delete stops what runs and removes its files; data stays unless the arguments
-// said deleteData.
+// Delete stops the services and removes their files. Data is kept unless deleteData was set.
 func (l lifecycle[A, C, S]) Delete(ctx context.Context, req infer.DeleteRequest[S]) (infer.DeleteResponse, error) {
 	known, err := l.appliedArgs(&req.State)
 	if err != nil {
@@ -207,9 +205,9 @@ func (l lifecycle[A, C, S]) Delete(ctx context.Context, req infer.DeleteRequest[
 	return infer.DeleteResponse{}, l.env.remove(ctx, components[A, C](known)...)
 }
 
-// halfway returns the state to store after a change that failed half-way, with the error that
-// has the engine store it. The state holds the arguments declared now and the previous ones.
-// The engine keeps the previous inputs (OnResourceStepPost in pulumi/pkg/v3/engine/update.go).
+// partialFailure returns the state to store after a change failed partway, and the error that makes the engine
+// store it. The state holds both the new and the previous arguments. The engine keeps the previous inputs (see
+// OnResourceStepPost in pulumi/pkg/v3/engine/update.go).
 func (l lifecycle[A, C, S]) partialFailure(now A, previous []*A, cause error) (S, error) {
 	reason := unfinishedReason(cause)
 	seen := Seen{Unfinished: &reason}
@@ -221,8 +219,8 @@ func (l lifecycle[A, C, S]) partialFailure(now A, previous []*A, cause error) (S
 	return l.state(now, seen), unfinishedError(reason)
 }
 
-// whyUnfinished returns the reason that each look shows. If somebody stopped the run, that is
-// the reason, not what a gate was doing at the time.
+// unfinishedReason returns the failure reason that each later refresh displays. If the user interrupted the
+// run, it reports the interruption instead of the gate that was pending at the time.
 func unfinishedReason(cause error) string {
 	if !errors.Is(cause, context.Canceled) {
 		return cause.Error()
@@ -238,8 +236,8 @@ func unfinishedError(reason string) error {
 	return infer.ResourceInitFailedError{Reasons: []string{reason}}
 }
 
-// known returns the arguments that a component's machines may have been set up by: those
-// applied last, and the previous ones if that change did not finish.
+// appliedArgs returns all arguments that the component's machines may currently reflect: the last applied ones,
+// followed by earlier ones if that change did not finish.
 func (l lifecycle[A, C, S]) appliedArgs(s *S) ([]*A, error) {
 	all := []*A{l.args(s)}
 	for _, before := range (*s).seen().Before {
@@ -252,7 +250,7 @@ func (l lifecycle[A, C, S]) appliedArgs(s *S) ([]*A, error) {
 	return all, nil
 }
 
-// declarations returns the arguments as they are stored, each once, without the computed input
+// encodeArgs converts the arguments to their stored form, dropping duplicates and the computed input
 // "machines".
 func encodeArgs[A any, C interface {
 	*A
@@ -272,8 +270,8 @@ func encodeArgs[A any, C interface {
 	return all, nil
 }
 
-// remember notes the ids that are given up since the last apply. Check does so too, but knows
-// only the inputs: without a refresh, those are from before a failed change.
+// retireSinceApply records the node IDs retired since the last apply. Check does the same but only sees the
+// inputs, which predate a failed change unless there has been a refresh.
 func retireSinceApply[A any, C interface {
 	*A
 	component
@@ -298,8 +296,8 @@ func components[A any, C interface {
 	return all
 }
 
-// mayBeOn returns the machines that a component may be on, the latest arguments first. A
-// machine that was renamed since has its new name.
+// allTargets returns every machine that the component may be installed on. Newer arguments come first and take
+// precedence, so a renamed machine appears under its new name.
 func allTargets(all []component) (targets, error) {
 	found := targets{}
 	for _, c := range all {
@@ -316,25 +314,27 @@ func allTargets(all []component) (targets, error) {
 	return found, nil
 }
 
-// had returns the machines that the component is on, by the address that they had: another one may be wrong.
+// installedOn reports, for each machine that already has the component, whether its address is unchanged. A new
+// address may be a mistake.
 func installedOn[A any, C interface {
 	*A
 	component
 }](now *A, previous []*A) map[string]bool {
 	all := map[string]bool{}
 	current, _ := C(now).targets()
-	former, _ := allTargets(components[A, C](previous)) // [leaving] has checked both
+	former, _ := allTargets(components[A, C](previous)) // leaving has already checked both errors
 	for name, t := range former {
 		all[name] = sameHost(current[name].Host, t.Host)
 	}
 	return all
 }
 
-// waiting returns the state to store after a change that passed over some machines. It also holds what was
-// declared before, by which these may still be. last is what was known before the change.
+// deferredState returns the state to store after a change that may have deferred some machines. The state
+// includes the previous arguments, which those machines may still reflect. last is the observed state from
+// before the change.
 func (l lifecycle[A, C, S]) deferredState(now A, previous []*A, last Seen, later map[string]string) (S, error) {
 	waited := func(name string) bool { _, waits := last.Waiting[name]; return waits }
-	if len(previous) == 1 { // else a machine may be as any of them
+	if len(previous) == 1 { // with several previous versions, a machine may reflect any of them
 		maps.DeleteFunc(later, func(name, _ string) bool {
 			return !waited(name) && (*C(previous[0]).shown())[name].equal((*C(&now).shown())[name])
 		})
@@ -343,7 +343,7 @@ func (l lifecycle[A, C, S]) deferredState(now A, previous []*A, last Seen, later
 		return l.state(now, Seen{}), nil
 	}
 	if last.Unfinished == nil && !slices.ContainsFunc(slices.Collect(maps.Keys(later)), func(name string) bool { return !waited(name) }) {
-		previous = previous[1:] // the last change has not got to these machines
+		previous = previous[1:] // the previous change never reached these machines either
 	}
 	all, err := encodeArgs[A, C](append([]*A{&now}, previous...))
 	if err != nil {
@@ -352,13 +352,13 @@ func (l lifecycle[A, C, S]) deferredState(now A, previous []*A, last Seen, later
 	return l.state(now, Seen{Before: all[1:], Waiting: later}), nil
 }
 
-// lacking returns the machines that lack a part of an earlier change, and answer.
+// reachableDeferred returns the machines that missed an earlier change and are reachable again.
 func reachableDeferred(last Seen, machines map[string]Shown) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(last.Waiting)), func(name string) bool { return machines[name].Unreachable != nil })
 }
 
-// replacing has the engine remove a job before it makes the one that replaces it: two of them would send
-// or count the same messages.
+// withDeleteBeforeReplace makes the engine delete a job before creating its replacement. Two instances would
+// produce or count the same messages twice.
 func withDeleteBeforeReplace(provider p.Provider) p.Provider {
 	diff := provider.Diff
 	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {

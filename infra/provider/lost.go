@@ -15,17 +15,17 @@ import (
 	"weir/provision/remote"
 )
 
-// LostMachine is a machine that left while it could not be reached.
+// LostMachine is a machine that was removed from the cluster while it was unreachable.
 type LostMachine struct {
-	// What it was called.
+	// The name that the machine had.
 	Machine string `pulumi:"machine"`
-	// How to log in to it.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// The cluster that it has a part of.
+	// The name of the cluster that the machine belonged to.
 	Cluster string `pulumi:"cluster"`
-	// What is left there: kafka, zookeeper, monitoring.
+	// The component that is still installed on the machine: kafka, zookeeper or monitoring.
 	Component string `pulumi:"component"`
-	// The units that start there again.
+	// The systemd units that will start again when the machine boots.
 	Services []string `pulumi:"services,optional"`
 }
 
@@ -33,7 +33,8 @@ func lostMachine(e *fleet.LeftError, t fleet.Target) LostMachine {
 	return LostMachine{e.Machine, connectionOf(t.Host), t.State.Cluster, t.State.Component, e.Services}
 }
 
-// target has as much of the machine's state as a removal needs: the rest is in the manifest there.
+// target returns the minimal state needed to remove the component. The rest is read from the manifest on the
+// machine.
 func (m LostMachine) target() fleet.Target {
 	state := machine.State{Cluster: m.Cluster, Component: m.Component, Machine: m.Machine}
 	for _, unit := range m.Services {
@@ -42,10 +43,11 @@ func (m LostMachine) target() fleet.Target {
 	return fleet.Target{Host: m.Connection.host(m.Machine), State: state}
 }
 
-// lostLook limits the wait for machines that may never answer again.
+// lostDialTimeout limits the wait for machines that may never come back.
 const lostDialTimeout = 2 * time.Second
 
-// answering returns the machines that can be reached again, and those in whose place another one answers.
+// reachableAgain returns the lost machines that are reachable again, or whose address now belongs to a
+// different host.
 func (e *Env) reachableAgain(ctx context.Context, lost []LostMachine) (reachable []LostMachine) {
 	ctx, cancel := context.WithTimeout(ctx, lostDialTimeout)
 	defer cancel()
@@ -61,15 +63,17 @@ func (e *Env) reachableAgain(ctx context.Context, lost []LostMachine) (reachable
 	return reachable
 }
 
-// anotherMachine says by the host key that the machine at an address is not the one that was there, or was installed anew.
+// isDifferentHost reports whether err is a host key mismatch, which means that the machine was replaced or
+// reinstalled.
 func isDifferentHost(err error) bool {
 	_, other := errors.AsType[*remote.HostKeyError](err)
 	return other
 }
 
-// removeLost removes the component from machines that left while they were off and answer again: a broker
-// there would take records of its successor's place. Data stays there, as no plan has named it. It returns those that are
-// still to be tidied. Machines that are declared again, or that another cluster has now, are left alone.
+// removeLost uninstalls the component from lost machines that are reachable again, because a stale broker could
+// accept records meant for its replacement. Their data is kept, because no plan has announced its deletion.
+// Machines that have been declared again, or that now belong to another cluster, are not touched. It returns
+// the machines that still need cleanup.
 func (e *Env) removeLost(ctx context.Context, c component, lost []LostMachine) (pending []LostMachine, err error) {
 	declared, err := c.targets()
 	if err != nil || len(lost) == 0 {
@@ -91,7 +95,8 @@ func (e *Env) removeLost(ctx context.Context, c component, lost []LostMachine) (
 	return pending, nil
 }
 
-// byHand continues a message with the command that stops what starts on the machine when it boots.
+// manualStopHint returns a message suffix with the command that stops and disables the machine's leftover
+// services.
 func (m LostMachine) manualStopHint() string {
 	if len(m.Services) == 0 {
 		return ""
@@ -99,12 +104,12 @@ func (m LostMachine) manualStopHint() string {
 	return "; to stop what runs there, as root: systemctl disable --now " + strings.Join(m.Services, " ")
 }
 
-// undeclared returns those that are not declared again.
+// undeclared returns the lost machines that have not been declared again.
 func undeclared(declared targets, lost []LostMachine) []LostMachine {
 	return slices.DeleteFunc(slices.Clone(lost), func(m LostMachine) bool { return containsHost(declared, m.target().Host) })
 }
 
-// planLost returns what removeLost would do.
+// planLost returns the plans that removeLost would execute.
 func (e *Env) planLost(ctx context.Context, declared targets, lost []LostMachine) []fleet.MachinePlan {
 	reachable := targets{}
 	for _, m := range e.reachableAgain(ctx, undeclared(declared, lost)) {

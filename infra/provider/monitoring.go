@@ -7,8 +7,8 @@ import (
 	"weir/provision/monitoring"
 )
 
-// Monitoring is Prometheus with alerts on one machine, and the metrics of all machines. A machine that cannot get the
-// packages goes without.
+// Monitoring runs Prometheus with alerting rules on one machine and collects metrics from all machines. A
+// machine that cannot install the packages is skipped.
 type Monitoring struct {
 	lifecycle[MonitoringArgs, *MonitoringArgs, MonitoringState]
 }
@@ -21,66 +21,67 @@ func newMonitoring(env *Env) *Monitoring {
 	}}
 }
 
-// WatchedMachine is a machine that shows its metrics.
+// WatchedMachine is a machine that exports metrics.
 type WatchedMachine struct {
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// How Prometheus reaches it.
+	// The address that Prometheus scrapes.
 	Address string `pulumi:"address"`
-	// The address of the machine at which it shows its metrics.
+	// The address that the machine's metrics exporter listens on.
 	Listen string `pulumi:"listen"`
-	// Directories of data on it.
+	// The data directories on the machine.
 	Disks []string `pulumi:"disks,optional"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
 }
 
 func (m WatchedMachine) place() (string, Connection) { return m.Machine, m.Connection }
 
-// ScrapeTarget is a page of metrics.
+// ScrapeTarget is a metrics endpoint.
 type ScrapeTarget struct {
-	// What it tells of.
+	// The name of the Prometheus job, which identifies the source of the metrics.
 	Job string `pulumi:"job"`
-	// The machine that it is on.
+	// The machine that serves the endpoint.
 	Machine string `pulumi:"machine"`
-	// Its address, host:port.
+	// The address of the endpoint, as host:port.
 	Address string `pulumi:"address"`
 }
 
-// MonitoringArgs holds the inputs of the resource Monitoring.
+// MonitoringArgs holds the inputs of the Monitoring resource.
 type MonitoringArgs struct {
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
-	// The machines that show their metrics.
+	// The machines that export metrics.
 	Nodes []WatchedMachine `pulumi:"nodes"`
-	// The machine with Prometheus.
+	// The machine that runs Prometheus.
 	Home string `pulumi:"home"`
-	// Prometheus runs elsewhere: the machine has just the files for it.
+	// Whether Prometheus runs externally. If true, only its configuration files are written to the machine.
 	Elsewhere *bool `pulumi:"elsewhere,optional"`
-	// How long metrics are kept; 15d where not set.
+	// How long metrics are retained. Defaults to 15d.
 	Retention *string `pulumi:"retention,optional"`
-	// How often Prometheus asks; 30 where not set.
+	// The scrape interval in seconds. Defaults to 30.
 	IntervalSeconds *float64 `pulumi:"intervalSeconds,optional"`
-	// Takes the alerts, host:port.
+	// The address of the Alertmanager that receives the alerts, as host:port.
 	Alertmanager *string `pulumi:"alertmanager,optional"`
-	// How long the condition of an alert must hold, by its name, or off.
+	// Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the
+	// alert.
 	Alerts map[string]string `pulumi:"alerts,optional"`
-	// Parts of the cluster besides Kafka that have alerts: hdfs, spark.
+	// The components other than Kafka to install alerts for: hdfs, spark.
 	Parts []string `pulumi:"parts,optional"`
-	// What Prometheus asks besides the machines.
+	// Additional endpoints that Prometheus scrapes.
 	Targets []ScrapeTarget `pulumi:"targets,optional"`
-	// Lets a delete take the metrics along.
+	// Whether deleting the resource also deletes the stored metrics.
 	DeleteData *bool `pulumi:"deleteData,optional"`
 	onMachines
 }
 
-// MonitoringState holds its stored state.
+// MonitoringState holds the stored state of the Monitoring resource.
 type MonitoringState struct {
 	MonitoringArgs
 	Seen
 }
 
-// Spec returns the arguments as the component takes them.
+// Spec converts the arguments to a monitoring spec.
 func (m *MonitoringArgs) Spec() monitoring.Spec {
 	s := monitoring.Spec{Interval: time.Duration(value(m.IntervalSeconds) * float64(time.Second))}
 	carry.Over(&s, m)
@@ -103,8 +104,8 @@ func (m *MonitoringArgs) targets() (targets, error) {
 
 func (m *MonitoringArgs) dataGoes() bool { return value(m.DeleteData) }
 
-// Metrics has brokers and controllers show their metrics to Prometheus. No server is restarted for that: they are there
-// once it has started anew.
+// Metrics exposes broker and controller metrics to Prometheus. It never restarts a server, so the metrics
+// appear after the server's next restart.
 type Metrics struct {
 	lifecycle[MetricsArgs, *MetricsArgs, MetricsState]
 }
@@ -117,32 +118,32 @@ func newMetrics(env *Env) *Metrics {
 	}}
 }
 
-// MetricsNode is a machine with servers of Kafka.
+// MetricsNode is a machine that runs a Kafka broker or controller.
 type MetricsNode struct {
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// The address of the machine at which the metrics are shown.
+	// The address that the metrics endpoint listens on.
 	Listen string `pulumi:"listen"`
-	// The services of its broker and its controller.
+	// The systemd units of the machine's broker and controller.
 	Units []string `pulumi:"units"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
 }
 
 func (n MetricsNode) place() (string, Connection) { return n.Machine, n.Connection }
 
-// MetricsArgs holds the inputs of the resource Metrics.
+// MetricsArgs holds the inputs of the Metrics resource.
 type MetricsArgs struct {
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
-	// The machines with brokers and controllers.
+	// The machines that run brokers or controllers.
 	Nodes []MetricsNode `pulumi:"nodes"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest,optional"`
 	onMachines
 }
 
-// MetricsState holds its stored state.
+// MetricsState holds the stored state of the Metrics resource.
 type MetricsState struct {
 	MetricsArgs
 	Seen
@@ -163,5 +164,5 @@ func (m *MetricsArgs) targets() (targets, error) {
 	return targetsOf(m.Nodes, agents.States(), nil)
 }
 
-// dataGoes: there is none.
+// dataGoes returns true, because the metrics agent has no data to keep.
 func (m *MetricsArgs) dataGoes() bool { return true }

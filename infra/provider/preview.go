@@ -19,25 +19,25 @@ import (
 	p "github.com/pulumi/pulumi-go-provider"
 )
 
-// expected says what a preview may find of a component's machines.
+// previewContext holds a preview's assumptions about a component's machines.
 type previewContext struct {
-	// anyMayBeMissing says that those which do not answer are passed over, as
-	// the refresh before has told of them; else only containers are.
+	// anyMayBeMissing skips any unreachable machine, because the preceding refresh has already reported it. If
+	// false, only containers may be unreachable.
 	anyMayBeMissing bool
-	// known holds what was last known of machines. A container that is not in it does not exist
-	// yet; nor does one that this preview would make.
+	// known holds the last known state of each machine. A container does not exist yet if it is not listed here
+	// or if this preview plans to create it.
 	known map[string]Shown
-	// guard knows the order; nil where machines do not need each other.
+	// guard determines the restart order. It is nil if the machines are independent of each other.
 	guard func(context.Context) (guarded, error)
-	// leaving are the machines that the component is taken off, had those that it was on.
+	// leaving holds the machines that the component is being removed from, and had the machines it was
+	// installed on.
 	leaving map[string]fleet.Leaver
 	had     map[string]bool
-	// lost are the machines that left before, and could not be reached then.
+	// lost lists the machines that were removed earlier while unreachable.
 	lost []LostMachine
 }
 
-// preview says, without changing anything, what apply would do, and why it
-// would refuse.
+// preview reports what apply would do, or why it would refuse, without changing anything.
 func (e *Env) preview(ctx context.Context, c component, x previewContext) error {
 	a := recorderFrom(ctx)
 	ts, err := c.targets()
@@ -55,9 +55,8 @@ func (e *Env) preview(ctx context.Context, c component, x previewContext) error 
 	}
 	change.Guard = g.Guard
 	plan, err := e.Fleet.Plan(ctx, ts, e.absent(ctx, ts, x), change)
-	// What is new has no order, and neither has what is refused: the cluster would be
-	// asked where it is not. Where nothing is to be done, it may be told something all the
-	// same.
+	// A new or refused component has no restart order, and computing one would query a cluster that is not
+	// there. A plan without steps may still involve dynamic updates to the cluster.
 	_, refused := errors.AsType[*machine.Refusal](err)
 	if x.guard != nil && !refused && plan.Seen() && (x.anyMayBeMissing || len(plan.Order.OneByOne) > 0) {
 		err = errors.Join(err, x.arrange(ctx, &plan, g.Guard))
@@ -70,7 +69,7 @@ func (e *Env) preview(ctx context.Context, c component, x previewContext) error 
 	return err
 }
 
-// staysOn says which data machines that leave keep.
+// retainedDataNote returns a note listing the data directories that are kept on departing machines, or "".
 func retainedDataNote(leaving map[string]fleet.Leaver) string {
 	var kept []string
 	for _, name := range slices.Sorted(maps.Keys(leaving)) {
@@ -86,9 +85,9 @@ func retainedDataNote(leaving map[string]fleet.Leaver) string {
 	return "this data stays: " + strings.Join(kept, ", ")
 }
 
-// arrange finds the order of a roll and shows it. Its error is the reason why there is none.
+// arrange computes and logs the order of a rolling restart. It returns an error if no safe order exists.
 func (x previewContext) arrange(ctx context.Context, plan *fleet.Plan, g fleet.Guard) error {
-	if later := plan.Later(); len(later) > 0 && len(x.leaving) == 0 { // these are left alone
+	if later := plan.Later(); len(later) > 0 && len(x.leaving) == 0 { // deferred machines are skipped
 		if g.Without == nil {
 			return nil
 		}
@@ -101,7 +100,7 @@ func (x previewContext) arrange(ctx context.Context, plan *fleet.Plan, g fleet.G
 	return refused
 }
 
-// orderText returns the order in one line, for output without the rest of the plan.
+// orderText formats the restart order as one line, for output that omits the rest of the plan.
 func orderText(o fleet.Order) string {
 	var turns []string
 	for _, t := range o.OneByOne {
@@ -118,12 +117,11 @@ func orderText(o fleet.Order) string {
 	return text + "; before each: " + o.Gates.Before + "; after it: " + o.Gates.After
 }
 
-// missingTimeout bounds the wait for a machine that may be missing: a container
-// is on this computer and answers within milliseconds, and what is known of
-// other machines has been refreshed just before.
+// missingTimeout limits the wait for a machine that may be missing. It can be short, because local containers
+// respond within milliseconds and other machines have just been refreshed.
 const missingTimeout = 2 * time.Second
 
-// absent returns the machines that may be missing and do not answer, with the reason.
+// absent returns the machines that are unreachable and allowed to be missing, each with the reason.
 func (e *Env) absent(ctx context.Context, ts targets, x previewContext) map[string]fleet.Absent {
 	absent := map[string]fleet.Absent{}
 	var mu sync.Mutex
@@ -155,8 +153,8 @@ func (e *Env) absent(ctx context.Context, ts targets, x previewContext) map[stri
 	return absent
 }
 
-// newContainer returns the assumed state of a container that does not exist yet: empty, except
-// for the packages, which its image has.
+// newContainer returns the assumed state of a container that does not exist yet: empty, except for the packages
+// that its image provides.
 func newContainer(s machine.State) *machine.Observed {
 	o := machine.Observed{Facts: machine.Facts{Systemd: true, Container: true}, Packages: map[string]string{}}
 	for _, p := range s.Packages {

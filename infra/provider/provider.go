@@ -1,8 +1,7 @@
-// Package provider is the Pulumi provider "weir": the lifecycle of the
-// resources Machine, Host, ZooKeeper, Kafka, Hdfs, Topic, User, Job, Spark, SparkJob, Metrics and
-// Monitoring. It decodes what
-// the engine sends, calls provision, and encodes what came of it; how a
-// machine is changed is not known here.
+// Package provider is the Pulumi provider "weir". It implements the lifecycle of the Machine, Host, ZooKeeper,
+// Kafka, Hdfs, Topic, User, Job, Spark, SparkJob, Metrics and Monitoring resources. It decodes the engine's
+// requests, calls the provision packages and encodes the results; the logic for changing machines lives in
+// provision.
 package provider
 
 import (
@@ -35,20 +34,20 @@ import (
 	"weir/provision/timeout"
 )
 
-// Name is the provider's, and the package of its resources.
+// Name is the name of the provider and the Pulumi package of its resources.
 const Name = "weir"
 
-// Version is the provider's.
+// Version is the provider's version.
 var Version = programs.Version
 
 // timeUnit is the precision of durations in messages.
 const timeUnit = 10 * time.Millisecond
 
-// Env holds what the resources share.
+// Env holds the dependencies shared by all resources.
 type Env struct {
 	Fleet *fleet.Fleet
 	Store *release.Store
-	// Runs records what is done; nil if nothing is recorded.
+	// Runs records the provider's activity. If it is nil, nothing is recorded.
 	Runs *Runs
 	Options
 
@@ -56,16 +55,16 @@ type Env struct {
 	containers containers
 }
 
-// dialer makes connections, and asks no container that is known not to be there.
+// dialer returns a dialer that fails fast for containers that are known not to be running.
 func (e *Env) dialer() remote.Dialer { return remote.Present(&net.Dialer{}, e.containers.state) }
 
-// New builds the provider around its connections to machines.
+// New builds the provider from env.
 func New(env *Env) (p.Provider, error) {
 	provider, err := inferred(env)
 	return withRecording(withDeleteBeforeReplace(withSecrets(withSchema(provider))), env.Runs), err
 }
 
-// inferred builds the provider from the types of its resources.
+// inferred builds the provider by inferring its resources from their Go types.
 func inferred(env *Env) (p.Provider, error) {
 	return infer.NewProviderBuilder().
 		WithNamespace(Name).
@@ -86,13 +85,13 @@ func inferred(env *Env) (p.Provider, error) {
 		Build()
 }
 
-// schema describes the resources to programs. Its descriptions are the comments of their types and fields, from which
-// make generate writes it.
+// schema is the Pulumi package schema. It is written by make generate, which takes the descriptions from the
+// comments on the resource types and their fields.
 //
 //go:embed schema.json
 var schema []byte
 
-// described has the provider show that schema.
+// withSchema makes the provider serve the embedded schema.
 func withSchema(provider p.Provider) p.Provider {
 	provider.GetSchema = func(context.Context, p.GetSchemaRequest) (p.GetSchemaResponse, error) {
 		var all map[string]any
@@ -106,7 +105,7 @@ func withSchema(provider p.Provider) p.Provider {
 	return provider
 }
 
-// open makes a provider with its connections.
+// open creates a provider and its connection pool.
 func open(o Options) (p.Provider, *Env, error) {
 	dir, err := release.DefaultDir()
 	if err != nil {
@@ -121,7 +120,7 @@ func open(o Options) (p.Provider, *Env, error) {
 	return withTimeoutFactor(provider, max(o.Slow, 1)), env, err
 }
 
-// Run serves the provider to the engine that has started this process, until it is told to stop.
+// Run serves the provider to the engine that started this process, until the engine stops it or exits.
 func Run(ctx context.Context) error {
 	slow, err := timeout.Parse(os.Getenv(timeout.Variable))
 	if err != nil {
@@ -146,11 +145,11 @@ func Run(ctx context.Context) error {
 	}
 }
 
-// maxMessage limits the size of a message from the engine, in bytes; it is the limit of Pulumi's own providers.
+// maxMessageBytes limits the size of a message from the engine. Pulumi's official providers use the same limit.
 const maxMessageBytes = 400 << 20
 
-// Serve serves the provider on a port of this computer, until it is closed, to an engine that attaches to it. The end of
-// ctx interrupts what it does, once the engine says so.
+// Serve serves the provider on a loopback port for an engine to attach to, until stop is called. After ctx is
+// canceled, a Cancel request from the engine interrupts the operations in progress.
 func Serve(ctx context.Context, o Options) (port int, stop func() error, err error) {
 	provider, env, err := open(o)
 	if err != nil {
@@ -166,16 +165,16 @@ func Serve(ctx context.Context, o Options) (port int, stop func() error, err err
 	}
 	grpcServer := grpc.NewServer(grpc.UnaryInterceptor(intercept(ctx)), grpc.MaxRecvMsgSize(maxMessageBytes))
 	pulumirpc.RegisterResourceProviderServer(grpcServer, server)
-	go grpcServer.Serve(listener) //nolint:errcheck // it ends with the listener
+	go grpcServer.Serve(listener) //nolint:errcheck // returns when the listener is closed
 	return listener.Addr().(*net.TCPAddr).Port, func() error {
 		grpcServer.Stop()
 		return env.Close()
 	}, nil
 }
 
-// intercept returns an interceptor for all calls of the engine. It ignores Cancel until the run is interrupted: the engine
-// also sends it when it no longer needs the provider, and may attach again. It turns a panic into an error, so that
-// the engine saves what was done before.
+// intercept returns the interceptor for all engine RPCs. It ignores Cancel unless the run was interrupted,
+// because the engine also sends Cancel when it is done with the provider and may attach again later. It
+// converts panics to errors, so that the engine saves the progress made so far.
 func intercept(run context.Context) grpc.UnaryServerInterceptor {
 	return func(ctx context.Context, request any, call *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (resp any, err error) {
 		defer func() {
@@ -190,15 +189,14 @@ func intercept(run context.Context) grpc.UnaryServerInterceptor {
 	}
 }
 
-// errNoEngine ends a provider whose engine was killed: no process would record what it does.
+// errNoEngine stops a provider whose engine was killed, because nothing would record its changes.
 var errNoEngine = errors.New("the engine has ended: what was under way is given up, and the next run finishes it")
 
-// engineLook is the interval at which a provider checks that its engine still runs. Pulumi's
-// own health check notices its end after up to five minutes, in which machines would be
-// changed.
+// enginePollInterval is how often the provider checks that its engine is still running. Pulumi's health check
+// takes up to five minutes to notice, and machines would be modified in the meantime.
 const enginePollInterval = time.Second
 
-// orphaned returns a channel that is closed when the process that started this one has ended.
+// orphaned returns a channel that is closed when the parent process exits.
 func orphaned() <-chan struct{} {
 	gone, parent := make(chan struct{}), os.Getppid()
 	go func() {
@@ -210,42 +208,43 @@ func orphaned() <-chan struct{} {
 	return gone
 }
 
-// Options holds the settings of one run of ops. They are all zero where the pulumi CLI runs the provider.
+// Options holds the settings of one ops run. All fields are zero when the pulumi CLI runs the provider.
 type Options struct {
-	// Log is the file of the run's log, and Plans that of a preview's plans; either may be empty.
+	// Log is the path of the run log, and Plans is the path that a preview writes its plans to. Either may be
+	// empty.
 	Log, Plans string
-	// Scripts says that plans are to have the scripts, too.
+	// Scripts includes the generated scripts in plans.
 	Scripts bool
-	// Pinned are the machines as the stack file has them now. The engine looks at machines by what was applied last: one
-	// that was reinstalled since has another key, and another person other files to log in with.
+	// Pinned holds the connection settings from the current stack file. They override the last applied
+	// settings, which the engine uses for a refresh: a reinstalled machine has a new host key, and each user
+	// has different key files.
 	Pinned []remote.Host
-	// Slow multiplies the timeouts for answers of machines and brokers; 0 means 1.
+	// Slow multiplies the timeouts for requests to machines and brokers. Zero means 1.
 	Slow float64
-	// KeepData has data stay although deleteData was applied.
+	// KeepData preserves data even if deleteData was applied.
 	KeepData bool
-	// PassOver has what is removed from machines that cannot be reached be told
-	// of and given up; else that is an error.
+	// PassOver skips unreachable machines with a warning during a removal, instead of failing.
 	PassOver bool
-	// MovesLater says that ops changes topics' numbers of replicas after this run.
+	// MovesLater indicates that ops will change topic replication factors after this run.
 	MovesLater bool
 	// DrainedFirst lists brokers that a preview treats as empty, because up drains them before it plans.
 	DrainedFirst []int32
-	// GiveUp are topics whose only copies may be lost with a broker's data.
+	// GiveUp lists the topics whose last replicas may be lost along with a broker's data.
 	GiveUp []string
 	// Renew requests new keys and certificates for all nodes.
 	Renew bool
 	// CAPhase is the phase of a CA rotation that the user has confirmed. If it is empty, a rotation stays in its phase.
 	CAPhase certificate.Phase
-	// Rotate has the users who are to get a new password, and when that was asked for.
+	// Rotate maps each user whose password should be rotated to the time of the request.
 	Rotate map[string]string
-	// Finish says that the steps that cannot be undone were confirmed.
+	// Finish indicates that the user confirmed the irreversible steps.
 	Finish bool
-	// CloseAnyway has a cluster refuse clients that are still connected without a key.
+	// CloseAnyway closes the unauthenticated ports even if anonymous clients are still connected.
 	CloseAnyway bool
 }
 
-// withTexts returns inputs whose settings are texts: programs in YAML have numbers and booleans there, as
-// stack files do.
+// stringifyConfig converts the numbers and booleans in the config input to strings. Pulumi YAML programs, like
+// stack files, may use those types for settings.
 func stringifyConfig(inputs property.Map) property.Map {
 	const key = "config"
 	given, ok := inputs.GetOk(key)
@@ -264,8 +263,7 @@ func stringifyConfig(inputs property.Map) property.Map {
 	return inputs.Set(key, property.WithGoValue(given, settings))
 }
 
-// patient has each request wait so many times longer than usual for an answer of a
-// machine or broker.
+// withTimeoutFactor multiplies the machine and broker timeouts of each request by factor.
 func withTimeoutFactor(provider p.Provider, factor float64) p.Provider {
 	return requests.Wrap(provider, func(ctx context.Context) context.Context { return timeout.With(ctx, factor) })
 }

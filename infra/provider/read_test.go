@@ -12,18 +12,18 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 )
 
-// nobody returns a port of this computer that no process listens on.
+// unusedPort returns a local port that nothing is listening on.
 func unusedPort(t *testing.T) int {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close() //nolint:errcheck // it was only to learn a free port
+	defer l.Close() //nolint:errcheck // only opened to find a free port
 	return l.Addr().(*net.TCPAddr).Port
 }
 
-// unreachable returns the connection of a machine that does not answer.
+// unreachable returns the connection properties for a machine that is down.
 func unreachable(t *testing.T) property.Value {
 	t.Helper()
 	_, key, err := remotetest.NewKey("")
@@ -40,8 +40,8 @@ func unreachable(t *testing.T) property.Value {
 	})
 }
 
-// readTimeout is well above the seconds for which a machine that was never
-// reached is tried again, and well below what a person would wait.
+// readTimeout is well above the retry period for a machine that was never reached, and well below the time a
+// user would be willing to wait.
 const readTimeout = 15 * time.Second
 
 func TestRead_UnreachableMachineKeepsLastKnownState(t *testing.T) {
@@ -82,8 +82,8 @@ func TestRead_UnreachableMachineKeepsLastKnownState(t *testing.T) {
 	}
 }
 
-// A refresh stores what is read: within a list, too, the text of a secret must not
-// be in it, and the next up must not find it changed.
+// A refresh stores the result of Read. Secrets must stay marked, even inside lists, so that they are not stored
+// in plaintext and the next update sees no diff.
 func TestRead_PreservesSecretMarkers(t *testing.T) {
 	for kind, at := range map[string]string{"Host": "", "Kafka": "brokers", "ZooKeeper": "members"} {
 		t.Run(kind, func(t *testing.T) {
@@ -115,7 +115,7 @@ func TestRead_PreservesSecretMarkers(t *testing.T) {
 }
 
 func TestRead_ClearsUnreachableWhenMachineRecovers(t *testing.T) {
-	server := remotetest.Start(t, remotetest.Config{Name: "m1"}) // it looks at this computer and changes nothing
+	server := remotetest.Start(t, remotetest.Config{Name: "m1"}) // gives read-only access to the local host
 	h := server.Host()
 	declaration := validInputs(t, "Host")
 	declaration["connection"] = property.New(object{

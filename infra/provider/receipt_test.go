@@ -15,7 +15,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// rollOf returns the gates of two brokers of a version. No test connects to them.
+// rollOf returns the gates for two brokers of the given version. The tests never connect to them.
 func rollOf(t *testing.T, version string) rolling.Roll {
 	t.Helper()
 	v, _ := kafka.LookUp(version)

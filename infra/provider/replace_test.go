@@ -11,7 +11,7 @@ import (
 	"weir/infra/weir"
 )
 
-// With a change of the name alone, nothing would know of the old one any more.
+// An in-place rename would orphan the object with the old name.
 func TestDiff_RenameForcesReplacement(t *testing.T) {
 	for _, kind := range []string{"Job", "SparkJob", "Topic", "User"} {
 		was := property.NewMap(object{"name": text("old")})

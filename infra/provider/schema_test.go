@@ -29,20 +29,20 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the schema")
 
-// The schema is what programs are written against; next to it are the typed
-// resources that are generated from it.
+// schemaFile is the schema that programs are written against. sumFile holds the checksum of the schema that the
+// typed SDK was generated from.
 const (
 	schemaFile = "schema.json"
 	sumFile    = "../weir/schema.sha256"
 )
 
-// serve returns the provider as the engine talks to it, without connections.
+// serve returns an in-process provider server with no open connections.
 func serve(t *testing.T) integration.Server {
 	t.Helper()
 	return serveTo(t, nil)
 }
 
-// serveTo is like serve, for a provider that records in runs what it does.
+// serveTo is like serve, but the provider records its activity in runs.
 func serveTo(t *testing.T, runs *Runs) integration.Server {
 	t.Helper()
 	pool := remote.NewPool(remote.WithDialer(remotetest.LoopbackDialer{}))
@@ -58,8 +58,8 @@ func serveTo(t *testing.T, runs *Runs) integration.Server {
 	return server
 }
 
-// comments has the comment of each type of the package, and of its fields by their names for Pulumi. A struct has
-// those of the structs that it embeds.
+// comments maps each type name in the package to its doc comment and its field comments, keyed by Pulumi
+// property name. Field lookups include embedded structs.
 type comments map[string]*commented
 
 type commented struct {
@@ -75,7 +75,7 @@ func readComments(t *testing.T) comments {
 		t.Fatal(err)
 	}
 	all := comments{}
-	for _, name := range append(files, "../../provision/kafka/spec.go") { // which has inputs, too
+	for _, name := range append(files, "../../provision/kafka/spec.go") { // also declares inputs
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)

@@ -23,8 +23,8 @@ func secretsOf[T any]() (keys []string) {
 	return keys
 }
 
-// withSecrets has the provider mark what is secret in its answers: the engine encrypts that in the state.
-// infer marks inputs, and loses marks within lists where it answers what was read or made.
+// withSecrets marks the secrets in the provider's responses, so that the engine encrypts them in the state.
+// infer marks inputs, but drops the markers inside lists in Read and Create responses.
 func withSecrets(provider p.Provider) p.Provider {
 	check, diff, read, create, update := provider.Check, provider.Diff, provider.Read, provider.Create, provider.Update
 	provider.Check = func(ctx context.Context, req p.CheckRequest) (p.CheckResponse, error) {
@@ -32,7 +32,8 @@ func withSecrets(provider p.Provider) p.Provider {
 		res.Inputs = markSecrets(res.Inputs)
 		return res, err
 	}
-	// Earlier versions stored some inputs without their marks, which is nothing to change on a machine.
+	// Earlier versions stored some inputs without secret markers. Ignore the markers, so that this does not
+	// cause an update.
 	provider.Diff = func(ctx context.Context, req p.DiffRequest) (p.DiffResponse, error) {
 		req.State, req.OldInputs, req.Inputs = stripSecretMarkers(req.State), stripSecretMarkers(req.OldInputs), stripSecretMarkers(req.Inputs)
 		return diff(ctx, req)
@@ -56,8 +57,8 @@ func withSecrets(provider p.Provider) p.Provider {
 	return provider
 }
 
-// alike gives inputs the marks of the outputs that repeat them, and the other way round. Only the outputs
-// have those of a change that failed, and only the inputs those that an earlier version did not store.
+// syncSecretMarkers copies secret markers between inputs and the outputs that mirror them. After a failed
+// change only the outputs are marked, and in state from an earlier version only the inputs may be.
 func syncSecretMarkers(inputs, outputs property.Map) (property.Map, property.Map) {
 	for key, in := range inputs.All {
 		out := outputs.Get(key)
@@ -73,8 +74,9 @@ func syncSecretMarkers(inputs, outputs property.Map) (property.Map, property.Map
 	return inputs, outputs
 }
 
-// keepSecret marks what is always secret, and the arguments from before an unfinished change. Where a
-// program has marked something itself, the texts that may repeat it are marked, too.
+// markSecrets marks the properties that are always secret, and the arguments saved from before an unfinished
+// change. If the program marked any input as secret, it also marks the properties that may contain a copy of
+// it.
 func markSecrets(m property.Map) property.Map {
 	hasProgramSecrets := len(programSecrets(property.New(m), false)) > 0
 	return transform("", property.New(m), func(key string, v property.Value) property.Value {
@@ -85,12 +87,12 @@ func markSecrets(m property.Map) property.Map {
 	}).AsMap()
 }
 
-// repeating are the properties that repeat inputs: texts of files, settings of brokers, and what was
-// applied to a topic. What is around them stays readable, as ops reads the state.
+// derivedKeys are the properties that may contain copies of inputs: file contents, broker settings and applied
+// topic configs. Their enclosing objects stay in plaintext, because ops reads the state.
 var derivedKeys = []string{"content", "found", "expected", "diff", "settings", "applied"}
 
-// ownSecrets returns the texts that a program has marked as secret, without those that always are. secret
-// says that v is in something marked.
+// programSecrets returns the strings that the program marked as secret, excluding properties that are always
+// secret. secret is true if v is nested in a secret value.
 func programSecrets(v property.Value, secret bool) (values []string) {
 	secret = secret || v.Secret()
 	switch {
@@ -110,8 +112,8 @@ func programSecrets(v property.Value, secret bool) (values []string) {
 	return values
 }
 
-// marksOwn says that what is marked in a property was marked by the program. infer marks a whole list of
-// servers if the connection of one has a secret.
+// markedByProgram reports whether secret markers in the property can only have come from the program. infer
+// marks an entire list of servers if one server's connection contains a secret.
 func markedByProgram(key string, v property.Value) bool {
 	if v.IsArray() && v.AsArray().Len() > 0 {
 		v = v.AsArray().Get(0)
@@ -120,18 +122,18 @@ func markedByProgram(key string, v property.Value) bool {
 	return !isServer && !slices.Contains(secretKeys, key) && !slices.Contains(exemptKeys, key)
 }
 
-// apart are the properties that nothing repeats, and those that the provider marks itself.
+// exemptKeys are the properties that are never copied elsewhere, or that the provider marks itself.
 var exemptKeys = []string{"connection", "login", "secrets", machinesKey, "drift", "before", "applied"}
 
 func stripSecretMarkers(m property.Map) property.Map {
 	return transform("", property.New(m), func(_ string, v property.Value) property.Value { return v.WithSecret(false) }).AsMap()
 }
 
-// loginKeys names the properties of a connection that differ between people: the user, keys and agents.
+// loginKeys are the connection properties that vary between operators: the SSH user, keys and agent.
 var loginKeys = []string{"privateKey", "passphrase", "privateKeyFile", "passphraseFile", "knownHosts", "revokedHostKeys", "hostKeyAlias", "agent", "agentSocket", "identitiesOnly", "user"}
 
-// ignoreLogins returns a provider for which a different login is no change. It is for runs of ops, which pass the login
-// of whoever runs it.
+// ignoreLogins excludes SSH credentials from diffs. It is used for ops runs, which pass the credentials of the
+// current operator.
 func ignoreLogins(provider p.Provider) p.Provider {
 	diff := provider.Diff
 	without := func(m property.Map) property.Map {
@@ -149,8 +151,8 @@ func ignoreLogins(provider p.Provider) p.Provider {
 	return provider
 }
 
-// changed returns a value after change was applied to it and to all that is in it, each with its key.
-// The items of a list have the list's.
+// transform applies change to v and, recursively, to every nested value, passing each value's key. List items
+// get the key of their list.
 func transform(key string, v property.Value, change func(key string, v property.Value) property.Value) property.Value {
 	switch {
 	case v.IsMap():

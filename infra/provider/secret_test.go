@@ -14,8 +14,8 @@ import (
 	"weir/infra/weir"
 )
 
-// A job has a password among its arguments, which are in its unit, too. Whatever becomes of its changes,
-// neither the state nor the logs have the text.
+// The job's arguments contain a password, which also ends up in its systemd unit. Neither the state nor the
+// logs may contain it in plaintext, whether a change succeeds or fails.
 func TestSecrets_NeverStoredInPlaintext(t *testing.T) {
 	t.Parallel()
 	m, binary := startJobHost(t, "m1"), fakeBinary(t)
@@ -27,7 +27,7 @@ func TestSecrets_NeverStoredInPlaintext(t *testing.T) {
 		return err
 	})
 	dir := s.Workspace().WorkDir()
-	if err := os.Mkdir(filepath.Join(dir, ".weir"), 0o700); err != nil { // where the provider keeps logs
+	if err := os.Mkdir(filepath.Join(dir, ".weir"), 0o700); err != nil { // enables run logs
 		t.Fatal(err)
 	}
 	up := func() {
@@ -75,7 +75,8 @@ func TestSecrets_NeverStoredInPlaintext(t *testing.T) {
 	}
 }
 
-// ops looks for machines in the state. What is around a text with a secret can be read there.
+// ops reads machines from the state, so only the strings that contain the secret may be encrypted, not the
+// objects around them.
 func TestSecrets_MachinesStayReadable(t *testing.T) {
 	declaration := validInputs(t, "Job")
 	declaration["args"] = list(text("--password=hunter2").WithSecret(true))
@@ -88,7 +89,7 @@ func TestSecrets_MachinesStayReadable(t *testing.T) {
 	}
 }
 
-// Earlier versions stored inputs without the marks that the program gave them.
+// Earlier versions stored inputs without the program's secret markers.
 func TestDiff_IgnoresSecretMarkers(t *testing.T) {
 	declaration := validInputs(t, "Job")
 	declaration["args"] = list(text("--password=hunter2"))
@@ -104,7 +105,7 @@ func TestDiff_IgnoresSecretMarkers(t *testing.T) {
 	}
 }
 
-// infer marks the whole list of members if there is a password for one of them.
+// infer marks the entire member list as secret if one member has a password.
 func TestSecrets_PasswordDoesNotHideMachineNames(t *testing.T) {
 	way := unreachable(t).AsMap().Set("password", text("hunter2"))
 	member := property.New(object{"machine": text("db-1"), "id": property.New(1.0), "address": text("127.0.0.1"), "connection": property.New(way)})
@@ -124,7 +125,7 @@ func TestSecrets_PasswordDoesNotHideMachineNames(t *testing.T) {
 	}
 }
 
-// A colleague's files are elsewhere, and his agent has the key: that is nothing to change.
+// A teammate may use different key files or an SSH agent, which must not cause a diff.
 func TestDiff_IgnoresSSHCredentials(t *testing.T) {
 	server := func(address, key string) property.Map {
 		way := property.New(property.NewMap(object{"address": text(address), "privateKeyFile": text(key), "user": text("root")}))

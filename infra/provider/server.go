@@ -15,49 +15,50 @@ import (
 	"weir/provision/release"
 )
 
-// Server is one broker, or one member of an ensemble, and its machine.
+// Server is a broker or a ZooKeeper server, and the machine it runs on.
 type Server struct {
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// Its id, which no other server of the component ever has: its myid, broker.id or node.id.
+	// The server's myid, broker.id or node.id. It is never reused by another server of the component.
 	ID int `pulumi:"id"`
-	// How the other servers and the clients reach it.
+	// The address that clients and other servers use to reach it.
 	Address string `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// The machine whose place, id and all, it takes.
+	// The name of the machine that this one replaces, taking over its ID.
 	Replaces *string `pulumi:"replaces,optional"`
 }
 
 func (s *Server) place() (string, Connection) { return s.Machine, s.Connection }
 
-// JavaService holds the settings that brokers and members of an ensemble have in common. Both
-// are Java programs of one release, with files, data and a user of their own.
+// JavaService holds the settings common to brokers and ZooKeeper servers. Both are Java programs from the same
+// release, each with separate config files, data and system user.
 type JavaService struct {
-	// The JVM's heap, such as 512m; sized from the machine's memory where not set.
+	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap *string `pulumi:"heap,optional"`
-	// In place of the start script's choice of collector and compiler.
+	// JVM options that replace the start script's garbage collector and compiler settings.
 	JVMOptions *string `pulumi:"jvmOptions,optional"`
-	// Who runs the servers; a user of their own where not set.
+	// The system user that runs the servers. Defaults to a dedicated user.
 	User *string `pulumi:"user,optional"`
-	// Where the files of the configuration are; a directory below /etc/weir where not set.
+	// The directory for configuration files. Defaults to a directory under /etc/weir.
 	ConfigDir *string `pulumi:"configDir,optional"`
-	// Where data lives on every machine.
+	// The data directory on every machine.
 	DataDir *string `pulumi:"dataDir,optional"`
-	// Leaves out of the files what is neither the article's nor in config.
+	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original
+	// article and from config.
 	Plain *bool `pulumi:"plain,optional"`
-	// Merged into the servers' properties file.
+	// Settings that are merged into the servers' properties file.
 	Config map[string]string `pulumi:"config,optional"`
-	// The software: a release of Kafka, which holds its ZooKeeper too.
+	// The Kafka release to install, which also includes ZooKeeper.
 	Release *Release `pulumi:"release,optional"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest,optional"`
-	// Lets each server take the place of one that was started by hand on the same data directory.
+	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt *bool `pulumi:"adopt,optional"`
-	// Lets a delete take the data along.
+	// Whether deleting the resource also deletes its data.
 	DeleteData *bool `pulumi:"deleteData,optional"`
 	onMachines
-	// Computed: ids that machines had and gave up. Another machine gets one only where it says which machine it
+	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in
 	// replaces.
 	Retired []Retired `pulumi:"retired,optional"`
 }
@@ -70,10 +71,10 @@ func (j *JavaService) service(software machine.Release) jvm.Service {
 
 func (j *JavaService) dataGoes() bool { return value(j.DeleteData) }
 
-// servers lists the servers of a component in the order of their declaration.
+// servers lists a component's servers in declaration order.
 type servers []*Server
 
-// nodeIDs returns the servers' ids and machines; at is the property that lists them.
+// nodeIDs returns the servers' IDs and machines. at is the name of the input property that lists the servers.
 func (ss servers) nodeIDs(at string, retired *[]Retired) *nodeIDs {
 	r := &nodeIDs{at: at, retired: retired}
 	for _, s := range ss {
@@ -82,21 +83,22 @@ func (ss servers) nodeIDs(at string, retired *[]Retired) *nodeIDs {
 	return r
 }
 
-// Release says which software a component runs on.
+// Release selects the software that a component runs.
 type Release struct {
-	// Kafka's version; 3.9.2 where not set.
+	// The Kafka version. Defaults to 3.9.2.
 	Version *string `pulumi:"version,optional"`
-	// Apache's own distribution instead of the locked jars: an https URL, or a path on this computer.
+	// The HTTPS URL or local path of an Apache Kafka distribution archive, to install instead of the pinned
+	// jars.
 	Archive *string `pulumi:"archive,optional"`
-	// The archive's checksum, in hex.
+	// The SHA-256 checksum of the archive, in hex.
 	SHA256 *string `pulumi:"sha256,optional"`
 }
 
-// software is a release that a component runs on. Its digest is an input that
-// Check computes, so that a refresh and a delete need not find the files again.
+// software is the release that a component runs. Check stores its digest as an input, so that a refresh or
+// delete does not need to locate the files again.
 type software struct {
 	name, version, root string
-	// property is the input that says which software it is.
+	// property is the name of the input that selects the software.
 	property string
 	digest   **string
 	lock     func() (release.Lock, error)
@@ -106,7 +108,8 @@ func (s *software) release() machine.Release {
 	return machine.Release{Name: s.name, Version: s.version, Digest: value(*s.digest), Root: s.root}
 }
 
-// of returns Kafka's release for a component: it holds ZooKeeper too and serves both.
+// forComponent returns the Kafka release for a component. The release includes ZooKeeper, so both components
+// use it.
 func (r *Release) forComponent(component string, digest **string) *software {
 	r = &Release{Version: value(r).Version, Archive: value(r).Archive, SHA256: value(r).SHA256}
 	version := valueOr(r.Version, kafka.DefaultVersion)
@@ -121,7 +124,8 @@ func (r *Release) forComponent(component string, digest **string) *software {
 	}
 }
 
-// binary returns the release of a job: one static program. Its version is its digest.
+// binary returns the release of a job, which consists of one static binary. Its version is a prefix of its
+// digest.
 func binary(name, path string, digest **string) *software {
 	version := value(*digest)
 	if len(version) > 12 {
@@ -135,7 +139,7 @@ func binary(name, path string, digest **string) *software {
 	}
 }
 
-// lock finds out what exactly the release consists of and keeps it for packs.
+// lock resolves the release's exact contents and stores their digest in s, for packs to verify later.
 func (e *Env) lock(ctx context.Context, s *software) error {
 	l, err := s.lock()
 	if err != nil {
@@ -149,8 +153,8 @@ func (e *Env) lock(ctx context.Context, s *software) error {
 	return nil
 }
 
-// packs fetches and packs the component's release when the first machine needs
-// it; the others wait for that.
+// packs returns a function that downloads and packs the component's release when the first machine needs it.
+// Concurrent callers wait and share the result.
 func (e *Env) packs(s *software) machine.Packs {
 	var mu sync.Mutex
 	var packed *machine.Pack

@@ -13,7 +13,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// toldOtherwise returns a broker with a dynamic setting that differs from its file.
+// brokerWithDrift returns a mock broker whose dynamic configs differ from server.properties.
 func brokerWithDrift(t *testing.T) *sarama.MockBroker {
 	t.Helper()
 	broker := sarama.NewMockBroker(t, 0)
@@ -22,7 +22,7 @@ func brokerWithDrift(t *testing.T) *sarama.MockBroker {
 		return &sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{{Type: sarama.BrokerResource, Name: "0", Configs: entries}}}
 	}
 	inSync := &sarama.ConfigEntry{Name: "min.insync.replicas", Value: "7", Source: sarama.SourceDynamicBroker}
-	cleaner := &sarama.ConfigEntry{Name: "log.cleaner.threads", Value: "2", Source: sarama.SourceDynamicBroker} // the file does not say it
+	cleaner := &sarama.ConfigEntry{Name: "log.cleaner.threads", Value: "2", Source: sarama.SourceDynamicBroker} // not set in server.properties
 	retention := &sarama.ConfigEntry{Name: "log.retention.ms", Value: "60000", Source: sarama.SourceDynamicDefaultBroker}
 	broker.SetHandlerByMap(map[string]sarama.MockResponse{
 		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{

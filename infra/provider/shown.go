@@ -12,35 +12,35 @@ import (
 	"weir/provision/properties"
 )
 
-// Shown is one machine's state in the form that the engine compares, stores
-// and prints. What should be (by Check) and what is (by Read) have the same
-// form, so that a change to come and a change made by hand look alike.
+// Shown is a machine's state in the form that the engine diffs, stores and prints. The desired state (from
+// Check) and the observed state (from Read) share this form, so pending changes and drift are displayed the
+// same way.
 type Shown struct {
-	// Why the machine could not be looked at.
+	// The reason that the machine could not be inspected.
 	Unreachable *string `pulumi:"unreachable,optional"`
-	// Packages of its distribution.
+	// The distribution packages.
 	Packages []string `pulumi:"packages,optional"`
-	// Users of its operating system.
+	// The operating system users.
 	Users []string `pulumi:"users,optional"`
-	// Modes and owners by path.
+	// The mode and owner of each directory, keyed by path.
 	Directories map[string]string `pulumi:"directories,optional"`
-	// Files by path.
+	// The managed files, keyed by path.
 	Files map[string]ShownFile `pulumi:"files,optional"`
-	// Versions and digests by name.
+	// The version and digest of each release, keyed by name.
 	Releases map[string]string `pulumi:"releases,optional"`
-	// States by unit.
+	// The state of each service, keyed by systemd unit.
 	Services map[string]string `pulumi:"services,optional"`
-	// Kernel settings by name.
+	// The kernel parameters, keyed by name.
 	Sysctls map[string]string `pulumi:"sysctls,optional"`
-	// Dynamic settings of a running broker that differ from server.properties.
+	// The dynamic configs of a running broker that differ from server.properties.
 	Settings map[string]string `pulumi:"settings,optional"`
-	// What is in weir's own directories and was not put there by weir, or is no longer used.
+	// The entries in weir's directories that weir did not create or no longer uses.
 	Unmanaged []string `pulumi:"strangers,optional"`
-	// What is wrong with the list of what weir owns there.
+	// A description of any problem with the manifest, which lists the resources that weir owns on the machine.
 	Manifest *string `pulumi:"manifest,optional"`
 }
 
-// same compares what is known of a machine with what it should be, whether or not it answers.
+// equal reports whether two states are equal, ignoring reachability.
 func (s Shown) equal(other Shown) bool {
 	return slices.Equal(s.Packages, other.Packages) && slices.Equal(s.Users, other.Users) && slices.Equal(s.Unmanaged, other.Unmanaged) &&
 		maps.Equal(s.Directories, other.Directories) && maps.Equal(s.Files, other.Files) && maps.Equal(s.Releases, other.Releases) &&
@@ -48,15 +48,15 @@ func (s Shown) equal(other Shown) bool {
 		value(s.Manifest) == value(other.Manifest)
 }
 
-// ShownFile is a file with its content; a secret's content is only its digest.
+// ShownFile is a file's content and mode. For a secret file, the content is replaced by its digest.
 type ShownFile struct {
-	// The file's text; of a secret only its digest.
+	// The content of the file, or its digest if the file is secret.
 	Content string `pulumi:"content"`
-	// Mode, owner and group: 0644 root:root.
+	// The mode, owner and group, such as 0644 root:root.
 	Mode string `pulumi:"mode"`
 }
 
-// showState renders what should be.
+// showState renders the desired state.
 func showState(s machine.State) Shown {
 	v := emptyShown()
 	for _, p := range s.Packages {
@@ -83,7 +83,7 @@ func showState(s machine.State) Shown {
 	return v
 }
 
-// showObserved renders what is, in the places where showState says what should be.
+// showObserved renders the observed state in the same layout as showState.
 func showObserved(s machine.State, o machine.Observed) Shown {
 	v := emptyShown()
 	for _, path := range slices.Concat(o.Unmanaged, o.Unused) {
@@ -135,7 +135,7 @@ func mode(m fs.FileMode, owner, group string) string {
 	return fmt.Sprintf("%04o %s:%s", uint32(m), owner, group)
 }
 
-// kind returns the kind of an entry that is of none of the wanted kinds, or "".
+// kind returns the entry's kind as a prefix if it is not one of the wanted kinds, and "" otherwise.
 func kind(e machine.Entry, want ...string) string {
 	if slices.Contains(want, e.Kind) {
 		return ""
@@ -161,7 +161,7 @@ func observedContent(f machine.File, observed machine.ObservedFile) string {
 		return "secret, sha256:" + observed.SHA256
 	case f.Once:
 		return "written once"
-	case observed.Known && utf8.ValidString(observed.Content): // the engine takes nothing else
+	case observed.Known && utf8.ValidString(observed.Content): // the engine only accepts valid UTF-8
 		return properties.Masked(observed.Content)
 	}
 	return fmt.Sprintf("%d bytes, sha256:%s", observed.Size, observed.SHA256)
@@ -184,8 +184,8 @@ func observedRelease(r machine.Release, o machine.Observed) string {
 	return releaseText(r.Version, observed.Digest)
 }
 
-// showSysctls leaves out what cannot be set: a container's kernel is shared, and
-// some kernels lack a setting.
+// showSysctls reports the desired value for sysctls that cannot be set, so that they cause no diff. Containers
+// share the host's kernel, and some kernels do not have every parameter.
 func showSysctls(s machine.State, o machine.Observed, shown map[string]string) {
 	for _, c := range s.Sysctls {
 		observed, ok := o.Sysctls[c.Key]
@@ -196,39 +196,40 @@ func showSysctls(s machine.State, o machine.Observed, shown map[string]string) {
 	}
 }
 
-// Seen holds what a refresh found, for people to read. It is an output, and nobody declares it.
-// The engine compares machines with their declaration by the inputs instead.
+// Seen holds the human-readable results of a refresh. It is output only; the engine detects changes by
+// comparing inputs instead.
 type Seen struct {
-	// What a refresh found that is not as it was last applied, by machine.
+	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift map[string][]Difference `pulumi:"drift,optional"`
-	// Why the last change did not come to its end; the next up resumes it.
+	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished *string `pulumi:"unfinished,optional"`
-	// What was declared before a change that did not finish: machines may still be in that state.
+	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before []map[string]any `pulumi:"before,optional"`
-	// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+	// The machines that missed the last change, each with the reason. The next update that can reach them
+	// applies it.
 	Waiting map[string]string `pulumi:"waiting,optional"`
-	// Machines that left while they could not be reached: what runs there would disturb the others. The next up that
-	// can reach one removes it.
+	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next
+	// update that can reach them uninstalls the component.
 	Lost []LostMachine `pulumi:"lost,optional"`
 }
 
 func (s Seen) seen() Seen { return s }
 
-// Difference is one thing that is not as it was last applied.
+// Difference is one deviation from the last applied state.
 type Difference struct {
-	// What kind of thing it is: file, directory, service, stranger.
+	// The kind of object, such as file, directory, service or stranger (an unmanaged file).
 	Kind string `pulumi:"kind"`
-	// Which one it is: a path, a unit, a name.
+	// The path, unit or name of the object.
 	Target string `pulumi:"target"`
-	// What is there.
+	// The observed value.
 	Found string `pulumi:"found"`
-	// What should be there.
+	// The expected value.
 	Expected string `pulumi:"expected"`
-	// The lines of a text in which the two differ.
+	// A line diff between the expected and the observed text.
 	Diff *string `pulumi:"diff,optional"`
 }
 
-// note keeps what differs on a machine.
+// addDrift records the differences found on a machine.
 func (s *Seen) addDrift(machineName string, differences []machine.Difference) {
 	if len(differences) == 0 {
 		return

@@ -19,7 +19,7 @@ const (
 	bootUnit    = "weir-boot.service"
 )
 
-// everything returns a state with one of everything that is shown.
+// fullState returns a state that contains every kind of resource that Shown renders.
 func fullState() machine.State {
 	release := machine.Release{Name: "kafka", Version: "3.9.2", Digest: machine.Digest("tree"), Root: "/opt/weir/kafka"}
 	return machine.State{
@@ -38,7 +38,7 @@ func fullState() machine.State {
 	}
 }
 
-// asItShouldBe returns the observation of a machine that is in state s.
+// convergedObservation returns the observation of a machine that exactly matches s.
 func convergedObservation(s machine.State) machine.Observed {
 	o := machine.Observed{
 		Facts:     machine.Facts{Systemd: true},
@@ -58,7 +58,7 @@ func convergedObservation(s machine.State) machine.Observed {
 	}
 	for _, f := range s.AllFiles() {
 		observed := machine.ObservedFile{Entry: machine.Entry{Kind: "regular file", Owner: f.Owner, Group: f.Group, Mode: f.Mode}, SHA256: machine.Digest(f.Content)}
-		if !f.Secret && !f.Once { // the others' contents are never brought back
+		if !f.Secret && !f.Once { // the contents of secret and write-once files are never fetched
 			observed.Content, observed.Known = f.Content, true
 		}
 		o.Files[f.Path] = observed
@@ -78,7 +78,7 @@ func convergedObservation(s machine.State) machine.Observed {
 	return o
 }
 
-// places returns all values that are shown, by their place.
+// flatten returns all values in s, keyed by their path.
 func flatten(s Shown) map[string]string {
 	all := map[string]string{
 		"packages": strings.Join(s.Packages, " "), "users": strings.Join(s.Users, " "), "strangers": strings.Join(s.Unmanaged, " "),
@@ -99,7 +99,7 @@ func flatten(s Shown) map[string]string {
 	return all
 }
 
-// differing returns the places at which two machines differ, with what the second shows.
+// differing returns the paths at which two states differ, each with the value from the second state.
 func differing(desired, observed Shown) map[string]string {
 	a, b := flatten(desired), flatten(observed)
 	diff := map[string]string{}
@@ -118,7 +118,7 @@ func differing(desired, observed Shown) map[string]string {
 	return diff
 }
 
-// edit changes an entry of a map of structs.
+// edit modifies a struct value in a map.
 func edit[V any](m map[string]V, key string, change func(*V)) {
 	v := m[key]
 	change(&v)
@@ -238,7 +238,7 @@ func TestShowObserved_DiffersOnlyInDriftedField(t *testing.T) {
 			if !maps.Equal(got, c.want) {
 				t.Errorf("differs:\n got %q\nwant %q", got, c.want)
 			}
-			// What the engine is shown to differ, and only that, is put right.
+			// The plan must have steps exactly when the engine sees a diff.
 			if steps := machine.Diff("m1", state, observed).Steps; (len(steps) > 0) != (len(got) > 0) {
 				t.Errorf("shown to differ at %q, put right by %v", slices.Sorted(maps.Keys(got)), steps)
 			}

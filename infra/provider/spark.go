@@ -15,7 +15,8 @@ import (
 	"weir/provision/spark"
 )
 
-// Spark is a master, and workers that run executors. A change restarts one machine at a time, the master's first.
+// Spark is a Spark master and the workers that run its executors. A change restarts one machine at a time,
+// starting with the master.
 type Spark struct {
 	lifecycle[SparkArgs, *SparkArgs, SparkState]
 }
@@ -31,48 +32,48 @@ func newSpark(env *Env) *Spark {
 	}}
 }
 
-// SparkNode is a machine with Spark's software.
+// SparkNode is a machine that Spark is installed on.
 type SparkNode struct {
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// How the master, workers and jobs reach it.
+	// The address that the master, workers and jobs use to reach it.
 	Address string `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
 }
 
 func (n SparkNode) place() (string, Connection) { return n.Machine, n.Connection }
 
-// SparkArgs holds the inputs of the resource Spark.
+// SparkArgs holds the inputs of the Spark resource.
 type SparkArgs struct {
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
-	// All machines with Spark's software: those of the master, of workers and of jobs.
+	// All machines to install Spark on, whether they run the master, a worker or a job.
 	Nodes []SparkNode `pulumi:"nodes"`
-	// The machine with the master.
+	// The machine that runs the master.
 	Master string `pulumi:"master"`
-	// The machines with a worker.
+	// The machines that run a worker.
 	Workers []string `pulumi:"workers"`
-	// Processors that each worker has for executors; all of its machine where not set.
+	// The number of cores that each worker offers to executors. Defaults to all of the machine's cores.
 	Cores *int `pulumi:"cores,optional"`
-	// Memory that each worker has for executors; half of its machine's where not set.
+	// The amount of memory that each worker offers to executors. Defaults to half of the machine's memory.
 	Memory *string `pulumi:"memory,optional"`
-	// Settings for clients of a Hadoop file system, such as fs.defaultFS.
+	// Hadoop client settings, such as fs.defaultFS.
 	Hadoop map[string]string `pulumi:"hadoop,optional"`
-	// Merged into spark-defaults.conf.
+	// Settings that are merged into spark-defaults.conf.
 	Config map[string]string `pulumi:"config,optional"`
-	// Computed: what the master, workers and jobs prove that they know.
+	// Computed: the shared secret that the master, workers and jobs authenticate with.
 	Secret *string `pulumi:"secret,optional" provider:"secret"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest,optional"`
 	onMachines
 }
 
-// SparkState holds its outputs.
+// SparkState holds the outputs of the Spark resource.
 type SparkState struct {
 	SparkArgs
 	Seen
-	// URL addresses the master for jobs and workers.
+	// The master URL for jobs and workers.
 	URL string `pulumi:"url"`
 }
 
@@ -81,7 +82,7 @@ var _ certified = &SparkArgs{}
 // secretKey is the input that certify computes.
 const secretKey = "secret"
 
-// certify makes the secret once: with another one, nothing that runs would be reached.
+// certify generates the shared secret once. Changing it would make the running processes unreachable.
 func (s *SparkArgs) certify(_ context.Context, _ *Env, inputs property.Map) error {
 	was, _ := decodePrevious[SparkArgs](inputs)
 	if s.Secret = was.Secret; s.Secret == nil {
@@ -98,7 +99,7 @@ func (s *SparkArgs) software() *software {
 	}
 }
 
-// Spec returns the spec that the machines are set up by.
+// Spec converts the arguments to a Spark spec.
 func (s *SparkArgs) Spec() spark.Spec {
 	spec := spark.Spec{Service: jvm.Service{Release: s.software().release()}}
 	carry.Over(&spec, s)
@@ -113,10 +114,10 @@ func (s *SparkArgs) targets() (targets, error) {
 	return targetsOf(s.Nodes, states, err)
 }
 
-// dataGoes: checkpoints are elsewhere.
+// dataGoes returns true, because checkpoints are stored elsewhere.
 func (s *SparkArgs) dataGoes() bool { return true }
 
-// guardWorkers asks the master on its own machine.
+// guardWorkers returns a guard that queries the master from the master's machine.
 func guardWorkers(_ context.Context, env *Env, s *SparkArgs, _ []*SparkArgs, _ map[string]fleet.Leaver) (guarded, error) {
 	var master remote.Host
 	for _, n := range s.Nodes {
@@ -127,7 +128,8 @@ func guardWorkers(_ context.Context, env *Env, s *SparkArgs, _ []*SparkArgs, _ m
 	return guarded{Guard: spark.Workers{Spec: s.Spec(), On: env.Fleet.Pool.On(master)}.Guard()}, nil
 }
 
-// SparkJob is a program on Spark. Its driver runs on a machine as a systemd service, its executors on the workers.
+// SparkJob is a Spark application. Its driver runs on one machine as a systemd service, and its executors run
+// on the workers.
 type SparkJob struct {
 	lifecycle[SparkJobArgs, *SparkJobArgs, SparkJobState]
 }
@@ -142,40 +144,40 @@ func newSparkJob(env *Env) *SparkJob {
 	}}
 }
 
-// SparkJobArgs holds the inputs of the resource SparkJob.
+// SparkJobArgs holds the inputs of the SparkJob resource.
 type SparkJobArgs struct {
 	program
-	// How executors reach that machine.
+	// The address that executors use to reach the driver's machine.
 	Address string `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// The URL of Spark's master: the output url of the resource Spark.
+	// The Spark master URL, taken from the url output of the Spark resource.
 	Master string `pulumi:"master"`
-	// The program, a jar on this computer.
+	// The local path of the application jar.
 	Jar string `pulumi:"jar"`
-	// A lock file of the jars that the program needs beside Spark's.
+	// The path of a lock file that lists the jars the application needs in addition to Spark's.
 	Packages *string `pulumi:"packages,optional"`
-	// Its main class; the one that the jar names where not set.
+	// The main class. Defaults to the one in the jar's manifest.
 	Class *string `pulumi:"class,optional"`
-	// Processors of all its executors together; 2 where not set.
+	// The total number of cores across all executors. Defaults to 2.
 	Cores *int `pulumi:"cores,optional"`
-	// The heap of each executor; 512m where not set.
+	// The heap size of each executor. Defaults to 512m.
 	Memory *string `pulumi:"memory,optional"`
-	// The heap of its driver; 512m where not set.
+	// The heap size of the driver. Defaults to 512m.
 	DriverMemory *string `pulumi:"driverMemory,optional"`
-	// The URL of a directory that all machines share, for checkpoints.
+	// The URL of a checkpoint directory that all machines share.
 	StateDir *string `pulumi:"stateDir,optional"`
-	// Settings of Spark for this job.
+	// Spark settings for this job.
 	Config map[string]string `pulumi:"config,optional"`
-	// Added to the driver's ports, where several drivers share a machine; 0 where not set.
+	// An offset added to the driver's ports, so that several drivers can share a machine. Defaults to 0.
 	Number *int `pulumi:"number,optional"`
 }
 
-// SparkJobState holds its outputs.
+// SparkJobState holds the outputs of the SparkJob resource.
 type SparkJobState struct {
 	SparkJobArgs
 	Seen
-	// The systemd service.
+	// The name of the systemd service.
 	Unit string `pulumi:"unit"`
 }
 
@@ -186,7 +188,7 @@ func (j *SparkJobArgs) software() *software {
 	return s
 }
 
-// Spec returns the job that the driver's machine is set up by.
+// Spec converts the arguments to the job spec for the driver's machine.
 func (j *SparkJobArgs) Spec() spark.Job {
 	spec := spark.Job{
 		Node: jvm.Node{Machine: j.Machine, Address: j.Address}, Software: spark.Software(), Release: j.software().release(),

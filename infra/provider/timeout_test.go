@@ -11,7 +11,7 @@ import (
 
 func TestWithTimeoutFactor_AppliesToEveryRequest(t *testing.T) {
 	factors := map[string]float64{}
-	recordFactor := func(request string) func(context.Context) { // what a request's work would wait by
+	recordFactor := func(request string) func(context.Context) { // records the timeout factor that a request sees
 		return func(ctx context.Context) { factors[request] = timeout.Factor(ctx) }
 	}
 	read, remove := recordFactor("read"), recordFactor("delete")

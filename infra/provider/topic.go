@@ -26,31 +26,34 @@ import (
 	"weir/provision/timeout"
 )
 
-// Topic is a topic. Its messages go with it only where deleteData was set before.
+// Topic is a Kafka topic. Deleting the resource deletes the topic and its messages only if deleteData was
+// already set.
 type Topic struct{ env *Env }
 
 // TopicArgs holds the declared settings of a topic.
 type TopicArgs struct {
-	// The cluster's brokers, at least one.
+	// The cluster's brokers. At least one is required.
 	Brokers []BrokerRef `pulumi:"brokers"`
-	// Kafka's version; 3.9.2 where not set.
+	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion,optional"`
-	// The ensemble's client addresses, host:port: versions before 0.10.1 make topics there.
+	// The ZooKeeper ensemble's client addresses, as host:port. Kafka versions before 0.10.1 create topics
+	// through ZooKeeper.
 	ZooKeeper []string `pulumi:"zookeeper,optional"`
-	// The path in ZooKeeper below which the cluster keeps everything; the whole of it where not set.
+	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 	Chroot *string `pulumi:"chroot,optional"`
-	// The topic's name. Another name is another topic; the old one stays with its messages, unless deleteData was set
-	// before.
+	// The name of the topic. Changing it creates a new topic; the old topic and its messages are kept unless
+	// deleteData was already set.
 	Name string `pulumi:"name" provider:"replaceOnChanges"`
-	// How many partitions; it can be raised, never lowered.
+	// The number of partitions. It can be increased but not decreased.
 	Partitions int `pulumi:"partitions"`
-	// How many copies. `ops up` changes it, with a throttle; Pulumi alone refuses to.
+	// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects
+	// the change.
 	ReplicationFactor int `pulumi:"replicationFactor"`
-	// The topic's own settings; others are given back to their defaults.
+	// The topic-level config overrides. Overrides that are not listed are reset to their defaults.
 	Config map[string]string `pulumi:"config,optional"`
-	// Lets a delete remove the topic with its messages.
+	// Whether deleting the resource also deletes the topic and its messages.
 	DeleteData *bool `pulumi:"deleteData,optional"`
-	// Computed: empty. A refresh puts here why no broker answered.
+	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable *string `pulumi:"unreachable,optional"`
 }
 
@@ -58,18 +61,18 @@ type TopicArgs struct {
 type TopicState struct {
 	TopicArgs
 	Seen
-	// Applied is the shape that the topic was last given. The arguments do not keep it: a
-	// refresh replaces them with what it found.
+	// The settings that were last applied to the topic. They are stored separately because a refresh replaces
+	// the inputs with the observed values.
 	Applied *TopicShape `pulumi:"applied,optional"`
 }
 
-// TopicShape holds the properties of a topic that people can change by hand.
+// TopicShape holds the properties of a topic that can be changed outside of weir.
 type TopicShape struct {
 	// The number of partitions.
 	Partitions int `pulumi:"partitions"`
-	// The number of copies of each.
+	// The number of replicas of each partition.
 	ReplicationFactor int `pulumi:"replicationFactor"`
-	// The topic's own settings.
+	// The topic-level config overrides.
 	Config map[string]string `pulumi:"config,optional"`
 }
 
@@ -80,20 +83,20 @@ var (
 	_ infer.CustomDelete[TopicState]            = Topic{}
 )
 
-// topicTimeout bounds the wait for a new topic's replicas to be in sync.
+// topicTimeout limits the wait for a new topic's replicas to join the ISR.
 const topicTimeout = 2 * time.Minute
 
-// topicLook bounds a look at a topic: running brokers answer within milliseconds, and a person
-// who looks at a cluster that is down should learn that soon.
+// describeTimeout limits a read-only request to the cluster. Running brokers respond within milliseconds, and
+// the user should find out quickly if the cluster is down.
 const describeTimeout = 8 * time.Second
 
-// noBroker begins the error when topicLook has passed.
+// noBroker is the prefix of the error returned when describeTimeout expires.
 const noBroker = "no broker answered within"
 
-// Annotate documents the fields in the provider's schema.
+// Annotate sets the type's token in the provider's schema.
 func (t *TopicShape) Annotate(a infer.Annotator) { a.SetToken("index", "TopicShape") }
 
-// applied returns the state of a topic that was just changed to what is declared.
+// applied returns the state of a topic after these arguments have been applied.
 func (t TopicArgs) applied() TopicState { return TopicState{TopicArgs: t, Applied: t.shape()} }
 
 func (t TopicArgs) shape() *TopicShape {
@@ -114,7 +117,7 @@ func (t TopicArgs) topic() (declared kafka.Topic) {
 }
 
 func (t TopicArgs) admin(e *Env) (*cluster.Admin, error) {
-	version, _ := kafka.LookUp(valueOr(t.KafkaVersion, kafka.DefaultVersion)) // Check has refused what is not in the table
+	version, _ := kafka.LookUp(valueOr(t.KafkaVersion, kafka.DefaultVersion)) // Check has already rejected unknown versions
 	return e.admin(version, t.Brokers, t.ZooKeeper, value(t.Chroot))
 }
 
@@ -137,7 +140,7 @@ func validateTopic(a TopicArgs) problem.List {
 	return problems
 }
 
-// Create makes the topic, or adopts one of that name and makes it what it should be.
+// Create creates the topic, or adopts and updates an existing topic with the same name.
 func (t Topic) Create(ctx context.Context, req infer.CreateRequest[TopicArgs]) (infer.CreateResponse[TopicState], error) {
 	res := infer.CreateResponse[TopicState]{ID: req.Inputs.Name, Output: req.Inputs.applied()}
 	if req.DryRun {
@@ -146,7 +149,7 @@ func (t Topic) Create(ctx context.Context, req infer.CreateRequest[TopicArgs]) (
 	return res, t.ensure(ctx, req.Inputs, true)
 }
 
-// Update raises the partition count and changes settings.
+// Update increases the partition count and changes the topic's configs.
 func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, TopicState]) (infer.UpdateResponse[TopicState], error) {
 	res := infer.UpdateResponse[TopicState]{Output: req.Inputs.applied()}
 	if req.DryRun {
@@ -155,9 +158,9 @@ func (t Topic) Update(ctx context.Context, req infer.UpdateRequest[TopicArgs, To
 	return res, t.ensure(ctx, req.Inputs, req.Inputs.Partitions != req.State.Partitions)
 }
 
-// ensure makes the topic what it should be. New partitions are waited for until their replicas
-// are in sync; a setting counts at once, also while a broker is away. Once the cluster was told
-// something, a failure keeps what is declared: the topic is there, and by it.
+// ensure creates or updates the topic. It waits for the replicas of new partitions to be in sync; config
+// changes take effect immediately, even if a broker is down. If it fails after modifying the cluster, the
+// declared arguments stay in the state, because the topic now reflects them.
 func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) {
 	t.redact(ctx, a)
 	begun := false
@@ -189,14 +192,14 @@ func (t Topic) ensure(ctx context.Context, a TopicArgs, grows bool) (err error) 
 	return admin.SpreadLeaders(ctx, a.Name)
 }
 
-// starting says that brokers may yet start for which a topic waits: none answers, or
-// there are fewer than it has replicas, although that many are declared.
+// brokersStarting reports whether err may be caused by brokers that are still starting: either none is
+// reachable, or fewer are up than the replication factor requires, although enough are declared.
 func brokersStarting(err error) bool {
 	return errors.Is(err, sarama.ErrOutOfBrokers) || errors.Is(err, sarama.ErrInvalidReplicationFactor)
 }
 
-// make creates the topic, or changes the one that is there. told says that the
-// cluster did so, or may have.
+// createOrUpdate creates the topic, or updates it if it exists. modified reports whether the cluster was, or
+// may have been, modified.
 func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin, a TopicArgs) (modified bool, err error) {
 	start := time.Now()
 	err = admin.Create(ctx, a.topic())
@@ -206,7 +209,7 @@ func (t Topic) createOrUpdate(ctx context.Context, admin *cluster.Admin, a Topic
 	if err == nil {
 		reportSteps(ctx, start, topicCreateStep(a.topic()))
 	}
-	return err == nil || errors.Is(err, sarama.ErrRequestTimedOut), err // the controller goes on after that
+	return err == nil || errors.Is(err, sarama.ErrRequestTimedOut), err // the controller continues after a timeout
 }
 
 func (t Topic) change(ctx context.Context, admin *cluster.Admin, want kafka.Topic, version *string) (modified bool, err error) {
@@ -232,7 +235,7 @@ func (t Topic) change(ctx context.Context, admin *cluster.Admin, want kafka.Topi
 	return true, nil
 }
 
-// Read asks the cluster. Where no broker answers, what was known last is kept.
+// Read describes the topic. If no broker is reachable, it keeps the last known state.
 func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicState]) (infer.ReadResponse[TopicArgs, TopicState], error) {
 	a := req.Inputs
 	state := TopicState{Applied: req.State.Applied}
@@ -268,8 +271,8 @@ func (t Topic) Read(ctx context.Context, req infer.ReadRequest[TopicArgs, TopicS
 	return infer.ReadResponse[TopicArgs, TopicState]{ID: req.ID, Inputs: a, State: state}, nil
 }
 
-// observedConfig keeps settings, and that there are none, written the way they were
-// declared: what is the same to Kafka must not look like a change.
+// observedConfig returns the observed configs in their declared spelling, and preserves the distinction between
+// a nil and an empty map, so that values that Kafka treats as equal do not show up as a diff.
 func observedConfig(declared, current map[string]string) map[string]string {
 	if len(current) == 0 {
 		if declared == nil {
@@ -280,7 +283,7 @@ func observedConfig(declared, current map[string]string) map[string]string {
 	return kafka.AsWritten(declared, current)
 }
 
-// Delete removes the topic where deleteData was set, and else leaves it.
+// Delete deletes the topic if deleteData was set, and otherwise leaves it in the cluster.
 func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) (infer.DeleteResponse, error) {
 	a := req.State.TopicArgs
 	if reason := t.retentionReason(a); reason != "" {
@@ -301,7 +304,7 @@ func (t Topic) Delete(ctx context.Context, req infer.DeleteRequest[TopicState]) 
 	return infer.DeleteResponse{}, nil
 }
 
-// topicStep returns a step that the cluster carries out on a topic.
+// topicStep returns a cluster-level step for a topic.
 func topicStep(a machine.Action, name, detail string) machine.Step {
 	return machine.Step{Phase: machine.Switch, Action: a, Kind: "topic", Target: name, Detail: detail}
 }
@@ -314,7 +317,7 @@ func topicCreateStep(t kafka.Topic) machine.Step {
 	return topicStep(machine.Create, t.Name, strings.Join(parts, ", "))
 }
 
-// changes returns the steps of a change, in the order in which they are made.
+// topicChangeSteps returns the steps of a topic change in execution order.
 func topicChangeSteps(current kafka.Topic, c kafka.TopicChange) []machine.Step {
 	var steps []machine.Step
 	for _, part := range c.Parts(current.Config) {
@@ -327,14 +330,14 @@ func topicDeleteStep(name string) machine.Step {
 	return topicStep(machine.Remove, name, "with its messages")
 }
 
-// planCluster tells the plan of what the cluster itself is asked to do.
+// planCluster records a plan whose steps apply to the cluster rather than to a machine.
 func planCluster(ctx context.Context, plan runlog.Plan, unreachable *string, steps ...machine.Step) {
 	plan.Machines = []fleet.MachinePlan{{Plan: machine.Plan{Steps: steps}, Unreachable: value(unreachable)}}
 	recorderFrom(ctx).plan(plan)
 }
 
-// previewCreation shows what Create would do. A topic that is not in the state may exist; it is
-// then changed to what is declared. If no broker answers, as before the first up, the topic is
+// previewCreation records the plan for Create. The topic may already exist without being in the state, in which
+// case the plan updates it. If no broker is reachable, for example before the first ops up, the topic is
 // assumed to be new.
 func (t Topic) previewCreation(ctx context.Context, want TopicArgs) error {
 	current, err := t.describe(ctx, want)
@@ -352,8 +355,8 @@ func (t Topic) previewCreation(ctx context.Context, want TopicArgs) error {
 	return ctx.Err()
 }
 
-// there returns the topic as it is in the cluster. Brokers in containers that do not exist yet
-// are not asked.
+// describe fetches the topic from the cluster. It fails without a request if a broker's container does not
+// exist yet.
 func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
 	if t.env.pendingCreation(a.Brokers) {
 		return kafka.Topic{}, errors.New("a broker's container is yet to be made")
@@ -367,8 +370,8 @@ func (t Topic) describe(ctx context.Context, a TopicArgs) (kafka.Topic, error) {
 	return admin.Describe(describeCtx, a.Name)
 }
 
-// previewChange shows what Update would do to a topic that was just looked at, and what it
-// would refuse.
+// previewChange records the plan for Update, given the topic's freshly observed state. It returns an error if
+// Update would reject the change.
 func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error {
 	t.redact(ctx, want)
 	declared, found := want.topic(), current.topic()
@@ -395,14 +398,14 @@ func (t Topic) previewChange(ctx context.Context, want, current TopicArgs) error
 	return nil
 }
 
-// movesLater says that ops changes the number of replicas after this run, which takes brokers of a
-// version whose replicas it can move.
+// reassignsLater reports whether ops will change the replication factor after this run. This requires a Kafka
+// version that supports partition reassignment.
 func (t Topic) reassignsLater(version *string) bool {
 	return t.env.MovesLater && kafka.Assume(valueOr(version, kafka.DefaultVersion)).Features.Has(kafka.ReplicaMoves)
 }
 
-// keeps returns the reason why a topic that is no longer declared stays, or "" if it is deleted
-// with its messages.
+// retentionReason returns the reason for keeping a topic that is no longer declared, or "" if the topic and its
+// messages will be deleted.
 func (t Topic) retentionReason(a TopicArgs) string {
 	notContainer := func(b BrokerRef) bool { return !value(b.Connection.Container) }
 	switch {
@@ -414,7 +417,7 @@ func (t Topic) retentionReason(a TopicArgs) string {
 	return ""
 }
 
-// planRemoval shows what Delete would do.
+// planRemoval records the plan for Delete.
 func (t Topic) planRemoval(ctx context.Context, a TopicArgs) {
 	t.redact(ctx, a)
 	if reason := t.retentionReason(a); reason != "" {
@@ -428,8 +431,9 @@ func (t Topic) planRemoval(ctx context.Context, a TopicArgs) {
 	planCluster(ctx, plan, a.Unreachable, topicDeleteStep(a.Name))
 }
 
-// doomed warns of a deletion that was asked for before the topic was declared. The shell of
-// ZooKeeper 3.4.6 passes over a command among its arguments (ZOOKEEPER-1897), and reads it.
+// pendingDeletionWarning returns a warning for a topic that was marked for deletion before it was declared. The
+// suggested command pipes its input, because the ZooKeeper 3.4.6 shell ignores a command passed as an argument
+// (ZOOKEEPER-1897).
 func (t TopicArgs) pendingDeletionWarning(mark string) string {
 	return fmt.Sprintf("topic %s is marked for deletion, and goes with its messages once delete.topic.enable is true; to keep it, take the mark away first, on a machine: echo %s | %s",
 		t.Name, remote.Quote("delete "+mark), remote.QuoteAll(registry.ToolDir+"/zookeeper-shell.sh", t.ZooKeeper[0]))
@@ -439,7 +443,7 @@ func (t Topic) redact(ctx context.Context, a TopicArgs) {
 	recorderFrom(ctx).redactBrokers(a.Brokers)
 }
 
-// done reports that the cluster has carried out steps that began at a time.
+// reportSteps reports completed cluster steps that started at the given time.
 func reportSteps(ctx context.Context, since time.Time, list ...machine.Step) {
 	report := stepReporter(ctx)
 	for _, s := range list {

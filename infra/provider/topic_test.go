@@ -15,8 +15,8 @@ import (
 	"weir/provision/remote"
 )
 
-// A topic that was made exists even if its replicas do not get in sync. An engine that forgot
-// it would never remove it.
+// A created topic exists even if its replicas never get in sync. If the engine forgot the topic, it would never
+// be deleted.
 func TestTopicCreate_KeepsUnreadyTopicInState(t *testing.T) {
 	for name, c := range map[string]struct {
 		code sarama.KError
@@ -40,8 +40,8 @@ func TestTopicCreate_KeepsUnreadyTopicInState(t *testing.T) {
 	}
 }
 
-// makingTopics returns a broker that answers the creation of a topic with this error, and never
-// lists the topic.
+// mockCreateTopics returns a mock broker that responds to CreateTopics with the given error code and never
+// lists the topic in its metadata.
 func mockCreateTopics(t *testing.T, code sarama.KError) *sarama.MockBroker {
 	t.Helper()
 	broker := sarama.NewMockBroker(t, 1)
@@ -81,7 +81,7 @@ func serveUntil(ctx context.Context, t *testing.T) integration.Server {
 	return server
 }
 
-// An up after an interrupted one finds the brokers declared, and starting.
+// After an interrupted update, the brokers are already in the state but may still be starting.
 func TestTopicCreate_RetriesWhileBrokersStart(t *testing.T) {
 	for code, again := range map[sarama.KError]bool{sarama.ErrInvalidReplicationFactor: true, sarama.ErrInvalidConfig: false} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -102,7 +102,7 @@ func TestTopicCreate_RetriesWhileBrokersStart(t *testing.T) {
 	}
 }
 
-// A yes for all changes, and a run without a terminal, are no yes for data.
+// Neither a blanket confirmation of all changes nor a non-interactive run counts as consent to delete data.
 func TestTopicDelete_RequiresDeleteDataAndConfirmation(t *testing.T) {
 	yes := true
 	for _, c := range []struct {

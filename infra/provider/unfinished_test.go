@@ -27,17 +27,17 @@ import (
 
 const jobUnit = "weir-job-producer.service"
 
-// jobHost is a machine with a real sshd that runs no script. Once a change has got to the job's
-// service, it answers as a machine on which the job producer runs.
+// jobHost is a fake machine with a real SSH server that does not execute scripts. After a change has touched
+// the job's unit, it reports the producer job as running.
 type jobHost struct {
 	*remotetest.Server
 
 	mu sync.Mutex
-	// broken fails each change whose script contains this text, after its last step.
+	// broken makes any change script that contains this string fail after its last step.
 	broken      string
 	runs        bool
 	changes     []string
-	inspections string // all scripts that only looked
+	inspections string // all read-only scripts, concatenated
 }
 
 func startJobHost(t *testing.T, name string) *jobHost {
@@ -48,7 +48,7 @@ func startJobHost(t *testing.T, name string) *jobHost {
 }
 
 func (m *jobHost) serve(channel ssh.Channel, _ <-chan struct{}) {
-	const held = "  p=$2\ndone\n" // ends the script of the lock, whose input stays open
+	const held = "  p=$2\ndone\n" // end of the lock script, whose stdin stays open
 	var script strings.Builder
 	chunk := make([]byte, 32<<10)
 	for !strings.HasSuffix(script.String(), held) {
@@ -61,7 +61,7 @@ func (m *jobHost) serve(channel ssh.Channel, _ <-chan struct{}) {
 	output, code := m.respond(script.String())
 	_, _ = channel.Write([]byte(output))
 	if output == "locked\n" {
-		_, _ = io.Copy(io.Discard, channel) // until the lock is given back
+		_, _ = io.Copy(io.Discard, channel) // block until the lock is released
 	}
 	_, _ = channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Code uint32 }{code}))
 }
@@ -93,22 +93,22 @@ func (m *jobHost) respond(script string) (output string, code uint32) {
 	return output, 0
 }
 
-// stopped says that the machine was told to stop the job.
+// stopped reports whether the last change stopped the job.
 func (m *jobHost) stopped() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.changes) > 0 && strings.Contains(m.changes[len(m.changes)-1], "\nstop "+jobUnit+"\n")
 }
 
-// changed returns how often the machine was changed.
+// changed returns the number of change scripts that the machine received.
 func (m *jobHost) changed() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.changes)
 }
 
-// engine keeps a resource as Pulumi's does: after an update that failed half-way, the previous
-// inputs and the new outputs (OnResourceStepPost, pulumi/pkg/v3/engine).
+// engine mimics how Pulumi stores a resource. After a partially failed update, it keeps the old inputs and the
+// new outputs (see OnResourceStepPost in pulumi/pkg/v3/engine).
 type engine struct {
 	t               *testing.T
 	kind            string
@@ -200,7 +200,7 @@ func TestUpdate_RejectedChangeKeepsState(t *testing.T) {
 	}
 }
 
-// brokersOf returns the arguments of brokers that do not run.
+// brokersOf returns the inputs of a Kafka resource whose brokers are unreachable.
 func brokersOf(t *testing.T, ids map[string]float64) object {
 	declaration, all := validInputs(t, "Kafka"), []property.Value{}
 	for _, name := range slices.Sorted(maps.Keys(ids)) {
@@ -234,8 +234,7 @@ func TestCheck_RetiresIDsOfFailedChange(t *testing.T) {
 	}
 }
 
-// halfwayOf returns the state that Update stores after a change of brokers that failed
-// half-way.
+// partialFailureState returns the state that Update stores after a Kafka change fails partway.
 func partialFailureState(t *testing.T, was, now property.Map) property.Map {
 	t.Helper()
 	k := newKafka(&Env{})
@@ -268,7 +267,7 @@ func TestUnfinishedReason_ListsPendingMachines(t *testing.T) {
 	}
 }
 
-// filesOf returns a machine that has a state's files, directories and services.
+// filesOf returns the observation of a machine that has the files, directories and services of s.
 func filesOf(s machine.State) machine.Observed {
 	is := machine.Observed{Files: map[string]machine.ObservedFile{}, Directories: map[string]machine.Entry{}, Services: map[string]machine.ObservedService{}}
 	for _, d := range s.Directories {
@@ -283,16 +282,15 @@ func filesOf(s machine.State) machine.Observed {
 	return is
 }
 
-// differs returns the differences that count as changed by hand on a machine that may be in any
-// of the declared states.
+// driftFrom returns the manual drift of a machine that may be in any of the declared states.
 func driftFrom(is machine.Observed, declared ...component) []machine.Difference {
 	may := possibleStates(declared)
 	seen := slices.Repeat([]map[string]fleet.Observation{{"m1": {Observed: is}}}, len(may))
 	return manualDrift("m1", may, seen)
 }
 
-// A look finds only what it asks for. So it also asks for what a machine may still have from
-// before, with the login that is declared now.
+// An inspection only covers the resources it is given, so it must include those left from earlier states, and
+// connect with the current credentials.
 func TestInspectEach_CoversPreviousStates(t *testing.T) {
 	m := startJobHost(t, "m1")
 	pool := remote.NewPool()
@@ -311,7 +309,8 @@ func TestInspectEach_CoversPreviousStates(t *testing.T) {
 	}
 }
 
-// A migration passes through states that are not declared. An interrupted one is no drift.
+// A migration passes through undeclared intermediate states, which must not be reported as drift if it is
+// interrupted.
 func TestDrift_IgnoresMigrationPhases(t *testing.T) {
 	digest, kraft := strings.Repeat("0", 64), "kraft"
 	before := &KafkaArgs{
@@ -333,7 +332,7 @@ func TestDrift_IgnoresMigrationPhases(t *testing.T) {
 	}
 }
 
-// A machine that is still as the previous declaration said was not changed by hand.
+// A machine that still matches the previous declaration has not drifted.
 func TestDrift_IgnoresPreviousDeclaration(t *testing.T) {
 	digest := strings.Repeat("0", 64)
 	declare := func(heap string) *KafkaArgs {

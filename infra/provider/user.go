@@ -26,51 +26,54 @@ import (
 	"weir/provision/timeout"
 )
 
-// User is a user of a closed cluster: a password and rights as one. Rights that were given by hand stay until the user
+// User is a user of a secured cluster, with its password and ACLs. Manually added ACLs are kept until the user
 // is removed.
 type User struct{ env *Env }
 
-// UserArgs holds what is declared of a user.
+// UserArgs holds the inputs of the User resource.
 type UserArgs struct {
-	// The cluster's brokers, all of them.
+	// All of the cluster's brokers.
 	Brokers []BrokerRef `pulumi:"brokers"`
-	// Kafka's version; 3.9.2 where not set.
+	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion,optional"`
-	// The user's name. It is also that of the certificate CN=NAME,OU=users. Another name is another user; the old one
-	// loses all rights and passwords.
+	// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new
+	// user and removes all ACLs and passwords of the old one.
 	Name string `pulumi:"name" provider:"replaceOnChanges"`
-	// What the user may do, and may not do.
+	// The ACLs that allow or deny operations to the user.
 	Rights []Right `pulumi:"rights,optional"`
-	// Limits, by Kafka's names, such as producer_byte_rate.
+	// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 	Quotas map[string]float64 `pulumi:"quotas,optional"`
-	// The brokers' port for clients with a password; where it is not set, the user has none, and logs in by certificate.
+	// The brokers' port for password authentication. If unset, the user has no password and authenticates with
+	// a certificate.
 	PasswordPort *int `pulumi:"passwordPort,optional"`
-	// The certificate by which clients know the brokers, in PEM.
+	// The PEM-encoded CA certificate that clients use to verify the brokers.
 	Authority *string `pulumi:"authority,optional"`
-	// The password; one is made where it is not set. After a change, the old one works until it is ended: ops user
-	// password --end-old.
+	// The password. If unset, one is generated. After a change, the old password stays valid until it is
+	// revoked with ops user password --end-old.
 	Password *string `pulumi:"password,optional" provider:"secret"`
-	// Computed: when ops was last asked for a new password.
+	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated *string `pulumi:"rotated,optional"`
-	// Computed: empty. A refresh puts here that the cluster refuses the password.
+	// Computed: normally empty. If a refresh finds that the cluster rejects the password, it stores the reason
+	// here.
 	Refused *string `pulumi:"refused,optional"`
-	// Computed: empty. A refresh puts here why no broker answered.
+	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable *string `pulumi:"unreachable,optional"`
 }
 
-// Right is one rule of Kafka's authorizer.
+// Right is a Kafka ACL.
 type Right struct {
-	// What it is about: topic, group, transactionalId or cluster.
+	// The resource type: topic, group, transactionalId or cluster.
 	Resource string `pulumi:"resource"`
-	// The name of that, * for all, or kafka-cluster.
+	// The resource name. Use * for all resources of the type, and kafka-cluster for the cluster.
 	Name string `pulumi:"name"`
-	// It counts for all names that begin with this one.
+	// Whether the ACL applies to all resources whose names start with the given name.
 	Prefix *bool `pulumi:"prefix,optional"`
-	// Kafka's name of the operation, such as Read or Write.
+	// The Kafka operation, such as Read or Write.
 	Operation string `pulumi:"operation"`
-	// The operation is denied, whatever else allows it.
+	// Whether the ACL denies the operation. A deny ACL overrides any allow ACL.
 	Deny *bool `pulumi:"deny,optional"`
-	// The IP address from which it counts, or a network from Kafka 4.4 on; all where not set.
+	// The client IP address that the ACL applies to. Kafka 4.4 and later also accept a subnet. Defaults to all
+	// hosts.
 	Host *string `pulumi:"host,optional"`
 }
 
@@ -78,28 +81,28 @@ type Right struct {
 type UserState struct {
 	UserArgs
 	Seen
-	// Login is nil for users who log in by certificate.
+	// The user's current password. It is absent for users that authenticate with a certificate.
 	Login *UserLogin `pulumi:"login,optional"`
-	// Applied holds the rights and quotas that were last applied. The arguments do not keep them: a refresh
-	// reduces them to what it found.
+	// The ACLs and quotas that were last applied. They are stored separately because a refresh removes from the
+	// inputs any that are missing in the cluster.
 	Applied *UserGrant `pulumi:"applied,optional"`
 }
 
-// UserGrant holds the rights and quotas of a user, which people can change by hand.
+// UserGrant holds a user's ACLs and quotas, which can be changed outside of weir.
 type UserGrant struct {
-	// What the user may do, and may not do.
+	// The ACLs that allow or deny operations to the user.
 	Rights []Right `pulumi:"rights,optional"`
-	// Limits, by Kafka's names.
+	// The user's quotas, keyed by their Kafka names.
 	Quotas map[string]float64 `pulumi:"quotas,optional"`
 }
 
-// UserLogin is the password that a user has now.
+// UserLogin is a user's current password.
 type UserLogin struct {
-	// The mechanism that the password is for.
+	// The SASL mechanism that the password is stored for.
 	Mechanism string `pulumi:"mechanism"`
 	// The password.
 	Password string `pulumi:"password" provider:"secret"`
-	// When it was made.
+	// The time at which the password was created.
 	Since string `pulumi:"since"`
 }
 
@@ -110,7 +113,7 @@ var (
 	_ infer.CustomDelete[UserState]           = User{}
 )
 
-// Annotate documents the fields in the provider's schema.
+// Annotate sets the type's token in the provider's schema.
 func (g *UserGrant) Annotate(a infer.Annotator) { a.SetToken("index", "UserGrant") }
 
 func (r Right) acl() access.ACL {
@@ -119,7 +122,7 @@ func (r Right) acl() access.ACL {
 
 func (u UserArgs) grant() *UserGrant { return &UserGrant{u.Rights, u.Quotas} }
 
-// user returns what the cluster should have of a user; nothing for nil.
+// user converts the grant to an [access.User]. A nil grant yields the zero value.
 func (g *UserGrant) user() (u access.User) {
 	if g == nil {
 		return u
@@ -131,7 +134,7 @@ func (g *UserGrant) user() (u access.User) {
 	return u
 }
 
-// and returns what one of the two has.
+// union merges two grants. If both set a quota, the value from other wins.
 func (g *UserGrant) union(other *UserGrant) *UserGrant {
 	if g == nil {
 		return other
@@ -148,12 +151,14 @@ func (g *UserGrant) union(other *UserGrant) *UserGrant {
 	return &both
 }
 
-// shared reports whether others give users rights and passwords too: the listeners are theirs.
+// shared reports whether the cluster uses custom listeners, in which case ACLs and passwords may also be
+// managed outside of weir.
 func (u UserArgs) shared() bool {
 	return slices.ContainsFunc(u.Brokers, func(b BrokerRef) bool { return path.Base(value(b.Properties)) == kafka.LoginFile })
 }
 
-// given returns what a change gives a user: where others do too, what was there before is theirs.
+// ownedGrant returns the ACLs and quotas that weir owns after a change. In a shared cluster, this excludes any
+// that already existed and were not created by weir.
 func (u UserArgs) ownedGrant(previous *UserGrant, current access.User) *UserGrant {
 	all, before := u.grant(), previous.user()
 	if !u.shared() {
@@ -170,7 +175,8 @@ func (u UserArgs) ownedGrant(previous *UserGrant, current access.User) *UserGran
 	return all
 }
 
-// going returns what a user loses who is no longer declared: everything, or what was given here where others give, too.
+// revocable returns the ACLs, quotas and passwords to remove when the user is no longer declared. In a shared
+// cluster, these are only the ACLs and quotas that weir created.
 func (u UserArgs) revocable(s UserState, current access.User) access.User {
 	if !u.shared() {
 		return current
@@ -185,11 +191,11 @@ func (u UserArgs) revocable(s UserState, current access.User) access.User {
 func (u UserArgs) principal() string { return access.Principal(u.Name) }
 
 func (u UserArgs) admin(e *Env) (*cluster.Admin, error) {
-	version, _ := kafka.LookUp(valueOr(u.KafkaVersion, kafka.DefaultVersion)) // Check has refused what is not in the table
+	version, _ := kafka.LookUp(valueOr(u.KafkaVersion, kafka.DefaultVersion)) // Check has already rejected unknown versions
 	return e.admin(version.In(kafka.KRaft), u.Brokers, nil, "")
 }
 
-// Check validates the user, and notes whether a new password was asked for.
+// Check validates the user and records any request to rotate the password.
 func (u User) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckResponse[UserArgs], error) {
 	a, failures, err := infer.DefaultCheck[UserArgs](ctx, req.NewInputs)
 	a.Unreachable, a.Refused, a.Rotated = nil, nil, nil
@@ -223,7 +229,7 @@ func (u User) Check(ctx context.Context, req infer.CheckRequest) (infer.CheckRes
 	return infer.CheckResponse[UserArgs]{Inputs: a, Failures: failures}, err
 }
 
-// Read asks the cluster. Where no broker answers, what was known last is kept.
+// Read describes the user. If no broker is reachable, it keeps the last known state.
 func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserState]) (infer.ReadResponse[UserArgs, UserState], error) {
 	a, state := req.Inputs, UserState{Login: req.State.Login, Applied: req.State.Applied}
 	if state.Applied == nil {
@@ -254,7 +260,7 @@ func (u User) Read(ctx context.Context, req infer.ReadRequest[UserArgs, UserStat
 	return infer.ReadResponse[UserArgs, UserState]{ID: req.ID, Inputs: a, State: state}, nil
 }
 
-// drift lists what is not as it was applied.
+// drift returns the differences from the last applied grant, including a rejected password.
 func (u UserArgs) drift(applied *UserGrant, current access.User) []machine.Difference {
 	all := access.Missing(u.Name, applied.user(), current)
 	if u.Refused != nil {
@@ -263,7 +269,8 @@ func (u UserArgs) drift(applied *UserGrant, current access.User) []machine.Diffe
 	return all
 }
 
-// keep leaves of the declared rights and quotas what the cluster has: the next up restores the rest.
+// retainObserved drops the declared ACLs and quotas that are missing from the cluster and takes on the observed
+// quota values, so that the next ops up restores them.
 func (u *UserArgs) retainObserved(current access.User) {
 	u.Rights = slices.DeleteFunc(slices.Clone(u.Rights), func(r Right) bool { return !slices.Contains(current.ACLs, r.acl()) })
 	quotas := maps.Clone(u.Quotas)
@@ -285,7 +292,7 @@ func (u User) redact(ctx context.Context, a UserArgs, l *UserLogin) {
 	}
 }
 
-// userStep returns a step that the cluster carries out on a user.
+// userStep returns a cluster-level step for a user.
 func userStep(a machine.Action, kind, name, detail string) machine.Step {
 	return machine.Step{Phase: machine.Switch, Action: a, Kind: kind, Target: name, Detail: detail}
 }
@@ -311,7 +318,7 @@ func quotaSteps(name string, c access.QuotaChange) (steps []machine.Step) {
 	return steps
 }
 
-// userRemoval returns the steps that remove a user, rights first.
+// userRemoval returns the steps that remove a user, starting with the ACLs.
 func userRemoval(name string, current access.User) (steps []machine.Step) {
 	for _, b := range access.Removal(current.ACLs) {
 		steps = append(steps, aclSteps(name, b)...)
@@ -322,8 +329,8 @@ func userRemoval(name string, current access.User) (steps []machine.Step) {
 	return append(steps, quotaSteps(name, access.PlanQuotas(current.Quotas, current.Quotas, nil))...)
 }
 
-// preview shows what apply would do. If the cluster does not tell, that is not known of a user who was made. Before the
-// first up, the user is assumed to be new.
+// preview records the plan for apply. If the cluster cannot be queried, the plan for an existing user is
+// unknown. Before the first ops up, the user is assumed to be new.
 func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error {
 	u.redact(ctx, a, previous.Login)
 	current, note, unless := access.User{}, "an existing user of that name keeps passwords and rights that were given by hand", ""
@@ -336,10 +343,10 @@ func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error
 		}
 		if err == nil {
 			current, note = found, ""
-			if err := u.checkSubnetACLs(ctx, a, current); err != nil && !u.env.Finish { // which raises the levels first
+			if err := u.checkSubnetACLs(ctx, a, current); err != nil && !u.env.Finish { // Finish raises the feature levels first
 				return err
 			}
-		} else if previous.Login != nil || a.Password != nil { // the data that a down leaves has the users' passwords
+		} else if previous.Login != nil || a.Password != nil { // the data kept by ops down still contains the passwords
 			unless = "unless it works already"
 		} else {
 			unless = "unless two work already"
@@ -362,7 +369,8 @@ func (u User) preview(ctx context.Context, a UserArgs, previous UserState) error
 	return ctx.Err()
 }
 
-// takesNetworks fails where rights are new, and for networks that the cluster does not compare yet.
+// checkSubnetACLs returns an error if a new ACL uses a subnet as its host and the cluster's feature level does
+// not support that yet.
 func (u User) checkSubnetACLs(ctx context.Context, a UserArgs, current access.User) error {
 	fresh := slices.DeleteFunc(a.grant().user().ACLs, func(acl access.ACL) bool { return !acl.IsNetwork() || slices.Contains(current.ACLs, acl) })
 	if len(fresh) == 0 {
@@ -380,7 +388,7 @@ func (u User) checkSubnetACLs(ctx context.Context, a UserArgs, current access.Us
 	return err
 }
 
-// look returns what the cluster has of a user now.
+// describe fetches the user's ACLs, quotas and password mechanisms from the cluster.
 func (u User) describe(ctx context.Context, a UserArgs) (access.User, error) {
 	admin, err := a.admin(u.env)
 	if err != nil {
@@ -391,7 +399,7 @@ func (u User) describe(ctx context.Context, a UserArgs) (access.User, error) {
 	return admin.User(describeCtx, a.Name)
 }
 
-// Create makes the user, or adopts one of that name.
+// Create creates the user, or adopts an existing user with the same name.
 func (u User) Create(ctx context.Context, req infer.CreateRequest[UserArgs]) (infer.CreateResponse[UserState], error) {
 	res := infer.CreateResponse[UserState]{ID: req.Inputs.Name, Output: UserState{UserArgs: req.Inputs}}
 	if req.DryRun {
@@ -402,7 +410,7 @@ func (u User) Create(ctx context.Context, req infer.CreateRequest[UserArgs]) (in
 	return res, err
 }
 
-// Update gives the user the rights, quotas and password that are declared now.
+// Update applies the declared ACLs, quotas and password.
 func (u User) Update(ctx context.Context, req infer.UpdateRequest[UserArgs, UserState]) (infer.UpdateResponse[UserState], error) {
 	if req.DryRun {
 		return infer.UpdateResponse[UserState]{Output: UserState{UserArgs: req.Inputs, Login: req.State.Login}}, u.preview(ctx, req.Inputs, req.State)
@@ -411,10 +419,12 @@ func (u User) Update(ctx context.Context, req infer.UpdateRequest[UserArgs, User
 	return infer.UpdateResponse[UserState]{Output: state}, err
 }
 
-// userTimeout bounds the wait until each broker knows a change: they learn of it within a second.
+// userTimeout limits the wait for a change to propagate to all brokers, which normally takes less than a
+// second.
 const userTimeout = time.Minute
 
-// errTwoPasswords is access.ErrTwoPasswords with what to do. known says that one of them is in the state.
+// errTwoPasswords wraps access.ErrTwoPasswords with a suggested fix. known is true if one of the two passwords
+// is in the state.
 func errTwoPasswords(name string, known bool) error {
 	if !known {
 		return fmt.Errorf("no password of user %s is known here, and %w: both stay; to get a new one, %s", name, access.ErrTwoPasswords, access.RevokeUnusedHint(name))
@@ -422,8 +432,8 @@ func errTwoPasswords(name string, known bool) error {
 	return fmt.Errorf("user %s needs a new password, and %w: end the old one, once no client uses it: ops user password %[1]s --end-old", name, access.ErrTwoPasswords)
 }
 
-// password returns the login that a user has from now on, and whether the cluster must be told of it. A new
-// password leaves the old one alone.
+// password returns the user's next credentials, and whether they must be written to the cluster. A new password
+// does not revoke the old one.
 func (u User) password(ctx context.Context, a UserArgs, previous UserState, current access.User) (next *UserLogin, mustSet bool, err error) {
 	if a.PasswordPort == nil {
 		return nil, false, nil
@@ -432,18 +442,18 @@ func (u User) password(ctx context.Context, a UserArgs, previous UserState, curr
 		return l, previous.Refused != nil || !slices.Contains(current.Passwords, l.Mechanism), nil
 	}
 	next = &UserLogin{Password: valueOr(a.Password, access.NewPassword()), Since: valueOr(a.Rotated, time.Now().UTC().Format(time.RFC3339))}
-	for _, next.Mechanism = range current.Passwords { // as of an up whose end the state does not know
+	for _, next.Mechanism = range current.Passwords { // may have been set by a run whose result was not saved
 		if a.Password != nil && u.authenticate(ctx, a, *next) == nil {
 			return next, false, nil
 		}
 	}
 	taken := current.Passwords
-	if previous.Login != nil { // also where the broker that was asked has lost it
+	if previous.Login != nil { // even if the queried broker no longer lists it
 		taken = append(slices.Clone(taken), previous.Login.Mechanism)
 	}
 	if next.Mechanism, err = access.FreeMechanism(taken); err != nil {
 		err = errTwoPasswords(a.Name, previous.Login != nil)
-		if previous.Login == nil && u.env.Rotate[a.Name] == "" { // clients go on with the passwords that they have
+		if previous.Login == nil && u.env.Rotate[a.Name] == "" { // clients keep using their existing passwords
 			warn(ctx, err.Error())
 			return nil, false, nil
 		}
@@ -452,7 +462,8 @@ func (u User) password(ctx context.Context, a UserArgs, previous UserState, curr
 	return next, true, nil
 }
 
-// enters logs in as the user to each broker that serves. One that is off knows the password before it serves again.
+// authenticate logs in as the user on every live broker. A broker that is down catches up on the password
+// before it serves clients again.
 func (u User) authenticate(ctx context.Context, a UserArgs, l UserLogin) error {
 	admin, err := a.admin(u.env)
 	if err != nil {
@@ -477,8 +488,8 @@ func (u User) authenticate(ctx context.Context, a UserArgs, l UserLogin) error {
 	return nil
 }
 
-// refusal returns why a user needs a password: the cluster refuses the one that is known, or there is none, and place
-// for one. It is nil where the cluster cannot be asked.
+// passwordProblem returns the reason that the user needs a new password: either the cluster rejects the stored
+// one, or none is stored and a SCRAM mechanism is free. It returns nil if the cluster cannot be queried.
 func (u User) passwordProblem(ctx context.Context, a UserArgs, l *UserLogin, current access.User) *string {
 	reason := "the cluster refuses it"
 	switch {
@@ -495,8 +506,8 @@ func (u User) passwordProblem(ctx context.Context, a UserArgs, l *UserLogin, cur
 	return &reason
 }
 
-// apply makes the user what is declared, and waits until each broker knows it. Once the cluster was told
-// something, a failure keeps what is declared, and what was to go.
+// apply brings the user to the declared state and waits for the change to reach every broker. If it fails after
+// modifying the cluster, the state keeps both the declared grant and the entries that were due to be removed.
 func (u User) apply(ctx context.Context, a UserArgs, previous UserState) (state UserState, err error) {
 	state = UserState{UserArgs: a, Login: previous.Login, Applied: a.grant()}
 	u.redact(ctx, a, previous.Login)
@@ -544,7 +555,7 @@ func (u User) apply(ctx context.Context, a UserArgs, previous UserState) (state 
 	}, nil)
 }
 
-// begin returns what the cluster has of the user, once its brokers have started.
+// awaitUser describes the user, retrying while the brokers are starting.
 func (u User) awaitUser(ctx context.Context, a UserArgs) (admin *cluster.Admin, current access.User, err error) {
 	if admin, err = a.admin(u.env); err != nil {
 		return nil, current, err
@@ -581,13 +592,13 @@ func changeACLs(ctx context.Context, admin *cluster.Admin, name string, plan []a
 	return nil
 }
 
-// Delete removes the rights first, so that open connections can do nothing, and then the password.
+// Delete removes the ACLs first, so that existing connections lose access, and then the passwords.
 func (u User) Delete(ctx context.Context, req infer.DeleteRequest[UserState]) (_ infer.DeleteResponse, err error) {
 	a := req.State.UserArgs
 	u.redact(ctx, a, req.State.Login)
 	defer func() { recorderFrom(ctx).failed(err) }()
 	admin, current, err := u.awaitUser(ctx, a)
-	if err != nil && !errors.Is(err, cluster.ErrOpenCluster) { // it was opened just before
+	if err != nil && !errors.Is(err, cluster.ErrOpenCluster) { // authentication may have just been disabled
 		return infer.DeleteResponse{}, err
 	}
 	current = a.revocable(req.State, current)

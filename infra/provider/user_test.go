@@ -24,7 +24,7 @@ import (
 	"weir/provision/runlog"
 )
 
-// userOf is a user of a running closed broker, as the engine makes and changes it.
+// userFixture drives a User resource against a running secured broker, the way the engine would.
 type userFixture struct {
 	t     *testing.T
 	b     kafkatest.SecuredBroker
@@ -54,7 +54,7 @@ func (u *userFixture) read() infer.ReadResponse[UserArgs, UserState] {
 	return res
 }
 
-// enters returns whether the broker lets the user in with a login.
+// canAuthenticate reports whether the broker accepts the given credentials.
 func (u *userFixture) canAuthenticate(l *UserLogin) bool {
 	u.t.Helper()
 	err := u.b.Admin.Access().LogIn(u.t.Context(), u.b.Passwords, broker.Login{User: u.args.Name, Password: l.Password, Mechanism: l.Mechanism, Authority: u.b.Authority})
@@ -108,7 +108,7 @@ func TestUser_Lifecycle(t *testing.T) {
 		t.Errorf("what was changed by hand: got %+v", seen.State)
 	}
 	u.state = seen.State
-	u.args.Rights = []Right{right(access.Write, "orders")} // prices is taken out
+	u.args.Rights = []Right{right(access.Write, "orders")} // drop the ACL on prices
 	u.update()
 	if is := u.describe(); !slices.Equal(is.ACLs, []access.ACL{right(access.Write, "orders").acl(), manualACL}) || !u.canAuthenticate(first) {
 		t.Errorf("got %+v; want what is declared, what somebody gave by hand, and the password as it was", is)
@@ -124,7 +124,7 @@ func TestUser_Lifecycle(t *testing.T) {
 	if first.Password == second.Password || !u.canAuthenticate(first) || !u.canAuthenticate(second) {
 		t.Error("after a rotation, the old and the new password do not both work")
 	}
-	u.update() // as by a second run of the same ops user password
+	u.update() // simulate a second run of the same ops user password command
 	if *u.state.Login != *second {
 		t.Error("a second run made another password")
 	}
@@ -145,7 +145,7 @@ func TestUser_Lifecycle(t *testing.T) {
 	u.awaitRemoval("the user", func(is access.User) bool { return len(is.ACLs)+len(is.Passwords)+len(is.Quotas) == 0 })
 }
 
-// settled waits until brokers have learned that something is gone, which takes them a moment.
+// awaitRemoval polls the broker until a deletion has propagated.
 func (u *userFixture) awaitRemoval(what string, gone func(access.User) bool) {
 	u.t.Helper()
 	for deadline := time.Now().Add(propagationTimeout); ; time.Sleep(50 * time.Millisecond) {
@@ -159,10 +159,10 @@ func (u *userFixture) awaitRemoval(what string, gone func(access.User) bool) {
 	}
 }
 
-// settling is far above the time in which a busy broker learns of a change.
+// propagationTimeout is far longer than even a busy broker needs to see a change.
 const propagationTimeout = time.Minute
 
-// A program of somebody's own learns in the preview what is missing.
+// The author of a custom Pulumi program should learn about missing inputs at preview time.
 func TestUserCheck_RejectsMissingInputs(t *testing.T) {
 	for name, c := range map[string]struct {
 		inputs object
@@ -188,7 +188,7 @@ func TestUserCheck_RejectsMissingInputs(t *testing.T) {
 	}
 }
 
-// The state of a stack can be lost. Who has the old password goes on then.
+// If the stack's state is lost, clients that use the old password must keep working.
 func TestUser_KeepsExistingPassword(t *testing.T) {
 	port := 1
 	a := UserArgs{Name: "shop", PasswordPort: &port}
@@ -218,7 +218,7 @@ func TestUser_KeepsExistingPassword(t *testing.T) {
 	}
 }
 
-// A rule in another form would deny nothing, as brokers compare addresses letter by letter.
+// Brokers compare host addresses as strings, so a deny ACL in any other notation would never match.
 func TestUserCheck_NormalizesACLHosts(t *testing.T) {
 	for _, c := range []struct{ version, host, want string }{
 		{"4.4.0", "fd00:63::1", "fd00:63:0:0:0:0:0:1"}, {"4.4.0", "10.0.0.5/24", "10.0.0.0/24"}, {"3.9.2", "10.0.0.0/24", ""}, {"4.4.0", "shop.example", ""},
@@ -244,7 +244,7 @@ func TestErrTwoPasswords_SuggestsRevokeCommand(t *testing.T) {
 	}
 }
 
-// After a down, the brokers are off, and their data has the users' passwords.
+// After ops down, the brokers are stopped, but their data still contains the users' passwords.
 func TestUserPreview_MarksConditionalPasswordCreation(t *testing.T) {
 	port, container := 9096, true
 	for name, c := range map[string]struct {

@@ -16,9 +16,9 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 )
 
-// A machine is off while its declaration changes, and comes back.
+// The machine is down while its declaration changes, and then comes back.
 func TestUpdate_DefersChangeUntilMachineIsReachable(t *testing.T) {
-	server := remotetest.Start(t, remotetest.Config{Name: "m1"}) // it looks at this computer and changes nothing
+	server := remotetest.Start(t, remotetest.Config{Name: "m1"}) // gives read-only access to the local host
 	declaration := validInputs(t, "Host")
 	on := connectionTo(server)
 	declaration["connection"] = property.New(on.AsMap().Set("port", property.New(float64(unusedPort(t)))))
@@ -52,7 +52,7 @@ func TestUpdate_DefersChangeUntilMachineIsReachable(t *testing.T) {
 	}
 }
 
-// gate is a way to a server, which can be shut and opened again.
+// tcpProxy forwards connections to a server. It can be stopped and restarted on the same port.
 type tcpProxy struct {
 	t        *testing.T
 	to       string
@@ -126,7 +126,8 @@ func TestEngine_UpdatesDependentsOfUnreachableMachine(t *testing.T) {
 	}
 }
 
-// A job moves while its machine is off. What is there would go on when the machine boots again.
+// A job is moved while its old machine is down. Unless it is cleaned up, the old instance would start again at
+// boot.
 func TestEngine_CleansUpLostMachineOnceReachable(t *testing.T) {
 	for what, another := range map[string]bool{"it is back": false, "another machine has its address": true} {
 		t.Run(what, func(t *testing.T) {

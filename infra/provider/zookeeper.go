@@ -9,7 +9,7 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// ZooKeeper is an ensemble on machines. A change restarts one member at a time, the leader last.
+// ZooKeeper is a ZooKeeper ensemble. A change restarts one member at a time, with the leader last.
 type ZooKeeper struct {
 	lifecycle[ZooKeeperArgs, *ZooKeeperArgs, ZooKeeperState]
 }
@@ -30,21 +30,21 @@ type ZooKeeperMember struct{ Server }
 
 // ZooKeeperArgs holds the declared settings of an ensemble.
 type ZooKeeperArgs struct {
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
-	// The ensemble's servers, one a machine.
+	// The ensemble's servers, one per machine.
 	Members []ZooKeeperMember `pulumi:"members"`
-	// Where clients connect; 2181 where not set.
+	// The port that clients connect to. Defaults to 2181.
 	ClientPort *int `pulumi:"clientPort,optional"`
-	// Where followers connect to the leader; 2888 where not set.
+	// The port on which followers connect to the leader. Defaults to 2888.
 	PeerPort *int `pulumi:"peerPort,optional"`
-	// Where members elect a leader; 3888 where not set.
+	// The port for leader election. Defaults to 3888.
 	ElectionPort *int `pulumi:"electionPort,optional"`
-	// The unit of the limits, in milliseconds; 2000 where not set.
+	// The length of a tick in milliseconds, the unit of initLimit and syncLimit. Defaults to 2000.
 	TickTime *int `pulumi:"tickTime,optional"`
-	// Ticks that a follower may take to connect and catch up; 5 where not set.
+	// The number of ticks that a follower may take to connect and sync with the leader. Defaults to 5.
 	InitLimit *int `pulumi:"initLimit,optional"`
-	// Ticks that a follower may lag behind; 2 where not set.
+	// The number of ticks that a follower may lag behind the leader. Defaults to 2.
 	SyncLimit *int `pulumi:"syncLimit,optional"`
 	JavaService
 }
@@ -53,7 +53,7 @@ type ZooKeeperArgs struct {
 type ZooKeeperState struct {
 	ZooKeeperArgs
 	Seen
-	// Connect are the members' client addresses.
+	// The members' client addresses.
 	Connect []string `pulumi:"connect"`
 }
 
@@ -70,7 +70,7 @@ func (z *ZooKeeperArgs) software() *software {
 	return z.Release.forComponent(zookeeper.Component, &z.Digest)
 }
 
-// Spec returns the specification of the members' machines.
+// Spec converts the arguments to a ZooKeeper spec.
 func (z *ZooKeeperArgs) Spec() zookeeper.Spec {
 	s := zookeeper.Spec{Service: z.service(z.software().release())}
 	carry.Over(&s, z)
@@ -85,7 +85,7 @@ func (z *ZooKeeperArgs) targets() (targets, error) {
 	return targetsOf(z.servers(), states, err)
 }
 
-// guardEnsemble asks each member through its own machine.
+// guardEnsemble returns a guard that queries each member from that member's machine.
 func guardEnsemble(_ context.Context, env *Env, z *ZooKeeperArgs, was []*ZooKeeperArgs, leaving map[string]fleet.Leaver) (guarded, error) {
 	spec := z.Spec()
 	hosts := map[string]remote.Host{}
@@ -95,7 +95,7 @@ func guardEnsemble(_ context.Context, env *Env, z *ZooKeeperArgs, was []*ZooKeep
 	var leavers []zookeeper.Leaver
 	for _, before := range was {
 		for _, m := range before.Members {
-			_, known := hosts[m.Machine] // by later arguments
+			_, known := hosts[m.Machine] // true if newer arguments already list it
 			if l, ok := leaving[m.Machine]; ok && !known {
 				hosts[m.Machine] = m.Connection.host(m.Machine)
 				leavers = append(leavers, zookeeper.Leaver{

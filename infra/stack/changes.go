@@ -2,25 +2,25 @@ package stack
 
 import "reflect"
 
-// How says what a change of a key does to a cluster that runs.
+// How classifies the effect of changing a key on a running cluster.
 type How string
 
-// The ways in which a key is changed.
+// The possible effects of changing a key.
 const (
-	// Live interrupts neither brokers nor the ensemble.
+	// Live changes interrupt neither the brokers nor ZooKeeper.
 	Live How = "live"
-	// Rolls restarts the servers that read the key, one at a time.
+	// Rolls changes cause a rolling restart of the servers that read the key.
 	Rolls How = "rolls"
-	// Steps has more than one kind of step, in an order that keeps the data.
+	// Steps changes are applied in several stages, in an order that preserves the data.
 	Steps How = "steps"
-	// Refused is an error before anything is changed, in preview and up.
+	// Refused changes make preview and up fail before anything is modified.
 	Refused How = "refused"
 )
 
-// Change describes what happens when one key changes.
+// Change describes the effect of changing one key.
 type Change struct {
 	How How
-	// Note says how to make a refused change by hand; for other changes, what else happens.
+	// Note explains how to make a refused change manually. For other changes, it describes side effects.
 	Note string
 }
 
@@ -32,7 +32,8 @@ const (
 	workersRestart    = "the workers restart one by one"
 )
 
-// usually says what a change of a key does that has no row of its own in Changes, by its section.
+// sectionDefaults returns, for each section, the effect of changing a key that has no explicit entry in
+// Changes.
 func sectionDefaults() map[reflect.Type]Change {
 	return map[reflect.Type]Change{
 		reflect.TypeFor[SSH](): {Live, ""}, reflect.TypeFor[Jump](): {Live, ""}, reflect.TypeFor[OS](): {Live, ""},
@@ -43,9 +44,9 @@ func sectionDefaults() map[reflect.Type]Change {
 	}
 }
 
-// Changes has a row for every key, by its type and name: "ZooKeeper.clientPort".
-// What is refused here is refused by the components: package machine has the
-// settings that are [weir/provision/machine.Fixed].
+// Changes returns the effect of changing each key, indexed by type and key name, such as
+// "ZooKeeper.clientPort". The table is only descriptive; the components enforce refusals through the settings
+// that they declare as [weir/provision/machine.Fixed].
 func Changes() map[string]Change {
 	rows := map[string]Change{
 		"Config.name":       {Refused, "keep the name, or accept downtime: `ops down` under the old name, then `ops up`, which reuses the data on your own machines"},

@@ -15,7 +15,7 @@ import (
 	"weir/provision/machine"
 )
 
-// keysOf collects the keys of a type's fields and of those below it, by type.
+// keysOf adds the YAML keys of t and of its nested types to found, as Type.key.
 func keysOf(t reflect.Type, found map[string]bool) {
 	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
 		t = t.Elem()
@@ -52,9 +52,9 @@ func TestChanges_CoversEveryKey(t *testing.T) {
 	}
 	for _, section := range []string{"ZooKeeper.", "Kafka."} {
 		for key := range keys {
-			// Who has which id is for the tests of ids, an archive for those of releases;
-			// the mode is not changed alone, and these servers have neither controllers of their own
-			// nor TLS, security or other listeners, which need another mode.
+			// Node IDs and release archives have separate tests. The mode cannot be changed in isolation, and
+			// dedicated controllers, TLS, security and custom listeners all need a different mode than this
+			// cluster's.
 			if strings.HasPrefix(key, section) && stacktest.Others()[key] == "" && !strings.HasPrefix(key, "Kafka.controller") && !slices.Contains([]string{"ZooKeeper.members", "Kafka.brokers", "Kafka.release", "Kafka.mode", "Kafka.tls", "Kafka.security", "Kafka.listeners", "Kafka.secrets"}, key) {
 				t.Errorf("%s has no other value in stacktest.Others: no test changes it", key)
 			}
@@ -71,7 +71,7 @@ const threeServers = `config:
     kafka: {}
 `
 
-// statesOf returns the states that a stack file declares, by machine and component.
+// statesOf returns the desired states for a stack file, keyed by machine and component.
 func statesOf(t *testing.T, file string) map[string]machine.State {
 	t.Helper()
 	var doc map[string]map[string]yaml.Node
@@ -100,7 +100,7 @@ func statesOf(t *testing.T, file string) map[string]machine.State {
 	return states
 }
 
-// serving returns a machine that is as its state says, and whose services run.
+// serving returns the observation of a machine that matches s and whose services are running.
 func serving(s machine.State) machine.Observed {
 	o := machine.Observed{
 		Facts: machine.Facts{Systemd: true}, Manifests: map[string]machine.Manifest{s.Component: s.Manifest()},
@@ -131,7 +131,7 @@ func serving(s machine.State) machine.Observed {
 	return o
 }
 
-// Brokers of another mode would start without any topic.
+// Brokers restarted in a different mode would come up without any topics.
 func TestModeChange_IsRefused(t *testing.T) {
 	with := statesOf(t, threeServers)
 	without := statesOf(t, strings.Replace(strings.Replace(threeServers, "    zookeeper: {}\n", "", 1), "kafka: {}", "kafka: {mode: kraft}", 1))
@@ -156,7 +156,7 @@ func TestModeChange_IsRefused(t *testing.T) {
 	}
 }
 
-// The table and the components must say the same of each key.
+// The Changes table must agree with the components' behavior for every key.
 func TestChanges_MatchesComponentBehavior(t *testing.T) {
 	was := statesOf(t, threeServers)
 	for key, value := range stacktest.Others() {
@@ -172,7 +172,7 @@ func TestChanges_MatchesComponentBehavior(t *testing.T) {
 			}
 		}
 		want := stack.Changes()[key].How
-		if key == "Kafka.version" { // to which version it may go is for a table: to an older one without a way, not
+		if key == "Kafka.version" { // allowed version changes come from a separate table; this downgrade has no path
 			want = stack.Refused
 		}
 		if got != want {

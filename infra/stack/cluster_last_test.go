@@ -13,7 +13,7 @@ config:
       - name: orders
 `
 
-// Pulumi adds its lines at the end, where people add topics.
+// Pulumi appends its lines to the end of the file, which is also where users add topics.
 func TestClusterLast_MovesSecretsAboveCluster(t *testing.T) {
 	const (
 		secret = "  weir:sudoPassword:\n    secure: v1:def\n  weir:password.shop-1:\n    secure: v1:ghi\n"

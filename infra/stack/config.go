@@ -1,9 +1,9 @@
-// Package stack turns a Pulumi stack's config into the cluster it declares.
+// Package stack turns a Pulumi stack's config into the cluster that it declares.
 //
-// Config holds the settings under weir:cluster in Pulumi.<stack>.yaml. It is read strictly and
-// as a whole: an unknown key, a wrong type, a missing value and a contradiction are all found
-// before anything is touched, each with its path and what to write instead. What Parse returns
-// is complete: defaults are filled in, paths are absolute, and names refer to what exists.
+// Config holds the settings under weir:cluster in Pulumi.<stack>.yaml. Parsing is strict: unknown keys, wrong
+// types, missing values and contradictions are all reported before anything is modified, each with its path and
+// a suggested fix. The Config that Parse returns is complete: defaults are filled in, paths are absolute, and
+// all names resolve.
 package stack
 
 import (
@@ -13,473 +13,473 @@ import (
 	"weir/provision/remote"
 )
 
-// Config is one cluster, as declared.
+// Config declares one cluster.
 type Config struct {
-	// Name owns the machines: a machine that belongs to another name is
-	// refused. It is the stack's name unless it is given.
+	// Name identifies the cluster that owns the machines; a machine that belongs to another cluster is
+	// rejected. Defaults to the name of the stack.
 	Name string `yaml:"name"`
-	// Machines is everything the cluster may run on; at least one.
+	// Machines lists the machines that the cluster may run on. At least one is required.
 	Machines   []Machine  `yaml:"machines"`
 	SSH        SSH        `yaml:"ssh"`
 	Containers Containers `yaml:"containers"`
 	Java       Java       `yaml:"java"`
 	OS         OS         `yaml:"os"`
-	// ZooKeeper and Kafka are nil where the cluster has none.
+	// ZooKeeper configures the ZooKeeper ensemble. If omitted, the cluster has no ensemble.
 	ZooKeeper *ZooKeeper `yaml:"zookeeper"`
 	Kafka     *Kafka     `yaml:"kafka"`
-	// HDFS is a file system on the same machines: write {} for a NameNode on the first and
-	// DataNodes on all.
+	// HDFS installs a Hadoop file system on the same machines. Use {} for a NameNode on the first machine and a
+	// DataNode on every machine.
 	HDFS *HDFS `yaml:"hdfs" json:",omitempty"`
-	// Spark runs the jobs of kind spark; nil where there is none.
+	// Spark installs the Spark cluster that runs jobs of kind spark. If omitted, it is not installed.
 	Spark *Spark `yaml:"spark" json:",omitempty"`
-	// Monitoring watches the cluster: write {} for metrics of all machines, Prometheus on the first one, and
-	// alerts. Left out, there is none.
+	// Monitoring enables metrics and alerts. Use {} to collect metrics from all machines and run Prometheus on
+	// the first one. If omitted, monitoring is disabled.
 	Monitoring *Monitoring `yaml:"monitoring" json:",omitempty"`
-	// Topics ends with those that the jobs imply.
+	// Topics lists the cluster's topics. The topics that jobs need are appended automatically.
 	Topics []Topic `yaml:"topics"`
-	// Users maps names to what they may do in a closed cluster. weir makes a password for each, unless the
-	// secret password.NAME is set.
+	// Users maps each username to its permissions in a secured cluster. weir generates a password for each user
+	// unless the secret password.NAME is set.
 	Users map[string]User `yaml:"users" json:",omitempty"`
 	Jobs  []Job           `yaml:"jobs"`
 
-	// Secrets are the stack's secret keys; they are never part of weir:cluster.
+	// Secrets holds the stack's secret config values, which are never part of weir:cluster.
 	Secrets Secrets `yaml:"-"`
-	// Passwords are the secrets password.NAME, by user.
+	// Passwords holds the password.NAME secrets, keyed by username.
 	Passwords map[string]Secret `yaml:"-" json:"-"`
-	// KafkaSecrets are the secrets kafka.SETTING, by setting.
+	// KafkaSecrets holds the kafka.SETTING secrets, keyed by setting name.
 	KafkaSecrets map[string]Secret `yaml:"-" json:"-"`
 }
 
-// Machine is one machine: one of your own, or a container that weir makes.
+// Machine is either an existing host or a container that weir creates.
 type Machine struct {
-	// Name is a DNS label; every message calls the machine by it.
+	// Name identifies the machine in all messages. It must be a DNS label.
 	Name string `yaml:"name"`
-	// Address is the IP address or DNS name by which the other machines reach it.
+	// Address is the IP address or DNS name that the other machines use to reach this one.
 	Address string `yaml:"address"`
-	// Container has weir make the machine, on this computer, with that address.
-	// Such a machine takes none of the settings below but its rack.
+	// Container makes weir create the machine as a local container with the given address. A container accepts
+	// none of the settings below except its rack.
 	Container bool `yaml:"container"`
-	// Replaces names a machine that was listed before, and is not any more, whose
-	// place this one takes: its ids in the ensemble and among the brokers are
-	// this one's, and its replicas are rebuilt here. It may stay when that is done.
+	// Replaces names a machine that has been removed from the list. This machine takes over its ZooKeeper and
+	// broker IDs, and its replicas are rebuilt here. The key can remain after the replacement is complete.
 	Replaces string `yaml:"replaces"`
-	// SSHAddress is the address of sshd if that is not Address.
+	// SSHAddress is the address for SSH connections, if it differs from Address.
 	SSHAddress string `yaml:"sshAddress"`
-	// Port and User take the place of those under ssh; 0 and "" do not.
+	// Port and User override the values under ssh, unless they are 0 or empty.
 	Port int    `yaml:"port"`
 	User string `yaml:"user"`
-	// HostKey pins the machine's public keys, one authorized_keys line each.
+	// HostKey pins the machine's public host keys, in authorized_keys format with one key per line.
 	HostKey string `yaml:"hostKey"`
-	// Architecture is Go's name, amd64 or arm64; this computer's by default. A machine
-	// that has another is refused.
+	// Architecture is the CPU architecture, amd64 or arm64. Defaults to your workstation's architecture. A
+	// machine with a different architecture is rejected.
 	Architecture string `yaml:"architecture"`
-	// Rack names a unit that fails as a whole, with all machines in it: a rack, a room, a zone.
-	// Copies of a partition are spread over racks. All brokers have one, or none.
+	// Rack is the machine's failure domain, such as a rack, a room or an availability zone. The replicas of
+	// each partition are spread across racks. If one broker has a rack, all brokers must have one.
 	Rack string `yaml:"rack" json:",omitempty"`
 }
 
-// SSH says how to log in to the machines that are not containers.
+// SSH configures how weir logs in to machines other than containers.
 type SSH struct {
-	User string `yaml:"user"` // root by default
-	Port int    `yaml:"port"` // 22 by default
-	// PrivateKeyFile names a key; the secret sshPrivateKey holds one instead. One of
-	// ssh's usual keys in ~/.ssh stands for all of them; a file with a public key
-	// stands for the agent's. What else an agent holds is tried last.
+	User string `yaml:"user"` // User is the SSH user. Defaults to root.
+	Port int    `yaml:"port"` // Port is the SSH port. Defaults to 22.
+	// PrivateKeyFile is the path of a private key; alternatively, store the key in the secret sshPrivateKey. If
+	// it names one of the default OpenSSH keys in ~/.ssh, the other default keys are accepted too. If it names
+	// a public key, the matching key in the SSH agent is used. Any other agent keys are tried last.
 	PrivateKeyFile string `yaml:"privateKeyFile"`
-	// PassphraseFile names a file whose first line opens an encrypted key; the
-	// secret sshPassphrase holds it instead. Without either, ops asks at a terminal.
+	// PassphraseFile is the path of a file whose first line is the passphrase of an encrypted key;
+	// alternatively, store it in the secret sshPassphrase. If neither is set, ops prompts for it when run in a
+	// terminal.
 	PassphraseFile string `yaml:"passphraseFile"`
-	// Agent offers the keys of the agent at $SSH_AUTH_SOCK, PrivateKeyFile's first.
+	// Agent offers the keys of the SSH agent at $SSH_AUTH_SOCK, starting with the one that matches
+	// PrivateKeyFile.
 	Agent bool `yaml:"agent"`
-	// Config names an OpenSSH client's configuration, usually ~/.ssh/config. Settings that are
-	// missing here are taken from it. Each machine's entry is looked up by its sshAddress or
-	// address, as `ssh ADDRESS` does.
+	// Config is the path of an OpenSSH client configuration, usually ~/.ssh/config, which supplies any settings
+	// not given here. Each machine is looked up by its sshAddress or address, as with `ssh ADDRESS`.
 	Config string `yaml:"config"`
-	// KnownHosts names a file in OpenSSH's format. Each machine needs it or
-	// its own hostKey, unless InsecureIgnoreHostKey gives verification up.
+	// KnownHosts is the path of an OpenSSH known_hosts file. Every machine needs either this file or a hostKey,
+	// unless InsecureIgnoreHostKey disables verification.
 	KnownHosts            string `yaml:"knownHosts"`
 	InsecureIgnoreHostKey bool   `yaml:"insecureIgnoreHostKey"`
-	// Jump is the machine through which the others are reached; nil is none.
+	// Jump is the jump host (bastion) used to reach the machines. If omitted, weir connects directly.
 	Jump *Jump `yaml:"jump"`
 
-	// file holds the file that Config names, once it was read.
+	// file is the parsed OpenSSH configuration named by Config.
 	file *remote.SSHConfig `yaml:"-"`
 }
 
-// Jump is a machine that only passes connections on. What it leaves out is
-// taken from SSH.
+// Jump is a jump host, which only forwards connections. Omitted settings are inherited from SSH.
 type Jump struct {
 	Address        string `yaml:"address"`
 	Port           int    `yaml:"port"`
 	User           string `yaml:"user"`
 	PrivateKeyFile string `yaml:"privateKeyFile"`
 	HostKey        string `yaml:"hostKey"`
-	// Jump is the machine through which this one is reached; nil is none.
+	// Jump is the jump host used to reach this one. If omitted, weir connects directly.
 	Jump *Jump `yaml:"jump"`
 }
 
-// Containers says how the machines that weir makes are made.
+// Containers configures the container machines that weir creates.
 type Containers struct {
-	// Subnet is their own network; the first address is the gateway's.
-	Subnet string `yaml:"subnet"` // 172.30.77.0/24 by default
-	// Memory limits each of them; 0 is no limit.
+	// Subnet is the containers' dedicated network. Its first address is the gateway.
+	Subnet string `yaml:"subnet"` // Defaults to 172.30.77.0/24.
+	// Memory is the memory limit of each container. 0 means no limit.
 	Memory Bytes `yaml:"memory"`
 }
 
-// Java says whether machines without a Java runtime are given one.
+// Java controls the installation of a Java runtime on machines that do not have one.
 type Java struct {
-	// Install is true unless it is set.
+	// Install controls whether a missing Java runtime is installed. Defaults to true.
 	Install *bool `yaml:"install"`
 }
 
-// Wanted says whether a missing Java runtime is installed.
+// Wanted reports whether a missing Java runtime should be installed.
 func (j Java) Wanted() bool { return j.Install == nil || *j.Install }
 
-// OS holds the settings of each machine's operating system. `keep` leaves a setting as the
-// machine has it. A container shares this computer's kernel: weir does not set the kernel's
-// settings there.
+// OS holds the operating system settings of every machine. The value `keep` leaves a setting unchanged. Kernel
+// settings are not applied in containers, which share the host's kernel.
 type OS struct {
-	// OpenFiles is the limit of open files of who logs in as a service's user, to
-	// run Kafka's tools; the services have theirs from their units. 100000 by
-	// default.
+	// OpenFiles is the open file limit for login sessions of a service user, for example to run Kafka's tools.
+	// The services get their limits from their systemd units. Defaults to 100000.
 	OpenFiles Tunable `yaml:"openFiles"`
-	// MaxMapCount is the kernel's vm.max_map_count: a broker takes two memory maps
-	// for each log segment. 262144 by default.
+	// MaxMapCount is the value of vm.max_map_count. A broker needs two memory maps per log segment. Defaults to
+	// 262144.
 	MaxMapCount Tunable `yaml:"maxMapCount"`
-	// Swappiness is the kernel's vm.swappiness, 0 to 100: a broker that swaps
-	// misses its session. 1 by default.
+	// Swappiness is the value of vm.swappiness, from 0 to 100. Swapping can make a broker's session time out.
+	// Defaults to 1.
 	Swappiness Tunable `yaml:"swappiness"`
-	// TransparentHugePages is always, madvise or never: who gets huge pages
-	// without asking, and may be stalled while memory is compacted for them.
-	// madvise by default.
+	// TransparentHugePages is the transparent huge pages mode: always, madvise or never. A process that gets
+	// huge pages may stall during memory compaction. Defaults to madvise.
 	TransparentHugePages Tunable `yaml:"transparentHugePages"`
-	// SkipChecks names checks of `ops preflight` that are not made, as their owner
-	// wants it that way: storage, memory, kernel, limits, clock or names.
+	// SkipChecks lists the `ops preflight` checks to skip because the machines are configured that way on
+	// purpose: storage, memory, kernel, limits, clock or names.
 	SkipChecks []string `yaml:"skipChecks"`
 }
 
-// ZooKeeper is the ensemble.
+// ZooKeeper configures the ZooKeeper ensemble.
 type ZooKeeper struct {
-	// Members maps machines to their myid, 1 to 255; all machines, numbered
-	// from 1 in their order, unless given.
+	// Members maps machine names to their myid, from 1 to 255. Defaults to all machines, numbered in order from
+	// 1.
 	Members    map[string]int `yaml:"members"`
-	ClientPort int            `yaml:"clientPort"` // 2181 by default
-	// PeerPort is the leader's, for its followers; 2888 by default.
+	ClientPort int            `yaml:"clientPort"` // ClientPort is the port that clients connect to. Defaults to 2181.
+	// PeerPort is the port on which followers connect to the leader. Defaults to 2888.
 	PeerPort     int `yaml:"peerPort"`
-	ElectionPort int `yaml:"electionPort"` // 3888 by default
-	// TickTime is the unit of the limits below, in milliseconds; 2000 by default.
+	ElectionPort int `yaml:"electionPort"` // ElectionPort is the port for leader election. Defaults to 3888.
+	// TickTime is the length of a tick in milliseconds, the unit of InitLimit and SyncLimit. Defaults to 2000.
 	TickTime int `yaml:"tickTime"`
-	// InitLimit limits the ticks in which a follower must connect and catch up (5 by default),
-	// SyncLimit those that it may lag (2 by default).
+	// InitLimit is the number of ticks that a follower may take to connect and sync with the leader. Defaults
+	// to 5.
 	InitLimit int `yaml:"initLimit"`
-	SyncLimit int `yaml:"syncLimit"` // See InitLimit.
-	// Heap is the JVM's -Xmx, "256m"; "" is sized from the machine's memory.
+	SyncLimit int `yaml:"syncLimit"` // SyncLimit is the number of ticks that a follower may lag. Defaults to 2.
+	// Heap is the JVM heap size (-Xmx), such as "256m". By default, it is derived from the machine's memory.
 	Heap string `yaml:"heap" number:"text"`
-	// JVMOptions take the place of the start script's choice of collector and
-	// compiler: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1" starts in half the
-	// time and is slower at its peak. System properties (-Dname=value) come to it.
+	// JVMOptions replaces the start script's garbage collector and compiler settings. For example,
+	// "-XX:+UseSerialGC -XX:TieredStopAtLevel=1" halves the startup time at the cost of peak performance. It
+	// can also contain system properties (-Dname=value).
 	JVMOptions string `yaml:"jvmOptions"`
-	// User is the system user that runs the members. It is made if it does not exist. By default
-	// the members have one of their own.
+	// User is the system user that runs the ZooKeeper servers. It is created if it does not exist. Defaults to
+	// a dedicated user.
 	User      string `yaml:"user"`
-	ConfigDir string `yaml:"configDir"` // /etc/weir/zookeeper by default
-	DataDir   string `yaml:"dataDir"`   // "" is the component's own
-	// Plain keeps out of zookeeper.properties what is neither the article's nor
-	// under config.
+	ConfigDir string `yaml:"configDir"` // ConfigDir holds the configuration files. Defaults to /etc/weir/zookeeper.
+	DataDir   string `yaml:"dataDir"`   // DataDir holds the data. Defaults to the standard directory.
+	// Plain omits weir's additional defaults, so that zookeeper.properties contains only the settings from the
+	// original article and from Config.
 	Plain  bool     `yaml:"plain"`
 	Config Settings `yaml:"config"`
-	// Adopt lets each member take the place of one that was started by hand on
-	// the same DataDir: that one is ended and its data handed over. It means
-	// nothing where there is none.
+	// Adopt lets each member take over from a manually started server that uses the same DataDir. The existing
+	// server is stopped and its data is reused. It has no effect if there is no such server.
 	Adopt bool `yaml:"adopt"`
 }
 
-// Kafka is the brokers.
+// Kafka configures the brokers and controllers.
 type Kafka struct {
-	Version string `yaml:"version" number:"text"` // 3.9.2 by default
-	// Mode says who keeps the cluster's metadata: zookeeper, or kraft, the brokers
-	// themselves; zookeeper by default. Kafka 4 knows kraft alone.
+	Version string `yaml:"version" number:"text"` // Version is the Kafka version. Defaults to 3.9.2.
+	// Mode is the metadata mode, zookeeper or kraft. Defaults to zookeeper. Kafka 4 supports only kraft.
 	Mode string `yaml:"mode" json:",omitempty"`
-	// Brokers maps machines to broker ids; all machines, numbered from 0 in
-	// their order, unless given.
+	// Brokers maps machine names to broker IDs. Defaults to all machines, numbered in order from 0.
 	Brokers map[string]int32 `yaml:"brokers"`
-	// Controllers maps machines to node ids that no broker has, such as 3001: these keep the
-	// metadata then, beside a broker or on machines without one. Left out, each broker of
-	// kraft is a controller too.
+	// Controllers maps machine names to the node IDs of dedicated controllers, such as 3001. The IDs must
+	// differ from all broker IDs. A controller can share its machine with a broker. If omitted in kraft mode,
+	// every broker is also a controller (combined mode).
 	Controllers map[string]int32 `yaml:"controllers" json:",omitempty"`
-	// ControllerDataDir is the metadata directory of dedicated controllers;
-	// /var/lib/weir/kafka-controller by default.
+	// ControllerDataDir is the metadata directory of dedicated controllers. Defaults to
+	// /var/lib/weir/kafka-controller.
 	ControllerDataDir string `yaml:"controllerDataDir" json:",omitempty"`
-	// ControllerHeap is the -Xmx of dedicated controllers, "512m"; 192m by default, which holds
-	// the metadata of tens of thousands of partitions.
+	// ControllerHeap is the heap size (-Xmx) of dedicated controllers, such as "512m". Defaults to 192m, which
+	// is enough for tens of thousands of partitions.
 	ControllerHeap string `yaml:"controllerHeap" number:"text" json:",omitempty"`
-	Port           int    `yaml:"port"` // 9092 by default
-	// Listeners are your own, in place of port, tls and security; they are for clusters without ZooKeeper. Brokers reach each
-	// other by the first. What the listeners ask of clients is said under config, in Kafka's words.
+	Port           int    `yaml:"port"` // Port is the port of the plaintext listener. Defaults to 9092.
+	// Listeners defines custom listeners, which replace Port, TLS and Security. They require a cluster without
+	// ZooKeeper. The first one is the inter-broker listener. Configure their authentication and encryption
+	// under Config, using Kafka's own settings.
 	Listeners []Listener `yaml:"listeners" json:",omitempty"`
-	// Secrets names settings of the servers whose values are secrets of the stack: ssl.keystore.password is set by
-	// `ops secret set kafka.ssl.keystore.password`.
+	// Secrets lists the server settings whose values are stored as stack secrets. For example, set
+	// ssl.keystore.password with `ops secret set kafka.ssl.keystore.password`.
 	Secrets []string `yaml:"secrets" json:",omitempty"`
-	// TLS adds an encrypted listener for clients, and one for the traffic between brokers:
-	// write {} for the default ports. Left out, nothing is encrypted.
+	// TLS adds encrypted listeners for clients and for inter-broker traffic. Use {} for the default ports. If
+	// omitted, nothing is encrypted.
 	TLS *TLS `yaml:"tls" json:",omitempty"`
-	// Security closes the cluster: clients log in by certificate or password, and do what they
-	// have rights for. It needs TLS, and a cluster without ZooKeeper. Write {} for the default
-	// port. Left out, whoever reaches a port may read and write.
+	// Security enables authentication, by client certificate (mTLS) or password (SASL/SCRAM), and enforces
+	// ACLs. It requires TLS and a cluster without ZooKeeper. Use {} for the default port. If omitted, anyone
+	// who can reach a broker can read and write.
 	Security *Security `yaml:"security" json:",omitempty"`
-	// Bind is 0.0.0.0 (or ::) for brokers that listen on all of their machine's
-	// addresses; each on its own alone by default.
+	// Bind makes the brokers listen on all interfaces if it is 0.0.0.0 or ::. By default, each broker listens
+	// only on its machine's address.
 	Bind string `yaml:"bind"`
-	// Chroot is the path in ZooKeeper below which the cluster keeps everything,
-	// "/kafka"; the whole of it by default.
+	// Chroot is the ZooKeeper path under which the cluster stores its metadata, such as "/kafka". Defaults to
+	// the root.
 	Chroot string `yaml:"chroot"`
-	// Heap is the JVM's -Xmx, "512m"; "" is sized from the machine's memory.
+	// Heap is the JVM heap size (-Xmx), such as "512m". By default, it is derived from the machine's memory.
 	Heap string `yaml:"heap" number:"text"`
-	// JVMOptions take the place of the start script's choice of collector and
-	// compiler: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1" starts in half the
-	// time and is slower at its peak. System properties (-Dname=value) come to it. -XX:SharedArchiveFile=PATH names an archive of
-	// Java classes, with which a server starts with half the work. With Kafka 3.9.2 and
-	// 4.4.0, an up that changes the brokers has it made where it is missing, and does not wait for it.
+	// JVMOptions replaces the start script's garbage collector and compiler settings. For example,
+	// "-XX:+UseSerialGC -XX:TieredStopAtLevel=1" halves the startup time at the cost of peak performance. It
+	// can also contain system properties (-Dname=value). -XX:SharedArchiveFile=PATH names a class data sharing
+	// archive, which halves the work of starting a server. With Kafka 3.9.2 and 4.4.0, an `ops up` that changes
+	// the brokers creates a missing archive in the background.
 	JVMOptions string `yaml:"jvmOptions"`
-	// User is the system user that runs the brokers. It is made if it does not exist. By default
-	// the brokers have one of their own.
+	// User is the system user that runs the brokers. It is created if it does not exist. Defaults to a
+	// dedicated user.
 	User      string `yaml:"user"`
-	ConfigDir string `yaml:"configDir"` // /etc/weir/kafka by default
-	DataDir   string `yaml:"dataDir"`   // "" is the component's own
-	// DataDirs take the place of DataDir where brokers have several disks: a directory on
-	// each.
+	ConfigDir string `yaml:"configDir"` // ConfigDir holds the configuration files. Defaults to /etc/weir/kafka.
+	DataDir   string `yaml:"dataDir"`   // DataDir is the log directory. Defaults to the standard directory.
+	// DataDirs lists one log directory per disk for brokers with several disks (JBOD). Use it instead of
+	// DataDir.
 	DataDirs []string `yaml:"dataDirs" json:",omitempty"`
-	// Plain keeps out of the properties files what is neither the article's nor
-	// under config: all else is as Kafka has it by default.
+	// Plain omits weir's additional defaults, so that the properties files contain only the settings from the
+	// original article and from Config. All other settings keep Kafka's defaults.
 	Plain  bool     `yaml:"plain"`
 	Config Settings `yaml:"config"`
-	// ControllerConfig has the settings of dedicated controllers that differ from config.
+	// ControllerConfig holds settings that override Config on dedicated controllers.
 	ControllerConfig Settings `yaml:"controllerConfig" json:",omitempty"`
-	// Adopt lets each broker take the place of one that was started by hand on
-	// the same DataDir: that one is ended and its data handed over. It means
-	// nothing where there is none.
+	// Adopt lets each broker take over from a manually started broker that uses the same DataDir. The existing
+	// broker is stopped and its data is reused. It has no effect if there is no such broker.
 	Adopt bool `yaml:"adopt"`
-	// DeleteData lets the removal of the cluster take its data along.
+	// DeleteData allows the data to be deleted when the cluster is removed.
 	DeleteData bool `yaml:"deleteData"`
-	// Receipt has each change that restarts brokers write numbered records to a topic of
-	// its own meanwhile, and count them at its end. It is true unless it is set.
+	// Receipt makes every change that restarts brokers produce numbered canary records to a dedicated topic and
+	// count them at the end. Defaults to true.
 	Receipt *bool `yaml:"receipt" json:",omitempty"`
-	// Balance says whether up gives brokers that join their part of the data, and takes it from those that leave: it
-	// asks by default; always and never do not.
+	// Balance controls whether `ops up` reassigns partitions onto new brokers and away from brokers that are
+	// being removed: ask, always or never. Defaults to ask, which prompts first.
 	Balance string `yaml:"balance" json:",omitempty"`
-	// RaiseLevels has the feature levels follow the software, which cannot be undone: the up after the
-	// one that upgrades it raises them.
+	// RaiseLevels finalizes upgrades automatically: the next `ops up` after an upgrade raises the feature
+	// levels to match the software. This cannot be undone.
 	RaiseLevels                     bool `yaml:"raiseLevels" json:",omitempty"`
-	kafka.Inputs[string, bool, int]      // whose RaiseLevels is hidden: programs of others name that above in literals
-	// Release names Apache's distribution instead of the locked one; nil does not.
+	kafka.Inputs[string, bool, int]      // its RaiseLevels is shadowed above, because external programs set that field in struct literals
+	// Release selects an Apache Kafka distribution archive to install. If omitted, weir installs its pinned
+	// release.
 	Release *Release `yaml:"release"`
 }
 
-// Spark is a master, and workers that run the executors of jobs.
+// Spark configures a Spark master and the workers that run the jobs' executors.
 type Spark struct {
-	// Master is the machine whose master assigns executors to workers; the first by default.
+	// Master is the machine that runs the Spark master, which assigns executors to workers. Defaults to the
+	// first machine.
 	Master string `yaml:"master"`
-	// Workers are the machines that run executors; all by default.
+	// Workers lists the machines that run executors. Defaults to all machines.
 	Workers []string `yaml:"workers"`
-	// Cores are the processors that each worker has for executors; all of its machine by
-	// default.
+	// Cores is the number of cores that each worker offers to executors. Defaults to all of the machine's
+	// cores.
 	Cores int `yaml:"cores"`
-	// Memory limits what the executors of each worker use together, "2g"; half of its machine's
-	// memory by default.
+	// Memory is the total memory that each worker offers to executors, such as "2g". Defaults to half of the
+	// machine's memory.
 	Memory string `yaml:"memory" number:"text"`
-	// CheckpointDir holds the checkpoints of jobs: a URL such as s3a://bucket/spark, or a
-	// directory that all machines share. Left out, they are in HDFS.
+	// CheckpointDir is the location of the jobs' checkpoints: a URL such as s3a://bucket/spark, or a directory
+	// that all machines share. If omitted, checkpoints are stored in HDFS.
 	CheckpointDir string `yaml:"checkpointDir"`
 	// Config is merged into spark-defaults.conf, which the master, workers and jobs read.
 	Config Settings `yaml:"config"`
 }
 
-// Monitoring declares metrics, a server that collects them, and alerts.
+// Monitoring configures metrics, the Prometheus server that collects them, and alerts.
 type Monitoring struct {
-	// Prometheus names the machine that runs the server; the first by default. With none, your own server
-	// watches the cluster, by files that the first machine has.
+	// Prometheus is the machine that runs the server. Defaults to the first machine. Set it to none to use an
+	// existing server; the configuration files for that server are then written to the first machine.
 	Prometheus string `yaml:"prometheus"`
-	// Retention limits how long metrics are kept: a number of hours, days or weeks; 15d by default.
+	// Retention is how long metrics are kept, in hours, days or weeks. Defaults to 15d.
 	Retention string `yaml:"retention" number:"text"`
-	// Interval separates two requests for metrics; 30s by default.
+	// Interval is the scrape interval. Defaults to 30s.
 	Interval Duration `yaml:"interval"`
-	// Alertmanager is the address and port of the one that sends alerts to people.
+	// Alertmanager is the host:port address that alerts are sent to.
 	Alertmanager string `yaml:"alertmanager"`
-	// Alerts has, by name, how long the condition of an alert must hold, "10m", or off.
+	// Alerts overrides individual alerts by name. Each value is either how long the condition must hold before
+	// the alert fires, such as "10m", or off.
 	Alerts Settings `yaml:"alerts"`
 }
 
-// Listener is one way into every broker.
+// Listener is a custom listener that is configured on every broker.
 type Listener struct {
-	// Name is the one that Kafka's settings have for it, in capital letters. That of the controllers is CONTROLLER.
+	// Name is the listener's name in Kafka's configuration, in uppercase. The controller listener must be named
+	// CONTROLLER.
 	Name string `yaml:"name"`
-	// Protocol is PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
+	// Protocol is the security protocol: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
 	Protocol string `yaml:"protocol"`
-	// Port is the same on every machine.
+	// Port is the listener's port, which is the same on every machine.
 	Port int `yaml:"port"`
 }
 
-// TLS are the listeners with encryption, and who signs the certificates.
+// TLS configures the encrypted listeners and the CA that signs their certificates.
 type TLS struct {
-	Port int `yaml:"port"` // 9094 by default
-	// BrokersPort is for the brokers themselves, and for ops; 9091 by default.
+	Port int `yaml:"port"` // Port is the port of the TLS listener for clients. Defaults to 9094.
+	// BrokersPort is the port of the inter-broker listener, which ops also connects to. Defaults to 9091.
 	BrokersPort int `yaml:"brokersPort"`
-	// Authority is a file with the certificates of your company's authority, in PEM: first the one that signs, with its key, then
-	// those above it. In a closed cluster, let it sign for this cluster alone. By default weir makes an authority.
+	// Authority is the path of a PEM file with your own CA: first the signing certificate and its private key,
+	// then the rest of the chain. In a secured cluster, use a CA that signs only for this cluster. By default,
+	// weir generates a CA.
 	Authority string `yaml:"authority" json:",omitempty"`
-	// Sign is a command that signs in place of a key in that file. It reads a request, and prints the certificate, both in PEM.
+	// Sign is a command that signs certificates, so that the file does not need to contain the CA's private
+	// key. It reads a certificate signing request and prints the certificate, both in PEM format.
 	Sign string `yaml:"sign" json:",omitempty"`
 }
 
-// Security has the settings of a closed cluster.
+// Security configures authentication and authorization.
 type Security struct {
-	Port int `yaml:"port"` // 9096 by default; for clients with a name and a password
+	Port int `yaml:"port"` // Port is the port for clients that authenticate with a password. Defaults to 9096.
 }
 
-// Release is a distribution by address and checksum.
+// Release identifies a Kafka distribution by its location and checksum.
 type Release struct {
-	// Archive is an https URL or the path of a .tgz file.
+	// Archive is the HTTPS URL or local path of a .tgz file.
 	Archive string `yaml:"archive"`
-	// SHA256 is the archive's checksum, 64 hexadecimal digits.
+	// SHA256 is the archive's checksum, as 64 hexadecimal digits.
 	SHA256 string `yaml:"sha256"`
 }
 
-// HDFS is a Hadoop file system.
+// HDFS configures a Hadoop file system.
 type HDFS struct {
-	// NameNode is the machine that knows which blocks a file has; the first by default.
+	// NameNode is the machine that holds the file system metadata. Defaults to the first machine.
 	NameNode string `yaml:"nameNode"`
-	// DataNodes are the machines that hold the blocks; all by default.
+	// DataNodes lists the machines that store the blocks. Defaults to all machines.
 	DataNodes []string `yaml:"dataNodes"`
-	// Replication sets the number of copies of each block; 3, or the number of DataNodes if that is
-	// smaller, by default.
+	// Replication is the number of replicas of each block. Defaults to 3, or to the number of DataNodes if
+	// there are fewer.
 	Replication int `yaml:"replication"`
-	// NameNodeHeap is the NameNode's -Xmx; 256m by default, which holds some 250,000 files.
+	// NameNodeHeap is the heap size (-Xmx) of the NameNode. Defaults to 256m, which is enough for about 250,000
+	// files.
 	NameNodeHeap string `yaml:"nameNodeHeap" number:"text"`
-	DataNodeHeap string `yaml:"dataNodeHeap" number:"text"` // 128m by default
-	// DataDirs hold the data, a directory on each disk; /var/lib/weir/hdfs by default.
+	DataNodeHeap string `yaml:"dataNodeHeap" number:"text"` // DataNodeHeap is the heap size of each DataNode. Defaults to 128m.
+	// DataDirs lists the data directories, one per disk. Defaults to /var/lib/weir/hdfs.
 	DataDirs []string `yaml:"dataDirs"`
-	// DeleteData lets the removal of the file system take its data along.
+	// DeleteData allows the data to be deleted when the file system is removed.
 	DeleteData bool `yaml:"deleteData"`
 }
 
-// Topic is a declared topic.
+// Topic declares a Kafka topic.
 type Topic struct {
 	Name       string `yaml:"name"`
-	Partitions int32  `yaml:"partitions"` // 1 by default
-	// ReplicationFactor is 3, or as many as there are brokers, by default.
+	Partitions int32  `yaml:"partitions"` // Partitions is the number of partitions. Defaults to 1.
+	// ReplicationFactor is the number of replicas of each partition. Defaults to 3, or to the number of brokers
+	// if there are fewer.
 	ReplicationFactor int16    `yaml:"replicationFactor"`
 	Config            Settings `yaml:"config"`
-	// DeleteData lets the removal of the topic take its messages along.
+	// DeleteData allows the topic and its messages to be deleted when the topic is removed from the stack file.
 	DeleteData bool `yaml:"deleteData"`
-	// NeedsAllReplicas says that the topic is meant to refuse writes while one of its brokers
-	// is away, as with a min.insync.replicas of as many as it has: nothing warns of it then.
+	// NeedsAllReplicas suppresses the warning that the topic rejects writes whenever one of its brokers is
+	// down, for example because min.insync.replicas equals its replication factor. Set it if that is intended.
 	NeedsAllReplicas bool `yaml:"needsAllReplicas" json:",omitempty"`
-	// ImpliedBy names the job that needs the topic, if the topic is not declared.
+	// ImpliedBy is the name of the job that needs the topic, if the topic was not declared explicitly.
 	ImpliedBy string `yaml:"-"`
 }
 
-// User is somebody who may use a closed cluster. In its lists, a last * stands for the rest of a name:
-// "prices.*".
+// User holds the permissions of a user of a secured cluster. In its lists, a trailing * matches any suffix, as
+// in "prices.*".
 type User struct {
-	// Write has the topics that the user may write, Read those to read.
+	// Write lists the topics that the user may produce to.
 	Write []string `yaml:"write"`
-	Read  []string `yaml:"read"` // See Write.
-	// Groups are the consumer groups in which the user may read.
+	Read  []string `yaml:"read"` // Read lists the topics that the user may consume from.
+	// Groups lists the consumer groups that the user may join.
 	Groups []string `yaml:"groups"`
-	// ACLs are further rules, for all that the lists above do not have.
+	// ACLs holds additional rules for permissions that the lists above do not cover.
 	ACLs []ACL `yaml:"acls" json:",omitempty"`
-	// Quotas are limits by Kafka's names, for each broker: producer_byte_rate, consumer_byte_rate,
+	// Quotas sets per-broker quotas by their Kafka names: producer_byte_rate, consumer_byte_rate,
 	// request_percentage and controller_mutation_rate.
 	Quotas map[string]float64 `yaml:"quotas" json:",omitempty"`
 }
 
-// ACL allows operations on some resources, or denies them.
+// ACL allows or denies operations on a set of resources.
 type ACL struct {
-	// Allow and Deny have Kafka's names of operations, such as Read, Write, Create or Describe. What one rule
-	// denies, no other allows.
+	// Allow lists the Kafka operations to allow, such as Read, Write, Create or Describe.
 	Allow            []string `yaml:"allow"`
-	Deny             []string `yaml:"deny"`             // See Allow.
-	Topics           []string `yaml:"topics"`           // The topics that it is about.
-	Groups           []string `yaml:"groups"`           // The consumer groups that it is about.
-	TransactionalIDs []string `yaml:"transactionalIds"` // The transactional ids that it is about.
-	// Cluster has it be about the cluster itself.
+	Deny             []string `yaml:"deny"`             // Deny lists the operations to deny. It overrides any rule that allows them.
+	Topics           []string `yaml:"topics"`           // Topics lists the topics that the rule applies to.
+	Groups           []string `yaml:"groups"`           // Groups lists the consumer groups that the rule applies to.
+	TransactionalIDs []string `yaml:"transactionalIds"` // TransactionalIDs lists the transactional IDs that the rule applies to.
+	// Cluster applies the rule to the cluster resource.
 	Cluster bool `yaml:"cluster"`
-	// Hosts are the IP addresses from which it counts; all by default. Kafka 4.4 also takes networks, such as
-	// 10.0.0.0/24.
+	// Hosts lists the client IP addresses that the rule applies to. Defaults to all hosts. Kafka 4.4 also
+	// accepts subnets, such as 10.0.0.0/24.
 	Hosts []string `yaml:"hosts"`
 }
 
-// The kinds of job.
+// Job kinds.
 const (
 	Producer   = "producer"
 	Popularity = "popularity"
-	// OnSpark is a program on Spark: a jar, or the calculator as the article has it.
+	// OnSpark is a Spark application: either a custom jar or the popularity calculator from the original
+	// article.
 	OnSpark = "spark"
 )
 
-// Job is a program that runs on a machine of the cluster.
+// Job is a program that runs on one of the cluster's machines.
 type Job struct {
 	Name string `yaml:"name"`
 	// Kind is Producer, Popularity or OnSpark.
 	Kind    string `yaml:"kind"`
 	Machine string `yaml:"machine"`
-	// Topic is a producer's output, a calculator's input.
+	// Topic is the topic that a producer writes to or that a calculator reads from.
 	Topic string `yaml:"topic"`
-	// Interval is a producer's pause (5s by default), or how often a
-	// calculator publishes (2s); 100ms to 1h.
+	// Interval is the pause between a producer's writes (5s by default), or how often a calculator publishes
+	// its results (2s by default). It must be between 100ms and 1h.
 	Interval Duration `yaml:"interval"`
-	// Args are further flags of the program, without their dashes.
+	// Args holds additional flags for the program, without the leading dashes.
 	Args Settings `yaml:"args"`
-	// HTTP opens a calculator's page to other machines; left out, only its own machine
-	// reaches it.
+	// HTTP exposes a calculator's web page to other machines. If omitted, the page is only reachable from the
+	// job's machine.
 	HTTP *HTTP `yaml:"http" json:",omitempty"`
-	// Jar is the program of a job of kind spark, on this computer; weir's own by default, which
-	// counts popular pages.
+	// Jar is the local path of the application for a job of kind spark. Defaults to weir's built-in
+	// application, which counts popular pages.
 	Jar string `yaml:"jar" json:",omitempty"`
-	// Class is the main class of Jar; the one that it names by default. Arguments are Jar's.
+	// Class is the main class of Jar. Defaults to the one in the jar's manifest.
 	Class     string   `yaml:"class" json:",omitempty"`
-	Arguments []string `yaml:"arguments" number:"text" json:",omitempty"` // See Class.
-	// Packages names a lock file of the jars that Jar needs beside Spark's.
+	Arguments []string `yaml:"arguments" number:"text" json:",omitempty"` // Arguments lists the command-line arguments for Jar.
+	// Packages is the path of a lock file that lists the jars that Jar needs in addition to Spark's.
 	Packages string `yaml:"packages" json:",omitempty"`
-	// Cores are the processors of all executors of a job of kind spark together; 2 by default.
+	// Cores is the total number of cores across all executors of a job of kind spark. Defaults to 2.
 	Cores int `yaml:"cores" json:",omitempty"`
-	// Memory is the heap of each executor, DriverMemory that of the program itself, which runs
-	// on Machine; "512m" by default.
+	// Memory is the heap size of each executor. Defaults to "512m".
 	Memory       string `yaml:"memory" number:"text" json:",omitempty"`
-	DriverMemory string `yaml:"driverMemory" number:"text" json:",omitempty"` // See Memory.
-	// Config are settings of Spark for a job of kind spark.
+	DriverMemory string `yaml:"driverMemory" number:"text" json:",omitempty"` // DriverMemory is the heap size of the driver, which runs on Machine. Defaults to "512m".
+	// Config holds Spark settings for a job of kind spark.
 	Config Settings `yaml:"config" json:",omitempty"`
-	// SnapshotTopic and DeadLetterTopic follow from Topic for a calculator.
+	// SnapshotTopic and DeadLetterTopic are a calculator's output topics. Their names are derived from Topic.
 	SnapshotTopic   string `yaml:"-"`
 	DeadLetterTopic string `yaml:"-"`
 
-	// metricsPort serves its metrics, to its own machine.
+	// metricsPort is the loopback port on which the job serves its metrics.
 	metricsPort int `yaml:"-"`
 }
 
-// Who may look at a calculator's page.
+// Access modes for a calculator's web page.
 const (
 	Public = "public"
 	Token  = "token"
 )
 
-// HTTP is a calculator's page as other machines reach it.
+// HTTP exposes a calculator's web page to other machines.
 type HTTP struct {
-	// Port is the port of the page, on all addresses of its machine (9480).
+	// Port is the port that the page is served on, on all of the machine's interfaces. Defaults to 9480.
 	Port int `yaml:"port"`
-	// Access is Public for everybody, or Token for those with a link or a token. Only a
-	// container's may be left out: its page is public.
+	// Access is Public to allow anyone, or Token to require a link or a token. It may be omitted only on a
+	// container, and the page is then public.
 	Access string `yaml:"access"`
 }
 
-// Settings are passed on as they are written; numbers and booleans need no quotes.
+// Settings is a map whose values are passed through as written. Numbers and booleans do not need quotes.
 type Settings map[string]string
 
-// Tunable is a value, or `keep`, which leaves the machine's own.
+// Tunable is either a value or `keep`, which leaves the machine's current value unchanged.
 type Tunable string
 
-// Duration is a length of time in Go's form, "5s" or "250ms".
+// Duration is a length of time in Go syntax, such as "5s" or "250ms".
 type Duration time.Duration
 
-// Bytes is an amount of memory: a number of bytes, or "512m", "2g".
+// Bytes is an amount of memory, given in bytes or with a unit, such as "512m" or "2g".
 type Bytes int64

@@ -19,11 +19,11 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// Defaults of the cluster itself.
+// Defaults and limits for ZooKeeper and Kafka.
 const (
 	defaultClientPort = 2181
 	defaultKafkaPort  = 9092
-	// maxMyID is ZooKeeper's: the id is one byte of a session's number.
+	// maxMyID is ZooKeeper's limit, because the myid takes up one byte of a session ID.
 	maxMyID = 255
 )
 
@@ -42,8 +42,8 @@ func (c *checker) zookeeper() {
 	ids(c, "zookeeper.members", z.Members, 1, maxMyID)
 }
 
-// service checks what members and brokers are declared with alike; owned is as in
-// settings.
+// service validates the settings common to ZooKeeper servers and brokers. See settings for the meaning of
+// owned.
 func (c *checker) service(path string, s jvm.Service, owned map[string]string) {
 	systemd.CheckHeap(path+".heap", s.Heap, &c.problems)
 	systemd.CheckJVMOptions(path+".jvmOptions", s.JVMOptions, &c.problems)
@@ -53,7 +53,7 @@ func (c *checker) service(path string, s jvm.Service, owned map[string]string) {
 	c.settings(path+".config", s.Config, owned)
 }
 
-// timing fills in what an ensemble's members must agree on.
+// timing applies defaults to the ports and timeouts that all ensemble members must agree on.
 func (c *checker) timing(z *ZooKeeper) {
 	defaults := zookeeper.Spec{}.WithDefaults()
 	c.port("zookeeper.peerPort", &z.PeerPort, defaults.PeerPort)
@@ -122,7 +122,8 @@ func (c *checker) kafka() {
 	c.portConflicts()
 }
 
-// ownListeners checks what package kafka says in other words, and has kafka.port name the brokers' own.
+// customListeners sets kafka.port to the port of the inter-broker listener. It also repeats checks from package
+// kafka, with messages that refer to the stack file.
 func (c *checker) customListeners(k *Kafka) {
 	if len(k.Listeners) == 0 {
 		return
@@ -139,7 +140,7 @@ func (c *checker) customListeners(k *Kafka) {
 	c.add("kafka.listeners", "have only that of the controllers; write first the one by which brokers reach each other")
 }
 
-// secrets checks that the settings that are secrets of the stack are set, and said once.
+// secrets checks that each setting in kafka.secrets has a value and does not also appear in kafka.config.
 func (c *checker) secrets(k *Kafka) {
 	for i, name := range k.Secrets {
 		at := fmt.Sprintf("kafka.secrets[%d]", i)
@@ -152,22 +153,22 @@ func (c *checker) secrets(k *Kafka) {
 	}
 }
 
-// security checks that a cluster can be closed: package kafka says it in other words, of the
-// resource.
+// security checks the prerequisites for enabling authentication. Package kafka has the same checks, but its
+// messages refer to the resource's inputs.
 func (c *checker) security(k *Kafka) {
 	if k.Security == nil {
 		return
 	}
 	c.port("kafka.security.port", &k.Security.Port, kafka.DefaultPasswordsPort)
 	switch {
-	case c.config.ZooKeeper != nil || slices.Contains([]string{"", string(kafka.ZooKeeper)}, k.Mode): // c.mode refuses others
+	case c.config.ZooKeeper != nil || slices.Contains([]string{"", string(kafka.ZooKeeper)}, k.Mode): // c.mode rejects invalid modes
 		c.add("kafka.security", "is for clusters without ZooKeeper; leave it out until the cluster has been migrated: docs/upgrades.md")
 	case k.TLS == nil:
 		c.add("kafka.security", "needs TLS; write tls: {} beside it")
 	}
 }
 
-// numbered gives each machine an id, in their order.
+// numbered assigns consecutive IDs to the machines in order, starting at first.
 func numbered[N int | int32](machines []Machine, first N) map[string]N {
 	of := map[string]N{}
 	for i, m := range machines {
@@ -178,10 +179,10 @@ func numbered[N int | int32](machines []Machine, first N) map[string]N {
 	return of
 }
 
-// samePort finds the clashes that the config itself can make.
+// portConflicts reports conflicts between the configured ZooKeeper and Kafka ports.
 func (c *checker) portConflicts() {
 	z, k := c.config.ZooKeeper, c.config.Kafka
-	if len(k.Listeners) > 0 { // which package kafka compares
+	if len(k.Listeners) > 0 { // package kafka checks custom listeners for conflicts
 		return
 	}
 	if k.Mode == string(kafka.KRaft) && k.Port == kafka.DefaultControllerPort {
@@ -206,7 +207,7 @@ func (c *checker) portConflicts() {
 	}
 }
 
-// ids checks that each machine is there and each id in range and once.
+// ids checks that each machine exists, and that each ID is unique and in range.
 func ids[N int | int32](c *checker, path string, of map[string]N, low, high N) {
 	first := map[N]string{}
 	for _, name := range slices.Sorted(maps.Keys(of)) {
@@ -224,7 +225,7 @@ func ids[N int | int32](c *checker, path string, of map[string]N, low, high N) {
 	}
 }
 
-// machineRef checks a machine's name wherever one is used.
+// machineRef checks that name refers to a declared machine.
 func (c *checker) machineRef(path, name string) {
 	var names []string
 	for _, m := range c.config.Machines {
@@ -248,7 +249,7 @@ var chrootForm = regexp.MustCompile(`^(/[A-Za-z0-9._:,-]+)+$`)
 
 var sha256Hex = regexp.MustCompile(`^[0-9a-fA-F]{64}$`)
 
-// mode checks that the ensemble is there where it is needed, and only there.
+// mode checks that the mode is valid for the Kafka version and consistent with the zookeeper section.
 func (c *checker) mode(k *Kafka) {
 	version, known := kafka.LookUp(k.Version)
 	switch mode := cmp.Or(kafka.Mode(k.Mode), kafka.ZooKeeper); {
@@ -301,7 +302,7 @@ func (c *checker) version(k *Kafka) {
 	k.Release.SHA256 = strings.ToLower(k.Release.SHA256)
 }
 
-// What weir sets itself, and where a person says it instead.
+// Settings that weir manages, each mapped to the stack file key to use instead.
 var (
 	zookeeperSettings = map[string]string{
 		"clientPort": "zookeeper.clientPort", "dataDir": "zookeeper.dataDir",
@@ -320,7 +321,8 @@ var (
 	}
 )
 
-// settings refuses what has a place of its own in the config.
+// settings validates a settings map. It rejects the keys in owned, which have a dedicated key in the stack
+// file.
 func (c *checker) settings(path string, settings Settings, owned map[string]string) {
 	instead := func(key string) string {
 		place := owned[key]
@@ -335,7 +337,7 @@ func (c *checker) settings(path string, settings Settings, owned map[string]stri
 	properties.Check(path, settings, instead, &c.problems)
 }
 
-// oneTooMany says why an even number of voters is hardly meant.
+// evenVotersWarning explains why an even number of voters is probably a mistake.
 func evenVotersWarning(n int, voters string) string {
 	if n == 2 {
 		return "2 " + voters + ": nobody leads the cluster while one of them is away, as at each restart; leave one out or add one"
@@ -343,7 +345,7 @@ func evenVotersWarning(n int, voters string) string {
 	return fmt.Sprintf("%d %s: the loss of %d stops the cluster, as with %d; leave one out or add one", n, voters, n/2, n-1)
 }
 
-// Warnings returns settings that are allowed but probably a mistake. They stop nothing.
+// Warnings returns the settings that are valid but probably a mistake. They do not block a run.
 func (c Config) Warnings() problem.List {
 	var warnings problem.List
 	if k := c.Kafka; k != nil && len(k.Controllers) > 0 && len(k.Controllers)%2 == 0 {

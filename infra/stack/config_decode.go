@@ -13,17 +13,16 @@ import (
 	"weir/provision/problem"
 )
 
-// decoder fills a Go value from YAML and notes everything that does not fit,
-// where yaml.v3's own strict mode stops at unknown keys, knows no paths and
-// takes 22 for a string.
+// decoder fills a Go value from YAML and collects every mismatch. The strict mode of yaml.v3 is not enough: it
+// only catches unknown keys, does not report paths, and accepts 22 as a string.
 type decoder struct {
 	problems problem.List
-	// grouped are settings, by path, whose digits were written in groups, as 1_0, and
-	// that YAML takes for a number.
+	// grouped maps the path of each setting that was written with digit separators, such as 1_0, to its
+	// original text. YAML parses such values as numbers.
 	grouped map[string]string
 }
 
-// maxNesting is deeper than anything that is meant: an alias may contain itself.
+// maxNesting guards against recursive aliases. It is deeper than any valid config.
 const maxNesting = 16
 
 func (d *decoder) value(path string, n *yaml.Node, into reflect.Value) {
@@ -50,8 +49,8 @@ func (d *decoder) value(path string, n *yaml.Node, into reflect.Value) {
 	}
 }
 
-// pointer makes a section whose key is written, even if the section is empty: "kafka:" alone
-// asks for Kafka with all defaults.
+// pointer allocates a section whose key is present, even if the section is empty. A bare "kafka:" enables Kafka
+// with all defaults.
 func (d *decoder) pointer(path string, n *yaml.Node, into reflect.Value) {
 	into.Set(reflect.New(into.Type().Elem()))
 	d.value(path, n, into.Elem())
@@ -70,7 +69,7 @@ func (d *decoder) structure(path string, n *yaml.Node, into reflect.Value) {
 		switch {
 		case !ok:
 			d.problems.Add(at, "is not a known key; %s", knownKeys(key.Value, names))
-		case f.Tag.Get("number") == "text": // in quotes it would be as wrong
+		case f.Tag.Get("number") == "text": // accept numbers as text, because quoting would not fix an invalid value
 			d.setting(at, value, into.FieldByIndex(f.Index))
 		default:
 			d.value(at, value, into.FieldByIndex(f.Index))
@@ -78,7 +77,7 @@ func (d *decoder) structure(path string, n *yaml.Node, into reflect.Value) {
 	})
 }
 
-// fieldsOf returns the fields of a section that have a key, also those of structs that it embeds.
+// fieldsOf returns the fields of a section that have a YAML key, including those from embedded structs.
 func fieldsOf(section reflect.Type) []reflect.StructField {
 	return slices.DeleteFunc(reflect.VisibleFields(section), func(f reflect.StructField) bool { return f.Anonymous || f.Tag.Get("yaml") == "-" })
 }
@@ -104,7 +103,8 @@ func (d *decoder) mapping(path string, n *yaml.Node, into reflect.Value) {
 	}
 }
 
-// passedOn returns a name as Pulumi passes it on where it is a key: YAML reads 007 as the number 7.
+// pulumiKey returns a mapping key as Pulumi passes it to the program. For example, YAML parses 007 as the
+// number 7.
 func pulumiKey(key *yaml.Node) string {
 	var read any
 	if key.Decode(&read) != nil {
@@ -113,7 +113,7 @@ func pulumiKey(key *yaml.Node) string {
 	return fmt.Sprint(read)
 }
 
-// pairs calls visit for each key of a mapping; nothing at all is an empty one.
+// pairs calls visit for each entry of a mapping. A null node is treated as an empty mapping.
 func (d *decoder) pairs(path string, n *yaml.Node, visit func(key, value *yaml.Node)) {
 	if n.Kind != yaml.MappingNode {
 		if !isNull(n) {
@@ -142,9 +142,9 @@ func (d *decoder) pairs(path string, n *yaml.Node, visit func(key, value *yaml.N
 	}
 }
 
-// entries returns the keys and values of a mapping, one after the other, with those that its merge
-// keys (<<) add. As in Pulumi's reader, its own keys take precedence, then the mapping that is merged
-// first. What cannot be merged is left to Pulumi to refuse.
+// entries returns a mapping's alternating keys and values, with merge keys (<<) expanded. As in Pulumi's
+// parser, the mapping's own keys take precedence, followed by the merged mappings in order. Invalid merges are
+// left for Pulumi to reject.
 func entries(n *yaml.Node) []*yaml.Node { return entriesTo(n, maxNesting) }
 
 func entriesTo(n *yaml.Node, depth int) (all []*yaml.Node) {
@@ -173,7 +173,7 @@ func entriesTo(n *yaml.Node, depth int) (all []*yaml.Node) {
 	return all
 }
 
-// target returns the node that an alias stands for, or else the node itself.
+// resolveAlias follows aliases and returns the node that n refers to.
 func resolveAlias(n *yaml.Node) *yaml.Node {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
@@ -202,7 +202,7 @@ func (d *decoder) scalar(path string, n *yaml.Node, into reflect.Value) {
 	if d.octal(path, n) {
 		return
 	}
-	whole := !into.CanInt() || n.ShortTag() == "!!int" // yaml.v3 would cut 1.5 to 1
+	whole := !into.CanInt() || n.ShortTag() == "!!int" // yaml.v3 would truncate 1.5 to 1
 	if isNull(n) || !whole || n.Decode(into.Addr().Interface()) != nil {
 		d.wrongType(path, n, describeKind(into.Kind()))
 	}
@@ -210,7 +210,7 @@ func (d *decoder) scalar(path string, n *yaml.Node, into reflect.Value) {
 
 var octal = regexp.MustCompile(`^[+-]?0[0-7_]*[1-7][0-7_]*$`)
 
-// octal refuses a number of which YAML reads the digits to the base of 8.
+// octal reports a problem and returns true if YAML would parse the number as octal.
 func (d *decoder) octal(path string, n *yaml.Node) bool {
 	found := n.ShortTag() == "!!int" && octal.MatchString(n.Value)
 	if found {
@@ -219,7 +219,8 @@ func (d *decoder) octal(path string, n *yaml.Node) bool {
 	return found
 }
 
-// setting keeps a value, or a list of values, as it is written: what it means is the program's to say.
+// setting decodes a scalar or a list of scalars as text, leaving its interpretation to the program that
+// receives it.
 func (d *decoder) setting(path string, n *yaml.Node, into reflect.Value) {
 	n = resolveAlias(n)
 	if into.Kind() == reflect.Slice && n.Kind == yaml.SequenceNode {
@@ -240,12 +241,12 @@ func (d *decoder) setting(path string, n *yaml.Node, into reflect.Value) {
 	text := n.Value
 	switch n.ShortTag() {
 	case "!!int", "!!float":
-		text = strings.ReplaceAll(text, "_", "") // YAML groups digits by it
+		text = strings.ReplaceAll(text, "_", "") // remove YAML digit separators
 		if text != n.Value {
 			d.grouped[path] = n.Value
 		}
 	case "!!bool":
-		text = strings.ToLower(text) // TRUE is passed on as true
+		text = strings.ToLower(text) // Pulumi normalizes TRUE to true
 	}
 	into.SetString(text)
 }

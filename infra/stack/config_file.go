@@ -16,14 +16,15 @@ import (
 	"weir/provision/problem"
 )
 
-// namespace stands before our keys in a stack file, whatever the project is called.
+// namespace is the prefix of weir's keys in a stack file, regardless of the project's name.
 const namespace = "weir:"
 
-// ParseFile reads and checks a whole Pulumi.<stack>.yaml: weir:cluster as
-// Parse does, the secrets' form, and that no key is misspelt. Secrets are
-// encrypted there, so those of the Config are stand-ins: enough to check that
-// a machine can be logged in to, not to do it. src.Cluster and src.Secrets are
-// not used. Keys of other namespaces are other programs' affair.
+// ParseFile parses and validates a complete Pulumi.<stack>.yaml. It checks weir:cluster as Parse does, and also
+// reports unencrypted secrets and misspelled keys. Keys in other namespaces are ignored, as are src.Cluster and
+// src.Secrets.
+//
+// Secrets are encrypted in the file, so the returned Config holds placeholders. They are enough to validate the
+// SSH settings, but not to log in.
 func ParseFile(src Source, file []byte) (Config, error) {
 	c, problems := parseFile(src, file)
 	return c, problems.Err()
@@ -82,7 +83,8 @@ func parseFile(src Source, file []byte) (Config, problem.List) {
 	return config, problems
 }
 
-// misspeltConfig finds a key in the place of config. Pulumi passes over what it does not know.
+// misspeltConfig reports top-level keys that look like misspellings of "config". Pulumi silently ignores
+// unknown keys.
 func misspeltConfig(file []byte) (problems problem.List) {
 	var doc yaml.Node
 	if yaml.Unmarshal(file, &doc) != nil || len(doc.Content) == 0 || doc.Content[0].Kind != yaml.MappingNode {
@@ -96,8 +98,8 @@ func misspeltConfig(file []byte) (problems problem.List) {
 	return problems
 }
 
-// lineOf returns the line of the value at a path, or else of the section that should have it; 0
-// if that is the whole cluster.
+// lineOf returns the line number of the value at path or, if the value is missing, of its closest enclosing
+// section. It returns 0 if that section is the cluster itself.
 func lineOf(n *yaml.Node, path string) (line int) {
 	for found := true; found && path != ""; {
 		n = resolveAlias(n)
@@ -124,9 +126,9 @@ func lineOf(n *yaml.Node, path string) (line int) {
 	return line
 }
 
-// Located returns problems of a config with their lines in its Pulumi.<stack>.yaml.
+// Located returns a copy of the problems with their line numbers in the Pulumi.<stack>.yaml filled in.
 func Located(file []byte, found problem.List) problem.List {
-	cluster, _ := clusterIn(file) // without a file, no line is known
+	cluster, _ := clusterIn(file) // line numbers stay 0 if the file cannot be parsed
 	located := slices.Clone(found)
 	for i := range located {
 		if cluster != nil && located[i].Line == 0 {
@@ -136,8 +138,8 @@ func Located(file []byte, found problem.List) problem.List {
 	return located
 }
 
-// mistakes explains the errors that yaml.v3 reports for common mistakes. The error often names
-// the line before the section.
+// syntaxHints maps common yaml.v3 errors to an explanation. The line number in those errors often points to
+// just before the section rather than to the mistake.
 var syntaxHints = map[string]string{
 	"did not find expected key":                      "keys of one section begin in the same column",
 	"did not find expected '-' indicator":            "entries of one list begin in the same column",
@@ -146,7 +148,7 @@ var syntaxHints = map[string]string{
 	"mapping values are not allowed in this context": "a colon, or the space behind it, is missing here or in the line before",
 }
 
-// explained adds the cause of a mistake, and the line that has it.
+// explainSyntaxError adds a hint and the actual line number to a yaml.v3 error message.
 func explainSyntaxError(file []byte, msg string) string {
 	for mistake, cause := range syntaxHints {
 		switch {
@@ -160,12 +162,11 @@ func explainSyntaxError(file []byte, msg string) string {
 	return msg
 }
 
-// longFile is the largest number of lines of a file that is parsed again and again to find a
-// mistake.
+// maxReparseLines is the size of the largest file that is parsed repeatedly to locate a syntax error.
 const maxReparseLines = 1000
 
-// firstWith returns the number of the first lines of a file that together have a mistake, while
-// one line fewer has not.
+// firstLineWith locates a syntax error by dropping lines from the end of the file until the error disappears.
+// It returns the number of the line that introduces the error.
 func firstLineWith(file []byte, mistake string) int {
 	lines := bytes.SplitAfter(bytes.TrimSuffix(file, []byte("\n")), []byte("\n"))
 	n := len(lines)
@@ -178,9 +179,9 @@ func firstLineWith(file []byte, mistake string) int {
 	return n
 }
 
-// Besides returns what a Pulumi.<stack>.yaml holds beside weir:cluster, including the secrets
-// and their encryption settings. The lines can be written after a weir:cluster that is the last
-// key under config. declared reports whether the file has a weir:cluster itself.
+// Besides returns everything in a Pulumi.<stack>.yaml except weir:cluster, including the secrets and their
+// encryption settings. The lines can be appended to a file in which weir:cluster is the last key under config.
+// declared reports whether the file contains weir:cluster.
 func Besides(file []byte) (lines []byte, declared bool, err error) {
 	var doc map[string]yaml.Node
 	if conflict := conflicts(file).Err(); conflict != nil {
@@ -218,7 +219,7 @@ func Besides(file []byte) (lines []byte, declared bool, err error) {
 	return append(lines, text...), declared, err
 }
 
-// clusterIn returns the value of weir:cluster in a Pulumi.<stack>.yaml; nil if there is none.
+// clusterIn returns the weir:cluster node of a Pulumi.<stack>.yaml, or nil if it is missing.
 func clusterIn(file []byte) (cluster *yaml.Node, err error) {
 	var doc struct {
 		Config yaml.Node `yaml:"config"`
@@ -232,8 +233,8 @@ func clusterIn(file []byte) (cluster *yaml.Node, err error) {
 	return cluster, err
 }
 
-// configPairs goes through the project's keys, without their namespace, which
-// Pulumi lets a person leave out.
+// configPairs iterates over the project's config entries. It strips the namespace from each key, since Pulumi
+// allows it to be omitted.
 func configPairs(config *yaml.Node) func(yield func(string, *yaml.Node) bool) {
 	return func(yield func(string, *yaml.Node) bool) {
 		config = resolveAlias(config)
@@ -251,7 +252,7 @@ func configPairs(config *yaml.Node) func(yield func(string, *yaml.Node) bool) {
 	}
 }
 
-// checkSecret refuses a secret that anyone who sees the file can read.
+// checkSecret rejects a secret that is stored in plaintext.
 func checkSecret(key string, value *yaml.Node) problem.List {
 	var problems problem.List
 	if value.Kind == yaml.MappingNode && len(value.Content) > 2 && value.Content[0].Value == "secure" {
@@ -263,8 +264,8 @@ func checkSecret(key string, value *yaml.Node) problem.List {
 	return problems
 }
 
-// UnknownKeys returns a problem for each config key, without its namespace,
-// that the program does not read.
+// UnknownKeys returns a problem for each config key that the program does not read. The keys are given without
+// their namespace.
 func UnknownKeys(keys ...string) problem.List {
 	known := append(SecretKeys(), keyCluster)
 	var problems problem.List
@@ -278,8 +279,8 @@ func UnknownKeys(keys ...string) problem.List {
 	return problems
 }
 
-// knownVersions lists the supported versions, the likely one first: the newest that begins with
-// the same numbers as what was written, as many of them as possible.
+// knownVersions lists the supported versions, starting with the most likely match: the newest version that
+// shares the most leading components with written.
 func knownVersions(written string) string {
 	known := kafka.Supported()
 	for begins := written; begins != ""; begins = begins[:max(0, strings.LastIndexByte(begins, '.'))] {
@@ -292,8 +293,8 @@ func knownVersions(written string) string {
 	return strings.Join(known, " or ")
 }
 
-// knownKeys answers an unknown key: the one that was meant, where one is
-// close, else all that could have been written.
+// knownKeys returns the suggestion for an unknown key: the closest valid key if one is similar, and otherwise
+// all valid keys.
 func knownKeys(key string, known []string) string {
 	if near := problem.Nearest(key, known); near != "" {
 		return fmt.Sprintf("did you mean %s?", near)
@@ -302,8 +303,8 @@ func knownKeys(key string, known []string) string {
 	return "known are " + strings.Join(sorted, ", ")
 }
 
-// lookAlikes are characters that editors, chats and web pages put in the place of
-// those that YAML knows. To YAML they are letters.
+// lookAlikes are characters that editors, chat tools and web pages substitute for YAML punctuation. YAML treats
+// them as ordinary text.
 var lookAlikes = map[rune]string{
 	'\u00a0': "a no-break space; write a space", '\u2007': "a figure space; write a space",
 	'\u202f': "a narrow no-break space; write a space", '\u3000': "an ideographic space; write a space",
@@ -313,23 +314,23 @@ var lookAlikes = map[rune]string{
 	'\u2013': "an en dash; write -", '\u2014': "an em dash; write -",
 }
 
-// What YAML has a meaning for, or none, at the beginning of a line or of a value
-// (YAML 1.2.2, 5.3 and 6.1).
+// Patterns for text that is special or reserved in YAML at the start of a line or value (YAML 1.2.2, sections
+// 5.3 and 6.1).
 var (
 	fence    = regexp.MustCompile("^\\s*(```|~~~)")
 	reserved = regexp.MustCompile("(?:^\\s*|[:,\\[{]\\s+|- )([@`%])")
 	comment  = regexp.MustCompile(`(^|\s)#.*`)
 )
 
-// maxCharacters are enough to see what is wrong with a file as a whole.
+// maxCharacters limits the number of reported characters. A few are enough to show a file-wide problem.
 const maxCharacters = 5
 
-// characters finds what a person cannot see in a file that is wrong somewhere. What is
-// wrong only where YAML cannot read the file is left out where it can.
+// characterProblems reports invisible and look-alike characters in an invalid file. Checks that only explain
+// syntax errors are skipped unless unreadable is true.
 func characterProblems(file []byte, unreadable bool) problem.List {
 	var problems problem.List
 	number := 0
-	for line := range bytes.Lines(bytes.TrimPrefix(file, []byte("\ufeff"))) { // which YAML takes at the beginning
+	for line := range bytes.Lines(bytes.TrimPrefix(file, []byte("\ufeff"))) { // YAML allows a leading byte order mark
 		number++
 		if what := characterProblem(line, unreadable); what != "" {
 			problems.Add("", "line %d has %s", number, what)
@@ -370,7 +371,7 @@ func characterProblem(line []byte, unreadable bool) string {
 	return ""
 }
 
-// conflicts finds the lines between which Git left both sides of a merge.
+// conflicts reports the line ranges of unresolved Git merge conflicts.
 func conflicts(file []byte) (problems problem.List) {
 	number, begins := 0, 0
 	for line := range bytes.Lines(file) {

@@ -28,18 +28,18 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// Files of the machines that weir makes, in .weir/<cluster> below the project.
+// Locations of the container machines' SSH files, which are stored in .weir/<cluster> in the project.
 const (
 	workDir        = ".weir"
 	clientKeyFile  = "id_ed25519"
 	knownHostsFile = "known_hosts"
 )
 
-// KeysDir returns the directory of the containers' keys and known_hosts.
+// KeysDir returns the directory that holds the containers' SSH keys and known_hosts file.
 func (c Config) KeysDir(root string) string { return filepath.Join(root, workDir, c.Name) }
 
-// Inventory describes the cluster to an operator's tool. It holds the secrets in the clear:
-// keep it out of logs. root is the project's directory.
+// Inventory returns the description of the cluster that operational tools use. It contains plaintext secrets
+// and must not be logged. root is the project directory.
 func (c Config) Inventory(root string) inventory.Cluster {
 	inv := inventory.Cluster{Name: c.Name}
 	for _, m := range c.Machines {
@@ -69,7 +69,7 @@ func (c Config) Inventory(root string) inventory.Cluster {
 	return inv
 }
 
-// page returns the address of a job's page for other machines, or nil if the job has none.
+// page returns the external address of a job's web page, or nil if the page is not exposed.
 func (c Config) page(j Job) *inventory.Page {
 	if j.HTTP == nil {
 		return nil
@@ -79,10 +79,10 @@ func (c Config) page(j Job) *inventory.Page {
 			return &inventory.Page{Address: net.JoinHostPort(m.Address, strconv.Itoa(j.HTTP.Port)), Access: j.HTTP.Access}
 		}
 	}
-	return nil // the check has told that there is no such machine
+	return nil // validation has already reported the unknown machine
 }
 
-// Host says how to reach a machine.
+// Host returns the SSH connection settings for a machine.
 func (c Config) Host(root string, m Machine) remote.Host {
 	if m.Container {
 		return remote.Host{
@@ -95,10 +95,10 @@ func (c Config) Host(root string, m Machine) remote.Host {
 	if completed, _, err := c.completed(declared); err == nil {
 		return completed
 	}
-	return declared // the check has told what is wrong
+	return declared // validation has already reported the error
 }
 
-// declared returns the connection to a machine as the stack file has it, without ssh.config.
+// declared returns a machine's connection settings from the stack file, without applying ssh.config.
 func (c Config) declared(m Machine) remote.Host {
 	h := c.login(m.Name, cmp.Or(m.SSHAddress, m.Address), m.HostKey)
 	h.Port, h.User = cmp.Or(m.Port, c.SSH.Port), cmp.Or(m.User, c.SSH.User)
@@ -107,8 +107,8 @@ func (c Config) declared(m Machine) remote.Host {
 	return h
 }
 
-// completed takes missing settings from the OpenSSH configuration, if one is named, and then
-// from the defaults.
+// completed fills in missing settings, first from the OpenSSH configuration if there is one, and then from the
+// defaults.
 func (c Config) completed(h remote.Host) (_ remote.Host, notes []string, err error) {
 	if c.SSH.file != nil {
 		if h, notes, err = c.SSH.file.Complete(h, h.Address); err != nil {
@@ -121,8 +121,7 @@ func (c Config) completed(h remote.Host) (_ remote.Host, notes []string, err err
 	return h, notes, nil
 }
 
-// notFollowed lists the settings of the OpenSSH configuration that weir does not follow, each
-// once.
+// ignoredSSHOptions returns a deduplicated note for each OpenSSH setting that weir ignores.
 func (c Config) ignoredSSHOptions() []string {
 	var all []string
 	for _, m := range c.Machines {
@@ -136,7 +135,7 @@ func (c Config) ignoredSSHOptions() []string {
 	return slices.Compact(all)
 }
 
-// jump returns a chain of jump hosts, the last of which connects to the machine.
+// jump returns the chain of jump hosts. The last hop connects to the machine.
 func (c Config) jump(j *Jump) *remote.Host {
 	if j == nil {
 		return nil
@@ -150,8 +149,7 @@ func (c Config) jump(j *Jump) *remote.Host {
 	return &h
 }
 
-// login returns the settings that the connections to all machines but containers have in
-// common.
+// login returns the connection settings shared by all machines except containers.
 func (c Config) login(name, address, hostKey string) remote.Host {
 	h := remote.Host{
 		Name: name, Address: address, HostKey: hostKey,
@@ -160,7 +158,7 @@ func (c Config) login(name, address, hostKey string) remote.Host {
 		Password: c.Secrets.SSHPassword.Reveal(),
 		Agent:    c.SSH.Agent, InsecureIgnoreHostKey: c.SSH.InsecureIgnoreHostKey,
 	}
-	if h.PrivateKeyFile == "" { // else the secret is for those who lack the file, such as a pipeline
+	if h.PrivateKeyFile == "" { // the file takes precedence; the secret is a fallback, for example in CI
 		h.PrivateKey = c.Secrets.SSHPrivateKey.Reveal()
 	}
 	if hostKey == "" {
@@ -217,7 +215,7 @@ func (c Config) brokers() *inventory.Kafka {
 	return inv
 }
 
-// ContainerCount counts the machines that weir makes itself.
+// ContainerCount returns the number of container machines.
 func (c Config) ContainerCount() int {
 	n := 0
 	for _, m := range c.Machines {
@@ -228,15 +226,15 @@ func (c Config) ContainerCount() int {
 	return n
 }
 
-// Equal says whether two configs declare the same. What the OpenSSH configuration says is not a
-// part of it: it is asked while a config is used.
+// Equal reports whether two configs declare the same cluster. The parsed OpenSSH configuration is ignored,
+// because it is consulted only when a config is used.
 func (c Config) Equal(other Config) bool {
 	c.SSH.file, other.SSH.file = nil, nil
 	return reflect.DeepEqual(c, other)
 }
 
-// specs asks the components themselves once nothing else is wrong: what only they know of
-// a setting is said there once, and is found here before anything is touched.
+// specs runs each component's validation if there are no other problems. This keeps component-specific rules in
+// one place, while still reporting them before anything is modified.
 func (c *checker) specs() {
 	if len(c.problems) > 0 {
 		return
@@ -262,14 +260,14 @@ func (c *checker) specs() {
 	}
 }
 
-// ofServer is the path of what one server is declared with.
+// serverPath matches the path of a field of one server in a spec.
 var serverPath = regexp.MustCompile(`^(members|brokers|controllers|dataNodes)\[(\d+)\](.+)$`)
 
-// moreDirs is the path of a directory of data that is not the first.
+// moreDirs matches the path of an additional data directory.
 var moreDirs = regexp.MustCompile(`^moreDataDirs\[(\d+)\]$`)
 
-// ofLayout returns the key under which a part of a component's layout was written: data
-// directories can be in a list.
+// layoutKey maps a path in a component's layout to its stack file key, allowing for data directories that were
+// written as a list.
 func (c *checker) layoutKey(section, path string) string {
 	if parts := moreDirs.FindStringSubmatch(path); parts != nil {
 		i, _ := strconv.Atoi(parts[1])
@@ -281,8 +279,8 @@ func (c *checker) layoutKey(section, path string) string {
 	return path
 }
 
-// found adds a component's problems under the keys of the config: a server's id stands beside
-// the name of its machine, and all else that is wrong with it is wrong with the machine.
+// addSpecProblems adds a component's problems, translating spec paths to stack file keys. A problem with a
+// server's ID is reported on its entry in the ID map, and any other server problem on the machine.
 func (c *checker) addSpecProblems(section string, problems problem.List, machine func(list string, index int) string) {
 	for _, p := range problems {
 		path := section + "." + c.layoutKey(section, strings.TrimPrefix(p.Path, "layout."))
@@ -299,9 +297,8 @@ func (c *checker) addSpecProblems(section string, problems problem.List, machine
 	}
 }
 
-// Subjects returns the machines with their declared states, in order, for a preflight. The
-// digests of releases are missing: they are known only once the software is fetched, and no
-// check needs them. root is the project's directory.
+// Subjects returns the machines, in order, with their desired states for a preflight check. Release digests are
+// omitted, because they are only known after a download and no check needs them. root is the project directory.
 func (c Config) Subjects(root string) ([]preflight.Subject, error) {
 	var components []map[string]machine.State
 	for _, one := range []struct {

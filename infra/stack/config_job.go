@@ -35,16 +35,18 @@ import (
 	"weir/provision/spark"
 )
 
-// manifestLimit bounds what is read of a jar's manifest, in bytes: large ones have an entry for each file.
+// manifestLimit is the maximum number of bytes read from a jar's manifest. Large manifests have an entry per
+// file.
 const manifestLimit = 1 << 20
 
-// checkJar says which key of a job does not fit its jar, and why; Spark would find it out after the start.
+// checkJar validates the job against its jar, and returns the offending key along with the error. Spark would
+// only report these errors at run time.
 func (j Job) checkJar() (key string, err error) {
 	jar, err := zip.OpenReader(j.Jar)
 	if err != nil {
 		return "jar", fmt.Errorf("%s is no jar: %w", j.Jar, err)
 	}
-	defer jar.Close() //nolint:errcheck // it was only read
+	defer jar.Close() //nolint:errcheck // read-only; a close error is harmless
 	if j.Class != "" {
 		_, err := fs.Stat(jar, strings.ReplaceAll(j.Class, ".", "/")+".class")
 		if errors.Is(err, fs.ErrNotExist) && j.Packages == "" {
@@ -54,7 +56,7 @@ func (j Job) checkJar() (key string, err error) {
 	}
 	manifest, err := jar.Open("META-INF/MANIFEST.MF")
 	if err == nil {
-		defer manifest.Close() //nolint:errcheck // it was only read
+		defer manifest.Close() //nolint:errcheck // read-only; a close error is harmless
 		var text []byte
 		text, err = io.ReadAll(io.LimitReader(manifest, manifestLimit))
 		for line := range strings.Lines(string(text)) {
@@ -66,8 +68,8 @@ func (j Job) checkJar() (key string, err error) {
 	return "class", errors.Join(fmt.Errorf("is missing, and %s names no main class; write its full name, such as forum.Main", j.Jar), err)
 }
 
-// jobBinary returns the path of the program for the job's machine: where `make build` puts it,
-// or where `ops fetch` has put a copy.
+// jobBinary returns the path of the job's binary for its machine's architecture, from either `make build` or
+// `ops fetch`.
 func (c Config) jobBinary(root string, j Job) string {
 	name := c.jobProgram(j)
 	built := filepath.Join(programs.Dir(root), name)
@@ -79,10 +81,10 @@ func (c Config) jobBinary(root string, j Job) string {
 			return fetched
 		}
 	}
-	return built // what needs it says that it is not there
+	return built // callers report the missing file
 }
 
-// jobProgram returns the path of a job's program, relative to a directory of programs.
+// jobProgram returns the path of a job's binary, relative to the programs directory.
 func (c Config) jobProgram(j Job) string {
 	if j.Kind == OnSpark {
 		return sparkJar
@@ -96,12 +98,12 @@ func (c Config) jobProgram(j Job) string {
 	return filepath.Join("jobs", "linux-"+arch, "weir-"+j.Kind)
 }
 
-// JobBinaries returns the paths of the jobs' programs on this computer, by their place in a
-// directory that `ops fetch` fills. root is the project's directory.
+// JobBinaries returns the local paths of the jobs' binaries, keyed by their relative path in an `ops fetch`
+// directory. root is the project directory.
 func (c Config) JobBinaries(root string) map[string]string {
 	binaries := map[string]string{}
 	for _, j := range c.Jobs {
-		if j.Jar != "" { // which is a person's own
+		if j.Jar != "" { // skip user-supplied jars
 			continue
 		}
 		binaries[c.jobProgram(j)] = c.jobBinary(root, j)
@@ -112,8 +114,8 @@ func (c Config) JobBinaries(root string) map[string]string {
 	return binaries
 }
 
-// jobFlags returns the program's flags: those that follow from the cluster, then those under
-// args, which must not repeat the others.
+// jobFlags returns a job's flags: first the flags derived from the cluster, then the flags from args. It
+// reports a problem for any entry in args that weir already sets.
 func (c Config) jobFlags(index int, cluster inventory.Cluster) (flags []string, reserved problem.List) {
 	j := c.Jobs[index]
 	managed := c.managedFlags(index, cluster)
@@ -162,8 +164,8 @@ func (c Config) managedFlags(index int, cluster inventory.Cluster) map[string]st
 	return managed
 }
 
-// comparedWith returns the topic with the results of the job on Spark that counts the same as a
-// calculator.
+// comparedWith returns the results topic of the built-in Spark job that reads the same topic as the calculator
+// j, if there is one.
 func (c Config) comparedWith(j Job) (results string, compared bool) {
 	i := slices.IndexFunc(c.Jobs, func(o Job) bool { return o.Kind == OnSpark && o.Jar == "" && o.Topic == j.Topic })
 	if i < 0 {
@@ -172,7 +174,7 @@ func (c Config) comparedWith(j Job) (results string, compared bool) {
 	return c.Jobs[i].SnapshotTopic, true
 }
 
-// Flags of jobs that repeat what the stack file declares.
+// Job flags that are derived from the stack file.
 const (
 	topicFlag    = "topic"
 	stateFlag    = "state-dir"
@@ -191,7 +193,7 @@ func (c Config) jobPorts(index int) []int {
 	return []int{c.metricsPort(index)}
 }
 
-// jobSpec returns the specification of a program of weir's own.
+// jobSpec returns the spec for one of weir's built-in jobs.
 func (c Config) jobSpec(j Job, ports []int) job.Spec {
 	s := job.Spec{
 		Cluster: c.Name, Binary: "bin/weir-" + j.Kind, Ports: ports,
@@ -210,16 +212,16 @@ func (c Config) jobState(index int) (machine.State, error) {
 }
 
 const (
-	// checkLimit is for a program that reads its flags: some milliseconds.
+	// checkTimeout limits a program's flag check, which normally takes milliseconds.
 	checkTimeout = 10 * time.Second
-	// refusedUsage is the exit code of a program that refuses its flags.
+	// exitUsage is the exit code of a program that rejects its flags.
 	exitUsage = 2
-	// mostRefusal bounds what is shown of its last line.
+	// maxFlagErrorBytes limits how much of the program's last output line is shown.
 	maxFlagErrorBytes = 1000
 )
 
-// CheckJobs has the jobs' programs read their flags, before anything is declared: a service with
-// flags that its program refuses is started again for ever. root is the project's directory.
+// CheckJobs runs each job's binary to validate its flags before any resource is declared. A service with
+// invalid flags would otherwise crash-loop forever. root is the project directory.
 func (c Config) CheckJobs(ctx context.Context, root string) problem.List {
 	var problems problem.List
 	cluster := c.Inventory(root)
@@ -228,7 +230,7 @@ func (c Config) CheckJobs(ctx context.Context, root string) problem.List {
 		if problems = append(problems, reserved...); len(reserved) > 0 {
 			continue
 		}
-		if j.Kind == OnSpark { // Java takes seconds to say what is wrong with flags
+		if j.Kind == OnSpark { // starting a JVM to check the flags would take seconds
 			if j.Jar == "" {
 				continue
 			}
@@ -250,7 +252,7 @@ func (c Config) CheckJobs(ctx context.Context, root string) problem.List {
 	return problems
 }
 
-// typed returns a program's path as people type it in the project's directory.
+// displayPath returns a program's path relative to the project directory, if possible.
 func displayPath(root, program string) string {
 	if here, err := filepath.Rel(root, program); err == nil {
 		return here
@@ -258,7 +260,8 @@ func displayPath(root, program string) string {
 	return program
 }
 
-// argsPath leads to the flag of which a program speaks, or to all of them.
+// argsPath returns the config path of the flag mentioned in a program's error message, or the path of args
+// itself if no flag is mentioned.
 func (j Job) argsPath(index int, message string) string {
 	at := fmt.Sprintf("jobs[%d].args", index)
 	for _, key := range slices.Sorted(maps.Keys(j.Args)) {
@@ -269,8 +272,8 @@ func (j Job) argsPath(index int, message string) string {
 	return at
 }
 
-// localBinary returns the path of a job's program that runs on this computer, which may have
-// another architecture than the machine.
+// localBinary returns the path of a job's binary for the local architecture, which may differ from the
+// machine's.
 func (c Config) localBinary(root string, j Job) string {
 	local := filepath.Join(programs.Dir(root), "jobs", "linux-"+runtime.GOARCH, "weir-"+j.Kind)
 	if Readable(local) {
@@ -279,9 +282,9 @@ func (c Config) localBinary(root string, j Job) string {
 	return c.jobBinary(root, j)
 }
 
-// refusal returns the reason why a program refuses flags. It returns nil if the program accepts
-// them, and also if that cannot be checked here: the program does not run on this computer, or
-// is too old to check.
+// checkFlags returns the program's error message if it rejects the flags. It returns nil if the flags are
+// accepted or cannot be checked, because the program does not run on this host or is too old to support
+// --check.
 func checkFlags(ctx context.Context, program string, flags []string) error {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -304,11 +307,11 @@ func checkFlags(ctx context.Context, program string, flags []string) error {
 	return errors.New(message[:min(len(message), maxFlagErrorBytes)])
 }
 
-// firstMetricsPort is the first job's; each further job has the next that is free.
+// firstMetricsPort is the metrics port of the first job. Each additional job gets the next free port.
 const firstMetricsPort = 9401
 
-// metricsPorts lets jobs that the stack has keep the ports of their metrics: with another port, a job
-// restarts. One that is about to be removed has its port until then.
+// metricsPorts assigns metrics ports to the jobs. Existing jobs keep their ports, because a new port would
+// restart them. The port of a job that is about to be removed stays reserved.
 func (c *checker) metricsPorts() {
 	reserved := map[int]bool{}
 	for _, port := range c.src.JobPorts {
@@ -327,7 +330,7 @@ func (c *checker) metricsPorts() {
 	}
 }
 
-// metricsPort returns the port of a job's metrics, also for a config that was not parsed.
+// metricsPort returns a job's metrics port. It also works for a config that did not come from Parse.
 func (c Config) metricsPort(index int) int {
 	return cmp.Or(c.Jobs[index].metricsPort, firstMetricsPort+index)
 }
@@ -336,12 +339,13 @@ func (c Config) metricsAddress(index int) string {
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(c.metricsPort(index)))
 }
 
-// ownState returns the file with a stack's state where that is kept in the project.
+// localStateFile returns the path of a stack's state file when the state is stored in the project.
 func localStateFile(root, project, stack string) string {
 	return filepath.Join(root, workDir, "state", ".pulumi", "stacks", project, stack+".json")
 }
 
-// JobPorts is like PortsIn, for a state in the project in root, whatever that is called.
+// JobPorts is like PortsIn, but finds the state file in the project directory root, regardless of the project's
+// name.
 func JobPorts(root, stack string) map[string]int {
 	files, _ := filepath.Glob(localStateFile(root, "*", stack))
 	if len(files) != 1 {
@@ -350,8 +354,8 @@ func JobPorts(root, stack string) map[string]int {
 	return PortsIn(files[0])
 }
 
-// PortsIn reads from the file with a stack's state at which ports its jobs show their metrics, by name.
-// It is empty where there is none, as before the first up.
+// PortsIn returns the jobs' metrics ports from a stack's state file, keyed by job name. The result is empty if
+// the file does not exist, for example before the first ops up.
 func PortsIn(state string) map[string]int {
 	text, err := os.ReadFile(state)
 	if err != nil {
@@ -362,7 +366,7 @@ func PortsIn(state string) map[string]int {
 			Latest struct{ Resources []json.RawMessage }
 		}
 	}
-	_ = json.Unmarshal(text, &saved) // a state that is damaged is reported by whoever changes it
+	_ = json.Unmarshal(text, &saved) // a corrupt state is reported by the commands that modify it
 	ports := map[string]int{}
 	for _, raw := range saved.Checkpoint.Latest.Resources {
 		var job struct {
@@ -370,7 +374,7 @@ func PortsIn(state string) map[string]int {
 			Inputs struct {
 				Name   string
 				Args   []string
-				Number int // of a job on Spark
+				Number int // port offset of a Spark job
 			}
 		}
 		if json.Unmarshal(raw, &job) != nil {
@@ -391,41 +395,41 @@ func PortsIn(state string) map[string]int {
 	return ports
 }
 
-// usualGroup is the consumer group of a calculator whose args name none.
+// defaultGroup is the consumer group of a calculator whose args do not set one.
 const defaultGroup = "user-behavior-topic-message-consumer-group"
 
-// jobRights returns what a job must be allowed: no more than its kind and topics need.
+// jobRights returns the minimal permissions that a job needs for its kind and topics.
 func (c Config) jobRights(index int) access.Rights {
 	switch j := c.Jobs[index]; {
-	case j.Kind == Producer: // it reads how far an earlier run came
+	case j.Kind == Producer: // reads the topic to resume where an earlier run stopped
 		return access.Rights{Write: []string{j.Topic}, Read: []string{j.Topic}, Transactions: []string{"weir-producer/" + j.Topic + "/*"}}
-	case j.Kind == Popularity: // after a stop it reads which dead letters have arrived
+	case j.Kind == Popularity: // reads its dead letters after a restart to see which were delivered
 		other, _ := c.comparedWith(j)
 		return access.Rights{
 			Read: nonEmpty(j.Topic, j.SnapshotTopic, j.DeadLetterTopic, other), Write: []string{j.SnapshotTopic, j.DeadLetterTopic},
 			Groups: []string{cmp.Or(j.Args["group"], defaultGroup)}, Transactions: []string{"weir-popularity/" + j.SnapshotTopic + "/*"},
 		}
-	case j.Jar != "": // somebody's own program, which may do both
+	case j.Jar != "": // a user-supplied application may both read and write
 		return access.Rights{Read: nonEmpty(j.Topic), Write: nonEmpty(j.Topic), Groups: sparkGroups()}
 	default:
 		return access.Rights{Read: []string{j.Topic}, Write: []string{j.SnapshotTopic, j.DeadLetterTopic}, Groups: sparkGroups()}
 	}
 }
 
-// exporterRights lets the program that watches groups see everything, and read no record.
+// exporterRights allows the metrics exporter to describe everything, but not to read any records.
 func exporterRights() access.Rights {
 	return access.Rights{Rules: []access.Rules{{Allow: []string{access.Describe}, Topics: []string{"*"}, Groups: []string{"*"}, Cluster: true}}}
 }
 
-// present leaves out the names that a job does not have.
+// nonEmpty drops the empty names from topics.
 func nonEmpty(topics ...string) []string {
 	return slices.DeleteFunc(topics, func(name string) bool { return name == "" })
 }
 
-// sparkGroups are the groups that Spark's executors read in: it makes their names.
+// sparkGroups returns the pattern of the consumer groups that Spark generates for its executors.
 func sparkGroups() []string { return []string{"spark-kafka-*"} }
 
-// defaultHTTPPort is the calculator's page, beyond the ports of the jobs' metrics.
+// defaultHTTPPort is the default port of a calculator's web page. It lies above the jobs' metrics ports.
 const defaultHTTPPort = 9480
 
 func (c *checker) jobHTTP(path string, j *Job) {

@@ -14,13 +14,13 @@ import (
 	"weir/provision/remote"
 )
 
-// Defaults of sections that say how machines are made and reached.
+// Defaults and limits for SSH access and containers.
 const (
 	defaultSSHPort = remote.DefaultPort
 	defaultSSHUser = "root"
-	// defaultSubnet is private, and away from what Docker hands out by itself.
+	// defaultSubnet is a private range that avoids the subnets Docker allocates automatically.
 	defaultSubnet = "172.30.77.0/24"
-	// maxContainerName leaves room for the stack's name in a host name.
+	// maxContainerName leaves room for the stack name in the container's hostname.
 	maxContainerName = 30
 )
 
@@ -37,7 +37,7 @@ func (c *checker) machines() {
 		m.Address = c.address(path+".address", m.Address)
 		c.unique(path+".address", m.Address, i, addresses)
 		c.replaces(path+".replaces", m.Replaces)
-		if c.broken[path+".container"] { // what is missing depends on that
+		if c.broken[path+".container"] { // the remaining checks depend on this value
 			m.Container = true
 			continue
 		}
@@ -46,7 +46,7 @@ func (c *checker) machines() {
 			continue
 		}
 		if m.SSHAddress == "" && strings.EqualFold(original, m.Address) && original != m.Address && c.config.SSH.Config != "" {
-			m.SSHAddress = original // Host entries tell capitals apart
+			m.SSHAddress = original // Host patterns in ssh.config are case-sensitive
 		}
 		c.existingMachine(path, m)
 		c.unique(path+".sshAddress", sshEndpoint(*m), i, logins)
@@ -62,7 +62,7 @@ func (c *checker) machineName(path, name string) {
 	}
 }
 
-// replaces checks that a machine takes the place of one that is no longer listed.
+// replaces checks that the replaced machine has a valid name and is no longer listed.
 func (c *checker) replaces(path, name string) {
 	switch {
 	case name == "":
@@ -73,7 +73,7 @@ func (c *checker) replaces(path, name string) {
 	}
 }
 
-// unique notes a value that an earlier machine has.
+// unique reports a problem if an earlier machine has the same value.
 func (c *checker) unique(path, value string, index int, seen map[string]int) {
 	if value == "" {
 		return
@@ -93,8 +93,8 @@ func sshEndpoint(m Machine) string {
 	return net.JoinHostPort(m.SSHAddress, strconv.Itoa(m.Port))
 }
 
-// address returns the one form of an IP address or a DNS name, so that two
-// spellings of the same address are seen to be one.
+// address validates an IP address or DNS name and returns its canonical form, so that different spellings of
+// one address compare equal.
 func (c *checker) address(path, address string) string {
 	if address == "" {
 		c.add(path, "is missing; write an IP address or a DNS name")
@@ -119,14 +119,14 @@ func (c *checker) address(path, address string) string {
 
 var allDigits = regexp.MustCompile(`^[0-9.]+$`)
 
-// isDNSName refuses what is made of digits and dots alone: 10.0.0.300 is a
-// mistyped address, and no name ends in a number.
+// isDNSName reports whether s is a valid DNS name. It rejects strings of only digits and dots, such as the
+// mistyped address 10.0.0.300, because no real name ends in a number.
 func isDNSName(s string) bool {
 	return len(s) <= 253 && !allDigits.MatchString(s) &&
 		!slices.ContainsFunc(strings.Split(s, "."), func(l string) bool { return !isLabel(l) })
 }
 
-// container checks what weir makes: it says itself how to reach it.
+// container validates a container machine. Its connection settings must be unset, because weir manages them.
 func (c *checker) container(path string, m Machine) {
 	if len(m.Name) > maxContainerName {
 		c.add(path+".name", "has %d letters; a container's name has up to %d", len(m.Name), maxContainerName)
@@ -160,8 +160,8 @@ func (c *checker) existingMachine(path string, m *Machine) {
 	}
 }
 
-// hostKey checks what is to be pinned as dialling will read it: public keys, and
-// the comments that ssh-keyscan prints with them.
+// hostKey validates pinned host keys with the same parser that the dialer uses, which accepts public keys and
+// the comments printed by ssh-keyscan.
 func (c *checker) hostKey(path, lines string) {
 	if strings.TrimSpace(lines) == "" {
 		return
@@ -171,7 +171,7 @@ func (c *checker) hostKey(path, lines string) {
 	}
 }
 
-// userForm matches names that useradd accepts and that no command mistakes for an option.
+// userForm matches names that useradd accepts and that cannot be mistaken for a command-line option.
 var userForm = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9._@-]{0,63}$`)
 
 func (c *checker) user(path, user string) {
@@ -180,6 +180,6 @@ func (c *checker) user(path, user string) {
 	}
 }
 
-// architecture returns the declared architecture, or this computer's. If that is wrong, the
-// Host resource refuses the machine and says what to write.
+// architecture returns the declared architecture, defaulting to the local one. If it is wrong, the Host
+// resource rejects the machine and suggests the correct value.
 func (m Machine) architecture() string { return cmp.Or(m.Architecture, runtime.GOARCH) }

@@ -20,7 +20,7 @@ import (
 	"weir/provision/monitoring"
 )
 
-// noPrometheus is the value of monitoring.prometheus where somebody else's watches the cluster.
+// noPrometheus is the value of monitoring.prometheus that selects an external Prometheus server.
 const noPrometheus = "none"
 
 func (c *checker) monitoring() {
@@ -44,10 +44,10 @@ func (c *checker) monitoring() {
 	}
 }
 
-// shows says that brokers and controllers show metrics.
+// exportsKafkaMetrics reports whether the brokers and controllers export metrics.
 func (c Config) exportsKafkaMetrics() bool { return c.Monitoring != nil && c.Kafka != nil }
 
-// listens returns the address of a machine at which it shows metrics.
+// metricsListenAddress returns the address on which a machine serves its metrics.
 func (c Config) metricsListenAddress(m Machine) string {
 	if c.Kafka != nil {
 		return cmp.Or(c.Kafka.Bind, m.Address)
@@ -55,7 +55,8 @@ func (c Config) metricsListenAddress(m Machine) string {
 	return m.Address
 }
 
-// monitoringHome is the machine with Prometheus, or with the files for one elsewhere.
+// monitoringHome returns the machine that runs Prometheus, or that holds the configuration files for an
+// external server.
 func (c Config) monitoringHome() string {
 	if c.Monitoring.Prometheus == noPrometheus {
 		return c.Machines[0].Name
@@ -63,7 +64,7 @@ func (c Config) monitoringHome() string {
 	return c.Monitoring.Prometheus
 }
 
-// MonitoringSpec returns the specification of what watches the machines; c.Monitoring must not be nil.
+// MonitoringSpec returns the monitoring spec. c.Monitoring must not be nil.
 func (c Config) MonitoringSpec() monitoring.Spec {
 	m := c.Monitoring
 	s := monitoring.Spec{Cluster: c.Name, Elsewhere: m.Prometheus == noPrometheus}
@@ -102,7 +103,7 @@ func (c Config) MonitoringSpec() monitoring.Spec {
 	return s
 }
 
-// prometheus returns the inventory's entry for the cluster's own Prometheus, or nil.
+// prometheus returns the inventory entry for the Prometheus server that weir manages, or nil.
 func (c Config) prometheus() *inventory.Monitoring {
 	if c.Monitoring == nil || c.Monitoring.Prometheus == noPrometheus {
 		return nil
@@ -115,7 +116,7 @@ func (c Config) prometheus() *inventory.Monitoring {
 	return &m
 }
 
-// watchers returns the services of monitoring that [Config.prometheus] does not name as such.
+// watchers returns the monitoring services in their inventory form, complementing [Config.prometheus].
 func (c Config) watchers() (all []inventory.Server) {
 	if c.Monitoring == nil {
 		return nil
@@ -141,13 +142,14 @@ func (c Config) addressOf(machine string) string {
 	return ""
 }
 
-// disks returns the brokers' data directories in homes of people: the others are seen anyway. c.Kafka must not
-// be nil.
+// disks returns the brokers' log directories under /home. All other directories are monitored by default.
+// c.Kafka must not be nil.
 func (c Config) disks() []string {
 	return slices.DeleteFunc(c.KafkaSpec().WithDefaults().Layout.DataDirs(), func(dir string) bool { return !strings.HasPrefix(dir, "/home/") })
 }
 
-// agents returns what shows the metrics of brokers and controllers: nothing where they show none.
+// agents returns the spec of the metrics agents for brokers and controllers. It has no nodes if they do not
+// export metrics.
 func (c Config) agents() monitoring.Agents {
 	a := monitoring.Agents{Cluster: c.Name, Release: machine.Release{
 		Name: monitoring.AgentName, Version: monitoring.AgentVersion, Root: softwareRoot + monitoring.AgentComponent,
@@ -156,7 +158,7 @@ func (c Config) agents() monitoring.Agents {
 		return a
 	}
 	if lock, err := monitoring.AgentRelease(); err == nil {
-		a.Release.Digest, _ = lock.Digest() // without it the release is not looked for
+		a.Release.Digest, _ = lock.Digest() // best effort; without a digest, the release is not inspected
 	}
 	for _, m := range c.Machines {
 		node := monitoring.Node{Machine: m.Name, Listen: c.metricsListenAddress(m)}
@@ -173,15 +175,16 @@ func (c Config) agents() monitoring.Agents {
 	return a
 }
 
-// exporterJob is the name of the program that asks brokers about groups. No other job can have it then.
+// exporterJob is the name of the job that exports consumer group metrics. The name is reserved if monitoring is
+// enabled.
 const exporterJob = "exporter"
 
-// exporter runs as the jobs do.
+// exporter returns the metrics exporter as a Job, because it is deployed like one.
 func (c Config) exporter() Job {
 	return Job{Name: exporterJob, Kind: exporterJob, Machine: c.monitoringHome()}
 }
 
-// exporterFlags returns the flags of that program.
+// exporterFlags returns the metrics exporter's command-line flags.
 func (c Config) exporterFlags() []string {
 	var brokers []string
 	spec := c.KafkaSpec().WithDefaults()
@@ -202,7 +205,7 @@ func (c Config) exporterFlags() []string {
 	if c.HDFS != nil {
 		flags = append(flags, "--hdfs="+address.WithPort(c.addressOf(c.HDFS.NameNode), hdfs.NameNodeHTTPPort))
 	}
-	if c.Spark != nil && c.Spark.Master == c.monitoringHome() { // no other machine reaches its page
+	if c.Spark != nil && c.Spark.Master == c.monitoringHome() { // the master's web UI is only reachable locally
 		flags = append(flags, "--spark="+c.SparkSpec().MasterConsole())
 	}
 	if v, _ := kafka.LookUp(spec.Version); !v.Negotiates {
@@ -211,8 +214,8 @@ func (c Config) exporterFlags() []string {
 	return flags
 }
 
-// keepers returns who keeps the cluster's metadata: controllers by their ids, ZooKeeper's members by their
-// addresses.
+// quorumMembers returns the members of the metadata quorum, as machine=id for controllers and machine=address
+// for ZooKeeper servers.
 func (c Config) quorumMembers(spec kafka.Spec) (all []string) {
 	controllers, _ := spec.RunningControllers()
 	for _, one := range controllers {
@@ -232,7 +235,8 @@ func (c Config) quorumMembers(spec kafka.Spec) (all []string) {
 	return all
 }
 
-// metrics comes before the brokers, so that those show metrics from their first start.
+// metrics declares the metrics agents. It runs before the brokers are declared, so that they export metrics
+// from their first start.
 func (d *declaration) metrics() (err error) {
 	a := d.cfg.agents()
 	if len(a.Nodes) == 0 {
@@ -251,7 +255,8 @@ func (d *declaration) metrics() (err error) {
 	return err
 }
 
-// monitoring watches brokers that are being made, too: no alert fires before they have had their time.
+// monitoring declares Prometheus and the exporter. Prometheus does not need to wait for the brokers, because
+// alerts only fire after a grace period.
 func (d *declaration) monitoring() error {
 	if d.cfg.Monitoring == nil {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"weir/infra/stack"
 )
 
-// closed is a stack file with a NAME at one place.
+// securedStack is a stack file template. Each test case substitutes a name at one position.
 const securedStack = `config:
   weir:cluster:
     machines: [{name: a, address: 172.30.77.11, container: true, rack: r}]
@@ -20,7 +20,7 @@ const securedStack = `config:
     users: {u: {read: [t]}}
 `
 
-// A name arrives as it is written, or is refused with the quotes that it needs.
+// A name must either be preserved exactly or be rejected with advice to quote it.
 func TestParseFile_NeverCoercesNames(t *testing.T) {
 	names := []string{"007", "7", "1.10", "0x1F", "12e3", "1_000", "12:30", "no", "Yes", "on", "y", "True", "true", "~", "null", "=", "2026-01-02", ".5", "0b11", "orders"}
 	for place, c := range map[string]struct {
@@ -65,7 +65,7 @@ func TestParseFile_NeverCoercesNames(t *testing.T) {
 	}
 }
 
-// A mapping that is merged adds the keys that are missing, as in Pulumi's reader.
+// A merged mapping only adds missing keys, as in Pulumi's parser.
 func TestParseFile_ExpandsMergeKeys(t *testing.T) {
 	const file = `common: &ssh {user: admin, agent: true}
 config:

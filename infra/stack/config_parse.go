@@ -20,35 +20,33 @@ import (
 	"weir/provision/problem"
 )
 
-// Source holds what a Config is made from.
+// Source holds the inputs for parsing a Config.
 type Source struct {
-	// Stack is the stack's name; the cluster is called so unless it says else.
+	// Stack is the name of the stack, which is also the default cluster name.
 	Stack string
 	// Cluster is the value of weir:cluster, in YAML or JSON.
 	Cluster []byte
 	Secrets Secrets
-	// Passwords maps users to the passwords that were set for them.
+	// Passwords maps usernames to their configured passwords.
 	Passwords map[string]Secret
-	// KafkaSecrets maps settings of Kafka to the secrets that were set for them; nil where that is not known.
+	// KafkaSecrets maps Kafka settings to their secret values. It is nil if the secrets are unknown.
 	KafkaSecrets map[string]Secret
-	// Root is the project's directory, from which relative paths are taken.
+	// Root is the project directory, against which relative paths are resolved.
 	Root string
-	// Home is the directory that ~ stands for; "" leaves ~ a problem.
+	// Home is the directory that ~ expands to. If it is empty, paths that start with ~ are rejected.
 	Home string
-	// JobPorts are the ports of the jobs that the stack has, by name, which they keep: see
-	// [JobPorts].
+	// JobPorts maps the stack's existing jobs to their metrics ports, which they keep. See [JobPorts].
 	JobPorts map[string]int
-	// Exists says whether a file can be read; nil assumes that every file exists.
+	// Exists reports whether a file is readable. If it is nil, every file is assumed to exist.
 	Exists func(path string) bool
-	// Unpinned accepts machines whose host keys are not known yet.
+	// Unpinned allows machines whose host keys are not known yet.
 	Unpinned bool
-	// Without are machines to read the config without, as if they were not written in it.
+	// Without lists machines to exclude, as if they were not in the config.
 	Without []string
 }
 
-// Parse reads and checks a cluster's config. Its error is a *problem.Error
-// that lists everything that is wrong: what cannot be read first, then what
-// cannot be meant.
+// Parse parses and validates a cluster's config. The error is a *problem.Error that lists every problem, with
+// decoding errors before validation errors.
 func Parse(src Source) (Config, error) {
 	c, problems := parse(src)
 	return c, problems.Err()
@@ -68,7 +66,7 @@ func parse(src Source) (Config, problem.List) {
 	return parseNode(src, &node)
 }
 
-// parseNode is like parse, for a value that was read already.
+// parseNode is like parse, but takes an already parsed YAML node.
 func parseNode(src Source, node *yaml.Node) (Config, problem.List) {
 	if node.Kind == yaml.DocumentNode {
 		node = node.Content[0]
@@ -86,12 +84,12 @@ func parseNode(src Source, node *yaml.Node) (Config, problem.List) {
 	return c, check.problems
 }
 
-// checker fills in defaults and notes what cannot be.
+// checker validates a Config, fills in its defaults and collects the problems.
 type checker struct {
 	src      Source
 	config   *Config
 	problems problem.List
-	// broken are the paths that did not decode.
+	// broken is the set of paths that failed to decode.
 	broken map[string]bool
 }
 
@@ -113,8 +111,8 @@ func (c *checker) all() {
 	c.specs()
 }
 
-// add notes a problem, unless the value or what it is in was found unreadable
-// before: it would only show up again as missing.
+// add records a problem, unless the value or an enclosing section already failed to decode. Such a value would
+// only be reported a second time, as missing.
 func (c *checker) add(path, format string, args ...any) {
 	for at := path; at != ""; at = at[:max(0, strings.LastIndexAny(at, ".["))] {
 		if c.broken[at] {
@@ -144,7 +142,7 @@ var label = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
 func isLabel(s string) bool { return label.MatchString(s) }
 
-// port sets a default and checks the range.
+// port applies the default to an unset port and checks its range.
 func (c *checker) port(path string, port *int, defaultPort int) {
 	if *port == 0 && !c.broken[path] {
 		*port = defaultPort
@@ -154,7 +152,7 @@ func (c *checker) port(path string, port *int, defaultPort int) {
 	}
 }
 
-// remotePath checks a directory on a machine.
+// remotePath validates the path of a directory on a machine.
 func (c *checker) remotePath(path, dir string) {
 	if dir != "" && !c.broken[path] {
 		layout.CheckPath(path, dir, &c.problems)
@@ -167,7 +165,7 @@ func (c *checker) userName(path, user string) {
 	}
 }
 
-// localFile makes a path on this computer absolute and asks for the file.
+// localFile makes a local path absolute and checks that the file is readable.
 func (c *checker) localFile(path string, file *string) {
 	if *file == "" {
 		return
@@ -186,7 +184,7 @@ func (c *checker) localFile(path string, file *string) {
 	}
 }
 
-// UnmarshalText takes a value as it is written: package host knows what may be.
+// UnmarshalText stores the value as written. Package host validates it.
 func (t *Tunable) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
 		return errors.New("is empty; write a value, or keep, or leave the key out")
@@ -210,7 +208,7 @@ func (o OS) host() (settings host.OS) {
 	return settings
 }
 
-// UnmarshalText reads Go's form of a duration.
+// UnmarshalText parses a duration in Go syntax.
 func (d *Duration) UnmarshalText(text []byte) error {
 	v, err := time.ParseDuration(string(text))
 	if err != nil {
@@ -220,10 +218,10 @@ func (d *Duration) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// MarshalText writes the form that UnmarshalText reads.
+// MarshalText is the inverse of UnmarshalText.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(time.Duration(d).String()), nil }
 
-// UnmarshalText reads a number of bytes, with k, m or g for powers of 1024.
+// UnmarshalText parses a number of bytes with an optional k, m or g suffix for powers of 1024.
 func (b *Bytes) UnmarshalText(text []byte) error {
 	digits, shift := strings.ToLower(string(text)), 0
 	for i, unit := range []string{"k", "m", "g"} {

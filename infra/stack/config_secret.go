@@ -9,23 +9,22 @@ import (
 	"weir/provision/problem"
 )
 
-// redacted is shown in place of a secret.
+// redacted is printed instead of a secret's value.
 const redacted = "[secret]"
 
-// Secret is a text that no format, no encoder and no log shows.
-// Only Reveal gives it away.
+// Secret is a string that is redacted when it is formatted, encoded or logged. Use Reveal to get its value.
 type Secret struct{ text string }
 
-// NewSecret keeps a text secret.
+// NewSecret returns a Secret that holds text.
 func NewSecret(text string) Secret { return Secret{text} }
 
-// Reveal returns the text.
+// Reveal returns the secret's value.
 func (s Secret) Reveal() string { return s.text }
 
-// Set says whether there is anything to reveal.
+// Set reports whether the secret is non-empty.
 func (s Secret) Set() bool { return s.text != "" }
 
-// String returns "[secret]", or "" where nothing is set.
+// String returns "[secret]", or "" if the secret is empty.
 func (s Secret) String() string {
 	if s.text == "" {
 		return ""
@@ -33,26 +32,25 @@ func (s Secret) String() string {
 	return redacted
 }
 
-// Format covers every verb: without it %x and %#v would show the field.
+// Format redacts the secret for every verb. Without it, %x and %#v would print the value.
 func (s Secret) Format(f fmt.State, _ rune) { fmt.Fprint(f, s.String()) }
 
-// MarshalText covers JSON and YAML.
+// MarshalText redacts the secret in JSON and YAML.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// Secrets are the stack's secret config keys, each set by
-// `pulumi config set --secret weir:<key>`.
+// Secrets holds the stack's secret config values. Each is set with `pulumi config set --secret weir:<key>`.
 type Secrets struct {
-	// SSHPrivateKey (weir:sshPrivateKey) is a key in PEM form.
+	// SSHPrivateKey (weir:sshPrivateKey) is a PEM-encoded SSH private key.
 	SSHPrivateKey Secret
-	// SSHPassphrase (weir:sshPassphrase) opens an encrypted private key.
+	// SSHPassphrase (weir:sshPassphrase) is the passphrase of an encrypted private key.
 	SSHPassphrase Secret
-	// SSHPassword (weir:sshPassword) is for machines that take no keys.
+	// SSHPassword (weir:sshPassword) is the SSH password for machines that do not accept keys.
 	SSHPassword Secret
-	// SudoPassword (weir:sudoPassword) is given to sudo where it asks.
+	// SudoPassword (weir:sudoPassword) is the password for sudo, if it prompts for one.
 	SudoPassword Secret
 }
 
-// The keys of a stack's config, without their namespace.
+// The stack's config keys, without their namespace.
 const (
 	keyCluster       = "cluster"
 	keySSHPrivateKey = "sshPrivateKey"
@@ -61,17 +59,17 @@ const (
 	keySudoPassword  = "sudoPassword"
 )
 
-// keyPassword begins the keys of users' passwords, password.shop, and keyKafka those of Kafka's settings,
+// Key prefixes for user passwords, such as password.shop, and for secret Kafka settings, such as
 // kafka.ssl.keystore.password.
 const (
 	keyPassword = "password."
 	keyKafka    = "kafka."
 )
 
-// PasswordOf returns the user whose password a secret key is for; "" if it is for something else.
+// PasswordOf returns the username in a password.NAME key, or "" for any other key.
 func PasswordOf(key string) string { return afterPrefix(keyPassword, key) }
 
-// SettingOf returns the setting of Kafka whose value a secret key is for; "" if it is for something else.
+// SettingOf returns the Kafka setting in a kafka.SETTING key, or "" for any other key.
 func SettingOf(key string) string { return afterPrefix(keyKafka, key) }
 
 func afterPrefix(prefix, key string) string {
@@ -82,12 +80,12 @@ func afterPrefix(prefix, key string) string {
 	return name
 }
 
-// SecretKeys returns the secret config keys, without their namespace, in order.
+// SecretKeys returns the sorted secret config keys, without their namespace.
 func SecretKeys() []string {
 	return []string{keySSHPassphrase, keySSHPassword, keySSHPrivateKey, keySudoPassword}
 }
 
-// Put sets the secret of that key; it says whether there is one of that name.
+// Put sets the secret with the given key and reports whether the key is known.
 func (s *Secrets) Put(key string, value Secret) bool {
 	switch key {
 	case keySSHPrivateKey:
@@ -105,20 +103,20 @@ func (s *Secrets) Put(key string, value Secret) bool {
 }
 
 var (
-	// saltLine matches the salt of a stack file's secrets. Pulumi adds it at the end.
+	// saltLine matches the encryptionsalt line, which Pulumi appends to the file.
 	saltLine = regexp.MustCompile(`(?m)^encryptionsalt:[^\r\n]*v1:[^\r\n]*(?:\r?\n|$)`)
-	// secretLines are a secret as Pulumi adds it at the end of config.
+	// secretLines matches a secret in the form in which Pulumi appends it to the config section.
 	secretLines = regexp.MustCompile(`(?m)^ +weir:[\w.-]+:\r?\n +secure: [^\r\n]+(?:\r?\n|$)`)
-	// configLine may follow on a byte order mark.
+	// configLine matches the line that opens the config section, which may be preceded by a byte order mark.
 	configLine  = regexp.MustCompile(`(?m)^\x{FEFF}?(config:[ \t]*(?:#[^\r\n]*)?(\r?\n))`)
 	clusterLine = regexp.MustCompile(`(?m)^ +(?:weir:)?cluster:`)
-	// indentedLine may follow on empty lines and comments.
+	// indentedLine matches an indented line after any number of blank lines and comments.
 	indentedLine = regexp.MustCompile(`^(?:[ \t]*(?:#[^\n]*)?\r?\n)*([ \t]+)[^ \t\r\n#]`)
 )
 
-// ClusterLast returns a Pulumi.<stack>.yaml with the lines that Pulumi adds at its end, secrets and
-// encryptionsalt, above the cluster: what people add at the end then belongs to the cluster. Pulumi
-// leaves them there. A file in another form is returned as it is.
+// ClusterLast moves the secrets and encryptionsalt, which Pulumi appends to a Pulumi.<stack>.yaml, above
+// weir:cluster. Lines that users append to the file then belong to the cluster. Pulumi preserves this order. A
+// file with an unexpected layout is returned unchanged.
 func ClusterLast(file []byte) []byte {
 	config, cluster := configLine.FindSubmatchIndex(file), clusterLine.FindIndex(file)
 	if config == nil || cluster == nil || cluster[0] < config[1] || belowSalt(file) != nil {
@@ -136,8 +134,8 @@ func ClusterLast(file []byte) []byte {
 	return bytes.Join([][]byte{file[:config[2]], salt, file[config[2]:config[1]], secrets, file[config[1]:cluster[0]], rest}, nil)
 }
 
-// belowSalt finds what was added to a file that ended with its encryptionsalt: YAML takes it for a
-// part of that.
+// belowSalt reports indented lines that were appended after encryptionsalt, which YAML would treat as part of
+// its value.
 func belowSalt(file []byte) (problems problem.List) {
 	salt := saltLine.FindIndex(file)
 	if salt == nil {

@@ -16,7 +16,7 @@ import (
 	"weir/provision/problem"
 )
 
-// unread warns of broker settings that Kafka does not read from its file.
+// ineffectiveSettingWarnings warns about broker settings that have no effect in server.properties.
 func ineffectiveSettingWarnings(k *Kafka) problem.List {
 	var warnings problem.List
 	release := configdef.Of(k.Version)
@@ -41,11 +41,12 @@ func ineffectiveSettingWarnings(k *Kafka) problem.List {
 	return warnings
 }
 
-// leastSession is the shortest session that brokers ask ZooKeeper for by default, in
-// milliseconds: 6 s before Kafka 2.5, and 18 s since.
+// minSessionMillis is the shortest default ZooKeeper session timeout of any broker version: 6 s before Kafka
+// 2.5, and 18 s since.
 const minSessionMillis = 6000
 
-// hasty warns of sessions that end before a broker has paused: ZooKeeper grants 20 ticks at most.
+// sessionTimeoutWarnings warns if ZooKeeper's maximum session timeout is too short for a broker to survive a
+// pause. The maximum defaults to 20 ticks.
 func sessionTimeoutWarnings(z *ZooKeeper) problem.List {
 	var warnings problem.List
 	maxTimeout, at := 20*z.TickTime, "zookeeper.tickTime"
@@ -58,11 +59,12 @@ func sessionTimeoutWarnings(z *ZooKeeper) problem.List {
 	return warnings
 }
 
-// tooMany warns of numbers of replicas that the brokers do not have, or cannot spare.
+// replicaCountWarnings warns about replica settings that exceed the number of brokers or leave no room for a
+// restart.
 func replicaCountWarnings(k *Kafka) problem.List {
 	var warnings problem.List
 	number := func(name string) int {
-		n, _ := strconv.Atoi(strings.TrimSpace(k.Config[name])) // what is no number is refused elsewhere
+		n, _ := strconv.Atoi(strings.TrimSpace(k.Config[name])) // non-numeric values are rejected elsewhere
 		return n
 	}
 	brokers := len(k.Brokers)
@@ -75,7 +77,7 @@ func replicaCountWarnings(k *Kafka) problem.List {
 	return warnings
 }
 
-// misplaced warns of settings of ZooKeeper that are Kafka's, or misspelt.
+// zookeeperSettingWarnings warns about ZooKeeper settings that are misspelled or belong to Kafka.
 func zookeeperSettingWarnings(z *ZooKeeper, version string) problem.List {
 	var warnings problem.List
 	release := configdef.Of(version)
@@ -93,9 +95,9 @@ func zookeeperSettingWarnings(z *ZooKeeper, version string) problem.List {
 	return warnings
 }
 
-// arriving returns a config as the program gets it from Pulumi, which reads YAML's numbers and
-// dates, and passes 3.0 on as 3: so Pulumi itself is asked. Settings that would reach the
-// cluster with another meaning than they are written with are problems.
+// roundTrip returns the config as the program will receive it. Pulumi normalizes YAML numbers and dates, for
+// example 3.0 to 3, so the file is passed through Pulumi's own parser. Settings whose meaning would change are
+// reported as problems.
 func roundTrip(src Source, written Config, file []byte) (Config, problem.List) {
 	var problems problem.List
 	const name = "weir"
@@ -128,8 +130,8 @@ func roundTrip(src Source, written Config, file []byte) (Config, problem.List) {
 	return written, problems
 }
 
-// grouped refuses digits in groups where a setting is read as text: YAML makes a number
-// of them, and another rack of 1_0.
+// grouped rejects digit separators in string settings. YAML parses them as numbers, so a rack named 1_0 would
+// become 10.
 func (c *checker) grouped(written map[string]string) {
 	all := c.config.settings()
 	for _, at := range slices.Sorted(maps.Keys(all)) {
@@ -143,14 +145,14 @@ func (c *checker) grouped(written map[string]string) {
 	}
 }
 
-// settingsOf holds the settings at one place of the config.
+// settingsSection is one settings map in the config.
 type settingsSection struct {
 	values Settings
-	// textual reports whether a setting is read as text; nil if that is unknown.
+	// textual reports whether a setting is a string. It is nil if the types are unknown.
 	textual func(name string) bool
 }
 
-// settings returns all settings that are passed on as they are written, by their place.
+// settings returns all pass-through settings maps, keyed by config path.
 func (c Config) settings() map[string]settingsSection {
 	all := map[string]settingsSection{}
 	if c.ZooKeeper != nil {
@@ -179,8 +181,8 @@ func (c Config) settings() map[string]settingsSection {
 	return all
 }
 
-// same says that a setting means the same in both spellings: a number or a boolean,
-// where it is not read as text.
+// same reports whether two spellings of a number or boolean are equivalent. It is always false for string
+// settings.
 func (s settingsSection) same(name, a, b string) bool {
 	if s.textual != nil && s.textual(name) {
 		return false

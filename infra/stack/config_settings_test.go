@@ -8,7 +8,7 @@ import (
 	"weir/infra/stack"
 )
 
-// settled is a stack file with one line of settings at each place that has some.
+// settingsTemplate is a stack file with a placeholder in each settings map.
 const settingsTemplate = `config:
   weir:cluster:
     machines: [{name: a, address: 10.0.0.1, hostKey: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJ1Ch8H0KzGZCr0Wq0Yx3z8dHqfQ8N3hTjAQgqkHk4Vv}]
@@ -51,8 +51,7 @@ func TestParseFile_RejectsSettingsThatPulumiAlters(t *testing.T) {
 	}
 }
 
-// Who reads the file has to know the cluster as the program declares it: one that differs
-// is brought up again and again.
+// ParseFile must see the same values as the program. Otherwise the cluster would always appear out of date.
 func TestParseFile_NormalizesSettingsLikePulumi(t *testing.T) {
 	const settings = "min.cleanable.dirty.ratio: 0.50, preallocate: TRUE, retention.ms: 604_800_000"
 	file := strings.NewReplacer("ZOOKEEPER", "", "KAFKA", "", "TOPIC", settings, "ARGS", "").Replace(settingsTemplate)

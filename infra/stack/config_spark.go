@@ -42,7 +42,7 @@ func (c *checker) spark() {
 	c.settings("spark.config", s.Config, nil)
 }
 
-// SparkSpec returns the specification of Spark's machines; c.Spark must not be nil.
+// SparkSpec returns the Spark spec. c.Spark must not be nil.
 func (c Config) SparkSpec() spark.Spec {
 	s := c.Spark
 	spec := spark.Spec{
@@ -62,12 +62,12 @@ func (c Config) SparkSpec() spark.Spec {
 	return spec.WithDefaults()
 }
 
-// drives says that a machine has the driver of a job.
+// runsDriver reports whether the machine runs the driver of a Spark job.
 func (c Config) runsDriver(machine string) bool {
 	return slices.ContainsFunc(c.Jobs, func(j Job) bool { return j.Kind == OnSpark && j.Machine == machine })
 }
 
-// workers returns the inventory's entry for Spark, or nil if there is none.
+// workers returns the inventory entry for Spark, or nil if Spark is not configured.
 func (c Config) workers() *inventory.Spark {
 	if c.Spark == nil {
 		return nil
@@ -100,13 +100,13 @@ func (d *declaration) spark() (err error) {
 	return err
 }
 
-// What weir's own program on Spark is called, and its main class.
+// The jar name and main class of weir's built-in Spark application.
 const (
 	builtinJar   = "weir-popularity-spark.jar"
 	builtinClass = "weir.popularity.WebPagePopularityValueCalculator"
 )
 
-// jobOnSpark checks what only jobs of that kind have.
+// jobOnSpark validates the settings that only apply to Spark jobs.
 func (c *checker) jobOnSpark(path string, j *Job) {
 	if j.Kind != OnSpark {
 		for _, f := range []struct {
@@ -139,7 +139,7 @@ func (c *checker) jobOnSpark(path string, j *Job) {
 	}
 }
 
-// checkpoints returns the URL of the directory with one directory for each job, or "".
+// checkpoints returns the URL of the parent of the jobs' checkpoint directories, or "".
 func (c Config) checkpoints() string {
 	dir := strings.TrimRight(c.Spark.CheckpointDir, "/")
 	switch {
@@ -151,7 +151,7 @@ func (c Config) checkpoints() string {
 	return dir
 }
 
-// stateDir returns the URL of a job's own directory, or "".
+// stateDir returns the URL of a job's checkpoint directory, or "".
 func (c Config) stateDir(j Job) string {
 	if dir := c.checkpoints(); dir != "" {
 		return dir + "/" + j.Name
@@ -159,7 +159,7 @@ func (c Config) stateDir(j Job) string {
 	return ""
 }
 
-// SparkJob returns the specification of a job's machine; flags are those of weir's own program.
+// SparkJob returns the spec of a Spark job. flags is only used for the built-in application.
 func (c Config) SparkJob(index int, flags []string) spark.Job {
 	j := c.Jobs[index]
 	job := spark.Job{
@@ -179,7 +179,7 @@ func (c Config) SparkJob(index int, flags []string) spark.Job {
 	return job.WithDefaults()
 }
 
-// jar returns the path of a job's program on this computer.
+// jar returns the local path of a job's jar.
 func (c Config) jar(root string, j Job) string {
 	if j.Jar != "" {
 		return j.Jar
@@ -193,10 +193,10 @@ func (d *declaration) sparkJob(index int, flags []string) (pulumi.Resource, erro
 		Machine: pulumi.String(s.Node.Machine), Address: pulumi.String(s.Node.Address), Connection: d.connection(s.Node.Machine),
 		Jar: pulumi.String(d.cfg.jar(d.root, j)), Packages: text(j.Packages), Login: d.login(j),
 	}
-	s.Cores, s.Memory, s.DriverMemory = j.Cores, j.Memory, j.DriverMemory // without their defaults
+	s.Cores, s.Memory, s.DriverMemory = j.Cores, j.Memory, j.DriverMemory // pass the declared values, without defaults
 	carry.Over(args, s)
 	return weir.NewSparkJob(d.ctx, j.Name, args, d.options(j.Machine, append(d.declared[:len(d.declared):len(d.declared)], d.workers)...)...)
 }
 
-// sparkJar is the path of weir's own program on Spark, below the directories that hold jobs.
+// sparkJar is the path of the built-in Spark application, relative to the programs directory.
 var sparkJar = filepath.Join("jobs", builtinJar)

@@ -17,7 +17,7 @@ func (c *checker) ssh() {
 	c.user("ssh.user", s.User)
 	c.localFile("ssh.config", &s.Config)
 	c.readSSHConfig()
-	if s.Config == "" { // else what it says comes before the default
+	if s.Config == "" { // otherwise ssh.config takes precedence over the default
 		s.User = cmp.Or(s.User, defaultSSHUser)
 	}
 	c.port("ssh.port", &s.Port, c.sshPort(0))
@@ -33,11 +33,12 @@ func (c *checker) ssh() {
 	}
 }
 
-// UsualKeys are the files in ~/.ssh that stand for a key that nobody has named, the preferred first.
+// UsualKeys lists the default key files in ~/.ssh, in order of preference.
 var UsualKeys = []string{"id_ed25519", "id_ecdsa", "id_rsa"}
 
-// ownLogin passes over a file below ~ that somebody lacks who shares the stack file. He logs in by the secret key, if the stack
-// has one, and else as ssh does: by his configuration, or by his usual key.
+// loginFallbacks handles a shared stack file that names files under ~ which the current user does not have. It
+// falls back to the secret key if the stack has one, and otherwise, like ssh, to the user's OpenSSH
+// configuration or default key.
 func (c *checker) loginFallbacks() {
 	s := &c.config.SSH
 	missing := func(file string) bool {
@@ -45,12 +46,12 @@ func (c *checker) loginFallbacks() {
 		return own && c.src.Home != "" && c.src.Exists != nil && !c.src.Exists(filepath.Join(c.src.Home, rest))
 	}
 	if s.Jump == nil && missing(s.KnownHosts) {
-		s.KnownHosts = "" // up shows the machines' keys, and asks
+		s.KnownHosts = "" // ops up shows the host keys and prompts for confirmation
 	}
 	const defaultConfig = "~/.ssh/config"
 	noConfig, noKey := missing(s.Config), missing(s.PrivateKeyFile)
 	if noKey && missing(s.PassphraseFile) {
-		s.PassphraseFile = "" // that key's
+		s.PassphraseFile = "" // it belongs to the missing key
 	}
 	switch {
 	case noKey && c.config.Secrets.SSHPrivateKey.Set():
@@ -74,7 +75,7 @@ func (c *checker) loginFallbacks() {
 	}
 }
 
-// sshPort returns the port for machines that set none; 0 leaves it to ssh.config.
+// sshPort returns the default SSH port for machines, or 0 to defer to ssh.config.
 func (c *checker) sshPort(general int) int {
 	if general != 0 || c.config.SSH.Config != "" {
 		return general
@@ -82,7 +83,7 @@ func (c *checker) sshPort(general int) int {
 	return defaultSSHPort
 }
 
-// readSSHConfig reads what ssh.config names, where it can be read at all.
+// readSSHConfig parses the file named by ssh.config, if it is readable.
 func (c *checker) readSSHConfig() {
 	s := &c.config.SSH
 	if s.Config == "" || c.src.Exists != nil && !c.src.Exists(s.Config) {
@@ -96,7 +97,7 @@ func (c *checker) readSSHConfig() {
 	s.file = file
 }
 
-// authentication asks for a way to log in.
+// authentication checks that at least one SSH authentication method is configured.
 func (c *checker) authentication() {
 	s, secrets := c.config.SSH, c.config.Secrets
 	switch {
@@ -108,7 +109,7 @@ func (c *checker) authentication() {
 	}
 }
 
-// completions checks what the OpenSSH configuration makes of each machine.
+// resolvedHosts checks that the OpenSSH configuration yields a usable connection for each machine.
 func (c *checker) resolvedHosts() {
 	for i, m := range c.config.Machines {
 		if m.Container {
@@ -137,7 +138,8 @@ func (c *checker) jump(path string, j *Jump) {
 	c.jump(path+".jump", j.Jump)
 }
 
-// jumpAddress allows this computer: a tunnel may end there.
+// jumpAddress validates a jump host's address. Loopback addresses are allowed, because the jump host may be
+// reached through a local tunnel.
 func (c *checker) jumpAddress(path, address string) string {
 	if ip, err := netip.ParseAddr(address); err == nil && ip.IsLoopback() {
 		return ip.String()
@@ -145,8 +147,8 @@ func (c *checker) jumpAddress(path, address string) string {
 	return c.alias(path, address)
 }
 
-// alias checks an address that ssh.config may have an entry for, and returns it. Such a name is
-// no DNS name: ssh distinguishes capitals in it, and accepts underscores.
+// alias validates and returns an address that may be a host alias in ssh.config. Unlike a DNS name, an alias is
+// case-sensitive and may contain underscores.
 func (c *checker) alias(path, name string) string {
 	if _, err := netip.ParseAddr(name); err == nil || name == "" || c.config.SSH.Config == "" {
 		return c.address(path, name)
@@ -160,8 +162,7 @@ func (c *checker) alias(path, name string) string {
 // aliasForm matches the host names that ssh accepts on its command line (valid_hostname).
 var aliasForm = regexp.MustCompile("^[^-\\s\\pC@:'`\"$\\\\;&<>|(){}][^\\s\\pC@:'`\"$\\\\;&<>|(){}]*$")
 
-// containers checks the network of the machines that weir makes, and their
-// place in it.
+// containers validates the container subnet and each container's address in it.
 func (c *checker) containers() {
 	s := &c.config.Containers
 	if s.Subnet == "" {
@@ -197,7 +198,7 @@ func (c *checker) inSubnet(path, address string, subnet netip.Prefix) {
 	}
 }
 
-// portUser names the program that already uses the port of a job's page, or returns "".
+// portUser returns the name of the program that already uses the port of a job's web page, or "".
 func (c *checker) portUser(j *Job) string {
 	port := j.HTTP.Port
 	k := c.config.Kafka

@@ -10,8 +10,7 @@ import (
 	"weir/infra/stack"
 )
 
-// withSSHConfig returns a stack whose ssh.config names a file with that text, and
-// whose machines are given.
+// withSSHConfig parses a stack with the given machines, and an ssh.config file that contains text.
 func withSSHConfig(t *testing.T, text, machines, ssh string) (stack.Config, error) {
 	t.Helper()
 	src := source("demo")
@@ -71,7 +70,7 @@ func TestSSHConfig_ReportsUnsupportedDirectives(t *testing.T) {
 		t.Errorf("got %v, want a problem of machines[1] that names ProxyCommand", err)
 	}
 	path := os.Getenv("PATH")
-	t.Setenv("PATH", "") // an ssh client would judge it
+	t.Setenv("PATH", "") // otherwise the ssh client would evaluate the Match block
 	_, err = withSSHConfig(t, "Match exec true\n", machines, "")
 	t.Setenv("PATH", path)
 	if err == nil || !strings.Contains(err.Error(), "ssh.config: cannot be followed") {
@@ -143,7 +142,7 @@ func TestConfigEqual_IgnoresParsedSSHConfig(t *testing.T) {
 	}
 	used, again := read("{name: a, address: 10.0.0.1}"), read("{name: a, address: 10.0.0.1}")
 	used.Inventory("/project")
-	again.SSH.Config = used.SSH.Config // each has a home of its own
+	again.SSH.Config = used.SSH.Config // each config was parsed with a different temporary home
 	if !used.Equal(again) {
 		t.Error("a config that was used differs from what its file says")
 	}
@@ -152,7 +151,7 @@ func TestConfigEqual_IgnoresParsedSSHConfig(t *testing.T) {
 	}
 }
 
-// On another computer, ~/.ssh/known_hosts may be missing.
+// A teammate's workstation may not have ~/.ssh/known_hosts.
 func TestParse_TreatsMissingKnownHostsAsEmpty(t *testing.T) {
 	src := source("demo")
 	src.Home, src.Exists = t.TempDir(), func(path string) bool { return strings.HasSuffix(path, "id_ed25519") }

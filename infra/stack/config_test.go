@@ -19,8 +19,8 @@ func source(name string) stack.Source {
 	return stack.Source{Stack: name, Root: "/project", Home: "/home/fams"}
 }
 
-// Each file of testdata/config is a whole Pulumi.<stack>.yaml; its golden file
-// lists its problems, else shows the complete config and its inventory.
+// Each file in testdata/config is a complete Pulumi.<stack>.yaml. Its golden file lists the problems or, if the
+// file is valid, contains the resulting config and inventory.
 func TestParseFile(t *testing.T) {
 	files, err := filepath.Glob("testdata/config/*.yaml")
 	if err != nil || len(files) == 0 {
@@ -73,7 +73,7 @@ func TestParse_RejectsMissingFile(t *testing.T) {
 	}
 }
 
-// Who shares the file logs in as ssh has him do.
+// A teammate who does not have the configured key file falls back to the OpenSSH defaults.
 func TestParse_FallsBackWhenKeyFileIsMissing(t *testing.T) {
 	config := filepath.Join(t.TempDir(), ".ssh", "config")
 	if err := os.Mkdir(filepath.Dir(config), 0o700); err != nil {
@@ -113,7 +113,7 @@ func TestParse_FallsBackWhenKeyFileIsMissing(t *testing.T) {
 	}
 }
 
-// A team's people have key files, and its pipeline the secret key.
+// Team members use their key files, while CI uses the secret key.
 func TestParse_UsesSecretKeyWhenKeyFileIsMissing(t *testing.T) {
 	for has, want := range map[string]remote.Host{
 		"/home/fams/.ssh/id_ed25519": {PrivateKeyFile: "/home/fams/.ssh/id_ed25519"},
@@ -222,8 +222,7 @@ func TestSecret_RedactedInAllFormats(t *testing.T) {
 	}
 }
 
-// Whatever is written, Parse answers: with problems, or with a config that it
-// reads again to the same end.
+// FuzzParse checks that any input yields either problems or a consistent config.
 func FuzzParse(f *testing.F) {
 	files, _ := filepath.Glob("testdata/config/*.yaml")
 	for _, file := range files {

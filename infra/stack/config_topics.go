@@ -15,10 +15,10 @@ import (
 	"weir/provision/problem"
 )
 
-// Bounds and defaults of topics and jobs.
+// Limits and defaults for topics and jobs.
 const (
-	// maxPartitions of one topic: far more than a cluster that three machines
-	// carry should have, and far less than what makes its controller crawl.
+	// maxPartitions is the limit per topic. It is far more than a three-machine cluster should need, and far
+	// less than would slow down its controller.
 	maxPartitions      = 10_000
 	defaultReplication = 3
 	minInterval        = 100 * time.Millisecond
@@ -31,7 +31,7 @@ const (
 	deadLetterSuffix = ".dead-letter"
 )
 
-// Implied says that a topic has the name of one that follows from a job.
+// Implied reports whether a topic's name has the suffix of a job's output topic.
 func Implied(topic string) bool {
 	return strings.HasSuffix(topic, snapshotSuffix) || strings.HasSuffix(topic, deadLetterSuffix)
 }
@@ -61,10 +61,10 @@ func (c *checker) topicDefaults(path string, t *Topic) {
 	}
 }
 
-// topic leaves to package kafka what Kafka itself would refuse.
+// topic validates a topic. Kafka's own rules are checked by package kafka.
 func (c *checker) topic(path string, t Topic) {
 	version := c.config.Kafka.Version
-	if _, known := kafka.LookUp(version); !known { // which is a problem of its own
+	if _, known := kafka.LookUp(version); !known { // an unknown version is reported separately
 		version = kafka.DefaultVersion
 	}
 	var declared kafka.Topic
@@ -77,8 +77,8 @@ func (c *checker) topic(path string, t Topic) {
 	}
 }
 
-// alike refuses two names that differ only by . and _: Kafka's metrics cannot
-// tell them apart, and its tools refuse them too.
+// nameCollision rejects duplicate topic names, including names that differ only in . and _. Such names collide
+// in Kafka's metrics, and Kafka's tools reject them too.
 func (c *checker) nameCollision(path, name string, seen map[string]string) {
 	folded := strings.ReplaceAll(name, ".", "_")
 	switch other, ok := seen[folded]; {
@@ -114,7 +114,8 @@ func (c *checker) jobs() {
 	}
 }
 
-// jobForm is package job's: the name is part of a unit's and of a directory's.
+// jobForm matches the names that package job accepts. A job's name becomes part of a unit name and a directory
+// name.
 var jobForm = regexp.MustCompile(`^[a-z][a-z0-9-]{0,27}$`)
 
 const jobRule = "up to 28 lower-case letters, digits and hyphens, a letter first"
@@ -175,8 +176,8 @@ func (c *checker) jobKind(path string, j *Job, calculators map[string]string) {
 	}
 }
 
-// results returns the prefix of the topics that a calculator writes. One on Spark has its own, so
-// that both kinds may count one topic.
+// results returns the name prefix of a calculator's output topics. The Spark calculator uses a different
+// prefix, so that both kinds can read the same topic.
 func (j Job) results() string {
 	if j.Kind == OnSpark {
 		return j.Topic + ".spark"
@@ -184,7 +185,7 @@ func (j Job) results() string {
 	return j.Topic
 }
 
-// usualInterval returns the default interval of a kind of job.
+// defaultInterval returns the default interval for a job kind.
 func defaultInterval(kind string) Duration {
 	if kind != Producer {
 		return Duration(2 * time.Second)
@@ -192,8 +193,8 @@ func defaultInterval(kind string) Duration {
 	return Duration(5 * time.Second)
 }
 
-// imply adds the topics that a calculator writes, as replicated as what it
-// reads, unless they are declared.
+// addOutputTopics adds a calculator's output topics unless they are already declared. They get the replication
+// factor of its input topic.
 func (c *checker) addOutputTopics(path string, j Job) {
 	var replication int16
 	for _, t := range c.config.Topics {
@@ -214,25 +215,24 @@ func (c *checker) addOutputTopics(path string, j Job) {
 	}
 }
 
-// outputs returns the topics that a calculator writes, with this number of replicas.
+// outputs returns a calculator's output topics with the given replication factor.
 func (j Job) outputs(replication int16) []Topic {
-	// The segment that is written to is never compacted: small ones leave a reader
-	// less to read.
+	// The active segment is never compacted, so small segments reduce the amount that consumers have to read.
 	compacted := Settings{"cleanup.policy": "compact", "segment.bytes": "16777216"}
 	deadLetter := Topic{Name: j.results() + deadLetterSuffix, Partitions: 1, ReplicationFactor: replication, ImpliedBy: j.Name}
-	if j.Kind == OnSpark { // which may write a record again, with the same key
+	if j.Kind == OnSpark { // Spark may write a record twice with the same key
 		deadLetter.Config = maps.Clone(compacted)
 	}
 	return []Topic{{Name: j.results() + snapshotSuffix, Partitions: 1, ReplicationFactor: replication, Config: compacted, ImpliedBy: j.Name}, deadLetter}
 }
 
-// needingAll warns of topics that refuse writes whenever one of their brokers is away, unless the
-// file says that this is meant.
+// minISRWarnings warns about topics that reject writes whenever one of their brokers is down, unless they set
+// needsAllReplicas.
 func (c Config) minISRWarnings() problem.List {
 	k, defaultMinISR := c.Kafka, c.brokers().MinInsyncReplicas
 	version := kafka.Assume(k.Version)
 	warnings := k.internalMinISRWarnings(version, c.KafkaSpec().MinInsyncReplicas())
-	if len(k.Brokers) > 1 && defaultMinISR >= len(k.Brokers) { // tooMany names the cause
+	if len(k.Brokers) > 1 && defaultMinISR >= len(k.Brokers) { // already reported by replicaCountWarnings
 		defaultMinISR = 0
 	}
 	for i, t := range c.Topics {
@@ -250,8 +250,8 @@ func (c Config) minISRWarnings() problem.List {
 	return warnings
 }
 
-// internalNeedingAll does the same for the topics in which Kafka keeps offsets and
-// transactions. byDefault applies to both where the config has no value.
+// internalMinISRWarnings is like minISRWarnings for the internal offsets and transaction state topics.
+// defaultMinISR applies to either topic if the config does not set a value.
 func (k Kafka) internalMinISRWarnings(version kafka.Version, defaultMinISR int) problem.List {
 	var warnings problem.List
 	for _, t := range []struct{ topic, replicas, minISR, refuses string }{
@@ -259,11 +259,11 @@ func (k Kafka) internalMinISRWarnings(version kafka.Version, defaultMinISR int) 
 		{"__transaction_state", "transaction.state.log.replication.factor", "transaction.state.log.min.isr", "no transaction can begin or end"},
 	} {
 		number := func(name string, fallback int) int {
-			n, _ := strconv.Atoi(strings.TrimSpace(k.Config[name])) // what is no number is refused elsewhere
+			n, _ := strconv.Atoi(strings.TrimSpace(k.Config[name])) // non-numeric values are rejected elsewhere
 			return cmp.Or(n, fallback)
 		}
 		replicas, minISR := number(t.replicas, min(defaultReplication, len(k.Brokers))), number(t.minISR, defaultMinISR)
-		if !version.NeedsAll(minISR, replicas) || t.minISR == "min.insync.replicas" && minISR >= len(k.Brokers) { // which tooMany names
+		if !version.NeedsAll(minISR, replicas) || t.minISR == "min.insync.replicas" && minISR >= len(k.Brokers) { // the latter is reported by replicaCountWarnings
 			continue
 		}
 		at := t.replicas
@@ -276,7 +276,8 @@ func (k Kafka) internalMinISRWarnings(version kafka.Version, defaultMinISR int) 
 	return warnings
 }
 
-// keyless warns of producers whose topic refuses their messages: these have no key.
+// compactedTopicWarnings warns about producer jobs that write to a compacted topic, which rejects their
+// messages because they have no key.
 func (c Config) compactedTopicWarnings() problem.List {
 	var warnings problem.List
 	for i, j := range c.Jobs {

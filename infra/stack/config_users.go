@@ -17,7 +17,7 @@ import (
 	"weir/provision/problem"
 )
 
-// users leaves to package access what a user's name and rights can be.
+// users validates the users. The rules for names and permissions are in package access.
 func (c *checker) users() {
 	if len(c.config.Users) > 0 && !c.config.secured() {
 		c.add("users", "are for closed clusters: everybody may do everything in this one; %s", c.enableAuthHint())
@@ -44,7 +44,7 @@ func (c *checker) users() {
 	}
 }
 
-// toClose says how a cluster becomes one that refuses who has no rights.
+// enableAuthHint returns advice on how to enable authorization for this cluster.
 func (c *checker) enableAuthHint() string {
 	switch {
 	case c.config.ZooKeeper != nil:
@@ -55,10 +55,11 @@ func (c *checker) enableAuthHint() string {
 	return "write kafka.tls: {} and kafka.security: {}"
 }
 
-// closed says that brokers refuse who has no rights.
+// secured reports whether the brokers enforce ACLs.
 func (c Config) secured() bool { return c.Kafka != nil && (c.Kafka.Security != nil || c.authorizes()) }
 
-// authorizes says the same of a cluster with listeners of somebody's own. Passwords are not weir's there.
+// authorizes reports whether a cluster with custom listeners enforces ACLs. weir does not manage passwords in
+// such a cluster.
 func (c Config) authorizes() bool {
 	return c.Kafka != nil && len(c.Kafka.Listeners) > 0 && c.Kafka.Config["authorizer.class.name"] != ""
 }
@@ -71,7 +72,7 @@ func (u User) accessRights() access.Rights {
 	return r
 }
 
-// mistyped warns of rights to topics that are not declared, and nearly have the name of one that is.
+// topicTypoWarnings warns about permissions on undeclared topics whose names are close to a declared one.
 func (c Config) topicTypoWarnings() (warnings problem.List) {
 	var topics []string
 	declared := map[string]bool{}
@@ -93,18 +94,18 @@ func (c Config) topicTypoWarnings() (warnings problem.List) {
 	return warnings
 }
 
-// UsersOutput is the stack's output with the passwords of its users, a map of [Login] in JSON. It is a secret.
+// UsersOutput is the name of the secret stack output that holds the users' passwords, as a JSON map of [Login].
 const UsersOutput = "users"
 
-// Login holds the current password of a user.
+// Login holds a user's current password.
 type Login struct {
 	Mechanism string `json:"mechanism"`
 	Password  string `json:"password"`
-	// Since is when the password was made, in the form of RFC 3339.
+	// Since is the time at which the password was created, in RFC 3339 format.
 	Since string `json:"since"`
 }
 
-// grants returns who is given which rights in a closed cluster: users, and those that the jobs log in as.
+// grants returns the principals of a secured cluster with their ACLs: the declared users and the jobs' users.
 func (c Config) grants() (all []inventory.User) {
 	if !c.secured() {
 		return nil
@@ -112,7 +113,7 @@ func (c Config) grants() (all []inventory.User) {
 	for _, name := range slices.Sorted(maps.Keys(c.Users)) {
 		all = append(all, inventory.User{Name: name, Password: !c.authorizes(), ACLs: c.Users[name].accessRights().ACLs()})
 	}
-	if c.authorizes() { // jobs log in as brokers
+	if c.authorizes() { // jobs authenticate with the brokers' credentials
 		return all
 	}
 	for i, j := range c.Jobs {
@@ -124,7 +125,8 @@ func (c Config) grants() (all []inventory.User) {
 	return all
 }
 
-// users declares the users of a closed cluster. Jobs start once theirs have their rights.
+// users declares the users of a secured cluster. Jobs depend on them, so that they start only after their ACLs
+// exist.
 func (d *declaration) users() error {
 	logins := pulumi.Map{}
 	for _, u := range d.cfg.grants() {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// leaveOut takes machines out of a config that was read and has no defaults yet. What else names them is
-// found to be wrong by the checks.
+// exclude removes machines from a decoded config before defaults are applied. Any remaining references to them
+// are reported by validation.
 func (c *Config) exclude(names []string) {
 	named := func(name string) bool { return slices.Contains(names, name) }
 	c.Machines = slices.DeleteFunc(c.Machines, func(m Machine) bool { return named(m.Name) })
@@ -27,8 +27,9 @@ func (c *Config) exclude(names []string) {
 	}
 }
 
-// Without reads the config's file as if some machines were not in it. The others must stay what they are: a
-// list without any machine would mean all of them, and ids that are not written follow the order of the machines.
+// Without parses the config file again with the given machines excluded. It fails if that would change the role
+// of any other machine: an empty list defaults to all machines, and implicit IDs depend on the order of the
+// machines.
 func (c Config) Without(src Source, file []byte, machines []string) (Config, error) {
 	for _, name := range machines {
 		if !slices.ContainsFunc(c.Machines, func(m Machine) bool { return m.Name == name }) {
@@ -56,7 +57,8 @@ func (c Config) Without(src Source, file []byte, machines []string) (Config, err
 	return rest, nil
 }
 
-// emptied returns the keys that name machines, or mean some by default, of which all are left out.
+// emptied returns the keys that would have no machines left, whether listed explicitly or by default, after
+// excluding out.
 func (c Config) emptied(out []string) (keys []string) {
 	stays := func(name string) bool { return !slices.Contains(out, name) }
 	for key, names := range c.servers() {
@@ -68,7 +70,7 @@ func (c Config) emptied(out []string) (keys []string) {
 	return keys
 }
 
-// servers returns the machines under each key that has a default.
+// servers returns the machines for each key that has a default selection of machines.
 func (c Config) servers() map[string][]string {
 	of := map[string][]string{}
 	if k := c.Kafka; k != nil {
@@ -89,7 +91,7 @@ func (c Config) servers() map[string][]string {
 	return of
 }
 
-// sameIDs refuses ids that differ from those of the whole config.
+// sameIDs returns an error if any ID differs from its value in the full config.
 func sameIDs[N int | int32](key, server string, whole, rest map[string]N) error {
 	for _, name := range slices.Sorted(maps.Keys(rest)) {
 		if whole[name] != rest[name] {

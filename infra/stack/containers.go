@@ -8,18 +8,18 @@ import (
 	"weir/testenv"
 )
 
-// ForeignError says that containers or a network belong to another project.
+// ForeignError indicates that containers or a network belong to another project.
 type ForeignError = testenv.ForeignError
 
-// CheckOwner returns a [ForeignError] if the containers of a cluster's name belong to another project
-// than the one in root. Ask before containers are changed or removed: their names are unique on this
-// computer, but not those of clusters.
+// CheckOwner returns a [ForeignError] if the named cluster's containers belong to a project other than the one
+// in root. Call it before changing or removing containers: container names are global to the host, but two
+// projects can use the same cluster name.
 func CheckOwner(ctx context.Context, root, cluster string) error {
 	return containersOf(root, cluster).CheckOwner(ctx)
 }
 
-// Claim makes the containers of a cluster's name belong to the project in root, with their data: for those
-// whose own project is lost.
+// Claim transfers the named cluster's containers, with their data, to the project in root. It is meant for
+// containers whose original project has been lost.
 func Claim(ctx context.Context, root, cluster string) error {
 	return containersOf(root, cluster).Claim(ctx)
 }
@@ -28,20 +28,21 @@ func containersOf(root, cluster string) testenv.Spec {
 	return testenv.Spec{Stack: cluster, Project: root, KeysDir: filepath.Join(root, workDir, cluster)}
 }
 
-// PrepareImage builds the image of containers where it is missing, as the first machine does. say is called with what is built.
+// PrepareImage builds the container image if it is missing, as creating the first machine would. It calls
+// report with progress messages.
 func PrepareImage(ctx context.Context, report func(string)) error {
 	_, err := testenv.EnsureImage(ctx, report)
 	return err
 }
 
-// Sweep removes the containers and the network that were made for a cluster, and returns their
-// names. It finds them by their labels, as the state does not have what a killed run left.
+// Sweep removes a cluster's containers and network, and returns their names. It finds them by label, because
+// the state does not include the leftovers of a killed run.
 func Sweep(ctx context.Context, cluster string) ([]string, error) {
 	return testenv.Sweep(ctx, cluster)
 }
 
-// ContainerState returns the state of a container machine: "missing", "stopped", "paused" or
-// "running". The error says that no container engine answers, and what to do.
+// ContainerState returns the state of a container machine: "missing", "stopped", "paused" or "running". If the
+// container engine is unreachable, the error suggests a fix.
 func ContainerState(ctx context.Context, cluster, machine string) (string, error) {
 	s, err := testenv.Inspect(ctx, cluster, machine)
 	switch {
@@ -57,8 +58,8 @@ func ContainerState(ctx context.Context, cluster, machine string) (string, error
 	return "running", nil
 }
 
-// StartStopped starts a container machine that has stopped, and does not wait for it to boot. It
-// fails while the machine runs.
+// StartStopped starts a stopped container machine without waiting for it to boot. It fails if the machine is
+// not stopped.
 func StartStopped(ctx context.Context, cluster, machine string) error {
 	state, err := ContainerState(ctx, cluster, machine)
 	if err == nil && state != "stopped" {
@@ -70,18 +71,18 @@ func StartStopped(ctx context.Context, cluster, machine string) error {
 	return testenv.Machine{Stack: cluster, Name: machine}.Start(ctx)
 }
 
-// Faults of container machines, and what ends them.
+// Faults that can be injected into container machines.
 const (
-	Kill  = "kill"  // all processes end at once, as without power
-	Pause = "pause" // all processes stand still, and connections stay open
-	Cut   = "cut"   // no packet reaches the machine or leaves it
-	Heal  = "heal"  // ends all of these
+	Kill  = "kill"  // kills all processes, like a power failure
+	Pause = "pause" // freezes all processes and leaves connections open
+	Cut   = "cut"   // drops all packets to and from the machine
+	Heal  = "heal"  // clears any of the faults above
 )
 
-// Faults lists them.
+// Faults returns the names of all faults.
 func Faults() []string { return []string{Kill, Pause, Cut, Heal} }
 
-// Fault breaks a machine that is a container, or heals it. Its data stays.
+// Fault injects a fault into a container machine, or clears it. The machine's data is preserved.
 func Fault(ctx context.Context, cluster, machine, fault string) error {
 	status, err := testenv.Inspect(ctx, cluster, machine)
 	if err != nil {
@@ -111,7 +112,7 @@ func heal(ctx context.Context, m testenv.Machine, status testenv.Status) error {
 			return err
 		}
 	case !status.Running:
-		return m.Start(ctx) // which also ends a cut
+		return m.Start(ctx) // starting also clears a network partition
 	}
 	return m.Heal(ctx)
 }

@@ -10,7 +10,7 @@ import (
 	"weir/provision/kafka/access"
 )
 
-// Who watches a closed cluster sees everything, and reads and writes nothing.
+// In a secured cluster, the exporter may describe everything but must not read or write.
 func TestExporter_HasOnlyDescribeACLs(t *testing.T) {
 	config, err := stack.ParseFile(source("test"), []byte(`{"config": {"weir:cluster": {
 		"machines": [{"name": "a", "address": "10.0.0.1"}], "ssh": {"agent": true, "insecureIgnoreHostKey": true},

@@ -44,13 +44,13 @@ func (c *checker) hdfs() {
 	}
 }
 
-// fileSystem asks the component about what only it knows.
+// fileSystem runs the HDFS component's validation.
 func (c *checker) fileSystem() {
 	spec := c.config.HDFSSpec()
 	c.addSpecProblems("hdfs", hdfs.Validate(spec), func(_ string, i int) string { return spec.DataNodes[i].Machine })
 }
 
-// HDFSSpec returns the specification of the file system's machines; c.HDFS must not be nil.
+// HDFSSpec returns the HDFS spec. c.HDFS must not be nil.
 func (c Config) HDFSSpec() hdfs.Spec {
 	h := c.HDFS
 	spec := hdfs.Spec{
@@ -60,7 +60,7 @@ func (c Config) HDFSSpec() hdfs.Spec {
 		}},
 	}
 	if lock, err := hdfs.Release(); err == nil {
-		spec.Release.Digest, _ = lock.Digest() // without it the release is not looked for
+		spec.Release.Digest, _ = lock.Digest() // best effort; without a digest, the release is not inspected
 	}
 	for _, m := range c.Machines {
 		spec.Clients = append(spec.Clients, m.Address)
@@ -75,7 +75,7 @@ func (c Config) HDFSSpec() hdfs.Spec {
 	return spec
 }
 
-// open warns of a file system that everybody can use who reaches its machines.
+// hdfsAccessWarnings warns if HDFS accepts connections from any host.
 func (c Config) hdfsAccessWarnings() (warnings problem.List) {
 	if c.HDFS != nil && !c.HDFSSpec().Closed() {
 		warnings.Add("hdfs", "takes connections from anywhere, as some machines have names instead of IP addresses: "+

@@ -18,8 +18,8 @@ import (
 	"weir/testenv/golden"
 )
 
-// examples returns the clusters of all valid example stack files, as weir:cluster in JSON, by
-// name. Jobs and logins are left out: they would need programs and keys.
+// examples returns the weir:cluster value of every valid example stack file as JSON, keyed by name. Jobs and
+// SSH settings are stripped, because they would need binaries and keys.
 func examples(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -35,7 +35,7 @@ func examples(t *testing.T) map[string]string {
 			}
 			name := strings.TrimPrefix(strings.TrimSuffix(filepath.Base(file), ".yaml"), "Pulumi.")
 			if _, err := stack.ParseFile(source(name), text); err != nil {
-				continue // a test of what is refused
+				continue // skip examples that are invalid on purpose
 			}
 			var doc struct {
 				Config map[string]map[string]any `yaml:"config"`
@@ -56,8 +56,8 @@ func examples(t *testing.T) map[string]string {
 	return all
 }
 
-// declare runs the program for a cluster and returns the inputs of its resources on
-// machines, by type and name.
+// declare runs the program for a cluster and returns the inputs of its machine-level resources, keyed by type
+// and name.
 func declare(t *testing.T, name, cluster, root string) map[string]property.Map {
 	t.Helper()
 	d := resourceRecorder{inputs: map[string]property.Map{}}
@@ -70,8 +70,8 @@ func declare(t *testing.T, name, cluster, root string) map[string]property.Map {
 	return d.inputs
 }
 
-// A stack that an earlier version brought up has these inputs in its state: another one
-// is a change of the cluster, to be shown and made.
+// Stacks created by earlier versions have these inputs in their state. Any difference would show up as a change
+// to the cluster.
 func TestProgram_ResourceInputsAreStable(t *testing.T) {
 	for name, cluster := range examples(t) {
 		inputs := declare(t, name, cluster, "/project")
@@ -95,8 +95,8 @@ func TestProgram_ResourceInputsAreStable(t *testing.T) {
 	}
 }
 
-// Preflight and inventory are made from the specs of the config, the machines from those
-// that the provider makes of the resources' inputs.
+// Preflight checks and the inventory use specs built from the config, while the provider builds its specs from
+// the resource inputs. The two must match.
 func TestProgram_ProviderSpecsMatchConfig(t *testing.T) {
 	for name, cluster := range examples(t) {
 		t.Run(name, func(t *testing.T) {
@@ -121,7 +121,7 @@ func TestProgram_ProviderSpecsMatchConfig(t *testing.T) {
 	}
 }
 
-// decoded returns a resource's arguments as the provider reads them from its inputs.
+// decoded decodes a resource's inputs the way the provider does.
 func decoded[A any](t *testing.T, inputs property.Map) *A {
 	t.Helper()
 	a, failures, err := infer.DefaultCheck[A](t.Context(), inputs)
@@ -131,8 +131,7 @@ func decoded[A any](t *testing.T, inputs property.Map) *A {
 	return &a
 }
 
-// sameSpec compares two specs but for the release's digest, which the provider computes
-// in a step of its own.
+// sameSpec compares two specs, ignoring the release digest, which the provider computes separately.
 func sameSpec[S any](t *testing.T, got, want S) {
 	t.Helper()
 	digest := regexp.MustCompile(`"Digest": "[0-9a-f]*"`)
@@ -149,7 +148,7 @@ func sameSpec[S any](t *testing.T, got, want S) {
 	}
 }
 
-// plain returns a value in the types that are written as JSON.
+// plain converts a property value to types that encoding/json can marshal.
 func plain(v property.Value) any {
 	switch {
 	case v.IsMap():

@@ -7,7 +7,7 @@ import (
 	"weir/provision/inventory"
 )
 
-// An inventory that was written by hand names the services and directories of a default stack.
+// A handwritten inventory must default to the same units and directories as a default stack.
 func TestInventory_DefaultPathsMatchStackDefaults(t *testing.T) {
 	c, err := stack.ParseFile(stack.Source{Stack: "s", Root: t.TempDir()}, []byte(`config:
   weir:cluster:

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// WriteJar writes a jar with these entries, and returns its path.
+// WriteJar writes a jar with the given entries and returns its path.
 func WriteJar(t *testing.T, file string, entries map[string]string) string {
 	t.Helper()
 	f, err := os.Create(file)

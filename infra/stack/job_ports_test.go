@@ -16,7 +16,7 @@ import (
 	"weir/infra/stack"
 )
 
-// writeState writes the state of a stack with two jobs, first and second.
+// writeState writes a state file with two jobs, named first and second.
 func writeState(t *testing.T, file string) {
 	t.Helper()
 	const job = `{"type": "weir:index:Job", "inputs": {"name": %q, "args": ["--interval=5s", "--metrics-address=127.0.0.1:%d"]}}`
@@ -55,7 +55,7 @@ func TestProgram_KeepsJobPortsForAnyStateLocation(t *testing.T) {
 	}
 }
 
-// A job restarts if the port of its metrics changes.
+// Changing a job's metrics port would restart the job.
 func TestJobPorts_StableWhenAnotherJobIsRemoved(t *testing.T) {
 	states := t.TempDir()
 	writeState(t, filepath.Join(states, "demo.json"))

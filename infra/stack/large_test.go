@@ -8,7 +8,7 @@ import (
 	"weir/infra/stack"
 )
 
-// large returns a config of so many machines, with ten topics and a user for each.
+// large returns a config with the given number of machines, and ten topics and one user per machine.
 func large(t testing.TB, machines int) stack.Config {
 	t.Helper()
 	var listed, topics, users strings.Builder
@@ -30,7 +30,8 @@ func large(t testing.TB, machines int) stack.Config {
 	return config
 }
 
-// BenchmarkLarge measures what ops does before it asks a machine: people wait for it.
+// BenchmarkLarge measures the work that ops does before it contacts any machine, which adds directly to command
+// latency.
 func BenchmarkLarge(b *testing.B) {
 	for _, machines := range []int{50, 200} {
 		config := large(b, machines)

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestMain takes an installed weir out of PATH: the tests are about a checkout whose programs are not built.
+// TestMain removes any installed weir from PATH, because the tests assume a checkout without built binaries.
 func TestMain(m *testing.M) {
 	for ops, err := exec.LookPath("ops"); err == nil; ops, err = exec.LookPath("ops") {
 		dirs := slices.DeleteFunc(filepath.SplitList(os.Getenv("PATH")), func(dir string) bool { return filepath.Clean(dir) == filepath.Dir(ops) })

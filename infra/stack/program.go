@@ -22,29 +22,30 @@ import (
 	"weir/provision/remote"
 )
 
-// Output is the stack's output that describes the cluster, an
-// inventory.Cluster in JSON. It is a secret where it holds one.
+// Output is the name of the stack output that describes the cluster, as an inventory.Cluster in JSON. It is
+// marked secret if it contains secrets.
 const Output = "cluster"
 
-// Resources holds what a stack file declares, for the other resources and outputs of a program.
+// Resources holds the resources declared by a stack file, for use in a program's other resources and outputs.
 type Resources struct {
-	// Kafka has the brokers; nil where the stack file declares none.
+	// Kafka is the brokers' resource, or nil if the stack file has no kafka section.
 	Kafka *weir.Kafka
-	// Topics and Users have their names as keys.
+	// Topics and Users are keyed by name.
 	Topics map[string]*weir.Topic
 	Users  map[string]*weir.User
-	// Brokers is the input of that name for a [weir.Topic] or [weir.User].
+	// Brokers is the value for the Brokers input of a [weir.Topic] or [weir.User].
 	Brokers weir.BrokerRefArray
-	// Bootstrap lists the brokers' addresses for clients, host:port: in a closed cluster those for clients with a
-	// password. They are known once the brokers are as declared.
+	// Bootstrap lists the brokers' client addresses as host:port. In a secured cluster, they point to the
+	// listener for password authentication. It resolves once the brokers are up to date.
 	Bootstrap pulumi.StringArrayOutput
-	// Authority is the certificate by which clients know the brokers, in PEM; nil where they have no TLS.
+	// Authority is the PEM-encoded CA certificate that clients use to verify the brokers, or nil if TLS is
+	// disabled.
 	Authority pulumi.StringPtrOutput
-	// Passwords maps users to their passwords, which are secrets. Users without a password are missing.
+	// Passwords maps usernames to their passwords, as secret outputs. Users without a password are omitted.
 	Passwords map[string]pulumi.StringOutput
 }
 
-// resources returns what was declared.
+// resources returns the declared resources.
 func (d *declaration) resources() *Resources {
 	r := &Resources{Kafka: d.brokers, Topics: map[string]*weir.Topic{}, Users: map[string]*weir.User{}, Passwords: map[string]pulumi.StringOutput{}}
 	for _, one := range d.declared {
@@ -71,29 +72,29 @@ func (d *declaration) resources() *Resources {
 	return r
 }
 
-// Program declares the resources of the selected stack. Its config is read and
-// checked as a whole first: a mistake anywhere declares nothing.
+// Program declares the resources of the selected stack. It validates the entire config first, and declares
+// nothing if there is an error.
 func Program(ctx *pulumi.Context) error {
 	_, err := Declare(ctx)
 	return err
 }
 
-// Declare is like [Program], and returns what it declared.
+// Declare is like [Program], but also returns the declared resources.
 func Declare(ctx *pulumi.Context) (*Resources, error) {
 	return declare(ctx, ctx.RootDirectory(), "", nil)
 }
 
-// ProgramIn is like Program, for the project in root: a program that runs inside another
-// process does not learn where its project is.
+// ProgramIn is like Program for the project in root. An inline program running in another process has no other
+// way to find its project directory.
 func ProgramIn(root string) pulumi.RunFunc { return ProgramWithout(root, nil) }
 
-// ProgramWithout is like ProgramIn, for a config without some of its machines: see
-// [Source.Without].
+// ProgramWithout is like ProgramIn, but excludes the given machines. See [Source.Without].
 func ProgramWithout(root string, machines []string) pulumi.RunFunc {
 	return ProgramWithState(root, "", machines)
 }
 
-// ProgramWithState is like ProgramWithout, for a stack whose state, or a copy of it, is in the file state.
+// ProgramWithState is like ProgramWithout, but reads the stack's state, or a copy of it, from the file named by
+// state.
 func ProgramWithState(root, state string, machines []string) pulumi.RunFunc {
 	return func(ctx *pulumi.Context) error {
 		_, err := declare(ctx, root, state, machines)
@@ -116,13 +117,12 @@ func declare(ctx *pulumi.Context, root, state string, without []string) (*Resour
 	return d.resources(), nil
 }
 
-// load reads the stack's config through the SDK, so that `pulumi up` and
-// `ops up` see the same.
+// load reads the stack's config through the Pulumi SDK, so that `pulumi up` and `ops up` see the same values.
 func load(ctx *pulumi.Context, root, state string, without []string) (Config, error) {
-	c := config.New(ctx, "weir") // whatever the project is called
+	c := config.New(ctx, "weir") // the namespace does not depend on the project's name
 	ports := PortsIn(cmp.Or(state, localStateFile(root, ctx.Project(), ctx.Stack())))
 	src := Source{Stack: ctx.Stack(), Root: root, Cluster: []byte(c.Get(keyCluster)), Exists: Readable, JobPorts: ports, Without: without}
-	src.Home, _ = os.UserHomeDir() // without one, a path with ~ is a problem of its own
+	src.Home, _ = os.UserHomeDir() // if there is no home directory, Parse reports any path that uses ~
 	for _, key := range SecretKeys() {
 		if v := c.Get(key); v != "" {
 			src.Secrets.Put(key, NewSecret(v))
@@ -162,7 +162,8 @@ func Readable(path string) bool {
 	return true
 }
 
-// declaration is a program under way: what was declared, for what depends on it.
+// declaration tracks the resources that a running program has declared so far, so that later ones can depend on
+// them.
 type declaration struct {
 	ctx     *pulumi.Context
 	cfg     Config
@@ -170,22 +171,22 @@ type declaration struct {
 	cluster inventory.Cluster
 
 	hosts      []pulumi.Resource
-	containers map[string]pulumi.Resource // the containers, by machine
+	containers map[string]pulumi.Resource // container resources, keyed by machine name
 	ensemble   *weir.ZooKeeper
 	brokers    *weir.Kafka
-	// agents is nil where brokers show no metrics.
+	// agents is nil if the brokers do not export metrics.
 	agents *weir.Metrics
-	// fileSystem is nil where there is none.
+	// fileSystem is nil if HDFS is not configured.
 	fileSystem *weir.Hdfs
 	workers    *weir.Spark
 	declared   []pulumi.Resource          // topics and users
-	names      map[pulumi.Resource]string // theirs
-	all        []any                      // the names that the engine gives resources once they are as declared
+	names      map[pulumi.Resource]string // names of the resources in declared
+	all        []any                      // URNs of all resources; each resolves once its resource is up to date
 }
 
-// with returns the options of a resource on a machine that waits for others. The resource is
-// deleted with its container: nothing needs to be removed from a machine that is removed as a
-// whole.
+// options returns the options for a resource that runs on the given machine and has the given dependencies. On
+// a container, the resource is deleted with the container, because there is no need to uninstall anything from
+// a machine that is being destroyed.
 func (d *declaration) options(machine string, depends ...pulumi.Resource) []pulumi.ResourceOption {
 	opts := []pulumi.ResourceOption{pulumi.DependsOn(depends)}
 	if container, ok := d.containers[machine]; ok {
@@ -243,8 +244,8 @@ func (d *declaration) zookeeper() (err error) {
 	return err
 }
 
-// deleteData reports whether the brokers' data may be deleted. It also holds for the ensemble,
-// which has no other data than theirs.
+// deleteData reports whether the brokers' data may be deleted. It also applies to the ensemble, which only
+// stores the brokers' metadata.
 func (d *declaration) deleteData() bool { return d.cfg.Kafka != nil && d.cfg.Kafka.DeleteData }
 
 func (d *declaration) kafka() (err error) {
@@ -278,7 +279,7 @@ func (d *declaration) kafka() (err error) {
 	}
 	if len(controllers) > 0 {
 		args.Controllers = controllers
-	} else { // a stack without them has no other inputs than before
+	} else { // leave these inputs unset, so that existing stacks see no diff
 		s.ControllerDataDir, s.ControllerHeap = "", ""
 	}
 	var custom weir.KafkaListenerArray
@@ -299,7 +300,7 @@ func (d *declaration) kafka() (err error) {
 	if s.Security != nil {
 		args.Security = weir.KafkaSecurityArgs{Port: pulumi.IntPtr(s.Security.Port)}
 	}
-	s.Mode = kafka.Mode(d.cluster.Kafka.Mode) // empty for its old default: so older stacks see no change
+	s.Mode = kafka.Mode(d.cluster.Kafka.Mode) // empty for the original default, so that existing stacks see no diff
 	carry.Over(args, s)
 	carry.Over(args, s.Layout)
 	d.brokers, err = weir.NewKafka(d.ctx, "kafka", args, d.options(s.Brokers[0].Machine, needs...)...)
@@ -309,7 +310,8 @@ func (d *declaration) kafka() (err error) {
 	return err
 }
 
-// receipt returns the input "receipt", or nil unless it is off: so older stacks see no change.
+// receipt returns the "receipt" input. It is nil unless receipts are disabled, so that existing stacks see no
+// diff.
 func (d *declaration) receipt() pulumi.BoolPtrInput {
 	if !d.cluster.Kafka.NoReceipt {
 		return nil
@@ -317,7 +319,7 @@ func (d *declaration) receipt() pulumi.BoolPtrInput {
 	return pulumi.BoolPtr(false)
 }
 
-// replaces returns the machine whose place a machine takes, or "".
+// replaces returns the name of the machine that the named machine replaces, or "".
 func (d *declaration) replaces(name string) string {
 	for _, m := range d.cfg.Machines {
 		if m.Name == name {
@@ -343,7 +345,8 @@ func (d *declaration) topics() error {
 	return nil
 }
 
-// registry returns the ensemble for versions that create topics there, or nil.
+// registry returns the ZooKeeper addresses for Kafka versions that create topics through ZooKeeper, and nil
+// otherwise.
 func (d *declaration) registry() pulumi.StringArrayInput {
 	if v, _ := kafka.LookUp(d.cfg.Kafka.Version); v.Features.Has(kafka.AdminProtocol) {
 		return nil
@@ -376,7 +379,7 @@ func (d *declaration) jobs() error {
 	return nil
 }
 
-// job declares a program of weir's own with its command line.
+// job declares a built-in job with the given flags.
 func (d *declaration) job(j Job, ports []int, flags []string, depends ...pulumi.Resource) error {
 	args := &weir.JobArgs{
 		Connection: d.connection(j.Machine), Binary: pulumi.String(d.cfg.jobBinary(d.root, j)), Args: pulumi.ToStringArray(flags), Login: d.login(j),
@@ -389,9 +392,9 @@ func (d *declaration) job(j Job, ports []int, flags []string, depends ...pulumi.
 	return err
 }
 
-// login returns how a job logs in; nil where everybody may connect.
+// login returns a job's credentials, or nil if the cluster is unauthenticated.
 func (d *declaration) login(j Job) weir.JobLoginPtrInput {
-	if d.cluster.Kafka.Login != "" { // as the broker beside it does
+	if d.cluster.Kafka.Login != "" { // prefer the credentials of the broker on the job's machine
 		refs := d.brokerRefs()
 		if i := slices.IndexFunc(refs, func(b weir.BrokerRefInput) bool { return b.(weir.BrokerRefArgs).Machine == pulumi.String(j.Machine) }); i > 0 {
 			refs[0], refs[i] = refs[i], refs[0]
@@ -404,9 +407,9 @@ func (d *declaration) login(j Job) weir.JobLoginPtrInput {
 	return weir.JobLoginArgs{Authority: d.brokers.Authority.Elem(), User: pulumi.String(job.User(j.Name))}
 }
 
-// output describes the cluster and how to reach it, for ops and for other programs. It is known
-// once everything is as declared. If something fails, the engine keeps the previous output,
-// which describes the cluster as it is.
+// output exports the description of the cluster and its connection settings, for ops and other programs. It
+// resolves only after every resource is up to date. If one fails, the engine keeps the previous output, which
+// still describes the actual cluster.
 func (d *declaration) output() error {
 	secured := d.cluster.Kafka != nil && d.cluster.Kafka.TLS != nil
 	if secured {
@@ -431,9 +434,10 @@ func (d *declaration) output() error {
 	return nil
 }
 
-// Declared reports whether Program declared a resource, by the stack trace that Pulumi's state has of it: source
-// positions such as project:///infra/stack/program.go#126, from the innermost call outwards. A program that declares
-// typed resources beside Program does so in files of its own. No name and no input tells the two apart.
+// Declared reports whether a resource was declared by Program, based on the stack trace stored for it in the
+// Pulumi state. The trace lists source positions such as project:///infra/stack/program.go#126, innermost call
+// first. Resources that a program declares in addition to Program come from other files; nothing in a
+// resource's name or inputs distinguishes the two.
 func Declared(trace []string) bool {
 	if len(trace) == 0 {
 		return false
@@ -442,9 +446,9 @@ func Declared(trace []string) bool {
 	return strings.HasSuffix(dir, "/infra/stack/") && slices.ContainsFunc(trace, func(at string) bool { return strings.HasPrefix(at, dir+"program.go#") })
 }
 
-// connection returns how a machine is reached as a resource's input, keys and passwords secret.
+// connection returns the connection input for a machine, with its keys and passwords marked secret.
 func (d *declaration) connection(machine string) weir.ConnectionArgs {
-	m, _ := d.cluster.Machine(machine) // the check has found each
+	m, _ := d.cluster.Machine(machine) // validation has checked that the machine exists
 	return connection(m.Host)
 }
 
@@ -459,7 +463,7 @@ func connection(h remote.Host) weir.ConnectionArgs {
 	return c
 }
 
-// What is not set is left out, so that a diff shows only what somebody wrote.
+// The following helpers return nil for zero values, so that a diff only shows values that the user has set.
 
 func text(s string) pulumi.StringPtrInput {
 	if s == "" {
@@ -489,7 +493,7 @@ func flag(b bool) pulumi.BoolPtrInput {
 	return pulumi.BoolPtr(b)
 }
 
-// os leaves the argument out where nothing is set in the config.
+// os returns the OS input, or nil if the config has no OS settings.
 func (d *declaration) os() weir.HostOSPtrInput {
 	o := d.cfg.OS
 	if o.host() == (host.OS{}) {

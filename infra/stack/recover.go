@@ -15,39 +15,38 @@ import (
 	"weir/provision/problem"
 )
 
-// Remains holds what a machine still has of a cluster whose stack file is lost.
+// Remains holds the files found on one machine of a cluster whose stack file was lost.
 type Remains struct {
-	// Name is the machine's name, given by a person; empty if Recover is to find it.
+	// Name is the machine name given by the user. If it is empty, Recover determines it.
 	Name string
 	// Address is the address at which the machine was reached.
 	Address string
 	machine.Written
 }
 
-// Recovered holds the declaration of a cluster as far as its machines show it.
+// Recovered holds as much of a cluster's declaration as can be reconstructed from its machines.
 type Recovered struct {
-	// Config has the machines in their order, without their connections, and only those other
-	// settings that differ from their defaults. It has no topics: the caller asks the cluster
-	// for them.
+	// Config lists the machines in order, without connection settings, and only those other settings that
+	// differ from their defaults. It has no topics; the caller must query the cluster for them.
 	Config Config
-	// Secrets has the settings of Kafka whose values are secrets of the stack: kafka.secrets names them.
+	// Secrets holds the values of the Kafka settings listed in kafka.secrets.
 	Secrets map[string]string
-	// Reached are the addresses under which the machines were reached, by name.
+	// Reached maps each machine name to the address at which the machine was reached.
 	Reached map[string]string
-	// Lost are the names of lost machines with a broker, whose ids the others do not
-	// tell: see Seat.
+	// Lost lists the lost machines that ran a broker. Their broker IDs cannot be read from the other machines;
+	// see Seat.
 	Lost []string
-	// Notes lists what a person should know: where machines disagree, and what is not written
-	// although they have it.
+	// Notes holds messages for the user about settings on which the machines disagree, and settings that were
+	// found but omitted from the config.
 	Notes []string
 }
 
-// Recover makes of what machines still have the config that they were set up by. lost
-// are machines that are gone: others tell their addresses and their ids in the ensemble.
-// Each problem names a machine, and what to do; there is no config then.
+// Recover reconstructs a cluster's config from the files on its machines. lost lists machines that no longer
+// exist; their addresses and ZooKeeper IDs are read from the others. Each problem names a machine and a fix. If
+// there are problems, no config is recovered.
 //
-// What leaves no trace on a machine cannot be told: java.install, os.skipChecks,
-// adopt, deleteData, kafka.receipt, kafka.balance, kafka.raiseLevels and kafka.release.
+// Settings that leave no trace on a machine cannot be recovered: java.install, os.skipChecks, adopt,
+// deleteData, kafka.receipt, kafka.balance, kafka.raiseLevels and kafka.release.
 func Recover(all []Remains, lost []Machine) (Recovered, problem.List) {
 	r := recovery{found: Recovered{Reached: map[string]string{}}, remains: map[string]Remains{}, lost: lost}
 	r.machines(all)
@@ -66,23 +65,23 @@ func Recover(all []Remains, lost []Machine) (Recovered, problem.List) {
 	return r.found, r.problems
 }
 
-// recovery holds what is known while the recovery goes on.
+// recovery holds the working state of Recover.
 type recovery struct {
 	found    Recovered
 	problems problem.List
-	// names are the machines that answered, as a person named them; texts is what
-	// they have, by name.
+	// names lists the reachable machines in the order given by the user. remains holds their files, keyed by
+	// name.
 	names   []string
 	remains map[string]Remains
 	lost    []Machine
-	// addresses holds the addresses at which machines reach each other, by name.
+	// addresses maps each machine name to the address that the other machines use for it.
 	addresses map[string]string
-	// members and brokers are the addresses that the servers' files list, in order.
+	// members, brokers and controllers are the addresses listed in the servers' config files, in order.
 	members, brokers, controllers []string
-	clients                       []string       // of HDFS: all machines
-	myids                         map[string]int // by address
+	clients                       []string       // the hosts allowed to access HDFS, which are all machines
+	myids                         map[string]int // keyed by address
 	brokerIDs, controllerIDs      map[string]int32
-	racks                         map[string]string // by name, as brokerIDs
+	racks                         map[string]string // keyed by machine name, like brokerIDs
 }
 
 func (r *recovery) add(at, format string, args ...any) { r.problems.Add(at, format, args...) }
@@ -91,7 +90,7 @@ func (r *recovery) note(format string, args ...any) {
 	r.found.Notes = append(r.found.Notes, fmt.Sprintf(format, args...))
 }
 
-// machines finds out which cluster this is, and what each machine is called.
+// machines determines the name of the cluster and of each machine.
 func (r *recovery) machines(all []Remains) {
 	clusters := map[string][]string{}
 	for _, m := range all {
@@ -121,8 +120,8 @@ func (r *recovery) machines(all []Remains) {
 	}
 }
 
-// who returns the names of the machine and its cluster, from its manifests. If they hold two
-// names, the host's counts: a rename that was interrupted had reached only the host.
+// identify returns the machine and cluster names from a machine's manifests. If the manifests disagree, the
+// host manifest wins, because an interrupted rename updates it first.
 func (r *recovery) identify(m Remains) (name, cluster string) {
 	at := cmp.Or(m.Name, m.Address)
 	for _, component := range slices.Sorted(maps.Keys(m.Damaged)) {
@@ -148,8 +147,8 @@ func (r *recovery) identify(m Remains) (name, cluster string) {
 	return cmp.Or(name, m.Name), cluster
 }
 
-// order puts the machines into their order in the lost stack file, as far as the servers' files
-// show it. The others follow in the order in which a person named them.
+// order restores the machines' order in the lost stack file, as far as the servers' config files reveal it. The
+// remaining machines follow in the order given by the user.
 func (r *recovery) order() {
 	byAddress := map[string]string{}
 	for name, address := range r.addresses {
@@ -169,13 +168,13 @@ func (r *recovery) order() {
 	for _, name := range names {
 		m := Machine{Name: name, Address: cmp.Or(r.addresses[name], r.found.Reached[name]), Rack: r.racks[name]}
 		if a := r.remains[name].Facts.Architecture; a != runtime.GOARCH {
-			m.Architecture = a // of a lost machine there is none
+			m.Architecture = a // empty for a lost machine
 		}
 		r.found.Config.Machines = append(r.found.Config.Machines, m)
 	}
 }
 
-// merged returns an order that agrees with that of each list, if possible.
+// mergeOrders merges the lists into one order that is consistent with each of them, if possible.
 func mergeOrders(lists ...[]string) []string {
 	var all []string
 	for {
@@ -197,7 +196,7 @@ func mergeOrders(lists ...[]string) []string {
 	}
 }
 
-// os recovers the operating system's settings that differ from weir's defaults.
+// os recovers the OS settings that differ from weir's defaults.
 func (r *recovery) os() {
 	all, defaults := make([]OS, len(r.names)), OS{}
 	for i, name := range r.names {
@@ -207,9 +206,8 @@ func (r *recovery) os() {
 	r.found.Config.OS = omitDefaults(consensus(r, "os", r.names, all), defaults)
 }
 
-// agreed returns, for each key, the value with which most machines were set up. After an
-// interrupted change, some machines still have the value from before. Other values are noted.
-// all has a section for each of the machines.
+// consensus merges one config section per machine by taking the most common value for each key, and adds a note
+// for any disagreement. Machines can disagree after an interrupted change.
 func consensus[T any](r *recovery, at string, machines []string, all []T) T {
 	var section T
 	into := reflect.ValueOf(&section).Elem()
@@ -252,8 +250,8 @@ func (r *recovery) settings(at string, machines []string, all []any) Settings {
 	return settings
 }
 
-// most returns the value that most machines have, that of the first where as many have
-// another; nil stands for a setting that is not there.
+// mostCommon returns the value that the most machines have. Ties go to the value that reached that count first.
+// A nil value means that the setting is absent.
 func (r *recovery) mostCommon(at string, machines []string, values []any) any {
 	machinesByValue := map[string][]string{}
 	var shown []string
@@ -285,7 +283,7 @@ func show(value any) string {
 	return fmt.Sprint(value)
 }
 
-// less returns a section without the values that equal the defaults.
+// omitDefaults returns a copy of section with every field that equals its default set to zero.
 func omitDefaults[T any](section, defaults T) T {
 	is, other := reflect.ValueOf(&section).Elem(), reflect.ValueOf(defaults)
 	for _, f := range fieldsOf(is.Type()) {

@@ -18,11 +18,10 @@ import (
 	"weir/provision/systemd"
 )
 
-// jobComponent is the prefix of the names of jobs' manifests.
+// jobComponent is the prefix of a job's component name in its manifest.
 const jobComponent = "job-"
 
-// jobs finds the jobs of all machines. The ports for their metrics show the order in which they
-// were declared.
+// jobs recovers the jobs on all machines. Their metrics ports reveal the order in which they were declared.
 func (r *recovery) jobs() {
 	type listed struct {
 		Job
@@ -59,7 +58,7 @@ func (r *recovery) jobs() {
 
 var errNoUnit = errors.New("its unit is missing, or starts nothing")
 
-// readJob reads a job's unit. Args are all flags, also those that weir sets itself.
+// readJob parses a job's systemd unit. Args holds all flags, including the ones that weir sets.
 func readJob(name string, texts map[string]string) (j Job, metricsPort int, err error) {
 	unit, err := systemd.Read(texts[machine.UnitDir+"/"+job.Spec{Name: name}.Unit()])
 	if err != nil {
@@ -82,7 +81,7 @@ func readJob(name string, texts map[string]string) (j Job, metricsPort int, err 
 	return j, metricsPort, err
 }
 
-// readFlags reads the command line of a program of ours.
+// readFlags parses the command line of a built-in job.
 func (j *Job) readFlags(flags []string) error {
 	for _, flag := range flags {
 		key, value, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
@@ -99,7 +98,7 @@ func (j *Job) readFlags(flags []string) error {
 	return nil
 }
 
-// readHTTP reads what the unit of a job with a page of its own says; nil for others.
+// readHTTP returns a job's HTTP settings from its flags, or nil if its web page is not exposed.
 func readHTTP(args Settings) (*HTTP, error) {
 	if args[httpFlag] == "" {
 		return nil, nil
@@ -119,10 +118,10 @@ func portOf(address string) (int, error) {
 	return strconv.Atoi(port)
 }
 
-// args leaves a job the flags that a person wrote, without their secrets.
+// args reduces a job's Args to the flags that the user set, and strips any secrets from them.
 func (r *recovery) args(index int) {
 	c := r.found.Config
-	if c.Kafka == nil { // then there were none
+	if c.Kafka == nil { // jobs require Kafka
 		return
 	}
 	args := c.Jobs[index].Args

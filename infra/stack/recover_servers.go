@@ -24,8 +24,8 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// servers reads the files of the ensemble and the brokers, and finds machines that only these
-// name.
+// servers parses the ZooKeeper, Kafka and HDFS config files, and reports machines that they mention but the
+// user did not list.
 func (r *recovery) servers() {
 	r.addresses, r.myids, r.racks = map[string]string{}, map[string]int{}, map[string]string{}
 	r.brokerIDs, r.controllerIDs = map[string]int32{}, map[string]int32{}
@@ -100,7 +100,7 @@ func (r *recovery) ensemble() {
 func (r *recovery) kafka() {
 	var names, lists, quorums []string
 	var all []Kafka
-	var controllers Kafka // what is declared of them
+	var controllers Kafka // settings of the dedicated controllers
 	releases := map[string]bool{}
 	for _, name := range r.machinesWith(kafka.Component) {
 		m := r.remains[name]
@@ -175,12 +175,12 @@ func (r *recovery) kafka() {
 	r.release(releases, cmp.Or(k.Version, kafka.DefaultVersion))
 }
 
-// release tells of software that up would replace: nothing on a machine says where an
-// archive came from.
+// release adds a note if ops up would replace the installed software. A custom archive cannot be recovered,
+// because the machines do not record where it came from.
 func (r *recovery) release(inUse map[string]bool, version string) {
 	lock, err := kafka.Release(version)
 	if err != nil {
-		return // version is one of the table's, and those have locks
+		return // unreachable: every supported version has a lock file
 	}
 	digest, err := lock.Digest()
 	for _, name := range slices.Sorted(maps.Keys(inUse)) {
@@ -190,7 +190,7 @@ func (r *recovery) release(inUse map[string]bool, version string) {
 	}
 }
 
-// with returns the machines that have a component.
+// machinesWith returns the machines on which the component is installed.
 func (r *recovery) machinesWith(component string) []string {
 	return slices.DeleteFunc(slices.Clone(r.names), func(name string) bool {
 		_, has := r.remains[name].Manifests[component]
@@ -198,7 +198,7 @@ func (r *recovery) machinesWith(component string) []string {
 	})
 }
 
-// list returns the list of addresses that most machines have.
+// list returns the address list that the most machines agree on.
 func (r *recovery) list(what string, names, lists []string) []string {
 	values := make([]any, len(lists))
 	for i, l := range lists {
@@ -207,14 +207,14 @@ func (r *recovery) list(what string, names, lists []string) []string {
 	return strings.Fields(r.mostCommon(what, names, values).(string))
 }
 
-// places returns the parts of a layout that differ from the default.
+// layoutOverrides returns the parts of a layout that differ from the component's defaults.
 func layoutOverrides(l layout.Layout, component string) (user, configDir, dataDir string) {
 	d := layout.Default(component)
 	l = omitDefaults(l, d)
 	return l.User, l.ConfigDir, l.DataDir
 }
 
-// withoutSecrets takes out what must not stand in a stack file in plain text.
+// withoutSecrets removes the settings that must not be written to a stack file in plaintext.
 func (r *recovery) withoutSecrets(at string, settings Settings) {
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		if line := key + "=" + settings[key]; properties.Masked(line) != line {
@@ -224,8 +224,7 @@ func (r *recovery) withoutSecrets(at string, settings Settings) {
 	}
 }
 
-// ids keeps the numbers of members and brokers, and leaves out those that follow from
-// the order of the machines.
+// ids recovers the ZooKeeper and broker IDs, and omits them if they match the default numbering.
 func (r *recovery) ids() {
 	c := &r.found.Config
 	if c.ZooKeeper != nil {
@@ -249,7 +248,8 @@ func (r *recovery) ids() {
 	}
 }
 
-// rackOfLost names a rack where the others have one: either all brokers do or none.
+// rackOfLost gives a lost machine a placeholder rack if the other brokers have racks, because racks are all or
+// nothing.
 func (r *recovery) rackOfLost(m *Machine) {
 	if slices.ContainsFunc(slices.Collect(maps.Values(r.racks)), func(rack string) bool { return rack != "" }) {
 		m.Rack = "unknown"
@@ -257,8 +257,8 @@ func (r *recovery) rackOfLost(m *Machine) {
 	}
 }
 
-// fileSystem reads the files of HDFS. Which of its machines are named in the stack file follows
-// from the order of all.
+// fileSystem parses the HDFS config files. Whether its machines need to be listed in the stack file is decided
+// later, once the machine order is known.
 func (r *recovery) fileSystem() {
 	var names []string
 	var all []HDFS
@@ -289,7 +289,7 @@ func (r *recovery) fileSystem() {
 	r.found.Config.HDFS = &h
 }
 
-// withoutDefaults leaves out of the section hdfs what follows from the machines.
+// withoutDefaults clears the hdfs settings that equal their defaults for this list of machines.
 func (r *recovery) withoutDefaults() {
 	h := r.found.Config.HDFS
 	if h == nil {
@@ -313,8 +313,8 @@ func (r *recovery) withoutDefaults() {
 	}
 }
 
-// Seat gives lost brokers their ids back: those of replicas that no known broker has. If there
-// are several, it does not matter which broker gets which id: their data is gone.
+// Seat assigns IDs to lost brokers, using the replica IDs that belong to no known broker. If several brokers
+// were lost, the assignment among them is arbitrary, because their data is gone anyway.
 func (r *Recovered) Seat(view cluster.View) {
 	if len(r.Lost) == 0 {
 		return
@@ -331,7 +331,7 @@ func (r *Recovered) Seat(view cluster.View) {
 		}
 	}
 	slices.Sort(free)
-	for id := int32(0); len(free) < len(r.Lost); id++ { // a broker without replicas takes any
+	for id := int32(0); len(free) < len(r.Lost); id++ { // a broker that had no replicas can take any free ID
 		if !slices.Contains(taken, id) && !slices.Contains(free, id) {
 			free = append(free, id)
 		}
@@ -350,7 +350,8 @@ func unnumbered[N int | int32](machines []Machine, of map[string]N, first N) map
 	return of
 }
 
-// monitoring recovers the section about monitoring. Its job is no part of those that people declare.
+// monitoring recovers the monitoring section. The exporter is not recovered as a job, because users do not
+// declare it.
 func (r *recovery) monitoring() {
 	names := r.machinesWith(monitoring.Component)
 	if len(names) == 0 {
@@ -376,8 +377,7 @@ func (r *recovery) monitoring() {
 	r.found.Config.Monitoring = found
 }
 
-// spark recovers the section about Spark: the master's machine, and those of the workers if not
-// all machines have one.
+// spark recovers the spark section. It lists the workers only if some machines do not run one.
 func (r *recovery) spark() {
 	var names, workers []string
 	var all []Spark
@@ -400,7 +400,7 @@ func (r *recovery) spark() {
 		return
 	}
 	if r.found.Config.HDFS != nil && strings.HasPrefix(found.CheckpointDir, "hdfs://") && strings.HasSuffix(found.CheckpointDir, hdfs.SparkDir) {
-		found.CheckpointDir = "" // as it is by default
+		found.CheckpointDir = "" // this is the default
 	}
 	agreed := consensus(r, "spark", names, all)
 	found.Cores, found.Memory, found.Config = agreed.Cores, agreed.Memory, agreed.Config
@@ -416,13 +416,13 @@ func (r *recovery) spark() {
 	r.found.Config.Spark = &found
 }
 
-// place returns the index of a machine.
+// machineIndex returns the index of the named machine.
 func (r *recovery) machineIndex(name string) int {
 	return slices.IndexFunc(r.found.Config.Machines, func(m Machine) bool { return m.Name == name })
 }
 
-// readSparkJob is like readJob, for a job on Spark. The jar of a person's own job is still in
-// its place.
+// readSparkJob is like readJob for a Spark job. For a user-supplied application, Jar is set to the installed
+// jar's location.
 func readSparkJob(name string, unit systemd.Service, texts map[string]string) (Job, int, error) {
 	s, err := spark.ReadJob(unit, texts)
 	if err != nil {
@@ -446,9 +446,9 @@ func readSparkJob(name string, unit systemd.Service, texts map[string]string) (J
 	return j, firstMetricsPort + s.Number, j.readFlags(s.Args)
 }
 
-// WithTopics returns the config with the topics that a cluster has. It leaves out settings that
-// are as by default, and topics that follow from a job. found lists all topics but Kafka's own.
-// missing names the topics of jobs that the cluster does not have.
+// WithTopics returns a copy of the config with the topics found in the cluster, omitting default values and
+// topics implied by a job. found must list all non-internal topics. missing names the job topics that do not
+// exist in the cluster.
 func (c Config) WithTopics(found []kafka.Topic) (_ Config, missing []string) {
 	brokers := len(c.Kafka.Brokers)
 	if brokers == 0 {
@@ -459,7 +459,7 @@ func (c Config) WithTopics(found []kafka.Topic) (_ Config, missing []string) {
 	for _, t := range found {
 		declared := Topic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: t.ReplicationFactor, Config: Settings{}}
 		for key, value := range t.Config {
-			if !strings.HasSuffix(key, ".replication.throttled.replicas") { // a move's, which is under way
+			if !strings.HasSuffix(key, ".replication.throttled.replicas") { // temporary config of a reassignment in progress
 				declared.Config[key] = value
 			}
 		}
@@ -484,7 +484,7 @@ func (c Config) WithTopics(found []kafka.Topic) (_ Config, missing []string) {
 	return c, missing
 }
 
-// implied says that a topic is one that a calculator writes, as weir makes it by itself.
+// implied reports whether t is a calculator's output topic with exactly the settings that weir would generate.
 func (c Config) implied(t Topic, found []kafka.Topic) bool {
 	for _, j := range c.Jobs {
 		i := slices.IndexFunc(found, func(f kafka.Topic) bool { return f.Name == j.Topic })
@@ -501,7 +501,7 @@ func (c Config) implied(t Topic, found []kafka.Topic) bool {
 	return false
 }
 
-// WithQuotas returns the config with the quotas that its users have in the cluster, as WithUsers found them.
+// WithQuotas returns a copy of the config with the cluster's quotas applied to the users that WithUsers found.
 func (c Config) WithQuotas(all []access.Limits) Config {
 	c.Users = maps.Clone(c.Users)
 	for _, l := range all {
@@ -513,8 +513,8 @@ func (c Config) WithQuotas(all []access.Limits) Config {
 	return c
 }
 
-// WithUsers returns the config with the users that a closed cluster has, by its rules and passwords. Those of
-// jobs follow from the jobs; for quotas there is WithQuotas.
+// WithUsers returns a copy of the config with the users found in a secured cluster's ACLs and passwords. The
+// jobs' users are omitted, because they are implied. Use WithQuotas to add quotas.
 func (c Config) WithUsers(rules []access.Rule, passwords map[string][]string) Config {
 	acls := map[string][]access.ACL{}
 	for name := range passwords {

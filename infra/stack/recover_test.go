@@ -23,8 +23,8 @@ import (
 	"weir/provision/machine"
 )
 
-// withoutWays returns the cluster of a stack file with the simplest login to its machines, and
-// without settings that leave no trace on them.
+// recoverableCluster returns a stack file's cluster as JSON, with minimal SSH settings and without the settings
+// that leave no trace on the machines.
 func recoverableCluster(t *testing.T, file string) string {
 	t.Helper()
 	var doc struct {
@@ -45,7 +45,7 @@ func recoverableCluster(t *testing.T, file string) string {
 		}
 	}
 	if k, ok := cluster["kafka"].(map[string]any); ok {
-		delete(k, "release") // it would be fetched
+		delete(k, "release") // would trigger a download
 	}
 	text, err := json.Marshal(cluster)
 	if err != nil {
@@ -54,7 +54,7 @@ func recoverableCluster(t *testing.T, file string) string {
 	return string(text)
 }
 
-// projectWithJobs returns a directory with programs for jobs.
+// projectWithJobs returns a project directory that contains fake job binaries.
 func projectWithJobs(t *testing.T) string {
 	t.Helper()
 	root := t.TempDir()
@@ -74,10 +74,11 @@ func projectWithJobs(t *testing.T) string {
 	return root
 }
 
-// hidden matches settings of Kafka that are references to secrets on a machine, and that nobody is shown.
+// maskedSecret matches Kafka settings whose values are masked in the rendered state. On a machine, they are
+// references to the secrets file.
 var maskedSecret = regexp.MustCompile(`(?m)^((?:ssl|listener\.name)\S+)=\[secret [0-9a-f]+\]$`)
 
-// installed returns the machines as an up of a cluster leaves them, the last first.
+// installed returns the files that ops up would leave on each machine, in reverse machine order.
 func installed(t *testing.T, config stack.Config, made map[string]property.Map) []stack.Remains {
 	t.Helper()
 	var all []stack.Remains
@@ -118,7 +119,7 @@ func installed(t *testing.T, config stack.Config, made map[string]property.Map) 
 	return all
 }
 
-// recovered returns the cluster that a person gets back.
+// recovered writes a recovery result as a stack file, and returns the parsed config and the file's text.
 func recovered(t *testing.T, found stack.Recovered, topics []stack.Topic) (stack.Config, string) {
 	t.Helper()
 	config := found.Config
@@ -151,12 +152,12 @@ func recovered(t *testing.T, found stack.Recovered, topics []stack.Topic) (stack
 	return c, text
 }
 
-// says returns the inventory of a cluster, without the connections to its machines.
+// inventoryJSON returns a cluster's inventory as JSON, without the SSH connection settings.
 func inventoryJSON(t *testing.T, c stack.Config) string {
 	t.Helper()
 	cluster := c.Inventory("/project")
 	if cluster.Kafka != nil {
-		cluster.Kafka.NoReceipt = false // of which no machine has a trace
+		cluster.Kafka.NoReceipt = false // cannot be recovered from the machines
 	}
 	cluster.Machines = slices.Clone(cluster.Machines)
 	for i, m := range cluster.Machines {
@@ -210,7 +211,7 @@ func TestRecover_RoundTrip(t *testing.T) {
 			if !strings.HasPrefix(name, "test ") {
 				t.Errorf("%s: %v", name, err)
 			}
-			continue // a file of mistakes
+			continue // skip test files that are invalid on purpose
 		}
 		tried++
 		t.Run(name, func(t *testing.T) { checkRoundTrip(t, root, recoverableCluster(t, file)) })
@@ -220,7 +221,7 @@ func TestRecover_RoundTrip(t *testing.T) {
 	}
 }
 
-// threeMachines is a cluster with all defaults, and jobs.
+// threeMachines is a cluster with default settings and two jobs.
 const threeMachines = `config:
   weir:cluster:
     machines: [{name: b, address: 10.0.0.2}, {name: a, address: 10.0.0.1}, {name: c, address: 10.0.0.3}]
@@ -257,8 +258,7 @@ const securedMachines = `config:
         ssl.client.auth: required
 `
 
-// certificates matches the certificates, and the secret of Spark: they are made again if a
-// stack's state was lost.
+// certificates matches certificates and the Spark secret, which are regenerated after a stack's state is lost.
 var certificates = regexp.MustCompile(`(?s)-[0-9a-f]{8}\.(pem|key)|secret, sha256:[0-9a-f]{64}|authenticate.secret=\[secret [0-9a-f]{8}\]|-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----`)
 
 func withoutCertificates(machines property.Map) string {
@@ -291,7 +291,7 @@ func checkRoundTrip(t *testing.T, root, cluster string) {
 	}
 }
 
-// withUsersOf returns a config with the users that the cluster of another has.
+// withUsersOf returns c with the users that a cluster deployed from running would have.
 func withUsersOf(c, running stack.Config) stack.Config {
 	var rules []access.Rule
 	passwords := map[string][]string{}
@@ -306,7 +306,7 @@ func withUsersOf(c, running stack.Config) stack.Config {
 	return c.WithUsers(rules, passwords)
 }
 
-// three returns the machines of threeMachines, as an up leaves them.
+// three returns the files that ops up would leave on the machines of threeMachines, and its config.
 func three(t *testing.T) ([]stack.Remains, stack.Config) {
 	t.Helper()
 	root, cluster := projectWithJobs(t), recoverableCluster(t, threeMachines)
@@ -314,10 +314,10 @@ func three(t *testing.T) ([]stack.Remains, stack.Config) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return installed(t, config, rendered(t, root, cluster)), config // c, a, b
+	return installed(t, config, rendered(t, root, cluster)), config // in the order c, a, b
 }
 
-// rename gives the machine's manifests another cluster and name.
+// rename changes the cluster and machine names in a machine's manifests.
 func rename(m stack.Remains, cluster, name string) {
 	for component, manifest := range m.Manifests {
 		manifest.Cluster, manifest.Machine = cluster, name
@@ -406,7 +406,7 @@ func names(c stack.Config) []string {
 	return all
 }
 
-// An interrupted change leaves machines with two declarations.
+// After an interrupted change, the machines reflect two different declarations.
 func TestRecover_UsesMajorityValueAndNotesConflict(t *testing.T) {
 	all, before := three(t)
 	const file = "/etc/weir/kafka/server.properties"

@@ -16,8 +16,8 @@ import (
 	"weir/testenv/golden"
 )
 
-// The reference of the stack file is generated from the comments of the Go types. A key without
-// a comment fails the test, and so does an outdated page.
+// The stack file reference is generated from the comments on the Go types. The test fails if a key has no
+// comment or if the page is out of date.
 func TestConfigReferenceIsUpToDate(t *testing.T) {
 	s := schema{structs: map[string]*ast.StructType{}, docs: map[string]string{}, words: map[string]string{}, notes: notes()}
 	for _, file := range []string{"config.go", "config_secret.go"} {
@@ -59,7 +59,7 @@ The last column says what ` + "`ops up`" + ` does when a value changes on a runn
 | refused | ` + "`ops preview` and `ops up`" + ` end before anything is changed, and say why; the rest of the cell says how to do it by hand |
 `
 
-// notes returns notes for people who write the file, in addition to the source's comments.
+// notes returns extra text for the reference, which is appended to the source comments.
 func notes() map[string]string {
 	return map[string]string{
 		"Config.Kafka":              "The brokers. They need `zookeeper`, or `mode: kraft`.",
@@ -91,14 +91,14 @@ func notes() map[string]string {
 	}
 }
 
-// schema holds the config's types as the source describes them.
+// schema holds the config types as parsed from the source.
 type schema struct {
 	order   []string
 	structs map[string]*ast.StructType
 	docs    map[string]string
-	// words holds the constants and the text that a stack file has for them.
+	// words maps the names of constants to their values in a stack file.
 	words map[string]string
-	// notes holds those notes of notes() that no field has used yet.
+	// notes holds the entries from notes() that have not been used yet.
 	notes map[string]string
 }
 
@@ -130,7 +130,7 @@ func (s *schema) read(t *testing.T, file string) {
 	}
 }
 
-// inline puts the fields of a struct in the place in which a section embeds it, but for those that the section has itself.
+// inline replaces a section's embedded struct with its fields, skipping any that the section shadows.
 func (s *schema) inline(section string, embedded *ast.StructType) {
 	list := s.structs[section].Fields
 	at := slices.IndexFunc(list.List, func(f *ast.Field) bool { return len(f.Names) == 0 })
@@ -140,7 +140,7 @@ func (s *schema) inline(section string, embedded *ast.StructType) {
 	list.List = slices.Replace(list.List, at, at+1, slices.DeleteFunc(slices.Clone(embedded.Fields.List), own)...)
 }
 
-// section returns the table of one type's keys.
+// section returns the table of keys for one type.
 func (s *schema) section(t *testing.T, name string) string {
 	t.Helper()
 	var b strings.Builder
@@ -158,14 +158,14 @@ func (s *schema) section(t *testing.T, name string) string {
 	return b.String()
 }
 
-// changed describes what a change of a key does to a running cluster.
+// changeEffect describes the effect of changing a key on a running cluster.
 func changeEffect(key string) string {
 	row := stack.Changes()[key]
 	return strings.TrimSuffix(string(row.How)+": "+row.Note, ": ")
 }
 
-// text returns the description of a field: its comments and our note. A field without either
-// has the description of its type.
+// text returns a field's description: its comments followed by its note. A field with neither inherits the
+// description of its type.
 func (s *schema) text(t *testing.T, of string, f *ast.Field) string {
 	t.Helper()
 	name := of + "." + f.Names[0].Name
@@ -193,11 +193,11 @@ func key(f *ast.Field) string {
 
 var (
 	word = regexp.MustCompile(`\b([A-Z][A-Za-z0-9]*|nil)\b`)
-	// products are names that are keys too, and mean the product in a sentence.
+	// products are field names that refer to the product, not the key, when they appear in a sentence.
 	products = map[string]bool{"ZooKeeper": true, "Kafka": true, "SSH": true, "Java": true}
 )
 
-// written puts the keys' and the constants' spelling where a comment has Go's.
+// yamlNames replaces the Go field and constant names in a comment with their YAML spelling.
 func (s *schema) yamlNames(doc string, keys map[string]string) string {
 	return word.ReplaceAllStringFunc(doc, func(w string) string {
 		if to, ok := keys[w]; ok && !products[w] && to != "-" {
@@ -213,7 +213,7 @@ func (s *schema) yamlNames(doc string, keys map[string]string) string {
 	})
 }
 
-// kind names a type in the words of people who write YAML.
+// kind returns the user-facing name of a type.
 func (s *schema) kind(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.StarExpr:
@@ -228,13 +228,13 @@ func (s *schema) kind(e ast.Expr) string {
 		}
 		return map[string]string{
 			"string": "text", "bool": "true or false", "int": "number", "int16": "number", "int32": "number", "float64": "number",
-			"Text": "text", "Flag": "true or false", "Number": "number", // of kafka.Inputs
+			"Text": "text", "Flag": "true or false", "Number": "number", // type parameters of kafka.Inputs
 		}[e.Name]
 	}
 	return ""
 }
 
-// forms returns the sections about types that have no keys.
+// forms returns the sections for types that have no keys.
 func (s *schema) forms(names ...string) string {
 	var b strings.Builder
 	for _, name := range names {
@@ -243,7 +243,7 @@ func (s *schema) forms(names ...string) string {
 	return b.String()
 }
 
-// inBrackets is the config key in the comment of a secret.
+// inBrackets extracts the parenthesized config key from a secret's comment.
 var inBrackets = regexp.MustCompile(`^\w+ \((weir:\w+)\) (.*)$`)
 
 func (s *schema) secrets(t *testing.T) string {

@@ -15,8 +15,8 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// ZooKeeperSpec returns the specification of the ensemble. The resource, the preflight and the
-// inventory all start from it; c.ZooKeeper must not be nil.
+// ZooKeeperSpec returns the ensemble's spec, from which the resource, the preflight checks and the inventory
+// are all derived. c.ZooKeeper must not be nil.
 func (c Config) ZooKeeperSpec() zookeeper.Spec {
 	z := c.ZooKeeper
 	spec := zookeeper.Spec{Cluster: c.Name, Service: z.service()}
@@ -30,7 +30,7 @@ func (c Config) ZooKeeperSpec() zookeeper.Spec {
 	return spec
 }
 
-// KafkaSpec returns the specification of the brokers; c.Kafka must not be nil.
+// KafkaSpec returns the spec of the brokers and controllers. c.Kafka must not be nil.
 func (c Config) KafkaSpec() kafka.Spec {
 	k := c.Kafka
 	spec := kafka.Spec{
@@ -79,25 +79,25 @@ func (c Config) KafkaSpec() kafka.Spec {
 	return spec
 }
 
-// service returns the settings that an ensemble has in common with brokers, except the release.
+// service returns the ensemble's JVM service settings, without the release.
 func (z ZooKeeper) service() jvm.Service {
 	s := jvm.Service{Layout: layout.Custom(z.User, z.ConfigDir, z.DataDir)}
 	carry.Over(&s, z)
 	return s
 }
 
-// service returns the same settings of the brokers.
+// service returns the brokers' JVM service settings, without the release.
 func (k Kafka) service() jvm.Service {
 	s := jvm.Service{Layout: layout.Custom(k.User, k.ConfigDir, k.DataDir).On(k.DataDirs...)}
 	carry.Over(&s, k)
 	return s
 }
 
-// softwareRoot has a directory for each component, with a link to the release in use.
+// softwareRoot contains one directory per component, each with a symlink to the active release.
 const softwareRoot = "/opt/weir/"
 
-// software returns the name, place and version of a component's release. The digest comes from
-// its lock file; it is left out if the archive would have to be fetched first.
+// software returns the name, location and version of a component's release. The digest comes from the lock
+// file, and is omitted if computing it would require downloading an archive.
 func (c Config) software(component string) machine.Release {
 	r := machine.Release{Name: kafka.ReleaseName, Root: softwareRoot + component, Version: kafka.DefaultVersion}
 	if c.Kafka == nil {
@@ -108,12 +108,12 @@ func (c Config) software(component string) machine.Release {
 		return r
 	}
 	if lock, err := c.KafkaRelease(); err == nil {
-		r.Digest, _ = lock.Digest() // without it the release is not looked for
+		r.Digest, _ = lock.Digest() // best effort; without a digest, the release is not inspected
 	}
 	return r
 }
 
-// KafkaRelease returns the lock file of the software that brokers and the ensemble run.
+// KafkaRelease returns the lock file of the release that the brokers and ZooKeeper run.
 func (c Config) KafkaRelease() (release.Lock, error) {
 	if r := c.Kafka.Release; r != nil {
 		return kafka.ReleaseFrom(c.Kafka.Version, r.Archive, r.SHA256)
@@ -121,8 +121,7 @@ func (c Config) KafkaRelease() (release.Lock, error) {
 	return kafka.Release(c.Kafka.Version)
 }
 
-// Releases returns the lock files of all software that the machines run, except the jobs'
-// programs.
+// Releases returns the lock files of all software installed on the machines, except the jobs' binaries.
 func (c Config) Releases() ([]release.Lock, error) {
 	var all []release.Lock
 	for _, one := range []struct {

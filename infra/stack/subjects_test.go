@@ -24,7 +24,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// declaredCluster has a value for whatever a preflight may ask about.
+// declaredCluster sets every value that a preflight check can depend on.
 const declaredCluster = `{
   "name": "test",
   "machines": [
@@ -43,8 +43,8 @@ const declaredCluster = `{
   "jobs": [{"name": "producer", "kind": "producer", "machine": "a", "topic": "t"}]
 }`
 
-// A preflight makes states of the config itself, the provider of the resources' inputs.
-// They must come to the same, or a preflight asks about a cluster that is never built.
+// Preflight derives the desired states from the config, and the provider derives them from the resource inputs.
+// They must match, or preflight would check a different cluster than the one that is deployed.
 func TestSubjects_MatchProviderStates(t *testing.T) {
 	root := t.TempDir()
 	for _, program := range []string{"weir-producer", "weir-exporter"} {
@@ -87,7 +87,7 @@ func TestSubjects_MatchProviderStates(t *testing.T) {
 	}
 }
 
-// built returns what each machine should have, as the provider renders it from a program's
+// built returns the files and directories that the provider renders for each machine from the program's
 // resources.
 func built(t *testing.T, root string) []string {
 	t.Helper()
@@ -106,8 +106,7 @@ func built(t *testing.T, root string) []string {
 	return all
 }
 
-// rendered returns the machines of each resource as the provider renders them, by type and
-// name.
+// rendered returns the "machines" input that the provider computes for each resource, keyed by type and name.
 func rendered(t *testing.T, root, cluster string) map[string]property.Map {
 	t.Helper()
 	d := resourceRecorder{inputs: map[string]property.Map{}}
@@ -129,7 +128,7 @@ func rendered(t *testing.T, root, cluster string) map[string]property.Map {
 	return all
 }
 
-// comparable leaves out the arguments of jobs, which a preflight does not ask about.
+// comparable strips the jobs' command lines, which preflight does not check.
 func comparable(path, content string) string {
 	lines := slices.DeleteFunc(strings.Split(content, "\n"), func(line string) bool {
 		return strings.HasPrefix(line, "ExecStart=") && strings.Contains(path, "weir-job")
@@ -137,8 +136,7 @@ func comparable(path, content string) string {
 	return strings.Join(lines, "\n")
 }
 
-// declaring keeps the inputs of the resources on machines that a program
-// declares, by type and name.
+// resourceRecorder is a Pulumi mock that records the inputs of machine-level resources, keyed by type and name.
 type resourceRecorder struct {
 	mu     sync.Mutex
 	inputs map[string]property.Map

@@ -17,9 +17,9 @@ import (
 	"weir/provision/kafka"
 )
 
-// Sections writes what a config declares beside its machines and the ways to them:
-// lines to stand below weir:cluster, as a person writes them. What is not set is left
-// out; a section without keys, as zookeeper, is there all the same.
+// Sections renders the config, except for its name, machines and connection settings, as YAML lines indented to
+// go under weir:cluster, in the style of a handwritten file. Unset values are omitted, but empty sections such
+// as zookeeper are kept.
 func (c Config) Sections() ([]byte, error) {
 	c.Name, c.Machines, c.SSH, c.Containers = "", nil, SSH{}, Containers{}
 	n := toNode(reflect.ValueOf(c))
@@ -46,17 +46,17 @@ func (c Config) Sections() ([]byte, error) {
 	return lines, nil
 }
 
-// written returns a value of a config in the form that it has in YAML.
+// toNode converts a config value to a YAML node.
 func toNode(v reflect.Value) *yaml.Node {
 	if m, ok := v.Interface().(encoding.TextMarshaler); ok {
-		value, _ := m.MarshalText() // those of a config never fail
+		value, _ := m.MarshalText() // config types never return an error
 		return scalar(string(value))
 	}
 	switch value := v.Interface().(type) {
 	case Tunable:
 		return plain(string(value))
 	case float64:
-		if whole := int64(value); float64(whole) == value { // YAML would have 1.048576e+06
+		if whole := int64(value); float64(whole) == value { // YAML would print 1.048576e+06
 			return scalar(whole)
 		}
 	case Settings:
@@ -86,11 +86,11 @@ func toNode(v reflect.Value) *yaml.Node {
 	return scalar(v.Interface())
 }
 
-// scalar writes a text, a number or a boolean. Texts that readers of YAML take for something else,
-// such as no and 007, are in quotes.
+// scalar returns the node for a string, number or boolean. Strings that YAML parsers would misread, such as no
+// and 007, are quoted.
 func scalar(value any) *yaml.Node {
 	n := new(yaml.Node)
-	_ = n.Encode(value) // these always encode
+	_ = n.Encode(value) // encoding a scalar cannot fail
 	return n
 }
 
@@ -108,7 +108,7 @@ func isEmpty(v reflect.Value) bool {
 	return (v.Kind() == reflect.Map || v.Kind() == reflect.Slice) && v.Len() == 0
 }
 
-// named writes a mapping in the order of its keys.
+// sortedMapNode returns the node for a map, sorted by key.
 func sortedMapNode(v reflect.Value) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.MappingNode}
 	keys := v.MapKeys()
@@ -121,7 +121,7 @@ func sortedMapNode(v reflect.Value) *yaml.Node {
 	return n
 }
 
-// numbers writes ids by machine on a line, in their order.
+// idMapNode returns a single-line node for a map of machine names to IDs, sorted by ID.
 func idMapNode(v reflect.Value) *yaml.Node {
 	keys := v.MapKeys()
 	slices.SortFunc(keys, func(a, b reflect.Value) int { return cmp.Compare(v.MapIndex(a).Int(), v.MapIndex(b).Int()) })
@@ -132,11 +132,10 @@ func idMapNode(v reflect.Value) *yaml.Node {
 	return n
 }
 
-// mostDigits is the largest number of digits of a number that Pulumi passes on as it is
-// written.
+// maxExactDigits is the length of the longest integer that Pulumi passes through unchanged.
 const maxExactDigits = 15
 
-// plain writes a setting without quotes where it stays what it is.
+// plain returns the node for a setting, unquoted if that preserves its value.
 func plain(value string) *yaml.Node {
 	if i, err := strconv.Atoi(value); err == nil && strconv.Itoa(i) == value && len(value) <= maxExactDigits {
 		return scalar(i)
@@ -147,11 +146,11 @@ func plain(value string) *yaml.Node {
 	return scalar(value)
 }
 
-// errNoMode is a stack file in which no line says who keeps the metadata.
+// errNoMode is returned if the stack file does not set kafka.mode explicitly.
 var errNoMode = errors.New("kafka.mode is not written in the stack file")
 
-// WithMode returns a Pulumi.<stack>.yaml with another kafka.mode. All else stays as it is
-// written, comments too.
+// WithMode returns a copy of a Pulumi.<stack>.yaml with kafka.mode changed. The rest of the file, including
+// comments, is preserved.
 func WithMode(file []byte, mode kafka.Mode) ([]byte, error) {
 	cluster, err := clusterIn(file)
 	if err != nil {
@@ -163,7 +162,7 @@ func WithMode(file []byte, mode kafka.Mode) ([]byte, error) {
 	return nil, errNoMode
 }
 
-// child returns the value of a key, or nil if there is none.
+// child returns the value for key in a mapping node, or nil.
 func child(of *yaml.Node, key string) *yaml.Node {
 	for i := 0; of != nil && of.Kind == yaml.MappingNode && i+1 < len(of.Content); i += 2 {
 		if of.Content[i].Value == key {
@@ -173,7 +172,7 @@ func child(of *yaml.Node, key string) *yaml.Node {
 	return nil
 }
 
-// replaced writes a word in the place of another, which stands where the node says.
+// replaceScalar replaces the text of the scalar node in file with word.
 func replaceScalar(file []byte, is *yaml.Node, word string) ([]byte, error) {
 	lines := strings.SplitAfter(string(file), "\n")
 	if is.Line < 1 || is.Line > len(lines) {
@@ -189,8 +188,8 @@ func replaceScalar(file []byte, is *yaml.Node, word string) ([]byte, error) {
 	return []byte(strings.Join(lines, "")), nil
 }
 
-// WithHostKeys returns a Pulumi.<stack>.yaml in which machines have these host keys, by name. All else stays
-// as it is written, comments too.
+// WithHostKeys returns a copy of a Pulumi.<stack>.yaml with host keys added. keys maps machine names to their
+// host keys. The rest of the file, including comments, is preserved.
 func WithHostKeys(file []byte, keys map[string]string) ([]byte, error) {
 	cluster, err := clusterIn(file)
 	if err != nil {
@@ -201,12 +200,12 @@ func WithHostKeys(file []byte, keys map[string]string) ([]byte, error) {
 		return nil, errors.New("the section machines is missing")
 	}
 	lines := strings.SplitAfter(string(file), "\n")
-	for _, m := range slices.Backward(machines.Content) { // from the end, so that places stay
+	for _, m := range slices.Backward(machines.Content) { // iterate backwards, so that earlier positions stay valid
 		name := child(m, "name")
 		if name == nil || keys[name.Value] == "" {
 			continue
 		}
-		before := m.Content[min(2, len(m.Content)-2)] // the second key
+		before := m.Content[min(2, len(m.Content)-2)] // insert before the second key
 		line, more := []rune(lines[before.Line-1]), "hostKey: "+keys[name.Value]
 		if m.Style == yaml.FlowStyle {
 			more += ", "
@@ -222,8 +221,8 @@ func WithHostKeys(file []byte, keys map[string]string) ([]byte, error) {
 	return []byte(strings.Join(lines, "")), nil
 }
 
-// WithUser returns a Pulumi.<stack>.yaml with one more user. All else stays as it is written, comments
-// too. Where the section is written in braces, the error says which line to add.
+// WithUser returns a copy of a Pulumi.<stack>.yaml with a user added. The rest of the file, including comments,
+// is preserved. If the users section is in flow style, it returns an error that contains the line to add.
 func WithUser(file []byte, name string, u User) ([]byte, error) {
 	cluster, err := clusterIn(file)
 	if err != nil {
@@ -238,7 +237,7 @@ func WithUser(file []byte, name string, u User) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	line := strings.Join(strings.Fields(string(text)), " ") // long lists are written in several lines
+	line := strings.Join(strings.Fields(string(text)), " ") // undo the line wrapping of long lists
 	users := child(cluster, "users")
 	switch {
 	case users == nil:
@@ -251,7 +250,8 @@ func WithUser(file []byte, name string, u User) ([]byte, error) {
 	return nil, fmt.Errorf("users is written in braces: add this to it: %s", line)
 }
 
-// section returns the key before which a section users is written: jobs or topics, or else the last.
+// usersPosition returns the key before which a new users section is inserted: topics or jobs if present, and
+// otherwise the last key.
 func usersPosition(cluster *yaml.Node) *yaml.Node {
 	for i := 0; i+1 < len(cluster.Content); i += 2 {
 		if slices.Contains([]string{"topics", "jobs"}, cluster.Content[i].Value) {
@@ -261,7 +261,7 @@ func usersPosition(cluster *yaml.Node) *yaml.Node {
 	return cluster.Content[len(cluster.Content)-2]
 }
 
-// inserted returns a text with more lines before one, and before the comments above that.
+// insertLines inserts text before the given line number, above any comments that precede that line.
 func insertLines(file []byte, before int, more string) []byte {
 	lines := strings.SplitAfter(string(file), "\n")
 	at := before - 1
@@ -271,13 +271,13 @@ func insertLines(file []byte, before int, more string) []byte {
 	return []byte(strings.Join(slices.Insert(lines, at, strings.ReplaceAll(more+"\n", "\n", lineEnd(file))), ""))
 }
 
-// sealed has the secrets of a Pulumi.<stack>.yaml.
+// encryptedConfig holds the encrypted secrets of a Pulumi.<stack>.yaml and their salt.
 type encryptedConfig struct {
 	Salt   string `yaml:"encryptionsalt"`
 	Config map[string]yaml.Node
 }
 
-// readSealed returns nothing of a file that cannot be read.
+// readEncryptedConfig parses the file. It returns the zero value if the file is invalid.
 func readEncryptedConfig(file []byte) (s encryptedConfig) {
 	if yaml.Unmarshal(file, &s) != nil {
 		return encryptedConfig{}
@@ -285,19 +285,19 @@ func readEncryptedConfig(file []byte) (s encryptedConfig) {
 	return s
 }
 
-// secret returns an encrypted value, or nothing.
+// secret returns the ciphertext for key, or "".
 func (s encryptedConfig) secret(key string) string {
 	node, found := s.Config[namespace+key]
 	if !found {
 		node = s.Config[key]
 	}
 	var value struct{ Secure string }
-	_ = node.Decode(&value) // what is no secret has none
+	_ = node.Decode(&value) // leaves Secure empty if the value is not a secret
 	return value.Secure
 }
 
-// WithSalt returns a Pulumi.<stack>.yaml with the salt of its secrets, above config. All else stays as it is
-// written, where Pulumi would write the whole file anew. Only a file in braces has no place for it.
+// WithSalt returns a copy of a Pulumi.<stack>.yaml with encryptionsalt added above config. Unlike Pulumi, which
+// rewrites the whole file, it preserves the formatting. A file in flow style is returned unchanged.
 func WithSalt(file []byte, salt string) []byte {
 	at := len(file)
 	if config := configLine.FindSubmatchIndex(file); config != nil {
@@ -309,8 +309,9 @@ func WithSalt(file []byte, salt string) []byte {
 	return file
 }
 
-// WithSecret returns a Pulumi.<stack>.yaml with a secret that Pulumi has set in a copy. That copy has lost empty
-// lines, and its comments may stand elsewhere: it is only used where config is written in braces.
+// WithSecret returns a copy of a Pulumi.<stack>.yaml with a secret taken from saved, a copy of the file in
+// which Pulumi has set it. Pulumi drops blank lines and may move comments, so saved itself is only used as a
+// fallback if config is in flow style.
 func WithSecret(file, saved []byte, key string) []byte {
 	was, is, with := readEncryptedConfig(file), readEncryptedConfig(saved), file
 	if was.Salt == "" && is.Salt != "" {
@@ -327,8 +328,9 @@ func WithSecret(file, saved []byte, key string) []byte {
 	return with
 }
 
-// WithoutSecrets returns a Pulumi.<stack>.yaml without its secrets and their salt, and the secrets' names. left are
-// those that are written in another form than Pulumi's and weir's.
+// WithoutSecrets returns a Pulumi.<stack>.yaml with its secrets and salt removed, and the names of those
+// secrets. left lists the secrets that could not be removed, because they are not in the format that Pulumi and
+// weir write.
 func WithoutSecrets(file []byte) (without []byte, names, left []string) {
 	secrets := func(text []byte) (all []string) {
 		s := readEncryptedConfig(text)
@@ -344,7 +346,7 @@ func WithoutSecrets(file []byte) (without []byte, names, left []string) {
 	return without, secrets(file), secrets(without)
 }
 
-// withSecretLines writes a secret first under config.
+// withSecretLines inserts a secret as the first entry under config.
 func withSecretLines(file []byte, key, value string) []byte {
 	config := configLine.FindIndex(file)
 	if config == nil {
@@ -357,7 +359,7 @@ func withSecretLines(file []byte, key, value string) []byte {
 	return withLines(file, config[1], indent+namespace+key+":", indent+"  secure: "+value)
 }
 
-// withLines returns a text with more lines where one begins, or at its end.
+// withLines inserts lines at the byte offset at, which must be the start of a line or the end of the text.
 func withLines(text []byte, at int, more ...string) []byte {
 	end := lineEnd(text)
 	lines := strings.Join(more, end) + end

@@ -10,7 +10,8 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// FileOf returns a Pulumi.<stack>.yaml with a config as Pulumi keeps it of each run: JSON, in which secrets are encrypted.
+// FileOf rebuilds a Pulumi.<stack>.yaml from the config that Pulumi records for each run, which is JSON with
+// encrypted secrets.
 func FileOf(config []byte, salt string) ([]byte, error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(config, &doc); err != nil || len(doc.Content) == 0 || doc.Content[0].Kind != yaml.MappingNode {
@@ -32,7 +33,8 @@ func FileOf(config []byte, salt string) ([]byte, error) {
 	return WithSalt(text.Bytes(), salt), err
 }
 
-// inOrder puts the keys of a section, and of those in it, into the order in which people write them.
+// sortKeys recursively sorts a section's keys into the order of its struct fields, which is the conventional
+// order in stack files.
 func sortKeys(n *yaml.Node, section reflect.Type) {
 	for section.Kind() == reflect.Pointer {
 		section = section.Elem()
@@ -58,10 +60,10 @@ func sortKeys(n *yaml.Node, section reflect.Type) {
 	}
 }
 
-// sectionDepth is the depth in a config at which the keys of a cluster's sections are.
+// sectionDepth is the nesting depth of the keys inside a cluster's sections.
 const sectionDepth = 3
 
-// unfold writes a node of JSON in lines, down to the keys of sections, and leaves out quotes that YAML does not need.
+// unfold converts a node parsed from JSON to block style down to sectionDepth, and removes unnecessary quotes.
 func unfold(n *yaml.Node, depth int) {
 	n.Style = 0
 	if depth >= sectionDepth && n.Kind != yaml.ScalarNode {

@@ -14,7 +14,8 @@ import (
 	"weir/infra/stack"
 )
 
-// Pulumi keeps the config of each run: a stack file that was lost means the same when it is written from that.
+// Pulumi records the config of each run. A lost stack file that is rebuilt from that record must be equivalent
+// to the original.
 func TestFileOf_RebuildsEquivalentStackFile(t *testing.T) {
 	files, err := filepath.Glob("testdata/config/*.yaml")
 	if err != nil {
@@ -28,7 +29,7 @@ func TestFileOf_RebuildsEquivalentStackFile(t *testing.T) {
 		}
 		want, err := stack.ParseFile(source("lost"), text)
 		if err != nil {
-			continue // it is one that is refused
+			continue // skip files that are invalid on purpose
 		}
 		var saved struct{ Config config.Map }
 		if err := yaml.Unmarshal(text, &saved); err != nil {

@@ -2,30 +2,30 @@ package behavior
 
 import "math"
 
-// tens are the powers of ten.
+// pow10[n] is 10^n.
 var pow10 = [...]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11}
 
-// appendPlain appends a float from 1e-3 to below 1e7 with the fewest digits that distinguish it
-// from its neighbours, at least one of them after the point. strconv does so for all floats,
-// but takes twice the time, which was a fifth of a producer's.
+// appendPlain appends a float in [1e-3, 1e7) as the shortest decimal that round-trips, with at least one
+// fractional digit. strconv does the same for any float but takes twice as long, which amounted to a fifth of
+// the producer's CPU time.
 //
-// A float is a whole number of steps, and a decimal that is nearer to it than half
-// a step is read as it. If decimals with so many digits are closer together than
-// steps, there always is one; with one digit less, there is at most one.
+// A float is an integer multiple of its ULP, and any decimal within half a ULP parses back to it. Once there
+// are enough digits for adjacent decimals to be less than a ULP apart, such a decimal always exists; with one
+// digit fewer, there is at most one.
 func appendPlain(dst []byte, f float32) []byte {
-	const mantissa = 23 // bits
+	const mantissa = 23 // width in bits
 	bits := math.Float32bits(f)
 	rest := bits & (1<<mantissa - 1)
-	places := 127 + mantissa - bits>>mantissa // of a step, in bits after the point
+	places := 127 + mantissa - bits>>mantissa // the ULP is 2^-places
 	steps := uint64(rest | 1<<mantissa)
 	dst = append(appendInt(dst, int(steps>>places)), '.')
 
 	finer := places
 	if rest == 0 {
-		finer++ // below a power of two, steps are half as long
+		finer++ // the gap to the next lower float is halved at a power of two
 	}
-	digits := finer*1233>>12 + 1 // log10(2) is 1233/4096, for so few
-	step := pow10[digits]        // in units of 2^-places of the last digit
+	digits := finer*1233>>12 + 1 // 1233/4096 approximates log10(2) well enough in this range
+	step := pow10[digits]        // one ULP, in units of 2^-places of the last digit
 	exact := (steps & (1<<places - 1)) * step
 	if digits > 1 {
 		short := (exact>>places + 5) / 10
@@ -42,11 +42,11 @@ func appendPlain(dst []byte, f float32) []byte {
 			return appendDigits(dst, short, digits)
 		}
 	}
-	odd := exact >> places & 1 // half-way, the even one is taken
+	odd := exact >> places & 1 // round half to even
 	return appendDigits(dst, (exact+(1<<places-1+odd)>>1)>>places, digits)
 }
 
-// appendDigits appends the last digits of a number.
+// appendDigits appends the given number of low-order decimal digits of n, zero-padded.
 func appendDigits(dst []byte, n uint64, digits uint32) []byte {
 	start := len(dst)
 	dst = append(dst, "00000000000"[:digits]...)

@@ -7,17 +7,16 @@ import (
 	"testing"
 )
 
-// plain is the range of the floats that are printed without an exponent, 0
-// excluded, as bits: it includes the first one, and not the second.
+// plainRange is the half-open range of nonzero floats that are printed without an exponent, as bit patterns.
 var plainRange = [2]uint32{math.Float32bits(1e-3), math.Float32bits(1e7)}
 
 func TestAppendPlain_MatchesStrconv(t *testing.T) {
-	const prime = 101 // of these, so that all last bits come up
+	const prime = 101 // a prime stride covers every pattern of low bits
 	checkPlain(t, plainRange[0], plainRange[1], prime)
-	for power := uint32(118); power <= 150; power++ { // 2^-9 to 2^23, and what is near
+	for power := uint32(118); power <= 150; power++ { // values around 2^-9 through 2^23
 		checkPlain(t, power<<23-1000, power<<23+1000, 1)
 	}
-	for places := 1; places <= 7; places++ { // and near short decimals
+	for places := 1; places <= 7; places++ { // values around short decimals
 		for n := range 100 {
 			near := math.Float32bits(float32(float64(1+n) / math.Pow10(places)))
 			if plainRange[0]+10 < near {
@@ -27,7 +26,7 @@ func TestAppendPlain_MatchesStrconv(t *testing.T) {
 	}
 }
 
-// samePlain compares appendPlain with strconv for every so-manieth float.
+// checkPlain compares appendPlain with strconv for every step-th float in [from, to).
 func checkPlain(t *testing.T, from, to, step uint32) {
 	t.Helper()
 	var buf [2][32]byte

@@ -31,7 +31,7 @@ func TestAppendVisit_MatchesJavaFormat(t *testing.T) {
 			if c.stay > MaxStayMinutes {
 				return
 			}
-			// The shortest decimal is within half a step of the float, not equal to it.
+			// The shortest decimal is only within half a ULP of the float, so allow a tolerance.
 			if step := int64(math.Abs(float64(c.stay))*0x1p-23*NanoPerMinute) + 1; err != nil || m.StayNano < want-step || m.StayNano > want+step {
 				t.Errorf("Parse(%s) = %+v, %v; want a stay of about %d", got, m, err, want)
 			}

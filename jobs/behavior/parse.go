@@ -6,11 +6,11 @@ import (
 	"unicode/utf8"
 )
 
-// Reason says why a record is not a message. It is short, stable and fit for a
-// header or a metric label.
+// Reason identifies why a record is not a valid message. Values are short and stable, so they can be used in
+// headers and metric labels.
 type Reason string
 
-// The reasons there are.
+// Reasons for rejecting a record.
 const (
 	ReasonEmpty       Reason = "empty"
 	ReasonFields      Reason = "not-four-fields"
@@ -22,7 +22,7 @@ const (
 	ReasonLike        Reason = "bad-like"
 )
 
-// expected says what a record with this reason should have held.
+// expected describes the valid input, for use in error messages.
 func (r Reason) expected() string {
 	switch r {
 	case ReasonPage:
@@ -42,16 +42,16 @@ func (r Reason) expected() string {
 	}
 }
 
-// ParseError says why a record is not a message.
+// ParseError is returned by Parse for an invalid message.
 type ParseError struct{ Reason Reason }
 
 func (e *ParseError) Error() string {
 	return fmt.Sprintf("not a behavior message (%s): want %s", e.Reason, e.Reason.expected())
 }
 
-// Parse reads one message. It accepts exactly the text form, without spaces or
-// a newline, and allocates nothing for a good message; the error of a bad one
-// is a *ParseError. The page of the result is part of line.
+// Parse parses one message. The input must match the text form exactly, with no padding or trailing newline.
+// Parse does not allocate for a valid message, and the returned Page aliases line. For an invalid message the
+// error is a *ParseError.
 func Parse(line []byte) (Message, error) {
 	if m, ok := parseFast(line); ok {
 		return m, nil
@@ -105,13 +105,13 @@ func validPage(page []byte) bool {
 			return false
 		}
 	}
-	// Page ids become JSON keys in snapshots; what is not UTF-8 would be changed
-	// there, and two pages could become one.
+	// Page IDs become JSON keys in snapshots. Encoding would replace invalid UTF-8, so two distinct pages could
+	// collide.
 	return utf8.Valid(page)
 }
 
-// parseClicks reads decimal digits; a minus sign is read so that a negative
-// count is called out of range rather than malformed.
+// parseClicks parses a decimal integer. It accepts a minus sign so that a negative count is reported as out of
+// range rather than malformed.
 func parseClicks(s []byte) (int64, Reason) {
 	negative := len(s) > 0 && s[0] == '-'
 	if negative {

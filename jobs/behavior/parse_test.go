@@ -83,7 +83,7 @@ func TestParse_ReportsReason(t *testing.T) {
 	}
 }
 
-// FuzzParse compares with a parser that is slow and obviously right.
+// FuzzParse compares Parse with a slow but obviously correct reference parser.
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{
 		"page37|5|1.5119122|-1", "p|1|4.5E-4|1", "p|1|0.0000000015|0", "p|1|1e6|0",

@@ -9,18 +9,18 @@ import (
 	"strings"
 )
 
-// weightDigits is the maximum number of decimals of a weight.
+// weightDigits is the maximum number of decimal places in a weight.
 const weightDigits = 9
 
-// maxWeight bounds a weight in units of 1e-9: one million. With it the largest
-// popularity stays below 2^191 units of 1e-18.
+// maxWeight is the largest allowed weight, one million, in units of 1e-9. It keeps every popularity below 2^191
+// units of 1e-18.
 const maxWeight = 1_000_000 * 1_000_000_000
 
-// Weights says how much a click, a minute and a like count, each exactly, in
-// units of 1e-9. The zero value weighs nothing; see Article.
+// Weights holds the exact weights of a click, a minute and a like, in units of 1e-9. In the zero value all
+// weights are 0; see Article.
 type Weights struct{ clicks, stay, like int64 }
 
-// Article returns the article's weights: 0.8 a click, 0.8 a minute, 1 a like.
+// Article returns the article's weights: 0.8 per click, 0.8 per minute and 1 per like.
 func Article() Weights {
 	return Weights{clicks: 800_000_000, stay: 800_000_000, like: 1_000_000_000}
 }
@@ -28,14 +28,13 @@ func Article() Weights {
 // Nano returns the weights of a click, a minute and a like in units of 1e-9.
 func (w Weights) Nano() (click, minute, like int64) { return w.clicks, w.stay, w.like }
 
-// Parts returns the weights separately: each result has the weight of one kind, and
-// none of the others.
+// Parts splits w into three Weights, each of which keeps one weight and has the other two set to zero.
 func (w Weights) Parts() (clicks, stay, likes Weights) {
 	return Weights{clicks: w.clicks}, Weights{stay: w.stay}, Weights{like: w.like}
 }
 
-// ParseWeights reads "clicks,minutes,like", such as "0.8,0.8,1": decimals of at
-// most nine fraction digits between -1000000 and 1000000.
+// ParseWeights parses "clicks,minutes,like", for example "0.8,0.8,1". Each weight must be between -1000000 and
+// 1000000 and have at most nine decimal places.
 func ParseWeights(s string) (Weights, error) {
 	parts := strings.Split(s, ",")
 	if len(parts) != 3 {
@@ -66,25 +65,25 @@ func parseWeight(s string) (int64, error) {
 	return n, nil
 }
 
-// String returns the form that ParseWeights reads.
+// String returns w in the format that ParseWeights accepts.
 func (w Weights) String() string {
 	one := func(v int64) string { return decimalString(big.NewInt(v), weightDigits, 0) }
 	return one(w.clicks) + "," + one(w.stay) + "," + one(w.like)
 }
 
-// Popularity is a weighted sum, exact, in units of 1e-18, as a two's complement
-// integer of 192 bits. Its zero value is 0; == compares, and so does Compare.
+// Popularity is an exact weighted sum in units of 1e-18, stored as a 192-bit two's complement integer. The zero
+// value is 0. Values can be compared with == or Compare.
 type Popularity struct{ hi, mid, lo uint64 }
 
-// Popularity applies the weights. It allocates nothing and cannot overflow.
+// Popularity returns the weighted sum of s. It does not allocate and cannot overflow.
 func (w Weights) Popularity(s Sums) Popularity {
 	p := product(w.clicks, scaled(uint64(s.Clicks)), false)
 	p = p.add(product(w.stay, s.StayNano, false))
 	return p.add(product(w.like, scaled(magnitude(s.Like)), s.Like < 0))
 }
 
-// scaled brings a count to the unit of stays, so that all three parts of a
-// popularity have the unit 1e-18.
+// scaled converts a count to units of 1e-9, like a stay, so that all three terms of a popularity are in units
+// of 1e-18.
 func scaled(n uint64) Uint128 {
 	hi, lo := bits.Mul64(n, NanoPerMinute)
 	return Uint128{hi, lo}
@@ -97,7 +96,7 @@ func magnitude(n int64) uint64 {
 	return uint64(n)
 }
 
-// product returns weight*value, or -weight*value.
+// product returns weight*value, negated if negative is true.
 func product(weight int64, value Uint128, negative bool) Popularity {
 	words := value.mul64(magnitude(weight))
 	p := Popularity{words[0], words[1], words[2]}
@@ -118,7 +117,7 @@ func (p Popularity) negate() Popularity {
 	return Popularity{^p.hi, ^p.mid, ^p.lo}.add(Popularity{lo: 1})
 }
 
-// Compare returns -1, 0 or 1 as p is smaller than, equal to or larger than q.
+// Compare returns -1 if p < q, 0 if p == q and 1 if p > q.
 func (p Popularity) Compare(q Popularity) int {
 	return cmp.Or(
 		cmp.Compare(int64(p.hi), int64(q.hi)),
@@ -127,14 +126,14 @@ func (p Popularity) Compare(q Popularity) int {
 	)
 }
 
-// Plus returns p+q; false where that does not fit.
+// Plus returns p+q. ok is false on overflow.
 func (p Popularity) Plus(q Popularity) (sum Popularity, ok bool) {
 	sum = p.add(q)
 	sign := int64(p.hi) < 0
 	return sum, sign != (int64(q.hi) < 0) || sign == (int64(sum.hi) < 0)
 }
 
-// Times returns p*n; false where that does not fit.
+// Times returns p*n. ok is false on overflow.
 func (p Popularity) Times(n int64) (product Popularity, ok bool) {
 	negative := int64(p.hi) < 0
 	if negative {
@@ -153,8 +152,8 @@ func (p Popularity) Times(n int64) (product Popularity, ok bool) {
 	return product, ok
 }
 
-// PopularityOf parses a decimal integer in units of 1e-18; false if the text is not one,
-// or does not fit.
+// PopularityOf parses a decimal integer in units of 1e-18. It returns false if the string is malformed or the
+// value is out of range.
 func PopularityOf(units string) (Popularity, bool) {
 	n, ok := new(big.Int).SetString(units, 10)
 	if !ok || n.BitLen() > 191 {
@@ -170,11 +169,11 @@ func PopularityOf(units string) (Popularity, bool) {
 	return p, true
 }
 
-// String returns the exact decimal with at least one fraction digit and no trailing
-// zeros beyond it: "2.2", "3.0", "-0.000000001".
+// String returns the exact decimal value with at least one decimal place and no other trailing zeros: "2.2",
+// "3.0", "-0.000000001".
 func (p Popularity) String() string { return p.Shifted(0) }
 
-// Shifted returns p divided by a power of ten, in the form of String.
+// Shifted returns p divided by 10^digits, formatted like String.
 func (p Popularity) Shifted(digits int) string {
 	negative := int64(p.hi) < 0
 	if negative {
@@ -188,8 +187,7 @@ func (p Popularity) Shifted(digits int) string {
 	return decimalString(n, 2*weightDigits+digits, 1)
 }
 
-// decimalString renders n units of 10^-digits with at least `least` fraction
-// digits and no trailing zeros beyond them.
+// decimalString formats n * 10^-digits, trimming trailing zeros down to minDigits decimal places.
 func decimalString(n *big.Int, digits, minDigits int) string {
 	sign := ""
 	if n.Sign() < 0 {

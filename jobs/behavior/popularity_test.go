@@ -69,7 +69,7 @@ func TestPopularity_PlusAndTimesAreExactOrReportOverflow(t *testing.T) {
 	}
 }
 
-// units returns a popularity as an integer.
+// units returns p as an integer in units of 1e-18.
 func units(p Popularity) *big.Int {
 	n, _ := new(big.Rat).SetString(p.String())
 	n.Mul(n, new(big.Rat).SetInt(new(big.Int).Exp(big.NewInt(10), big.NewInt(18), nil)))

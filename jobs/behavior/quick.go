@@ -1,13 +1,11 @@
 package behavior
 
-// power[n] is 10 to the power of 9-n: the factor that converts n digits after the
-// point to units of 1e-9.
+// fractionScale[n] is 10^(9-n), the factor that converts n fractional digits to units of 1e-9.
 var fractionScale = [...]int64{1e9, 1e8, 1e7, 1e6, 1e5, 1e4, 1e3, 1e2, 10, 1}
 
-// quick parses in one pass the form that nearly all messages have: a page id in
-// ASCII, digits, a stay with at most nine digits after the point and no exponent.
-// It returns false for all others, good and bad: Parse then reads them field by
-// field. It takes a third of the time.
+// parseFast is the single-pass fast path for the form that nearly all messages have: an ASCII page ID, unsigned
+// clicks, and a stay with at most nine decimal places and no exponent. It returns false for any other input,
+// valid or not, and Parse falls back to parsing field by field. The fast path takes a third of the time.
 func parseFast(line []byte) (m Message, ok bool) {
 	i := 0
 	for i < len(line) && line[i] != '|' {
@@ -30,8 +28,8 @@ func parseFast(line []byte) (m Message, ok bool) {
 	return m, ok
 }
 
-// whole parses digits from an index on and returns the number and the index after
-// them: the line's length if there are no digits, or the number is too large.
+// scanUint parses the digits starting at line[i] and returns their value and the index after them. end is
+// len(line) if there are no digits or the value exceeds limit.
 func scanUint(line []byte, i int, limit int64) (n int64, end int) {
 	start := i
 	for ; i < len(line) && line[i]-'0' <= 9; i++ {
@@ -45,8 +43,7 @@ func scanUint(line []byte, i int, limit int64) (n int64, end int) {
 	return n, i
 }
 
-// fixed parses a number like whole, but with digits after a point, and returns it
-// in units of 1e-9.
+// scanFixed is like scanUint but accepts a fractional part and returns the value in units of 1e-9.
 func scanFixed(line []byte, i int) (n int64, end int) {
 	n, i = scanUint(line, i, MaxStayMinutes)
 	if i == len(line) || line[i] != '.' {

@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// slowParse is the reference: regular expressions and rational numbers.
+// slowParse is the reference implementation of Parse, built on regular expressions and big.Rat.
 func slowParse(line string) (string, bool) {
 	fields := strings.Split(line, "|")
 	if len(fields) != 4 {
@@ -41,8 +41,8 @@ func slowClicks(s string) (*big.Int, bool) {
 	return n, n.Sign() >= 0 && n.Cmp(big.NewInt(MaxClicks)) <= 0
 }
 
-// decimalForm splits off the exponent, which big.Rat must not be given unseen:
-// a large one would fill the memory.
+// decimalForm captures the exponent separately so that it can be range-checked. A huge exponent would make
+// big.Rat run out of memory.
 var decimalForm = regexp.MustCompile(`\A([+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+))(?:[eE]([+-]?[0-9]+))?\z`)
 
 func slowStay(s string) (*big.Int, bool) {
@@ -59,7 +59,7 @@ func slowStay(s string) (*big.Int, bool) {
 	}
 	exponent, err := strconv.Atoi(cmp.Or(parts[2], "0"))
 	if far := 1000 + len(s); err != nil || exponent > far || exponent < -far {
-		return new(big.Int), strings.Contains(parts[2], "-") // nothing, or far too much
+		return new(big.Int), strings.Contains(parts[2], "-") // underflows to zero, or is out of range
 	}
 	power := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(max(exponent, -exponent))), nil)
 	if exponent < 0 {
@@ -72,7 +72,7 @@ func slowStay(s string) (*big.Int, bool) {
 }
 
 func halfEven(r *big.Rat) *big.Int {
-	floor := new(big.Int).Div(r.Num(), r.Denom()) // Euclidean: rounds down
+	floor := new(big.Int).Div(r.Num(), r.Denom()) // Euclidean division rounds down
 	rest := new(big.Rat).Sub(r, new(big.Rat).SetInt(floor))
 	half := rest.Cmp(big.NewRat(1, 2))
 	if half > 0 || half == 0 && floor.Bit(0) == 1 {

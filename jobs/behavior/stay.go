@@ -1,14 +1,14 @@
 package behavior
 
-// maxStay is the largest stay in 1e-9 minutes; 1e15 fits an int64 with room for
-// one more digit.
+// maxStay is the largest stay in units of 1e-9 minutes. At 1e15, it can take another digit without overflowing
+// an int64.
 const maxStay = MaxStayMinutes * NanoPerMinute
 
-// maxExponent limits exponents: no record is long enough for its digits to make up
-// for a larger one.
+// maxExponent is the value at which exponents are clamped. No record has enough digits to compensate for a
+// larger exponent.
 const maxExponent = 1 << 24
 
-// decimal is a number as written: its digits with a point somewhere.
+// decimal is a scanned decimal literal that has not been evaluated yet.
 type decimal struct {
 	// whole and fraction are the digits before and after the point.
 	whole, fraction []byte
@@ -16,7 +16,7 @@ type decimal struct {
 	negative        bool
 }
 
-// digit returns the i-th digit of whole and fraction together.
+// digit returns the i-th digit of the concatenation of whole and fraction.
 func (d *decimal) digit(i int) int64 {
 	if i < len(d.whole) {
 		return int64(d.whole[i] - '0')
@@ -26,8 +26,8 @@ func (d *decimal) digit(i int) int64 {
 
 func (d *decimal) len() int { return len(d.whole) + len(d.fraction) }
 
-// parseStay reads minutes and rounds them half to even to 1e-9. A value above
-// the limit by less than half a unit is rounded onto it.
+// parseStay parses a number of minutes and rounds it half to even to units of 1e-9. A value that exceeds the
+// limit by less than half a unit is rounded down to the limit.
 func parseStay(s []byte) (int64, Reason) {
 	d, ok := scanDecimal(s)
 	if !ok {
@@ -40,8 +40,8 @@ func parseStay(s []byte) (int64, Reason) {
 	return n, ""
 }
 
-// scanDecimal accepts [+-] digits [. digits] [(e|E) [+-] digits], with at least
-// one digit before or after the point, which is what Java prints and reads.
+// scanDecimal accepts [+-] digits [. digits] [(e|E) [+-] digits], with at least one digit before or after the
+// point. This is the syntax that Java prints and parses.
 func scanDecimal(s []byte) (d decimal, ok bool) {
 	if len(s) > 0 && (s[0] == '-' || s[0] == '+') {
 		d.negative = s[0] == '-'
@@ -90,10 +90,10 @@ func countDigits(s []byte) int {
 	return n
 }
 
-// nano returns the number in units of 1e-9, rounded half to even; false if it is
-// above maxStay.
+// nano returns the absolute value in units of 1e-9, rounded half to even. It returns false if the result
+// exceeds maxStay.
 func (d *decimal) nano() (int64, bool) {
-	// The first `kept` digits are the integer part of the result.
+	// kept is the number of leading digits that form the integer result.
 	kept := len(d.whole) + d.exponent + 9
 	var n int64
 	for i := 0; i < kept && (i < d.len() || n > 0); i++ {
@@ -111,8 +111,8 @@ func (d *decimal) nano() (int64, bool) {
 	return n, n <= maxStay
 }
 
-// roundsUp says whether the digits from i on are more than half a unit, or
-// exactly half a unit after an odd one.
+// roundsUp reports whether dropping the digits from index i rounds up: they amount to more than half a unit, or
+// to exactly half and the retained value is odd.
 func (d *decimal) roundsUp(i int, odd bool) bool {
 	if first := d.digit(i); first != 5 {
 		return first > 5

@@ -7,31 +7,29 @@ import (
 	"strconv"
 )
 
-// ErrOverflow says that a sum no longer fits its integer. It takes billions of
-// messages at the limits; counting on would be wrong, so callers stop.
+// ErrOverflow is returned when a total no longer fits its integer type, which takes billions of maximum-valued
+// messages. Callers must stop, because further counting would give wrong results.
 var ErrOverflow = errors.New("a page's sum is larger than its integer holds")
 
-// Sums holds the number of a page's messages, and the sums of their fields. It is a
-// value; == compares.
+// Sums holds the message count of a page and the totals of the message fields. Values can be compared with ==.
 type Sums struct {
 	// N is the number of messages.
 	N int64 `json:"n"`
-	// Clicks is the sum of clicks.
+	// Clicks is the total number of clicks.
 	Clicks int64 `json:"clicks"`
-	// StayNano is the sum of stays in 1e-9 minutes.
+	// StayNano is the total time spent on the page, in units of 1e-9 minutes.
 	StayNano Uint128 `json:"stayNano"`
-	// Like is likes minus dislikes.
+	// Like is the number of likes minus the number of dislikes.
 	Like int64 `json:"like"`
 }
 
-// SumsOf returns the sums of one message.
+// SumsOf returns the totals for a single message.
 func SumsOf(m Message) Sums {
 	return Sums{N: 1, Clicks: m.Clicks, StayNano: Uint128{Lo: uint64(m.StayNano)}, Like: m.Like}
 }
 
-// Count adds one message. It does not check for overflow, which takes more than
-// 9.2e9 messages at the limits: a caller that counts fewer in one Sums, and then
-// adds that to others with Add, misses no overflow.
+// Count adds one message without checking for overflow, which takes more than 9.2e9 maximum-valued messages. It
+// is safe to count fewer than that into one Sums and then merge it with Add, which does check.
 func (s *Sums) Count(m Message) {
 	s.N++
 	s.Clicks += m.Clicks
@@ -41,7 +39,7 @@ func (s *Sums) Count(m Message) {
 	s.StayNano.Hi += carry
 }
 
-// Add adds v. On overflow the error is ErrOverflow and s is unchanged.
+// Add adds v to s. On overflow it returns ErrOverflow and leaves s unchanged.
 func (s *Sums) Add(v Sums) error {
 	n, o1 := addInt64(s.N, v.N)
 	clicks, o2 := addInt64(s.Clicks, v.Clicks)
@@ -54,8 +52,8 @@ func (s *Sums) Add(v Sums) error {
 	return nil
 }
 
-// Sub returns s minus an earlier state v of the same sums. It is an error where
-// v cannot be earlier: more messages, clicks or stay than s.
+// Sub returns s minus v, where v is an earlier value of the same totals. It returns an error if v has more
+// messages, clicks or minutes than s.
 func (s Sums) Sub(v Sums) (Sums, error) {
 	stay, underflow := s.StayNano.Sub(v.StayNano)
 	if underflow || s.N < v.N || s.Clicks < v.Clicks {
@@ -69,8 +67,8 @@ func addInt64(a, b int64) (sum int64, overflow bool) {
 	return sum, (sum > a) != (b > 0) && b != 0
 }
 
-// AppendJSON appends the same text as encoding/json would write, without its cost:
-// a publication may have millions.
+// AppendJSON appends the same output as encoding/json, but faster, because one publication can contain millions
+// of totals.
 func (s Sums) AppendJSON(dst []byte) []byte {
 	dst = strconv.AppendInt(append(dst, `{"n":`...), s.N, 10)
 	dst = strconv.AppendInt(append(dst, `,"clicks":`...), s.Clicks, 10)
@@ -84,7 +82,7 @@ func (s Sums) AppendJSON(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// mul64 returns u*w in 192 bits, highest word first.
+// mul64 returns the 192-bit product u*w, most significant word first.
 func (u Uint128) mul64(w uint64) [3]uint64 {
 	hi1, lo := bits.Mul64(u.Lo, w)
 	hi2, mid := bits.Mul64(u.Hi, w)

@@ -70,7 +70,8 @@ func TestSums_IndependentOfMessageOrder(t *testing.T) {
 	}
 }
 
-// The article's running sums are floating point numbers.
+// The article keeps its running totals in floating point. This test shows why exact arithmetic is used here
+// instead.
 func TestFloatSums_DependOnOrder(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	parts := make([]float64, 5000)
@@ -119,7 +120,7 @@ func TestSumsCount_MatchesAdd(t *testing.T) {
 	for n := range int64(2000) {
 		m := Message{Clicks: rng.Int64N(MaxClicks + 1), StayNano: rng.Int64N(maxStay + 1), Like: rng.Int64N(3) - 1}
 		if n%2 == 0 {
-			m.Clicks, m.StayNano = MaxClicks, maxStay // 64 bits do not hold 20000 of these
+			m.Clicks, m.StayNano = MaxClicks, maxStay // 20,000 of these overflow 64 bits
 		}
 		if n == 1000 {
 			counted.StayNano.Lo, added.StayNano.Lo = math.MaxUint64-1, math.MaxUint64-1
@@ -145,7 +146,7 @@ func TestSumsAdd_MatchesBigInt(t *testing.T) {
 	fits := func(n *big.Int) bool { return n.IsInt64() }
 	for range 5000 {
 		a, b := randomSums(rng), randomSums(rng)
-		for _, s := range []*Sums{&a, &b} { // near the limits as often as not
+		for _, s := range []*Sums{&a, &b} { // move half of the values close to the limits
 			if rng.IntN(2) == 0 {
 				s.Clicks, s.StayNano.Hi = math.MaxInt64-rng.Int64N(1<<40), math.MaxUint64-rng.Uint64N(1<<40)
 			}
@@ -187,7 +188,7 @@ func rational(w int64) *big.Rat { return big.NewRat(w, 1_000_000_000) }
 
 func TestUint128_ArithmeticMatchesBigInt(t *testing.T) {
 	rng := rand.New(rand.NewPCG(9, 10))
-	edge := func() uint64 { // ends of the range come often
+	edge := func() uint64 { // biased toward boundary values
 		return []uint64{0, 1, math.MaxUint64, math.MaxUint64 - 1, rng.Uint64(), rng.Uint64() >> rng.IntN(64)}[rng.IntN(6)]
 	}
 	for range 20_000 {

@@ -6,17 +6,17 @@ import (
 	"math/bits"
 )
 
-// Uint128 is an unsigned integer of 128 bits. Its zero value is 0; == compares.
+// Uint128 is an unsigned 128-bit integer. The zero value is 0, and values can be compared with ==.
 type Uint128 struct{ Hi, Lo uint64 }
 
-// Add returns u+v; overflow is true where that does not fit.
+// Add returns u+v and reports whether the sum overflowed.
 func (u Uint128) Add(v Uint128) (sum Uint128, overflow bool) {
 	lo, carry := bits.Add64(u.Lo, v.Lo, 0)
 	hi, carry := bits.Add64(u.Hi, v.Hi, carry)
 	return Uint128{hi, lo}, carry != 0
 }
 
-// Sub returns u-v; underflow is true where v is larger than u.
+// Sub returns u-v and reports whether v is larger than u.
 func (u Uint128) Sub(v Uint128) (difference Uint128, underflow bool) {
 	lo, borrow := bits.Sub64(u.Lo, v.Lo, 0)
 	hi, borrow := bits.Sub64(u.Hi, v.Hi, borrow)
@@ -29,13 +29,13 @@ func (u Uint128) Big() *big.Int {
 	return n.Lsh(n, 64).Or(n, new(big.Int).SetUint64(u.Lo))
 }
 
-// String returns the number in decimal digits.
+// String returns u in base 10.
 func (u Uint128) String() string { return u.Big().String() }
 
-// MarshalJSON writes a JSON number: all its digits, no exponent.
+// MarshalJSON encodes u as a JSON number with full precision and no exponent.
 func (u Uint128) MarshalJSON() ([]byte, error) { return []byte(u.String()), nil }
 
-// UnmarshalJSON reads what MarshalJSON writes and refuses anything else.
+// UnmarshalJSON decodes the output of MarshalJSON and rejects anything else.
 func (u *Uint128) UnmarshalJSON(text []byte) error {
 	n, ok := new(big.Int).SetString(string(text), 10)
 	if !ok || n.Sign() < 0 || n.BitLen() > 128 {

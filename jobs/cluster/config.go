@@ -1,5 +1,5 @@
-// Package cluster is how the jobs talk to a Kafka cluster: the client settings
-// they share, and waiting for topics that are created elsewhere.
+// Package cluster provides the Kafka client configuration that the jobs share, and helpers to wait for topics
+// that are created elsewhere.
 package cluster
 
 import (
@@ -11,28 +11,28 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Timeouts of a single request. A broker that dies without a word (kill -9 of
-// its machine) is noticed after them.
+// Network timeouts and retry backoff. The timeouts determine how quickly a client detects a broker whose host
+// died without closing its connections.
 const (
 	dialTimeout = 5 * time.Second
-	// requestTimeout is above the brokers' own 30 s produce timeout divided by
-	// three: a follower out of sync is dropped by then.
+	// requestTimeout is about a third of the brokers' own 30 s produce timeout. An out-of-sync follower has
+	// been dropped from the ISR by then.
 	requestTimeout = 10 * time.Second
-	// maxBackoff keeps retries frequent enough that a new leader, elected within
-	// the 18 s of a lost session, is used within a second.
+	// maxBackoff ensures that a new leader is used within a second of its election, which can take as long as
+	// the 18 s session timeout.
 	maxBackoff   = time.Second
 	firstBackoff = 100 * time.Millisecond
 )
 
-// Config returns the settings that all clients of the jobs start from.
+// Config returns the base configuration for all of the jobs' clients.
 func Config(clientID string, v Version) *sarama.Config {
 	c := sarama.NewConfig()
 	c.ClientID = clientID
 	c.Net.DialTimeout = dialTimeout
 	c.Net.ReadTimeout = requestTimeout
 	c.Net.WriteTimeout = requestTimeout
-	// Topics come into being by declaration, with their partitions and
-	// replicas, never because somebody asked for them.
+	// Topics must be declared with their partition count and replication factor, never auto-created by a
+	// metadata request.
 	c.Metadata.AllowAutoTopicCreation = false
 	c.Metadata.Full = false
 	c.Consumer.IsolationLevel = sarama.ReadCommitted
@@ -41,24 +41,23 @@ func Config(clientID string, v Version) *sarama.Config {
 	return c
 }
 
-// ProducerConfig returns settings for a producer that does not lose, duplicate
-// or reorder while brokers restart or leaders move: idempotent, acknowledged
-// by all in-sync replicas, and retrying for at least the given time.
+// ProducerConfig returns the configuration for a producer that does not lose, duplicate or reorder messages
+// during broker restarts and leader changes. It is idempotent, uses acks=all, and retries for at least the
+// given timeout.
 //
-// Retries of metadata matter as much as those of sending: where a partition
-// stays without a leader longer than they last, the library gives up messages
-// that were never sent.
+// Metadata retries matter as much as produce retries: if a partition is leaderless for longer than they last,
+// sarama fails messages that it never sent.
 //
-// Old brokers do not support idempotence: retries may leave duplicates there.
+// Legacy brokers do not support idempotence, so retries may create duplicates on them.
 func ProducerConfig(clientID string, v Version, timeout time.Duration) *sarama.Config {
 	c := Config(clientID, v)
-	retries := int(timeout/maxBackoff) + 10 // the first ten take less than maxBackoff each
+	retries := int(timeout/maxBackoff) + 10 // the first retries back off for less than maxBackoff
 	c.Metadata.Retry.Max = retries
 	c.Metadata.Retry.BackoffFunc = Backoff
 	c.Metadata.Timeout = timeout
 	c.Producer.Idempotent = !v.Old()
 	c.Producer.RequiredAcks = sarama.WaitForAll
-	c.Net.MaxOpenRequests = 1 // demanded by idempotence; keeps the order
+	c.Net.MaxOpenRequests = 1 // required for idempotence; preserves ordering
 	c.Producer.Retry.Max = retries
 	c.Producer.Retry.BackoffFunc = Backoff
 	c.Producer.Return.Successes = true
@@ -66,7 +65,7 @@ func ProducerConfig(clientID string, v Version, timeout time.Duration) *sarama.C
 	return c
 }
 
-// Backoff is the pause before retry number `retries`: 100 ms, doubled up to 1 s.
+// Backoff returns the delay before the given retry. It starts at 100 ms and doubles up to 1 s.
 func Backoff(retries, _ int) time.Duration {
 	pause := firstBackoff
 	for ; retries > 1 && pause < maxBackoff; retries-- {
@@ -75,8 +74,7 @@ func Backoff(retries, _ int) time.Duration {
 	return min(pause, maxBackoff)
 }
 
-// Pause waits before retry number `retries`, as long as Backoff says. It returns why ctx has ended,
-// where it has.
+// Pause sleeps for the Backoff of the given retry. If ctx is done first, it returns the cancellation cause.
 func Pause(ctx context.Context, retries int) error {
 	select {
 	case <-ctx.Done():
@@ -86,8 +84,8 @@ func Pause(ctx context.Context, retries int) error {
 	}
 }
 
-// Brokers splits a bootstrap list, "host:port,host:port". It is false where an
-// entry is not host:port or the list is empty.
+// Brokers splits a bootstrap list of the form "host:port,host:port". It returns false if the list is empty or
+// an entry is malformed.
 func Brokers(bootstrap string) ([]string, bool) {
 	var brokers []string
 	for entry := range strings.SplitSeq(bootstrap, ",") {

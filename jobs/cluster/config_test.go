@@ -60,7 +60,7 @@ func TestAwait_HonorsContext(t *testing.T) {
 		t.Fatal(err)
 	}
 	address := listener.Addr().String()
-	if err := listener.Close(); err != nil { // nobody answers there now
+	if err := listener.Close(); err != nil { // connections to address are now refused
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

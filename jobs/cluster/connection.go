@@ -13,16 +13,15 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Connection is a connection to a broker. The client library dials, encrypts and authenticates
-// it; after that it is used without the library, which makes a structure for each record: that
-// costs more than everything else that a job does with a record. All requests of the library's
-// Broker must have been answered before.
+// Connection is a raw connection to a broker. sarama sets it up, including TLS and authentication. Afterward it
+// is used directly, because sarama allocates a struct per record, which costs more than everything else a job
+// does with that record. Requests made through Broker must complete before the raw connection is used.
 type Connection struct {
 	net.Conn
 	Broker *sarama.Broker
 }
 
-// Dial connects to the broker at an address.
+// Dial opens a raw connection to the broker at address.
 func Dial(address string, config *sarama.Config) (*Connection, error) {
 	own := *config
 	capture := &capturingDialer{config: config}
@@ -34,12 +33,12 @@ func Dial(address string, config *sarama.Config) (*Connection, error) {
 	return &Connection{capture.conn, broker}, nil
 }
 
-// Connect connects to the broker at an address, for requests of the client library.
+// Connect opens a sarama connection to the broker at address.
 func Connect(address string, config *sarama.Config) (*sarama.Broker, error) {
 	broker := sarama.NewBroker(address)
 	err := broker.Open(config)
 	if err == nil {
-		_, err = broker.Connected() // which waits
+		_, err = broker.Connected() // blocks until the connection attempt has finished
 	}
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", address, err)
@@ -47,7 +46,7 @@ func Connect(address string, config *sarama.Config) (*sarama.Broker, error) {
 	return broker, nil
 }
 
-// Frame reads an answer of at most so many bytes into memory that room returns.
+// Frame reads a size-prefixed response of at most maxBytes into a buffer obtained from alloc.
 func (c *Connection) Frame(maxBytes int, alloc func(size int) []byte) ([]byte, error) {
 	var size [4]byte
 	if _, err := io.ReadFull(c, size[:]); err != nil {
@@ -65,7 +64,7 @@ func (c *Connection) Frame(maxBytes int, alloc func(size int) []byte) ([]byte, e
 // Close closes the connection.
 func (c *Connection) Close() error { return c.Broker.Close() }
 
-// Newest returns the newest version of a request that both sides support.
+// Newest returns the highest version of an API between oldest and newest that the broker supports.
 func (c *Connection) Newest(key, oldest, newest int16) (int16, error) {
 	response, err := c.Broker.ApiVersions(&sarama.ApiVersionsRequest{})
 	if err != nil {
@@ -79,7 +78,7 @@ func (c *Connection) Newest(key, oldest, newest int16) (int16, error) {
 	return 0, fmt.Errorf("%s supports none of the versions %d to %d of request %d, which Kafka 0.11 to 4 support", c.Broker.Addr(), oldest, newest, key)
 }
 
-// capturing dials as the library would and keeps the connection.
+// capturingDialer dials the way sarama would, and keeps a reference to the connection.
 type capturingDialer struct {
 	config *sarama.Config
 	conn   net.Conn

@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	// credentials is systemd's variable for the directory with a service's secrets, which no other
-	// service can read.
+	// credentialsEnv is the environment variable in which systemd passes a service's credentials directory.
+	// Other services cannot read that directory.
 	credentialsEnv = "CREDENTIALS_DIRECTORY"
-	// credential is the file in there with a job's private key, its certificate, and that of the
-	// authority that signed the brokers' certificates, all in PEM.
+	// credentialFile is the PEM file in that directory. It holds the job's private key, its certificate, and
+	// the certificate of the CA that signed the broker certificates.
 	credentialFile = "kafka.pem"
 )
 
-// LogIn has a client log in to the brokers by the certificate or the password that systemd hands to the job. Without
-// one, it connects to an open cluster.
+// ConfigureAuth configures mTLS or SASL from the credentials that systemd passes to the job. If there are no
+// credentials, the client connects without authentication.
 func ConfigureAuth(c *sarama.Config) error {
 	dir := os.Getenv(credentialsEnv)
 	if dir == "" {
@@ -50,7 +50,8 @@ func ConfigureAuth(c *sarama.Config) error {
 	return nil
 }
 
-// identity holds the settings of the block LOGIN. In a file without one, the job trusts the certificates that follow its own.
+// authSettings is the JSON content of the LOGIN PEM block. If the file has no such block, the certificates
+// after the job's own are used as trusted CAs.
 type authSettings struct {
 	Plain, AnyName            bool
 	Mechanism, User, Password string
@@ -110,7 +111,7 @@ func applyCredentials(c *sarama.Config, text []byte) error {
 		t.RootCAs.AddCert(ca)
 	}
 	if id.AnyName {
-		t.InsecureSkipVerify = true //nolint:gosec // VerifyConnection does it, but for the name
+		t.InsecureSkipVerify = true //nolint:gosec // VerifyConnection checks the chain; only the host name check is skipped
 		t.VerifyConnection = func(s tls.ConnectionState) error {
 			intermediates := x509.NewCertPool()
 			for _, c := range s.PeerCertificates[1:] {
@@ -124,7 +125,7 @@ func applyCredentials(c *sarama.Config, text []byte) error {
 	return nil
 }
 
-// conversation logs in by SCRAM, as the client library wants it.
+// scramClient implements sarama.SCRAMClient.
 type scramClient struct {
 	mechanism string
 	*scram.ClientConversation

@@ -45,7 +45,7 @@ func TestConfigureAuth_UsesSystemdCredentials(t *testing.T) {
 	}
 }
 
-// login returns the file of a job: its key and certificate, and the authority's certificate.
+// credentialsPEM returns a job's credential file: its key, its certificate and the CA certificate.
 func credentialsPEM(t *testing.T) string {
 	t.Helper()
 	caKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -7,8 +7,8 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// words has what libraries say where a broker refuses a job, and what a person understands. Among texts
-// that begin alike, the longest comes first.
+// authErrorMessages replaces cryptic TLS, authentication and authorization errors from libraries with readable
+// messages. If one string is a prefix of another, the longer one must come first.
 var authErrorMessages = strings.NewReplacer(
 	"remote error: tls: unknown certificate authority", "the broker refuses the job's certificate, which is of another authority",
 	"remote error: tls: unknown certificate", "the broker refuses the job's certificate, which has expired or is of another authority",
@@ -22,7 +22,8 @@ var authErrorMessages = strings.NewReplacer(
 	sarama.ErrClusterAuthorizationFailed.Error(), "not allowed to do this in the cluster",
 )
 
-// PlainLog has a log say in plain words why a broker refuses a job.
+// PlainLog is a slog ReplaceAttr function that rewrites authentication and authorization errors into readable
+// messages.
 func PlainLog(_ []string, a slog.Attr) slog.Attr {
 	if err, ok := a.Value.Any().(error); ok {
 		a.Value = slog.StringValue(authErrorMessages.Replace(err.Error()))

@@ -11,32 +11,33 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// AwaitLimit limits how long a job waits for its topics: a cluster that was started
-// together with the job serves within 20 s, and topics follow at once.
+// AwaitLimit is how long a job waits for its topics. A cluster that starts together with the job is available
+// within 20 s, and its topics are created right after that.
 const AwaitLimit = 60 * time.Second
 
-// CheckTopic is the topic with which the cluster is checked. Nobody waits for its records to be read.
+// CheckTopic is the topic used for cluster health checks. Consumer lag on it is irrelevant.
 const CheckTopic = "weir-verify"
 
-// pollInterval is the interval at which a job looks for a missing topic.
+// pollInterval is how often a job checks for a missing topic.
 const pollInterval = time.Second
 
 // Topic holds the metadata of a topic.
 type Topic struct {
-	// ClusterID is the id of the cluster; empty before Kafka 0.10.1.
+	// ClusterID is empty for brokers older than Kafka 0.10.1.
 	ClusterID string
 	Name      string
-	// ID distinguishes the topic from a later one of the same name; empty before Kafka 2.8.
+	// ID distinguishes the topic from a recreated one with the same name. It is empty for brokers older than
+	// Kafka 2.8.
 	ID string
-	// Partitions are the partition ids, ascending.
+	// Partitions holds the partition IDs in ascending order.
 	Partitions []int32
 }
 
-// A MissingTopicError says that a topic did not exist within the limit.
+// A MissingTopicError is returned if a topic does not become available within AwaitLimit.
 type MissingTopicError struct {
 	Topic  string
 	Waited time.Duration
-	// Create is the command that creates it.
+	// Create is a command that would create the topic.
 	Create string
 	Err    error
 }
@@ -48,22 +49,21 @@ func (e *MissingTopicError) Error() string {
 
 func (e *MissingTopicError) Unwrap() error { return e.Err }
 
-// Need is a topic that a job cannot work without.
+// RequiredTopic is a topic that a job needs in order to run.
 type RequiredTopic struct {
 	Topic string
-	// Options are further options for its creation, besides name and servers, such
-	// as "--partitions 3 --replication-factor 3".
+	// Options holds extra kafka-topics.sh arguments for creating the topic, such as "--partitions 3
+	// --replication-factor 3".
 	Options string
 }
 
-// Await waits until all topics exist and have partitions, up to AwaitLimit. It
-// says what it is waiting for, once a topic and reason.
+// Await waits for up to AwaitLimit until all topics exist and have partitions. It logs each distinct reason for
+// waiting once per topic.
 func Await(ctx context.Context, log *slog.Logger, c *sarama.Config, brokers []string, needs ...RequiredTopic) error {
 	started := time.Now()
 	ctx, cancel := context.WithTimeoutCause(ctx, AwaitLimit, context.DeadlineExceeded)
 	defer cancel()
-	// Fails at once instead of retrying inside the library, which would neither
-	// listen to ctx nor say what it waits for.
+	// Disable sarama's internal retries, which would ignore ctx and log nothing.
 	c = withoutRetries(c)
 	for _, need := range needs {
 		if err := await(ctx, log, c, brokers, need); err != nil {
@@ -106,7 +106,7 @@ func await(ctx context.Context, log *slog.Logger, c *sarama.Config, brokers []st
 	}
 }
 
-// Look asks once whether a topic can be used.
+// Probe makes a single attempt to check that a topic is available.
 func Probe(c *sarama.Config, brokers []string, topic string) error {
 	client, err := sarama.NewClient(brokers, withoutRetries(c))
 	if err != nil {
@@ -117,7 +117,7 @@ func Probe(c *sarama.Config, brokers []string, topic string) error {
 	return err
 }
 
-// Describe asks a broker, not the client's cache, about a topic.
+// Describe fetches a topic's metadata from a broker, bypassing the client's cache.
 func Describe(client sarama.Client, name string) (Topic, error) {
 	broker := client.LeastLoadedBroker()
 	if broker == nil {
@@ -126,7 +126,7 @@ func Describe(client sarama.Client, name string) (Topic, error) {
 	request := sarama.NewMetadataRequest(client.Config().Version, []string{name})
 	response, err := broker.GetMetadata(request)
 	if err != nil {
-		_ = broker.Close() // a dead connection must not be chosen again
+		_ = broker.Close() // do not reuse a broken connection
 		return Topic{}, fmt.Errorf("ask %s about topic %s: %w", broker.Addr(), name, err)
 	}
 	topic := Topic{Name: name}
@@ -143,8 +143,7 @@ func Describe(client sarama.Client, name string) (Topic, error) {
 	return topic, sarama.ErrUnknownTopicOrPartition
 }
 
-// AwaitDescription calls Describe until a broker answers, up to AwaitLimit: the
-// broker that is asked first may be down.
+// AwaitDescription retries Describe for up to AwaitLimit, because the first broker chosen may be down.
 func AwaitDescription(ctx context.Context, client sarama.Client, name string) (Topic, error) {
 	ctx, cancel := context.WithTimeout(ctx, AwaitLimit)
 	defer cancel()

@@ -9,7 +9,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// topicAt answers as a broker that knows a topic, or says why not.
+// metadataResponse returns a metadata response that describes topic t, or reports the given error code for it.
 func metadataResponse(broker *sarama.MockBroker, code sarama.KError) *sarama.MetadataResponse {
 	r := &sarama.MetadataResponse{Version: sarama.NewMetadataRequest(mockConfig().Version, nil).Version}
 	r.AddBroker(broker.Addr(), broker.BrokerID())
@@ -56,7 +56,7 @@ func TestAwaitDescription_StopsOnCancel(t *testing.T) {
 	}
 }
 
-// mockConfig returns the settings of a client for brokers that support little.
+// mockConfig returns a client configuration for mock brokers, with version negotiation disabled.
 func mockConfig() *sarama.Config {
 	c := Config("test", Version{})
 	c.ApiVersionsRequest = false

@@ -6,16 +6,16 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Version is the version of brokers that do not report their own. The zero value
-// stands for brokers that do (Kafka 0.10 and newer, KIP-35).
+// Version is the version of legacy brokers, which cannot report it themselves. The zero value represents
+// brokers that support version negotiation (Kafka 0.10 and later, KIP-35).
 type Version struct{ number sarama.KafkaVersion }
 
-// newest is the newest protocol that the client library covers completely; brokers
-// that report their version negotiate from there.
+// newest is the latest protocol version that sarama fully supports. It is the starting point for version
+// negotiation.
 var newest = sarama.V2_8_0_0
 
-// ParseVersion parses a version of Kafka, such as "0.8.2.1". It returns the zero
-// Version for an empty text, and for versions whose brokers report their own.
+// ParseVersion parses a Kafka version such as "0.8.2.1". It returns the zero Version for an empty string and
+// for versions that support negotiation.
 func ParseVersion(text string) (Version, error) {
 	if text == "" {
 		return Version{}, nil
@@ -32,18 +32,17 @@ func ParseVersion(text string) (Version, error) {
 	return Version{number}, nil
 }
 
-// Old reports whether the brokers are older than Kafka 0.10. Their records have neither
-// timestamps (since 0.10) nor headers (since 0.11), nothing is idempotent, and requests
-// have the versions of that time.
+// Old reports whether the brokers are older than Kafka 0.10. Such brokers support neither timestamps (added in
+// 0.10), headers (added in 0.11) nor idempotence, and need legacy request versions.
 func (v Version) Old() bool { return v != Version{} }
 
-// Old reports the same about the brokers that a client was configured for.
+// Old reports whether c is configured for brokers older than Kafka 0.10.
 func Old(c *sarama.Config) bool { return !c.Version.IsAtLeast(sarama.V0_10_0_0) }
 
 func (v Version) apply(c *sarama.Config) {
 	c.Version = newest
 	if v.Old() {
 		c.Version, c.ApiVersionsRequest = v.number, false
-		c.Consumer.IsolationLevel = sarama.ReadUncommitted // there are no transactions
+		c.Consumer.IsolationLevel = sarama.ReadUncommitted // legacy brokers do not support transactions
 	}
 }

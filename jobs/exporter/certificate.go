@@ -9,7 +9,8 @@ import (
 	"sync"
 )
 
-// certificates asks each broker for its certificate. No data is sent, so that any certificate may be read.
+// certificates returns the expiry time of each broker's TLS certificate, by machine. No application data is
+// sent, so it is safe to accept any certificate.
 func (w *watcher) certificates() map[string]*x509.Certificate {
 	all := map[string]*x509.Certificate{}
 	if w.settings.TLSPort == 0 {
@@ -37,7 +38,7 @@ func serverCertificate(address string) (leaf *x509.Certificate) {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	dialer := tls.Dialer{Config: &tls.Config{
-		InsecureSkipVerify: true, //nolint:gosec // an expired one is what is looked for
+		InsecureSkipVerify: true, //nolint:gosec // expired certificates must be readable too
 		VerifyConnection: func(s tls.ConnectionState) error {
 			leaf = s.PeerCertificates[0]
 			return nil

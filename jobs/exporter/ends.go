@@ -5,23 +5,25 @@ import (
 	"time"
 )
 
-// mostEnds bounds what is remembered of a partition: with a look every 30 s, at least two hours.
+// maxSamples is the number of end offsets kept per partition. At one poll every 30 s, it covers at least two
+// hours.
 const maxSamples = 480
 
-// keepUnseen is the time for which a partition is remembered that is not seen. A broker that fails hides
-// the partitions that it leads, and the groups that it coordinates.
+// keepUnseen is how long the history of a partition is kept after it was last seen. A failed broker hides the
+// partitions that it leads and the groups that it coordinates.
 const keepUnseen = 24 * time.Hour
 
-// ends remembers the end offsets that a partition had, the oldest first.
+// offsetHistory holds the observed end offsets of a partition, oldest first.
 type offsetHistory []offsetSample
 
-// end is an offset, and the first and the last time at which it was the partition's end.
+// offsetSample is an end offset with the first and last time at which it was observed.
 type offsetSample struct {
 	since, until time.Time
 	offset       int64
 }
 
-// remember notes the ends of partitions, and forgets those that nobody reads any more.
+// recordEndOffsets adds the latest end offsets to the histories, and drops partitions that no group has
+// consumed for keepUnseen.
 func (w *watcher) recordEndOffsets(now time.Time, newest map[partition]int64) {
 	maps.DeleteFunc(w.ends, func(_ partition, e *offsetHistory) bool { return now.Sub((*e)[len(*e)-1].until) > keepUnseen })
 	for p, offset := range newest {
@@ -39,9 +41,9 @@ func (e *offsetHistory) add(at time.Time, offset int64) {
 	case last >= 0 && all[last].offset == offset:
 		all[last].until = at
 		return
-	case last >= 0 && all[last].offset > offset: // the topic was made anew
+	case last >= 0 && all[last].offset > offset: // the topic was recreated
 		all = nil
-	case len(all) == maxSamples: // every other one still tells the time well enough
+	case len(all) == maxSamples: // downsample; every second sample is still accurate enough
 		for i := range maxSamples / 2 {
 			all[i] = all[2*i+1]
 		}
@@ -50,8 +52,9 @@ func (e *offsetHistory) add(at time.Time, offset int64) {
 	*e = append(all, offsetSample{at, at, offset})
 }
 
-// behind returns the age of the record at an offset, or 0 where there is none yet. Between two looks, records
-// count as written at an even pace. What was there before the first look is at least as old as that.
+// age estimates the age of the record at offset, or returns 0 if it has not been written yet. Write times
+// between two samples are interpolated linearly. For a record that predates the first sample, the result is a
+// lower bound.
 func (e *offsetHistory) age(now time.Time, offset int64) time.Duration {
 	all := *e
 	for i, after := range all {

@@ -9,7 +9,8 @@ import (
 	"weir/jobs/cluster"
 )
 
-// exchange sends a broker one request that sarama cannot make, in a version with tagged fields, and returns the answer.
+// exchange sends a single request that sarama does not support and returns the response. The request must use a
+// flexible version, with tagged fields.
 func (w *watcher) exchange(address string, request kmsg.Request) (kmsg.Response, error) {
 	conn, err := cluster.Dial(address, w.config)
 	if err != nil {
@@ -19,7 +20,7 @@ func (w *watcher) exchange(address string, request kmsg.Request) (kmsg.Response,
 	if err := conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
 		return nil, err
 	}
-	const correlationID, maxResponseBytes, header = 1, 1 << 20, 5 // a correlation id, and no tagged fields
+	const correlationID, maxResponseBytes, header = 1, 1 << 20, 5 // the response header is a correlation ID and an empty tagged field section
 	if _, err := conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID(w.config.ClientID)).AppendRequest(nil, request, correlationID)); err != nil {
 		return nil, err
 	}
@@ -34,12 +35,12 @@ func (w *watcher) exchange(address string, request kmsg.Request) (kmsg.Response,
 	return response, response.ReadFrom(body[header:])
 }
 
-// diskVersion is the version of the request that tells of space (KIP-827, 3.3).
+// diskVersion is the first DescribeLogDirs version that reports disk space (KIP-827, Kafka 3.3).
 const diskVersion = 4
 
-// disks asks for the space of the brokers' disks. Older brokers do not tell it.
+// disks returns the size and free space of the brokers' log directories. Older brokers do not report them.
 func (w *watcher) disks(alive []*broker) (all []Disk) {
-	request := func() *kmsg.DescribeLogDirsRequest { // with no topic at all, the answer has each partition
+	request := func() *kmsg.DescribeLogDirsRequest { // name a dummy topic, because a null list would return every partition
 		return &kmsg.DescribeLogDirsRequest{Version: diskVersion, Topics: []kmsg.DescribeLogDirsRequestTopic{{Topic: "-"}}}
 	}
 	for _, b := range alive {

@@ -1,8 +1,9 @@
-// Package exporter shows for Prometheus what the brokers' own metrics do not tell: which brokers
-// answer, how far groups are behind, whether or not they run, and who keeps the metadata.
+// Package exporter exposes Prometheus metrics that the brokers do not provide themselves: broker reachability,
+// consumer lag for both active and inactive groups, and the health of the controller quorum or ZooKeeper
+// ensemble.
 //
-// It asks each broker itself, at an interval, and answers from what it saw last: a dead broker delays
-// neither the others nor Prometheus.
+// It polls each broker directly at a fixed interval and serves the latest results, so a dead broker delays
+// neither the other brokers' polls nor a scrape.
 package exporter
 
 import (
@@ -19,7 +20,7 @@ import (
 	"weir/jobs/program"
 )
 
-// Main runs the program until ctx is cancelled, and returns its exit code.
+// Main runs the program until ctx is canceled and returns its exit code.
 func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var s Settings
 	flags := program.NewFlags("weir-exporter", stderr)
@@ -36,7 +37,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return program.ExitOK
 }
 
-// Run looks at the cluster at the interval of the settings, until ctx is cancelled.
+// Run polls the cluster every s.Interval until ctx is canceled.
 func Run(ctx context.Context, s Settings, log *slog.Logger) error {
 	var latest atomic.Pointer[View]
 	registry := prometheus.NewRegistry()
@@ -63,7 +64,7 @@ func Run(ctx context.Context, s Settings, log *slog.Logger) error {
 	}
 }
 
-// health says what is wrong where the last look is old.
+// health returns an error if there has been no recent poll.
 func health(v *View, interval time.Duration) error {
 	switch {
 	case v == nil:

@@ -34,7 +34,7 @@ func TestOffsetHistory_EstimatesRecordAge(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}
-	e.add(at(5), 10) // the topic was made anew
+	e.add(at(5), 10) // simulate a recreated topic
 	if got := e.age(at(6), 5); got != time.Minute {
 		t.Errorf("a new topic: got %s, want 1m", got)
 	}
@@ -70,8 +70,9 @@ func TestOffsetHistory_StaysAccurateWhenDownsampled(t *testing.T) {
 	}
 }
 
-// brokers are two, of which the second is away. Group billing has stopped, group mail runs and gave up a topic.
-// Group done has read all records: the end of a transaction follows.
+// brokers returns settings for two brokers, the second of which is down. Group billing is inactive. Group mail
+// is active and no longer consumes one of its topics. Group done has consumed every record, and only a
+// transaction marker remains.
 func brokers(t *testing.T) Settings {
 	b := sarama.NewMockBroker(t, 1)
 	t.Cleanup(b.Close)
@@ -130,7 +131,7 @@ func TestLag_CoversActiveAndInactiveGroups(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	v.Lags = append(v.Lags[:1], v.Lags[2])
-	// Of billing's 90 records, retention has removed 10.
+	// Retention has deleted 10 of billing's 90 unconsumed records.
 	for i, want := range []Lag{{Group: "billing", Topic: "orders", Records: 80}, {Group: "mail", Topic: "orders", Records: 5}} {
 		got := v.Lags[i]
 		if got.Behind < time.Minute || got.Behind > 2*time.Minute {

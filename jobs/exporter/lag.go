@@ -10,17 +10,17 @@ import (
 	"weir/jobs/cluster"
 )
 
-// partition names one partition.
+// partition identifies a topic partition.
 type partition struct {
 	topic string
 	id    int32
 }
 
-// committed maps partitions to the offsets at which a group goes on.
+// committed maps partitions to a group's committed offsets.
 type committed map[partition]int64
 
-// lags asks each broker for the groups that it coordinates, running or not, and leaders for the ends of what
-// these read.
+// lags computes the lag of all consumer groups, active or not. It fetches committed offsets from the group
+// coordinators and end offsets from the partition leaders.
 func (w *watcher) lags(now time.Time, alive []*broker, metadata *sarama.MetadataResponse) (all []Lag) {
 	groups := map[string]committed{}
 	for _, theirs := range queryAll(w, alive, func(_ *broker, conn *sarama.Broker) (map[string]committed, error) { return groupsOf(conn, w.config) }) {
@@ -44,14 +44,14 @@ func (w *watcher) lags(now time.Time, alive []*broker, metadata *sarama.Metadata
 		for p, offset := range offsets {
 			end, known := newest[p]
 			if !known {
-				continue // it is no longer there, or has no leader
+				continue // the partition was deleted or has no leader
 			}
 			lag := topics[p.topic]
 			if lag == nil {
 				lag = &Lag{Group: name, Topic: p.topic}
 				topics[p.topic] = lag
 			}
-			offset = max(offset, starts[p]) // what retention has removed cannot be read
+			offset = max(offset, starts[p]) // records deleted by retention do not count as lag
 			records, age := w.unread(ctx, now, offsetRange{p, offset, end})
 			lag.Records += records
 			lag.Behind = max(lag.Behind, age)
@@ -64,8 +64,8 @@ func (w *watcher) lags(now time.Time, alive []*broker, metadata *sarama.Metadata
 	return all
 }
 
-// groupsOf returns the offsets of all groups that a broker coordinates. Of a group that runs, they are those
-// of the topics that it reads now.
+// groupsOf returns the committed offsets of all groups that a broker coordinates. For an active group, it only
+// includes the currently assigned topics.
 func groupsOf(b *sarama.Broker, config *sarama.Config) (map[string]committed, error) {
 	list, err := b.ListGroups(&sarama.ListGroupsRequest{})
 	if err != nil {
@@ -79,7 +79,7 @@ func groupsOf(b *sarama.Broker, config *sarama.Config) (map[string]committed, er
 		}
 		offsets := committed{}
 		for topic, blocks := range resp.Blocks {
-			if topic == cluster.CheckTopic { // a check that was cut off has left its group
+			if topic == cluster.CheckTopic { // groups left behind by an interrupted health check
 				continue
 			}
 			for id, block := range blocks {
@@ -95,7 +95,8 @@ func groupsOf(b *sarama.Broker, config *sarama.Config) (map[string]committed, er
 	return groups, dropUnassigned(b, groups)
 }
 
-// leaveOutUnread removes the topics that a running group has given up: Kafka keeps their offsets.
+// dropUnassigned removes the topics that an active group no longer consumes, because Kafka retains their
+// offsets.
 func dropUnassigned(b *sarama.Broker, groups map[string]committed) error {
 	if len(groups) == 0 {
 		return nil
@@ -118,7 +119,7 @@ func dropUnassigned(b *sarama.Broker, groups map[string]committed) error {
 			}
 		}
 		if len(reads) == 0 {
-			continue // nobody runs, or it is not told
+			continue // the group is inactive, or its assignment is unknown
 		}
 		for p := range groups[g.GroupId] {
 			if !reads[p.topic] {
@@ -129,7 +130,7 @@ func dropUnassigned(b *sarama.Broker, groups map[string]committed) error {
 	return nil
 }
 
-// offsets asks each leader for the first and the next offset of its partitions.
+// offsets fetches the log start and end offsets of the given partitions from their leaders.
 func (w *watcher) offsets(alive []*broker, metadata *sarama.MetadataResponse, read map[partition]bool) (starts, ends map[partition]int64) {
 	ledBy := map[int32][]partition{}
 	for _, t := range metadata.Topics {

@@ -11,19 +11,19 @@ import (
 )
 
 const (
-	// fewOffsets and stillFor say when a group may have read all records, although offsets are left: the end
-	// of a transaction takes one, and many consumers commit the offset before it.
+	// markerCheckMaxLag and markerCheckMinAge select the cases in which a group may be caught up despite a
+	// nonzero lag. A transaction marker occupies an offset, and many consumers commit the offset before it.
 	markerCheckMaxLag = 100
 	markerCheckMinAge = time.Minute
 )
 
-// stretch names the offsets that a group has left in a partition.
+// offsetRange is the range of offsets that a group has not consumed in a partition.
 type offsetRange struct {
 	partition
 	from, to int64
 }
 
-// unread counts the records of a stretch, and tells the age of the oldest.
+// unread returns the number of records in a range and the age of the oldest one.
 func (w *watcher) unread(ctx context.Context, now time.Time, s offsetRange) (records int64, age time.Duration) {
 	age = w.ends[s.partition].age(now, s.from)
 	if s.to-s.from <= markerCheckMaxLag && age >= markerCheckMinAge {
@@ -33,13 +33,13 @@ func (w *watcher) unread(ctx context.Context, now time.Time, s offsetRange) (rec
 	return max(0, s.to-s.from), age
 }
 
-// nextRecord returns the offset of a stretch's first record, or its end where it has none. If that is not
-// known, each offset counts.
+// nextRecord returns the offset of the first data record in a range, or the end of the range if it has only
+// markers. If this cannot be determined, it returns the start, so that every offset counts as lag.
 func (w *watcher) nextRecord(ctx context.Context, s offsetRange) int64 {
 	if next, known := w.next[s]; known {
 		return next
 	}
-	if ctx.Err() != nil || w.config.Net.TLS.Enable { // in a closed cluster, the exporter may read no record
+	if ctx.Err() != nil || w.config.Net.TLS.Enable { // in a secured cluster, the exporter has no permission to read records
 		return s.from
 	}
 	var alive []string
@@ -61,7 +61,7 @@ func (w *watcher) nextRecord(ctx context.Context, s offsetRange) int64 {
 	return ahead.Next
 }
 
-// forgetNext keeps what is known of stretches that end where their partitions do.
+// pruneNext evicts cached results for ranges that no longer end at the partition's end offset.
 func (w *watcher) pruneNext(newest map[partition]int64) {
 	maps.DeleteFunc(w.next, func(s offsetRange, _ int64) bool { return s.to != newest[s.partition] })
 }

@@ -13,11 +13,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// behindLimit is the time after which a controller that has not had all of the metadata counts as missing.
+// maxVoterLag is how long a controller can go without catching up on the metadata log before it is reported as
+// down.
 const maxVoterLag = 10 * time.Second
 
-// askMembers finds out who of the declared members keeps the metadata. Controllers are known by their
-// ids, members of ZooKeeper by their addresses.
+// checkMembers determines which of the declared quorum members are up. Controllers are identified by node ID,
+// and ZooKeeper servers by address.
 func (w *watcher) checkMembers(v *View, alive []*broker) {
 	v.Members = map[string]bool{}
 	if len(w.settings.Members) == 0 {
@@ -39,7 +40,7 @@ func (w *watcher) checkMembers(v *View, alive []*broker) {
 		}
 		return
 	}
-	if v.Cluster != nil { // brokers answer, and know of no controller
+	if v.Cluster != nil { // brokers are reachable, but none could describe the quorum
 		v.Cluster.Controller = false
 	}
 }
@@ -58,7 +59,8 @@ func (w *watcher) checkEnsemble(v *View) {
 	wg.Wait()
 }
 
-// servesZooKeeper says that a member takes part in an ensemble: without a majority it has no mode.
+// servesZooKeeper reports whether a ZooKeeper server is part of a working ensemble. Without a quorum, its srvr
+// output has no Mode line.
 func servesZooKeeper(address string) bool {
 	conn, err := net.DialTimeout("tcp", address, requestTimeout)
 	if err != nil {
@@ -76,7 +78,7 @@ func servesZooKeeper(address string) bool {
 	return err == nil && bytes.Contains(resp, []byte("\nMode: "))
 }
 
-// quorum asks a broker for the controllers: who leads, and which voters follow.
+// quorum sends DescribeQuorum to a broker and returns the leader and whether each voter is caught up.
 func (w *watcher) quorum(address string) (leader int32, voters map[int32]bool, err error) {
 	resp, err := w.exchange(address, &kmsg.DescribeQuorumRequest{Version: 1, Topics: []kmsg.DescribeQuorumRequestTopic{
 		{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}},
@@ -98,7 +100,7 @@ func votersOf(r *kmsg.DescribeQuorumResponse) (leader int32, voters map[int32]bo
 	if p.ErrorCode != 0 {
 		return -1, nil, sarama.KError(p.ErrorCode)
 	}
-	now := int64(0) // by the leader's clock
+	now := int64(0) // current time on the leader's clock
 	for _, v := range p.CurrentVoters {
 		now = max(now, v.LastCaughtUpTimestamp)
 	}

@@ -10,16 +10,16 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// FileSystem is HDFS, as its NameNode sees it.
+// FileSystem is the state of HDFS as reported by its NameNode.
 type FileSystem struct {
-	// Nodes counts the DataNodes that send heartbeats.
+	// Nodes is the number of live DataNodes.
 	Nodes int
-	// Missing counts blocks without a copy, Few those with fewer copies than their files ask for.
+	// Missing is the number of blocks with no replica, and Few the number of under-replicated blocks.
 	Missing, Few int64
 	Size, Free   int64
 }
 
-// Spark counts the workers that its master hears of, and their processors.
+// Spark is the number of live workers and their total and used cores, as reported by the Spark master.
 type Spark struct{ Workers, Cores, Used int }
 
 var (
@@ -53,7 +53,7 @@ func (s *Spark) collect(gauge func(*prometheus.Desc, float64, ...string)) {
 	gauge(sparkUsed, float64(s.Used))
 }
 
-// askNameNode returns nil where there is no answer: an alert is about that.
+// queryNameNode returns the state of HDFS, or nil if the NameNode does not respond. An alert covers that case.
 func queryNameNode(address string) *FileSystem {
 	var resp struct {
 		Beans []struct {
@@ -79,7 +79,7 @@ func queryNameNode(address string) *FileSystem {
 			f.Nodes = len(live)
 		}
 	}
-	if !ready { // it is starting
+	if !ready { // the NameNode is still starting
 		return nil
 	}
 	return &f
@@ -104,7 +104,7 @@ func querySparkMaster(address string) *Spark {
 	return &s
 }
 
-// get decodes what a server answers in JSON.
+// get fetches url and decodes the JSON response.
 func get(url string, into any) error {
 	const maxResponseBytes = 8 << 20
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)

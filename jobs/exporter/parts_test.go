@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// serving returns the address of a server with one answer.
+// serveBody starts a server with one fixed response and returns its address.
 func serveBody(t *testing.T, path, body string) string {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != path {

@@ -11,24 +11,25 @@ import (
 	"weir/jobs/program"
 )
 
-// Settings say what to look at.
+// Settings holds the exporter's command-line settings.
 type Settings struct {
-	// Brokers are the declared brokers.
+	// Brokers lists the declared brokers.
 	Brokers []Server
-	// Members keep the metadata: ZooKeeper's with their address, controllers with their node id.
+	// Members lists the metadata quorum: ZooKeeper servers by address, or controllers by node ID.
 	Members []Server
-	// TLSPort is the port at which brokers show their certificates; 0 where they have none.
+	// TLSPort is the brokers' TLS port, on which their certificates are checked. It is 0 if they have no TLS
+	// listener.
 	TLSPort  int
 	Interval time.Duration
-	// NameNode and Master are the addresses of HDFS's and Spark's pages, host:port; empty where there are none.
+	// NameNode and Master are the optional host:port addresses of the HDFS and Spark web UIs.
 	NameNode, Master string
 	MetricsAddress   string
 	Version          cluster.Version
 }
 
-// Server is a declared server.
+// Server is a declared broker or quorum member.
 type Server struct {
-	// Machine is the name of its machine, Is its address, host:port, or its node id.
+	// Machine is the name of the server's machine. Is holds its host:port address or its node ID.
 	Machine, Is string
 }
 

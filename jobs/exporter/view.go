@@ -8,47 +8,47 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// View describes a cluster at one moment.
+// View is the result of one poll of the cluster.
 type View struct {
 	Taken time.Time
-	// Brokers says by machine which declared brokers answer, Members who keeps the metadata.
+	// Brokers and Members record, by machine, whether each declared broker and quorum member is up.
 	Brokers, Members map[string]bool
-	// Behind counts by machine the replicas that are not in sync.
+	// Behind is the number of out-of-sync replicas on each machine.
 	Behind map[string]int
 	// Certificates holds the certificate of each broker, by machine.
 	Certificates map[string]*x509.Certificate
-	// Cluster is nil where no broker answers.
+	// Cluster is nil if no broker is reachable.
 	Cluster *Cluster
 	Lags    []Lag
 	Disks   []Disk
-	// HDFS and Spark are nil where there are none, or do not answer.
+	// HDFS and Spark are nil if they are not configured or unreachable.
 	HDFS  *FileSystem
 	Spark *Spark
 }
 
-// Cluster counts what a broker knows of the whole cluster.
+// Cluster summarizes one broker's metadata for the whole cluster.
 type Cluster struct {
 	Partitions, Offline, UnderReplicated int
-	// Controller says that there is one.
+	// Controller is true if the cluster has an active controller.
 	Controller bool
 }
 
-// Lag measures how far a group is behind in a topic, in all partitions together.
+// Lag is the lag of a consumer group on one topic, across all partitions.
 type Lag struct {
 	Group, Topic string
 	Records      int64
-	// Behind is the age of the oldest record that it has not read. It is at least that old where the
-	// exporter has not run for longer.
+	// Behind is the age of the oldest unconsumed record. It is a lower bound if the record predates the
+	// exporter's start.
 	Behind time.Duration
 }
 
-// Disk is the file system of a broker's data.
+// Disk describes the file system of a broker's log directory.
 type Disk struct {
 	Machine, Directory string
 	Size, Free         int64
 }
 
-// shown gives Prometheus the last view.
+// collector is a prometheus.Collector that exposes the latest View.
 type collector struct{ latest *atomic.Pointer[View] }
 
 func metric(name, help string, labels ...string) *prometheus.Desc {
@@ -71,7 +71,7 @@ var (
 	diskFree         = metric("disk_free_bytes", "What is free of it for the broker.", "instance", "directory")
 )
 
-// Describe tells nothing: the series are those of the cluster.
+// Describe sends no descriptors, because the set of series depends on the cluster.
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.

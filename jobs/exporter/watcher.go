@@ -13,25 +13,26 @@ import (
 )
 
 const (
-	// answerLimit bounds each answer of a broker. One that needs longer does not serve its clients either.
+	// requestTimeout limits each request to a broker. A broker that is slower than this is not serving its
+	// clients either.
 	requestTimeout = 5 * time.Second
-	// lookLimit is above the time that a look takes where a broker answers nothing.
+	// maxPollTime is longer than a poll takes when a broker is unresponsive.
 	maxPollTime = 30 * time.Second
 )
 
-// watcher looks at a cluster again and again, with the same connections.
+// watcher polls a cluster, reusing its connections between polls.
 type watcher struct {
 	settings Settings
 	config   *sarama.Config
 	brokers  []*broker
 	ends     map[partition]*offsetHistory
-	next     map[offsetRange]int64 // the offsets of the first records
+	next     map[offsetRange]int64 // cached results of nextRecord
 }
 
-// broker is a declared broker, and the connection to it while it answers.
+// broker is a declared broker and its connection, which is nil while the broker is unreachable.
 type broker struct {
 	Server
-	id   int32 // -1 where no broker has told it
+	id   int32 // -1 until the broker has appeared in the metadata
 	conn *sarama.Broker
 }
 
@@ -56,13 +57,13 @@ func (w *watcher) close() {
 
 func (b *broker) drop() {
 	if b.conn != nil {
-		_ = b.conn.Close() // it was only asked
+		_ = b.conn.Close() // read-only; a close error is harmless
 		b.conn = nil
 	}
 }
 
-// ask sends a broker requests, and connects first where that is needed. A connection that broke, as
-// each restart breaks one, is made anew at once.
+// withConn calls f with the broker's connection, connecting first if necessary. If an existing connection is
+// broken, for example after a broker restart, it reconnects and retries once.
 func withConn[T any](w *watcher, b *broker, f func(*sarama.Broker) (T, error)) (resp T, err error) {
 	for retry := b.conn != nil; ; retry = false {
 		if b.conn == nil {
@@ -83,7 +84,7 @@ func withConn[T any](w *watcher, b *broker, f func(*sarama.Broker) (T, error)) (
 	}
 }
 
-// each asks several brokers at once. Those that do not answer are missing.
+// queryAll calls f for the brokers concurrently. Brokers that fail are omitted from the result.
 func queryAll[T any](w *watcher, brokers []*broker, f func(*broker, *sarama.Broker) (T, error)) map[*broker]T {
 	responses := map[*broker]T{}
 	var mu sync.Mutex
@@ -102,7 +103,7 @@ func queryAll[T any](w *watcher, brokers []*broker, f func(*broker, *sarama.Brok
 	return responses
 }
 
-// look asks the whole cluster.
+// poll collects a View of the whole cluster.
 func (w *watcher) poll(now time.Time) *View {
 	v := &View{Taken: now, Brokers: map[string]bool{}}
 	responses := queryAll(w, w.brokers, func(_ *broker, conn *sarama.Broker) (*sarama.MetadataResponse, error) {
@@ -117,7 +118,7 @@ func (w *watcher) poll(now time.Time) *View {
 			continue
 		}
 		alive = append(alive, b)
-		if metadata == nil || len(resp.Brokers) > len(metadata.Brokers) { // one that is starting knows few
+		if metadata == nil || len(resp.Brokers) > len(metadata.Brokers) { // a starting broker has incomplete metadata
 			metadata = resp
 		}
 	}
@@ -133,8 +134,8 @@ func (w *watcher) poll(now time.Time) *View {
 	return v
 }
 
-// identify finds out the brokers' ids: each advertises the address that it was declared with, or another port of
-// the same machine.
+// identify resolves the node IDs of the declared brokers. Each broker advertises either its declared address or
+// another port on the same host.
 func (w *watcher) identify(metadata *sarama.MetadataResponse) {
 	host := func(address string) string {
 		name, _, _ := net.SplitHostPort(address)
@@ -153,12 +154,12 @@ func (w *watcher) identify(metadata *sarama.MetadataResponse) {
 	}
 }
 
-// behind counts the replicas of each declared broker that are not in sync.
+// outOfSync returns the number of out-of-sync replicas on each declared broker.
 func (w *watcher) outOfSync(metadata *sarama.MetadataResponse) map[string]int {
 	counts := map[string]int{}
 	for _, b := range w.brokers {
 		if b.id < 0 {
-			continue // nobody has told of it yet
+			continue // the broker has not appeared in the metadata yet
 		}
 		counts[b.Machine] = 0
 		for _, t := range metadata.Topics {

@@ -10,21 +10,19 @@ import (
 	"strings"
 )
 
-// Who may look at the page from other machines, as it is written in --http-access.
+// Values of --http-access, which controls access to the web page from other hosts.
 const (
 	accessPublic = "public"
 	accessToken  = "token"
 )
 
-// TokenVariable is the environment variable that can hold the token instead of a file.
+// TokenVariable is the environment variable that supplies the access token, overriding the token file.
 const TokenVariable = "WEIR_HTTP_TOKEN"
 
-// shortestToken is the minimum length of a token: a random one of that length
-// cannot be guessed.
+// minTokenLength is the minimum length of a token. A random token of this length cannot be guessed.
 const minTokenLength = 20
 
-// checkHTTP returns an error if the page would be open to other machines and no setting
-// says who may read it.
+// checkHTTP validates the HTTP flags. Listening on a non-loopback address requires an explicit --http-access.
 func (s *Settings) checkHTTP() error {
 	if s.HTTPAccess != "" && s.HTTPAccess != accessPublic && s.HTTPAccess != accessToken {
 		return fmt.Errorf("--http-access %q: want public or token", s.HTTPAccess)
@@ -42,8 +40,8 @@ func (s *Settings) checkHTTP() error {
 	return nil
 }
 
-// readToken returns the token, from the environment or its file. It creates a missing
-// file, which only its owner can read.
+// readToken returns the access token from the environment or from file. If the file does not exist, it is
+// created with a random token and mode 0600.
 func readToken(file string, getenv func(string) string) (string, error) {
 	if token := getenv(TokenVariable); token != "" {
 		return checkTokenLength(token, "$"+TokenVariable)

@@ -6,14 +6,14 @@ import (
 	"weir/jobs/popularity/snapshot"
 )
 
-// arrivals holds the publications that reached their topic and are not yet noted in
-// the state. Its zero value is ready to use, by several goroutines.
+// ackedOffsets tracks publications that the brokers have acknowledged but that are not yet recorded in the
+// state. The zero value is ready to use, and it is safe for concurrent use.
 type ackedOffsets struct {
 	mu   sync.Mutex
-	next map[int32]int64 // up to which offset, by partition
+	next map[int32]int64 // end offset of the last acknowledged publication, by partition
 }
 
-// note takes the marker of one that arrived.
+// record stores the end offset of an acknowledged publication.
 func (a *ackedOffsets) record(m snapshot.Marker) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -23,7 +23,7 @@ func (a *ackedOffsets) record(m snapshot.Marker) {
 	a.next[m.Partition] = m.NextOffset
 }
 
-// take returns them, once.
+// take returns the recorded offsets and clears them.
 func (a *ackedOffsets) take() map[int32]int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -9,13 +9,12 @@ import (
 	"weir/jobs/popularity/web"
 )
 
-// reply holds the most popular pages of a view, and the time of the commit that
-// they are from.
+// rankResult holds the ranking of a view and the time of the commit that it is based on.
 type rankResult struct {
 	ranking   store.Ranking
 	committed time.Time
 	err       error
-	ready     chan struct{} // closed when the pages are ranked
+	ready     chan struct{} // closed once ranking and err are set
 }
 
 func (r *rankResult) isReady() bool {
@@ -27,13 +26,13 @@ func (r *rankResult) isReady() bool {
 	}
 }
 
-// ask has a question answered between two commits, by the goroutine that owns the ledger.
+// runQuery runs query between commits, on the goroutine that owns the ledger, and returns its result.
 func runQuery[T any](ctx context.Context, e *engine, query func(context.Context) (T, error)) (answer T, err error) {
 	type result struct {
 		answer T
 		err    error
 	}
-	results := make(chan result, 1) // who asked may have gone
+	results := make(chan result, 1) // buffered because the caller may have given up
 	select {
 	case e.queries <- func(ctx context.Context) {
 		answer, err := query(ctx)
@@ -50,7 +49,7 @@ func runQuery[T any](ctx context.Context, e *engine, query func(context.Context)
 	}
 }
 
-// standing returns the most popular pages of a view, and how current they are.
+// standing returns the ranking of a view together with its freshness.
 func (e *engine) standing(ctx context.Context, v view.View) (web.Standing, error) {
 	r, err := runQuery(ctx, e, func(ctx context.Context) (*rankResult, error) { return e.cachedRanking(ctx, v), nil })
 	if err != nil {
@@ -64,8 +63,9 @@ func (e *engine) standing(ctx context.Context, v view.View) (web.Standing, error
 	return runQuery(ctx, e, func(context.Context) (web.Standing, error) { return e.withFreshness(*r, time.Now()), r.err })
 }
 
-// answer ranks a view once an interval, however many ask. The counting waits for a ranking of its own
-// sums, and not for the store's, which may take longer than the interval.
+// cachedRanking ranks a view at most once per interval, regardless of the number of requests. An in-memory
+// ranking is computed synchronously. A ranking by the shared store runs in the background, because it can take
+// longer than the interval.
 func (e *engine) cachedRanking(ctx context.Context, v view.View) *rankResult {
 	if r, known := e.rankings[v.Name]; known {
 		return r
@@ -85,12 +85,12 @@ func (e *engine) cachedRanking(ctx context.Context, v view.View) *rankResult {
 	return r
 }
 
-// silence limits the time without an answer from the leaders: they answer four times a
-// second, and another broker leads a few seconds after one died.
+// staleAfter is how long a partition leader can be unresponsive before results are marked stale. Leaders
+// normally respond four times per second, and failover takes a few seconds.
 const staleAfter = 10 * time.Second
 
-// currency returns a reply with the time up to which it is complete: the moment at which
-// all leaders had reported their ends, or the time of its commit if that is earlier.
+// withFreshness adds lag and staleness to a ranking. AsOf is the oldest time at which a leader last reported
+// its end offset, or the commit time if that is earlier.
 func (e *engine) withFreshness(r rankResult, now time.Time) web.Standing {
 	s := web.Standing{Ranking: r.ranking, AsOf: r.committed}
 	for partition, next := range r.ranking.Offsets {
@@ -107,9 +107,9 @@ func (e *engine) withFreshness(r rankResult, now time.Time) web.Standing {
 	return s
 }
 
-// history returns the popularity of a page's visits, by minute.
+// history returns the per-minute popularity of a page.
 func (e *engine) history(ctx context.Context, page string) (store.History, error) {
-	if shared, ok := e.ledger.store.(store.Ranker); ok { // it knows what others count
+	if shared, ok := e.ledger.store.(store.Ranker); ok { // a shared store also covers other instances' partitions
 		return shared.History(ctx, page, e.settings.Weights, view.Recent().Plan)
 	}
 	return runQuery(ctx, e, func(context.Context) (store.History, error) {

@@ -71,7 +71,7 @@ func TestServeWeb_ServesRankingOnLoopbackOnly(t *testing.T) {
 	}
 }
 
-// busy is a store that instances share, whose rankings take until the test ends them.
+// blockingRanker is a shared store whose Rank blocks until the test releases it.
 type blockingRanker struct {
 	store.Store
 	store.Ranker

@@ -15,19 +15,19 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// A RefusalError explains why counting on would give wrong sums, and what a person
-// can do. The state is unchanged.
+// A RefusalError explains why continuing would produce wrong totals and what the operator can do about it. The
+// state is left unchanged.
 type RefusalError struct {
 	Reason, Advice string
 }
 
 func (e *RefusalError) Error() string { return e.Reason + "; " + e.Advice }
 
-// rebuildAdvice ends most refusals.
+// rebuildAdvice is the hint that most RefusalErrors end with.
 const rebuildAdvice = "to recount what the topic still holds, run it once with --rebuild, or, for a job of weir, type: bin/ops job rebuild NAME"
 
-// begin brings the store to where counting can begin or go on: a new state gets
-// its identity and first offsets, an old one is checked against the topic.
+// initState prepares the store for counting. It writes the identity and start offsets of a new state, or
+// validates an existing state against the topic.
 func initState(ctx context.Context, s store.Store, topic, snapshots cluster.Topic, g group, rebuild bool, log *slog.Logger) (store.Identity, error) {
 	identity, found, err := s.Identity(ctx)
 	if err != nil {
@@ -36,7 +36,8 @@ func initState(ctx context.Context, s store.Store, topic, snapshots cluster.Topi
 	var positions map[int32]store.Position
 	var mirrored map[int32]int64
 	if found {
-		// Before the positions are read: other instances go on with both.
+		// Read the group's offsets before the stored positions. Other instances keep advancing both, so the
+		// reverse order could look like a restore.
 		mirrored = g.tryCommitted(ctx, topic.Partitions)
 		positions, err = lastPositions(ctx, s, &identity, topic, snapshots, mirrored)
 	} else {
@@ -60,14 +61,14 @@ func initState(ctx context.Context, s store.Store, topic, snapshots cluster.Topi
 		for partition, position := range positions {
 			next[partition] = position.Next
 		}
-		_ = g.mirror(ctx, next) // else the next start finds the state restored once more, and publishes all again
+		_ = g.mirror(ctx, next) // if this fails, the next start detects the restore again and republishes everything
 	}
 	return identity, nil
 }
 
-// restored reports whether the group's offsets are ahead of the counted ones: the
-// state is then an earlier copy. Records whose sums were published since may never
-// be counted again, for example if the log was truncated meanwhile.
+// restored reports whether the group's committed offsets are ahead of the stored positions, which means that
+// the state was restored from a backup. Records whose totals were published after the backup may never be
+// counted again, for example if the log has been truncated since.
 func restored(positions map[int32]store.Position, mirrored map[int32]int64) bool {
 	for partition, position := range positions {
 		if mirrored[partition] > position.Next {
@@ -77,9 +78,9 @@ func restored(positions map[int32]store.Position, mirrored map[int32]int64) bool
 	return false
 }
 
-// lastPositions checks an existing state. It returns positions to write if the
-// state's publications are gone with their topic, or are of a later time than the
-// state: all is published again, in the latter case under another id.
+// lastPositions validates an existing state. It returns reset positions if everything must be republished, and
+// nil otherwise. Republishing is needed if the snapshot topic was recreated, or if its contents are newer than
+// the state; in the second case the state is published under a new ID.
 func lastPositions(ctx context.Context, s store.Store, identity *store.Identity, topic, snapshots cluster.Topic, mirrored map[int32]int64) (map[int32]store.Position, error) {
 	if identity.Format != store.Format {
 		return nil, &RefusalError{
@@ -110,8 +111,8 @@ func lastPositions(ctx context.Context, s store.Store, identity *store.Identity,
 	return positions, nil
 }
 
-// sameTopic refuses a state that counts another topic. An id that one side does
-// not know is not compared.
+// checkSameTopic returns a *RefusalError if the state belongs to a different topic. An ID is only compared if
+// both sides know it.
 func checkSameTopic(id store.Identity, topic cluster.Topic) error {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	what := ""
@@ -128,7 +129,7 @@ func checkSameTopic(id store.Identity, topic cluster.Topic) error {
 	return &RefusalError{"the state counts " + what, "use another --state-dir, or " + rebuildAdvice}
 }
 
-// covers refuses a topic that lacks partitions the state has counted.
+// checkPartitions returns a *RefusalError if the state has counted a partition that the topic does not have.
 func checkPartitions(positions map[int32]store.Position, topic cluster.Topic) error {
 	for _, partition := range slices.Sorted(maps.Keys(positions)) {
 		if !slices.Contains(topic.Partitions, partition) {
@@ -141,8 +142,9 @@ func checkPartitions(positions map[int32]store.Position, topic cluster.Topic) er
 	return nil
 }
 
-// firstPositions returns the positions at which a new state begins: the start of each
-// partition's log. It fails if the group's offsets show that there was a state before.
+// firstPositions returns the initial positions of a new state: the log start offset of each partition. Unless
+// rebuild is set, it fails if the group has committed offsets, because they show that an earlier state was
+// lost.
 func firstPositions(ctx context.Context, topic cluster.Topic, g group, rebuild bool) (map[int32]store.Position, error) {
 	if !rebuild {
 		committed, err := g.committed(ctx, topic.Partitions)
@@ -173,7 +175,8 @@ func lostStateError(g group, committed map[int32]int64) error {
 	}
 }
 
-// logStart asks until the partition has a leader, up to AwaitLimit.
+// logStart returns the log start offset of a partition, retrying for up to AwaitLimit while the partition has
+// no leader.
 func logStart(ctx context.Context, client sarama.Client, topic string, partition int32) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.AwaitLimit)
 	defer cancel()

@@ -12,7 +12,8 @@ import (
 	"weir/jobs/popularity/store/disk"
 )
 
-// mirroring returns a group whose offsets a broker keeps: one of partition 0 of topic t.
+// mockGroup returns a group backed by a mock broker that reports the given committed offset for partition 0 of
+// topic t.
 func mockGroup(t *testing.T, offset int64) (group, *sarama.MockBroker) {
 	t.Helper()
 	b := sarama.NewMockBroker(t, 1)
@@ -65,7 +66,7 @@ func TestInitState_RestoredStateIsPublishedUnderNewID(t *testing.T) {
 			if later := id.Published() > was.State; later != c.restored || id.State != was.State || positions[0] != want {
 				t.Errorf("published as %s, was %s, at %+v; want a later id: %v, and %+v", id.Published(), was.State, positions[0], c.restored, want)
 			}
-			offsetsReset := false // once is enough: the next start finds nothing
+			offsetsReset := false // resetting the group's offsets keeps the next start from detecting a restore again
 			for _, r := range b.History() {
 				_, commits := r.Request.(*sarama.OffsetCommitRequest)
 				offsetsReset = offsetsReset || commits

@@ -12,15 +12,15 @@ import (
 	"weir/jobs/popularity/fetch/fetchtest"
 )
 
-// BenchmarkAMillionPages counts messages of a million pages in three partitions
-// and commits, with the top ten, after so many as come in two seconds. What counts
-// is processors' time: that of the state's own work in the background is in it.
+// BenchmarkAMillionPages counts messages for a million pages in three partitions. After each two seconds' worth
+// of messages it commits and computes the top ten. The metric of interest is CPU time, which includes the
+// store's background work.
 //
-// It takes 2 GB of memory, and 1 GB of disk; -benchtime=10x is long enough.
+// It needs 2 GB of memory and 1 GB of disk space; -benchtime=10x is sufficient.
 func BenchmarkAMillionPages(b *testing.B) {
 	const (
 		partitions = 3
-		batches    = 100 // a partition and commit
+		batches    = 100 // per partition and commit
 		size       = 10_000
 	)
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -44,7 +44,7 @@ func BenchmarkAMillionPages(b *testing.B) {
 			for p := range int32(partitions) {
 				next := l.Shard(p).Next()
 				data := sent[p][i]
-				binary.BigEndian.PutUint64(data, uint64(next)) // no part of its checksum
+				binary.BigEndian.PutUint64(data, uint64(next)) // the base offset is not covered by the CRC
 				chunk, err := fetch.Parse(data, next)
 				if err != nil {
 					b.Fatal(err)
@@ -55,7 +55,7 @@ func BenchmarkAMillionPages(b *testing.B) {
 		commit(b, l)
 		top(b, l, 10, 0)
 	}
-	for range 3 { // until nearly all pages are there
+	for range 3 { // warm up until nearly all pages exist
 		round()
 	}
 	before := cpuTime(b)
@@ -65,7 +65,7 @@ func BenchmarkAMillionPages(b *testing.B) {
 	b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N*partitions*batches*size), "cpu-ns/message")
 }
 
-// processorTime returns the processor time that this process has used.
+// cpuTime returns the CPU time that this process has used.
 func cpuTime(t testing.TB) time.Duration {
 	t.Helper()
 	var used syscall.Rusage
@@ -75,7 +75,7 @@ func cpuTime(t testing.TB) time.Duration {
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }
 
-// BenchmarkRestore opens a state with a million pages.
+// BenchmarkRestore measures loading a state with a million pages.
 func BenchmarkRestore(b *testing.B) {
 	dir := b.TempDir()
 	l, err := openKeeping(dir, Keep{}, testNow, 0)

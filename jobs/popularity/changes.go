@@ -8,21 +8,21 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// unknown is the value of changes.from if an earlier run made some of the changes: the
-// store has the changed pages, but not what was added to each.
+// unknownOffset is the value of changes.from if some of the unpublished changes were made by a previous run.
+// The store records which pages changed, but not by how much.
 const unknownOffset = -1
 
-// changes records which pages of a partition were committed and not yet handed to
-// the publisher, and what was added to each since the last time that they were.
+// changes tracks which pages of a partition have been committed but not yet handed to the publisher, and by how
+// much each has grown since it was last published.
 type changes struct {
-	// since is the offset at which the last publication ended. A page has changed
-	// if the last commit that changed it ended after that offset.
+	// since is the end offset of the last publication. A page is unpublished if the last commit that changed it
+	// ended after this offset.
 	since int64
-	// from is the same offset, or unknown.
+	// from equals since, or is unknownOffset.
 	from int64
-	// announced tells whether the state has been published at all, even if it was empty.
+	// announced is true once the state has been published, even if it was empty.
 	announced bool
-	// before holds the pages' sums as they were handed over last, by slot.
+	// before holds the totals that were last handed to the publisher, indexed by slot.
 	before []behavior.Sums
 }
 
@@ -31,10 +31,11 @@ func newChanges(p store.Position) changes {
 	return changes{since: since, from: since, announced: p.Announced}
 }
 
-// load adds a page from the store, which was last changed by the commit that ended at an offset.
+// load registers a page read from the store. changed is the end offset of the last commit that modified the
+// page.
 func (c *changes) load(slot int, sums behavior.Sums, changed int64, p store.Position) {
 	if p.Published <= p.First {
-		return // nothing is published: all of it is news
+		return // nothing has been published, so the baseline stays zero
 	}
 	c.before[slot] = sums
 	if changed > c.since {
@@ -42,31 +43,31 @@ func (c *changes) load(slot int, sums behavior.Sums, changed int64, p store.Posi
 	}
 }
 
-// publication holds the changes of a partition since its last publication, copied
-// out of the ledger.
+// publication is a copy of a partition's changes since its previous publication.
 type publication struct {
 	marker snapshot.Marker
 	names  names
 	pages  []change
-	// first tells that there may be pages of earlier states, which must be deleted.
+	// first is true for the first publication of a state. The topic may still hold pages of earlier states,
+	// which must be deleted.
 	first bool
 }
 
-// change holds the new sums of a page.
+// change holds the updated totals of a page.
 type change struct {
 	slot  uint32
-	sums  behavior.Sums // all
-	added behavior.Sums // since the marker's From
+	sums  behavior.Sums // cumulative totals
+	added behavior.Sums // increase since the marker's From offset
 }
 
-// HasNews reports whether something was committed since the last publication, or nothing was ever
-// published: an earlier state's marker would then be mistaken for this one's.
+// HasUnpublished reports whether the partition has commits since its last publication, or has never been
+// published. In the latter case, readers could mistake the marker of an earlier state for the current one.
 func (l *Ledger) HasUnpublished(partition int32) bool {
 	shard := l.shards[partition]
 	return !shard.changes.announced || shard.changes.from != shard.position.Next
 }
 
-// publish takes a partition's news: the next publication begins where it ends.
+// publish returns the unpublished changes of a partition and starts the next publication at their end offset.
 func (l *Ledger) publish(partition int32) publication {
 	shard := l.shards[partition]
 	c := &shard.changes
@@ -78,7 +79,7 @@ func (l *Ledger) publish(partition int32) publication {
 		sums := shard.sums[slot]
 		added, err := sums.Sub(c.before[slot])
 		if err != nil {
-			panic(fmt.Sprintf("partition %d page %q: %v", partition, shard.names.of(uint32(slot)), err)) // sums only grow
+			panic(fmt.Sprintf("partition %d page %q: %v", partition, shard.names.of(uint32(slot)), err)) // unreachable: totals never decrease
 		}
 		pages = append(pages, change{uint32(slot), sums, added})
 		c.before[slot] = sums
@@ -100,8 +101,8 @@ func (l *Ledger) publish(partition int32) publication {
 	return p
 }
 
-// messages calls emit with each message of the publication and its key, pages
-// first: a reader that has the marker has everything that belongs to it.
+// messages calls emit with the key and value of each message in the publication. The marker comes last, so a
+// reader that sees it has already seen all of its pages.
 func (p publication) messages(emit func(key string, value []byte) error) error {
 	for _, c := range p.pages {
 		page := snapshot.Page{

@@ -9,7 +9,7 @@ import (
 	"weir/jobs/popularity/snapshot"
 )
 
-// reader reads a ledger's publications as any consumer does.
+// reader decodes a ledger's publications the way an external consumer would.
 type reader struct {
 	view      snapshot.View
 	assembler snapshot.Assembler
@@ -17,7 +17,7 @@ type reader struct {
 	messages  int
 }
 
-// read takes a publication's messages, all or the first few.
+// read consumes up to atMost messages of a publication.
 func (r *reader) read(t *testing.T, p publication, atMost int) {
 	t.Helper()
 	err := p.messages(func(key string, value []byte) error {
@@ -42,8 +42,7 @@ func (r *reader) read(t *testing.T, p publication, atMost int) {
 
 const noLimit = 1 << 30
 
-// check compares the reader's view of partition 0, and its last publication, with
-// recounts.
+// check compares the reader's view of partition 0 and its last publication with an independent recount.
 func (r *reader) check(t *testing.T, next int64) {
 	t.Helper()
 	s, complete := r.view.Snapshot(0)
@@ -76,17 +75,17 @@ func TestPublish_MatchesRecountAcrossRestartsAndCrashes(t *testing.T) {
 			next += 5
 			commit(t, l)
 			if round%2 == 0 {
-				continue // the publisher is busy: two commits become one publication
+				continue // simulate a busy publisher, so that two commits share one publication
 			}
 			p := l.publish(0)
 			r.read(t, p, noLimit)
 			r.check(t, next)
 			if run%2 == 0 {
-				l.Published(0, next) // and noted by the next commit, if it comes
+				l.Published(0, next) // persisted by the next commit, if there is one
 			}
 		}
 		if run%3 == 1 {
-			r.read(t, l.publish(0), 2) // killed while publishing
+			r.read(t, l.publish(0), 2) // simulate a crash in the middle of a publication
 		}
 		if err := l.store.Close(context.Background()); err != nil {
 			t.Fatal(err)

@@ -13,7 +13,8 @@ import (
 	"weir/jobs/popularity/store/postgres/postgrestest"
 )
 
-// crashDirectory, where set, makes this test binary a calculator to be killed.
+// crashDirectory is the environment variable that makes the test binary run as a calculator subprocess for the
+// crash tests.
 const crashDirectory = "WEIR_TEST_CRASH_DIRECTORY"
 
 // server is the PostgreSQL server for tests that need one.
@@ -31,8 +32,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// countForEver counts made-up partitions and commits as often as it can. It
-// never returns: it panics or is killed.
+// countForever counts synthetic records and commits in a tight loop until it panics or is killed.
 func countForever(dir string) {
 	l, err := openLedger(dir, 0, 1, 2)
 	for err == nil {
@@ -43,13 +43,13 @@ func countForever(dir string) {
 			_, err = l.Commit(context.Background())
 		}
 		if err == nil {
-			_, err = os.Stdout.WriteString(".") // a commit returned
+			_, err = os.Stdout.WriteString(".") // tell the parent that a commit completed
 		}
 	}
 	panic(err)
 }
 
-// countSome counts a few records, another number of them in each partition.
+// countSome counts a small chunk whose size differs by partition.
 func countSome(s *Shard) error {
 	from := s.Next()
 	var values []string
@@ -96,8 +96,7 @@ func TestCrash_CountsExactlyOnce(t *testing.T) {
 	t.Logf("%d kills, offsets %v", kills, before)
 }
 
-// countAndKill runs a child until it has committed at least once in this run,
-// then so much more, and kills it.
+// countAndKill starts a subprocess, waits for its first commit, and kills it after the given delay.
 func countAndKill(t *testing.T, dir string, after time.Duration, env ...string) {
 	t.Helper()
 	child := exec.CommandContext(t.Context(), os.Args[0])
@@ -118,5 +117,5 @@ func countAndKill(t *testing.T, dir string, after time.Duration, env ...string) 
 	if err := child.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	_ = child.Wait() // it was killed
+	_ = child.Wait() // always fails, because the process was killed
 }

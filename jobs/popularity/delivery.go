@@ -10,17 +10,16 @@ import (
 	"weir/jobs/cluster"
 )
 
-// delivery hands items to the cluster in the background, one at a time. It
-// retries an item until that succeeds; while it is busy it takes no other item, and
-// the counting continues.
+// delivery sends items to the cluster in the background, one at a time, retrying each until it succeeds. It
+// accepts no new item while it is busy, and counting continues in the meantime.
 type delivery[T any] struct {
 	name     string
 	deliver  func(context.Context, T) error
 	in       chan T
-	done     chan struct{} // closed when run has returned
+	done     chan struct{} // closed when run returns
 	failures prometheus.Counter
 	log      *slog.Logger
-	// handed counts the items that were handed over, dealt those that are done with.
+	// submitted is the number of items accepted, and completed the number that run has finished with.
 	submitted int64
 	completed atomic.Int64
 }
@@ -32,25 +31,25 @@ func newDelivery[T any](name string, deliver func(context.Context, T) error, fai
 	}
 }
 
-// newLatest returns a delivery of things of which the latest is all that matters: it
-// takes them while it is busy too, and one that waits gives way to the next.
+// newLatest returns a delivery for which only the most recent item matters. It queues one item while it is
+// busy, and a newer item replaces the queued one.
 func newLatest[T any](name string, deliver func(context.Context, T) error, failures prometheus.Counter, log *slog.Logger) *delivery[T] {
 	c := newDelivery(name, deliver, failures, log)
 	c.in = make(chan T, 1)
 	return c
 }
 
-// update hands the latest thing over, to a delivery made by newLatest. All that is
-// handed over must come from one goroutine.
+// update replaces the queued item of a delivery created by newLatest. All items must be submitted from the same
+// goroutine.
 func (c *delivery[T]) update(item T) {
 	select {
 	case <-c.in:
 	default:
 	}
-	c.in <- item // there is room
+	c.in <- item // cannot block: the buffer was just drained
 }
 
-// run delivers until the last thing is delivered or ctx is cancelled.
+// run delivers items until the input is closed or ctx is canceled.
 func (c *delivery[T]) run(ctx context.Context) {
 	defer close(c.done)
 	for {
@@ -88,8 +87,8 @@ func (c *delivery[T]) deliverWithRetry(ctx context.Context, item T) {
 	}
 }
 
-// offer hands a thing over if the delivery is idle. As with give and settled, the
-// caller is one goroutine.
+// offer submits an item if the delivery is idle and reports whether it was accepted. offer, submit and idle
+// must be called from the same goroutine.
 func (c *delivery[T]) offer(item T) bool {
 	select {
 	case c.in <- item:
@@ -100,18 +99,17 @@ func (c *delivery[T]) offer(item T) bool {
 	}
 }
 
-// give hands a thing over once the delivery is idle.
+// submit blocks until the delivery accepts the item.
 func (c *delivery[T]) submit(item T) {
 	c.in <- item
 	c.submitted++
 }
 
-// settled reports whether everything that was offered or given has been delivered:
-// the next offer is then taken, at once or soon.
+// idle reports whether every submitted item has been delivered. If so, the next item is accepted almost
+// immediately.
 func (c *delivery[T]) idle() bool { return c.completed.Load() == c.submitted }
 
-// last hands over the last thing and waits until it is delivered or ctx ends;
-// it says which.
+// flush submits a final item and waits until it is delivered. It returns false if ctx is done first.
 func (c *delivery[T]) flush(ctx context.Context, item T) bool {
 	select {
 	case c.in <- item:

@@ -18,11 +18,11 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// stopLimit limits how long a stopping calculator tries to publish its last commit.
-// The commit itself is durable by then.
+// stopTimeout is how long the calculator tries to publish its final commit during shutdown. The commit itself
+// is already durable by then.
 const stopTimeout = 20 * time.Second
 
-// engine moves records from readers through the ledger to the publisher.
+// engine connects the partition readers, the ledger and the publisher.
 type engine struct {
 	settings  Settings
 	client    sarama.Client
@@ -32,21 +32,21 @@ type engine struct {
 	log       *slog.Logger
 	stdout    io.Writer
 
-	partitions  []int32 // of the topic
+	partitions  []int32 // all partitions of the input topic
 	followers   map[int32]*follower
 	tops        *delivery[snapshot.Top]
 	snapshots   *delivery[[]publication]
 	deadLetters *delivery[struct{}]
 	mirror      *delivery[map[int32]int64]
 	acked       ackedOffsets
-	// stopTombstones ends the writing of tombstones; nil while there is none.
+	// stopTombstones cancels the tombstone cleanup. It is nil if no cleanup is running.
 	stopTombstones atomic.Pointer[context.CancelFunc]
 	lastPublish    time.Time
-	lastTick       atomic.Int64 // UnixNano
+	lastTick       atomic.Int64 // time of the last commit, in Unix nanoseconds
 	queries        chan func(context.Context)
-	rankings       map[string]*rankResult // by view: since the last interval, or not ready yet
+	rankings       map[string]*rankResult // rankings by view name, from this interval or still in progress
 	others         remotePartitions
-	// delivering counts the deliveries that run.
+	// delivering tracks the running delivery goroutines.
 	delivering sync.WaitGroup
 }
 
@@ -64,7 +64,7 @@ func newEngine(s Settings, partitions []int32, client sarama.Client, l *Ledger, 
 	return e
 }
 
-// publish sends the changes and records how far they were sent.
+// publish sends the publications and records their end offsets.
 func (e *engine) publish(ctx context.Context, all []publication) error {
 	if err := e.tombstonesOnce(ctx, all); err != nil {
 		return err
@@ -78,10 +78,9 @@ func (e *engine) publish(ctx context.Context, all []publication) error {
 	return nil
 }
 
-// run counts until ctx is cancelled, which is no error: it then commits and
-// publishes the counts. It returns an error if counting on would be wrong. The
-// counts since the last commit are then dropped, because they may be wrong; if they
-// are not, the next run reads the same records again.
+// run counts records until ctx is canceled, then commits and publishes the totals and returns nil. It returns
+// an error if continuing would produce wrong totals. In that case uncommitted counts are discarded because they
+// may be wrong, and the next run reads those records again.
 func (e *engine) run(ctx context.Context, progress *Progress) error {
 	delivering, stopDelivering := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopDelivering()
@@ -93,7 +92,7 @@ func (e *engine) run(ctx context.Context, progress *Progress) error {
 
 	reading, readingCtx := errgroup.WithContext(ctx)
 	failed := e.rebalance(readingCtx, reading, progress)
-	if failed == nil && e.ledger.Pages() > 0 { // who waits for a result after a restart has one at once
+	if failed == nil && e.ledger.Pages() > 0 { // publish a result immediately after a restart
 		failed = e.tick(readingCtx, time.Now())
 	}
 	if failed == nil {
@@ -103,33 +102,33 @@ func (e *engine) run(ctx context.Context, progress *Progress) error {
 		failed = e.tickUntil(readingCtx, reading, topic)
 	}
 	if failed != nil {
-		reading.Go(func() error { return failed }) // stops the readers
+		reading.Go(func() error { return failed }) // fails the group, which stops the readers
 	}
 	switch err := reading.Wait(); {
 	case !errors.Is(err, context.Canceled):
 		return err
 	case failed != nil:
-		return nil // stopped in the middle of something: what is not committed is read again
+		return nil // canceled mid-operation; the next run rereads the uncommitted records
 	}
 	return e.finish(context.WithoutCancel(ctx))
 }
 
-// forget deletes the metrics of all partitions: other instances may count them from now on.
+// deleteMetrics removes the metrics of all owned partitions, because other instances may take them over.
 func (e *engine) deleteMetrics() {
 	for partition := range e.followers {
 		e.meters.forget(partition)
 	}
 }
 
-// close releases the resources of run, once nothing is sent any more: the library
-// panics if something is still being handed to a closed producer.
+// close waits for the deliveries to stop and then closes the publisher. sarama panics if a message is sent to a
+// closed producer.
 func (e *engine) close() error {
 	e.delivering.Wait()
 	return e.publisher.close()
 }
 
-// linger returns a context that ends a while after ctx. Who is stopped in the middle of a
-// question to the store would leave its last commit unpublished.
+// withGracePeriod returns a context that is canceled a grace period after ctx. It lets an in-flight store query
+// finish during shutdown; aborting the query would leave the last commit unpublished.
 func withGracePeriod(ctx context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
 	graceCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
@@ -142,8 +141,7 @@ func withGracePeriod(ctx context.Context, grace time.Duration) (context.Context,
 	return graceCtx, func() { stop(); cancel() }
 }
 
-// tickUntil commits every interval until ctx ends. It is the one goroutine that
-// uses the ledger.
+// tickUntil commits once per interval until ctx is done. It runs on the only goroutine that uses the ledger.
 func (e *engine) tickUntil(ctx context.Context, reading *errgroup.Group, topic <-chan []int32) error {
 	working, cancel := withGracePeriod(ctx, stopTimeout)
 	defer cancel()
@@ -172,13 +170,13 @@ func (e *engine) tickUntil(ctx context.Context, reading *errgroup.Group, topic <
 	}
 }
 
-// tick commits the counts, prints the top and hands the rest to the deliveries.
+// tick commits the counts, prints the ranking and passes pending output to the deliveries.
 func (e *engine) tick(ctx context.Context, now time.Time) error {
 	top, err := e.commitAndRank(ctx, now)
 	if err != nil {
 		return err
 	}
-	e.tops.update(top) // whatever else is on its way: people wait for it
+	e.tops.update(top) // sent independently of other output, because users are waiting for it
 	e.offerSnapshots(now)
 	if e.ledger.waiting.Load() > 0 {
 		e.deadLetters.offer(struct{}{})
@@ -188,14 +186,14 @@ func (e *engine) tick(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// judge warns of a tick that took too long: results come later than they should.
+// warnIfSlow logs a warning if a tick took longer than the interval, which delays results.
 func (e *engine) warnIfSlow(took time.Duration) {
 	if took > e.settings.Interval {
 		e.log.Warn("an interval's work took longer than the interval", "took", took, "interval", e.settings.Interval)
 	}
 }
 
-// result commits and prints the top, which it returns as it is published.
+// commitAndRank commits, prints the ranking and returns it in its published form.
 func (e *engine) commitAndRank(ctx context.Context, now time.Time) (snapshot.Top, error) {
 	if err := e.commit(ctx); err != nil {
 		return snapshot.Top{}, err
@@ -210,8 +208,8 @@ func (e *engine) commitAndRank(ctx context.Context, now time.Time) (snapshot.Top
 	return e.ledger.newTop(now, top, offsets, e.settings), nil
 }
 
-// commit does not end when the program is to stop: its outcome would be unknown. A
-// store gives up if it gets no answer any more.
+// commit commits the ledger. It ignores cancellation of ctx, because the outcome of an interrupted commit would
+// be unknown. The store applies its own timeout if the database stops responding.
 func (e *engine) commit(ctx context.Context) error {
 	started := time.Now()
 	for partition, next := range e.acked.take() {
@@ -232,19 +230,19 @@ func (e *engine) commit(ctx context.Context) error {
 	return nil
 }
 
-// offerNews hands the changes over if the delivery is idle; sums are copied only
-// then, and otherwise add up for the next time.
+// offerSnapshots submits the unpublished changes if the snapshot delivery is idle. Otherwise nothing is copied
+// and the changes accumulate until the next tick.
 func (e *engine) offerSnapshots(now time.Time) {
 	if now.Sub(e.lastPublish) < e.settings.SnapshotInterval || !e.snapshots.idle() {
 		return
 	}
 	e.lastPublish = now
 	if all := e.publications(); len(all) > 0 {
-		e.snapshots.submit(all) // an idle delivery takes it at once
+		e.snapshots.submit(all) // does not block, because the delivery is idle
 	}
 }
 
-// publications returns the changes of all partitions that have some.
+// publications returns a publication for each partition with unpublished changes.
 func (e *engine) publications() (all []publication) {
 	for _, partition := range e.ledger.Partitions() {
 		if e.ledger.HasUnpublished(partition) {
@@ -254,13 +252,14 @@ func (e *engine) publications() (all []publication) {
 	return all
 }
 
-// shared returns the store if other instances count some of the partitions: it has the sums of all.
+// shared returns the store as a Ranker if other instances own some of the partitions. Only the store then has
+// the totals of the whole topic.
 func (e *engine) shared() (store.Ranker, bool) {
 	shared, ok := e.ledger.store.(store.Ranker)
 	return shared, ok && len(e.followers) < len(e.partitions)
 }
 
-// top returns the top over all partitions, with the offsets at which it was made.
+// top returns the most popular pages across all partitions and the offsets that the ranking is based on.
 func (e *engine) top(ctx context.Context) ([]Ranked, map[int32]int64, error) {
 	s := e.settings
 	if shared, ok := e.shared(); ok {
@@ -278,8 +277,7 @@ func (e *engine) offsets() map[int32]int64 {
 	return next
 }
 
-// finish commits the last counts, prints and publishes them, and records in the
-// state that they are published.
+// finish makes a final commit, prints and publishes the result, and records in the state that it was published.
 func (e *engine) finish(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
@@ -297,8 +295,7 @@ func (e *engine) finish(ctx context.Context) error {
 	return e.commit(ctx)
 }
 
-// healthyDelay limits how much later than its interval a commit may be before the
-// calculator reports itself as unhealthy.
+// maxCommitDelay is how long a commit can be overdue before the calculator reports itself unhealthy.
 const maxCommitDelay = 15 * time.Second
 
 func (e *engine) health() error {

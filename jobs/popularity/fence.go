@@ -15,39 +15,37 @@ import (
 )
 
 const (
-	// identityLife limits how long an identity is used. The cluster forgets one whose
-	// coordinator has received no request for it for a week
-	// (transactional.id.expiration.ms). It would then give the next owner a different
-	// producer id, which does not fence off this owner.
+	// identityTTL is how long a producer identity is used before it is renewed. The transaction coordinator
+	// expires a transactional ID after a week without requests (transactional.id.expiration.ms). The next owner
+	// would then get a different producer ID, which would not fence this owner.
 	identityTTL = 24 * time.Hour
-	// fenceLimit limits how long messages wait for an identity: longer than electing a
-	// coordinator takes. If there is none by then, there may never be one, as on a single
-	// broker whose transaction state topic requires three replicas.
+	// fenceTimeout is how long publishing waits for a producer identity. It is longer than a coordinator
+	// election. If none is available by then, there may never be one, for example on a single broker whose
+	// transaction state topic requires three replicas.
 	fenceTimeout = 30 * time.Second
-	// fenceRetry is the time after which an identity is requested again in that case.
+	// fenceRetry is how long to publish unfenced before requesting an identity again.
 	fenceRetry = time.Hour
-	// fencedBytes bounds a batch before it is compressed: brokers take 1 MB by default
+	// maxFencedBatchBytes is the maximum uncompressed size of a batch. Brokers accept 1 MB by default
 	// (message.max.bytes).
 	maxFencedBatchBytes = 900_000
-	// fencedTimeout limits how long a leader waits for its followers.
+	// produceTimeout is how long the leader waits for its followers to replicate a batch.
 	produceTimeout = 8 * time.Second
-	// fencedProduce is the version of the produce request that all brokers with
-	// producer ids support or have supported; the library lowers it for old ones.
+	// produceVersion is a Produce request version that every broker with producer IDs supports or once
+	// supported. sarama lowers it for older brokers.
 	produceVersion = 7
 )
 
-// fence makes leaders refuse the messages that an earlier owner of an input partition
-// still has on its way to the snapshot topic, for example because it was suspended in the
-// middle of a publication. If they arrived after ours, a page's old sums would replace its
-// new ones in a compacted topic.
+// fence makes the snapshot topic's leaders reject in-flight messages from the previous owner of an input
+// partition, for example an instance that was suspended in the middle of a publication. If those messages
+// arrived after ours, compaction would replace a page's new totals with its old ones.
 //
-// How: each input partition has its own producer id, which belongs to a transactional id,
-// and each owner gets the next epoch of it. Leaders refuse a batch of an earlier epoch
-// once they have one of a later epoch. Messages that arrived before our first batch are
-// harmless, as we send everything again that their sender did not know to have arrived.
-// There are no transactions: they would cost two requests and a marker for each
-// publication, and an instance that is suspended within one would hide the whole topic
-// from readers for a minute.
+// Each input partition has its own transactional ID and therefore its own producer ID, and each new owner bumps
+// the producer epoch. Once a leader has seen a batch with the new epoch, it rejects batches with older ones.
+// Messages that arrive before our first batch are harmless, because we resend everything that their sender had
+// not recorded as acknowledged.
+//
+// Transactions are not used. They would cost two requests and a marker per publication, and an instance
+// suspended in an open transaction would block readers of the whole topic for a minute.
 type fence struct {
 	client sarama.Client
 	topic  string
@@ -57,18 +55,17 @@ type fence struct {
 
 	mu         sync.Mutex
 	identities map[int32]*identity
-	// missing is the time since which no identity is available; zero while one is.
+	// unavailableSince is when identity requests started failing, or zero if the last one succeeded.
 	unavailableSince time.Time
 }
 
-// identity is the producer id, epoch and sequence number under which messages about
-// an input partition are sent.
+// identity is the producer ID, epoch and sequence number used for the messages of one input partition.
 type identity struct {
 	id       int64
 	epoch    int16
-	sequence int32     // of the next message
-	expires  time.Time // it is used no longer
-	// none tells that the cluster gave no identity: messages are sent without fencing.
+	sequence int32     // sequence number of the next record
+	expires  time.Time // when the identity must be renewed
+	// unfenced is true if the cluster did not provide an identity, so messages are sent without fencing.
 	unfenced bool
 }
 
@@ -76,17 +73,16 @@ func newFence(client sarama.Client, topic string, owner store.Owner, log *slog.L
 	return &fence{client: client, topic: topic, owner: owner, log: log, now: time.Now, identities: map[int32]*identity{}}
 }
 
-// forget drops the identity of a partition that is released: who takes it again needs
-// a later one than its owners in between.
+// forget drops the identity of a released partition. If this instance acquires the partition again, it needs a
+// newer epoch than the intervening owners had.
 func (f *fence) forget(partition int32) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.identities, partition)
 }
 
-// identify returns the identity for an input partition. It gets one first and then asks
-// whether the partition is still ours: an instance that takes the partition later gets
-// a later identity.
+// identify returns the producer identity for an input partition. It obtains the identity first and verifies
+// ownership afterward, which guarantees that any later owner gets a higher epoch.
 func (f *fence) identify(ctx context.Context, partition int32) (*identity, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -114,29 +110,28 @@ func (f *fence) identify(ctx context.Context, partition int32) (*identity, error
 	return i, nil
 }
 
-// ask gets the next epoch of a partition's producer id.
+// initProducerID bumps the epoch of the partition's producer ID and returns the new identity.
 func (f *fence) initProducerID(partition int32) (*identity, error) {
 	name := fmt.Sprintf("weir-popularity/%s/%d", f.topic, partition)
 	broker, err := f.client.TransactionCoordinator(name)
 	if err != nil {
 		return nil, fmt.Errorf("find the coordinator of %s: %w", name, err)
 	}
-	_ = broker.Open(f.client.Config()) // it may be open; if it cannot be, the request fails
+	_ = broker.Open(f.client.Config()) // may already be open; a connection error fails the request below
 	r, err := broker.InitProducerID(&sarama.InitProducerIDRequest{Version: 1, TransactionalID: &name, TransactionTimeout: time.Minute})
 	if err == nil && !errors.Is(r.Err, sarama.ErrNoError) {
 		err = r.Err
 	}
 	if err != nil {
-		_ = f.client.RefreshTransactionCoordinator(name) // it may have moved; the next attempt tells
+		_ = f.client.RefreshTransactionCoordinator(name) // the coordinator may have moved; errors surface on the next attempt
 		return nil, fmt.Errorf("get a producer id for %s: %w", name, err)
 	}
 	return &identity{id: r.ProducerID, epoch: r.ProducerEpoch, expires: f.now().Add(identityTTL)}, nil
 }
 
-// send sends messages about one input partition, in their order, to a partition of the
-// topic; false if they cannot be fenced, and nothing was sent. After an error some may
-// have arrived, and the next ones are sent under a later identity: leaders then refuse
-// those that are still on their way.
+// send produces the messages of one input partition, in order, to a partition of the snapshot topic. If fencing
+// is unavailable, it sends nothing and returns false. After an error, some messages may have been written. The
+// next call then uses a new epoch, so that the leader rejects any that are still in flight.
 func (f *fence) send(ctx context.Context, partition, to int32, messages batch) (fenced bool, err error) {
 	i, err := f.identify(ctx, partition)
 	if err != nil || i.unfenced {
@@ -153,12 +148,13 @@ func (f *fence) send(ctx context.Context, partition, to int32, messages batch) (
 	}
 	if err != nil {
 		f.forget(partition)
-		_ = f.client.RefreshMetadata(f.topic) // the next attempt shows its error
+		_ = f.client.RefreshMetadata(f.topic) // best effort; errors surface on the next attempt
 	}
 	return true, err
 }
 
-// recordsOf makes records of the first messages, as many as a batch holds.
+// recordsOf removes as many messages from the front of the list as fit in one batch and returns them as
+// records.
 func recordsOf(messages *batch) (records []*sarama.Record, err error) {
 	size := 0
 	for _, m := range *messages {
@@ -171,7 +167,7 @@ func recordsOf(messages *batch) (records []*sarama.Record, err error) {
 				return nil, err
 			}
 		}
-		const overhead = 32 // at most, of a record without headers
+		const overhead = 32 // upper bound for a record without headers
 		if size += len(r.Key) + len(r.Value) + overhead; size > maxFencedBatchBytes && len(records) > 0 {
 			break
 		}
@@ -181,7 +177,7 @@ func recordsOf(messages *batch) (records []*sarama.Record, err error) {
 	return records, nil
 }
 
-// produce sends one batch and waits until all in-sync replicas have it.
+// produce sends one batch and waits for all in-sync replicas to acknowledge it.
 func (f *fence) produce(i *identity, to int32, records []*sarama.Record) error {
 	leader, err := f.client.Leader(f.topic, to)
 	if err != nil {
@@ -196,7 +192,7 @@ func (f *fence) produce(i *identity, to int32, records []*sarama.Record) error {
 	})
 	response, err := leader.Produce(request)
 	if err != nil {
-		_ = leader.Close() // a dead connection must not be chosen again
+		_ = leader.Close() // do not reuse a broken connection
 		return err
 	}
 	block := response.GetBlock(f.topic, to)
@@ -206,6 +202,6 @@ func (f *fence) produce(i *identity, to int32, records []*sarama.Record) error {
 	case !errors.Is(block.Err, sarama.ErrNoError):
 		return block.Err
 	}
-	i.sequence = int32((int64(i.sequence) + int64(len(records))) & math.MaxInt32) // then it begins again
+	i.sequence = int32((int64(i.sequence) + int64(len(records))) & math.MaxInt32) // sequence numbers wrap around
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// deed is a database that records the owner of a partition.
+// fakeOwner is a store.Owner with a configurable result.
 type fakeOwner struct {
 	lost       error
 	requestLog func()
@@ -30,8 +30,8 @@ func (d *fakeOwner) Owns(context.Context, int32) error {
 	return d.lost
 }
 
-// gatekeeper returns a broker that gives producer ids to transactional producers and
-// accepts messages for topic s, or refuses one of both.
+// mockFence returns a fence connected to a mock broker that answers InitProducerId requests and Produce
+// requests for topic s with the given error codes.
 func mockFence(t *testing.T, identify, produce sarama.KError) (*sarama.MockBroker, *fence, *bytes.Buffer) {
 	t.Helper()
 	b := sarama.NewMockBroker(t, 1)
@@ -58,7 +58,7 @@ func mockFence(t *testing.T, identify, produce sarama.KError) (*sarama.MockBroke
 	return b, newFence(client, "s", &fakeOwner{}, slog.New(slog.NewTextHandler(&logs, nil))), &logs
 }
 
-// asked returns the requests that a broker received, of the kinds that matter here.
+// requestLog returns the InitProducerId and Produce requests that the broker received, in order.
 func requestLog(b *sarama.MockBroker) (all []string) {
 	for _, r := range b.History() {
 		switch r.Request.(type) {
@@ -88,7 +88,7 @@ func wantRequests(t *testing.T, b *sarama.MockBroker, want ...string) {
 func TestFence_InitsProducerIDBeforeCheckingOwnership(t *testing.T) {
 	b, f, _ := mockFence(t, sarama.ErrNoError, sarama.ErrNoError)
 	f.owner = &fakeOwner{requestLog: func() { wantRequests(t, b, "identify") }}
-	for range 2 { // the second time both are known
+	for range 2 { // the second send reuses the identity and skips the ownership check
 		if fenced, err := f.send(t.Context(), 0, 0, batchWithKeys("a", "b")); err != nil || !fenced {
 			t.Fatalf("fenced: %t, %v", fenced, err)
 		}
@@ -128,7 +128,7 @@ func TestFence_RenewsIdentityBeforeItExpires(t *testing.T) {
 	wantRequests(t, b, "identify", "produce", "produce", "identify", "produce")
 }
 
-// Publishing works without identities too, if the cluster gives none.
+// Publishing must still work if the cluster does not provide producer IDs.
 func TestFence_FallsBackToUnfencedWithoutProducerID(t *testing.T) {
 	for _, c := range []struct {
 		name string

@@ -7,33 +7,34 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// fewSums holds the sums of a few messages of one page in 24 bytes: as many
-// messages as fit with any values.
+// compactSums holds the totals of one page in 24 bytes. It can count maxCompactMessages messages without
+// overflowing, whatever their values.
 type compactSums struct {
 	n            uint32
 	like         int32
 	clicks, stay uint64
 }
 
-// mostFew messages at the limits are 1.8e19 units of stay; 2^64 is a little more.
+// maxCompactMessages is the capacity of a compactSums. That many maximum-valued messages add up to 1.8e19 stay
+// units, just under 2^64.
 const maxCompactMessages = 18_000
 
 func (f *compactSums) widen() behavior.Sums {
 	return behavior.Sums{N: int64(f.n), Clicks: int64(f.clicks), StayNano: behavior.Uint128{Lo: f.stay}, Like: int64(f.like)}
 }
 
-// few adds up messages by page alone, where no bucket is kept. It takes 24 bytes
-// for each page of its index, also for those without a message: with many pages
-// most have one, and a list of cells would have to be found by way of another list.
+// pageTally accumulates messages per page when no time buckets are kept. It uses 24 bytes for every page in the
+// index, including pages without messages. With many pages most of them do get a message, and a sparse list of
+// cells would need an extra indirection.
 type pageTally struct {
-	pages []compactSums // by slot
-	// touched has a bit for each page that has a message, in words of a block each.
+	pages []compactSums // indexed by slot
+	// touched is a bitmap of the pages that have messages, with one word per block.
 	touched []uint64
-	// more holds sums that were moved out of pages before its counters could overflow.
+	// spilled holds totals that were moved out of pages before they could overflow.
 	spilled map[uint32]behavior.Sums
 }
 
-// grow makes room for so many pages.
+// grow makes room for the given number of pages.
 func (f *pageTally) grow(pages int) {
 	if n := pages - len(f.pages); n > 0 {
 		f.pages = append(f.pages, make([]compactSums, n)...)
@@ -43,10 +44,10 @@ func (f *pageTally) grow(pages int) {
 	}
 }
 
-// blocks returns the number of blocks that hold so many pages.
+// blocks returns the number of blocks needed for the given number of pages.
 func blocks(pages int) int { return (pages + store.BlockPages - 1) / store.BlockPages }
 
-// count adds a message to a page.
+// count adds a message to the page in slot.
 func (f *pageTally) count(slot uint32, m *behavior.Message) {
 	s := &f.pages[slot]
 	if s.n == maxCompactMessages {
@@ -59,8 +60,8 @@ func (f *pageTally) count(slot uint32, m *behavior.Message) {
 	f.touched[slot/store.BlockPages] |= 1 << (slot % store.BlockPages)
 }
 
-// spill moves a page's sums to more. The sums between two commits are below the
-// limits of behavior.Sums.Count, and so there is no overflow.
+// spill moves a page's totals to f.spilled. The addition cannot overflow, because the number of messages
+// between two commits stays below the limit of behavior.Sums.Count.
 func (f *pageTally) spill(slot uint32) {
 	if f.spilled == nil {
 		f.spilled = map[uint32]behavior.Sums{}
@@ -70,7 +71,7 @@ func (f *pageTally) spill(slot uint32) {
 	f.spilled[slot], f.pages[slot] = sums, compactSums{}
 }
 
-// some holds the sums of up to `together` pages.
+// sumsBatch holds the totals of up to lookupBatchSize pages.
 type sumsBatch struct {
 	n     int
 	slots [lookupBatchSize]uint32
@@ -82,8 +83,7 @@ func (s *sumsBatch) put(slot uint32, sums behavior.Sums) {
 	s.n++
 }
 
-// drain visits the sums of all pages that have a message, some together, by slot,
-// and forgets them.
+// drain passes the totals of all touched pages to visit, in batches and in slot order, and resets them.
 func (f *pageTally) drain(visit func(*sumsBatch) error) error {
 	var s sumsBatch
 	for block, pages := range f.touched {

@@ -18,7 +18,7 @@ func TestPageTally_ExactBeyond64Bits(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	largest := behavior.Message{Clicks: behavior.MaxClicks, StayNano: behavior.MaxStayMinutes * behavior.NanoPerMinute, Like: -1}
 	var f pageTally
-	for round := range 3 { // it is emptied each time
+	for round := range 3 { // each round checks that drain has reset the tally
 		want := map[uint32]behavior.Sums{}
 		count := func(slot uint32, m behavior.Message) {
 			f.grow(int(slot) + 1)
@@ -118,7 +118,7 @@ func TestCommit_StoresOnlyDirtyBlocks(t *testing.T) {
 	}
 }
 
-// commitSpy notes the blocks that a commit is given.
+// commitSpy records the blocks that are added to a commit.
 type commitSpy struct {
 	store.Commit
 	blocks []string

@@ -13,23 +13,21 @@ import (
 )
 
 const (
-	// watchInterval is the interval at which the topic is checked: it may have new
-	// partitions, or have been replaced.
+	// watchInterval is how often the topic's metadata is checked for new partitions or a recreated topic.
 	watchInterval = 10 * time.Second
-	// shareInterval is the interval at which instances share the partitions: a
-	// tenth of the time after which the others would take ours.
+	// shareInterval is how often partitions are rebalanced between instances. It is a tenth of the lease, after
+	// which other instances would take over our partitions.
 	shareInterval = time.Second
 )
 
-// follower reads and counts one partition.
+// follower consumes and counts one partition.
 type follower struct {
 	reader *fetch.Reader
 	stop   context.CancelFunc
-	done   chan struct{} // closed when it no longer counts
+	done   chan struct{} // closed when counting has stopped
 }
 
-// share takes partitions that are ours to count, and releases those that others
-// are to count.
+// rebalance acquires the partitions assigned to this instance and releases its surplus partitions.
 func (e *engine) rebalance(ctx context.Context, reading *errgroup.Group, progress *Progress) error {
 	working, cancel := withGracePeriod(ctx, stopTimeout)
 	defer cancel()
@@ -52,7 +50,7 @@ func (e *engine) rebalance(ctx context.Context, reading *errgroup.Group, progres
 	go progress.report(reporting, e.log)
 	if err := e.ledger.Take(ctx, taken, progress); err != nil {
 		if len(e.followers) > 0 && errors.Is(err, context.Canceled) && ctx.Err() != nil {
-			return nil // to stop: what the others have to say is published first
+			return nil // shutting down; let run publish the partitions that are already loaded
 		}
 		return err
 	}
@@ -66,7 +64,7 @@ func (e *engine) rebalance(ctx context.Context, reading *errgroup.Group, progres
 	return nil
 }
 
-// release gives a partition up, after its counts are committed.
+// release commits the counts of a partition and gives up its ownership.
 func (e *engine) release(ctx context.Context, partition int32) error {
 	f := e.followers[partition]
 	f.stop()
@@ -83,28 +81,27 @@ func (e *engine) release(ctx context.Context, partition int32) error {
 		return err
 	}
 	if f := e.publisher.fence; f != nil {
-		f.forget(partition) // after the release: its identity has no use from then on
+		f.forget(partition) // the identity is useless once the partition is released
 	}
 	e.log.Info("partition released", "partition", partition, "offset", e.ledger.Position(partition).Next)
 	e.meters.forget(partition)
 	return e.ledger.Drop(ctx, partition)
 }
 
-// tellLast publishes the committed sums of a partition that is released. Its next owner
-// would do that, but all instances may end before one takes it.
+// publishFinal publishes the committed totals of a partition that is being released. The next owner would do so
+// too, but all instances might exit before one acquires the partition.
 func (e *engine) publishFinal(ctx context.Context, partition int32) {
 	if !e.snapshots.idle() || !e.ledger.HasUnpublished(partition) {
 		return
 	}
-	if pub := e.ledger.publish(partition); !pub.first { // else pages of earlier states are looked for, which takes long
+	if pub := e.ledger.publish(partition); !pub.first { // skip a first publication, which needs a slow scan for pages of earlier states
 		e.snapshots.submit([]publication{pub})
 		e.awaitDeliveries(ctx)
 	}
 }
 
-// settle waits until no snapshot message and no dead letter is on its way. If one
-// arrived after those of the next owner, a page would look newer than it is, or a
-// letter would come twice.
+// awaitDeliveries waits until no snapshot message or dead letter is in flight. One that arrived after the next
+// owner's messages would make stale totals look current, or duplicate a dead letter.
 func (e *engine) awaitDeliveries(ctx context.Context) {
 	const pollInterval = 10 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
@@ -119,13 +116,13 @@ func (e *engine) awaitDeliveries(ctx context.Context) {
 	}
 }
 
-// follow starts reading a partition and counting what is read.
+// follow starts the goroutines that fetch and count a partition.
 func (e *engine) follow(ctx context.Context, reading *errgroup.Group, partition int32) {
 	shard := e.ledger.Shard(partition)
 	own, stop := context.WithCancel(ctx)
 	f := &follower{fetch.NewReader(e.client, shard.fetchPosition(e.settings.Topic), e.log), stop, make(chan struct{})}
 	e.followers[partition] = f
-	chunks := make(chan fetch.Chunk, 1) // the next chunk is fetched while one is counted
+	chunks := make(chan fetch.Chunk, 1) // prefetch one chunk while the previous one is counted
 	reading.Go(func() error {
 		defer close(chunks)
 		return unlessStopped(ctx, readError(f.reader.Run(own, chunks)))
@@ -136,7 +133,7 @@ func (e *engine) follow(ctx context.Context, reading *errgroup.Group, partition 
 	})
 }
 
-// countAll counts chunks until there are no more.
+// countAll applies chunks to the shard until the channel is closed.
 func countAll(ctx context.Context, shard *Shard, chunks <-chan fetch.Chunk) error {
 	for chunk := range chunks {
 		err := shard.Apply(chunk)
@@ -151,7 +148,8 @@ func countAll(ctx context.Context, shard *Shard, chunks <-chan fetch.Chunk) erro
 	return nil
 }
 
-// readError returns an error that tells what a person can do about a log that lacks records.
+// readError wraps a *fetch.OffsetError in a *RefusalError with recovery advice. Other errors are returned
+// unchanged.
 func readError(err error) error {
 	var gone *fetch.OffsetError
 	if errors.As(err, &gone) {
@@ -160,8 +158,8 @@ func readError(err error) error {
 	return err
 }
 
-// unlessStopped returns nil for the error of a single partition that was stopped:
-// the others continue.
+// unlessStopped suppresses the cancellation error from stopping a single partition, so that the other
+// partitions keep running.
 func unlessStopped(ctx context.Context, err error) error {
 	if errors.Is(err, context.Canceled) && ctx.Err() == nil {
 		return nil
@@ -169,8 +167,8 @@ func unlessStopped(ctx context.Context, err error) error {
 	return err
 }
 
-// watch looks for new partitions, and ends with an error where the topic is
-// another than the one counted.
+// watch polls the topic's metadata and sends the partition list whenever it changes. It returns an error if the
+// topic has been replaced.
 func (e *engine) watch(ctx context.Context, partitions chan<- []int32) error {
 	ticker := time.NewTicker(watchInterval)
 	defer ticker.Stop()
@@ -183,7 +181,7 @@ func (e *engine) watch(ctx context.Context, partitions chan<- []int32) error {
 		}
 		topic, err := cluster.Describe(e.client, e.settings.Topic)
 		if err != nil {
-			continue // the readers say what is wrong
+			continue // the readers log connection problems
 		}
 		if err := checkSameTopic(e.ledger.identity, topic); err != nil {
 			return err

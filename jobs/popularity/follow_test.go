@@ -19,7 +19,7 @@ func TestRelease_PublishesPendingCounts(t *testing.T) {
 	if err := l.Take(t.Context(), map[int32]store.Position{0: {}}, new(Progress)); err != nil {
 		t.Fatal(err)
 	}
-	var published []int64 // up to which offset
+	var published []int64 // end offsets of the publications
 	e := &engine{ledger: l, publisher: &publisher{verified: map[int32]bool{}}, meters: newMetrics(), log: discardLogger(), followers: map[int32]*follower{}}
 	e.snapshots = newDelivery("snapshots", func(_ context.Context, all []publication) error {
 		for _, p := range all {

@@ -11,17 +11,16 @@ import (
 	"weir/jobs/cluster"
 )
 
-// group is a consumer group's committed offsets. The calculator is no member of
-// the group: it mirrors its offsets there, so that tools that show lag have
-// something to show, and reads them only to notice that its state is missing.
+// group reads and commits the offsets of a consumer group. The calculator does not join the group. It mirrors
+// its offsets there for lag monitoring tools, and reads them back only to detect a missing or restored state.
 type group struct {
 	client sarama.Client
 	name   string
 	topic  string
 }
 
-// mirror commits next offsets to the group. They may be lower than the state's, and
-// are never higher.
+// mirror commits the given offsets to the group. They may lag behind the stored positions but are never ahead
+// of them.
 func (g group) mirror(_ context.Context, next map[int32]int64) error {
 	coordinator, err := g.client.Coordinator(g.name)
 	if err != nil {
@@ -31,20 +30,20 @@ func (g group) mirror(_ context.Context, next map[int32]int64) error {
 		Version:                 g.requestVersion(2, 1),
 		ConsumerGroup:           g.name,
 		ConsumerGroupGeneration: sarama.GroupGenerationUndefined,
-		RetentionTime:           -1, // the broker's
+		RetentionTime:           -1, // use the broker's default retention
 	}
 	for partition, offset := range next {
 		request.AddBlock(g.topic, partition, offset, sarama.ReceiveTime, "")
 	}
 	response, err := coordinator.CommitOffset(request)
 	if err != nil {
-		_ = coordinator.Close() // a dead connection must not be chosen again
+		_ = coordinator.Close() // do not reuse a broken connection
 		return errors.Join(err, g.client.RefreshCoordinator(g.name))
 	}
 	for _, partitions := range response.Errors {
 		for partition, code := range partitions {
 			if !errors.Is(code, sarama.ErrNoError) {
-				_ = g.client.RefreshCoordinator(g.name) // it may have moved; the next attempt tells
+				_ = g.client.RefreshCoordinator(g.name) // the coordinator may have moved; errors surface on the next attempt
 				return fmt.Errorf("commit offset of partition %d to group %s: %w", partition, g.name, code)
 			}
 		}
@@ -52,8 +51,8 @@ func (g group) mirror(_ context.Context, next map[int32]int64) error {
 	return nil
 }
 
-// either returns one version of a request for today's brokers, and another for old
-// ones. Their version 1 is the first that keeps offsets in Kafka itself.
+// requestVersion picks the request version for current or legacy brokers. Version 1 is the first that stores
+// offsets in Kafka itself.
 func (g group) requestVersion(current, legacy int16) int16 {
 	if cluster.Old(g.client.Config()) {
 		return legacy
@@ -61,8 +60,8 @@ func (g group) requestVersion(current, legacy int16) int16 {
 	return current
 }
 
-// committed returns the group's offsets for the partitions that have one. It
-// retries until AwaitLimit: a group's coordinator is created on first use.
+// committed returns the group's committed offsets, omitting partitions without one. It retries for up to
+// AwaitLimit, because the group coordinator is created on first use.
 func (g group) committed(ctx context.Context, partitions []int32) (map[int32]int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.AwaitLimit)
 	defer cancel()
@@ -74,19 +73,17 @@ func (g group) committed(ctx context.Context, partitions []int32) (map[int32]int
 		if errors.Is(err, sarama.ErrGroupAuthorizationFailed) || errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
 			return nil, fmt.Errorf("read the offsets of group %s: %w", g.name, err)
 		}
-		_ = g.client.RefreshCoordinator(g.name) // it may have moved; the next attempt tells
+		_ = g.client.RefreshCoordinator(g.name) // the coordinator may have moved; errors surface on the next attempt
 		if cluster.Pause(ctx, attempt) != nil {
 			return nil, fmt.Errorf("read the offsets of group %s: %w", g.name, err)
 		}
 	}
 }
 
-// glanceLimit limits how long a start waits for the group's offsets if it can do
-// without them.
+// tryCommittedTimeout is how long startup waits for the group's offsets when they are optional.
 const tryCommittedTimeout = 10 * time.Second
 
-// glance returns the committed offsets for callers that can do without them: nil if
-// they are not available.
+// tryCommitted is a best-effort version of committed. It returns nil if the offsets are unavailable.
 func (g group) tryCommitted(ctx context.Context, partitions []int32) map[int32]int64 {
 	ctx, cancel := context.WithTimeout(ctx, tryCommittedTimeout)
 	defer cancel()

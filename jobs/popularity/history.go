@@ -29,14 +29,14 @@ func (l *Ledger) History(page string, weights behavior.Weights, plan store.Plan)
 	return h, nil
 }
 
-// slot returns the slot of a page; false if the partition does not have the page.
+// slot returns the slot of a page, or false if the partition does not contain it.
 func (s *Shard) slot(page string) (uint32, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.index.known([]byte(page))
 }
 
-// of returns the series of a width.
+// seriesFor returns the series with the given bucket width.
 func (s *Shard) seriesFor(w store.Width) *series {
 	return s.series[slices.IndexFunc(s.series, func(kept *series) bool { return kept.width == w })]
 }

@@ -35,8 +35,7 @@ func TestHistory_ReturnsPopularityPerMinute(t *testing.T) {
 	}
 }
 
-// For a partition that another instance counts, the lag follows from the end that
-// its leader reports.
+// The lag of a partition owned by another instance is computed from the end offset that its leader reports.
 func TestLag_CoversWholeTopic(t *testing.T) {
 	now := time.Unix(1000, 0)
 	e := &engine{followers: map[int32]*follower{}, partitions: []int32{0, 1}}

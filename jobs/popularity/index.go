@@ -8,44 +8,44 @@ import (
 	"math"
 )
 
-// index numbers page ids 0, 1, 2, ... in the order in which they came. The
-// number is the page's slot in whatever is kept by page.
+// index assigns page IDs consecutive slots 0, 1, 2, ... in insertion order. All per-page arrays are indexed by
+// slot.
 //
-// It holds no pointers, so that the garbage collector has nothing to follow in
-// it, and it takes about 45 bytes a page with ids of ten. A map of strings takes
-// three times that, and the ids once more to get from a slot to its page.
+// The tables contain no pointers, so the garbage collector does not scan them, and they use about 45 bytes per
+// page for 10-byte IDs. A map with string keys needs three times as much, plus a second copy of the IDs for the
+// reverse lookup.
 //
-// With a million pages a look-up waits for memory twice, and hardly does anything
-// else. So there is one for many pages, which waits for all of them at once.
+// With a million pages, a lookup is dominated by two cache misses. The slots method therefore looks up a batch
+// of pages so that their misses overlap.
 type index struct {
 	seed maphash.Seed
-	// places is a hash table with linear probing, at most half full: the hash
-	// above, 1 + the place of the page's entry in the names below; 0 where nothing is.
+	// table is a hash table with linear probing that is at most half full. The high 32 bits of an element are
+	// the hash, and the low 32 bits are 1 + the offset of the page's entry in names. Empty elements are 0.
 	table []uint64
 	names names
-	limit int // bytes of names
+	limit int // maximum size of names.text in bytes
 }
 
-// names holds page ids by slot. A copy stays valid while more are added: the bytes
-// that it shows are never written again.
+// names maps slots to page IDs. It is append-only, so a copy remains valid while more pages are added to the
+// original.
 type names struct {
-	// text has an entry for each page: its slot and its id's length, four bytes
-	// each, and the id. An entry therefore also tells the slot.
+	// text holds one entry per page: a 4-byte slot, a 4-byte ID length and the ID. The slot can therefore be
+	// read from the entry itself.
 	text []byte
-	// starts holds the position of each entry, by slot.
+	// starts holds the offset of each entry in text, indexed by slot.
 	starts []uint32
 }
 
-// entryHeader is the part of an entry before the id.
+// entryHeader is the size of the slot and length fields that precede an ID.
 const entryHeader = 8
 
-// of returns the page id of a slot. It must not be changed.
+// of returns the page ID in a slot. The caller must not modify it.
 func (n names) of(slot uint32) []byte {
 	_, page := n.entry(n.starts[slot])
 	return page
 }
 
-// entry returns the entry at a position in the text.
+// entry decodes the entry at the given offset in text.
 func (n names) entry(at uint32) (slot uint32, page []byte) {
 	header := n.header(at)
 	start, length := uint64(at)+entryHeader, header>>32
@@ -58,7 +58,7 @@ func (n names) len() int { return len(n.starts) }
 
 const minTableSize = 64
 
-// newIndex returns an index with room for so many pages; it can grow.
+// newIndex returns an index with initial capacity for the given number of pages.
 func newIndex(pages int64) *index {
 	places := int64(minTableSize)
 	for places < 2*pages {
@@ -69,7 +69,7 @@ func newIndex(pages int64) *index {
 	return x
 }
 
-// slot returns the page's slot, making one where it is new.
+// slot returns the slot of a page, assigning one if the page is new.
 func (x *index) slot(page []byte) (uint32, error) { return x.find(page, x.hash(page)) }
 
 func (x *index) hash(page []byte) uint32 { return uint32(maphash.Bytes(x.seed, page)) }
@@ -82,13 +82,13 @@ func (x *index) find(page []byte, hash uint32) (uint32, error) {
 	return x.insert(page, hash, at)
 }
 
-// known returns the slot of a page that has one.
+// known returns the slot of a page, or false if the page is not in the index.
 func (x *index) known(page []byte) (slot uint32, known bool) {
 	slot, _, known = x.probe(page, x.hash(page))
 	return slot, known
 }
 
-// probe looks a page up; at is its place in the table, or the one that it would take.
+// probe looks up a page. at is its index in the table, or the index at which it would be inserted.
 func (x *index) probe(page []byte, hash uint32) (slot, at uint32, known bool) {
 	mask := uint32(len(x.table) - 1)
 	for at = hash & mask; x.table[at] != 0; at = (at + 1) & mask {
@@ -101,13 +101,12 @@ func (x *index) probe(page []byte, hash uint32) (slot, at uint32, known bool) {
 	return 0, at, false
 }
 
-// together is the number of pages that are looked up at once: more than a processor
-// can wait for at a time, and few enough to fit in its nearest cache.
+// lookupBatchSize is the number of pages looked up at once. It exceeds the number of outstanding cache misses
+// that a CPU supports, yet a batch still fits in the L1 cache.
 const lookupBatchSize = 64
 
-// slots writes the slots of up to `together` pages. Each step is done for all of
-// them before the next one, as the processor then need not wait for one page's
-// memory before it asks for that of the others.
+// slots looks up at most lookupBatchSize pages and writes their slots. Each step runs over the whole batch
+// before the next begins, so that the CPU can overlap the memory loads.
 func (x *index) slots(pages [][]byte, slots []uint32) error {
 	var hashes [lookupBatchSize]uint32
 	var places, headers [lookupBatchSize]uint64
@@ -132,17 +131,17 @@ func (x *index) slots(pages [][]byte, slots []uint32) error {
 			}
 		}
 		var err error
-		if slots[i], err = x.find(page, hashes[i]); err != nil { // it is new, or another page's place is where it belongs
+		if slots[i], err = x.find(page, hashes[i]); err != nil { // slow path: a new page or a hash collision
 			return err
 		}
 	}
 	return nil
 }
 
-// grow gives the page the next slot; its place in the table is free.
+// insert assigns the next slot to a new page and stores it at the free table index at.
 func (x *index) insert(page []byte, hash, at uint32) (uint32, error) {
 	slot, start := uint32(x.names.len()), len(x.names.text)
-	if start+entryHeader+len(page) > x.limit { // and so there are not more slots either
+	if start+entryHeader+len(page) > x.limit { // this also bounds the number of slots
 		return 0, fmt.Errorf("page ids of more than %d bytes in one partition (%d pages) are more than one process can count", x.limit, slot)
 	}
 	x.names.text = binary.LittleEndian.AppendUint64(x.names.text, uint64(len(page))<<32|uint64(slot))
@@ -155,7 +154,7 @@ func (x *index) insert(page []byte, hash, at uint32) (uint32, error) {
 	return slot, nil
 }
 
-// spread doubles the table.
+// rehash doubles the size of the table.
 func (x *index) rehash() {
 	old := x.table
 	x.table = make([]uint64, 2*len(old))

@@ -8,7 +8,7 @@ import (
 
 func TestIndex_AssignsSlotsInInsertionOrder(t *testing.T) {
 	x := newIndex(0)
-	for round := range 2 { // the second finds what the first made
+	for round := range 2 { // the first round inserts, the second looks up
 		for i := range 10_000 {
 			page := []byte(fmt.Sprintf("page%d", i))
 			slot, err := x.slot(page)

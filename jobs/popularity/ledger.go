@@ -16,37 +16,36 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// maxOutbox and maxOutboxBytes limit the dead letters that wait on disk. At a limit,
-// partitions with bad records are no longer counted: the alternatives are to lose the
-// records or to fill the disk.
+// maxOutbox and maxOutboxBytes limit the dead letters queued in the store. When either limit is reached,
+// partitions with invalid records are paused. The alternatives would be to drop the records or to fill the
+// disk.
 const (
 	maxOutbox      = 10_000
 	maxOutboxBytes = 256 << 20
 )
 
-// Ledger holds the sums of all partitions, in memory and in the store. Its methods
-// belong to one goroutine.
+// Ledger holds the totals of all owned partitions in memory and persists them to the store. It is not safe for
+// concurrent use.
 type Ledger struct {
 	store    store.Store
 	identity store.Identity
 	keep     Keep
 	now      func() time.Time
 	shards   map[int32]*Shard
-	// pages holds the pages of all partitions, totals their sums, as of the last commit.
+	// pages indexes the pages of all partitions, and totals holds their combined totals as of the last commit.
 	pages  *index
 	totals []behavior.Sums
-	// touched has no meaning: the sums that are added to it are then in the
-	// processor's cache.
+	// prefetchSink is never read. Adding totals to it pulls them into the CPU cache.
 	prefetchSink int64
-	// hurry tells that a shard needs a commit before the next interval.
+	// commitNow signals that a shard needs a commit before the next tick.
 	commitNow chan struct{}
-	// waiting counts the dead letters in the outbox, waitingBytes those of their values;
-	// outbox is held while some are counted or taken out.
+	// waiting is the number of dead letters in the outbox, and waitingBytes the total size of their values.
+	// outbox is held while dead letters are recounted or removed.
 	waiting, waitingBytes atomic.Int64
 	outbox                sync.Mutex
 }
 
-// NewLedger returns a ledger without partitions; see Take.
+// NewLedger returns a ledger with no partitions. Use Take to add them.
 func NewLedger(s store.Store, identity store.Identity, keep Keep, now func() time.Time) *Ledger {
 	return &Ledger{
 		store: s, identity: identity, keep: keep, now: now,
@@ -54,13 +53,12 @@ func NewLedger(s store.Store, identity store.Identity, keep Keep, now func() tim
 	}
 }
 
-// Take loads the partitions that the store has given to this instance, and counts
-// in progress what is loaded.
+// Take loads the partitions that the store has assigned to this instance and updates progress as it goes.
 func (l *Ledger) Take(ctx context.Context, taken map[int32]store.Position, progress *Progress) error {
 	if len(taken) == 0 {
 		return nil
 	}
-	if l.Pages() == 0 { // room for what is loaded, at once
+	if l.Pages() == 0 { // preallocate the index for the largest partition
 		maxPages := int64(0)
 		for _, position := range taken {
 			maxPages = max(maxPages, position.Pages)
@@ -81,7 +79,7 @@ func (l *Ledger) Take(ctx context.Context, taken map[int32]store.Position, progr
 		loading.Go(func() error { return l.shards[partition].load(ctx, l.store, progress) })
 	}
 	if err := loading.Wait(); err != nil {
-		for partition := range taken { // a partly loaded partition must not look complete
+		for partition := range taken { // a partially loaded partition must not look complete
 			delete(l.shards, partition)
 		}
 		return err
@@ -94,8 +92,8 @@ func (l *Ledger) Take(ctx context.Context, taken map[int32]store.Position, progr
 	return l.countLetters(context.WithoutCancel(ctx))
 }
 
-// Drop removes a partition that is released: its committed sums are stored, and its
-// next owner counts the rest.
+// Drop removes a released partition from the ledger. Its committed totals remain in the store, and the next
+// owner recounts anything uncommitted.
 func (l *Ledger) Drop(ctx context.Context, partition int32) error {
 	shard := l.shards[partition]
 	delete(l.shards, partition)
@@ -109,7 +107,7 @@ func (l *Ledger) Drop(ctx context.Context, partition int32) error {
 	return l.countLetters(ctx)
 }
 
-// countLetters counts the outbox.
+// countLetters reloads the outbox counters from the store.
 func (l *Ledger) countLetters(ctx context.Context) error {
 	l.outbox.Lock()
 	defer l.outbox.Unlock()
@@ -119,7 +117,7 @@ func (l *Ledger) countLetters(ctx context.Context) error {
 	return err
 }
 
-// adopt adds a shard's sums to the totals.
+// adopt adds a shard's totals to the ledger's totals.
 func (l *Ledger) adopt(shard *Shard) error {
 	if err := l.identify(shard); err != nil {
 		return err
@@ -132,7 +130,7 @@ func (l *Ledger) adopt(shard *Shard) error {
 	return nil
 }
 
-// Shard returns a partition's shard; nil where the ledger does not have it.
+// Shard returns the shard of a partition, or nil if the ledger does not own the partition.
 func (l *Ledger) Shard(partition int32) *Shard { return l.shards[partition] }
 
 // Partitions returns the ledger's partitions in ascending order.
@@ -144,7 +142,7 @@ func (l *Ledger) Position(partition int32) store.Position { return l.shards[part
 // Pages returns the number of pages.
 func (l *Ledger) Pages() int { return len(l.totals) }
 
-// Buckets returns the number of sums by page and bucket, for each width.
+// Buckets returns the number of (page, bucket) entries for each bucket width.
 func (l *Ledger) Buckets() map[store.Width]int {
 	n := map[store.Width]int{}
 	for _, shard := range l.shards {
@@ -157,14 +155,14 @@ func (l *Ledger) Buckets() map[store.Width]int {
 
 // Committed describes the records that a commit made durable.
 type Committed struct {
-	Records int64 // bad ones included
+	Records int64 // including invalid records
 	// Future counts the records whose timestamps were too far ahead of the clock.
 	Future int64
 	Bad    map[behavior.Reason]int64
 }
 
-// Commit makes everything counted so far durable in one atomic write. After an
-// error the ledger must not be used any more.
+// Commit persists everything counted so far in one atomic write. The ledger must not be used after Commit
+// returns an error.
 func (l *Ledger) Commit(ctx context.Context) (Committed, error) {
 	done := Committed{Bad: map[behavior.Reason]int64{}}
 	change := l.store.NewCommit()
@@ -194,7 +192,7 @@ func (l *Ledger) Commit(ctx context.Context) (Committed, error) {
 	return done, change.Apply(ctx)
 }
 
-// merge adds a delta to the sums in memory and to the change.
+// merge applies a delta to the in-memory totals and adds the resulting writes to change.
 func (l *Ledger) merge(change store.Commit, shard *Shard, d *delta) error {
 	shard.grow(shard.names.len())
 	if err := l.identify(shard); err != nil {
@@ -231,9 +229,9 @@ func (l *Ledger) merge(change store.Commit, shard *Shard, d *delta) error {
 	return change.Position(shard.partition, *p)
 }
 
-// add adds to pages' sums: their partition's, and those of all partitions.
+// add adds a batch to the per-page totals of both the shard and the ledger.
 func (l *Ledger) add(shard *Shard, b *sumsBatch, next int64) error {
-	for _, slot := range b.slots[:b.n] { // so that all are waited for at once
+	for _, slot := range b.slots[:b.n] { // prefetch, so that the cache misses overlap
 		l.prefetchSink += shard.sums[slot].N + l.totals[shard.ids[slot]].N
 	}
 	for i, slot := range b.slots[:b.n] {
@@ -248,7 +246,7 @@ func (l *Ledger) add(shard *Shard, b *sumsBatch, next int64) error {
 	return nil
 }
 
-// mergeSeries adds a delta to the buckets of one width.
+// mergeSeries applies a delta to the buckets of one series.
 func (s *Shard) mergeSeries(change store.Commit, series *series, d *delta) error {
 	if series.advance(d.latest) {
 		if err := change.DropBuckets(series.width, s.partition, series.from); err != nil {
@@ -258,7 +256,7 @@ func (s *Shard) mergeSeries(change store.Commit, series *series, d *delta) error
 	if series.keep == 0 {
 		return nil
 	}
-	cells := int32(series.width.Duration().Milliseconds() / s.width) // one bucket has so many of the cells'
+	cells := int32(series.width.Duration().Milliseconds() / s.width) // number of cell buckets per series bucket
 	for i := range d.cells {
 		c := &d.cells[i]
 		if c.bucket == noBucket {
@@ -278,7 +276,7 @@ func (s *Shard) mergeSeries(change store.Commit, series *series, d *delta) error
 	return nil
 }
 
-// note stores how far the partition is published, where nothing else is new.
+// storePublished persists the published offset of a partition that has no new records, if it has changed.
 func (s *Shard) storePublished(change store.Commit) error {
 	if s.storedPublished == s.position.Published && s.announced == s.position.Announced {
 		return nil
@@ -287,7 +285,7 @@ func (s *Shard) storePublished(change store.Commit) error {
 	return change.Position(s.partition, s.position)
 }
 
-// identify gives ids in the ledger to the pages of a shard that have none.
+// identify assigns ledger-wide IDs to the pages of a shard that do not have one yet.
 func (l *Ledger) identify(shard *Shard) error {
 	var pages [lookupBatchSize][]byte
 	var ids [lookupBatchSize]uint32
@@ -306,17 +304,16 @@ func (l *Ledger) identify(shard *Shard) error {
 	return nil
 }
 
-// Published records that a partition's changes up to an offset have reached their
-// topic. The next commit makes that durable, so that a later run does not publish
-// them once more.
+// Published records that a partition's changes up to offset next have been written to the snapshot topic. The
+// next commit persists this, so that a later run does not republish them.
 func (l *Ledger) Published(partition int32, next int64) {
-	if shard := l.shards[partition]; shard != nil { // it may have been released since
+	if shard := l.shards[partition]; shard != nil { // the partition may have been released in the meantime
 		shard.position.Published, shard.position.Announced = max(shard.position.Published, next), true
 	}
 }
 
-// Delivered takes dead letters out of the outbox. Unlike the other methods it
-// may be called from another goroutine.
+// Delivered removes dead letters from the outbox. Unlike the other methods, it may be called from another
+// goroutine.
 func (l *Ledger) Delivered(ctx context.Context, letters []store.DeadLetter) error {
 	l.outbox.Lock()
 	defer l.outbox.Unlock()

@@ -22,7 +22,7 @@ func TestLedger_MatchesRecountAcrossCommitsAndRestarts(t *testing.T) {
 	const end = 500
 	for next := int64(0); next < end; {
 		l := newLedger(t, dir, 0, 1)
-		for range 3 { // three commits a run
+		for range 3 { // three commits per run
 			for _, p := range []int32{0, 1} {
 				from := l.Shard(p).Next()
 				if from != next {
@@ -34,7 +34,7 @@ func TestLedger_MatchesRecountAcrossCommitsAndRestarts(t *testing.T) {
 			commit(t, l)
 			next += 50
 		}
-		apply(t, l, 0, records(t, 0, next, next+10)) // counted, never committed
+		apply(t, l, 0, records(t, 0, next, next+10)) // counted but never committed
 		if err := l.store.Close(context.Background()); err != nil {
 			t.Fatal(err)
 		}
@@ -97,7 +97,7 @@ func TestLedger_AdvancesOffsetPastGaps(t *testing.T) {
 	dir := t.TempDir()
 	l := newLedger(t, dir, 0)
 	chunk := chunkOf(t, 0, "p|1|1|1")
-	chunk.Next = 10 // a marker, or what compaction left
+	chunk.Next = 10 // as if followed by a transaction marker or a compaction gap
 	apply(t, l, 0, chunk)
 	commit(t, l)
 	if err := l.store.Close(context.Background()); err != nil {
@@ -122,7 +122,7 @@ func TestCommit_SkipsPartiallyAppliedChunk(t *testing.T) {
 	l := newLedger(t, t.TempDir(), 0)
 	apply(t, l, 0, chunkOf(t, 0, "p|1|1|1"))
 	shard := l.Shard(0)
-	shard.index.limit = 1 // no page fits any more
+	shard.index.limit = 1 // make the next insert fail
 	if err := shard.Apply(chunkOf(t, 1, "p|1|1|1", "q|1|1|1")); err == nil {
 		t.Fatal("a page was added to an index that is full")
 	}
@@ -181,8 +181,7 @@ func TestLedger_EpochIncreasesWithEachRun(t *testing.T) {
 	}
 }
 
-// eachKeep runs a test with a ledger that keeps all-time sums alone, and with one that
-// keeps buckets too.
+// eachKeep runs test twice: with all-time totals only, and with time buckets as well.
 func eachKeep(t *testing.T, test func(t *testing.T, l *Ledger)) {
 	for name, keep := range map[string]Keep{"of all time": {}, "by minute and hour": testKeep} {
 		t.Run(name, func(t *testing.T) {
@@ -209,7 +208,7 @@ func TestShard_CountingKnownPagesDoesNotAllocate(t *testing.T) {
 	})
 }
 
-// The allocations of a chunk and of a commit do not grow with their messages.
+// The allocations for a chunk and a commit must not grow with the number of messages.
 func TestLedger_NoAllocationsPerMessage(t *testing.T) {
 	const messages = 20_000
 	eachKeep(t, func(t *testing.T, l *Ledger) {
@@ -220,7 +219,7 @@ func TestLedger_NoAllocationsPerMessage(t *testing.T) {
 		data := fetchtest.Values(0, 1000, values...).Bytes()
 		n := testing.AllocsPerRun(20, func() {
 			next := l.Shard(0).Next()
-			binary.BigEndian.PutUint64(data, uint64(next)) // no part of its checksum
+			binary.BigEndian.PutUint64(data, uint64(next)) // the base offset is not covered by the CRC
 			chunk, err := fetch.Parse(data, next)
 			if err != nil {
 				t.Fatal(err)
@@ -273,7 +272,7 @@ func BenchmarkApply(b *testing.B) {
 	l := newLedger(b, b.TempDir(), 0)
 	values := make([]string, size)
 	for i := range values {
-		values[i] = text(0, int64(i)*7) // good ones only
+		values[i] = text(0, int64(i)*7) // valid records only
 	}
 	chunk := chunkOf(b, 0, values...)
 	b.ReportAllocs()

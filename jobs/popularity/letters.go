@@ -17,21 +17,20 @@ import (
 )
 
 const (
-	// maxSend limits the dead letters that are sent at a time, and maxSendBytes their
-	// values, which are in memory then.
+	// maxSend is the maximum number of dead letters per send, and maxSendBytes the maximum total size of their
+	// values, which are held in memory.
 	maxSend      = 500
 	maxSendBytes = 32 << 20
-	// clockSlack limits how far two clocks may differ: that of a machine on which
-	// an earlier run stored a letter may have been ahead of the one that stamped
-	// the letter in its topic.
+	// maxClockSkew is the tolerated clock difference between hosts. The host on which an earlier run stored a
+	// dead letter may have been ahead of the host that timestamped it in the topic.
 	maxClockSkew = 10 * time.Minute
-	// searchLimit bounds the search for letters that arrived already, among all that
-	// came since the oldest that waits.
+	// searchTimeout limits the scan for dead letters that were already delivered. The scan covers every record
+	// written since the oldest pending dead letter.
 	searchTimeout = 10 * time.Minute
 )
 
-// sendLimit returns how many letters to send at a time: if all that wait are too large together, as
-// many as have room whatever their sizes.
+// sendLimit returns the number of dead letters for the next send. If the outbox exceeds maxSendBytes, the limit
+// assumes that every dead letter has the maximum size.
 func sendLimit(waitingBytes int64) int {
 	if waitingBytes > maxSendBytes {
 		return maxSendBytes / store.MaxLetterBytes
@@ -39,13 +38,12 @@ func sendLimit(waitingBytes int64) int {
 	return maxSend
 }
 
-// empty sends all dead letters of the outbox and removes those that are acknowledged.
+// drainOutbox sends all dead letters in the outbox and removes the acknowledged ones.
 //
-// After an error, and in partitions that this process has just taken, some letters
-// may have arrived without an acknowledgement. Those are looked for in the
-// dead-letter topic first, so that each letter arrives once. There is one
-// exception: a request of a killed run may still be on its way while the next run
-// looks. The duplicate then has the same key.
+// After an error, or in a newly acquired partition, some dead letters may have been written without being
+// acknowledged. The dead-letter topic is searched for them first, so that each is delivered exactly once. The
+// one exception is a request from a killed process that is still in flight during the search; the duplicate
+// then has the same key.
 func (o *publisher) drainOutbox(ctx context.Context, l *Ledger) error {
 	for {
 		limit := sendLimit(l.waitingBytes.Load())
@@ -69,28 +67,28 @@ func (o *publisher) drainOutbox(ctx context.Context, l *Ledger) error {
 			o.resetVerified()
 			return err
 		}
-		if len(letters) < limit { // all that an earlier owner may have sent was among them
+		if len(letters) < limit { // the last batch, so anything a previous owner may have sent has been checked
 			o.markVerified(letters)
 		}
 	}
 }
 
-// doubt records that letters of any partition may have arrived.
+// resetVerified records that pending dead letters of any partition may already have been delivered.
 func (o *publisher) resetVerified() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	clear(o.verified)
 }
 
-// forget records the same for a partition whose letters another owner may send.
+// forget is like resetVerified for one partition, whose dead letters another owner may send.
 func (o *publisher) forget(partition int32) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	delete(o.verified, partition)
 }
 
-// trust records that the letters which will be in the outbox for these letters'
-// partitions were never sent.
+// markVerified records that future outbox entries for the partitions of these dead letters have never been
+// sent, so they need no duplicate check.
 func (o *publisher) markVerified(letters []store.DeadLetter) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -99,21 +97,21 @@ func (o *publisher) markVerified(letters []store.DeadLetter) {
 	}
 }
 
-// doubtful returns the letters that may have arrived already.
+// unverified returns the dead letters that may already have been delivered.
 func (o *publisher) unverified(letters []store.DeadLetter) []store.DeadLetter {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(letters), func(d store.DeadLetter) bool { return o.verified[d.Partition] })
 }
 
-// place returns a bad record's place in the input topic, which is its letter's key.
+// deadLetterKey returns the key of a dead letter: the partition and offset of the original record.
 func deadLetterKey(partition int32, offset int64) string {
 	return fmt.Sprintf("%d/%d", partition, offset)
 }
 
 const topicHeader = "weir-topic"
 
-// letter returns a dead letter as a message.
+// deadLetterMessage converts a dead letter to a producer message.
 func (o *publisher) deadLetterMessage(d store.DeadLetter) *sarama.ProducerMessage {
 	header := func(key, value string) sarama.RecordHeader {
 		return sarama.RecordHeader{Key: []byte(key), Value: []byte(value)}
@@ -121,7 +119,7 @@ func (o *publisher) deadLetterMessage(d store.DeadLetter) *sarama.ProducerMessag
 	m := &sarama.ProducerMessage{
 		Topic: o.deadLetterTopic,
 		Key:   sarama.StringEncoder(deadLetterKey(d.Partition, d.Offset)),
-		// Never nil: in a compacted topic that would delete the letter.
+		// The value must not be nil, which would be a tombstone in a compacted topic.
 		Value: sarama.ByteEncoder(append([]byte{}, d.Value...)),
 		Headers: []sarama.RecordHeader{
 			header("weir-reason", string(d.Reason)),
@@ -140,20 +138,21 @@ func (o *publisher) deadLetterMessage(d store.DeadLetter) *sarama.ProducerMessag
 	return m
 }
 
-// enclosed returns a letter for a topic whose messages have no headers: an object
-// with the contents of the headers, and the value in base64, as it may not be text.
+// envelope encodes a dead letter for brokers that do not support record headers. The result is a JSON object
+// containing the headers and the value, which is base64-encoded because it may be binary.
 func envelope(headers []sarama.RecordHeader, value []byte) []byte {
 	all := map[string]string{valueField: base64.StdEncoding.EncodeToString(value)}
 	for _, h := range headers {
 		all[string(h.Key)] = string(h.Value)
 	}
-	text, _ := json.Marshal(all) // strings cannot fail
+	text, _ := json.Marshal(all) // a map of strings always marshals
 	return text
 }
 
 const valueField = "value"
 
-// topicOf returns the input topic of a letter; empty if the record is none of our letters.
+// topicOf returns the input topic that a dead letter came from, or "" if the record is not one of our dead
+// letters.
 func topicOf(r *fetch.Record) string {
 	if topic := r.Header(topicHeader); topic != nil {
 		return string(topic)
@@ -165,7 +164,7 @@ func topicOf(r *fetch.Record) string {
 	return envelope[topicHeader]
 }
 
-// missing returns the letters that the dead-letter topic does not hold.
+// missing returns the dead letters that are not yet in the dead-letter topic.
 func (o *publisher) missing(ctx context.Context, letters []store.DeadLetter) ([]store.DeadLetter, error) {
 	doubtful := o.unverified(letters)
 	if len(doubtful) == 0 {
@@ -174,7 +173,7 @@ func (o *publisher) missing(ctx context.Context, letters []store.DeadLetter) ([]
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 	since := doubtful[0].Kept
-	arrived := map[string]bool{} // by the keys of those that are looked for
+	arrived := map[string]bool{} // whether each searched key was found
 	for _, d := range doubtful {
 		since = min(since, d.Kept)
 		arrived[deadLetterKey(d.Partition, d.Offset)] = false
@@ -189,10 +188,10 @@ func (o *publisher) missing(ctx context.Context, letters []store.DeadLetter) ([]
 	}), err
 }
 
-// search notes which letters a partition holds, from a time on.
+// search scans a partition from the timestamp since and marks the keys that it finds in arrived.
 func (o *publisher) search(ctx context.Context, partition int32, since int64, arrived map[string]bool) error {
 	if o.legacy {
-		since = sarama.OffsetOldest // there are no times to look for
+		since = sarama.OffsetOldest // legacy brokers cannot look up offsets by timestamp
 	}
 	return o.read(ctx, o.deadLetterTopic, partition, since, func(r *fetch.Record) {
 		if _, ours := arrived[string(r.Key)]; ours && topicOf(r) == o.inputTopic {
@@ -201,10 +200,10 @@ func (o *publisher) search(ctx context.Context, partition int32, since int64, ar
 	})
 }
 
-// read calls visit with the records of a partition, from a time on.
+// read calls visit for each record in a partition, starting at the timestamp since.
 func (o *publisher) read(ctx context.Context, topic string, partition int32, since int64, visit func(*fetch.Record)) error {
 	from, err := o.client.GetOffset(topic, partition, since)
-	if err != nil || from < 0 { // nothing is as young
+	if err != nil || from < 0 { // a negative offset means that no record is that recent
 		return err
 	}
 	end, err := o.client.GetOffset(topic, partition, sarama.OffsetNewest)

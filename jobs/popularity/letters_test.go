@@ -14,13 +14,13 @@ import (
 	"weir/jobs/popularity/store/postgres"
 )
 
-// documents returns records that are no messages, and larger than a letter may be.
+// oversizedRecords returns n invalid records that exceed the maximum size of a dead letter.
 func oversizedRecords(n int) []string {
 	return slices.Repeat([]string{strings.Repeat("x", store.MaxLetterBytes+1)}, n)
 }
 
-// allocated returns how many bytes something allocates: the least of some times, as the store writes
-// beside it.
+// allocated returns the number of bytes that fn allocates. It takes the minimum of several runs, because the
+// store also allocates in the background.
 func allocated(t *testing.T, fn func() error) uint64 {
 	t.Helper()
 	minBytes := uint64(math.MaxUint64)
@@ -81,7 +81,7 @@ func TestCountLetters_DoesNotLoadValues(t *testing.T) {
 	}
 }
 
-// parcels is a producer that notes how many bytes it is given at a time.
+// sizeRecorder is a producer that records the number of value bytes in each SendMessages call.
 type sizeRecorder struct {
 	sarama.SyncProducer
 	bytes []int

@@ -229,7 +229,7 @@ func TestLatestDelivery_LeavesOutSupersededItems(t *testing.T) {
 	go c.run(t.Context())
 	c.update(1)
 	<-delivered
-	for item := 2; item <= 4; item++ { // it is busy, and does not hold us up
+	for item := 2; item <= 4; item++ { // update must not block while the delivery is busy
 		c.update(item)
 	}
 	release <- nil

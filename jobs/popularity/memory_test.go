@@ -11,7 +11,7 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// heap returns the memory in use after two collections: the first one leaves pools alone.
+// heap returns the live heap size. It runs the GC twice, because sync.Pool contents survive one cycle.
 func heap() int64 {
 	var m runtime.MemStats
 	runtime.GC()
@@ -20,8 +20,8 @@ func heap() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// bytesPerPage counts, commits and publishes a visit on each page of a partition,
-// and returns the memory that is kept for each.
+// bytesPerPage counts, commits and publishes visits to every page of a partition and returns the retained
+// memory per page.
 func bytesPerPage(t testing.TB, pages int) float64 {
 	l, err := openKeeping(t.TempDir(), Keep{}, testNow, 0)
 	if err != nil {
@@ -30,7 +30,7 @@ func bytesPerPage(t testing.TB, pages int) float64 {
 	defer l.store.Close(context.Background())
 	before := heap()
 	const batch = 10_000
-	for range 2 { // two deltas take turns
+	for range 2 { // fill both of the shard's alternating deltas
 		for from := 0; from < pages; from += batch {
 			some := make([]visit, 0, batch)
 			for page := from; page < min(from+batch, pages); page++ {
@@ -46,7 +46,7 @@ func bytesPerPage(t testing.TB, pages int) float64 {
 	return float64(used) / float64(pages)
 }
 
-// bytesPerBucket returns the memory for each page with a visit in a bucket.
+// bytesPerBucket returns the memory per (page, bucket) entry.
 func bytesPerBucket(t testing.TB, pages int) float64 {
 	before := heap()
 	s := newSeries(store.Minute, time.Hour, 0)
@@ -60,8 +60,8 @@ func bytesPerBucket(t testing.TB, pages int) float64 {
 	return float64(used) / float64(pages)
 }
 
-// bytesInDeltas returns the memory for each page with a visit until it is
-// committed, where buckets are kept: two deltas take turns.
+// bytesInDeltas returns the memory per page that a shard's two alternating deltas use when time buckets are
+// kept.
 func bytesInDeltas(pages int) float64 {
 	before := heap()
 	var deltas [2]tally
@@ -76,7 +76,7 @@ func bytesInDeltas(pages int) float64 {
 }
 
 func TestMemory_StaysWithinDocumentedFigures(t *testing.T) {
-	// The figures in the comment of the package.
+	// These figures come from the package documentation.
 	for _, stated := range []struct {
 		pages                int
 		page, inBucket, kept float64
@@ -91,7 +91,7 @@ func TestMemory_StaysWithinDocumentedFigures(t *testing.T) {
 			}
 			page, inBucket, kept := bytesPerPage(t, stated.pages), bytesPerBucket(t, stated.pages), bytesInDeltas(stated.pages)
 			t.Logf("%.0f bytes a page, %.0f in each bucket, and %.0f where there are any", page, inBucket, kept)
-			// Tables that grow are half empty, and other tests leave something too.
+			// Allow for half-empty tables after growth and for allocations left over from other tests.
 			limit := func(bytes float64) float64 { return 1.5*bytes + 64<<10/float64(stated.pages) }
 			if page > limit(stated.page) || inBucket > limit(stated.inBucket) || kept > limit(stated.kept) {
 				t.Errorf("%.0f bytes a page, %.0f in each bucket and %.0f where there are any are more than is stated: %+v", page, inBucket, kept, stated)

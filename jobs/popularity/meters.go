@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// meters holds the calculator's Prometheus metrics.
+// metrics holds the calculator's Prometheus metrics.
 type metrics struct {
 	registry *prometheus.Registry
 	records  prometheus.Counter
@@ -69,14 +69,14 @@ func (m *metrics) committed(done Committed, l *Ledger) {
 	m.ready.Set(1)
 }
 
-// partition records a partition's offsets; highWater is 0 where it is not known.
+// partition updates the offset and lag of a partition. highWater is 0 if it is unknown.
 func (m *metrics) partition(id int32, next, highWater int64) {
 	name := strconv.Itoa(int(id))
 	m.next.WithLabelValues(name).Set(float64(next))
 	m.lag.WithLabelValues(name).Set(float64(max(highWater-next, 0)))
 }
 
-// forget deletes the metrics of a partition that is no longer ours.
+// forget deletes the metrics of a partition that this instance no longer owns.
 func (m *metrics) forget(id int32) {
 	name := strconv.Itoa(int(id))
 	m.next.DeleteLabelValues(name)

@@ -12,25 +12,25 @@ import (
 	"weir/jobs/behavior"
 )
 
-// crashMillion, where set, makes the calculator to be killed one with many pages.
+// crashMillion is the environment variable that makes the crash test subprocess count a million pages.
 const crashMillion = "WEIR_TEST_CRASH_MILLION"
 
 // million is the number of pages in the state.
 const million = 1_000_000
 
-// restoreMost limits how long it may take to load a state of a million pages on a
-// busy computer; the benchmark measures it on an idle one.
+// maxRestoreTime is the time allowed for loading a million pages on a busy machine. BenchmarkRestore measures
+// it on an idle one.
 const maxRestoreTime = 30 * time.Second
 
-// manyText returns the record at an offset of a partition with a million pages: any
-// million consecutive offsets have each page once.
+// millionRecord returns the record at an offset of a synthetic partition with a million pages. Any million
+// consecutive offsets contain each page exactly once.
 func millionRecord(offset int64) string {
-	const step = 7919 // has no factor in common with million
+	const step = 7919 // coprime with million
 	return fmt.Sprintf("page%d|%d|%d.%09d|%d", offset*step%million, offset%5, offset%4, offset*1_234_567%1e9, offset%3-1)
 }
 
-// countMillionForEver counts and commits as often as it can, and never returns.
-// Until all pages are there a commit has many, then few.
+// countMillionForever counts and commits in a tight loop and never returns. Commits are large until all pages
+// exist, and small afterward.
 func countMillionForever(dir string) {
 	l, err := openKeeping(dir, Keep{}, testNow, 0)
 	for err == nil {
@@ -51,15 +51,14 @@ func countMillionForever(dir string) {
 			_, err = l.Commit(context.Background())
 		}
 		if err == nil && shard.position.Next >= million {
-			_, err = os.Stdout.WriteString(".") // a commit with all pages returned
+			_, err = os.Stdout.WriteString(".") // tell the parent that a commit with all pages completed
 		}
 	}
 	panic(err)
 }
 
-// killMillion kills a calculator with a million pages again and again. Each time
-// every page's sums must be those of a recount up to the stored offset, and the
-// state must be back in memory soon.
+// killMillion repeatedly kills a calculator with a million pages. After each kill, the state must load within
+// maxRestoreTime and every page must match a recount up to the stored offset.
 func killMillion(t *testing.T, kills int) {
 	dir := t.TempDir()
 	want, counted := map[string]behavior.Sums{}, int64(0)

@@ -16,11 +16,10 @@ import (
 	"weir/jobs/popularity/web"
 )
 
-// sparkRecent limits the age of the rankings that are looked for at the start: a job on Spark
-// publishes one every few seconds.
+// sparkLookback is how far back to look for a ranking at startup. A Spark job publishes one every few seconds.
 const sparkLookback = time.Minute
 
-// followSpark keeps the last ranking that a job on Spark has published, until ctx ends.
+// followSpark tracks the latest ranking published by the Spark job until ctx is done.
 func (c *calculator) followSpark(ctx context.Context) {
 	for attempt := 1; ; attempt++ {
 		err := c.readSpark(ctx)
@@ -36,7 +35,7 @@ func (c *calculator) followSpark(ctx context.Context) {
 	}
 }
 
-// readSpark reads the partition in which all rankings are.
+// readSpark consumes partition 0 of the Spark job's topic, which holds all of its rankings.
 func (c *calculator) readSpark(ctx context.Context) error {
 	consumer, err := sarama.NewConsumerFromClient(c.client)
 	if err != nil {
@@ -47,7 +46,7 @@ func (c *calculator) readSpark(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if from < 0 { // nothing is as young
+	if from < 0 { // no record is that recent
 		from = sarama.OffsetNewest
 	}
 	partition, err := consumer.ConsumePartition(c.settings.SparkTopic, 0, from)
@@ -77,8 +76,7 @@ func (c *calculator) readSpark(ctx context.Context) error {
 	}
 }
 
-// published returns the last ranking that a job on Spark has published, and how
-// current it is.
+// sparkStanding converts the Spark job's latest ranking to a Standing, including its freshness.
 func (e *engine) sparkStanding(ctx context.Context, top *snapshot.Top) (web.Standing, error) {
 	if top == nil {
 		return web.Standing{}, fmt.Errorf("the job on Spark has published nothing on topic %s yet", e.settings.SparkTopic)
@@ -92,9 +90,9 @@ func (e *engine) sparkStanding(ctx context.Context, top *snapshot.Top) (web.Stan
 	return runQuery(ctx, e, func(context.Context) (web.Standing, error) { return e.withFreshness(r, time.Now()), nil })
 }
 
-// exact parses a popularity as it is published. It returns 0 for any other text.
+// parsePopularity parses a popularity in its published form. It returns 0 for malformed input.
 func parsePopularity(decimal string) behavior.Popularity {
-	const digits = 18 // those of a weight and of minutes
+	const digits = 18 // nine decimal places each for the weight and the minutes
 	whole, fraction, _ := strings.Cut(decimal, ".")
 	p, _ := behavior.PopularityOf(whole + fraction + strings.Repeat("0", max(0, digits-len(fraction))))
 	return p

@@ -9,26 +9,25 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// othersInterval is the interval at which leaders are asked for the ends of other
-// instances' partitions. Results are shown at the same interval.
+// othersInterval is how often the end offsets of other instances' partitions are polled. It matches the
+// interval at which results are displayed.
 const othersInterval = 2 * time.Second
 
-// end holds the end offset of a partition's log, and the time at which its leader
-// last reported it.
+// logEnd is the end offset of a partition and the time at which its leader last reported it.
 type logEnd struct {
 	offset     int64
 	reportedAt time.Time
 }
 
-// others holds the partitions that other instances count. This instance does not read
-// them, and asks for their ends instead: lag covers the whole topic.
+// remotePartitions tracks the partitions owned by other instances. This instance does not consume them, but
+// polls their end offsets so that the reported lag covers the whole topic.
 type remotePartitions struct {
 	mu         sync.Mutex
 	partitions []int32
 	ends       map[int32]logEnd
 }
 
-// are sets the partitions that others count.
+// set replaces the list of partitions owned by other instances.
 func (o *remotePartitions) set(partitions []int32) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -56,13 +55,13 @@ func (o *remotePartitions) list() []int32 {
 	return slices.Clone(o.partitions)
 }
 
-// noteOthers records the partitions that are not followed here.
+// updateOthers records which partitions this instance does not consume.
 func (e *engine) updateOthers() {
 	e.others.set(slices.DeleteFunc(slices.Clone(e.partitions), func(p int32) bool { return e.followers[p] != nil }))
 }
 
-// watchOthers asks until ctx ends. A leader that does not answer leaves its partition's end
-// as old as it is.
+// watchOthers polls the end offsets until ctx is done. If a leader is unreachable, its partition keeps the
+// previous offset and timestamp.
 func (e *engine) watchOthers(ctx context.Context) error {
 	ticker := time.NewTicker(othersInterval)
 	defer ticker.Stop()

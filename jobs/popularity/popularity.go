@@ -1,62 +1,61 @@
-// Package popularity is the article's calculator: the running sums of all messages of a topic,
-// and every interval the most popular pages.
+// Package popularity implements the article's calculator. It keeps running totals over all messages in a topic
+// and reports the most popular pages at a fixed interval.
 //
-// Each message of the topic counts exactly once, also when the process is killed. The state
-// (packages disk and postgres) holds the next offset of each input partition and the sums of its
-// pages, and changes in one atomic write that is synced to the disk. The calculator reads on from
-// the stored offset and from nowhere else. It commits the same offsets to its consumer group, for
-// tools that show lag.
+// Each message is counted exactly once, even if the process is killed. The state (see packages disk and
+// postgres) holds the next offset and the page totals of each input partition, and is updated in a single
+// atomic write that is synced to disk. The calculator always resumes from the stored offset. It also commits
+// the offsets to its consumer group for lag monitoring tools.
 //
-// Sums are integers: messages, clicks, minutes in units of 1e-9, and likes minus dislikes. So
-// neither the order of messages nor a restart changes a digit. The weights are applied when a sum
-// is read: other weights need no recount. Pages of equal popularity are sorted by their id.
+// Totals are integers: messages, clicks, minutes in units of 1e-9, and likes minus dislikes. Results are
+// therefore independent of message order and restarts. Weights are applied when a total is read, so changing
+// them does not require a recount. Pages with equal popularity are sorted by ID.
 //
-// Records of aborted transactions are not counted. New partitions are found within ten seconds and
-// counted from their beginning. SIGTERM commits, prints and publishes what was read, and exits 0.
-// With a full or broken disk the process ends; once started again it continues after its last commit.
+// Records of aborted transactions are not counted. New partitions are discovered within ten seconds and counted
+// from the beginning. On SIGTERM the calculator commits, prints and publishes its results, and exits with code
+// 0. If the disk is full or fails, the process exits and resumes from its last commit when restarted.
 //
-// # What is refused
+// # Fatal errors
 //
-// The calculator ends with an error, and says what to do, for
+// The calculator exits with an error and a recovery hint in these cases:
 //
-//   - a missing state whose consumer group has offsets: --rebuild counts what the topic still holds;
-//   - an offset that the log has no more, or does not have yet, and a log that was truncated below
-//     what was counted (Kafka 2.7 and newer report that);
-//   - a state of another topic, of a deleted topic of the same name, or of an earlier format;
-//   - a state directory that another process uses;
-//   - a sum that no longer fits its integer.
+//   - The state is missing but the consumer group has committed offsets. Use --rebuild to recount the records
+//     that the topic still holds.
+//   - The next offset is out of range, or the log was truncated below the counted offset (detected with Kafka
+//     2.7 and later).
+//   - The state belongs to another topic or to a deleted topic of the same name, or has an older format.
+//   - Another process is using the state directory.
+//   - A total overflows.
 //
-// # Sums by minute and hour
+// # Totals by minute and hour
 //
-// Besides the sums of all time there are sums by minute and by hour of event time, which is the
-// record's timestamp. --keep-minutes and --keep-hours say how many are kept, up to the latest
-// timestamp counted in the partition. So a replay gives the same sums. A record that is older than
-// that counts in the sums of all time only, and so does one that is more than an hour ahead of the
-// calculator's clock: one sender with a wrong clock must not expire the others' sums.
+// In addition to all-time totals, the calculator keeps totals per minute and per hour of event time, which is
+// the record timestamp. --keep-minutes and --keep-hours set their retention. Retention is measured back from
+// the latest timestamp counted in the partition, so a replay produces the same totals. Older records count only
+// toward the all-time totals. So do records that are more than an hour ahead of the calculator's clock, so that
+// one producer with a wrong clock cannot expire all other data.
 //
-// # Bad records
+// # Invalid records
 //
-// A record that is not a message is counted by its reason and sent to the dead-letter topic, with
-// the key PARTITION/OFFSET and up to 512 KiB of its value. The headers are weir-reason, weir-topic,
-// weir-partition, weir-offset and weir-timestamp, and weir-cut-from-bytes for a value that was cut.
-// Each arrives once, but a request that a killed process left on the network can add a second copy
-// with the same key. While 10,000 letters wait to be sent, or 256 MiB of them, partitions with bad
-// records wait too.
+// A record that is not a valid message is counted by reason and sent to the dead-letter topic, with the key
+// PARTITION/OFFSET and up to 512 KiB of its value. The headers are weir-reason, weir-topic, weir-partition,
+// weir-offset and weir-timestamp, plus weir-cut-from-bytes if the value was truncated. Each dead letter is
+// delivered once, except that an in-flight request from a killed process can add a duplicate with the same key.
+// While 10,000 dead letters or 256 MiB are waiting to be sent, partitions with invalid records are paused.
 //
 // # Memory
 //
-// All sums are in memory, loaded at the start:
+// All totals are loaded at startup and kept in memory. The cost per page depends on the number of pages:
 //
 //	                                                  1 page   10,000 pages   1,000,000 pages
-//	a page, in each partition that has it               5 KB      340 bytes         290 bytes
-//	more, if minutes or hours are kept             140 bytes      140 bytes         140 bytes
-//	more, for each minute or hour with a visit     500 bytes      100 bytes         120 bytes
+//	per partition that contains the page                5 KB      340 bytes         290 bytes
+//	extra if minutes or hours are kept             140 bytes      140 bytes         140 bytes
+//	extra per minute or hour with a visit          500 bytes      100 bytes         120 bytes
 //
-// A million pages take 0.29 GB in one partition, and 20 GB more if each is visited in every one of
-// 120 minutes and 48 hours: then use --keep-minutes 0 --keep-hours 0. While the calculator catches
-// up, up to 120 MB of sums and 32 MiB of bad records a partition wait for a commit, and 4 MiB in each
-// of three fetches; the state's directory takes 48 MiB. Instances that share a database share the
-// partitions, and so the memory.
+// A million pages in one partition use 0.29 GB, plus 20 GB if every page is visited in each of the 120 minutes
+// and 48 hours. In that case, use --keep-minutes 0 --keep-hours 0. While the calculator is catching up, each
+// partition can hold up to 120 MB of totals and 32 MiB of invalid records awaiting a commit, plus three fetch
+// buffers of 4 MiB. The on-disk store uses another 48 MiB of memory. Instances that share a database divide the
+// partitions, and therefore the memory, between them.
 package popularity
 
 import (
@@ -70,7 +69,7 @@ import (
 	"os"
 	"sync/atomic"
 	"time"
-	_ "time/tzdata" // a machine may know no time zones
+	_ "time/tzdata" // the host may have no time zone database
 
 	"github.com/IBM/sarama"
 
@@ -83,8 +82,8 @@ import (
 	"weir/jobs/program"
 )
 
-// Main runs the program and returns its exit code. Cancelling ctx stops it
-// gracefully: what was read is committed and published.
+// Main runs the program and returns its exit code. Canceling ctx triggers a graceful shutdown, in which all
+// consumed records are committed and published.
 func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var s Settings
 	flags := program.NewFlags(clientID, stderr)
@@ -103,9 +102,9 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return program.ExitOK
 }
 
-// Run counts until ctx is cancelled, which is no error. A *RefusalError means that
-// counting would give wrong sums. If a shared store is out of reach, or has given
-// our partitions to others, Run starts over from the stored state.
+// Run counts records until ctx is canceled, and then returns nil. It returns a *RefusalError if counting would
+// produce wrong totals. If a shared store becomes unreachable or reassigns our partitions, Run starts over from
+// the stored state.
 func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) error {
 	c := calculator{settings: s, stdout: stdout, log: log, meters: newMetrics()}
 	page, err := program.Serve(s.MetricsAddress, c.meters.registry, c.health, log)
@@ -117,7 +116,7 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 	if err != nil {
 		return err
 	}
-	defer closePage() //nolint:errcheck // it is read from alone
+	defer closePage() //nolint:errcheck // the server is read-only
 	config := cluster.Config(clientID, s.Version)
 	if err := cluster.ConfigureAuth(config); err != nil {
 		return err
@@ -143,7 +142,7 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 		}
 		log.Warn("starting over from what is stored", "because", err)
 		if time.Since(started) > cluster.AwaitLimit {
-			attempt = 1 // it went well for a while
+			attempt = 1 // reset the backoff after a long healthy run
 		}
 		if cluster.Pause(ctx, attempt) != nil {
 			return nil
@@ -151,7 +150,8 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 	}
 }
 
-// calculator counts, again and again where it must start over.
+// calculator holds everything that outlives a single engine. Each time Run starts over, it creates a new
+// engine.
 type calculator struct {
 	settings Settings
 	client   sarama.Client
@@ -160,11 +160,11 @@ type calculator struct {
 	meters   *metrics
 	engine   atomic.Pointer[engine]
 	progress atomic.Pointer[Progress]
-	// onSpark is the last ranking of a job on Spark.
+	// onSpark is the latest ranking published by the Spark job.
 	onSpark atomic.Pointer[snapshot.Top]
 }
 
-// count opens the state and counts until ctx is cancelled, which is no error.
+// count opens the state and counts records until ctx is canceled, which is not an error.
 func (c *calculator) count(ctx context.Context) (err error) {
 	c.engine.Store(nil)
 	c.progress.Store(new(Progress))
@@ -192,7 +192,7 @@ func (c *calculator) count(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	c.settings.Rebuild = false // done: starting over must not do it once more
+	c.settings.Rebuild = false // do not rebuild again when starting over
 	if err := request.Done(".", request.Rebuild); err != nil {
 		return err
 	}
@@ -215,9 +215,9 @@ func (c *calculator) count(ctx context.Context) (err error) {
 	return e.run(ctx, c.progress.Load())
 }
 
-// closeLimit bounds giving partitions back, as a lease ends by itself, and the end
-// of sending: nothing is on its way by then that anybody waits for, and the library
-// waits for ever for messages that it lost count of when a broker died.
+// closeTimeout limits two shutdown steps. Releasing partitions can be abandoned because the lease expires
+// anyway. Closing the producer can be abandoned because nothing important is in flight by then, and sarama
+// blocks forever on messages that it lost track of when a broker died.
 const closeTimeout = 5 * time.Second
 
 func (c *calculator) open(ctx context.Context) (store.Store, error) {
@@ -254,7 +254,8 @@ func (c *calculator) health() error {
 	}
 }
 
-// stopped makes an error of being cancelled no error: that is how a calculator ends.
+// ignoreCanceled returns nil if err was caused by canceling ctx, which is the normal way to stop the
+// calculator.
 func ignoreCanceled(ctx context.Context, err error) error {
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		return nil
@@ -262,8 +263,8 @@ func ignoreCanceled(ctx context.Context, err error) error {
 	return err
 }
 
-// printTop prints the block that Spark's DStream.print makes of the article's
-// tuples: a header with the time, one "(page,popularity)" a line, an empty line.
+// printTop prints a ranking in the format that Spark's DStream.print uses for the article's tuples: a header
+// with the time, one "(page,popularity)" per line, and a blank line.
 func printTop(w io.Writer, now time.Time, top []Ranked) error {
 	const rule = "-------------------------------------------"
 	out := bufio.NewWriter(w)

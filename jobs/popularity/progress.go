@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Progress counts the loaded parts of a state. Its zero value is ready to use, from
-// any goroutine.
+// Progress tracks how much of a state has been loaded. The zero value is ready to use, and it is safe for
+// concurrent use.
 type Progress struct{ pages, expected, buckets atomic.Int64 }
 
 func (p *Progress) expect(pages int64) { p.expected.Add(pages) }
@@ -18,8 +18,8 @@ func (p *Progress) page() { p.pages.Add(1) }
 
 func (p *Progress) bucket() { p.buckets.Add(1) }
 
-// String describes the progress, such as "restoring: 450000 of 1000000 pages, 45%, and 120000
-// sums of minutes and hours". The total number of those sums is not known in advance.
+// String describes the progress: the pages loaded, their percentage, and the time buckets loaded. Buckets have
+// no percentage because their total is not known in advance.
 func (p *Progress) String() string {
 	pages, expected, buckets := p.pages.Load(), p.expected.Load(), p.buckets.Load()
 	if expected == 0 {
@@ -32,11 +32,10 @@ func (p *Progress) String() string {
 	return text
 }
 
-// progressInterval is the interval at which a long restore is reported.
+// progressInterval is how often a long restore logs its progress.
 const progressInterval = time.Second
 
-// report logs progress until ctx ends. A restore that takes less than an interval
-// is not logged.
+// report logs the progress until ctx is done. A restore shorter than progressInterval logs nothing.
 func (p *Progress) report(ctx context.Context, log *slog.Logger) {
 	ticker := time.NewTicker(progressInterval)
 	defer ticker.Stop()

@@ -14,7 +14,7 @@ import (
 	"weir/jobs/popularity/snapshot"
 )
 
-// sendBound limits how long one attempt to send may take; deliveries try again.
+// sendTimeout limits a single send attempt. Retrying is left to the delivery.
 const sendTimeout = 30 * time.Second
 
 // publisher sends the calculator's messages to the cluster.
@@ -24,25 +24,25 @@ type publisher struct {
 	snapshotTopic   string
 	deadLetterTopic string
 	inputTopic      string
-	// old tells that the brokers support neither headers nor timestamps.
+	// legacy is true if the brokers support neither record headers nor timestamps.
 	legacy bool
-	// sure holds the partitions of which no letter in the outbox has arrived.
+	// mu guards verified, the set of partitions whose pending dead letters are known to be unsent.
 	mu       sync.Mutex
 	verified map[int32]bool
-	// fence is nil if no other process can own a partition, and if the brokers do not support it.
+	// fence is nil if the store is not shared or the brokers do not support fencing.
 	fence *fence
 }
 
-// newPublisher connects. Sending is idempotent, so that order is kept and the
-// library's own retries repeat nothing.
+// newPublisher connects to the cluster. The producer is idempotent, so sarama's internal retries neither
+// reorder nor duplicate messages.
 func newPublisher(s Settings) (*publisher, error) {
 	config := cluster.ProducerConfig(clientID, s.Version, sendTimeout)
 	if err := cluster.ConfigureAuth(config); err != nil {
 		return nil, err
 	}
-	config.Producer.Compression = sarama.CompressionLZ4 // snapshots are repetitive text
+	config.Producer.Compression = sarama.CompressionLZ4 // snapshots compress well
 	if s.Version.Old() {
-		config.Producer.Compression = sarama.CompressionGZIP // what such brokers called LZ4 is another format (KAFKA-3160)
+		config.Producer.Compression = sarama.CompressionGZIP // legacy brokers use an incompatible LZ4 framing (KAFKA-3160)
 	}
 	config.Producer.Partitioner = func(topic string) sarama.Partitioner {
 		if topic == s.SnapshotTopic {
@@ -64,8 +64,8 @@ func newPublisher(s Settings) (*publisher, error) {
 	}, nil
 }
 
-// awaitPublisher calls newPublisher until a broker lets it send, up to AwaitLimit: the
-// broker that is asked for a producer id may be down.
+// awaitPublisher retries newPublisher for up to AwaitLimit, because the broker chosen for the InitProducerId
+// request may be down.
 func awaitPublisher(ctx context.Context, s Settings) (*publisher, error) {
 	ctx, cancel := context.WithTimeout(ctx, cluster.AwaitLimit)
 	defer cancel()
@@ -80,7 +80,7 @@ func awaitPublisher(ctx context.Context, s Settings) (*publisher, error) {
 	}
 }
 
-// within waits for something to end, up to a limit; it says whether it ended.
+// callWithTimeout runs fn and reports whether it returned within the limit.
 func callWithTimeout(limit time.Duration, fn func() error) (finished bool, err error) {
 	done := make(chan error, 1)
 	go func() { done <- fn() }()
@@ -94,8 +94,8 @@ func callWithTimeout(limit time.Duration, fn func() error) (finished bool, err e
 
 func (o *publisher) close() error { return errors.Join(o.producer.Close(), o.client.Close()) }
 
-// byInput keeps all snapshot messages of an input partition in one partition,
-// and so in order, also where somebody gave the snapshot topic more than one.
+// inputPartitioner sends all snapshot messages of an input partition to the same partition. This keeps them in
+// order even if the snapshot topic has more than one partition.
 type inputPartitioner struct{}
 
 func (inputPartitioner) Partition(m *sarama.ProducerMessage, partitions int32) (int32, error) {
@@ -104,7 +104,7 @@ func (inputPartitioner) Partition(m *sarama.ProducerMessage, partitions int32) (
 
 func (inputPartitioner) RequiresConsistency() bool { return true }
 
-// newTop returns a top in its published form, with the offsets at which it was made.
+// newTop converts a ranking and the offsets that it is based on to the published form.
 func (l *Ledger) newTop(now time.Time, top []Ranked, offsets map[int32]int64, s Settings) snapshot.Top {
 	t := snapshot.Top{
 		Topic: l.identity.Topic, State: l.identity.Published(), Time: now.UnixMilli(), Weights: s.Weights.String(), WindowSeconds: int64(s.Window / time.Second),
@@ -121,11 +121,11 @@ func (l *Ledger) newTop(now time.Time, top []Ranked, offsets map[int32]int64, s 
 // sendBatch is the number of snapshot messages that are encoded and sent at a time.
 const sendBatch = 10_000
 
-// mostTop bounds a published top: brokers take a message of 1 MB by default
-// (message.max.bytes), with its key and header.
+// maxTopBytes is the maximum encoded size of a published ranking. By default, brokers accept messages of 1 MB
+// including key and header (message.max.bytes).
 const maxTopBytes = 1_000_000
 
-// publishTop sends a top: as many of its pages as fit into a message.
+// publishTop sends a ranking, truncated if necessary to fit in one message.
 func (o *publisher) publishTop(top snapshot.Top) error {
 	value, err := top.Encode()
 	for err == nil && len(value) > maxTopBytes && len(top.Pages) > 0 {
@@ -138,7 +138,7 @@ func (o *publisher) publishTop(top snapshot.Top) error {
 	return o.send([]*sarama.ProducerMessage{o.message(0, snapshot.TopKey, value)})
 }
 
-// publish sends the changes.
+// publish sends the publications to the snapshot topic.
 func (o *publisher) publish(ctx context.Context, all []publication) error {
 	var waiting batch
 	for _, p := range all {
@@ -152,8 +152,8 @@ func (o *publisher) publish(ctx context.Context, all []publication) error {
 	return o.sendFenced(ctx, waiting)
 }
 
-// tell sends messages about input partitions in such a way that none of an earlier owner
-// arrives after them.
+// sendFenced sends snapshot messages so that no message from a previous owner of their input partitions can be
+// appended after them.
 func (o *publisher) sendFenced(ctx context.Context, msgs batch) error {
 	if o.fence == nil {
 		return o.send(msgs)
@@ -173,7 +173,8 @@ func (o *publisher) sendFenced(ctx context.Context, msgs batch) error {
 	return err
 }
 
-// tellOf sends news of one input partition to a partition of the topic.
+// sendPartition sends the messages of one input partition to a partition of the snapshot topic. It falls back
+// to the regular producer if fencing is unavailable.
 func (o *publisher) sendPartition(ctx context.Context, partition, to int32, msgs batch) error {
 	fenced, err := o.fence.send(ctx, partition, to, msgs)
 	switch {
@@ -185,10 +186,10 @@ func (o *publisher) sendPartition(ctx context.Context, partition, to int32, msgs
 	return o.send(msgs)
 }
 
-// batch is messages that are sent together.
+// batch is a list of messages that are sent together.
 type batch []*sarama.ProducerMessage
 
-// add adds a message to a batch, which is sent once it is full.
+// add appends a message to b and flushes b when it is full.
 func (o *publisher) add(ctx context.Context, b *batch, partition int32, key string, value []byte) error {
 	*b = append(*b, o.message(partition, key, value))
 	if len(*b) < sendBatch {
@@ -202,8 +203,7 @@ func (o *publisher) add(ctx context.Context, b *batch, partition int32, key stri
 	return err
 }
 
-// message returns a message for the snapshot topic about an input partition;
-// without a value it deletes the earlier ones with its key.
+// message builds a snapshot message for an input partition. A nil value makes it a tombstone.
 func (o *publisher) message(partition int32, key string, value []byte) *sarama.ProducerMessage {
 	m := &sarama.ProducerMessage{Topic: o.snapshotTopic, Key: sarama.StringEncoder(key), Metadata: partition}
 	if value != nil {
@@ -219,7 +219,7 @@ func (o *publisher) send(batch []*sarama.ProducerMessage) error {
 	return nil
 }
 
-// first unpacks the library's list of errors, one a message.
+// firstError reduces sarama's list of per-message errors to a count and the first error.
 func firstError(err error) error {
 	var all sarama.ProducerErrors
 	if errors.As(err, &all) && len(all) > 0 {

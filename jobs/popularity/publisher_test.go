@@ -11,7 +11,7 @@ import (
 	"weir/jobs/behavior"
 )
 
-// sink returns a broker that accepts the messages for a topic.
+// sink returns a mock broker that accepts all messages for a topic.
 func sink(t *testing.T, topic string) *sarama.MockBroker {
 	b := sarama.NewMockBroker(t, 1)
 	t.Cleanup(b.Close)
@@ -26,8 +26,8 @@ func sink(t *testing.T, topic string) *sarama.MockBroker {
 	return b
 }
 
-// A calculator that fails while it publishes must be able to start over: the library
-// panics if a producer is closed while something is handed to it.
+// A calculator that fails while publishing must be able to start over, but sarama panics if a producer is
+// closed during a send.
 func TestEngineClose_WaitsForInFlightDelivery(t *testing.T) {
 	b := sink(t, "s")
 	p := publication{}
@@ -50,7 +50,7 @@ func TestEngineClose_WaitsForInFlightDelivery(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		e.delivering.Go(func() { e.snapshots.run(ctx) })
 		e.snapshots.submit([]publication{p})
-		time.Sleep(time.Duration(round) * 10 * time.Millisecond) // any moment is one to fail at
+		time.Sleep(time.Duration(round) * 10 * time.Millisecond) // vary the point of failure
 		stop()
 		if closed, err := callWithTimeout(closeTimeout, e.close); !closed || err != nil {
 			t.Fatalf("round %d: closed: %t, %v", round, closed, err)

@@ -5,7 +5,7 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// Rank returns the k most popular pages by a plan and the last commit, in the order of Top.
+// Rank returns the k most popular pages according to plan, as of the last commit, in the same order as Top.
 func (l *Ledger) Rank(k int, weights behavior.Weights, plan store.Plan) (store.Ranking, error) {
 	r := store.Ranking{Offsets: map[int32]int64{}, Kept: l.kept()}
 	for partition, shard := range l.shards {
@@ -24,7 +24,7 @@ func (l *Ledger) Rank(k int, weights behavior.Weights, plan store.Plan) (store.R
 		return r, err
 	}
 	top := l.highest(k, func(id int) (behavior.Popularity, bool) { return scores[id], counts[id] })
-	clear(counts) // from here on it tells the few that are in the top, which is quicker than the map
+	clear(counts) // reuse counts to flag the top pages, which is faster than a map lookup
 	byID := map[uint32]*store.Scored{}
 	r.Pages = make([]store.Scored, len(top))
 	for i, c := range top {
@@ -47,7 +47,7 @@ func (l *Ledger) Rank(k int, weights behavior.Weights, plan store.Plan) (store.R
 	})
 }
 
-// score adds the popularity of some sums to another one, multiplied by a factor.
+// addScore adds factor times the popularity of sums to *to.
 func addScore(to *behavior.Popularity, weights behavior.Weights, sums behavior.Sums, factor int64) error {
 	more, ok := weights.Popularity(sums).Times(factor)
 	if ok {
@@ -59,7 +59,7 @@ func addScore(to *behavior.Popularity, weights behavior.Weights, sums behavior.S
 	return nil
 }
 
-// kept returns which sums by time exist for all partitions.
+// kept returns the range of time buckets that is available in every partition.
 func (l *Ledger) kept() (k store.Kept) {
 	for _, shard := range l.shards {
 		k.Add(store.Position{
@@ -70,8 +70,8 @@ func (l *Ledger) kept() (k store.Kept) {
 	return k
 }
 
-// visit visits the sums that some spans hold, by the pages' ids; without spans those of all
-// time.
+// visit calls visit with the ledger ID and totals of each page in each bucket of spans. If spans is empty, it
+// visits the all-time totals.
 func (l *Ledger) visit(spans []store.Span, visit func(id uint32, sums behavior.Sums, factor int64) error) error {
 	if len(spans) == 0 {
 		for id, sums := range l.totals {

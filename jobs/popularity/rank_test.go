@@ -21,11 +21,11 @@ import (
 	"weir/jobs/popularity/view"
 )
 
-// The sums in memory and those in a database that instances share give every view the same
-// digits, and those of a plain count where that is easy to make.
+// The in-memory ledger and the shared database must produce identical results for every view. The "today" view
+// is also checked against a direct count.
 func TestRank_MemoryMatchesDatabase(t *testing.T) {
 	keep := Keep{Minutes: 3 * time.Hour, Quarters: view.LongestDay, Hours: 60 * time.Hour}
-	india := time.FixedZone("India", int((5*time.Hour + 30*time.Minute).Seconds())) // days begin inside an hour of UTC
+	india := time.FixedZone("India", int((5*time.Hour + 30*time.Minute).Seconds())) // midnight falls inside a UTC hour
 	latest := time.Date(2026, 10, 25, 13, 20, 0, 0, india)
 	clock := func() time.Time { return latest }
 	onDisk, err := disk.Open(t.TempDir(), false, discardLogger())
@@ -90,10 +90,10 @@ func TestRank_MemoryMatchesDatabase(t *testing.T) {
 	}
 }
 
-// wantQueried checks that a query of the database returns the sums in memory.
+// wantQueried checks that the weir_popularity SQL view matches the in-memory ranking.
 func wantQueried(t *testing.T, shared *postgres.Store, url string, l *Ledger) {
 	t.Helper()
-	for _, weights := range []string{"1,1,1", testWeights.String()} { // the last ones are in force
+	for _, weights := range []string{"1,1,1", testWeights.String()} { // the most recently set weights apply
 		w, err := behavior.ParseWeights(weights)
 		if err == nil {
 			err = shared.SetWeights(t.Context(), w)
@@ -125,8 +125,8 @@ func wantQueried(t *testing.T, shared *postgres.Store, url string, l *Ledger) {
 	}
 }
 
-// drawn returns a chunk of visits of the last two and a half days, in random order. It
-// adds the popularity of the last day's visits to today, by page.
+// randomChunk returns a chunk of visits from the last two and a half days, in random order. It adds the
+// popularity of the last day's visits to today, by page.
 func randomChunk(t *testing.T, rng *rand.Rand, latest time.Time, today map[string]*big.Rat) fetch.Chunk {
 	t.Helper()
 	batch := fetchtest.Batch{Last: 999}
@@ -134,7 +134,7 @@ func randomChunk(t *testing.T, rng *rand.Rand, latest time.Time, today map[strin
 		at := latest.Add(-time.Duration(rng.Int64N(int64(59 * time.Hour))))
 		switch {
 		case offset == 0:
-			at = latest // so that what is kept is known from here on
+			at = latest // fixes event time, and so the retention window, from the start
 		case offset%3 == 0:
 			at = latest.Add(-time.Duration(rng.Int64N(int64(time.Hour))))
 		}
@@ -156,7 +156,7 @@ func randomChunk(t *testing.T, rng *rand.Rand, latest time.Time, today map[strin
 	return chunk
 }
 
-// plus adds up decimals.
+// sumDecimals returns the exact sum of decimal strings.
 func sumDecimals(t *testing.T, decimals ...string) *big.Rat {
 	t.Helper()
 	sum := new(big.Rat)
@@ -170,7 +170,7 @@ func sumDecimals(t *testing.T, decimals ...string) *big.Rat {
 	return sum
 }
 
-// wantRanked checks that a ranking is the beginning of the expected one, in its order.
+// wantRanked checks that got is a prefix of the expected ranking.
 func wantRanked(t *testing.T, got []store.Scored, want map[string]*big.Rat) {
 	t.Helper()
 	var pages []string

@@ -18,8 +18,8 @@ import (
 
 func discardLogger() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
-// text returns the record at an offset of a made-up partition: every seventh is
-// bad. Sums over them are known from the offsets alone.
+// text returns the record at an offset of a synthetic partition in which every seventh record is invalid.
+// Expected totals can be computed from the offsets.
 func text(partition int32, offset int64) string {
 	if offset%7 == 3 {
 		return fmt.Sprintf("bad record %d", offset)
@@ -27,7 +27,7 @@ func text(partition int32, offset int64) string {
 	return fmt.Sprintf("page%d|%d|%d.%09d|%d", offset%13, offset%5, offset%4, offset*int64(partition+1)%1e9, offset%3-1)
 }
 
-// records returns a chunk of that partition's records from one offset to another.
+// records returns a chunk with the synthetic records in the offset range [from, to).
 func records(t testing.TB, partition int32, from, to int64) fetch.Chunk {
 	t.Helper()
 	var values []string
@@ -50,13 +50,13 @@ func newChunk(from int64, values ...string) (fetch.Chunk, error) {
 	return fetch.Parse(fetchtest.Values(from, 1000, values...).Bytes(), from)
 }
 
-// visit is a message of one click with a timestamp.
+// visit is a timestamped message with one click.
 type visit struct {
 	time int64
 	page string
 }
 
-// visits returns a chunk of them.
+// visits returns a chunk containing the given visits.
 func visits(t testing.TB, from int64, all ...visit) fetch.Chunk {
 	t.Helper()
 	batch := fetchtest.Batch{First: from, Last: from + int64(len(all)) - 1}
@@ -72,7 +72,7 @@ func visits(t testing.TB, from int64, all ...visit) fetch.Chunk {
 	return chunk
 }
 
-// recount sums a range of offsets independently of shards and ledgers.
+// recount computes the totals for an offset range without using shards or ledgers.
 func recount(t testing.TB, partition int32, from, to int64) (sums map[string]behavior.Sums, bad int) {
 	t.Helper()
 	sums = map[string]behavior.Sums{}
@@ -90,15 +90,15 @@ func recount(t testing.TB, partition int32, from, to int64) (sums map[string]beh
 	return sums, bad
 }
 
-// testKeep are small windows, and testNow is a clock that stands a little after
-// the records.
+// testKeep is a short retention for tests. testNow, below, is a fixed clock slightly later than the test
+// records.
 var testKeep = Keep{Minutes: 5 * time.Minute, Hours: 3 * time.Hour}
 
 var testWeights = behavior.Article()
 
 func testNow() time.Time { return time.UnixMilli(2_000_000) }
 
-// openLedger opens a ledger in dir, with some partitions and those that are there.
+// openLedger opens a ledger in dir with the given partitions and any that are already stored.
 func openLedger(dir string, partitions ...int32) (*Ledger, error) {
 	return openKeeping(dir, testKeep, testNow, partitions...)
 }
@@ -116,7 +116,7 @@ func openKeeping(dir string, keep Keep, now func() time.Time, partitions ...int3
 	return take(ctx, s, id, keep, now, partitions...)
 }
 
-// take opens a ledger on a store that was begun.
+// take returns a ledger on an initialized store, with its partitions loaded.
 func take(ctx context.Context, s store.Store, id store.Identity, keep Keep, now func() time.Time, partitions ...int32) (*Ledger, error) {
 	l := NewLedger(s, id, keep, now)
 	positions, err := s.Positions(ctx)
@@ -130,7 +130,8 @@ func take(ctx context.Context, s store.Store, id store.Identity, keep Keep, now 
 	return l, l.Take(ctx, taken, new(Progress))
 }
 
-// newLedger returns a ledger with partitions at offset 0, which is closed after the test.
+// newLedger is like openLedger but fails the test on error and closes the store when the test ends. New
+// partitions start at offset 0.
 func newLedger(t testing.TB, dir string, partitions ...int32) *Ledger {
 	t.Helper()
 	l, err := openLedger(dir, partitions...)
@@ -157,7 +158,7 @@ func commit(t testing.TB, l *Ledger) Committed {
 	return done
 }
 
-// pagesOf returns a partition's committed sums.
+// pagesOf returns the committed totals of a partition, by page.
 func pagesOf(l *Ledger, partition int32) map[string]behavior.Sums {
 	shard, pages := l.shards[partition], map[string]behavior.Sums{}
 	for slot, sums := range shard.sums {
@@ -175,7 +176,7 @@ func top(t testing.TB, l *Ledger, k int, window time.Duration) []Ranked {
 	return ranked
 }
 
-// Next returns the first offset that is not counted yet, committed or not.
+// Next returns the first offset that has not been counted, whether or not the earlier ones are committed.
 func (s *Shard) Next() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

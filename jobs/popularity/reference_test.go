@@ -14,7 +14,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// The reference is the program's own description, so that it is never out of date.
+// The reference page is generated from the program so that it cannot go out of date.
 func TestReferenceIsUpToDate(t *testing.T) {
 	var s Settings
 	var page bytes.Buffer
@@ -37,7 +37,7 @@ func TestReferenceIsUpToDate(t *testing.T) {
 	golden.File(t, "../../docs/reference/weir-popularity.md", page.String())
 }
 
-// requests lists what openapi.json describes.
+// requests writes a table row for each endpoint in openapi.json.
 func requests(t *testing.T, page io.Writer) {
 	t.Helper()
 	text, err := os.ReadFile("web/openapi.json")

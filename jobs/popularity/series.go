@@ -9,21 +9,21 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// timeless is the bucket of messages that count in no other: they are too old for
-// all kept buckets, or from the future.
+// noBucket marks messages that count only toward the all-time totals, because they are older than every
+// retained bucket or too far in the future.
 const noBucket = math.MinInt32
 
-// Keep determines which sums are kept besides those of all time.
+// Keep configures the retention of time buckets. All-time totals are always kept.
 type Keep struct {
-	// Minutes and Hours are how long sums by minute and by hour of event time are
-	// kept: whole minutes, whole hours, 0 for not at all.
+	// Minutes and Hours are the retention of minute and hour buckets, in event time. Each must be a multiple of
+	// its bucket width; 0 disables those buckets.
 	Minutes, Hours time.Duration
-	// Quarters is the time for which sums by quarter of an hour are kept: where days begin
-	// inside an hour of UTC, they tell how much of that hour belongs to the day.
+	// Quarters is the retention of quarter-hour buckets. They are needed in time zones whose midnight falls
+	// inside a UTC hour, to split that hour between the two days.
 	Quarters time.Duration
 }
 
-// longest bounds what may be kept: about two years, as long as a visit may last.
+// maxRetention is about two years, roughly the maximum duration of a visit.
 const maxRetention = 17_520 * time.Hour
 
 func (k Keep) check(window time.Duration) error {
@@ -38,7 +38,7 @@ func (k Keep) check(window time.Duration) error {
 	return nil
 }
 
-// width returns the width of the buckets that make a window; 0 if none do.
+// width returns the bucket width that can cover window, or 0 if there is none.
 func (k Keep) width(window time.Duration) store.Width {
 	switch {
 	case window%time.Minute == 0 && window <= k.Minutes:
@@ -62,29 +62,28 @@ func (k Keep) finest() int64 {
 	}
 }
 
-// series holds a partition's sums by page and bucket of event time, for buckets of
-// one width. Event time advances when a record with a later timestamp is counted;
-// old buckets then expire. Therefore the kept sums depend on the records up to the
-// offset alone, not on when they were read: a late record whose bucket has expired
-// would not be in it either if it had come in time.
+// series holds a partition's totals by page and event-time bucket, for one bucket width. Event time advances
+// when a record with a later timestamp is counted, and old buckets then expire. The retained totals therefore
+// depend only on the records up to the current offset, not on when they were consumed: a late record whose
+// bucket has expired would have been dropped with that bucket anyway.
 //
-// It takes about 70 bytes for each page with a message in a bucket.
+// Each (page, bucket) entry uses about 70 bytes.
 type series struct {
 	width store.Width
-	keep  int32 // how many buckets
-	// from is the first bucket that is kept. It and all later ones are complete.
+	keep  int32 // number of buckets to retain
+	// from is the oldest retained bucket. It and all later buckets are complete.
 	from    int32
-	buckets map[int32]map[uint32]behavior.Sums // by bucket and slot
+	buckets map[int32]map[uint32]behavior.Sums // totals by bucket, then by slot
 }
 
 func newSeries(width store.Width, keep time.Duration, from int32) *series {
 	return &series{width: width, keep: int32(keep / width.Duration()), from: from, buckets: map[int32]map[uint32]behavior.Sums{}}
 }
 
-// bucket returns the number of the bucket that contains a time.
+// bucket returns the index of the bucket that contains a timestamp.
 func bucket(milliseconds, width int64) int32 { return int32(milliseconds / width) }
 
-// advance makes `latest` the event time, and says whether that drops buckets.
+// advance moves event time forward to latest and reports whether the retention window moved.
 func (s *series) advance(latest int64) bool {
 	from := bucket(latest, s.width.Duration().Milliseconds()) - s.keep + 1
 	if from <= s.from {
@@ -99,8 +98,8 @@ func (s *series) advance(latest int64) bool {
 	return true
 }
 
-// add adds to a page's bucket and returns the bucket's sums; false where it is
-// not kept.
+// add adds sums to a page's entry in bucket b and returns the new totals. It returns false if the bucket is not
+// retained.
 func (s *series) add(b int32, slot uint32, sums behavior.Sums) (behavior.Sums, bool, error) {
 	if b < s.from || s.keep == 0 {
 		return sums, false, nil
@@ -116,7 +115,7 @@ func (s *series) add(b int32, slot uint32, sums behavior.Sums) (behavior.Sums, b
 	return all, true, nil
 }
 
-// entries returns the number of sums.
+// entries returns the number of (page, bucket) entries.
 func (s *series) entries() (n int) {
 	for _, pages := range s.buckets {
 		n += len(pages)

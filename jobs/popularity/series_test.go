@@ -17,7 +17,8 @@ const (
 	hour   = int64(time.Hour / time.Millisecond)
 )
 
-// keeping opens a ledger that keeps something, at a time; close it before the next.
+// ledgerAt opens a ledger with the given retention and a fixed clock. Close it before reopening the same
+// directory.
 func ledgerAt(t *testing.T, dir string, keep Keep, now int64) *Ledger {
 	t.Helper()
 	l, err := openKeeping(dir, keep, func() time.Time { return time.UnixMilli(now) }, 0, 1)
@@ -28,7 +29,7 @@ func ledgerAt(t *testing.T, dir string, keep Keep, now int64) *Ledger {
 	return l
 }
 
-// counts returns the number of messages of each page in each bucket of a width.
+// counts returns the message count per page and bucket for one bucket width.
 func counts(l *Ledger, width store.Width) map[string]int64 {
 	shard := l.Shard(0)
 	found := map[string]int64{}
@@ -40,8 +41,8 @@ func counts(l *Ledger, width store.Width) map[string]int64 {
 	return found
 }
 
-// recountBuckets counts visits by the rule alone: only the last so many buckets, up
-// to that of the latest visit, are kept.
+// recountBuckets computes the expected counts directly from the retention rule: only the last keep buckets,
+// ending at the latest visit, are retained.
 func recountBuckets(all []visit, width int64, keep int64) map[string]int64 {
 	latest := int64(0)
 	for _, v := range all {
@@ -60,8 +61,8 @@ func TestBuckets_MatchRecountWithOutOfOrderTimestamps(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	for _, c := range []struct {
 		name string
-		// late limits how much older than the clock a visit may be; the clock
-		// advances by step with each visit.
+		// late is the maximum age of a visit, and step the maximum amount by which the clock advances per
+		// visit.
 		late, step int64
 	}{
 		{"in order", 1, 7_000},
@@ -74,9 +75,9 @@ func TestBuckets_MatchRecountWithOutOfOrderTimestamps(t *testing.T) {
 			keep := Keep{Minutes: 7 * time.Minute, Quarters: time.Hour, Hours: 3 * time.Hour}
 			var all []visit
 			clock := 10 * hour
-			for range 4 { // runs
+			for range 4 { // process restarts
 				l := ledgerAt(t, dir, keep, clock+1000*hour)
-				for range 5 { // commits
+				for range 5 { // commits per run
 					var some []visit
 					for range 40 {
 						clock += rng.Int64N(c.step)
@@ -110,7 +111,7 @@ func TestBuckets_RetentionCanChangeBetweenRuns(t *testing.T) {
 	for _, c := range []struct {
 		name           string
 		keep           Keep
-		time           int64 // of the one visit
+		time           int64 // timestamp of the single visit
 		minutes, hours string
 	}{
 		{"hours alone", Keep{Hours: 2 * time.Hour}, 5 * hour, "map[]", "map[p@5:1]"},
@@ -136,7 +137,7 @@ func TestBuckets_RetentionCanChangeBetweenRuns(t *testing.T) {
 	}
 }
 
-// A program that knows no quarters of an hour leaves them out of what it writes.
+// An older version without quarter-hour buckets omits QuartersFrom from the positions that it writes.
 func TestBuckets_QuartersStartAtNextBoundaryAfterUpgrade(t *testing.T) {
 	dir, keep := t.TempDir(), Keep{Hours: 2 * time.Hour, Quarters: time.Hour}
 	l := ledgerAt(t, dir, keep, 5*hour)

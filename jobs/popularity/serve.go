@@ -13,8 +13,8 @@ import (
 	"weir/jobs/program"
 )
 
-// show adds the popular pages to the metrics' page, and serves another page for other
-// machines if the settings ask for one. It returns a function that closes that.
+// serveWeb mounts the web page on the metrics server and, if --http-address is set, starts a second server for
+// other hosts. The returned function closes the second server.
 func (c *calculator) serveWeb(metrics *program.HTTPServer) (closePage func() error, err error) {
 	s, pages := c.settings, c.web()
 	if s.HTTPAddress != "" && s.HTTPAccess == accessToken {
@@ -24,7 +24,7 @@ func (c *calculator) serveWeb(metrics *program.HTTPServer) (closePage func() err
 		}
 		pages.Login = web.NewLogin(token, time.Now)
 	}
-	if loopback(metrics.Address()) { // who asks is not told apart there
+	if loopback(metrics.Address()) { // the metrics server does not authenticate clients
 		metrics.Handle("/", pages.Local())
 	}
 	if s.HTTPAddress == "" {
@@ -76,7 +76,7 @@ func (c *calculator) web() *web.Server {
 	}
 }
 
-// counting returns the engine, once it has a result.
+// readyEngine returns the engine, or web.ErrStarting before its first commit.
 func (c *calculator) readyEngine() (*engine, error) {
 	if e := c.engine.Load(); e != nil && e.lastTick.Load() != 0 {
 		return e, nil

@@ -16,7 +16,7 @@ import (
 
 const clientID = "weir-popularity"
 
-// Settings holds the settings from a calculator's command line.
+// Settings holds the calculator's command-line settings.
 type Settings struct {
 	Brokers         []string
 	Version         cluster.Version
@@ -24,41 +24,40 @@ type Settings struct {
 	SnapshotTopic   string
 	DeadLetterTopic string
 	StateDir        string
-	// Store is a postgres:// URL; empty where the state is in StateDir.
+	// Store is a postgres:// URL, or empty to keep the state in StateDir.
 	Store string
-	// Instance is this process's name among those that share a database.
+	// Instance identifies this process among the instances that share a database.
 	Instance string
 	Interval time.Duration
 	// SnapshotInterval is the minimum time between two publications of changed pages.
 	SnapshotInterval time.Duration
 	Top              int
-	// Window is the event time that the top covers, up to the latest; 0 for all time.
+	// Window is the span of event time that the ranking covers, ending at the latest event. Zero means all
+	// time.
 	Window  time.Duration
 	Keep    Keep
 	Weights behavior.Weights
 	// Views holds the settings of the views that are served over HTTP.
 	Views          view.Settings
 	MetricsAddress string
-	// SparkTopic is the topic to which a job on Spark publishes its results for the same input
-	// topic; empty for none.
+	// SparkTopic is the topic to which a Spark job publishes its results for the same input topic. It is
+	// optional.
 	SparkTopic string
-	// HTTPAddress is a second address on which to show the popular pages; empty for none.
+	// HTTPAddress is an optional second address on which the web page is served.
 	HTTPAddress string
-	// HTTPAccess determines who may read them there: public, token, or empty on this machine's
-	// own address.
+	// HTTPAccess is the access mode for HTTPAddress: "public" or "token". It may be empty for a loopback
+	// address.
 	HTTPAccess    string
 	HTTPTokenFile string
-	// PageLink makes the addresses of the pages that are shown, Frames says which sites may
-	// show them in a frame.
+	// PageLink builds the URLs of ranked pages. Frames lists the origins that may embed the ranking in a frame.
 	PageLink web.Link
 	Frames   string
-	// Rebuild counts anew from the start of the log; a state that is there is
-	// put aside.
+	// Rebuild discards the existing state and recounts from the start of the log.
 	Rebuild bool
 }
 
-// flags declares the command line. The function that it returns converts the raw
-// values into settings, and reports the first that is wrong.
+// flags registers the command-line flags. The returned function parses and validates their values and returns
+// the first error.
 func (s *Settings) flags(f *program.Flags) (check func() error) {
 	bootstrap := f.String("bootstrap-server", "127.0.0.1:9092", "brokers to start from, `host:port,...`")
 	version := f.String("kafka-version", "", "the brokers' `version`, where they do not tell it: before 0.10, such as 0.8.2.1")
@@ -114,7 +113,7 @@ func (s *Settings) read(bootstrap, version, weights string) (err error) {
 	return s.check()
 }
 
-// longestHalfLife needs sums of eighty days.
+// maxHalfLife is the largest allowed half-life. It requires 80 days of hourly totals.
 const maxHalfLife = 240 * time.Hour
 
 func (s *Settings) readViews(zone string) (err error) {
@@ -141,7 +140,7 @@ func (s *Settings) readLinks(link, frames string) (err error) {
 }
 
 func (s *Settings) check() error {
-	const minInterval = 10 * time.Millisecond // a synced commit takes a few
+	const minInterval = 10 * time.Millisecond // a synced commit takes a few milliseconds
 	switch {
 	case s.Topic == "" || s.Group == "" || s.StateDir == "":
 		return errors.New("--topic, --group and --state-dir: want a name each")
@@ -157,7 +156,7 @@ func (s *Settings) check() error {
 	return errors.Join(s.Keep.check(s.Window), s.checkHTTP())
 }
 
-// state returns the place of the state, without a password.
+// stateLocation returns the state directory or the database URL, with the password redacted.
 func (s *Settings) stateLocation() string {
 	if s.Store == "" {
 		return s.StateDir
@@ -169,7 +168,7 @@ func (s *Settings) stateLocation() string {
 	return "in PostgreSQL"
 }
 
-// needs returns the topics that the calculator cannot work without.
+// requiredTopics returns the topics that must exist before the calculator can start.
 func (s *Settings) requiredTopics() []cluster.RequiredTopic {
 	const compacted = "--partitions 1 --replication-factor 3 --config cleanup.policy=compact"
 	return []cluster.RequiredTopic{

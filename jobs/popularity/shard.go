@@ -15,61 +15,60 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// maxLetters and maxLettersBytes limit the bad records that a shard collects before
-// it waits for a commit: at most a chunk's worth more wait in memory.
+// maxLetters and maxLettersBytes limit the invalid records that a shard buffers before it waits for a commit.
+// They can be exceeded by at most one chunk.
 const (
 	maxLetters      = 1000
 	maxLettersBytes = 16 << 20
 )
 
-// maxCells limits the sums by page and bucket that a shard adds up before it asks
-// for an early commit and waits for it: 60 MB, of which there are two. It matters
-// while a log with many pages is caught up with. A store may set a lower limit.
+// maxCells is the number of (page, bucket) cells that a shard accumulates before it requests an early commit
+// and waits for it. That is 60 MB for each of the two deltas. The limit matters when catching up on a log with
+// many pages. A store may set a lower one.
 const maxCells = 1 << 20
 
-// futureLimit limits how far a timestamp may be ahead of our clock. Beyond it the
-// sender's clock is wrong, and one such record must not make all buckets expire: it
-// counts in the sums of all time only.
+// maxFutureSkew is how far a record timestamp may be ahead of the local clock. Beyond that, the producer's
+// clock is assumed to be wrong and the record counts only toward the all-time totals, so that it cannot expire
+// every bucket.
 const maxFutureSkew = time.Hour
 
-// Shard counts one input partition. Apply and AwaitRoom belong to the goroutine
-// that reads the partition, everything else to the one that commits; what they
-// share is the index and the delta, which a commit takes away whole.
+// Shard counts one input partition. Apply and AwaitRoom are called by the partition's consumer goroutine, and
+// everything else by the committing goroutine. The two share only the index and the delta, which a commit swaps
+// out as a whole.
 type Shard struct {
 	partition int32
 	// The following fields are as of the last commit.
 	position store.Position
-	names    names           // of the pages that have sums
-	sums     []behavior.Sums // by slot
-	changed  []int64         // by slot: the next offset of the commit that changed it last
-	ids      []uint32        // by slot: the page's slot in the ledger's own index
-	dirty    []uint64        // what a commit changes: a word for each block, a bit for each page
-	total    behavior.Sums   // of all pages
+	names    names           // IDs of the pages in sums
+	sums     []behavior.Sums // indexed by slot
+	changed  []int64         // end offset of the last commit that changed each slot
+	ids      []uint32        // maps slots to ledger-wide page IDs
+	dirty    []uint64        // bitmap of the pages changed by the current commit, one word per block
+	total    behavior.Sums   // totals over all pages
 	changes  changes
-	// noted and announced are the stored values of position's Published and Announced.
+	// storedPublished and announced are the persisted values of position.Published and position.Announced.
 	storedPublished int64
 	announced       bool
-	series          []*series // of what is kept by time, the widest last
+	series          []*series // one per bucket width, narrowest first
 
-	// hurry asks for an early commit, once too many sums wait for one.
+	// commitNow requests an early commit when the delta is full.
 	commitNow chan<- struct{}
 	cellLimit int
-	width     int64 // of the cells' buckets, in milliseconds
+	width     int64 // bucket width of the delta's cells, in milliseconds
 	now       func() time.Time
-	// arrived is the time at which the chunk that is being counted arrived, in
-	// milliseconds since 1970.
+	// arrived is when the current chunk was received, in Unix milliseconds.
 	arrived int64
 	pending messageBatch
 
 	mu    sync.Mutex
 	index *index
-	delta *delta // being filled
-	spare *delta // taken, merged, and ready to be filled again
-	// broken tells that a chunk was counted in part: the delta must not be used.
+	delta *delta // the delta that is being filled
+	spare *delta // the previously committed delta, kept for reuse
+	// broken is true if a chunk was only partially counted. The delta must then never be committed.
 	broken bool
 }
 
-// messages holds messages that were read and are not counted yet.
+// messageBatch buffers messages that have been parsed but not yet counted.
 type messageBatch struct {
 	n       int
 	all     [lookupBatchSize]behavior.Message
@@ -78,31 +77,31 @@ type messageBatch struct {
 	buckets [lookupBatchSize]int32
 }
 
-// delta holds the sums of a partition's records since the last commit: in cells
-// where buckets are kept, and otherwise by page.
+// delta accumulates a partition's records since the last commit: per page and bucket if time buckets are kept,
+// and per page otherwise.
 type delta struct {
 	tally
 	pageTally
 	letters     []store.DeadLetter
-	letterBytes int64 // of their values
+	letterBytes int64 // total size of the dead letters' values
 	// next is the first offset not in the delta.
 	next    int64
-	records int64 // good and bad ones
-	// leaderEpoch is the epoch of the record before next.
+	records int64 // number of records, including invalid ones
+	// leaderEpoch is the leader epoch of the record before next.
 	leaderEpoch int32
-	// latest is the latest event time, of this delta or an earlier one.
+	// latest is the latest event time seen in this or any earlier delta.
 	latest int64
-	// floor is the first bucket that is still kept; older messages are timeless.
+	// floor is the oldest retained bucket. Older messages go to noBucket.
 	floor  int32
-	future int64 // records from the future
+	future int64 // number of records too far in the future
 	// taken is closed when a commit takes the delta.
 	taken chan struct{}
 }
 
 func newDelta() *delta { return &delta{taken: make(chan struct{})} }
 
-// full reports whether a commit of it would store as many letters or sums as one should. Sums by
-// page alone are limited only for a store that wants few: others write them in a second.
+// full reports whether the delta has enough dead letters or cells to need a commit. Totals without time buckets
+// are limited only if the store asks for small commits; other stores write them within a second.
 func (d *delta) full(cellLimit int) bool {
 	if len(d.letters) >= maxLetters || d.letterBytes >= maxLettersBytes {
 		return true
@@ -110,10 +109,10 @@ func (d *delta) full(cellLimit int) bool {
 	return len(d.cells) >= cellLimit || cellLimit < maxCells && min(d.records, int64(len(d.pages))) >= int64(cellLimit)
 }
 
-// reset makes it follow another, which ended at an offset and an event time. Its
-// sums were reset when they were merged, as who counts waits for this.
+// reset prepares d to continue from the given offset and event time. Its totals were already cleared during the
+// merge, because reset blocks the counting goroutine.
 func (d *delta) reset(next, latest int64, floor int32) {
-	clear(d.letters) // lets go of the values
+	clear(d.letters) // let the values be garbage collected
 	d.letters, d.letterBytes = d.letters[:0], 0
 	d.next, d.latest, d.floor = next, latest, floor
 	d.records, d.future = 0, 0
@@ -139,7 +138,7 @@ func newShard(partition int32, position store.Position, keep Keep, now func() ti
 	return s
 }
 
-// floor returns the first bucket, of the cells' width, that any series keeps.
+// floor returns the oldest bucket that any series retains, in units of the cells' width.
 func (s *Shard) floor() int32 {
 	floor := int32(math.MaxInt32)
 	for _, series := range s.series {
@@ -150,17 +149,17 @@ func (s *Shard) floor() int32 {
 	return floor
 }
 
-// keeps reports whether there are sums by bucket.
+// keepsBuckets reports whether any time buckets are retained.
 func (s *Shard) keepsBuckets() bool {
 	return slices.ContainsFunc(s.series, func(kept *series) bool { return kept.keep > 0 })
 }
 
-// load fills a new shard with the stored sums.
+// load fills a new shard from the store.
 func (s *Shard) load(ctx context.Context, from store.Store, progress *Progress) error {
 	pages := int(s.position.Pages)
 	s.grow(pages)
 	loaded, waiting, text := 0, 0, []byte(nil)
-	index := func() error { // gives those that wait their slots
+	index := func() error { // assigns slots to the buffered pages
 		if err := s.index.slots(s.pending.pages[:waiting], s.pending.slots[:waiting]); err != nil {
 			return err
 		}
@@ -181,7 +180,7 @@ func (s *Shard) load(ctx context.Context, from store.Store, progress *Progress) 
 		progress.page()
 		loaded++
 		start := len(text)
-		text = append(text, page...) // where it moves, those before stay where they were
+		text = append(text, page...) // if append reallocates, earlier slices still point to the old array
 		s.pending.pages[waiting] = text[start:]
 		if waiting++; waiting == lookupBatchSize {
 			if err := index(); err != nil {
@@ -213,7 +212,7 @@ func (s *Shard) load(ctx context.Context, from store.Store, progress *Progress) 
 	return err
 }
 
-// grow makes room for the sums of so many pages.
+// grow makes room for the totals of the given number of pages.
 func (s *Shard) grow(pages int) {
 	if n := pages - len(s.sums); n > 0 {
 		s.sums = append(s.sums, make([]behavior.Sums, n)...)
@@ -225,8 +224,7 @@ func (s *Shard) grow(pages int) {
 	}
 }
 
-// add adds the sums of the commit that ends at an offset to those of a page, and to
-// the partition's total.
+// add adds sums to a page and to the partition's total. next is the end offset of the current commit.
 func (s *Shard) add(slot uint32, sums *behavior.Sums, next int64) error {
 	if err := s.sums[slot].Add(*sums); err != nil {
 		return err
@@ -236,7 +234,7 @@ func (s *Shard) add(slot uint32, sums *behavior.Sums, next int64) error {
 	return s.total.Add(*sums)
 }
 
-// store stores the blocks that have changed since the last time.
+// store adds the dirty blocks to change and marks them clean.
 func (s *Shard) store(change store.Commit) error {
 	for i, dirty := range s.dirty {
 		if dirty == 0 {
@@ -255,17 +253,17 @@ func (s *Shard) store(change store.Commit) error {
 	return nil
 }
 
-// place returns the position at which to continue reading.
+// fetchPosition returns the position from which to resume consuming.
 func (s *Shard) fetchPosition(topic string) fetch.Position {
 	p := fetch.Position{Topic: topic, Partition: s.partition, Next: s.position.Next, LeaderEpoch: s.position.LeaderEpoch}
-	if p.Next == s.position.First { // no record was read
+	if p.Next == s.position.First { // no record has been consumed yet
 		p.LeaderEpoch = -1
 	}
 	return p
 }
 
-// Apply counts a chunk. The chunk must begin where the one before ended; a gap
-// or an overlap is an error, because sums over it would be wrong.
+// Apply counts a chunk, which must start where the previous one ended. A gap or an overlap is an error, because
+// it would corrupt the totals.
 func (s *Shard) Apply(chunk fetch.Chunk) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -302,8 +300,8 @@ func (s *Shard) countAll(chunk fetch.Chunk) error {
 	return s.count()
 }
 
-// hear reads a record; it is counted together with the next few. A record without a
-// value is a tombstone of a compacted topic, and no message.
+// parseRecord parses a record and buffers it for the next call to count. Tombstones from a compacted topic are
+// skipped.
 func (s *Shard) parseRecord(record *fetch.Record) error {
 	if record.Value == nil {
 		return nil
@@ -319,7 +317,7 @@ func (s *Shard) parseRecord(record *fetch.Record) error {
 	return nil
 }
 
-// count counts the messages that were read.
+// count adds the buffered messages to the delta.
 func (s *Shard) count() error {
 	r := &s.pending
 	slots := r.slots[:r.n]
@@ -340,8 +338,8 @@ func (s *Shard) count() error {
 	return nil
 }
 
-// bucket returns the bucket in which a message with a timestamp counts. A message
-// without a timestamp counts at the time of its arrival.
+// bucket returns the bucket for a message with timestamp t and advances event time. A message without a
+// timestamp uses its arrival time.
 func (s *Shard) bucket(t int64) int32 {
 	d := s.delta
 	if t < 0 {
@@ -360,7 +358,7 @@ func (s *Shard) bucket(t int64) int32 {
 	return noBucket
 }
 
-// keep makes a dead letter of a record that is no message.
+// addDeadLetter queues a record that failed to parse as a dead letter.
 func (s *Shard) addDeadLetter(record *fetch.Record, err error) error {
 	var bad *behavior.ParseError
 	if !errors.As(err, &bad) {
@@ -380,7 +378,7 @@ func (s *Shard) addDeadLetter(record *fetch.Record, err error) error {
 	return nil
 }
 
-// AwaitRoom waits while too much is waiting for a commit.
+// AwaitRoom blocks while the delta is full, and requests an early commit to empty it.
 func (s *Shard) AwaitRoom(ctx context.Context) error {
 	for {
 		s.mu.Lock()
@@ -391,7 +389,7 @@ func (s *Shard) AwaitRoom(ctx context.Context) error {
 		}
 		select {
 		case s.commitNow <- struct{}{}:
-		default: // somebody has asked already
+		default: // a commit has already been requested
 		}
 		select {
 		case <-taken:
@@ -401,9 +399,8 @@ func (s *Shard) AwaitRoom(ctx context.Context) error {
 	}
 }
 
-// take takes the delta away, with the names of the pages that are in it. It
-// returns nil where there is nothing to commit, where bad records are among it
-// and no more may be kept, and after a failure.
+// take swaps out the delta and returns it with the page IDs that it refers to. It returns nil if there is
+// nothing to commit, if the delta has dead letters and lettersAllowed is false, or if the shard is broken.
 func (s *Shard) take(lettersAllowed bool) (*delta, names) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 	"weir/jobs/popularity/store/postgres"
 )
 
-// instance is a calculator without its readers: the test makes up its messages.
+// instance is a calculator without Kafka readers. The test feeds it synthetic records.
 type instance struct {
 	name   string
 	url    string
@@ -27,7 +27,7 @@ type instance struct {
 
 var shared = store.Identity{Format: store.Format, State: "s", Topic: "t"}
 
-// start begins anew, as a process that was killed does: it has given nothing back.
+// start simulates a restart after a crash, without releasing any partitions first.
 func (i *instance) start(t *testing.T) {
 	t.Helper()
 	if i.state != nil {
@@ -46,7 +46,7 @@ func (i *instance) start(t *testing.T) {
 	i.starts++
 }
 
-// share takes and releases as the engine does.
+// share acquires and releases partitions like engine.rebalance.
 func (i *instance) share(ctx context.Context, partitions []int32) error {
 	taken, surplus, err := i.state.Share(ctx, partitions)
 	if err != nil {
@@ -63,7 +63,7 @@ func (i *instance) share(ctx context.Context, partitions []int32) error {
 	return i.ledger.Take(ctx, taken, new(Progress))
 }
 
-// count counts a few more records of each partition.
+// count applies the given number of records to each owned partition.
 func (i *instance) count(records int64) error {
 	for _, p := range i.ledger.Partitions() {
 		shard := i.ledger.Shard(p)
@@ -109,7 +109,7 @@ func TestSharedDatabase_InstancesCountExactlyOnce(t *testing.T) {
 			_, err = i.ledger.Commit(t.Context())
 		case what < 18:
 			err = i.share(t.Context(), partitions)
-		case what < 19: // suspended for so long that others take what it has, and then it goes on
+		case what < 19: // suspend until the others take over its partitions, then resume
 			_, err = control.Exec(t.Context(), `UPDATE weir_member SET seen = seen - interval '1 hour' WHERE name = $1`, i.name)
 			for _, other := range instances {
 				if other == i || err != nil {
@@ -124,10 +124,10 @@ func TestSharedDatabase_InstancesCountExactlyOnce(t *testing.T) {
 					other.start(t)
 				}
 			}
-			if err = errors.Join(err, i.count(1+rng.Int64N(5))); err == nil { // less than its heirs, or more
+			if err = errors.Join(err, i.count(1+rng.Int64N(5))); err == nil { // may count fewer or more records than the new owners did
 				_, err = i.ledger.Commit(t.Context())
 			}
-		default: // killed: nothing is given back
+		default: // crash without releasing any partitions
 			i.start(t)
 		}
 		var lost *store.LostError
@@ -171,7 +171,7 @@ func TestSharedDatabase_InstancesCountExactlyOnce(t *testing.T) {
 	}
 }
 
-// frugal is a store that wants small commits.
+// smallCommitStore is a store that asks for small commits.
 type smallCommitStore struct{ store.Store }
 
 func (smallCommitStore) CommitSums() int { return 10 }

@@ -30,7 +30,7 @@ func TestWithGracePeriod_DelaysCancellation(t *testing.T) {
 	})
 }
 
-// halted is a store in which a partition cannot be read to its end.
+// interruptedStore is a store in which loading partition 1 is canceled partway through.
 type interruptedStore struct{ store.Store }
 
 func (h interruptedStore) Pages(_ context.Context, partition int32, page func([]byte, behavior.Sums, int64) error) error {

@@ -2,28 +2,28 @@ package popularity
 
 import "weir/jobs/behavior"
 
-// cell holds the sums of some messages of one page and one bucket of event time.
+// cell accumulates messages for one page and one event-time bucket.
 type cell struct {
 	sums   behavior.Sums
 	slot   uint32
 	bucket int32
-	// before is 1 + the place of the page's cell before this one; 0 for none.
+	// prev is 1 + the index of the page's previous cell, or 0 if there is none.
 	prev uint32
 }
 
-// tally adds up messages by page and bucket. It takes 4 bytes for each page of
-// its index, and 56 for each page and bucket that has a message.
+// tally accumulates messages by page and bucket. It uses 4 bytes per page in the index and 56 bytes per cell.
 type tally struct {
 	cells []cell
-	// at is, by slot, 1 + the place of the page's newest cell; 0 where it has none.
+	// head holds 1 + the index of each slot's newest cell, or 0 if the slot has none.
 	head []uint32
 }
 
-// hops limits how many cells of a page are searched. Where its messages alternate
-// between more buckets, some get a second cell, which is added up as well.
+// maxHops is the number of a page's cells that a lookup searches. If the page's messages alternate between more
+// buckets than that, a bucket can get a second cell, and both are merged on commit.
 const maxHops = 4
 
-// cell returns the cell of a slot and a bucket. It is valid until the next call.
+// cell returns the cell for a slot and bucket, creating it if necessary. The pointer is valid until the next
+// call.
 func (t *tally) cell(slot uint32, bucket int32) *cell {
 	if n := int(slot) + 1 - len(t.head); n > 0 {
 		t.head = append(t.head, make([]uint32, n)...)
@@ -41,7 +41,7 @@ func (t *tally) cell(slot uint32, bucket int32) *cell {
 	return &t.cells[len(t.cells)-1]
 }
 
-// visit visits the sums of all cells, some together.
+// visit passes the totals of all cells to the callback, in batches.
 func (t *tally) visit(visit func(*sumsBatch) error) error {
 	var s sumsBatch
 	for i := range t.cells {
@@ -57,8 +57,7 @@ func (t *tally) visit(visit func(*sumsBatch) error) error {
 	return nil
 }
 
-// reset empties the tally and keeps its memory, so that counting the same pages
-// again allocates nothing.
+// reset empties the tally but keeps its memory, so that counting the same pages again does not allocate.
 func (t *tally) reset() {
 	for i := range t.cells {
 		t.head[t.cells[i].slot] = 0

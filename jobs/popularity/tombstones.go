@@ -14,15 +14,15 @@ import (
 	"weir/jobs/popularity/snapshot"
 )
 
-// tombstonesLimit limits the search for pages of earlier states: enough for tens of
-// millions. Publications wait for it, once in a state's life.
+// tombstonesTimeout limits the scan for pages of earlier states. It is enough for tens of millions of messages.
+// The scan delays publishing, but only once in the lifetime of a state.
 const tombstonesTimeout = time.Minute
 
-// remnants holds the pages of earlier states in the snapshot topic, by input
-// partition. Its keys are the partitions that are searched.
+// stalePages holds the pages that earlier states left in the snapshot topic, by input partition. Only
+// partitions that are keys of the map are tracked.
 type stalePages map[int32]map[string]bool
 
-// see takes the topic's next message; the last one of a page counts.
+// observe processes the next message of the snapshot topic. The last message for each page wins.
 func (r stalePages) observe(m snapshot.Message, state string) {
 	pages, wanted := r[m.Partition]
 	switch {
@@ -34,9 +34,8 @@ func (r stalePages) observe(m snapshot.Message, state string) {
 	}
 }
 
-// writeTombstones deletes the pages of earlier states from partitions where this state is
-// published for the first time: its own pages follow. Readers skip those that stay,
-// but nothing else would ever delete them.
+// writeTombstones deletes the pages of earlier states for each partition that this state is about to publish
+// for the first time. Readers ignore such pages, but nothing else would ever remove them from the topic.
 func (o *publisher) writeTombstones(ctx context.Context, all []publication) error {
 	stale := stalePages{}
 	state := ""
@@ -62,15 +61,15 @@ func (o *publisher) writeTombstones(ctx context.Context, all []publication) erro
 	return o.sendFenced(ctx, waiting)
 }
 
-// look reads the snapshot topic, where messages of an input partition are in one
-// partition: see byInput.
+// scanStalePages reads the whole snapshot topic into stale. All messages for an input partition are expected in
+// a single partition; see inputPartitioner.
 func (o *publisher) scanStalePages(ctx context.Context, stale stalePages, state string) error {
 	partitions, err := o.client.Partitions(o.snapshotTopic)
 	for i, partition := range partitions {
 		if err == nil {
 			err = o.read(ctx, o.snapshotTopic, partition, sarama.OffsetOldest, func(r *fetch.Record) {
 				m, err := snapshot.Decode(r.Key, r.Value)
-				if err == nil && int(m.Partition)%len(partitions) == i { // others stay
+				if err == nil && int(m.Partition)%len(partitions) == i { // ignore undecodable and misplaced messages
 					stale.observe(m, state)
 				}
 			})
@@ -79,16 +78,16 @@ func (o *publisher) scanStalePages(ctx context.Context, stale stalePages, state 
 	return err
 }
 
-// endTombstones ends the search and the writing, where they are under way.
+// cancelTombstones aborts the tombstone cleanup if it is running.
 func (e *engine) cancelTombstones() {
 	if stop := e.stopTombstones.Load(); stop != nil {
 		(*stop)()
 	}
 }
 
-// tombstonesOnce calls writeTombstones before the first attempt to publish. It gives up if the
-// topic cannot be read, for example without the right to, and if a partition is
-// released: its next owner's pages must not be deleted.
+// tombstonesOnce calls writeTombstones before a state's first publication. It gives up if the topic cannot be
+// read in time, for example because of a missing ACL. It also gives up when a partition is released, because
+// the next owner's pages must not be deleted.
 func (e *engine) tombstonesOnce(ctx context.Context, all []publication) error {
 	bounded, cancel := context.WithTimeout(ctx, tombstonesTimeout)
 	defer cancel()

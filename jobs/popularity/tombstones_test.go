@@ -12,8 +12,8 @@ import (
 	"weir/jobs/popularity/snapshot"
 )
 
-// holding returns a broker whose topic s has one partition with some messages, and so
-// many more that it never sends.
+// brokerWithMessages returns a mock broker whose single-partition topic s holds the given messages. The
+// reported end offset includes more additional messages that are never sent.
 func brokerWithMessages(t *testing.T, more int64, messages ...[2]string) *sarama.MockBroker {
 	t.Helper()
 	b := sarama.NewMockBroker(t, 1)
@@ -42,7 +42,7 @@ func brokerWithMessages(t *testing.T, more int64, messages ...[2]string) *sarama
 	return b
 }
 
-// posted records the messages that are sent.
+// recordingProducer records the messages that are sent to it.
 type recordingProducer struct {
 	sarama.SyncProducer
 	messages []*sarama.ProducerMessage
@@ -53,7 +53,7 @@ func (p *recordingProducer) SendMessages(all []*sarama.ProducerMessage) error {
 	return nil
 }
 
-// encoded returns a publication's messages, by key and value.
+// encoded returns the messages of a publication as key-value pairs.
 func encoded(t *testing.T, p publication) (all [][2]string) {
 	t.Helper()
 	err := p.messages(func(key string, value []byte) error {
@@ -79,7 +79,7 @@ func TestTombstones_DeletePagesOfReplacedState(t *testing.T) {
 
 	l := newLedger(t, t.TempDir(), 0, 1)
 	l.identity.State = "2"
-	apply(t, l, 0, chunkOf(t, 0, "kept|1|1|1")) // and partition 1 is empty by now
+	apply(t, l, 0, chunkOf(t, 0, "kept|1|1|1")) // partition 1 has no records in the new state
 	commit(t, l)
 	b := brokerWithMessages(t, 0, held...)
 	o, err := newPublisher(Settings{Brokers: []string{b.Addr()}, SnapshotTopic: "s", DeadLetterTopic: "d", Topic: "t"})
@@ -98,7 +98,7 @@ func TestTombstones_DeletePagesOfReplacedState(t *testing.T) {
 	}
 
 	var view snapshot.View
-	left := map[string]bool{} // after compaction
+	left := map[string]bool{} // whether each key survives compaction
 	take := func(key, value []byte) {
 		m, err := snapshot.Decode(key, value)
 		if err != nil {
@@ -108,7 +108,7 @@ func TestTombstones_DeletePagesOfReplacedState(t *testing.T) {
 		left[string(key)] = value != nil
 	}
 	for _, m := range held {
-		take([]byte(m[0]), append([]byte(nil), m[1]...)) // nil where there is none
+		take([]byte(m[0]), append([]byte(nil), m[1]...)) // an empty value becomes nil
 	}
 	for _, m := range sent.messages {
 		key, _ := m.Key.Encode()

@@ -11,23 +11,22 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// Ranked is a page with its popularity, and the sums from which that is computed.
+// Ranked is a page with its popularity and the totals that the popularity was computed from.
 type Ranked struct {
 	Page       string
 	Popularity behavior.Popularity
 	Sums       behavior.Sums
 }
 
-// contender is a page that may be among the top: its id in the ledger's memory.
+// candidate is a page under consideration for the ranking. id is its ledger-wide ID.
 type candidate struct {
 	id         uint32
 	page       []byte
 	popularity behavior.Popularity
 }
 
-// Top returns the k most popular pages by the last commit, highest first; of
-// equally popular pages the one with the smaller id comes first. A window that is
-// not 0 has only pages with a message in it; see window.
+// Top returns the k most popular pages as of the last commit, in descending order with ties broken by ascending
+// page ID. If window is nonzero, only pages with a message in the window are ranked; see Ledger.window.
 func (l *Ledger) Top(k int, weights behavior.Weights, window time.Duration) ([]Ranked, error) {
 	totals := l.totals
 	if window > 0 {
@@ -46,11 +45,11 @@ func (l *Ledger) Top(k int, weights behavior.Weights, window time.Duration) ([]R
 	return ranked, nil
 }
 
-// highest returns the k most popular of the pages that count, in order.
+// highest returns the k most popular pages in order, skipping those for which the callback returns false.
 func (l *Ledger) highest(k int, popularity func(id int) (p behavior.Popularity, counts bool)) []candidate {
 	k = min(k, len(l.totals))
 	top := make([]candidate, 0, 2*k)
-	sorted := false // the first k are the highest so far
+	sorted := false // whether top[:k] holds the best k as of the last sort
 	for id := range l.totals {
 		p, counts := popularity(id)
 		c := candidate{uint32(id), l.pages.names.of(uint32(id)), p}
@@ -66,9 +65,9 @@ func (l *Ledger) highest(k int, popularity func(id int) (p behavior.Popularity, 
 	return top[:min(k, len(top))]
 }
 
-// window adds up the pages' sums of so much event time: the buckets up to the one
-// that holds the latest of all partitions, which is still being filled. They are
-// minutes where those are kept for long enough, and otherwise hours.
+// window returns each page's totals over the given span of event time. The span ends with the bucket that holds
+// the latest event of any partition, which is still being filled. Minute buckets are used if they are retained
+// long enough, and hour buckets otherwise.
 func (l *Ledger) window(window time.Duration) ([]behavior.Sums, error) {
 	width := l.keep.width(window)
 	var latest int64
@@ -93,7 +92,7 @@ func (l *Ledger) window(window time.Duration) ([]behavior.Sums, error) {
 	return totals, nil
 }
 
-// topOf returns the top from the sums of a store that several instances share.
+// topOf is like Ledger.Top but queries a store that several instances share.
 func topOf(ctx context.Context, shared store.Ranker, k int, weights behavior.Weights, keep Keep, window time.Duration) ([]Ranked, map[int32]int64, error) {
 	var width store.Width
 	buckets := int32(0)
@@ -109,7 +108,7 @@ func topOf(ctx context.Context, shared store.Ranker, k int, weights behavior.Wei
 	return ranked, offsets, err
 }
 
-// before orders by popularity, falling, then by page id.
+// compareCandidates orders by descending popularity, then by ascending page ID.
 func compareCandidates(a, b candidate) int {
 	return cmp.Or(b.popularity.Compare(a.popularity), bytes.Compare(a.page, b.page))
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// conclude writes manifest and report.
+// writeResults prints the summary and writes the report and the manifest.
 func (p *session) writeResults(took time.Duration, stdout io.Writer) error {
 	s := p.settings
 	r := Report{

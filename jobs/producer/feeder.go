@@ -7,7 +7,7 @@ import (
 	"weir/jobs/producer/send"
 )
 
-// lane accepts the batches for a partition: a send.Writer.
+// partitionWriter accepts the batches for one partition. It is implemented by send.Writer.
 type partitionWriter interface {
 	Free() <-chan *send.Batch
 	Busy() bool
@@ -15,14 +15,14 @@ type partitionWriter interface {
 	Close()
 }
 
-// feeder fills a batch for each partition. It passes a batch on when it is full, or
-// when it has waited for the linger and need not wait for other batches.
+// feeder fills one batch per partition. It sends a batch when it is full, or when it has lingered long enough
+// and the partition's writer is not busy.
 type feeder struct {
 	writers []partitionWriter
-	filling []*send.Batch // of each partition; nil for none
+	filling []*send.Batch // the open batch of each partition, or nil
 	linger  time.Duration
-	// now is the time when the clock was last read: reading it for each message
-	// would cost as much as making the message.
+	// now is the cached current time. Reading the clock for every message would cost as much as generating the
+	// message.
 	now   time.Time
 	timer *time.Timer
 	sent  func(messages int)
@@ -37,8 +37,8 @@ func newFeeder[L partitionWriter](writers []L, linger time.Duration, sent func(i
 	return f
 }
 
-// add puts a record into the batch of the i-th partition. It waits while all
-// batches of that partition are on their way.
+// add appends a record to the batch of the i-th partition. It blocks while all of that partition's batches are
+// in flight.
 func (f *feeder) add(ctx context.Context, i int, r send.Record) error {
 	if b := f.filling[i]; b != nil {
 		if b.Add(r, f.now) {
@@ -55,7 +55,7 @@ func (f *feeder) add(ctx context.Context, i int, r send.Record) error {
 	return nil
 }
 
-// take waits for an empty batch, and meanwhile hands over batches that are due.
+// take waits for a free batch, flushing lingering batches in the meantime.
 func (f *feeder) take(ctx context.Context, free <-chan *send.Batch) (*send.Batch, error) {
 	select {
 	case b := <-free:
@@ -81,18 +81,18 @@ func (f *feeder) take(ctx context.Context, free <-chan *send.Batch) (*send.Batch
 	}
 }
 
-// look looks at the clock.
+// refreshNow updates the cached time.
 func (f *feeder) refreshNow() { f.now = time.Now() }
 
-// pass hands the i-th partition's batch over.
+// submit hands the open batch of the i-th partition to its writer.
 func (f *feeder) submit(i int) {
 	f.sent(f.filling[i].Len())
 	f.writers[i].Send(f.filling[i])
 	f.filling[i] = nil
 }
 
-// flush hands over the batches that have waited for so long, and returns when to
-// look again; false if none waits.
+// flush submits the batches that are at least age old and returns the delay until the next check. pending is
+// false if no open batches remain.
 func (f *feeder) flush(age time.Duration) (next time.Duration, pending bool) {
 	for i, b := range f.filling {
 		if b == nil {
@@ -111,11 +111,11 @@ func (f *feeder) flush(age time.Duration) (next time.Duration, pending bool) {
 	return next, pending
 }
 
-// busyPause is the pause before a busy partition is looked at again: about the time
-// in which a cluster acknowledges a batch.
+// busyPause is the delay before a busy partition is checked again. It is roughly the time that a cluster takes
+// to acknowledge a batch.
 const busyPause = time.Millisecond
 
-// wait waits until a time, and meanwhile hands over batches that have waited for the linger.
+// wait sleeps until the given time, flushing lingering batches in the meantime.
 func (f *feeder) wait(ctx context.Context, until time.Time) error {
 	for {
 		f.refreshNow()
@@ -136,7 +136,7 @@ func (f *feeder) wait(ctx context.Context, until time.Time) error {
 	}
 }
 
-// close hands over the remaining batches, and closes the lanes.
+// close submits the remaining batches and closes the writers.
 func (f *feeder) close() {
 	for i, b := range f.filling {
 		if b != nil {

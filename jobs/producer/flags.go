@@ -11,26 +11,25 @@ import (
 )
 
 const (
-	// defaultBound is above the time that a three-node cluster needs to elect
-	// leaders after losing a machine (18 s of session, then the election),
-	// several times over.
+	// defaultDeliveryTimeout is several times longer than a three-node cluster needs to elect new leaders after
+	// losing a machine (an 18 s session timeout plus the election).
 	defaultDeliveryTimeout = 2 * time.Minute
-	// A batch is sent when it is this old or this large: small enough a delay
-	// not to be seen, large enough for full speed.
+	// A batch is sent when it reaches this age or size. The delay is too short to notice, and the size is large
+	// enough for full throughput.
 	defaultLinger    = 5 * time.Millisecond
 	defaultBatchSize = 256 << 10
-	// defaultBufferMemory is the default of Kafka's own producer.
+	// defaultBufferMemory matches the default of the Java producer.
 	defaultBufferMemory = 32 << 20
 )
 
-// words holds the flags that must be parsed.
+// rawFlags holds the flag values that need further parsing.
 type rawFlags struct {
 	bootstrap, version, acks, codec, throughput string
 	idempotence                                 bool
 }
 
-// flags declares the command line; check turns raw values into settings and
-// reports the first that is wrong.
+// flags registers the command-line flags. The returned function parses and validates their values and returns
+// the first error.
 func (s *Settings) flags(f *program.Flags) (check func() error) {
 	var w rawFlags
 	f.StringVar(&w.bootstrap, "bootstrap-server", "127.0.0.1:9092", "brokers to start from, `host:port,...`")
@@ -81,14 +80,13 @@ func (s *Settings) deliveryFlags(f *program.Flags, w *rawFlags) {
 	})
 	f.Func("producer.config", "the same settings in a `file`, one a line; if a setting is given twice, the later one on the command line counts", func(path string) error {
 		if f.Checking() {
-			return nil // the file is where the program is to run
+			return nil // the file may only exist on the host where the job will run
 		}
 		return setPropsFile(f.FlagSet, path)
 	})
 }
 
-// setPropsFile sets the flags of settings in a file of Java's properties, one a
-// line.
+// setPropsFile sets flags from a Java properties file with one setting per line.
 func setPropsFile(f *flag.FlagSet, path string) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -107,8 +105,7 @@ func setPropsFile(f *flag.FlagSet, path string) error {
 	return nil
 }
 
-// props lists the settings of Kafka's own producer that have a flag here, in the
-// order in which they are shown.
+// props maps the supported Java producer settings to flags, in display order.
 var props = []struct{ name, flag, unit string }{
 	{"acks", "acks", ""},
 	{"batch.size", "batch-size", ""},
@@ -128,7 +125,7 @@ func propNames() string {
 	return strings.Join(names, ", ")
 }
 
-// setProps sets the flags of settings that are separated by spaces.
+// setProps sets flags from a space-separated list of NAME=VALUE settings.
 func setProps(f *flag.FlagSet, text string) error {
 next:
 	for _, setting := range strings.Fields(text) {
@@ -147,8 +144,8 @@ next:
 	return nil
 }
 
-// joinProps makes one argument of the settings that follow --producer-props: in
-// Kafka's own tool each is an argument.
+// joinProps merges the settings that follow --producer-props into a single argument.
+// kafka-producer-perf-test.sh accepts them as separate arguments.
 func joinProps(args []string) []string {
 	var joined []string
 	inside := false

@@ -7,48 +7,46 @@ import (
 	"time"
 )
 
-// Shape limits the values that a generator draws.
+// Shape describes the distribution of the generated messages.
 type Shape struct {
-	// Pages is the number of pages: page1 to page<Pages>.
+	// Pages is the number of distinct pages, which are named page1 to page<Pages>.
 	Pages int `json:"pages"`
-	// Zipf is the exponent of Zipf's law, by which page n is chosen in
-	// proportion to 1/n^Zipf; 0 chooses all pages alike.
+	// Zipf is the exponent of the Zipf distribution: page n is chosen with a probability proportional to
+	// 1/n^Zipf. With 0, all pages are equally likely.
 	Zipf float64 `json:"zipf"`
-	// MaxMessages is the article's MAX_MSG_NUM: a round has 2 to MaxMessages+1
-	// messages, because the article sends the messages 0 to n, both included,
-	// with n drawn from 1 to MaxMessages.
+	// MaxMessages is the article's MAX_MSG_NUM. A round has 2 to MaxMessages+1 messages, because the article
+	// sends messages 0 through n for a random n from 1 to MaxMessages.
 	MaxMessages int `json:"maxMessages"`
-	// MaxClicks is the most clicks of a message; the least is 1.
+	// MaxClicks is the maximum number of clicks in a message. The minimum is 1.
 	MaxClicks int `json:"maxClicks"`
-	// MaxStay is the upper limit of a stay in minutes, itself excluded.
+	// MaxStay is the exclusive upper limit of a stay, in minutes.
 	MaxStay int `json:"maxStay"`
-	// Bad is the share, from 0 to 1, of bad messages: a calculator must refuse them.
+	// Bad is the fraction of messages, from 0 to 1, that are deliberately invalid and that a calculator must
+	// reject.
 	Bad float64 `json:"bad"`
-	// Late is the share of messages whose timestamp is up to LateBy before the
-	// time they were due.
+	// Late is the fraction of messages whose timestamp is backdated by up to LateBy from their scheduled time.
 	Late   float64       `json:"late"`
 	LateBy time.Duration `json:"lateBy"`
 }
 
-// Article returns what the article's code really draws: its MAX_STAY_TIME is
-// declared and never used, the stay is bounded by MAX_CLICK_TIME.
+// Article returns the shape that the article's code actually generates. That code declares MAX_STAY_TIME but
+// never uses it, and bounds the stay by MAX_CLICK_TIME instead.
 func Article() Shape {
 	return Shape{Pages: 100, MaxMessages: 3, MaxClicks: 5, MaxStay: 5, LateBy: time.Hour}
 }
 
-// Generator draws messages, in rounds. One seed and shape give one sequence, on
-// every machine and in every run; it does not depend on when or how the
-// messages are sent. Next allocates nothing.
+// Generator generates messages in rounds. A given seed and shape always produce the same sequence, on any
+// machine and regardless of when or how the messages are sent. Next does not allocate.
 type Generator struct {
 	shape    Shape
 	fastRand fastRand
-	rng      *rand.Rand // the same, for what is seldom drawn
-	zipf     *zipf      // nil where all pages are alike
-	left     int        // messages of the round
+	rng      *rand.Rand // shares the source with fastRand; used for infrequent draws
+	zipf     *zipf      // nil for a uniform distribution
+	left     int        // messages remaining in the current round
 }
 
-// stream separates this use of a seed from any other use of the same number.
-const stream = 0x77656972 // "weir"
+// stream selects a PCG stream that is distinct from other uses of the same seed.
+const stream = 0x77656972 // "weir" in ASCII
 
 // NewGenerator returns a generator at the start of the seed's sequence.
 func NewGenerator(shape Shape, seed uint64) *Generator {
@@ -60,7 +58,7 @@ func NewGenerator(shape Shape, seed uint64) *Generator {
 	return g
 }
 
-// Next draws the next message.
+// Next returns the next message.
 func (g *Generator) Next() Visit {
 	if g.left == 0 {
 		g.left = 2 + g.fastRand.intN(g.shape.MaxMessages)
@@ -73,7 +71,7 @@ func (g *Generator) Next() Visit {
 		Like:      1 - g.fastRand.intN(3),
 		EndsRound: g.left == 0,
 	}
-	// A share of 0 draws nothing, so that the sequence stays the same.
+	// A fraction of 0 consumes no random numbers, so it does not alter the sequence.
 	if g.shape.Bad > 0 && g.rng.Float64() < g.shape.Bad {
 		v.Flaw = 1 + flaw(g.fastRand.intN(numFlaws))
 	}
@@ -90,8 +88,8 @@ func (g *Generator) page() int {
 	return 1 + g.fastRand.intN(g.shape.Pages)
 }
 
-// stay returns a whole part plus a fraction in [0,1), as the article adds them. In
-// 32 bits the sum can be rounded up to the limit itself, which is excluded.
+// stay returns a random integer plus a fraction in [0,1), like the article's code. In float32 the sum can round
+// up to the exclusive limit, so it is clamped.
 func (g *Generator) stay() float32 {
 	bound := float32(g.shape.MaxStay)
 	whole := float32(g.fastRand.intN(g.shape.MaxStay))
@@ -102,11 +100,11 @@ func (g *Generator) stay() float32 {
 	return math.Nextafter32(bound, 0)
 }
 
-// dice draws the same numbers as rand.Rand, without the interface between it and
-// its source: a message takes six draws.
+// fastRand produces the same numbers as rand.Rand but avoids the interface call to the source, which matters at
+// six draws per message.
 type fastRand struct{ *rand.PCG }
 
-// below does the same as rand.Rand.IntN, for n above 0.
+// intN is equivalent to rand.Rand.IntN. n must be positive.
 func (d fastRand) intN(n int) int {
 	if n&(n-1) == 0 {
 		return int(d.Uint64() & uint64(n-1))

@@ -45,7 +45,7 @@ func TestGenerator_SequenceIsStableWithZipfBadAndLate(t *testing.T) {
 func TestFastRand_MatchesStandardLibrary(t *testing.T) {
 	d, library := fastRand{rand.NewPCG(7, stream)}, rand.New(rand.NewPCG(7, stream))
 	for i := range 100_000 {
-		// All sizes; the largest are refused now and then, and drawn again.
+		// Cover all magnitudes. The largest bounds sometimes trigger rejection sampling.
 		n := 1 + int(rand.Uint64()>>(1+i%63))
 		if got, want := d.intN(n), library.IntN(n); got != want {
 			t.Fatalf("draw %d below %d is %d, want %d", i, n, got, want)

@@ -49,7 +49,7 @@ func TestCommandLine_InvalidUsageExitsWithCode2(t *testing.T) {
 	}
 }
 
-// parse reads a command line.
+// parse returns the settings for a command line.
 func parse(t *testing.T, args string) Settings {
 	t.Helper()
 	var s Settings

@@ -13,45 +13,45 @@ import (
 	"weir/jobs/behavior"
 )
 
-// Manifest lists exactly what a producer has put into a topic. That of a run covers
-// all its processes.
+// Manifest records exactly which messages a producer wrote to a topic. The manifest of a run covers all
+// processes of that run.
 type Manifest struct {
-	// Format is 1. Fields are only ever added.
+	// Format is always 1. Future versions only add fields.
 	Format int    `json:"format"`
 	Run    string `json:"run,omitempty"`
 	Topic  string `json:"topic"`
-	// TopicID and ClusterID are empty where the cluster does not tell them.
+	// TopicID and ClusterID are omitted if the cluster does not report them.
 	TopicID   string `json:"topicId,omitempty"`
 	ClusterID string `json:"clusterId,omitempty"`
-	// Seed and Shape are those with which the messages were drawn.
+	// Seed and Shape are the parameters with which the messages were generated.
 	Seed  uint64 `json:"seed,string"`
 	Shape Shape  `json:"shape"`
-	// Acknowledged counts the messages that the cluster acknowledged, Bad the bad ones among
-	// them, and Unknown those without an answer: they may be in the topic or not. If Unknown is 0
-	// the topic holds these messages of the producer and no other.
+	// Acknowledged is the number of messages that the cluster acknowledged, and Bad is the number of invalid
+	// messages among them. Unknown is the number of unacknowledged messages, which may or may not be in the
+	// topic. If Unknown is 0, the topic contains exactly the acknowledged messages from this producer.
 	Acknowledged int64 `json:"acknowledged"`
 	Bad          int64 `json:"bad"`
 	Unknown      int64 `json:"unknown"`
-	// Partitions are in order of their ids.
+	// Partitions is sorted by partition ID.
 	Partitions []ManifestPartition `json:"partitions"`
-	// Pages are the sums over the acknowledged messages, without the bad ones.
+	// Pages holds the totals of each page over all valid acknowledged messages.
 	Pages map[string]behavior.Sums `json:"pages"`
 }
 
-// ManifestPartition is a partition's part of a manifest.
+// ManifestPartition holds the message counts and offsets of one partition.
 type ManifestPartition struct {
 	Partition    int32 `json:"partition"`
 	Acknowledged int64 `json:"acknowledged"`
 	Bad          int64 `json:"bad"`
 	Unknown      int64 `json:"unknown"`
-	// FirstOffset and LastOffset are the offsets of this process's first and last
-	// message, with those of others in between; -1 if it has none.
+	// FirstOffset and LastOffset are the offsets of this process's first and last message, or -1 if it wrote
+	// none. Messages from other producers may lie between them.
 	FirstOffset int64 `json:"firstOffset"`
 	LastOffset  int64 `json:"lastOffset"`
 }
 
-// fill adds up the figures of the partitions, once their writers have ended;
-// unknown holds the number of messages without an answer, by partition.
+// fill aggregates the per-partition statistics after the writers have stopped. unknown holds the number of
+// unacknowledged messages per partition.
 func (m *Manifest) fill(s *stats, unknown []int64) error {
 	m.Pages = map[string]behavior.Sums{}
 	for i, t := range s.partitions {
@@ -77,7 +77,8 @@ func (m *Manifest) fill(s *stats, unknown []int64) error {
 	return nil
 }
 
-// writeJSON replaces a file as a whole: readers see the old or the new one, after a crash too.
+// writeJSON replaces a file atomically, so that readers see either the old or the new contents, even after a
+// crash.
 func writeJSON(path string, value any) error {
 	text, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {
@@ -89,7 +90,7 @@ func writeJSON(path string, value any) error {
 	return syncDirectory(filepath.Dir(path))
 }
 
-// syncDirectory makes a rename in a directory durable.
+// syncDirectory fsyncs a directory to make a rename durable.
 func syncDirectory(path string) error {
 	dir, err := os.Open(path)
 	if err != nil {

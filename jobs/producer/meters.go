@@ -8,7 +8,7 @@ import (
 	"weir/jobs/producer/send"
 )
 
-// meters holds the producer's Prometheus metrics.
+// metrics holds the producer's Prometheus metrics.
 type metrics struct {
 	registry *prometheus.Registry
 	sent     prometheus.Counter
@@ -46,7 +46,7 @@ func (m *metrics) recordAcked(messages, bytes int, now time.Time) {
 	m.lastAck.Set(float64(now.UnixMilli()) / 1e3)
 }
 
-// watch adds metrics that are computed only when they are read.
+// watch registers the metrics that are computed at scrape time.
 func (m *metrics) watch(writers []*send.Writer, s *stats) {
 	m.registry.MustRegister(
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
@@ -62,7 +62,7 @@ func (m *metrics) watch(writers []*send.Writer, s *stats) {
 	)
 }
 
-// latencyCollector shows the latencies as a summary.
+// latencyCollector exposes the latency histogram as a Prometheus summary.
 type latencyCollector struct {
 	score *stats
 	desc  *prometheus.Desc
@@ -88,7 +88,7 @@ func resent(writers []*send.Writer) (batches int64) {
 	return batches
 }
 
-// longest returns how long the oldest message has waited for its acknowledgement.
+// longestWait returns how long the oldest unacknowledged message has been waiting.
 func longestWait(writers []*send.Writer, now time.Time) (wait time.Duration) {
 	for _, w := range writers {
 		if since, ok := w.Waiting(); ok {

@@ -1,53 +1,54 @@
-// Package producer is the article's producer: made-up visits, sent to a topic in rounds and printed,
-// or at any other rate to load a cluster.
+// Package producer implements the article's producer. It generates synthetic page visits and sends them to a
+// topic, either in printed rounds like the article or at a configurable rate for load testing.
 //
 // # Rate
 //
-//	--throughput          messages
-//	not given             rounds, with --interval between them
-//	-1                    as fast as the cluster takes them
-//	500                   500 a second
-//	0..5000/1m            from none to 5000 a second within a minute, then 5000
-//	100+5000/1s/10s       100 a second, and 5000 for one second of every ten
+//	--throughput       send rate
+//	(unset)            rounds, separated by --interval
+//	-1                 as fast as the cluster accepts messages
+//	500                500 per second
+//	0..5000/1m         ramp from 0 to 5000 per second over one minute, then 5000
+//	100+5000/1s/10s    100 per second, with a one-second burst of 5000 every ten seconds
 //
-// If the cluster does not keep up, messages become late and none is left out. Latency counts from
-// when a message was due.
+// If the cluster cannot keep up, messages are delayed but never skipped. Latency is measured from each
+// message's scheduled time.
 //
 // # Content
 //
-// One --seed and one shape (--pages, --zipf, --bad, --late, --late-by) give the same messages, byte
-// for byte, in the same partition and order, at any speed. Message n goes to partition n modulo their
-// number; partitions that are added later are used after a restart. Only timestamps differ.
+// The same --seed and shape (--pages, --zipf, --bad, --late, --late-by) produce byte-identical messages in the
+// same partitions and order at any rate; only the timestamps differ. Message n goes to partition n modulo the
+// partition count. Partitions that are added later are used after a restart.
 //
 // # Guarantees
 //
-// With --acks all, the default, every message is in its partition once and in order, whatever happens
-// to brokers, leaders and connections; or the program exits 1 and names the first message that is not
-// known to be there. That is also how it ends if a message has no acknowledgement for
-// --delivery-timeout, or if the cluster lost messages that it had acknowledged. SIGTERM stops it: no
-// new messages, and all sent ones acknowledged, within 45 s. With --acks 1 or 0, or
-// --idempotence=false, a failure may leave messages twice or out of order.
+// With --acks all, the default, every message is written to its partition exactly once and in order, despite
+// broker failures, leader changes and broken connections. If that is not possible, the program exits with code
+// 1 and reports the first message that is not known to be written. It does the same if a message is not
+// acknowledged within --delivery-timeout, or if the cluster lost acknowledged messages. On SIGTERM it stops
+// generating messages and waits up to 45 s for the outstanding acknowledgements. With --acks 1, --acks 0 or
+// --idempotence=false, a failure may duplicate or reorder messages.
 //
 // # Runs
 //
-// --run-id NAME makes a run that continues after a kill without a lost or duplicate message. Each
-// message carries its number in the header weir-run, as NAME/PARTITIONS/NUMBER. A process with the same
-// name fences the earlier one, finds the last number in each partition, and continues after it.
+// --run-id NAME creates a run that can be resumed after a crash without losing or duplicating messages. Each
+// message carries its number in the weir-run header, formatted as NAME/PARTITIONS/NUMBER. A new process with
+// the same run ID fences the previous one, finds the last message number in each partition, and continues from
+// there.
 //
-//   - The shape of the messages and the number of partitions must stay the same: otherwise the run is
-//     refused.
-//   - Messages are drawn again from the first one, about two million a second. To look for a run that a
-//     topic does not hold, the program reads all of it.
-//   - --num-records and --rounds count over the whole run.
-//   - Two processes cannot share a run: the later one takes it over, and the other ends with an error.
-//   - Brokers forget a run after a week without a process (transactional.id.expiration.ms, which must be
-//     above an hour). Brokers older than Kafka 2.5 forget it after a week in any case.
+//   - The message shape and the partition count must not change, or the producer refuses to resume.
+//   - Resuming regenerates the messages from the beginning, at about two million per second. If the topic does
+//     not contain the run, the producer scans the whole topic to find that out.
+//   - --num-records and --rounds apply to the whole run.
+//   - Two processes cannot share a run. The newer one takes over, and the older one exits with an error.
+//   - A run expires after a week without a running process (transactional.id.expiration.ms, which must be
+//     longer than an hour). On brokers older than Kafka 2.5, it expires after a week even if a process is
+//     running.
 //
 // # Manifest
 //
-// --manifest FILE lists exactly what was sent: messages, and sums of clicks, minutes and likes, by page
-// and partition. It is written as a whole at the end, also after SIGTERM or an error; an earlier file is
-// removed at the start. It takes about 120 bytes of memory a page and partition.
+// --manifest FILE records exactly what was sent: message counts and totals of clicks, minutes and likes, by
+// page and partition. The file is written atomically on exit, including after SIGTERM or an error, and an
+// existing file is removed at startup. It needs about 120 bytes of memory per page and partition.
 package producer
 
 import (
@@ -62,8 +63,8 @@ import (
 	"weir/jobs/program"
 )
 
-// Main runs the program and returns its exit code. Cancelling ctx stops it
-// gracefully: no new messages, all sent ones acknowledged.
+// Main runs the program and returns its exit code. Canceling ctx triggers a graceful shutdown, which stops
+// generating messages and waits for the outstanding acknowledgements.
 func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	var s Settings
 	flags := program.NewFlags("weir-producer", stderr)
@@ -81,7 +82,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return program.ExitOK
 }
 
-// pace describes in words how fast messages are sent.
+// describeRate returns a human-readable description of the send rate.
 func (s *Settings) describeRate() string {
 	switch s.Throughput.Mode {
 	case Rounds:
@@ -92,9 +93,8 @@ func (s *Settings) describeRate() string {
 	return s.Throughput.String() + " a second"
 }
 
-// Run produces until ctx is cancelled or a limit of the settings is reached. A
-// nil error says that every message sent was acknowledged. With Acks 0 the
-// cluster does not answer, and nothing is promised.
+// Run produces messages until ctx is canceled or a configured limit is reached. A nil error means that every
+// message sent was acknowledged. With acks=0 the brokers send no responses, so there is no such guarantee.
 func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) error {
 	m := newMetrics()
 	var current atomic.Pointer[session]
@@ -112,8 +112,8 @@ func Run(ctx context.Context, s Settings, stdout io.Writer, log *slog.Logger) er
 	return p.run(ctx, stdout)
 }
 
-// healthyDelay limits how long an acknowledgement may take before the producer
-// reports itself as unhealthy: longer than a broker's controlled shutdown takes.
+// maxAckDelay is how long a message can be unacknowledged before the producer reports itself unhealthy. It is
+// longer than a broker's controlled shutdown.
 const maxAckDelay = 15 * time.Second
 
 func health(p *session) error {
@@ -126,7 +126,7 @@ func health(p *session) error {
 	return nil
 }
 
-// stopped makes an error of being cancelled no error: that is how a producer ends.
+// ignoreCanceled returns nil if err was caused by canceling ctx, which is the normal way to stop the producer.
 func ignoreCanceled(ctx context.Context, err error) error {
 	if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		return nil

@@ -10,31 +10,30 @@ import (
 	"weir/jobs/producer/send"
 )
 
-// errEnough means that a limit of the settings is reached.
+// errLimitReached signals that a configured limit has been reached.
 var errLimitReached = errors.New("enough")
 
-// lookEvery is the number of messages after which an unlimited producer reads the
-// clock again: about ten microseconds.
+// clockCheckEvery is the number of messages between clock reads at an unlimited rate, which corresponds to
+// about ten microseconds.
 const clockCheckEvery = 64
 
-// production draws messages, waits until each is due, and feeds it to its
-// partition.
+// production generates messages, waits until each is due, and feeds it to its partition.
 type production struct {
 	settings  Settings
 	generator *Generator
 	feeder    *feeder
-	run       *resumption     // nil where the messages name no run
-	begin     func(time.Time) // is told when the first message is sent
-	out       *bufio.Writer   // nil where nothing is printed
+	run       *resumption     // nil without --run-id
+	begin     func(time.Time) // called with the time of the first message
+	out       *bufio.Writer   // nil if messages are not printed
 
-	schedule  *schedule // nil where there is none
-	start     time.Time // what due times count from; zero before the first message
+	schedule  *schedule // nil unless the mode is Scheduled
+	start     time.Time // origin of all due times; zero before the first message
 	due       time.Duration
-	stamped   time.Duration // the due time that stamp is for
-	stamp     int64         // in milliseconds since 1970
-	number    int64         // of the next message
-	partition int           // where it goes to
-	round     int64         // how many have ended
+	stamped   time.Duration // the due time for which stamp was computed
+	stamp     int64         // cached timestamp in Unix milliseconds
+	number    int64         // number of the next message
+	partition int           // index of the next message's partition
+	round     int64         // number of completed rounds
 	inRound   int64
 	text      []byte
 	header    []byte
@@ -48,8 +47,8 @@ func newProduction(s Settings, f *feeder, run *resumption, begin func(time.Time)
 	return p
 }
 
-// produce hands messages over until a limit of the settings is reached, which
-// is no error, or ctx ends.
+// produce sends messages until a configured limit is reached, in which case it returns nil, or until ctx is
+// done.
 func (p *production) produce(ctx context.Context) error {
 	defer p.flush()
 	if d := p.settings.Duration; d > 0 {
@@ -68,7 +67,7 @@ func (p *production) produce(ctx context.Context) error {
 	}
 }
 
-// next deals with one message.
+// next generates one message and sends it, unless the resumed run has already written it.
 func (p *production) next(ctx context.Context) error {
 	if n := p.settings.Records; n > 0 && p.number >= n {
 		return errors.Join(p.endRound(), errLimitReached)
@@ -83,7 +82,7 @@ func (p *production) next(ctx context.Context) error {
 			return err
 		}
 	} else if err := p.send(ctx, v); err != nil {
-		p.number++ // it was drawn
+		p.number++ // the generator has advanced even though the send failed
 		return err
 	}
 	p.number++
@@ -99,10 +98,9 @@ func (p *production) next(ctx context.Context) error {
 	return p.pause(ctx)
 }
 
-// countRest counts the messages of a run in the topic that are beyond the point
-// where producing ended: at a limit below an earlier one, by a stop, or by an
-// error. It returns a *MismatchError if the topic holds other messages, and ctx's
-// cause if that ended before.
+// countRest counts the run's existing messages beyond the point at which this process stopped, whether because
+// of a lower limit than before, a shutdown or an error. It returns a *MismatchError if the topic holds
+// different messages, or the cause of ctx if it is done first.
 func (p *production) countRest(ctx context.Context) error {
 	if p.run == nil {
 		return nil
@@ -113,7 +111,7 @@ func (p *production) countRest(ctx context.Context) error {
 		}
 		p.text = p.generator.Next().AppendText(p.text[:0])
 		if p.run.has(p.number) {
-			_ = p.run.count(p.number, p.text) // the run keeps its error
+			_ = p.run.count(p.number, p.text) // the error is saved in p.run.mismatch
 		}
 	}
 	return p.run.mismatch
@@ -133,13 +131,14 @@ func (p *production) send(ctx context.Context, v Visit) error {
 	}
 	p.inRound++
 	if p.out != nil {
-		p.out.Write(p.text) // its error sticks and shows on Flush
+		p.out.Write(p.text) // bufio.Writer errors are sticky and surface in Flush
 		p.out.WriteByte('\n')
 	}
 	return nil
 }
 
-// millis returns the timestamp of the next message. Many are due at the same moment.
+// millis returns the timestamp for the next message. The result is cached, because many messages share a due
+// time.
 func (p *production) millis(late time.Duration) int64 {
 	if late > 0 {
 		return p.start.Add(p.due - late).UnixMilli()
@@ -170,12 +169,12 @@ func (p *production) await(ctx context.Context) error {
 		p.due = p.feeder.now.Sub(p.start)
 		return nil
 	}
-	p.due = p.feeder.now.Sub(p.start) // add may have waited
+	p.due = p.feeder.now.Sub(p.start) // add may have blocked and updated the clock
 	return nil
 }
 
-// pause prints the end of a round and waits for the next one, where there are
-// rounds to be seen.
+// pause prints the end of a round and waits for the next one. It does nothing outside Rounds mode or after an
+// empty round.
 func (p *production) pause(ctx context.Context) error {
 	if p.settings.Throughput.Mode != Rounds || p.inRound == 0 {
 		return nil
@@ -190,11 +189,11 @@ func (p *production) pause(ctx context.Context) error {
 // flush writes the buffered output.
 func (p *production) flush() {
 	if p.out != nil {
-		_ = p.out.Flush() // where it matters, at the end of a round, it is looked at
+		_ = p.out.Flush() // endRound checks the error when it matters
 	}
 }
 
-// endRound prints how many messages a round had.
+// endRound prints the number of messages in the finished round.
 func (p *production) endRound() error {
 	n := p.inRound
 	p.inRound = 0

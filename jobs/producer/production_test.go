@@ -14,7 +14,7 @@ import (
 	"weir/jobs/producer/send"
 )
 
-// ditch is a lane that records the messages that are sent, and when.
+// fakeWriter is a partitionWriter that records each message and the time at which it was sent.
 type fakeWriter struct {
 	values []string
 	at     []time.Time
@@ -38,8 +38,7 @@ func (d *fakeWriter) Send(b *send.Batch) {
 	}
 }
 
-// made returns the messages that a production with these settings hands over to
-// three partitions, and its printed output.
+// runProduction runs a production against three fake partitions and returns them with the printed output.
 func runProduction(t *testing.T, s Settings, run *resumption) (writers []*fakeWriter, printed string, err error) {
 	t.Helper()
 	writers = []*fakeWriter{{}, {}, {}}
@@ -51,7 +50,7 @@ func runProduction(t *testing.T, s Settings, run *resumption) (writers []*fakeWr
 	return writers, out.String(), err
 }
 
-// merged returns the messages of all partitions in the order of their numbers.
+// merged interleaves the messages of all partitions back into generation order.
 func merged(writers []*fakeWriter) (values []string) {
 	for i := 0; ; i++ {
 		d := writers[i%len(writers)]

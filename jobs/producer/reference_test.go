@@ -9,7 +9,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// The reference is the program's own description, so that it is never out of date.
+// The reference page is generated from the program so that it cannot go out of date.
 func TestReferenceIsUpToDate(t *testing.T) {
 	var s Settings
 	var page bytes.Buffer

@@ -9,29 +9,27 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// Report describes how fast a process of a producer was.
+// Report describes the throughput and latency of one producer process.
 type Report struct {
-	// Format is 1. Fields are only ever added.
+	// Format is always 1. Future versions only add fields.
 	Format     int    `json:"format"`
 	Run        string `json:"run,omitempty"`
 	Topic      string `json:"topic"`
 	Throughput string `json:"throughput"`
 	// Seconds is the time from the first message to the last acknowledgement.
 	Seconds float64 `json:"seconds"`
-	// Messages and Bytes were acknowledged: bytes of records as they are sent,
-	// before compression.
+	// Messages is the number of acknowledged messages, and Bytes is their encoded size before compression.
 	Messages          int64   `json:"messages"`
 	Bytes             int64   `json:"bytes"`
 	MessagesPerSecond float64 `json:"messagesPerSecond"`
 	BytesPerSecond    float64 `json:"bytesPerSecond"`
-	// ResentBatches counts batches that were sent again after a failure.
+	// ResentBatches is the number of batches that were resent after a failure.
 	ResentBatches int64 `json:"resentBatches"`
-	// LatencyMillis is the time from when a message was due to its acknowledgement.
+	// LatencyMillis is the distribution of the time from a message's scheduled time to its acknowledgement.
 	LatencyMillis Latency `json:"latencyMillis"`
 }
 
-// Latency is a distribution, in milliseconds. Percentiles are exact to three
-// digits.
+// Latency is a latency distribution in milliseconds. Percentiles are accurate to three significant digits.
 type Latency struct {
 	Mean float64 `json:"mean"`
 	P50  float64 `json:"p50"`
@@ -52,7 +50,7 @@ func latencyOf(h *hdrhistogram.Histogram) Latency {
 
 func millis(units float64) float64 { return units * float64(latencyUnit) / float64(time.Millisecond) }
 
-// fill sums up the score of a time.
+// fill computes the report from the statistics and the elapsed time.
 func (r *Report) fill(s *stats, took time.Duration) {
 	for _, t := range s.partitions {
 		t.mu.Lock()
@@ -70,7 +68,7 @@ func (r *Report) fill(s *stats, took time.Duration) {
 
 const mebibyte = 1 << 20
 
-// String returns the last line of kafka-producer-perf-test.sh.
+// String formats the report like the final line of kafka-producer-perf-test.sh.
 func (r Report) String() string {
 	l := r.LatencyMillis
 	return fmt.Sprintf("%d records sent, %f records/sec (%.2f MB/sec), %.2f ms avg latency, %.2f ms max latency, "+
@@ -78,10 +76,10 @@ func (r Report) String() string {
 		r.Messages, r.MessagesPerSecond, r.BytesPerSecond/mebibyte, l.Mean, l.Max, l.P50, l.P95, l.P99, l.P999)
 }
 
-// progressInterval is the interval at which kafka-producer-perf-test.sh reports its progress.
+// progressInterval matches the reporting interval of kafka-producer-perf-test.sh.
 const progressInterval = 5 * time.Second
 
-// tellProgress prints that tool's lines until ctx ends.
+// printProgress prints progress lines in the format of kafka-producer-perf-test.sh until ctx is done.
 func printProgress(ctx context.Context, s *stats, out io.Writer) {
 	ticker := time.NewTicker(progressInterval)
 	defer ticker.Stop()
@@ -90,7 +88,7 @@ func printProgress(ctx context.Context, s *stats, out io.Writer) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			fmt.Fprintln(out, s.interval().over(progressInterval)) // a lost line is no failure
+			fmt.Fprintln(out, s.interval().over(progressInterval)) // best effort
 		}
 	}
 }

@@ -15,20 +15,20 @@ import (
 	"weir/jobs/producer/send"
 )
 
-// resumption describes the progress of a run, as found in the partitions
-// themselves. The number of a message determines its partition, and each partition
-// receives its messages in order: its last message tells which ones it has. The
-// messages are drawn again from the beginning, and those that exist are counted.
+// resumption holds the progress of a run, recovered from the topic itself. A message's number determines its
+// partition, and each partition receives its messages in order, so the last message of a partition identifies
+// all the messages in it. On resume, messages are regenerated from the beginning, and those that already exist
+// are counted instead of sent.
 type resumption struct {
 	run      string
-	last     []int64  // the last message in each partition; -1 for none
-	values   [][]byte // what it says
-	maxLast  int64    // the largest of last
+	last     []int64  // number of the last message in each partition, or -1
+	values   [][]byte // value of the last message in each partition
+	maxLast  int64    // maximum of last
 	found    func(partition int, value []byte)
-	mismatch error // that the topic holds other messages
+	mismatch error // set if the topic holds different messages
 }
 
-// A MismatchError says that a topic holds a run that began with other settings.
+// A MismatchError is returned if the run in the topic was started with different settings.
 type MismatchError struct {
 	Run  string
 	What string
@@ -38,7 +38,7 @@ func (e *MismatchError) Error() string {
 	return fmt.Sprintf("run %s cannot be resumed: %s; give it the settings it began with, or take another --run-id", e.Run, e.What)
 }
 
-// takeOver makes this process the run's only one and finds how far it has come.
+// takeOver fences earlier processes of the run and determines how far the run has progressed.
 func takeOver(ctx context.Context, client sarama.Client, run string, writers []*send.Writer, log *slog.Logger) (*resumption, error) {
 	r := &resumption{run: run, last: make([]int64, len(writers)), values: make([][]byte, len(writers)), maxLast: -1}
 	group, ctx := errgroup.WithContext(ctx)
@@ -66,7 +66,7 @@ func takeOver(ctx context.Context, client sarama.Client, run string, writers []*
 	return r, nil
 }
 
-// patient returns a function that reports the progress of a long search.
+// searchProgress returns a callback that periodically logs the progress of a long search.
 func searchProgress(log *slog.Logger, partition int) func(int64) {
 	const logInterval = 10 * time.Second
 	next := time.Now().Add(logInterval)
@@ -78,20 +78,21 @@ func searchProgress(log *slog.Logger, partition int) func(int64) {
 	}
 }
 
-// The header is RUN/PARTITIONS/NUMBER. The number of partitions is in it as it
-// decides where a message goes.
+// appendHeader appends the run header, RUN/PARTITIONS/NUMBER. It includes the partition count, because that
+// determines where each message goes.
 func (r *resumption) appendHeader(dst []byte, number int64) []byte {
 	dst = append(append(dst, r.run...), '/')
 	dst = append(strconv.AppendInt(dst, int64(len(r.last)), 10), '/')
 	return strconv.AppendInt(dst, number, 10)
 }
 
-// mine reports whether a header belongs to this run.
+// matches reports whether a header belongs to this run.
 func (r *resumption) matches(header []byte) bool {
 	return len(header) > len(r.run) && string(header[:len(r.run)]) == r.run && header[len(r.run)] == '/'
 }
 
-// note records the last record found in the i-th partition; nil is none.
+// setLast validates and records the run's last record in the i-th partition. found is nil if the partition has
+// no such record.
 func (r *resumption) setLast(i int, found *send.Found) error {
 	r.last[i] = -1
 	if found == nil {
@@ -111,13 +112,13 @@ func (r *resumption) setLast(i int, found *send.Found) error {
 	return nil
 }
 
-// has reports whether a message is in the topic. A nil resumption has no messages.
+// has reports whether a message is already in the topic. It returns false for a nil resumption.
 func (r *resumption) has(number int64) bool {
 	return r != nil && number <= r.maxLast && number <= r.last[number%int64(len(r.last))]
 }
 
-// count counts a message that is in the topic, and compares the last one of each
-// partition with the one that is drawn now.
+// count counts a message that is already in the topic. If it is the last one in its partition, count verifies
+// that the regenerated value matches.
 func (r *resumption) count(number int64, value []byte) error {
 	i := int(number % int64(len(r.last)))
 	if number == r.last[i] && !bytes.Equal(value, r.values[i]) {

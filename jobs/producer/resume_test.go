@@ -11,7 +11,7 @@ import (
 	"weir/jobs/producer/send"
 )
 
-// begun returns a run of three partitions that hold so many messages each.
+// partialRun returns the resumption for three partitions that already hold the given numbers of messages.
 func partialRun(t *testing.T, all []*fakeWriter, held ...int) (r *resumption, counted *[]string) {
 	t.Helper()
 	counted = new([]string)

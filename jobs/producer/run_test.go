@@ -15,8 +15,8 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// pretender returns a broker that accepts all messages for topic t with three
-// partitions, and keeps none.
+// mockBroker returns a broker with a three-partition topic t. It responds to produce requests with the given
+// code and stores nothing.
 func mockBroker(t *testing.T, code sarama.KError) *sarama.MockBroker {
 	t.Helper()
 	b := sarama.NewMockBroker(t, 1)
@@ -29,7 +29,7 @@ func mockBroker(t *testing.T, code sarama.KError) *sarama.MockBroker {
 	}
 	b.SetHandlerByMap(map[string]sarama.MockResponse{
 		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
-			{ApiKey: 0, MaxVersion: 7}, {ApiKey: 3, MaxVersion: 7}, {ApiKey: 18}, {ApiKey: 22, MaxVersion: 1}, // produce, metadata, versions, producer ids
+			{ApiKey: 0, MaxVersion: 7}, {ApiKey: 3, MaxVersion: 7}, {ApiKey: 18}, {ApiKey: 22, MaxVersion: 1}, // Produce, Metadata, ApiVersions, InitProducerId
 		}),
 		"MetadataRequest":       metadata,
 		"InitProducerIDRequest": sarama.NewMockInitProducerIDResponse(t),

@@ -8,13 +8,12 @@ import (
 	"time"
 )
 
-// Throughput determines how fast messages are sent.
+// Throughput is a parsed --throughput value.
 type Throughput struct {
 	text string
-	// Mode is Rounds for the zero value.
+	// Mode is Rounds in the zero value.
 	Mode Mode
-	// pieces follow each other; they begin again after the last where repeat is
-	// set, and the last goes on for ever where it is not.
+	// segments run in sequence. If repeat is set they loop; otherwise the last one is infinite.
 	segments []segment
 	repeat   bool
 }
@@ -22,30 +21,30 @@ type Throughput struct {
 // Mode determines when messages are due.
 type Mode int
 
-// The modes.
+// Supported modes.
 const (
-	// Rounds are the article's: some messages, then a pause.
+	// Rounds sends a few messages and then pauses, like the article's producer.
 	Rounds Mode = iota
-	// Unlimited messages are due as soon as they can be sent.
+	// Unlimited sends messages as fast as possible.
 	Unlimited
-	// Scheduled messages are due at times that are known before.
+	// Scheduled sends messages at precomputed times.
 	Scheduled
 )
 
-// piece is a period in which the rate changes evenly from one value to another.
+// segment is a period in which the rate changes linearly from one value to another.
 type segment struct {
 	from, to float64 // messages per second
-	length   float64 // seconds; math.Inf for ever
+	length   float64 // in seconds; may be infinite
 }
 
-// maxRate keeps the times of two messages apart by a nanosecond at least.
+// maxRate keeps consecutive messages at least one nanosecond apart.
 const maxRate = 1e9
 
 // throughputForms lists the forms that ParseThroughput accepts, in messages per second.
 const throughputForms = "-1 (as fast as possible), 500 (constant), 0..5000/1m (a ramp of a minute, then 5000), " +
 	"100+5000/1s/10s (100, and 5000 for one second of every ten); empty for rounds"
 
-// ParseThroughput reads one of throughputForms.
+// ParseThroughput parses one of the forms in throughputForms.
 func ParseThroughput(s string) (Throughput, error) {
 	t := Throughput{text: s, Mode: Scheduled}
 	wrong := func(err error) (Throughput, error) {
@@ -141,19 +140,19 @@ func parseLength(s string) (float64, error) {
 // String returns the text that was parsed.
 func (t Throughput) String() string { return t.text }
 
-// schedule computes when the messages are due, one after the other. The times
-// depend on the number of a message alone: a late one does not delay the next.
+// schedule yields the due time of each message in turn. A due time depends only on the message number, so a
+// late message does not delay later ones.
 type schedule struct {
 	throughput Throughput
-	n          float64 // the next message's number
-	at         int     // the piece it is looked for in
-	began      float64 // when that piece began, in seconds
-	before     float64 // how many messages were due before it
+	n          float64 // number of the next message
+	at         int     // index of the current segment
+	began      float64 // start time of the current segment, in seconds
+	before     float64 // number of messages due before the current segment
 }
 
 func (t Throughput) schedule() *schedule { return &schedule{throughput: t} }
 
-// next returns when the next message is due, after the start.
+// next returns the due time of the next message, relative to the start.
 func (s *schedule) next() time.Duration {
 	for {
 		p := s.throughput.segments[s.at]
@@ -165,13 +164,13 @@ func (s *schedule) next() time.Duration {
 		s.began += p.length
 		s.at++
 		if s.at == len(s.throughput.segments) {
-			s.at = 0 // only what repeats comes to its end
+			s.at = 0 // only a repeating schedule reaches the end
 		}
 	}
 }
 
-// count returns the number of messages due in the piece; a fraction of one is added
-// to the next piece.
+// count returns the number of messages due in the segment. A fractional message carries over to the next
+// segment.
 func (p segment) count() float64 {
 	if math.IsInf(p.length, 1) {
 		return p.length
@@ -179,8 +178,8 @@ func (p segment) count() float64 {
 	return (p.from + p.to) / 2 * p.length
 }
 
-// when returns the time in the piece by which n messages are due: the solution of
-// from*t + slope*t*t/2 = n, in the form that also serves a slope of 0.
+// when returns the time within the segment at which n messages are due. It solves from*t + slope*t*t/2 = n, in
+// a form that is also valid for a slope of 0.
 func (p segment) when(n float64) float64 {
 	if n == 0 {
 		return 0

@@ -11,7 +11,7 @@ func TestSchedule_DueTimes(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		name, throughput string
-		// after so many messages the next is due at that time
+		// want is the due time of the next message once after messages have been sent.
 		after int
 		want  time.Duration
 	}{
@@ -49,7 +49,7 @@ func TestSchedule_DueTimes(t *testing.T) {
 }
 
 func TestSchedule_DoesNotDrift(t *testing.T) {
-	parsed, err := ParseThroughput("0+3/1s/7s") // a third of a second is no number
+	parsed, err := ParseThroughput("0+3/1s/7s") // a third of a second has no exact float representation
 	if err != nil {
 		t.Fatal(err)
 	}

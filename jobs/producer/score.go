@@ -10,8 +10,7 @@ import (
 	"weir/jobs/producer/send"
 )
 
-// Latencies are kept in microseconds with three digits, up to an hour; longer ones
-// count as an hour.
+// Latencies are recorded in microseconds with three significant digits, and are capped at one hour.
 const (
 	latencyUnit   = time.Microsecond
 	maxLatency    = int64(time.Hour / latencyUnit)
@@ -22,34 +21,34 @@ func newLatencies() *hdrhistogram.Histogram {
 	return hdrhistogram.New(1, maxLatency, latencyDigits)
 }
 
-// score collects the figures of acknowledged messages.
+// stats collects statistics about acknowledged messages.
 type stats struct {
 	partitions []*partitionStats
 	meters     *metrics
 }
 
-// tally holds the figures of one partition.
+// partitionStats holds the statistics of one partition.
 type partitionStats struct {
 	id int32
 
 	mu        sync.Mutex
-	start     time.Time // what due times count from
+	start     time.Time // origin of all due times
 	sums      sums
 	latencies *hdrhistogram.Histogram
 	recent    interval
 	bytes     int64
-	// first and last are the offsets between which the messages are; -1 for none.
+	// first and last are the offsets of the first and last acknowledged message, or -1.
 	first, last int64
-	err         error // a sum that no longer fits; it sticks
+	err         error // the first overflow error
 }
 
-// interval holds the figures since the previous interval.
+// interval holds the statistics since the previous progress line.
 type interval struct {
 	messages, bytes   int64
-	latency, maxDelay time.Duration // the sum, and the largest
+	latency, maxDelay time.Duration // total and maximum latency
 }
 
-// newScore returns a score for partitions; it keeps pages' sums where asked to.
+// newStats returns empty statistics for the given partitions. Per-page totals are only kept if pages is true.
 func newStats(partitions []int32, pages bool, m *metrics) *stats {
 	s := &stats{meters: m}
 	for _, id := range partitions {
@@ -58,7 +57,7 @@ func newStats(partitions []int32, pages bool, m *metrics) *stats {
 	return s
 }
 
-// begin sets the time from which messages' due times count.
+// begin sets the origin of the messages' due times.
 func (s *stats) begin(start time.Time) {
 	for _, t := range s.partitions {
 		t.mu.Lock()
@@ -67,7 +66,7 @@ func (s *stats) begin(start time.Time) {
 	}
 }
 
-// found counts a message that an earlier process of the run has sent.
+// found counts a message that an earlier process of the run wrote.
 func (s *stats) found(partition int, value []byte) {
 	t := s.partitions[partition]
 	t.mu.Lock()
@@ -75,7 +74,7 @@ func (s *stats) found(partition int, value []byte) {
 	t.add(value)
 }
 
-// acknowledged counts a batch of the i-th partition.
+// acknowledged records an acknowledged batch of the i-th partition.
 func (s *stats) acknowledged(i int, b *send.Batch, now time.Time) {
 	s.partitions[i].acknowledged(b, now)
 	s.meters.recordAcked(b.Len(), b.Size(), now)
@@ -99,14 +98,14 @@ func (t *partitionStats) acknowledged(b *send.Batch, now time.Time) {
 	}
 }
 
-// add counts a message by its text, as a calculator will read it.
+// add counts a message by parsing its value, exactly as a calculator would.
 func (t *partitionStats) add(value []byte) {
 	if err := t.sums.add(value); err != nil && t.err == nil {
 		t.err = err
 	}
 }
 
-// time notes how late the messages arrived; many are due at the same moment.
+// recordLatencies records the latency of each message in b, grouping messages with the same due time.
 func (t *partitionStats) recordLatencies(b *send.Batch, arrived time.Duration) {
 	for i := 0; i < b.Len(); {
 		due, n := b.Due(i), 1
@@ -114,14 +113,14 @@ func (t *partitionStats) recordLatencies(b *send.Batch, arrived time.Duration) {
 			n++
 		}
 		took := max(0, arrived-due)
-		_ = t.latencies.RecordValues(min(int64(took/latencyUnit), maxLatency), int64(n)) // it is in range
+		_ = t.latencies.RecordValues(min(int64(took/latencyUnit), maxLatency), int64(n)) // cannot fail, because the value is clamped
 		t.recent.latency += took * time.Duration(n)
 		t.recent.maxDelay = max(t.recent.maxDelay, took)
 		i += n
 	}
 }
 
-// interval returns the figures since the last call.
+// interval returns the statistics since the previous call and resets them.
 func (s *stats) interval() interval {
 	var all interval
 	for _, t := range s.partitions {
@@ -136,7 +135,7 @@ func (s *stats) interval() interval {
 	return all
 }
 
-// latencies returns the latencies of all partitions.
+// latencies returns the merged latency histogram of all partitions.
 func (s *stats) latencies() *hdrhistogram.Histogram {
 	all := newLatencies()
 	for _, t := range s.partitions {
@@ -147,10 +146,10 @@ func (s *stats) latencies() *hdrhistogram.Histogram {
 	return all
 }
 
-// sums adds up messages: their number and, where they are wanted, the exact sums of each page.
+// sums counts messages and, optionally, the exact totals of each page.
 type sums struct {
 	messages, bad int64
-	pages         map[string]*behavior.Sums // nil where they are not wanted
+	pages         map[string]*behavior.Sums // nil if per-page totals are disabled
 }
 
 func newSums(pages bool) sums {

@@ -15,7 +15,7 @@ import (
 	"weir/jobs/producer/send"
 )
 
-// batchOf returns a batch of messages that were due after so many milliseconds each.
+// batchOf returns a batch of the given values, with due times in milliseconds.
 func batchOf(values []string, due ...int) *send.Batch {
 	b := send.NewBatch(1 << 20)
 	for i, value := range values {
@@ -24,7 +24,7 @@ func batchOf(values []string, due ...int) *send.Batch {
 	return b
 }
 
-// slowly adds messages up in the plainest way there is.
+// referenceTotals computes per-page totals with a deliberately simple implementation.
 func referenceTotals(t *testing.T, values []string) map[string]string {
 	t.Helper()
 	type sums struct {
@@ -106,8 +106,8 @@ func TestLatency_MeasuredFromDueTime(t *testing.T) {
 	s := newStats([]int32{0}, false, newMetrics())
 	start := time.Now()
 	s.begin(start)
-	// Ten messages, due 100 ms apart, acknowledged all at once after 1 s: the
-	// first has waited for 1000 ms, the last for 100.
+	// Ten messages are due 100 ms apart and acknowledged together after 1 s, so the first has waited 1000 ms
+	// and the last 100 ms.
 	due := []int{0, 100, 200, 300, 400, 500, 600, 700, 800, 900}
 	s.acknowledged(0, batchOf(make([]string, len(due)), due...), start.Add(time.Second))
 	var r Report

@@ -19,9 +19,9 @@ import (
 	"weir/jobs/producer/send"
 )
 
-// drainLimit limits how long a stopping producer waits for acknowledgements: below
-// the 60 s after which a job's service is killed, so that the manifest is still
-// written, and above a leader election.
+// drainTimeout is how long the producer waits for acknowledgements during shutdown. It is longer than a leader
+// election, but shorter than the 60 s after which systemd kills the service, so that the manifest still gets
+// written.
 const drainTimeout = 45 * time.Second
 
 var errDrain = fmt.Errorf("no answer within %s of stopping", drainTimeout)
@@ -34,13 +34,13 @@ type session struct {
 	settings Settings
 	client   sarama.Client
 	topic    cluster.Topic
-	writers  []*send.Writer // in the order of their partitions' ids
+	writers  []*send.Writer // ordered by partition ID
 	score    *stats
 	meters   *metrics
 	log      *slog.Logger
 }
 
-// open waits for the topic and makes a writer for each of its partitions.
+// open waits for the topic and creates a writer for each partition.
 func open(ctx context.Context, s Settings, m *metrics, log *slog.Logger) (_ *session, err error) {
 	if err := removeFiles(s.Manifest, s.Report); err != nil {
 		return nil, err
@@ -68,8 +68,7 @@ func open(ctx context.Context, s Settings, m *metrics, log *slog.Logger) (_ *ses
 	return p, nil
 }
 
-// clear removes the files that an earlier process has written: they could be
-// mistaken for this one's.
+// removeFiles removes the output files of an earlier process, which could be mistaken for ours.
 func removeFiles(paths ...string) error {
 	for _, path := range paths {
 		if path == "" {
@@ -82,7 +81,7 @@ func removeFiles(paths ...string) error {
 	return nil
 }
 
-// mostBatches of a partition are those in flight and as many again.
+// maxBatches is the maximum number of batches per partition, twice the in-flight window.
 const maxBatches = 10
 
 func (p *session) options(i int) send.Options {
@@ -94,7 +93,7 @@ func (p *session) options(i int) send.Options {
 	}
 }
 
-// run produces, waits for the batches on their way, and writes the results.
+// run produces messages, waits for in-flight batches, and writes the results.
 func (p *session) run(ctx context.Context, stdout io.Writer) error {
 	var run *resumption
 	if p.settings.Run != "" {
@@ -123,7 +122,7 @@ func (p *session) run(ctx context.Context, stdout io.Writer) error {
 	return err
 }
 
-// printer returns the writer for printed messages; nil if none are printed.
+// printer returns the writer to which messages are printed, or nil if printing is disabled.
 func (p *session) printer(stdout io.Writer) *bufio.Writer {
 	if p.settings.Quiet || p.settings.Throughput.Mode != Rounds {
 		return nil
@@ -131,18 +130,16 @@ func (p *session) printer(stdout io.Writer) *bufio.Writer {
 	return bufio.NewWriter(stdout)
 }
 
-// produce runs the production and the writers, until all is acknowledged or
-// one of them fails.
+// produce runs the production and the writers until everything is acknowledged or one of them fails.
 func (p *session) produce(ctx context.Context, production *production, stdout io.Writer) error {
-	// Writers outlive ctx: they still wait for the acknowledgement of everything
-	// that was handed over.
+	// The writers outlive ctx, so that they can collect acknowledgements for everything already submitted.
 	alive, end := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer end(nil)
 	group, alive := errgroup.WithContext(alive)
 	for _, w := range p.writers {
 		group.Go(func() error { return w.Run(alive) })
 	}
-	// Only who stops it waits no longer than that: records have their own bound.
+	// drainTimeout only applies after ctx is canceled. Otherwise the delivery timeout limits the wait.
 	defer context.AfterFunc(ctx, func() {
 		select {
 		case <-time.After(drainTimeout):
@@ -169,8 +166,8 @@ func (p *session) produce(ctx context.Context, production *production, stdout io
 	return cmp.Or(delivered, err)
 }
 
-// countRest makes the manifest cover everything that the topic holds of the run; if
-// that is not known, no manifest is written.
+// countRest extends the manifest to all of the run's messages in the topic. If that fails, it disables the
+// manifest.
 func (p *session) countRest(ctx context.Context, production *production) error {
 	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), drainTimeout, errUncounted)
 	defer cancel()
@@ -181,7 +178,7 @@ func (p *session) countRest(ctx context.Context, production *production) error {
 	return err
 }
 
-// acknowledged counts this process's messages.
+// acknowledged returns the number of acknowledged messages that this process sent.
 func (p *session) acknowledged() (n int64) {
 	for _, w := range p.writers {
 		n += w.Acknowledged()

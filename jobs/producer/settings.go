@@ -13,44 +13,43 @@ import (
 	"weir/jobs/cluster"
 )
 
-// Settings holds the settings from a producer's command line.
+// Settings holds the producer's command-line settings.
 type Settings struct {
 	Brokers []string
 	Version cluster.Version
 	Topic   string
 	Shape   Shape
-	// Throughput determines how fast messages are sent, Interval the pause between
-	// rounds if there is no Throughput.
+	// Throughput is the send rate. If it is unset, messages are sent in rounds with a pause of Interval between
+	// them.
 	Throughput Throughput
 	Interval   time.Duration
-	// Rounds, Records and Duration end the producer after so many rounds or
-	// messages, including those of earlier processes of the run, or after so long;
-	// 0 means no limit.
+	// Rounds, Records and Duration stop the producer after a number of rounds, a number of messages or an
+	// elapsed time. Rounds and Records include earlier processes of the same run. Zero means no limit.
 	Rounds, Records int64
 	Duration        time.Duration
-	// Seed is never 0 after read.
+	// Seed is always nonzero after the flags are parsed.
 	Seed uint64
-	// Run names the run whose records carry it in a header; "" sends plain ones.
+	// Run is the run ID that records carry in a header. If it is empty, no header is added.
 	Run string
-	// Acks is sarama's; anything but WaitForAll turns idempotence off.
+	// Acks is the required acknowledgement level. Anything other than WaitForAll disables idempotence.
 	Acks       sarama.RequiredAcks
 	Idempotent bool
 	Codec      sarama.CompressionCodec
 	Linger     time.Duration
 	// BatchSize and BufferMemory are in bytes, before compression.
 	BatchSize, BufferMemory int
-	// Bound limits how long a message may stay unacknowledged.
+	// Bound is the delivery timeout: how long a message may remain unacknowledged.
 	Bound time.Duration
-	// Manifest and Report are files that are written at the end; "" is none.
+	// Manifest and Report are optional paths of files that are written on exit.
 	Manifest, Report string
 	MetricsAddress   string
 	Quiet            bool
 }
 
-// runForm keeps a run's name readable in a header, and in a transactional id.
+// runForm restricts run IDs to characters that are readable in a header and in a transactional ID.
 var runForm = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 
-// read converts the flags that are words into settings, and reports the first that is wrong.
+// read parses the raw flag values into s and validates the result.
 func (s *Settings) read(w rawFlags) (err error) {
 	var ok bool
 	if s.Brokers, ok = cluster.Brokers(w.bootstrap); !ok {
@@ -80,8 +79,8 @@ func (s *Settings) read(w rawFlags) (err error) {
 	return errors.Join(s.checkShape(), s.checkRun(), s.checkDelivery())
 }
 
-// chooseSeed chooses a seed if none is given. That of a run is derived from its
-// name, so that it is the same when the run continues.
+// chooseSeed picks a seed if none was given. The seed of a run is derived from its ID, so that it is the same
+// when the run is resumed.
 func (s *Settings) chooseSeed() {
 	if s.Seed == 0 && s.Run != "" {
 		h := fnv.New64a()
@@ -94,7 +93,7 @@ func (s *Settings) chooseSeed() {
 }
 
 func (s *Settings) checkShape() error {
-	// A whole part of at most 2^20 leaves a 32-bit float room for a fraction.
+	// An integer part of at most 2^20 leaves a float32 with enough bits for a fraction.
 	const upper, maxStay, maxZipf = 1 << 30, 1_000_000, 10
 	isFraction := func(f float64) bool { return f >= 0 && f <= 1 }
 	switch h := s.Shape; {
@@ -135,8 +134,8 @@ func (s *Settings) checkRun() error {
 }
 
 func (s *Settings) checkDelivery() error {
-	// The minimum holds a page of the longest name with its numbers; the maximum is
-	// the brokers' default limit (message.max.bytes), less the batch's header.
+	// The minimum fits one message with the longest page ID. The maximum is the brokers' default
+	// message.max.bytes, less the batch header.
 	const lower, upper = 1 << 10, 1_000_000
 	switch {
 	case s.Version.Old() && s.Codec != sarama.CompressionNone:

@@ -7,24 +7,24 @@ import (
 	"weir/jobs/behavior"
 )
 
-// Visit is one message to be sent.
+// Visit is a generated message.
 type Visit struct {
-	// Page is the page's number, from 1.
+	// Page is the page number, starting at 1.
 	Page   int
 	Clicks int
-	// Stay is in minutes, 0 included, Shape.MaxStay excluded.
+	// Stay is in minutes, in the range [0, Shape.MaxStay).
 	Stay float32
 	// Like is 1, 0 or -1.
 	Like int
-	// Flaw is the fault that makes the message a bad one; 0 for none.
+	// Flaw is the defect that makes the message invalid, or 0 for a valid message.
 	Flaw flaw
-	// Late is the time from its timestamp to the time at which it is due.
+	// Late is the amount by which the timestamp precedes the due time.
 	Late time.Duration
-	// EndsRound tells that it is the last message of its round.
+	// EndsRound is true for the last message of a round.
 	EndsRound bool
 }
 
-// flaw is a kind of bad message: one for each reason that package behavior has.
+// flaw is a kind of invalid message. There is one for each behavior.Reason.
 type flaw uint8
 
 const (
@@ -40,7 +40,7 @@ const (
 	numFlaws = int(flawBadLike)
 )
 
-// AppendText appends the message's text.
+// AppendText appends the text form of the message to dst.
 func (v Visit) AppendText(dst []byte) []byte {
 	page := strconv.AppendInt(append(dst, "page"...), int64(v.Page), 10)
 	if v.Flaw != 0 {
@@ -49,7 +49,7 @@ func (v Visit) AppendText(dst []byte) []byte {
 	return behavior.AppendVisit(page, v.Clicks, v.Stay, v.Like)
 }
 
-// appendFlawed appends to dst, which page goes on from.
+// appendFlawed appends an invalid message to dst. page is dst with the page ID already appended.
 func (v Visit) appendFlawed(dst, page []byte) []byte {
 	switch v.Flaw {
 	case flawEmpty:

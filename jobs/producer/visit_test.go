@@ -114,7 +114,7 @@ func TestZipf_SupportsMaxPages(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes a second")
 	}
-	z := newZipf(maxZipfPages, 0.01) // nearly all as heavy as the first
+	z := newZipf(maxZipfPages, 0.01) // nearly uniform weights maximize their sum
 	for _, random := range []uint64{0, math.MaxUint64, math.MaxUint32 << 32} {
 		if page := z.draw(random); page < 0 || page >= maxZipfPages {
 			t.Errorf("drew page %d", page)

@@ -5,28 +5,27 @@ import (
 	"math/bits"
 )
 
-// maxZipfPages bounds the table of pages, at 8 bytes each.
+// maxZipfPages limits the size of the alias table, which takes 8 bytes per page.
 const maxZipfPages = 10_000_000
 
-// zipf chooses pages by Zipf's law with two lookups a draw (the alias method of
-// Walker and Vose). The library's Zipf needs an exponent above 1 and takes
-// logarithms for each draw, whose last digit may differ between processors.
-// Here those are rounded away: weights and everything after them are integers.
+// zipf samples pages from a Zipf distribution with two lookups per sample, using the alias method of Walker and
+// Vose. rand.Zipf requires an exponent above 1 and computes logarithms for every sample, whose last digit may
+// differ between CPUs. Here the weights are rounded to integers, which removes such differences.
 type zipf struct{ columns []column }
 
-// column is a page and another one: a draw that falls here is for the page
-// itself below the limit, and else for the other.
+// column is an entry of the alias table. A sample that lands in it selects the column's own page if it is below
+// the threshold, and the alias otherwise.
 type column struct{ threshold, alias uint32 }
 
-// newZipf makes the table for n pages, at most maxZipfPages.
+// newZipf builds the alias table for n pages, where n is at most maxZipfPages.
 func newZipf(n int, exponent float64) *zipf {
-	const heaviest = 1 << 40 // times n, and the sum of n, fit 64 bits
+	const heaviest = 1 << 40 // small enough that n times the weight fits in 64 bits
 	weights, total := make([]uint64, n), uint64(0)
 	for i := range weights {
 		weights[i] = max(1, uint64(math.Round(heaviest*math.Pow(float64(i+1), -exponent))))
 		total += weights[i]
 	}
-	// In units of total/n, columns hold total each.
+	// Scale the weights by n, so that each column has a capacity of total.
 	var light, heavy []uint32
 	for i := range weights {
 		if weights[i] *= uint64(n); weights[i] < total {
@@ -50,13 +49,13 @@ func newZipf(n int, exponent float64) *zipf {
 	return z
 }
 
-// share returns part/whole in units of 2^-32; part is less than whole.
+// fraction32 returns part/whole in units of 2^-32. part must be less than whole.
 func fraction32(part, whole uint64) uint32 {
 	q, _ := bits.Div64(part>>32, part<<32, whole)
 	return uint32(q)
 }
 
-// draw turns 64 random bits into a page, from 0.
+// draw maps 64 random bits to a zero-based page index.
 func (z *zipf) draw(random uint64) int {
 	i, _ := bits.Mul64(random&^math.MaxUint32, uint64(len(z.columns)))
 	if c := z.columns[i]; uint32(random) >= c.threshold {

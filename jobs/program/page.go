@@ -13,25 +13,26 @@ import (
 )
 
 const (
-	// readTimeout keeps a client that sends nothing from holding a connection.
+	// readTimeout prevents a client that sends nothing from holding a connection open.
 	readTimeout = 5 * time.Second
-	// writeTimeout does the same for one that reads nothing; making an answer is part of it.
+	// writeTimeout does the same for a client that reads nothing. It includes the time to generate the
+	// response.
 	writeTimeout = 30 * time.Second
-	// idleTimeout is longer than the time between two requests of a Prometheus server,
-	// mostly a minute.
+	// idleTimeout is longer than the Prometheus scrape interval, which is typically one minute.
 	idleTimeout = 2 * time.Minute
 	maxHeader   = 16 << 10
 )
 
-// Page serves HTTP: that of Serve /metrics (Prometheus) and /healthy (200 "ok", or 503 and why).
+// HTTPServer is a job's HTTP server. One created by Serve exposes /metrics for Prometheus, and /healthy, which
+// returns 200 "ok" or 503 with the reason.
 type HTTPServer struct {
 	listener net.Listener
 	server   *http.Server
 	mux      *http.ServeMux
 }
 
-// Serve starts the page on host:port; port 0 takes a free one. healthy returns
-// nil or what is wrong, and must be safe to call at any time.
+// Serve starts a metrics and health server on host:port. Port 0 picks a free port. healthy returns an error if
+// the job is unhealthy, and must be safe to call at any time.
 func Serve(address string, metrics prometheus.Gatherer, healthy func() error, log *slog.Logger) (*HTTPServer, error) {
 	srv, err := Listen(address, log)
 	if err != nil {
@@ -48,7 +49,8 @@ func Serve(address string, metrics prometheus.Gatherer, healthy func() error, lo
 	return srv, nil
 }
 
-// Listen starts a page that has nothing yet, with limits for slow and greedy clients.
+// Listen starts a server with no handlers, and with timeouts and a header size limit to protect against
+// misbehaving clients.
 func Listen(address string, log *slog.Logger) (*HTTPServer, error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
@@ -66,11 +68,11 @@ func Listen(address string, log *slog.Logger) (*HTTPServer, error) {
 	return srv, nil
 }
 
-// Handle serves something more. It may be called at any time.
+// Handle registers a handler. It may be called while the server is running.
 func (p *HTTPServer) Handle(pattern string, h http.Handler) { p.mux.Handle(pattern, h) }
 
-// Address returns the address at which the page is served, host:port.
+// Address returns the host:port on which the server listens.
 func (p *HTTPServer) Address() string { return p.listener.Addr().String() }
 
-// Close stops serving at once.
+// Close stops the server immediately.
 func (p *HTTPServer) Close() error { return p.server.Close() }

@@ -1,5 +1,5 @@
-// Package program holds the parts that the jobs' programs share: exit codes,
-// version, flags, and the page with metrics and health.
+// Package program provides the code that the job binaries share: exit codes, version information, flag parsing,
+// and the metrics and health server.
 package program
 
 import (
@@ -25,8 +25,7 @@ const (
 	ExitUsage = 2
 )
 
-// Version is the program's version as the build recorded it: the module's
-// version and, where known, the commit.
+// Version returns the module version from the build information, followed by the commit if it is known.
 func Version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -41,18 +40,18 @@ func Version() string {
 	return version
 }
 
-// Logger logs problems as text lines.
+// Logger returns a text logger that writes to w.
 func Logger(w io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{ReplaceAttr: cluster.PlainLog}))
 }
 
-// Flags parses command lines of one program.
+// Flags is the flag set of a job binary.
 type Flags struct {
 	*flag.FlagSet
 	version, check *bool
 }
 
-// NewFlags returns an empty set with --version and --check. Usage goes to stderr.
+// NewFlags returns a flag set that has only --version and --check. Usage is written to stderr.
 func NewFlags(name string, stderr io.Writer) *Flags {
 	set := flag.NewFlagSet(name, flag.ContinueOnError)
 	set.SetOutput(stderr)
@@ -63,18 +62,18 @@ func NewFlags(name string, stderr io.Writer) *Flags {
 	}
 }
 
-// Checking reports whether the program only checks its flags, perhaps on another
-// machine than it is to run on. Only flags after --check can use it.
+// Checking reports whether the program is only validating its flags, possibly on a different host than the one
+// it will run on. During parsing, it is only true for flags that come after --check.
 func (f *Flags) Checking() bool { return *f.check }
 
-// Read parses args and then calls check, whose error is a usage error as well.
-// Where done is true the program ends with the exit code.
+// Read parses args and then calls check, whose error is also treated as a usage error. If done is true, the
+// program should exit with code.
 func (f *Flags) Read(args []string, stdout io.Writer, check func() error) (code int, done bool) {
 	if err := f.parse(args); errors.Is(err, flag.ErrHelp) {
 		f.Usage()
 		return ExitOK, true
 	} else if err != nil {
-		f.Usage() // first: what is wrong would be far above it
+		f.Usage() // print the usage first, so that the error does not scroll out of view
 		return f.usage(err)
 	}
 	if *f.version {
@@ -90,7 +89,7 @@ func (f *Flags) Read(args []string, stdout io.Writer, check func() error) (code 
 	return ExitOK, *f.check
 }
 
-// parse does the same as Parse, without its messages.
+// parse is like Parse, but prints nothing and ignores leading zeros in integers.
 func (f *Flags) parse(args []string) error {
 	out, usage := f.Output(), f.Usage
 	f.SetOutput(io.Discard)
@@ -111,7 +110,7 @@ func (f *Flags) parse(args []string) error {
 	return f.Parse(args)
 }
 
-// decimal takes a whole number as people write it: 010 is ten.
+// decimal wraps an integer flag so that leading zeros do not mean octal: 010 is ten.
 type decimal struct{ flag.Value }
 
 var leadingZeros = regexp.MustCompile(`^([+-]?)0+([0-9])`)
@@ -128,7 +127,7 @@ func isInteger(value any) bool {
 	return false
 }
 
-// Table writes all flags as a table in Markdown, for the reference.
+// Table writes all flags as a Markdown table for the reference manual.
 func (f *Flags) Table(w io.Writer) {
 	fmt.Fprint(w, "| Flag | Default | |\n|---|---|---|\n")
 	f.VisitAll(func(fl *flag.Flag) {
@@ -141,10 +140,10 @@ func (f *Flags) Table(w io.Writer) {
 	})
 }
 
-// described takes a metric's parts from its description, which has no methods for them.
+// descPattern extracts the name, help and labels from a prometheus.Desc, which has no accessors for them.
 var descPattern = regexp.MustCompile(`fqName: "([^"]*)", help: "([^"]*)".*variableLabels: \{([^}]*)\}`)
 
-// MetricsTable writes all metrics as a table in Markdown, for the reference.
+// MetricsTable writes all metrics as a Markdown table for the reference manual.
 func MetricsTable(w io.Writer, metrics prometheus.Collector) {
 	all := make(chan *prometheus.Desc)
 	go func() { metrics.Describe(all); close(all) }()

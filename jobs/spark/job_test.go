@@ -16,15 +16,15 @@ import (
 	"weir/jobs/popularity/store/postgres/postgrestest"
 )
 
-// job is the Spark job as built, and what it is started with.
+// job describes the built Spark job and its launch settings.
 type job struct {
-	home, jar string // of Spark, and its own
+	home, jar string // Spark home directory and the job's JAR
 	brokers   string
 	store     string
 	dir       string
 }
 
-// build builds the job as make does, from the project's directory, and returns Spark's.
+// build builds the job from the project root, as make does, and returns the Spark home directory.
 func build(t *testing.T, jar string) (home string) {
 	t.Helper()
 	root, err := filepath.Abs("../..")
@@ -38,7 +38,7 @@ func build(t *testing.T, jar string) (home string) {
 	return run(t, "sh", "-c", `cd "$0" && jobs/spark/build.sh "$1"`, root, relative)
 }
 
-// start runs the job with one thread, and otherwise as a service does.
+// start launches the job the way its service does, but with a single thread.
 func (j job) start(t *testing.T, run string, args ...string) process {
 	t.Helper()
 	logging := filepath.Join(j.dir, "log4j2.properties")
@@ -72,7 +72,7 @@ spark.blockManager.port %d
 	return start(t, c)
 }
 
-// refused starts the job with arguments that are wrong.
+// checkUsageErrors verifies that the job rejects invalid arguments.
 func (j job) checkUsageErrors(t *testing.T) {
 	t.Helper()
 	for _, c := range []struct{ name, args, want string }{
@@ -86,14 +86,14 @@ func (j job) checkUsageErrors(t *testing.T) {
 	} {
 		command := exec.CommandContext(t.Context(), "java", append([]string{"-Xshare:auto", "-XX:TieredStopAtLevel=1", "-cp", j.jar + ":" + j.home + "/jars/*",
 			"weir.popularity.WebPagePopularityValueCalculator"}, strings.Fields(c.args)...)...)
-		out, _ := command.CombinedOutput() // its exit code is looked at
+		out, _ := command.CombinedOutput() // the exit code is checked below
 		if code := command.ProcessState.ExitCode(); code != 2 || !strings.Contains(string(out), c.want) {
 			t.Errorf("%s: exit code %d and %q; want 2 and %q", c.name, code, out, c.want)
 		}
 	}
 }
 
-// calculate runs the calculator in Go until ctx ends.
+// calculate runs the Go calculator until ctx is done.
 func calculate(ctx context.Context, t *testing.T, brokers string, stdout, stderr io.Writer, args ...string) (code int) {
 	return popularity.Main(ctx, append([]string{
 		"--bootstrap-server", brokers, "--topic", topic, "--snapshot-topic", "go.popularity", "--dead-letter-topic", "go.dead-letter",
@@ -101,7 +101,7 @@ func calculate(ctx context.Context, t *testing.T, brokers string, stdout, stderr
 	}, args...), stdout, stderr)
 }
 
-// startCalculator runs the calculator in Go until the test ends, and returns the address of its page.
+// startCalculator runs the Go calculator until the test ends and returns its HTTP address.
 func startCalculator(t *testing.T, j job) (page string) {
 	t.Helper()
 	page = "127.0.0.1:" + strconv.Itoa(port(t))
@@ -116,7 +116,7 @@ func startCalculator(t *testing.T, j job) (page string) {
 	return page
 }
 
-// printed returns the last complete block that was printed, without its time.
+// printed returns the last complete ranking in an output file, without its timestamp.
 func printed(t *testing.T, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)

@@ -17,7 +17,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// timeout is for a Java program to start on a busy computer.
+// timeout allows for a JVM to start on a busy machine.
 const timeout = 6 * time.Minute
 
 // run runs a command and returns its output.
@@ -33,7 +33,7 @@ func run(t *testing.T, name string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// process is a program that a test started; it ends with the test.
+// process is a child process that is killed when the test ends.
 type process struct {
 	command *exec.Cmd
 	ended   chan struct{}
@@ -48,18 +48,18 @@ func start(t *testing.T, c *exec.Cmd) process {
 	p := process{c, make(chan struct{})}
 	go func() {
 		defer close(p.ended)
-		_ = c.Wait() // its exit code is asked for where it matters
+		_ = c.Wait() // tests that care call exitCode
 	}()
 	t.Cleanup(p.kill)
 	return p
 }
 
 func (p process) kill() {
-	_ = p.command.Process.Kill() // it may have ended
+	_ = p.command.Process.Kill() // the process may already have exited
 	<-p.ended
 }
 
-// exitCode waits for the end.
+// exitCode waits for the process to exit and returns its exit code.
 func (p process) exitCode(t *testing.T) int {
 	t.Helper()
 	select {
@@ -71,7 +71,7 @@ func (p process) exitCode(t *testing.T) int {
 	}
 }
 
-// port returns a port of this computer's own address that nobody listens on.
+// port returns a free loopback port.
 func port(t *testing.T) int {
 	t.Helper()
 	for p := firstPort; p < firstPort+100; p++ {
@@ -132,11 +132,11 @@ func file(t *testing.T, name string) *os.File {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = f.Close() }) // it is read from the disk
+	t.Cleanup(func() { _ = f.Close() }) // tests read the file by name, so a close error is harmless
 	return f
 }
 
-// until waits until something holds; what says what that is.
+// waitFor polls cond until it is true, and fails the test on timeout. what describes the condition.
 func waitFor(t *testing.T, what string, cond func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(timeout); !cond(); time.Sleep(500 * time.Millisecond) {

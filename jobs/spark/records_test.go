@@ -8,7 +8,7 @@ import (
 	"weir/jobs/behavior"
 )
 
-// What fields of records can be, good and bad.
+// Valid and invalid edge cases for each field of a record.
 var (
 	pages = []string{
 		"page1", "страница 1", "𝒑", "\uffff", "a\"b\\c", " ", "0", strings.Repeat("p", behavior.MaxPageBytes),
@@ -28,8 +28,8 @@ var (
 	likes = []string{"1", "0", "-1", "", "2", "+1", "-0", "1\n", "1.0", "01", " 1"}
 )
 
-// record draws a record's value: mostly a visit as a producer sends it, and otherwise what
-// takes a careful reader. Nil deletes a key.
+// record returns a random record value. About half are ordinary visits, and the rest are edge cases for the
+// parser. A nil value is a tombstone.
 func record(r *rand.Rand) []byte {
 	visit := behavior.AppendVisit(fmt.Appendf(nil, "page%d", 1+r.IntN(100)), 1+r.IntN(5), 10*r.Float32(), r.IntN(3)-1)
 	switch r.IntN(20) {
@@ -37,19 +37,19 @@ func record(r *rand.Rand) []byte {
 		return nil
 	case 1:
 		return []byte{}
-	case 2: // damaged
+	case 2: // corrupt one byte
 		visit[r.IntN(len(visit))] = byte(r.IntN(256))
 		return visit
 	case 3:
 		return fmt.Appendf(visit, "|%d", r.IntN(3))
 	case 4:
 		return visit[:r.IntN(len(visit))]
-	case 5, 6, 7, 8: // one strange field
+	case 5, 6, 7, 8: // one edge-case field
 		fields := strings.Split(string(visit), "|")
 		i := r.IntN(len(fields))
 		fields[i] = pick(r, [][]string{pages, clicks, stays, likes}[i])
 		return []byte(strings.Join(fields, "|"))
-	case 9: // several
+	case 9: // all fields are edge cases
 		return []byte(strings.Join([]string{pick(r, pages), pick(r, clicks), pick(r, stays), pick(r, likes)}, "|"))
 	}
 	return visit

@@ -16,7 +16,7 @@ import (
 	"weir/jobs/popularity/web"
 )
 
-// stored returns the sums that the job wrote to PostgreSQL, by the keys of pages in the snapshot topic.
+// stored returns the totals that the job wrote to PostgreSQL, keyed like page messages in the snapshot topic.
 func stored(t *testing.T, url string) map[string]behavior.Sums {
 	t.Helper()
 	c, err := pgx.Connect(t.Context(), url)
@@ -43,7 +43,7 @@ func stored(t *testing.T, url string) map[string]behavior.Sums {
 	return all
 }
 
-// total is a page's row in Parquet: its sums over all partitions, and its popularity.
+// total is a page's row in the Parquet output: its totals across all partitions and its popularity.
 type total struct {
 	Sums       behavior.Sums
 	Popularity string
@@ -64,7 +64,7 @@ func totals(t *testing.T, sums map[string]behavior.Sums) map[string]total {
 	return all
 }
 
-// written returns the rows of the newest Parquet file once it has as many visits as are wanted.
+// written waits until the newest Parquet file has the expected number of visits, and returns its rows.
 func written(t *testing.T, j job, want map[string]total) (rows map[string]total) {
 	t.Helper()
 	visits := func(all map[string]total) (n int64) {
@@ -102,7 +102,7 @@ func written(t *testing.T, j job, want map[string]total) (rows map[string]total)
 	return rows
 }
 
-// same reports the first few differences.
+// wantEqual compares two maps and reports the first few differences.
 func wantEqual[V comparable](t *testing.T, what string, got, want map[string]V) {
 	t.Helper()
 	all := maps.Clone(got)
@@ -122,7 +122,8 @@ func wantEqual[V comparable](t *testing.T, what string, got, want map[string]V) 
 	}
 }
 
-// shown returns the ten pages that the calculator in Go shows by a view; none while it cannot.
+// fetchTop returns the top ten pages of a view from the Go calculator's API, or nil if they are not available
+// yet.
 func fetchTop(t *testing.T, address, view string) []web.Page {
 	t.Helper()
 	r, err := http.Get("http://" + address + "/v1/top?view=" + view)

@@ -14,8 +14,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// The job is killed at random moments. Once the topic of its results is deleted meanwhile, and
-// made anew.
+// The job is killed at random moments. After the first kill, its snapshot topic is deleted and recreated.
 func TestSoak_SparkJobSurvivesRepeatedKills(t *testing.T) {
 	rounds, err := strconv.Atoi(cmp.Or(os.Getenv("WEIR_SOAK_ROUNDS"), "5"))
 	if err != nil {

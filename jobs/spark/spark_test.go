@@ -1,5 +1,5 @@
-// Package spark has the article's calculator as a Spark job, in Java. Its tests compare it
-// with the calculator in Go.
+// Package spark contains a Java implementation of the article's calculator as a Spark job. Its tests compare
+// that job with the Go calculator.
 package spark
 
 import (
@@ -25,8 +25,8 @@ const (
 	seed       = 4
 )
 
-// The job is killed while it counts. After its second start it must have printed, published and
-// stored exactly what the calculator in Go has.
+// The job is killed while it is counting. After a restart, its printed, published and stored results must match
+// the Go calculator exactly.
 func TestSparkJob_MatchesGoCalculator(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it starts Spark twice, and Kafka: a minute")
@@ -51,11 +51,11 @@ func TestSparkJob_MatchesGoCalculator(t *testing.T) {
 	}
 }
 
-// trial is a job with a broker, a database and visits.
+// fixture is the job together with a broker, a database and a source of random visits.
 type fixture struct {
 	job
 	database *postgrestest.Server
-	results  string // the database's address for the tests
+	results  string // database URL used by the test
 	client   sarama.Client
 	random   *rand.Rand
 }
@@ -80,7 +80,8 @@ func (tr fixture) send(t *testing.T, n int) {
 	send(t, tr.client, tr.random, n)
 }
 
-// published is up to which offset a partition's sums are published; 0 where they are not whole.
+// published returns the offset up to which a partition's totals have been published, or 0 if the snapshot is
+// incomplete.
 func (tr fixture) published(t *testing.T, partition int32) int64 {
 	t.Helper()
 	v, _ := view(t, tr.client, "spark.popularity")
@@ -88,8 +89,8 @@ func (tr fixture) published(t *testing.T, partition int32) int64 {
 	return s.NextOffset
 }
 
-// compare waits until a run of the job has counted all, and compares all of its results with those
-// of the calculator in Go.
+// compare waits until the named run of the job has counted everything, and then compares all of its results
+// with the Go calculator's.
 func (tr fixture) compare(t *testing.T, run string) {
 	t.Helper()
 	page := startCalculator(t, tr.job)
@@ -113,7 +114,8 @@ func (tr fixture) compare(t *testing.T, run string) {
 	wantEqual(t, "the sums in Parquet", written(t, tr.job, totals(t, want)), totals(t, want))
 }
 
-// compareTopics compares both calculators' topics and returns the sums of all pages by their keys.
+// compareTopics compares the output topics of both calculators and returns the totals of all pages, by record
+// key.
 func compareTopics(t *testing.T, client sarama.Client) (sums map[string]behavior.Sums) {
 	t.Helper()
 	want, wantTop := view(t, client, "go.popularity")

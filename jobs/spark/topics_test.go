@@ -52,7 +52,7 @@ func send(t *testing.T, client sarama.Client, random *rand.Rand, n int) {
 	}
 }
 
-// read returns what a topic holds, in the order of each partition.
+// read returns all messages in a topic, partition by partition.
 func read(t *testing.T, client sarama.Client, topic string) (all []*sarama.ConsumerMessage) {
 	t.Helper()
 	consumer, err := sarama.NewConsumerFromClient(client)
@@ -81,12 +81,12 @@ func read(t *testing.T, client sarama.Client, topic string) (all []*sarama.Consu
 				break
 			}
 		}
-		_ = messages.Close() // all that is wanted was read
+		_ = messages.Close() // everything needed has been read
 	}
 	return all
 }
 
-// view holds the content of a snapshot topic, and the most popular pages in it.
+// view returns the materialized snapshot topic and its latest ranking.
 func view(t *testing.T, client sarama.Client, topic string) (v snapshot.View, top snapshot.Top) {
 	t.Helper()
 	for _, m := range read(t, client, topic) {
@@ -101,7 +101,7 @@ func view(t *testing.T, client sarama.Client, topic string) (v snapshot.View, to
 	return v, top
 }
 
-// counted says whether a snapshot topic has the sums of all records, and the top of them.
+// counted reports whether the totals and the ranking in a snapshot topic cover all input records.
 func counted(t *testing.T, client sarama.Client, snapshots string) bool {
 	t.Helper()
 	v, top := view(t, client, snapshots)
@@ -117,7 +117,7 @@ func counted(t *testing.T, client sarama.Client, snapshots string) bool {
 	return true
 }
 
-// letters are the dead letters of a topic by key: their headers and values.
+// deadLetters returns the headers and values of a dead-letter topic, by key.
 func deadLetters(t *testing.T, client sarama.Client, topic string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -131,7 +131,7 @@ func deadLetters(t *testing.T, client sarama.Client, topic string) map[string]st
 	return all
 }
 
-// added returns what all publications of a topic say that they added, by the keys of pages.
+// added sums the Added fields of all publications in a topic, by record key.
 func added(t *testing.T, client sarama.Client, topic string) map[string]behavior.Sums {
 	t.Helper()
 	var publications snapshot.Assembler

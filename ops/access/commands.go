@@ -1,4 +1,4 @@
-// Package access has the commands about who may do what in a closed cluster: user, acl.
+// Package access implements the user and acl commands, which manage users and ACLs in a secured cluster.
 package access
 
 import (
@@ -16,10 +16,10 @@ import (
 	"weir/ops/ui/table"
 )
 
-// commands has the methods of this package.
+// commands is the receiver for this package's commands.
 type commands struct{ *app.App }
 
-// Commands returns the commands about users and their rights.
+// Commands returns the commands that manage users and ACLs.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
 	user := &cobra.Command{Use: "user", Short: "List users of a closed cluster, add or delete one, give one a new password"}
@@ -153,7 +153,7 @@ func first(args []string) string {
 	return args[0]
 }
 
-// completeUser completes the first argument.
+// completeUser provides shell completion of user names for the first argument.
 func (a commands) completeUser(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp

@@ -67,7 +67,7 @@ func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent
 		if err != nil {
 			return err
 		}
-		defer admin.Close() //nolint:errcheck // it was only asked
+		defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
 		mechanisms, err := admin.Passwords(ctx, name)
 		if err == nil && len(mechanisms[name]) > 1 {
 			err = fmt.Errorf("the old password of %s still works: once all clients use the new one (ops env --client %[1]s), end it: ops user password %[1]s --end-old", name)
@@ -82,7 +82,8 @@ func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent
 		return err
 	}
 	rotate := func(o *drive.Options) { o.Rotate = map[string]string{name: a.Console.Now().UTC().Format(time.RFC3339)} }
-	// Where a machine is off, other changes may wait for it, and no password does.
+	// An unhealthy result is acceptable: if a machine is down, other changes may be deferred, but password
+	// changes never are.
 	if err := up.With(ctx, a.App, k.Yes, rotate); err != nil && !errors.Is(err, exit.Unhealthy) {
 		return err
 	}
@@ -90,7 +91,7 @@ func (a commands) newPassword(ctx context.Context, s *app.Opened, k *app.Consent
 	return nil
 }
 
-// theOld stands for the password that is not in the stack's state.
+// oldPassword is the default value of --end-old. It selects the password that is not in the stack's state.
 const oldPassword = "old"
 
 func (a commands) revokeOldPassword(ctx context.Context, s *app.Opened, k *app.Consent, name, which string) error {
@@ -115,7 +116,7 @@ func (a commands) revokeOldPassword(ctx context.Context, s *app.Opened, k *app.C
 		if err != nil {
 			return err
 		}
-		defer admin.Close() //nolint:errcheck // the answers have come
+		defer admin.Close() //nolint:errcheck // best-effort cleanup
 		mechanisms, err := admin.Passwords(ctx, name)
 		if err != nil {
 			return err

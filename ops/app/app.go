@@ -1,5 +1,5 @@
-// Package app holds what the commands of ops share: which cluster is meant, the connection to it,
-// questions, output and the log of runs.
+// Package app contains the code shared by all ops commands: cluster selection, connections, prompts, output
+// formatting and run logs.
 package app
 
 import (
@@ -17,33 +17,34 @@ import (
 	"weir/provision/runlog"
 )
 
-// App is shared by all commands.
+// App holds the state shared by all commands.
 type App struct {
 	Console *ui.Console
 	Stack   string
-	// Inventory is a file that describes the cluster, in the place of the stack.
+	// Inventory is the path of a file that describes the cluster. If set, it is used instead of the stack.
 	Inventory string
-	// Without are machines that are left out of the stack file, as if they were not in it.
+	// Without lists machines to exclude, as if they were not in the stack file.
 	Without []string
-	// Via is the machine that all connections go through; empty for none.
+	// Via is the machine to tunnel all connections through, or "" to connect directly.
 	Via string
-	// Slow is the value of --slow: the factor by which waits for answers are longer than usual.
+	// Slow is the value of --slow, the factor by which timeouts are multiplied.
 	Slow string
-	// Args holds the arguments after "ops".
+	// Args holds the command-line arguments after "ops".
 	Args []string
-	// Routes tells which networks this computer has a way to.
+	// Routes returns the networks that the local host has routes to.
 	Routes func() (subnet.Routing, error)
-	// run is the name of the run that is logged; empty where none is.
+	// run is the ID of the run being logged, or "" if there is no such run.
 	run string
-	// log is that of the run; nil where none is logged.
+	// log is the current run's log, or nil.
 	log *runlog.Log
-	// asking stops the limit of a command until the function that it returns is called; nil where there is none.
+	// pauseTimeout suspends the command's timeout until the returned function is called. It is nil if no
+	// timeout is active.
 	pauseTimeout func() (resume func())
-	// Ran is set when a command begins: errors before that are about its usage.
+	// Ran is set once a command starts running. Any earlier error is a usage error.
 	Ran bool
 }
 
-// NewConsole returns a console on these streams, with colours on terminals.
+// NewConsole returns a console on the given streams. It uses color on terminals.
 func NewConsole(in io.Reader, out, errOut io.Writer) *ui.Console {
 	return &ui.Console{
 		In: in, Interactive: IsTerminal(in), Out: out, Err: errOut,
@@ -72,6 +73,7 @@ func Revision() string {
 	return info.Main.Version
 }
 
-// ErrOwnPasswords says that weir neither knows nor makes the passwords of a cluster whose listeners are somebody's own.
+// ErrOwnPasswords indicates that weir does not manage the cluster's passwords, because the cluster uses custom
+// listeners.
 var ErrOwnPasswords = errors.New("the passwords of this cluster are not weir's, as kafka.listeners are your own: " +
 	"give SCRAM passwords with kafka-configs.sh on a broker's machine, as docs/adopt.md shows, and those of PLAIN in kafka.secrets")

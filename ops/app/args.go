@@ -13,10 +13,10 @@ import (
 	"weir/ops/exit"
 )
 
-// placeholder matches words of a usage that stand for a name, such as TOPIC.
+// placeholder matches an argument placeholder in a usage line, such as TOPIC.
 var placeholder = regexp.MustCompile(`\b[A-Z][A-Z-]+\b`)
 
-// AtLeast checks that a command got at least n arguments, the first of them not empty.
+// AtLeast returns a validator that requires at least n arguments, the first of which must not be empty.
 func AtLeast(n int) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		if len(args) > 0 && args[0] == "" {
@@ -30,7 +30,7 @@ func AtLeast(n int) cobra.PositionalArgs {
 	}
 }
 
-// One checks that a command got one argument, and names what is missing.
+// One requires exactly one argument. If it is missing, the error names its placeholder.
 func One(c *cobra.Command, args []string) error {
 	switch len(args) {
 	case 0:
@@ -38,10 +38,10 @@ func One(c *cobra.Command, args []string) error {
 	case 1:
 		return AtMostOne(c, args)
 	}
-	return fmt.Errorf("there are %d words in place of one %s; the command is: %s", len(args), placeholder.FindString(c.Use), c.UseLine()) // which may be secrets
+	return fmt.Errorf("there are %d words in place of one %s; the command is: %s", len(args), placeholder.FindString(c.Use), c.UseLine()) // do not echo the arguments, which may be secrets
 }
 
-// AtMostOne checks that a command got one argument or none. An empty one is refused: it would mean all.
+// AtMostOne accepts at most one argument. It rejects an empty argument, which would select everything.
 func AtMostOne(c *cobra.Command, args []string) error {
 	if len(args) == 1 && args[0] == "" {
 		return fmt.Errorf("%s is empty; the command is: %s", placeholder.FindString(c.Use), c.UseLine())
@@ -49,11 +49,11 @@ func AtMostOne(c *cobra.Command, args []string) error {
 	return cobra.MaximumNArgs(1)(c, args)
 }
 
-// selector is the value of a flag that chooses what a command is about.
+// selector is a flag value that selects the objects a command acts on. It must not be empty.
 type selector struct{ pflag.Value }
 
-// Selects has flags refuse an empty value, as "$M" is where M is not set: it would choose everything, or
-// something else.
+// Selects makes the named flags reject empty values. An empty value usually comes from an unset shell variable,
+// and would select everything or the wrong object.
 func Selects(flags *pflag.FlagSet, names ...string) {
 	for _, name := range names {
 		f := flags.Lookup(name)
@@ -68,7 +68,7 @@ func (s selector) Set(text string) error {
 	return s.Value.Set(text)
 }
 
-// Subcommands adds commands below another one, which cannot run alone.
+// Subcommands adds subcommands to c and makes c fail with a usage error if it is run without one.
 func Subcommands(c *cobra.Command, verbs ...*cobra.Command) *cobra.Command {
 	c.AddCommand(verbs...)
 	c.Args = cobra.ArbitraryArgs

@@ -20,7 +20,8 @@ import (
 	"weir/provision/timeout"
 )
 
-// Cluster returns the cluster by the inventory file, or by the state of the stack.
+// Cluster returns the cluster described by the inventory file or, if there is no such file, by the stack's
+// state.
 func (a *App) Cluster(ctx context.Context) (inventory.Cluster, error) {
 	if a.Inventory != "" {
 		cluster, err := ReadInventory(a.Inventory)
@@ -41,7 +42,7 @@ func (a *App) Cluster(ctx context.Context) (inventory.Cluster, error) {
 		s = WithHostKeys(s, config)
 	}
 	cluster, err := s.Cluster(ctx)
-	if errors.Is(err, drive.ErrUnfinished) { // nothing else says what the first up has begun
+	if errors.Is(err, drive.ErrUnfinished) { // the first ops up did not finish, so only the stack file describes the cluster
 		cluster, err = a.declared(ctx, p, s)
 	}
 	if err != nil {
@@ -53,7 +54,7 @@ func (a *App) Cluster(ctx context.Context) (inventory.Cluster, error) {
 	return cluster, a.Unlock(cluster.Machines)
 }
 
-// declared returns the cluster by the stack file, with the secrets for logins.
+// declared returns the cluster described by the stack file, including the decrypted SSH secrets.
 func (a *App) declared(ctx context.Context, p drive.Project, s *drive.Stack) (inventory.Cluster, error) {
 	config, err := a.ReadConfig(p)
 	if err == nil {
@@ -66,8 +67,8 @@ func (a *App) declared(ctx context.Context, p drive.Project, s *drive.Stack) (in
 	return config.Inventory(p.Root), nil
 }
 
-// ReadInventory reads a file that ops inventory printed. Paths in it are relative to the file.
-// Unknown fields are refused: they may be a typing error in an address or a key.
+// ReadInventory reads a file written by ops inventory. Relative paths are resolved against the file's
+// directory. Unknown fields are rejected, because they may be a misspelled address or key field.
 func ReadInventory(file string) (inventory.Cluster, error) {
 	var c inventory.Cluster
 	f, err := os.Open(file)
@@ -77,7 +78,7 @@ func ReadInventory(file string) (inventory.Cluster, error) {
 	if err != nil {
 		return c, err
 	}
-	defer f.Close() //nolint:errcheck // it was only read
+	defer f.Close() //nolint:errcheck // read-only; a close error is harmless
 	d := json.NewDecoder(f)
 	d.DisallowUnknownFields()
 	err = d.Decode(&c)
@@ -97,15 +98,14 @@ func ReadInventory(file string) (inventory.Cluster, error) {
 	return c, nil
 }
 
-// completionTimeout limits the wait for a completion: typing the name takes no longer.
+// completionTimeout limits shell completion. After this long, typing the name would have been faster.
 const completionTimeout = 3 * time.Second
 
-// Complete asks the cluster for words that complete an argument. It prints nothing, and an error
-// completes nothing.
+// Complete queries the cluster for shell completions. It prints nothing, and returns no completions on error.
 func (a *App) Complete(ctx context.Context, query func(context.Context, *connect.Session) ([]string, error)) ([]string, cobra.ShellCompDirective) {
 	ctx, cancel := timeout.Limit(ctx, completionTimeout)
 	defer cancel()
-	a.Console.Interactive, a.Console.Err = false, io.Discard // nothing is asked, nothing is said
+	a.Console.Interactive, a.Console.Err = false, io.Discard // suppress prompts and messages
 	words, _ := timeout.Bounded(ctx, func() ([]string, error) {
 		cluster, err := a.Cluster(ctx)
 		if err != nil {
@@ -121,7 +121,7 @@ func (a *App) Complete(ctx context.Context, query func(context.Context, *connect
 	return words, cobra.ShellCompDirectiveNoFileComp
 }
 
-// CompleteMachine completes the names of the declared machines, without a connection.
+// CompleteMachine completes the names of the declared machines without connecting to them.
 func (a *App) CompleteMachine(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 	return a.Complete(c.Context(), func(_ context.Context, s *connect.Session) (names []string, _ error) {
 		for _, m := range s.Cluster.Machines {

@@ -20,22 +20,22 @@ import (
 	"weir/provision/timeout"
 )
 
-// Opened is a stack with its config, which was checked.
+// Opened is a stack together with its validated config.
 type Opened struct {
 	*drive.Stack
 	Config stack.Config
 }
 
-// Using returns the same config with another handle on the stack.
+// Using returns a copy of s with the same config and a different stack handle.
 func (s *Opened) Using(stack *drive.Stack) *Opened { return &Opened{stack, s.Config} }
 
-// Open reads and checks the stack's config, and asks for passphrases.
+// Open reads and validates the stack's config, and prompts for any key passphrases.
 func (a *App) Open() (*Opened, error) {
 	p, err := a.Project()
 	if err != nil {
 		return nil, err
 	}
-	s, err := a.Engine(p) // which copies a shared state: jobs keep the ports that they have there
+	s, err := a.Engine(p) // fetches a remote state first, so that jobs keep the ports recorded in it
 	if err != nil {
 		return nil, err
 	}
@@ -49,12 +49,12 @@ func (a *App) Open() (*Opened, error) {
 	return &Opened{WithHostKeys(s, config), config}, nil
 }
 
-// WithHostKeys returns the stack with the ways in which the stack file has machines logged in to now.
+// WithHostKeys returns a copy of the stack that uses the current SSH settings from the stack file.
 func WithHostKeys(s *drive.Stack, config stack.Config) *drive.Stack {
 	if config.Secrets.SSHPrivateKey.Set() && config.SSH.PrivateKeyFile == "" {
 		ctx, cancel := context.WithTimeout(context.Background(), secretTimeout)
 		defer cancel()
-		if opened, err := WithSecrets(ctx, s, config); err == nil { // else whoever needs the key says so
+		if opened, err := WithSecrets(ctx, s, config); err == nil { // on failure, the error is reported when the key is needed
 			config = opened
 		}
 	}
@@ -67,10 +67,11 @@ func WithHostKeys(s *drive.Stack, config stack.Config) *drive.Stack {
 	return s.With(func(o *drive.Options) { o.Pinned = hosts })
 }
 
-// secretTimeout limits the wait for a secret key: the passphrase takes a second, a cloud's key some more.
+// secretTimeout limits the decryption of the SSH key secret. Deriving a key from the passphrase takes a second,
+// and a cloud KMS takes a little longer.
 const secretTimeout = 20 * time.Second
 
-// Engine returns the stack for Pulumi's engine.
+// Engine returns a handle for running Pulumi operations on the stack.
 func (a *App) Engine(p drive.Project) (*drive.Stack, error) {
 	s, err := drive.New(p, a.Stack, asPlanned(stack.ProgramWithState(p.Root, p.StateFile(a.Stack), a.Without), filepath.Base(p.StackFile(a.Stack))), a.Console.Note)
 	if err != nil {
@@ -80,8 +81,8 @@ func (a *App) Engine(p drive.Project) (*drive.Stack, error) {
 	return s.With(func(o *drive.Options) { o.Slow = slow }), err
 }
 
-// asPlanned returns a program that fails where the stack file was edited between the plan and the
-// change: the engine reads the file again for each.
+// asPlanned wraps program so that it fails if the stack file was edited between the plan and the update. The
+// engine rereads the file for each operation.
 func asPlanned(program pulumi.RunFunc, file string) pulumi.RunFunc {
 	var planned atomic.Pointer[string]
 	return func(ctx *pulumi.Context) error {
@@ -95,7 +96,7 @@ func asPlanned(program pulumi.RunFunc, file string) pulumi.RunFunc {
 	}
 }
 
-// ReadConfig reads and checks the stack's config.
+// ReadConfig reads and validates the stack's config.
 func (a *App) ReadConfig(p drive.Project) (stack.Config, error) {
 	file := p.StackFile(a.Stack)
 	text, err := os.ReadFile(file)
@@ -116,19 +117,19 @@ func (a *App) ReadConfig(p drive.Project) (stack.Config, error) {
 	return config, nil
 }
 
-// ParseConfig reads the config of a stack from the text of its file.
+// ParseConfig parses the contents of a stack file.
 func ParseConfig(p drive.Project, name string, text []byte) (stack.Config, error) {
 	return stack.ParseFile(source(p, name), text)
 }
 
-// ParseUnpinned is ParseConfig for a file in which host keys may be missing.
+// ParseUnpinned is like ParseConfig, but allows missing host keys.
 func ParseUnpinned(p drive.Project, name string, text []byte) (stack.Config, error) {
 	src := source(p, name)
 	src.Unpinned = true
 	return stack.ParseFile(src, text)
 }
 
-// readUnpinned reads the stack's config, in which host keys may be missing.
+// readUnpinned is like ReadConfig, but allows missing host keys.
 func (a *App) readUnpinned(p drive.Project) (config stack.Config, err error) {
 	text, err := os.ReadFile(p.StackFile(a.Stack))
 	if err != nil {
@@ -137,8 +138,8 @@ func (a *App) readUnpinned(p drive.Project) (config stack.Config, err error) {
 	return ParseUnpinned(p, a.Stack, text)
 }
 
-// Unconfirmed returns the machines whose host keys nobody has confirmed yet. It returns none where the config
-// cannot be read: [App.ReadConfig] says why.
+// Unconfirmed returns the machines whose host keys have not been confirmed yet. It returns nil if the config is
+// invalid; [App.ReadConfig] reports the error.
 func (a *App) Unconfirmed(p drive.Project) (all []remote.Host) {
 	config, err := a.readUnpinned(p)
 	if err != nil {
@@ -153,36 +154,36 @@ func (a *App) Unconfirmed(p drive.Project) (all []remote.Host) {
 }
 
 func source(p drive.Project, name string) stack.Source {
-	home, _ := os.UserHomeDir() // without one, a path with ~ is a problem of its own
+	home, _ := os.UserHomeDir() // if there is no home directory, parsing reports any path that uses ~
 	return stack.Source{Stack: name, Root: p.Root, Home: home, Exists: stack.Readable, JobPorts: stack.PortsIn(p.StateFile(name))}
 }
 
-// Review prints warnings about a stack's config, and fails where a job's program refuses its flags, or
-// where the containers belong to another project.
+// Review prints the warnings for a stack's config. It fails if a job rejects its flags or if the containers
+// belong to another project.
 func (a *App) Review(ctx context.Context, s *Opened) error {
 	if s.Config.ContainerCount() > 0 {
 		if foreign := (*stack.ForeignError)(nil); errors.As(a.CheckOwner(ctx, s.Config.Name), &foreign) {
-			return exit.Usage(foreign) // where no engine answers, up says so
+			return exit.Usage(foreign) // ops up reports an unreachable container engine later
 		}
 	}
 	file := s.Project.StackFile(s.Name)
 	a.WarnOfConfig(s.Config, file)
-	text, _ := os.ReadFile(file) // without it, no line is named
+	text, _ := os.ReadFile(file) // best effort; only needed for line numbers
 	if err := stack.Located(text, s.Config.CheckJobs(ctx, s.Project.Root)).Err(); err != nil {
 		return exit.Usage(fmt.Errorf("%s: %w", file, err))
 	}
 	return nil
 }
 
-// WarnOfConfig prints warnings about a config, with their lines in the stack file.
+// WarnOfConfig prints a config's warnings with their line numbers in the stack file.
 func (a *App) WarnOfConfig(config stack.Config, file string) {
-	text, _ := os.ReadFile(file) // without it, no line is named
+	text, _ := os.ReadFile(file) // best effort; only needed for line numbers
 	for _, w := range stack.Located(text, config.Warnings()) {
 		a.Console.Warn(w.String())
 	}
 }
 
-// WithSecrets returns the config with decrypted secrets: keep it out of logs.
+// WithSecrets returns the config with its secrets decrypted. The result must not be logged.
 func WithSecrets(ctx context.Context, s *drive.Stack, config stack.Config) (stack.Config, error) {
 	if config.Secrets == (stack.Secrets{}) {
 		return config, nil
@@ -197,7 +198,7 @@ func WithSecrets(ctx context.Context, s *drive.Stack, config stack.Config) (stac
 	return config, nil
 }
 
-// OwnMachines reports whether the stack has machines that weir did not create.
+// HasExistingMachines reports whether the stack has machines that weir did not create.
 func (s *Opened) HasExistingMachines() bool {
 	return s.Config.ContainerCount() < len(s.Config.Machines)
 }

@@ -14,12 +14,12 @@ import (
 	"weir/provision/remote"
 )
 
-// Consent has the flags that confirm a change.
+// Consent holds the flags that confirm a change.
 type Consent struct {
 	Yes, DryRun, Declared bool
 }
 
-// ConsentFlags adds --yes and --dry-run.
+// ConsentFlags adds the --yes and --dry-run flags to c.
 func ConsentFlags(c *cobra.Command) *Consent {
 	var k Consent
 	c.Flags().BoolVarP(&k.Yes, "yes", "y", false, "do not ask")
@@ -27,15 +27,15 @@ func ConsentFlags(c *cobra.Command) *Consent {
 	return &k
 }
 
-// DeclaredFlag adds --although-declared.
+// DeclaredFlag adds the --although-declared flag to c.
 func (k *Consent) DeclaredFlag(c *cobra.Command) {
 	c.Flags().BoolVar(&k.Declared, "although-declared", false, "change a topic by hand although the stack declares it")
 }
 
-// ErrNothingChanged is the error of a command whose question was answered with no.
+// ErrNothingChanged is returned when the user declines a confirmation prompt.
 var ErrNothingChanged = errors.New("nothing was changed")
 
-// Confirm asks for confirmation of a change. It returns false without an error for a dry run.
+// Confirm prompts the user to confirm a change. In a dry run, it returns false and no error.
 func (a *App) Confirm(k *Consent, what string) (bool, error) {
 	switch {
 	case k.DryRun:
@@ -60,8 +60,8 @@ func (a *App) Confirm(k *Consent, what string) (bool, error) {
 
 func upperFirst(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
 
-// ConfirmDeclared asks for a second confirmation where the stack file declares the topic: a change
-// by hand is drift.
+// ConfirmDeclared requires an extra confirmation if the topic is declared in the stack file, because a manual
+// change would cause drift.
 func (a *App) ConfirmDeclared(k *Consent, c inventory.Cluster, topic, instead string) error {
 	if !slices.ContainsFunc(c.Topics, func(t inventory.Topic) bool { return t.Name == topic }) {
 		return nil
@@ -85,12 +85,12 @@ func (a *App) ConfirmDeclared(k *Consent, c inventory.Cluster, topic, instead st
 	return nil
 }
 
-// passphraseTries is the number of attempts.
+// passphraseTries is the number of attempts that the user gets to enter a passphrase.
 const passphraseTries = 3
 
-// Unlock asks for the passphrases of encrypted private keys that no agent holds. They go into the
-// environment, for the engine and the provider, and into no file. Without a terminal it does
-// nothing, and the connection fails with what is missing.
+// Unlock prompts for the passphrases of encrypted private keys that are not loaded in an SSH agent. It passes
+// them to the engine and the provider through the environment, and never writes them to disk. Without a
+// terminal it does nothing, and the connection later fails with an explanatory error.
 func (a *App) Unlock(machines []inventory.Machine) error {
 	if !a.Console.Interactive {
 		return nil

@@ -15,8 +15,8 @@ import (
 	"weir/ops/ui/table"
 )
 
-// Incomplete returns the error of a command that printed only a part, as some machines did not
-// answer.
+// Incomplete returns the error for a command whose output is partial because some machines did not respond. It
+// returns nil if there are no problems.
 func Incomplete(problems []string) error {
 	if len(problems) == 0 {
 		return nil
@@ -24,23 +24,23 @@ func Incomplete(problems []string) error {
 	return errors.New("incomplete, as some did not answer: " + strings.Join(problems, "; "))
 }
 
-// Format is the format of a result: --output.
+// Format is an output format, selected with --output.
 type Format string
 
 const (
-	Table Format = "table" // for people
-	JSON  Format = "json"  // for programs
-	YAML  Format = "yaml"  // the same fields, for either
+	Table Format = "table" // human-readable
+	JSON  Format = "json"  // machine-readable
+	YAML  Format = "yaml"  // same fields as JSON
 
-	Markdown Format = "markdown" // for a comment on a change
+	Markdown Format = "markdown" // for pull request comments
 )
 
 func (f *Format) String() string { return string(*f) }
 
-// Type returns the value's name in help texts.
+// Type returns the name of the flag's value in help text.
 func (f *Format) Type() string { return "format" }
 
-// Set refuses unknown formats.
+// Set implements pflag.Value. It rejects unknown formats.
 func (f *Format) Set(s string) error {
 	if s != string(Table) && s != string(JSON) {
 		return fmt.Errorf("want %s or %s", Table, JSON)
@@ -49,13 +49,13 @@ func (f *Format) Set(s string) error {
 	return nil
 }
 
-// choice accepts one of several formats.
+// choice is a Format flag that accepts a given set of formats.
 type choice struct {
 	*Format
 	of []string
 }
 
-// Set refuses unknown formats.
+// Set implements pflag.Value. It rejects formats that are not in the set.
 func (f choice) Set(s string) error {
 	if !slices.Contains(f.of, s) {
 		return fmt.Errorf("want %s or %s", strings.Join(f.of[:len(f.of)-1], ", "), f.of[len(f.of)-1])
@@ -64,10 +64,10 @@ func (f choice) Set(s string) error {
 	return nil
 }
 
-// OutputFlag adds --output for a table, JSON or YAML.
+// OutputFlag adds an --output flag that accepts table, json and yaml.
 func OutputFlag(c *cobra.Command) *Format { return OutputIn(c, Table, JSON, YAML) }
 
-// OutputIn adds --output for these formats, of which the first is the default.
+// OutputIn adds an --output flag that accepts the given formats. The first is the default.
 func OutputIn(c *cobra.Command, formats ...Format) *Format {
 	f := choice{Format: new(formats[0])}
 	for _, one := range formats {
@@ -79,7 +79,8 @@ func OutputIn(c *cobra.Command, formats ...Format) *Format {
 	return f.Format
 }
 
-// Show prints data in a format, with the commands in its texts completed.
+// Show prints data in format f, calling writeText for the human-readable formats. Any ops commands in the
+// output are expanded with ExpandCommands.
 func (a *App) Show(f Format, data any, writeText func(io.Writer, table.Style) error) error {
 	if f != JSON && f != YAML {
 		return a.PrintText(writeText)
@@ -91,7 +92,8 @@ func (a *App) Show(f Format, data any, writeText func(io.Writer, table.Style) er
 	return a.ShowRaw(f, json.RawMessage(text))
 }
 
-// ShowRaw prints data as JSON or YAML, its texts as they are: those of other programs.
+// ShowRaw prints data as JSON or YAML without expanding commands. Use it for text that comes from other
+// programs.
 func (a *App) ShowRaw(f Format, data any) error {
 	if f == YAML {
 		return indent.YAML(a.Console.Out, data)
@@ -99,14 +101,14 @@ func (a *App) ShowRaw(f Format, data any) error {
 	return indent.JSON(a.Console.Out, data)
 }
 
-// JSON returns data as JSON, with the commands in its texts completed.
+// JSON encodes data as JSON, expanding any ops commands in its strings.
 func (a *App) JSON(data any) ([]byte, error) {
 	var text bytes.Buffer
 	err := indent.JSON(&text, data)
 	return indent.MapStrings(text.Bytes(), a.ExpandCommands), err
 }
 
-// ForPeople prints a text, with the commands in it completed.
+// PrintText prints the output of write, expanding any ops commands in it.
 func (a *App) PrintText(write func(io.Writer, table.Style) error) error {
 	var text strings.Builder
 	err := write(&text, a.Console.OutStyle)
@@ -114,15 +116,15 @@ func (a *App) PrintText(write func(io.Writer, table.Style) error) error {
 	return errors.Join(err, writeErr)
 }
 
-// BeginDocument separates YAML documents.
+// BeginDocument prints a document separator if the format is YAML.
 func (a *App) BeginDocument(f string) {
 	if f == string(YAML) {
 		fmt.Fprintln(a.Console.Out, "---")
 	}
 }
 
-// Typed completes the commands of ops in a text, so that they work as printed, for the same
-// cluster.
+// ExpandCommands rewrites the ops commands mentioned in text so that they can be run as printed and act on the
+// same cluster.
 func (a *App) ExpandCommands(text string) string {
 	if a.Console.Typed == nil {
 		return text

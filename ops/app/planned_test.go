@@ -8,7 +8,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 )
 
-// noResources are Pulumi's own stand-ins, for a program that declares nothing.
+// noResources is a Pulumi mock for a program that declares no resources.
 type noResources struct{}
 
 func (noResources) NewResource(pulumi.MockResourceArgs) (string, resource.PropertyMap, error) {
@@ -17,7 +17,7 @@ func (noResources) NewResource(pulumi.MockResourceArgs) (string, resource.Proper
 
 func (noResources) Call(pulumi.MockCallArgs) (resource.PropertyMap, error) { return nil, nil }
 
-// Somebody else may save the stack file between the plan and the change.
+// The stack file can be edited between the plan and the update.
 func TestAsPlanned_RejectsConfigEditedAfterPlan(t *testing.T) {
 	ran := 0
 	program := asPlanned(func(*pulumi.Context) error { ran++; return nil }, "Pulumi.demo.yaml")
@@ -31,7 +31,7 @@ func TestAsPlanned_RejectsConfigEditedAfterPlan(t *testing.T) {
 		config string
 		edited bool
 	}{
-		{false, "a", false}, // what is not planned is no other than the plan
+		{false, "a", false}, // without an earlier plan, there is nothing to compare with
 		{true, "a", false},
 		{false, "b", true},
 		{false, "a", false},

@@ -14,8 +14,8 @@ import (
 	"weir/provision/remote"
 )
 
-// StackOption returns the option by which another command is about the same cluster, or nothing
-// where none is needed.
+// StackOption returns the flag that makes another ops command act on the same cluster, or "" if no flag is
+// needed.
 func (a *App) StackOption() string {
 	switch {
 	case a.Inventory != "":
@@ -26,7 +26,7 @@ func (a *App) StackOption() string {
 	return " --stack " + a.Stack
 }
 
-// Relative returns a path relative to the current directory, where that is shorter.
+// Relative returns path relative to the current directory, if that is shorter.
 func Relative(path string) string {
 	here, err := filepath.Abs(".")
 	if err != nil {
@@ -38,31 +38,31 @@ func Relative(path string) string {
 	return path
 }
 
-// LocalStack is the stack of containers that needs no config.
+// LocalStack is the name of the built-in container stack, which needs no config.
 const LocalStack = "local"
 
-// DefaultStack returns the stack that Pulumi selected, or the only one, or the local one.
+// DefaultStack returns the stack selected in Pulumi, falling back to the project's only stack and then to the
+// local stack.
 func DefaultStack() string {
 	p, err := drive.Find(ProjectDir())
-	if err != nil { // commands that need a project report this
+	if err != nil { // commands that need a project report the error
 		return cmp.Or(os.Getenv("PULUMI_STACK"), LocalStack)
 	}
 	return cmp.Or(SelectedStack(p), p.Only(), LocalStack)
 }
 
-// SelectedStack returns the stack that Pulumi selected, or nothing.
+// SelectedStack returns the stack selected in Pulumi, or "".
 func SelectedStack(p drive.Project) string {
 	return cmp.Or(os.Getenv("PULUMI_STACK"), p.Selected(os.Getenv("PULUMI_HOME")))
 }
 
-// ProjectDir returns the directory from which the project is searched upwards.
+// ProjectDir returns the directory in which the upward search for the project starts.
 func ProjectDir() string { return cmp.Or(os.Getenv("WEIR_ROOT"), ".") }
 
-// Project returns the project that the current directory, or WEIR_ROOT, belongs to.
+// Project returns the project that contains WEIR_ROOT or the current directory.
 func (a *App) Project() (drive.Project, error) { return a.projectBy(drive.Find) }
 
-// NewProject is like Project, for commands that write a stack file: they may run in any
-// directory.
+// NewProject is like Project, but for commands that create a stack file, which can run in any directory.
 func (a *App) NewProject() (drive.Project, error) { return a.projectBy(drive.FindOrNew) }
 
 func (a *App) projectBy(find func(dir string) (drive.Project, error)) (drive.Project, error) {
@@ -79,8 +79,8 @@ func (a *App) projectBy(find func(dir string) (drive.Project, error)) (drive.Pro
 	return p, nil
 }
 
-// CheckOwner returns a [stack.ForeignError] if the containers of a cluster's name belong to another
-// project. With an inventory file there is no project, and nothing is checked.
+// CheckOwner returns a [stack.ForeignError] if the named cluster's containers belong to another project. It
+// does nothing when an inventory file is used, because there is no project.
 func (a *App) CheckOwner(ctx context.Context, cluster string) error {
 	if a.Inventory != "" {
 		return nil
@@ -92,8 +92,8 @@ func (a *App) CheckOwner(ctx context.Context, cluster string) error {
 	return stack.CheckOwner(ctx, p.Root, cluster)
 }
 
-// containerState returns a function like [stack.ContainerState], to which the containers of another
-// project are not there. It asks once whose they are.
+// containerState returns a function like [stack.ContainerState] that reports another project's containers as
+// missing. It checks ownership only once.
 func (a *App) containerState() func(ctx context.Context, cluster, machine string) (string, error) {
 	var once sync.Once
 	var foreign *stack.ForeignError

@@ -20,7 +20,7 @@ import (
 	"weir/provision/runlog"
 )
 
-// NoteLastUp says that an up is running, or that the last one did not finish.
+// NoteLastUp prints a note if a run is in progress or the last ops up did not finish.
 func (a *App) NoteLastUp() {
 	if run := a.RunInProgress(); run != "" {
 		a.Console.Note(run + ": what is found here can change until it has ended")
@@ -31,7 +31,7 @@ func (a *App) NoteLastUp() {
 	}
 }
 
-// changedSince reports whether the stack was changed after this computer's last run, by a colleague.
+// changedSince reports whether a teammate changed the stack after the last local run.
 func (a *App) changedSince(logs runlog.Dir) bool {
 	p, err := a.Project()
 	runs, _ := logs.Runs()
@@ -42,11 +42,11 @@ func (a *App) changedSince(logs runlog.Dir) bool {
 	return p.State(a.Stack).Changed().After(ended.Add(stateSaveMargin))
 }
 
-// ownWrite is longer than a run takes to save its state after the last entry of its log.
+// stateSaveMargin is an upper bound on the time between a run's last log entry and its final state write.
 const stateSaveMargin = 10 * time.Second
 
-// Unfinished returns the command, up or down, of the last run that changed the stack, if it did not finish. A run that
-// failed before its first change does not count.
+// Unfinished returns the command, "up" or "down", of the last run that changed the stack if that run did not
+// finish, and "" otherwise. Runs that failed before changing anything are ignored.
 func Unfinished(logs runlog.Dir) (command string) {
 	runs, _ := logs.Runs()
 	for _, r := range runs {
@@ -65,8 +65,9 @@ func Unfinished(logs runlog.Dir) (command string) {
 	return ""
 }
 
-// CheckNoRun fails while another run changes the cluster: it would fail without its machines. Moves
-// of replicas are ignored, as they need no machine and can take hours.
+// CheckNoRun returns an error if another run is changing the cluster, because that run would fail if its
+// machines went away. Partition reassignments are ignored, because they do not need any machine and can take
+// hours.
 func (a *App) CheckNoRun() error {
 	if run := a.RunInProgress("reassign", "balance"); run != "" {
 		return errors.New("nothing was changed: " + run + "; run this again once it has ended")
@@ -74,8 +75,7 @@ func (a *App) CheckNoRun() error {
 	return nil
 }
 
-// LogEngineRun runs a change by the engine, and writes a log of it. A run that cannot be logged is
-// only warned of.
+// LogEngineRun runs a Pulumi operation and logs it as a run. A failure to log is only a warning.
 func (a *App) LogEngineRun(ctx context.Context, s *drive.Stack, do func(*drive.Stack) error) error {
 	return a.LogRun(ctx, s.Project.Runs(s.Name), s.Name, func(log *runlog.Log) error {
 		if log == nil {
@@ -85,8 +85,8 @@ func (a *App) LogEngineRun(ctx context.Context, s *drive.Stack, do func(*drive.S
 	})
 }
 
-// LogRun runs a change by ops itself, and writes a log of it. The log is nil where it cannot be
-// written. An error after the end of ctx counts as an interruption.
+// LogRun calls do and logs it as a run. The log passed to do is nil if it could not be created. An error
+// returned after ctx is canceled is logged as an interruption.
 func (a *App) LogRun(ctx context.Context, logs runlog.Dir, name string, do func(*runlog.Log) error) error {
 	a.Console.IgnoreBrokenPipe()
 	start := a.Console.Now()
@@ -109,7 +109,7 @@ func (a *App) LogRun(ctx context.Context, logs runlog.Dir, name string, do func(
 	return err
 }
 
-// Change asks for confirmation of a change by hand, makes it, and logs it as a run.
+// Change prompts for confirmation of a manual change, applies it, and logs it as a run.
 func (a *App) Change(ctx context.Context, k *Consent, what string, do func() error) error {
 	if ok, err := a.Confirm(k, what); !ok {
 		return err
@@ -117,7 +117,7 @@ func (a *App) Change(ctx context.Context, k *Consent, what string, do func() err
 	return a.LogChange(ctx, what, do)
 }
 
-// LogChange makes a change by hand, and logs it as a run.
+// LogChange applies a manual change and logs it as a run.
 func (a *App) LogChange(ctx context.Context, what string, do func() error) error {
 	logs, name, err := a.RunLogs()
 	if err != nil {
@@ -132,13 +132,13 @@ func (a *App) LogChange(ctx context.Context, what string, do func() error) error
 	})
 }
 
-// LogDone logs a change that was made: of one that begins, the log would make a stack's directory where it is yet
-// to be found out whether the stack is another computer's.
+// LogDone logs a change that has already been made. Logging it beforehand would create the stack's directory,
+// which would defeat the check for a stack that belongs to another host.
 func (a *App) LogDone(ctx context.Context, what string) error {
 	return a.LogChange(ctx, what, func() error { return nil })
 }
 
-// Conceal keeps a secret that is part of the command line out of the log of runs.
+// Conceal redacts a secret from the command line that is written to the run log.
 func (a *App) Conceal(secret string) {
 	if secret == "" {
 		return
@@ -149,7 +149,7 @@ func (a *App) Conceal(secret string) {
 	}
 }
 
-// Log returns the log of the run under way, or nil if none is logged.
+// Log returns the log of the current run, or nil.
 func (a *App) Log() *runlog.Log { return a.log }
 
 func endOf(err error, interrupted bool, took time.Duration) *runlog.End {
@@ -157,7 +157,7 @@ func endOf(err error, interrupted bool, took time.Duration) *runlog.End {
 	var code exit.Code
 	var engine *drive.EngineError
 	switch {
-	case err == nil, errors.Is(err, ErrNothingChanged): // a person's no is no fault
+	case err == nil, errors.Is(err, ErrNothingChanged): // declining a prompt is not a failure
 		end.Outcome = runlog.Done
 	case interrupted, drive.IsInterrupted(err), errors.Is(err, ui.ErrInterrupted):
 		end.Outcome = runlog.Interrupted
@@ -179,8 +179,8 @@ func endOf(err error, interrupted bool, took time.Duration) *runlog.End {
 	return end
 }
 
-// RunUnderWay describes the run that changes the cluster now, or returns nothing. Runs with one of
-// the words in their command are ignored.
+// RunInProgress describes the run that is currently changing the cluster, or returns "". Runs whose command
+// contains one of the words in except are ignored.
 func (a *App) RunInProgress(except ...string) string {
 	logs, _, err := a.RunLogs()
 	if err != nil {
@@ -188,7 +188,7 @@ func (a *App) RunInProgress(except ...string) string {
 	}
 	runs, err := logs.Runs()
 	if err != nil {
-		return "" // ops runs says what is wrong with the log
+		return "" // ops runs reports problems with the log
 	}
 	for _, r := range runs {
 		ignored := slices.ContainsFunc(strings.Fields(r.Command), func(word string) bool { return slices.Contains(except, word) })
@@ -203,8 +203,8 @@ func (a *App) RunInProgress(except ...string) string {
 	return ""
 }
 
-// RunLogs returns the directory of the logs of runs, and the name of the stack in them. For an
-// inventory file they are beside that file.
+// RunLogs returns the directory of the run logs and the stack name used in them. With an inventory file, the
+// logs are stored next to that file.
 func (a *App) RunLogs() (runlog.Dir, string, error) {
 	if a.Inventory == "" {
 		p, err := a.Project()
@@ -214,17 +214,17 @@ func (a *App) RunLogs() (runlog.Dir, string, error) {
 	if err != nil {
 		return "", "", exit.Usage(err)
 	}
-	if err := drive.CheckName(c.Name); err != nil { // it becomes a directory's
+	if err := drive.CheckName(c.Name); err != nil { // the name is used as a directory name
 		return "", "", exit.Usage(fmt.Errorf("%s: %w", a.Inventory, err))
 	}
 	return runlog.In(filepath.Dir(a.Inventory), c.Name), c.Name, nil
 }
 
-// ErrUnverified is returned by a run that was interrupted after its last change.
+// ErrUnverified is returned by a run that was interrupted after its last change but before verification.
 var ErrUnverified = errors.New("interrupted before the cluster was verified; bin/ops verify does that")
 
-// CheckError is the result of a verification that found problems. They were printed, and are yet to
-// be logged.
+// CheckError is returned by a verification that found problems. The problems have been printed but not yet
+// logged.
 type CheckError struct {
 	exit.Code
 	Found []string
@@ -233,8 +233,8 @@ type CheckError struct {
 // Unwrap returns the exit code.
 func (e CheckError) Unwrap() error { return e.Code }
 
-// WithReceipt runs a change while numbered records are written to the cluster, and reports whether
-// all of them were kept. spare lists brokers that are being emptied.
+// WithReceipt runs a change while producing numbered canary records, and reports whether any were lost. spare
+// lists the brokers that are being drained.
 func (a *App) WithReceipt(ctx context.Context, k *inventory.Kafka, admin *cluster.Admin, spare []int32, log *runlog.Log, report func(string), change func(*probe.Probe) error) error {
 	w := &probe.Probe{Admin: admin, Off: k.NoReceipt, Spare: spare, Brokers: k.Brokers, Warn: func(text string) {
 		log.Write(runlog.Entry{Warning: text})
@@ -252,28 +252,28 @@ func (a *App) WithReceipt(ctx context.Context, k *inventory.Kafka, admin *cluste
 	return err
 }
 
-// AnnounceReceipt says which records are written to the cluster during a change.
+// AnnounceReceipt tells the user about the canary records that a change will produce.
 func (a *App) AnnounceReceipt(k *inventory.Kafka) {
 	if !k.NoReceipt && kafka.Assume(k.Version).Features.Has(cluster.Watched) {
 		a.Console.Note(probe.Describe(len(k.Brokers)))
 	}
 }
 
-// ShowReceipts prints the receipts that the provider wrote to the log of this run.
+// ShowReceipts prints the receipts that the provider wrote to the current run's log.
 func (a *App) ShowReceipts(logs runlog.Dir) {
 	run, _, err := logs.Find(a.run)
 	if a.run == "" || err != nil {
-		return // that there is no log was said
+		return // a missing log has already been reported
 	}
 	for _, r := range run.Receipts {
 		a.Println("receipt: " + r.String())
 	}
 }
 
-// Say prints a line, with the commands in it completed.
+// Println prints a line, expanding any ops commands in it.
 func (a *App) Println(text string) { fmt.Fprintln(a.Console.Out, a.ExpandCommands(text)) }
 
-// LogSteps returns a function that writes steps to a log.
+// LogSteps returns a callback that writes each step to log.
 func LogSteps(log *runlog.Log) func(machine.Event) {
 	return func(e machine.Event) {
 		log.Write(runlog.Entry{Step: &runlog.Step{Machine: e.Machine, Step: e.Step, Seconds: runlog.Seconds(e.Took)}})

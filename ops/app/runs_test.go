@@ -26,7 +26,7 @@ func TestChange_LogsRunWithoutSecrets(t *testing.T) {
 		t.Fatal(err)
 	}
 	now := time.Now()
-	clock := func() time.Time { now = now.Add(time.Second); return now } // runs are sorted by their beginnings
+	clock := func() time.Time { now = now.Add(time.Second); return now } // runs are sorted by start time
 	a := &App{Console: &ui.Console{Out: io.Discard, Err: io.Discard, Now: clock}, Stack: "prod", Args: []string{"config", "set", "broker", "1", "ssl.key.password=pw7"}}
 	a.Conceal("pw7")
 	for _, made := range []struct {
@@ -56,12 +56,12 @@ func TestUnfinished_UsesLastRunThatChangedStack(t *testing.T) {
 	}{
 		{"up", runlog.Done, true, ""},
 		{"up --yes", runlog.Interrupted, true, "up"},
-		{"down", runlog.Failed, false, "up"}, // nobody confirmed it
+		{"down", runlog.Failed, false, "up"}, // not confirmed, so it changed nothing
 		{"topic create t", runlog.Done, true, "up"},
 		{"down --yes", runlog.Interrupted, true, "down"},
 		{"down --yes", runlog.Done, true, ""},
 	} {
-		now = now.Add(time.Second) // runs are sorted by their beginnings
+		now = now.Add(time.Second) // runs are sorted by start time
 		log, err := logs.Begin(runlog.Begin{Command: then.command}, func() time.Time { return now })
 		if err != nil {
 			t.Fatal(err)

@@ -15,24 +15,24 @@ import (
 )
 
 const (
-	// LookTimeout bounds a command that only looks: each broker is asked for a few seconds, in
-	// up to three rounds.
+	// ReadTimeout limits a read-only command. It allows for up to three rounds of requests, with a few seconds
+	// per broker.
 	ReadTimeout = 20 * time.Second
-	// ChangeTimeout bounds a command that makes one change: the controller may need 20 s for a
-	// topic of many partitions, and all replicas must exist after that.
+	// ChangeTimeout limits a command that makes a single change. The controller may take 20 s to create a topic
+	// with many partitions, and all replicas must then be created.
 	ChangeTimeout = 90 * time.Second
 )
 
-// Connection returns the options of connections to the cluster.
+// Connection returns the options for connecting to the cluster.
 func (a *App) Connection() connect.Options {
 	o := connect.Options{Via: a.Via, Container: a.containerState()}
-	if a.Inventory == "" { // which has no passwords of users
+	if a.Inventory == "" { // an inventory file contains no user passwords
 		o.Logins = a.logins
 	}
 	return o
 }
 
-// logins reads the passwords of users from the stack's state.
+// logins reads the users' passwords from the stack's state.
 func (a *App) logins(ctx context.Context) (map[string]broker.Login, error) {
 	p, err := a.Project()
 	if err != nil {
@@ -50,10 +50,11 @@ func (a *App) logins(ctx context.Context) (map[string]broker.Login, error) {
 	return logins, err
 }
 
-// AdminFeatures are the features of Kafka that commands for topics, groups and settings need.
+// AdminFeatures are the Kafka features required by the topic, group and config commands.
 const AdminFeatures = kafka.ReplicaMoves
 
-// WithSession runs do with a session, for at most limit: before a question to a person, and again after it.
+// WithSession opens a session and calls do with a context that times out after limit. The timeout restarts
+// after each prompt.
 func (a *App) WithSession(ctx context.Context, limit time.Duration, do func(context.Context, *connect.Session) error) error {
 	s, err := a.Session(ctx)
 	if err != nil {
@@ -68,8 +69,8 @@ func (a *App) WithSession(ctx context.Context, limit time.Duration, do func(cont
 	return do(bounded, s)
 }
 
-// limit ends ctx when a limit is over. The time in which a person is asked does not count, and the limit begins
-// anew with the answer.
+// withTimeout returns a context that is canceled after limit. The timer stops while the user is being prompted,
+// and restarts from zero afterwards.
 func (a *App) withTimeout(ctx context.Context, limit time.Duration) (bounded context.Context, cancel func()) {
 	late := timeout.Late(ctx, limit)
 	late.What = "not done after"
@@ -86,7 +87,7 @@ func (a *App) withTimeout(ctx context.Context, limit time.Duration) (bounded con
 	}
 }
 
-// ask puts a question, which no limit ends.
+// prompt prompts the user with the command's timeout suspended.
 func prompt[T any](a *App, question string, put func(question string) (T, error)) (T, error) {
 	if a.pauseTimeout != nil {
 		defer a.pauseTimeout()()
@@ -94,12 +95,12 @@ func prompt[T any](a *App, question string, put func(question string) (T, error)
 	return put(question)
 }
 
-// GuardTimeout limits the question for the cluster's id: where no broker answers, the command
-// itself says so.
+// GuardTimeout limits the request for the cluster ID. It is short because the command itself reports
+// unreachable brokers.
 const GuardTimeout = 3 * time.Second
 
-// Session connects to the cluster. It fails where brokers belong to another cluster than the known
-// one. Close it.
+// Session connects to the cluster. It fails if the brokers' cluster ID differs from the recorded one. The
+// caller must close the session.
 func (a *App) Session(ctx context.Context) (*connect.Session, error) {
 	s, err := a.Unguarded(ctx)
 	if err != nil {
@@ -111,8 +112,8 @@ func (a *App) Session(ctx context.Context) (*connect.Session, error) {
 	return s, nil
 }
 
-// Unguarded is like Session, but does not check the cluster's id: it is for commands that must
-// work without brokers.
+// Unguarded is like Session, but does not check the cluster ID. It is for commands that must work while the
+// brokers are down.
 func (a *App) Unguarded(ctx context.Context) (*connect.Session, error) {
 	cluster, err := a.Cluster(ctx)
 	if err != nil {
@@ -125,8 +126,8 @@ func (a *App) Unguarded(ctx context.Context) (*connect.Session, error) {
 	return s, nil
 }
 
-// Guard compares the cluster's id with the known one, and keeps the first one that it learns.
-// Without an answer it accepts the cluster.
+// Guard compares the cluster ID with the recorded one, and records it if none is stored yet. It succeeds if the
+// brokers are unreachable.
 func (a *App) Guard(ctx context.Context, s *connect.Session) error {
 	ctx, cancel := timeout.Limit(ctx, GuardTimeout)
 	defer cancel()
@@ -145,7 +146,7 @@ func (a *App) Guard(ctx context.Context, s *connect.Session) error {
 	return p.KeepClusterID(a.Stack, found)
 }
 
-// otherCluster says what to do about an unexpected cluster.
+// wrongClusterHint returns advice for a cluster ID mismatch.
 func (a *App) wrongClusterHint() string {
 	if a.Inventory != "" {
 		return "nothing was done; if it was recreated, write a new inventory: bin/ops inventory"
@@ -153,8 +154,7 @@ func (a *App) wrongClusterHint() string {
 	return "nothing was done; if it was recreated on purpose, bin/ops up --stack " + a.Stack + " records its new id"
 }
 
-// KeepClusterID keeps the id of a cluster that up has just changed: up may have created a new
-// cluster.
+// KeepClusterID records the cluster ID after ops up, which may have created a new cluster.
 func (a *App) KeepClusterID(ctx context.Context, cluster inventory.Cluster) error {
 	if cluster.Kafka == nil {
 		return nil
@@ -163,13 +163,13 @@ func (a *App) KeepClusterID(ctx context.Context, cluster inventory.Cluster) erro
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // it was only asked
+	defer s.Close() //nolint:errcheck // read-only; a close error is harmless
 	ctx, cancel := timeout.Limit(ctx, GuardTimeout)
 	defer cancel()
 	found, err := s.Guard(ctx)
 	p, projectErr := a.Project()
 	if err != nil || projectErr != nil || found == "" {
-		return nil // whoever verifies it will say what is wrong
+		return nil // the verification step reports any problem
 	}
 	switch was := p.ClusterID(a.Stack); was {
 	case found:

@@ -14,7 +14,7 @@ import (
 	"weir/ops/ui"
 )
 
-// thinking answers after a while.
+// slowReader delays its first read, like a user who takes a while to respond.
 type slowReader struct {
 	io.Reader
 	after time.Duration
@@ -27,7 +27,7 @@ func (t *slowReader) Read(p []byte) (int, error) {
 }
 
 func TestTimeout_PausedDuringPrompt(t *testing.T) {
-	_, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM) // a bubble cannot enable signals
+	_, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM) // signal handling cannot be initialized inside a synctest bubble
 	defer stop()
 	synctest.Test(t, func(t *testing.T) {
 		a := &App{Console: &ui.Console{In: &slowReader{strings.NewReader("yes\n"), 2 * ChangeTimeout}, Interactive: true, Err: io.Discard}}

@@ -19,18 +19,20 @@ import (
 )
 
 const (
-	// sharing limits the time in which machines are sent, or asked, who did what: they may be off.
+	// shareTimeout limits uploading or downloading the run history, because machines may be down.
 	shareTimeout = 2 * time.Second
-	// sharedOn is the number of machines that keep it: one may be off, and another be replaced.
+	// sharedOn is the number of machines that store the run history. Three allow for one being down and another
+	// being replaced.
 	sharedOn = 3
-	// sharedRuns is the number of this computer's newest runs that are sent each time: some may have found no machine.
+	// sharedRuns is the number of recent local runs that are uploaded each time, in case earlier uploads
+	// failed.
 	sharedRuns = 20
-	// sharedSize limits what a machine answers, in bytes.
+	// maxHistoryBytes limits the size of the run history read from a machine.
 	maxHistoryBytes = 4 << 20
 )
 
-// shareRuns has the cluster's machines keep who did what, for all who manage it. Those of this computer's containers do
-// not, as nobody else does.
+// shareRuns uploads the run history to the cluster's machines, so that all operators can see who did what.
+// Local containers are skipped, because they have only one operator.
 func (a *App) shareRuns(ctx context.Context, logs runlog.Dir) {
 	lines := sync.OnceValue(func() []byte { return newestRuns(logs) })
 	a.onSharingMachines(ctx, func(ctx context.Context, s *connect.Session, machine string) {
@@ -43,26 +45,26 @@ flock -w 3 9
 touch "$file"
 sort -u - "$file" | tail -n 300 >"$file.new"
 mv "$file.new" "$file"
-`}) // the next run sends it again
+`}) // best effort; the next run uploads it again
 	})
 }
 
-// newestRuns returns the newest runs that have ended, as JSON, a line each.
+// newestRuns returns the most recent finished runs as JSON lines.
 func newestRuns(logs runlog.Dir) []byte {
-	all, _ := logs.Runs() // ops runs says what is wrong with a log
+	all, _ := logs.Runs() // ops runs reports problems with the logs
 	var lines bytes.Buffer
 	encoder := json.NewEncoder(&lines)
 	for _, r := range all[:min(len(all), sharedRuns)] {
 		if r.Outcome != runlog.Running {
-			r.Rolls, r.Receipts = nil, nil // this computer has them
-			_ = encoder.Encode(r)          // it fails for no run
+			r.Rolls, r.Receipts = nil, nil // these details stay in the local log
+			_ = encoder.Encode(r)          // encoding a Run cannot fail
 		}
 	}
 	return lines.Bytes()
 }
 
-// Runs returns the runs of all who manage the cluster, the newest first: those that this computer has the logs of, and
-// what the machines know of others.
+// Runs returns the runs of all operators, newest first. It merges the local logs with the history stored on the
+// machines.
 func (a *App) Runs(ctx context.Context) ([]runlog.Run, error) {
 	logs, _, err := a.RunLogs()
 	if err != nil {
@@ -93,11 +95,11 @@ func (a *App) Runs(ctx context.Context) ([]runlog.Run, error) {
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b runlog.Run) int { return strings.Compare(b.ID, a.ID) }) // ids begin with the time
+	slices.SortStableFunc(all, func(a, b runlog.Run) int { return strings.Compare(b.ID, a.ID) }) // IDs start with a timestamp
 	return all, nil
 }
 
-// readRuns reads what a machine keeps. Lines that are none of ours are passed over.
+// readRuns parses the run history from a machine, skipping invalid lines.
 func readRuns(text []byte) (all []runlog.Run) {
 	for line := range bytes.Lines(text) {
 		var r runlog.Run
@@ -108,7 +110,8 @@ func readRuns(text []byte) (all []runlog.Run) {
 	return all
 }
 
-// onSharingMachines does something on the machines that keep who did what. It does nothing where the cluster is not known.
+// onSharingMachines calls do for each machine that stores the run history. It does nothing if the cluster is
+// unknown.
 func (a *App) onSharingMachines(ctx context.Context, do func(ctx context.Context, s *connect.Session, machine string)) {
 	ctx, cancel := timeout.Limit(ctx, shareTimeout)
 	defer cancel()
@@ -124,14 +127,15 @@ func (a *App) onSharingMachines(ctx context.Context, do func(ctx context.Context
 	if err != nil {
 		return
 	}
-	defer s.Close() //nolint:errcheck // what is missing is sent with the next run
+	defer s.Close() //nolint:errcheck // best effort; anything missed is uploaded by the next run
 	parallel.Map(own[:min(len(own), sharedOn)], func(m inventory.Machine) struct{} {
 		do(ctx, s, m.Name)
 		return struct{}{}
 	})
 }
 
-// knownCluster returns the cluster by the inventory file or the stack's state, without a question or a note.
+// knownCluster returns the cluster from the inventory file or the stack's state, without prompting or printing
+// anything.
 func (a *App) knownCluster(ctx context.Context) (inventory.Cluster, error) {
 	if a.Inventory != "" {
 		return ReadInventory(a.Inventory)

@@ -20,12 +20,12 @@ import (
 	"weir/provision/timeout"
 )
 
-// askTimeout bounds a question to one broker: a connection over SSH, then two
-// answers. What takes longer does not serve clients either.
+// queryTimeout bounds a query to one broker: connecting over SSH plus two round trips. A broker that takes
+// longer is too slow for its clients as well.
 const queryTimeout = 6 * time.Second
 
-// Ask calls f with a connection to the broker at an address, host:port, for at
-// most six seconds. The error names the address.
+// Query calls f with a connection to the broker at address (host:port), with a timeout of six seconds. Errors
+// include the address.
 func Query[T any](ctx context.Context, s *Session, address string, f func(*sarama.Broker) (T, error)) (T, error) {
 	ctx, cancel := timeout.Limit(ctx, queryTimeout)
 	defer cancel()
@@ -36,7 +36,7 @@ func Query[T any](ctx context.Context, s *Session, address string, f func(*saram
 	return resp, nil
 }
 
-// AskError says which broker did not answer, and why: each reason once.
+// QueryError records which broker failed to respond and why. Its message omits repeated causes.
 type QueryError struct {
 	Address string
 	Err     error
@@ -48,8 +48,8 @@ func (e *QueryError) Error() string {
 
 func (e *QueryError) Unwrap() error { return e.Err }
 
-// AskAll asks several brokers at once, by id, and returns what each answered, or
-// why it did not. One that is dead costs the others nothing.
+// QueryAll queries the brokers concurrently and returns the responses and errors by broker ID. An unresponsive
+// broker does not delay the queries to the others.
 func QueryAll[T any](ctx context.Context, s *Session, brokers map[int32]string, f func(id int32, b *sarama.Broker) (T, error)) (map[int32]T, map[int32]error) {
 	responses, failed := map[int32]T{}, map[int32]error{}
 	var mu sync.Mutex
@@ -70,7 +70,7 @@ func QueryAll[T any](ctx context.Context, s *Session, brokers map[int32]string, 
 	return responses, failed
 }
 
-// AskAny asks all of the brokers at once and returns the first answer.
+// QueryAny queries the brokers concurrently and returns the first successful response.
 func QueryAny[T any](ctx context.Context, s *Session, brokers map[int32]string, f func(*sarama.Broker) (T, error)) (T, error) {
 	type outcome struct {
 		resp T
@@ -95,8 +95,8 @@ func QueryAny[T any](ctx context.Context, s *Session, brokers map[int32]string, 
 	return none, errors.Join(failed...)
 }
 
-// View returns what the first broker that answers knows of the cluster, and who may lead the
-// partitions without a leader. It does not tell min.insync.replicas.
+// View returns the cluster metadata from the first broker that responds, including the eligible leaders of
+// leaderless partitions. It does not include min.insync.replicas.
 func (s *Session) View(ctx context.Context) (cluster.View, error) {
 	resp, err := s.AnyMetadata(ctx)
 	if err != nil {
@@ -116,8 +116,8 @@ func (s *Session) View(ctx context.Context) (cluster.View, error) {
 	return view, errors.Join(errs...)
 }
 
-// Speaks returns an error where the cluster's version lacks a feature: what needs
-// it is done by Kafka's own tools on a machine, then.
+// RequireFeature returns an error if the cluster's Kafka version lacks f. In that case, the operation requires
+// Kafka's own tools on a broker's machine.
 func (s *Session) RequireFeature(f kafka.Feature) error {
 	if s.Cluster.Kafka == nil {
 		return ErrNoKafka
@@ -133,9 +133,8 @@ func (s *Session) RequireFeature(f kafka.Feature) error {
 	return nil
 }
 
-// Admin returns what changes topics and settings. It begins at the brokers
-// that answer now, so that a dead one costs its callers no time. Whoever asked
-// for it closes it.
+// Admin returns an admin client for changing topics and configs. It bootstraps only from brokers that currently
+// respond, so that a dead broker does not delay callers. The caller must close it.
 func (s *Session) Admin(ctx context.Context) (*cluster.Admin, error) {
 	if s.Cluster.Kafka == nil {
 		return nil, ErrNoKafka
@@ -165,8 +164,8 @@ func (s *Session) Admin(ctx context.Context) (*cluster.Admin, error) {
 	return cluster.NewAdmin(alive, version.In(kafka.Mode(s.Cluster.Kafka.Mode)), s, nil)
 }
 
-// WithBroker connects to the broker of a machine, at its declared address, and
-// calls ask with it. The connection ends with ask; ctx ends the wait for it.
+// WithBroker connects to the machine's broker at its declared address and calls query. The connection is closed
+// when query returns. If ctx is done first, WithBroker stops waiting.
 func WithBroker[T any](ctx context.Context, s *Session, machine string, query func(*sarama.Broker) (T, error)) (T, error) {
 	address, err := s.BrokerAddress(machine)
 	if err != nil {
@@ -176,13 +175,13 @@ func WithBroker[T any](ctx context.Context, s *Session, machine string, query fu
 	return broker.WithConn(ctx, s.config(timeout.Factor(ctx)), address, query)
 }
 
-// DialDirect connects to host:port from here, never through SSH: it tells whether
-// clients on this computer would get there.
+// DialDirect connects to host:port from this host, never through SSH. Use it to check whether local clients can
+// reach the address.
 func (s *Session) DialDirect(ctx context.Context, network, address string) (net.Conn, error) {
 	return s.opts.Direct.DialContext(ctx, network, address)
 }
 
-// MoveLogs has the broker at an address copy replicas to other disks of its own.
+// MoveLogs tells the broker at address to move replicas between its log directories.
 func (s *Session) MoveLogs(ctx context.Context, address string, to ...broker.Place) error {
 	if err := s.access().MoveLogs(ctx, address, to...); err != nil {
 		return &QueryError{address, err}
@@ -190,15 +189,15 @@ func (s *Session) MoveLogs(ctx context.Context, address string, to ...broker.Pla
 	return nil
 }
 
-// KeepsMetadata says that the brokers keep the cluster's metadata themselves (KRaft).
+// IsKRaft reports whether the cluster runs in KRaft mode.
 func (s *Session) IsKRaft() bool {
 	k := s.Cluster.Kafka
 	return k != nil && kafka.Mode(k.Mode) == kafka.KRaft
 }
 
-// Front returns a broker that accepts requests for the controller: the controller itself, or
-// any broker if the controller is a dedicated one, as all of them forward such requests. known
-// is false if there is none.
+// ControllerEndpoint returns a broker that accepts requests for the controller. This is the controller itself
+// or, with dedicated controllers, any broker, because every broker forwards such requests. If there is no such
+// broker, known is false.
 func (s *Session) ControllerEndpoint(view cluster.View) (id int32, address string, known bool) {
 	address, known = view.Brokers[view.Controller]
 	if known || view.Controller < 0 || !s.IsKRaft() || len(view.Brokers) == 0 {
@@ -208,7 +207,7 @@ func (s *Session) ControllerEndpoint(view cluster.View) (id int32, address strin
 	return id, view.Brokers[id], true
 }
 
-// FrontAddress is like Front, for the cluster as it is now.
+// ControllerAddress is like ControllerEndpoint, but fetches fresh metadata and returns only the address.
 func (s *Session) ControllerAddress(ctx context.Context) (string, error) {
 	resp, err := s.AnyMetadata(ctx)
 	if err != nil {
@@ -225,7 +224,8 @@ func (s *Session) ControllerAddress(ctx context.Context) (string, error) {
 	return address, nil
 }
 
-// Reassigning returns all partitions whose replicas are being moved, by topic, whoever moves them.
+// Reassigning returns the partitions that are being reassigned, by topic, including reassignments that weir did
+// not start.
 func (s *Session) Reassigning(ctx context.Context) (map[string][]int32, error) {
 	address, err := s.ControllerAddress(ctx)
 	if err != nil {
@@ -238,9 +238,8 @@ func (s *Session) Reassigning(ctx context.Context) (map[string][]int32, error) {
 	return moving, nil
 }
 
-// Behind returns the feature levels that could be higher, as every declared broker supports
-// more. It returns an error if a broker does not answer, and no levels for clusters with
-// ZooKeeper.
+// UpgradableFeatures returns the feature levels that can be raised because every declared broker supports a
+// higher level. It returns an error if a broker does not respond, and nil for ZooKeeper clusters.
 func (s *Session) UpgradableFeatures(ctx context.Context) ([]kafka.Level, error) {
 	if !s.IsKRaft() {
 		return nil, nil

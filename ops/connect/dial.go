@@ -9,13 +9,12 @@ import (
 	"weir/provision/timeout"
 )
 
-// dialTimeout bounds one connection, whichever way it goes: one second for the
-// direct try, the rest for the way through SSH.
+// dialTimeout bounds a connection attempt over any route: one second for the direct attempt and the rest for
+// the SSH tunnel.
 const dialTimeout = 5 * time.Second
 
-// DialContext connects to host:port, from here where that works and else
-// through the SSH connection of the machine that has this address. The error
-// tells what was tried and how each way failed.
+// DialContext connects to host:port directly if possible, and otherwise through the SSH connection of the
+// machine with that address. The error lists each route that was tried and why it failed.
 func (s *Session) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	ctx, cancel := timeout.Limit(ctx, dialTimeout)
 	defer cancel()
@@ -29,8 +28,7 @@ func (s *Session) DialContext(ctx context.Context, network, address string) (net
 	return s.dialerFor(host).DialContext(ctx, network, address)
 }
 
-// reach returns the ways to a host, the same ones each time: they remember
-// which of them worked.
+// dialerFor returns the dialer for host. Dialers are cached because they remember which route worked.
 func (s *Session) dialerFor(host string) *remote.Reach {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -40,10 +38,10 @@ func (s *Session) dialerFor(host string) *remote.Reach {
 	return s.dialers[host]
 }
 
-// vias returns the machines through which host may be reached. That is the machine with this
-// address: through another one, a dead machine would cost its callers a second wait. If no
-// machine is known to have the address (an advertised name, for example), it is all of them. If
-// a person named a machine, it is that one.
+// tunnels returns the machines through which host may be reached. Normally this is only the machine with that
+// address, because tunneling to a dead machine through another one would make callers wait for a second
+// timeout. If no machine is known to have the address (an advertised name, for example), all machines are
+// returned. Options.Via overrides both cases.
 func (s *Session) tunnels(host string) []remote.Dialer {
 	if s.opts.Via != "" {
 		return []remote.Dialer{OnMachine{s, s.opts.Via}}
@@ -59,7 +57,7 @@ func (s *Session) tunnels(host string) []remote.Dialer {
 	return all
 }
 
-// OnMachine dials from a machine and runs scripts there. The machine is connected when that is needed.
+// OnMachine dials from a machine and runs scripts on it. It connects to the machine on first use.
 type OnMachine struct {
 	session *Session
 	machine string
@@ -73,7 +71,7 @@ func (d OnMachine) DialContext(ctx context.Context, network, address string) (ne
 	return conn.DialContext(ctx, network, address)
 }
 
-// noDirect refuses the direct way.
+// noDirect is a dialer that refuses all direct connections.
 type noDirect struct{}
 
 func (noDirect) DialContext(context.Context, string, string) (net.Conn, error) {
@@ -83,10 +81,10 @@ func (noDirect) DialContext(context.Context, string, string) (net.Conn, error) {
 // Machine returns the machine's name.
 func (d OnMachine) Machine() string { return d.machine }
 
-// Run runs a script there.
+// Run runs a script on the machine.
 func (d OnMachine) Run(ctx context.Context, script remote.Script) (remote.Result, error) {
 	return d.session.Run(ctx, d.machine, script)
 }
 
-// On returns a machine by its name.
+// On returns a handle for the named machine.
 func (s *Session) On(machine string) OnMachine { return OnMachine{s, machine} }

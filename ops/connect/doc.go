@@ -1,12 +1,11 @@
-// Package connect turns a description of a cluster into live connections: SSH
-// to its machines, Kafka's protocol to its brokers, plain TCP to the rest.
+// Package connect opens connections to the cluster that an inventory describes: SSH to its machines, the Kafka
+// protocol to its brokers, and plain TCP to everything else.
 //
-// What it guarantees:
+// It guarantees the following:
 //
-//   - Connections are made when they are first needed, at most one SSH
-//     connection a machine.
-//   - Every call is bounded, also without a deadline in its context. A machine
-//     that does not answer delays its own callers by a few seconds, and no others.
-//   - Where an address cannot be reached from here but its machine can be by
-//     SSH, the connection goes through SSH by itself.
+//   - Connections are opened on first use, with at most one SSH connection per machine.
+//   - Every call has a timeout, even if its context has no deadline. An unreachable machine delays only the
+//     calls that involve it, and only by a few seconds.
+//   - If an address is not directly reachable but its machine accepts SSH, the connection is tunneled through
+//     SSH automatically.
 package connect

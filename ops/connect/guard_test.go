@@ -8,7 +8,8 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// identified returns a session whose broker answers with an id.
+// sessionWithClusterID returns a session that expects the cluster ID known and whose broker returns the ID
+// reported.
 func sessionWithClusterID(t *testing.T, known, reported string) *Session {
 	t.Helper()
 	c := twoMachines()

@@ -27,21 +27,21 @@ import (
 )
 
 const (
-	// kafkaTimeout bounds one request to a broker. A broker that answers no
-	// metadata for three seconds does not serve its clients either.
+	// kafkaTimeout bounds a single request to a broker. A broker that takes more than three seconds to return
+	// metadata is too slow for its clients as well.
 	kafkaTimeout = 3 * time.Second
-	// clientID identifies an operator's tool in brokers' logs and quotas.
+	// clientID identifies the ops tool in broker logs and quotas.
 	clientID = "weir-ops"
 )
 
-// ErrNoKafka says that the inventory declares no Kafka.
+// ErrNoKafka is returned when the inventory does not declare a Kafka cluster.
 var ErrNoKafka = errors.New("no Kafka is declared")
 
-// Config returns the settings for Kafka clients of this session: its dialer,
-// short limits, no topics created by asking, acknowledgement by all replicas.
+// Config returns the Kafka client config for this session. It uses the session's dialer, short timeouts and
+// acks=all, and disables automatic topic creation.
 func (s *Session) Config() *sarama.Config { return s.config(timeout.Factor(s.ctx)) }
 
-// config has limits that are so many times longer than usual.
+// config is like Config, with all timeouts multiplied by factor.
 func (s *Session) config(factor float64) *sarama.Config {
 	ctx := timeout.With(s.ctx, factor)
 	c := s.access().Config(ctx)
@@ -53,7 +53,7 @@ func (s *Session) config(factor float64) *sarama.Config {
 	c.Producer.Return.Successes = true
 	c.Producer.Return.Errors = true
 	c.Consumer.Offsets.AutoCommit.Enable = false
-	if c.Version.IsAtLeast(sarama.V0_11_0_0) { // the first with transactions
+	if c.Version.IsAtLeast(sarama.V0_11_0_0) { // 0.11 introduced transactions
 		c.Consumer.IsolationLevel = sarama.ReadCommitted
 	}
 	c.Consumer.Return.Errors = true
@@ -66,13 +66,13 @@ func (s *Session) access() broker.Access {
 	return broker.Access{Client: clientID, Version: version, Negotiates: negotiates, Dialer: s, Answer: kafkaTimeout}
 }
 
-// Exchange sends a broker a request that sarama cannot make, as [broker.Access.Exchange] does.
+// Exchange sends a request that sarama does not support. See [broker.Access.Exchange].
 func (s *Session) Exchange(ctx context.Context, address string, request kmsg.Request) (kmsg.Response, error) {
 	return s.access().Exchange(ctx, address, request)
 }
 
-// protocol returns the cluster's version, if weir knows it, and whether its brokers report
-// which requests they support.
+// protocol returns the cluster's protocol version, or a default if it is unknown, and whether the brokers
+// support API version negotiation.
 func (s *Session) protocol() (version sarama.KafkaVersion, negotiates bool) {
 	if s.Cluster.Kafka != nil {
 		if v, ok := kafka.LookUp(s.Cluster.Kafka.Version); ok {
@@ -82,8 +82,8 @@ func (s *Session) protocol() (version sarama.KafkaVersion, negotiates bool) {
 	return sarama.V2_8_0_0, true
 }
 
-// Client returns the session's Kafka client, made on first use and closed with
-// the session. An error is not kept: the next call tries again.
+// Client returns the session's Kafka client, which is created on first use and closed with the session. Errors
+// are not cached, so the next call tries again.
 func (s *Session) Client(ctx context.Context) (sarama.Client, error) {
 	if s.Cluster.Kafka == nil {
 		return nil, ErrNoKafka
@@ -108,8 +108,8 @@ func (s *Session) Client(ctx context.Context) (sarama.Client, error) {
 }
 
 func (s *Session) closeKafka() error {
-	// A client that is still being made holds the lock until its own limits end
-	// it; the end of a session does not wait for that, and it closes itself.
+	// A client that is still connecting holds the lock until it succeeds or times out. Don't wait for it;
+	// closeIfDone closes it afterwards.
 	if !s.clients.mu.TryLock() {
 		return nil
 	}
@@ -117,7 +117,7 @@ func (s *Session) closeKafka() error {
 	return s.clients.close()
 }
 
-// closeAfter closes clients that were made when the session had ended.
+// closeIfDone closes clients that finished connecting after the session was closed.
 func (k *clients) closeIfDone(session context.Context) {
 	if session.Err() != nil {
 		_ = k.close()
@@ -215,8 +215,8 @@ func (s *Session) BrokerAddress(machine string) (string, error) {
 	return net.JoinHostPort(m.Address, strconv.Itoa(s.Cluster.Kafka.Port)), nil
 }
 
-// trusting knows brokers by the certificate of their authority; nil where there is none. It logs
-// in where brokers ask for a certificate, as those of a closed cluster do.
+// tlsConfig returns a TLS config that verifies brokers against the cluster's CA, or nil if there is no CA. It
+// presents a client certificate if a broker requests one, as the brokers of a secured cluster do.
 func (s *Session) tlsConfig() *tls.Config {
 	k, roots := s.Cluster.Kafka, x509.NewCertPool()
 	if k == nil || k.TLS == nil || !roots.AppendCertsFromPEM([]byte(k.TLS.Authority)) {
@@ -232,7 +232,8 @@ func (s *Session) tlsConfig() *tls.Config {
 	}
 }
 
-// BrokersUser returns the user as whom the brokers log in to each other by a password; "" where they have certificates alone.
+// BrokersUser returns the SASL user for inter-broker authentication, or "" if the brokers use only
+// certificates.
 func (s *Session) BrokersUser(ctx context.Context) (string, error) {
 	if s.login.Operator == nil {
 		return "", nil
@@ -241,7 +242,8 @@ func (s *Session) BrokersUser(ctx context.Context) (string, error) {
 	return id.Password.User, err
 }
 
-// operating returns how the session logs in to brokers and controllers, as the brokers do.
+// operatorLogin returns a dialer that authenticates to brokers and controllers with the brokers' own
+// credentials.
 func (s *Session) operatorLogin() login.Dialer {
 	k := s.Cluster.Kafka
 	if k == nil {
@@ -257,9 +259,9 @@ func (s *Session) operatorLogin() login.Dialer {
 	return login.Dialer{Operator: login.NewOperator(machines...), Ports: []string{strconv.Itoa(k.Port)}}
 }
 
-// dialTLS connects to a broker by the listener that the brokers themselves use, whichever of
-// them was asked for. It returns nothing where the address is no broker's, or the listener
-// is not open, as while it is taken off: there is one without TLS as well.
+// dialTLS connects to a broker's inter-broker listener, regardless of which of its listeners address refers to.
+// It returns nil, nil if address does not belong to a broker, or if that listener is closed (for example, while
+// it is being removed) and a plaintext listener exists as well.
 func (s *Session) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
 	host, port, _ := net.SplitHostPort(address)
 	k := s.Cluster.Kafka
@@ -281,7 +283,7 @@ func (s *Session) dialTLS(ctx context.Context, network, address string) (net.Con
 	if !slices.Contains(ports, port) {
 		return nil, nil
 	}
-	if s.tls == nil { // the stack's state is lost: the machines know the authority
+	if s.tls == nil { // the stack's state is lost, so get the CA from the machines
 		return login.Dialer{Dialer: s.dialerFor(host), Operator: s.login.Operator, Ports: ports}.DialContext(ctx, network, address)
 	}
 	conn, err := s.dialerFor(host).DialContext(ctx, network, target)
@@ -308,11 +310,11 @@ func (s *Session) VerifiedCertificate(ctx context.Context, address string) (*x50
 	if conn, err = login.Secure(ctx, conn, host, s.tls); err != nil {
 		return nil, err
 	}
-	defer conn.Close() //nolint:errcheck // nothing was sent
+	defer conn.Close() //nolint:errcheck // nothing was written, so a close error is harmless
 	return conn.(*tls.Conn).ConnectionState().PeerCertificates[0], nil
 }
 
-// Shown returns the certificate that a server shows at an address, whoever has signed it.
+// PeerCertificate returns the certificate that the server at address presents, without verifying it.
 func (s *Session) PeerCertificate(ctx context.Context, address string) (*x509.Certificate, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

@@ -12,15 +12,14 @@ import (
 	"weir/provision/inventory"
 )
 
-// answering starts a server that answers Kafka's metadata question, and returns
-// its port.
+// startMockBroker starts a mock broker that serves metadata requests and returns its port.
 func startMockBroker(t *testing.T) int {
 	t.Helper()
 	broker := sarama.NewMockBroker(t, 2)
 	t.Cleanup(broker.Close)
 	broker.SetHandlerByMap(map[string]sarama.MockResponse{
 		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
-			{ApiKey: 3, MinVersion: 0, MaxVersion: 11}, // metadata
+			{ApiKey: 3, MinVersion: 0, MaxVersion: 11}, // Metadata API
 		}),
 		"MetadataRequest": sarama.NewMockMetadataResponse(t).SetController(2).
 			SetBroker(broker.Addr(), 2).SetLeader("user-behavior-topic", 0, 2),
@@ -33,8 +32,8 @@ func startMockBroker(t *testing.T) int {
 	return n
 }
 
-// oneServes returns a cluster in which node1 accepts connections and does not answer, like a
-// paused process, and node2 serves.
+// clusterWithHungBroker returns a cluster in which node2 works, while node1 accepts connections but never
+// responds, like a paused process.
 func clusterWithHungBroker(t *testing.T) inventory.Cluster {
 	t.Helper()
 	c := twoMachines()

@@ -14,7 +14,7 @@ import (
 	"weir/provision/timeout"
 )
 
-// counted dials from here and counts the connections that are open, and all.
+// countingDialer dials directly and counts open and total connections.
 type countingDialer struct{ open, made atomic.Int32 }
 
 func (c *countingDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
@@ -38,7 +38,7 @@ func (c *countedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// tardy returns a session with a broker that answers after a while.
+// slowBrokerSession returns a session whose broker delays each response by latency.
 func slowBrokerSession(t *testing.T, latency time.Duration) (*Session, *countingDialer) {
 	t.Helper()
 	broker := sarama.NewMockBroker(t, 2)
@@ -55,7 +55,7 @@ func slowBrokerSession(t *testing.T, latency time.Duration) (*Session, *counting
 	return open(t, c, Options{Direct: dials}), dials
 }
 
-// settled waits until a connection was made and none is open.
+// waitAllClosed waits until at least one connection has been opened and all have been closed.
 func (c *countingDialer) waitAllClosed(t *testing.T) {
 	t.Helper()
 	for end := time.Now().Add(10 * time.Second); c.made.Load() == 0 || c.open.Load() > 0; time.Sleep(10 * time.Millisecond) {

@@ -16,19 +16,17 @@ import (
 )
 
 const (
-	// metricsTimeout bounds fetching a page that a program serves from memory.
+	// metricsTimeout bounds a scrape. Metrics are served from memory, so it can be short.
 	metricsTimeout = 3 * time.Second
-	// metricsLimit bounds a page in bytes; the jobs' have some 20 KiB.
+	// metricsLimit is the maximum size of a metrics page in bytes. A job's page is about 20 KiB.
 	metricsLimit = 4 << 20
 )
 
-// Metrics maps the names of a page's metrics to values. Of counters, gauges and
-// untyped ones it is the sum over all labels; of summaries and histograms there
-// are name_sum and name_count. Values that are not finite are left out.
+// Metrics maps metric names to values. Counters, gauges and untyped metrics are summed over all labels.
+// Summaries and histograms appear as name_sum and name_count. Non-finite values are omitted.
 type Metrics map[string]float64
 
-// Metrics fetches a Prometheus page that a program serves on a machine, at
-// host:port as seen from there.
+// Metrics scrapes a Prometheus endpoint on a machine. The address is host:port as seen from that machine.
 func (s *Session) Metrics(ctx context.Context, machine, address string) (Metrics, error) {
 	ctx, cancel := timeout.Limit(ctx, metricsTimeout)
 	defer cancel()
@@ -61,7 +59,7 @@ func (s *Session) Metrics(ctx context.Context, machine, address string) (Metrics
 	return metrics, nil
 }
 
-// ParseMetrics reads a page in Prometheus's text format, at most 4 MiB of it.
+// ParseMetrics parses up to 4 MiB of metrics in the Prometheus text format.
 func ParseMetrics(r io.Reader) (Metrics, error) {
 	limited := &io.LimitedReader{R: r, N: metricsLimit + 1}
 	parser := expfmt.NewTextParser(model.UTF8Validation)

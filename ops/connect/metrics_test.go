@@ -53,8 +53,7 @@ func TestParseMetrics_RejectsInvalidInput(t *testing.T) {
 	}
 }
 
-// served opens a session whose machine node1 reaches the handler, whatever the
-// address.
+// sessionWithHandler opens a session in which every connection dialed from a machine reaches h.
 func sessionWithHandler(t *testing.T, h http.HandlerFunc) *Session {
 	t.Helper()
 	server := httptest.NewServer(h)

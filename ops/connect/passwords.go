@@ -13,18 +13,19 @@ import (
 	"weir/provision/parallel"
 )
 
-// mostLogins and loginsAtOnce limit the logins at each broker: one takes it some milliseconds.
+// maxLogins and loginConcurrency limit the authentication attempts per broker. Each attempt takes the broker a
+// few milliseconds.
 const (
 	maxLogins        = 200
 	loginConcurrency = 8
 )
 
-// Refusal is a broker that refuses the password of a user whom it should know.
+// Refusal identifies a broker that rejected the password of a user it should know.
 type Refusal struct{ Machine, User string }
 
-// TryPasswords logs in to each broker of a closed cluster as each user whose password is known here, and
-// returns who was refused, and how many were tried. A broker can lose passwords that others have: see
-// [cluster.Admin.EndPassword].
+// TryPasswords authenticates to each broker of a secured cluster as each user whose password is known. It
+// returns the rejected attempts and the number of users tried. A broker can lose credentials that other brokers
+// still have; see [cluster.Admin.RevokePassword].
 func (s *Session) TryPasswords(ctx context.Context) (refused []Refusal, tried int, err error) {
 	k := s.Cluster.Kafka
 	if s.opts.Logins == nil || len(s.Cluster.BootstrapPasswords()) == 0 {
@@ -60,6 +61,6 @@ func (s *Session) TryPasswords(ctx context.Context) (refused []Refusal, tried in
 
 func (s *Session) logIn(ctx context.Context, address string, l broker.Login) error {
 	access := s.access()
-	access.Dialer = s.ExternalClient(false, nil) // the login itself encrypts
+	access.Dialer = s.ExternalClient(false, nil) // LogIn sets up TLS itself
 	return access.LogIn(ctx, address, l)
 }

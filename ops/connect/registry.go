@@ -16,18 +16,18 @@ import (
 	"weir/provision/remote"
 )
 
-// KafkaAdmin returns the client with which gates and changes ask the brokers. It connects as
-// the session does; close it before the session.
+// KafkaAdmin returns the admin client that gates and changes use to query the brokers. It dials through the
+// session, so close it before the session.
 func (s *Session) KafkaAdmin(version kafka.Version) (*cluster.Admin, error) {
-	var old cluster.Registry // a nil pointer would not be nil in it
+	var old cluster.Registry // avoid storing a typed nil pointer in the interface
 	if r := s.Registry(); r != nil {
 		old = r
 	}
 	return cluster.NewAdmin(s.Cluster.Bootstrap(), version.In(kafka.Mode(s.Cluster.Kafka.Mode)), s, old)
 }
 
-// Registry returns the way to ask and change a cluster whose brokers take no administrative
-// requests, or nil if they take them.
+// Registry returns a ZooKeeper-based client for clusters whose brokers predate the admin protocol, or nil if
+// the brokers support that protocol.
 func (s *Session) Registry() *registry.Registry {
 	k, z := s.Cluster.Kafka, s.Cluster.ZooKeeper
 	if k == nil || z == nil {
@@ -39,7 +39,7 @@ func (s *Session) Registry() *registry.Registry {
 	return &registry.Registry{ZooKeeper: s.Cluster.ZooKeeperConnect(), Chroot: k.Chroot, Dialer: s, Tool: registry.ToolOn(s.brokerMachines()...)}
 }
 
-// brokerMachines returns the machines with a broker; each is connected to when it is asked.
+// brokerMachines returns the machines that run a broker. Each is connected on first use.
 func (s *Session) brokerMachines() (all []remote.Runner) {
 	for _, m := range s.Cluster.Machines {
 		if _, ok := s.Cluster.Kafka.Brokers[m.Name]; ok {
@@ -49,8 +49,8 @@ func (s *Session) brokerMachines() (all []remote.Runner) {
 	return all
 }
 
-// BrokerDisks returns the brokers' data directories by machine, or none if the inventory does
-// not have them.
+// BrokerDisks returns the brokers' data directories by machine. The map is empty if the inventory does not list
+// them.
 func (s *Session) BrokerDisks() map[string]storage.Disk {
 	k, all := s.Cluster.Kafka, map[string]storage.Disk{}
 	if k == nil || k.DataDir == "" {
@@ -62,8 +62,8 @@ func (s *Session) BrokerDisks() map[string]storage.Disk {
 	return all
 }
 
-// Controllers returns the gates of dedicated controllers, which use admin's connections. ok is
-// false if there are none.
+// Controllers returns the gates for dedicated controllers, which use admin's connections. If the cluster has no
+// dedicated controllers, ok is false.
 func (s *Session) Controllers(admin *cluster.Admin) (c rolling.Controllers, ok bool) {
 	k := s.Cluster.Kafka
 	if k == nil || k.Controllers == nil {
@@ -81,7 +81,7 @@ func (s *Session) Controllers(admin *cluster.Admin) (c rolling.Controllers, ok b
 	return c, true
 }
 
-// sessionMachine is a machine that the session is, or will be, connected to.
+// sessionMachine is a [remote.Runner] that connects through the session on first use.
 type sessionMachine struct {
 	session *Session
 	name    string
@@ -93,10 +93,9 @@ func (m sessionMachine) Run(ctx context.Context, script remote.Script) (remote.R
 	return m.session.Run(ctx, m.name, script)
 }
 
-// complete corrects what old brokers do not report: the controller, the brokers while there is
-// no topic, and the replicas in sync. After a replica comes back, only its leader and the
-// ensemble know that it is in sync (KAFKA-1367, fixed in 0.9). Concurrent calls share one look
-// at the ensemble.
+// completeMetadata fills in what old brokers omit or report incorrectly: the controller, the broker list while
+// no topic exists, and the ISR. After a replica rejoins, only its leader and ZooKeeper know that it is in sync
+// (KAFKA-1367, fixed in 0.9). Concurrent calls share one ZooKeeper query.
 func (s *Session) completeMetadata(ctx context.Context, resp *sarama.MetadataResponse) error {
 	r := s.Registry()
 	if r == nil {

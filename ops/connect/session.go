@@ -21,70 +21,70 @@ import (
 )
 
 const (
-	// sshConnectTimeout bounds the TCP connection to a machine. An operator
-	// waits for it in front of a screen: a lost SYN is sent again after 1 s.
+	// sshConnectTimeout bounds the TCP connection to a machine. It is short because an operator is waiting, but
+	// allows for a lost SYN, which is retransmitted after 1 s.
 	sshConnectTimeout = 3 * time.Second
-	// sshHandshakeTimeout bounds key exchange and login; a machine under full
-	// load takes a second or two.
+	// sshHandshakeTimeout bounds key exchange and authentication, which take a second or two on a fully loaded
+	// machine.
 	sshHandshakeTimeout = 5 * time.Second
-	// sshTimeout bounds both together, with a jump host in front.
+	// sshTimeout bounds the connection and handshake together, including a jump host.
 	sshTimeout = 10 * time.Second
-	// failureKept is the time for which a machine that could not be reached is not tried again.
-	// So the many questions of one command wait for a dead machine only once.
+	// failureTTL is how long a failed connection attempt is cached, so that a command with many queries waits
+	// for a dead machine only once.
 	failureTTL = 10 * time.Second
 )
 
 var errOnlySSH = errors.New("direct connections are turned off")
 
-// Connection is one machine: scripts run on it, and connections go out from it.
+// Connection is a connection to one machine. It runs scripts on the machine and dials from it.
 type Connection interface {
 	remote.Runner
 	remote.Dialer
 }
 
-// Options change how a Session connects. The zero value is what an operator wants.
+// Options configure how a Session connects. The zero value is suitable for interactive use.
 type Options struct {
-	// Connect opens the SSH connection to a machine; nil uses a remote.Pool.
+	// Connect opens the SSH connection to a machine. If nil, a remote.Pool is used.
 	Connect func(ctx context.Context, h remote.Host) (Connection, error)
-	// Direct makes connections from here; nil uses a net.Dialer.
+	// Direct dials from this host. If nil, a net.Dialer is used.
 	Direct remote.Dialer
-	// OnlySSH sends every connection through SSH, without trying the direct way.
+	// OnlySSH tunnels every connection through SSH without first trying a direct connection.
 	OnlySSH bool
-	// Via names the machine through whose SSH connection all others go, without
-	// trying another way; empty chooses by itself.
+	// Via names a machine through which all connections are tunneled, with no fallback. If empty, the route is
+	// chosen automatically.
 	Via string
-	// Container asks the container engine for the state of a machine that weir makes:
-	// "running", "missing", "stopped" or "paused". Nil, and an error, is not known.
+	// Container queries the container engine for the state of a machine that weir creates: "running",
+	// "missing", "stopped" or "paused". If it is nil or returns an error, the state is unknown.
 	Container func(ctx context.Context, cluster, machine string) (string, error)
-	// Logins returns how the users of a closed cluster log in, by name, without the cluster's authority.
-	// Nil is not known.
+	// Logins returns the credentials of a secured cluster's users by name, without the cluster's CA
+	// certificate. If it is nil, no credentials are known.
 	Logins func(ctx context.Context) (map[string]broker.Login, error)
-	// Log takes warnings of SSH connections; nil uses slog's default.
+	// Log receives warnings from SSH connections. If nil, slog's default logger is used.
 	Log *slog.Logger
 }
 
-// Session is a cluster and the connections to it. It is safe for concurrent use.
+// Session holds a cluster's description and the connections to it. It is safe for concurrent use.
 type Session struct {
-	// Cluster describes the cluster of the session. It must not be changed.
+	// Cluster describes the session's cluster. It must not be modified.
 	Cluster inventory.Cluster
 
-	ctx             context.Context // ends with Close; bounds what outlives a call
+	ctx             context.Context // canceled by Close; bounds work that outlives a call
 	cancel          context.CancelFunc
 	opts            Options
-	pool            *remote.Pool // nil where Options.Connect is set
+	pool            *remote.Pool // nil if Options.Connect is set
 	containerStates containerStates
-	tls             *tls.Config // by which brokers are known; nil where they have no certificates
-	// login logs in where the brokers ask for that; it has no dialer of its own.
+	tls             *tls.Config // verifies broker certificates; nil if brokers have none
+	// login authenticates to brokers that require it. Its Dialer field is unset.
 	login login.Dialer
 
 	mu       sync.Mutex
 	attempts map[string]*attempt
-	dialers  map[string]*remote.Reach // by host
+	dialers  map[string]*remote.Reach // keyed by host
 	clients  clients
-	ensemble singleflight.Group // looks at what old brokers do not tell
+	ensemble singleflight.Group // deduplicates ZooKeeper queries for old brokers
 }
 
-// attempt is one try to reach a machine; its result is there when done closes.
+// attempt is one attempt to connect to a machine. Its result is valid once done is closed.
 type attempt struct {
 	done  chan struct{}
 	ended time.Time
@@ -92,8 +92,8 @@ type attempt struct {
 	err   error
 }
 
-// Open prepares a session; nothing is connected yet. It fails where the
-// inventory contradicts itself. Close ends what the session opened.
+// Open creates a session without connecting to anything. It returns an error if the inventory is inconsistent.
+// The caller must call Close to release the session's connections.
 func Open(ctx context.Context, c inventory.Cluster, opts Options) (*Session, error) {
 	if err := check(c); err != nil {
 		return nil, fmt.Errorf("cluster %s: %w", c.Name, err)
@@ -130,7 +130,7 @@ func hosts(c inventory.Cluster) []remote.Host {
 	return all
 }
 
-// Close ends all connections.
+// Close closes all connections.
 func (s *Session) Close() error {
 	s.cancel()
 	err := s.closeKafka()
@@ -140,9 +140,8 @@ func (s *Session) Close() error {
 	return err
 }
 
-// Machine returns the connection to a machine, made on first use. The error of
-// an unreachable machine is a *remote.ConnectError and is given again, without
-// waiting, for ten seconds.
+// Machine returns the connection to a machine, opening it on first use. If the machine is unreachable, the
+// error is a *remote.ConnectError, and further calls return it immediately for ten seconds.
 func (s *Session) Machine(ctx context.Context, name string) (Connection, error) {
 	m, err := s.Cluster.Machine(name)
 	if err != nil {
@@ -157,8 +156,8 @@ func (s *Session) Machine(ctx context.Context, name string) (Connection, error) 
 	}
 }
 
-// attempt joins the try under way or its result, or starts a new one that waits so many
-// times longer than usual.
+// attempt returns the pending or recently failed attempt for m, or starts a new one with its timeout multiplied
+// by factor.
 func (s *Session) attempt(m inventory.Machine, factor float64) *attempt {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -177,8 +176,8 @@ func (s *Session) attempt(m inventory.Machine, factor float64) *attempt {
 	return a
 }
 
-// usable says whether to go on with this attempt at a time. A connection is
-// asked for again each time: the pool replaces one that was lost.
+// usable reports whether the attempt can be reused at time now. Successful attempts are never reused, because
+// going back to the pool replaces a lost connection.
 func (a *attempt) usable(now time.Time) bool {
 	select {
 	case <-a.done:
@@ -197,7 +196,7 @@ func (s *Session) Run(ctx context.Context, machine string, script remote.Script)
 	return conn.Run(ctx, script)
 }
 
-// check finds what would make every later message confusing.
+// check rejects inconsistent inventories, which would otherwise cause confusing errors later.
 func check(c inventory.Cluster) error {
 	if len(c.Machines) == 0 {
 		return errors.New("the inventory names no machine")
@@ -241,16 +240,15 @@ func check(c inventory.Cluster) error {
 	return nil
 }
 
-// clients are the session's clients for Kafka, made on first use.
+// clients holds the session's Kafka clients, which are created on first use.
 type clients struct {
 	mu     sync.Mutex
 	client sarama.Client
 }
 
-// WrongClusterError says that the brokers at the cluster's addresses are
-// another cluster's.
+// WrongClusterError is returned when the brokers at the cluster's addresses belong to a different cluster.
 type WrongClusterError struct {
-	// Cluster is its name; Want the id that is known of it, Found the brokers'.
+	// Cluster is the cluster's name, Want is its recorded ID, and Found is the ID that the brokers report.
 	Cluster, Want, Found string
 }
 
@@ -258,9 +256,9 @@ func (e *WrongClusterError) Error() string {
 	return fmt.Sprintf("the brokers at the addresses of cluster %s are another cluster's: their cluster id is %s, expected %s", e.Cluster, e.Found, e.Want)
 }
 
-// Guard asks for the cluster's id and returns it. One that differs from the
-// inventory's is a *WrongClusterError. It is empty without Kafka, and of brokers
-// before 0.10.1, which have none.
+// Guard fetches and returns the cluster ID. If it differs from the ID in the inventory, the error is
+// a *WrongClusterError. The ID is empty if no Kafka is declared or the brokers predate 0.10.1, which introduced
+// cluster IDs.
 func (s *Session) Guard(ctx context.Context) (id string, err error) {
 	if s.Cluster.Kafka == nil {
 		return "", nil
@@ -279,8 +277,8 @@ func (s *Session) Guard(ctx context.Context) (id string, err error) {
 	return id, nil
 }
 
-// NewPool returns connections with the timeouts of somebody in front of a screen;
-// log, which may be nil, is where their warnings go.
+// NewPool returns an SSH connection pool with timeouts suited to interactive use. Warnings go to log, which may
+// be nil.
 func NewPool(log *slog.Logger, more ...remote.Option) *remote.Pool {
 	opts := append([]remote.Option{remote.WithTimeouts(sshConnectTimeout, sshHandshakeTimeout)}, more...)
 	if log != nil {
@@ -289,14 +287,14 @@ func NewPool(log *slog.Logger, more ...remote.Option) *remote.Pool {
 	return remote.NewPool(opts...)
 }
 
-// powerTimeout bounds the question to the container engine, which is on this computer.
+// containerStateTimeout bounds a query to the local container engine.
 const containerStateTimeout = 2 * time.Second
 
-// power holds the states of the machines that weir makes, as the container engine reported
-// them. It is kept as long as a failed connection is.
+// containerStates caches the state of each container machine, as reported by the container engine. Entries
+// expire after failureTTL.
 type containerStates struct {
 	mu      sync.Mutex
-	entries map[string]*containerState // by machine
+	entries map[string]*containerState // keyed by machine name
 }
 
 type containerState struct {
@@ -305,7 +303,7 @@ type containerState struct {
 	state     string
 }
 
-// of returns what remote.Present asks, for the machines of a cluster.
+// lookupFunc returns the state lookup that remote.Present needs for the machines of c.
 func (p *containerStates) lookupFunc(c inventory.Cluster, query func(ctx context.Context, cluster, machine string) (string, error)) func(context.Context, string) string {
 	names := map[string]string{}
 	for _, m := range c.Machines {

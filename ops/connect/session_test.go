@@ -14,7 +14,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// fakeMachine runs what remotetest was told and dials as dial says.
+// fakeMachine is a Connection that combines a remotetest.Runner with a custom dial function.
 type fakeMachine struct {
 	*remotetest.Runner
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -121,7 +121,7 @@ func TestMachine_RejectsUnknownName(t *testing.T) {
 	}
 }
 
-// pipeTo returns a dial function that logs who made the connection.
+// pipeTo returns a dial function that logs each connection, attributed to who.
 func pipeTo(who string, log chan<- string) dialFunc {
 	return func(_ context.Context, _, address string) (net.Conn, error) {
 		log <- who + " dials " + address
@@ -165,7 +165,7 @@ func TestDialContext_PicksWorkingRoute(t *testing.T) {
 				t.Fatal(err)
 			}
 			conn.Close()
-			// Machines are asked at once: another may follow.
+			// Machines are tried concurrently, so more log entries may follow.
 			if got := <-log; !strings.HasSuffix(got, tt.want) {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}

@@ -13,19 +13,19 @@ import (
 	"weir/provision/broker/login"
 )
 
-// Stranger connects to brokers as somebody who is not their operator.
+// ExternalClient connects to brokers without the operator's credentials.
 type ExternalClient struct {
 	session *Session
-	// TLS says whether the connection is encrypted.
+	// TLS enables encryption.
 	TLS bool
-	// Certificate is the one to log in with; nil is none.
+	// Certificate is the client certificate to present, or nil for none.
 	Certificate *tls.Certificate
 }
 
-// ErrNotReached says that there was no connection, so that nobody could refuse it.
+// ErrNotReached means that no connection was established, so the failure is not a rejection by the broker.
 var ErrNotReached = errors.New("not reached")
 
-// Stranger returns a client that has this certificate, or none.
+// ExternalClient returns a client that presents certificate c, which may be nil.
 func (s *Session) ExternalClient(encrypted bool, c *tls.Certificate) ExternalClient {
 	return ExternalClient{s, encrypted, c}
 }
@@ -47,13 +47,13 @@ func (x ExternalClient) DialContext(ctx context.Context, network, address string
 	if x.session.tls != nil {
 		config.RootCAs = x.session.tls.RootCAs
 	}
-	if x.Certificate != nil { // also where the broker asks for those of others
+	if x.Certificate != nil { // present it even if the broker does not list its issuer
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return x.Certificate, nil }
 	}
 	return login.Secure(ctx, conn, host, config)
 }
 
-// Enters asks the broker at an address for the cluster's topics. The error says why it did not answer.
+// Probe requests topic metadata from the broker at address and returns an error if the request fails.
 func (x ExternalClient) Probe(ctx context.Context, address string) error {
 	access := x.session.access()
 	access.Dialer = x

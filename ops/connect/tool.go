@@ -12,20 +12,22 @@ import (
 	"weir/provision/remote"
 )
 
-// ConsoleConsumer is Kafka's program that prints records.
+// ConsoleConsumer is the name of Kafka's console consumer script.
 const ConsoleConsumer = "kafka-console-consumer.sh"
 
-// ConsoleProducer is Kafka's program that writes records, which asked brokers always.
+// ConsoleProducer is the name of Kafka's console producer script. Unlike the other tools, it connects to
+// brokers in every version.
 const ConsoleProducer = "kafka-console-producer.sh"
 
-// Tool returns the command line of one of Kafka's own programs on a broker's machine, with the
-// option that names the cluster in the cluster's version.
+// Tool returns the command line that runs one of Kafka's tools on a broker's machine, with the connection flags
+// for the cluster's version.
 func Tool(c inventory.Cluster, name string, args ...string) string {
 	program := strings.TrimRight(c.Kafka.Home, "/") + "/bin/" + name
 	return remote.QuoteAll(slices.Concat([]string{program}, bootstrapFlags(c, name), authFlags(c, name), args)...)
 }
 
-// logsIn has a program log in where the brokers ask for that; it must run as root, who can read the key.
+// authFlags returns the flags that make a tool authenticate, if the brokers require it. The tool must then run
+// as root to read the key.
 func authFlags(c inventory.Cluster, name string) []string {
 	if c.Kafka.LoginFrom() == "" {
 		return nil
@@ -34,8 +36,8 @@ func authFlags(c inventory.Cluster, name string) []string {
 	return []string{cmp.Or(option, "--command-config"), path.Dir(c.Kafka.ConfigFile) + "/" + kafka.LoginFile}
 }
 
-// finds says how a program finds the cluster: today all ask the brokers, once only
-// the producer did.
+// bootstrapFlags returns the flags that point a tool at the cluster. In current versions, all tools connect to
+// brokers. In old versions, all but the producer use ZooKeeper.
 func bootstrapFlags(c inventory.Cluster, name string) []string {
 	switch {
 	case brokerClients(c):
@@ -50,25 +52,25 @@ func brokerClients(c inventory.Cluster) bool {
 	return kafka.Assume(c.Kafka.Version).Features.Has(kafka.BrokerClients)
 }
 
-// ProducerTool returns the command line of Kafka's console producer that waits, line by
-// line, for all replicas in sync.
+// ProducerTool returns the command line for Kafka's console producer, configured to send each line
+// synchronously with acks=all.
 func ProducerTool(c inventory.Cluster, topic string, args ...string) string {
 	acks := "all"
 	if !brokerClients(c) {
-		acks, args = "-1", append(args, "--new-producer") // the old one's choice of a partition is not by the key's bytes
+		acks, args = "-1", append(args, "--new-producer") // the old producer does not partition by the key's bytes
 	}
 	// Without --timeout 0 each message lingers for a second.
 	all := []string{"--topic", topic, "--sync", "--timeout", "0", "--request-required-acks", acks}
 	return Tool(c, ConsoleProducer, append(all, args...)...)
 }
 
-// archiveText sets KAFKA_OPTS for one of Kafka's tools. Loading and checking its classes
-// is half of a tool's start; Java takes them from an archive faster (JEP 350). One fits
-// the Java and the jars that it was made with, which its name tells by a checksum.
+// archiveText sets KAFKA_OPTS so that a Kafka tool uses a class data sharing archive (JEP 350). Loading and
+// verifying classes takes half of a tool's startup time, and the archive speeds that up. An archive is valid
+// only for the JVM and jars that created it, so its name includes a checksum that identifies them.
 //
-// Java makes the archive as the tool ends, if the machine is not busy. The archive gets its
-// name once it is complete and on disk: Java crashes on an incomplete one. The directory
-// belongs to the user who runs the tool, so that no classes of other users are loaded.
+// The JVM writes the archive when the tool exits, unless the machine is busy. The archive is renamed into place
+// only once it is complete and synced, because the JVM crashes on a partial archive. The directory is owned by
+// the user who runs the tool, so that classes from other users are never loaded.
 const archiveText = `kept=/var/tmp/weir-$(id -u) archive= new=
 fits=$(java=$(command -v "${JAVA_HOME:+$JAVA_HOME/bin/}java") && java=$(readlink -f -- "$java") && libs=$(readlink -f -- LIBS) &&
   stat -c '%n %s %Y' -- "${java%/bin/java}/lib/server/libjvm.so" "$libs") 2>/dev/null || fits=
@@ -101,11 +103,10 @@ keep() { # STATUS of the tool, which is returned
 }
 `
 
-// ToolArchive returns shell text that precedes one of Kafka's tools. It has the tool start from
-// an archive of its classes if the machine has one that fits. If not, making has the tool write
-// one, unless the machine is busy; the tool then takes two or three seconds longer to end. The
-// tool runs under timeout(1). The script must call `keep $?` after it, and `finish PID` to end
-// it early.
+// ToolArchive returns a shell prelude that makes a Kafka tool start from a class archive, if the machine has a
+// matching one. If there is none and create is true, the tool writes one unless the machine is busy, which
+// delays its exit by two or three seconds. The tool must run under timeout(1). The script must call `keep $?`
+// afterwards, and `finish PID` to stop the tool early.
 func ToolArchive(c inventory.Cluster, tool string, create bool) string {
 	return strings.NewReplacer(
 		"LIBS", remote.Quote(strings.TrimRight(c.Kafka.Home, "/")+"/libs"),

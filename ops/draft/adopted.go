@@ -14,15 +14,15 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// Adopted is a cluster that was set up by hand.
+// Adopted describes an existing cluster that was set up without weir.
 type Adopted struct {
 	adopt.Found
 	Archive, SHA256 string
-	// Users holds the users that the stack file declares.
+	// Users holds the users to declare in the stack file.
 	Users map[string]stack.User
 }
 
-// lines collects settings of a section that differ from the defaults.
+// lines accumulates the YAML for a section's non-default settings.
 type lines struct{ strings.Builder }
 
 func (l *lines) add(key, value string) error {
@@ -38,7 +38,7 @@ func (l *lines) text(key, value string) (err error) {
 	return err
 }
 
-// dataDirs writes dataDir, or dataDirs where there are several.
+// dataDirs writes dataDir for a single directory, or dataDirs for several.
 func (l *lines) dataDirs(dirs []string) error {
 	if len(dirs) == 1 {
 		return l.text("dataDir", dirs[0])
@@ -60,7 +60,7 @@ func (l *lines) number(key string, value, defaults int) {
 	}
 }
 
-// ids writes the ids by machine, on one line.
+// ids writes a map of machine names to IDs on one line.
 func (l *lines) ids(key string, of map[string]int) error {
 	var parts []string
 	for _, machine := range slices.Sorted(maps.Keys(of)) {
@@ -74,7 +74,7 @@ func (l *lines) ids(key string, of map[string]int) error {
 	return nil
 }
 
-// settings writes the cluster's own settings.
+// settings writes the cluster's existing settings under config.
 func (l *lines) settings(of map[string]string) error {
 	return l.settingsIn("      # As it runs now. Where a line is removed, weir's default applies.\n      config:\n", of)
 }
@@ -95,7 +95,7 @@ func (l *lines) settingsIn(section string, of map[string]string) error {
 	return nil
 }
 
-// Sections returns the cluster's sections of the stack file.
+// Sections returns the stack file sections that describe the cluster.
 func (a Adopted) Sections() (string, error) {
 	var l lines
 	l.WriteString("    # adopt replaces the server that was started by hand on the same data; the line may stay.\n")

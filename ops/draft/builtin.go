@@ -17,8 +17,7 @@ import (
 	"weir/ops/internal/subnet"
 )
 
-// The stacks of containers on this computer, whose config is written where it is
-// missing: there is nothing in it that must be asked.
+// The built-in container stacks. They need no user input, so their stack files are generated on demand.
 const (
 	articleStack      = "article"
 	kraftStack        = "kraft"
@@ -42,17 +41,17 @@ func Builtin(name string) (d Draft, ok bool) {
 }
 
 var (
-	// localSubnet is the containers' network: the config's default.
+	// localSubnet is the default container subnet.
 	localSubnet = netip.MustParsePrefix("172.30.77.0/24")
-	// articleSubnet lets the article's stack be there beside the local one.
+	// articleSubnet lets the article stack run alongside the local stack.
 	articleSubnet = netip.MustParsePrefix("172.30.76.0/24")
-	// kraftSubnet does the same for the one without ZooKeeper.
+	// kraftSubnet is the separate subnet of the KRaft stack.
 	kraftSubnet = netip.MustParsePrefix("172.30.75.0/24")
-	// sparkSubnet does the same for the one with Spark.
+	// sparkSubnet is the separate subnet of the Spark stack.
 	sparkSubnet = netip.MustParsePrefix("172.30.74.0/24")
 )
 
-// Ensure writes the file of a built-in stack where it is missing.
+// Ensure writes the stack file of a built-in stack if it does not exist.
 func Ensure(ctx context.Context, a *app.App) error {
 	d, ok := Builtin(a.Stack)
 	if !ok {
@@ -71,7 +70,8 @@ func Ensure(ctx context.Context, a *app.App) error {
 	return Write(a, p, a.Stack, d, false)
 }
 
-// placeContainers chooses a network for containers that hides no other network, and that no other stack has.
+// chooseSubnet picks a container subnet that does not shadow a reachable network and is not used by another
+// stack.
 func chooseSubnet(a *app.App, p drive.Project, name string, d *Draft) error {
 	if d.Containers == 0 {
 		return nil
@@ -82,7 +82,7 @@ func chooseSubnet(a *app.App, p drive.Project, name string, d *Draft) error {
 	}
 	r.Declared = declaredSubnets(p, name)
 	if !exists(p.StackDir(name)) {
-		r.Own = nil // the networks that are there now were made for other stacks
+		r.Own = nil // any existing container networks belong to other stacks
 	}
 	first := d.subnet()
 	if d.Subnet, err = r.Free(first); err == nil && d.Subnet != first {
@@ -95,7 +95,7 @@ func chooseSubnet(a *app.App, p drive.Project, name string, d *Draft) error {
 	return err
 }
 
-// declaredSubnets returns the networks that the project's other stack files have for containers.
+// declaredSubnets returns the container subnets declared in the project's other stack files.
 func declaredSubnets(p drive.Project, except string) (all []netip.Prefix) {
 	for _, name := range p.Stacks() {
 		text, err := os.ReadFile(p.StackFile(name))
@@ -104,7 +104,7 @@ func declaredSubnets(p drive.Project, except string) (all []netip.Prefix) {
 		}
 		config, err := app.ParseConfig(p, name, text)
 		if err != nil || config.ContainerCount() == 0 {
-			continue // its own commands say what is wrong with it
+			continue // commands on that stack report any error
 		}
 		if subnet, err := netip.ParsePrefix(config.Containers.Subnet); err == nil {
 			all = append(all, subnet)
@@ -113,19 +113,19 @@ func declaredSubnets(p drive.Project, except string) (all []netip.Prefix) {
 	return all
 }
 
-// archivedClasses matches the JVM option for a class archive, with which Java starts faster.
+// archivedClasses matches the JVM option for a class data sharing archive, which speeds up startup.
 var archivedClasses = regexp.MustCompile(` -XX:SharedArchiveFile=\S+`)
 
-// small lists settings that save memory and time in containers. By default each broker takes 128 MB
-// at once to compact topics, and loads a hundred partitions for groups and transactions at each
+// footprintSettings are the settings that reduce memory use and startup time in containers. By default, each
+// broker allocates 128 MB for log compaction and loads 100 offsets and transaction state partitions at every
 // start.
 var footprintSettings = []string{"log.cleaner.dedupe.buffer.size", "offsets.topic.num.partitions", "transaction.state.log.num.partitions"}
 
-// sessions are settings that earlier versions wrote for brokers without ZooKeeper.
+// legacySessionSettings are the settings that earlier versions generated for KRaft brokers.
 var legacySessionSettings = stack.Settings{"broker.heartbeat.interval.ms": "500", "broker.session.timeout.ms": "5000"}
 
-// asEarlier removes from a config what earlier versions did not write, where the other config lacks
-// it.
+// matchEarlierVersion adjusts a freshly generated config to what an earlier version would have generated, based
+// on the settings present in the existing stack file.
 func matchEarlierVersion(c *stack.Config, existing stack.Kafka, monitored bool) {
 	if !monitored {
 		c.Monitoring = nil
@@ -155,8 +155,8 @@ func matchEarlierVersion(c *stack.Config, existing stack.Kafka, monitored bool) 
 	}
 }
 
-// IsGenerated reports whether the file of a built-in stack is as this or an earlier version wrote
-// it, in any of its networks.
+// IsGenerated reports whether a built-in stack's file is unedited, that is, equivalent to what this or an
+// earlier version generates for any of the candidate subnets.
 func IsGenerated(p drive.Project, name string) bool {
 	d, ok := Builtin(name)
 	text, err := os.ReadFile(p.StackFile(name))

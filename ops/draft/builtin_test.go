@@ -11,16 +11,16 @@ import (
 	"weir/ops/internal/subnet"
 )
 
-// What earlier versions did not write.
+// Patterns for settings that earlier versions did not generate.
 var (
 	buffers    = regexp.MustCompile(` +config: \{log\.cleaner[^}]*\}\n|, log\.cleaner[^}]*`)
 	partitions = regexp.MustCompile(`, offsets\.topic[^}]*`)
 )
 
-// shorter are the sessions that earlier versions wrote.
+// shorter holds the session settings that earlier versions generated.
 const shorter = "broker.heartbeat.interval.ms: 500, broker.session.timeout.ms: 5000, "
 
-// down removes the file of a local stack if it was not edited, whichever version wrote it.
+// ops down removes an unedited built-in stack file, regardless of the version that generated it.
 func TestIsGenerated_RecognizesFilesOfEarlierVersions(t *testing.T) {
 	for _, name := range []string{app.LocalStack, articleStack, kraftStack} {
 		released, err := os.ReadFile("testdata/released/Pulumi." + name + ".yaml")
@@ -41,7 +41,7 @@ func TestIsGenerated_RecognizesFilesOfEarlierVersions(t *testing.T) {
 			{"in another network", string(moved), true},
 			{"as it was before brokers had smaller buffers", buffers.ReplaceAllString(string(moved), ""), true},
 			{"as it was before groups had fewer partitions", partitions.ReplaceAllString(string(moved), ""), true},
-			{"as it was when brokers without ZooKeeper had shorter sessions", strings.Replace(string(moved), "config: {log", "config: {"+shorter+"log", 1), name != app.LocalStack}, // the article has none
+			{"as it was when brokers without ZooKeeper had shorter sessions", strings.Replace(string(moved), "config: {log", "config: {"+shorter+"log", 1), name != app.LocalStack}, // the replacement is a no-op for the article stack
 			{"edited", strings.Replace(string(released), "partitions: 3", "partitions: 4", 1), false},
 		} {
 			p := drive.Project{Root: t.TempDir()}

@@ -1,4 +1,4 @@
-// Package draft writes the files of new stacks.
+// Package draft generates the stack files of new stacks.
 package draft
 
 import (
@@ -18,33 +18,32 @@ import (
 
 // Draft describes a new stack.
 type Draft struct {
-	// Containers is the number of machines to make here. If it is 0, Machines lists the
-	// machines.
+	// Containers is the number of local containers to create. If it is 0, Machines lists existing machines
+	// instead.
 	Containers int
-	// Subnet is the containers' network; localSubnet where it is not set.
+	// Subnet is the container subnet. It defaults to localSubnet.
 	Subnet   netip.Prefix
 	Machines []stack.Machine
 	SSH      stack.SSH
-	// Article makes it the article's cluster, to the letter.
+	// Article reproduces the cluster from the original article exactly.
 	Article bool
-	// KRaft leaves ZooKeeper out: brokers of a current version keep the metadata.
+	// KRaft selects a current Kafka version in KRaft mode, without ZooKeeper.
 	KRaft bool
-	// Spark adds HDFS and Spark, and has the article's calculator run there too where there is one.
+	// Spark adds HDFS and Spark. If the demo jobs are included, it also runs the article's calculator on Spark.
 	Spark bool
-	// Demo adds a topic, a producer and a calculator. Containers and the article's
-	// cluster have them anyway.
+	// Demo adds a topic, a producer and a calculator. Container stacks and the article's cluster always include
+	// them.
 	Demo bool
-	// Closed leaves out the calculator's page for other machines than its own, as the first
-	// release did.
+	// Closed keeps the calculator's web page local to its machine, as the first release did.
 	Closed bool
 
-	// Adopted is the cluster that runs there, recovered one that was weir's and whose
-	// stack file is lost; nil is none.
+	// Adopted is an existing cluster to adopt, and Recovered is a weir cluster whose stack file was lost. Both
+	// are nil for a new cluster.
 	Adopted   *Adopted
 	Recovered *stack.Config
 }
 
-// sections returns the sections of an existing cluster, or nothing.
+// sections returns the stack file sections of an adopted or recovered cluster, or "".
 func (d Draft) sections() (string, error) {
 	switch {
 	case d.Adopted != nil:
@@ -56,7 +55,7 @@ func (d Draft) sections() (string, error) {
 	return "", nil
 }
 
-// name returns the name of the cluster, where it differs from that of the stack.
+// name returns the cluster's name if it differs from the stack's name, and "" otherwise.
 func (d Draft) name(of string) string {
 	if d.Recovered == nil || d.Recovered.Name == of {
 		return ""
@@ -64,14 +63,13 @@ func (d Draft) name(of string) string {
 	return d.Recovered.Name
 }
 
-// firstContainer is the last number of the first container's address. Lower ones are the computer's
-// own.
+// firstContainer is the last octet of the first container's address. Lower addresses are reserved for the host.
 const firstContainer = 11
 
-// subnet returns the containers' network.
+// subnet returns the container subnet.
 func (d Draft) subnet() netip.Prefix { return cmp.Or(d.Subnet, localSubnet) }
 
-// YAML returns the text of the stack file.
+// YAML returns the contents of the stack file.
 func (d Draft) YAML(name string) ([]byte, error) {
 	machines, subnet := d.Machines, d.subnet()
 	for i := range d.Containers {
@@ -99,11 +97,11 @@ func (d Draft) YAML(name string) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// draftedControllers is a number of controllers that survives the loss of one.
+// draftedControllers is the smallest quorum size that tolerates the loss of one controller.
 const draftedControllers = 3
 
-// controllers returns the first machines with node ids, where there are more brokers than
-// controllers are allowed.
+// controllers returns the YAML entries that make the first machines dedicated controllers. It returns "" if
+// there are few enough brokers for combined mode.
 func controllers(machines []stack.Machine) (string, error) {
 	if len(machines) <= kafka.MaxControllers {
 		return "", nil
@@ -119,7 +117,7 @@ func controllers(machines []stack.Machine) (string, error) {
 	return strings.Join(all, ", "), nil
 }
 
-// subnetKey returns the network for the stack file, or nothing for the default.
+// subnetKey returns the subnet value for the stack file, or "" if it is the default.
 func subnetKey(subnet netip.Prefix) string {
 	if subnet == localSubnet {
 		return ""
@@ -127,16 +125,16 @@ func subnetKey(subnet netip.Prefix) string {
 	return subnet.String()
 }
 
-// ReachYAML returns a stack file with machines and logins alone.
+// ReachYAML returns a stack file that contains only the machines and their SSH settings.
 func (d Draft) ReachYAML() ([]byte, error) {
 	var b bytes.Buffer
 	err := draftTemplate.ExecuteTemplate(&b, "reach", map[string]any{"Machines": d.Machines, "SSH": d.SSH, "Own": true, "Subnet": "", "Name": ""})
 	return b.Bytes(), err
 }
 
-// draftTemplate leaves the sessions of brokers without ZooKeeper to Kafka, which has 9 s, and a
-// heartbeat every 2 s. With 5 s and 0.5 s, a restarted broker is taken back up to 4 s sooner, but
-// a busy computer can miss them: running brokers are fenced then, and writes wait.
+// draftTemplate is the stack file template. It keeps Kafka's default KRaft session timeout of 9 s and heartbeat
+// interval of 2 s. With 5 s and 0.5 s, a restarted broker rejoins up to 4 s sooner, but a busy host can miss
+// heartbeats, which fences healthy brokers and stalls writes.
 var draftTemplate = template.Must(template.New("stack").Funcs(template.FuncMap{"yaml": scalar}).Parse(
 	`{{define "reach" -}}
 config:
@@ -249,20 +247,21 @@ log.cleaner.dedupe.buffer.size: 4194304, offsets.topic.num.partitions: 3, transa
 {{- end}}
 {{end}}`))
 
-// scalar returns a text as a YAML value on one line.
+// scalar encodes a string as a single-line YAML value.
 func scalar(text string) (string, error) {
 	var node yaml.Node
 	if err := node.Encode(text); err != nil {
 		return "", err
 	}
 	if strings.ContainsAny(text, ",[]{}\n") {
-		node.Style = yaml.DoubleQuotedStyle // plain texts end at these inside {...}
+		node.Style = yaml.DoubleQuotedStyle // these characters would end an unquoted scalar in flow style
 	}
 	out, err := yaml.Marshal(&node)
 	return strings.TrimSpace(string(out)), err
 }
 
-// Found replaces the machines by those of a recovered cluster, with the logins that worked.
+// Found replaces the draft's machines with those of a recovered cluster, keeping the SSH settings that were
+// used to reach them.
 func (d *Draft) Found(found stack.Recovered) {
 	reached := d.Machines
 	d.Machines, d.Recovered = nil, &found.Config

@@ -17,26 +17,26 @@ import (
 	"weir/provision/timeout"
 )
 
-// Offer is the host key that a machine offers, and that nobody has confirmed yet.
+// Offer is a host key that a machine presented and that the user has not confirmed yet.
 type Offer struct {
 	Name, Address string
 	key           ssh.PublicKey
 }
 
-// Line returns the key as a stack file has it.
+// Line returns the key in the format used in stack files.
 func (o Offer) Line() string { return strings.TrimSpace(string(ssh.MarshalAuthorizedKey(o.key))) }
 
-// Fingerprint returns the key's, as ssh-keygen -l shows it.
+// Fingerprint returns the key's fingerprint, as printed by ssh-keygen -l.
 func (o Offer) Fingerprint() string { return ssh.FingerprintSHA256(o.key) }
 
 func (o Offer) String() string {
 	return fmt.Sprintf("%s (%s)  %s %s", o.Name, o.Address, o.key.Type(), o.Fingerprint())
 }
 
-// OwnKey is the command that shows a machine's own key, on that machine.
+// FingerprintCommand is the command to run on a machine to print its host key fingerprint.
 const FingerprintCommand = "ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub"
 
-// ConfirmKeys shows the keys that machines offer, and asks whether they are theirs.
+// ConfirmKeys shows the offered host keys and prompts the user to confirm them.
 func ConfirmKeys(console *ui.Console, offers []Offer) (bool, error) {
 	for _, o := range offers {
 		fmt.Fprintln(console.Err, o)
@@ -44,13 +44,13 @@ func ConfirmKeys(console *ui.Console, offers []Offer) (bool, error) {
 	return console.Confirm("Are these the machines' own keys (on each: " + FingerprintCommand + ")?")
 }
 
-// scanTimeout limits the request for a machine's host key, with a lost packet or two.
+// scanTimeout limits a host key scan. It allows for a lost packet or two.
 const scanTimeout = 10 * time.Second
 
-// errSeen ends a handshake once the host key is known.
+// errSeen aborts the handshake once the host key has been received.
 var errSeen = errors.New("key seen")
 
-// ScanKey asks a machine for its host key. Port 0 is SSH's own.
+// ScanKey fetches a machine's host key. A port of 0 means the default SSH port.
 func ScanKey(ctx context.Context, name, host string, port int) (Offer, error) {
 	ctx, cancel := timeout.Limit(ctx, scanTimeout)
 	defer cancel()

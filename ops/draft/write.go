@@ -23,8 +23,8 @@ func exists(path string) bool {
 	return err == nil || !errors.Is(err, fs.ErrNotExist)
 }
 
-// Besides returns the other lines of a stack file, such as secrets, and whether it declares a
-// cluster.
+// Besides returns the lines of a stack file other than weir:cluster, such as secrets, and reports whether the
+// file declares a cluster.
 func Besides(file string) (lines []byte, declared bool, err error) {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -39,7 +39,7 @@ func Besides(file string) (lines []byte, declared bool, err error) {
 	return lines, declared, nil
 }
 
-// Again writes the missing file of a stack whose state is here as the last run had it.
+// Restore rebuilds a missing stack file from the config that the last run recorded in the state.
 func Restore(ctx context.Context, a *app.App, p drive.Project) (written bool, err error) {
 	s, err := a.Engine(p)
 	if err != nil {
@@ -62,7 +62,7 @@ func Restore(ctx context.Context, a *app.App, p drive.Project) (written bool, er
 	return true, nil
 }
 
-// Write checks a new stack, and writes its file whole. Other lines of the file stay.
+// Write validates a new stack and writes its file atomically. Other lines in an existing file are preserved.
 func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error {
 	if err := chooseSubnet(a, p, name, &d); err != nil {
 		return err
@@ -76,13 +76,13 @@ func Write(a *app.App, p drive.Project, name string, d Draft, force bool) error 
 	if err != nil {
 		return err
 	}
-	first, rest, _ := strings.Cut(string(text), "\n") // which says what to type next
+	first, rest, _ := strings.Cut(string(text), "\n") // the first line contains the next command to run
 	text = stack.ClusterLast(append([]byte(a.ExpandCommands(first)+"\n"+rest), others...))
 	config, err := app.ParseConfig(p, name, text)
 	if err != nil {
 		return exit.Usage(fmt.Errorf("this is not a valid stack: %w", err))
 	}
-	if len(others) == 0 && config.ContainerCount() < len(config.Machines) { // containers are of this computer alone
+	if len(others) == 0 && config.ContainerCount() < len(config.Machines) { // container-only stacks are never shared with other hosts
 		salt, err := p.Salt(context.Background(), name)
 		if err != nil {
 			return err

@@ -16,12 +16,12 @@ import (
 	"weir/ops/drive/state"
 )
 
-// fileScheme is that of backends that are directories.
+// fileScheme is the URL scheme of directory backends.
 const fileScheme = "file"
 
-// BackendURL returns the URL of the place in which Pulumi keeps a stack's state: that of `backend` in
-// Pulumi.yaml, that of the user's environment, or a directory of the project where there is neither. A stack whose
-// state is in that directory stays there until it is moved.
+// BackendURL returns the URL of the backend that stores a stack's state. In order of precedence, this is the
+// backend in Pulumi.yaml, the one in the environment, or a directory in the project. A stack that already has
+// state in the project directory stays there until it is moved explicitly.
 func (p Project) BackendURL(stack string) string {
 	if shared := p.sharedURL(stack); shared != "" && !p.hasLocalState(stack) {
 		return shared
@@ -29,37 +29,38 @@ func (p Project) BackendURL(stack string) string {
 	return (&url.URL{Scheme: fileScheme, Path: p.localStateDir()}).String()
 }
 
-// sharedURL returns the URL of the place for states outside the project, or nothing. The user's environment does not count
-// for containers, which are of this computer alone.
+// sharedURL returns the URL of the backend outside the project, or "" if none is configured. The environment is
+// ignored for stacks with containers, which exist only on this host.
 func (p Project) sharedURL(stack string) string {
 	if url := p.backend(); url != "" || p.Environment.Backend == "" {
 		return url
 	}
-	text, _ := os.ReadFile(p.StackFile(stack)) // without it, there is nothing to keep yet
+	text, _ := os.ReadFile(p.StackFile(stack)) // a stack without a file has no state to store yet
 	if hasContainers.Match(text) {
 		return ""
 	}
 	return p.Environment.Backend
 }
 
-// hasContainers matches a stack file with containers.
+// hasContainers matches a stack file that declares containers.
 var hasContainers = regexp.MustCompile(`\bcontainer: *true\b`)
 
-// keepPlace writes the place of a new stack's state into Pulumi.yaml, where only the user's environment named it: whoever
-// lacks the variable would not find the state.
+// pinBackend writes a new stack's backend into Pulumi.yaml if it was only set in the environment. Otherwise,
+// users without that variable would not find the state.
 func (s *Stack) pinBackend() error {
 	p := s.Project
 	if p.backend() != "" || p.BackendURL(s.Name) != p.Environment.Backend {
 		return nil
 	}
 	if at, err := url.Parse(p.Environment.Backend); err != nil || at.User != nil {
-		return nil // a login is no matter of a file that is shared
+		return nil // never write credentials to a shared file
 	}
 	s.notify(fmt.Sprintf("the state is kept at %s, as PULUMI_BACKEND_URL says; it is written into %s for your colleagues", p.Environment.Backend, projectFile))
 	return p.setBackend(p.Environment.Backend)
 }
 
-// Colleagues returns the URL of the stack's state where others may use it; "" if it is in the project.
+// SharedBackend returns the backend URL if the stack's state may be shared with other users, or "" if it is
+// stored in the project.
 func (s *Stack) SharedBackend() string {
 	if url := s.Project.BackendURL(s.Name); s.Project.dirAt(url) != s.Project.localStateDir() {
 		return url
@@ -67,7 +68,7 @@ func (s *Stack) SharedBackend() string {
 	return ""
 }
 
-// sayPlace says where the state is kept, if another place is named for it.
+// noteBackend prints a note if the state is still in the project although another backend is configured.
 func (s *Stack) noteBackend() {
 	if shared := s.Project.sharedURL(s.Name); shared != "" && s.Project.BackendURL(s.Name) != shared {
 		s.notify(fmt.Sprintf("the state of stack %s is in %s, and not at %s; to move it there: bin/ops state move %[3]s --stack %[1]s",
@@ -75,8 +76,8 @@ func (s *Stack) noteBackend() {
 	}
 }
 
-// hasOwn says that a stack's state in the project has resources, outputs or changes under way: a run that failed before its
-// first change leaves one without any.
+// hasLocalState reports whether the stack has a state in the project with resources, outputs or pending
+// operations. A run that failed before its first change leaves a state without any of these.
 func (p Project) hasLocalState(stack string) bool {
 	file := place.StateFile(p.localStateDir(), p.name(), stack)
 	is, err := os.Stat(file)
@@ -84,21 +85,21 @@ func (p Project) hasLocalState(stack string) bool {
 		return err == nil
 	}
 	own, err := state.Read(file)
-	return err != nil || !own.Empty() // whoever reads it says what is wrong with it
+	return err != nil || !own.Empty() // a read error is reported when the state is used
 }
 
-// emptyState is above the size of a state without resources, in bytes.
+// emptyState is an upper bound on the size of a state without resources, in bytes.
 const emptyState = 16 << 10
 
-// backend returns the URL in Pulumi.yaml, or nothing.
+// backend returns the backend URL in Pulumi.yaml, or "".
 func (p Project) backend() string { return p.settings().Backend.URL }
 
-// ownDir holds the states that are kept in the project, mirrorDir copies of those that are kept where
-// only Pulumi reads them.
+// localStateDir holds the states that are stored in the project. mirrorDir holds local copies of states in
+// remote backends.
 func (p Project) localStateDir() string { return filepath.Join(p.Root, workDir, "state") }
 func (p Project) mirrorDir() string     { return filepath.Join(p.Root, workDir, "mirror") }
 
-// at returns the place of a stack's state that a URL names.
+// placeAt returns the stack's state storage in the given backend.
 func (p Project) placeAt(backend, stack string, notify func(string)) place.Place {
 	dir := p.dirAt(backend)
 	return place.At(place.Stack{
@@ -107,15 +108,15 @@ func (p Project) placeAt(backend, stack string, notify func(string)) place.Place
 	})
 }
 
-// dirAt returns the directory that a backend is, or nothing where only Pulumi reads it.
+// dirAt returns the directory of a file backend, or "" for a remote backend.
 func (p Project) dirAt(backend string) string {
 	at, err := url.Parse(backend)
 	if err != nil || at.Scheme != fileScheme {
 		return ""
 	}
-	dir := at.Host + at.Path // as in file://~/states and file://./states
+	dir := at.Host + at.Path // handles file://~/states and file://./states
 	if rest, home := strings.CutPrefix(dir, "~"); home {
-		user, _ := os.UserHomeDir() // the engine says that there is none
+		user, _ := os.UserHomeDir() // the engine reports a missing home directory
 		return filepath.Join(user, rest)
 	}
 	if filepath.IsAbs(dir) {
@@ -124,7 +125,7 @@ func (p Project) dirAt(backend string) string {
 	return filepath.Join(p.Root, dir)
 }
 
-// Computer lists what a stack has on this computer alone, in words, with the place of each.
+// LocalFiles returns the stack's files that exist only on this host. It maps a description of each to its path.
 func (p Project) LocalFiles(stack string) map[string]string {
 	here := map[string]string{}
 	for what, path := range map[string]string{
@@ -142,8 +143,8 @@ func (p Project) LocalFiles(stack string) map[string]string {
 // Variable is an environment variable.
 type Variable = cli.Variable
 
-// Shared returns the environment variables with which the pulumi CLI works on the same stack.
-// PATH is left to the caller.
+// Shared returns the environment variables that make the pulumi CLI operate on the same stack. The caller must
+// set PATH.
 func (p Project) Shared(stack string) []Variable { return p.variables(p.BackendURL(stack)) }
 
 func (p Project) variables(backend string) []Variable {
@@ -153,8 +154,8 @@ func (p Project) variables(backend string) []Variable {
 	}
 }
 
-// cli returns Pulumi's CLI for stacks at a backend, with variables that keep it from asking the network and from writing
-// to the user's home.
+// cli returns a Pulumi CLI for the backend. Its environment disables update checks and plugin downloads, and
+// keeps it from writing to the user's home directory.
 func (p Project) cli(backend string, notify func(string)) *cli.CLI {
 	c := &cli.CLI{Dir: p.Root, Bin: p.BinDir(), Grace: interruptGrace, Say: notify, Variables: p.variables(backend)}
 	if strings.HasPrefix(backend, "http") {
@@ -164,16 +165,16 @@ func (p Project) cli(backend string, notify func(string)) *cli.CLI {
 		Variable{Name: "PULUMI_HOME", Value: p.home()},
 		Variable{Name: "PULUMI_SKIP_UPDATE_CHECK", Value: "true"},
 		Variable{Name: "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION", Value: "true"},
-		// By default 500: each run adds a megabyte, which only Pulumi's makers read.
+		// The default is 500. Each run adds a megabyte of logs that are only useful to Pulumi's developers.
 		Variable{Name: "PULUMI_LOG_ROTATION_MAX_TOTAL_MB", Value: "20"},
 	)
 }
 
-// loginVariables returns the environment variables for a login to Pulumi Cloud.
+// loginVariables returns the environment variables needed to log in to Pulumi Cloud.
 func loginVariables() (all []Variable) {
 	if token := os.Getenv("PULUMI_ACCESS_TOKEN"); token != "" {
 		all = append(all, Variable{Name: "PULUMI_ACCESS_TOKEN", Value: token})
 	}
-	home, _ := os.UserHomeDir() // without one, the token is needed
+	home, _ := os.UserHomeDir() // without a home directory, the access token is required
 	return append(all, Variable{Name: "PULUMI_CREDENTIALS_PATH", Value: cmp.Or(os.Getenv("PULUMI_CREDENTIALS_PATH"), os.Getenv("PULUMI_HOME"), filepath.Join(home, ".pulumi"))})
 }

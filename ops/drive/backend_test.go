@@ -12,7 +12,7 @@ import (
 	"weir/ops/drive"
 )
 
-// clone makes a colleague's copy of what is under version control, with the passphrase.
+// clone simulates a teammate's clone, with the version-controlled files and the passphrase.
 func clone(t *testing.T, p drive.Project) drive.Project {
 	t.Helper()
 	other := newProject(t)
@@ -26,7 +26,8 @@ func clone(t *testing.T, p drive.Project) drive.Project {
 	return other
 }
 
-// moved has a stack whose state was moved to a URL, with what two people then see of it.
+// testMoveTo moves a stack's state to the given URL, and checks the result for both the original user and a
+// teammate.
 func testMoveTo(t *testing.T, to string) {
 	t.Helper()
 	p := newProject(t)
@@ -66,7 +67,7 @@ func TestMove_ToSharedDirectory(t *testing.T) {
 	testMoveTo(t, "file://"+t.TempDir())
 }
 
-// Pulumi.yaml names one place for all stacks: those that are shared already move together.
+// Pulumi.yaml names one backend for all stacks, so stacks that already share it must move together.
 func TestMove_IncludesOtherStacksInBackend(t *testing.T) {
 	p, first, second := newProject(t), "file://"+t.TempDir(), "file://"+t.TempDir()
 	write(t, p.StackFile("other"), "config:\n  weir:cluster: {name: demo}\n")
@@ -108,7 +109,7 @@ func TestMove_IncludesOtherStacksInBackend(t *testing.T) {
 	}
 }
 
-// Whose umask is the usual one must not lock the others out of a shared directory.
+// A user with a typical umask must not lock others out of a shared directory.
 func TestSharedDirectory_InheritsGroupPermissions(t *testing.T) {
 	for _, c := range []struct {
 		name           string
@@ -145,7 +146,7 @@ func TestSharedDirectory_InheritsGroupPermissions(t *testing.T) {
 	}
 }
 
-// Pulumi's users and pipelines set these variables for all projects.
+// Users and CI pipelines often set these variables globally.
 func TestEnvironment_AppliesUnlessProjectOverrides(t *testing.T) {
 	shared := t.TempDir()
 	t.Setenv("PULUMI_BACKEND_URL", "file://"+shared)
@@ -165,7 +166,7 @@ func TestEnvironment_AppliesUnlessProjectOverrides(t *testing.T) {
 		t.Errorf("who lacks the variable looks for the state at %s", got)
 	}
 
-	job := clone(t, p) // of a pipeline, which has no file with the passphrase
+	job := clone(t, p) // a CI job, which has no passphrase file
 	if err := os.RemoveAll(filepath.Join(job.Root, ".weir")); err != nil {
 		t.Fatal(err)
 	}
@@ -189,7 +190,7 @@ func TestEnvironment_AppliesUnlessProjectOverrides(t *testing.T) {
 		t.Error("a passphrase that opens nothing was kept")
 	}
 
-	t.Setenv("PULUMI_BACKEND_URL", "file:///elsewhere/.weir/state") // by ops env, for another project
+	t.Setenv("PULUMI_BACKEND_URL", "file:///elsewhere/.weir/state") // as printed by ops env for another project
 	if other, err := drive.Find(newProject(t).Root); err != nil || !strings.HasPrefix(other.BackendURL("demo"), "file://"+other.Root[:1]) || strings.Contains(other.BackendURL("demo"), "elsewhere") {
 		t.Errorf("another project's state counts here: %s, %v", other.BackendURL("demo"), err)
 	}
@@ -259,7 +260,7 @@ func TestBackendURL_KeepsLocalStateUntilMoved(t *testing.T) {
 	}
 }
 
-// A move that was interrupted left a stack there, and Pulumi.yaml as it was.
+// An interrupted move leaves a stack in the new backend, and Pulumi.yaml unchanged.
 func TestMove_CanBeRetriedWhenInterrupted(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)

@@ -21,7 +21,7 @@ import (
 	"weir/ops/drive/place"
 )
 
-// newProject makes a project in a directory whose name needs quoting.
+// newProject creates a project in a directory whose name needs quoting.
 func newProject(t *testing.T) drive.Project {
 	t.Helper()
 	root := filepath.Join(t.TempDir(), "a project with spaces")
@@ -50,7 +50,7 @@ func newStack(t *testing.T, p drive.Project, program pulumi.RunFunc) (*drive.Sta
 	return s, &notes
 }
 
-// declare exports a cluster as the project's program does.
+// declare is a minimal program that exports a cluster, as the real program does.
 func declare(ctx *pulumi.Context) error {
 	ctx.Export("cluster", pulumi.ToSecret(pulumi.String(`{"name":"demo","machines":[{"name":"a","address":"10.0.0.1","host":{"name":"a","password":"pw"}}]}`)))
 	return nil
@@ -117,7 +117,7 @@ func TestStack_Lifecycle(t *testing.T) {
 	}
 }
 
-// A colleague has the stack file from version control, and nothing of .weir.
+// A teammate has the stack file from version control, but no .weir directory.
 func TestClone_ReportsMissingStateAndKeys(t *testing.T) {
 	p := newProject(t)
 	write(t, p.StackFile("demo"), "encryptionsalt: v1:abc=:v1:def:ghi\nconfig:\n  weir:cluster: {name: demo}\n")
@@ -141,7 +141,7 @@ func TestClone_ReportsMissingStateAndKeys(t *testing.T) {
 
 func TestStack_WorksWithoutCLI(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	t.Setenv("HOME", t.TempDir()) // where one would be installed
+	t.Setenv("HOME", t.TempDir()) // the CLI would be installed under HOME
 	p := newProject(t)
 	s, _ := newStack(t, p, func(ctx *pulumi.Context) error {
 		ctx.Export("cluster", pulumi.String(`{"name":"demo","machines":[{"name":"a","address":"10.0.0.1","host":{"name":"a"}}]}`))
@@ -165,8 +165,8 @@ func TestStack_WorksWithoutCLI(t *testing.T) {
 	}
 }
 
-// A stack file that was written again has no salt. With a salt other than the state's, each
-// start of the engine would derive two keys.
+// A regenerated stack file has no salt. If it got a different salt than the state, the engine would derive two
+// keys at every start.
 func TestPlan_CopiesSaltFromState(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
@@ -234,7 +234,7 @@ func TestPlan_ErrorNamesPreview(t *testing.T) {
 	}
 }
 
-// The engine fails before its first event: the stream is never closed.
+// If the engine fails before its first event, the event stream is never closed.
 func TestUp_ReturnsOnFailureBeforeFirstEvent(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
@@ -257,7 +257,7 @@ func TestLock_ClearedIfHolderIsDead(t *testing.T) {
 	if err := dead.Run(); err != nil {
 		t.Fatal(err)
 	}
-	// In a container without an init, it stays a zombie.
+	// In a container without an init process, a dead process remains a zombie.
 	program := filepath.Join(t.TempDir(), "pulumi")
 	if err := os.Symlink("/bin/true", program); err != nil {
 		t.Fatal(err)
@@ -286,7 +286,7 @@ func TestLock_FailsIfStaleLockCannotBeRemoved(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
 	write(t, filepath.Join(lockFile(p), "a directory"), "")
-	before, _ := os.ReadFile("/proc/self/comm") // there is none on macOS
+	before, _ := os.ReadFile("/proc/self/comm") // does not exist on macOS
 	if _, err := s.Up(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "clear the lock of a dead run") {
 		t.Errorf("got %v, want the reason", err)
 	}
@@ -325,15 +325,15 @@ func TestPlan_ReadOnlyDoesNotWaitForLock(t *testing.T) {
 	}
 }
 
-// Neither sees the other's lock when it begins, as the engine takes it later.
+// Neither run sees the other's lock at startup, because the engine takes the lock later.
 func TestUp_SerializesConcurrentRuns(t *testing.T) {
 	p := newProject(t)
 	slow := func(ctx *pulumi.Context) error {
-		time.Sleep(time.Second) // the other's engine starts meanwhile
+		time.Sleep(time.Second) // give the other run's engine time to start
 		return declare(ctx)
 	}
 	first, _ := newStack(t, p, declare)
-	if _, err := first.Up(t.Context(), nil); err != nil { // a new stack is made once
+	if _, err := first.Up(t.Context(), nil); err != nil { // create the stack first
 		t.Fatal(err)
 	}
 	ended := make(chan error)
@@ -414,7 +414,7 @@ func TestUp_ReportsInterruptedRun(t *testing.T) {
 
 func TestUp_ReportsKilledEngine(t *testing.T) {
 	p := newProject(t)
-	write(t, p.StackFile("demo"), "secretsprovider: awskms://a-key\n") // which only the CLI asks
+	write(t, p.StackFile("demo"), "secretsprovider: awskms://a-key\n") // forces the use of the CLI
 	engine := filepath.Join(p.Root, "bin", "pulumi")
 	write(t, engine, "#!/bin/sh\nkill -KILL $$\n")
 	if err := os.Chmod(engine, 0o755); err != nil {
@@ -453,7 +453,7 @@ func TestCheckName_RejectsUnsafeNames(t *testing.T) {
 	}
 }
 
-// A program of the user's declares more in the same stack: ops would take that for removed.
+// A custom program declared extra resources in the same stack, which ops would treat as removed.
 func TestPlan_RefusesToRemoveForeignResources(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, func(ctx *pulumi.Context) error {

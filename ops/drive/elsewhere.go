@@ -8,22 +8,21 @@ import (
 	"regexp"
 )
 
-// ErrElsewhere says that a stack was used on another computer, which has its state and its keys.
+// ErrElsewhere indicates that the stack's state and keys are on another host.
 var ErrElsewhere = errors.New("this computer lacks the stack's state")
 
-// copyThem says what to do about that.
+// missingPassphraseHint explains how to recover from a missing passphrase.
 const missingPassphraseHint = "copy .weir/passphrase from the computer that ran ops up last, or from your backup, after git pull; " +
 	"if it is lost for good: ops secret reset, then ops up, which goes on with the cluster as it is"
 
 var hasSalt = regexp.MustCompile(`(?m)^encryptionsalt:`)
 
-// elsewhere returns ErrElsewhere, with what to do, if the stack file was used with a state that
-// is not on this computer. A stack that was removed here needs no state; the logs of its runs
-// show that.
+// elsewhere returns ErrElsewhere, with a hint, if the stack file has been used with a state that is not on this
+// host. A stack that was removed locally has no state either, but can be recognized by its run logs.
 func (s *Stack) elsewhere() error {
 	text, err := os.ReadFile(s.Project.StackFile(s.Name))
 	if err != nil || s.Exists() || !hasSalt.Match(text) {
-		return nil // the file is the caller's to report
+		return nil // the caller reports an unreadable stack file
 	}
 	if _, err := os.Stat(string(s.Project.Runs(s.Name))); !errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -35,8 +34,9 @@ func (s *Stack) elsewhere() error {
 	return fmt.Errorf("stack %s: %w (%w): %s", s.Name, ErrElsewhere, ErrNoStack, next)
 }
 
-// lacksKeys is like elsewhere, but only if the passphrase is missing too: a new one would
-// decrypt nothing. That of the user's environment is kept where it does.
+// checkKeys is like elsewhere, but only fails if the passphrase file is missing too, because a newly generated
+// passphrase could not decrypt anything. A passphrase from the environment is saved if it decrypts the stack's
+// secrets.
 func (s *Stack) checkKeys() error {
 	if _, err := os.Stat(s.Project.PassphraseFile()); !errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -58,13 +58,13 @@ func (s *Stack) checkKeys() error {
 	return s.elsewhere()
 }
 
-// CheckPassphrase returns an error, with what to do, if the passphrase that is here does not open the secrets of the
-// stack file and of the state, or is missing.
+// CheckPassphrase returns an error with a hint if the local passphrase is missing, or cannot decrypt the
+// secrets in the stack file and the state.
 func (s *Stack) CheckPassphrase() error {
 	if s.Project.usesExternalSecrets(s.Name) {
-		return nil // another key opens them
+		return nil // the stack uses another secrets provider
 	}
-	file, _ := s.Project.encryption(s.Name) // what else is wrong with it is the engine's to report
+	file, _ := s.Project.encryption(s.Name) // the engine reports other problems with the file
 	what := "stack file"
 	if s.decrypts(file.EncryptionSalt) {
 		if s.decrypts(s.stateSalt()) {
@@ -75,7 +75,8 @@ func (s *Stack) CheckPassphrase() error {
 	return fmt.Errorf("stack %s: this computer lacks the passphrase of the %s: %s", s.Name, what, missingPassphraseHint)
 }
 
-// opens reports whether the passphrase opens secrets with this salt; it does where there are none.
+// decrypts reports whether the passphrase matches the salt. It is true for an empty salt, which means that
+// there are no secrets.
 func (s *Stack) decrypts(salt string) bool {
 	if salt == "" {
 		return true
@@ -84,5 +85,5 @@ func (s *Stack) decrypts(salt string) bool {
 	return err == nil
 }
 
-// stateSalt returns the salt of the secrets in the stack's state; nothing where there are none.
+// stateSalt returns the encryption salt in the stack's state, or "".
 func (s *Stack) stateSalt() string { return s.State().Secrets.State.Salt }

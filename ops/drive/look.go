@@ -11,23 +11,22 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/resource"
 )
 
-// Resource is a resource as a look found it.
+// Resource is a resource as observed by a refresh.
 type Resource struct {
-	// Type is its last part, "Kafka"; Name is the resource's own.
+	// Type is the last component of the type token, such as "Kafka". Name is the resource name.
 	Type, Name string
-	// Gone says that it is not there any more.
+	// Gone is true if the resource no longer exists.
 	Gone bool
-	// Outputs holds the outputs that the provider read. The engine masks secrets.
+	// Outputs holds the outputs that the provider read, with secrets masked.
 	Outputs map[string]any
 }
 
-// Look asks the provider how every resource is, and saves nothing. The
-// resources are in the order of their types and names.
+// Inspect reads the current state of every resource without saving it. The result is sorted by type and name.
 func (s *Stack) Inspect(ctx context.Context, watch Observer) ([]Resource, error) {
 	return s.refresh(ctx, inspectOperation, watch)
 }
 
-// Refresh is like Look, and also stores what it finds in the state.
+// Refresh is like Inspect, but also saves the result in the state.
 func (s *Stack) Refresh(ctx context.Context, watch Observer) ([]Resource, error) {
 	return s.refresh(ctx, refreshOperation, watch)
 }
@@ -41,12 +40,11 @@ func (s *Stack) refresh(ctx context.Context, op operation, watch Observer) ([]Re
 	return found.sorted(), err
 }
 
-// looked collects the resources that a refresh has read. The engine tells of each
-// as of a step: "same", "update" or "delete".
+// refreshCollector collects the resources read by a refresh. The engine reports each one as a "same", "update"
+// or "delete" step.
 type refreshCollector struct{ all []Resource }
 
-// and returns an observer that collects events, and passes them to another one, which may be
-// nil.
+// observer returns an Observer that collects events and forwards them to watch, which may be nil.
 func (l *refreshCollector) observer(watch Observer) Observer {
 	return func(e events.EngineEvent) {
 		if out := e.ResOutputsEvent; out != nil {
@@ -59,7 +57,7 @@ func (l *refreshCollector) observer(watch Observer) Observer {
 }
 
 func (l *refreshCollector) add(m apitype.StepEventMetadata) {
-	if strings.HasPrefix(m.Type, "pulumi:") { // the engine's own
+	if strings.HasPrefix(m.Type, "pulumi:") { // skip Pulumi's built-in resources
 		return
 	}
 	r := Resource{Type: m.Type[strings.LastIndexByte(m.Type, ':')+1:], Name: m.URN[strings.LastIndexByte(m.URN, ':')+1:]}
@@ -69,7 +67,8 @@ func (l *refreshCollector) add(m apitype.StepEventMetadata) {
 	l.all = append(l.all, r)
 }
 
-// masked returns a value with a word in place of each secret, of which the engine shows an object with its signature.
+// masked returns a copy of value with each secret replaced by a placeholder. The engine represents a secret as
+// an object with a signature key.
 func masked(value any) any {
 	switch v := value.(type) {
 	case map[string]any:

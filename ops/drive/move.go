@@ -16,9 +16,10 @@ import (
 	"weir/provision/remote"
 )
 
-// Move has Pulumi keep the state of this stack at another URL, and writes it into Pulumi.yaml. States that are where that
-// file says now move too, as it names one place for all; those in the project stay until they are moved. A state in a
-// directory is renamed there and not removed.
+// Move migrates the stack's state to another backend and writes the new URL into Pulumi.yaml. Because that file
+// names a single backend, all other stacks in the current shared backend move too. States stored in the project
+// stay there until they are moved explicitly. In a directory backend, the old state is renamed rather than
+// deleted.
 func (s *Stack) Move(ctx context.Context, to string) error {
 	if _, declared := s.Project.Declared(s.Name); !declared && !s.Exists() {
 		return s.noStackError()
@@ -30,7 +31,7 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 		return fmt.Errorf("%q is not the URL of a backend; write one such as s3://bucket, gs://bucket, azblob://container, https://api.pulumi.com or file:///srv/states", to)
 	}
 	if s.Project.BackendURL(s.Name) == to && s.Project.backend() == "" {
-		return s.Project.setBackend(to) // only the user's environment named it
+		return s.Project.setBackend(to) // the backend was only set in the environment
 	}
 	if s.Project.BackendURL(s.Name) == to {
 		return fmt.Errorf("the state of stack %s is at %s already", s.Name, to)
@@ -71,8 +72,8 @@ func (s *Stack) Move(ctx context.Context, to string) error {
 	return nil
 }
 
-// movedAway fails where the stack's state was moved, and Pulumi.yaml does not name the new place, as on an older branch:
-// an up would begin anew.
+// checkNotMoved returns an error if the state was moved but Pulumi.yaml does not name the new backend, for
+// example on an older branch. Otherwise, ops up would start from an empty state.
 func (s *Stack) checkNotMoved() error {
 	file := s.Place.StateFile()
 	if _, err := os.Stat(file + place.MovedSuffix); err != nil || s.Exists() {
@@ -82,7 +83,8 @@ func (s *Stack) checkNotMoved() error {
 		s.Name, projectFile, file+place.MovedSuffix, filepath.Base(file))
 }
 
-// compressed fails where Pulumi's CLI has compressed the state: an up would begin anew.
+// checkNotCompressed returns an error if the Pulumi CLI has compressed the state file. Otherwise, ops up would
+// start from an empty state.
 func (s *Stack) checkNotCompressed() error {
 	for suffix, unpack := range map[string]string{".gz": "gunzip", ".zst": "unzstd --rm"} {
 		file := s.Place.StateFile() + suffix
@@ -93,7 +95,7 @@ func (s *Stack) checkNotCompressed() error {
 	return nil
 }
 
-// together returns the stacks whose states move: this one, and those at the place that Pulumi.yaml names now.
+// stacksToMove returns this stack and all other stacks in the current shared backend.
 func (s *Stack) stacksToMove(ctx context.Context, to string) ([]*Stack, error) {
 	all, shared := []*Stack{s}, cmp.Or(s.Project.backend(), s.Project.Environment.Backend)
 	if shared == "" || shared == to {
@@ -116,7 +118,7 @@ func (s *Stack) stacksToMove(ctx context.Context, to string) ([]*Stack, error) {
 	return all, nil
 }
 
-// setBackend writes the URL into Pulumi.yaml, whose other lines stay.
+// setBackend writes the backend URL into Pulumi.yaml, preserving the rest of the file.
 func (p Project) setBackend(to string) error {
 	was := p.backend()
 	if was == to {
@@ -139,7 +141,7 @@ func (p Project) setBackend(to string) error {
 	return renameio.WriteFile(p.file(), text, 0o644, renameio.WithExistingPermissions(), renameio.WithTempDir(p.Root))
 }
 
-// replaceBackend replaces the URL of the backend in the text of a project file.
+// replaceBackend replaces the backend URL in the contents of a project file.
 func replaceBackend(text []byte, to string) ([]byte, error) {
 	var project struct{ Backend struct{ URL yaml.Node } }
 	if err := yaml.Unmarshal(text, &project); err != nil {

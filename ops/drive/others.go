@@ -12,10 +12,11 @@ import (
 	"weir/provision/phrase"
 )
 
-// OthersError says that a program of the user's declares more than weir does: ops would remove it.
+// OthersError indicates that the stack has resources or outputs from a custom Pulumi program, which ops would
+// remove.
 type OthersError struct {
 	Stack string
-	// Declared are resources and outputs, such as "User shop" and "output team".
+	// Declared lists those resources and outputs, such as "User shop" and "output team".
 	Declared []string
 }
 
@@ -24,11 +25,11 @@ func (e *OthersError) Error() string {
 		"use pulumi preview, up and destroy for it, after: eval \"$(bin/ops env --stack %[1]s)\"", e.Stack, phrase.Few(e.Declared, maxListedOthers))
 }
 
-// othersNamed limits the resources and outputs that a message names.
+// maxListedOthers limits how many resources and outputs the error message lists.
 const maxListedOthers = 5
 
-// Others returns an OthersError where the stack's state has resources or outputs that weir's own program did not
-// declare.
+// Others returns an OthersError if the stack's state has resources or outputs that were not declared by weir's
+// program.
 func (s *Stack) Others() error {
 	var others []string
 	for _, r := range s.State().Resources {
@@ -52,8 +53,8 @@ func (s *Stack) Others() error {
 	return &OthersError{s.Name, others}
 }
 
-// ours says that weir's own program declared the resource. Go programs leave a stack trace with each, unless the
-// CLI is an old one, which does not store it; programs in YAML leave none.
+// ours reports whether weir's program declared the resource. Go programs record a stack trace for each
+// resource, unless the CLI is too old to store it. YAML programs never record one.
 func (p Project) ours(r state.Resource) bool {
 	if !strings.HasPrefix(r.Type, "weir:") {
 		return false
@@ -68,7 +69,7 @@ func (p Project) ours(r state.Resource) bool {
 	return stack.Declared(trace)
 }
 
-// inGo says that the project's program is written in Go, as weir's is.
+// inGo reports whether the project uses the Go runtime, as weir's program does.
 func (p Project) inGo() bool {
 	runtime := p.settings().Runtime
 	var options struct{ Name string }

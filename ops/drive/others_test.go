@@ -17,7 +17,7 @@ import (
 	"weir/ops/drive"
 )
 
-// registered collects resources as Pulumi's state has them.
+// registered is a Pulumi mock that collects resources in the format of the state file.
 type registered struct {
 	mu  sync.Mutex
 	all []map[string]any
@@ -37,7 +37,7 @@ func (r *registered) NewResource(args pulumi.MockResourceArgs) (string, resource
 
 func (*registered) Call(pulumi.MockCallArgs) (resource.PropertyMap, error) { return nil, nil }
 
-// declaredBy returns the state that a program leaves.
+// declaredBy returns the state that running the program would produce.
 func declaredBy(t *testing.T, program pulumi.RunFunc, outputs ...string) string {
 	t.Helper()
 	var r registered
@@ -60,7 +60,7 @@ func declaredBy(t *testing.T, program pulumi.RunFunc, outputs ...string) string 
 	return string(text)
 }
 
-// unused makes a project whose engine must not be started.
+// projectWithoutEngine creates a project whose Pulumi CLI fails if it is started.
 func projectWithoutEngine(t *testing.T, runtime string) drive.Project {
 	t.Helper()
 	p := drive.Project{Root: t.TempDir()}
@@ -79,7 +79,7 @@ func TestOthers_DetectsCustomProgramResources(t *testing.T) {
 		if err := ours(ctx); err != nil {
 			return err
 		}
-		var user pulumi.CustomResourceState // as weir.NewUser declares it
+		var user pulumi.CustomResourceState // equivalent to weir.NewUser
 		return ctx.RegisterResource("weir:index:User", "reports", pulumi.Map{"name": pulumi.String("reports")}, &user)
 	}
 	for _, c := range []struct {

@@ -13,7 +13,7 @@ import (
 	"weir/ops/drive"
 )
 
-// counted returns a program that counts its changes.
+// counted returns a program that counts how often it runs outside of a preview.
 func counted(changes *int) pulumi.RunFunc {
 	return func(ctx *pulumi.Context) error {
 		if !ctx.DryRun() {
@@ -39,7 +39,7 @@ func TestPlan_LeavesStateUnchanged(t *testing.T) {
 	}
 }
 
-// files returns the names and the text of the state's files, the history and locks among them.
+// files returns the names and contents of all state files, including history and locks.
 func files(t *testing.T, p drive.Project) string {
 	t.Helper()
 	var all strings.Builder

@@ -1,9 +1,10 @@
-// Package drive runs a stack through Pulumi's engine, on the project file, program and state that the `pulumi` CLI
-// uses. Engine and provider run in this process; the CLI is needed only for states and secrets that it alone opens.
+// Package drive runs Pulumi operations on a stack, using the same project file, program and state as the pulumi
+// CLI. The engine and the provider run in this process. The CLI is only needed for remote backends and external
+// secrets providers.
 //
-// State, passphrase and the keys of local machines are kept in .weir below the
-// project. A run that was killed leaves nothing that stops the next one: locks
-// of dead processes are cleared and half-done creations are done again.
+// The state, the passphrase and the keys of local machines are stored in the project's .weir directory. A
+// killed run never blocks the next one: locks held by dead processes are cleared, and interrupted creations are
+// retried.
 package drive
 
 import (
@@ -31,33 +32,34 @@ import (
 	"weir/provision/programs"
 )
 
-// Names in the project's directory.
+// File names in the project directory.
 const (
 	projectFile = "Pulumi.yaml"
 	workDir     = ".weir"
 )
 
-// namespace is that of our keys in stack files, whatever the project is called.
+// namespace is the prefix of weir's keys in stack files, regardless of the project's name.
 const namespace = "weir"
 
-// Project is the directory that holds Pulumi.yaml.
+// Project is a directory that contains Pulumi.yaml.
 type Project struct {
-	// Root is absolute.
+	// Root is the absolute path of the directory.
 	Root string
-	// Environment holds Pulumi's variables, which users and pipelines set for all projects. It counts where this project
-	// has no setting of its own.
+	// Environment holds the Pulumi environment variables, which users and CI pipelines often set globally. They
+	// only apply if the project does not configure the same setting.
 	Environment Environment
 }
 
-// Environment has the values of PULUMI_BACKEND_URL, and of PULUMI_CONFIG_PASSPHRASE or the file that
-// PULUMI_CONFIG_PASSPHRASE_FILE names.
+// Environment holds the backend from PULUMI_BACKEND_URL, and the passphrase from PULUMI_CONFIG_PASSPHRASE or
+// PULUMI_CONFIG_PASSPHRASE_FILE.
 type Environment struct {
 	Backend, Passphrase string
-	// unread says why the file could not be read.
+	// readErr is the error from reading the passphrase file, if any.
 	readErr error
 }
 
-// environment reads the variables. Those that `ops env` printed for another project are ignored.
+// environment reads the Pulumi environment variables, ignoring values that `ops env` printed for another
+// project.
 func environment() (e Environment) {
 	ours := func(path string) bool { return filepath.Base(filepath.Dir(path)) == workDir }
 	if url := os.Getenv("PULUMI_BACKEND_URL"); !ours(url) {
@@ -74,7 +76,7 @@ func environment() (e Environment) {
 	return e
 }
 
-// Find returns the project that dir is in, looking upwards for Pulumi.yaml.
+// Find returns the project that contains dir, searching upward for Pulumi.yaml.
 func Find(dir string) (Project, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -90,13 +92,14 @@ func Find(dir string) (Project, error) {
 	}
 }
 
-// StackFile returns the stack's config, Pulumi.<stack>.yaml.
+// StackFile returns the path of the stack's config, Pulumi.<stack>.yaml.
 func (p Project) StackFile(stack string) string {
 	return filepath.Join(p.Root, "Pulumi."+stack+".yaml")
 }
 
-// Declared reports whether a stack has a file. If not, its name may be misspelt: others then
-// continues a message with "; perhaps a is meant", "; the stacks here are a, b", or nothing.
+// Declared reports whether a stack has a file. If it does not, the name may be misspelled, and others is a
+// message suffix such as "; perhaps a is meant" or "; the stacks here are a, b". It is empty if there are no
+// stacks.
 func (p Project) Declared(stack string) (others string, declared bool) {
 	if _, err := os.Stat(p.StackFile(stack)); err == nil {
 		return "", true
@@ -111,9 +114,9 @@ func (p Project) Declared(stack string) (others string, declared bool) {
 	return "; the stacks here are " + strings.Join(names, ", "), false
 }
 
-// WriteFile returns the command that writes the stack's missing file.
+// WriteFile returns a hint with the command that creates the stack's missing file.
 func (p Project) WriteFile(stack string) string {
-	if known, _ := p.Resources(stack); known > 0 { // one that cannot be read is told by the command
+	if known, _ := p.Resources(stack); known > 0 { // the suggested command reports an unreadable state
 		return "its state is here: write the file again as the last run had it: bin/ops recover --stack " + stack
 	}
 	return "write one: bin/ops init " + stack
@@ -121,15 +124,15 @@ func (p Project) WriteFile(stack string) string {
 
 // Stacks returns the names of the stacks that have a file.
 func (p Project) Stacks() (names []string) {
-	files, _ := filepath.Glob(p.StackFile("*")) // the pattern is sound but for a strange root
+	files, _ := filepath.Glob(p.StackFile("*")) // fails only if Root contains glob metacharacters
 	for _, file := range files {
 		names = append(names, strings.TrimSuffix(strings.TrimPrefix(filepath.Base(file), "Pulumi."), ".yaml"))
 	}
 	return names
 }
 
-// Only returns the stack of the project's only stack file; "" where there are several, or where another
-// stack has a state.
+// Only returns the name of the project's only stack. It returns "" unless exactly one stack has a file or a
+// state.
 func (p Project) Only() string {
 	if names := p.Known(); len(names) == 1 && CheckName(names[0]) == nil {
 		return names[0]
@@ -137,7 +140,7 @@ func (p Project) Only() string {
 	return ""
 }
 
-// Known returns the names of the stacks that have a file or a state, sorted.
+// Known returns the sorted names of the stacks that have a file or a state.
 func (p Project) Known() []string {
 	names := p.Stacks()
 	names = append(names, place.Names(p.localStateDir(), p.name())...)
@@ -145,35 +148,35 @@ func (p Project) Known() []string {
 	return slices.Compact(names)
 }
 
-// StackDir holds what weir keeps for a stack besides Pulumi's state: the keys
-// of machines that it made.
+// StackDir returns the directory for a stack's files other than the Pulumi state, such as the keys of its
+// containers.
 func (p Project) StackDir(stack string) string { return filepath.Join(p.Root, workDir, stack) }
 
-// BinDir holds the provider, and Pulumi's CLI where none was installed.
+// BinDir returns the directory that contains the provider, and the Pulumi CLI if it is not installed elsewhere.
 func (p Project) BinDir() string { return programs.Dir(p.Root) }
 
-// PassphraseFile holds the passphrase of the stacks' secrets.
+// PassphraseFile returns the path of the passphrase that encrypts the stacks' secrets.
 func (p Project) PassphraseFile() string { return filepath.Join(p.Root, workDir, "passphrase") }
 
-// home keeps what Pulumi writes for itself (logs, the selected stack) apart
-// from the user's own.
+// home returns the project's private PULUMI_HOME, which keeps Pulumi's logs and stack selection separate from
+// the user's.
 func (p Project) home() string { return filepath.Join(p.Root, workDir, "pulumi") }
 
-// StateFile returns the file with a stack's state, or with a copy of it: see [Project.BackendURL].
+// StateFile returns the path of a stack's state, or of its local copy. See [Project.BackendURL].
 func (p Project) StateFile(stack string) string {
 	return p.placeAt(p.BackendURL(stack), stack, nil).StateFile()
 }
 
-// State returns what the stack's state holds. What is wrong with one that cannot be read is the engine's to report.
+// State returns a stack's state. Read errors are ignored, because the engine reports them.
 func (p Project) State(stack string) state.State {
 	known, _ := state.Read(p.StateFile(stack))
 	return known
 }
 
-// stackName matches names that both Pulumi and file systems accept.
+// stackName matches names that are valid both in Pulumi and as file names.
 var stackName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,99}$`)
 
-// CheckName refuses texts that cannot be a stack's name.
+// CheckName returns an error if stack is not a valid stack name.
 func CheckName(stack string) error {
 	if !stackName.MatchString(stack) {
 		return fmt.Errorf("%q is not a stack's name; write up to 100 letters, digits, and . _ -", stack)
@@ -181,7 +184,7 @@ func CheckName(stack string) error {
 	return nil
 }
 
-// Prepare makes the directories and the passphrase that a first run needs.
+// Prepare creates the directories and the passphrase that the first run needs.
 func (p Project) Prepare() error {
 	for _, dir := range []string{p.localStateDir(), p.home()} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -197,17 +200,17 @@ func (p Project) Prepare() error {
 	return p.ensurePassphrase()
 }
 
-// ignoreFile keeps all that is in .weir out of Git, the passphrase above all.
+// ignoreFile returns the path of the .gitignore that keeps .weir, especially the passphrase, out of Git.
 func (p Project) ignoreFile() string { return filepath.Join(p.Root, workDir, ".gitignore") }
 
-// noLogs stands where Pulumi would make a directory for its logs. It has no setting to go without
-// them, and does where it cannot make it.
+// noLogs is the content of a file that takes the name of Pulumi's log directory. Pulumi has no setting to
+// disable its logs, but skips them if it cannot create the directory.
 const noLogs = `Pulumi keeps logs of itself, for those who search for a fault in it, in a directory of this name.
 They take a tenth of each run's time. To have them, replace this file with a directory.
 `
 
-// ensurePassphrase makes a passphrase once: that of the user's environment, or a random one. Losing it means losing
-// the secrets, so that one which exists is never written again.
+// ensurePassphrase creates the passphrase file if it is missing, using the passphrase from the environment or a
+// random one. It never overwrites an existing file, because the secrets would be lost.
 func (p Project) ensurePassphrase() error {
 	text := p.Environment.Passphrase
 	if _, err := os.Lstat(p.PassphraseFile()); text == "" && err != nil && p.Environment.readErr != nil {
@@ -224,11 +227,11 @@ func (p Project) ensurePassphrase() error {
 	return nil
 }
 
-// Selected returns the stack that `pulumi stack select` chose for this project's state,
-// or "". home is Pulumi's directory; "" is the user's own.
+// Selected returns the stack that `pulumi stack select` chose for this project's backend, or "". home is the
+// Pulumi home directory; "" means the user's default.
 //
-// It is read from the file that the CLI keeps it in (pkg/v3/workspace): asking the
-// CLI takes half a second.
+// It reads the CLI's workspace file directly (see pkg/v3/workspace), because running the CLI takes half a
+// second.
 func (p Project) Selected(home string) string {
 	if home == "" {
 		user, err := os.UserHomeDir()
@@ -243,8 +246,8 @@ func (p Project) Selected(home string) string {
 		return ""
 	}
 	var settings struct {
-		Stacks map[string]string // by the URL of their state
-		Stack  string            // what CLIs wrote before they told states apart
+		Stacks map[string]string // keyed by backend URL
+		Stack  string            // written by older CLIs, which did not distinguish backends
 	}
 	if json.Unmarshal(text, &settings) != nil {
 		return ""
@@ -256,7 +259,7 @@ func (p Project) Selected(home string) string {
 	if !ok {
 		full = settings.Stack
 	}
-	// The stacks of a state in files are all of one organization.
+	// File backends use a fixed organization name.
 	name, ours := strings.CutPrefix(full, "organization/"+p.name()+"/")
 	if !ours || CheckName(name) != nil {
 		return ""
@@ -264,8 +267,8 @@ func (p Project) Selected(home string) string {
 	return name
 }
 
-// projectText is the Pulumi.yaml of a new project. Its program is installed with ops: the
-// pulumi CLI finds it and the provider on the PATH that ops env prints.
+// projectText is the Pulumi.yaml of a new project. Its program is installed with ops; the pulumi CLI finds both
+// the program and the provider on the PATH that ops env prints.
 const projectText = `# Each Pulumi.STACK.yaml beside this file declares a cluster. Keep them all under version control.
 name: %s
 description: Kafka clusters on machines of our own, over SSH
@@ -278,14 +281,14 @@ options:
   refresh: always
 `
 
-// StackProgram names the program that declares a stack's resources to the pulumi CLI.
+// StackProgram is the name of the Pulumi program that the pulumi CLI runs to declare a stack's resources.
 const StackProgram = "weir-stack"
 
-// ourProject matches the project file of a checkout, and of a directory that Create made one.
+// ourProject matches the Pulumi.yaml of a weir checkout, or one written by Create.
 var ourProject = regexp.MustCompile(`(?m)^(name:\s*weir\s*$|\s+binary:\s*` + StackProgram + `\b)`)
 
-// Place returns the project that dir is in, as Find does. Where it is in none, or in somebody else's,
-// that is dir itself, which Create makes one.
+// FindOrNew is like Find, but if dir is not inside a weir project, it returns a new project rooted at dir. Call
+// Create to write its project file.
 func FindOrNew(dir string) (Project, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -307,7 +310,7 @@ func FindOrNew(dir string) (Project, error) {
 	return Project{Root: dir, Environment: environment()}, nil
 }
 
-// Create writes the project's file where there is none, and says so in made.
+// Create writes Pulumi.yaml if it does not exist, and reports whether it did.
 func (p Project) Create() (created bool, err error) {
 	err = newfile.Write(p.file(), fmt.Appendf(nil, projectText, newName(p.Root)), 0o644)
 	if errors.Is(err, fs.ErrExist) {
@@ -316,12 +319,13 @@ func (p Project) Create() (created bool, err error) {
 	return err == nil, err
 }
 
-// Checkout reports whether the project is weir's own source, whose stack of containers needs no file.
+// Checkout reports whether the project is weir's source tree, in which the local container stack needs no stack
+// file.
 func (p Project) Checkout() bool { return p.name() == namespace }
 
 func (p Project) file() string { return filepath.Join(p.Root, projectFile) }
 
-// settings holds what is read of Pulumi.yaml.
+// settings holds the parts of Pulumi.yaml that this package reads.
 type settings struct {
 	Name    string
 	Backend struct{ URL string }
@@ -330,17 +334,17 @@ type settings struct {
 
 func (p Project) settings() (s settings) {
 	text, _ := os.ReadFile(p.file())
-	_ = yaml.Unmarshal(text, &s) // the engine says what is wrong with the file
+	_ = yaml.Unmarshal(text, &s) // the engine reports an invalid project file
 	return s
 }
 
-// name returns the project's name: the backend keeps stacks in a directory of that name.
+// name returns the project's name, which is also the name of its directory in the backend.
 func (p Project) name() string { return cmp.Or(p.settings().Name, namespace) }
 
 var invalidNameChars = regexp.MustCompile(`[^A-Za-z0-9_.-]+`)
 
-// newName returns the name of the directory, with a suffix that distinguishes it from
-// directories of the same name elsewhere: both may keep their state in one place.
+// newName derives a project name from the directory name. It adds a random suffix, because projects in
+// directories with the same name may share a backend.
 func newName(dir string) string {
 	base := strings.Trim(invalidNameChars.ReplaceAllString(filepath.Base(dir), "-"), "-.")
 	if len(base) > 40 {

@@ -9,11 +9,10 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/common/apitype"
 )
 
-// Changes counts what an operation did to resources, by the engine's names
-// ("create", "update", "same").
+// Changes counts resources by the operation that was performed on them, such as "create", "update" or "same".
 type Changes map[apitype.OpType]int
 
-// Any says whether anything was changed. Looking at a machine is no change.
+// Any reports whether any resource was changed. Reads and refreshes do not count.
 func (c Changes) Any() bool {
 	for op, n := range c {
 		switch op {
@@ -27,8 +26,8 @@ func (c Changes) Any() bool {
 	return false
 }
 
-// ToChange says that an event is of a resource that is, or would be, changed: not of one that stays
-// as it is, nor of the stack itself.
+// ToChange reports whether an event announces an actual or planned change to a resource other than the stack
+// itself.
 func ToChange(e events.EngineEvent) bool {
 	return e.ResourcePreEvent != nil && e.ResourcePreEvent.Metadata.Type != "pulumi:pulumi:Stack" &&
 		Changes{e.ResourcePreEvent.Metadata.Op: 1}.Any()
@@ -38,11 +37,11 @@ func ToChange(e events.EngineEvent) bool {
 type record struct {
 	changes Changes
 	errors  []string
-	// stack is the operation on the stack itself, which the engine counts as a resource.
+	// stack is the operation on the stack resource, which the engine includes in its counts.
 	stack apitype.OpType
-	// begun says that the change of a resource began.
+	// begun is true once a change to a resource has started.
 	begun bool
-	// stepped says that a step was told after that: the provider tells of each that is done.
+	// stepped is true once the provider has reported a completed step of such a change.
 	stepped bool
 }
 
@@ -68,8 +67,8 @@ func (r *record) add(e events.EngineEvent) {
 	}
 }
 
-// paragraphs takes a message apart at lines that are not indented: an error of
-// three machines is three, and what two resources say of one machine is said once.
+// paragraphs splits a message at unindented lines. An error that covers three machines becomes three errors, so
+// that an error reported by two resources can be deduplicated.
 func paragraphs(message string) []string {
 	var all []string
 	for line := range strings.Lines(message) {
@@ -77,7 +76,7 @@ func paragraphs(message string) []string {
 		switch {
 		case strings.TrimSpace(line) == "":
 		case len(all) > 0 && strings.HasPrefix(line, " "):
-			all[len(all)-1] += "\n  " + line // below the one that it belongs to
+			all[len(all)-1] += "\n  " + line // continuation of the previous paragraph
 		case len(all) > 0 && strings.HasPrefix(line, "hint: "): // sorting must not separate it from its error
 			all[len(all)-1] += "\n  " + line
 		default:
@@ -87,13 +86,12 @@ func paragraphs(message string) []string {
 	return all
 }
 
-// cause returns a message without the engine's own words, or "" if nothing else is left. The
-// engine begins messages with "Preview failed:", counts the causes of a change that failed
-// half-way, and ends a failure with "update failed".
+// cause strips the engine's boilerplate from a message, and returns "" if nothing remains. The engine adds a
+// "Preview failed:" prefix, an error count for a partially failed change, and a final "update failed" message.
 func cause(message string) string {
 	text := strings.TrimPrefix(message, "error: ")
 	text = strings.TrimPrefix(text, "Preview failed: ")
-	text = strings.TrimPrefix(text, "an unhandled error occurred: ") // the program's own
+	text = strings.TrimPrefix(text, "an unhandled error occurred: ") // an error from the program
 	text = strings.TrimPrefix(text, "1 error occurred:\n\t* ")
 	text = refusedInput.ReplaceAllString(text, "$1: $2: ")
 	if genericFailure.MatchString(text) {
@@ -105,16 +103,16 @@ func cause(message string) string {
 	return text
 }
 
-// refusedInput matches the engine's introduction to a provider's message about an input. It
-// contains a value, which is often empty.
+// refusedInput matches the engine's prefix for a provider's error about an input. The prefix includes the
+// value, which is often empty.
 var refusedInput = regexp.MustCompile(`^weir:index:\w+ resource '([^']*)': property (\S+) value \{.*?\} has a problem: `)
 
 var genericFailure = regexp.MustCompile(`^(update|preview|refresh|destroy) failed$`)
 
-// colourMark matches the marks for colours in the engine's messages: <{%fg 1%}>.
+// colourMark matches the color directives in the engine's messages, such as <{%fg 1%}>.
 var colourMark = regexp.MustCompile(`<\{%[^%]*%\}>`)
 
-// PlainText returns a message of the engine without colours and outer space.
+// PlainText strips color directives and surrounding whitespace from an engine message.
 func PlainText(message string) string {
 	return strings.TrimSpace(colourMark.ReplaceAllString(message, ""))
 }

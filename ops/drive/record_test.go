@@ -39,7 +39,7 @@ func TestCause_ExplainsWrongPassphrase(t *testing.T) {
 	}
 }
 
-// The engine begins a change that the provider may still refuse, or not have come to.
+// The engine announces a change before the provider has done anything, and the provider may still reject it.
 func TestEngineError_ReportsProgressWhenInterrupted(t *testing.T) {
 	r := record{}
 	info := func(ephemeral bool) events.EngineEvent {

@@ -12,7 +12,7 @@ import (
 	"weir/ops/drive"
 )
 
-// A project file of pulumi new does not say that the engine looks at the machines: ops does, also where it runs the CLI.
+// A project file from pulumi new does not enable refresh. ops must refresh anyway, even when it runs the CLI.
 func TestCLI_AlwaysRefreshes(t *testing.T) {
 	root := t.TempDir()
 	p := drive.Project{Root: root}
@@ -29,7 +29,7 @@ func TestCLI_AlwaysRefreshes(t *testing.T) {
 	if err1 == nil || err2 == nil || err3 == nil {
 		t.Fatal("an engine that fails succeeded")
 	}
-	args, _ := os.ReadFile(filepath.Join(root, "args")) // without it, nothing was run
+	args, _ := os.ReadFile(filepath.Join(root, "args")) // missing if the CLI never ran
 	for _, command := range []string{"preview", "up", "destroy"} {
 		refreshes := false
 		for line := range strings.Lines(string(args)) {
@@ -41,7 +41,7 @@ func TestCLI_AlwaysRefreshes(t *testing.T) {
 	}
 }
 
-// A user's program may refer to another of his stacks, which the engine reads when it looks.
+// A custom program may reference another stack, whose outputs the engine reads during a refresh.
 func TestRefresh_ResolvesOtherStacksOutputs(t *testing.T) {
 	p := newProject(t)
 	write(t, p.StackFile("net"), "config:\n  weir:cluster: {name: net}\n")
@@ -67,7 +67,7 @@ func TestRefresh_ResolvesOtherStacksOutputs(t *testing.T) {
 	}
 }
 
-// Pulumi's CLI compresses states where a variable has it.
+// The Pulumi CLI compresses state files if certain environment variables are set.
 func TestCompressedState_NotTreatedAsMissing(t *testing.T) {
 	p := newProject(t)
 	s, _ := newStack(t, p, declare)
@@ -89,7 +89,7 @@ func TestCompressedState_NotTreatedAsMissing(t *testing.T) {
 	}
 }
 
-// Pulumi's CLI keeps a copy of the state after each operation, from which people restore it.
+// The Pulumi CLI backs up the state after each operation, and users rely on those backups.
 func TestUp_LeavesStateBackup(t *testing.T) {
 	p := newProject(t)
 	p.Root = filepath.Join(p.Root, "history", "kafka")

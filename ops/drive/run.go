@@ -20,13 +20,13 @@ import (
 	"weir/ops/drive/place"
 )
 
-// Event is one of the engine's.
+// Event is a Pulumi engine event.
 type Event = events.EngineEvent
 
-// Observer receives the engine's events as they happen, from one goroutine.
+// Observer receives the engine's events as they happen. It is called from a single goroutine.
 type Observer func(Event)
 
-// operation is one of the engine's, with its name in messages. A dry one changes nothing.
+// operation is an engine operation and its name in messages. A dry operation changes nothing.
 type operation struct {
 	verb string
 	kind apitype.UpdateKind
@@ -41,43 +41,43 @@ var (
 	refreshOperation = operation{"refresh", apitype.RefreshUpdate, false}
 )
 
-// Up makes the stack what its config declares and returns what changed. It fails with ErrOutdated
-// where another run has changed the stack since the last Plan.
+// Up updates the stack to match its config and returns the changes. It returns ErrOutdated if another run has
+// changed the stack since the last Plan.
 func (s *Stack) Up(ctx context.Context, watch Observer) (Changes, error) {
-	defer func() { *s.planned = nil }() // a plan is good for one Up
+	defer func() { *s.planned = nil }() // a plan is valid for a single Up
 	return s.forUp().run(ctx, upOperation, watch)
 }
 
-// ErrOutdated says that another run changed the stack after the plan was made.
+// ErrOutdated indicates that another run changed the stack after the plan was made.
 var ErrOutdated = errors.New("another run changed the stack after the plan was made")
 
-// forUp returns the stack with the options for an Up and its Plan.
+// forUp returns a copy of the stack with the options for Up and Plan.
 func (s *Stack) forUp() *Stack {
 	return s.keepingData().With(func(o *Options) { o.PassOver, o.MovesLater = true, true })
 }
 
-// Plan says what Up would change, without changing anything. A machine that Up
-// would refuse to change is an error here, before any other is touched.
+// Plan previews the changes that Up would make. It returns an error for any machine that Up would refuse to
+// change, so that this is known before other machines are modified.
 func (s *Stack) Plan(ctx context.Context, watch Observer) (Changes, error) {
 	return s.forUp().run(ctx, planOperation, watch)
 }
 
-// Destroy removes what the stack declares from the machines.
+// Destroy removes the stack's resources from the machines.
 func (s *Stack) Destroy(ctx context.Context, watch Observer) (Changes, error) {
 	return s.keepingData().run(ctx, downOperation, watch)
 }
 
-// careful returns the stack with options by which data stays, unless its deletion was confirmed.
+// keepingData returns a copy of the stack that preserves data unless the user confirmed its deletion.
 func (s *Stack) keepingData() *Stack {
 	return s.With(func(o *Options) { o.KeepData = o.KeepData || !s.DeleteData })
 }
 
-// interruptGrace is the time in which the engine, asked to stop, must end its current step and
-// save the state. A service that is being restarted takes tens of seconds. If the engine were
-// killed before that, the step's outcome would be unknown.
+// interruptGrace is how long an interrupted engine gets to finish its current step and save the state.
+// Restarting a service takes tens of seconds, and killing the engine earlier would leave the step's outcome
+// unknown.
 const interruptGrace = 90 * time.Second
 
-// run carries an operation out.
+// run executes an operation.
 func (s *Stack) run(ctx context.Context, op operation, watch Observer) (Changes, error) {
 	if err := s.Others(); err != nil && op.kind != apitype.RefreshUpdate {
 		return nil, err
@@ -118,7 +118,7 @@ func (s *Stack) run(ctx context.Context, op operation, watch Observer) (Changes,
 	return rec.changes, err
 }
 
-// outdated fails with ErrOutdated before an Up where the state is not that of its Plan.
+// outdated returns ErrOutdated if op is an update and the state has changed since it was planned.
 func (s *Stack) outdated(ctx context.Context, op operation) error {
 	if op != upOperation {
 		return nil
@@ -132,17 +132,18 @@ func (s *Stack) outdated(ctx context.Context, op operation) error {
 	return nil
 }
 
-// engineMutex lets one engine run at a time: it finds the provider by an environment variable of the process.
+// engineMutex serializes engine runs, because the engine locates the provider through a process-wide
+// environment variable.
 var engineMutex sync.Mutex
 
-// operate has the engine carry an operation out, with the provider in this process.
+// operate runs an operation on the engine, with the provider served from this process.
 func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Observer) error {
 	port, end, err := provider.Serve(ctx, s.Options)
 	if err != nil {
 		return err
 	}
-	defer end() //nolint:errcheck // what it did is said
-	// By this, the engine attaches to a provider that runs, in place of starting one.
+	defer end() //nolint:errcheck // the operation's result has already been reported
+	// This variable makes the engine attach to a running provider instead of starting one.
 	attached := cli.Variable{Name: "PULUMI_DEBUG_PROVIDERS", Value: fmt.Sprintf("%s:%d", provider.Name, port)}
 	if s.needsCLI() {
 		return s.cli.With(attached).Operate(ctx, s.Name, s.program, op.kind, op.dry, watch)
@@ -153,8 +154,8 @@ func (s *Stack) operate(ctx context.Context, salt string, op operation, watch Ob
 	return s.engine(salt).Run(ctx, op.kind, op.dry, watch)
 }
 
-// isolateEnvironment sets one of Pulumi's variables for this process, and removes the user's, which belong to other projects.
-// restore undoes both.
+// isolateEnvironment sets one Pulumi environment variable and unsets all others, which may be meant for other
+// projects. restore undoes both.
 func isolateEnvironment(set Variable) (restore func()) {
 	saved := map[string]string{}
 	for _, v := range os.Environ() {
@@ -163,7 +164,7 @@ func isolateEnvironment(set Variable) (restore func()) {
 			_ = os.Unsetenv(name)
 		}
 	}
-	_ = os.Setenv(set.Name, set.Value) // it fails for names that are none
+	_ = os.Setenv(set.Name, set.Value) // fails only for an invalid name
 	return func() {
 		_ = os.Unsetenv(set.Name)
 		for name, value := range saved {
@@ -172,7 +173,7 @@ func isolateEnvironment(set Variable) (restore func()) {
 	}
 }
 
-// engine returns the stack for the engine in this process.
+// engine returns the stack's configuration for the in-process engine.
 func (s *Stack) engine(salt string) engine.Stack {
 	p := s.Project
 	return engine.Stack{
@@ -181,16 +182,16 @@ func (s *Stack) engine(salt string) engine.Stack {
 	}
 }
 
-// EngineError reports that an operation of the engine failed, and why.
+// EngineError describes a failed engine operation.
 type EngineError struct {
 	Stack, Verb string
-	// Messages are the engine's and the provider's errors, one each; where
-	// there are none, all that the CLI had to say.
+	// Messages lists the errors from the engine and the provider. If they reported none, it holds the CLI's
+	// output.
 	Messages []string
-	// Interrupted says that it was stopped on request, and Begun that it had begun to change
-	// a resource. Stepped says that it had finished a step of that, or may have stopped a server.
+	// Interrupted is true if the user stopped the run, and Begun if it had started to change a resource.
+	// Stepped is true if it had also completed a step, or may have stopped a server.
 	Interrupted, Begun, Stepped bool
-	// Killed says that the engine was killed, and not by us.
+	// Killed is true if the engine was killed by something other than ops.
 	Killed bool
 	Err    error
 }
@@ -220,7 +221,7 @@ func (s *Stack) failure(ctx context.Context, op operation, rec *record, err erro
 	switch {
 	case e.Killed:
 		e.Messages = []string{err.Error()}
-	case !rec.begun && errors.As(s.CheckSecrets(ctx), &sealed): // the engine names no secret
+	case !rec.begun && errors.As(s.CheckSecrets(ctx), &sealed): // the engine's error does not name the secret
 		e.Messages = []string{sealed.Error() + "; " + sealed.Fix()}
 	case len(rec.errors) > 0:
 		e.Messages = sortMessages(e.Messages)
@@ -245,7 +246,7 @@ func sortMessages(lines []string) []string {
 	return append(causes, hints...)
 }
 
-// IsInterrupted says whether an error is that of a run stopped on request.
+// IsInterrupted reports whether err comes from a run that the user stopped.
 func IsInterrupted(err error) bool {
 	var engine *EngineError
 	return errors.As(err, &engine) && engine.Interrupted || errors.Is(err, context.Canceled)

@@ -19,10 +19,10 @@ import (
 	"weir/testenv/child"
 )
 
-// moto is a server that speaks S3's protocol, from PyPI.
+// moto is the PyPI package of an S3-compatible mock server.
 const moto = "moto[server]==5.2.7"
 
-// startS3 starts a server on the loopback interface, with a bucket, and returns its address.
+// startS3 starts an S3 server with one bucket on the loopback interface, and returns its address.
 func startS3(t *testing.T) string {
 	t.Helper()
 	bin := filepath.Join(t.TempDir(), "moto", "bin")
@@ -68,7 +68,7 @@ func TestSharedStateInS3_Soak(t *testing.T) {
 	url := "s3://states?region=us-east-1&use_path_style=true&endpoint=http://" + address
 	testMoveTo(t, url)
 
-	// A colleague's run has the stack, and another one died.
+	// Test locks: first one held by a teammate's run, then one left by a dead run.
 	p := newProject(t)
 	write(t, filepath.Join(p.Root, "Pulumi.yaml"), "name: weir\nruntime: go\nbackend: {url: '"+url+"'}\n")
 	s, notes := newStack(t, p, declare)
@@ -128,7 +128,7 @@ func TestSharedStateInS3_Soak(t *testing.T) {
 		t.Errorf("after a run that died here: %v, said %q", err, *notes)
 	}
 
-	// A run that was killed leaves what it had begun in the state. The next plan ends that, and holds.
+	// A killed run leaves pending operations in the state. The next plan must clear them and stay valid.
 	object := func(method, content string) string {
 		t.Helper()
 		req, err := http.NewRequestWithContext(t.Context(), method, "http://"+address+"/states/.pulumi/stacks/weir/demo.json", strings.NewReader(content))
@@ -159,7 +159,7 @@ func TestSharedStateInS3_Soak(t *testing.T) {
 		t.Errorf("after a killed run: %v, said %q", err, *notes)
 	}
 
-	// What stays behind in a bucket must not be used by whoever has the former Pulumi.yaml.
+	// A user with the old Pulumi.yaml must not be able to use the state left in the bucket.
 	former, err := os.ReadFile(filepath.Join(p.Root, "Pulumi.yaml"))
 	if err != nil {
 		t.Fatal(err)

@@ -24,8 +24,8 @@ import (
 	"weir/ops/drive/state"
 )
 
-// SetSecret encrypts a value into the stack's config, under a key without its
-// namespace. The stack is made where it is missing: its salt belongs to both.
+// SetSecret encrypts a value and stores it in the stack's config. key must not include the namespace. The stack
+// is created if it does not exist, because its state and its config share a salt.
 func (s *Stack) SetSecret(ctx context.Context, key, value string) error {
 	salt, release, err := s.open(ctx, true)
 	if err != nil {
@@ -39,8 +39,8 @@ func (s *Stack) SetSecret(ctx context.Context, key, value string) error {
 	return s.edit(func(text []byte) []byte { return stack.WithSecret(text, saved, key) })
 }
 
-// copyWithSecret returns the stack file as Pulumi saves it with a secret. Pulumi writes a copy, as it keeps
-// neither empty lines nor the place of comments.
+// copyWithSecret returns the stack file as Pulumi would save it after setting the secret. Pulumi works on a
+// copy, because it drops blank lines and moves comments.
 func (s *Stack) copyWithSecret(ctx context.Context, salt, key, value string) ([]byte, error) {
 	text, err := os.ReadFile(s.Project.StackFile(s.Name))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -66,7 +66,7 @@ func (s *Stack) copyWithSecret(ctx context.Context, salt, key, value string) ([]
 	return os.ReadFile(file)
 }
 
-// sealInto encrypts a value into a stack file.
+// encryptInto encrypts a value and stores it in a stack file.
 func (s *Stack) encryptInto(ctx context.Context, file, salt, key, value string) error {
 	k, err := s.Project.keys().Of(salt)
 	if err != nil {
@@ -84,8 +84,8 @@ func (s *Stack) encryptInto(ctx context.Context, file, salt, key, value string) 
 	return saved.Save(file)
 }
 
-// Secrets returns the encrypted values of the stack's config, in the clear, by their
-// keys without the namespace. It takes a second, for the key.
+// Secrets returns the decrypted secrets in the stack's config, keyed without their namespace. Deriving the key
+// takes about a second.
 func (s *Stack) Secrets(ctx context.Context) (map[string]string, error) {
 	if err := s.checkKeys(); err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ func (s *Stack) Secrets(ctx context.Context) (map[string]string, error) {
 	return secrets, nil
 }
 
-// secretsByCLI is Secrets where another key than the passphrase opens them.
+// secretsByCLI implements Secrets for stacks that use an external secrets provider.
 func (s *Stack) secretsByCLI(ctx context.Context) (map[string]string, error) {
 	if !s.Exists() {
 		return nil, fmt.Errorf("stack %s: %w, and its config holds secrets; create it: pulumi stack init %s", s.Name, ErrNoStack, s.Name)
@@ -146,7 +146,7 @@ func (s *Stack) secretsByCLI(ctx context.Context) (map[string]string, error) {
 	return secrets, nil
 }
 
-// SealedError names secrets that the salt of their stack file does not decrypt.
+// DecryptError lists the secrets that cannot be decrypted with their stack file's salt.
 type DecryptError struct {
 	Stack string
 	Keys  []string
@@ -156,13 +156,13 @@ func (e *DecryptError) Error() string {
 	return fmt.Sprintf("Pulumi.%s.yaml has secrets that cannot be decrypted: %s. They were encrypted under another encryptionsalt, as when two branches were merged", e.Stack, strings.Join(e.Keys, ", "))
 }
 
-// Fix returns the commands that set the secrets again.
+// Fix returns a hint with the commands that set the secrets again.
 func (e *DecryptError) Fix() string {
 	return "set each again: bin/ops secret set " + strings.Join(e.Keys, " --stack "+e.Stack+"; bin/ops secret set ") + " --stack " + e.Stack
 }
 
-// CheckSecrets returns a SealedError if a secret of the stack file cannot be decrypted. What else is wrong with the
-// file or the passphrase is the engine's to report.
+// CheckSecrets returns a DecryptError if a secret in the stack file cannot be decrypted. Other problems with
+// the file or the passphrase are left for the engine to report.
 func (s *Stack) CheckSecrets(ctx context.Context) error {
 	var decryptErr *DecryptError
 	if s.Project.usesExternalSecrets(s.Name) {
@@ -174,8 +174,9 @@ func (s *Stack) CheckSecrets(ctx context.Context) error {
 	return nil
 }
 
-// ResetSecrets removes secrets that can no longer be decrypted from the stack file, with the salt of their key, and renames a
-// state that needs the same passphrase. It returns the secrets' names, and the copies that it kept.
+// ResetSecrets removes the secrets and the salt from a stack file that can no longer be decrypted, and moves
+// the state aside if it needs the same lost passphrase. It returns the names of the removed secrets and the
+// paths of the backups.
 func (s *Stack) ResetSecrets(ctx context.Context) (names, kept []string, err error) {
 	file := s.Project.StackFile(s.Name)
 	text, err := os.ReadFile(file)
@@ -189,7 +190,7 @@ func (s *Stack) ResetSecrets(ctx context.Context) (names, kept []string, err err
 	if _, err := s.Secrets(ctx); err == nil && s.CheckPassphrase() == nil {
 		return nil, nil, fmt.Errorf("the secrets of stack %s can be read: nothing was changed", s.Name)
 	}
-	suffix := time.Now().UTC().Format(".20060102T150405.sealed") // an earlier copy stays
+	suffix := time.Now().UTC().Format(".20060102T150405.sealed") // timestamped, so that earlier backups are kept
 	if !s.decrypts(s.stateSalt()) {
 		if s.Place.OnlyCLI() {
 			return nil, nil, fmt.Errorf("the state of stack %s at %s cannot be read without the passphrase\n"+
@@ -211,9 +212,9 @@ func (s *Stack) ResetSecrets(ctx context.Context) (names, kept []string, err err
 	return names, kept, s.edit(func([]byte) []byte { return without })
 }
 
-// Salt returns the salt for the secrets of a new stack file, which Pulumi would add at its first run. A
-// colleague's clone that has the salt and no passphrase is refused; without the salt, it would look like a new
-// cluster. There is none where only Pulumi reads the state, which may have one.
+// Salt returns the encryption salt for a new stack file, which Pulumi would otherwise add on its first run.
+// With the salt, a teammate's clone that has no passphrase is rejected instead of being mistaken for a new
+// cluster. It returns "" for a remote backend, whose state may already have a salt.
 func (p Project) Salt(ctx context.Context, stack string) (string, error) {
 	if p.placeAt(p.BackendURL(stack), stack, nil).OnlyCLI() {
 		return "", nil
@@ -221,8 +222,9 @@ func (p Project) Salt(ctx context.Context, stack string) (string, error) {
 	return p.salt(ctx, stack)
 }
 
-// salt returns the salt of a stack's secrets: that of its state, or a new one. With another than the state's, the
-// engine would derive two keys at each start, and a key takes a second. There is none where others keep the keys.
+// salt returns the salt in the stack's state, or generates a new one. If the stack file and the state had
+// different salts, the engine would derive two keys at every start, at a second each. It returns "" if an
+// external secrets provider is used.
 func (p Project) salt(ctx context.Context, stack string) (string, error) {
 	known, err := state.Read(p.StateFile(stack))
 	secrets := known.Secrets
@@ -230,23 +232,23 @@ func (p Project) salt(ctx context.Context, stack string) (string, error) {
 	case secrets.Type == passphrase.Type:
 		return secrets.State.Salt, nil
 	case secrets.Type != "", strings.HasPrefix(p.BackendURL(stack), "http"), err != nil && !errors.Is(err, fs.ErrNotExist):
-		return "", nil // a state that cannot be read is the engine's to report
+		return "", nil // the engine reports an unreadable state
 	}
 	if err := p.Prepare(); err != nil {
 		return "", err
 	}
-	if err := os.MkdirAll(string(p.Runs(stack)), 0o700); err != nil { // the stack belongs to this computer
+	if err := os.MkdirAll(string(p.Runs(stack)), 0o700); err != nil { // marks the stack as created on this host
 		return "", err
 	}
 	return p.keys().New()
 }
 
-// keepSalt returns the salt for new secrets. It writes it into a stack file that has none: Pulumi would write the
-// whole file anew.
+// ensureSalt returns the salt for new secrets, and adds it to the stack file if it is missing. Leaving that to
+// Pulumi would reformat the whole file.
 func (s *Stack) ensureSalt(ctx context.Context, readOnly bool) (string, error) {
 	file, err := s.Project.encryption(s.Name)
 	if file.EncryptionSalt != "" || file.SecretsProvider != "" || err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return file.EncryptionSalt, nil // a file that cannot be read is the engine's to report
+		return file.EncryptionSalt, nil // the engine reports an unreadable stack file
 	}
 	salt, err := s.Project.salt(ctx, s.Name)
 	if err != nil || salt == "" || readOnly || errors.Is(err, fs.ErrNotExist) {
@@ -255,7 +257,7 @@ func (s *Stack) ensureSalt(ctx context.Context, readOnly bool) (string, error) {
 	return salt, s.edit(func(text []byte) []byte { return stack.WithSalt(text, salt) })
 }
 
-// sealing says how a stack file's secrets are encrypted.
+// encryptionSettings describes how a stack file's secrets are encrypted.
 type encryptionSettings struct{ EncryptionSalt, SecretsProvider string }
 
 func (p Project) encryption(stack string) (file encryptionSettings, err error) {
@@ -266,12 +268,13 @@ func (p Project) encryption(stack string) (file encryptionSettings, err error) {
 	return file, yaml.Unmarshal(text, &file)
 }
 
-// sealed says that another key than the passphrase opens the stack's secrets, such as one of AWS KMS.
+// usesExternalSecrets reports whether the stack uses a secrets provider other than the passphrase, such as AWS
+// KMS.
 func (p Project) usesExternalSecrets(stack string) bool {
-	file, _ := p.encryption(stack) // what cannot be read is the engine's to report
+	file, _ := p.encryption(stack) // the engine reports an unreadable stack file
 	kept := p.State(stack).Secrets.Type
 	return file.SecretsProvider != "" && file.SecretsProvider != passphrase.Type || kept != "" && kept != passphrase.Type
 }
 
-// keys opens the stacks' secrets.
+// keys returns the key source for the project's secrets.
 func (p Project) keys() engine.Keys { return engine.Keys{File: p.PassphraseFile()} }

@@ -14,7 +14,7 @@ import (
 	"weir/ops/drive"
 )
 
-// byHand is a stack file as a person writes one.
+// handwritten is a stack file with typical manual formatting.
 const handwritten = `# our cluster
 
 config:
@@ -39,10 +39,11 @@ config:
     # the last word
 `
 
-// sealedLines are the lines that only secrets need.
+// secretLines matches the lines that setting a secret adds to a stack file.
 var secretLines = regexp.MustCompile(`(?m)^(encryptionsalt: v1:|  weir:(sudoPassword|password\.shop):|    secure: v1:).*\n`)
 
-// wantOnlySealed compares a stack file without the lines of secrets, and their number.
+// checkOnlySecretsAdded checks that the stack file has the given number of secret lines, and equals want
+// without them.
 func checkOnlySecretsAdded(t *testing.T, p drive.Project, lines int, want string) {
 	t.Helper()
 	text, err := os.ReadFile(p.StackFile("demo"))
@@ -95,7 +96,7 @@ func TestFirstRun_OnlyAddsSalt(t *testing.T) {
 	checkOnlySecretsAdded(t, p, 1, handwritten)
 }
 
-// Two clones set their first secrets: each stack file has a salt of its own, and a merge keeps one.
+// Two clones each set their first secret, so their stack files get different salts, and a merge keeps only one.
 func TestSecrets_ReportsThoseWithDifferentSalt(t *testing.T) {
 	p := newProject(t)
 	if err := p.Prepare(); err != nil {
@@ -132,7 +133,7 @@ func TestSecrets_ReportsThoseWithDifferentSalt(t *testing.T) {
 	}
 }
 
-// The state and a secret were encrypted with another passphrase than the one that is here.
+// The state and a secret were encrypted with a passphrase that is no longer available.
 func TestResetSecrets_RecoversFromLostPassphrase(t *testing.T) {
 	p := newProject(t)
 	lost := config.NewSymmetricCrypterFromPassphrase("lost", []byte("8 bytes!"))

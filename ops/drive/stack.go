@@ -16,36 +16,36 @@ import (
 	"weir/ops/drive/state"
 )
 
-// Options holds the settings of a run for the provider.
+// Options holds the provider's settings for a run.
 type Options = provider.Options
 
-// Stack is one stack of the project.
+// Stack is a handle on one stack of a project.
 type Stack struct {
 	Project Project
 	Name    string
-	// DeleteData says that somebody confirmed that data may go, where deleteData
-	// was applied; else it stays whatever was applied.
+	// DeleteData indicates that the user confirmed deleting the data of resources with deleteData applied. If
+	// it is false, data is always kept.
 	DeleteData bool
 	// AllowRevert is true if the operator confirmed that an outdated stack file may undo later changes.
 	AllowRevert bool
-	// Rest says which command completes or removes what an earlier run left unfinished.
+	// Rest describes which command will complete or clean up an earlier unfinished run.
 	Rest Rest
-	// Onlooking has a Plan neither wait for a run that changes the stack nor touch its state.
+	// Onlooking makes Plan read-only: it neither waits for a run in progress nor modifies that run's state.
 	Onlooking bool
-	// Options are for the provider.
+	// Options are passed to the provider.
 	Options Options
 
-	// Place keeps the stack's state.
+	// Place is the backend that stores the stack's state.
 	Place place.Place
 
 	program pulumi.RunFunc
 	notify  func(string)
 	cli     *cli.CLI
-	// planned is the state file that the last Plan was made from; nil before a Plan and after an Up.
+	// planned is the content of the state file at the last Plan. It is nil before a Plan and after an Up.
 	planned *[]byte
 }
 
-// With returns the stack with other options.
+// With returns a copy of the stack with the given changes applied to its options.
 func (s *Stack) With(change ...func(*Options)) *Stack {
 	with := *s
 	for _, c := range change {
@@ -54,11 +54,11 @@ func (s *Stack) With(change ...func(*Options)) *Stack {
 	return &with
 }
 
-// Rest says which command completes or removes what an earlier run left unfinished. The zero
-// value means NextUp.
+// Rest describes which command will complete or clean up an earlier unfinished run. The zero value means
+// NextUp.
 type Rest string
 
-// The commands that do so. A run that only looks leaves it to the next up.
+// Values of Rest. Read-only commands use NextUp.
 const (
 	NextUp   Rest = "the next up resumes it"
 	ThisUp   Rest = "this up resumes it"
@@ -67,9 +67,9 @@ const (
 
 func (r Rest) String() string { return string(cmp.Or(r, NextUp)) }
 
-// New prepares to drive a stack, without changing anything. It calls say with messages for a
-// person that are not events of the engine, a line each. A state that only Pulumi reads is copied, which
-// takes a second or two.
+// New returns a handle on a stack, without changing anything. notify receives single-line messages for the user
+// that are not engine events. With a remote backend, New downloads a copy of the state, which takes a second or
+// two.
 func New(p Project, name string, program pulumi.RunFunc, notify func(string)) (*Stack, error) {
 	s, err := known(p, name, program, notify)
 	if err != nil {
@@ -78,7 +78,7 @@ func New(p Project, name string, program pulumi.RunFunc, notify func(string)) (*
 	return s, s.Place.Fetch(context.Background())
 }
 
-// Known is like New, for a question that the last copy of the state answers.
+// Known is like New, but uses the last downloaded copy of the state.
 func Known(p Project, name string) (*Stack, error) { return known(p, name, nil, func(string) {}) }
 
 func known(p Project, name string, program pulumi.RunFunc, notify func(string)) (*Stack, error) {
@@ -98,27 +98,27 @@ func known(p Project, name string, program pulumi.RunFunc, notify func(string)) 
 	return &Stack{Project: p, Name: name, program: program, notify: notify, Place: p.placeAt(url, name, notify), cli: p.cli(url, notify), planned: new([]byte)}, nil
 }
 
-// Exists says whether the stack has a state, sound or not.
+// Exists reports whether the stack has a state file, even a corrupt one.
 func (s *Stack) Exists() bool {
 	_, err := os.Stat(s.Place.StateFile())
 	return err == nil
 }
 
-// State returns what the stack's state holds, as [Project.State] does.
+// State returns the stack's state, like [Project.State].
 func (s *Stack) State() state.State {
 	known, _ := state.Read(s.Place.StateFile())
 	return known
 }
 
-// state returns the content of the stack's state file.
+// state returns the raw contents of the stack's state file.
 func (s *Stack) state() []byte {
-	text, _ := os.ReadFile(s.Place.StateFile()) // the engine says what is wrong with it
+	text, _ := os.ReadFile(s.Place.StateFile()) // the engine reports an unreadable state
 	return text
 }
 
-// open makes the stack ready for an operation: its state exists, no other run works on it, and
-// unfinished operations of an earlier run are cleared. It returns the salt for new secrets. Where the stack is to be
-// changed, other runs wait for its release.
+// open prepares the stack for an operation. It creates the state if needed, waits for other runs, and clears
+// the pending operations of a killed run. It returns the salt for new secrets. If changes is true, other runs
+// are locked out until release is called.
 func (s *Stack) open(ctx context.Context, changes bool) (salt string, release func(), err error) {
 	release = func() {}
 	if err := cmp.Or(s.checkKeys(), s.checkNotMoved(), s.checkNotCompressed()); err != nil {
@@ -129,7 +129,7 @@ func (s *Stack) open(ctx context.Context, changes bool) (salt string, release fu
 	}
 	readOnly := s.Onlooking && s.Place.Busy()
 	switch {
-	case readOnly, s.Place.OnlyCLI(): // which takes the lock itself
+	case readOnly, s.Place.OnlyCLI(): // no lock: the plan is read-only, or the CLI takes the lock itself
 	case s.Project.usesExternalSecrets(s.Name), !changes && !s.killed():
 		err = s.Place.Wait(ctx)
 	default:
@@ -150,7 +150,7 @@ func (s *Stack) open(ctx context.Context, changes bool) (salt string, release fu
 	return salt, release, err
 }
 
-// begin makes a stack that has nothing yet.
+// begin initializes the state of a new stack.
 func (s *Stack) begin(ctx context.Context) error {
 	if s.Exists() {
 		return nil
@@ -161,10 +161,10 @@ func (s *Stack) begin(ctx context.Context) error {
 	return s.Place.Begin(ctx)
 }
 
-// killed says that an earlier run left operations as pending.
+// killed reports whether an earlier run left pending operations in the state.
 func (s *Stack) killed() bool { return len(s.State().Pending) > 0 }
 
-// forgetPending ends the operations that a killed run left as pending.
+// clearPending resolves the pending operations left by a killed run.
 func (s *Stack) clearPending(ctx context.Context) error {
 	if !s.killed() {
 		return nil
@@ -172,14 +172,14 @@ func (s *Stack) clearPending(ctx context.Context) error {
 	ended, err := s.Place.Edit(ctx, state.EndPending)
 	if ended {
 		s.notify("an earlier run was killed before it had finished; " + s.Rest.String())
-		err = s.Place.Fetch(ctx) // or the plan would count as outdated
+		err = s.Place.Fetch(ctx) // refresh the local copy, or the plan would appear outdated
 	}
 	return err
 }
 
-// byCLI says that Pulumi's CLI works on the stack, and not the engine in this process: its state is where only the CLI
-// reads it, or its secrets are opened by another key than the passphrase.
+// needsCLI reports whether operations must run through the Pulumi CLI instead of the in-process engine. This is
+// the case with a remote backend or an external secrets provider.
 func (s *Stack) needsCLI() bool { return s.Place.OnlyCLI() || s.Project.usesExternalSecrets(s.Name) }
 
-// ErrNoStack says that the stack was never brought up, or was taken down.
+// ErrNoStack indicates that the stack was never created, or has been removed.
 var ErrNoStack = errors.New("the stack does not exist")

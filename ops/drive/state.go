@@ -22,15 +22,14 @@ import (
 	"weir/provision/runlog"
 )
 
-// clusterOutput is the program's output that describes the cluster.
+// clusterOutput is the name of the stack output that describes the cluster.
 const clusterOutput = "cluster"
 
-// ErrUnfinished says that no run of the stack came to its end.
+// ErrUnfinished indicates that no update of the stack has completed yet.
 var ErrUnfinished = errors.New("was not brought up completely")
 
-// Cluster returns the cluster as it was last brought up, with the secrets that
-// it takes to log in. It is ErrNoStack where there is none, and ErrUnfinished where
-// it is not known yet.
+// Cluster returns the cluster as of the last successful update, including its SSH secrets. It returns
+// ErrNoStack if the stack does not exist, and ErrUnfinished if no update has completed.
 func (s *Stack) Cluster(ctx context.Context) (inventory.Cluster, error) {
 	if !s.Exists() {
 		return inventory.Cluster{}, s.noStackError()
@@ -40,27 +39,27 @@ func (s *Stack) Cluster(ctx context.Context) (inventory.Cluster, error) {
 		return inventory.Cluster{}, fmt.Errorf("%w; %s", err, s.RestoreHint())
 	}
 	c, err := s.described(ctx, saved)
-	containers := saved.Machines("Machine")        // the containers
-	login := remote.NewLogins(s.Options.Pinned).Of // another person may have run the last up
-	if len(s.Options.Pinned) == 0 {                // the stack file cannot be read
+	containers := saved.Machines("Machine")        // the container machines
+	login := remote.NewLogins(s.Options.Pinned).Of // the last update may have used another operator's credentials
+	if len(s.Options.Pinned) == 0 {                // the stack file could not be read
 		login = defaultLogin
 	}
 	for i := range c.Machines {
 		m := &c.Machines[i]
-		m.Host.Container = m.Host.Container || containers[m.Name] // earlier versions did not write it down
+		m.Host.Container = m.Host.Container || containers[m.Name] // earlier versions did not record this
 		m.Host = login(m.Host)
 	}
 	return c, err
 }
 
-// usualLogin has this account log in by the first of ssh's usual keys, and by the host keys that it knows, where it cannot
-// read the key that the last up used.
+// defaultLogin falls back to the user's first default SSH key and known_hosts file if the key used by the last
+// update is not readable.
 func defaultLogin(h remote.Host) remote.Host {
 	if h.CanReadKey() {
 		return h
 	}
 	var own remote.Host
-	home, _ := os.UserHomeDir() // without one, there are none
+	home, _ := os.UserHomeDir() // without a home directory, no default keys are found
 	for _, name := range slices.Backward(stack.UsualKeys) {
 		if key := filepath.Join(home, ".ssh", name); stack.Readable(key) {
 			own.User, own.PrivateKeyFile = h.User, key
@@ -72,7 +71,7 @@ func defaultLogin(h remote.Host) remote.Host {
 	return h.WithLogin(own)
 }
 
-// none says that the stack was never brought up, and what to do.
+// noStackError returns the error for a stack without a state, including a hint.
 func (s *Stack) noStackError() error {
 	if err := cmp.Or(s.checkNotMoved(), s.checkNotCompressed(), s.elsewhere()); err != nil {
 		return err
@@ -85,11 +84,11 @@ func (s *Stack) noStackError() error {
 	return fmt.Errorf("stack %s: %w%s", s.Name, ErrNoStack, what)
 }
 
-// described returns the cluster as the program's output has it.
+// described returns the cluster from the stack's output.
 func (s *Stack) described(ctx context.Context, saved state.State) (c inventory.Cluster, err error) {
-	// Where nothing in it is secret, it is read from the state: to open secrets takes half a second.
+	// If the output is not secret, read it directly from the state. Decrypting it would take half a second.
 	var plain string
-	if value := saved.Output(clusterOutput); json.Unmarshal(value, &plain) == nil { // a secret is an object
+	if value := saved.Output(clusterOutput); json.Unmarshal(value, &plain) == nil { // a secret is stored as an object, not a string
 		return c, decodeCluster(value, &c)
 	}
 	outputs, err := s.outputs(ctx)
@@ -103,7 +102,7 @@ func (s *Stack) described(ctx context.Context, saved state.State) (c inventory.C
 	return c, decodeCluster(value, &c)
 }
 
-// outputs returns the program's outputs, secrets in plain text.
+// outputs returns the stack's outputs with secrets decrypted.
 func (s *Stack) outputs(ctx context.Context) (outputs map[string]json.RawMessage, err error) {
 	var text []byte
 	if s.Project.usesExternalSecrets(s.Name) {
@@ -122,7 +121,8 @@ func (s *Stack) outputs(ctx context.Context) (outputs map[string]json.RawMessage
 	return outputs, json.Unmarshal(text, &outputs)
 }
 
-// Logins returns how the users of the stack log in, by name. It holds their passwords.
+// Logins returns the credentials of the stack's Kafka users, keyed by username. The result contains plaintext
+// passwords.
 func (s *Stack) Logins(ctx context.Context) (logins map[string]stack.Login, err error) {
 	if !s.Exists() {
 		return nil, s.noStackError()
@@ -134,16 +134,16 @@ func (s *Stack) Logins(ctx context.Context) (logins map[string]stack.Login, err 
 	return logins, decode(stack.UsersOutput, outputs[stack.UsersOutput], &logins)
 }
 
-// Hosts returns the machines that an up has begun to set up, whether or not it came to its end.
+// Hosts returns the machines that an update has started to set up, whether or not it finished.
 func (s *Stack) Hosts() map[string]bool { return s.State().Machines("Host") }
 
-// decodeCluster takes an object, or a text that holds one.
+// decodeCluster decodes a JSON object, or a JSON string that contains one.
 func decodeCluster(value json.RawMessage, c *inventory.Cluster) error {
-	defer c.Complete() // a program of somebody's own may leave defaults out
+	defer c.Complete() // a custom program may omit default values
 	return decode(clusterOutput, value, c)
 }
 
-// decode reads an output of the program: JSON, or a text that holds it.
+// decode decodes a stack output, which is either JSON or a string that contains JSON.
 func decode(output string, value json.RawMessage, into any) error {
 	var text string
 	if json.Unmarshal(value, &text) == nil {
@@ -155,9 +155,9 @@ func decode(output string, value json.RawMessage, into any) error {
 	return nil
 }
 
-// Forget removes everything that is kept of a stack here: state, history,
-// backups, locks, keys; not its config, not the logs of its runs, which tell who removed
-// it, and not the authority that clients of its data trust. It needs no sound state.
+// Forget removes the stack's state, history, backups, locks and keys, even if the state is corrupt. It keeps
+// the stack file, the run logs, which record who removed the stack, and the CA, which clients of the remaining
+// data trust.
 func (s *Stack) Forget() error {
 	if err := s.Place.Remove(context.Background()); err != nil {
 		return err
@@ -165,14 +165,14 @@ func (s *Stack) Forget() error {
 	return s.Project.ClearStackDir(s.Name)
 }
 
-// AuthorityFile has the authority of a cluster's brokers, where they have TLS: the provider
-// writes it, and removes it with the cluster's data.
+// AuthorityFile returns the path of the CA file of a cluster with TLS. The provider writes it, and deletes it
+// together with the cluster's data.
 func (p Project) AuthorityFile(cluster string) string {
 	return filepath.Join(p.StackDir(cluster), "authority.pem")
 }
 
-// ClearStackDir empties a stack's directory but for the logs of its runs and the authority of its
-// brokers, and removes it where there are none.
+// ClearStackDir removes everything in a stack's directory except the run logs and the CA file. It removes the
+// directory too if it is then empty.
 func (p Project) ClearStackDir(stack string) error {
 	dir := p.StackDir(stack)
 	files, err := os.ReadDir(dir)
@@ -185,22 +185,22 @@ func (p Project) ClearStackDir(stack string) error {
 			errs = append(errs, os.RemoveAll(path))
 		}
 	}
-	os.Remove(dir) // where it is empty
+	os.Remove(dir) // succeeds only if the directory is empty
 	return errors.Join(errs...)
 }
 
-// Runs returns the directory with the logs of a stack's runs.
+// Runs returns the directory of a stack's run logs.
 func (p Project) Runs(stack string) runlog.Dir { return runlog.In(p.Root, stack) }
 
-// Tidy removes what is kept for all stacks, where none is left that needs it: no state, also of a project
-// that had another name, and none that was moved. The passphrase stays while any stack's config may hold a secret.
+// Tidy removes the files shared by all stacks once no state is left, counting moved states and states under a
+// former project name. The passphrase is kept while any stack file may contain a secret.
 func (p Project) Tidy() error {
 	states, err := filepath.Glob(filepath.Join(p.localStateDir(), ".pulumi", "stacks", "*", "*"))
 	if err != nil || len(states) > 0 {
 		return err
 	}
 	errs := []error{os.RemoveAll(p.localStateDir()), os.RemoveAll(p.home())}
-	configs, _ := filepath.Glob(p.StackFile("*")) // the pattern is sound
+	configs, _ := filepath.Glob(p.StackFile("*")) // the pattern is valid
 	for _, file := range configs {
 		if text, err := os.ReadFile(file); err != nil || bytes.Contains(text, []byte("encryptionsalt:")) {
 			return errors.Join(errs...)
@@ -210,17 +210,17 @@ func (p Project) Tidy() error {
 	if left, err := os.ReadDir(filepath.Join(p.Root, workDir)); err == nil && len(left) == 1 {
 		errs = append(errs, os.RemoveAll(p.ignoreFile()))
 	}
-	os.Remove(filepath.Join(p.Root, workDir)) // where it is empty
+	os.Remove(filepath.Join(p.Root, workDir)) // succeeds only if the directory is empty
 	return errors.Join(errs...)
 }
 
-// Damaged returns an error if there is a state that cannot be read.
+// Damaged returns an error if the state exists but cannot be read.
 func (s *Stack) Damaged() error {
 	_, err := s.saved()
 	return err
 }
 
-// saved returns what the stack's state holds; nothing where there is none.
+// saved returns the stack's state, or the zero value if it does not exist.
 func (s *Stack) saved() (state.State, error) {
 	saved, err := state.Read(s.Place.StateFile())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -232,7 +232,7 @@ func (s *Stack) saved() (state.State, error) {
 	return saved, nil
 }
 
-// PutBack says how to replace a damaged state.
+// RestoreHint returns advice on how to recover from a corrupt state.
 func (s *Stack) RestoreHint() string {
 	file := s.Place.StateFile()
 	restore := "restore " + remote.Quote(file) + " from a backup"
@@ -242,8 +242,8 @@ func (s *Stack) RestoreHint() string {
 	return restore + "; or discard the state, which touches no machine, and let ops up rebuild it: bin/ops down --forget --stack " + s.Name
 }
 
-// LastFile returns the stack file as the last run had it, without comments; nil where no run has changed anything. It is
-// for one that was lost.
+// LastFile rebuilds a lost stack file, without comments, from the config recorded by the last run. It returns
+// nil if no run has changed anything.
 func (s *Stack) LastFile(ctx context.Context) ([]byte, error) {
 	if len(s.State().Resources) == 0 {
 		return nil, nil
@@ -259,22 +259,22 @@ func (s *Stack) LastFile(ctx context.Context) ([]byte, error) {
 	return stack.FileOf(last[0].Config, s.stateSalt())
 }
 
-// clusterIDFile holds the Kafka cluster's id as it was first seen, or as it was
-// when the stack was last brought up. It goes with the stack.
+// clusterIDFile returns the path of the file that stores the Kafka cluster ID, as first seen or as of the last
+// update. The file is removed with the stack.
 func (p Project) clusterIDFile(stack string) string {
 	return filepath.Join(p.StackDir(stack), "cluster-id")
 }
 
-// ClusterID returns the stored id of a stack's Kafka cluster, or "" if there is none.
+// ClusterID returns the recorded Kafka cluster ID of a stack, or "".
 func (p Project) ClusterID(stack string) string {
 	text, err := os.ReadFile(p.clusterIDFile(stack))
-	if err != nil { // it is seen anew then
+	if err != nil { // the ID is recorded again on the next connection
 		return ""
 	}
 	return strings.TrimSpace(string(text))
 }
 
-// KeepClusterID keeps a stack's cluster id. A kill leaves the old one or the new.
+// KeepClusterID atomically records a stack's Kafka cluster ID.
 func (p Project) KeepClusterID(stack, id string) error {
 	file := p.clusterIDFile(stack)
 	err := os.MkdirAll(filepath.Dir(file), 0o700)
@@ -287,8 +287,8 @@ func (p Project) KeepClusterID(stack, id string) error {
 	return nil
 }
 
-// Resources counts what the state of a stack holds; none where there is no state. One
-// that cannot be read is an error: it may hold some.
+// Resources returns the number of resources in a stack's state, or 0 if there is no state. An unreadable state
+// is an error, because it may contain resources.
 func (p Project) Resources(stack string) (int, error) {
 	known, err := state.Read(p.StateFile(stack))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -297,15 +297,15 @@ func (p Project) Resources(stack string) (int, error) {
 	return len(known.Resources), err
 }
 
-// tidyFile has the stack file end with the cluster, where people add to it, and not with what Pulumi
-// has added.
+// tidyFile moves the lines that Pulumi appended above weir:cluster, so that users can append to the cluster
+// section.
 func (s *Stack) tidyFile() {
 	if err := s.edit(stack.ClusterLast); err != nil {
 		s.notify("what Pulumi added stays at the end of the stack file: " + err.Error())
 	}
 }
 
-// file returns the path of the stack file, which may be a link to it.
+// file returns the path of the stack file with symlinks resolved.
 func (s *Stack) file() string {
 	file := s.Project.StackFile(s.Name)
 	if target, err := filepath.EvalSymlinks(file); err == nil {
@@ -314,7 +314,7 @@ func (s *Stack) file() string {
 	return file
 }
 
-// edit changes the text of the stack file, which begins without any where there is no file.
+// edit applies change to the contents of the stack file. A missing file is treated as empty.
 func (s *Stack) edit(change func(text []byte) []byte) error {
 	file := s.file()
 	text, err := os.ReadFile(file)

@@ -39,7 +39,7 @@ func TestTidy_KeepsSharedFilesWhileStateRemains(t *testing.T) {
 	}
 }
 
-// The state has the key file of the colleague who ran the last up.
+// The state refers to the key file of the teammate who ran the last update.
 func TestDefaultLogin_FallsBackToDefaultKey(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("HOME", home)

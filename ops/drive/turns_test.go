@@ -15,7 +15,7 @@ import (
 	"weir/testenv/child"
 )
 
-// typed returns the CLI as a person has it who works on the same stack.
+// userCLI returns the Pulumi CLI as configured for a user who works on the same stack directly.
 func userCLI(t *testing.T, p drive.Project) *cli.CLI {
 	t.Helper()
 	t.Setenv("PATH", strings.TrimSuffix(child.Program(t, "pulumi"), "/pulumi")+":"+os.Getenv("PATH"))
@@ -25,7 +25,7 @@ func userCLI(t *testing.T, p drive.Project) *cli.CLI {
 	}
 }
 
-// Who types pulumi and who types ops work on one state.
+// ops and the pulumi CLI must be able to operate on the same state.
 func TestState_InteroperatesWithPulumiCLI(t *testing.T) {
 	p := newProject(t)
 	pulumi := userCLI(t, p)

@@ -1,21 +1,22 @@
-// Package exit has the exit codes of ops, and the errors that carry them.
+// Package exit defines the exit codes of ops and the errors that carry them.
 package exit
 
-// Code is an exit code. As an error it has no text: everything was said before.
+// Code is an exit code. It implements error with an empty message, for failures that have already been
+// reported.
 type Code int
 
-// The exit codes of ops. The help text lists them.
+// The exit codes of ops. They are also listed in the help text.
 const (
 	OK        Code = 0
 	Failed    Code = 1
-	Misused   Code = 2  // a mistake in the command line or in the stack's config; nothing was done
-	Unhealthy Code = 10 // the cluster is not as it should be
+	Misused   Code = 2  // invalid command line or stack config; nothing was changed
+	Unhealthy Code = 10 // the cluster is unhealthy or has drifted
 )
 
-// Error returns "": the command has already shown what is wrong.
+// Error returns "", because the command has already reported the problem.
 func (Code) Error() string { return "" }
 
-// Err returns nil for OK, and else the code as an error.
+// Err returns nil if c is OK, and c otherwise.
 func (c Code) Err() error {
 	if c == OK {
 		return nil
@@ -23,13 +24,13 @@ func (c Code) Err() error {
 	return c
 }
 
-// UsageError is a mistake in the command line or in the stack's config: nothing was done.
+// UsageError is an error in the command line or the stack's config. Nothing was changed.
 type UsageError struct{ err error }
 
-// Usage marks an error as a mistake in usage.
+// Usage wraps err in a UsageError.
 func Usage(err error) error { return UsageError{err} }
 
 func (e UsageError) Error() string { return e.err.Error() }
 
-// Unwrap returns the mistake itself.
+// Unwrap returns the underlying error.
 func (e UsageError) Unwrap() error { return e.err }

@@ -13,7 +13,7 @@ import (
 	"weir/ops/inspect/bench"
 )
 
-// benchFlags has the flags of bench.
+// benchFlags holds the flags of the bench subcommands.
 type benchFlags struct {
 	bench.Options
 	yes    bool
@@ -68,7 +68,7 @@ func (a commands) bench(ctx context.Context, mode string, f benchFlags) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // all is said
+	defer s.Close() //nolint:errcheck // best-effort cleanup
 	if s.Cluster.Kafka == nil {
 		return exit.Usage(connect.ErrNoKafka)
 	}

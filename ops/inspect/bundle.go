@@ -43,7 +43,7 @@ func (a commands) bundle(ctx context.Context, file string, verify bool) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // all is said
+	defer s.Close() //nolint:errcheck // best-effort cleanup
 	source := supportbundle.Source{Session: s, Version: app.Revision(), Verify: verify}
 	secrets, err := a.secrets(ctx, &source)
 	if err != nil {
@@ -83,8 +83,8 @@ func (a commands) bundle(ctx context.Context, file string, verify bool) error {
 	return nil
 }
 
-// secrets returns the secrets of the stack's config, and its users' passwords. An inventory has none
-// besides its own.
+// secrets returns the secret values in the stack config and the passwords of the stack's users. With
+// --inventory it returns nil, because the only secrets are those in the inventory itself.
 func (a commands) secrets(ctx context.Context, source *supportbundle.Source) ([]string, error) {
 	if a.Inventory != "" {
 		return nil, nil

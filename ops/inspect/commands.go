@@ -1,4 +1,4 @@
-// Package inspect has the commands that show how a cluster is, and change nothing.
+// Package inspect implements the commands that report on a cluster without changing it.
 package inspect
 
 import (
@@ -7,10 +7,10 @@ import (
 	"weir/ops/app"
 )
 
-// commands has the methods of this package.
+// commands is the receiver for this package's commands.
 type commands struct{ *app.App }
 
-// Commands returns the commands that show how a cluster is.
+// Commands returns the commands that inspect a cluster.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
 	return []*cobra.Command{

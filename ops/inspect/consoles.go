@@ -16,26 +16,27 @@ import (
 	"weir/provision/spark"
 )
 
-// consoles serves the pages of Spark's master, workers and drivers at one address: the master's at
-// its root, and the others at the paths to which Spark's links lead (spark.ui.reverseProxy).
+// consoles is a reverse proxy that serves the web UIs of Spark's master, workers and drivers at one address.
+// The master's UI is at the root, and the others are at the paths that Spark links to when
+// spark.ui.reverseProxy is enabled.
 type consoles struct {
 	cluster inventory.Cluster
 	on      func(machine string) remote.Dialer
 
 	mu sync.Mutex
-	// pages maps the ids of workers and applications to the places of their pages.
+	// pages maps worker and application IDs to the endpoints of their UIs.
 	pages map[string]endpoint
 }
 
-// place is a machine, and an address as that machine sees it.
+// endpoint is a machine and an address as seen from that machine.
 type endpoint struct{ machine, address string }
 
-// proxied begins the paths of all pages but the master's. The id of a worker or application follows.
+// proxyPrefix is the path prefix of every UI except the master's. It is followed by a worker or application ID.
 const proxyPrefix = "/proxy/"
 
 func pathOf(id string) string { return proxyPrefix + id + "/" }
 
-// handler answers a browser.
+// handler routes each request to the UI that its path refers to.
 func (c *consoles) handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		at, prefix := endpoint{c.cluster.Spark.Master, c.cluster.Spark.Console}, ""
@@ -52,7 +53,7 @@ func (c *consoles) handler() http.Handler {
 	})
 }
 
-// proxy brings requests to a page, without the prefix of their paths.
+// proxy returns a reverse proxy to an endpoint that strips prefix from request paths.
 func (c *consoles) proxy(at endpoint, prefix string) *httputil.ReverseProxy {
 	return &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -69,7 +70,7 @@ func (c *consoles) proxy(at endpoint, prefix string) *httputil.ReverseProxy {
 	}
 }
 
-// find returns the place of a worker's or an application's page.
+// find returns the endpoint of a worker's or application's UI.
 func (c *consoles) find(ctx context.Context, id string) (endpoint, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -83,7 +84,7 @@ func (c *consoles) find(ctx context.Context, id string) (endpoint, error) {
 	return endpoint{}, errors.Join(fmt.Errorf("%s is no worker, and no running job of the stack file", id), err)
 }
 
-// look asks the master and all drivers for their ids, which are new after each start.
+// refresh queries the master and all drivers for the current IDs, which change on every restart.
 func (c *consoles) refresh(ctx context.Context) error {
 	c.pages = map[string]endpoint{}
 	view, err := spark.FetchView(ctx, c.on(c.cluster.Spark.Master), c.cluster.Spark.Console)
@@ -106,7 +107,7 @@ func (c *consoles) refresh(ctx context.Context) error {
 	return err
 }
 
-// machineAt returns the name of the machine with an address, or "".
+// machineAt returns the name of the machine with the given address, or "" if there is none.
 func machineAt(c inventory.Cluster, address string) string {
 	for _, m := range c.Machines {
 		if strings.EqualFold(m.Address, address) {

@@ -57,7 +57,7 @@ func (a commands) describeCommand() *cobra.Command {
 	)
 }
 
-// page is the description of one thing.
+// page is the output of a describe subcommand.
 type page struct {
 	data      any
 	writeText func(io.Writer, table.Style) error

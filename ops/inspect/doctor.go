@@ -46,7 +46,7 @@ where no other command does, and changes nothing. It exits 0 where it finds no p
 	return c
 }
 
-// diagnose checks one part after the other, and lists those that cannot be checked.
+// diagnose runs the checks in order and records those that have to be skipped.
 func (a commands) diagnose(ctx context.Context) doctor.Report {
 	var r doctor.Report
 	cluster, explain, err := a.loadCluster(ctx, &r)
@@ -56,7 +56,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 		return r.Conclude()
 	}
 	made := ""
-	if explain != nil { // the keys are made with the containers
+	if explain != nil { // the SSH keys are generated along with the containers
 		made = "bin/ops up --stack " + a.Stack + " makes it"
 	}
 	r.Files(cluster, made)
@@ -75,12 +75,12 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	if !r.Check("cluster", "description", err, fmt.Sprintf("%d machines", len(cluster.Machines)), "fix the stack file or the inventory") {
 		return r.Conclude()
 	}
-	defer s.Close() //nolint:errcheck // it was only asked
+	defer s.Close() //nolint:errcheck // read-only; a close error is harmless
 	r.Machines(ctx, s, explain)
 	reached := r.Conclude().Well
 	r.LostQuorum(ctx, s)
 	r.Cluster(ctx, s)
-	if reached { // else it would say the same once more
+	if reached { // otherwise these checks would repeat the same failures
 		found := status.Collect(ctx, s)
 		r.Disks(found.Full(), found.Tight())
 		r.CrashLoops(ctx, s, found.Machines)
@@ -89,7 +89,8 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 	return r.Conclude()
 }
 
-// described returns the cluster by the inventory file, by the state of the stack, or by its config.
+// loadCluster returns the cluster description from the inventory file, the stack's state or the stack file, in
+// that order of preference.
 func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventory.Cluster, explain func(context.Context, string) string, err error) {
 	if a.Inventory != "" {
 		c, err = app.ReadInventory(a.Inventory)
@@ -127,7 +128,7 @@ func (a commands) loadCluster(ctx context.Context, r *doctor.Report) (c inventor
 	return c, explain, nil
 }
 
-// noConfig says what to do about a config that is missing or wrong.
+// configHint returns the hint for a missing or invalid stack file.
 func (a commands) configHint(p drive.Project) string {
 	if _, err := os.Stat(p.StackFile(a.Stack)); err == nil {
 		return "fix it: docs/reference/config.md explains its keys"
@@ -138,7 +139,7 @@ func (a commands) configHint(p drive.Project) string {
 	return p.WriteFile(a.Stack)
 }
 
-// programs checks the programs that ops sends to machines.
+// programs checks the binaries that ops uploads to machines.
 func (a commands) programs(r *doctor.Report, p drive.Project) *drive.Stack {
 	jobs := filepath.Join(p.BinDir(), "jobs")
 	_, err := os.Stat(jobs)
@@ -152,8 +153,8 @@ func (a commands) programs(r *doctor.Report, p drive.Project) *drive.Stack {
 	return s
 }
 
-// containers checks the container engine, where the stack has containers. It returns a function
-// that explains why a machine does not answer.
+// containers checks the container engine if the stack has containers. It returns a function that explains why a
+// machine is unreachable.
 func (a commands) containers(ctx context.Context, r *doctor.Report, config stack.Config) func(context.Context, string) string {
 	made := map[string]bool{}
 	first := ""
@@ -185,7 +186,7 @@ func (a commands) containers(ctx context.Context, r *doctor.Report, config stack
 	}
 }
 
-// stateOf returns the cluster by the state of the stack, where that can be read.
+// stateOf returns the cluster description from the stack's state, if the state is readable.
 func (a commands) stateOf(ctx context.Context, r *doctor.Report, s *drive.Stack) (c inventory.Cluster, known bool) {
 	up := "bin/ops up --stack " + a.Stack
 	switch {

@@ -14,7 +14,7 @@ func TestDoctor_ReportsUndecryptableSecrets(t *testing.T) {
 	p := apptest.EngineProject(t)
 	t.Setenv("WEIR_ROOT", p.Root)
 	ours, err1 := p.Salt(t.Context(), "demo")
-	theirs, err2 := p.Salt(t.Context(), "demo") // another one, as there is no state yet
+	theirs, err2 := p.Salt(t.Context(), "demo") // differs from the first salt because there is no state yet
 	if err1 != nil || err2 != nil {
 		t.Fatal(err1, err2)
 	}
@@ -29,7 +29,7 @@ func TestDoctor_ReportsUndecryptableSecrets(t *testing.T) {
 			Fix:   "set each again: bin/ops secret set sshPassword --stack demo",
 		}}},
 	} {
-		ciphertext := strings.SplitN(theirs, ":", 3)[2] // a salt ends with a text that was encrypted under it
+		ciphertext := strings.SplitN(theirs, ":", 3)[2] // a salt ends with a ciphertext that was encrypted with it
 		file := fmt.Sprintf("encryptionsalt: %s\nconfig:\n  weir:sshPassword:\n    secure: %s\n  weir:cluster:\n    machines: [{name: a, address: 127.0.0.1}]\n    ssh: {insecureIgnoreHostKey: true}\n", c.salt, ciphertext)
 		if err := os.WriteFile(p.StackFile("demo"), []byte(file), 0o644); err != nil {
 			t.Fatal(err)

@@ -14,11 +14,12 @@ import (
 	"weir/provision/remote"
 )
 
-// lostLook limits the wait for machines that may never answer again.
+// lostDialTimeout is short because a lost machine may never respond again.
 const lostDialTimeout = time.Second
 
-// backAgain describes the machines that left while they were off, and answer again: until the next up, their
-// servers disturb those of the cluster. Behind a jump host, none is found.
+// returnedMachines returns a warning for each machine that was removed from the stack while it was down and is
+// now reachable again. Its leftover servers interfere with the cluster until the next up. Machines behind a
+// jump host are not checked.
 func returnedMachines(ctx context.Context, lost []state.Lost) []string {
 	all := parallel.Map(lost, func(m state.Lost) string {
 		if len(m.Connection.Jump) > 0 {

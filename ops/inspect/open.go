@@ -61,7 +61,7 @@ and queries.`,
 				if err != nil {
 					return err
 				}
-				a.browse("http://"+page.Address+link.Path, false) // other users see what programs are started with
+				a.browse("http://"+page.Address+link.Path, false) // don't start a browser: other users could read the link from its arguments
 				return nil
 			})
 		},
@@ -72,17 +72,17 @@ and queries.`,
 	return c
 }
 
-// sparkConsole is the argument of ops open for Spark's console.
+// sparkConsole is the argument to ops open that selects the Spark UI.
 const sparkConsole = "spark"
 
-// openSpark forwards the console of Spark's master, or of a job's driver. These have no password,
-// and listen on their own machine only.
+// openSpark forwards the web UI of Spark's master or of a job's driver. These UIs have no authentication, so
+// they listen only on their machine's loopback interface.
 func (a commands) openSpark(ctx context.Context, job string, port int, browser bool) error {
 	s, err := a.Unguarded(ctx)
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // all is said
+	defer s.Close() //nolint:errcheck // best-effort cleanup
 	if s.Cluster.Spark == nil {
 		return exit.Usage(fmt.Errorf("cluster %s has no Spark", s.Cluster.Name))
 	}
@@ -115,7 +115,7 @@ func (a commands) openSpark(ctx context.Context, job string, port int, browser b
 	return nil
 }
 
-// readHeaders bounds how long a browser may take for a request.
+// readHeaderTimeout bounds how long a browser may take to send its request headers.
 const readHeaderTimeout = 10 * time.Second
 
 func (a commands) listen(port int) (net.Listener, error) {
@@ -126,7 +126,7 @@ func (a commands) listen(port int) (net.Listener, error) {
 	return listener, nil
 }
 
-// forwardPage forwards the page to an address of this computer until ctx ends.
+// forwardPage forwards a local port to the calculator's web page until ctx is done.
 func (a commands) forwardPage(ctx context.Context, calculator top.Calculator, port int, browser bool) error {
 	listener, err := a.listen(port)
 	if err != nil {
@@ -137,7 +137,7 @@ func (a commands) forwardPage(ctx context.Context, calculator top.Calculator, po
 	return calculator.Forward(ctx, listener)
 }
 
-// browse prints an address, and opens it where there is a desktop.
+// browse prints address and opens it in a browser if a desktop is available.
 func (a commands) browse(address string, browser bool) {
 	fmt.Fprintln(a.Console.Out, address)
 	opener := "xdg-open"

@@ -73,7 +73,7 @@ waited for, and why it failed. RUN is the run's name, the beginning of it, or "l
 			if format == app.JSON {
 				return runs.WriteJSON(a.Console.Out, d)
 			}
-			for i := range d.Errors { // not all of the text: it has lines of files
+			for i := range d.Errors { // rewrite only the errors; the rest of the output quotes file contents
 				d.Errors[i] = a.ExpandCommands(d.Errors[i])
 			}
 			for _, e := range d.Entries {

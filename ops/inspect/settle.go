@@ -18,15 +18,15 @@ import (
 	"weir/provision/timeout"
 )
 
-// settleTimeout limits the wait for a changed cluster: jobs restore their state first, and a Java
-// tool alone needs 20 s to start on a busy computer.
+// settleTimeout bounds the wait for a cluster to become healthy after a change. Jobs must restore their state
+// first, and a Java tool can take 20 s just to start on a busy host.
 const settleTimeout = 90 * time.Second
 
-// sparkTimeout is the limit where a job runs on Spark: its driver and each executor load thousands
-// of classes before the first batch.
+// sparkTimeout replaces settleTimeout if a job runs on Spark, because the driver and each executor load
+// thousands of classes before the first batch.
 const sparkTimeout = 4 * time.Minute
 
-// Settling returns how long a cluster may need after a change.
+// Settling returns how long c may take to become healthy after a change.
 func Settling(c inventory.Cluster) time.Duration {
 	if slices.ContainsFunc(c.Jobs, func(j inventory.Job) bool { return j.Kind == stack.OnSpark }) {
 		return sparkTimeout
@@ -34,8 +34,8 @@ func Settling(c inventory.Cluster) time.Duration {
 	return settleTimeout
 }
 
-// VerifySettled verifies a cluster after an up, and prints the report. It elects preferred leaders,
-// and repeats failed checks until they pass or wait is over.
+// VerifySettled verifies a cluster after an up and prints the report. It elects preferred leaders and retries
+// failed checks until they pass or wait has elapsed.
 func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, wait time.Duration) (report.Report, error) {
 	session, err := connect.Open(ctx, cluster, a.Connection())
 	if err != nil {
@@ -62,8 +62,7 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 		if !expired && timeout.Pause(ctx, settlePause) != nil {
 			break
 		}
-		// What was not done in time may be slow, and not broken: it is given the rest of
-		// the timeout.
+		// A check that timed out may just be slow, so give it the rest of the timeout.
 		left := max(timeout.Of(ctx, verify.RunLimit), time.Until(end))
 		// The machines are always checked again, because a service may start crashing during the retries.
 		only := append(slices.Clone(retry), verify.Machines)
@@ -79,11 +78,11 @@ func VerifySettled(ctx context.Context, a *app.App, cluster inventory.Cluster, w
 	return found, err
 }
 
-// settlePause is the time between two looks at a cluster: a check may fail at once.
+// settlePause is the delay between retries, needed because a check may fail immediately.
 const settlePause = 2 * time.Second
 
-// spreadLeaders elects the preferred leaders. Kafka itself does so only minutes after a broker came
-// back, and not at all for a small imbalance.
+// electPreferredLeaders runs a preferred leader election. Kafka does this automatically only minutes after a
+// broker returns, and never for a small imbalance.
 func electPreferredLeaders(ctx context.Context, session *connect.Session) error {
 	declared := session.Cluster.Kafka
 	version, known := kafka.LookUp(declared.Version)
@@ -100,5 +99,5 @@ func electPreferredLeaders(ctx context.Context, session *connect.Session) error 
 	return admin.ElectPreferred(ctx)
 }
 
-// electLimit limits an election, which takes a controller tens of milliseconds.
+// electionTimeout bounds a leader election, which takes the controller tens of milliseconds.
 const electionTimeout = 10 * time.Second

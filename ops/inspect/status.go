@@ -18,8 +18,8 @@ import (
 	"weir/provision/timeout"
 )
 
-// statusInterval is the default of --interval: short enough to see a leader move, and below a
-// hundredth of the time of three machines.
+// statusInterval is the default for --interval. It is short enough to see a leader move, and polling at this
+// rate takes less than 1% of three machines' time.
 const statusInterval = 2 * time.Second
 
 func (a commands) statusCommand() *cobra.Command {
@@ -46,7 +46,7 @@ the last look decides the exit code.`,
 		if err != nil {
 			return err
 		}
-		defer s.Close() //nolint:errcheck // all is said
+		defer s.Close() //nolint:errcheck // best-effort cleanup
 		a.NoteLastUp()
 		if watch {
 			return a.watchStatus(c.Context(), s, interval, *format)
@@ -58,9 +58,9 @@ the last look decides the exit code.`,
 	return c
 }
 
-// showStatus prints the status, and returns an exit code where something does not run.
+// showStatus prints the status and returns exit.Unhealthy if anything is down.
 func (a commands) showStatus(ctx context.Context, c inventory.Cluster, found status.Status, f app.Format) error {
-	if p, err := a.Project(); err == nil { // an inventory does not tell
+	if p, err := a.Project(); err == nil { // an inventory does not contain this information
 		stack := p.State(a.Stack)
 		found.Waiting, found.Back = stack.Waiting(), returnedMachines(ctx, stack.Lost())
 		found.CARotation = stack.CARotation(c, a.StackOption())
@@ -75,11 +75,11 @@ func (a commands) showStatus(ctx context.Context, c inventory.Cluster, found sta
 // clearScreen moves the cursor to the top and clears the terminal (ECMA-48).
 const clearScreen = "\x1b[H\x1b[2J"
 
-// watchStatus prints the status again and again: on a terminal in the same place.
+// watchStatus prints the status repeatedly. On a terminal, it redraws in place.
 func (a commands) watchStatus(ctx context.Context, s *connect.Session, interval time.Duration, f app.Format) (last error) {
 	for ctx.Err() == nil {
 		found := status.Collect(ctx, s)
-		if ctx.Err() != nil { // what was collected is cut off
+		if ctx.Err() != nil { // discard the incomplete status
 			break
 		}
 		if f == app.Table && app.IsTerminal(a.Console.Out) {

@@ -20,13 +20,13 @@ import (
 	"weir/provision/timeout"
 )
 
-// asCSV is a format for spreadsheets.
+// asCSV selects CSV output.
 const asCSV app.Format = "csv"
 
-// topFormats accepts CSV too.
+// topFormats extends app.Format to accept CSV.
 type topFormats struct{ *app.Format }
 
-// Set refuses unknown formats.
+// Set implements pflag.Value and rejects unknown formats.
 func (f topFormats) Set(s string) error {
 	if s == string(asCSV) {
 		*f.Format = asCSV
@@ -38,7 +38,7 @@ func (f topFormats) Set(s string) error {
 	return nil
 }
 
-// topInterval is the usual interval of a calculator's results.
+// topInterval matches the interval at which a calculator normally publishes results.
 const topInterval = 2 * time.Second
 
 func (a commands) topCommand() *cobra.Command {
@@ -82,13 +82,13 @@ shows them once. Numbers in json and csv are exact.`,
 	return c
 }
 
-// withCalculator runs do with a calculator of the cluster.
+// withCalculator opens a session and calls do with the named calculator.
 func (a commands) withCalculator(ctx context.Context, name string, do func(context.Context, *connect.Session, top.Calculator) error) error {
-	s, err := a.Unguarded(ctx) // a calculator tells what it knows while brokers are away
+	s, err := a.Unguarded(ctx) // a calculator can be queried even while brokers are down
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // all is said
+	defer s.Close() //nolint:errcheck // best-effort cleanup
 	job, err := top.Find(s.Cluster, stack.Popularity, name)
 	if err != nil {
 		return exit.Usage(err)
@@ -107,7 +107,8 @@ func (a commands) showTop(f app.Format, found web.Top) error {
 	return a.Show(f, found, func(w io.Writer, style table.Style) error { return top.Write(w, found, style) })
 }
 
-// watchTop prints the ranking again and again in the same place. An error is printed, and may pass.
+// watchTop redraws the ranking in place until ctx is done. It prints errors and keeps polling, because they may
+// be transient.
 func (a commands) watchTop(ctx context.Context, query func() (web.Top, error)) error {
 	for ctx.Err() == nil {
 		found, err := query()

@@ -23,8 +23,8 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// forum returns an inventory file of a calculator with one page, on a machine that SSH reaches.
-// It and what reaches its page at its own address are served here.
+// forum writes an inventory for a calculator that ranks a single page, and returns its path. It starts the
+// machine's SSH server and the calculator's local and public HTTP servers in this process.
 func forum(t *testing.T, access string) string {
 	t.Helper()
 	popularity := behavior.Article().Popularity(behavior.Sums{N: 1, Clicks: 5})

@@ -21,16 +21,16 @@ import (
 )
 
 const (
-	// healthyTimeout limits the wait of --exit-when-healthy by default: it is above a broker's
-	// longest start after a kill on a busy computer.
+	// healthyTimeout is the default timeout for --exit-when-healthy. It exceeds the longest startup of a killed
+	// broker on a busy host.
 	healthyTimeout = 5 * time.Minute
-	// leastInterval and mostInterval bound the pause between two runs: verify writes
-	// a few messages, and whoever watches wants to see something.
+	// minInterval and maxInterval bound the pause between runs. Each run writes a few messages, so runs should
+	// not be too frequent, but someone who is watching expects regular output.
 	minInterval = time.Second
 	maxInterval = time.Hour
 )
 
-// verifyFlags has the flags of verify.
+// verifyFlags holds the flags of the verify command.
 type verifyFlags struct {
 	options  verify.Options
 	format   reportFormat
@@ -118,7 +118,8 @@ func (a commands) runVerify(ctx context.Context, cluster inventory.Cluster, f ve
 	return a.report(found, f.format)
 }
 
-// verifyAgain prints a report after each run until ctx ends. The run that ctx ends has none.
+// watchVerify runs the checks repeatedly and prints each report until ctx is done. An interrupted run is not
+// reported.
 func (a commands) watchVerify(ctx context.Context, session *connect.Session, f verifyFlags) (code exit.Code, err error) {
 	healthy := true
 	for {
@@ -158,7 +159,7 @@ func (a commands) verifyUntil(ctx context.Context, session *connect.Session, f v
 		}
 		_ = timeout.Pause(limited, f.interval)
 		if found := verify.Run(limited, session, f.options); limited.Err() == nil {
-			last = found // one that was cut short says less than the one before
+			last = found // keep only complete runs; an interrupted one is less informative
 		}
 	}
 	if f.watch {
@@ -178,10 +179,10 @@ var reportFormats = []string{"table", "wide", "json", "yaml", "junit"}
 
 func (f *reportFormat) String() string { return string(*f) }
 
-// Type returns the value's name in help texts.
+// Type returns the type name shown in help output.
 func (f *reportFormat) Type() string { return "format" }
 
-// Set refuses unknown formats.
+// Set implements pflag.Value and rejects unknown formats.
 func (f *reportFormat) Set(s string) error {
 	for _, known := range reportFormats {
 		if s == known {

@@ -12,10 +12,10 @@ import (
 	"weir/ops/inspect/verify/report"
 )
 
-// webhookTimeout bounds the answer of who takes reports. The next run of --watch tries again.
+// webhookTimeout bounds a webhook request. With --watch, a failed delivery is retried after the next run.
 const webhookTimeout = 10 * time.Second
 
-// webhook is the URL that reports are sent to; empty sends none.
+// webhook is the URL to which reports are posted. If it is empty, nothing is sent.
 type webhook string
 
 func (w webhook) validate() error {
@@ -28,7 +28,8 @@ func (w webhook) validate() error {
 	return nil
 }
 
-// send sends a report, and says whether it arrived. A problem with that is told, and is none of the cluster's.
+// send posts the report to the webhook and reports whether it was delivered. A failed delivery is printed but
+// does not make the cluster unhealthy.
 func (a commands) send(ctx context.Context, to webhook, found report.Report) bool {
 	if to == "" {
 		return true
@@ -53,7 +54,7 @@ func post(ctx context.Context, to string, body []byte) error {
 	request.Header.Set("Content-Type", "application/json")
 	resp, err := http.DefaultClient.Do(request)
 	if err != nil {
-		// The URL may hold a token.
+		// Strip the URL from the error, because it may contain a token.
 		if urlErr, ok := err.(*url.Error); ok {
 			err = urlErr.Err
 		}

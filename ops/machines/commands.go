@@ -1,4 +1,4 @@
-// Package machines has the commands about machines and the services on them.
+// Package machines implements the commands that operate on machines and their services.
 package machines
 
 import (
@@ -7,10 +7,10 @@ import (
 	"weir/ops/app"
 )
 
-// commands has the methods of this package.
+// commands is the receiver for this package's commands.
 type commands struct{ *app.App }
 
-// Commands returns the commands about machines and the services on them.
+// Commands returns the commands that operate on machines and their services.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
 	return []*cobra.Command{c.rollCommand(), c.logsCommand(), c.sshCommand(), c.execCommand(), c.jobCommand()}

@@ -14,7 +14,7 @@ import (
 	"weir/ops/machines/exec"
 )
 
-// execTimeout is the default of --timeout.
+// execTimeout is the default for --timeout.
 const execTimeout = time.Minute
 
 func (a commands) execCommand() *cobra.Command {
@@ -49,8 +49,8 @@ It exits 1 where the command failed on a machine, or a machine did not answer.`,
 	return c
 }
 
-// addressed splits words into machines and a command, at --. If the words before -- name no
-// machines, they belong to the command.
+// splitArgs splits words at "--" into machine names and a command. If none of the words before "--" is a
+// machine, they are treated as part of the command.
 func splitArgs(s *connect.Session, words []string, dash int) (machines, line []string, err error) {
 	if dash <= 0 || dash == len(words) {
 		return nil, words, nil
@@ -66,13 +66,14 @@ func splitArgs(s *connect.Session, words []string, dash int) (machines, line []s
 	return nil, words, nil
 }
 
-// exec runs a command. dash is the number of words before --, or -1 without it.
+// exec runs a command on the selected machines. dash is the number of words before "--", or -1 if there is no
+// "--".
 func (a commands) exec(ctx context.Context, names, words []string, dash int, o exec.Options, f app.Format) error {
 	s, err := a.Session(ctx)
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // all is said
+	defer s.Close() //nolint:errcheck // best-effort cleanup
 	if _, err := chosenMachines(s, words[:1]); err == nil && dash < 0 {
 		return exit.Usage(fmt.Errorf("%s is a machine: write -- between machines and the command, as in: ops exec %[1]s -- uptime", words[0]))
 	}

@@ -18,21 +18,21 @@ import (
 	"weir/provision/runlog"
 )
 
-// jobVerb is a command for a job's service.
+// jobVerb is a subcommand that acts on a job's service.
 type jobVerb struct {
 	name, short string
-	// done says what the command did, for a person.
+	// done is the word that is printed on success.
 	done    string
 	actions []machine.Action
-	// of is the kind of job that the command is for; empty for all.
+	// kind restricts the command to one kind of job. If empty, it applies to all jobs.
 	kind string
 }
 
-// rebuild is for a calculator whose state is lost, or does not fit its topic. It refuses to count
-// until then, as its sums would be wrong.
+// rebuild is the subcommand for a calculator whose state is lost or does not match its topic. The calculator
+// refuses to count until it is rebuilt, because its totals would be wrong.
 const rebuild = "rebuild"
 
-// jobVerbs are the commands for jobs. A stopped job does not start with its machine.
+// jobVerbs lists the job subcommands. A stopped job stays stopped when its machine reboots.
 var jobVerbs = []jobVerb{
 	{"start", "Start a job", "started", []machine.Action{machine.Enable, machine.Start}, ""},
 	{"stop", "Stop a job, until it is started again, or the next up", "stopped", []machine.Action{machine.Stop}, ""},
@@ -79,7 +79,7 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, yes bool) err
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // all is said
+	defer s.Close() //nolint:errcheck // best-effort cleanup
 	j, err := s.Cluster.Job(name)
 	if err != nil {
 		return exit.Usage(err)
@@ -111,10 +111,10 @@ func (a commands) job(ctx context.Context, v jobVerb, name string, yes bool) err
 	})
 }
 
-// changeJob changes a job's service, under the lock of its machine.
+// changeJob applies a verb to a job's service while holding the machine's lock.
 func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m inventory.Machine, log *runlog.Log) error {
 	pool := connect.NewPool(nil)
-	defer pool.Close() //nolint:errcheck // all is said
+	defer pool.Close() //nolint:errcheck // best-effort cleanup
 	plan := machine.Plan{Machine: m.Name}
 	for _, action := range v.actions {
 		plan.Steps = append(plan.Steps, machine.Step{Phase: machine.Switch, Action: action, Kind: "service", Target: j.Unit})
@@ -136,7 +136,7 @@ func (a commands) changeJob(ctx context.Context, v jobVerb, j inventory.Job, m i
 	return err
 }
 
-// askToRebuild leaves a file for the calculator in its working directory.
+// requestRebuild creates a marker file in the calculator's working directory.
 func requestRebuild(ctx context.Context, m remote.Runner, unit string) error {
 	text := `unit=` + remote.Quote(unit) + `
 dir=$(systemctl show --property=WorkingDirectory --value -- "$unit")

@@ -18,17 +18,17 @@ import (
 	"weir/ops/ui/table"
 )
 
-// logFlags has the flags of logs.
+// logFlags holds the flags of the logs command.
 type logFlags struct {
 	follow         bool
 	since, service string
 	units          []string
 	lines          int
-	linesSet       bool // 0 can be meant
+	linesSet       bool // distinguishes an explicit --lines 0 from the default
 	format         app.Format
 }
 
-// logLines is the default of --lines, for each machine.
+// logLines is the default for --lines, per machine.
 const logLines = 100
 
 func (a commands) logsCommand() *cobra.Command {
@@ -65,7 +65,7 @@ func (a commands) logs(ctx context.Context, f logFlags, machines []string) error
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // all is said
+	defer s.Close() //nolint:errcheck // best-effort cleanup
 	q, err := f.query(s, machines, a.Console.Now())
 	if err != nil {
 		return exit.Usage(err)
@@ -123,7 +123,8 @@ func (f logFlags) query(s *connect.Session, machines []string, now time.Time) (l
 	return q, nil
 }
 
-// chosenMachines returns the named machines, each once, or all. An unknown name is an error.
+// chosenMachines returns the named machines without duplicates, or all machines if names is empty. It returns
+// an error for an unknown name.
 func chosenMachines(s *connect.Session, names []string) ([]string, error) {
 	var all []string
 	for _, m := range s.Cluster.Machines {
@@ -156,11 +157,11 @@ func (a commands) follow(ctx context.Context, s *connect.Session, q logs.Query, 
 	return err
 }
 
-// entryWriter returns a function that prints entries, for people or as JSON.
+// entryWriter returns a function that prints log entries as text or JSON.
 func (a commands) entryWriter(s *connect.Session, f app.Format) func(logs.Entry) {
 	if f == app.JSON {
 		e := json.NewEncoder(a.Console.Out)
-		return func(entry logs.Entry) { _ = e.Encode(entry) } // a pipe that closed ends it all
+		return func(entry logs.Entry) { _ = e.Encode(entry) } // a closed pipe terminates the process anyway
 	}
 	width := 0
 	for _, m := range s.Cluster.Machines {

@@ -25,7 +25,7 @@ import (
 	"weir/provision/runlog"
 )
 
-// rollFlags has the flags of roll.
+// rollFlags holds the flags of the roll command.
 type rollFlags struct {
 	roll.Options
 	underReplicated, dry, yes bool
@@ -97,7 +97,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	if err != nil {
 		return err
 	}
-	defer s.Close() //nolint:errcheck // all is said
+	defer s.Close() //nolint:errcheck // best-effort cleanup
 	logs, name, err := a.RunLogs()
 	if err != nil {
 		return err
@@ -106,7 +106,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	if err != nil {
 		return err
 	}
-	var log *runlog.Log // of the run, once it has begun
+	var log *runlog.Log // set once the run has started
 	var brokers *roll.Brokers
 	if !f.HDFS && !f.Spark && !(f.Reboot && s.Cluster.Kafka == nil) {
 		if s.Cluster.Kafka == nil {
@@ -120,7 +120,7 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 		if err != nil {
 			return err
 		}
-		defer brokers.Close() //nolint:errcheck // all is said
+		defer brokers.Close() //nolint:errcheck // best-effort cleanup
 	}
 	plan, err := roll.Prepare(ctx, s, brokers, f.Options, earlier, a.Console.Now())
 	var rejected roll.Rejected
@@ -154,7 +154,8 @@ func (a commands) roll(ctx context.Context, f rollFlags) error {
 	})
 }
 
-// withRun adds to an error the run that changes the cluster now, and may have caused it.
+// withRun annotates err with any other run that is currently changing the cluster, because that run may be the
+// cause.
 func (a commands) withRun(err error) error {
 	if run := a.RunInProgress(); run != "" {
 		return fmt.Errorf("%w; %s", err, run)
@@ -166,7 +167,8 @@ func (a commands) showRoll(plan roll.Plan, f app.Format) error {
 	return a.Show(f, plan, func(w io.Writer, style table.Style) error { return roll.Write(w, plan, style) })
 }
 
-// confirmRoll prints the plan, asks, and fails where the roll cannot begin.
+// confirmRoll prints the plan and prompts for confirmation. It returns an error if the rolling restart cannot
+// start.
 func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
 	if err := roll.Write(a.Console.Err, plan, a.Console.ErrStyle); err != nil {
 		return err
@@ -187,9 +189,9 @@ func (a commands) confirmRoll(plan roll.Plan, yes bool) error {
 }
 
 func (a commands) runRoll(ctx context.Context, s *connect.Session, plan roll.Plan, o roll.Options, w fleet.Witness, log *runlog.Log) error {
-	// Not the session's: its timeout is that of somebody who waits for an answer.
+	// Use a separate pool, because the session's short timeouts are meant for interactive queries.
 	pool := remote.NewPool()
-	defer pool.Close() //nolint:errcheck // all is said
+	defer pool.Close() //nolint:errcheck // best-effort cleanup
 	progress := a.Console.NewProgress()
 	defer progress.Beat("checking the servers")()
 	resumeCmd, done := "ops roll", table.Count(plan.Restarts(), "server")+" restarted"
@@ -211,7 +213,7 @@ func (a commands) runRoll(ctx context.Context, s *connect.Session, plan roll.Pla
 	return nil
 }
 
-// observe prints and logs the steps of a roll.
+// observe returns observers that print and log the steps of a rolling restart.
 func observe(progress *ui.Progress, w fleet.Witness, log *runlog.Log) roll.Observers {
 	gates, logStep := runlog.Gates(log.Write), app.LogSteps(log)
 	return roll.Observers{

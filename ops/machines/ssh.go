@@ -40,7 +40,7 @@ func (a commands) ssh(ctx context.Context, name string, command []string) error 
 		return exit.Usage(err)
 	}
 	pool := connect.NewPool(nil)
-	defer pool.Close() //nolint:errcheck // the session has ended
+	defer pool.Close() //nolint:errcheck // the shell has exited, so a close error is harmless
 	client, err := pool.Get(ctx, m.Host)
 	if err != nil {
 		return err
@@ -57,8 +57,8 @@ func (a commands) ssh(ctx context.Context, name string, command []string) error 
 	return exit.Code(code).Err()
 }
 
-// commandLine returns the command for a machine's shell. The shell parses a single word; several
-// words are a program and its arguments, and are quoted.
+// commandLine returns the command line for the remote shell. A single word is passed as is, for the shell to
+// parse. Multiple words are treated as a program and its arguments, and are quoted.
 func commandLine(words []string) string {
 	if len(words) == 1 {
 		return words[0]

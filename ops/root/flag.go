@@ -12,7 +12,7 @@ import (
 	"weir/provision/problem"
 )
 
-// flagError adds to the error of a flag which one may be meant, or which values it takes.
+// flagError improves a flag parsing error by suggesting a similar flag or describing the expected value.
 func flagError(c *cobra.Command, err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		f := invalid.GetFlag()
@@ -38,7 +38,7 @@ func flagError(c *cobra.Command, err error) error {
 
 const wholeNumber = "a whole number, without a unit"
 
-// decimal is a flag for whole numbers that may begin with zeros: 010 is ten.
+// decimal is an integer flag value that ignores leading zeros, so that 010 means ten rather than octal eight.
 type decimal struct{ pflag.Value }
 
 var leadingZeros = regexp.MustCompile(`^([+-]?)0+([0-9])`)
@@ -47,7 +47,7 @@ func (d decimal) Set(text string) error {
 	return d.Value.Set(leadingZeros.ReplaceAllString(text, "$1$2"))
 }
 
-// list is a flag for several names or numbers, which may have spaces around their commas.
+// list is a slice flag value that allows spaces around its commas.
 type list struct{ pflag.Value }
 
 var comma = regexp.MustCompile(`\s*,\s*`)
@@ -56,14 +56,14 @@ func (l list) Set(text string) error {
 	return l.Value.Set(strings.TrimSpace(comma.ReplaceAllString(text, ",")))
 }
 
-// asTyped has all flags of a command, and of those below it, take numbers and lists as people type them.
+// relaxFlagParsing wraps the integer and slice flags of c and its subcommands in decimal and list.
 func relaxFlagParsing(c *cobra.Command) {
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		switch kind := f.Value.Type(); {
 		case wanted[kind] == wholeNumber:
 			f.Value = decimal{f.Value}
 		case strings.HasSuffix(kind, "Slice"):
-			f.Value, f.DefValue = list{f.Value}, "" // [] would be shown in the help text
+			f.Value, f.DefValue = list{f.Value}, "" // keep "[]" out of the help text
 		}
 	})
 	for _, sub := range c.Commands() {
@@ -71,7 +71,7 @@ func relaxFlagParsing(c *cobra.Command) {
 	}
 }
 
-// wanted describes the values of a type of flags.
+// wanted maps a flag type to a description of its valid values.
 var wanted = map[string]string{
 	"int": wholeNumber, "int32": wholeNumber, "int64": wholeNumber, "duration": "a time with its unit, such as 30s or 5m",
 }

@@ -17,13 +17,13 @@ import (
 	"weir/ops/up"
 )
 
-// Commands are listed by subject, in the order in which people need them.
+// List commands by group in the order in which users need them, rather than alphabetically.
 func init() { cobra.EnableCommandSorting = false }
 
-// aboutOps is the group of commands about ops itself, also of those that cobra adds.
+// aboutOps is the group of commands about ops itself, including the ones that cobra adds.
 const aboutOps = "ops itself"
 
-// addCommands adds all commands, by subject.
+// addCommands adds all commands to root, in groups.
 func addCommands(root *cobra.Command, a *app.App) {
 	for _, subject := range []struct {
 		title    string
@@ -52,7 +52,7 @@ func addCommands(root *cobra.Command, a *app.App) {
 	}
 }
 
-// listed returns the commands by subject, as Markdown for the man page of ops.
+// commandList returns the grouped list of commands as Markdown, for the ops man page.
 func commandList(root *cobra.Command) string {
 	var text strings.Builder
 	for _, g := range root.Groups() {

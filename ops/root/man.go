@@ -25,10 +25,10 @@ words as --help. The directory is made where it is missing.`,
 				return err
 			}
 			root := c.Root()
-			root.DisableAutoGenTag = true // it would have the day in it
+			root.DisableAutoGenTag = true // the tag would contain today's date
 			escape(root)
 			root.Long += commandList(root)
-			// A fixed day: the pages of one build are the same wherever they are written.
+			// Use a fixed date, so that the pages are reproducible.
 			day := time.Unix(0, 0)
 			if err := doc.GenManTree(root, &doc.GenManHeader{Section: "1", Source: "weir " + app.Revision(), Manual: "weir", Date: &day}, args[0]); err != nil {
 				return fmt.Errorf("write the man pages: %w", err)
@@ -38,7 +38,7 @@ words as --help. The directory is made where it is missing.`,
 	}
 }
 
-// escape keeps placeholders such as <stack> from being read as HTML.
+// escape prevents placeholders such as <stack> from being interpreted as HTML.
 func escape(c *cobra.Command) {
 	c.Long = strings.ReplaceAll(c.Long, "<", `\<`)
 	for _, sub := range c.Commands() {

@@ -1,4 +1,4 @@
-// Package root has the command ops itself: it assembles all others.
+// Package root defines the top-level ops command and assembles its subcommands.
 package root
 
 import (
@@ -20,7 +20,7 @@ import (
 	"weir/provision/timeout"
 )
 
-// Execute runs a command line, and returns its exit code.
+// Execute runs a command line and returns its exit code.
 func Execute(ctx context.Context, args []string, routes func() (subnet.Routing, error), in io.Reader, out, errOut io.Writer) exit.Code {
 	a := &app.App{Console: app.NewConsole(in, out, errOut), Args: args, Routes: routes}
 	root := New(a)
@@ -42,8 +42,8 @@ func Execute(ctx context.Context, args []string, routes func() (subnet.Routing, 
 	return exit.Failed
 }
 
-// New returns the command ops with all others below it. Messages on the console of a name commands
-// that can be run as printed.
+// New returns the ops command with all its subcommands. It also configures a's console to expand the ops
+// commands in messages, so that they can be run as printed.
 func New(a *app.App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "ops",
@@ -92,8 +92,7 @@ running, or not as it was last applied.`,
 	return root
 }
 
-// hintStack adds an error for a command that takes no arguments and got the name of a stack: it
-// belongs after --stack.
+// hintStack makes c suggest --stack if it is given a stack name as an unexpected argument.
 func hintStack(c *cobra.Command) {
 	check := c.Args
 	if check == nil {
@@ -112,9 +111,9 @@ func hintStack(c *cobra.Command) {
 	}
 }
 
-// settleStack selects the local stack where none is named, for commands that create a stack, and for
-// those that change or remove one without a question in a checkout: scripts rely on that. Elsewhere it
-// fails if the project has several other stacks, and none of that name.
+// resolveStack adjusts the default stack if none was named. Commands that create a stack use the local stack.
+// So do commands that change or remove one without a prompt in a weir checkout, because existing scripts rely
+// on that. Otherwise, those commands fail if the project has several stacks and no local stack.
 func resolveStack(a *app.App, c *cobra.Command) error {
 	p, err := drive.Find(app.ProjectDir())
 	if err != nil || c.Flags().Changed("stack") || app.SelectedStack(p) != "" {
@@ -128,7 +127,7 @@ func resolveStack(a *app.App, c *cobra.Command) error {
 	switch c.CommandPath() {
 	case "ops init", "ops adopt", "ops recover":
 		a.Stack = app.LocalStack
-	case "ops up", "ops down", "ops secret set": // all others say that there is no stack local
+	case "ops up", "ops down", "ops secret set": // other commands report that the local stack does not exist
 		switch {
 		case noPrompt && p.Checkout():
 			if a.Stack != app.LocalStack {

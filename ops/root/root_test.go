@@ -15,7 +15,7 @@ import (
 	"weir/ops/ui"
 )
 
-// only makes a project with one stack, prod.
+// singleStackProject creates a project with one stack, prod.
 func singleStackProject(t *testing.T) {
 	t.Helper()
 	dir := t.TempDir()
@@ -30,7 +30,7 @@ func singleStackProject(t *testing.T) {
 	t.Setenv("PULUMI_STACK", "")
 }
 
-// Commands that make a stack make the local one.
+// The exceptions are commands that create a stack, which default to the local stack.
 func TestResolveStack_DefaultsToOnlyStack(t *testing.T) {
 	singleStackProject(t)
 	var visit func(*cobra.Command)
@@ -54,7 +54,7 @@ func TestResolveStack_DefaultsToOnlyStack(t *testing.T) {
 	visit(New(&app.App{Console: &ui.Console{}}))
 }
 
-// Scripts that are older than a project's other stacks mean the local stack.
+// Scripts written before the project had other stacks expect the local stack.
 func TestResolveStack_YesFlagDefaultsToLocalInCheckout(t *testing.T) {
 	singleStackProject(t)
 	for cmdline, want := range map[string]string{
@@ -76,13 +76,13 @@ func TestResolveStack_YesFlagDefaultsToLocalInCheckout(t *testing.T) {
 	}
 }
 
-// No command changes or removes a stack that the project does not have.
+// No command may change or remove a stack that the project does not have.
 func TestResolveStack_RejectsAmbiguousStack(t *testing.T) {
 	for _, c := range []struct {
 		project string
 		stacks  []string
 		cmdline string
-		want    string // "" for a refusal
+		want    string // "" if the command must be rejected
 	}{
 		{"ours", []string{"prod", "test"}, "down --yes", ""},
 		{"ours", []string{"prod", "test"}, "down", ""},
@@ -93,7 +93,7 @@ func TestResolveStack_RejectsAmbiguousStack(t *testing.T) {
 		{"ours", []string{"prod"}, "down --yes", "prod"},
 		{"ours", nil, "down --yes", "local"},
 		{"weir", []string{"prod", "test"}, "up", ""},
-		{"weir", []string{"prod", "test"}, "up --yes", "local"}, // scripts that are older than the other stacks
+		{"weir", []string{"prod", "test"}, "up --yes", "local"}, // for scripts that predate the other stacks
 		{"ours", []string{"prod", "test"}, "init", "local"},
 	} {
 		singleStackProject(t)

@@ -10,12 +10,13 @@ import (
 	"weir/ops/internal/subnet"
 )
 
-// repeated is the time within which a second signal counts as the first: a terminal signals a whole
-// process group, whose leader may pass the signal on, and coreutils' timeout signals its child and
-// then the group.
+// signalDebounce is the window in which a second signal is treated as a duplicate of the first. A terminal
+// signals the whole process group, whose leader may forward the signal, and coreutils' timeout signals first
+// its child and then the group.
 const signalDebounce = 500 * time.Millisecond
 
-// endings returns the signals that stop a run in good order. SIGHUP is one unless nohup ignores it.
+// shutdownSignals returns the signals that stop a run gracefully. SIGHUP is included unless it is ignored, as
+// under nohup.
 func shutdownSignals() []os.Signal {
 	all := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) {
@@ -24,12 +25,13 @@ func shutdownSignals() []os.Signal {
 	return all
 }
 
-// Main runs the command line of this process, and returns its exit code. routes returns the routes
-// of this computer.
+// Main runs the process's command line and returns its exit code. routes returns the local host's routing
+// information.
 func Main(routes func() (subnet.Routing, error)) int {
 	ctx, stop := signal.NotifyContext(context.Background(), shutdownSignals()...)
-	// The first signal ends the run in good order; a second one at once. Nothing else stops the
-	// handling: what is repeated of the first would kill a run that has just ended well.
+	// The first signal stops the run gracefully, and a second one kills it. Signal handling is deliberately not
+	// stopped on return, because a duplicate of the first signal would kill a run that has just finished
+	// cleanly.
 	context.AfterFunc(ctx, func() { time.AfterFunc(signalDebounce, stop) })
 	return int(Execute(ctx, os.Args[1:], routes, os.Stdin, os.Stdout, os.Stderr))
 }

@@ -11,18 +11,18 @@ import (
 	"weir/provision/programs"
 )
 
-// mentioned matches a command of ops in a text, up to the end of its clause.
+// mentioned matches an ops command in a message, up to the end of its clause.
 var mentioned = regexp.MustCompile(`(?:\bbin/)?\bops ([a-z][a-z -]*[a-z])(?:[^;:,\n]|,[^ ])*`)
 
-// Commands that take a stack. Those of the first list take an inventory file too.
+// Commands that accept --stack. The commands in the first list also accept --inventory.
 var (
 	aboutMachines = []string{"status", "verify", "topic", "balance", "group", "config", "acl", "describe", "console", "roll", "logs", "ssh", "exec", "job", "bench", "top", "open", "fault", "quorum"}
 	aboutStacks   = []string{"up", "preview", "drift", "refresh", "down", "user", "migrate", "runs", "env", "secret", "adopt", "recover", "preflight", "doctor", "support-bundle", "inventory", "certificate", "state"}
 )
 
-// completed adds the stack to the commands of ops in a text, so that they work as printed.
+// expandCommands adds the stack flag to the ops commands mentioned in text, so that they can be run as printed.
 func expandCommands(a *app.App, text string) string {
-	if !mentioned.MatchString(text) { // what follows reads files
+	if !mentioned.MatchString(text) { // fast path: the code below reads files
 		return text
 	}
 	option, root := a.StackOption(), New(&app.App{Console: &ui.Console{}})
@@ -43,10 +43,10 @@ func expandCommands(a *app.App, text string) string {
 	return text
 }
 
-// inCheckout begins a command if ops was built in the project's directory.
+// inCheckout is the command prefix if ops was built in the project directory.
 const inCheckout = "bin/ops "
 
-// installed reports whether ops runs from the directory of an installed package.
+// installed reports whether ops is running from an installed package rather than a checkout.
 func installed() bool {
 	root, err := filepath.Abs(app.ProjectDir())
 	return err == nil && programs.Dir(root) != filepath.Join(root, "bin")

@@ -40,7 +40,7 @@ func versionCommand(a *app.App) *cobra.Command {
 	return c
 }
 
-// kafkaVersions lists the supported versions of Kafka.
+// kafkaVersions returns a table of the supported Kafka versions.
 func kafkaVersions(style table.Style) *table.Table {
 	t := &table.Table{Style: style}
 	t.Head("KAFKA", "MODES", "FROM", "JAVA")

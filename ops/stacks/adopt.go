@@ -33,7 +33,7 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// adoptFlags has the flags of adopt.
+// adoptFlags holds the flags of the adopt command.
 type adoptFlags struct {
 	initFlags
 	archive, sha256 string
@@ -121,7 +121,7 @@ func (a commands) adopt(ctx context.Context, f adoptFlags) error {
 	return up.TakeOver(ctx, a.App, f.yes, func() { a.showFound(found) })
 }
 
-// usersOf returns the users of a cluster, but for those who may do everything: without them it would not run.
+// usersOf returns the cluster's users except for the super users, which the cluster needs in order to run.
 func usersOf(found adopt.Found) map[string]stack.User {
 	acc := found.Access
 	all := stack.Config{}.WithUsers(acc.Rules, acc.Passwords).WithQuotas(acc.Quotas).Users
@@ -131,7 +131,7 @@ func usersOf(found adopt.Found) map[string]stack.User {
 	return all
 }
 
-// keepSecrets encrypts the passwords of a cluster into its stack file.
+// storeSecrets stores the cluster's secret settings, encrypted, in the stack file.
 func (a commands) storeSecrets(ctx context.Context, p drive.Project, settings map[string]string) error {
 	if len(settings) == 0 {
 		return nil
@@ -148,10 +148,10 @@ func (a commands) storeSecrets(ctx context.Context, p drive.Project, settings ma
 	return nil
 }
 
-// readTimeout limits the questions to all machines and the cluster: a few round trips each.
+// readTimeout bounds the queries to all machines and the cluster, which take a few round trips each.
 const readTimeout = time.Minute
 
-// find reads the machines, and gives each the address that its servers use.
+// discover inspects the machines and sets each machine's address to the one that its servers use.
 func (a commands) discover(ctx context.Context, p drive.Project, d *draft.Draft) (adopt.Found, error) {
 	config, err := a.connectionConfig(ctx, p, *d)
 	if err != nil {
@@ -159,7 +159,7 @@ func (a commands) discover(ctx context.Context, p drive.Project, d *draft.Draft)
 	}
 	a.WarnOfConfig(config, "")
 	pool := remote.NewPool()
-	defer pool.Close() //nolint:errcheck // nothing is written through it
+	defer pool.Close() //nolint:errcheck // read-only; a close error is harmless
 	hosts := map[string]remote.Host{}
 	for _, m := range config.Machines {
 		hosts[m.Name] = config.Host(p.Root, m)
@@ -187,7 +187,8 @@ func (a commands) discover(ctx context.Context, p drive.Project, d *draft.Draft)
 	return found, nil
 }
 
-// reach returns a config of machines and logins alone, with the secrets that are set already.
+// connectionConfig returns a config that contains only the machines and SSH settings, with any secrets that are
+// already set.
 func (a commands) connectionConfig(ctx context.Context, p drive.Project, d draft.Draft) (stack.Config, error) {
 	text, err := d.ReachYAML()
 	if err != nil {
@@ -200,7 +201,8 @@ func (a commands) connectionConfig(ctx context.Context, p drive.Project, d draft
 	return a.loadDraftConfig(ctx, p, append(text, others...), app.ParseConfig)
 }
 
-// complete checks the text of a stack file that is not written yet, and asks for passphrases.
+// loadDraftConfig parses and validates a stack file that has not been written yet. It resolves secrets and
+// prompts for key passphrases.
 func (a commands) loadDraftConfig(ctx context.Context, p drive.Project, text []byte, parse func(drive.Project, string, []byte) (stack.Config, error)) (stack.Config, error) {
 	config, err := parse(p, a.Stack, text)
 	if err != nil {
@@ -218,7 +220,7 @@ func (a commands) loadDraftConfig(ctx context.Context, p drive.Project, text []b
 	return config, a.Unlock(config.Inventory(p.Root).Machines)
 }
 
-// wantsSecret adds to an error of sudo how to set its password.
+// wantsSecret adds a hint on setting the sudo password if err shows that one is needed.
 func (a commands) wantsSecret(err error) error {
 	if sudo, ok := errors.AsType[*remote.SudoError](err); !ok || sudo.Err != remote.ErrSudoNeedsPassword {
 		return err
@@ -226,7 +228,7 @@ func (a commands) wantsSecret(err error) error {
 	return fmt.Errorf("%w\nset it with: bin/ops secret set sudoPassword --stack %s; then run adopt again", err, a.Stack)
 }
 
-// refusal returns why the cluster cannot be taken over.
+// refusal returns an error that lists why the cluster cannot be adopted, or nil if there are no problems.
 func refusal(problems problem.List) error {
 	if len(problems) == 0 {
 		return nil
@@ -234,7 +236,7 @@ func refusal(problems problem.List) error {
 	return fmt.Errorf("the cluster cannot be taken over as it is, and nothing was changed: %w", problems.Err())
 }
 
-// started reads all machines once their servers listen. A server that is about to start is waited for.
+// readWhenStarted inspects all machines, first waiting for any server that is still starting to listen.
 func (a commands) readWhenStarted(ctx context.Context, pool *remote.Pool, machines []stack.Machine, hosts map[string]remote.Host) (found []adopt.Machine, err error) {
 	reported := false
 	err = rollout.Wait(ctx, timeout.Of(ctx, rollout.DefaultTimeout), func(ctx context.Context) error {
@@ -256,10 +258,10 @@ func (a commands) readWhenStarted(ctx context.Context, pool *remote.Pool, machin
 	return found, err
 }
 
-// settledWithin is the time that a cluster is given whose servers have just started.
+// settleTimeout is how long a cluster whose servers have just started may take to become healthy.
 const settleTimeout = 45 * time.Second
 
-// settled is confirm, for a cluster that may need a moment.
+// confirmWithRetry is like confirm, but retries for a while if the cluster is still settling.
 func confirmWithRetry(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Host, found *adopt.Found, settling bool) (problems problem.List, err error) {
 	once := func(context.Context) error {
 		ctx, cancel := timeout.Limit(ctx, readTimeout)
@@ -268,12 +270,12 @@ func confirmWithRetry(ctx context.Context, pool *remote.Pool, hosts map[string]r
 		return errors.Join(err, problems.Err())
 	}
 	if once(ctx) != nil && settling {
-		_ = rollout.Wait(ctx, timeout.Of(ctx, settleTimeout), once, nil) // problems and err have the last answer
+		_ = rollout.Wait(ctx, timeout.Of(ctx, settleTimeout), once, nil) // problems and err hold the result of the last attempt
 	}
 	return problems, err
 }
 
-// readAll reads all machines in parallel.
+// readAll inspects all machines concurrently.
 func readAll(ctx context.Context, pool *remote.Pool, machines []stack.Machine, hosts map[string]remote.Host) ([]adopt.Machine, error) {
 	found := make([]adopt.Machine, len(machines))
 	errs := make([]error, len(machines))
@@ -285,8 +287,8 @@ func readAll(ctx context.Context, pool *remote.Pool, machines []stack.Machine, h
 	return found, errors.Join(errs...)
 }
 
-// confirm compares what was found with the running cluster, which it reaches through its machines
-// if necessary.
+// confirm compares the discovered configuration with the running cluster, tunneling through its machines if
+// necessary.
 func confirm(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Host, found *adopt.Found) (problem.List, error) {
 	ensemble := zookeeper.Ensemble{
 		Members: found.ZooKeeper.Members, ClientPort: found.ZooKeeper.ClientPort,
@@ -306,12 +308,12 @@ func confirm(ctx context.Context, pool *remote.Pool, hosts map[string]remote.Hos
 		}
 		dialer = own
 	}
-	version, _ := kafka.LookUp(found.Kafka.Version) // Judge has refused what is not in the table
+	version, _ := kafka.LookUp(found.Kafka.Version) // unknown versions have already been rejected
 	admin, err := cluster.NewAdmin(found.Kafka.Bootstrap(), version.In(found.Kafka.Mode), dialer, nil)
 	if err != nil {
 		return nil, err
 	}
-	defer admin.Close() //nolint:errcheck // it was only asked
+	defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
 	view, err := admin.View(ctx)
 	if err != nil {
 		return nil, err

@@ -11,7 +11,7 @@ import (
 	"weir/provision/kafka"
 )
 
-// showFound prints the cluster, the differences after the take-over, and the steps.
+// showFound prints the discovered cluster, the changes that adoption will make, and the steps to get there.
 func (a commands) showFound(f adopt.Found) {
 	printLine := func(format string, args ...any) {
 		fmt.Fprintln(a.Console.Out, table.Clean(fmt.Sprintf(format, args...)))
@@ -65,7 +65,7 @@ func (a commands) showFound(f adopt.Found) {
 	printLine("")
 }
 
-// dataWithin returns the servers' data directories that are below other directories, sorted.
+// dataWithin returns the servers' data directories that are inside any of homes, sorted.
 func dataWithin(f adopt.Found, homes []string) (data []string) {
 	for _, s := range f.Servers {
 		for _, dir := range s.DataDirs() {
@@ -78,7 +78,7 @@ func dataWithin(f adopt.Found, homes []string) (data []string) {
 	return slices.Compact(data)
 }
 
-// different lists the differences of every take-over.
+// commonChanges lists the changes that apply to every adopted cluster.
 func commonChanges(kraft bool) []string {
 	users := "users weir-zookeeper and weir-kafka"
 	if kraft {

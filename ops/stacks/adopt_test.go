@@ -19,7 +19,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// handMade returns a cluster as it is found, with everything that a stack can say.
+// existingCluster returns a discovered cluster that uses every setting that a stack file can express.
 func existingCluster() adopt.Found {
 	f := adopt.Found{
 		Addresses: map[string]string{"db-1": "192.168.1.1", "db-2": "192.168.1.2"},
@@ -96,7 +96,7 @@ func TestShowFound_Golden(t *testing.T) {
 	golden.File(t, "testdata/found.txt.golden", out.String())
 }
 
-// Whoever tidies the old installation up must not delete the cluster's data with it.
+// Users must be warned so that they do not delete the cluster's data along with the old installation.
 func TestDataWithin_FindsDataInOldInstallation(t *testing.T) {
 	got := dataWithin(existingCluster(), []string{"/home/fams/", "/home/other"})
 	if want := []string{"/home/fams/kafka-logs", "/home/fams/zk_data"}; !slices.Equal(got, want) {

@@ -1,4 +1,4 @@
-// Package stacks has the commands that write and read a stack's files.
+// Package stacks implements the commands that create and read a stack's files.
 package stacks
 
 import (
@@ -8,10 +8,10 @@ import (
 	"weir/ops/drive"
 )
 
-// commands has the methods of this package.
+// commands is the receiver for this package's commands.
 type commands struct{ *app.App }
 
-// projectStack returns the stack of the project that was asked for.
+// projectStack returns the selected stack of the current project.
 func (a commands) projectStack() (*drive.Stack, error) {
 	p, err := a.Project()
 	if err != nil {
@@ -20,7 +20,7 @@ func (a commands) projectStack() (*drive.Stack, error) {
 	return a.Engine(p)
 }
 
-// Commands returns the commands about the files of a stack.
+// Commands returns the commands that manage a stack's files.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
 	return []*cobra.Command{

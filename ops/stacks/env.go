@@ -42,7 +42,7 @@ for librdkafka. Only you can read the directory.`,
 			if err := p.Prepare(); err != nil {
 				return err
 			}
-			// The passphrase of another project would win over our file.
+			// A passphrase exported for another project would take precedence over our passphrase file.
 			fmt.Fprintln(a.Console.Out, "unset PULUMI_CONFIG_PASSPHRASE")
 			for _, v := range append(p.Shared(a.Stack), drive.Variable{Name: "PULUMI_STACK", Value: a.Stack}) {
 				fmt.Fprintf(a.Console.Out, "export %s=%s\n", v.Name, remote.Quote(v.Value))

@@ -14,7 +14,7 @@ import (
 	"weir/provision/kafka/access"
 )
 
-// writeClient writes the files for a user's clients into a directory.
+// writeClient writes the client configuration files for a user into dir.
 func (a commands) writeClient(ctx context.Context, name, dir string) error {
 	s, err := a.projectStack()
 	if err != nil {
@@ -69,7 +69,8 @@ func (a commands) writeClient(ctx context.Context, name, dir string) error {
 	return nil
 }
 
-// example returns a topic that a user may use, a declared one if possible, and whether to write it.
+// example returns a topic that the user may access, preferably a declared one, and whether the user may write
+// to it.
 func example(acls []access.ACL, declared []string) (topic string, writes bool) {
 	if topic = allowedName(acls, access.Topic, access.Write, declared); topic != "" {
 		return topic, true
@@ -77,8 +78,8 @@ func example(acls []access.ACL, declared []string) (topic string, writes bool) {
 	return allowedName(acls, access.Topic, access.Read, declared), false
 }
 
-// suits returns a name for which a user is allowed an operation, or "". Where a rule is for several names, it is
-// one of the known ones if it can be.
+// allowedName returns a resource name on which the ACLs allow operation, or "" if there is no such name. For a
+// wildcard or prefix ACL, it prefers one of the known names.
 func allowedName(acls []access.ACL, resource, operation string, known []string) string {
 	for _, a := range acls {
 		if a.Deny || a.Resource != resource || a.Operation != operation && a.Operation != "All" {

@@ -8,7 +8,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// The file that people with the article's three machines copy is what init writes.
+// The documented example for the article's three machines must match the output of ops init.
 func TestInit_MatchesArticleExample(t *testing.T) {
 	d := draft.Draft{
 		Article: true,

@@ -2,5 +2,5 @@ package stacks
 
 import "weir/ops/app"
 
-// WantsSecret exports wantsSecret for tests with all commands of ops.
+// WantsSecret exports wantsSecret for external tests that use the full ops command tree.
 func WantsSecret(a *app.App, err error) error { return commands{a}.wantsSecret(err) }

@@ -14,7 +14,7 @@ import (
 	"weir/ops/exit"
 )
 
-// initFlags has the flags of init.
+// initFlags holds the flags of the init command.
 type initFlags struct {
 	containers         int
 	machines           []string
@@ -23,7 +23,7 @@ type initFlags struct {
 	agent, scan, force bool
 	article, demo      bool
 	zookeeper, spark   bool
-	// without says that --zookeeper=false was written, which containers need to be told.
+	// noZooKeeper is true if --zookeeper=false was given explicitly. Container stacks use ZooKeeper otherwise.
 	noZooKeeper bool
 }
 
@@ -76,15 +76,15 @@ with more, three controllers do. With --zookeeper it is ZooKeeper and Kafka 3.9.
 	return c
 }
 
-// replace adds --force.
+// addForceFlag adds the --force flag.
 func (f *initFlags) addForceFlag(c *cobra.Command) {
 	c.Flags().BoolVar(&f.force, "force", false, "replace a config that is there")
 }
 
-// maxContainers is more than one computer can run.
+// maxContainers is more containers than one host can run.
 const maxContainers = 50
 
-// draft returns the stack that the flags describe. It asks for missing machines.
+// draft returns the stack that the flags describe. It prompts for the machines if none were given.
 func (a commands) draft(ctx context.Context, p drive.Project, f initFlags) (draft.Draft, error) {
 	switch {
 	case f.containers < 0 || f.containers > maxContainers:

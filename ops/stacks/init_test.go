@@ -19,7 +19,7 @@ func TestSSHFlags_DefaultsToLocalUser(t *testing.T) {
 	}
 }
 
-// Whatever init is told to write, or refuses with a reason, our own checks take it.
+// For every flag combination, init must either report an error or write a stack file that passes validation.
 func TestInit_AllDraftsAreValid(t *testing.T) {
 	tried := 0
 	try := func(f initFlags) {

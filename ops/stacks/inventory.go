@@ -35,7 +35,7 @@ addresses.`,
 			if err != nil {
 				return err
 			}
-			defer s.Close() //nolint:errcheck // all is said
+			defer s.Close() //nolint:errcheck // best-effort cleanup
 			return a.printInventory(c.Context(), s, secrets)
 		},
 	}

@@ -14,7 +14,7 @@ import (
 	"weir/ops/drive"
 )
 
-// machineFlag reads name=user@address. Only the address is required.
+// machineFlag parses name=user@address. Only the address is required.
 func machineFlag(index int, name, text string) stack.Machine {
 	label, address, named := strings.Cut(text, "=")
 	if !named {
@@ -27,7 +27,7 @@ func machineFlag(index int, name, text string) stack.Machine {
 	return stack.Machine{Name: cmp.Or(label, name), Address: at, User: user}
 }
 
-// reach adds the flags for machines and logins.
+// addSSHFlags adds the flags that specify the machines and how to connect to them.
 func (f *initFlags) addSSHFlags(c *cobra.Command) {
 	c.Flags().StringArrayVarP(&f.machines, "machine", "m", nil, "a machine of yours: name=user@address; name and user may be left out; repeat it")
 	c.Flags().StringVarP(&f.user, "user", "u", "", "who logs in; any but root needs sudo (your own name, as with ssh)")
@@ -38,7 +38,7 @@ func (f *initFlags) addSSHFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&f.scan, "scan", false, "ask the machines for their keys, show the fingerprints, and pin them")
 }
 
-// localUser returns the user of this process: ssh logs in as the same by default.
+// localUser returns the name of the current user, which is also ssh's default login name.
 func localUser() string {
 	if u, err := user.Current(); err == nil {
 		return u.Username
@@ -46,7 +46,8 @@ func localUser() string {
 	return "root"
 }
 
-// sshFlags returns the logins by the flags, with defaults. local is the user of this process.
+// sshFlags returns the SSH settings from the flags, with defaults applied. local is the name of the current
+// user.
 func sshFlags(f initFlags, local string) stack.SSH {
 	s := stack.SSH{User: cmp.Or(f.user, local), PrivateKeyFile: f.key, Agent: f.agent, KnownHosts: f.known}
 	if s.PrivateKeyFile == "" && !s.Agent {
@@ -66,8 +67,8 @@ func sshFlags(f initFlags, local string) stack.SSH {
 	return s
 }
 
-// fromRoot returns a path for the stack file: relative to the project's directory, or absolute
-// outside of it.
+// fromRoot converts path for use in the stack file. The result is relative to the project directory, or
+// absolute if path is outside it.
 func fromRoot(p drive.Project, path string) string {
 	if path == "" || filepath.IsAbs(path) || strings.HasPrefix(path, "~/") {
 		return path
@@ -82,7 +83,7 @@ func fromRoot(p drive.Project, path string) string {
 	return abs
 }
 
-// usualKey returns the first of ssh's default keys that exists, or nothing.
+// defaultKey returns the first of ssh's default key files that exists, or "".
 func defaultKey() string {
 	for _, name := range stack.UsualKeys {
 		if inSSHDir(name) {
@@ -92,7 +93,7 @@ func defaultKey() string {
 	return ""
 }
 
-// inHome reports whether ~/.ssh has a file.
+// inSSHDir reports whether the named file exists in ~/.ssh.
 func inSSHDir(name string) bool {
 	home, err := os.UserHomeDir()
 	if err != nil {

@@ -26,7 +26,7 @@ import (
 	"weir/provision/remote"
 )
 
-// recoverFlags has the flags of recover.
+// recoverFlags holds the flags of the recover command.
 type recoverFlags struct {
 	initFlags
 	lost []string
@@ -76,7 +76,7 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	if err != nil {
 		return err
 	}
-	if len(f.machines) == 0 { // here, to know which names were typed
+	if len(f.machines) == 0 { // prompt here rather than in draft, to know which names the user typed
 		if err := a.promptMachines(&f.initFlags); err != nil {
 			return err
 		}
@@ -115,8 +115,8 @@ func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	return a.showRecovered(p, found)
 }
 
-// fromState writes the file of a stack whose state is here as the last run had it, without asking the machines. It fails
-// where there is a file.
+// fromState restores the stack file from the stack's state as of the last run, without contacting the machines.
+// It fails if the file already exists.
 func (a commands) fromState(ctx context.Context, p drive.Project) (written bool, err error) {
 	if err := drive.CheckName(a.Stack); err != nil {
 		return false, exit.Usage(err)
@@ -132,7 +132,7 @@ func (a commands) fromState(ctx context.Context, p drive.Project) (written bool,
 	return draft.Restore(ctx, a.App, p)
 }
 
-// lostMachines reads name=address.
+// lostMachines parses --lost values of the form name=address.
 func lostMachines(texts []string) ([]stack.Machine, error) {
 	var all []stack.Machine
 	for _, text := range texts {
@@ -145,8 +145,8 @@ func lostMachines(texts []string) ([]stack.Machine, error) {
 	return all, nil
 }
 
-// remains reads what weir wrote on all machines. typed are the machines as given on the command
-// line.
+// readMachines reads the files that weir wrote on each machine. typed holds the machines as given on the
+// command line.
 func (a commands) readMachines(ctx context.Context, p drive.Project, d draft.Draft, typed []string) ([]stack.Remains, error) {
 	config, err := a.connectionConfig(ctx, p, d)
 	if err != nil {
@@ -154,7 +154,7 @@ func (a commands) readMachines(ctx context.Context, p drive.Project, d draft.Dra
 	}
 	a.WarnOfConfig(config, "")
 	pool := remote.NewPool()
-	defer pool.Close() //nolint:errcheck // nothing is written through it
+	defer pool.Close() //nolint:errcheck // read-only; a close error is harmless
 	all, errs := make([]stack.Remains, len(config.Machines)), make([]error, len(config.Machines))
 	var wg sync.WaitGroup
 	for i, m := range config.Machines {
@@ -163,7 +163,7 @@ func (a commands) readMachines(ctx context.Context, p drive.Project, d draft.Dra
 			all[i].Name = m.Name
 		}
 		h := config.Host(p.Root, m)
-		h.Name = cmp.Or(all[i].Name, m.Address) // what it is called is yet to be told
+		h.Name = cmp.Or(all[i].Name, m.Address) // the machine's name may not be known yet
 		wg.Go(func() { all[i].Written, errs[i] = machine.ReadWritten(ctx, pool.On(h)) })
 	}
 	wg.Wait()
@@ -177,7 +177,7 @@ func (a commands) readMachines(ctx context.Context, p drive.Project, d draft.Dra
 	return all, err
 }
 
-// askCluster adds topics, and the ids of lost brokers, which only the running cluster knows.
+// addLiveState adds the topics, users and IDs of lost brokers, which only the running cluster knows.
 func (a commands) addLiveState(ctx context.Context, p drive.Project, d draft.Draft, found *stack.Recovered) (clusterID string, err error) {
 	if found.Config.Kafka == nil {
 		return "", nil
@@ -196,7 +196,7 @@ func (a commands) addLiveState(ctx context.Context, p drive.Project, d draft.Dra
 	return live.view.ClusterID, nil
 }
 
-// running holds what only the brokers know.
+// liveState holds the information that is available only from the brokers.
 type liveState struct {
 	view      cluster.View
 	topics    []kafka.Topic
@@ -205,7 +205,7 @@ type liveState struct {
 	quotas    []access.Limits
 }
 
-// inCluster asks the brokers for their view, the topics and the users.
+// queryLiveState fetches the cluster metadata, topics and users from the brokers.
 func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.Draft) (live liveState, err error) {
 	servers := *d.Recovered
 	servers.Jobs, d.Recovered = nil, &servers
@@ -217,7 +217,7 @@ func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.D
 	if err != nil {
 		return live, err
 	}
-	config, err := a.loadDraftConfig(ctx, p, append(text, others...), app.ParseUnpinned) // a lost machine shows no key
+	config, err := a.loadDraftConfig(ctx, p, append(text, others...), app.ParseUnpinned) // a lost machine has no host key to pin
 	if err != nil {
 		return live, err
 	}
@@ -225,12 +225,12 @@ func (a commands) queryLiveState(ctx context.Context, p drive.Project, d draft.D
 	if err != nil {
 		return live, err
 	}
-	defer session.Close() //nolint:errcheck // it was only asked
+	defer session.Close() //nolint:errcheck // read-only; a close error is harmless
 	admin, err := session.KafkaAdmin(kafka.Assume(config.Kafka.Version))
 	if err != nil {
 		return live, err
 	}
-	defer admin.Close() //nolint:errcheck // as above
+	defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
 	if live.view, err = admin.View(ctx); err != nil {
 		return live, err
 	}

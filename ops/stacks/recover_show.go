@@ -9,10 +9,10 @@ import (
 	"weir/ops/ui/table"
 )
 
-// unknownKeys lists the keys of a stack file that no machine knows.
+// unknownKeys lists the stack file keys that cannot be recovered from the machines.
 const unknownKeys = "java.install, os.skipChecks, kafka.deleteData, kafka.receipt, deleteData of topics"
 
-// showRecovered prints the cluster, notes about it, and the next commands.
+// showRecovered prints the recovered cluster, any notes, and the commands to run next.
 func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
 	config, err := a.ReadConfig(p)
 	if err != nil {
@@ -51,7 +51,7 @@ func (a commands) showRecovered(p drive.Project, found stack.Recovered) error {
 	return nil
 }
 
-// nodesOn returns the ids of a machine's broker and of its dedicated controller.
+// nodesOn returns the IDs of the broker and dedicated controller on a machine.
 func nodesOn(k stack.Kafka, machine string) string {
 	var nodes []string
 	if id, ok := k.Brokers[machine]; ok {

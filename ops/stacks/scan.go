@@ -9,8 +9,7 @@ import (
 	"weir/ops/exit"
 )
 
-// pin asks each machine for its host key, shows the fingerprints, and keeps the keys that are
-// confirmed.
+// pin fetches each machine's host key, shows the fingerprints, and pins the keys if the user confirms them.
 func (a commands) pin(ctx context.Context, d *draft.Draft) error {
 	if d.SSH.Jump != nil {
 		return exit.Usage(errors.New("--scan does not go through a jump host; use --known-hosts"))

@@ -14,10 +14,10 @@ import (
 	"weir/ops/exit"
 )
 
-// privateKey is the only secret with several lines.
+// privateKey names the only multi-line secret.
 const privateKey = "sshPrivateKey"
 
-// maxSecret is longer than any private key, in bytes.
+// maxSecret is the maximum size of a secret in bytes. It is larger than any private key.
 const maxSecret = 64 << 10
 
 func (a commands) secretCommand() *cobra.Command {
@@ -108,7 +108,7 @@ kafka.secrets names.`,
 	}
 }
 
-// readSecret asks for a secret, or reads it from standard input.
+// readSecret prompts for a secret or reads it from standard input.
 func (a commands) readSecret(name string) (value string, err error) {
 	switch {
 	case a.Console.Interactive && name == privateKey:
@@ -120,7 +120,7 @@ func (a commands) readSecret(name string) (value string, err error) {
 		text, err = io.ReadAll(io.LimitReader(a.Console.In, maxSecret+1))
 		value = string(text)
 	}
-	if name != privateKey { // the end of a line is no part of a password, nor is the mark that Windows begins a file with
+	if name != privateKey { // strip the trailing newline and any byte order mark added on Windows
 		value = strings.TrimRight(strings.TrimPrefix(value, "\ufeff"), "\r\n")
 	}
 	switch {

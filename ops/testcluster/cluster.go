@@ -1,8 +1,8 @@
-// Package testcluster runs a Kafka cluster on containers of this computer, for as long as a test
-// needs it.
+// Package testcluster runs a temporary Kafka cluster in local containers for the duration of a test.
 //
-// It needs Linux, a Docker engine and weir's programs: built in a checkout, installed, or in a
-// directory on PATH. The first cluster on a computer takes minutes, as the machines' image is built.
+// It requires Linux, a Docker engine and weir's binaries, which may be built in a checkout, installed, or in a
+// directory on PATH. The first cluster on a host takes several minutes to start, because the machine image has
+// to be built.
 package testcluster
 
 import (
@@ -20,31 +20,31 @@ import (
 	"weir/provision/inventory"
 )
 
-// removal limits the time in which a cluster is removed. The end of the test's context does not end it.
+// removeTimeout bounds removing a cluster. Removal continues even if the test's context is canceled.
 const removeTimeout = 2 * time.Minute
 
 // Cluster is a running cluster.
 type Cluster struct {
-	// Name is the name of its stack, Dir the directory of its project: `ops --stack NAME`, run
-	// there, works on it.
+	// Name is the name of the cluster's stack, and Dir is its project directory. Run `ops --stack NAME` in that
+	// directory to operate on the cluster.
 	Name, Dir string
-	// Bootstrap lists the brokers' addresses for clients, host:port, separated by commas.
+	// Bootstrap is a comma-separated list of the brokers' host:port addresses.
 	Bootstrap string
-	// Properties is a file of settings for Java clients and Kafka's tools.
+	// Properties is the path of a properties file for Java clients and Kafka's tools.
 	Properties string
-	// Authority is the file with the certificate by which clients know the brokers, where they have TLS.
+	// Authority is the path of the CA certificate file, if the brokers use TLS.
 	Authority string
-	// User, Password and Mechanism are the login of clients, where they have one.
+	// User, Password and Mechanism are the SASL credentials, if authentication is enabled.
 	User, Password, Mechanism string
-	// Machines are the names of the machines, for faults.
+	// Machines lists the machine names, for use with Fault.
 	Machines []string
 
 	subnet  netip.Prefix
 	release func()
 }
 
-// Start returns a cluster once clients can use it. Close it: containers outlive the process. Those of
-// a process that was killed are removed by a later Start.
+// Start starts a cluster and returns once it is ready for clients. The caller must call Close, because the
+// containers outlive the process. If the process is killed, a later Start removes them.
 func Start(ctx context.Context, o Options) (*Cluster, error) {
 	if o.Say == nil {
 		o.Say = func(string) {}
@@ -94,7 +94,7 @@ func (c *Cluster) start(ctx context.Context, o Options) error {
 	return c.writeClientConfig(o, cluster, logins[o.User])
 }
 
-// describe writes down how clients reach the cluster.
+// writeClientConfig fills in the connection details and writes the client files.
 func (c *Cluster) writeClientConfig(o Options, inv inventory.Cluster, login stack.Login) error {
 	addresses, more := inv.Bootstrap(), ""
 	if o.TLS || o.User != "" {
@@ -113,8 +113,8 @@ func (c *Cluster) writeClientConfig(o Options, inv inventory.Cluster, login stac
 	return os.WriteFile(c.Properties, fmt.Appendf(nil, "bootstrap.servers=%s\n%s", c.Bootstrap, more), 0o600)
 }
 
-// Environment returns the variables by which a command finds the cluster: KAFKA_BOOTSTRAP_SERVERS,
-// KAFKA_CLIENT_PROPERTIES, those of a login, and those that make it the default of ops.
+// Environment returns the environment variables that point a command at the cluster: KAFKA_BOOTSTRAP_SERVERS,
+// KAFKA_CLIENT_PROPERTIES, any TLS and SASL settings, and the variables that make it the default stack for ops.
 func (c *Cluster) Environment() []string {
 	all := []string{
 		"KAFKA_BOOTSTRAP_SERVERS=" + c.Bootstrap, "KAFKA_CLIENT_PROPERTIES=" + c.Properties,
@@ -129,19 +129,19 @@ func (c *Cluster) Environment() []string {
 	return all
 }
 
-// Fault breaks a machine, or repairs it; see [stack.Faults].
+// Fault injects a fault into a machine or heals it; see [stack.Faults].
 func (c *Cluster) Fault(ctx context.Context, fault, machine string) error {
 	return stack.Fault(ctx, c.Name, machine, fault)
 }
 
-// Close removes the cluster with all that is in it.
+// Close removes the cluster and all of its data.
 func (c *Cluster) Close() error {
 	defer c.release()
 	return remove(c.Name, c.Dir)
 }
 
-// remove removes the containers of a stack and its project's directory. Another user's containers of that
-// name stay.
+// remove removes a stack's containers and project directory. It does not touch containers of the same name that
+// belong to another user.
 func remove(name, dir string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
 	defer cancel()

@@ -13,30 +13,29 @@ import (
 	"weir/provision/kafka"
 )
 
-// mostBrokers is what the addresses of one network leave room for, and more than a computer runs.
+// maxBrokers is limited by the addresses reserved in one subnet, and is more than one host can run.
 const maxBrokers = 9
 
-// Options describes the cluster. The zero value is one broker of the newest Kafka, without
-// ZooKeeper.
+// Options describes the cluster. The zero value is a single KRaft broker running the newest Kafka version.
 type Options struct {
-	// Brokers is the number of brokers (1), each on a machine of its own.
+	// Brokers is the number of brokers, each on its own machine. The default is 1.
 	Brokers int
-	// Version is Kafka's version, such as "3.9.2", or "3.9" for the newest of these; the newest of all, or, with
-	// ZooKeeper, the last that runs with it.
+	// Version is the Kafka version, such as "3.9.2", or "3.9" for the newest patch release. The default is the
+	// newest version or, with ZooKeeper, the last version that supports it.
 	Version string
-	// ZooKeeper has an ensemble keep the metadata.
+	// ZooKeeper stores the metadata in a ZooKeeper ensemble instead of using KRaft.
 	ZooKeeper bool
-	// TLS has clients connect with encryption.
+	// TLS enables TLS for client connections.
 	TLS bool
-	// User has clients log in with that name and a password (SCRAM), and with encryption. The user may do everything.
+	// User enables SASL/SCRAM over TLS and creates a user with this name and full permissions.
 	User string
-	// Config has settings of the brokers by Kafka's names, beside those of the cluster or in their place.
+	// Config holds broker configs by their Kafka names. They add to or override the test cluster's defaults.
 	Config map[string]string
-	// Say receives messages for a person, a line each; nil drops them.
+	// Say receives progress messages, one line per call. If it is nil, they are discarded.
 	Say func(string)
 }
 
-// complete sets the defaults, and refuses what cannot be.
+// complete applies defaults and validates the options.
 func (o *Options) complete() error {
 	newest := kafka.Newest
 	if o.ZooKeeper {
@@ -61,10 +60,10 @@ func (o *Options) complete() error {
 	return nil
 }
 
-// firstMachine is the last number of the first machine's address.
+// firstMachine is the last octet of the first machine's IP address.
 const firstMachine = 11
 
-// file returns the stack file of the cluster in a network.
+// file returns the stack file for a cluster in the given subnet.
 func (o *Options) file(subnet netip.Prefix) []byte {
 	var machines []string
 	for i := range o.Brokers {
@@ -77,9 +76,9 @@ func (o *Options) file(subnet netip.Prefix) []byte {
 		"offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3",
 	}
 	maps.Copy(settings, o.Config)
-	config, err := json.Marshal(settings) // which is YAML too
+	config, err := json.Marshal(settings) // JSON is valid YAML
 	if err != nil {
-		panic(err) // texts always can be
+		panic(err) // marshaling a map of strings cannot fail
 	}
 	var text strings.Builder
 	err = stackFile.Execute(&text, map[string]any{
@@ -88,13 +87,13 @@ func (o *Options) file(subnet netip.Prefix) []byte {
 		"Archive": slices.Contains([]string{kafka.DefaultVersion, kafka.Newest}, o.Version),
 	})
 	if err != nil {
-		panic(err) // the template does not fit these values
+		panic(err) // only possible if the template is broken
 	}
 	return []byte(text.String())
 }
 
-// stackFile is small and quick to start. Topics are created when they are first used, as Kafka does
-// by default, and new groups begin without a pause.
+// stackFile is the template for a small cluster that starts quickly. Topics are created automatically, as is
+// Kafka's default, and new consumer groups have no initial rebalance delay.
 var stackFile = template.Must(template.New("stack").Parse(`config:
   weir:cluster:
     machines:

@@ -10,7 +10,7 @@ import (
 	"weir/provision/kafka"
 )
 
-// Every version that weir knows makes a valid stack, in each mode that it runs in.
+// Every supported version must produce a valid stack file in each mode that it supports.
 func TestStackFile_ValidForEveryVersion(t *testing.T) {
 	for _, name := range kafka.Supported() {
 		version, _ := kafka.LookUp(name)
@@ -65,7 +65,7 @@ func TestOptions_RejectsInvalid(t *testing.T) {
 	}
 }
 
-// Two clusters at once have places of their own; one that was given back is taken again.
+// Concurrent clusters get separate names, subnets and directories, and released ones are reused.
 func TestReserve_AllocatesDistinctSlots(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	first, err := reserve()
@@ -80,7 +80,7 @@ func TestReserve_AllocatesDistinctSlots(t *testing.T) {
 	if first.Name == second.Name || first.subnet == second.subnet || first.Dir == second.Dir {
 		t.Errorf("two clusters are %+v and %+v", first, second)
 	}
-	if err := os.RemoveAll(first.Dir); err != nil { // as Close does
+	if err := os.RemoveAll(first.Dir); err != nil { // simulate Close
 		t.Fatal(err)
 	}
 	first.release()

@@ -13,15 +13,15 @@ import (
 	"weir/ops/internal/subnet"
 )
 
-// Test clusters have numbers. Each has a network, 172.30.NUMBER.0/24, and a directory, which is locked
-// as long as the process lives that has the number.
+// Test clusters are numbered. Each number has a subnet, 172.30.NUMBER.0/24, and a directory, which stays locked
+// as long as the owning process is alive.
 const (
 	firstNumber = 200
 	lastNumber  = 249
 )
 
-// reserve returns a cluster with the first free number. What is left of one whose process was killed
-// is removed first.
+// reserve returns a cluster with the first free number. It first removes any leftovers of a killed process that
+// had that number.
 func reserve() (*Cluster, error) {
 	routes, err := subnet.Local()
 	if err != nil {
@@ -41,7 +41,7 @@ func reserve() (*Cluster, error) {
 		if err != nil {
 			return nil, err
 		}
-		if free, err := routes.Free(c.subnet); err != nil || free != c.subnet { // another user's, or a network of their own
+		if free, err := routes.Free(c.subnet); err != nil || free != c.subnet { // the subnet is used by another user's cluster or an unrelated network
 			c.release()
 			continue
 		}
@@ -61,15 +61,15 @@ func reserve() (*Cluster, error) {
 	return nil, fmt.Errorf("there is no free network for a test cluster from 172.30.%d.0/24 to 172.30.%d.0/24", firstNumber, lastNumber)
 }
 
-// another reports whether another user has containers of the cluster's name. Without a container engine, Start
-// says so.
+// ownedByOtherUser reports whether another user has containers with the cluster's name. If there is no
+// container engine, Start reports that later.
 func ownedByOtherUser(c *Cluster) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), removeTimeout)
 	defer cancel()
 	return errors.As(stack.CheckOwner(ctx, c.Dir, c.Name), new(*stack.ForeignError))
 }
 
-// lock locks a file until release is called, or the process ends.
+// lock locks a file until release is called or the process exits.
 func lock(path string) (release func(), err error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-// Package tests has the commands for tests of programs that use Kafka.
+// Package tests implements the commands for testing programs that use Kafka.
 package tests
 
 import (
@@ -7,10 +7,10 @@ import (
 	"weir/ops/app"
 )
 
-// commands has the methods of this package.
+// commands is the receiver for this package's commands.
 type commands struct{ *app.App }
 
-// Commands returns the commands for tests.
+// Commands returns the test and fault commands.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
 	return []*cobra.Command{c.testCommand(), c.faultCommand()}

@@ -19,10 +19,12 @@ import (
 	"weir/ops/ui"
 )
 
-// ending is the time that a command has to clean up after it was told to end. Another Ctrl-C reaches it too.
+// cleanupGrace is how long the command has to clean up after it is interrupted. A second Ctrl-C still reaches
+// it.
 const cleanupGrace = time.Minute
 
-// told is far above the time in which a signal that has ended a context is known elsewhere too.
+// signalDelay is how long to wait for the signal that canceled the context to reach our own handler. It is far
+// longer than needed.
 const signalDelay = 100 * time.Millisecond
 
 func (a commands) testCommand() *cobra.Command {
@@ -48,7 +50,7 @@ Ctrl-C ends the command, and the cluster stays until it has cleaned up.`,
 			return a.test(c.Context(), o, args)
 		},
 	}
-	c.Flags().SetInterspersed(false) // what follows the command is the command's
+	c.Flags().SetInterspersed(false) // flags after the command belong to the command
 	c.Flags().IntVar(&o.Brokers, "brokers", 1, "the `number` of brokers")
 	c.Flags().StringVar(&o.Version, "kafka", "", "Kafka's `version`; the newest by default")
 	c.Flags().BoolVar(&o.TLS, "tls", false, "have clients connect with encryption")
@@ -77,7 +79,7 @@ func (a commands) test(ctx context.Context, o testcluster.Options, command []str
 	return a.run(ctx, path, command, cluster.Environment())
 }
 
-// run runs a command to its end, and returns its exit code as an error. The end of ctx ends it.
+// run runs a command to completion and returns its exit code as an error. Canceling ctx interrupts the command.
 func (a commands) run(ctx context.Context, path string, command, environment []string) error {
 	c := exec.CommandContext(ctx, path, command[1:]...)
 	c.Env = append(os.Environ(), environment...)
@@ -88,7 +90,7 @@ func (a commands) run(ctx context.Context, path string, command, environment []s
 	c.Cancel, c.WaitDelay = func() error {
 		select {
 		case <-interrupts:
-			if ui.Foreground() { // the terminal has told the command too: a second signal would end its clean-up
+			if ui.Foreground() { // the terminal already signaled the command; a second signal would abort its cleanup
 				return nil
 			}
 		case <-time.After(signalDelay):
@@ -106,5 +108,5 @@ func (a commands) run(ctx context.Context, path string, command, environment []s
 	return exit.Code(exitErr.ExitCode())
 }
 
-// shellSignal is added to a signal for the exit code, as shells do.
+// shellSignal is added to the signal number to form the exit code, following the shell convention.
 const shellSignal = 128

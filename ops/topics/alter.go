@@ -107,7 +107,7 @@ func (a commands) alterTopic(ctx context.Context, s *connect.Session, k *app.Con
 		if err := admin.Change(ctx, name, change); err != nil {
 			return err
 		}
-		if change.Partitions == 0 { // replicas have nothing to do with a setting
+		if change.Partitions == 0 { // a config change does not require waiting for replicas
 			_, err := fmt.Fprintf(a.Console.Out, "topic %s is changed\n", name)
 			return err
 		}

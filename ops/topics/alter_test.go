@@ -16,14 +16,15 @@ import (
 	"weir/provision/remote"
 )
 
-// oneTopic returns a session with a broker that has topic t, and gives this answer about settings.
+// oneTopic returns a session with a mock broker that has the topic "t" and responds to DescribeConfigs with
+// settings.
 func oneTopic(t *testing.T, settings sarama.MockResponse) *connect.Session {
 	t.Helper()
 	server := sarama.NewMockBroker(t, 1)
 	t.Cleanup(server.Close)
 	server.SetHandlerByMap(map[string]sarama.MockResponse{
 		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
-			{ApiKey: 3, MaxVersion: 7}, {ApiKey: 32, MaxVersion: 2}, {ApiKey: 35, MaxVersion: 1}, // metadata, settings, disks
+			{ApiKey: 3, MaxVersion: 7}, {ApiKey: 32, MaxVersion: 2}, {ApiKey: 35, MaxVersion: 1}, // Metadata, DescribeConfigs, DescribeLogDirs
 		}),
 		"DescribeLogDirsRequest": sarama.NewMockDescribeLogDirsResponse(t),
 		"MetadataRequest":        sarama.NewMockMetadataResponse(t).SetController(1).SetBroker(server.Addr(), 1).SetLeader("t", 0, 1),

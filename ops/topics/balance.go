@@ -52,7 +52,7 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 	if err != nil {
 		return err
 	}
-	defer end() //nolint:errcheck // the record itself is written by then
+	defer end() //nolint:errcheck // the record has already been written, so a close error is harmless
 	disks, err := reassign.Disks(ctx, run.Session)
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (a commands) balance(ctx context.Context, logs runlog.Dir, name string, run
 	if len(empty) > 0 {
 		none = "nothing to move: no replica is there"
 		if moves, err = reassign.Empty(disks, empty); err != nil && len(disks) < len(run.Session.Cluster.Kafka.Brokers) {
-			return err // a broker that is away may have that disk
+			return err // the disk may be on a broker that is down
 		} else if err != nil {
 			return asUsageError(err)
 		}

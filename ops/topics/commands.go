@@ -1,4 +1,4 @@
-// Package topics has the commands about what is in Kafka: topics, groups, records and settings.
+// Package topics implements the commands that manage topics, consumer groups, records and configs.
 package topics
 
 import (
@@ -21,27 +21,27 @@ import (
 	"weir/provision/timeout"
 )
 
-// commands has the methods of this package.
+// commands is the receiver for this package's commands.
 type commands struct{ *app.App }
 
-// Commands returns the commands about topics, groups, records and settings.
+// Commands returns the commands that manage topics, consumer groups, records and configs.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
 	return []*cobra.Command{c.topicCommand(), c.balanceCommand(), c.groupCommand(), c.configCommand(), c.consoleCommand()}
 }
 
-// topicTimeout limits the wait for the replicas of a changed topic. Empty ones need a second.
+// topicTimeout bounds the wait for the replicas of a changed topic. Empty replicas are ready in about a second.
 const topicTimeout = 30 * time.Second
 
-// warnNeedsAll warns of a topic that refuses writes while one of its brokers is down, unless the
-// stack file says that this is intended.
+// warnNeedsAll warns if a topic would reject writes while one of its brokers is down, unless the stack file
+// declares that as intended.
 func (a commands) warnNeedsAll(t kafka.Topic, c inventory.Cluster) {
 	if !c.MeantToNeedAll(t.Name) && t.NeedsAll(kafka.Assume(c.Kafka.Version), c.Kafka.MinInsyncReplicas) {
 		a.Console.Warn("topic " + t.Name + " " + kafka.NeedsAllWarning(int(t.ReplicationFactor)))
 	}
 }
 
-// topicReady waits until a changed topic has all replicas.
+// topicReady waits until all replicas of a changed topic are ready.
 func (a commands) topicReady(ctx context.Context, admin *cluster.Admin, want kafka.Topic, done string) error {
 	err := rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error { return admin.TopicReady(ctx, want) }, nil)
 	if err != nil {
@@ -71,7 +71,7 @@ func GroupNames(ctx context.Context, s *connect.Session) ([]string, error) {
 	return names, err
 }
 
-// completeTopic completes the first argument, completeTopics each.
+// completeTopic provides shell completion of topic names for the first argument.
 func (a commands) completeTopic(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
@@ -83,7 +83,7 @@ func (a commands) completeTopics(c *cobra.Command, _ []string, _ string) ([]stri
 	return a.Complete(c.Context(), Names)
 }
 
-// completeGroup completes the first argument, completeGroups each.
+// completeGroup provides shell completion of group names for the first argument.
 func (a commands) completeGroup(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
@@ -95,7 +95,7 @@ func (a commands) completeGroups(c *cobra.Command, _ []string, _ string) ([]stri
 	return a.Complete(c.Context(), GroupNames)
 }
 
-// BrokerIDs lists the ids of the declared brokers.
+// BrokerIDs lists the IDs of the declared brokers.
 func BrokerIDs(_ context.Context, s *connect.Session) ([]string, error) {
 	if s.Cluster.Kafka == nil {
 		return nil, connect.ErrNoKafka

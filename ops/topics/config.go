@@ -25,10 +25,10 @@ func (a commands) configCommand() *cobra.Command {
 	return app.Subcommands(c, a.getConfigCommand(), a.setConfigCommand())
 }
 
-// allBrokers stands for the dynamic defaults of all brokers.
+// allBrokers is the broker name that selects the cluster-wide dynamic defaults.
 const allBrokers = "all"
 
-// subject reads "broker 1", "broker all" or "topic clicks".
+// subject parses arguments such as "broker 1", "broker all" or "topic clicks".
 func subject(kind, name string) (config.Subject, error) {
 	switch {
 	case kind == "topic":
@@ -137,8 +137,8 @@ func (a commands) setBroker(ctx context.Context, s *connect.Session, k *app.Cons
 	if err != nil {
 		return err
 	}
-	// No broker reports the defaults for all brokers; any of them reports the settings that it
-	// accepts.
+	// Describing the cluster-wide defaults does not list the supported configs, so get those from an arbitrary
+	// broker.
 	describeTarget := target
 	if target.Name == "" {
 		brokerID, _, _ := s.ControllerEndpoint(view)
@@ -172,12 +172,11 @@ func (a commands) setBroker(ctx context.Context, s *connect.Session, k *app.Cons
 	})
 }
 
-// settingsTimeout limits the wait until a broker has its new settings, from ZooKeeper or the
-// controller.
+// settingsTimeout bounds the wait for a broker to receive its new configs from ZooKeeper or the controller.
 const settingsTimeout = 5 * time.Second
 
-// waitForSettings waits until a broker reports its new settings. They are changed also where that takes
-// longer.
+// waitForSettings waits until a broker reports its new configs. A timeout is ignored, because the change has
+// been applied regardless.
 func waitForSettings(ctx context.Context, s *connect.Session, target config.Subject, change config.Change, before []config.Setting) {
 	_ = rollout.Wait(ctx, timeout.Of(ctx, settingsTimeout), func(ctx context.Context) error {
 		now, err := config.Get(ctx, s, target, change.Names()...)

@@ -27,7 +27,8 @@ func (a commands) consoleCommand() *cobra.Command {
 	return app.Subcommands(c, a.consumerCommand(), a.producerCommand())
 }
 
-// formatFlags adds the same flags to both commands, so that one can read what the other wrote.
+// formatFlags adds the format flags that the consumer and producer share, so that one's output can be piped
+// into the other.
 func formatFlags(c *cobra.Command, f *console.Format) {
 	format := lineFormat{f}
 	c.Flags().VarP(format, "format", "f", "text, or json: a line with all of a record")
@@ -46,10 +47,10 @@ func (f lineFormat) String() string {
 	return "text"
 }
 
-// Type returns the value's name in help texts.
+// Type returns the type name shown in help output.
 func (lineFormat) Type() string { return "format" }
 
-// Set refuses unknown formats.
+// Set implements pflag.Value and rejects unknown formats.
 func (f lineFormat) Set(s string) error {
 	if s != "text" && s != "json" {
 		return errors.New("want text or json")
@@ -90,7 +91,8 @@ are left out.`,
 	_ = c.RegisterFlagCompletionFunc("machine", a.CompleteMachine)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		r.Topic, r.Warn = args[0], a.Console.Warn
-		// Not by the library's own groups, which are judged too late to be a mistake in usage.
+		// Check this here instead of using cobra's flag groups, which are validated too late to be reported as
+		// a usage error.
 		if r.Start.Beginning && f.Changed("offset") || r.Start.Beginning && when != "" || f.Changed("offset") && when != "" {
 			return exit.Usage(errors.New("give only one of --from-beginning, --offset and --time"))
 		}
@@ -130,14 +132,14 @@ func (a commands) consume(ctx context.Context, s *connect.Session, r console.Con
 	return errors.Join(err, out.Flush())
 }
 
-// flusher writes records in pieces, each flushEvery after its first record came.
+// flusher buffers output and flushes it flushEvery after the first unflushed write.
 type flusher struct {
 	mu  sync.Mutex
 	to  *bufio.Writer
 	due bool
 }
 
-// flushEvery is too short for a person to notice.
+// flushEvery is short enough that a user does not notice the delay.
 const flushEvery = 20 * time.Millisecond
 
 func (f *flusher) Write(p []byte) (int, error) {
@@ -145,7 +147,7 @@ func (f *flusher) Write(p []byte) (int, error) {
 	defer f.mu.Unlock()
 	if !f.due {
 		f.due = true
-		time.AfterFunc(flushEvery, func() { _ = f.Flush() }) // the next Write returns its error
+		time.AfterFunc(flushEvery, func() { _ = f.Flush() }) // bufio.Writer returns any error again from the next Write
 	}
 	return f.to.Write(p)
 }
@@ -232,7 +234,8 @@ func (a commands) produce(ctx context.Context, s *connect.Session, w console.Pro
 	return nil
 }
 
-// toolMachine returns the machine for Kafka's own tools.
+// toolMachine returns the machine on which to run Kafka's own tools. It defaults to the first machine with a
+// broker.
 func toolMachine(s *connect.Session, name string) (string, error) {
 	if s.Cluster.Kafka == nil {
 		return "", connect.ErrNoKafka

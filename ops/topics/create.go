@@ -84,8 +84,8 @@ func (a commands) createTopic(ctx context.Context, s *connect.Session, k *app.Co
 	})
 }
 
-// writable returns a new topic with a min.insync.replicas that allows writes while one of its brokers
-// is down, unless its config sets one.
+// writable returns t with a min.insync.replicas that still allows writes while one broker is down, unless t
+// sets that config explicitly.
 func writable(t kafka.Topic, c inventory.Cluster) kafka.Topic {
 	return t.Spared(kafka.Assume(c.Kafka.Version), c.Kafka.MinInsyncReplicas)
 }

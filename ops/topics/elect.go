@@ -86,7 +86,7 @@ func (a commands) elect(ctx context.Context, admin *cluster.Admin, view cluster.
 	})
 }
 
-// only limits a view to topics, where any are named.
+// filterTopics restricts view to the given topics. If topics is empty, it returns view unchanged.
 func filterTopics(view cluster.View, topics []string) (cluster.View, error) {
 	if len(topics) == 0 {
 		return view, nil
@@ -100,7 +100,7 @@ func filterTopics(view cluster.View, topics []string) (cluster.View, error) {
 	return view, nil
 }
 
-// outOfSync counts by broker the partitions whose preferred leader is not in sync.
+// outOfSync counts, for each broker, the partitions for which it is the preferred leader but not in the ISR.
 func outOfSync(view cluster.View) map[int32]int {
 	stuck := map[int32]int{}
 	for _, p := range view.Partitions {
@@ -122,7 +122,8 @@ func notPreferred(stuck map[int32]int) error {
 	return fmt.Errorf("not all have their preferred leader: %v", problems)
 }
 
-// electUnclean elects the fullest replica for partitions without a leader.
+// electUnclean runs an unclean leader election for leaderless partitions, choosing the replica with the most
+// records.
 func (a commands) electUnclean(ctx context.Context, s *connect.Session, admin *cluster.Admin, topics []string, k *app.Consent) error {
 	view, err := waitForLeaders(ctx, admin, topics)
 	if err != nil {
@@ -152,12 +153,12 @@ func (a commands) electUnclean(ctx context.Context, s *connect.Session, admin *c
 	})
 }
 
-// leadersTimeout is longer than the session of a dead broker: 18 s with ZooKeeper
-// (zookeeper.session.timeout.ms), 9 s with KRaft.
+// leadersTimeout exceeds the session timeout of a dead broker: 18 s with ZooKeeper
+// (zookeeper.session.timeout.ms) and 9 s with KRaft.
 const leadersTimeout = 30 * time.Second
 
-// waitForLeaders waits until every leader answers, and returns the view of these topics. The cluster lists
-// a dead broker as a leader until its session ends.
+// waitForLeaders waits until every leader responds and returns the metadata for the given topics. A dead broker
+// remains listed as a leader until its session expires.
 func waitForLeaders(ctx context.Context, admin *cluster.Admin, topics []string) (view cluster.View, err error) {
 	err = rollout.Wait(ctx, timeout.Of(ctx, leadersTimeout), func(ctx context.Context) (err error) {
 		if view, err = admin.View(ctx); err != nil {
@@ -176,7 +177,7 @@ func waitForLeaders(ctx context.Context, admin *cluster.Admin, topics []string) 
 	return view, err
 }
 
-// led fails while one of the partitions has no leader.
+// checkLeaders returns an error if any of the partitions has no leader.
 func checkLeaders(ctx context.Context, admin *cluster.Admin, partitions []cluster.Partition) error {
 	view, err := admin.View(ctx)
 	if err != nil {

@@ -206,13 +206,13 @@ func (a commands) deleteGroup(ctx context.Context, s *connect.Session, k *app.Co
 	})
 }
 
-// stillRead refuses to change a group that has members.
+// errGroupActive returns the error for an attempt to change a group that has members.
 func errGroupActive(d group.Description) error {
 	return fmt.Errorf("group %s is %s with %s: stop its consumers first; ops group describe %[1]s lists them",
 		d.Name, d.State, table.Count(len(d.Members), "member"))
 }
 
-// parseTime reads a time, or a duration before now.
+// parseTime parses an absolute time, or a duration that is interpreted as that long before now.
 func parseTime(text string, now time.Time) (time.Time, error) {
 	if ago, err := time.ParseDuration(text); err == nil && ago >= 0 {
 		return now.Add(-ago), nil

@@ -49,7 +49,7 @@ When it is interrupted, what was moved stays. To continue, run the same command.
 			if err != nil {
 				return err
 			}
-			defer end() //nolint:errcheck // the record itself is written by then
+			defer end() //nolint:errcheck // the record has already been written, so a close error is harmless
 			moves, d, err := a.planRebalance(c.Context(), run, reassign.RebalanceOptions{Topics: args})
 			if err != nil {
 				return asUsageError(err)
@@ -76,7 +76,7 @@ When it is interrupted, what was moved stays. To continue, run the same command.
 	return c
 }
 
-// level plans how the brokers share the data.
+// planRebalance plans the moves that balance disk usage across brokers.
 func (a commands) planRebalance(ctx context.Context, run reassign.Run, w reassign.RebalanceOptions) (moves []reassign.Move, d reassign.Document, err error) {
 	view, err := fullView(ctx, run.Session)
 	if err != nil {
@@ -86,17 +86,18 @@ func (a commands) planRebalance(ctx context.Context, run reassign.Run, w reassig
 }
 
 func levelView(ctx context.Context, run reassign.Run, view cluster.View, w reassign.RebalanceOptions) ([]reassign.Move, reassign.Document, error) {
-	sizes, _ := topic.Sizes(ctx, run.Session, view.Brokers) // the plan refuses where one does not tell
+	sizes, _ := topic.Sizes(ctx, run.Session, view.Brokers) // planning fails if a broker's sizes are missing
 	reassign.MarkCordoned(view, sizes)
 	w.Declared = slices.Collect(maps.Values(run.Session.Cluster.Kafka.Brokers))
 	moves, err := reassign.Rebalance(view, sizes, w)
 	return moves, showPlan(view, moves, sizes, w.Remove), err
 }
 
-// Wanted decides whether moves are made that Share or Empty has planned. They are made at rate bytes a second.
+// ConfirmFunc decides whether to execute the moves that Rebalance or Drain has planned. rate is the throttle in
+// bytes per second.
 type ConfirmFunc func(d reassign.Document, rate int64) (bool, error)
 
-// Outlook plans the moves to brokers that are yet to join, given as their racks by id. It assumes disks of average size.
+// PreviewRebalance plans the moves to brokers that are yet to join, given as their racks by id. It assumes disks of average size.
 func PreviewRebalance(ctx context.Context, a *app.App, joining map[int32]string) (d reassign.Document, rate int64, err error) {
 	c, bounds := commands{a}, defaultMoveFlags(quietThrottle)
 	err = c.withReassignment(ctx, bounds, app.Table, func(_ runlog.Dir, _ string, run reassign.Run) error {
@@ -104,7 +105,7 @@ func PreviewRebalance(ctx context.Context, a *app.App, joining map[int32]string)
 		if err != nil {
 			return err
 		}
-		sizes, _ := topic.Sizes(ctx, run.Session, view.Brokers) // the plan refuses where one does not tell
+		sizes, _ := topic.Sizes(ctx, run.Session, view.Brokers) // planning fails if a broker's sizes are missing
 		disk := topic.Dir{}
 		for _, one := range sizes {
 			for _, dir := range one.Dirs {
@@ -124,14 +125,16 @@ func PreviewRebalance(ctx context.Context, a *app.App, joining map[int32]string)
 	return d, rate, err
 }
 
-// Share gives brokers that have joined their part of the data, if that is wanted. Its steps belong to the run under way.
+// Rebalance moves replicas onto newly joined brokers, if confirm approves. Its steps are logged as part of the
+// current run.
 func Rebalance(ctx context.Context, a *app.App, joined []int32, confirm ConfirmFunc) error {
 	return planAndMove(ctx, a, nil, confirm, func(c commands, run reassign.Run) ([]reassign.Move, reassign.Document, error) {
 		return c.planRebalance(ctx, run, reassign.RebalanceOptions{To: joined})
 	})
 }
 
-// Empty moves all replicas off brokers that leave, if that is wanted. Its steps belong to the run under way.
+// Drain moves all replicas off the brokers that are being removed, if confirm approves. Its steps are logged as
+// part of the current run.
 func Drain(ctx context.Context, a *app.App, leaving []int32, confirm ConfirmFunc) error {
 	return planAndMove(ctx, a, leaving, confirm, func(c commands, run reassign.Run) ([]reassign.Move, reassign.Document, error) {
 		view, err := fullView(ctx, run.Session)
@@ -169,16 +172,17 @@ func planDrain(ctx context.Context, run reassign.Run, view cluster.View, leaving
 	return levelView(ctx, run, view, reassign.RebalanceOptions{Remove: leaving})
 }
 
-// planned plans moves, and makes them if that is wanted. emptied lists brokers that are to hold none.
+// planAndMove plans moves and executes them if confirm approves. emptied lists the brokers that are being
+// drained.
 func planAndMove(ctx context.Context, a *app.App, emptied []int32, confirm ConfirmFunc, plan func(commands, reassign.Run) ([]reassign.Move, reassign.Document, error)) error {
 	c, bounds := commands{a}, defaultMoveFlags(quietThrottle)
 	return c.withReassignment(ctx, bounds, app.Table, func(logs runlog.Dir, _ string, run reassign.Run) error {
 		run.Drain = emptied
-		end, err := c.begin(ctx, filepath.Dir(string(logs)), &run, nil) // which ends what an earlier run left
+		end, err := c.begin(ctx, filepath.Dir(string(logs)), &run, nil) // also cleans up after an earlier run
 		if err != nil {
 			return err
 		}
-		defer end() //nolint:errcheck // the record itself is written by then
+		defer end() //nolint:errcheck // the record has already been written, so a close error is harmless
 		moves, d, err := plan(c, run)
 		if err != nil || len(moves) == 0 {
 			return err
@@ -200,7 +204,8 @@ func planAndMove(ctx context.Context, a *app.App, emptied []int32, confirm Confi
 	})
 }
 
-// EndLeft removes what a move left that was killed, such as throttles, if no replica moves any more.
+// CleanUpReassignment removes the leftovers of a killed reassignment, such as throttles, if no reassignment is
+// in progress.
 func CleanUpReassignment(ctx context.Context, a *app.App) error {
 	logs, _, err := a.RunLogs()
 	if err != nil {
@@ -214,7 +219,7 @@ func CleanUpReassignment(ctx context.Context, a *app.App) error {
 	return c.withReassignment(ctx, bounds, app.Table, func(_ runlog.Dir, _ string, run reassign.Run) error {
 		log, left, err := reassign.OpenLog(dir)
 		if _, busy := errors.AsType[*reassign.BusyError](err); busy {
-			return nil // it is no leftover
+			return nil // another run is still using the record
 		}
 		if err != nil {
 			return err

@@ -23,22 +23,22 @@ import (
 	"weir/provision/runlog"
 )
 
-// The default limits of a move: half of a gigabit of network and disk, and few partitions, so
-// that little is under way at a time.
+// Default limits for a reassignment. The throttle uses about half of a gigabit link or disk, and the small
+// batch size keeps little data in flight.
 const (
-	defaultThrottle = 50 // MiB a second
-	quietThrottle   = 20 // for moves that nobody watches: clients come first
-	defaultBatch    = 5  // partitions
+	defaultThrottle = 50 // MiB per second
+	quietThrottle   = 20 // MiB per second for unattended moves, where clients take priority
+	defaultBatch    = 5  // partitions per batch
 )
 
-// moveFlags has the flags that limit a move.
+// moveFlags holds the flags that limit a reassignment.
 type moveFlags struct {
 	throttle, batch int
-	// counted says that --batch was given: no batch has more partitions then.
+	// batchSet reports whether --batch was given, which makes it a hard limit on the batch size.
 	batchSet func() bool
 }
 
-// unflagged returns the limits of a move that no flags limit.
+// defaultMoveFlags returns the limits for a reassignment that is not started from the command line.
 func defaultMoveFlags(throttle int) moveFlags {
 	return moveFlags{throttle: throttle, batch: defaultBatch, batchSet: func() bool { return false }}
 }
@@ -49,7 +49,7 @@ func (f *moveFlags) add(c *cobra.Command, rate int, throttle, batch string) {
 	f.batchSet = func() bool { return c.Flags().Changed("batch") }
 }
 
-// moving opens a session for a move of replicas, and calls do with it and the logs of runs.
+// withReassignment opens a session for a reassignment and calls do with it and the run log directory.
 func (a commands) withReassignment(ctx context.Context, f moveFlags, output app.Format, do func(logs runlog.Dir, name string, run reassign.Run) error) error {
 	if f.throttle < 0 || f.batch < 1 {
 		return exit.Usage(errors.New("--throttle wants 0 or more, --batch 1 or more"))
@@ -170,14 +170,14 @@ func (a commands) begin(ctx context.Context, dir string, run *reassign.Run, k *a
 	return log.Close, nil
 }
 
-// reassign plans a move of replicas, asks, and runs it.
+// reassign plans a reassignment, prompts for confirmation and executes it.
 func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, run reassign.Run, w reassign.Request, k *app.Consent, f app.Format) error {
 	run.Drain = w.Remove
 	end, err := a.begin(ctx, filepath.Dir(string(logs)), &run, k)
 	if err != nil {
 		return err
 	}
-	defer end() //nolint:errcheck // the record itself is written by then
+	defer end() //nolint:errcheck // the record has already been written, so a close error is harmless
 	view, err := fullView(ctx, run.Session)
 	if err != nil {
 		return err
@@ -214,7 +214,7 @@ func (a commands) reassign(ctx context.Context, logs runlog.Dir, name string, ru
 	})
 }
 
-// mistaken marks an error as a mistake in the command line, unless the cluster is the reason for it.
+// asUsageError marks err as a usage error, unless it was caused by the state of the cluster.
 func asUsageError(err error) error {
 	if errors.As(err, new(reassign.Unready)) {
 		return err
@@ -222,7 +222,8 @@ func asUsageError(err error) error {
 	return exit.Usage(err)
 }
 
-// warnFewer warns of topics that will refuse writes while one of their brokers is down.
+// warnFewer warns about topics that, with the new replication factor, will reject writes while one of their
+// brokers is down.
 func (a commands) warnFewer(ctx context.Context, s *connect.Session, moves []reassign.Move, w reassign.Request) error {
 	if w.Replicas == 0 {
 		return nil
@@ -231,7 +232,7 @@ func (a commands) warnFewer(ctx context.Context, s *connect.Session, moves []rea
 	if err != nil {
 		return err
 	}
-	defer admin.Close() //nolint:errcheck // nothing is changed through it
+	defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
 	var names []string
 	for _, m := range moves {
 		names = append(names, m.Topic)
@@ -257,7 +258,8 @@ func fullView(ctx context.Context, s *connect.Session) (cluster.View, error) {
 	return view, err
 }
 
-// forPrograms prints data as JSON or YAML. People were told in words.
+// showStructured prints data as JSON or YAML. It prints nothing for table output, where the caller prints a
+// message instead.
 func (a commands) showStructured(f app.Format, data any) error {
 	if f == app.Table {
 		return nil
@@ -266,13 +268,13 @@ func (a commands) showStructured(f app.Format, data any) error {
 }
 
 func (a commands) showMoves(ctx context.Context, run reassign.Run, view cluster.View, moves []reassign.Move, f app.Format) error {
-	sizes, _ := topic.Sizes(ctx, run.Session, view.Brokers) // of those that tell; the plan needs none
+	sizes, _ := topic.Sizes(ctx, run.Session, view.Brokers) // best effort; sizes are only displayed
 	d := showPlan(view, moves, sizes, run.Drain)
 	defer a.showWarnings(d)
 	return a.Show(f, d, func(w io.Writer, style table.Style) error { return reassign.Write(w, d, style) })
 }
 
-// newReplicationFactor returns the declared topics that get another number of replicas.
+// newReplicationFactor returns the declared topics whose replication factor would change.
 func newReplicationFactor(c inventory.Cluster, moves []reassign.Move, w reassign.Request) []string {
 	var names []string
 	for _, t := range c.Topics {
@@ -284,8 +286,9 @@ func newReplicationFactor(c inventory.Cluster, moves []reassign.Move, w reassign
 	return names
 }
 
-// ChangeReplicas moves replicas until topics have as many as the stack declares, as ops topic reassign
-// does without options. The person has confirmed it. Its steps belong to the run under way.
+// ChangeReplicas reassigns the named topics to their declared replication factor, like ops topic reassign with
+// default limits. It assumes that the user has already confirmed. Its steps are logged as part of the current
+// run.
 func ChangeReplicas(ctx context.Context, a *app.App, names []string) error {
 	c, bounds := commands{a}, defaultMoveFlags(defaultThrottle)
 	return c.withReassignment(ctx, bounds, app.Table, func(logs runlog.Dir, _ string, run reassign.Run) error {
@@ -293,7 +296,7 @@ func ChangeReplicas(ctx context.Context, a *app.App, names []string) error {
 		if err != nil {
 			return err
 		}
-		defer end() //nolint:errcheck // the record itself is written by then
+		defer end() //nolint:errcheck // the record has already been written, so a close error is harmless
 		view, err := fullView(ctx, run.Session)
 		if err != nil {
 			return err
@@ -307,7 +310,7 @@ func ChangeReplicas(ctx context.Context, a *app.App, names []string) error {
 	})
 }
 
-// toDeclared plans the moves for topics whose partitions have another number of replicas than declared.
+// toDeclared plans the moves for topics whose replication factor differs from the declared one.
 func toDeclared(view cluster.View, run reassign.Run, names []string) (moves []reassign.Move, err error) {
 	byNumber := map[int][]string{}
 	for _, t := range run.Session.Cluster.Topics {
@@ -327,13 +330,13 @@ func toDeclared(view cluster.View, run reassign.Run, names []string) (moves []re
 	return moves, nil
 }
 
-// removeThrottles removes throttles that other tools left.
+// removeThrottles removes throttles that other tools left behind.
 func (a commands) removeThrottles(ctx context.Context, dir string, run reassign.Run, k *app.Consent, f app.Format) error {
 	end, err := a.begin(ctx, dir, &run, k)
 	if err != nil {
 		return err
 	}
-	defer end() //nolint:errcheck // what was asked for is done
+	defer end() //nolint:errcheck // best-effort cleanup
 	all, err := reassign.Leftover(ctx, run.Session)
 	if err != nil {
 		return err

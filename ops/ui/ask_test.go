@@ -9,7 +9,7 @@ import (
 	"weir/ops/ui"
 )
 
-// impatient presses Ctrl-C as soon as it is asked something.
+// interruptingWriter simulates Ctrl-C as soon as a prompt is written to it.
 type interruptingWriter struct{ pressed bool }
 
 func (i *interruptingWriter) Write(text []byte) (int, error) {
@@ -21,7 +21,7 @@ func (i *interruptingWriter) Write(text []byte) (int, error) {
 }
 
 func TestAsk_ReturnsOnInterrupt(t *testing.T) {
-	typed, _ := io.Pipe() // nobody answers
+	typed, _ := io.Pipe() // never receives any input
 	defer typed.Close()
 	if answer, err := (&ui.Console{In: typed, Err: &interruptingWriter{}}).Ask("Type yes:"); !errors.Is(err, ui.ErrInterrupted) {
 		t.Errorf("got %q, %v, want %v", answer, err, ui.ErrInterrupted)

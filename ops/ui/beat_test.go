@@ -13,7 +13,7 @@ import (
 	"weir/ops/ui"
 )
 
-// A run that waits says what it waits for instead of what it did before.
+// While a run is waiting, the heartbeat shows the reason for the wait instead of the previous step.
 func TestBeat_ShowsWaitReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var stderr bytes.Buffer
@@ -73,7 +73,7 @@ func TestBeat_PrintsOnlyWithoutTerminal(t *testing.T) {
 				p.Step("weir-1", "restart")
 				time.Sleep(9 * time.Second)
 				end()
-				time.Sleep(time.Minute) // silent again
+				time.Sleep(time.Minute) // no further heartbeats are expected
 				if stderr.String() != c.want {
 					t.Errorf("got:\n%s\nwant:\n%s", stderr.String(), c.want)
 				}

@@ -14,21 +14,20 @@ import (
 	"weir/ops/ui/table"
 )
 
-// Progress turns the engine's events into lines: each begins with the time since the start,
-// then says what happened to which machine or resource. If standard error is no terminal, only
-// warnings are shown, and the lines of Beat. Errors are not shown: they end the run, and the
-// command that started it shows them together.
+// Progress prints the engine's events as lines. Each line shows the elapsed time, the machine or resource, and
+// what happened. If standard error is not a terminal, it prints only warnings and the heartbeat lines from
+// Beat. It does not print errors, because they end the run and the calling command prints them together.
 type Progress struct {
 	console *Console
 	started time.Time
-	// begun tells when work on a resource began, by its URN.
+	// begun holds the start time of the work on each resource, by URN.
 	begun    map[string]time.Time
 	warnings warnings
-	// Rest says which command completes or removes what an earlier run left unfinished.
+	// Rest identifies the command that completes or removes the unfinished work of an earlier run.
 	Rest drive.Rest
 }
 
-// NewProgress starts the clock.
+// NewProgress returns a Progress whose clock starts now.
 func (c *Console) NewProgress() *Progress {
 	return &Progress{console: c, started: c.Now(), begun: map[string]time.Time{}}
 }
@@ -36,13 +35,13 @@ func (c *Console) NewProgress() *Progress {
 // Elapsed returns the time since the start.
 func (p *Progress) Elapsed() time.Duration { return p.console.Now().Sub(p.started) }
 
-// Ask puts a question, and leaves the time that a person takes out of Elapsed.
+// Ask prompts the user. The time spent waiting for input does not count toward Elapsed.
 func (p *Progress) Ask(prompt string) (string, error) {
 	defer p.pause()()
 	return p.console.Ask(prompt)
 }
 
-// Confirm asks a question whose answer is yes or no.
+// Confirm is like Ask, but for a yes-or-no confirmation.
 func (p *Progress) Confirm(prompt string) (bool, error) {
 	defer p.pause()()
 	return p.console.Confirm(prompt)
@@ -53,7 +52,7 @@ func (p *Progress) pause() (resume func()) {
 	return func() { p.started = p.started.Add(p.console.Now().Sub(paused)) }
 }
 
-// Event shows one event. It is a drive.Observer.
+// Event prints one engine event. It is a drive.Observer.
 func (p *Progress) Event(e events.EngineEvent) {
 	switch {
 	case e.ResourcePreEvent != nil:
@@ -67,16 +66,16 @@ func (p *Progress) Event(e events.EngineEvent) {
 	}
 }
 
-// Warning shows an event only where it warns: what a plan says otherwise, the
-// run after it says again.
+// Warning prints an event only if it is a warning. Use it while planning, because the run that follows repeats
+// all other messages.
 func (p *Progress) Warning(e events.EngineEvent) {
 	if d := e.DiagnosticEvent; d != nil && d.Severity == "warning" {
 		p.message(d)
 	}
 }
 
-// doing and done are the words for what the engine does to a resource. What is
-// not listed is no news: looking at it, or leaving it as it is.
+// doing and done map engine operations to the verbs that describe them. Operations that are not listed, such as
+// refreshes and no-ops, are not printed.
 var (
 	doing = map[apitype.OpType]string{
 		apitype.OpCreate: "creating", apitype.OpUpdate: "changing", apitype.OpDelete: "removing",
@@ -88,8 +87,8 @@ var (
 	}
 )
 
-// A topic mostly stays with its messages when the stack forgets it; where it is deleted, that is a
-// step of its own.
+// Removing a topic from the stack usually keeps the topic and its records. An actual deletion is printed as a
+// separate step.
 const (
 	forgetting = "taking it out of the stack"
 	forgotten  = "taken out of the stack"
@@ -124,29 +123,28 @@ func (p *Progress) end(m apitype.StepEventMetadata, failed string) {
 	p.step(resourceName(m), text)
 }
 
-// ofTopic says that a topic is declared no more.
+// removesTopic reports whether the step removes a topic from the stack.
 func removesTopic(m apitype.StepEventMetadata) bool {
 	return m.Op == apitype.OpDelete && strings.HasSuffix(m.Type, ":Topic")
 }
 
-// bookkeeping resources are the engine's own: the stack and the provider.
+// bookkeeping reports whether a resource type is internal to the engine, such as the stack or the provider.
 func bookkeeping(resourceType string) bool { return strings.HasPrefix(resourceType, "pulumi:") }
 
-// resourceName returns a name such as "Kafka kafka": the last part of the type, and that of the
-// URN.
+// resourceName returns a name such as "Kafka kafka", made of the last components of the type and the URN.
 func resourceName(m apitype.StepEventMetadata) string {
 	kind := m.Type[strings.LastIndexByte(m.Type, ':')+1:]
 	name := m.URN[strings.LastIndexByte(m.URN, ':')+1:]
 	return kind + " " + name
 }
 
-// message shows what the provider says: "weir-1: start weir-kafka.service [2.1s]".
+// message prints a provider message, such as "weir-1: start weir-kafka.service [2.1s]".
 func (p *Progress) message(d *apitype.DiagnosticEvent) {
 	text := table.Clean(drive.PlainText(d.Message))
 	if text == "" {
 		return
 	}
-	if d.Ephemeral { // what is waited for: news only while nothing else is
+	if d.Ephemeral { // a wait status, which is shown only in heartbeat lines
 		p.Doing(splitMachine(text))
 		return
 	}
@@ -161,8 +159,8 @@ func (p *Progress) message(d *apitype.DiagnosticEvent) {
 	}
 }
 
-// lastChange reports that the last change of a resource did not finish. A run that resumes the
-// change finds out itself what is still wrong: the reason of the earlier run is left out.
+// lastChange returns a warning that the last change of a resource did not finish. If this run resumes the
+// change, the earlier reason is omitted, because the run will report any problem that remains.
 func (p *Progress) lastChange(urn, reason string) string {
 	if p.Rest != "" && p.Rest != drive.NextUp {
 		return "an earlier change of " + resourceName(apitype.StepEventMetadata{URN: urn, Type: string(resource.URN(urn).Type())}) + " is incomplete; " + p.Rest.String()
@@ -170,7 +168,7 @@ func (p *Progress) lastChange(urn, reason string) string {
 	return "the last change did not finish: " + reason + "; " + p.Rest.String()
 }
 
-// whose takes the machine off that a message begins with.
+// splitMachine splits a leading machine name off a message.
 func splitMachine(text string) (who, what string) {
 	who, what, ok := strings.Cut(text, ": ")
 	if !ok || strings.Contains(who, " ") {
@@ -179,17 +177,17 @@ func splitMachine(text string) (who, what string) {
 	return who, what
 }
 
-// unfinished begins the engine's warning about a resource whose last change failed half-way
-// (pulumi/pkg/v3/resource/deploy/step.go).
+// unfinished is the prefix of the engine's warning about a resource whose last change failed partway (see
+// pulumi/pkg/v3/resource/deploy/step.go).
 const unfinished = "Refreshed resource is in an unhealthy state:"
 
-// nameWidth fits "ZooKeeper zookeeper", the longest that is common.
+// nameWidth fits "ZooKeeper zookeeper", the longest common resource name.
 const nameWidth = 20
 
-// Step shows what was done, where somebody watches.
+// Step records a completed step, and prints it if standard error is a terminal.
 func (p *Progress) Step(who, what string) { p.step(who, what) }
 
-// Doing says what is under way: news only while nothing else is.
+// Doing records the current activity. It is printed only in heartbeat lines.
 func (p *Progress) Doing(who, what string) { p.console.last.set(who, what, time.Time{}) }
 
 func (p *Progress) step(who, what string) {
@@ -203,7 +201,7 @@ func (p *Progress) show(who, what string) {
 	p.console.line(fmt.Sprintf("%s %-*s %s", p.console.ErrStyle.Faint(fmt.Sprintf("%7s", short(p.Elapsed()))), nameWidth, who, what))
 }
 
-// short formats a duration for people: tenths of seconds up to a minute, then seconds.
+// short formats a duration in tenths of a second below one minute, and in whole seconds above.
 func short(d time.Duration) string {
 	if d < time.Minute {
 		return fmt.Sprintf("%.1fs", d.Seconds())
@@ -211,7 +209,7 @@ func short(d time.Duration) string {
 	return d.Round(time.Second).String()
 }
 
-// Summary says in a line what an operation changed: "2 created, 1 changed in 8.4s".
+// Summary summarizes an operation's changes in one line, such as "2 created, 1 changed in 8.4s".
 func Summary(changes drive.Changes, took time.Duration) string {
 	var parts []string
 	for _, op := range []apitype.OpType{apitype.OpCreate, apitype.OpUpdate, apitype.OpReplace, apitype.OpDelete} {
@@ -225,16 +223,17 @@ func Summary(changes drive.Changes, took time.Duration) string {
 	return strings.Join(parts, ", ") + " in " + short(took)
 }
 
-// beatEvery is the interval at which a run reports its progress if Err is no terminal: often
-// enough for people who follow a log, and for a build server that ends silent programs.
+// beatEvery is the heartbeat interval if Err is not a terminal. It is frequent enough for someone tailing a
+// log, and for CI systems that kill jobs without output.
 const beatEvery = 5 * time.Second
 
-// news is the last thing that happened.
+// lastEvent holds the most recent progress event, for use in heartbeat lines.
 type lastEvent struct {
 	mu        sync.Mutex
 	who, what string
-	at        time.Time // zero of what is still being done
-	// begun says that what is a change without a step so far, and asks that it begins with questions to machines.
+	at        time.Time // zero if the activity is still in progress
+	// begun is true if the event is the start of a change that has had no step yet. queries is true if that
+	// change starts by querying machines.
 	begun, queries bool
 }
 
@@ -244,17 +243,18 @@ func (n *lastEvent) set(who, what string, at time.Time) {
 	n.who, n.what, n.at, n.begun = who, what, at, false
 }
 
-// begin says that what was set last has only begun.
+// begin marks the last event as the start of a change.
 func (n *lastEvent) begin(queries bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.begun, n.queries = true, queries
 }
 
-// beatLimit is the number of characters of what is repeated every few seconds. The error at the end has the whole text.
+// beatLimit is the maximum length of a heartbeat message in characters. The final error has the full text.
 const beatLimit = 300
 
-// get says of what was told before how long ago it was: it may long be done.
+// get returns the heartbeat message. For an older event, it includes the event's age, because that step may
+// have finished long ago.
 func (n *lastEvent) get(now time.Time) (who, what string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -274,9 +274,9 @@ func (n *lastEvent) get(now time.Time) (who, what string) {
 	return n.who, fmt.Sprintf("still waiting; %s ago: %s", age.Round(time.Second), what)
 }
 
-// Beat begins something that may take long, and returns the function that ends it. Until then,
-// if standard error is no terminal, a line says every five seconds what happened last. The end
-// shows all warnings that are left.
+// Beat starts a heartbeat for a long-running operation and returns a function that stops it. If standard error
+// is not a terminal, the heartbeat prints the latest event every five seconds. Stopping it flushes any pending
+// warnings.
 func (p *Progress) Beat(what string) (end func()) {
 	p.console.last.set("", what, time.Time{})
 	if p.console.Live {

@@ -31,7 +31,7 @@ func diagnostic(severity, message string) apitype.EngineEvent {
 	return apitype.EngineEvent{DiagnosticEvent: &apitype.DiagnosticEvent{Severity: severity, Message: message}}
 }
 
-// shown runs events a second apart and returns what a person sees.
+// shown feeds the events one second apart and returns the printed output.
 func shown(live bool, list ...apitype.EngineEvent) string {
 	var errOut bytes.Buffer
 	now := time.Unix(0, 0)

@@ -14,9 +14,9 @@ import (
 	"weir/provision/remote"
 )
 
-// HandOver gives the person's terminal to a session elsewhere, until giveBack is
-// called: every key goes there, Ctrl-C too. Where no person is there, the two
-// ends are pipes.
+// HandOver puts the terminal in raw mode for a remote session, so that every key, including Ctrl-C, goes to
+// that session until restore is called. If the console is not interactive, the streams are passed through as
+// pipes.
 func (c *Console) HandOver(getenv func(string) string) (t remote.Terminal, restore func(), err error) {
 	t = remote.Terminal{Stdin: c.In, Stdout: c.Out, Stderr: c.Err}
 	terminal, ok := c.In.(*os.File)
@@ -56,18 +56,19 @@ func (c *Console) HandOver(getenv func(string) string) (t remote.Terminal, resto
 	}, nil
 }
 
-// Foreground reports whether what is typed at the terminal, such as Ctrl-C, reaches this process and its children.
+// Foreground reports whether this process is in the terminal's foreground process group, so that Ctrl-C reaches
+// it and its children.
 func Foreground() bool {
 	tty, err := os.Open("/dev/tty")
 	if err != nil {
 		return false
 	}
-	defer tty.Close() //nolint:errcheck // it was only asked
+	defer tty.Close() //nolint:errcheck // read-only; a close error is harmless
 	group, err := unix.IoctlGetInt(int(tty.Fd()), unix.TIOCGPGRP)
 	return err == nil && group == unix.Getpgrp()
 }
 
-// size returns the terminal's size, or that of the oldest terminals if it is unknown.
+// size returns the terminal's size, or 80x24 if it is unknown.
 func size(fd int) (columns, rows int) {
 	columns, rows, err := term.GetSize(fd)
 	if err != nil || columns <= 0 || rows <= 0 {
@@ -76,12 +77,11 @@ func size(fd int) (columns, rows int) {
 	return columns, rows
 }
 
-// ErrInterrupted says that a person ended a question instead of answering it.
+// ErrInterrupted is returned when the user interrupts a prompt.
 var ErrInterrupted = errors.New("interrupted")
 
-// AskHidden puts a question whose answer the terminal does not show. It needs
-// Interactive. It hears an interrupt itself, so that the terminal is never left
-// without its echo.
+// AskHidden prompts for input without echoing it. It requires Interactive. It handles interrupts itself, so
+// that the terminal is never left with echo disabled.
 func (c *Console) AskHidden(prompt string) (string, error) {
 	terminal, ok := c.In.(*os.File)
 	if !ok || !c.Interactive {
@@ -94,7 +94,7 @@ func (c *Console) AskHidden(prompt string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("no answer to %q: %w", prompt, err)
 	}
-	defer fmt.Fprintln(c.Err) // the answer's own newline is not shown either
+	defer fmt.Fprintln(c.Err) // the user's newline was not echoed either
 	text, err := unlessInterrupted(func() { fmt.Fprint(c.Err, prompt+" ") }, func() ([]byte, error) { return term.ReadPassword(fd) })
 	switch {
 	case errors.Is(err, ErrInterrupted):

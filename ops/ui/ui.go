@@ -1,10 +1,13 @@
-// Package ui shows a run to the person who waits for it.
+// Package ui prints a run's progress and messages and prompts the user.
 //
-// The rules: data goes to standard output and is all that a pipe gets;
-// progress goes to standard error: each step where that is a terminal, else a line
-// every five seconds of what takes longer; warnings and errors go to standard error
-// always. Lines are only ever added, so that what was said can be read again. Colour
-// is used on terminals, unless NO_COLOR is set, and never carries meaning alone.
+// It follows these rules:
+//
+//   - Only data goes to standard output.
+//   - Progress goes to standard error: every step on a terminal, and otherwise a heartbeat line every five
+//     seconds during long operations.
+//   - Warnings and errors always go to standard error.
+//   - Output is append-only, so earlier lines remain readable.
+//   - Color is used on terminals unless NO_COLOR is set, and is never the only carrier of meaning.
 package ui
 
 import (
@@ -24,31 +27,31 @@ import (
 
 // Console connects a command to its user. It is safe for concurrent use.
 type Console struct {
-	// In provides answers; Interactive says that a person types them.
+	// In is the source of responses to prompts. Interactive is true if a user types them.
 	In          io.Reader
 	Interactive bool
-	// Out takes data, Err everything else.
+	// Out receives data, and Err receives everything else.
 	Out, Err io.Writer
-	// OutStyle and ErrStyle are what the two can show.
+	// OutStyle and ErrStyle describe the display capabilities of Out and Err.
 	OutStyle, ErrStyle table.Style
-	// Live says that somebody watches Err: progress is shown.
+	// Live is true if a user is watching Err, which enables step-by-step progress.
 	Live bool
-	// Now is the clock.
+	// Now returns the current time.
 	Now func() time.Time
-	// Typed, when set, completes the commands that a message names.
+	// Typed, if set, rewrites the commands in a message into the form that the user should type.
 	Typed func(text string) string
 
 	mu   sync.Mutex
 	last lastEvent
 }
 
-// Outlive lets a change continue if the reader of its output ends, as in `ops up | head`.
+// IgnoreBrokenPipe lets a change continue after the reader of its output exits, as in `ops up | head`.
 func (c *Console) IgnoreBrokenPipe() {
 	signal.Ignore(syscall.SIGPIPE)
 	c.Out, c.Err = epipeIgnorer{c.Out}, epipeIgnorer{c.Err}
 }
 
-// unheard is an output whose reader may leave.
+// epipeIgnorer is a writer that ignores EPIPE errors.
 type epipeIgnorer struct{ io.Writer }
 
 func (u epipeIgnorer) Write(p []byte) (int, error) {
@@ -59,21 +62,20 @@ func (u epipeIgnorer) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Note says something that a person should know, in a line.
+// Note prints a one-line informational message.
 func (c *Console) Note(text string) {
 	c.last.set("", text, time.Time{})
 	c.line(c.ErrStyle.Faint("note: " + c.typed(text)))
 }
 
-// Warn says what is hardly meant.
+// Warn prints a warning.
 func (c *Console) Warn(text string) { c.line(c.ErrStyle.Bad("warning: ") + c.typed(text)) }
 
-// Fail says why a command could not do its work; what holds for several machines,
-// once.
+// Fail prints an error. Messages that are identical for several machines are merged.
 func (c *Console) Fail(text string) {
 	lines := strings.Split(strings.Join(mergeMessages(strings.Split(c.typed(text), "\n")), "\n"), "\n")
 	for i, line := range lines {
-		lines[i] = table.Printable(line) // it may hold a machine's words
+		lines[i] = table.Printable(line) // sanitize, because the line may contain output from a machine
 	}
 	c.line(c.ErrStyle.Bad("error: ") + strings.Join(lines, "\n"))
 }
@@ -91,8 +93,8 @@ func (c *Console) line(text string) {
 	fmt.Fprintln(c.Err, text)
 }
 
-// Ask puts a question and returns the answer, without outer space. It fails
-// where the input ends, and with ErrInterrupted after Ctrl-C.
+// Ask prompts the user and returns the input with surrounding whitespace trimmed. It returns an error at the
+// end of the input, and ErrInterrupted after Ctrl-C.
 func (c *Console) Ask(prompt string) (string, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,19 +109,19 @@ func (c *Console) Ask(prompt string) (string, error) {
 	return strings.TrimSpace(line), nil
 }
 
-// Confirm asks for a yes, the whole word: a letter is typed by habit.
+// Confirm prompts for confirmation. It requires the whole word "yes", because users type "y" out of habit.
 func (c *Console) Confirm(prompt string) (bool, error) {
 	reply, err := c.Ask(prompt + " Type yes:")
 	if err == nil && strings.EqualFold(reply, "y") {
 		reply, err = c.Ask("Type the whole word, yes, or anything else to change nothing:")
-		if errors.Is(err, io.EOF) { // y was all there was
+		if errors.Is(err, io.EOF) { // the input ended after "y"
 			return false, nil
 		}
 	}
 	return strings.EqualFold(reply, "yes"), err
 }
 
-// unlessInterrupted puts a question, and waits for its answer or a signal to stop.
+// unlessInterrupted calls show to print a prompt, then waits for either input or a termination signal.
 func unlessInterrupted[T any](show func(), read func() (T, error)) (T, error) {
 	type reply struct {
 		text T
@@ -142,7 +144,7 @@ func unlessInterrupted[T any](show func(), read func() (T, error)) (T, error) {
 	}
 }
 
-// readLine reads a byte at a time: what follows the line is the next answer.
+// readLine reads one byte at a time, so that it does not consume input that belongs to the next prompt.
 func readLine(r io.Reader) (string, error) {
 	var line []byte
 	for b := make([]byte, 1); ; {

@@ -9,13 +9,12 @@ import (
 	"time"
 )
 
-// gathering is the time for which a warning waits for others: machines that are asked at the
-// same time, and do not answer, are given up at the same time.
+// coalesceDelay is how long a warning is held back so that similar ones can be merged with it. Unreachable
+// machines that are queried concurrently time out together.
 const coalesceDelay = time.Second
 
-// warnings collects the warnings of a run. A warning is shown once, even if both the refresh
-// and the update of a machine give it. One that several machines share is shown once for all of
-// them.
+// warnings collects the warnings of a run. Each warning is printed once, even if both the refresh and the
+// update of a machine produce it. A warning that applies to several machines is printed once for all of them.
 type warnings struct {
 	mu      sync.Mutex
 	known   []string
@@ -36,7 +35,7 @@ func (w *warnings) add(text string, emit func(string)) {
 	}
 }
 
-// tell says what is held.
+// flush prints the pending warnings.
 func (w *warnings) flush() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -50,12 +49,11 @@ func (w *warnings) flush() {
 	w.pending, w.timer = nil, nil
 }
 
-// aboutMachine matches the beginning of messages about a machine: "machine db-1 (10.0.0.1:22):
-// ".
+// aboutMachine matches the prefix of a message about a machine, such as "machine db-1 (10.0.0.1:22): ".
 var aboutMachine = regexp.MustCompile(`^\s*(machine (\S+)(?: \((\S+)\))?): `)
 
-// once has what several machines say in the same words said once, with all of them
-// named. A message is a line with those that are indented further.
+// mergeMessages merges messages that differ only in their machine into one message that names all the machines.
+// A message consists of a line and the more deeply indented lines that follow it.
 func mergeMessages(lines []string) []string {
 	var all []*machineMessage
 	for _, line := range lines {
@@ -94,18 +92,18 @@ func mergeMessages(lines []string) []string {
 	return out
 }
 
-// saying is one message.
+// machineMessage is one message, which may refer to a machine.
 type machineMessage struct {
 	text string
-	// machine is the text with which the message names its machine; names holds the machine's
-	// name and address. Both are empty if the message is about no machine.
+	// machine is the prefix that identifies the machine, and names holds its name and address. Both are empty
+	// if the message is not about a machine.
 	machine string
 	names   []string
-	// others say the same of other machines.
+	// others holds the equivalent messages about other machines.
 	others []*machineMessage
 }
 
-// words returns the message without the names that distinguish its machine from others.
+// normalized returns the message with its machine's name and address masked.
 func (s *machineMessage) normalized() string {
 	text := s.text
 	for _, name := range s.names {
@@ -114,8 +112,8 @@ func (s *machineMessage) normalized() string {
 	return text
 }
 
-// together returns the message with all machines at its beginning. If it names its own machine
-// again later, as in a command to type, the other machines are listed at its end.
+// merged returns the message with all machines listed at its start. If the text mentions its machine again, for
+// example in a suggested command, the other machines are listed at the end instead.
 func (s *machineMessage) merged() string {
 	if len(s.others) == 0 {
 		return s.text

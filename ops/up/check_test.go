@@ -17,7 +17,7 @@ import (
 	"weir/provision/runlog"
 )
 
-// checkedUp returns the run of an up that reaches its final check, for a machine at that port.
+// runFinalCheck runs the final check of ops up against a machine at the given port, and returns the logged run.
 func runFinalCheck(t *testing.T, ctx context.Context, port int) (runlog.Run, error) {
 	t.Helper()
 	cluster := inventory.Cluster{Name: "demo", Machines: []inventory.Machine{{Name: "a", Address: "127.0.0.1", Host: remote.Host{

@@ -10,11 +10,10 @@ import (
 	"weir/ops/up/plan"
 )
 
-// confirmChanges shows a summary of the plan, and asks before machines are changed that weir did
-// not create. Without a terminal it warns and continues: scripts from before there was a question
-// rely on that.
+// confirmChanges shows a summary of the plan, and prompts before changing machines that weir did not create.
+// Without a terminal, it warns and continues, because scripts that predate the prompt rely on that.
 func (a commands) confirmChanges(s *app.Opened, confirmed bool, d plan.Document, progress *ui.Progress) error {
-	if !d.Changes { // only what is kept of the stack differs
+	if !d.Changes { // only the stored state differs
 		return nil
 	}
 	if err := plan.WriteSummary(a.Console.Err, d, a.Console.ErrStyle); err != nil {
@@ -38,11 +37,11 @@ func (a commands) confirmChanges(s *app.Opened, confirmed bool, d plan.Document,
 	return nil
 }
 
-// errNotFinished is the error of a step that cannot be undone and was not confirmed.
+// errNotFinished is returned if an irreversible step was not confirmed.
 var errNotFinished = errors.New("nothing was changed, as one step cannot be undone")
 
-// refuseFinal fails where a step cannot be undone and no question can be asked. --yes does not
-// confirm such a step: scripts from before there was one pass it.
+// refuseFinal returns an error if the plan has an irreversible step and the user cannot be prompted. --yes does
+// not confirm such a step, because scripts that predate irreversible steps pass that flag.
 func (a commands) refuseFinal(s *app.Opened, confirmed bool, d plan.Document) error {
 	final := d.Final()
 	if final == "" || s.Options.Finish || !confirmed && a.Console.Interactive {
@@ -51,7 +50,7 @@ func (a commands) refuseFinal(s *app.Opened, confirmed bool, d plan.Document) er
 	return fmt.Errorf("%w: %s; to take it: bin/ops up --stack %s --yes-finish", errNotFinished, final, s.Name)
 }
 
-// confirmFinal asks before a step that cannot be undone.
+// confirmFinal prompts the user before an irreversible step.
 func (a commands) confirmFinal(s *app.Opened, d plan.Document, progress *ui.Progress) (*app.Opened, error) {
 	final := d.Final()
 	if final == "" || s.Options.Finish {
@@ -68,5 +67,5 @@ func (a commands) confirmFinal(s *app.Opened, d plan.Document, progress *ui.Prog
 	return s.Using(s.With(confirmedFinal)), nil
 }
 
-// confirmedFinal says that the steps that cannot be undone were confirmed.
+// confirmedFinal sets the option that marks irreversible steps as confirmed.
 func confirmedFinal(o *drive.Options) { o.Finish = true }

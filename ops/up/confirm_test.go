@@ -17,10 +17,10 @@ import (
 	"weir/provision/fleet"
 )
 
-// silentPort returns the port of a test server that ends each connection.
+// hangUpPort returns the port of a test server that closes every connection immediately.
 func hangUpPort(t *testing.T) int { return hangUpPortWithHook(t, func() {}) }
 
-// portThat is like silentPort, and calls does on each connection.
+// hangUpPortWithHook is like hangUpPort, but also calls onAccept for each connection.
 func hangUpPortWithHook(t *testing.T, onAccept func()) int {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -41,8 +41,8 @@ func hangUpPortWithHook(t *testing.T, onAccept func()) int {
 	return l.Addr().(*net.TCPAddr).Port
 }
 
-// ownStack returns a stack with one machine, which ends each connection, and a program that
-// sets changed when it changes something.
+// stackWithMachine returns a stack with the given machine, and a program that sets *changed when it runs
+// outside of a preview.
 func stackWithMachine(t *testing.T, p drive.Project, machine string, changed *bool) *app.Opened {
 	t.Helper()
 	config, err := app.ParseConfig(p, "demo", []byte("config:\n  weir:cluster:\n    machines: ["+machine+"]\n    ssh: {agent: true, insecureIgnoreHostKey: true}\n"))
@@ -111,8 +111,7 @@ func TestConfirmChanges_PromptsOnlyWhenNeeded(t *testing.T) {
 	}
 }
 
-// A step that cannot be undone must be confirmed with a word of its own: yes to all others, by
-// a person or by --yes, is not enough.
+// An irreversible step needs a separate confirmation. Typing yes or passing --yes is not enough.
 func TestConfirmFinal_RequiresTypingFinish(t *testing.T) {
 	d := plan.Document{Stack: "demo", Changes: true, Resources: []plan.Resource{{Plan: fleet.Plan{Order: fleet.Order{Final: "give up ZooKeeper"}}}}}
 	for _, c := range []struct {

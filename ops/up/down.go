@@ -58,23 +58,23 @@ in .weir on this computer. The stack's config stays.`,
 	return c
 }
 
-// target is a stack to remove, in any state.
+// target is a stack to be removed. Its config and state may be missing or corrupt.
 type target struct {
 	*drive.Stack
-	// config holds what could be read of the stack file; cluster is its name then, else the
-	// stack's.
+	// config is the parsed stack file, if it could be read. cluster is the cluster name from that config,
+	// falling back to the stack name.
 	config  stack.Config
 	cluster string
-	// containers says that every machine is a container: nothing needs the
-	// engine to be removed.
+	// containers is true if every machine is a container, so that the stack can be removed without the engine.
 	containers bool
-	// taken says that the containers of the cluster's name belong to another project. This one has none
-	// then, but may have a state.
+	// foreign is true if the cluster's containers belong to another project. This project then has no
+	// containers, but may still have a state.
 	foreign bool
 }
 
-// leaveOthers finds out whether the containers belong to another project, which is told. It fails where that
-// project may be this one, whose files were lost, and where this one only shares its state.
+// checkContainerOwner notes whether the containers belong to another project. It fails if their owner is
+// unknown and may be this project with its files lost, or if this project only shares the state of the
+// containers' owner.
 func (a commands) checkContainerOwner(ctx context.Context, t *target, forget bool) error {
 	if !t.mayHaveContainers() {
 		return nil
@@ -84,7 +84,7 @@ func (a commands) checkContainerOwner(ctx context.Context, t *target, forget boo
 		shared = ""
 	}
 	foreign := (*stack.ForeignError)(nil)
-	if !errors.As(a.CheckOwner(ctx, t.cluster), &foreign) { // without an engine, the removal says so
+	if !errors.As(a.CheckOwner(ctx, t.cluster), &foreign) { // an unreachable container engine is reported during the removal
 		if shared != "" && t.containersMissing(ctx) {
 			return fmt.Errorf("nothing was removed: the state at %s is shared, and its containers are not on this computer; "+
 				"run bin/ops down on the computer that has them, or, if none has, give up the state alone with --forget", shared)
@@ -103,7 +103,7 @@ func (a commands) checkContainerOwner(ctx context.Context, t *target, forget boo
 	return nil
 }
 
-// containersMissing reports whether the stack has containers, and this computer none of them.
+// containersMissing reports whether the stack declares containers and none of them exists on this host.
 func (t *target) containersMissing(ctx context.Context) bool {
 	for _, m := range t.config.Machines {
 		if !m.Container {
@@ -116,12 +116,12 @@ func (t *target) containersMissing(ctx context.Context) bool {
 	return t.config.ContainerCount() > 0
 }
 
-// mayHaveContainers reports whether the stack file, if there is one, has containers.
+// mayHaveContainers reports whether the stack file declares containers or could not be read.
 func (t *target) mayHaveContainers() bool {
 	return len(t.config.Machines) == 0 || t.config.ContainerCount() > 0
 }
 
-// target returns a stack to remove, in any state.
+// target loads the stack to remove, tolerating a missing or invalid stack file.
 func (a commands) target() (*target, error) {
 	p, err := a.Project()
 	if err != nil {
@@ -144,8 +144,8 @@ func (a commands) target() (*target, error) {
 	return t, nil
 }
 
-// machines returns the machines on which something is installed, apart from the containers. The stack file may list
-// others than the state, or be lost.
+// machines returns the stack's existing machines and its containers. It prefers the state, because the stack
+// file may list different machines or be lost.
 func (t *target) machines() (existing, made []string) {
 	saved := t.State()
 	all, containers := saved.Machines("Host"), saved.Machines("Machine")
@@ -162,7 +162,7 @@ func (t *target) machines() (existing, made []string) {
 	return slices.Sorted(maps.Keys(all)), slices.Sorted(maps.Keys(containers))
 }
 
-// what describes in a few words what is removed.
+// description returns a short description of everything that will be removed.
 func (t *target) description() string {
 	existing, made := t.machines()
 	var all []string
@@ -180,10 +180,10 @@ func (t *target) description() string {
 
 func (a commands) confirm(t *target, yes, yesDeleteData, forget bool) error {
 	losingData := t.State().MachinesLosingData()
-	if forget { // which touches no machine
+	if forget { // --forget does not touch any machine
 		losingData = nil
 	}
-	t.DeleteData = true // of containers, or confirmed below
+	t.DeleteData = true // the data is in containers, or its deletion is confirmed below
 	if yesDeleteData {
 		return nil
 	}
@@ -214,7 +214,7 @@ func (a commands) confirm(t *target, yes, yesDeleteData, forget bool) error {
 	return nil
 }
 
-// confirmData asks for the name of the cluster before data is deleted.
+// confirmData makes the user type the cluster's name before any data is deleted.
 func (a commands) confirmData(t *target, machines string) error {
 	if !a.Console.Interactive {
 		return exit.Usage(fmt.Errorf("deleteData was applied to stack %s: down deletes the data on %s for good, which --yes does not confirm; "+
@@ -230,7 +230,7 @@ func (a commands) confirmData(t *target, machines string) error {
 	return nil
 }
 
-// down removes the stack. The run is logged unless the stack never came up.
+// down removes the stack. The run is logged unless the stack was never created.
 func (a commands) down(ctx context.Context, t *target, forget bool) error {
 	if !t.Exists() {
 		return a.remove(ctx, t, forget)
@@ -258,7 +258,7 @@ func (a commands) remove(ctx context.Context, t *target, forget bool) error {
 		for _, name := range made {
 			left[name] = nil
 		}
-		errs = append(errs, t.Place.Remove(ctx)) // the containers' keys stay with them
+		errs = append(errs, t.Place.Remove(ctx)) // keep the containers' keys, because the containers remain
 	} else {
 		if !forget {
 			var err error
@@ -286,7 +286,7 @@ func (a commands) remove(ctx context.Context, t *target, forget bool) error {
 		if _, ours := draft.Builtin(t.Name); !ours {
 			return exit.Usage(errors.New(none))
 		}
-		_, err := fmt.Fprintln(a.Console.Out, none) // scripts remove it whether it is there or not
+		_, err := fmt.Fprintln(a.Console.Out, none) // not an error: scripts remove built-in stacks whether or not they exist
 		return err
 	}
 	text := "stack " + t.Name + " is gone"
@@ -303,7 +303,7 @@ func (a commands) remove(ctx context.Context, t *target, forget bool) error {
 	return nil
 }
 
-// showRemains lists what stays on machines. Machines with the same remains share a line.
+// showRemains lists the items left on each machine. Machines with identical items share a line.
 func (a commands) showRemains(left map[string][]string, forgotten bool) {
 	machines := map[string][]string{}
 	for _, m := range slices.Sorted(maps.Keys(left)) {
@@ -321,8 +321,8 @@ func (a commands) showRemains(left map[string][]string, forgotten bool) {
 	}
 }
 
-// destroy removes the stack by the engine. Containers can be removed without it, where the state is
-// lost or damaged.
+// destroy removes the stack's resources through the engine. For a container-only stack, a lost or corrupt state
+// is not an error, because the containers can be removed directly.
 func (a commands) destroy(ctx context.Context, t *target, progress *ui.Progress, forget bool) error {
 	if !t.Exists() || forget {
 		return nil
@@ -349,14 +349,14 @@ func (a commands) destroy(ctx context.Context, t *target, progress *ui.Progress,
 	return nil
 }
 
-// sweep removes containers that are in no state. An error of the container engine matters only
-// where the stack has containers.
+// sweep removes containers that are not in the state. Container engine errors are ignored unless the stack
+// declares containers.
 func (a commands) sweep(ctx context.Context, t *target) ([]string, error) {
 	if t.foreign || !t.mayHaveContainers() {
 		return nil, nil
 	}
 	var swept []string
-	err := a.CheckOwner(ctx, t.cluster) // once more, as the question may have waited for long
+	err := a.CheckOwner(ctx, t.cluster) // check again, because the prompt may have taken a long time
 	if err == nil {
 		swept, err = stack.Sweep(ctx, t.cluster)
 	}

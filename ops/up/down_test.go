@@ -24,7 +24,8 @@ func TestShowRemains_GroupsMachines(t *testing.T) {
 	}
 }
 
-// Who reads that records stay must be able to rely on it: containers go with everything in them.
+// The prompt must only promise that records are kept if they really are. Containers are removed with all their
+// data.
 func TestDown_PromptMentionsKeptRecordsOnlyIfTrue(t *testing.T) {
 	own, container := stack.Config{Machines: []stack.Machine{{Name: "db-1"}}}, stack.Config{Machines: []stack.Machine{{Name: "db-1", Container: true}}}
 	for _, c := range []struct {
@@ -47,7 +48,7 @@ func TestDown_PromptMentionsKeptRecordsOnlyIfTrue(t *testing.T) {
 	}
 }
 
-// projectWithCLI returns a project whose pulumi CLI does nothing.
+// projectWithCLI returns a project with a stub pulumi CLI that does nothing.
 func projectWithCLI(t *testing.T) drive.Project {
 	t.Helper()
 	root := t.TempDir()

@@ -47,7 +47,7 @@ nothing differs, and with 10 where something does or a machine could not be look
 	return c
 }
 
-// printDrift prints the differences that a look at the machines found.
+// printDrift refreshes the resources and prints their drift.
 func (a commands) printDrift(ctx context.Context, s *drive.Stack, refresh func(context.Context, drive.Observer) ([]drive.Resource, error), f app.Format) (drift.Report, error) {
 	resources, err := refresh(ctx, nil)
 	if err != nil {
@@ -60,19 +60,19 @@ func (a commands) printDrift(ctx context.Context, s *drive.Stack, refresh func(c
 	return found, err
 }
 
-// noteUnfinished says that the last up did not finish. Its remaining changes are not applied yet,
-// and so no drift.
+// noteUnfinished prints a note if the last ops up did not finish. Its remaining changes were never applied, so
+// they do not appear as drift.
 func (a commands) noteUnfinished(s *drive.Stack) {
 	if app.Unfinished(s.Project.Runs(s.Name)) == "up" {
 		a.Console.Note("the last up did not finish; what it has yet to change is not listed here: bin/ops preview --stack " + s.Name)
 	}
 }
 
-// undeclared returns what somebody gave a running cluster, and nobody declared: settings of brokers, quotas, and
-// rights and users of a closed one. An up leaves them. resources are those of the stack.
+// undeclared returns the unmanaged objects in a running cluster: dynamic broker configs, quotas and, in a
+// secured cluster, ACLs and users. ops up does not remove them. resources are the stack's resources.
 func (a commands) undeclared(ctx context.Context, s *drive.Stack, resources []drive.Resource) (all []drift.Difference) {
 	cluster, err := s.Cluster(ctx)
-	if err != nil || cluster.Kafka == nil || !kafka.Assume(cluster.Kafka.Version).Features.Has(app.AdminFeatures) { // the report says what is wrong
+	if err != nil || cluster.Kafka == nil || !kafka.Assume(cluster.Kafka.Version).Features.Has(app.AdminFeatures) { // any problem already appears in the drift report
 		return nil
 	}
 	err = a.WithSession(ctx, app.ReadTimeout, func(ctx context.Context, s *connect.Session) error {
@@ -100,7 +100,7 @@ func limits(ctx context.Context, s *connect.Session, declared map[string]map[str
 	if err != nil {
 		return nil, err
 	}
-	defer admin.Close() //nolint:errcheck // it was only asked
+	defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
 	there, err := admin.Quotas(ctx)
 	for _, l := range there {
 		for _, name := range slices.Sorted(maps.Keys(l.Quotas)) {

@@ -54,7 +54,7 @@ serves meanwhile. It works as long as the section zookeeper was not taken out.`,
 	return c
 }
 
-// migrated prints the phase of each machine, and the next command.
+// migrationStatus prints each machine's migration phase and the next command to run.
 func (a commands) migrationStatus(ctx context.Context) error {
 	s, err := a.Open()
 	if err != nil {
@@ -91,29 +91,29 @@ func (a commands) migrationStatus(ctx context.Context) error {
 	return unreachableErr
 }
 
-// phases returns the phases of the machines that answer, and the error of the others.
+// phases returns the migration phases of the reachable machines, and an error for the unreachable ones.
 func (a commands) phases(ctx context.Context, s *app.Opened) (map[string]kafka.Phase, error) {
 	session, err := a.Session(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer session.Close() //nolint:errcheck // it was only asked
+	defer session.Close() //nolint:errcheck // read-only; a close error is harmless
 	m := migration.Migration{Spec: s.Config.KafkaSpec().WithDefaults(), Roll: rolling.Roll{Brokers: session.Cluster.Kafka.Brokers, Disks: session.BrokerDisks()}}
 	return m.Phases(ctx)
 }
 
-// finishing reports whether the last phase has begun on a machine: it cannot be undone.
+// finishing reports whether any machine has entered the final, irreversible phase.
 func finishing(phases map[string]kafka.Phase) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(phases)), func(p kafka.Phase) bool { return p > kafka.Migrated })
 }
 
-// howToFinish says how to continue the last phase.
+// howToFinish returns instructions for completing the final phase.
 func howToFinish(s *app.Opened) string {
 	return fmt.Sprintf("it cannot be rolled back to ZooKeeper any more; to continue: take the section zookeeper out of %s where it is there, and run bin/ops up --stack %s --yes-finish",
 		app.Relative(s.Project.StackFile(s.Name)), s.Name)
 }
 
-// next returns the next command by the phases of the machines.
+// nextStep returns the next command to run, based on the machines' phases.
 func nextStep(s *app.Opened, phases map[string]kafka.Phase) string {
 	declared := s.Config.KafkaSpec().Phase()
 	if slices.ContainsFunc(slices.Collect(maps.Values(phases)), func(p kafka.Phase) bool { return p != declared }) {
@@ -134,21 +134,21 @@ func nextStep(s *app.Opened, phases map[string]kafka.Phase) string {
 	return "the brokers keep the metadata: there is nothing to migrate"
 }
 
-// howToFinishOrRollBack says how to finish a migration, and how to roll it back.
+// howToFinishOrRollBack returns instructions for finalizing or rolling back a migration.
 func howToFinishOrRollBack(s *app.Opened) string {
 	return fmt.Sprintf("to finish, which cannot be undone: take the section zookeeper out of %s, and run bin/ops up --stack %s; to roll back: bin/ops migrate rollback --stack %[2]s",
 		app.Relative(s.Project.StackFile(s.Name)), s.Name)
 }
 
-// noteMigration says after an up that the migration can be finished or rolled back.
+// noteMigration reminds the user after ops up that the migration can be finalized or rolled back.
 func (a commands) noteMigration(s *app.Opened) {
 	if s.Config.Kafka != nil && s.Config.KafkaSpec().Phase() == kafka.Migrated {
 		a.Console.Note("the cluster runs " + kafka.Migrated.String() + ", and may stay so; " + howToFinishOrRollBack(s))
 	}
 }
 
-// rollBack writes the previous mode into the stack file, and runs up. If that changes nothing, it
-// restores the file.
+// rollBack sets the mode back to ZooKeeper in the stack file and runs ops up. If the run fails without changing
+// anything, it restores the file.
 func (a commands) rollBack(ctx context.Context, yes bool) error {
 	s, err := a.Open()
 	if err != nil {
@@ -158,12 +158,12 @@ func (a commands) rollBack(ctx context.Context, yes bool) error {
 		return exit.Usage(errors.New("the stack has no section zookeeper: a migration cannot be rolled back once ops up has run without it; where it has not run, put the section back"))
 	}
 	phases, unreachableErr := a.phases(ctx, s)
-	if finishing(phases) { // the up finds out about machines that do not answer
+	if finishing(phases) { // unreachable machines are checked later by ops up
 		return errors.New("nothing was changed: " + howToFinish(s))
 	}
 	migrating := func(p kafka.Phase) bool { return p != kafka.InZooKeeper }
 	earlier, _ := s.Project.Runs(s.Name).Runs()
-	lastRunDone := len(earlier) > 0 && earlier[0].Outcome == runlog.Done // else a rollback may have steps left
+	lastRunDone := len(earlier) > 0 && earlier[0].Outcome == runlog.Done // otherwise an earlier rollback may be incomplete
 	if unreachableErr == nil && lastRunDone && s.Config.KafkaSpec().Phase() == kafka.InZooKeeper && !slices.ContainsFunc(slices.Collect(maps.Values(phases)), migrating) {
 		fmt.Fprintln(a.Console.Out, "the cluster keeps its metadata in ZooKeeper: there is nothing to roll back")
 		return nil
@@ -194,7 +194,7 @@ func (a commands) rollBack(ctx context.Context, yes bool) error {
 	return err
 }
 
-// rewrite replaces a file whole, and keeps its permissions.
+// rewrite replaces a file atomically, preserving its permissions.
 func rewrite(file string, text []byte) error {
 	return renameio.WriteFile(file, text, 0o644, renameio.WithExistingPermissions(), renameio.WithTempDir(filepath.Dir(file)))
 }

@@ -16,7 +16,7 @@ import (
 	"weir/provision/kafka/access"
 )
 
-// printNext prints addresses and commands for a cluster that is up.
+// printNext prints the addresses of a running cluster and useful commands to run next.
 func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Cluster) {
 	out, option := &strings.Builder{}, a.StackOption()
 	defer func() { fmt.Fprint(a.Console.Out, a.ExpandCommands("\n"+out.String())) }()
@@ -69,8 +69,8 @@ func (a commands) printNext(ctx context.Context, s *drive.Stack, c inventory.Clu
 	fmt.Fprintf(out, "remove it           bin/ops down%s\n", option)
 }
 
-// clientFiles returns the command that writes what clients of a closed cluster need. logins has the users whose passwords
-// are known.
+// clientFiles returns the command that writes the client configuration for a secured cluster. logins holds the
+// users whose passwords are known.
 func clientFiles(c inventory.Cluster, option string, logins map[string]stack.Login) string {
 	var names, unknown []string
 	for _, u := range c.Users {
@@ -85,16 +85,16 @@ func clientFiles(c inventory.Cluster, option string, logins map[string]stack.Log
 		return "bin/ops env" + option + " --client " + names[0]
 	case len(names) > 1:
 		return "bin/ops env" + option + " --client USER (" + strings.Join(names[:min(len(names), 5)], ", ") + ")"
-	case len(unknown) > 0: // two passwords work, or up had made one
+	case len(unknown) > 0: // two passwords already exist; otherwise ops up would have created one
 		return "no password of " + unknown[0] + " is known here, and two work: " + access.RevokeUnusedHint(unknown[0])
 	}
 	return "first add a user: bin/ops user add" + option + " NAME --write TOPIC"
 }
 
-// prometheusStart is above the time that Prometheus takes to answer after its start.
+// prometheusStart is an upper bound on the time that Prometheus takes to respond after starting.
 const prometheusStart = 10 * time.Second
 
-// alerts says how many alerts there are and fire, and where they are shown.
+// alerts returns a summary of the configured and firing alerts, and where to view them.
 func (a commands) alerts(ctx context.Context, c inventory.Cluster) string {
 	ctx, cancel := context.WithTimeout(ctx, prometheusStart)
 	defer cancel()
@@ -102,7 +102,7 @@ func (a commands) alerts(ctx context.Context, c inventory.Cluster) string {
 	if err != nil {
 		return err.Error()
 	}
-	defer s.Close() //nolint:errcheck // all is said
+	defer s.Close() //nolint:errcheck // read-only; a close error is harmless
 	for {
 		found := status.Alerts(ctx, s)
 		if found.Error == "" || ctx.Err() != nil {
@@ -116,7 +116,7 @@ func (a commands) alerts(ctx context.Context, c inventory.Cluster) string {
 	}
 }
 
-// pageOf returns the address of a calculator's page, or the command that opens it.
+// pageOf returns the URL of a calculator's web page, or the command that opens it.
 func pageOf(j inventory.Job, option string) string {
 	if j.Page != nil && j.Page.Access == stack.Public {
 		return "http://" + j.Page.Address + "/"

@@ -11,7 +11,7 @@ import (
 	"weir/ops/up/plan"
 )
 
-// A colleague adds a user while somebody runs ops up --yes with a stack file from before that.
+// A teammate adds a user while ops up --yes is running with an older stack file.
 func TestRefuseNewRemovals_ProtectsConcurrentAdditions(t *testing.T) {
 	user := func(action plan.Action) plan.Document {
 		return plan.Document{Resources: []plan.Resource{{Type: "User", Name: "audit", Action: action}}}

@@ -10,7 +10,8 @@ import (
 	"weir/ops/ui"
 )
 
-// Without it, preview and up warn of the old key of a machine whose new one is pinned.
+// Without the pinned keys, preview and up would warn about the old host key of a machine whose new key is
+// already pinned.
 func TestOpen_PassesPinnedKeysAndTimeoutFactor(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("WEIR_ROOT", dir)

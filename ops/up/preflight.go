@@ -64,7 +64,7 @@ does not fail.`,
 	return c
 }
 
-// preflight checks the machines of the stack, or of a stack file, which needs no project.
+// preflight checks the machines of the stack, or of a standalone stack file outside any project.
 func (a commands) preflight(ctx context.Context, stackFile string) (preflight.Report, error) {
 	switch {
 	case a.Inventory != "":
@@ -85,7 +85,7 @@ func (a commands) preflight(ctx context.Context, stackFile string) (preflight.Re
 	if err != nil {
 		return preflight.Report{}, err
 	}
-	if config.Secrets != (stack.Secrets{}) { // those of the file are stand-ins
+	if config.Secrets != (stack.Secrets{}) { // the parsed config only has placeholders for secrets
 		s, err := a.Engine(p)
 		if err != nil {
 			return preflight.Report{}, err
@@ -97,8 +97,8 @@ func (a commands) preflight(ctx context.Context, stackFile string) (preflight.Re
 	return checkMachines(ctx, config, p.Root)
 }
 
-// readStackFile reads a stack file outside of a project. Its secrets cannot be decrypted. Paths in
-// it are relative to the file.
+// readStackFile reads a stack file outside any project. Its secrets cannot be decrypted, and relative paths are
+// resolved against the file's directory.
 func readStackFile(file string) (config stack.Config, root string, err error) {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -123,19 +123,21 @@ func readStackFile(file string) (config stack.Config, root string, err error) {
 	return config, root, err
 }
 
-// stackOf returns the stack of a file: prod for Pulumi.prod.yaml.
+// stackOf returns the stack name of a file, such as prod for Pulumi.prod.yaml.
 func stackOf(file string) string {
 	name := filepath.Base(file)
 	return strings.TrimPrefix(strings.TrimSuffix(name, filepath.Ext(name)), "Pulumi.")
 }
 
-// usualPlan is the longest time of a plan when all machines answer.
+// slowPlanThreshold is the longest that a plan normally takes if all machines are reachable.
 const slowPlanThreshold = 5 * time.Second
 
-// beginPreflight checks the machines during the plan: at once for the first up, else when watch
-// receives a change, or the plan takes long. Most plans have no change, and need no check. end
-// waits for the checks. It returns why the machines cannot be changed, with what, such as "was not
-// begun". Machines that do not answer are left to the plan.
+// beginPreflight runs the preflight checks concurrently with the plan. For a new stack they start immediately.
+// Otherwise they start when watch sees a change or the plan is slow, because most plans have no changes and
+// need no checks.
+//
+// end waits for the checks and returns an error if the machines cannot be changed. The what argument is a
+// phrase for that error, such as "was not begun". Unreachable machines are left for the plan to report.
 func (a commands) beginPreflight(ctx context.Context, s *app.Opened, what string) (watch drive.Observer, end func(changes drive.Changes, planned error) error) {
 	var report preflight.Report
 	var err error
@@ -167,7 +169,7 @@ func (a commands) beginPreflight(ctx context.Context, s *app.Opened, what string
 		<-done
 		a.hintWithout(s, report)
 		switch {
-		case planned != nil && err != nil, errors.Is(err, drive.ErrNoStack): // it is made with the plan
+		case planned != nil && err != nil, errors.Is(err, drive.ErrNoStack): // the plan creates the stack
 			return nil
 		case err != nil:
 			return err
@@ -180,7 +182,7 @@ func (a commands) beginPreflight(ctx context.Context, s *app.Opened, what string
 	}
 }
 
-// adviceTold is the number of pieces of advice that an up prints. ops preflight prints all.
+// maxAdvice is the number of recommendations that ops up prints. ops preflight prints all of them.
 const maxAdvice = 3
 
 func (a commands) advise(stack string, advice []string) {
@@ -193,7 +195,7 @@ func (a commands) advise(stack string, advice []string) {
 	}
 }
 
-// checkMachines runs the preflight for the machines of a config.
+// checkMachines runs the preflight checks on a config's machines.
 func checkMachines(ctx context.Context, config stack.Config, root string) (preflight.Report, error) {
 	subjects, err := config.Subjects(root)
 	if err != nil {
@@ -205,8 +207,8 @@ func checkMachines(ctx context.Context, config stack.Config, root string) (prefl
 	return preflight.Run(ctx, connect, config.Name, subjects, preflight.Options{Skip: config.OS.SkipChecks}), ctx.Err()
 }
 
-// confirmHostKeys shows the host keys of machines that nobody has confirmed yet, asks whether they are theirs,
-// and writes them into the stack file. accepted are fingerprints that were confirmed on the command line.
+// confirmHostKeys prompts the user to confirm any unknown host keys and writes them into the stack file.
+// accepted lists the fingerprints that were confirmed on the command line.
 func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error {
 	p, err := a.Project()
 	if err != nil {
@@ -215,7 +217,7 @@ func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error 
 	var pending, required []draft.Offer
 	keys := map[string]string{}
 	for _, h := range a.Unconfirmed(p) {
-		if h.Jump != nil { // a key that came through another machine is that one's word
+		if h.Jump != nil { // a key fetched through a jump host is only as trustworthy as that host
 			continue
 		}
 		offer, err := draft.ScanKey(ctx, h.Name, h.Address, h.Port)
@@ -246,14 +248,14 @@ func (a commands) confirmHostKeys(ctx context.Context, accepted []string) error 
 		}
 	case len(required) > 0:
 		return exit.Usage(unconfirmedKeysError(required))
-	} // without a terminal, the error of a machine that a file should have names the file
+	} // otherwise, the connection error names the known_hosts file that is missing the machine
 	if len(keys) == 0 {
 		return nil
 	}
 	return a.writeHostKeys(p.StackFile(a.Stack), keys)
 }
 
-// unconfirmed says how to confirm keys without a terminal.
+// unconfirmedKeysError returns an error that explains how to confirm the keys without a terminal.
 func unconfirmedKeysError(offers []draft.Offer) error {
 	text, command := "these machines offer host keys that nobody has confirmed:", "ops up"
 	for _, o := range offers {

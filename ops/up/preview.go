@@ -39,7 +39,7 @@ is shown all the same.
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			shown := false
 			defer func() {
-				if err != nil && !shown && *format == app.Markdown { // it did not come to a plan
+				if err != nil && !shown && *format == app.Markdown { // the command failed before producing a plan
 					_ = plan.WriteMarkdown(a.Console.Out, plan.Document{Stack: a.Stack, Error: a.ExpandCommands(err.Error())}, lines)
 				}
 			}()
@@ -80,14 +80,14 @@ is shown all the same.
 	return c
 }
 
-// planFlags has the flags for printing a plan.
+// planFlags holds the flags that control how a plan is printed.
 type planFlags struct {
 	format app.Format
-	// scripts has the scripts in its place, lines those of every file.
+	// scripts prints the scripts instead of the plan. lines prints the contents of every file.
 	scripts, lines bool
 }
 
-// preview plans without waiting for another run.
+// preview computes a plan without waiting for a run in progress.
 func (a commands) preview(ctx context.Context, s *drive.Stack, scripts bool, watch drive.Observer) (plan.Document, drive.Changes, error) {
 	progress := a.Console.NewProgress()
 	defer progress.Beat("checking the machines")()
@@ -103,14 +103,14 @@ func (a commands) preview(ctx context.Context, s *drive.Stack, scripts bool, wat
 	return d, changes, err
 }
 
-// plan returns the plan of the engine and the provider; also where there is an error, as far as it
-// is known. watch receives the engine's events.
+// plan combines the engine's and the provider's plans. On error, it returns as much of the plan as is known.
+// watch receives the engine's events.
 func (a commands) plan(ctx context.Context, s *drive.Stack, progress *ui.Progress, scripts bool, watch drive.Observer) (plan.Document, drive.Changes, error) {
 	dir, err := os.MkdirTemp("", "weir-plans-")
 	if err != nil {
 		return plan.Document{}, nil, err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // it is below the directory for such
+	defer os.RemoveAll(dir) //nolint:errcheck // best effort; it is a temporary directory
 	file := filepath.Join(dir, "plans")
 	var collector plan.Collector
 	changes, planErr := s.With(func(o *drive.Options) { o.Plans, o.Scripts = file, scripts }).Plan(ctx, func(e drive.Event) {
@@ -119,7 +119,7 @@ func (a commands) plan(ctx context.Context, s *drive.Stack, progress *ui.Progres
 		watch(e)
 	})
 	plans, _, err := runlog.Read(file)
-	if err != nil && !errors.Is(err, os.ErrNotExist) { // nothing is there to plan
+	if err != nil && !errors.Is(err, os.ErrNotExist) { // the file is missing if there was nothing to plan
 		return plan.Document{}, changes, errors.Join(planErr, err)
 	}
 	d := collector.Document(s.Name, plans)
@@ -132,10 +132,10 @@ func (a commands) plan(ctx context.Context, s *drive.Stack, progress *ui.Progres
 
 func (a commands) showPlan(d plan.Document, flags planFlags) error {
 	switch {
-	case d.Stack == "": // it did not come to a plan
+	case d.Stack == "": // no plan was produced
 		return nil
 	case flags.format == app.JSON, flags.format == app.YAML:
-		return a.ShowRaw(flags.format, d) // it has lines of files
+		return a.ShowRaw(flags.format, d) // do not expand commands in file contents
 	case flags.format == app.Markdown:
 		return plan.WriteMarkdown(a.Console.Out, d, flags.lines)
 	case flags.scripts:

@@ -19,7 +19,7 @@ func TestPreview_WarnsAboutRunInProgress(t *testing.T) {
 	t.Setenv("WEIR_ROOT", dir)
 	const stack = "config:\n  weir:cluster:\n    machines: [{name: a, address: 127.0.0.1}]\n    ssh: {agent: true, insecureIgnoreHostKey: true}\n"
 	if err := errors.Join(os.Mkdir(filepath.Join(dir, "bin"), 0o755),
-		os.WriteFile(filepath.Join(dir, "bin", "pulumi"), []byte("#!/bin/sh\nexit 99\n"), 0o755), // it is not to come to a plan
+		os.WriteFile(filepath.Join(dir, "bin", "pulumi"), []byte("#!/bin/sh\nexit 99\n"), 0o755), // the test does not need a plan
 		os.WriteFile(filepath.Join(dir, "Pulumi.yaml"), []byte("name: weir\nruntime: go\n"), 0o644),
 		os.WriteFile(filepath.Join(dir, "Pulumi.demo.yaml"), []byte(stack), 0o644)); err != nil {
 		t.Fatal(err)

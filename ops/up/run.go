@@ -28,34 +28,34 @@ import (
 	"weir/provision/release"
 )
 
-// run is one ops up, with what its steps find out for those after them.
+// run holds the state that the steps of one ops up pass to each other.
 type run struct {
 	commands
 	stack    *app.Opened
 	progress *ui.Progress
-	// confirmed means that no question is asked; verified, that the cluster is checked at the end.
+	// confirmed skips the prompts. verified runs the health checks at the end.
 	confirmed, verified bool
 
 	planned plan.Document
-	// outdated are earlier plans of this command, after which another run changed the stack.
+	// outdated holds this command's earlier plans that another run invalidated.
 	outdated []plan.Document
 	changes  drive.Changes
-	// fit waits for the checks of the machines, and returns why they cannot be changed.
+	// awaitPreflight waits for the preflight checks, and returns an error if the machines cannot be changed.
 	awaitPreflight func() error
-	// were are the ids of the brokers before the changes, by machine.
+	// brokersBefore maps machine names to broker IDs as of the start of the run.
 	brokersBefore map[string]int32
-	// joined are the ids of brokers that are to get a part of the data.
+	// joined lists the IDs of new brokers that partitions should be reassigned to.
 	joined []int32
-	// first says that the stack's state had no cluster before.
+	// first is true if the stack's state did not describe a cluster before this run.
 	first bool
-	// cluster is the result, from the stack's state; unknown is the error of reading it.
+	// cluster is the resulting cluster, read from the stack's state. clusterErr is the error from reading it.
 	cluster    inventory.Cluster
 	clusterErr error
-	// waiting are the machines that lack a part of what was changed.
+	// waiting lists the machines whose changes were deferred.
 	waiting []state.Waiting
 }
 
-// up makes the cluster what its stack file declares.
+// up brings the cluster to the state declared in its stack file.
 func (a commands) up(ctx context.Context, s *app.Opened, confirmed, verified bool, outdated ...plan.Document) error {
 	r := &run{commands: a, stack: s, progress: a.Console.NewProgress(), confirmed: confirmed, verified: verified, outdated: outdated}
 	s.Rest, r.progress.Rest = drive.ThisUp, drive.ThisUp
@@ -87,11 +87,11 @@ func (a commands) up(ctx context.Context, s *app.Opened, confirmed, verified boo
 	return nil
 }
 
-// planChanges has the engine plan, while the machines are checked.
+// planChanges computes the plan while the preflight checks run concurrently.
 func (r *run) planChanges(ctx context.Context) error {
 	defer r.progress.Beat("checking the machines")()
 	if r.stack.Config.ContainerCount() > 0 {
-		go stack.PrepareImage(ctx, r.Console.Note) //nolint:errcheck // the first machine needs it, and says what is wrong
+		go stack.PrepareImage(ctx, r.Console.Note) //nolint:errcheck // only a prefetch; creating the first machine reports any error
 	}
 	watch, checked := r.beginPreflight(ctx, r.stack, "was not begun")
 	var failed error
@@ -100,7 +100,8 @@ func (r *run) planChanges(ctx context.Context) error {
 	return nil
 }
 
-// checkMachines fails where a machine is not fit, where the plan failed, or where this computer cannot fetch the software.
+// checkMachines returns an error if a machine failed preflight, the plan failed, or the software cannot be
+// downloaded.
 func (r *run) checkMachines(context.Context) error {
 	if err := r.awaitPreflight(); err != nil || !r.changes.Any() {
 		return err
@@ -117,7 +118,7 @@ func (r *run) checkMachines(context.Context) error {
 	return nil
 }
 
-// ask shows what would change, and asks for confirmation.
+// confirmPlan shows the planned changes and prompts for confirmation.
 func (r *run) confirmPlan(ctx context.Context) (err error) {
 	if !r.changes.Any() {
 		return nil
@@ -137,7 +138,8 @@ func (r *run) confirmPlan(ctx context.Context) (err error) {
 	return err
 }
 
-// fetch begins to download what the plan installs, while machines are made. Whoever needs it first waits for that.
+// prefetch starts downloading the releases that the plan installs while the machines are being created. The
+// first step that needs a release waits for its download.
 func (r *run) prefetch(ctx context.Context) error {
 	store, locks, err := r.software()
 	if err != nil {
@@ -145,13 +147,13 @@ func (r *run) prefetch(ctx context.Context) error {
 	}
 	go func() {
 		for _, lock := range locks {
-			_, _ = store.Pack(ctx, lock) // who needs it tries again, and says what is wrong
+			_, _ = store.Pack(ctx, lock) // best effort; the step that needs it retries and reports the error
 		}
 	}()
 	return nil
 }
 
-// software returns the releases that the plan installs, and the store for them.
+// software returns the release store and the releases that the plan installs.
 func (r *run) software() (store *release.Store, locks []release.Lock, err error) {
 	dir, err := release.DefaultDir()
 	if err != nil {
@@ -162,8 +164,8 @@ func (r *run) software() (store *release.Store, locks []release.Lock, err error)
 	return &release.Store{Dir: dir, Sources: release.DefaultSources()}, locks, err
 }
 
-// refuseNewRemovals returns an error if this plan removes more than an earlier one, and no confirmation is asked for: the
-// other run may have created it, from a newer stack file.
+// refuseNewRemovals returns an error if the user will not be prompted and this plan removes a resource that an
+// earlier plan did not. The concurrent run may have created that resource from a newer stack file.
 func (r *run) refuseNewRemovals() error {
 	if !r.confirmed && r.Console.Interactive {
 		return nil
@@ -181,8 +183,8 @@ func (r *run) refuseNewRemovals() error {
 	return nil
 }
 
-// change makes the changes that were planned. What an interrupted run left half-way is in the stack's
-// state (infra/provider/unfinished.go), so that the plan has the rest of it.
+// change applies the plan. The plan includes the remainder of any interrupted run, because partial changes are
+// recorded in the stack's state (see infra/provider/lifecycle.go).
 func (r *run) change(ctx context.Context) (err error) {
 	if !r.changes.Any() {
 		return nil
@@ -202,7 +204,7 @@ func (r *run) change(ctx context.Context) (err error) {
 	return err
 }
 
-// lookAtDisks returns what machines say of their disks, or nil where they cannot be asked.
+// diskStatus returns the machines' disk usage, or nil if it cannot be queried.
 func (r *run) diskStatus(ctx context.Context) *status.Status {
 	config, err := app.WithSecrets(ctx, r.stack.Stack, r.stack.Config)
 	if err != nil {
@@ -212,11 +214,12 @@ func (r *run) diskStatus(ctx context.Context) *status.Status {
 	if err != nil {
 		return nil
 	}
-	defer session.Close() //nolint:errcheck // it was only asked
+	defer session.Close() //nolint:errcheck // read-only; a close error is harmless
 	return &status.Status{Machines: status.Machines(ctx, session)}
 }
 
-// nameFullDisks says which disks are full, as ops doctor does: a server that ends over one tells only of a file.
+// warnFullDisks warns about full disks, as ops doctor does. A server that crashes on a full disk only reports a
+// file error.
 func (a commands) warnFullDisks(s status.Status) {
 	var found doctor.Report
 	found.Disks(s.Full(), nil)
@@ -225,8 +228,9 @@ func (a commands) warnFullDisks(s status.Status) {
 	}
 }
 
-// describe completes the description of the cluster in the stack's state. A run that was killed after
-// its last change did not write it; one of an earlier version that failed wrote what it was to do.
+// updateDescription makes sure that the cluster description in the stack's state is current. It is missing if a
+// run was killed after its last change, and a failed run of an earlier version may have stored the intended
+// state instead of the actual one.
 func (r *run) updateDescription(ctx context.Context) error {
 	r.cluster, r.clusterErr = r.stack.Cluster(ctx)
 	stale := r.clusterErr == nil && !r.cluster.Says(r.stack.Config.Inventory(r.stack.Project.Root))
@@ -244,7 +248,8 @@ func (r *run) updateDescription(ctx context.Context) error {
 	return nil
 }
 
-// moveReplicas gives topics the number of replicas that is declared. Brokers that join have begun by now.
+// moveReplicas reassigns partitions to reach each topic's declared replication factor. Any new brokers are
+// running by now.
 func (r *run) moveReplicas(ctx context.Context) error {
 	names := replicasMoved(r.planned)
 	if len(names) == 0 || r.clusterErr != nil {
@@ -256,21 +261,22 @@ func (r *run) moveReplicas(ctx context.Context) error {
 	return nil
 }
 
-// report says what was changed.
+// report prints a summary of the changes.
 func (r *run) report(context.Context) error {
 	fmt.Fprintf(r.Console.Out, "stack %s: %s\n", r.stack.Name, ui.Summary(r.changes, r.progress.Elapsed()))
 	r.noteEdited(r.stack)
 	if r.changes.Any() {
 		r.ShowReceipts(r.stack.Project.Runs(r.stack.Name))
 	}
-	if r.first && r.stack.Config.ContainerCount() < len(r.stack.Config.Machines) { // containers are lost with the computer
+	if r.first && r.stack.Config.ContainerCount() < len(r.stack.Config.Machines) { // containers would be lost together with this host anyway
 		r.noteBackups(r.stack.Project, r.stack.Name)
 		r.noteReplaced()
 	}
 	return r.clusterErr
 }
 
-// noteReplaced says what to do with machines that are replaced, where no state tells what they have.
+// noteReplaced explains how to handle replaced machines that come back, because a new state has no record of
+// their services.
 func (r *run) noteReplaced() {
 	for _, m := range r.stack.Config.Machines {
 		if m.Replaces != "" {
@@ -279,16 +285,16 @@ func (r *run) noteReplaced() {
 	}
 }
 
-// noteCopies says what is needed if this computer is lost.
+// noteBackups tells the user which files to back up in case this host is lost.
 func (a commands) noteBackups(p drive.Project, stack string) {
 	if _, err := os.Stat(p.PassphraseFile()); err != nil {
-		return // the secrets are opened by a key of somebody's cloud
+		return // the secrets are encrypted with a cloud KMS key
 	}
 	a.Console.Note(fmt.Sprintf("to manage the cluster from another computer, should this one be lost, keep %s under version control, and a copy of %s, which opens its secrets, in a safe place (docs/data.md)",
 		app.Relative(p.StackFile(stack)), app.Relative(p.PassphraseFile())))
 }
 
-// tellWaiting names the machines that lack a part of what was changed.
+// warnDeferred warns about each machine whose changes were deferred.
 func (r *run) warnDeferred(context.Context) error {
 	r.waiting = r.stack.State().Waiting()
 	for _, m := range r.waiting {
@@ -302,9 +308,9 @@ func (r *run) warnDeferred(context.Context) error {
 	return nil
 }
 
-// verify checks the cluster.
+// verify runs the cluster health checks.
 func (r *run) verify(ctx context.Context) error {
-	if r.Console.Live { // whose lines have ended
+	if r.Console.Live { // the live progress display is no longer shown
 		fmt.Fprintln(r.Console.Err, "checking the cluster")
 	}
 	defer r.progress.Beat("checking the cluster")()
@@ -314,7 +320,7 @@ func (r *run) verify(ctx context.Context) error {
 	return r.checkUp(ctx, r.stack, r.cluster, r.verified, r.changes.Any() && len(r.planned.Away) == 0)
 }
 
-// complete fails where machines were off.
+// checkComplete returns an error if any machine was unreachable or has deferred changes.
 func (r *run) checkComplete(context.Context) error {
 	if len(r.waiting)+len(r.planned.Away) > 0 {
 		return exit.Unhealthy
@@ -322,12 +328,12 @@ func (r *run) checkComplete(context.Context) error {
 	return nil
 }
 
-// finish raises the feature levels after an upgrade, where that is confirmed.
+// finish raises the feature levels after an upgrade, if the user confirms it.
 func (r *run) finish(ctx context.Context) error {
 	return r.finishUpgrade(ctx, r.stack, r.cluster, r.confirmed, r.progress)
 }
 
-// noteEdited warns of a stack file that was edited after the plan: only what was planned was changed.
+// noteEdited warns if the stack file was edited after planning, because only the planned changes were applied.
 func (a commands) noteEdited(s *app.Opened) {
 	now, err := a.ReadConfig(s.Project)
 	if err != nil || !now.Equal(s.Config) {
@@ -335,14 +341,14 @@ func (a commands) noteEdited(s *app.Opened) {
 	}
 }
 
-// apply has the engine make the changes.
+// apply runs the engine to apply the changes.
 func (a commands) apply(ctx context.Context, s *app.Opened, progress *ui.Progress) (drive.Changes, error) {
 	defer progress.Beat("starting the changes")()
 	return s.Up(ctx, progress.Event)
 }
 
-// checkUp verifies the cluster after an up, where that is wanted, and prints what to do next. A
-// changed cluster may need a while to settle.
+// checkUp optionally verifies the cluster after an update, and prints the next steps. If the cluster was
+// changed, it allows some time for it to settle.
 func (a commands) checkUp(ctx context.Context, s *app.Opened, cluster inventory.Cluster, verified, changed bool) error {
 	found := report.Report{Healthy: true}
 	if verified {

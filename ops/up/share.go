@@ -24,8 +24,8 @@ import (
 	"weir/provision/receipt/probe"
 )
 
-// remember keeps the brokers that the stack has now, and those that are to get a part of the data: those that join, and those
-// that did in an earlier run, which was killed before they had it.
+// recordBrokers records the stack's current brokers, and the brokers that need a rebalance: the ones joining
+// now, and any that joined in an earlier run that was killed before rebalancing.
 func (r *run) recordBrokers(ctx context.Context) error {
 	r.brokersBefore = brokersOf(ctx, r.stack)
 	r.joined = joining(r.stack, r.brokersBefore)
@@ -35,14 +35,14 @@ func (r *run) recordBrokers(ctx context.Context) error {
 	return nil
 }
 
-// both returns the ids that two sets of brokers have.
+// idsInBoth returns the IDs from ids that appear in both broker maps.
 func idsInBoth(ids []int32, some, others map[string]int32) []int32 {
 	return slices.DeleteFunc(ids, func(id int32) bool {
 		return !slices.Contains(slices.Collect(maps.Values(some)), id) || !slices.Contains(slices.Collect(maps.Values(others)), id)
 	})
 }
 
-// noteJoined keeps the brokers that join on record until they have their part.
+// saveJoined persists the joining brokers until they have been rebalanced.
 func (r *run) saveJoined() error {
 	if len(r.joined) == 0 || r.balance() == stack.NeverBalance {
 		return r.clearJoined()
@@ -61,7 +61,8 @@ func (r *run) joinedFile() string {
 	return filepath.Join(filepath.Dir(string(r.stack.Project.Runs(r.stack.Name))), "joined.json")
 }
 
-// unshared returns the brokers that joined and may lack their part of the data. A file that a kill left half written has none.
+// loadJoined returns the brokers that joined earlier and may still need a rebalance. It returns nil if a killed
+// run left the file truncated.
 func (r *run) loadJoined() (ids []int32) {
 	text, err := os.ReadFile(r.joinedFile())
 	if err != nil || json.Unmarshal(text, &ids) != nil {
@@ -70,7 +71,8 @@ func (r *run) loadJoined() (ids []int32) {
 	return ids
 }
 
-// brokersOf returns the ids of a stack's brokers, by machine; none where there are none that can move replicas.
+// brokersOf returns a stack's broker IDs, keyed by machine. It returns nil if there are no brokers that support
+// partition reassignment.
 func brokersOf(ctx context.Context, s *app.Opened) map[string]int32 {
 	c, err := s.Cluster(ctx)
 	if err != nil || c.Kafka == nil || !kafka.Assume(c.Kafka.Version).Features.Has(app.AdminFeatures) {
@@ -79,13 +81,13 @@ func brokersOf(ctx context.Context, s *app.Opened) map[string]int32 {
 	return c.Kafka.Brokers
 }
 
-// without returns the ids that only the first has, sorted.
+// idsOnlyIn returns the sorted IDs that are in ids but not in others.
 func idsOnlyIn(ids, others map[string]int32) []int32 {
 	left := slices.Sorted(maps.Values(ids))
 	return slices.DeleteFunc(left, func(id int32) bool { return slices.Contains(slices.Collect(maps.Values(others)), id) })
 }
 
-// joining returns the ids of brokers that the stack file has in addition to those that there are.
+// joining returns the IDs of the brokers that the stack file adds to the existing ones.
 func joining(s *app.Opened, existing map[string]int32) []int32 {
 	declared := s.Config.Inventory(s.Project.Root)
 	if len(existing) == 0 || declared.Kafka == nil {
@@ -102,11 +104,11 @@ func (r *run) leaving(ctx context.Context) []int32 {
 	}
 	leaving := idsOnlyIn(r.brokersBefore, declared.Kafka.Brokers)
 	if len(leaving) == 0 || !r.mayMove() || len(r.outdated) > 0 {
-		return nil // another run may have added them
+		return nil // with an outdated plan, a concurrent run may have added them
 	}
 	for machine, id := range r.brokersBefore {
 		if now, stays := declared.Kafka.Brokers[machine]; stays && now != id {
-			return nil // the ids have shifted: the plan says how to write them out
+			return nil // the implicit IDs have shifted; the plan explains how to pin them
 		}
 	}
 	if joined := joining(r.stack, r.brokersBefore); len(joined) > 0 {
@@ -116,7 +118,7 @@ func (r *run) leaving(ctx context.Context) []int32 {
 	return leaving
 }
 
-// empty drains the brokers that leave, if that is wanted. If not, the plan refuses to remove them, and names the command.
+// drain drains the brokers that leave, if that is wanted. If not, the plan refuses to remove them, and names the command.
 func (r *run) drain(ctx context.Context) error {
 	leaving := r.leaving(ctx)
 	if len(leaving) == 0 {
@@ -173,7 +175,7 @@ func (a commands) previewDrain(ctx context.Context, s *app.Opened) *plan.Drain {
 	return &plan.Drain{Brokers: leaving, Throttle: rate, Plan: d}
 }
 
-// share gives brokers that have joined their part of the data, if that is wanted.
+// rebalance reassigns partitions onto new brokers, if the user allows it.
 func (r *run) rebalance(ctx context.Context) error {
 	if r.clusterErr != nil {
 		return nil
@@ -199,7 +201,7 @@ func (r *run) rebalance(ctx context.Context) error {
 	return r.warnIfMoveFailed(ctx, err, "all else is done; the next bin/ops up goes on with it, as does bin/ops balance")
 }
 
-// shared forgets the brokers that joined.
+// clearJoined deletes the record of joined brokers.
 func (r *run) clearJoined() error {
 	if err := os.Remove(r.joinedFile()); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -220,15 +222,17 @@ func named(ids []int32) string {
 
 func (r *run) balance() string { return cmp.Or(r.stack.Config.Kafka.Balance, stack.AskToBalance) }
 
-// mayMove says that replicas move without a question, or that one can be asked. --yes is no consent to it.
+// mayMove reports whether reassignments are allowed unconditionally or the user can be prompted. --yes does not
+// count as consent.
 func (r *run) mayMove() bool {
 	return r.balance() == stack.AlwaysBalance || r.balance() == stack.AskToBalance && r.canPrompt()
 }
 
-// asks says that a person can be asked, and did not rule that out.
+// canPrompt reports whether there is a terminal and prompts have not been disabled.
 func (r *run) canPrompt() bool { return r.Console.Interactive && !r.confirmed }
 
-// moved warns of moves that failed: the rest of the run does not need them.
+// warnIfMoveFailed turns a reassignment error into a warning, because the rest of the run does not depend on
+// it. Interruptions and lost records are still returned.
 func (r *run) warnIfMoveFailed(ctx context.Context, err error, then string) error {
 	if err == nil || ctx.Err() != nil || drive.IsInterrupted(err) || errors.Is(err, ui.ErrInterrupted) || errors.As(err, new(*probe.LostError)) {
 		return err
@@ -237,7 +241,7 @@ func (r *run) warnIfMoveFailed(ctx context.Context, err error, then string) erro
 	return nil
 }
 
-// outlook shows what brokers will get that are yet to join.
+// previewRebalance shows the partitions that would be reassigned to the joining brokers.
 func (a commands) previewRebalance(ctx context.Context, s *app.Opened) {
 	ids := joining(s, brokersOf(ctx, s))
 	if len(ids) == 0 || s.Config.Kafka.Balance == stack.NeverBalance {
@@ -255,5 +259,5 @@ func (a commands) previewRebalance(ctx context.Context, s *app.Opened) {
 		return
 	}
 	fmt.Fprintf(a.Console.Out, "\nonce %s joined, ops up can move a part of the data there:\n", named(ids))
-	_ = reassign.WriteRebalance(a.Console.Out, d, rate, a.Console.OutStyle) // the next line fails too
+	_ = reassign.WriteRebalance(a.Console.Out, d, rate, a.Console.OutStyle) // best effort; a write error would affect later output too
 }

@@ -9,7 +9,8 @@ import (
 	"weir/ops/app/apptest"
 )
 
-// --yes, and no terminal, are no consent to hours of copying: the stack file is.
+// A reassignment can copy data for hours. Neither --yes nor a missing terminal counts as consent, but a setting
+// in the stack file does.
 func TestMayMove_RequiresConsent(t *testing.T) {
 	for _, c := range []struct {
 		balance                    string
@@ -49,7 +50,8 @@ func TestJoiningAndLeavingBrokers_ComparedByID(t *testing.T) {
 	}
 }
 
-// A broker that joined in a run that was killed, and has left or never came since, gets nothing.
+// A broker that was recorded as joining by a killed run, but has since been removed or never started, must not
+// get any partitions.
 func TestJoinedBrokers_IgnoresMissingBrokers(t *testing.T) {
 	got := idsInBoth([]int32{2, 3, 4}, map[string]int32{"a": 0, "c": 2, "d": 3}, map[string]int32{"a": 0, "c": 2, "e": 4})
 	if !slices.Equal(got, []int32{2}) {

@@ -1,4 +1,4 @@
-// Package up has the commands that make a cluster what its stack file declares.
+// Package up implements the commands that reconcile a cluster with its stack file.
 package up
 
 import (
@@ -18,7 +18,7 @@ import (
 	"weir/provision/preflight"
 )
 
-// With runs an up that asks more of the provider. It does not verify the cluster.
+// With runs ops up with additional provider options. It does not verify the cluster afterwards.
 func With(ctx context.Context, a *app.App, confirmed bool, more func(*drive.Options)) error {
 	c := commands{a}
 	s, err := c.open()
@@ -95,10 +95,10 @@ be undone. It does not without a terminal, or with --yes: run it again then, wit
 	return c
 }
 
-// commands has the methods of this package.
+// commands is the receiver for this package's command implementations.
 type commands struct{ *app.App }
 
-// Commands returns the commands that compare a cluster with its stack file, and change it.
+// Commands returns the commands that compare a cluster with its stack file and apply changes.
 func Commands(a *app.App) []*cobra.Command {
 	c := commands{a}
 	return []*cobra.Command{
@@ -107,7 +107,8 @@ func Commands(a *app.App) []*cobra.Command {
 	}
 }
 
-// TakeOver shows the plan, calls found to print more, asks, and runs up.
+// TakeOver adopts an existing cluster. It shows the plan, calls found to print additional details, prompts for
+// confirmation, and runs ops up.
 func TakeOver(ctx context.Context, shared *app.App, yes bool, found func()) error {
 	a := commands{shared}
 	s, err := a.Open()
@@ -138,8 +139,8 @@ func (a commands) withoutFlag(c *cobra.Command) {
 	c.Flags().StringSliceVar(&a.Without, "without", nil, "new `machines` to leave out, as if the stack file did not list them yet: the rest does not wait for them")
 }
 
-// open opens the stack without the machines that were left out. They must be new: one of the cluster would
-// be removed from it.
+// open opens the stack, excluding the machines named by --without. They must be new, because excluding an
+// existing machine would remove it from the cluster.
 func (a commands) open() (*app.Opened, error) {
 	without := a.Without
 	a.Without = nil
@@ -157,7 +158,7 @@ func (a commands) open() (*app.Opened, error) {
 	return a.Open()
 }
 
-// canLeaveOut reports whether the stack file declares a cluster without some of its machines.
+// canExclude reports whether the stack file is still valid without the given machines.
 func (a commands) canExclude(p drive.Project, machines []string) bool {
 	rest := *a.App
 	rest.Without = machines
@@ -165,7 +166,7 @@ func (a commands) canExclude(p drive.Project, machines []string) bool {
 	return err == nil
 }
 
-// hintWithout says how a cluster is changed all the same where only new machines are not fit.
+// hintWithout suggests --without if only new machines failed preflight.
 func (a commands) hintWithout(s *app.Opened, report preflight.Report) {
 	var failed []string
 	for _, f := range report.Findings(preflight.Refuse) {

@@ -13,13 +13,14 @@ import (
 	"weir/provision/preflight"
 )
 
-// labState has a cluster of the machines a and b.
+// labState is the state of a cluster with machines a and b.
 const labState = `{"version": 3, "checkpoint": {"latest": {"resources": [
   {"type": "pulumi:pulumi:Stack", "outputs": {"cluster": "{\"machines\": [{\"name\": \"a\"}, {\"name\": \"b\"}]}"}},
   {"type": "weir:index:Host", "inputs": {"machine": "a"}},
   {"type": "weir:index:Host", "inputs": {"machine": "b"}}]}}}`
 
-// lab returns commands for the stack lab of a project with a state, whose file lists the machines a to d.
+// lab creates a project with the given state and a stack named lab that lists machines a to d, and returns its
+// commands.
 func lab(t *testing.T, state, more string) (commands, *strings.Builder) {
 	t.Helper()
 	dir := t.TempDir()

@@ -15,9 +15,9 @@ import (
 	"weir/provision/machine"
 )
 
-// easeTopics lowers min.insync.replicas of topics before brokers restart in the same run. The
-// engine changes topics after the brokers, and writes would fail until then. It raises the setting
-// itself. An error here delays the change only.
+// relaxMinISR applies planned decreases of topic-level min.insync.replicas before the brokers restart. The
+// engine updates topics after the brokers, so writes would otherwise fail during the restarts. Increases are
+// left to the engine. An error here only delays the change.
 func (a commands) relaxMinISR(ctx context.Context, s *app.Opened, d plan.Document) {
 	names := topicsChangedWithRestart(d)
 	if len(names) == 0 {
@@ -28,7 +28,7 @@ func (a commands) relaxMinISR(ctx context.Context, s *app.Opened, d plan.Documen
 	}
 }
 
-// eased returns the topics that change in a run which restarts brokers.
+// topicsChangedWithRestart returns the topics that the plan changes, if it also restarts brokers.
 func topicsChangedWithRestart(d plan.Document) (topics []string) {
 	restarts := false
 	for _, r := range d.Resources {
@@ -43,7 +43,7 @@ func topicsChangedWithRestart(d plan.Document) (topics []string) {
 	return topics
 }
 
-// replicasMoved returns the topics that get another number of replicas.
+// replicasMoved returns the topics whose replication factor changes.
 func replicasMoved(d plan.Document) (topics []string) {
 	for _, r := range d.Resources {
 		for _, m := range r.Machines {
@@ -64,7 +64,7 @@ func (a commands) lowerMinISR(ctx context.Context, s *app.Opened, names []string
 	if err != nil {
 		return err
 	}
-	defer session.Close() //nolint:errcheck // all is said
+	defer session.Close() //nolint:errcheck // the changes have already been acknowledged
 	if session.RequireFeature(kafka.AdminProtocol) != nil {
 		return nil
 	}
@@ -72,7 +72,7 @@ func (a commands) lowerMinISR(ctx context.Context, s *app.Opened, names []string
 	if err != nil {
 		return err
 	}
-	defer admin.Close() //nolint:errcheck // all is said
+	defer admin.Close() //nolint:errcheck // the changes have already been acknowledged
 	topics, err := admin.Topics(ctx, names...)
 	if err != nil {
 		return err
@@ -91,17 +91,17 @@ func (a commands) lowerMinISR(ctx context.Context, s *app.Opened, names []string
 	return nil
 }
 
-// finishUpgrade names feature levels that are older than the software, and asks whether to raise
-// them. Without a terminal, and with --yes, it prints the command: a cluster may stay so for weeks.
+// finishUpgrade reports feature levels that lag behind the software, and offers to raise them. Without a
+// terminal or with --yes, it only prints the command, because a cluster can safely stay unfinalized for weeks.
 func (a commands) finishUpgrade(ctx context.Context, s *app.Opened, cluster inventory.Cluster, confirmed bool, progress *ui.Progress) error {
 	if cluster.Kafka == nil || kafka.Mode(cluster.Kafka.Mode) != kafka.KRaft {
-		return nil // an ensemble keeps no levels
+		return nil // ZooKeeper clusters have no feature levels
 	}
 	session, err := connect.Open(ctx, cluster, a.Connection())
 	if err != nil {
 		return err
 	}
-	defer session.Close() //nolint:errcheck // it was only asked
+	defer session.Close() //nolint:errcheck // read-only; a close error is harmless
 	behind, err := session.UpgradableFeatures(ctx)
 	if err != nil {
 		a.Console.Warn("the feature levels are not known: " + err.Error())
@@ -139,7 +139,8 @@ func (a commands) finishUpgrade(ctx context.Context, s *app.Opened, cluster inve
 	return nil
 }
 
-// levelsText describes the older levels, and to which versions the cluster can be set back.
+// levelsText describes the outdated feature levels and the versions that the cluster can still be downgraded
+// to.
 func levelsText(behind []kafka.Level, k *inventory.Kafka) string {
 	var levels []string
 	for _, l := range behind {

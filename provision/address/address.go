@@ -1,5 +1,5 @@
-// Package address says what can be the address of a machine, in the forms that
-// the configuration of Kafka and ZooKeeper takes.
+// Package address validates and formats machine addresses in the forms that Kafka and ZooKeeper accept in their
+// configuration.
 package address
 
 import (
@@ -9,15 +9,15 @@ import (
 	"strconv"
 )
 
-// name is a DNS name or an IPv4 address; underscores are not in DNS' standard,
-// but in people's networks.
+// name matches a DNS name or an IPv4 address. It allows underscores, which are not valid in host names but do
+// occur in real networks.
 var name = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$`)
 
-// FirstFreePort is the first that any user may listen on.
+// FirstFreePort is the lowest unprivileged port.
 const FirstFreePort = 1024
 
-// Valid says that s is an IP address or a DNS name: no port, no brackets, and no
-// zone, which means something on one machine only.
+// Valid reports whether s is an IP address or a DNS name. It rejects ports, brackets and IPv6 zones; a zone is
+// only meaningful on the local machine.
 func Valid(s string) bool {
 	if ip, err := netip.ParseAddr(s); err == nil {
 		return ip.Zone() == ""
@@ -25,11 +25,11 @@ func Valid(s string) bool {
 	return name.MatchString(s)
 }
 
-// WithPort is address:port, with an IPv6 address in brackets: the form of
-// listeners, bootstrap lists and ZooKeeper's connect strings.
+// WithPort returns address:port, with IPv6 addresses in brackets, as used in listeners, bootstrap server lists
+// and ZooKeeper connect strings.
 func WithPort(address string, port int) string { return net.JoinHostPort(address, strconv.Itoa(port)) }
 
-// ValidWithPort says that s is what WithPort makes of a valid address.
+// ValidWithPort reports whether s is a valid address and port in the format that WithPort returns.
 func ValidWithPort(s string) bool {
 	host, port, err := net.SplitHostPort(s)
 	if err != nil || !Valid(host) {

@@ -15,8 +15,8 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// Defaults of Kafka where its file says nothing, for what weir writes ("Broker
-// Configs" in its documentation).
+// kafkaDefaults holds Kafka's default values for the settings that weir writes (see "Broker Configs" in the
+// Kafka documentation).
 var kafkaDefaults = map[string]string{
 	"num.partitions": "1", "default.replication.factor": "1", "min.insync.replicas": "1",
 	"unclean.leader.election.enable": "false", "auto.create.topics.enable": "true", "delete.topic.enable": "true",
@@ -27,7 +27,7 @@ var kafkaDefaults = map[string]string{
 	"replica.lag.time.max.ms": "30000", "auto.leader.rebalance.enable": "true", "num.recovery.threads.per.data.dir": "1",
 }
 
-// defaultsOf returns the default settings of a version.
+// defaultsOf returns the default broker settings of a Kafka version.
 func defaultsOf(version string) map[string]string {
 	near := version
 	if _, known := kafka.LookUp(version); !known {
@@ -41,11 +41,11 @@ func defaultsOf(version string) map[string]string {
 	return all
 }
 
-// unread are settings that no broker of a version with the admin protocol reads,
-// and that are found in files all the same: the article's slip among them.
+// obsoleteKeys lists settings that are ignored by every version with the admin protocol but still appear in
+// files, including the article's typo zookeeper.contact.
 var obsoleteKeys = []string{"port", "host.name", "advertised.host.name", "advertised.port", "zookeeper.contact"}
 
-// reporters name classes that a broker tells its metrics to: Kafka's own serves JMX.
+// reporters lists the settings that name metrics reporter classes. Kafka's built-in reporter exposes JMX.
 var reporters = []string{"metric.reporters", "kafka.metrics.reporters"}
 
 func kafkaManaged(key string) bool {
@@ -55,8 +55,8 @@ func kafkaManaged(key string) bool {
 	}, key)
 }
 
-// kafkaRefused are settings of listeners that are not plain text, of clusters
-// that run otherwise, and of classes that are not in a release.
+// kafkaUnsupported reports whether a setting prevents adoption because it configures secured listeners, a
+// different deployment mode, or classes that are not in the release.
 func kafkaUnsupported(key string) bool {
 	if slices.Contains([]string{"process.roles", "node.id", "super.users", "zookeeper.set.acl", "principal.builder.class", "config.providers"}, key) {
 		return true
@@ -65,7 +65,7 @@ func kafkaUnsupported(key string) bool {
 		func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
-// idleInPlaintext says that a broker does not read a setting, as it has neither TLS nor SASL nor an
+// unusedInPlaintext reports whether a setting has no effect because the broker uses neither TLS, SASL nor an
 // authorizer.
 func unusedInPlaintext(s Server, key string) bool {
 	switch {
@@ -77,7 +77,7 @@ func unusedInPlaintext(s Server, key string) bool {
 	return slices.ContainsFunc([]string{"ssl.", "sasl.", "listener.name.", "delegation.token."}, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
-// listener is NAME://HOST:PORT.
+// listener is a parsed NAME://HOST:PORT entry.
 type listener struct {
 	name, host string
 	port       int
@@ -90,8 +90,7 @@ func parseListener(text string) (listener, bool) {
 	return listener{name: strings.ToUpper(name), host: strings.ToLower(host), port: n}, ok && err == nil && err2 == nil
 }
 
-// brokers finds out who the brokers are, where they listen, and which ensemble
-// they use.
+// brokers determines the brokers' IDs and listeners, and the ensemble that they use.
 func (j *evaluator) brokers(brokers, members []Server) {
 	k := &j.found.Kafka
 	*k = kafka.Spec{Cluster: "adopted", Version: k.Version, Mode: k.Mode}
@@ -133,7 +132,7 @@ func (j *evaluator) brokers(brokers, members []Server) {
 	j.sameBind(brokers)
 }
 
-// listed shows listeners in Kafka's words.
+// formatListeners formats listeners in Kafka's notation.
 func formatListeners(all []kafka.Listener) string {
 	var texts []string
 	for _, l := range all {
@@ -142,7 +141,7 @@ func formatListeners(all []kafka.Listener) string {
 	return strings.Join(texts, ", ")
 }
 
-// sameBind checks that all brokers listen on all addresses, or each on its own.
+// sameBind checks that either all brokers bind to the wildcard address or each binds to its own address.
 func (j *evaluator) sameBind(brokers []Server) {
 	all := j.found.Kafka.Brokers
 	if !slices.ContainsFunc(all, func(b kafka.Broker) bool { return b.Bind != all[0].Bind }) {
@@ -156,14 +155,14 @@ func (j *evaluator) sameBind(brokers []Server) {
 		strings.Join(shown, ", "), j.found.Kafka.Listeners[0].Port)
 }
 
-// identity returns the broker's id and cluster, read from its data.
+// identity returns the broker's node ID and cluster ID from its meta.properties.
 func (j *evaluator) identity(b Server) (id int32, cluster string) {
 	meta, err := parseProperties(j.machines[b.Machine].Data[b.Data].Meta)
 	key := "broker.id"
 	if b.settings[rolesKey] != "" {
 		key = "node.id"
 	}
-	stored := cmp.Or(meta[key], meta["broker.id"]) // which it keeps where it comes from ZooKeeper
+	stored := cmp.Or(meta[key], meta["broker.id"]) // a broker migrated from ZooKeeper keeps broker.id
 	n, numErr := strconv.ParseInt(stored, 10, 32)
 	if err != nil || numErr != nil || n < 0 {
 		j.add(b.Machine, "%s/meta.properties has no %s: weir cannot tell which broker's data that is", b.Data, key)
@@ -176,11 +175,11 @@ func (j *evaluator) identity(b Server) (id int32, cluster string) {
 	return int32(n), meta["cluster.id"]
 }
 
-// migrateFirst is the way for clusters that are secured.
+// migrateFirst is the hint for secured ZooKeeper clusters.
 const migrateFirst = "migrate the cluster to KRaft as Kafka's documentation describes, and run again: then listeners, TLS, SASL and ACLs are kept"
 
-// listener returns the broker's listener: address is the host that it advertises to
-// clients. bind is empty where it listens on that address alone.
+// listener returns the broker's only listener. address is the advertised host, and bind is empty if the broker
+// listens only on that address.
 func (j *evaluator) listener(b Server) (address string, port int, bind string) {
 	text := cmp.Or(b.settings["listeners"], "PLAINTEXT://:9092")
 	l, ok := parseListener(text)
@@ -210,8 +209,7 @@ func (j *evaluator) listener(b Server) (address string, port int, bind string) {
 	return address, l.port, bind
 }
 
-// connect checks that a broker uses the ensemble that was found, and returns the
-// path below which it keeps everything.
+// connect checks that a broker uses the discovered ensemble, and returns its chroot.
 func (j *evaluator) connect(b Server, members []Server) (chroot string) {
 	text := b.settings["zookeeper.connect"]
 	list, chroot := text, ""
@@ -223,7 +221,7 @@ func (j *evaluator) connect(b Server, members []Server) (chroot string) {
 	}
 	for address := range strings.SplitSeq(list, ",") {
 		host, port, err := net.SplitHostPort(strings.TrimSpace(address))
-		if err != nil && address != "" { // Kafka itself takes 2181 then
+		if err != nil && address != "" { // Kafka defaults to port 2181
 			host, port = strings.TrimSpace(address), "2181"
 		}
 		if address != "" && !j.memberAt(b.Machine, strings.ToLower(host), port, members) {
@@ -245,11 +243,11 @@ func (j *evaluator) memberAt(machine, host, port string, members []Server) bool 
 	})
 }
 
-// brokerSettings finds the remaining settings once addresses are known.
+// brokerSettings determines the remaining settings. The addresses must already be known.
 func (j *evaluator) brokerSettings(brokers []Server, managed, refused func(key string) bool) {
 	k := &j.found.Kafka
 	declared := *k
-	declared.Config = maps.Clone(brokers[0].settings) // without its listeners' settings, no spec is valid
+	declared.Config = maps.Clone(brokers[0].settings) // the spec is invalid without the listeners' security settings
 	maps.DeleteFunc(declared.Config, func(key, _ string) bool { return !isAccessSetting(key) || managed(key) || refused(key) })
 	states, err := kafka.States(declared)
 	if err != nil {
@@ -261,9 +259,9 @@ func (j *evaluator) brokerSettings(brokers []Server, managed, refused func(key s
 	k.Heap, k.JVMOptions = j.jvm("kafka", brokers)
 }
 
-// addresses gives each machine the one address that weir has for it: what its
-// broker tells clients, else what the ensemble's lists have, else how it was
-// reached. Members are listed under it from now on.
+// addresses picks the single address that weir uses for each machine: the broker's advertised address,
+// otherwise the address in the ensemble's server list, otherwise the address used to connect. It updates the
+// ensemble's members to match.
 func (j *evaluator) addresses() {
 	for _, b := range j.found.Kafka.Brokers {
 		j.found.Addresses[b.Machine] = b.Address

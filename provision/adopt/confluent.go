@@ -7,16 +7,16 @@ import (
 	"strings"
 )
 
-// Confluent's packages have Kafka under versions of their own: -ccs is its community edition, -ce
+// Confluent packages use their own version numbers. The -ccs suffix marks the community edition, and -ce marks
 // Confluent Server.
 var (
 	confluentJar       = regexp.MustCompile(`^kafka_[0-9.]+-([0-9]+(?:\.[0-9]+)+)-(?:ccs|ce)\.jar$`)
 	confluentServerJar = regexp.MustCompile(`^kafka_[0-9.]+-([0-9]+(?:\.[0-9]+)+)-ce\.jar$`)
 )
 
-// apaches returns the version of Apache's Kafka that a version of Confluent's packages has, such as
-// 3.6 for 7.6.0 ("Supported Versions and Interoperability" in Confluent's documentation); empty for
-// an empty one.
+// apacheVersion returns the Apache Kafka version that corresponds to a Confluent Platform version, such as 3.6
+// for 7.6.0 (see "Supported Versions and Interoperability" in the Confluent documentation). It returns "" for
+// an empty string.
 func apacheVersion(confluentVersion string) string {
 	major, rest, _ := strings.Cut(confluentVersion, ".")
 	minor, _, _ := strings.Cut(rest, ".")
@@ -33,7 +33,7 @@ func apacheVersion(confluentVersion string) string {
 	return fmt.Sprintf("2.%d", n)
 }
 
-// confluent says what becomes of the parts of Confluent's packages that Apache's Kafka lacks.
+// confluent reports how adoption affects the parts of Confluent Platform that are not in Apache Kafka.
 func (j *evaluator) confluent(servers []Server) {
 	for _, s := range servers {
 		v := version(s.Jars, confluentJar)

@@ -10,10 +10,10 @@ import (
 	"weir/provision/kafka"
 )
 
-// scriptHeap is the heap that Kafka's start script gives a server by default.
+// scriptHeap is the default heap size of Kafka's start script.
 const scriptHeap = "1g"
 
-// dedicated finds the dedicated controllers and their metadata directories.
+// dedicated discovers the dedicated controllers and their metadata directories.
 func (j *evaluator) dedicated(controllers []Server) {
 	if len(controllers) == 0 {
 		return
@@ -39,8 +39,8 @@ func (j *evaluator) dedicated(controllers []Server) {
 	}
 }
 
-// reached returns the address at which the others reach a controller. weir has one address
-// for a machine, which is the broker's where there is one.
+// controllerAddress returns the address that other nodes use to reach a controller. weir uses one address per
+// machine, so a co-located broker's address takes precedence.
 func (j *evaluator) controllerAddress(c Server, id int32) string {
 	host := hostOf(kafka.Voters(c.settings[kafka.VotersKey])[strconv.Itoa(int(id))])
 	for _, key := range []string{"advertised.listeners", "listeners"} {
@@ -67,9 +67,8 @@ func (j *evaluator) controllerAddress(c Server, id int32) string {
 	return host
 }
 
-// controllerSettings reports the settings that controllers use and that differ from the
-// brokers': both are given one value. Settings of the metadata are taken from the
-// controllers.
+// controllerSettings reports the controller settings that differ from the brokers', because both get the same
+// value after adoption. Metadata settings are taken from the controllers.
 func (j *evaluator) controllerSettings(controllers []Server, broker Server) {
 	if len(controllers) == 0 {
 		return
@@ -119,8 +118,8 @@ func (j *evaluator) controllerSettings(controllers []Server, broker Server) {
 	}
 }
 
-// bothRead reports whether a setting that only the brokers have would change what controllers do. Those of one listener, key
-// stores and passwords change nothing there alone.
+// affectsControllers reports whether a setting that only the brokers have would change the controllers'
+// behavior. Per-listener settings, keystores and passwords have no effect on their own.
 func (j *evaluator) affectsControllers(key string, broker Server) bool {
 	defaultValue, has := defaultsOf(j.found.Runs())[key]
 	has = has || key == "authorizer.class.name" || key == "super.users"

@@ -12,8 +12,8 @@ import (
 
 const dedicatedList = "controller.quorum.voters=3002@192.168.1.2:9093,3003@192.168.1.3:9093,3004@192.168.1.4:9093\n"
 
-// withControllers is a cluster of three brokers with controllers of their own: two on machines
-// of brokers, and one alone.
+// withControllers returns a cluster of three brokers and three dedicated controllers. Two controllers share a
+// machine with a broker.
 func withControllers(list string) []Machine {
 	machines := withoutEnsemble("3.9.2", list)
 	replaceInConfig(machines, 0, kafka.Main, "broker,controller", "broker")
@@ -73,7 +73,7 @@ func TestEvaluate_DedicatedControllers(t *testing.T) {
 	}
 }
 
-// What only controllers have, or only brokers, is neither lost nor changed in silence.
+// A setting that only controllers or only brokers have must not be dropped or changed silently.
 func TestEvaluate_ReportsControllerSettingDifferences(t *testing.T) {
 	m := withControllers(dedicatedList)
 	for i := range 3 {

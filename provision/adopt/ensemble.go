@@ -17,15 +17,15 @@ import (
 
 func parseProperties(text string) (map[string]string, error) { return properties.Parse(text) }
 
-// peer is a line server.N=HOST:PEER:ELECTION.
+// peer is a parsed server.N=HOST:PEER:ELECTION line.
 type peer struct {
 	host           string
 	peer, election string
-	rest           string // a role, or a client address (3.5)
+	rest           string // the optional role or client address (ZooKeeper 3.5)
 }
 
-// Defaults of ZooKeeper where its file says nothing, for what weir writes
-// ("Configuration Parameters" in its administrator's guide).
+// zookeeperDefaults holds ZooKeeper's default values for the settings that weir writes (see "Configuration
+// Parameters" in the ZooKeeper Administrator's Guide).
 var zookeeperDefaults = map[string]string{
 	"tickTime": "3000", "autopurge.snapRetainCount": "3", "autopurge.purgeInterval": "0", "maxClientCnxns": "60", "admin.enableServer": "true",
 }
@@ -36,7 +36,7 @@ func zookeeperManaged(key string) bool {
 	}, key)
 }
 
-// zookeeperRefused are settings that another way of running an ensemble needs.
+// zookeeperUnsupported reports whether a setting belongs to a kind of ensemble that weir does not support.
 func zookeeperUnsupported(key string) bool {
 	if slices.Contains([]string{"dataLogDir", "dynamicConfigFile", "peerType", "clientPortAddress", "portUnification"}, key) {
 		return true
@@ -64,7 +64,7 @@ func (j *evaluator) ensemble(members []Server) {
 	j.lists = lists
 }
 
-// ensembleSettings finds the remaining settings once addresses are known.
+// ensembleSettings determines the remaining settings. The addresses must already be known.
 func (j *evaluator) ensembleSettings(members []Server) {
 	spec := &j.found.ZooKeeper
 	states, err := zookeeper.States(*spec)
@@ -73,7 +73,7 @@ func (j *evaluator) ensembleSettings(members []Server) {
 	}
 	spec.Config = j.extraSettings("zookeeper", members, contents(states, "zookeeper.properties"), zookeeperDefaults, zookeeperManaged, zookeeperUnsupported)
 	if slices.ContainsFunc(spec.Members, func(z zookeeper.Member) bool { return len(spec.Members) > 1 && j.loopback(z.Machine, z.Address) }) {
-		spec.Config["quorumListenOnAllIPs"] = "true" // else a member would listen at that address alone
+		spec.Config["quorumListenOnAllIPs"] = "true" // otherwise a member would bind only to the loopback address
 	}
 	spec.Heap, spec.JVMOptions = j.jvm("zookeeper", members)
 	for _, m := range members {
@@ -81,7 +81,7 @@ func (j *evaluator) ensembleSettings(members []Server) {
 			j.differs("ZooKeeper answers the commands conf, mntr, ruok and srvr, instead of %s", words)
 		}
 		for _, z := range spec.Members {
-			// The gates compare the lists of members that tell theirs.
+			// The health gates compare the server lists of all members that expose them.
 			if host := j.lists[m.Machine][z.ID].host; host != "" && host != z.Address && exposesConf(m) {
 				j.add(m.Machine, "server.%d is %s there and will be %s: members that show their lists must have identical ones; take conf, or *, out of 4lw.commands.whitelist, restart the members, and run again",
 					z.ID, host, z.Address)
@@ -90,14 +90,14 @@ func (j *evaluator) ensembleSettings(members []Server) {
 	}
 }
 
-// tellsList says that a member answers conf with its list.
+// exposesConf reports whether a member allows the conf command, which returns its server list.
 func exposesConf(m Server) bool {
 	return slices.ContainsFunc(strings.Split(m.settings["4lw.commands.whitelist"], ","), func(w string) bool {
 		return strings.TrimSpace(w) == "*" || strings.TrimSpace(w) == "conf"
 	})
 }
 
-// peers reads a member's server lines.
+// peers parses a member's server.N lines.
 func (j *evaluator) peers(m Server) map[int]peer {
 	list := map[int]peer{}
 	for _, key := range slices.Sorted(maps.Keys(m.settings)) {
@@ -121,8 +121,8 @@ func (j *evaluator) peers(m Server) map[int]peer {
 	return list
 }
 
-// parsePeer reads HOST:PEER:ELECTION, which may be followed by :ROLE and, after a
-// semicolon, the client address. An IPv6 address stands in brackets.
+// parsePeer parses HOST:PEER:ELECTION, optionally followed by :ROLE and ;CLIENT_ADDRESS. An IPv6 host is
+// enclosed in brackets.
 func parsePeer(text string) (peer, bool) {
 	text, _, _ = strings.Cut(text, ";")
 	host, rest, ok := strings.Cut(text, ":")
@@ -140,8 +140,8 @@ func parsePeer(text string) (peer, bool) {
 	return p, true
 }
 
-// membership finds out who the members are: every one in the lists, each with
-// the id that its data carries, and every list the same.
+// membership determines the ensemble's members. It checks that every listed server was found, that each one's
+// myid is in its list, and that all lists match.
 func (j *evaluator) membership(members []Server, lists map[string]map[int]peer) {
 	z := &j.found.ZooKeeper
 	if len(members) == 1 && len(lists[members[0].Machine]) < 2 {
@@ -168,7 +168,7 @@ func (j *evaluator) membership(members []Server, lists map[string]map[int]peer) 
 	j.sameLists(members, byID, lists)
 }
 
-// myID is the id that the member's data carries, which must be in its list.
+// myID returns the ID in the member's myid file, and whether it appears in the member's server list.
 func (j *evaluator) myID(m Server, list map[int]peer) (int, bool) {
 	text := j.machines[m.Machine].Data[m.Data].MyID
 	id, err := strconv.Atoi(text)
@@ -185,8 +185,8 @@ func (j *evaluator) myID(m Server, list map[int]peer) (int, bool) {
 	return id, false
 }
 
-// listed returns the address at which the others reach a member. Its own list may have the
-// unspecified address there, which listens on all.
+// memberAddress returns the address that the other members use to reach a member. Its own server list may have
+// the wildcard address instead.
 func (j *evaluator) memberAddress(m Server, id int, members []Server, lists map[string]map[int]peer) string {
 	own := lists[m.Machine][id].host
 	if !wildcard(own) {
@@ -200,7 +200,7 @@ func (j *evaluator) memberAddress(m Server, id int, members []Server, lists map[
 	return own
 }
 
-// sameLists finds lists that differ, and ids in them that no member has.
+// sameLists reports server lists that differ, and listed IDs that no member has.
 func (j *evaluator) sameLists(members []Server, byID map[int]string, lists map[string]map[int]peer) {
 	for _, m := range members {
 		for _, id := range slices.Sorted(maps.Keys(lists[m.Machine])) {
@@ -217,7 +217,7 @@ func (j *evaluator) sameLists(members []Server, byID map[int]string, lists map[s
 	}
 }
 
-// hostOf is the host of host:port.
+// hostOf returns the lowercase host of a host:port address.
 func hostOf(address string) string {
 	host, _, _ := net.SplitHostPort(address)
 	return strings.ToLower(host)
@@ -225,7 +225,7 @@ func hostOf(address string) string {
 
 func wildcard(host string) bool { return host == "" || host == "0.0.0.0" || host == "::" }
 
-// dataDir is the one data directory of all servers.
+// dataDir returns the data directory, which must be the same on all servers.
 func (j *evaluator) dataDir(what string, servers []Server) string {
 	dirs := map[string]string{}
 	for _, s := range servers {
@@ -234,7 +234,7 @@ func (j *evaluator) dataDir(what string, servers []Server) string {
 	return j.same(what, dirs)
 }
 
-// number is a setting that all servers agree on.
+// number returns a positive integer setting, which must be the same on all servers.
 func (j *evaluator) number(servers []Server, what, key, defaultValue string) int {
 	text := j.agreed(what, servers, key, defaultValue)
 	n, err := strconv.Atoi(text)
@@ -244,13 +244,13 @@ func (j *evaluator) number(servers []Server, what, key, defaultValue string) int
 	return n
 }
 
-// atoi is a port of a list; what is none is refused as such later.
+// atoi parses a port. An invalid one becomes 0 and fails validation later.
 func atoi(text string) int {
 	n, _ := strconv.Atoi(text)
 	return n
 }
 
-// hostsIn are the names of hosts in a server's settings.
+// hostsIn returns the hostnames that appear in a server's settings.
 func hostsIn(settings map[string]string) []string {
 	var names []string
 	for key, value := range settings {

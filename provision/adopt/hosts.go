@@ -7,18 +7,18 @@ import (
 	"strings"
 )
 
-// hostName is a name that may be asked for; an address is none.
+// hostName matches names that are safe to pass to a DNS lookup.
 var hostName = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,252}[A-Za-z0-9])?$`)
 
-// sameHost says that two names are one host's, as a machine sees them.
+// sameHost reports whether two names resolve to the same host on the given machine.
 func (j *evaluator) sameHost(machine, a, b string) bool {
 	return strings.EqualFold(a, b) || slices.ContainsFunc(j.resolved(machine, a), func(ip string) bool {
 		return slices.Contains(j.resolved(machine, b), ip)
 	})
 }
 
-// sameMachine also says so where one of the names is the machine's own and a loopback address
-// there, as Debian's /etc/hosts has it (127.0.1.1).
+// sameMachine is like sameHost, but also accepts a machine's own name that resolves to a loopback address
+// there, as in Debian's /etc/hosts (127.0.1.1).
 func (j *evaluator) sameMachine(machine, a, b string) bool {
 	own := func(name string) bool {
 		return j.loopback(machine, name) || slices.ContainsFunc(j.resolved(machine, name), func(ip string) bool {
@@ -28,7 +28,7 @@ func (j *evaluator) sameMachine(machine, a, b string) bool {
 	return j.sameHost(machine, a, b) || own(a) && own(b) && (j.loopback(machine, a) || j.loopback(machine, b))
 }
 
-// loopback says that a machine reaches only itself at a name.
+// loopback reports whether a name resolves only to loopback addresses on the given machine.
 func (j *evaluator) loopback(machine, name string) bool {
 	all := j.resolved(machine, name)
 	return len(all) > 0 && !slices.ContainsFunc(all, func(ip string) bool {
@@ -37,7 +37,8 @@ func (j *evaluator) loopback(machine, name string) bool {
 	})
 }
 
-// resolved returns the addresses of a name, or an address itself, as a machine sees them.
+// resolved returns the addresses that a name resolves to on the given machine. An IP address resolves to
+// itself.
 func (j *evaluator) resolved(machine, name string) []string {
 	if ip := addresses(name); len(ip) > 0 {
 		return ip

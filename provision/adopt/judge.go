@@ -14,34 +14,34 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// Found is a cluster as it runs, in the terms in which weir declares one.
+// Found describes a running cluster in terms of weir's specs.
 type Found struct {
-	// Addresses maps machines to the addresses at which their servers reach each other.
+	// Addresses maps machine names to the addresses that their servers use to reach each other.
 	Addresses map[string]string
-	// ZooKeeper and Kafka declare the cluster as it is, without a release.
+	// ZooKeeper and Kafka are the specs of the cluster as it runs, without a release.
 	ZooKeeper zookeeper.Spec
 	Kafka     kafka.Spec
-	// Was is the version that runs, where Kafka declares a newer one.
+	// Was is the running Kafka version, if the Kafka spec declares a newer one.
 	Was string
-	// ClusterID is Kafka's own.
+	// ClusterID is the Kafka cluster ID.
 	ClusterID string
-	// Servers are the processes that will be taken the place of.
+	// Servers lists the processes that weir's services will replace.
 	Servers []Server
-	// Different lists the changes in behaviour, for a person to agree to.
+	// Different lists the changes in behavior that the user must confirm.
 	Different []string
-	// Access holds the users' rights, passwords and quotas; it is empty in a cluster without an authorizer.
+	// Access holds the cluster's ACLs, passwords and quotas. It is empty if the cluster has no authorizer.
 	Access Access
 }
 
-// Access has the rights, passwords and quotas that a cluster keeps. A take-over leaves them as they are.
+// Access holds a cluster's ACLs, passwords and quotas. Adoption leaves them unchanged.
 type Access struct {
 	Rules []access.Rule
-	// Passwords has the mechanisms for which a user has a password.
+	// Passwords lists the SCRAM mechanisms for which each user has a password.
 	Passwords map[string][]string
 	Quotas    []access.Limits
 }
 
-// SuperUsers are the users who may do everything, whatever the rules say.
+// SuperUsers returns the names of the users in super.users, who bypass all ACLs.
 func (f Found) SuperUsers() (names []string) {
 	for principal := range strings.SplitSeq(f.Kafka.Config["super.users"], ";") {
 		if name, ok := access.ParsePrincipal(strings.TrimSpace(principal)); ok {
@@ -51,26 +51,26 @@ func (f Found) SuperUsers() (names []string) {
 	return names
 }
 
-// Server is a process, the machine that it runs on and its data directory.
+// Server is a running server process, with its machine and data directory.
 type Server struct {
 	Machine string
 	process.Java
 	Data string
-	// MoreData are further data directories of a broker, as on other disks.
+	// MoreData lists a broker's additional log directories, as with JBOD.
 	MoreData []string
-	// written are the settings in its properties file, and in the one for logins; settings are those that are left to judge.
+	// written holds the settings in the server's properties and JAAS files. settings holds the ones that remain
+	// to be evaluated.
 	written, settings map[string]string
 }
 
-// Becomes is the unit that takes its place.
+// ReplacementUnit returns the systemd unit that replaces the process.
 func (s Server) ReplacementUnit() string { return unitOf(s.Java) }
 
-// DataDirs are all directories of the server's data.
+// DataDirs returns all of the server's data directories.
 func (s Server) DataDirs() []string { return append([]string{s.Data}, s.MoreData...) }
 
-// Judge makes one cluster of what the machines said. Where there are problems,
-// each names a machine or a setting, what was found and what to do; the cluster
-// must not be taken over then.
+// Evaluate combines the machines' inspection results into one cluster. Each problem names a machine or setting,
+// the finding and a fix. The cluster must not be adopted if there are any problems.
 func Evaluate(machines []Machine) (Found, problem.List) {
 	j := evaluator{machines: map[string]Machine{}, found: Found{Addresses: map[string]string{}}}
 	elsewhere := false
@@ -81,7 +81,7 @@ func Evaluate(machines []Machine) (Found, problem.List) {
 		elsewhere = elsewhere || m.Owner != "" || slices.ContainsFunc(m.Servers, func(s process.Java) bool { return s.Elsewhere })
 	}
 	if elsewhere {
-		return j.found, j.problems // the others would be judged without those
+		return j.found, j.problems // evaluating only the remaining servers would be misleading
 	}
 	machineProblems := j.problems
 	j.problems = nil
@@ -89,7 +89,7 @@ func Evaluate(machines []Machine) (Found, problem.List) {
 	return found, slices.Concat(machineProblems, problems)
 }
 
-// cluster judges the servers of all machines together.
+// cluster evaluates the servers of all machines together.
 func (j *evaluator) cluster() (Found, problem.List) {
 	brokers, controllers := j.servers(kafka.Unit), j.servers(kafka.ControllerUnit)
 	if len(brokers) == 0 && len(controllers) > 0 {
@@ -111,7 +111,7 @@ func (j *evaluator) cluster() (Found, problem.List) {
 		return j.found, j.problems
 	}
 	if j.checkVersion(brokers, kafka.ZooKeeper); len(j.problems) > 0 {
-		return j.found, j.problems // what follows would only repeat it
+		return j.found, j.problems // further checks would only repeat the problem
 	}
 	j.ensemble(members)
 	j.brokers(brokers, members)
@@ -126,7 +126,7 @@ func (j *evaluator) cluster() (Found, problem.List) {
 	return j.valid()
 }
 
-// valid adds what is wrong with what would be declared, where nothing else is.
+// valid validates the resulting specs, unless there are problems already.
 func (j *evaluator) valid() (Found, problem.List) {
 	if len(j.problems) == 0 && j.found.Kafka.Mode != kafka.KRaft {
 		j.problems = append(j.problems, zookeeper.Validate(j.found.ZooKeeper)...)
@@ -137,17 +137,17 @@ func (j *evaluator) valid() (Found, problem.List) {
 	return j.found, j.problems
 }
 
-// judge collects while it goes.
+// evaluator accumulates the results and problems of an evaluation.
 type evaluator struct {
-	names    []string // the machines, in their order
+	names    []string // the machine names, in input order
 	machines map[string]Machine
 	found    Found
 	problems problem.List
-	// secured says that the cluster has TLS, SASL or rights, which are kept.
+	// secured is true if the cluster uses TLS, SASL or ACLs, which are preserved.
 	secured bool
-	// ofControllers are the JVM options of dedicated controllers.
+	// controllerJVMOptions holds the JVM options of the dedicated controllers.
 	controllerJVMOptions string
-	// lists are the members' server lines, by machine and id.
+	// lists holds each member's server.N lines, by machine and ID.
 	lists map[string]map[int]peer
 }
 
@@ -162,7 +162,7 @@ func (j *evaluator) differs(format string, args ...any) {
 	}
 }
 
-// machine says what of one machine speaks against taking over anything there.
+// machine reports the conditions on one machine that prevent adopting any server on it.
 func (j *evaluator) machine(m Machine) {
 	if m.Owner != "" {
 		j.add(m.Name, "belongs to cluster %q already: continue with the stack of that cluster, or take it out of there first", m.Owner)
@@ -194,7 +194,7 @@ func (j *evaluator) machine(m Machine) {
 	}
 }
 
-// dependents names what may start a unit again that was taken over.
+// dependents reports the units that could restart a replaced unit through a dependency.
 func (j *evaluator) dependents(m Machine) {
 	for _, s := range m.Servers {
 		for _, unit := range s.Dependents {
@@ -215,7 +215,7 @@ func (j *evaluator) missing(members, brokers bool) {
 	}
 }
 
-// servers are the processes whose place a unit takes, one a machine, with their settings.
+// servers returns the processes that the given unit replaces, at most one per machine, with their settings.
 func (j *evaluator) servers(unit string) []Server {
 	var found []Server
 	for _, name := range j.names {
@@ -248,13 +248,13 @@ func (j *evaluator) servers(unit string) []Server {
 	return found
 }
 
-// data checks that a server's directory can be handed to the service's user.
+// data checks that a server's data directories can be transferred to the service user.
 func (j *evaluator) data(s *Server, key, value string) {
 	listed := slices.DeleteFunc(strings.Split(value, ","), func(dir string) bool { return strings.TrimSpace(dir) == "" })
 	if len(listed) == 0 {
 		listed = []string{""}
 	}
-	for i, value := range listed { // a comma at the end is none's
+	for i, value := range listed { // empty entries, as from a trailing comma, were dropped above
 		dir := j.checkDataDir(s, key, strings.TrimSpace(value))
 		if i == 0 {
 			s.Data = dir
@@ -264,7 +264,7 @@ func (j *evaluator) data(s *Server, key, value string) {
 	}
 }
 
-// oneOf checks one directory of a server's data.
+// checkDataDir checks one data directory and returns its absolute path.
 func (j *evaluator) checkDataDir(s *Server, key, value string) string {
 	dataLayout, dir := s.Machine, s.Absolute(value)
 	switch d := j.machines[s.Machine].Data[dir]; {
@@ -285,5 +285,5 @@ func (j *evaluator) checkDataDir(s *Server, key, value string) string {
 	return dir
 }
 
-// at is a layout with only the data directory set.
+// dataLayout returns a layout with only the data directory set.
 func dataLayout(dir string) layout.Layout { return layout.Layout{DataDir: dir} }

@@ -14,7 +14,7 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// article is the article's cluster on three machines, in today's version.
+// article returns the article's three-machine cluster, running a current Kafka version.
 func article() []Machine {
 	var machines []Machine
 	for i := range 3 {
@@ -89,7 +89,7 @@ func TestEvaluate_ArticleCluster(t *testing.T) {
 	if f.ClusterID != "iInmDtGlRV287r7LFor6mg" {
 		t.Errorf("the cluster is %q", f.ClusterID)
 	}
-	// What weir would write otherwise, and the files leave to the defaults.
+	// These are left at Kafka's defaults in the files, and weir's defaults differ.
 	wantKafka := map[string]string{
 		"num.partitions": "1", "default.replication.factor": "1", "min.insync.replicas": "1", "auto.create.topics.enable": "true", "num.recovery.threads.per.data.dir": "1",
 	}
@@ -137,7 +137,7 @@ func TestEvaluate_PreservesRacks(t *testing.T) {
 	}
 }
 
-// in changes the file of a server of one machine, or of all where m is 0.
+// replaceInConfig edits the configuration of a server on machine m (1-based), or on all machines if m is 0.
 func replaceInConfig(machines []Machine, m int, main, old, new string) {
 	found := false
 	for i := range machines {
@@ -159,7 +159,7 @@ func editData(machines []Machine, m int, dir string, change func(*Data)) {
 	machines[m-1].Data[dir] = d
 }
 
-// each changes the servers of a kind on all machines.
+// each applies change to every server with the given main class.
 func each(machines []Machine, main string, change func(*process.Java)) {
 	for i := range machines {
 		for s := range machines[i].Servers {

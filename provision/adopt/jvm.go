@@ -15,21 +15,20 @@ import (
 	"weir/provision/systemd"
 )
 
-// stock are the options that Kafka's start scripts and weir's add by
-// themselves: of a server that has no others, weir's own choice is as good.
+// stock lists the JVM options that Kafka's or weir's start scripts add automatically. A server that has only
+// these can use weir's defaults.
 var stock = []string{
 	"-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent",
 	"-XX:MaxInlineLevel=15", "-XX:-UsePerfData", "-XX:+ExitOnOutOfMemoryError", "-verbose:gc",
 }
 
-// harmless are system properties that say where logs go and how a server is
-// watched: the units have their own.
+// harmless lists prefixes of the system properties for logging and monitoring. weir's units set their own.
 var harmless = []string{
 	"java.awt.headless", "java.io.tmpdir", "kafka.logs.dir", "kafka.log4j", "log4j", "com.sun.management.jmxremote", "java.rmi.server.hostname",
 	"log4j2", "kafka.log4j2", "zookeeper.log", "zookeeper.root.logger", "zookeeper.4lw.commands.whitelist", "file.encoding",
 }
 
-// jvm is the heap and the options that servers of a kind run with.
+// jvm returns the heap size and JVM options shared by the servers of one kind.
 func (j *evaluator) jvm(what string, servers []Server) (heap, options string) {
 	heaps, own := map[string]string{}, map[string]string{}
 	for _, s := range servers {
@@ -39,8 +38,8 @@ func (j *evaluator) jvm(what string, servers []Server) (heap, options string) {
 	return j.heap(what, heaps), j.same(what+" JVM options", own)
 }
 
-// options returns the options and system properties that weir passes on. One that it cannot pass on is a
-// problem where it may change what the server does; else it is reported as a difference.
+// options returns the JVM options and system properties that weir preserves. One that cannot be preserved is a
+// problem if it may affect the server's behavior, and is otherwise reported as a difference.
 func (j *evaluator) options(what string, s Server) []string {
 	var keep, systemProperties []string
 	file, _ := jaas.ParseFile(s.JAAS) // withJAAS reports errors
@@ -77,7 +76,7 @@ func (j *evaluator) options(what string, s Server) []string {
 			j.differs("%s: the option %s is left out", what, word)
 		}
 	}
-	// Options are a version's: another Java might refuse to start with them.
+	// JVM options are version-specific, and a different JVM might reject them.
 	if m := j.machines[s.Machine]; m.Java != s.Program {
 		j.differs("%s on %s runs %s, the unit %s; JVM options are left out", what, s.Machine, s.Program, cmp.Or(m.Java, "the Java that is installed"))
 		return systemProperties
@@ -99,13 +98,14 @@ func hasReader(property string) bool {
 	return slices.ContainsFunc(readProperties, func(prefix string) bool { return strings.HasPrefix(property, prefix) })
 }
 
-// ofKeys says that a system property names keys or users: weir has no file of either.
+// isSecurityProperty reports whether a system property configures keystores or credentials, whose files weir
+// does not manage.
 func isSecurityProperty(name string) bool {
 	return slices.ContainsFunc([]string{"java.security.", "javax.net.ssl.", "zookeeper.ssl.", "zookeeper.sasl."}, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
-// goneOption are options of Java 8 with which later ones do not start: Kafka's own start scripts
-// used the first of them there (JEP 158, JEP 363).
+// removedOption matches Java 8 options that later versions reject (JEP 158, JEP 363). Kafka's start scripts
+// used the GC logging options on Java 8.
 var removedOption = regexp.MustCompile(`^-XX:[+-]?(Print(GC|Heap|Tenuring|Adaptive|Promotion|Reference)\w*|UseGCLogFileRotation|NumberOfGCLogFiles|GCLogFileSize|UseConcMarkSweepGC|UseParNewGC|CMS\w+|UseCMS\w+|(Max)?PermSize)\b`)
 
 func passable(word string) bool {
@@ -116,8 +116,8 @@ func passable(word string) bool {
 
 var heapOption = regexp.MustCompile(`^-Xmx([1-9][0-9]{0,17})([kKmMgG]?)$`)
 
-// maxHeap is the last -Xmx in the form that a stack takes, whole megabytes or
-// gigabytes; empty where there is none.
+// maxHeap returns the last -Xmx value in whole megabytes or gigabytes, as a stack file expects, or "" if it is
+// not set.
 func maxHeap(options []string) string {
 	heap := ""
 	for _, word := range options {
@@ -138,7 +138,8 @@ func maxHeap(options []string) string {
 	return heap
 }
 
-// heap is the smallest: it is known to be enough for one of them, and fits all.
+// heap returns the smallest of the heap sizes, because it is known to be enough for one server and fits on
+// every machine.
 func (j *evaluator) heap(what string, byMachine map[string]string) string {
 	var sizes []string
 	for _, size := range byMachine {

@@ -11,8 +11,7 @@ import (
 	"weir/provision/kafka"
 )
 
-// Nodes of a cluster without ZooKeeper say by these keys what they do, and who elects the
-// controllers' leader.
+// KRaft settings that define a node's roles and its place in the quorum.
 const (
 	rolesKey       = "process.roles"
 	controllersKey = "controller.listener.names"
@@ -21,19 +20,19 @@ const (
 	controllerRole = "controller"
 )
 
-// inKRaft says that the cluster has its metadata without ZooKeeper.
+// inKRaft reports whether all brokers run in KRaft mode.
 func inKRaft(brokers []Server) bool {
 	return len(brokers) > 0 && !slices.ContainsFunc(brokers, func(b Server) bool { return b.settings[rolesKey] == "" })
 }
 
-// roles returns the process.roles of a node, sorted.
+// roles returns a node's sorted process.roles.
 func roles(settings map[string]string) []string {
 	all := strings.Split(strings.ReplaceAll(settings[rolesKey], " ", ""), ",")
 	slices.Sort(all)
 	return all
 }
 
-// kraft is a cluster whose brokers are the controllers, or that has controllers of their own.
+// kraft evaluates a KRaft cluster, in combined mode or with dedicated controllers.
 func (j *evaluator) kraft(brokers, controllers []Server) {
 	for i := range brokers {
 		j.node(&brokers[i])
@@ -46,7 +45,7 @@ func (j *evaluator) kraft(brokers, controllers []Server) {
 		j.add("kafka", "%d brokers are controllers, and weir runs %d at most", len(brokers), kafka.MaxControllers)
 	}
 	if len(j.problems) > 0 {
-		return // what follows would only repeat it
+		return // further checks would only repeat the problem
 	}
 	j.refuseUnsupported(slices.Concat(brokers, controllers))
 	j.brokers(brokers, nil)
@@ -65,7 +64,7 @@ func (j *evaluator) kraft(brokers, controllers []Server) {
 	}
 }
 
-// sameRoles: either all brokers are controllers, or none is.
+// sameRoles checks that either all brokers are controllers or none is.
 func (j *evaluator) sameRoles(brokers, controllers []Server) {
 	both := func(b Server) bool { return len(roles(b.settings)) == 2 }
 	if len(controllers) == 0 && !slices.ContainsFunc(brokers, both) {
@@ -79,7 +78,7 @@ func (j *evaluator) sameRoles(brokers, controllers []Server) {
 	}
 }
 
-// refusedInKRaft reports whether weir does not run clusters with a setting.
+// unsupportedInKRaft reports whether a setting prevents adopting a KRaft cluster.
 func (j *evaluator) unsupportedInKRaft(key string) bool {
 	return key != kafka.VotersKey && kafkaUnsupported(key) && !(j.secured && isAccessSetting(key))
 }
@@ -88,8 +87,8 @@ func kraftManaged(key string) bool {
 	return kafkaManaged(key) || slices.Contains([]string{rolesKey, "node.id", controllersKey, "controller.quorum.bootstrap.servers"}, key)
 }
 
-// node checks how a node is a controller, and leaves its other listeners to be read like those
-// of any broker.
+// node checks a node's controller settings. It then removes the controller listener, so that the remaining
+// listeners can be evaluated as for any broker.
 func (j *evaluator) node(b *Server) {
 	b.settings = maps.Clone(b.settings)
 	name := b.settings[controllersKey]
@@ -116,7 +115,8 @@ func (j *evaluator) node(b *Server) {
 	}
 }
 
-// metadata refuses a node whose metadata is not with its data: weir's would begin without any.
+// metadata rejects a node whose metadata log is not in its first log directory, because the adopted node would
+// start without it.
 func (j *evaluator) metadata(b *Server) {
 	first, _, _ := strings.Cut(cmp.Or(b.settings["log.dirs"], b.settings["log.dir"]), ",")
 	if dir := b.settings[metadataKey]; dir != "" && b.Absolute(dir) != b.Absolute(strings.TrimSpace(first)) {
@@ -125,7 +125,7 @@ func (j *evaluator) metadata(b *Server) {
 	delete(b.settings, metadataKey)
 }
 
-// withoutControllers is a list of listeners without that of the controllers.
+// withoutControllers removes the controller listener from a listener list.
 func withoutControllers(list string) string {
 	var others []string
 	for text := range strings.SplitSeq(list, ",") {
@@ -136,8 +136,7 @@ func withoutControllers(list string) string {
 	return strings.Join(others, ",")
 }
 
-// voters checks that those are found whom a fixed list of controllers names, and that they will
-// listen where it says.
+// voters checks that every controller in a static quorum was discovered and will listen at its listed address.
 func (j *evaluator) voters() {
 	list := kafka.Voters(j.found.Kafka.Config[kafka.VotersKey])
 	if j.found.Kafka.Config[kafka.VotersKey] == "" || len(j.problems) > 0 {

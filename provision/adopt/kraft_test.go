@@ -10,8 +10,8 @@ import (
 	"weir/provision/process"
 )
 
-// withoutEnsemble is a cluster of three whose brokers are the controllers, as Kafka's quick start
-// has it; more are lines of each file.
+// withoutEnsemble returns a three-node cluster in combined mode, as in the Kafka quickstart. more is appended
+// to each configuration file.
 func withoutEnsemble(version, more string) []Machine {
 	machines := article()
 	for i := range machines {

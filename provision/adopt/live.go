@@ -16,9 +16,9 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// Confirm compares what the files say with what the running cluster says of
-// itself: files may have been changed since. A cluster that is not sound is a
-// problem too, as it would stop at the first gate.
+// Confirm compares the configuration files with the state of the running cluster, because the files may have
+// changed since startup. An unhealthy cluster is also a problem, because adoption would stop at the first
+// health gate.
 func (f Found) Confirm(members []zookeeper.ProbeResult, view cluster.View) problem.List {
 	var p problem.List
 	if f.Kafka.Mode != kafka.KRaft {
@@ -53,7 +53,7 @@ func (f Found) Confirm(members []zookeeper.ProbeResult, view cluster.View) probl
 	return p
 }
 
-// voters are the nodes that should vote, id to machine name.
+// voters maps the IDs of the expected voters to their machine names.
 func (f Found) voters() map[int32]string {
 	all := map[int32]string{}
 	for _, c := range f.Kafka.ExpectedVoters() {
@@ -62,11 +62,11 @@ func (f Found) voters() map[int32]string {
 	return all
 }
 
-// Take takes over the dynamic settings of running brokers, by broker and key. weir would
-// otherwise change them to the declared values.
+// MergeDynamic copies the running brokers' dynamic settings, keyed by broker ID and name, into the spec.
+// Otherwise weir would reset them to the declared values.
 func (f *Found) MergeDynamic(live map[int32]map[string]string) problem.List {
 	var p problem.List
-	values := map[string]map[string]string{} // by key and machine
+	values := map[string]map[string]string{} // keyed by setting and machine
 	for _, b := range f.Kafka.Brokers {
 		for key, declared := range kafka.Dynamic(f.Kafka)[b.ID] {
 			if actual, overrides := live[b.ID][key]; overrides && actual != declared {
@@ -92,8 +92,8 @@ func (f *Found) MergeDynamic(live map[int32]map[string]string) problem.List {
 	return p
 }
 
-// Hidden has a problem for each setting of listeners that somebody changed on a running broker: it would outlive the take-over, and
-// hide what the file says.
+// ListenerOverrideProblems returns a problem for each listener setting that was set dynamically on a broker,
+// because it would survive adoption and override the file.
 func ListenerOverrideProblems(b kafka.Broker, overrides []string) (p problem.List) {
 	for _, key := range overrides {
 		p.Add(b.Machine, "%s was changed on running broker %d, and hides what its file says: write the value into the file, run: kafka-configs.sh --alter --entity-type brokers --entity-name %[2]d --delete-config %[1]s, and run again",
@@ -102,8 +102,7 @@ func ListenerOverrideProblems(b kafka.Broker, overrides []string) (p problem.Lis
 	return p
 }
 
-// Homes are the directories that the servers' software was unpacked in, as far
-// as their jars tell.
+// Homes returns the servers' installation directories, as derived from their jar paths.
 func (f Found) Homes() []string {
 	var homes []string
 	for _, s := range f.Servers {
@@ -117,7 +116,7 @@ func (f Found) Homes() []string {
 	return slices.Compact(homes)
 }
 
-// unitOf is the unit that takes the place of a server.
+// unitOf returns the systemd unit that replaces a server process.
 func unitOf(p process.Java) string {
 	if p.Main != kafka.Main {
 		return zookeeper.Unit
@@ -128,7 +127,7 @@ func unitOf(p process.Java) string {
 	return kafka.Unit
 }
 
-// userOf runs a server once it is taken over.
+// userOf returns the service user that runs a server after adoption.
 func userOf(p process.Java) string {
 	if p.Main != kafka.Main {
 		return layout.Default(zookeeper.Component).User
@@ -136,7 +135,7 @@ func userOf(p process.Java) string {
 	return layout.Default(kafka.Component).User
 }
 
-// Steps say what the take-over does on a machine, a line each.
+// Steps describes the adoption steps on a machine, one line per server.
 func (f Found) Steps(machine string) []string {
 	var steps []string
 	for _, s := range f.Servers {

@@ -11,7 +11,7 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// alive returns the answers of the running cluster.
+// liveState returns the ZooKeeper responses and the Kafka view of a healthy cluster that matches f.
 func liveState(f Found) ([]zookeeper.ProbeResult, cluster.View) {
 	var responses []zookeeper.ProbeResult
 	for i, m := range f.ZooKeeper.Members {

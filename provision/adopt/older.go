@@ -10,14 +10,14 @@ import (
 	"weir/provision/kafka"
 )
 
-// follower is a version that takes over from older ones, the first of which is from.
+// upgradePath describes a supported upgrade. Versions in the range [from, to) are upgraded to the version at
+// its end.
 type upgradePath struct{ from, to string }
 
-// followers are listed by where the metadata is kept. Apache upgrades brokers in two steps:
-// first to newer software that speaks the old protocol, then to the new protocol. With
-// ZooKeeper, the oldest version is the first whose ensemble ours can join (3.5). With
-// KRaft, it is the first one for production (KIP-833), which also reports how far its
-// controllers lag.
+// upgradePaths lists the supported upgrades for each mode. A Kafka upgrade has two steps: first to new software
+// that speaks the old protocol, then to the new protocol. With ZooKeeper, the oldest supported version is the
+// first whose ensemble (3.5) weir's ZooKeeper can join. With KRaft, it is the first production-ready version
+// (KIP-833), which also reports controller lag.
 var upgradePaths = map[kafka.Mode][]upgradePath{
 	kafka.ZooKeeper: {{"2.8", kafka.DefaultVersion}},
 	kafka.KRaft:     {{"3.3", kafka.DefaultVersion}, {"4.0", kafka.Newest}},
@@ -25,23 +25,23 @@ var upgradePaths = map[kafka.Mode][]upgradePath{
 
 const (
 	oldestZooKeeper = "3.5"
-	// protocolKey says which version's protocol brokers speak among themselves.
+	// protocolKey is the setting for the inter-broker protocol version.
 	protocolKey = "inter.broker.protocol.version"
 )
 
-// older says that a version comes before another; each is numbers apart by full stops.
+// older reports whether dotted version a precedes b.
 func older(a, b string) bool { return slices.Compare(numbers(a), numbers(b)) < 0 }
 
 func numbers(version string) []int {
 	var all []int
 	for part := range strings.SplitSeq(version, ".") {
-		n, _ := strconv.Atoi(part) // the pattern of its jar has nothing else
+		n, _ := strconv.Atoi(part) // the jar name pattern matches only digits
 		all = append(all, n)
 	}
 	return all
 }
 
-// successor is the version that takes over from an older one; "" where there is none.
+// successor returns the version that an older cluster is upgraded to, or "" if no upgrade is supported.
 func successor(version string, mode kafka.Mode) string {
 	for _, f := range upgradePaths[mode] {
 		if version != "" && !older(version, f.from) && older(version, f.to) {
@@ -51,7 +51,7 @@ func successor(version string, mode kafka.Mode) string {
 	return ""
 }
 
-// takenOver says which versions are, in words.
+// adoptableVersions describes the version ranges that can be adopted.
 func adoptableVersions(mode kafka.Mode) string {
 	var ranges []string
 	for _, f := range upgradePaths[mode] {
@@ -60,8 +60,8 @@ func adoptableVersions(mode kafka.Mode) string {
 	return strings.Join(ranges, " and ")
 }
 
-// upgrade declares the default version for a cluster that runs an older one, with the
-// protocol that its brokers speak now.
+// upgrade declares the default version for a cluster that runs an older one, and pins its current inter-broker
+// protocol.
 func (j *evaluator) upgrade(brokers, members []Server) {
 	k := &j.found.Kafka
 	was := j.found.Was
@@ -93,10 +93,10 @@ func (j *evaluator) upgrade(brokers, members []Server) {
 	}
 }
 
-// Runs is the version that the brokers run until they are taken over.
+// Runs returns the Kafka version that the brokers run before adoption.
 func (f Found) Runs() string { return cmp.Or(f.Was, f.Kafka.Version) }
 
-// Stays says what a take-over leaves as it is.
+// Stays describes the properties of the cluster that adoption preserves.
 func (f Found) Stays() string {
 	if f.Was == "" {
 		return "ids, addresses, ports, data, cluster id and version stay"

@@ -9,7 +9,8 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// running is the article's cluster with other jars; protocol is a line of its brokers' files.
+// running returns the article's cluster with the given Kafka and ZooKeeper versions. protocol is appended to
+// each broker's configuration.
 func running(version, ensemble, protocol string) []Machine {
 	machines := article()
 	each(machines, kafka.Main, func(j *process.Java) {

@@ -20,27 +20,27 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// Machine holds the answers of one machine.
+// Machine holds the result of inspecting one machine.
 type Machine struct {
-	// Name identifies it in messages; Address is the one at which it was reached.
+	// Name identifies the machine in messages. Address is the address that was used to connect to it.
 	Name, Address string
-	// Hostname is its own name for itself.
+	// Hostname is the machine's fully qualified hostname.
 	Hostname string
-	// Uptime has passed since it booted.
+	// Uptime is the time since the machine booted.
 	Uptime time.Duration
-	// Java is the program that `java` on its PATH is; empty where there is none.
+	// Java is the resolved path of java on the machine's PATH, or "" if it is not installed.
 	Java string
-	// Servers are its ZooKeeper and Kafka processes.
+	// Servers lists the running ZooKeeper and Kafka processes.
 	Servers []process.Java
-	// Starters would start such a server again, at boot or by the clock.
+	// Starters lists the boot scripts and cron jobs that would restart a server.
 	Starters []Starter
-	// Owner is the cluster that weir's manifests name; empty where there are none.
+	// Owner is the cluster named in weir's manifests, or "" if the machine has no manifest.
 	Owner string
-	// Data says what the servers' data directories are, by path.
+	// Data describes the servers' data directories, by path.
 	Data map[string]Data
-	// Names maps names of hosts to the addresses that they have there, apart by blanks.
+	// Names maps hostnames to the space-separated addresses that they resolve to on the machine.
 	Names map[string]string
-	// Own are its own addresses, but for loopback ones.
+	// Own lists the machine's non-loopback addresses.
 	Own []string
 }
 
@@ -49,26 +49,24 @@ type Starter struct{ File, Line string }
 
 // Data describes a server's data directory, or a file that it needs for authentication.
 type Data struct {
-	// Kind is "directory", as stat says; empty where there is nothing.
+	// Kind is the file type reported by stat, such as "directory", or "" if the path does not exist.
 	Kind string
-	// Home says that it is a user's home directory.
+	// Home is true if the path is a user's home directory.
 	Home bool
-	// Closed is the first directory above it that other users may not enter,
-	// home directories aside; empty where there is none.
+	// Closed is the topmost ancestor directory that other users cannot enter, or "" if all are accessible. Home
+	// directories are not checked.
 	Closed string
 	// Private reports that other users may not read it.
 	Private bool
-	// MyID and Meta are the texts of the files myid and meta.properties in it.
+	// MyID and Meta are the contents of the directory's myid and meta.properties files.
 	MyID, Meta string
 }
 
-// answerLimit bounds what a machine may say, in bytes: a few processes with
-// their files are some 100 KiB.
+// maxOutputBytes limits a script's output. A few processes and their files take about 100 KiB.
 const maxOutputBytes = 8 << 20
 
-// Read asks a machine for its servers, their files and their data. address is
-// how it was reached. It changes nothing; root is needed to see what belongs to
-// others.
+// Read inspects a machine's servers, their configuration files and their data. address is the address that was
+// used to connect. Read changes nothing, but needs root to see other users' processes.
 func Read(ctx context.Context, r remote.Runner, address string) (Machine, error) {
 	m := Machine{Name: r.Machine(), Address: address, Data: map[string]Data{}, Names: map[string]string{}}
 	if err := runScript(ctx, r, "look for servers", serversScript(), m.readServers); err != nil {
@@ -97,12 +95,12 @@ const prelude = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 row() { printf '%s\t%s\t' "$1" "$2"; head -c "${3:-4096}" | base64 -w0; echo; }
 `
 
-// starts matches a line that starts a server, by Kafka's and ZooKeeper's own scripts or by
-// the class.
+// starts matches a line that starts a server, through the stock Kafka or ZooKeeper scripts or by its main
+// class.
 const starts = `^[^#]*(kafka-server-start|zookeeper-server-start|zkServer\.sh|kafka\.Kafka|QuorumPeerMain)`
 
-// serversScript finds what runs. Of units and init scripts only those count
-// that start with the machine.
+// serversScript returns a script that discovers the running servers. It considers only units and init scripts
+// that are enabled at boot.
 func serversScript() string {
 	return prelude + process.Script(zookeeper.Main, kafka.Main) + `hostname -f 2>/dev/null | row hostname name
 cut -d. -f1 /proc/uptime | row uptime seconds
@@ -126,7 +124,7 @@ echo end
 `
 }
 
-// dataScript looks at data directories, and for names of hosts.
+// dataScript returns a script that inspects data directories and resolves hostnames.
 func dataScript(dirs, names []string) string {
 	return prelude + "homes=$(" + process.Homes + ")\n" + `data() {
   stat -c %F -- "$1" 2>/dev/null | row kind "$1"
@@ -159,8 +157,8 @@ func calls(function string, arguments []string) string {
 	return b.String()
 }
 
-// rows are an answer's lines by their first word: name and text; those about
-// processes, which begin with a number, are kept as they are.
+// rows holds a script's output lines as name and text pairs, grouped by their first field. Lines about
+// processes start with a number and are kept verbatim.
 type rows struct {
 	named     map[string][][2]string
 	processes []string
@@ -190,7 +188,7 @@ func parseRows(out []byte) (rows, error) {
 	return r, nil
 }
 
-// one is the text of the only row of a kind.
+// one returns the text of the only row of the given kind.
 func (r rows) one(kind string) string {
 	if found := r.named[kind]; len(found) > 0 {
 		return strings.TrimSpace(found[0][1])
@@ -232,7 +230,7 @@ func (m *Machine) readData(r rows) error {
 	change("kind", func(d *Data, text string) { d.Kind = text })
 	change("home", func(d *Data, text string) { d.Home = text == "yes" })
 	change("private", func(d *Data, text string) { d.Private = text == "yes" })
-	change("closed", func(d *Data, text string) { d.Closed = text }) // the last is the highest
+	change("closed", func(d *Data, text string) { d.Closed = text }) // the last row is the topmost directory
 	change("myid", func(d *Data, text string) { d.MyID = strings.TrimSpace(text) })
 	change("meta.properties", func(d *Data, text string) { d.Meta = text })
 	for _, row := range r.named["name"] {
@@ -243,7 +241,7 @@ func (m *Machine) readData(r rows) error {
 	return nil
 }
 
-// addresses returns the IP addresses in a text, each in one spelling.
+// addresses returns the IP addresses in text, in canonical form.
 func addresses(text string) (all []string) {
 	for word := range strings.FieldsSeq(text) {
 		if ip, err := netip.ParseAddr(word); err == nil {
@@ -253,12 +251,12 @@ func addresses(text string) (all []string) {
 	return all
 }
 
-// questions are the directories and names of hosts that the servers' files hold.
+// referenced returns the directories and hostnames that appear in the servers' configuration files.
 func (m *Machine) referenced() (dirs, names []string) {
 	for _, j := range m.Servers {
 		settings, err := j.Settings()
 		if err != nil {
-			continue // Judge says so
+			continue // Evaluate reports the error
 		}
 		for _, key := range []string{"dataDir", "log.dirs", "log.dir", metadataKey} {
 			for dir := range strings.SplitSeq(settings[key], ",") {

@@ -15,7 +15,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// here runs scripts on this computer: a look changes nothing.
+// localRunner runs scripts on this host, which is safe because they are read-only.
 type localRunner struct{}
 
 func (localRunner) Machine() string { return "here" }
@@ -83,7 +83,7 @@ func TestDataScript_WithRealShell(t *testing.T) {
 	}
 }
 
-// said is a machine's answer in the form of the scripts.
+// scriptOutput encodes rows in the output format of the inspection scripts.
 func scriptOutput(rows ...[3]string) string {
 	var b strings.Builder
 	for _, r := range rows {
@@ -92,7 +92,7 @@ func scriptOutput(rows ...[3]string) string {
 	return b.String() + "end\n"
 }
 
-// process812 is a broker by hand as its machine tells of it.
+// process812 is the script output for a manually started broker.
 var process812 = [][3]string{
 	{"812", "stat", "812 (java) S 1 812 812 0 -1 4194304 1 0 0 0 1 1 0 0 20 0 60 0 4711 1 1"},
 	{"812", "command", "java\x00-Xmx1g\x00kafka.Kafka\x00config/server.properties\x00"},
@@ -152,8 +152,7 @@ func TestRead_RejectsMalformedOutput(t *testing.T) {
 	}
 }
 
-// Whatever a machine answers, it is judged without a panic, and never mistaken for
-// something with paths or ids that it does not have.
+// No script output may cause a panic, or be accepted with invalid paths or process IDs.
 func FuzzReadAndJudge(f *testing.F) {
 	f.Add(scriptOutput(process812...), scriptOutput([3]string{"kind", "/srv/kafka", "directory"}), zookeeperFile)
 	f.Add("end\n", "end\n", serverFile)

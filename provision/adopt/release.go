@@ -15,7 +15,7 @@ var (
 	zookeeperJar = regexp.MustCompile(`^zookeeper-([0-9]+(?:\.[0-9]+)+)\.jar$`)
 )
 
-// version is that of the first jar that is one of the pattern's.
+// version returns the version in the name of the first jar that matches pattern.
 func version(jars []string, pattern *regexp.Regexp) string {
 	for _, jar := range jars {
 		if m := pattern.FindStringSubmatch(path.Base(jar)); m != nil {
@@ -25,8 +25,8 @@ func version(jars []string, pattern *regexp.Regexp) string {
 	return ""
 }
 
-// tooOld refuses versions that weir cannot ask whether a broker may be stopped.
-// It is asked first, as their files are read otherwise.
+// checkVersion rejects Kafka versions for which weir cannot determine whether a broker is safe to stop. It runs
+// first, because those versions interpret their configuration differently.
 func (j *evaluator) checkVersion(brokers []Server, mode kafka.Mode) {
 	if j.confluent(brokers); len(j.problems) > 0 {
 		return
@@ -57,9 +57,8 @@ func (j *evaluator) checkVersion(brokers []Server, mode kafka.Mode) {
 	}
 }
 
-// release checks that ZooKeeper is the one that Kafka's release brings: another
-// would be an upgrade, or worse, in the same step. Only where Kafka is upgraded too, it
-// may be.
+// release checks that the ensemble runs the ZooKeeper version bundled with the Kafka release. Otherwise
+// adoption would also upgrade or downgrade ZooKeeper. That is allowed only if Kafka is being upgraded too.
 func (j *evaluator) release(members, brokers []Server) {
 	k := &j.found.Kafka
 	if j.found.Was != "" {
@@ -68,7 +67,7 @@ func (j *evaluator) release(members, brokers []Server) {
 	}
 	bundled := bundledZooKeeper(k.Version)
 	if bundled == "" {
-		return // the archive that is needed then is looked into by nobody before it is used
+		return // this version needs an archive, whose contents are unknown until it is used
 	}
 	for _, m := range members {
 		if v := version(m.Jars, zookeeperJar); v != bundled {
@@ -77,7 +76,7 @@ func (j *evaluator) release(members, brokers []Server) {
 	}
 }
 
-// brought is the ZooKeeper that a version of Kafka brings; "" where that is not known.
+// bundledZooKeeper returns the ZooKeeper version bundled with a Kafka version, or "" if it is unknown.
 func bundledZooKeeper(kafkaVersion string) string {
 	lock, err := release.Named(kafka.ReleaseName, kafkaVersion)
 	if err != nil {
@@ -90,7 +89,7 @@ func bundledZooKeeper(kafkaVersion string) string {
 	return version([]string{lock.Items[i].Place}, zookeeperJar)
 }
 
-// Locked says that weir has a lock file for the version: no archive is needed.
+// Locked reports whether weir has a lock file for the version, so that no archive is needed.
 func Locked(version string) bool {
 	_, err := release.Named(kafka.ReleaseName, version)
 	return err == nil

@@ -12,16 +12,16 @@ import (
 	"weir/provision/properties"
 )
 
-// Clusters without ZooKeeper keep their listeners, and what these ask of clients, as settings in Kafka's own words.
+// An adopted KRaft cluster keeps its listeners and their security configuration as ordinary Kafka settings.
 
-// secures reports whether a setting says who may connect, and do what.
+// isAccessSetting reports whether a setting configures encryption, authentication or authorization.
 func isAccessSetting(key string) bool {
 	return kafka.IsSecuritySetting(key) || slices.ContainsFunc(
 		[]string{"listener.name.", "authorizer.", "super.users", "allow.everyone.if.no.acl.found", "connections.max.reauth.ms", "delegation.token.", "principal.builder.class"},
 		func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
-// secured reports whether some server asks who connects, encrypts, or checks rights.
+// secured reports whether any server uses encryption, authentication or an authorizer.
 func secured(servers []Server) bool {
 	return slices.ContainsFunc(servers, func(s Server) bool {
 		return s.settings["authorizer.class.name"] != "" ||
@@ -29,8 +29,8 @@ func secured(servers []Server) bool {
 	})
 }
 
-// listeners returns a broker's listeners, the address that it tells clients, and where it listens, as [judge.listener] does
-// of one.
+// listeners returns a broker's listeners, its advertised address and its bind address. It generalizes
+// [evaluator.listener] to several listeners.
 func (j *evaluator) listeners(b Server) (all []kafka.Listener, address, bind string) {
 	if j.found.Kafka.Mode != kafka.KRaft {
 		var port int
@@ -81,7 +81,7 @@ func (j *evaluator) listeners(b Server) (all []kafka.Listener, address, bind str
 	return all, address, bind
 }
 
-// line names a setting's place: the file of a server, and the line.
+// line returns the file and line number at which a server sets key.
 func (j *evaluator) line(s Server, key string) string {
 	if n := properties.LineOf(s.Config, key); n > 0 {
 		return fmt.Sprintf("%s, line %d", s.ConfigFile(), n)
@@ -89,7 +89,7 @@ func (j *evaluator) line(s Server, key string) string {
 	return s.ConfigFile()
 }
 
-// controllersAt returns the port and the protocol of the controllers, which all must have alike.
+// controllerListener records the controllers' port and protocol, which must be the same on all of them.
 func (j *evaluator) controllerListener(servers []Server) {
 	found := map[string]string{}
 	for _, s := range servers {
@@ -108,10 +108,10 @@ func (j *evaluator) controllerListener(servers []Server) {
 	j.same("the controllers' listener", found)
 }
 
-// released begin the names of the classes that Apache's Kafka and Java have.
+// builtinPackages lists the class name prefixes of Apache Kafka and the JDK.
 var builtinPackages = []string{"org.apache.kafka.", "kafka.", "java.", "javax.", "sun.", "com.sun."}
 
-// foreignClass returns the first class in the value of a setting that is somebody's own; "" where there is none.
+// foreignClass returns the first third-party class named in a setting's value, or "" if all are built in.
 func foreignClass(key, value string) string {
 	var classes []string
 	if strings.HasSuffix(key, "sasl.jaas.config") {
@@ -129,7 +129,7 @@ func foreignClass(key, value string) string {
 	return ""
 }
 
-// refuseUnsupported names what of a secured cluster weir cannot keep, by line.
+// refuseUnsupported reports the security settings that weir cannot preserve, with their line numbers.
 func (j *evaluator) refuseUnsupported(servers []Server) {
 	for _, s := range servers {
 		for _, key := range slices.Sorted(maps.Keys(s.settings)) {

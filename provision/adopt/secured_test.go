@@ -10,7 +10,8 @@ import (
 	"weir/provision/kafka"
 )
 
-// withPasswords is a cluster with controllers of their own, SCRAM over TLS among brokers, and two more listeners.
+// withPasswords returns a cluster with dedicated controllers, SCRAM over TLS for inter-broker traffic, and two
+// client listeners.
 func withPasswords() []Machine {
 	machines := withControllers(dedicatedList)
 	for i := range machines {

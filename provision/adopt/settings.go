@@ -13,14 +13,14 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// sets reports whether a server's file has a setting. An empty text is a value of those that say who may connect: with
-// no ssl.endpoint.identification.algorithm, a certificate serves any host.
+// sets reports whether a server's file sets key. An empty value counts for security settings; for example, an
+// empty ssl.endpoint.identification.algorithm disables hostname verification.
 func (s Server) sets(key string) bool {
 	value, has := s.settings[key]
 	return value != "" || has && isAccessSetting(key)
 }
 
-// value returns what a server runs with.
+// value returns the server's effective value for key.
 func (s Server) value(key, defaultValue string) string {
 	if s.sets(key) {
 		return s.settings[key]
@@ -28,8 +28,8 @@ func (s Server) value(key, defaultValue string) string {
 	return defaultValue
 }
 
-// agreed is the value that all servers have; byDefault stands for one that is
-// not set. Those that differ are a problem, as weir has one for all.
+// agreed returns the value of key that all servers share, using defaultValue if it is unset. Differing values
+// are a problem, because weir uses one value for all servers.
 func (j *evaluator) agreed(what string, servers []Server, key, defaultValue string) string {
 	values := map[string]string{}
 	for _, s := range servers {
@@ -56,7 +56,7 @@ func (j *evaluator) agreed(what string, servers []Server, key, defaultValue stri
 	return j.same(what+" "+key, values)
 }
 
-// equal says that the servers read two values of a setting as the same.
+// equal reports whether two values of a setting are equivalent to the server.
 func (j *evaluator) equal(what, key, a, b string) bool {
 	if strings.HasPrefix(what, zookeeper.Component) {
 		return configdef.Ensemble.Equal(configdef.ZooKeeper, key, a, b)
@@ -64,7 +64,8 @@ func (j *evaluator) equal(what, key, a, b string) bool {
 	return configdef.Of(j.found.Kafka.Version).Equal(configdef.Broker, key, a, b)
 }
 
-// same is the one value of all machines, or a problem and the first machine's.
+// same returns the value that all machines share. If the values differ, it records a problem and returns the
+// first machine's.
 func (j *evaluator) same(what string, values map[string]string) string {
 	names := slices.Sorted(maps.Keys(values))
 	var shown []string
@@ -83,9 +84,8 @@ func (j *evaluator) same(what string, values map[string]string) string {
 	return values[names[0]]
 }
 
-// others are the settings that have no place of their own: those in which the
-// servers differ from what weir writes. defaults are what they run with where
-// their file says nothing.
+// extraSettings returns the settings that have no dedicated spec field and that differ from weir's defaults.
+// defaults holds the values that the servers use for unset keys.
 func (j *evaluator) extraSettings(what string, servers []Server, written, defaults map[string]string, managed, refused func(key string) bool) map[string]string {
 	keys := slices.Collect(maps.Keys(written))
 	for _, s := range servers {
@@ -123,7 +123,7 @@ func (j *evaluator) extraSettings(what string, servers []Server, written, defaul
 	return own
 }
 
-// instead says what there is for secured clusters with ZooKeeper.
+// securedHint returns the hint for a security setting in a ZooKeeper cluster, and "" otherwise.
 func (j *evaluator) securedHint(key string) string {
 	if j.found.Kafka.Mode == kafka.KRaft || !isAccessSetting(key) && !strings.HasPrefix(key, "zookeeper.") {
 		return ""
@@ -131,8 +131,8 @@ func (j *evaluator) securedHint(key string) string {
 	return "; " + migrateFirst
 }
 
-// effective says that a setting changes what some server does. A broker that has listeners in plain
-// text alone, and no authorizer, reads none of those for TLS, SASL and users.
+// effective reports whether a setting changes the behavior of any server. A broker with only plaintext
+// listeners and no authorizer ignores the TLS, SASL and user settings.
 func (j *evaluator) effective(what string, servers []Server, key, defaultValue string) bool {
 	return slices.ContainsFunc(servers, func(s Server) bool {
 		value := s.settings[key]
@@ -140,7 +140,7 @@ func (j *evaluator) effective(what string, servers []Server, key, defaultValue s
 	})
 }
 
-// contents are the settings of the file that a component would write.
+// contents returns the settings in the named file of a component's machine states.
 func contents(states map[string]machine.State, file string) map[string]string {
 	for _, s := range states {
 		for _, f := range s.Files {

@@ -11,20 +11,20 @@ import (
 )
 
 const (
-	// startsWithin is the time for which a server that does not listen is taken to be starting: a broker
-	// that was not stopped well checks its logs first, which took minutes on large disks.
+	// maxStartupTime is how long a server that is not listening yet is assumed to be starting. After an unclean
+	// shutdown, log recovery has taken minutes on large disks.
 	maxStartupTime = 15 * time.Minute
-	// settlesWithin is the time in which a cluster may still lack what a server that has just started
-	// brings.
+	// maxSettleTime is how long after a server's start the cluster may still be waiting for it to rejoin.
 	maxSettleTime = 2 * time.Minute
-	// tick is the unit of start times (proc(5), stat).
+	// tick is the unit of process start times in /proc/PID/stat; see proc(5).
 	tick = 10 * time.Millisecond
 )
 
-// age returns how long a server has run.
+// age returns how long a server has been running.
 func (m Machine) age(j process.Java) time.Duration { return m.Uptime - time.Duration(j.Started)*tick }
 
-// Starting returns the first server that does not listen yet, in words; empty where there is none.
+// Starting describes the first server that has started but is not listening yet. It returns "" if no server is
+// starting.
 func Starting(machines []Machine) string {
 	for _, m := range machines {
 		for _, j := range m.Servers {
@@ -36,7 +36,7 @@ func Starting(machines []Machine) string {
 	return ""
 }
 
-// Settling reports whether a server has started so lately that the cluster may still miss it.
+// Settling reports whether a server started so recently that it may not have rejoined the cluster yet.
 func Settling(machines []Machine) bool {
 	for _, m := range machines {
 		for _, j := range m.Servers {

@@ -12,7 +12,7 @@ import (
 	"weir/provision/timeout"
 )
 
-// slowBroker answers everything after a while.
+// slowBroker returns a mock broker that delays every response.
 func slowBroker(t *testing.T, after time.Duration) *sarama.MockBroker {
 	t.Helper()
 	b := sarama.NewMockBroker(t, 1)
@@ -20,7 +20,7 @@ func slowBroker(t *testing.T, after time.Duration) *sarama.MockBroker {
 	b.SetLatency(after)
 	b.SetHandlerByMap(map[string]sarama.MockResponse{
 		"ApiVersionsRequest": sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
-			{ApiKey: 3, MinVersion: 0, MaxVersion: 11}, // metadata
+			{ApiKey: 3, MinVersion: 0, MaxVersion: 11}, // Metadata
 		}),
 		"MetadataRequest": sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), 1).SetController(1),
 	})
@@ -33,7 +33,7 @@ func TestAccess_TimeoutErrorNamesBrokerAndHint(t *testing.T) {
 	request := func(factor float64) error {
 		c := Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: limit}.Config(timeout.With(t.Context(), factor))
 		b := sarama.NewBroker(slow.Addr())
-		defer b.Close() //nolint:errcheck // it was only asked
+		defer b.Close() //nolint:errcheck // a close error does not affect the result
 		if err := b.Open(c); err != nil {
 			return err
 		}

@@ -1,6 +1,5 @@
-// Package broker is how weir speaks to Kafka's brokers: what every connection to one is
-// made with. A broker that does not answer in time is given up, by name, with what to
-// type to wait longer.
+// Package broker provides the connections and requests that weir uses to talk to Kafka brokers. If a broker
+// times out, the error names the broker and explains how to extend the timeout.
 package broker
 
 import (
@@ -17,22 +16,21 @@ import (
 	"weir/provision/timeout"
 )
 
-// Connect opens a connection to the broker at an address, host:port, and waits until it
-// is there.
+// Connect opens a connection to the broker at address (host:port) and waits until it is established.
 func Connect(c *sarama.Config, address string) (*sarama.Broker, error) {
 	b := sarama.NewBroker(address)
 	if err := b.Open(c); err != nil {
 		return nil, err
 	}
 	if _, err := b.Connected(); err != nil {
-		_ = b.Close() // there is nothing to lose
+		_ = b.Close() // best effort; the connection never opened
 		return nil, err
 	}
 	return b, nil
 }
 
-// Ask connects to the broker at an address, host:port, and calls f with the connection,
-// which ends with it. It returns when f does, or when ctx ends.
+// WithConn connects to the broker at address (host:port), calls f and closes the connection. It returns when f
+// returns or ctx is done.
 func WithConn[T any](ctx context.Context, c *sarama.Config, address string, f func(*sarama.Broker) (T, error)) (T, error) {
 	return timeout.Bounded(ctx, func() (T, error) {
 		b, err := Connect(c, address)
@@ -40,33 +38,32 @@ func WithConn[T any](ctx context.Context, c *sarama.Config, address string, f fu
 			var none T
 			return none, err
 		}
-		defer b.Close() //nolint:errcheck // it was only asked
+		defer b.Close() //nolint:errcheck // a close error does not affect the result
 		return f(b)
 	})
 }
 
-// dialLimit bounds one connection, whichever way it goes: a direct try first, and then an
-// SSH connection that may have to be made.
+// dialTimeout is the timeout for establishing a connection, including a direct attempt and a fallback that may
+// have to open an SSH connection.
 const dialTimeout = 10 * time.Second
 
-// Access says how to reach the brokers of a cluster, and which protocol to speak.
+// Access holds the settings for connecting to a cluster's brokers.
 type Access struct {
-	// Client identifies weir in the brokers' logs and quotas.
+	// Client is the client ID that identifies weir in the brokers' logs and quotas.
 	Client string
-	// Version is the protocol version; Negotiates says that brokers tell which requests
-	// they understand.
+	// Version is the Kafka protocol version. Negotiates is true if the brokers support the ApiVersions request.
 	Version    sarama.KafkaVersion
 	Negotiates bool
-	// Dialer leads to the brokers.
+	// Dialer connects to the brokers.
 	Dialer remote.Dialer
-	// Answer bounds each answer.
+	// Answer is the timeout for each response.
 	Answer time.Duration
 }
 
-// Config returns the settings of a client: no topics are created by asking. The
-// connections that it makes end with ctx, whose timeout is theirs.
+// Config returns a sarama client configuration with automatic topic creation disabled. Its dials are canceled
+// with ctx, and its timeouts are scaled by the factor in ctx.
 //
-// Whatever else connections are to have, encryption and a login, is set here for all.
+// Settings that every connection needs, such as encryption and authentication, belong here.
 func (a Access) Config(ctx context.Context) *sarama.Config {
 	d := dialer{ctx, a}
 	c := sarama.NewConfig()
@@ -76,11 +73,11 @@ func (a Access) Config(ctx context.Context) *sarama.Config {
 	c.Net.ReadTimeout, c.Net.WriteTimeout = d.responseTimeout(), d.responseTimeout()
 	c.Admin.Timeout = d.responseTimeout()
 	c.Metadata.AllowAutoTopicCreation = false
-	c.Metadata.Full = true // else sarama refreshes nothing before a topic is named
+	c.Metadata.Full = true // otherwise sarama refreshes no metadata until a topic is requested
 	return c
 }
 
-// dialer is an Access as a library without contexts wants a dialer.
+// dialer adapts an Access to sarama's dialer interface, which takes no context.
 type dialer struct {
 	ctx    context.Context
 	access Access
@@ -88,7 +85,7 @@ type dialer struct {
 
 func (d dialer) responseTimeout() time.Duration { return timeout.Of(d.ctx, d.access.Answer) }
 
-// Dial connects to host:port.
+// Dial connects to a host:port address.
 func (d dialer) Dial(network, address string) (net.Conn, error) {
 	ctx, cancel := timeout.Limit(d.ctx, dialTimeout)
 	defer cancel()
@@ -99,9 +96,9 @@ func (d dialer) Dial(network, address string) (net.Conn, error) {
 	return &closeOnTimeoutConn{Conn: conn, timeoutErr: &TimeoutError{Address: address, Err: timeout.Late(d.ctx, d.access.Answer)}}, nil
 }
 
-// LateError says that a broker did not answer in time. It is a net.Error.
+// TimeoutError is returned when a broker does not respond in time. It implements net.Error.
 type TimeoutError struct {
-	// Address is host:port.
+	// Address is the broker's host:port address.
 	Address string
 	Err     *timeout.Error
 }
@@ -111,12 +108,11 @@ func (e *TimeoutError) Unwrap() error   { return e.Err }
 func (e *TimeoutError) Timeout() bool   { return true }
 func (e *TimeoutError) Temporary() bool { return true }
 
-// Is says that the connection is closed, too.
+// Is matches net.ErrClosed, because the connection is closed after a timeout.
 func (e *TimeoutError) Is(target error) bool { return target == net.ErrClosed }
 
-// punctual is a connection that an answer ends which did not come in time. Sarama would
-// ask on, and take the late answer for that to another question ("correlation ID didn't
-// match").
+// closeOnTimeoutConn is a connection that closes itself after a timeout. Otherwise sarama would keep using it
+// and mistake the late response for that of the next request ("correlation ID didn't match").
 type closeOnTimeoutConn struct {
 	net.Conn
 	timeoutErr error
@@ -141,8 +137,8 @@ func (c *closeOnTimeoutConn) closeIfTimeout(err error) error {
 	return err
 }
 
-// words has what libraries say where a broker and its client do not let each other in, and what a person
-// understands. Among texts that begin alike, the longest comes first.
+// friendlyErrors maps library messages for TLS, authentication and authorization failures to clearer ones. If
+// two messages share a prefix, the longer one must come first.
 var friendlyErrors = strings.NewReplacer(
 	"remote error: tls: unknown certificate authority", "the broker refuses this certificate, which is of another authority",
 	"remote error: tls: unknown certificate", "the broker refuses this certificate, which has expired or is of another authority",
@@ -156,5 +152,6 @@ var friendlyErrors = strings.NewReplacer(
 	sarama.ErrClusterAuthorizationFailed.Error(), "not allowed to do this in the cluster",
 )
 
-// Plain returns a message in which people read why a broker refuses them, and not what a library says of it.
+// Humanize rewrites the library messages for TLS, authentication and authorization failures in message, so that
+// users can see why a broker rejected them.
 func Humanize(message string) string { return friendlyErrors.Replace(message) }

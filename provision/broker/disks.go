@@ -9,19 +9,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// moveLogsVersion is the first one with tagged fields (Kafka 2.4), as Exchange needs it.
+// moveLogsVersion is the first AlterReplicaLogDirs version with tagged fields (Kafka 2.4), which Exchange
+// requires.
 const moveLogsVersion = 2
 
-// Place is the log directory in which a broker is to keep its replica of a partition.
+// Place assigns a broker's replica of a partition to a log directory.
 type Place struct {
 	Topic string
 	ID    int32
 	Dir   string
 }
 
-// MoveLogs has the broker at an address, host:port, copy replicas to other log directories
-// of its own, and use the copies once they are complete. It returns when the broker has begun.
-// A replica that is sent to where it is stops being copied.
+// MoveLogs asks the broker at address (host:port) to move replicas between its log directories. It returns once
+// the move has started; the broker switches to each copy when it is complete. Assigning a replica to its
+// current directory cancels its move.
 func (a Access) MoveLogs(ctx context.Context, address string, to ...Place) error {
 	request := &kmsg.AlterReplicaLogDirsRequest{Version: moveLogsVersion}
 	for _, p := range to {
@@ -36,7 +37,7 @@ func (a Access) MoveLogs(ctx context.Context, address string, to ...Place) error
 	var refused []error
 	for _, t := range resp.(*kmsg.AlterReplicaLogDirsResponse).Topics {
 		for _, p := range t.Partitions {
-			// A topic that was deleted meanwhile has nothing to move.
+			// Ignore topics that have been deleted in the meantime.
 			if code := sarama.KError(p.ErrorCode); code != sarama.ErrNoError && code != sarama.ErrUnknownTopicOrPartition {
 				refused = append(refused, fmt.Errorf("%s-%d: %w", t.Topic, p.Partition, code))
 			}

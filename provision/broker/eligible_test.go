@@ -10,7 +10,7 @@ import (
 	"weir/provision/broker/brokertest"
 )
 
-// A broker describes some partitions, and says where to go on.
+// The broker returns the partitions in pages, each with a cursor to the next.
 func TestEligibleLeaders_FollowsPagination(t *testing.T) {
 	topic := "orders"
 	partition := func(id int32, elr, last []int32) kmsg.DescribeTopicPartitionsResponseTopicPartition {
@@ -21,7 +21,7 @@ func TestEligibleLeaders_FollowsPagination(t *testing.T) {
 	}
 	address := brokertest.Listen(t, func(request []byte) []byte {
 		var req kmsg.DescribeTopicPartitionsRequest
-		const header = 2 + 2 + 4 + 2 + len("weir") + 1 // key, version, correlation id, client id, tags
+		const header = 2 + 2 + 4 + 2 + len("weir") + 1 // API key, version, correlation ID, client ID and tags
 		if int16(binary.BigEndian.Uint16(request)) != req.Key() || req.ReadFrom(request[header:]) != nil || req.Topics[0].Topic != topic {
 			return nil
 		}

@@ -15,12 +15,13 @@ import (
 	"weir/provision/timeout"
 )
 
-// mostAnswer bounds an answer: a partition that is moved takes some 50 bytes, and 100,000 may be at once.
+// maxResponseBytes limits the size of a response. A partition being reassigned takes about 50 bytes, and there
+// may be 100,000 of them.
 const maxResponseBytes = 16 << 20
 
-// Exchange sends the broker at an address, host:port, one request on a connection of its
-// own, and returns the answer. It is for requests that sarama cannot make, in versions
-// with tagged fields (KIP-482). An answer that cannot be read whole comes with an error.
+// Exchange sends one request to the broker at address (host:port) on a new connection and returns the response.
+// It is for requests that sarama does not support, in versions with tagged fields (KIP-482). A response that is
+// only partially decoded is returned together with an error.
 func (a Access) Exchange(ctx context.Context, address string, request kmsg.Request) (kmsg.Response, error) {
 	return timeout.Bounded(ctx, func() (kmsg.Response, error) {
 		d := dialer{ctx, a}
@@ -28,7 +29,7 @@ func (a Access) Exchange(ctx context.Context, address string, request kmsg.Reque
 		if err != nil {
 			return nil, err
 		}
-		defer conn.Close() //nolint:errcheck // it was only asked
+		defer conn.Close() //nolint:errcheck // a close error does not affect the result
 		if err := conn.SetDeadline(time.Now().Add(d.responseTimeout())); err != nil {
 			return nil, err
 		}
@@ -40,9 +41,9 @@ func (a Access) Exchange(ctx context.Context, address string, request kmsg.Reque
 	})
 }
 
-// exchange sends a request on a connection on which no other is under way, and returns the answer.
+// exchange sends a request on a connection with no other request in flight, and returns the response.
 func exchange(conn io.ReadWriter, client string, request kmsg.Request) (kmsg.Response, error) {
-	const correlationID = 1 // the answer to another is not waited for
+	const correlationID = 1 // a fixed correlation ID is enough with one request in flight
 	if _, err := conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID(client)).AppendRequest(nil, request, correlationID)); err != nil {
 		return nil, err
 	}
@@ -57,8 +58,8 @@ func exchange(conn io.ReadWriter, client string, request kmsg.Request) (kmsg.Res
 	return response, nil
 }
 
-// exchangeEither is Exchange, and again in an older version where the broker does not know the
-// request's: it hangs up then, or says so.
+// exchangeWithFallback is like Exchange, but retries with an older request version if the broker closes the
+// connection or returns UNSUPPORTED_VERSION.
 func (a Access) exchangeWithFallback(ctx context.Context, address string, request kmsg.Request, older int16, code func(kmsg.Response) int16) (kmsg.Response, error) {
 	resp, err := a.Exchange(ctx, address, request)
 	unsupported := resp != nil && sarama.KError(code(resp)) == sarama.ErrUnsupportedVersion
@@ -69,9 +70,9 @@ func (a Access) exchangeWithFallback(ctx context.Context, address string, reques
 	return a.Exchange(ctx, address, request)
 }
 
-// headerOf is the size of the answer's header: a correlation id, and the number of tagged
-// fields, which are none. Who asks for versions may know no such fields, and is spared it
-// (KIP-511).
+// responseHeaderSize returns the size of the response header: a correlation ID and, for flexible versions, an
+// empty tagged field count. ApiVersions responses always omit the count, because the client may not support
+// tagged fields (KIP-511).
 func responseHeaderSize(request kmsg.Request) uint32 {
 	const correlation = 4
 	if _, isAPIVersions := request.(*kmsg.ApiVersionsRequest); isAPIVersions || !request.IsFlexible() {
@@ -80,7 +81,7 @@ func responseHeaderSize(request kmsg.Request) uint32 {
 	return correlation + 1
 }
 
-// readAnswer returns an answer without its header.
+// readResponse reads a response and returns its body without the header.
 func readResponse(r io.Reader, header uint32) ([]byte, error) {
 	var size uint32
 	if err := binary.Read(r, binary.BigEndian, &size); err != nil {

@@ -13,20 +13,21 @@ import (
 	"weir/provision/timeout"
 )
 
-// Login holds what a user needs to log in with a password.
+// Login holds a user's SASL/SCRAM credentials.
 type Login struct {
 	User, Password string
 	// Mechanism is SCRAM-SHA-512 or SCRAM-SHA-256.
 	Mechanism string
-	// Authority is the certificate by which brokers are known, in PEM.
+	// Authority is the PEM-encoded CA certificate used to verify the brokers.
 	Authority string
 }
 
-// ErrWrongPassword says that a broker knows no such user, or none with this password for this
-// mechanism. It does not tell which.
+// ErrWrongPassword is returned when the broker rejects the credentials. The broker does not reveal whether the
+// username or the password was wrong.
 var ErrWrongPassword = errors.New("wrong user name or password")
 
-// LogIn logs in to the broker at an address, host:port, that clients with a password use, and hangs up.
+// LogIn verifies the credentials by authenticating to the SASL listener at address (host:port) and
+// disconnecting.
 func (a Access) LogIn(ctx context.Context, address string, l Login) error {
 	ctx, cancel := timeout.Limit(ctx, 2*a.Answer)
 	defer cancel()
@@ -44,7 +45,7 @@ func (a Access) LogIn(ctx context.Context, address string, l Login) error {
 	return nil
 }
 
-// Apply has a client log in so.
+// Apply configures a sarama client to use TLS and these credentials.
 func (l Login) Apply(c *sarama.Config) error {
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(l.Authority)) {
@@ -62,7 +63,7 @@ func (l Login) Apply(c *sarama.Config) error {
 	return nil
 }
 
-// conversation is a SCRAM client as sarama wants it.
+// conversation adapts a SCRAM client to sarama.SCRAMClient.
 type conversation struct {
 	hash scram.HashGeneratorFcn
 	*scram.ClientConversation

@@ -10,8 +10,8 @@ import (
 	"weir/provision/broker/brokertest"
 )
 
-// older is a broker that answers requests up to a version, and has a word for newer ones, or
-// none: it hangs up then.
+// olderBroker starts a fake broker that supports request versions up to newest. For a newer version it replies
+// with rejection, or closes the connection if that is nil.
 func olderBroker(t *testing.T, newest int16, resp kmsg.Response, rejection []byte) (address string) {
 	t.Helper()
 	return brokertest.Listen(t, func(request []byte) []byte {
@@ -34,8 +34,8 @@ func TestExchange_FallsBackToOlderVersion(t *testing.T) {
 		t.Errorf("the quorum of 3.3: got %+v, %v", q, err)
 	}
 
-	// A broker that is asked for versions in one that it does not know has an answer that all
-	// can read: the code, and which versions of this request it knows (KIP-511).
+	// For an unsupported ApiVersions version, a broker replies in a format that every client can read: the
+	// error code and the versions that it supports (KIP-511).
 	unknown := binary.BigEndian.AppendUint16(nil, uint16(sarama.ErrUnsupportedVersion))
 	unknown = append(unknown, 0, 0, 0, 1, 0, 18, 0, 0, 0, 3)
 	f, err := plain.Features(t.Context(), olderBroker(t, olderFeaturesVersion, &kmsg.ApiVersionsResponse{

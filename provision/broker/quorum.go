@@ -14,17 +14,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// metadataTopic is the log that the controllers keep.
+// metadataTopic is the name of the KRaft metadata log.
 const metadataTopic = "__cluster_metadata"
 
-// DirectoryID is Kafka's id of one log directory. A controller that lost its disk comes
-// back with another one, and is another voter by it (KIP-853).
+// DirectoryID is the Kafka ID of a log directory. A controller whose disk is replaced gets a new one, which
+// makes it a different voter (KIP-853).
 type DirectoryID [16]byte
 
-// String is the id as Kafka's tools write it.
+// String formats the ID as Kafka's tools do.
 func (d DirectoryID) String() string { return base64.RawURLEncoding.EncodeToString(d[:]) }
 
-// ParseDirectoryID reads an id as Kafka's tools write it. Cluster ids have the same form.
+// ParseDirectoryID parses an ID in the format of Kafka's tools. Cluster IDs use the same format.
 func ParseDirectoryID(text string) (d DirectoryID, err error) {
 	all, err := base64.RawURLEncoding.DecodeString(text)
 	if err == nil && len(all) != len(d) {
@@ -34,37 +34,38 @@ func ParseDirectoryID(text string) (d DirectoryID, err error) {
 	return d, err
 }
 
-// Quorum are the controllers of a cluster, as their leader sees them.
+// Quorum describes a cluster's controller quorum, as seen by its leader.
 type Quorum struct {
-	// Leader is the active controller's id.
+	// Leader is the node ID of the active controller.
 	Leader int32 `json:"leader"`
 	Epoch  int32 `json:"epoch"`
-	// Voters elect the leader; Observers only follow, as brokers do. Both are by id.
+	// Voters lists the nodes that elect the leader. Observers lists the nodes that only replicate the metadata
+	// log, such as brokers. Both are sorted by ID.
 	Voters    []QuorumReplica `json:"voters"`
 	Observers []QuorumReplica `json:"observers,omitempty"`
 }
 
-// Has says that a node keeps the metadata, be it with a vote or without.
+// Has reports whether a node is a voter or an observer.
 func (q Quorum) Has(id int32) bool {
 	return slices.ContainsFunc(slices.Concat(q.Voters, q.Observers), func(r QuorumReplica) bool { return r.ID == id })
 }
 
-// QuorumReplica is a node that keeps the metadata log.
+// QuorumReplica describes a node that replicates the metadata log.
 type QuorumReplica struct {
 	ID        int32       `json:"id"`
 	Directory DirectoryID `json:"-"`
-	// End is the offset up to which it has the log.
+	// End is the node's log end offset.
 	End int64 `json:"end"`
-	// Behind is the time since it last had all of the log; -1 where the leader has not
-	// heard of it.
+	// Behind is the time since the node was last caught up, or -1 if the leader has not heard from it.
 	Behind time.Duration `json:"behind"`
-	// Listeners has the names of those by which the other nodes find it, separated by commas;
-	// Kafka before 3.9 does not tell them.
+	// Listeners is the comma-separated list of the node's controller listener names. Kafka before 3.9 does not
+	// report them.
 	Listeners string `json:"-"`
 }
 
-// DescribeQuorum asks the broker at an address, host:port, which asks the leader. The error
-// is sarama.ErrLeaderNotAvailable where there is no leader, or no answer in time.
+// DescribeQuorum describes the quorum through the broker at address (host:port), which forwards the request to
+// the leader. It returns sarama.ErrLeaderNotAvailable if there is no leader or the leader does not respond in
+// time.
 func (a Access) DescribeQuorum(ctx context.Context, address string) (Quorum, error) {
 	request := &kmsg.DescribeQuorumRequest{Version: quorumVersion, Topics: []kmsg.DescribeQuorumRequestTopic{
 		{Topic: metadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}},
@@ -90,14 +91,15 @@ func (a Access) DescribeQuorum(ctx context.Context, address string) (Quorum, err
 	return quorumOf(p, response.Nodes), nil
 }
 
-// quorumVersion is the version of the request that returns directory ids (KIP-853, 3.9),
-// olderQuorumVersion the one that returns how far a replica lags (KIP-836, 3.3).
+// quorumVersion is the DescribeQuorum version that returns directory IDs (KIP-853, 3.9). olderQuorumVersion is
+// the one that returns replica lag (KIP-836, 3.3).
 const (
 	quorumVersion      = 2
 	olderQuorumVersion = 1
 )
 
-// quorumOf reads times by the leader's own: its clock need not be ours.
+// quorumOf converts a DescribeQuorum response. It computes lag relative to the leader's timestamp, because the
+// local clock may differ.
 func quorumOf(p kmsg.DescribeQuorumResponseTopicPartition, nodes []kmsg.DescribeQuorumResponseNode) Quorum {
 	listeners := map[int32][]string{}
 	for _, n := range nodes {
@@ -128,13 +130,13 @@ func quorumOf(p kmsg.DescribeQuorumResponseTopicPartition, nodes []kmsg.Describe
 	return q
 }
 
-// Voter is a controller that is to vote, or no more.
+// Voter identifies a controller to add to or remove from the quorum.
 type Voter struct {
-	// Cluster is Kafka's id of it: another cluster refuses. Where it is empty, none does.
+	// Cluster is the Kafka cluster ID. If it is set, any other cluster rejects the request.
 	Cluster   string
 	ID        int32
 	Directory DirectoryID
-	// Listener, Host and Port are where the other controllers reach it.
+	// Listener, Host and Port are the endpoint at which the other controllers reach it.
 	Listener, Host string
 	Port           uint16
 }
@@ -146,7 +148,7 @@ func (v Voter) cluster() *string {
 	return &v.Cluster
 }
 
-// AddVoter has an observer vote. It returns once the others have agreed.
+// AddVoter promotes an observer to a voter. It returns once the quorum has committed the change.
 func (a Access) AddVoter(ctx context.Context, address string, v Voter) error {
 	request := kmsg.NewPtrAddRaftVoterRequest()
 	request.ClusterID, request.VoterID, request.VoterDirectoryID = v.cluster(), v.ID, v.Directory
@@ -160,7 +162,7 @@ func (a Access) AddVoter(ctx context.Context, address string, v Voter) error {
 	return responseError(response.ErrorCode, response.ErrorMessage)
 }
 
-// RemoveVoter takes a controller's vote away.
+// RemoveVoter removes a controller from the quorum.
 func (a Access) RemoveVoter(ctx context.Context, address string, v Voter) error {
 	request := kmsg.NewPtrRemoveRaftVoterRequest()
 	request.ClusterID, request.VoterID, request.VoterDirectoryID = v.cluster(), v.ID, v.Directory
@@ -172,7 +174,8 @@ func (a Access) RemoveVoter(ctx context.Context, address string, v Voter) error 
 	return responseError(response.ErrorCode, response.ErrorMessage)
 }
 
-// told returns an answer's error. Codes that sarama has no name for have Kafka's own text.
+// responseError converts a response's error code to an error. It appends the broker's message, because sarama
+// has no name for some codes.
 func responseError(code int16, message *string) error {
 	err := sarama.KError(code)
 	switch {
@@ -184,29 +187,29 @@ func responseError(code int16, message *string) error {
 	return fmt.Errorf("%w: %s", err, *message)
 }
 
-// Levels is the range of a feature's levels that a broker's software supports (KIP-584).
+// Levels is the range of a feature's levels that a broker supports (KIP-584).
 type Levels struct{ Min, Max int16 }
 
-// Has says that a level is among them.
+// Has reports whether level is within the range.
 func (l Levels) Has(level int16) bool { return l.Min <= level && level <= l.Max }
 
-// Features holds a broker's answer about its cluster's features, by name.
+// Features holds the feature levels that a broker reports, by feature name.
 type Features struct {
-	// Supported has the levels that the broker itself supports.
+	// Supported holds the levels that the broker itself supports.
 	Supported map[string]Levels
-	// Finalised are the levels in force in the whole cluster. One that is missing is 0.
+	// Finalised holds the cluster-wide finalized levels. A missing feature has level 0.
 	Finalised map[string]int16
 }
 
-// featuresVersion is the first request that tells features whose lowest level is 0, as
-// nearly all are (KAFKA-17011, 3.9); sarama has none so new. olderFeaturesVersion is for brokers
-// before that, which have no such features.
+// featuresVersion is the first ApiVersions version that reports features with a minimum level of 0, which is
+// nearly all of them (KAFKA-17011, 3.9). Sarama does not support it. olderFeaturesVersion is for older brokers,
+// which have no such features.
 const (
 	featuresVersion      = 4
 	olderFeaturesVersion = 3
 )
 
-// Features asks the broker at an address, host:port, for its cluster's features.
+// Features returns the feature levels reported by the broker at address (host:port).
 func (a Access) Features(ctx context.Context, address string) (Features, error) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	request.Version, request.ClientSoftwareName, request.ClientSoftwareVersion = featuresVersion, "weir", "1"
@@ -228,12 +231,12 @@ func (a Access) Features(ctx context.Context, address string) (Features, error) 
 	return f, nil
 }
 
-// raiseVersion knows ways of an update (KIP-778, 3.3), of which we have the one that only
-// raises.
+// raiseVersion is the first UpdateFeatures version with an upgrade type (KIP-778, 3.3). weir uses only the type
+// that raises a level.
 const raiseVersion = 1
 
-// Raise finalises higher levels of features, all or none, by way of the broker at an
-// address, host:port. The controllers refuse what some broker cannot work with.
+// Raise atomically finalizes higher feature levels through the broker at address (host:port). The controllers
+// reject any level that some broker does not support.
 func (a Access) Raise(ctx context.Context, address string, levels map[string]int16) error {
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	request.Version, request.TimeoutMillis = raiseVersion, int32(dialer{ctx, a}.responseTimeout().Milliseconds())

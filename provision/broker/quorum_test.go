@@ -15,12 +15,12 @@ import (
 	"weir/provision/broker/brokertest"
 )
 
-// answering is a broker that answers each connection's first request; the last one that
-// it was sent is in asked.
+// fakeBroker starts a broker that replies with resp to the first request on each connection. It decodes the
+// latest request into req.
 func fakeBroker(t *testing.T, req kmsg.Request, resp kmsg.Response) (address string) {
 	t.Helper()
 	return brokertest.Listen(t, func(request []byte) []byte {
-		const header = 2 + 2 + 4 + 2 + len("weir") + 1 // key, version, correlation id, client id, tags
+		const header = 2 + 2 + 4 + 2 + len("weir") + 1 // API key, version, correlation ID, client ID and tags
 		if int16(binary.BigEndian.Uint16(request)) != req.Key() || req.ReadFrom(request[header:]) != nil {
 			return nil
 		}

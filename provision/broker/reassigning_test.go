@@ -16,7 +16,7 @@ func TestReassigning_ListsAllTopicsInOneRequest(t *testing.T) {
 	var code int16
 	address := brokertest.Listen(t, func(request []byte) []byte {
 		var req kmsg.ListPartitionReassignmentsRequest
-		const header = 2 + 2 + 4 + 2 + len("weir") + 1 // key, version, correlation id, client id, tags
+		const header = 2 + 2 + 4 + 2 + len("weir") + 1 // API key, version, correlation ID, client ID and tags
 		if int16(binary.BigEndian.Uint16(request)) != req.Key() || req.ReadFrom(request[header:]) != nil || req.Topics != nil {
 			return nil
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Controllers returns all controllers that were ever registered. It asks one of them at its
-// own address, host:port. Kafka forgets none by itself.
+// Controllers returns every controller that has ever registered, because Kafka never unregisters one
+// automatically. address must be a controller's host:port.
 func (a Access) Controllers(ctx context.Context, address string) ([]Voter, error) {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	request.Version, request.EndpointType = controllersVersion, controllerEndpoints
@@ -29,9 +29,8 @@ func (a Access) Controllers(ctx context.Context, address string) ([]Voter, error
 	return all, nil
 }
 
-// Fenced returns the ids of brokers that are registered and fenced, as the broker at an
-// address, host:port, reports them. Kafka forgets none by itself. Brokers before 4.0 do not
-// report them: sarama.ErrUnsupportedVersion.
+// Fenced returns the IDs of the fenced brokers, as reported by the broker at address (host:port). Kafka never
+// unregisters them automatically. For brokers before 4.0, it returns sarama.ErrUnsupportedVersion.
 func (a Access) Fenced(ctx context.Context, address string) ([]int32, error) {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	request.Version, request.EndpointType, request.IncludeFencedBrokers = fencedVersion, brokerEndpoints, true
@@ -55,8 +54,8 @@ func (a Access) Fenced(ctx context.Context, address string) ([]int32, error) {
 	return all, nil
 }
 
-// Unregister has the cluster forget a broker that is gone for good, by way of the broker at an
-// address, host:port. One that is not registered is no error.
+// Unregister removes the registration of a decommissioned broker, through the broker at address (host:port). It
+// succeeds if the broker is not registered.
 func (a Access) Unregister(ctx context.Context, address string, id int32) error {
 	request := kmsg.NewPtrUnregisterBrokerRequest()
 	request.BrokerID = id
@@ -71,21 +70,20 @@ func (a Access) Unregister(ctx context.Context, address string, id int32) error 
 	return responseError(response.ErrorCode, response.ErrorMessage)
 }
 
-// notRegistered is BROKER_ID_NOT_REGISTERED, for which sarama has no name.
+// notRegistered is the error code BROKER_ID_NOT_REGISTERED, which sarama does not define.
 const notRegistered = 102
 
 const (
-	// fencedVersion is the first request that tells fenced brokers (KIP-1073, 4.0).
+	// fencedVersion is the first DescribeCluster version that reports fenced brokers (KIP-1073, 4.0).
 	fencedVersion   = 2
 	brokerEndpoints = 1
-	// controllersVersion is the first request that tells controllers (KIP-919, 3.7).
+	// controllersVersion is the first DescribeCluster version that reports controllers (KIP-919, 3.7).
 	controllersVersion  = 1
 	controllerEndpoints = 2
 )
 
-// Register tells the active controller, at its own address, host:port, where a controller
-// is reached and which levels of features it works with. Controllers do so themselves when
-// they start: this is for one that does no more.
+// Register registers a controller's endpoint and supported feature levels with the active controller at address
+// (host:port). Controllers register themselves at startup, so this is only for one that no longer exists.
 func (a Access) Register(ctx context.Context, address string, v Voter, levels map[string]Levels) error {
 	request := kmsg.NewPtrControllerRegistrationRequest()
 	request.ControllerID = v.ID

@@ -10,11 +10,12 @@ import (
 	"github.com/xdg-go/scram"
 )
 
-// Authenticate logs in on a new connection, before a client sends its requests. The client needs no settings for SASL then.
-// The mechanism is PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. A wrong password is [ErrWrongPassword].
+// Authenticate performs SASL authentication on a new connection, so that the client that uses it afterward
+// needs no SASL configuration. The mechanism must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Invalid credentials
+// result in [ErrWrongPassword].
 func Authenticate(conn io.ReadWriter, client string, l Login) error {
 	handshake := kmsg.NewPtrSASLHandshakeRequest()
-	handshake.SetVersion(1) // what follows are requests, too (KIP-152)
+	handshake.SetVersion(1) // version 1 wraps SASL tokens in Kafka requests (KIP-152)
 	handshake.Mechanism = l.Mechanism
 	raw, err := exchange(conn, client, handshake)
 	if err != nil {
@@ -46,7 +47,7 @@ func Authenticate(conn io.ReadWriter, client string, l Login) error {
 		request := kmsg.NewPtrSASLAuthenticateRequest()
 		request.SASLAuthBytes = []byte(token)
 		raw, err := exchange(conn, client, request)
-		if errors.Is(err, io.EOF) { // brokers before 1.0 hang up
+		if errors.Is(err, io.EOF) { // brokers before 1.0 close the connection on failure
 			return ErrWrongPassword
 		}
 		if err != nil {
@@ -58,11 +59,11 @@ func Authenticate(conn io.ReadWriter, client string, l Login) error {
 		}
 		challenge = string(response.SASLAuthBytes)
 	}
-	if steps > 1 { // the broker proves that it knows the password, too
+	if steps > 1 { // verify the broker's proof that it knows the password
 		_, err = step(challenge)
 	}
 	return err
 }
 
-// hashes maps the mechanisms of SCRAM to their hash functions.
+// hashes maps each SCRAM mechanism to its hash function.
 var hashes = map[string]scram.HashGeneratorFcn{sarama.SASLTypeSCRAMSHA256: scram.SHA256, sarama.SASLTypeSCRAMSHA512: scram.SHA512}

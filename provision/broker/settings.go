@@ -9,40 +9,40 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// The settings that slow a move of replicas down: of brokers how much, of topics whom
-// (KIP-73). They belong to that move.
+// Replication throttle settings (KIP-73), which are managed by partition reassignment. The rates are broker
+// settings, and the replica lists are topic settings.
 const (
 	LeaderRate       = "leader.replication.throttled.rate"
 	FollowerRate     = "follower.replication.throttled.rate"
 	LeaderReplicas   = "leader.replication.throttled.replicas"
 	FollowerReplicas = "follower.replication.throttled.replicas"
-	// DiskRate is for what a broker copies between its own disks.
+	// DiskRate throttles moves between a broker's log directories.
 	DiskRate = "replica.alter.log.dirs.io.max.bytes.per.second"
-	// Cordoned has the disks of a broker that get no new partitions (KIP-1066), "*" for all.
+	// Cordoned lists the log directories of a broker that get no new partitions, or "*" for all (KIP-1066).
 	Cordoned = "cordoned.log.dirs"
 )
 
-// BrokerThrottles and TopicThrottles are those that brokers and topics have.
+// BrokerThrottles and TopicThrottles list the throttle settings of brokers and of topics.
 var (
 	BrokerThrottles = []string{LeaderRate, FollowerRate, DiskRate}
 	TopicThrottles  = []string{LeaderReplicas, FollowerReplicas}
 )
 
-// Subject identifies the topic or broker that settings belong to, or all brokers: theirs
-// apply to brokers without own settings. Make it with Topic, One or All.
+// Subject identifies a config resource: a topic, one broker, or the cluster-wide default for all brokers.
+// Create one with [Topic], [One] or [All].
 type Subject struct {
 	kind sarama.ConfigResourceType
-	// Name is the topic's, or the broker's id.
+	// Name is the topic name or the broker ID.
 	Name string
 }
 
-// Topic is a topic as a subject.
+// Topic returns the Subject for a topic.
 func Topic(name string) Subject { return Subject{sarama.TopicResource, name} }
 
-// One is one broker as a subject.
+// One returns the Subject for one broker.
 func One(id int32) Subject { return Subject{sarama.BrokerResource, strconv.Itoa(int(id))} }
 
-// All are all brokers as a subject.
+// All returns the Subject for the cluster-wide broker defaults.
 func All() Subject { return Subject{sarama.BrokerResource, ""} }
 
 func (s Subject) String() string {
@@ -55,25 +55,25 @@ func (s Subject) String() string {
 	return "broker " + s.Name
 }
 
-// Question asks for the settings of a subject: those of the names, or all.
+// ConfigQuery requests the named settings of a subject, or all of them if Names is empty.
 type ConfigQuery struct {
 	Subject Subject
 	Names   []string
 }
 
-// Answer holds a subject's settings, or the error with which the broker refused them.
+// ConfigResult holds a subject's settings, or the error that the broker returned for it.
 type ConfigResult struct {
 	Subject  Subject
 	Settings []*sarama.ConfigEntry
 	Err      error
 }
 
-// settingsVersion is the request that tells where a setting comes from, and that every
-// broker since 2.0 answers.
+// settingsVersion is a DescribeConfigs version that reports each setting's source. Every broker since 2.0
+// supports it.
 const settingsVersion = 2
 
-// Settings asks a broker for the settings of several subjects at once, and returns an
-// answer for each question, in their order. A broker tells its own alone.
+// Settings describes the settings of several subjects in one request, and returns one result per query, in
+// order. A broker cannot describe the settings of another broker.
 func Settings(b *sarama.Broker, queries ...ConfigQuery) ([]ConfigResult, error) {
 	if len(queries) == 0 {
 		return nil, nil
@@ -105,7 +105,7 @@ func Settings(b *sarama.Broker, queries ...ConfigQuery) ([]ConfigResult, error) 
 	return results, nil
 }
 
-// SettingsOf is Settings for one subject; a refusal is an error.
+// SettingsOf is like [Settings] for one subject, and returns that subject's error directly.
 func SettingsOf(b *sarama.Broker, s Subject, names ...string) ([]*sarama.ConfigEntry, error) {
 	results, err := Settings(b, ConfigQuery{s, names})
 	if err != nil {
@@ -114,7 +114,7 @@ func SettingsOf(b *sarama.Broker, s Subject, names ...string) ([]*sarama.ConfigE
 	return results[0].Settings, results[0].Err
 }
 
-// Made are the settings that were made for each of the topics; defaults are not among them.
+// TopicOverrides returns the settings that are set on each topic, excluding defaults.
 func TopicOverrides(b *sarama.Broker, topics ...string) ([]map[string]string, error) {
 	queries := make([]ConfigQuery, len(topics))
 	for i, name := range topics {
@@ -134,16 +134,16 @@ func TopicOverrides(b *sarama.Broker, topics ...string) ([]map[string]string, er
 	return overrides, err
 }
 
-// Change lists changes to settings while brokers run: some are set, others are unset, so
-// that the value in force without them applies again.
+// Change lists dynamic settings to set and to delete. A deleted setting reverts to its next value in order of
+// precedence.
 type Change struct {
 	Set   map[string]string
 	Unset []string
 }
 
-// Alter makes a change; with try the broker only validates it. A change of one broker's
-// settings is sent to that broker, any other to any broker. The error is a *RefusedError
-// where it answers.
+// Alter applies a change, or only validates it if validateOnly is true. A change to one broker's settings must
+// be sent to that broker; any other change can go to any broker. If the broker rejects the change, the error is
+// a *RefusedError.
 func Alter(b *sarama.Broker, s Subject, c Change, validateOnly bool) error {
 	entries := map[string]sarama.IncrementalAlterConfigsEntry{}
 	for k, v := range c.Set {
@@ -167,18 +167,18 @@ func Alter(b *sarama.Broker, s Subject, c Change, validateOnly bool) error {
 	return nil
 }
 
-// AlterByAny is Alter by whichever broker the client has at hand, for what is not about
-// one broker: each of them sees to it.
+// AlterByAny is like [Alter], but sends the request to the least loaded broker. Use it for subjects other than
+// a single broker.
 func AlterByAny(client sarama.Client, s Subject, c Change) error {
 	b := client.LeastLoadedBroker()
 	if b == nil {
 		return sarama.ErrOutOfBrokers
 	}
-	_ = b.Open(client.Config()) // one that is open stays so; what fails shows when it is asked
+	_ = b.Open(client.Config()) // no-op if already open; a failure surfaces in the next request
 	return Alter(b, s, c, false)
 }
 
-// RefusedError says why a broker does not take a change, or does not tell settings.
+// RefusedError is returned when a broker rejects a request to change or describe settings.
 type RefusedError struct {
 	Of     Subject
 	Reason string
@@ -191,12 +191,12 @@ func (e *RefusedError) Error() string {
 
 func (e *RefusedError) Unwrap() error { return e.Err }
 
-// logDirsVersion tells sizes of file systems too (KIP-827, 3.3); older brokers are asked
-// by the newest request that they know.
+// logDirsVersion is the DescribeLogDirs version that also reports file system sizes (KIP-827, 3.3). Older
+// brokers get the newest version that they support.
 const logDirsVersion = 4
 
-// LogDirs asks a broker for its log directories, with its replicas of the topics, or of
-// all where none is named.
+// LogDirs returns a broker's log directories with the replicas of the given topics, or of all topics if none is
+// given.
 func LogDirs(b *sarama.Broker, of ...sarama.DescribeLogDirsRequestTopic) ([]sarama.DescribeLogDirsResponseDirMetadata, error) {
 	response, err := b.DescribeLogDirs(&sarama.DescribeLogDirsRequest{Version: logDirsVersion, DescribeTopics: of})
 	if err != nil {

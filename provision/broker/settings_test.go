@@ -10,13 +10,13 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// connected is a connection to a broker that answers so.
+// connected returns a connection to a mock broker with the given responses.
 func connected(t *testing.T, responses map[string]sarama.MockResponse) *sarama.Broker {
 	t.Helper()
 	server := sarama.NewMockBroker(t, 1)
 	t.Cleanup(server.Close)
 	responses["ApiVersionsRequest"] = sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{
-		{ApiKey: 32, MaxVersion: 2}, {ApiKey: 35, MaxVersion: 4}, {ApiKey: 44}, // settings, log directories, changes
+		{ApiKey: 32, MaxVersion: 2}, {ApiKey: 35, MaxVersion: 4}, {ApiKey: 44}, // DescribeConfigs, DescribeLogDirs and IncrementalAlterConfigs
 	})
 	server.SetHandlerByMap(responses)
 	c := Access{Client: "test", Version: sarama.V3_9_2_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}.Config(t.Context())
@@ -33,7 +33,7 @@ func TestSettings_MatchesResultsToQueries(t *testing.T) {
 		return []*sarama.ConfigEntry{{Name: "retention.ms", Value: value, Source: source}}
 	}
 	b := connected(t, map[string]sarama.MockResponse{"DescribeConfigsRequest": sarama.NewMockWrapper(&sarama.DescribeConfigsResponse{
-		Version: settingsVersion, Resources: []*sarama.ResourceResponse{ // in an order of its own
+		Version: settingsVersion, Resources: []*sarama.ResourceResponse{ // deliberately in a different order than the queries
 			{Type: sarama.TopicResource, Name: "1", Configs: entry("5", sarama.SourceTopic)},
 			{Type: sarama.TopicResource, Name: "gone", ErrorCode: int16(sarama.ErrUnknownTopicOrPartition), ErrorMsg: "it is not there"},
 			{Type: sarama.BrokerResource, Name: "1", Configs: entry("7", sarama.SourceStaticBroker)},

@@ -15,8 +15,8 @@ import (
 	"weir/provision/phrase"
 )
 
-// CreateTopics makes topics with one request. failed has the errors of single topics, by name; err
-// is what kept the controller from making any.
+// CreateTopics creates topics in one request. failed holds the per-topic errors by name. err is set if the
+// request failed as a whole.
 func CreateTopics(client sarama.Client, topics map[string]*sarama.TopicDetail) (failed map[string]error, err error) {
 	retry := client.Config().Admin
 	for attempt := 0; ; attempt++ {
@@ -26,7 +26,7 @@ func CreateTopics(client sarama.Client, topics map[string]*sarama.TopicDetail) (
 			return failed, err
 		}
 		time.Sleep(retry.Retry.Backoff)
-		_, _ = client.RefreshController() // what fails shows with the next request
+		_, _ = client.RefreshController() // a failure surfaces in the next request
 	}
 }
 
@@ -54,28 +54,26 @@ func createTopics(client sarama.Client, topics map[string]*sarama.TopicDetail) (
 			failed[name] = topicErr
 		}
 	}
-	if retriable < len(topics) { // the controller was there
+	if retriable < len(topics) { // the controller handled at least one topic
 		err = nil
 	}
 	return failed, err
 }
 
 const (
-	// electLimit is the time that the controller may wait for its brokers before it
-	// answers.
+	// electTimeout is how long the controller may wait for the brokers before it responds to an election
+	// request.
 	//
-	// A controller in ZooKeeper's mode can miss that its brokers have followed the
-	// election, and looks again only when this time is over
-	// (KafkaApis.handleUpdateMetadataRequest of 3.9 passes over an election that its timer
-	// does not have yet): with a minute, as clients ask for, each such election lasts one.
+	// A ZooKeeper-mode controller can miss that the brokers have applied the election, and checks again only
+	// when this timeout expires (KafkaApis.handleUpdateMetadataRequest in 3.9 skips an election that is not in
+	// its timer yet). With the usual client timeout of one minute, such an election takes the full minute.
 	electTimeout = time.Second
-	// electPause is the pause before another request, so that a new controller can take
-	// over.
+	// electPause is the delay between attempts, which gives a new controller time to take over.
 	electPause = 100 * time.Millisecond
 )
 
-// Elect has the partitions led by their preferred replicas, or by any that is alive. Those that
-// are led so are left alone. It asks again for as long as one answer may take.
+// Elect runs a preferred or unclean leader election for the partitions, ignoring any that need none. It retries
+// for up to the client's read timeout.
 func Elect(client sarama.Client, electionType sarama.ElectionType, partitions map[string][]int32) error {
 	request := &sarama.ElectLeadersRequest{Version: 2, Type: electionType, TopicPartitions: partitions, TimeoutMs: int32(electTimeout.Milliseconds())}
 	for end := time.Now().Add(client.Config().Net.ReadTimeout); ; time.Sleep(electPause) {
@@ -85,12 +83,12 @@ func Elect(client sarama.Client, electionType sarama.ElectionType, partitions ma
 			return err
 		}
 		if moved {
-			_, _ = client.RefreshController() // what fails shows with the next request
+			_, _ = client.RefreshController() // a failure surfaces in the next request
 		}
 	}
 }
 
-// named is the number of partitions that an error names.
+// maxNamedPartitions is the maximum number of partitions listed in an error.
 const maxNamedPartitions = 3
 
 func elect(client sarama.Client, request *sarama.ElectLeadersRequest) error {
@@ -98,7 +96,7 @@ func elect(client sarama.Client, request *sarama.ElectLeadersRequest) error {
 	if err != nil {
 		return err
 	}
-	_ = controller.Open(client.Config()) // one that is open stays so; what fails shows when it is asked
+	_ = controller.Open(client.Config()) // no-op if already open; a failure surfaces in the next request
 	resp, err := controller.ElectLeaders(request)
 	if err != nil {
 		return err
@@ -115,27 +113,28 @@ func elect(client sarama.Client, request *sarama.ElectLeadersRequest) error {
 		}
 	}
 	var errs []error
-	for _, code := range slices.Sorted(maps.Keys(failed)) { // hundreds of partitions may fail alike
+	for _, code := range slices.Sorted(maps.Keys(failed)) { // group by error, because hundreds of partitions may fail the same way
 		slices.Sort(failed[code])
 		errs = append(errs, fmt.Errorf("partition %s: %w", phrase.Few(failed[code], maxNamedPartitions), code))
 	}
 	return errors.Join(errs...)
 }
 
-// Eligible lists the replicas of one partition that may lead it without being in sync (KIP-966).
+// Eligible lists the replicas of a partition that can be elected even though they are not in the ISR (KIP-966).
 type Eligible struct {
-	// Leaders have every acknowledged record.
+	// Leaders lists the eligible leader replicas, which have every acknowledged record.
 	Leaders []int32
-	// LastKnown led the partition last. The controller elects it where there is no other.
+	// LastKnown lists the last known leaders, which the controller falls back to if no other replica is
+	// eligible.
 	LastKnown []int32
 }
 
-// mostPages bounds the answers about one list of topics. A broker puts 2,000 partitions into
-// each (max.request.partition.size.limit).
+// maxPages limits the number of pages fetched for one list of topics. A page holds up to 2,000 partitions
+// (max.request.partition.size.limit).
 const maxPages = 1000
 
-// EligibleLeaders asks the broker at an address, host:port, for the eligible leader replicas of
-// all partitions of these topics, by topic and partition. Only brokers in KRaft mode know them.
+// EligibleLeaders returns the eligible leader replicas of the given topics, by topic and partition, as reported
+// by the broker at address (host:port). It requires KRaft mode.
 func (a Access) EligibleLeaders(ctx context.Context, address string, topics []string) (map[string]map[int32]Eligible, error) {
 	request := kmsg.NewPtrDescribeTopicPartitionsRequest()
 	for _, topic := range topics {
@@ -167,7 +166,7 @@ func addEligible(all map[string]map[int32]Eligible, response *kmsg.DescribeTopic
 		}
 		err := responseError(t.ErrorCode, nil)
 		if errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
-			continue // it was deleted meanwhile
+			continue // the topic has been deleted in the meantime
 		}
 		if err != nil {
 			return fmt.Errorf("topic %s: %w", *t.Topic, err)

@@ -1,5 +1,5 @@
-// Package certificate makes the authority of a cluster, and the certificates that it signs:
-// clients that trust the authority know the brokers by theirs.
+// Package certificate creates a cluster's certificate authority (CA) and issues broker and user certificates
+// from it.
 package certificate
 
 import (
@@ -24,29 +24,29 @@ import (
 const (
 	day  = 24 * time.Hour
 	year = 365 * day
-	// authorityLife is longer than a cluster's: another authority means a roll of several
-	// steps, and new files for all clients.
+	// caValidity is meant to outlast the cluster, because replacing the CA takes several rolling restarts and
+	// new truststores for all clients.
 	caValidity = 30 * year
-	// life is the validity period of a broker's certificate.
+	// validity is the validity period of a broker's certificate.
 	validity = 5 * year
-	// clocks is the time by which a clock may be slow.
+	// clockSkew is how far certificates are backdated, to tolerate slow clocks.
 	clockSkew = day
 )
 
-// authorityName begins the names of the authorities that weir makes.
+// caNamePrefix is the common name prefix of the CAs that weir creates.
 const caNamePrefix = "weir authority of "
 
-// IsOf reports whether weir made an authority for this cluster.
+// IsOf reports whether weir created the CA certificate for the given cluster.
 func IsOf(caCert, cluster string) bool {
 	cert, err := Parse(caCert)
 	return err == nil && cert.Subject.CommonName == caNamePrefix+cluster
 }
 
-// Pair is a certificate and its private key, both in PEM; the key is PKCS#8, as Java reads
-// no other.
+// Pair is a PEM-encoded certificate and its private key. The key is in PKCS #8 format, the only one that Java
+// reads.
 type Pair struct{ Certificate, Key string }
 
-// NewAuthority makes the authority of a cluster.
+// NewCA creates a self-signed CA for a cluster.
 func NewCA(cluster string, now time.Time) (Pair, error) {
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: caNamePrefix + cluster}, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(caValidity),
@@ -55,8 +55,8 @@ func NewCA(cluster string, now time.Time) (Pair, error) {
 	return sign(template, nil)
 }
 
-// Issue makes the certificate of a broker, which is reached at an address without a port. All
-// brokers have one subject, so that one rule can name them all.
+// Issue issues a broker certificate for a hostname or IP address. All brokers share the same subject, so that
+// one principal covers them all.
 func (p Pair) Issue(address string, now time.Time) (Pair, error) {
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: "broker"}, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(validity),
@@ -70,8 +70,8 @@ func (p Pair) Issue(address string, now time.Time) (Pair, error) {
 	return sign(template, &p)
 }
 
-// IssueUser makes the certificate of a user, a client of closed clusters. It never serves as a
-// broker's: its subject has another form, and no server may use it.
+// IssueUser issues a client certificate for a user of a secured cluster. It cannot act as a broker certificate,
+// because its subject has a different form and it is not valid for server authentication.
 func (p Pair) IssueUser(name string, now time.Time) (Pair, error) {
 	issued, err := sign(&x509.Certificate{
 		Subject: pkix.Name{CommonName: name, OrganizationalUnit: []string{users}}, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(validity),
@@ -85,10 +85,10 @@ func (p Pair) IssueUser(name string, now time.Time) (Pair, error) {
 	return issued, err
 }
 
-// users is the organizational unit of users' certificates.
+// users is the organizational unit of user certificates.
 const users = "users"
 
-// sign makes a key and its certificate; without a parent it signs itself.
+// sign generates a key and signs its certificate with parent. If parent is nil, the certificate is self-signed.
 func sign(template *x509.Certificate, parent *Pair) (p Pair, err error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -131,7 +131,7 @@ func sign(template *x509.Certificate, parent *Pair) (p Pair, err error) {
 	return p, nil
 }
 
-// Check returns an error where the certificate and the key do not belong together.
+// Check returns an error if the certificate and the key do not match.
 func (p Pair) Check() error {
 	_, err := tls.X509KeyPair([]byte(p.Certificate), []byte(p.Key))
 	return err
@@ -141,7 +141,7 @@ func encode(kind string, der []byte) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
 }
 
-// Parse reads a certificate in PEM.
+// Parse parses the first certificate in PEM text.
 func Parse(text string) (*x509.Certificate, error) {
 	block, _ := pem.Decode([]byte(text))
 	if block == nil {
@@ -150,11 +150,13 @@ func Parse(text string) (*x509.Certificate, error) {
 	return x509.ParseCertificate(block.Bytes)
 }
 
-// renewalOf returns the time before its end from which a certificate is replaced: a third of its life, where that is short.
+// renewalOf returns how long before its expiry a certificate is reissued: one year, or a third of its validity
+// period if that is shorter.
 func renewalOf(c *x509.Certificate) time.Duration { return ValidityOf(c).Lead(RenewalThreshold()) }
 
-// Succeeds reports whether a certificate in DER may take the place of another one that a broker shows: of an authority of
-// weir's, of the same one, or of one that the cluster trusts, in PEM. Somebody may have given a listener a certificate of another.
+// Succeeds reports whether certificate may replace the one that a broker presents. Both are DER-encoded. That
+// is the case if the presented certificate was issued by a weir CA, by the same CA, or by one of the
+// PEM-encoded CAs in trusted. Any other certificate was installed by the user and is kept.
 func Succeeds(certificate, presented []byte, trusted string) bool {
 	cert, err := x509.ParseCertificate(presented)
 	next, err2 := x509.ParseCertificate(certificate)
@@ -169,8 +171,8 @@ func Succeeds(certificate, presented []byte, trusted string) bool {
 	return strings.HasPrefix(cert.Issuer.CommonName, caNamePrefix) || cert.Issuer.String() == next.Issuer.String()
 }
 
-// Serving returns an error where the certificate that a server showed is not one for a host, signed by an authority of roots. As
-// for Java, the name may be in the subject alone. Without a host, it may be that of another.
+// VerifyServer returns an error unless the server's certificate chains to roots and is valid for host. Like
+// Java, it accepts a hostname that appears only in the subject. If host is empty, the hostname is not checked.
 func VerifyServer(state tls.ConnectionState, roots *x509.CertPool, host string) error {
 	leaf, chain := state.PeerCertificates[0], x509.NewCertPool()
 	for _, c := range state.PeerCertificates[1:] {
@@ -182,8 +184,8 @@ func VerifyServer(state tls.ConnectionState, roots *x509.CertPool, host string) 
 	return MatchHost(leaf, host)
 }
 
-// Serves says that a broker's certificate, signed by the authority with the certificate given,
-// is still good for an address, and will be for a while.
+// Serves reports whether the broker certificate is signed by the given CA, is valid for address, and is
+// not yet due for renewal.
 func (p Pair) Serves(caCert, address string, now time.Time) bool {
 	roots := x509.NewCertPool()
 	chain, err := ParseAll(p.Certificate)
@@ -195,7 +197,7 @@ func (p Pair) Serves(caCert, address string, now time.Time) bool {
 	return err == nil
 }
 
-// above returns the certificates after the first one, which lead to that of the authority.
+// intermediates returns the certificates after the first one, which chain it to the CA.
 func (p Pair) intermediates() *x509.CertPool {
 	pool := x509.NewCertPool()
 	_, rest := pem.Decode([]byte(p.Certificate))
@@ -203,8 +205,8 @@ func (p Pair) intermediates() *x509.CertPool {
 	return pool
 }
 
-// Identifies says that a certificate, signed by the authority with the certificate given, is still
-// that of a user, and will be for a while.
+// Identifies reports whether the certificate is signed by the given CA, identifies the named user, and is not
+// yet due for renewal.
 func (p Pair) Identifies(caCert, name string, now time.Time) bool {
 	roots := x509.NewCertPool()
 	cert, err := Parse(p.Certificate)
@@ -215,7 +217,7 @@ func (p Pair) Identifies(caCert, name string, now time.Time) bool {
 	return err == nil
 }
 
-// Mark is short, and another for each certificate.
+// Mark returns a short fingerprint of a PEM-encoded certificate.
 func Mark(certificate string) string {
 	sum := sha256.Sum256([]byte(certificate))
 	const bytes = 4

@@ -19,21 +19,21 @@ import (
 	"time"
 )
 
-// The key of an authority that somebody else keeps is a text that begins so: the name of a file with the key, or a command that
-// signs requests.
+// The Key of an external CA is not a PEM key, but one of these prefixes followed by the path of a key file or
+// by a command that signs requests.
 const (
 	keyFile    = "file "
 	keyCommand = "command "
 )
 
-// signerTimeout bounds a command that signs: it may ask a server.
+// signerTimeout is the timeout for the signing command, which may contact a remote server.
 const signerTimeout = time.Minute
 
 // PassphraseVariable names the environment variable with the passphrase of an encrypted CA key. Like the key, the passphrase is
 // never stored in the stack.
 const PassphraseVariable = "WEIR_CA_PASSPHRASE"
 
-// Foreign loads the user's own CA from a PEM file whose name is relative to dir. The issuing CA is the certificate that belongs
+// LoadExternalCA loads the user's own CA from a PEM file whose name is relative to dir. The issuing CA is the certificate that belongs
 // to the key in the file, or the first one if a command signs. chain has the other certificates. [CheckCA] validates the result.
 func LoadExternalCA(dir, file, command string) (ca Pair, chain string, err error) {
 	text, err := os.ReadFile(absolute(dir, file))
@@ -92,7 +92,7 @@ func absolute(dir, file string) string {
 	return filepath.Join(dir, file)
 }
 
-// First returns the authority's certificate, without those that it succeeds.
+// First returns the CA's own certificate, without the earlier CAs in its bundle.
 func (p Pair) First() string {
 	block, _ := pem.Decode([]byte(p.Certificate))
 	if block == nil {
@@ -101,12 +101,12 @@ func (p Pair) First() string {
 	return string(pem.EncodeToMemory(block))
 }
 
-// Kept reports whether somebody else keeps the authority's key.
+// Kept reports whether the CA's key is managed outside of weir.
 func (p Pair) Kept() bool {
 	return strings.HasPrefix(p.Key, keyFile) || strings.HasPrefix(p.Key, keyCommand)
 }
 
-// In returns an authority whose file or command is taken from a directory.
+// In returns the CA with its key file or signing command resolved relative to dir.
 func (p Pair) In(dir string) Pair {
 	if name, is := strings.CutPrefix(p.Key, keyFile); is {
 		p.Key = keyFile + absolute(dir, name)
@@ -117,7 +117,7 @@ func (p Pair) In(dir string) Pair {
 	return p
 }
 
-// withKey reads the key of an authority from its file.
+// withKey returns the CA with its private key loaded from the key file.
 func (p Pair) withKey() (Pair, error) {
 	name, is := strings.CutPrefix(p.Key, keyFile)
 	if !is {
@@ -142,8 +142,8 @@ func (p Pair) withKey() (Pair, error) {
 	return p, nil
 }
 
-// signedBy has a command sign a certificate. The command reads a request in PEM, and prints the certificate, and those that lead
-// to the authority's.
+// signedBy runs the signing command. The command reads a PEM-encoded certificate request from stdin, and prints
+// the certificate followed by its chain to the CA.
 func signedBy(line string, template *x509.Certificate, key *ecdsa.PrivateKey) (chain string, err error) {
 	request, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: template.Subject, DNSNames: template.DNSNames, IPAddresses: template.IPAddresses}, key)
 	if err != nil {

@@ -1,15 +1,14 @@
-// Package configdef knows the settings of brokers, topics and ZooKeeper as the servers
-// read them: their names, their types, and which values are equal or refused.
+// Package configdef describes broker, topic and ZooKeeper settings as the servers interpret them: their names
+// and types, and which values are equivalent or invalid.
 //
-// The tables beside it are printed by a release of Kafka. To make one anew, run
-// generate/Settings.java with the release's jars on the class path and write what it
-// prints to VERSION.tsv:
+// The embedded tables are generated from Kafka releases. To regenerate one, run generate/Settings.java with the
+// release's jars on the classpath and write its output to VERSION.tsv:
 //
 //	java -cp 'libs/*' generate/Settings.java > 3.9.2.tsv
 //
-// Two are written by hand, as the software has no such table: 0.8.2.1.tsv follows KafkaConfig
-// and LogConfig of that release, and zookeeper.tsv QuorumPeerConfig of ZooKeeper 3.8.4, with the
-// system properties that a server reads. It is used for 3.4.6 too, which knows fewer.
+// Two tables are maintained manually, because the software has no such definitions. 0.8.2.1.tsv follows
+// KafkaConfig and LogConfig in that release. zookeeper.tsv follows QuorumPeerConfig in ZooKeeper 3.8.4, plus
+// the system properties that a server reads; it is also used for 3.4.6, which supports a subset.
 package configdef
 
 import (
@@ -30,40 +29,39 @@ import (
 //go:embed *.tsv
 var tables embed.FS
 
-// Scope is the kind of thing that a setting belongs to.
+// Scope is the kind of resource that a setting applies to.
 type Scope string
 
-// The scopes of settings.
+// The supported scopes.
 const (
 	Broker    Scope = "broker"
 	Topic     Scope = "topic"
 	ZooKeeper Scope = "zookeeper"
 )
 
-// Ensemble are the settings of ZooKeeper.
+// Ensemble holds the ZooKeeper setting definitions.
 var Ensemble = Of("zookeeper")
 
-// Release is the settings of one release of Kafka. The zero value knows none:
-// values are then equal where their text is, and nothing is refused.
+// Release holds the setting definitions of one Kafka release. The zero value has none, so it compares values as
+// strings and accepts everything.
 type Release struct {
 	settings map[Scope]map[string]definition
 }
 
-// definition is one setting.
+// definition describes one setting.
 type definition struct {
 	kind string
-	// accepted is a range, "[0,...,100]", a list, "[delete, compact]", or the word
-	// version; empty where Kafka accepts every value of the type. A boolean with a list is
-	// read in just that spelling.
+	// accepted is a range such as "[0,...,100]", a list such as "[delete, compact]", or the word version. It is
+	// empty if Kafka accepts any value of the type. A boolean with a list is case-sensitive.
 	accepted string
-	// byDefault is the value where nobody sets one; empty where there is none.
+	// defaultValue is the setting's default, or "" if it has no default.
 	defaultValue string
 }
 
-var releases sync.Map // version to Release; a table is read once
+var releases sync.Map // caches each parsed Release by version
 
-// Of returns the settings of a version of Kafka, "3.9.2". Of a version without a
-// table none are known.
+// Of returns the setting definitions of a Kafka version such as "3.9.2". It returns the zero Release for a
+// version without a table.
 func Of(version string) Release {
 	if r, ok := releases.Load(version); ok {
 		return r.(Release)
@@ -81,7 +79,7 @@ func Of(version string) Release {
 	return r
 }
 
-// Names are all settings of a scope, sorted.
+// Names returns the sorted names of all settings in a scope.
 func (r Release) Names(scope Scope) []string {
 	var names []string
 	for name := range r.settings[scope] {
@@ -91,14 +89,13 @@ func (r Release) Names(scope Scope) []string {
 	return names
 }
 
-// Knows says whether Kafka itself has a setting; plugins have others.
+// Knows reports whether Kafka itself defines a setting. Plugins may define others.
 func (r Release) Knows(scope Scope, name string) bool {
 	_, known := r.find(scope, name)
 	return known
 }
 
-// Defaults returns the values that the settings of a scope have where nobody sets them, but
-// for those that have none.
+// Defaults returns the default values in a scope, omitting settings without a default.
 func (r Release) Defaults(scope Scope) map[string]string {
 	all := map[string]string{}
 	for name, d := range r.settings[scope] {
@@ -109,7 +106,7 @@ func (r Release) Defaults(scope Scope) map[string]string {
 	return all
 }
 
-// find is a setting's definition: one of a single listener is as that of all.
+// find returns a setting's definition. A per-listener setting uses the definition of its unprefixed form.
 func (r Release) find(scope Scope, name string) (d definition, known bool) {
 	if _, ofListener, ok := strings.Cut(strings.TrimPrefix(name, "listener.name."), "."); ok && scope == Broker && strings.HasPrefix(name, "listener.name.") {
 		name = mechanismPrefix.ReplaceAllString(ofListener, "")
@@ -118,25 +115,25 @@ func (r Release) find(scope Scope, name string) (d definition, known bool) {
 	return d, known
 }
 
-// ofMechanism begins the settings of a listener that are for one mechanism of SASL.
+// mechanismPrefix matches the SASL mechanism prefix of a per-listener setting.
 var mechanismPrefix = regexp.MustCompile(`^(plain|scram-sha-256|scram-sha-512|gssapi|oauthbearer)\.`)
 
-// Secret reports whether Kafka shows nobody the value of a setting.
+// Secret reports whether Kafka treats a setting's value as a password and hides it.
 func (r Release) Secret(scope Scope, name string) bool {
 	d, _ := r.find(scope, name)
 	return d.kind == "password"
 }
 
-// Textual says that Kafka reads a setting of its own as text: "3.0" and "3" differ.
+// Textual reports whether Kafka defines the setting and reads it as a string, so that "3.0" and "3" differ.
 func (r Release) Textual(scope Scope, name string) bool {
 	d, known := r.find(scope, name)
 	_, numeric := d.number()
 	return known && !numeric && d.kind != "boolean"
 }
 
-// Near says which setting was meant by a name that is misspelt: "; did you mean
-// retention.ms?", or nothing. A topic has some of a broker's, without "log." in front, and
-// times in milliseconds only.
+// Near returns a suggestion for a misspelled name, such as "; did you mean retention.ms?", or "" if there is no
+// close match. For topics, it also recognizes broker settings, whose topic equivalents have no "log." prefix
+// and use only milliseconds.
 func (r Release) Near(scope Scope, name string) string {
 	if scope == Topic {
 		ofTopic := strings.TrimPrefix(name, "log.")
@@ -150,7 +147,7 @@ func (r Release) Near(scope Scope, name string) string {
 		}
 	}
 	if short := strings.TrimPrefix(name, "zookeeper."); scope == ZooKeeper && short != name && r.Knows(scope, short) {
-		return "; did you mean " + short + "?" // which the server gives this prefix itself
+		return "; did you mean " + short + "?" // the server adds this prefix itself
 	}
 	near := problem.Nearest(name, r.Names(scope))
 	if near == "" || near == name {
@@ -159,20 +156,20 @@ func (r Release) Near(scope Scope, name string) string {
 	return "; did you mean " + near + "?"
 }
 
-// versionPattern is the form of a metadata version, "3.0" or "3.0-IV1" (MetadataVersion).
+// versionPattern matches a metadata version such as "3.0" or "3.0-IV1" (MetadataVersion).
 var versionPattern = regexp.MustCompile(`^\d+\.\d+(\.\d+)*(-IV\d+)?$`)
 
-// bits are the sizes of Kafka's whole numbers.
+// bits holds the bit size of each Kafka integer type.
 var bits = map[string]int{"short": 16, "int": 32, "long": 64}
 
-// number says whether the setting is a number, and of how many bits where it is whole.
+// number reports whether the setting is numeric and, for an integer, returns its bit size.
 func (d definition) number() (size int, ok bool) {
 	size, ok = bits[d.kind]
 	return size, ok || d.kind == "double"
 }
 
-// Equal says that Kafka reads two values of a setting as the same: 0.50 and 0.5,
-// TRUE and true, "compact, delete" and "compact,delete".
+// Equal reports whether Kafka treats two values of a setting as the same, such as 0.50 and 0.5, TRUE and true,
+// or "compact, delete" and "compact,delete".
 func (r Release) Equal(scope Scope, name, a, b string) bool {
 	d, _ := r.find(scope, name)
 	x, errX := d.parse(a)
@@ -180,8 +177,7 @@ func (r Release) Equal(scope Scope, name, a, b string) bool {
 	return a == b || errX == nil && errY == nil && x == y
 }
 
-// Check returns what Kafka itself would refuse a value with; nil where it takes
-// the value, or does not know the setting.
+// Check returns an error if Kafka would reject the value. It returns nil for unknown settings.
 func (r Release) Check(scope Scope, name, value string) error {
 	d, known := r.find(scope, name)
 	if !known {
@@ -194,14 +190,13 @@ func (r Release) Check(scope Scope, name, value string) error {
 	return d.accepts(canonical)
 }
 
-// Validate adds a problem for each setting that Kafka refuses; at is their path. A
-// broker takes settings that it does not know, as plugins have their own; a topic
-// does not.
+// Validate adds a problem under the path at for each setting that Kafka would reject. Unknown settings are
+// allowed for brokers, because plugins may define them, but not for topics.
 func (r Release) Validate(scope Scope, at string, settings map[string]string, problems *problem.List) {
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		path := fmt.Sprintf("%s[%q]", at, name)
 		if slices.ContainsFunc(*problems, func(p problem.Problem) bool { return p.Path == path }) {
-			continue // whoever is to write it elsewhere needs no word on its value
+			continue // this key was already reported, so its value is irrelevant
 		}
 		if scope == Topic && len(r.settings) > 0 && !r.Knows(scope, name) {
 			problems.Add(path, "is not a setting of a topic%s", r.Near(scope, name))
@@ -218,9 +213,9 @@ func (s Scope) reader() string {
 	return "Kafka"
 }
 
-// parse returns a value in one spelling (ConfigDef.parseType).
+// parse returns the canonical form of a value (ConfigDef.parseType).
 func (d definition) parse(value string) (string, error) {
-	value = strings.TrimFunc(value, func(r rune) bool { return r <= ' ' }) // as Java's trim
+	value = strings.TrimFunc(value, func(r rune) bool { return r <= ' ' }) // matches Java's String.trim
 	size, numeric := d.number()
 	switch {
 	case d.kind == "boolean":
@@ -250,8 +245,7 @@ func (d definition) parse(value string) (string, error) {
 	return value, nil
 }
 
-// items are a list's values; blanks around commas do not count, nor does a value that was there
-// before: Kafka 4 leaves it out (KIP-1161).
+// items splits a list value. It trims whitespace around commas and, like Kafka 4, drops duplicates (KIP-1161).
 func items(value string) (all []string) {
 	if value == "" {
 		return nil
@@ -264,8 +258,7 @@ func items(value string) (all []string) {
 	return all
 }
 
-// accepts compares a value in parse's spelling with the range or the list that
-// the setting has.
+// accepts checks a canonical value against the setting's allowed range or list.
 func (d definition) accepts(value string) error {
 	choice := strings.TrimSuffix(strings.TrimPrefix(d.accepted, "["), "]")
 	switch {
@@ -286,7 +279,7 @@ func (d definition) accepts(value string) error {
 	return nil
 }
 
-// each are the parts of a value that must all be accepted.
+// each returns the parts of a value that must be checked individually.
 func (d definition) each(value string) []string {
 	if d.kind == "list" {
 		return items(value)
@@ -294,9 +287,9 @@ func (d definition) each(value string) []string {
 	return []string{value}
 }
 
-// within says where a number is beyond its bounds; either may be empty.
+// within returns an error if a number is out of bounds. Either bound may be empty.
 func within(value, low, high string) error {
-	n, _ := strconv.ParseFloat(value, 64) // parse wrote it
+	n, _ := strconv.ParseFloat(value, 64) // value was produced by parse, so it is valid
 	if lower, err := strconv.ParseFloat(low, 64); err == nil && n < lower {
 		return fmt.Errorf("write %s or more", low)
 	}

@@ -13,7 +13,7 @@ func TestCheck_Kafka08AndZooKeeper(t *testing.T) {
 		scope                         Scope
 	}{
 		{"0.8.2.1", "log.cleaner.enable", "true", "", Broker},
-		{"0.8.2.1", "log.cleaner.enable", "TRUE", "write true or false", Broker}, // VerifiableProperties.getBoolean
+		{"0.8.2.1", "log.cleaner.enable", "TRUE", "write true or false", Broker}, // case-sensitive in VerifiableProperties.getBoolean
 		{"0.8.2.1", "num.io.threads", "0", "write 1 or more", Broker},
 		{"0.8.2.1", "num.io.threads", "4294967296", "write a whole number from", Broker},
 		{"0.8.2.1", "unclean.leader.election.enable", "False", "", Topic},

@@ -11,40 +11,39 @@ import (
 	"weir/provision/rollout"
 )
 
-// Change says how the disruptive part of a change is guarded, and has the functions to call
-// as it proceeds.
+// Change holds the safety checks for the disruptive part of a change, and the callbacks that report its
+// progress.
 type Change struct {
 	Guard Guard
-	// Packs finds packed releases when a machine needs one.
+	// Packs returns the packed release when a machine needs one.
 	Packs machine.Packs
-	// Step is called for each step that a machine has carried out, Gate for the order and
-	// the conditions around them; either may be nil.
+	// Step is called for each step that a machine completes. Gate is called for ordering and health check
+	// events. Either may be nil.
 	Step func(machine.Event)
 	Gate func(rollout.Event)
-	// Witness, which may be nil, uses the cluster meanwhile.
+	// Witness, if not nil, is a canary client that uses the cluster during the change.
 	Witness Witness
-	// Leaving are the machines that the component is removed from. Those that cannot be
-	// reached are skipped, and Left, which may be nil, is called for each.
+	// Leaving are the machines that the component is being removed from. Unreachable ones are skipped and
+	// reported to Left, if it is not nil.
 	Leaving map[string]Leaver
 	Left    func(*LeftError)
-	// Had are the machines that the component is on already. Where Later is set, the change is made
-	// without those among them that do not answer. Later is called for each machine whose part has to
-	// wait, with the reason: for these, and for those that must not restart meanwhile.
+	// Had is the set of machines that already have the component. If Later is set, unreachable machines in Had
+	// do not block the change. Later is called with the reason for each machine whose changes are deferred,
+	// either because it is unreachable or because it must not restart while another machine is.
 	Had   map[string]bool
 	Later func(machine string, why error)
-	// Begun, which may be nil, is called before the first machine is changed: an
-	// error without that call has changed nothing.
+	// Begun, if not nil, is called before the first machine is changed. If Apply fails without calling it,
+	// nothing was changed.
 	Begun func()
 }
 
-// Apply brings all targets to their declared states. Nothing is changed unless every
-// machine can be reached, or may wait, is free of other runs and fit for its state. What is staged is
-// staged on all machines at once; machines whose service runs are then switched one by one,
-// as the guard of change allows.
+// Apply brings all targets to their declared states. It changes nothing unless every machine is reachable (or
+// can be deferred), is not locked by another run, and meets the requirements of its state. The stage phase runs
+// on all machines concurrently. Machines with running services are then switched one at a time, subject to
+// change.Guard.
 //
-// Machines that leave have their turn in the same order, with the same gates; those whose
-// place another machine takes go first. Where the guard has Steps, the change is
-// made in these.
+// Leaving machines take part in the same order and pass the same gates, except that machines being replaced go
+// first. If the guard defines Steps, the change is applied in those steps.
 func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Change) error {
 	if agreed := change.Guard.Agreed; agreed != nil {
 		if err := agreed(ctx); err != nil {
@@ -73,7 +72,7 @@ func (f *Fleet) Apply(ctx context.Context, targets map[string]Target, change Cha
 			change.Later(name, later[name])
 		}
 		idle := !slices.ContainsFunc(slices.Collect(maps.Values(plans)), func(p machine.Plan) bool { return !p.Empty() })
-		if idle && len(change.Leaving) == 0 { // to wait for a healthy cluster could be in vain
+		if idle && len(change.Leaving) == 0 { // nothing to do, and the cluster may never become healthy with a machine down
 			return nil
 		}
 	}
@@ -127,9 +126,8 @@ func (f *Fleet) installable(ctx context.Context, t Target, p machine.Plan) error
 	return refusal
 }
 
-// compare makes the plans of all targets that were seen, and refuses as a whole
-// what must not be changed anywhere. Leaving are those that the component is
-// taken off meanwhile.
+// compare computes the plan for every observed target. It returns an error if any machine must not be changed.
+// leaving are the machines that the component is removed from in the same change.
 func (f *Fleet) compare(ctx context.Context, targets, leaving map[string]Target, observations map[string]Observation) (map[string]machine.Plan, error) {
 	plans := make(map[string]machine.Plan, len(targets))
 	var errs []error
@@ -152,8 +150,7 @@ func (f *Fleet) compare(ctx context.Context, targets, leaving map[string]Target,
 	return plans, f.checkConnectivity(ctx, targets, observations)
 }
 
-// reach checks, before a component is installed on a machine for the first
-// time, that the machine gets through to the others.
+// checkConnectivity verifies that a machine can reach its peers before a component is first installed on it.
 func (f *Fleet) checkConnectivity(ctx context.Context, targets map[string]Target, observations map[string]Observation) error {
 	return f.each(targets, func(name string, t Target) error {
 		if _, installed := observations[name].Observed.Manifests[t.State.Component]; installed {
@@ -183,8 +180,9 @@ func (f *Fleet) run(ctx context.Context, t Target, p machine.Plan, phase machine
 	return machine.Apply(ctx, f.Pool.On(t.Host), p, phase, change.Packs, change.Step)
 }
 
-// switchOver stops what another machine takes the place of, brings up what is
-// not running, or only falls, all at once, and then disturbs the rest one machine at a time.
+// switchOver runs the switch phase. It first stops the machines that are being replaced. It then starts all
+// services that are stopped or crash-looping concurrently, and finally restarts the remaining machines one at a
+// time.
 func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan, change Change) error {
 	r := rollout.Rollout{
 		Switch: func(ctx context.Context, name string) error {
@@ -225,15 +223,15 @@ func (f *Fleet) switchOver(ctx context.Context, targets map[string]Target, plans
 	if err := startFirstWave(ctx, &r, g, plans); err != nil {
 		return err
 	}
-	// Healthy must hold even where nothing was left to do: services that came up
-	// with their machines a moment ago may not serve yet.
+	// Check Healthy even if there was nothing to do, because services on machines that have just booted may not
+	// be ready yet.
 	if g.Healthy != nil {
 		r.Healthy = f.watchCluster(stay, g.Healthy)
 	}
 	if g.Joined != nil {
 		r.Joined = f.watchCluster(stay, g.Joined)
 	}
-	if len(startsOf(plansOf(plans, r.Fresh))) == 0 { // nothing joins, and what the cluster lacks may be the next to change
+	if len(startsOf(plansOf(plans, r.Fresh))) == 0 { // no service is joining, and a missing server may be the next one to be changed
 		r.Joined = func(context.Context) error { return nil }
 	}
 	attachWitness(ctx, &r, change.Witness)

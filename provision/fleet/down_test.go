@@ -13,7 +13,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// restarting is the plan for a machine whose file changes, which its running service watches.
+// restarting returns the plan for a machine on which a file watched by a running service has changed.
 func restarting(name string, crashing bool) machine.Plan {
 	want, is := serving()
 	want.Files[0].Content = "c\n"
@@ -23,7 +23,7 @@ func restarting(name string, crashing bool) machine.Plan {
 	return machine.Diff(name, want, is)
 }
 
-// needsAll is a guard that lets no machine change while one is missing.
+// needsAll is a guard that blocks all changes while a machine is missing.
 type needsAll struct {
 	mu      sync.Mutex
 	missing string
@@ -59,7 +59,7 @@ func (g *needsAll) whole() error {
 	return nil
 }
 
-// The guard waits for m1, which comes back with its change alone.
+// The guard waits for m1, which only recovers once its change is applied.
 func TestSwitchOver_FixesCrashLoopBeforeGates(t *testing.T) {
 	m1, m2 := startFake(t, "m1"), startFake(t, "m2")
 	m1.unit = "ActiveState=activating\nSubState=auto-restart\nNRestarts=7\n\n"
@@ -105,7 +105,7 @@ func TestSwitchOver_FixesLateCrashInUnresponsiveCluster(t *testing.T) {
 	serving, _ := serving()
 	targets["m"] = Target{Host: targets["m"].Host, State: serving}
 	g := &needsAll{missing: "m"}
-	mute := g.guard() // the cluster does not answer until its only machine is changed
+	mute := g.guard() // the cluster is unresponsive until its only machine is changed
 	mute.Order = func(context.Context, []string) ([]rollout.Turn, error) { return nil, errors.New("no broker answers") }
 	change := Change{Guard: mute, Step: func(machine.Event) {
 		g.mu.Lock()

@@ -17,18 +17,17 @@ import (
 	"weir/provision/unit"
 )
 
-// fallenPause is the time that a gate is shut before the machines are asked whether its
-// condition can still come true, and the time until they are asked again. systemd starts
-// our servers again after as long.
+// crashCheckInterval is how long a gate must be blocked before the machines are checked for crash loops, and
+// the interval between checks. It matches the systemd restart delay of weir's servers.
 const crashCheckInterval = 5 * time.Second
 
-// fallen ends the wait of a gate for servers that only fall: the gate itself would
-// say what the cluster misses until the timeout.
+// crashWatcher aborts the wait at a gate if a server is crash-looping. Without it, the gate would keep
+// reporting the missing server until the timeout.
 type crashWatcher struct {
 	fleet   *Fleet
 	targets map[string]Target
 	next    time.Time
-	// before are systemd's own restarts when the wait began, by machine and unit.
+	// baseline holds the restart counts at the start of the wait, keyed by machine and unit.
 	baseline map[string]int
 }
 
@@ -36,8 +35,8 @@ func (f *Fleet) crashWatcher(targets map[string]Target) *crashWatcher {
 	return &crashWatcher{fleet: f, targets: targets, next: time.Now().Add(crashCheckInterval), baseline: map[string]int{}}
 }
 
-// after watches the gate that follows the change of one machine. The machine has just been
-// restarted: all of its falls count.
+// watchAfter adds crash loop detection to the gate that follows a machine's change. The machine has just been
+// restarted, so all of its automatic restarts count.
 func (f *Fleet) watchAfter(targets map[string]Target, gate func(context.Context, string) error) func(context.Context, string) error {
 	watch := map[string]*crashWatcher{}
 	return func(ctx context.Context, name string) error {
@@ -51,7 +50,8 @@ func (f *Fleet) watchAfter(targets map[string]Target, gate func(context.Context,
 	}
 }
 
-// before watches the gate before the change of one machine, which may wait for another one.
+// watchBefore adds crash loop detection to the gate that precedes a machine's change. That gate may be waiting
+// for any of the machines.
 func (f *Fleet) watchBefore(targets map[string]Target, gate func(context.Context, string) error) func(context.Context, string) error {
 	watch := map[string]*crashWatcher{}
 	return func(ctx context.Context, name string) error {
@@ -62,7 +62,7 @@ func (f *Fleet) watchBefore(targets map[string]Target, gate func(context.Context
 	}
 }
 
-// whole watches a gate of the whole cluster.
+// watchCluster adds crash loop detection to a cluster-wide gate.
 func (f *Fleet) watchCluster(targets map[string]Target, gate func(context.Context) error) func(context.Context) error {
 	var watch *crashWatcher
 	return func(ctx context.Context) error {
@@ -73,14 +73,14 @@ func (f *Fleet) watchCluster(targets map[string]Target, gate func(context.Contex
 	}
 }
 
-// fallenError says why a service will not come up by itself.
+// crashLoopError reports a service that will not recover without intervention.
 type crashLoopError struct{ machine, unit, why string }
 
 func (e *crashLoopError) Error() string {
 	return fmt.Sprintf("machine %s: %s does not come back: %s", e.machine, e.unit, e.why)
 }
 
-// or is the gate's own error, or why it will never open.
+// check returns a permanent error if a service is crash-looping, and gateErr otherwise.
 func (w *crashWatcher) check(ctx context.Context, gateErr error) error {
 	if gateErr == nil || time.Now().Before(w.next) {
 		return gateErr
@@ -104,16 +104,16 @@ func (w *crashWatcher) check(ctx context.Context, gateErr error) error {
 	return gateErr
 }
 
-// fallWatch limits how long a service is watched that systemd has just started again: above what a
-// broker takes to read its files and its logs, and to fall over one of them.
+// crashWatchTimeout limits how long to watch a service that systemd has just restarted. It is longer than a
+// broker takes to read its configuration and logs and to crash on one of them.
 const crashWatchTimeout = 30 * time.Second
 
-// errStays says that a service works on.
+// errStillRunning means that a service has not crashed so far.
 var errStillRunning = errors.New("it has not fallen")
 
-// down returns the plans with those as for services that do not run whose services only fall. What
-// is changed there may be the cure, and no other machine may change before it: a gate that waited
-// for a healthy cluster would wait for this very change.
+// markCrashLoops returns a copy of plans in which crash-looping services are treated as stopped. The change may
+// be what fixes them, and no other machine can change until it is applied, so waiting for a healthy cluster
+// first would deadlock.
 func (f *Fleet) markCrashLoops(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan) map[string]machine.Plan {
 	now := maps.Clone(plans)
 	var mu sync.Mutex

@@ -31,7 +31,7 @@ func TestCrashWatcher_AbortsWait(t *testing.T) {
 		watch.next = time.Time{}
 		return watch.check(t.Context(), blocked)
 	}
-	for _, times := range []int{7, 9} { // it had fallen before the wait began
+	for _, times := range []int{7, 9} { // seven of these restarts happened before the wait began
 		if setRestarts(times); !errors.Is(check(), blocked) {
 			t.Errorf("%d falls: want the gate's own reason", times)
 		}

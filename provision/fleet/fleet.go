@@ -1,5 +1,5 @@
-// Package fleet looks at and changes several machines as one: in parallel where
-// nothing is disturbed, one after the other where something that runs is.
+// Package fleet inspects and changes a group of machines together. Non-disruptive work runs in parallel, and
+// work that interrupts a running service runs on one machine at a time.
 package fleet
 
 import (
@@ -16,12 +16,12 @@ import (
 	"weir/provision/remote"
 )
 
-// Fleet reaches machines and keeps what its operations share: connections, and
-// locks that let only one of them change a machine at a time.
+// Fleet holds the state shared by operations on machines: the SSH connections, and the locks that let only one
+// operation change a machine at a time.
 type Fleet struct {
-	// Pool gives one connection per machine.
+	// Pool provides one connection per machine.
 	Pool *remote.Pool
-	// Holder identifies this run to others while it holds a machine's lock.
+	// Holder is the description of this run that others see while it holds a machine's lock.
 	Holder string
 
 	mu   sync.Mutex
@@ -31,20 +31,20 @@ type Fleet struct {
 	observeQueue observeQueue
 }
 
-// Target is a machine and what a component wants of it.
+// Target is a machine and the desired state of one component on it.
 type Target struct {
 	Host  remote.Host
 	State machine.State
 }
 
-// Sight holds the observation of a machine, or the reason why there is none.
+// Observation holds the observed state of a machine, or the error that prevented observing it.
 type Observation struct {
 	Observed machine.Observed
 	Err      error
 }
 
-// Look observes all targets at once and changes nothing. Every target has an
-// entry: one machine that cannot be reached does not hide the others.
+// Observe inspects all targets concurrently without changing them. The result has an entry for every target, so
+// one unreachable machine does not hide the others.
 func (f *Fleet) Observe(ctx context.Context, targets map[string]Target) map[string]Observation {
 	observations := make(map[string]Observation, len(targets))
 	var mu sync.Mutex
@@ -59,14 +59,13 @@ func (f *Fleet) Observe(ctx context.Context, targets map[string]Target) map[stri
 	return observations
 }
 
-// each runs do for every target at once and joins the errors in the order of names.
+// each calls do concurrently for every target and joins the errors in name order.
 func (f *Fleet) each(targets map[string]Target, do func(name string, t Target) error) error {
 	return parallel.Each(slices.Sorted(maps.Keys(targets)), func(name string) error { return do(name, targets[name]) })
 }
 
-// lock takes the locks of all targets, first among this process's operations,
-// then on the machines. Names are taken in one order, so that no two wait for
-// each other.
+// lock locks all targets, first against other operations in this process and then on the machines. The
+// in-process locks are taken in name order to avoid deadlocks.
 func (f *Fleet) lock(ctx context.Context, targets map[string]Target) (unlock func(), err error) {
 	names := slices.Sorted(maps.Keys(targets))
 	for _, name := range names {
@@ -115,8 +114,8 @@ func (f *Fleet) release(name string) {
 	}
 }
 
-// locked says that a machine's lock is still held: a connection that broke is
-// dialled again, and the lock is not taken again with it.
+// checkLock returns an error if a machine's lock has been lost. The pool redials a broken connection, but that
+// does not reacquire the lock.
 func (f *Fleet) checkLock(name string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -135,26 +134,25 @@ func (f *Fleet) mutex(name string) *sync.Mutex {
 	return f.busy[name]
 }
 
-// lookouts let components that are looked at at the same time share a script: a
-// machine with four of them answers once or twice, not four times, and what
-// does not depend on the component is asked once.
+// observeQueue batches concurrent observations of one machine into a single script. A machine with four
+// components then runs one or two scripts instead of four, and machine-wide facts are collected only once.
 type observeQueue struct {
 	mu      sync.Mutex
 	waiting map[remote.HostDigest][]request
 }
 
-// request is a component whose turn has not come.
+// request is a queued observation of one component.
 type request struct {
 	state  machine.State
 	result chan<- Observation
 }
 
-// observe waits for the machine's next answer, which is about all components
-// that asked while it was dialled, or busy with the answer before.
+// observe queues t and waits for the next batch. A batch includes all requests that arrived while the machine
+// was being dialed or was running the previous batch.
 func (f *Fleet) observe(ctx context.Context, t Target) (machine.Observed, error) {
 	host, err := t.Host.Digest()
 	if err != nil || t.State.Validate() != nil {
-		return machine.Observe(ctx, f.Pool.On(t.Host), t.State) // which says what is wrong
+		return machine.Observe(ctx, f.Pool.On(t.Host), t.State) // Observe reports the validation error
 	}
 	result := make(chan Observation, 1)
 	f.observeQueue.mu.Lock()
@@ -165,8 +163,8 @@ func (f *Fleet) observe(ctx context.Context, t Target) (machine.Observed, error)
 	f.observeQueue.waiting[host] = append(queue, request{t.State, result})
 	f.observeQueue.mu.Unlock()
 	if !busy {
-		// One component's timeout must not end the others' look; what is left
-		// behind ends with its connection.
+		// Detach from ctx so that one component's timeout does not cancel the batch for the others. An
+		// abandoned script stops when its connection closes.
 		go f.serve(context.WithoutCancel(ctx), host, t.Host)
 	}
 	select {
@@ -177,7 +175,7 @@ func (f *Fleet) observe(ctx context.Context, t Target) (machine.Observed, error)
 	}
 }
 
-// serve asks the machine until no request is left.
+// serve runs batches for a machine until its queue is empty.
 func (f *Fleet) serve(ctx context.Context, digest remote.HostDigest, host remote.Host) {
 	for more := true; more; more = f.more(digest) {
 		_, err := f.Pool.Get(ctx, host)
@@ -204,7 +202,7 @@ func (f *Fleet) take(digest remote.HostDigest) []request {
 	return requests
 }
 
-// more says whether further requests are waiting; else the machine is not busy any more.
+// more reports whether requests are still queued. If not, it marks the machine as idle.
 func (f *Fleet) more(digest remote.HostDigest) bool {
 	f.observeQueue.mu.Lock()
 	defer f.observeQueue.mu.Unlock()

@@ -118,7 +118,7 @@ func TestApply_StageFailurePreventsSwitch(t *testing.T) {
 }
 
 func TestObserve_ToleratesUnreachableMachine(t *testing.T) {
-	there := remotetest.Start(t, remotetest.Config{Name: "there"}) // it really looks, at this computer
+	there := remotetest.Start(t, remotetest.Config{Name: "there"}) // runs the real observe script on this host
 	gone := there.Host()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -157,7 +157,7 @@ func TestObserve_BatchesConcurrentRequests(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	// All ask while the machine is dialled, but for one that is slow to start.
+	// All requests are queued during the dial, unless a goroutine is slow to start.
 	if asked := strings.Count(m.requests(), "observe"); asked < 1 || asked > 2 {
 		t.Errorf("%d components asked the machine %d times, want once or twice: %s", components, asked, m.requests())
 	}

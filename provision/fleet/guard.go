@@ -7,65 +7,72 @@ import (
 	"weir/provision/rollout"
 )
 
-// Guard has what the servers of a component need of each other while their machines change. Its functions are in
-// the order in which Apply calls them; one that is nil has nothing to say. Machines whose servers do not need each
-// other have the zero Guard.
+// Guard holds the hooks that keep a component available while its machines are changed. They are listed in the
+// order in which Apply calls them, and nil hooks are skipped. A component whose servers are independent of each
+// other uses the zero Guard.
 //
-// From Joined on, all but BeforeFirst are called again until they return nil, for minutes: an error says what is waited for.
-// Where waiting cannot help, it is a *backoff.PermanentError. The error of any other function ends the change.
+// Joined and all later hooks except BeforeFirst are retried for several minutes until they return nil. Their
+// error describes what they are waiting for, and is a *backoff.PermanentError if waiting cannot help. An error
+// from any other hook aborts the change.
 type Guard struct {
-	// Before anything is changed. Agreed looks whether somebody agreed to what cannot be undone, and MayBeNew
-	// whether a component can be as declared if none of its machines is there yet: only a plan asks that.
+	// Agreed and MayBeNew run before anything is changed. Agreed checks that the operator has confirmed any
+	// irreversible action. MayBeNew checks that the component can be created as declared when none of its
+	// machines exist yet, and is called only for a plan.
 	Agreed   func(ctx context.Context) error
 	MayBeNew func() error
-	// Without returns the guard of a change without the machines away, which do not answer. Waits says of others why
-	// they must not change meanwhile; plans has what would be done to each. If it is nil, all others wait.
+	// Without returns the guard for a change that skips the unreachable machines. plans holds the pending
+	// changes of the other machines, and deferred gives the reason for each one that must not change in the
+	// meantime. If Without is nil, all of them are deferred.
 	Without func(ctx context.Context, away []string, plans map[string]machine.Plan) (g Guard, deferred map[string]error)
-	// MayLeave looks whether machines can be spared. Silent are those that leave and cannot be reached, interrupted
-	// the machines whose services the change will stop or restart.
+	// MayLeave checks that the leaving machines can be removed safely. unreachable lists the leaving machines
+	// that cannot be reached, and interrupted lists the machines whose services the change will stop or
+	// restart.
 	MayLeave func(ctx context.Context, unreachable, interrupted []string) error
-	// MayStart looks whether services may start as their machines are; it is asked again right before what does not
-	// run is started. Those in later have to wait until the others serve.
+	// MayStart checks that services can start, given the current state of their machines. It is called again
+	// just before stopped services are started. The machines in later must wait until the others are serving.
 	MayStart func(ctx context.Context, starts []rollout.Start) (later []string, err error)
 
-	// Once files are in place. Steps returns the parts of the change, as the cluster is now. The last part is the
-	// declared state; a change that needs no others has one part alone, or none. Only the first is made, and Steps is
-	// called again after it, since leaders move.
+	// Steps is called after the stage phase and splits the change into steps, based on the current state of the
+	// cluster. The last step is the declared state, so a simple change has one step or none. Only the first
+	// step is applied before Steps is called again, because leadership may have moved.
 	Steps func(ctx context.Context) ([]Step, error)
 
-	// For services that do not run, as on new machines or where a server is down: they start before any other stops. Prepare
-	// acts on their machines right before that. Joined looks whether they have joined while others are still to change; it
-	// stands in for Healthy then.
+	// Prepare and Joined apply to services that are not running, such as on new machines or after a crash.
+	// These services are started before any other is stopped. Prepare runs just before they start. Joined
+	// checks that they have joined the cluster, and is used instead of Healthy while other machines still have
+	// to be changed.
 	Prepare func(ctx context.Context, machines []string) error
 	Joined  func(ctx context.Context) error
 
-	// For services that run, one machine after the other. BeforeFirst acts once, before the first of them. Order puts
-	// the pending machines into a safe order; it is asked before each, since a leader may have moved.
+	// BeforeFirst and Order apply to running services, which are changed one machine at a time. BeforeFirst
+	// runs once, before the first machine. Order sorts the pending machines into a safe order. It is called
+	// before each machine, because leadership may have moved.
 	BeforeFirst func(ctx context.Context) error
 	Order       func(ctx context.Context, pending []string) ([]rollout.Turn, error)
-	// Mend acts for servers that come back by no other way, for which a machine would wait for ever. Before looks
-	// whether the service of a machine may stop, and Release has the others do without it.
+	// Mend repairs servers that cannot recover on their own and would otherwise block the gate forever. Before
+	// checks that a machine's service can be stopped safely. Release then prepares the other servers to run
+	// without it.
 	Mend    func(ctx context.Context) error
 	Before  func(ctx context.Context, machine string) error
 	Release func(ctx context.Context, machine string) error
-	// After looks whether the machine's server is back, and Admit has the others count on it again.
+	// After checks that the machine's server is back. Admit then restores it to its role in the cluster.
 	After func(ctx context.Context, machine string) error
 	Admit func(ctx context.Context, machine string) error
 
-	// At the end of every change. Healthy does what is left to do, and looks at the whole. Foretell tells a plan what
-	// Healthy will do, by machine, and by "" for the cluster: steps of the phase Finish. The machines restarted will
-	// have been restarted by then.
+	// Healthy runs at the end of every change. It performs any remaining work and checks the whole cluster.
+	// Foretell returns the Finish steps that Healthy would perform, for display in a plan, keyed by machine or
+	// by "" for the cluster. It assumes that the machines in restarted have been restarted by then.
 	Healthy  func(ctx context.Context) error
 	Foretell func(ctx context.Context, restarted []string) (map[string][]machine.Step, error)
 
-	// Conditions say in words what Before, After and Healthy wait for.
+	// Conditions describes what Before, After and Healthy wait for.
 	Conditions rollout.Conditions
 }
 
-// none says that machines do not need each other.
+// isZero reports whether g is the zero Guard, meaning that the servers are independent.
 func (g Guard) isZero() bool { return g.Healthy == nil }
 
-// MayStop returns nil once the service of a machine may stop, and the others do without it.
+// MayStop runs Mend, Before and Release. It returns nil once the machine's service can be stopped safely.
 func (g Guard) MayStop(ctx context.Context, machine string) error {
 	if g.Mend != nil {
 		if err := g.Mend(ctx); err != nil {
@@ -75,7 +82,7 @@ func (g Guard) MayStop(ctx context.Context, machine string) error {
 	return each(ctx, machine, g.Before, g.Release)
 }
 
-// IsBack returns nil once the server of a machine is back, and the others count on it again.
+// IsBack runs After and Admit. It returns nil once the machine's server has rejoined the cluster.
 func (g Guard) IsBack(ctx context.Context, machine string) error {
 	return each(ctx, machine, g.After, g.Admit)
 }

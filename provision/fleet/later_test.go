@@ -35,7 +35,7 @@ func TestApply_DefersUnreachableMachine(t *testing.T) {
 	}
 }
 
-// sparing returns a guard that has one machine wait while others are off.
+// deferring returns a guard that defers one machine while others are down.
 func deferring(waits string) Guard {
 	g := new(needsAll).guard()
 	g.Without = func(_ context.Context, _ []string, plans map[string]machine.Plan) (Guard, map[string]error) {
@@ -55,7 +55,7 @@ func TestDeferDependents_FollowsGuard(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		guard Guard
-		want  string // the machines that wait
+		want  string // machines that are expected to be deferred
 	}{
 		{"machines that are independent", Guard{}, "off"},
 		{"a guard that knows nothing of it", new(needsAll).guard(), "a b off stopped"},

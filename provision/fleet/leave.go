@@ -11,20 +11,20 @@ import (
 	"weir/provision/machine"
 )
 
-// Leaver is a machine that a component is taken off while it goes on elsewhere.
+// Leaver is a machine that a component is removed from while the component keeps running on others.
 type Leaver struct {
 	Target
-	// Replaced says that another machine takes its place, id and all: it has to
-	// be still before that one begins.
+	// Replaced is true if another machine takes over this machine's ID. This machine must then be stopped
+	// before its replacement starts.
 	Replaced bool
-	// DeleteData lets the component's data go along.
+	// DeleteData also deletes the component's data.
 	DeleteData bool
 }
 
-// LeftError says that a machine cannot be reached and what stays on it.
+// LeftError reports that a leaving machine is unreachable, and lists what remains on it.
 type LeftError struct {
 	Machine string
-	// Services run on if the machine does; Places hold what was written there.
+	// Services keep running if the machine is up. Places are the directories that remain on it.
 	Services, Places []string
 	Err              error
 }
@@ -42,15 +42,15 @@ func (e *LeftError) Error() string {
 
 func (e *LeftError) Unwrap() error { return e.Err }
 
-// left returns the error that lists what stays of a component on a machine.
+// left returns a LeftError that lists what remains of a component on a machine.
 func left(name string, s machine.State, err error) *LeftError {
 	m := s.Manifest()
 	places := slices.Concat(m.Directories, m.Data)
 	return &LeftError{Machine: name, Services: m.Services, Places: places, Err: err}
 }
 
-// parted separates the machines that leave by whether they can be reached. Those in there
-// are targets of the change; silent has the errors of the others.
+// splitByReachability dials the leaving machines. It returns the reachable ones as targets, and the dial errors
+// of the rest.
 func (f *Fleet) splitByReachability(ctx context.Context, leaving map[string]Leaver) (reachable map[string]Target, unreachable map[string]error) {
 	all, reachable, unreachable := map[string]Target{}, map[string]Target{}, map[string]error{}
 	for name, l := range leaving {
@@ -71,9 +71,9 @@ func (f *Fleet) splitByReachability(ctx context.Context, leaving map[string]Leav
 	return reachable, unreachable
 }
 
-// another refuses a machine that had the name of another one, which is changed,
-// too. The two are the same, by two addresses, and one would lose what the other
-// is given; or their addresses were exchanged, and with them ids and data.
+// checkIdentity rejects a machine whose manifests have the name of another machine in the same change. Either
+// both names refer to one machine at two addresses, so that removing one would undo the other, or their
+// addresses were swapped, which would also swap their IDs and data.
 func checkIdentity(p machine.Plan, targets, leaving map[string]Target) error {
 	next := "where it got a new name, leave its address as it was, and change that in an up of its own; where its disk is a copy, remove " + machine.ManifestDir + " there"
 	if _, declared := targets[p.Was]; declared {
@@ -86,7 +86,7 @@ func checkIdentity(p machine.Plan, targets, leaving map[string]Target) error {
 	}}}
 }
 
-// removals plans to take the component off those that leave.
+// removals adds a removal plan to plans for each reachable leaving machine.
 func removals(leaving map[string]Leaver, reachable map[string]Target, observations map[string]Observation, plans map[string]machine.Plan) error {
 	for _, name := range slices.Sorted(maps.Keys(reachable)) {
 		s := observations[name]
@@ -102,7 +102,7 @@ func removals(leaving map[string]Leaver, reachable map[string]Target, observatio
 	return nil
 }
 
-// mayLeave asks the guard, where there is one to ask.
+// mayLeave calls g.MayLeave if it is set.
 func mayLeave(ctx context.Context, g Guard, unreachable map[string]error, plans map[string]machine.Plan) error {
 	if g.MayLeave == nil {
 		return nil

@@ -13,7 +13,7 @@ import (
 	"weir/provision/remote"
 )
 
-// lost returns a target that refuses connections, with a service.
+// lost returns a target that has a service but refuses connections.
 func lost(t *testing.T, like *fakeMachine) Target {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -29,7 +29,7 @@ func lost(t *testing.T, like *fakeMachine) Target {
 	return Target{Host: h, State: want}
 }
 
-// keeper is a guard that says whether machines may leave.
+// leaveGuard is a guard whose MayLeave hook returns err.
 type leaveGuard struct {
 	err         error
 	unreachable []string
@@ -63,7 +63,7 @@ func TestMayLeave_RefusalPreventsChange(t *testing.T) {
 	}
 }
 
-// renamed is the plan for a machine that had the name old.
+// renamed returns the plan for a machine that was previously named old.
 func renamed(name, old string) machine.Plan {
 	want, is := serving()
 	want.Machine = old
@@ -72,8 +72,8 @@ func renamed(name, old string) machine.Plan {
 	return machine.Diff(name, want, is)
 }
 
-// Whoever renames a machine and gives it another address at once has it leave by
-// the one and come by the other: what the one loses, the other had.
+// Changing a machine's name and address together makes it leave under the old address and join under the new
+// one, so the removal would delete what the new name needs.
 func TestCheckIdentity_RejectsOneMachineUnderTwoNames(t *testing.T) {
 	there := map[string]Target{"old": {}}
 	for _, c := range []struct {

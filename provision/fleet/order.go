@@ -14,9 +14,9 @@ import (
 	"weir/provision/unit"
 )
 
-// cures lets a machine change whose services fall while the cluster gives no answer: the change may be
-// what brings it back, and its services serve nobody. A service may run for long before it falls, so
-// that [Fleet.down] did not see it.
+// crashBypass lets a crash-looping machine skip the gates while the cluster is unresponsive. The change may be
+// what repairs it, and its services are not serving clients anyway. It covers services that run for a long time
+// before they crash, which [Fleet.markCrashLoops] misses.
 type crashBypass struct {
 	fleet   *Fleet
 	targets map[string]Target
@@ -24,7 +24,7 @@ type crashBypass struct {
 	mu       sync.Mutex
 	next     time.Time
 	crashing map[string]bool
-	// restarts are those of systemd at the first look, by machine and unit.
+	// restarts holds the restart counts from the first check, keyed by machine and unit.
 	restarts map[string]int
 }
 
@@ -32,7 +32,8 @@ func (f *Fleet) crashBypass(targets map[string]Target) *crashBypass {
 	return &crashBypass{fleet: f, targets: targets, next: time.Now().Add(crashCheckInterval), crashing: map[string]bool{}, restarts: map[string]int{}}
 }
 
-// order is the guard's order, or puts a machine first whose services fall.
+// order wraps the guard's Order hook. If the hook fails and a pending machine is crash-looping, that machine
+// goes first.
 func (c *crashBypass) order(next func(context.Context, []string) ([]rollout.Turn, error)) func(context.Context, []string) ([]rollout.Turn, error) {
 	return func(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 		turns, orderErr := next(ctx, pending)
@@ -53,7 +54,7 @@ func (c *crashBypass) order(next func(context.Context, []string) ([]rollout.Turn
 	}
 }
 
-// before is the gate before a change, which a machine whose services fall need not pass.
+// before wraps the gate that precedes a change so that crash-looping machines skip it.
 func (c *crashBypass) before(gate func(context.Context, string) error) func(context.Context, string) error {
 	return func(ctx context.Context, name string) error {
 		c.mu.Lock()
@@ -66,7 +67,8 @@ func (c *crashBypass) before(gate func(context.Context, string) error) func(cont
 	}
 }
 
-// fell looks at the services of a machine from time to time.
+// isCrashing reports whether a machine's services are crash-looping. It checks the machine at most once per
+// crashCheckInterval.
 func (c *crashBypass) isCrashing(ctx context.Context, name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -87,8 +89,9 @@ func (c *crashBypass) isCrashing(ctx context.Context, name string) bool {
 	return c.crashing[name]
 }
 
-// fixed refuses to move what servers find each other by, or keep. Where most of
-// them are as declared, the others are brought back to them: that is a repair.
+// checkFixed rejects changes to fixed settings, such as the ports that servers use to find each other or the
+// location of their data. If most servers already have the declared value, changing the rest is a repair and is
+// allowed.
 func checkFixed(targets map[string]Target, observations map[string]Observation) error {
 	at := map[string][]string{}
 	moves := map[string]machine.Move{}
@@ -124,7 +127,7 @@ func checkFixed(targets map[string]Target, observations map[string]Observation) 
 	return refusal
 }
 
-// refuse adds a reason, or another finding to the one that has the same way out.
+// refuse adds a reason to r, merging it into an existing reason that has the same next step.
 func refuse(r *machine.Refusal, m machine.Move, at []string) {
 	if r.Machine == "" {
 		r.Machine = at[0]

@@ -16,68 +16,68 @@ import (
 	"weir/provision/timeout"
 )
 
-// Plan lists what Apply, or Remove, would do to the machines of a component. It is data: a
-// preview shows it, and programs read it.
+// Plan lists what Apply or Remove would do to the machines of a component. It is shown in previews and is also
+// meant to be read by programs.
 type Plan struct {
-	// Machines are by name. Their steps of the phase "stage" go first, on all
-	// machines at the same time; those of the phase "switch" follow in Order;
-	// those of the phase "finish" come when all machines are done.
+	// Machines is sorted by name. The "stage" steps run first, on all machines concurrently. The "switch" steps
+	// follow as described by Order, and the "finish" steps run after all machines are done.
 	Machines []MachinePlan `json:"machines"`
 	Order    Order         `json:"order,omitzero"`
 }
 
-// MachinePlan lists what would be done to one machine. One without a name is for the
-// cluster, which is asked to do something itself.
+// MachinePlan lists the planned steps for one machine. A plan without a machine name holds cluster-level steps.
 type MachinePlan struct {
 	machine.Plan
-	// Unreachable says why the machine could not be looked at: its steps are not known.
+	// Unreachable is the reason why the machine could not be inspected. Its steps are then unknown.
 	Unreachable string `json:"unreachable,omitempty"`
-	// Later says why the machine's part of the change waits: its steps are not among Steps.
+	// Later is the reason why the machine's changes are deferred. Deferred steps are not listed in Steps.
 	Later string `json:"later,omitempty"`
-	// Refused says why a removal would not touch the machine.
+	// Refused is the reason why a removal would leave the machine untouched.
 	Refused string `json:"refused,omitempty"`
-	// Assumed says why the steps are based on an assumption: the machine was not looked at.
+	// Assumed is the reason why the steps are based on an assumed state instead of an inspection of the
+	// machine.
 	Assumed string `json:"assumed,omitempty"`
-	// Scripts are the scripts that the machine would be sent, where they were asked for.
+	// Scripts are the scripts that would be sent to the machine. They are included only on request.
 	Scripts []machine.ShownScript `json:"scripts,omitempty"`
 }
 
-// Order says which machines are switched when.
+// Order describes the order in which machines are switched.
 type Order struct {
-	// AtOnce are switched first and together: nothing runs there that a change
-	// would interrupt.
+	// AtOnce lists the machines that are switched first, concurrently, because the change interrupts nothing on
+	// them.
 	AtOnce []string `json:"atOnce,omitempty"`
-	// OneByOne are the machines with services to interrupt, in the present order; the order
-	// is asked for again before each.
+	// OneByOne lists the machines whose services are interrupted, in the current order. The order is recomputed
+	// before each machine.
 	OneByOne []rollout.Turn `json:"oneByOne,omitempty"`
-	// Replaced are stopped before anything else: other machines take their places.
+	// Replaced lists the machines that are stopped first because other machines replace them.
 	Replaced []string `json:"replaced,omitempty"`
-	// Steps are the parts in which the change is made, one after the other, as the
-	// cluster is now: AtOnce and OneByOne hold within each. It is empty where one does.
+	// Steps lists the sequential steps of a multi-step change, based on the current state of the cluster.
+	// AtOnce and OneByOne apply within each step. Steps is empty for a single-step change.
 	Steps []string `json:"steps,omitempty"`
-	// Final is the first of Steps that cannot be undone; empty where there is none.
+	// Final is the first of Steps that cannot be undone. It is empty if all steps are reversible.
 	Final string `json:"final,omitempty"`
-	// Gates are waited for around each of OneByOne, and at the end.
+	// Gates describes the health checks before and after each machine in OneByOne, and at the end of the
+	// change.
 	Gates rollout.Conditions `json:"gates,omitzero"`
-	// Unknown says why the cluster did not tell the order, or the changes that it would
-	// make itself at the end; OneByOne may be by name then.
+	// Unknown is the reason why the order or the final cluster-level steps could not be determined. In that
+	// case OneByOne may simply be sorted by name.
 	Unknown string `json:"unknown,omitempty"`
 }
 
-// Absent is a machine that is not asked, as it is known not to answer.
+// Absent describes a machine that is not contacted because it is known to be unreachable.
 type Absent struct {
 	Why string
-	// Taken is the assumed state of the machine; nil where there is no assumption.
+	// Taken is the assumed state of the machine, or nil if nothing is assumed.
 	Taken *machine.Observed
-	// Starts says that the change starts the machine first: others need not wait for it.
+	// Starts is true if the change starts the machine first, so other machines do not have to be deferred.
 	Starts bool
 }
 
-// Plan returns what Apply would do to the targets, without changing anything. The error
-// says why Apply would refuse, or fail for want of a package; the plan then holds what is
-// known all the same.
+// Plan returns what Apply would do to the targets, without changing anything. It returns an error if Apply
+// would be refused or would fail because a package is unavailable. Even then, the plan contains everything that
+// is known.
 //
-// Of change only the machines that leave count, and the guard that is asked about them.
+// Plan uses only the Leaving, Had and Guard fields of change.
 func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[string]Absent, change Change) (Plan, error) {
 	reachable, unreachable := f.splitByReachability(ctx, change.Leaving)
 	present := maps.Clone(targets)
@@ -110,9 +110,10 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 		m.Machine = name
 		all = append(all, m)
 	}
-	if (Plan{Machines: all}).Seen() { // where all is yet to be made, there is nobody to ask
+	if (Plan{Machines: all}).Seen() { // if no machine exists yet, there is no cluster to query
 		_, refused := mayStart(ctx, change.Guard, startsOf(all))
-		// The ensemble of a first installation is made before its brokers are.
+		// Tolerate an unreachable ensemble, because a first installation has not created it yet when the
+		// brokers are planned.
 		if _, unanswered := errors.AsType[*rollout.UnansweredError](refused); refused != nil && !unanswered {
 			err = errors.Join(err, fmt.Errorf("nothing was changed: %w", refused))
 		}
@@ -141,7 +142,7 @@ func (f *Fleet) Plan(ctx context.Context, targets map[string]Target, absent map[
 	return p, errors.Join(err, mayLeave(ctx, change.Guard, unreachable, plans))
 }
 
-// PlanRemoval says what Remove would do, from what was seen of the targets.
+// PlanRemoval returns what Remove would do, based on the given observations of the targets.
 func PlanRemoval(targets map[string]Target, observations map[string]Observation, deleteData bool) Plan {
 	var all []MachinePlan
 	for name, t := range targets {
@@ -159,7 +160,7 @@ func PlanRemoval(targets map[string]Target, observations map[string]Observation,
 		all = append(all, m)
 	}
 	p := planOf(all)
-	p.Order.AtOnce, p.Order.OneByOne = switched(p.Machines), nil // a removal keeps nothing running
+	p.Order.AtOnce, p.Order.OneByOne = switched(p.Machines), nil // a removal stops everything, so no rolling order is needed
 	return p
 }
 
@@ -177,7 +178,7 @@ func planOf(machines []MachinePlan) Plan {
 	return p
 }
 
-// switched are the machines that have something to switch.
+// switched returns the machines that have steps in the switch phase.
 func switched(machines []MachinePlan) []string {
 	var names []string
 	for _, m := range machines {
@@ -188,7 +189,7 @@ func switched(machines []MachinePlan) []string {
 	return names
 }
 
-// Later returns the machines whose part of the change waits, or would, as they do not answer.
+// Later returns the machines that are unreachable or whose changes are deferred.
 func (p Plan) Later() []string {
 	var names []string
 	for _, m := range p.Machines {
@@ -199,24 +200,23 @@ func (p Plan) Later() []string {
 	return names
 }
 
-// Empty says that nothing would be done anywhere.
+// Empty reports whether no machine has any steps.
 func (p Plan) Empty() bool {
 	return !slices.ContainsFunc(p.Machines, func(m MachinePlan) bool { return !m.Plan.Empty() })
 }
 
-// Seen says that a machine was looked at.
+// Seen reports whether at least one machine was actually inspected.
 func (p Plan) Seen() bool {
 	return slices.ContainsFunc(p.Machines, func(m MachinePlan) bool { return m.Unreachable+m.Assumed == "" })
 }
 
-// arrangeTimeout bounds the wait for a cluster to say who leads: one that runs
-// does so in milliseconds, and a plan is of use without.
+// arrangeTimeout limits the wait for a cluster to report its leaders. A running cluster responds in
+// milliseconds, and a plan is still useful without the order.
 const arrangeTimeout = 5 * time.Second
 
-// Arrange asks the guard in which order the machines would be taken that have
-// services to interrupt, and what the cluster itself would change at the end. A plan is of use
-// without these answers. The error is that of a guard which refuses the change for good: a
-// *backoff.PermanentError.
+// Arrange uses the guard to fill in the restart order and the final cluster-level steps. Failures are recorded
+// in p.Order.Unknown, because a plan is still useful without this information. Arrange returns an error only if
+// the guard rejects the change with a *backoff.PermanentError.
 func (p *Plan) Arrange(ctx context.Context, g Guard) error {
 	ctx, cancel := timeout.Limit(ctx, arrangeTimeout)
 	defer cancel()
@@ -259,7 +259,7 @@ func (p *Plan) arrange(ctx context.Context, g Guard) error {
 	return err
 }
 
-// pace asks in which steps the change is made.
+// planSteps records the steps that the guard splits the change into.
 func (p *Plan) planSteps(ctx context.Context, g Guard) error {
 	if g.Steps == nil {
 		return nil
@@ -276,8 +276,8 @@ func (p *Plan) planSteps(ctx context.Context, g Guard) error {
 	return err
 }
 
-// Script adds what each machine would be sent. The sizes of releases are part
-// of that: packs is asked for those that would be sent.
+// Script adds the scripts that each machine would be sent. They include the size of each release to upload,
+// which Script gets from packs.
 func (p *Plan) Script(ctx context.Context, holder string, packs machine.Packs) error {
 	for i, m := range p.Machines {
 		if m.Unreachable != "" {

@@ -12,8 +12,8 @@ import (
 	"weir/provision/rollout"
 )
 
-// serving is a component with a service, and a machine on which it runs with
-// an older file.
+// serving returns the desired state of a component with one service, and a machine on which that service runs
+// with an outdated file.
 func serving() (machine.State, machine.Observed) {
 	const file, unit = "/etc/weir/test.conf", "weir-test.service"
 	want := wanted()
@@ -32,7 +32,7 @@ func serving() (machine.State, machine.Observed) {
 	}
 }
 
-// planned is the plan for machines that are all as serving says.
+// planned returns the plan for machines that are all in the state returned by serving.
 func planned(names ...string) Plan {
 	want, is := serving()
 	var all []MachinePlan
@@ -42,7 +42,7 @@ func planned(names ...string) Plan {
 	return planOf(all)
 }
 
-// ordering returns a guard whose order is given.
+// ordering returns a guard whose Order hook returns turns and err.
 func ordering(turns []rollout.Turn, err error) Guard {
 	return Guard{
 		Order: func(context.Context, []string) ([]rollout.Turn, error) { return turns, err },

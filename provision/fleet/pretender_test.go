@@ -15,29 +15,29 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// pretender is a machine with a real sshd that runs no script: it tells them apart, records
-// the questions, and answers as a machine would.
+// fakeMachine is an SSH server that does not run scripts. It recognizes and records each kind of script and
+// returns a plausible response.
 type fakeMachine struct {
 	server *remotetest.Server
 
 	mu sync.Mutex
-	// holder has the machine's lock; empty where it is free.
+	// holder is the current holder of the machine's lock, or empty if it is free.
 	holder string
 	arch   string
-	// broken fails the first script that changes something.
+	// broken makes the first modifying script fail.
 	broken bool
-	// unit is systemd's answer about its units.
+	// unit is the systemctl output returned for any unit.
 	unit string
-	// up is a unit that runs, until it is stopped.
+	// up is the name of a unit that is reported as running.
 	up string
-	// boot is its last start; stuck keeps it off once it reboots.
+	// boot is the current boot ID. If stuck is set, the machine never comes back from a reboot.
 	boot     string
 	stuck    bool
 	received []string
 	log      func(what string)
 }
 
-// pretend starts a machine of that name and of our architecture.
+// startFake starts a fake x86_64 machine with the given name.
 func startFake(t *testing.T, name string) *fakeMachine {
 	t.Helper()
 	m := &fakeMachine{server: remotetest.Start(t, remotetest.Config{Name: name}), arch: "x86_64"}
@@ -45,8 +45,7 @@ func startFake(t *testing.T, name string) *fakeMachine {
 	return m
 }
 
-// questions returns the scripts that the machine was sent so far: "lock", "observe",
-// "change".
+// requests returns the kinds of scripts received so far, such as "lock observe stage".
 func (m *fakeMachine) requests() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -59,7 +58,7 @@ func (m *fakeMachine) set(change func(*fakeMachine)) {
 	change(m)
 }
 
-// held is the end of the script that takes the lock: its input stays open after it.
+// lockScriptEnd is the end of the lock script, whose stdin stays open afterwards.
 const lockScriptEnd = "  p=$2\ndone\n"
 
 func (m *fakeMachine) handle(channel ssh.Channel, _ <-chan struct{}) {
@@ -118,11 +117,11 @@ func (m *fakeMachine) lock(channel ssh.Channel) {
 	}
 	m.record("lock")
 	_, _ = channel.Write([]byte("locked\n"))
-	_, _ = io.Copy(io.Discard, channel) // until the lock is given back
+	_, _ = io.Copy(io.Discard, channel) // block until the lock is released
 	exit(channel, 0)
 }
 
-// reboot ends all connections, and has another start after them.
+// reboot simulates a reboot by changing the boot ID and dropping all connections.
 func (m *fakeMachine) reboot(channel ssh.Channel, script string) {
 	m.mu.Lock()
 	again := strings.Contains(script, m.boot)
@@ -140,7 +139,7 @@ func (m *fakeMachine) reboot(channel ssh.Channel, script string) {
 
 var progress = regexp.MustCompile(`(?m)^echo ((?:begin|done) [0-9]+)$`)
 
-// change reports the progress of steps without carrying any out.
+// change reports progress for each step without executing it.
 func (m *fakeMachine) change(channel ssh.Channel, script string) {
 	m.mu.Lock()
 	broken := m.broken
@@ -179,7 +178,7 @@ func exit(channel ssh.Channel, code uint32) {
 	_, _ = channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Code uint32 }{code}))
 }
 
-// wanted is a component with something to stage and something to switch.
+// wanted returns a desired state that has both a stage step and a switch step.
 func wanted() machine.State {
 	return machine.State{
 		Cluster: "test", Component: "test",
@@ -189,7 +188,7 @@ func wanted() machine.State {
 	}
 }
 
-// fleetOf is a fleet, and targets that want the same of each machine.
+// fleetOf returns a Fleet and a target with the same desired state for each machine.
 func fleetOf(t *testing.T, machines ...*fakeMachine) (*Fleet, map[string]Target) {
 	t.Helper()
 	pool := remote.NewPool()

@@ -14,11 +14,11 @@ const firstBoot = "790dc28f-4fd3-4709-b307-0eac4f6d9369-15"
 func TestRestart_RebootsSequentially(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		// rebooted and stuck are machines that have rebooted since the roll began, and that do not
-		// come back.
+		// rebooted is a machine that has already rebooted since the rolling restart began. stuck is a machine
+		// that does not come back.
 		rebooted, stuck string
 		gates, steps    string
-		a, b            string // what the machines are asked
+		a, b            string // scripts that each machine is expected to receive
 		wantErr         string
 	}{
 		{"each is locked again before the next", "", "", "before b, after b, before a, after a, healthy", "b a",
@@ -60,7 +60,7 @@ func TestRestart_RebootsSequentially(t *testing.T) {
 	}
 }
 
-// timeoutWith is short for a machine that never comes back.
+// timeoutWith returns a short timeout if a machine is stuck, and a long one otherwise.
 func timeoutWith(stuck string) time.Duration {
 	if stuck != "" {
 		return time.Second

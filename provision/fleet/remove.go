@@ -9,9 +9,9 @@ import (
 	"weir/provision/parallel"
 )
 
-// Remove removes a component from all targets: its services are stopped and its files
-// removed, all at once. Data stays unless deleteData. Machines that cannot be reached are
-// an error, or, where left is given, it is called for each.
+// Remove removes a component from all targets concurrently, stopping its services and deleting its files. Data
+// is kept unless deleteData is set. An unreachable machine is an error if left is nil; otherwise it is skipped
+// and reported to left.
 func (f *Fleet) Remove(ctx context.Context, targets map[string]Target, deleteData bool, step func(machine.Event), left func(*LeftError)) error {
 	voters := len(serversOf(targets, func(v machine.Service) bool { return v.Votes }))
 	if left != nil {
@@ -34,7 +34,7 @@ func (f *Fleet) Remove(ctx context.Context, targets map[string]Target, deleteDat
 	if err := f.phase(ctx, targets, plans, machine.Stage, change); err != nil {
 		return err
 	}
-	ours := maps.Clone(targets) // a component that another name has now goes on
+	ours := maps.Clone(targets) // do not stop a component that now belongs to another machine name
 	maps.DeleteFunc(ours, func(name string, _ Target) bool { return plans[name].Empty() })
 	if err := f.stopQuorumUsers(ctx, ours, observations, voters); err != nil {
 		return err
@@ -42,7 +42,7 @@ func (f *Fleet) Remove(ctx context.Context, targets map[string]Target, deleteDat
 	return f.phase(ctx, targets, plans, machine.Switch, change)
 }
 
-// server is one service of a machine.
+// server identifies one service on one machine.
 type server struct{ machine, unit string }
 
 func serversOf(targets map[string]Target, which func(machine.Service) bool) (servers []server) {
@@ -56,9 +56,9 @@ func serversOf(targets map[string]Target, which func(machine.Service) bool) (ser
 	return servers
 }
 
-// end stops the servers that end only while a majority of the voters runs. Those that vote themselves
-// end last, and the last of them have no majority any more: they would wait until systemd kills them, minutes
-// later, and so are killed at once.
+// stopQuorumUsers stops the servers that need a quorum to shut down cleanly. Servers that are also voters stop
+// last. Those that remain after the quorum is lost would hang for minutes until systemd kills them, so they are
+// killed immediately.
 func (f *Fleet) stopQuorumUsers(ctx context.Context, targets map[string]Target, observations map[string]Observation, voters int) error {
 	if voters == 0 {
 		return nil
@@ -77,14 +77,14 @@ func (f *Fleet) stopQuorumUsers(ctx context.Context, targets map[string]Target, 
 		return err
 	}
 	both := running(func(v machine.Service) bool { return v.NeedsVoters && v.Votes })
-	orderly := max(0, len(both)-voters/2) // the last of them ends while it is one of a majority
+	orderly := max(0, len(both)-voters/2) // this many can still shut down while a quorum exists
 	if err := stop(both[:orderly], false); err != nil {
 		return err
 	}
 	return stop(both[orderly:], true)
 }
 
-// answering are the targets that can be reached.
+// reachableTargets returns the targets that can be reached and reports the others.
 func (f *Fleet) reachableTargets(ctx context.Context, targets map[string]Target, report func(*LeftError)) map[string]Target {
 	leaving := map[string]Leaver{}
 	for name, t := range targets {

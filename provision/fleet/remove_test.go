@@ -10,15 +10,15 @@ import (
 	"weir/provision/machine"
 )
 
-// A broker waits for a majority of the controllers when it ends. The last of those that are controllers too
-// would wait in vain.
+// A broker needs the controller quorum to shut down. In combined mode, the last nodes to stop would wait for a
+// quorum that no longer exists.
 func TestRemove_StopsServersInQuorumOrder(t *testing.T) {
 	both := machine.Service{Unit: "weir-kafka.service", NeedsVoters: true, Votes: true}
 	broker, controller := machine.Service{Unit: "weir-kafka.service", NeedsVoters: true}, machine.Service{Unit: "weir-kafka-controller.service", Votes: true}
 	for _, test := range []struct {
 		name     string
 		services []machine.Service
-		stopped  int // of the machines, those that are down before
+		stopped  int // number of machines whose service is already down
 		want     string
 	}{
 		{"brokers that are controllers", []machine.Service{both, both, both}, 0, "stop m0, stop m1, kill m2"},
@@ -60,7 +60,7 @@ func TestRemove_StopsServersInQuorumOrder(t *testing.T) {
 			if kills < 0 {
 				kills = len(did)
 			}
-			slices.Sort(did[:kills]) // they end together
+			slices.Sort(did[:kills]) // the stops run concurrently, in no particular order
 			if got := strings.Join(did, ", "); got != test.want {
 				t.Errorf("got %q, want %q", got, test.want)
 			}

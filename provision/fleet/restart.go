@@ -18,28 +18,26 @@ import (
 	"weir/provision/timeout"
 )
 
-// Restart is a rolling restart of one unit, or of whole machines, in which nothing else is changed.
+// Restart describes a rolling restart of one unit, or a rolling reboot of machines, that changes nothing else.
 type Restart struct {
 	Unit string
-	// Reboots, where it is set, has the machines reboot; Unit is not used then.
+	// Reboots, if set, reboots the machines instead. Unit is then ignored.
 	Reboots *Reboots
-	// Pending are the machines whose unit is to be restarted, or which are to reboot.
+	// Pending are the machines to restart or reboot.
 	Pending []string
 	Guard   Guard
-	// Witness, which may be nil, uses the cluster meanwhile.
+	// Witness, if not nil, is a canary client that uses the cluster during the restart.
 	Witness Witness
-	// Timeout bounds the wait for each gate; 0 is rollout.DefaultTimeout.
+	// Timeout limits the wait at each gate. It defaults to rollout.DefaultTimeout.
 	Timeout time.Duration
-	// Step is called for each restart, Gate for the order and the conditions around them;
-	// either may be nil.
+	// Step is called for each restart. Gate is called for ordering and health check events. Either may be nil.
 	Step func(machine.Event)
 	Gate func(rollout.Event)
 }
 
-// Restart holds the locks of all hosts, by name, while it restarts those that
-// are pending, one at a time. The guard's order is asked before each, its gates
-// must hold before and after. Where nothing is pending, the gate of the whole
-// is still waited for. Its error is a *rollout.Error, or why nothing was begun.
+// Restart locks all hosts and restarts the pending ones, one at a time. It gets the order from the guard before
+// each restart and waits for the guard's gates before and after it. It waits for the cluster-wide gate even if
+// nothing is pending. Once the restart has started, errors are of type *rollout.Error.
 func (f *Fleet) Restart(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
 	if r.Reboots != nil {
 		if err := f.awaitUnreachable(ctx, hosts, r); err != nil {
@@ -49,7 +47,7 @@ func (f *Fleet) Restart(ctx context.Context, hosts map[string]remote.Host, r Res
 	return f.Locked(ctx, hosts, func() error { return f.restart(ctx, hosts, r) })
 }
 
-// Locked holds the locks of all hosts, by name, for as long as do takes.
+// Locked calls do while holding the locks of all hosts.
 func (f *Fleet) Locked(ctx context.Context, hosts map[string]remote.Host, do func() error) error {
 	targets := make(map[string]Target, len(hosts))
 	for name, h := range hosts {
@@ -80,14 +78,14 @@ func (f *Fleet) restart(ctx context.Context, hosts map[string]remote.Host, r Res
 	return rollout.Run(ctx, roll)
 }
 
-// Carry carries out the switch of a plan on a machine whose lock is held.
+// RunSwitch runs the switch phase of a plan on one machine. The caller must hold the machine's lock.
 func (f *Fleet) RunSwitch(ctx context.Context, h remote.Host, p machine.Plan, step func(machine.Event)) error {
 	return f.run(ctx, Target{Host: h}, p, machine.Switch, Change{Step: step})
 }
 
-// returned starts the servers again that a change has ended on the machine at which it stopped, if
-// the services in their place do not come up. One that only takes long is left alone. It returns err,
-// which may be nil, and says what became of the servers.
+// rollBackTakeover restarts the original servers on the machine where a change failed, if they were stopped for
+// adoption and their replacements did not come up. A replacement that is merely slow is left running. It
+// returns err, which may be nil, annotated with the outcome.
 func (f *Fleet) rollBackTakeover(ctx context.Context, targets map[string]Target, plans map[string]machine.Plan, err error) error {
 	stopped, ok := errors.AsType[*rollout.Error](err)
 	if !ok || stopped.Machine == "" || ctx.Err() != nil {
@@ -108,7 +106,7 @@ func (f *Fleet) rollBackTakeover(ctx context.Context, targets map[string]Target,
 	return fmt.Errorf("%w; the server from before runs again on machine %s: %s", err, stopped.Machine, strings.Join(names, ", "))
 }
 
-// endedFor returns the servers that have ended for nothing.
+// serversToRestore returns the servers that were stopped for a replacement that then failed.
 func serversToRestore(plan machine.Plan, stopped *rollout.Error) []process.Java {
 	if failed, ok := errors.AsType[*machine.StepError](stopped.Err); ok && stopped.Step == rollout.Switch {
 		return machine.StoppedServers(failed.Done)
@@ -119,26 +117,26 @@ func serversToRestore(plan machine.Plan, stopped *rollout.Error) []process.Java 
 	return nil
 }
 
-// relockTimeout is longer than a machine keeps the lock of a connection that it believes to be
-// open: of one that went through the machine that rebooted.
+// relockTimeout is longer than a machine keeps a lock for a dead connection that it still considers open, such
+// as one tunneled through the rebooted machine.
 const relockTimeout = time.Minute
 
-// Reboots has a rolling restart reboot whole machines.
+// Reboots configures a rolling restart to reboot whole machines.
 type Reboots struct {
-	// Since has the boot of each machine when the roll began, as [machine.Boot] has it. One that has
-	// another by now is not rebooted again.
+	// Since holds each machine's [machine.Boot] ID from the start of the rolling restart. A machine whose ID
+	// has changed since then is not rebooted again.
 	Since map[string]string
-	// Away are the machines that did not answer just before: an interrupted roll may have left them
-	// booting. They are waited for first.
+	// Away lists the machines that were unreachable just before. They may still be booting after an interrupted
+	// rolling restart, so they are waited for first.
 	Away []string
-	// Start starts a machine that its reboot has stopped and that does not start by itself, as no
-	// container does. It fails while that still stops, and does nothing for other machines.
+	// Start starts a machine that stays off after a reboot, as containers do. It fails while the machine is
+	// still shutting down, and is a no-op for other machines.
 	Start func(ctx context.Context, machine string) error
 }
 
 var errShuttingDown = errors.New("it is shutting down")
 
-// away waits for the machines that did not answer.
+// awaitUnreachable waits for the machines in r.Reboots.Away to come back.
 func (f *Fleet) awaitUnreachable(ctx context.Context, hosts map[string]remote.Host, r Restart) error {
 	return parallel.Each(r.Reboots.Away, func(name string) error {
 		return r.untilBooted(ctx, name, func(ctx context.Context) error {
@@ -151,8 +149,8 @@ func (f *Fleet) awaitUnreachable(ctx context.Context, hosts map[string]remote.Ho
 	})
 }
 
-// reboot reboots a machine, unless it did since the roll began, and returns once it answers again
-// and is locked again.
+// reboot reboots a machine, unless it has already rebooted since the rolling restart began. It returns once the
+// machine is reachable and locked again.
 func (f *Fleet) reboot(ctx context.Context, hosts map[string]remote.Host, r Restart, name string) error {
 	if err := f.checkLock(name); err != nil {
 		return err
@@ -186,7 +184,7 @@ func (f *Fleet) reboot(ctx context.Context, hosts map[string]remote.Host, r Rest
 	return f.relock(ctx, hosts, name)
 }
 
-// untilBooted waits for a machine's boot, which condition asks for.
+// untilBooted polls condition until the machine has booted.
 func (r Restart) untilBooted(ctx context.Context, name string, condition func(context.Context) error) error {
 	began := time.Now()
 	err := rollout.Wait(ctx, cmp.Or(r.Timeout, timeout.Of(ctx, rollout.DefaultTimeout)), condition, func(err error) {
@@ -204,15 +202,15 @@ func (r Restart) untilBooted(ctx context.Context, name string, condition func(co
 	return fmt.Errorf("machine %s did not come back from its reboot: %w; look at its console: its BIOS, or an encrypted disk, may wait for somebody", name, late)
 }
 
-// relock takes the locks again that were lost with a connection: that of the machine that
-// rebooted, and those of machines that are reached through it.
+// relock reacquires the locks that were lost with their connections: the rebooted machine's lock, and the locks
+// of machines that are reached through it.
 func (f *Fleet) relock(ctx context.Context, hosts map[string]remote.Host, rebooted string) error {
 	return parallel.Each(slices.Sorted(maps.Keys(hosts)), func(name string) error {
 		if name != rebooted && f.checkLock(name) == nil {
 			return nil
 		}
 		return rollout.Wait(ctx, timeout.Of(ctx, relockTimeout), func(context.Context) error {
-			// Not with the context of the wait: the lock would end with it.
+			// Use the outer context, because the lock would be released when the wait's context ends.
 			l, err := machine.Acquire(ctx, f.Pool.On(hosts[name]), f.Holder)
 			if err != nil {
 				return err

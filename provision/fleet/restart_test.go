@@ -15,10 +15,10 @@ import (
 	"github.com/cenkalti/backoff/v5"
 )
 
-// backwards is a guard that notes what it is asked, and takes the last first.
+// backwards is a guard that records its calls and restarts machines in reverse name order.
 type backwards struct {
 	calls *[]string
-	// lost is a machine that does not come back.
+	// lost is a machine that does not come back after its restart.
 	lost string
 }
 
@@ -48,8 +48,8 @@ func (g backwards) Healthy(context.Context) error {
 	return nil
 }
 
-// client is a witness that notes what it is asked. It misses something from the restart of
-// one machine on.
+// client is a witness that records its calls. It reports a missing record after the machine named by lost is
+// restarted.
 type client struct {
 	calls *[]string
 	lost  string
@@ -81,8 +81,7 @@ func TestRestart(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		pending []string
-		// lost is a machine that does not come back; after the restart of misses, clients
-		// miss something.
+		// lost is a machine that does not come back. misses is a machine whose restart makes the witness fail.
 		lost, misses string
 		calls        string
 		steps        string

@@ -21,7 +21,7 @@ func prepare(ctx context.Context, g Guard, starts []rollout.Start) error {
 	return g.Prepare(ctx, names)
 }
 
-// mayStart asks the guard, where there is one to ask, about all that a change starts.
+// mayStart calls g.MayStart, if it is set, for all services that a change starts.
 func mayStart(ctx context.Context, g Guard, starts []rollout.Start) (later []string, err error) {
 	if g.MayStart == nil || len(starts) == 0 {
 		return nil, nil
@@ -29,7 +29,7 @@ func mayStart(ctx context.Context, g Guard, starts []rollout.Start) (later []str
 	return g.MayStart(ctx, starts)
 }
 
-// startsOf are the machines whose service a change starts, by name.
+// startsOf returns the machines on which a change starts a service, sorted by name.
 func startsOf(plans []MachinePlan) (starts []rollout.Start) {
 	for _, m := range plans {
 		if m.Starts() {
@@ -40,7 +40,7 @@ func startsOf(plans []MachinePlan) (starts []rollout.Start) {
 	return starts
 }
 
-// plansOf are the plans of machines that were looked at.
+// plansOf returns the plans of the named machines, which must have been observed.
 func plansOf(plans map[string]machine.Plan, names []string) (all []MachinePlan) {
 	for _, name := range names {
 		all = append(all, MachinePlan{Plan: plans[name]})
@@ -48,8 +48,7 @@ func plansOf(plans map[string]machine.Plan, names []string) (all []MachinePlan) 
 	return all
 }
 
-// begin starts those of the fresh machines that others have to wait for, and leaves
-// the others to r.
+// startFirstWave starts the fresh machines that others have to wait for, and leaves the waiting ones to r.
 func startFirstWave(ctx context.Context, r *rollout.Rollout, g Guard, plans map[string]machine.Plan) error {
 	starts := startsOf(plansOf(plans, r.Fresh))
 	later, err := mayStart(ctx, g, starts)

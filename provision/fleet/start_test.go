@@ -14,7 +14,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// opener is a guard that says which services may start, and when.
+// startGuard is a guard that records the calls to MayStart and delegates them to decide.
 type startGuard struct {
 	mu     sync.Mutex
 	calls  [][]rollout.Start
@@ -31,7 +31,7 @@ func (o *startGuard) guard() Guard {
 	return Guard{MayStart: o.MayStart, Healthy: func(context.Context) error { return nil }}
 }
 
-// starting has a service on each machine that does not run yet.
+// starting returns a Fleet and targets that each have a service that is not running yet.
 func starting(t *testing.T, machines ...*fakeMachine) (*Fleet, map[string]Target) {
 	t.Helper()
 	f, targets := fleetOf(t, machines...)
@@ -60,7 +60,7 @@ func TestMayStart_RefusalPreventsChange(t *testing.T) {
 	}
 }
 
-// On machines that are there, the first plan asks an ensemble that is yet to be installed.
+// On existing machines, the first plan queries an ensemble that has not been installed yet.
 func TestMayStart_UnreachableClusterFailsOnlyApply(t *testing.T) {
 	f, targets := starting(t, startFake(t, "a"))
 	guard := &startGuard{decide: func([]rollout.Start) ([]string, error) {
@@ -111,7 +111,7 @@ func TestApply_StartsDependentServiceLast(t *testing.T) {
 		if len(starts) == 1 {
 			alone++
 		}
-		if alone > 1 { // the others serve
+		if alone > 1 { // the other machines are now serving
 			return nil, nil
 		}
 		return []string{"a"}, nil
@@ -124,7 +124,7 @@ func TestApply_StartsDependentServiceLast(t *testing.T) {
 	}
 }
 
-// preparer is an opener that sees to machines before their services start.
+// preparer is a startGuard that also records the calls to Prepare.
 type preparer struct {
 	*startGuard
 	prepared [][]string
@@ -173,7 +173,8 @@ func TestApply_PrepareFailurePreventsStart(t *testing.T) {
 	}
 }
 
-// One that crashes happens to run when it is looked at; elsewhere there is only a file to remove.
+// Machine a is crash-looping but happens to be running when it is observed. Machine b only has a file to
+// remove.
 func TestSwitchOver_SkipsJoinedIfNothingStarts(t *testing.T) {
 	f, targets := fleetOf(t, startFake(t, "a"), startFake(t, "b"))
 	unlock, err := f.lock(t.Context(), targets)
@@ -198,7 +199,7 @@ func TestSwitchOver_SkipsJoinedIfNothingStarts(t *testing.T) {
 		t.Fatalf("a is to restart, and b to lose a file: got %v and %v", plans["a"].Steps, plans["b"].Steps)
 	}
 	var calls []string
-	lacking := backwards{calls: &calls}.guard() // the cluster misses a server until that is changed
+	lacking := backwards{calls: &calls}.guard() // the cluster is missing a server until that server is changed
 	lacking.Joined = func(context.Context) error { return backoff.Permanent(errors.New("a is missing")) }
 	if err := f.switchOver(t.Context(), targets, plans, Change{Guard: lacking}); err != nil {
 		t.Error(err)

@@ -13,30 +13,32 @@ import (
 	"weir/provision/rollout"
 )
 
-// Step is a part of a change, made with gates of its own before the next.
+// Step is one part of a multi-step change. It must pass its own gates before the next step starts.
 type Step struct {
-	// Text says what it does, to a person.
+	// Text is a human-readable description of the step.
 	Text string
-	// States are the declared states of machines after the step; others are left alone.
+	// States holds the desired state of each machine after the step. Machines that are not listed are
+	// unchanged.
 	States map[string]machine.State
-	// Leaving are the machines that the component is taken off.
+	// Leaving are the machines that the step removes the component from.
 	Leaving []string
-	// Restart is a unit that is restarted on one machine, On, and nothing else is done.
+	// Restart, if set, makes the step do nothing but restart this unit on the machine On.
 	Restart, On string
 	Guard       Guard
-	// Do, where it is set, is all that the step does: it asks the cluster itself. Such a
-	// step need not be followed by another one: the declared state comes after it.
+	// Do, if set, makes the step a single operation on the cluster. Such a step can be the last in the list,
+	// because the declared state is always applied after it.
 	Do func(ctx context.Context) error
-	// Final says that the step cannot be undone.
+	// Final is true if the step cannot be undone.
 	Final bool
 }
 
-// mostSteps ends a change whose steps lead nowhere: the largest ensemble grows, or
-// shrinks, in fewer.
+// maxSteps aborts a change whose steps do not converge. Growing or shrinking the largest ensemble takes fewer
+// steps.
 const maxSteps = 64
 
-// approach takes all steps but the last, and says what that one is to do. All machines are staged
-// by then: what a refusal advises may need users and directories that are new.
+// runIntermediateSteps applies all steps except the last, and returns the last step with updated plans. All
+// machines must already be staged, because the fix that a refusal suggests may need newly created users and
+// directories.
 func (f *Fleet) runIntermediateSteps(ctx context.Context, targets, reachable map[string]Target, plans map[string]machine.Plan, change Change) (map[string]machine.Plan, Step, error) {
 	last, next := Step{Guard: change.Guard}, change.Guard.Steps
 	if next == nil || !slices.ContainsFunc(slices.Collect(maps.Values(plans)), func(p machine.Plan) bool { return len(p.In(machine.Switch)) > 0 }) {
@@ -66,7 +68,7 @@ func (f *Fleet) runIntermediateSteps(ctx context.Context, targets, reachable map
 	return plans, last, nil
 }
 
-// told does a step, and reports its events where it has a text.
+// withEvents runs do and, if text is not empty, reports its start and completion to change.Gate.
 func withEvents(change Change, text string, do func() error) error {
 	began := time.Now()
 	emit := func(phase rollout.Phase) {
@@ -94,7 +96,7 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[stri
 	}
 	now := map[string]Target{}
 	for name, state := range s.States {
-		if t, ok := all[name]; ok { // one that leaves may be out of reach
+		if t, ok := all[name]; ok { // a leaving machine may be unreachable
 			now[name] = Target{Host: t.Host, State: state}
 		}
 	}
@@ -114,7 +116,7 @@ func (f *Fleet) advance(ctx context.Context, s Step, targets, reachable map[stri
 	return f.switchOver(ctx, now, plans, change)
 }
 
-// plans looks at all machines and says what is to be done to each.
+// plans observes all machines and returns the plan for each.
 func (f *Fleet) plans(ctx context.Context, targets, reachable map[string]Target, leaving map[string]Leaver) (map[string]machine.Plan, error) {
 	all := maps.Clone(targets)
 	maps.Copy(all, reachable)

@@ -13,7 +13,7 @@ import (
 	"weir/provision/machine"
 )
 
-// pacer is a guard whose steps were written down: those of each time it is asked.
+// pacer is a guard that returns the next scripted list of steps on each call.
 type pacer struct {
 	backwards
 	steps [][]Step
@@ -60,10 +60,10 @@ func TestApply_FollowsGuardSteps(t *testing.T) {
 	}
 	last := Step{Text: "the rest", Guard: own}
 	g := &pacer{backwards: backwards{calls: &calls}, steps: [][]Step{{only("b"), only("c"), last}, {only("c"), last}, {last}}}
-	if err := f.Apply(t.Context(), all, Change{Guard: g.guard(), Witness: &client{calls: &calls}}); err != nil { // which nothing disturbs
+	if err := f.Apply(t.Context(), all, Change{Guard: g.guard(), Witness: &client{calls: &calls}}); err != nil { // the witness must stay idle, because no service is interrupted
 		t.Fatal(err)
 	}
-	slices.Sort(calls[len(calls)-3:]) // those are switched at once
+	slices.Sort(calls[len(calls)-3:]) // the last three switches run concurrently
 	if got, want := strings.Join(calls, ", "), "steps, switch b, steps, switch c, steps, switch a, switch b, switch c"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -79,7 +79,7 @@ func TestApply_StepsErrorLeavesServicesUntouched(t *testing.T) {
 	}
 }
 
-// Else a preview agrees to what an up refuses.
+// Otherwise ops preview would accept a change that ops up rejects.
 func TestArrange_ReturnsPermanentStepsError(t *testing.T) {
 	p := planned("a")
 	refused := backoff.Permanent(errors.New("one after the other"))

@@ -15,20 +15,20 @@ import (
 	"weir/provision/rollout"
 )
 
-// Witness uses a cluster while it is changed, as its clients do.
+// Witness is a canary that uses a cluster like a client while the cluster is being changed.
 type Witness interface {
-	// Begin is called before a running service is disturbed, until it says that it has begun:
-	// not before a machine whose service is no part of the cluster, as while it fails.
+	// Begin is called before each disruptive change until it returns true to indicate that the canary has
+	// started. It returns false for a machine whose service is not part of the cluster, for example because it
+	// is crashing.
 	Begin(ctx context.Context, machine string) bool
-	// Mark is called with each event of the rollout.
+	// Mark is called for each rollout event.
 	Mark(rollout.Event)
-	// Holds is a gate after each machine that was disturbed, and once more after the last
-	// of them, when the guard's gate for the whole holds: it fails while clients miss
-	// something.
+	// Holds is a gate that fails while clients are affected. It is checked after each disrupted machine, and
+	// once more at the end after the guard's cluster-wide gate has passed.
 	Holds(ctx context.Context) error
 }
 
-// witnessed has a witness see a rollout that disturbs what runs.
+// attachWitness adds w to the gates and events of a rollout that interrupts running services.
 func attachWitness(ctx context.Context, r *rollout.Rollout, w Witness) {
 	if w == nil || len(r.Running) == 0 {
 		return
@@ -45,7 +45,7 @@ func attachWitness(ctx context.Context, r *rollout.Rollout, w Witness) {
 		if begun = w.Begin(ctx, name); !begun {
 			return nil
 		}
-		return before(ctx, name) // seconds have passed
+		return before(ctx, name) // check again, because starting the canary takes a few seconds
 	}
 	r.After = func(ctx context.Context, name string) error {
 		if after != nil {
@@ -56,7 +56,7 @@ func attachWitness(ctx context.Context, r *rollout.Rollout, w Witness) {
 		return w.Holds(ctx)
 	}
 	if healthy := r.Healthy; healthy != nil {
-		r.Healthy = func(ctx context.Context) error { // leaders have moved back meanwhile
+		r.Healthy = func(ctx context.Context) error { // check once more, because leadership has moved back in the meantime
 			if err := healthy(ctx); err != nil {
 				return err
 			}
@@ -71,9 +71,9 @@ func attachWitness(ctx context.Context, r *rollout.Rollout, w Witness) {
 	}
 }
 
-// present separates the targets that answer from those whose part of the change has to wait: machines of
-// change.Had that do not. Where machines leave at the same time, the change needs all; and where servers need
-// each other, one of them at least.
+// deferUnreachable splits targets into those to change now and those to defer, which are the unreachable
+// machines in change.Had. Nothing is deferred if the change also removes machines, or if the servers depend on
+// each other and none of them is reachable.
 func (f *Fleet) deferUnreachable(ctx context.Context, targets map[string]Target, change Change) (reachable map[string]Target, later map[string]error) {
 	reachable, later = maps.Clone(targets), map[string]error{}
 	if change.Later == nil || len(change.Leaving) > 0 {
@@ -98,11 +98,12 @@ func (f *Fleet) deferUnreachable(ctx context.Context, targets map[string]Target,
 	return reachable, later
 }
 
-// errTogether is the reason for which servers that need each other do not change while one is off.
+// errInterdependent is the reason why servers that depend on each other are not changed while one of them is
+// down.
 var errInterdependent = errors.New("they need each other")
 
-// putOff adds the machines to later that must not change while those in later do not answer, and returns the
-// guard for the others.
+// deferDependents adds to later the machines that must not change while those already in later are unreachable.
+// It returns the guard for the remaining machines.
 func deferDependents(ctx context.Context, g Guard, plans map[string]machine.Plan, later map[string]error) Guard {
 	if g.isZero() || len(later) == 0 {
 		return g
@@ -121,7 +122,7 @@ func deferDependents(ctx context.Context, g Guard, plans map[string]machine.Plan
 	}
 	for name, why := range waits {
 		reason := why.Error()
-		if all, ok := errors.AsType[*health.Error](why); ok && len(all.Findings) > 1 { // each machine has the same ones
+		if all, ok := errors.AsType[*health.Error](why); ok && len(all.Findings) > 1 { // abbreviate, because every machine has the same findings
 			reason = fmt.Sprintf("%v, and %d more", all.Findings[0], len(all.Findings)-1)
 		}
 		later[name] = fmt.Errorf("its servers change once %s can be reached again: %s", strings.Join(down, ", "), reason)

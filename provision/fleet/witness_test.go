@@ -8,7 +8,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// late is a witness that cannot begin while one machine's service is away.
+// late is a witness that cannot start at the machine whose service is down.
 type late struct {
 	down  string
 	calls []string

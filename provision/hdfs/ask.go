@@ -13,32 +13,33 @@ import (
 	"weir/provision/remote"
 )
 
-// askTimeout bounds one question: a server that runs answers in milliseconds, and one that
-// collects garbage in seconds.
+// requestTimeout is the timeout for one JMX request. A server normally responds within milliseconds, or within
+// seconds during garbage collection.
 const requestTimeout = 5 * time.Second
 
 // View describes the file system, as reported by its NameNode.
 type View struct {
-	// SafeMode holds the NameNode's reason for accepting no writes; it is empty if it accepts them.
+	// SafeMode is the NameNode's reason for being in safe mode, in which it rejects writes. It is empty if safe
+	// mode is off.
 	SafeMode string `json:"safeMode,omitempty"`
-	// Missing counts blocks without a readable copy.
+	// Missing is the number of blocks that have no readable replica.
 	Missing int64 `json:"missingBlocks"`
-	// UnderReplicated counts blocks with fewer copies than their files ask for, Last those of them
-	// with a single copy.
+	// UnderReplicated is the number of blocks with fewer replicas than their replication factor. Last is the
+	// number of those that have only one replica.
 	UnderReplicated int64 `json:"underReplicatedBlocks"`
 	Last            int64 `json:"blocksWithOneCopy"`
 	Blocks          int64 `json:"blocks"`
 	Files           int64 `json:"files"`
-	// DataNodes holds the registered DataNodes by address.
+	// DataNodes holds the registered DataNodes, by address.
 	DataNodes map[string]Node `json:"-"`
 }
 
-// lacks reports whether blocks are missing, or were yet to be reported when the NameNode started.
+// incomplete reports whether blocks are missing, or have not been reported since the NameNode started.
 func (v View) incomplete() bool { return v.SafeMode != "" || v.Missing > 0 }
 
 // Node describes a registered DataNode.
 type Node struct {
-	// Silent counts the seconds since its last heartbeat.
+	// Silent is the number of seconds since the DataNode's last heartbeat.
 	Silent float64 `json:"lastContact"`
 	// State is "In Service", "Decommission In Progress" or "Decommissioned".
 	State    string `json:"adminState"`
@@ -47,11 +48,11 @@ type Node struct {
 	Free     int64  `json:"remaining"`
 }
 
-// silentAfter is the age of the last heartbeat, in seconds, from which the NameNode prefers other
-// DataNodes (dfs.namenode.stale.datanode.interval). They send one every 3 s.
+// staleAfter is the heartbeat age, in seconds, at which the NameNode considers a DataNode stale
+// (dfs.namenode.stale.datanode.interval). DataNodes send a heartbeat every 3 s.
 const staleAfter = 30
 
-// Live reports whether the DataNode sends heartbeats and is in service.
+// Live reports whether the DataNode is in service and not stale.
 func (d Node) Live() bool { return d.State == inService && d.Silent < staleAfter }
 
 const (
@@ -59,12 +60,12 @@ const (
 	decommissioned = "Decommissioned"
 )
 
-// beans holds a server's answer at /jmx.
+// beans is the response of a server's /jmx endpoint.
 type beans struct {
 	Beans []json.RawMessage `json:"beans"`
 }
 
-// read decodes all beans into one value: fields of the same name have the same meaning.
+// read decodes all beans into one value. Fields with the same name have the same meaning in every bean.
 func (b beans) read(into any) error {
 	for _, bean := range b.Beans {
 		if err := json.Unmarshal(bean, into); err != nil {
@@ -74,7 +75,7 @@ func (b beans) read(into any) error {
 	return nil
 }
 
-// Ask queries the NameNode. d must reach its machine.
+// Ask queries the NameNode for the state of the file system. d must be able to reach its machine.
 func (s Spec) Ask(ctx context.Context, d remote.Dialer) (View, error) {
 	var resp struct {
 		Safemode                                     *string
@@ -105,7 +106,7 @@ func (s Spec) Ask(ctx context.Context, d remote.Dialer) (View, error) {
 	return v, nil
 }
 
-// reported returns an error until a DataNode has sent a block report since its start.
+// checkBlockReport returns an error until a DataNode has sent a block report since it started.
 func checkBlockReport(ctx context.Context, d remote.Dialer, s jvm.Node) error {
 	var resp struct{ BlockReportsNumOps int64 }
 	at := address.WithPort(s.Address, DataNodeHTTPPort)

@@ -12,8 +12,9 @@ import (
 	"weir/provision/rollout"
 )
 
-// MayStart refuses to start servers whose directories do not belong together, or that would miss what is
-// in directories from before. DataNodes cannot use their blocks with a newly formatted NameNode.
+// MayStart returns an error if the servers' directories belong to different file systems, or if starting would
+// abandon data in previously used directories. DataNodes cannot use their blocks with a newly formatted
+// NameNode.
 func (f FileSystem) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
 	var existing []string
 	for _, s := range f.servers() {
@@ -38,7 +39,8 @@ func (f FileSystem) MayStart(ctx context.Context, starts []rollout.Start) (later
 	return nil, f.checkConsistent(dirs)
 }
 
-// left returns the directories of machines that leave. Nothing is removed from those that cannot be reached.
+// leavingDirs returns the storage directories of departing machines. It skips unreachable machines, from which
+// nothing is removed.
 func (f FileSystem) leavingDirs(ctx context.Context) (all []storageDir, err error) {
 	for _, s := range f.Leaving {
 		dirs, err := f.storageDirsOf(ctx, s.Machine)
@@ -50,7 +52,7 @@ func (f FileSystem) leavingDirs(ctx context.Context) (all []storageDir, err erro
 	return all, nil
 }
 
-// known returns the ids of the file systems that the NameNode would find.
+// nameNodeIDs returns the cluster IDs of the file systems in the NameNode's declared directories.
 func (f FileSystem) nameNodeIDs(dirs []storageDir) (ids []string) {
 	for _, d := range dirs {
 		if d.machine == f.NameNode.Machine && !d.hasBlocks() && f.declares(d) && !slices.Contains(ids, d.id) {
@@ -60,7 +62,8 @@ func (f FileSystem) nameNodeIDs(dirs []storageDir) (ids []string) {
 	return ids
 }
 
-// mayBegin compares the directories. The NameNode may be new while there is no file system anywhere.
+// checkConsistent checks that all declared directories belong to the NameNode's file system. The NameNode may
+// be unformatted only if no machine has a file system.
 func (f FileSystem) checkConsistent(dirs []storageDir) error {
 	known := f.nameNodeIDs(dirs)
 	if len(known) == 0 {
@@ -75,7 +78,8 @@ func (f FileSystem) checkConsistent(dirs []storageDir) error {
 	return nil
 }
 
-// nameless returns what to do if the NameNode would find no file system, and there is one elsewhere.
+// checkUnformattedNameNode returns an error, with a suggested fix, if the NameNode has no file system but
+// another directory does.
 func (f FileSystem) checkUnformattedNameNode(dirs []storageDir) error {
 	var holders, blocks []string
 	for _, d := range dirs {
@@ -100,8 +104,8 @@ func (f FileSystem) checkUnformattedNameNode(dirs []storageDir) error {
 		f.Layout.DataDir+checkpointDir, f.secondary().Machine, strings.Join(slices.Compact(blocks), ","))
 }
 
-// mayDrop refuses to take out directories that may have all copies of a block. DataNodes that run restart
-// one by one, and the others copy what is missing; those that are stopped start together.
+// mayDrop returns an error if the directories being removed may hold all replicas of a block. Running DataNodes
+// restart one at a time while the others re-replicate, but stopped DataNodes all start together.
 func (f FileSystem) mayDrop(dirs []storageDir, starts []rollout.Start) error {
 	known := f.nameNodeIDs(dirs)
 	dropped := slices.DeleteFunc(slices.Clone(dirs), func(d storageDir) bool {
@@ -121,8 +125,8 @@ func (f FileSystem) mayDrop(dirs []storageDir, starts []rollout.Start) error {
 		d.machine, d.path, path.Dir(d.path))
 }
 
-// Prepare formats the NameNode's directories before its first start. Where it has a file system, it makes
-// those that are missing.
+// Prepare formats the NameNode's directories before its first start. If it already has a file system, Prepare
+// creates any missing directories instead.
 func (f FileSystem) Prepare(ctx context.Context, machines []string) error {
 	if !slices.Contains(machines, f.NameNode.Machine) {
 		return nil
@@ -134,19 +138,20 @@ func (f FileSystem) Prepare(ctx context.Context, machines []string) error {
 	if len(f.nameNodeIDs(dirs)) > 0 {
 		return f.makeNameDirs(ctx)
 	}
-	// The configuration is not written yet. Hadoop refuses to format where there is a file system.
+	// Pass the settings as flags, because the configuration is not written yet. Hadoop refuses to format an
+	// existing file system.
 	return f.hdfs(ctx, "format the file system", "namenode",
 		"-D", "fs.defaultFS="+f.URI(), "-D", "dfs.namenode.name.dir="+f.dirs(nameDir), "-format", "-nonInteractive")
 }
 
-// nameDirsScript makes missing directories as HDFS's user.
+// nameDirsScript creates missing directories as the HDFS user.
 const nameDirsScript = `for dir in %s; do
   [ -d "$dir" ] || setpriv --reuid=%[2]s --regid=%[2]s --init-groups -- mkdir -- "$dir" || exit 1
 done
 `
 
-// makeNameDirs prepares the NameNode for a disk that was added or replaced: it fills an empty directory,
-// and does not start without one.
+// makeNameDirs prepares the NameNode for an added or replaced disk. The NameNode populates an empty directory,
+// but fails to start if the directory is missing.
 func (f FileSystem) makeNameDirs(ctx context.Context) error {
 	text := fmt.Sprintf(nameDirsScript, remote.QuoteAll(f.below(nameDir)...), remote.Quote(f.Layout.User))
 	_, err := f.On(f.NameNode.Machine).Run(ctx, remote.Script{Step: "make the NameNode's directories", Text: text, Root: true})

@@ -13,25 +13,24 @@ import (
 	"weir/provision/reply"
 )
 
-// storageDir is a directory with the files of a file system: name for a NameNode, data for a DataNode.
+// storageDir is an HDFS storage directory: name for a NameNode, or data for a DataNode.
 type storageDir struct {
 	machine, path string
-	// id is the file system's cluster id; storage is the directory's own, if it has blocks.
+	// id is the file system's cluster ID. storage is the storage ID of a DataNode directory.
 	id, storage string
 }
 
 func (d storageDir) hasBlocks() bool { return strings.HasSuffix(d.path, dataDir) }
 
-// declares reports whether the servers use the directory.
+// declares reports whether the directory is under a declared data directory.
 func (s Spec) declares(d storageDir) bool {
 	return slices.Contains(s.Layout.DataDirs(), path.Dir(d.path))
 }
 
-// diskAnswer limits the answer, in bytes: it has a line for each directory.
+// maxDiskOutput limits the script's output, in bytes. It prints one line per directory.
 const maxDiskOutput = 64 << 10
 
-// diskScript prints the path and the ids of each directory that belongs to a file system, and "end"
-// last.
+// diskScript prints the path and IDs of each formatted storage directory, followed by "end".
 const diskScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 for dir in %s; do
   for kind in name data; do
@@ -43,7 +42,7 @@ done
 echo end
 `
 
-// storageDirs returns those of several machines, whether their servers run or not.
+// storageDirs returns the storage directories on the given machines, whether or not their servers are running.
 func (f FileSystem) storageDirs(ctx context.Context, machines []string) ([]storageDir, error) {
 	all, errs := make([][]storageDir, len(machines)), make([]error, len(machines))
 	var wg sync.WaitGroup
@@ -54,7 +53,8 @@ func (f FileSystem) storageDirs(ctx context.Context, machines []string) ([]stora
 	return slices.Concat(all...), errors.Join(errs...)
 }
 
-// storageDirsOf looks in the declared directories, in those that were declared before, and in more.
+// storageDirsOf returns a machine's storage directories under the current and former data directories, and
+// under those in more.
 func (f FileSystem) storageDirsOf(ctx context.Context, name string, more ...string) (found []storageDir, err error) {
 	dirs := slices.Sorted(slices.Values(slices.Concat(f.Layout.DataDirs(), f.Former, more)))
 	text := fmt.Sprintf(diskScript, remote.QuoteAll(slices.Compact(dirs)...))

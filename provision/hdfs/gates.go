@@ -14,25 +14,25 @@ import (
 	"weir/provision/rollout"
 )
 
-// Machine runs scripts on a machine and dials from it.
+// Machine runs scripts on a machine and opens connections from it.
 type Machine interface {
 	remote.Runner
 	remote.Dialer
 }
 
-// FileSystem guards the restarts of a running file system. It asks the NameNode before and after
-// each.
+// FileSystem provides the health gates for restarting the servers of a running file system. It queries the
+// NameNode before and after each restart.
 type FileSystem struct {
 	Spec
-	// On returns the machine of that name.
+	// On returns the machine with the given name.
 	On func(machine string) Machine
-	// Leaving lists machines that are no longer declared.
+	// Leaving lists the machines that are no longer declared.
 	Leaving []jvm.Node
-	// Former lists the data directories that were declared before.
+	// Former lists the previously declared data directories.
 	Former []string
 }
 
-// Guard lists what is asked of the file system when its servers change, and what is done.
+// Guard returns the checks and actions for a change to the file system's servers.
 func (f FileSystem) Guard() fleet.Guard {
 	return fleet.Guard{
 		MayStart: f.MayStart, Prepare: f.Prepare,
@@ -50,8 +50,8 @@ func (f FileSystem) View(ctx context.Context) (View, error) {
 	return f.Ask(ctx, f.On(f.NameNode.Machine))
 }
 
-// Order puts machines first whose servers do not work, because gates may wait for them. Machines
-// that leave come last, after the NameNode: it may need the new number of copies first.
+// Order restarts machines with unhealthy servers first, because the health gates may wait for them. Departing
+// machines go last, after the NameNode, which may need the new replication factor first.
 func (f FileSystem) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	v, viewErr := f.View(ctx)
 	stay := slices.DeleteFunc(slices.Clone(pending), f.leaves)
@@ -79,8 +79,8 @@ func (f FileSystem) live(v View, machine string) bool {
 	return i >= 0 && v.DataNodes[f.DataNodes[i].Address].Live()
 }
 
-// Before returns nil if the other DataNodes have all blocks of a machine, if its servers do not run anyway, or
-// if blocks lack copies that the restart brings back.
+// CanStop returns nil if the other DataNodes have all of the machine's blocks, if its servers are already down,
+// or if the restart would bring back missing replicas.
 func (f FileSystem) CanStop(ctx context.Context, machine string) error {
 	v, err := f.View(ctx)
 	switch {
@@ -106,8 +106,8 @@ func (f FileSystem) CanStop(ctx context.Context, machine string) error {
 	return f.mayEmpty(ctx, machine)
 }
 
-// release makes the directories that the NameNode of a machine lacks on new disks. One that has not answered in time may
-// run; it has all its directories then.
+// release creates the NameNode's directories on new disks. This is harmless if the NameNode is merely
+// unresponsive, because a running NameNode already has all of its directories.
 func (f FileSystem) release(ctx context.Context, machine string) error {
 	if machine != f.NameNode.Machine {
 		return nil
@@ -115,7 +115,8 @@ func (f FileSystem) release(ctx context.Context, machine string) error {
 	return f.makeNameDirs(ctx)
 }
 
-// After returns nil once a machine's servers work again. Blocks may lack copies that other machines bring back.
+// CheckRejoined returns nil once a machine's servers are working again. It tolerates missing replicas that
+// restarting another machine will bring back.
 func (f FileSystem) CheckRejoined(ctx context.Context, machine string) error {
 	for _, d := range f.DataNodes {
 		if d.Machine == machine {
@@ -136,8 +137,8 @@ func (f FileSystem) CheckRejoined(ctx context.Context, machine string) error {
 	return f.explainMissing(ctx, v, f.Judge(v, "").Err())
 }
 
-// Healthy returns nil once the file system is sound and uses the declared DataNodes, and has all copies
-// again of blocks in directories that are no longer declared. It creates Spark's directory.
+// Healthy returns nil once the file system is healthy, uses exactly the declared DataNodes, and has
+// re-replicated the blocks from removed directories. It also creates Spark's directory.
 func (f FileSystem) Healthy(ctx context.Context) error {
 	v, err := f.View(ctx)
 	if err == nil {
@@ -155,7 +156,7 @@ func (f FileSystem) Healthy(ctx context.Context) error {
 	return f.makeDirectories(ctx)
 }
 
-// Sound returns nil if all DataNodes are live and every block would survive the loss of one.
+// CheckHealth returns nil if all DataNodes are live and every block would survive the loss of one.
 func (f FileSystem) CheckHealth(ctx context.Context) error {
 	v, err := f.View(ctx)
 	if err != nil {
@@ -164,8 +165,8 @@ func (f FileSystem) CheckHealth(ctx context.Context) error {
 	return f.Judge(v, "").Err()
 }
 
-// Judge lists what endangers blocks or prevents writes. It ignores the DataNode on the machine
-// except.
+// Judge lists the conditions that put blocks at risk or prevent writes. It ignores the DataNode on the
+// machine named by except.
 func (s Spec) Judge(v View, except string) health.Findings {
 	var found health.Findings
 	const subject = "file system"
@@ -186,7 +187,7 @@ func (s Spec) Judge(v View, except string) health.Findings {
 	return found
 }
 
-// describe says why a DataNode is not live.
+// describe explains why a DataNode is not live.
 func describe(d Node, registered bool) string {
 	switch {
 	case !registered:
@@ -201,7 +202,7 @@ func (f FileSystem) leaves(machine string) bool {
 	return slices.ContainsFunc(f.Leaving, func(s jvm.Node) bool { return s.Machine == machine })
 }
 
-// copied returns nil once the others have all blocks of a DataNode that leaves.
+// checkDecommissioned returns nil once a departing DataNode's blocks have been replicated to the others.
 func (f FileSystem) checkDecommissioned(ctx context.Context, v View, machine string) error {
 	if err := f.syncExcludes(ctx, v); err != nil {
 		return err
@@ -214,8 +215,8 @@ func (f FileSystem) checkDecommissioned(ctx context.Context, v View, machine str
 	return nil
 }
 
-// enlist decommissions registered DataNodes that are not declared, and takes back declared ones. The
-// NameNode then copies the blocks of the former, even if they are lost.
+// syncExcludes decommissions registered DataNodes that are not declared, and recommissions declared ones. The
+// NameNode then re-replicates the blocks of decommissioned DataNodes, even dead ones.
 func (f FileSystem) syncExcludes(ctx context.Context, v View) error {
 	var leaving []string
 	settled := true

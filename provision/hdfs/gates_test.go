@@ -19,21 +19,21 @@ import (
 	"weir/provision/rollout"
 )
 
-// nameNode answers as a NameNode does, and every DataNode's address leads to it, too.
+// nameNode is a fake NameNode. It also serves the requests to every DataNode.
 type nameNode struct {
 	*remotetest.Runner
 	server *httptest.Server
-	// safe gives the reason for safe mode, nodes the DataNodes by address.
+	// safe is the safe mode reason, and nodes holds the DataNodes by address.
 	safe          string
 	missing, last int
 	nodes         map[string]Node
-	// reports counts the block reports that a DataNode has sent since its start.
+	// reports is the number of block reports that a DataNode has sent since it started.
 	reports int
-	// owner owns Spark's directory; empty where there is none.
+	// owner is the owner of Spark's directory, or "" if it does not exist.
 	owner string
-	// starts says that it does not know its files yet.
+	// starts is true while the NameNode is still starting.
 	starts bool
-	// uses holds the data directories of each DataNode, by address; blocks is what fsck lists.
+	// uses holds the data directories of each DataNode, by address. blocks is the fsck output.
 	uses   map[string][]string
 	blocks string
 }
@@ -42,7 +42,7 @@ func (n *nameNode) DialContext(ctx context.Context, network, _ string) (net.Conn
 	return new(net.Dialer).DialContext(ctx, network, n.server.Listener.Addr().String())
 }
 
-// serve answers in the forms of Hadoop 3.5.0.
+// serve responds in the formats of Hadoop 3.5.0.
 func (n *nameNode) serve(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	switch {
@@ -84,7 +84,7 @@ func (n *nameNode) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// running is a file system of three machines that is well.
+// running returns a healthy three-machine file system and its fake NameNode.
 func running(t *testing.T) (*nameNode, FileSystem) {
 	t.Helper()
 	n := &nameNode{Runner: remotetest.New("m1").On(remotetest.Step("make the NameNode's directories"), remotetest.Stdout("")).
@@ -103,7 +103,7 @@ func TestGuard_RestartGates(t *testing.T) {
 		name          string
 		is            func(n *nameNode)
 		machine       string
-		before, after string // why each is shut; empty where it is open
+		before, after string // substring of each gate's expected error; empty if it passes
 	}{
 		{"all is well", func(*nameNode) {}, "m2", "", ""},
 		{"another DataNode is away", func(n *nameNode) { delete(n.nodes, "192.168.1.3") }, "m2", "DataNode on m3: not registered", "DataNode on m3"},
@@ -132,7 +132,7 @@ func TestGuard_RestartGates(t *testing.T) {
 	}
 }
 
-// The NameNode counts copies in a directory for half a minute after its DataNode has restarted without it.
+// The NameNode keeps counting the replicas in a removed directory for about 30 s after the DataNode restarts.
 func TestGuard_RemovingDirectoryLosesNoBlocks(t *testing.T) {
 	both, newOne := []string{"/disk1", "/disk2"}, []string{"/disk2"}
 	const all = "/spark/a b 9 bytes, replicated: replication=3, 1 block(s):  OK\n0. BP-1:blk_1_1 len=9 Live_repl=3  [" +
@@ -146,7 +146,7 @@ func TestGuard_RemovingDirectoryLosesNoBlocks(t *testing.T) {
 		// uses holds the directories of the DataNodes on m1, m2 and m3.
 		uses          [3][]string
 		blocks, safe  string
-		before, after string // why each gate of m2 is shut; empty where it is open
+		before, after string // substring of each gate's expected error for m2; empty if it passes
 		last          int
 	}{
 		{"each block has three copies", newOne, [3][]string{both, both, both}, all, "", "", "", 0},
@@ -254,7 +254,7 @@ func TestMayStart_ChecksStorageDirectories(t *testing.T) {
 		name   string
 		holds  map[string]string
 		starts []rollout.Start
-		// first is the step before the NameNode starts, why the reason that nothing may start.
+		// first is the expected last step before the NameNode starts. why is a substring of the expected error.
 		first, why string
 	}{
 		{"nothing is there", nil, stopped, format, ""},
@@ -298,7 +298,7 @@ func TestMayStart_ChecksStorageDirectories(t *testing.T) {
 	}
 }
 
-// A NameNode does not start where one of its directories is missing.
+// A NameNode fails to start if one of its directories is missing.
 func TestGuard_CreatesNameDirsBeforeRestart(t *testing.T) {
 	n, f := running(t)
 	old, added, bin := t.TempDir(), t.TempDir(), t.TempDir()

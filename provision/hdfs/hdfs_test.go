@@ -13,7 +13,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// three is a file system on the article's machines.
+// three returns a file system on the article's three machines.
 func three() Spec {
 	machines := []jvm.Node{{Machine: "m1", Address: "192.168.1.1"}, {Machine: "m2", Address: "192.168.1.2"}, {Machine: "m3", Address: "192.168.1.3"}}
 	return Spec{
@@ -71,7 +71,7 @@ func TestStates_SingleMachineRunsAllServers(t *testing.T) {
 	}
 }
 
-// A machine that is added must be let in by servers that go on running.
+// Running servers must admit a new machine without restarting.
 func TestStates_AddingMachineRestartsNothing(t *testing.T) {
 	was := statesOf(t, three())["m3"]
 	s := three()

@@ -13,16 +13,16 @@ import (
 	"weir/provision/systemd"
 )
 
-// Installed describes the servers of a machine, as found in its files.
+// Installed describes the HDFS servers on a machine, as read from its files.
 type Installed struct {
 	// Address is the machine's address in the cluster.
 	Address            string
 	NameNode, DataNode bool
 	Replication        int
-	// A heap is empty if the machine has no such server.
+	// A heap size is empty if the machine does not run that server.
 	NameNodeHeap, DataNodeHeap string
 	DataDirs                   []string
-	// Clients lists the addresses of all machines, in their order. It is empty if others may connect.
+	// Clients lists the addresses that are allowed to connect, in order. It is empty if access is unrestricted.
 	Clients []string
 }
 
@@ -52,7 +52,7 @@ func Read(texts map[string]string) (Installed, error) {
 		}
 	}
 	i.NameNode, i.DataNode = i.NameNodeHeap != "", i.DataNodeHeap != ""
-	i.Replication, _ = strconv.Atoi(settings["dfs.replication"]) // 0 has its default
+	i.Replication, _ = strconv.Atoi(settings["dfs.replication"]) // 0 selects the default
 	i.Address = settings["dfs.datanode.hostname"]
 	dirs, kind := settings["dfs.datanode.data.dir"], dataDir
 	if i.NameNode {

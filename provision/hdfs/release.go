@@ -15,7 +15,7 @@ import (
 	"weir/provision/remote"
 )
 
-// ReleaseName and Version are those of the software.
+// ReleaseName and Version identify the Hadoop release.
 const (
 	ReleaseName = "hadoop"
 	Version     = "3.5.0"
@@ -24,12 +24,12 @@ const (
 //go:embed bin/hdfs
 var program string
 
-// page stands in for the web pages of Apache's distribution, which no jar contains. The servers do
-// not start without the directory.
+// page is a placeholder for the web UI of the Apache distribution, which is not in any jar. The servers do not
+// start without its directory.
 const page = "<!DOCTYPE html><title>HDFS</title><p>This server has no pages. Its state is at <a href=\"/jmx\">/jmx</a>.\n"
 
-// Release returns the lock of the software: the jars by the committed lock file, and bin/hdfs,
-// which runs servers and tools.
+// Release returns the lock for the Hadoop release: the jars from the committed lock file, plus bin/hdfs, which
+// runs the servers and tools.
 var Release = sync.OnceValues(func() (release.Lock, error) {
 	l, err := release.Named(ReleaseName, Version)
 	if err != nil {
@@ -43,7 +43,7 @@ var Release = sync.OnceValues(func() (release.Lock, error) {
 	return l, l.Validate()
 })
 
-// toolScript runs bin/hdfs as HDFS's superuser. If it fails, only errors and warnings are shown.
+// toolScript runs bin/hdfs as the HDFS superuser. On failure, it prints only errors and warnings.
 const toolScript = `export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HADOOP_CONF_DIR=%s HADOOP_OPTS=%s
 cd /
 said=$(setpriv --reuid=%[3]s --regid=%[3]s --init-groups -- %[4]s 2>&1) || {
@@ -52,10 +52,10 @@ said=$(setpriv --reuid=%[3]s --regid=%[3]s --init-groups -- %[4]s 2>&1) || {
 }
 `
 
-// hdfs runs a command of bin/hdfs on the NameNode's machine.
+// hdfs runs a bin/hdfs command on the NameNode's machine.
 func (f FileSystem) hdfs(ctx context.Context, step string, arguments ...string) error {
 	home := f.Release.Link()
-	if f.Release.Digest != "" { // before its first start there is no link
+	if f.Release.Digest != "" { // the link does not exist before the first start
 		home = f.Release.Dir()
 	}
 	command := append([]string{home + "/bin/hdfs"}, arguments...)
@@ -64,13 +64,13 @@ func (f FileSystem) hdfs(ctx context.Context, step string, arguments ...string) 
 	return err
 }
 
-// SparkUser owns [SparkDir] in the file system, for the checkpoints of Spark's jobs.
+// SparkUser owns [SparkDir], the HDFS directory for the checkpoints of Spark jobs.
 const (
 	SparkUser = "spark"
 	SparkDir  = "/spark"
 )
 
-// makeDirectories creates Spark's directory, as the user of the NameNode, who is the superuser.
+// makeDirectories creates Spark's directory as the NameNode's user, who is the superuser.
 func (f FileSystem) makeDirectories(ctx context.Context) error {
 	var status struct {
 		FileStatus struct {

@@ -9,16 +9,16 @@ import (
 	"weir/provision/jvm"
 )
 
-// setting is a line of Hadoop's configuration.
+// setting is one Hadoop configuration property.
 type setting struct{ name, value string }
 
-// site writes a configuration as Hadoop reads it.
+// site renders settings as a Hadoop XML configuration file.
 func site(settings []setting) string {
 	var b strings.Builder
 	b.WriteString("<?xml version=\"1.0\"?>\n<!-- Written by weir; changes by hand are undone. -->\n<configuration>\n")
 	for _, s := range settings {
 		b.WriteString("  <property><name>" + s.name + "</name><value>")
-		_ = xml.EscapeText(&b, []byte(s.value)) // a Builder takes everything
+		_ = xml.EscapeText(&b, []byte(s.value)) // writing to a strings.Builder cannot fail
 		b.WriteString("</value></property>\n")
 	}
 	b.WriteString("</configuration>\n")
@@ -40,10 +40,10 @@ func (s Spec) hdfs(on jvm.Node) []setting {
 		all = append(all,
 			setting{"dfs.namenode.name.dir", s.dirs(nameDir)},
 			setting{"dfs.hosts.exclude", s.leavingFile()},
-			// Machines need no names in DNS.
+			// Do not require reverse DNS for DataNodes.
 			setting{"dfs.namenode.datanode.registration.ip-hostname-check", "false"},
-			// Of a few DataNodes, none may be left out because it has more to do than the others: blocks
-			// would lack copies.
+			// Do not skip busy DataNodes when placing replicas. In a small cluster, that would leave blocks
+			// under-replicated.
 			setting{"dfs.namenode.redundancy.considerLoad", "false"},
 			// The default delays writes by 30 s after each start.
 			setting{"dfs.namenode.safemode.extension", "3000"},
@@ -54,7 +54,7 @@ func (s Spec) hdfs(on jvm.Node) []setting {
 	if on.Machine == s.secondary().Machine {
 		all = append(all,
 			setting{"dfs.namenode.secondary.http-address", at(SecondaryHTTPPort)},
-			setting{"dfs.namenode.checkpoint.period", "600"}, // in seconds; an hour by default
+			setting{"dfs.namenode.checkpoint.period", "600"}, // in seconds; the default is one hour
 			setting{"dfs.namenode.checkpoint.dir", "file://" + s.Layout.DataDir + checkpointDir})
 	}
 	if s.hasDataNode(on.Machine) {
@@ -68,14 +68,14 @@ func (s Spec) hdfs(on jvm.Node) []setting {
 	return all
 }
 
-// What is below a data directory.
+// Subdirectories of each data directory.
 const (
 	nameDir       = "/name"
 	dataDir       = "/data"
 	checkpointDir = "/checkpoint"
 )
 
-// below returns the paths of a directory in all data directories.
+// below returns the path of the given subdirectory in each data directory.
 func (s Spec) below(name string) []string {
 	var all []string
 	for _, dir := range s.Layout.DataDirs() {
@@ -84,13 +84,13 @@ func (s Spec) below(name string) []string {
 	return all
 }
 
-// dirs returns the same as URIs.
+// dirs is like below, but returns a comma-separated list of file URIs.
 func (s Spec) dirs(name string) string { return "file://" + strings.Join(s.below(name), ",file://") }
 
-// leavingFile returns the path of the list of DataNodes to decommission.
+// leavingFile returns the path of the exclude file, which lists the DataNodes to decommission.
 func (s Spec) leavingFile() string { return s.Layout.ConfigDir + "/leaving" }
 
-// log4j logs to standard error: for servers, that is the journal.
+// log4j logs to stderr, which systemd sends to the journal.
 const log4j = `# Written by weir; changes by hand are undone.
 log4j.rootLogger=INFO, stderr
 log4j.appender.stderr=org.apache.log4j.ConsoleAppender

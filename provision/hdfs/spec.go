@@ -1,10 +1,10 @@
-// Package hdfs turns the description of a Hadoop file system into machine states, and tells
-// whether its servers can be restarted without losing a block.
+// Package hdfs derives machine states from the description of an HDFS cluster, and checks whether its servers
+// can be restarted without losing a block.
 //
-// [States] is pure: the same spec gives the same states. [FileSystem] asks the running NameNode
-// and DataNodes over HTTP.
+// [States] is a pure function: the same spec always yields the same states. [FileSystem] queries the running
+// NameNode and DataNodes over HTTP.
 //
-// Limits: one NameNode, no Kerberos.
+// It supports a single NameNode and no Kerberos.
 package hdfs
 
 import (
@@ -23,8 +23,8 @@ import (
 	"weir/provision/systemd"
 )
 
-// The services: one NameNode, a DataNode on each machine that holds blocks, and a secondary
-// NameNode, which merges the NameNode's log into its image and keeps a copy of both.
+// The systemd units: one NameNode, one DataNode per storage machine, and a secondary NameNode, which merges the
+// edit log into the fsimage and keeps a copy of both.
 const (
 	NameNodeUnit  = "weir-hdfs-namenode.service"
 	SecondaryUnit = "weir-hdfs-secondarynamenode.service"
@@ -34,7 +34,7 @@ const (
 // Component is the component's name in manifests.
 const Component = "hdfs"
 
-// Ports of the servers, Hadoop's own.
+// Hadoop's default ports.
 const (
 	NameNodePort      = 8020
 	NameNodeHTTPPort  = 9870
@@ -44,29 +44,30 @@ const (
 	DataNodeHTTPPort  = 9864
 )
 
-// Spec describes a file system. Fields that are zero take the defaults named.
+// Spec describes a file system. Zero fields take their documented defaults.
 type Spec struct {
-	// Cluster owns the machines.
+	// Cluster is the name of the cluster that owns the machines.
 	Cluster string
-	// NameNode is the machine that knows which blocks a file has, DataNodes are those that hold them.
+	// NameNode is the machine that stores the file system's metadata. DataNodes lists the machines that store
+	// its blocks.
 	NameNode  jvm.Node
 	DataNodes []jvm.Node
-	// Replication is the number of copies of each block (3, or the number of DataNodes if smaller).
+	// Replication is the replication factor. The default is 3, or the number of DataNodes if that is smaller.
 	Replication int
-	// DataNodeHeap is the heap of each DataNode ("128m").
+	// DataNodeHeap is the heap size of each DataNode. The default is "128m".
 	DataNodeHeap string
 	// Clients lists the addresses that may connect.
 	Clients []string
 
-	// Service says how the servers run; its Heap is the NameNode's ("256m"). Below each of the
-	// layout's data directories, name holds the NameNode's files and data the blocks.
+	// Service configures the server processes. Its Heap is the NameNode's, and defaults to "256m". In each of
+	// the layout's data directories, name holds the NameNode's metadata and data holds the blocks.
 	jvm.Service
 }
 
-// mostReplicas is Hadoop's own default.
+// defaultReplication is Hadoop's default replication factor.
 const defaultReplication = 3
 
-// WithDefaults returns the spec with every field set that has a default.
+// WithDefaults returns a copy of the spec with defaults applied to its unset fields.
 func (s Spec) WithDefaults() Spec {
 	s.Replication = cmp.Or(s.Replication, min(defaultReplication, max(1, len(s.DataNodes))))
 	s.Heap, s.DataNodeHeap = cmp.Or(s.Heap, "256m"), cmp.Or(s.DataNodeHeap, "128m")
@@ -74,11 +75,11 @@ func (s Spec) WithDefaults() Spec {
 	return s
 }
 
-// URI returns the address of the file system for clients.
+// URI returns the URI that clients use for the file system.
 func (s Spec) URI() string { return "hdfs://" + address.WithPort(s.NameNode.Address, NameNodePort) }
 
-// ClientSettings returns Hadoop settings for clients. Without them, a client asks for three copies
-// even if there are fewer DataNodes, and a write fails if one of three DataNodes stops.
+// ClientSettings returns the Hadoop settings for clients. Without them, a client requests three replicas even
+// if there are fewer DataNodes, and a write fails if one of three DataNodes stops.
 func (s Spec) ClientSettings() map[string]string {
 	return map[string]string{
 		"dfs.replication": strconv.Itoa(s.WithDefaults().Replication),
@@ -86,7 +87,7 @@ func (s Spec) ClientSettings() map[string]string {
 	}
 }
 
-// secondary returns the machine of the secondary NameNode: not the NameNode's, if there is another.
+// secondary returns the machine of the secondary NameNode. It differs from the NameNode's machine if possible.
 func (s Spec) secondary() jvm.Node {
 	for _, d := range s.DataNodes {
 		if d.Machine != s.NameNode.Machine {
@@ -96,7 +97,7 @@ func (s Spec) secondary() jvm.Node {
 	return s.NameNode
 }
 
-// servers returns all machines with a server, the NameNode's first.
+// servers returns all machines that run a server, starting with the NameNode's.
 func (s Spec) servers() []jvm.Node {
 	all := []jvm.Node{s.NameNode}
 	for _, d := range s.DataNodes {
@@ -107,7 +108,7 @@ func (s Spec) servers() []jvm.Node {
 	return all
 }
 
-// holds reports whether a machine has a DataNode.
+// hasDataNode reports whether a machine runs a DataNode.
 func (s Spec) hasDataNode(machine string) bool {
 	for _, d := range s.DataNodes {
 		if d.Machine == machine {
@@ -117,7 +118,7 @@ func (s Spec) hasDataNode(machine string) bool {
 	return false
 }
 
-// Validate returns everything that is wrong with the spec, in its order.
+// Validate returns all problems with the spec, in field order.
 func Validate(s Spec) problem.List {
 	s = s.WithDefaults()
 	var p problem.List
@@ -145,7 +146,7 @@ func Validate(s Spec) problem.List {
 	return p
 }
 
-// onlyIPv4 says what to write instead of an IPv6 address.
+// onlyIPv4 is the hint for an IPv6 address.
 const onlyIPv4 = "HDFS does not work with IPv6 addresses: write the machine's IPv4 address, or take out hdfs"
 
 // ipv6 reports whether a server would use an IPv6 address. A DataNode with one never registers.
@@ -154,7 +155,7 @@ func ipv6(n jvm.Node) bool {
 	return err == nil && ip.Is6()
 }
 
-// Inventory describes the file system to those who operate it.
+// Inventory returns the file system's entry in the cluster inventory.
 func (s Spec) Inventory() *inventory.HDFS {
 	s = s.WithDefaults()
 	found := &inventory.HDFS{URI: s.URI(), User: s.Layout.User, DataDirs: s.Layout.DataDirs(), Home: s.Release.Link()}
@@ -166,8 +167,8 @@ func (s Spec) Inventory() *inventory.HDFS {
 	return found
 }
 
-// Of is the spec of a cluster's file system as far as its inventory tells it: enough to ask the
-// servers and to restart them. The cluster must have one.
+// Of reconstructs a partial spec from a cluster's inventory, with enough detail to query and restart the
+// servers. The cluster must have HDFS.
 func Of(c inventory.Cluster) Spec {
 	h := c.HDFS
 	s := Spec{Cluster: c.Name, Service: jvm.Service{Release: machine.Release{Root: path.Dir(h.Home)}, Layout: layout.Layout{User: h.User}.On(h.DataDirs...)}}

@@ -10,17 +10,17 @@ import (
 	"weir/provision/systemd"
 )
 
-// freeBytes is room for the first blocks: a file takes up to 128 MiB a block.
+// freeBytes is the disk space required for the first blocks, which take up to 128 MiB each.
 const freeBytes = 1 << 30
 
-// The kinds of servers, as [Spec.Services] calls them: the commands of bin/hdfs.
+// The server kinds, which are also the bin/hdfs commands that run them.
 const (
 	NameNode  = "namenode"
 	Secondary = "secondarynamenode"
 	DataNode  = "datanode"
 )
 
-// service is a server as systemd runs it. Clients use the first of its ports.
+// service describes a server's systemd unit. Clients connect to the first of its ports.
 type service struct {
 	unit, command, title, heap string
 	ports                      []int
@@ -32,7 +32,7 @@ func (s Spec) services(on jvm.Node) []service {
 	if on.Machine == s.NameNode.Machine {
 		all = append(all, service{NameNodeUnit, NameNode, "NameNode", s.Heap, []int{NameNodePort, NameNodeHTTPPort}})
 	}
-	if on.Machine == s.secondary().Machine { // it reads the same image
+	if on.Machine == s.secondary().Machine { // it loads the same fsimage, so it needs the same heap
 		all = append(all, service{SecondaryUnit, Secondary, "Secondary NameNode", s.Heap, []int{SecondaryHTTPPort}})
 	}
 	if s.hasDataNode(on.Machine) {
@@ -41,8 +41,8 @@ func (s Spec) services(on jvm.Node) []service {
 	return all
 }
 
-// States returns what each machine should be, by name. A spec that Validate finds fault with is
-// a *problem.Error.
+// States returns the desired state of each machine, by machine name. If the spec fails [Validate], it returns a
+// *problem.Error.
 func States(s Spec) (map[string]machine.State, error) {
 	if err := Validate(s).Err(); err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (s Spec) state(on jvm.Node) machine.State {
 		s.Layout.ConfigFile("hdfs-site.xml", site(s.hdfs(on))),
 		s.Layout.ConfigFile("log4j.properties", log4j),
 	}
-	state.Files[2].Early = true // formatting logs, too
+	state.Files[2].Early = true // the format step already needs the logging configuration
 	if on.Machine == s.NameNode.Machine {
 		leaving := s.Layout.ConfigFile("leaving", "")
 		leaving.Path, leaving.Once = s.leavingFile(), true
@@ -77,8 +77,8 @@ func (s Spec) state(on jvm.Node) machine.State {
 	return state
 }
 
-// unit returns the unit of a server. It has a single variable: machine.File.Live compares only the
-// last line of each name.
+// unit returns a server's systemd unit. It sets a single environment variable, because machine.File.Live
+// compares only the last line for each key.
 func (s Spec) unit(v service) systemd.Service {
 	unit := s.Unit("hdfs", v.command, "")
 	unit.Description = fmt.Sprintf("HDFS %s of cluster %s", v.title, s.Cluster)
@@ -87,12 +87,12 @@ func (s Spec) unit(v service) systemd.Service {
 	return unit
 }
 
-// java returns the JVM options of a server that shares its machine with a broker.
+// java returns the JVM options for a server that shares its machine with a broker.
 func (s Spec) java(heap string) string {
 	return "-Xmx" + heap + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -XX:-UsePerfData -Djava.io.tmpdir=" + s.Layout.TempDir
 }
 
-// peers returns the addresses for systemd's filter, or none if it cannot be used.
+// peers returns the addresses for systemd's IP filter, or nil if the filter cannot be used.
 func (s Spec) peers() []string {
 	if !s.Closed() {
 		return nil
@@ -100,8 +100,8 @@ func (s Spec) peers() []string {
 	return s.Clients
 }
 
-// Closed reports whether systemd is told to accept packets from [Spec.Clients] only. It takes IP
-// addresses, not names.
+// Closed reports whether systemd accepts packets only from [Spec.Clients]. That requires all clients to be
+// IP addresses rather than hostnames.
 func (s Spec) Closed() bool {
 	return len(s.Clients) > 0 && !slices.ContainsFunc(s.Clients, func(a string) bool {
 		_, err := netip.ParseAddr(a)

@@ -21,14 +21,15 @@ import (
 	"weir/provision/remote"
 )
 
-// store is a directory with blocks.
+// store is a DataNode storage directory.
 type store struct {
 	storageDir
-	// used says that its machine's DataNode runs and uses it, declared that the next one will.
+	// used is true if the machine's running DataNode uses the directory, and declared is true if it will after
+	// its next start.
 	used, declared bool
 }
 
-// stores returns the directories with blocks on all machines with a DataNode.
+// stores returns the storage directories of all DataNodes.
 func (f FileSystem) stores(ctx context.Context) (all []store, err error) {
 	type result struct {
 		stores []store
@@ -53,7 +54,7 @@ func (f FileSystem) storesOf(ctx context.Context, d jvm.Node) (all []store, err 
 		if !dir.hasBlocks() {
 			continue
 		}
-		i := slices.IndexFunc(all, func(s store) bool { return s.storage == dir.storage }) // by way of a link
+		i := slices.IndexFunc(all, func(s store) bool { return s.storage == dir.storage }) // the same directory may also be reached through a symlink
 		if i < 0 {
 			i, all = len(all), append(all, store{storageDir: dir})
 		}
@@ -63,7 +64,7 @@ func (f FileSystem) storesOf(ctx context.Context, d jvm.Node) (all []store, err 
 	return all, err
 }
 
-// uses returns the data directories in which a DataNode keeps its blocks, or none if it does not run.
+// activeDirs returns the data directories that a DataNode is using, or nil if it is not running.
 func (f FileSystem) activeDirs(ctx context.Context, d jvm.Node) (dirs []string, err error) {
 	var result struct{ VolumeInfo string }
 	at := address.WithPort(d.Address, DataNodeHTTPPort)
@@ -83,15 +84,15 @@ func (f FileSystem) activeDirs(ctx context.Context, d jvm.Node) (dirs []string, 
 	return dirs, nil
 }
 
-// returns reports whether a restart brings blocks back: a DataNode, of those that count, does not use a
-// declared directory that has some.
+// restartRestoresBlocks reports whether a restart would bring blocks back, because a DataNode selected by
+// counts has a declared storage directory that it is not using.
 func (f FileSystem) restartRestoresBlocks(ctx context.Context, counts func(machine string) bool) (bool, error) {
 	all, err := f.stores(ctx)
 	return slices.ContainsFunc(all, func(s store) bool { return counts(s.machine) && !s.used && s.declared }), err
 }
 
-// mayEmpty returns nil if a machine's DataNode keeps its directories, or if the blocks of those that it
-// gives up have all copies elsewhere.
+// mayEmpty returns nil if a machine's DataNode keeps all of its directories, or if the blocks in the ones being
+// removed are fully replicated elsewhere.
 func (f FileSystem) mayEmpty(ctx context.Context, machine string) error {
 	i := slices.IndexFunc(f.DataNodes, func(d jvm.Node) bool { return d.Machine == machine })
 	if i < 0 {
@@ -104,23 +105,24 @@ func (f FileSystem) mayEmpty(ctx context.Context, machine string) error {
 	return f.checkReplicated(ctx, machine)
 }
 
-// blocksTimeout bounds the list of all blocks: a NameNode writes some 100,000 a second.
+// blocksTimeout is the timeout for listing all blocks. A NameNode lists about 100,000 per second.
 const blocksTimeout = 2 * time.Minute
 
 var (
-	// These match what Hadoop's fsck prints: the line of a file, that of a block which is not being written,
-	// and a copy of the block.
+	// These patterns match fsck output: a file line, the line of a block that is not under construction, and
+	// one replica of that block.
 	fileLine  = regexp.MustCompile(`^(/.*) \d+ bytes, replicated: replication=(\d+), `)
 	blockLine = regexp.MustCompile(` Live_repl=(\d+) `)
 	blockCopy = regexp.MustCompile(`DatanodeInfoWithStorage\[[^,\]]*,([^,\]]+),`)
 )
 
-// singlesShown is the most files that a message names.
+// maxFilesShown is the maximum number of files listed in a message.
 const maxFilesShown = 10
 
-// copiedFrom returns nil once each block has as many copies as it can have in directories that are in use,
-// and none has its only copy in one that the machine, if there is a name, gives up. The NameNode counts copies in a
-// directory for up to 35 s after its DataNode has restarted without it.
+// checkReplicated returns nil once every block has all of its possible replicas in directories that are in use.
+// If machine is not empty, it also checks that no block's only replica is in a directory being removed from
+// that machine. It uses fsck, because the NameNode keeps counting the replicas in a removed directory for up to
+// 35 s after the DataNode restarts.
 func (f FileSystem) checkReplicated(ctx context.Context, machine string) error {
 	all, err := f.stores(ctx)
 	if err != nil {
@@ -180,8 +182,8 @@ func (f FileSystem) checkReplicated(ctx context.Context, machine string) error {
 	return nil
 }
 
-// missed adds to an error where blocks are that the file system lacks though all DataNodes have reported theirs: in
-// directories that are no longer declared.
+// explainMissing adds a hint to err if blocks are missing even though all DataNodes have reported, and a
+// directory that is no longer declared may hold them.
 func (f FileSystem) explainMissing(ctx context.Context, v View, err error) error {
 	unreported := func(d jvm.Node) bool { return !v.DataNodes[d.Address].Live() || v.DataNodes[d.Address].Blocks == 0 }
 	if err == nil || !v.incomplete() || !f.dropped() || slices.ContainsFunc(f.DataNodes, unreported) {
@@ -196,7 +198,7 @@ func (f FileSystem) explainMissing(ctx context.Context, v View, err error) error
 		err, all[i].machine, all[i].path, path.Dir(all[i].path))
 }
 
-// dropped reports whether a directory was declared before and no longer is.
+// dropped reports whether a previously declared data directory has been removed.
 func (f FileSystem) dropped() bool {
 	return slices.ContainsFunc(f.Former, func(dir string) bool { return !slices.Contains(f.Layout.DataDirs(), dir) })
 }

@@ -1,4 +1,4 @@
-// Package health says what a cluster is found to be and what it should be.
+// Package health describes the differences between a cluster's actual and expected state.
 package health
 
 import (
@@ -6,12 +6,11 @@ import (
 	"strings"
 )
 
-// Finding is one thing that is not as it should be.
+// Finding is one failed health check.
 type Finding struct {
-	// Subject is the thing that was checked: a machine, a broker, a partition.
+	// Subject is the checked object, such as a machine, a broker or a partition.
 	Subject string `json:"subject"`
-	// Found is its state; Expected is the state that it should have, empty where Found says
-	// it.
+	// Found is the actual state. Expected is the expected state, and is empty if it is obvious from Found.
 	Found    string `json:"found"`
 	Expected string `json:"expected,omitempty"`
 }
@@ -24,7 +23,7 @@ func (f Finding) String() string {
 	return s
 }
 
-// Findings lists everything that is not as it should be; empty is healthy.
+// Findings is a list of failed checks. An empty list means healthy.
 type Findings []Finding
 
 // Add appends a finding.
@@ -32,7 +31,7 @@ func (f *Findings) Add(subject, expected, found string, args ...any) {
 	*f = append(*f, Finding{Subject: subject, Expected: expected, Found: fmt.Sprintf(found, args...)})
 }
 
-// Err returns the findings as an error, or nil where there are none.
+// Err returns the findings as an error, or nil if there are none.
 func (f Findings) Err() error {
 	if len(f) == 0 {
 		return nil
@@ -40,13 +39,13 @@ func (f Findings) Err() error {
 	return &Error{Findings: f}
 }
 
-// Error is at least one finding. It may go away by itself: gates ask again.
+// Error holds one or more findings. They may be transient, so gates retry on this error.
 type Error struct{ Findings Findings }
 
-// spoken is the number of findings that a message names; a lost broker makes hundreds.
+// maxShown is the number of findings listed in an error message. A lost broker can cause hundreds.
 const maxShown = 5
 
-// Error names the first few findings and counts the others.
+// Error lists the first few findings and counts the rest.
 func (e *Error) Error() string {
 	var parts []string
 	for _, f := range e.Findings[:min(maxShown, len(e.Findings))] {

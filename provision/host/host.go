@@ -1,6 +1,5 @@
-// Package host says what every machine of a cluster should be, whatever runs on
-// it: a Java runtime, weir's own directories, and settings of the operating
-// system that Kafka and ZooKeeper ask for.
+// Package host defines the desired state that all machines of a cluster share, regardless of role: a Java
+// runtime, weir's directories, and the operating system settings recommended for Kafka and ZooKeeper.
 package host
 
 import (
@@ -9,27 +8,28 @@ import (
 	"weir/provision/machine"
 )
 
-// Spec describes a machine as it should be before anything is installed on it.
+// Spec describes the base configuration of a machine, which is applied before any other component is installed.
 type Spec struct {
 	Cluster string
-	// Machine is the name that the machine is declared by.
+	// Machine is the machine's name in the stack file.
 	Machine string
-	// Architecture is Go's name; the machine is refused where it differs.
+	// Architecture is the expected CPU architecture, as a GOARCH value. A machine with a different architecture
+	// is rejected.
 	Architecture string
-	// Java installs a Java runtime where no `java` is on the machine's PATH.
+	// Java installs a Java runtime if there is no `java` on the machine's PATH.
 	Java bool
-	// OS are the settings of its operating system.
+	// OS holds the operating system settings.
 	OS OS
 }
 
-// Component is the name under which a machine's manifest lists these things.
+// Component is the name of this component in a machine's manifest.
 const Component = "host"
 
-// JavaPackage is the Debian package of the Java runtime: the oldest LTS release
-// that is in every supported distribution and runs Kafka 0.8 to 4.
+// JavaPackage is the Debian package of the Java runtime. It is the oldest LTS release that is available in
+// every supported distribution and runs Kafka 0.8 through 4.
 const JavaPackage = "openjdk-17-jre-headless"
 
-// State returns what should be true of the machine.
+// State returns the desired state of the machine.
 func State(s Spec) machine.State {
 	st := machine.State{
 		Cluster: s.Cluster, Component: Component, Machine: s.Machine,
@@ -51,15 +51,14 @@ func State(s Spec) machine.State {
 	return st
 }
 
-// What the files say that State writes.
+// Patterns that extract settings from the files that State generates.
 var (
 	openFilesLine = regexp.MustCompile(`(?m) - nofile (\d+)$`)
 	hugePagesLine = regexp.MustCompile(`(?m)^ExecStart=/bin/sh -c 'echo (\w+) >`)
 )
 
-// Read returns the settings of the operating system that a machine's files were
-// written by, each with a value, or Keep: the inverse of [State]. texts are what it
-// has, by path.
+// Read is the inverse of [State]: it recovers the operating system settings from a machine's files. texts maps
+// each path to the file's content. Every setting in the result has either a value or Keep.
 func Read(texts map[string]string) OS {
 	sysctls := texts["/etc/sysctl.d/60-weir-"+Component+".conf"]
 	return OS{
@@ -70,7 +69,7 @@ func Read(texts map[string]string) OS {
 	}
 }
 
-// said is the value in a text, or Keep where it has none.
+// settingIn returns the value that line captures in text, or Keep if there is no match.
 func settingIn(line *regexp.Regexp, text string) string {
 	if found := line.FindStringSubmatch(text); found != nil {
 		return found[1]

@@ -10,10 +10,10 @@ import (
 	"weir/testenv/golden"
 )
 
-// kept leaves every setting as the machine has it.
+// keepAll leaves every setting unchanged.
 var keepAll = OS{OpenFiles: Keep, MaxMapCount: Keep, Swappiness: Keep, TransparentHugePages: Keep}
 
-// set says what a state sets in the operating system.
+// managedSettings lists the files, sysctls and services that s manages.
 func managedSettings(s machine.State) []string {
 	var all []string
 	for _, f := range s.AllFiles() {

@@ -10,50 +10,48 @@ import (
 	"weir/provision/problem"
 )
 
-// Keep is the value of a setting that stays as the machine has it.
+// Keep is the value that leaves a setting unchanged on the machine.
 const Keep = "keep"
 
-// OS are settings of the operating system. Each holds a value, Keep, or nothing
-// for the default. What was set and is then kept holds until the next boot.
+// OS holds operating system settings. Each field is a value, Keep, or empty for the default. If a setting is
+// changed from a value to Keep, the old value stays in effect until the next boot.
 type OS struct {
-	// OpenFiles is the limit of open files for logins as a service's user, 1024 to 1048576
-	// (100000): Kafka's tools open a broker's files too. The services have theirs from
-	// their units. Kafka's documentation ("OS" in "Hardware and OS") asks for "at least
-	// 100000 allowed file descriptors for the broker processes as a starting point".
+	// OpenFiles is the open file limit for login sessions of the service users, from 1024 to 1048576 (default
+	// 100000). It is needed because Kafka's tools also open a broker's files; the services get their limit from
+	// their systemd units. The Kafka documentation ("OS" in "Hardware and OS") recommends "at least 100000
+	// allowed file descriptors for the broker processes as a starting point".
 	OpenFiles string
-	// MaxMapCount is vm.max_map_count, 65530 to 2147483647 (262144). The same
-	// section: each segment takes two memory maps, so that 50,000 partitions
-	// "likely cause broker crash with OutOfMemoryError (Map failed)" where it is
-	// the usual 65,530. The default here is good for 131,000 segments.
+	// MaxMapCount is vm.max_map_count, from 65530 to 2147483647 (default 262144). According to the same
+	// section, each log segment uses two memory maps, so 50,000 partitions "likely cause broker crash with
+	// OutOfMemoryError (Map failed)" at the usual limit of 65,530. The default allows about 131,000 segments.
 	MaxMapCount string
-	// Swappiness is vm.swappiness, 0 to 100 (1): swap only to avoid running out of
-	// memory. A JVM whose heap was swapped out pauses for longer than its session
-	// in ZooKeeper lasts. ZooKeeper's administrator's guide ("Things to Avoid"):
-	// "you should not create a situation in which ZooKeeper swaps to disk".
+	// Swappiness is vm.swappiness, from 0 to 100. The default of 1 swaps only to avoid running out of memory,
+	// because a JVM whose heap is swapped out pauses for longer than its ZooKeeper session timeout. The
+	// ZooKeeper Administrator's Guide ("Things to Avoid") warns: "you should not create a situation in which
+	// ZooKeeper swaps to disk".
 	Swappiness string
-	// TransparentHugePages says which programs get huge pages: with always all, with
-	// madvise those that ask, with never none (madvise). With always, a kernel that
-	// compacts memory to make some stalls the program that allocates (the kernel's
-	// "Transparent Hugepage Support" says so of defrag); madvise leaves them to programs
-	// that ask, as a JVM can with -XX:+UseTransparentHugePages. Kafka's documentation says
-	// nothing of them.
+	// TransparentHugePages is always, madvise (the default) or never. With always, the kernel can stall an
+	// allocating process while it compacts memory to create huge pages (see defrag in the kernel's "Transparent
+	// Hugepage Support"). With madvise, only processes that opt in get huge pages, which a JVM does with
+	// -XX:+UseTransparentHugePages. The Kafka documentation makes no recommendation.
 	TransparentHugePages string
 }
 
-// The keys of the settings, on the machine and for people.
+// Keys of the kernel settings, used both on the machine and in output.
 const (
 	maxMapCount = "vm.max_map_count"
 	swappiness  = "vm.swappiness"
 	hugePages   = "/sys/kernel/mm/transparent_hugepage/enabled"
 )
 
-// HugePagesUnit sets transparent huge pages at boot, as they are no sysctl.
+// HugePagesUnit is the unit that configures transparent huge pages at boot. A unit is needed because the
+// setting is not a sysctl.
 const HugePagesUnit = "weir-hugepages.service"
 
-// limitsPath is read by PAM when somebody logs in, or becomes, a user.
+// limitsPath is the limits file that PAM applies on login and when switching users.
 const limitsPath = "/etc/security/limits.d/60-weir.conf"
 
-// WithDefaults returns the settings with every one set.
+// WithDefaults returns o with empty fields set to their defaults.
 func (o OS) WithDefaults() OS {
 	for _, f := range []struct {
 		field *string
@@ -68,18 +66,18 @@ func (o OS) WithDefaults() OS {
 	return o
 }
 
-// Validate adds what cannot be set to problems; at is the settings' path.
+// Validate adds a problem for each invalid setting. at is the path prefix for the problems.
 func (o OS) Validate(at string, problems *problem.List) {
 	o = o.WithDefaults()
 	for _, f := range []struct {
 		key, value string
 		low, high  int
 	}{
-		{"openFiles", o.OpenFiles, 1024, 1 << 20},        // beyond that fs.nr_open must be raised too
-		{"maxMapCount", o.MaxMapCount, 65530, 1<<31 - 1}, // the kernel's default, and its int
-		{"swappiness", o.Swappiness, 0, 100},             // more than 100 prefers swap to dropping the page cache
+		{"openFiles", o.OpenFiles, 1024, 1 << 20},        // a higher limit would also require raising fs.nr_open
+		{"maxMapCount", o.MaxMapCount, 65530, 1<<31 - 1}, // from the kernel's default to the maximum of a C int
+		{"swappiness", o.Swappiness, 0, 100},             // values above 100 prefer swapping to dropping the page cache
 	} {
-		// "+1" and "01" are refused: the kernel answers "1", and would differ for ever.
+		// Reject "+1" and "01": the kernel reads them back as "1", which would show up as permanent drift.
 		if n, err := strconv.Atoi(f.value); f.value != Keep && (err != nil || strconv.Itoa(n) != f.value || n < f.low || n > f.high) {
 			problems.Add(at+"."+f.key, "is %q; write a number from %d to %d, or keep to leave the machine's own", f.value, f.low, f.high)
 		}
@@ -89,7 +87,7 @@ func (o OS) Validate(at string, problems *problem.List) {
 	}
 }
 
-// Sysctls are the kernel settings that are not kept, in the order of their keys.
+// Sysctls returns the kernel settings that are not set to Keep, sorted by key.
 func (o OS) Sysctls() []machine.Sysctl {
 	o = o.WithDefaults()
 	var all []machine.Sysctl
@@ -103,7 +101,7 @@ func (o OS) Sysctls() []machine.Sysctl {
 	return all
 }
 
-// limits is the file that sets the limit of open files of users, nil where it is kept.
+// limits returns the file that sets the service users' open file limit, or nil if OpenFiles is Keep.
 func (o OS) limits() []machine.File {
 	o = o.WithDefaults()
 	if o.OpenFiles == Keep {
@@ -116,9 +114,8 @@ func (o OS) limits() []machine.File {
 	return []machine.File{{Path: limitsPath, Owner: "root", Group: "root", Mode: 0o644, Content: text}}
 }
 
-// atBoot is the unit that sets transparent huge pages at each boot, and its
-// file; nothing where they are kept. A container's /sys is read-only: the
-// condition keeps the unit from failing there.
+// atBoot returns the unit file and service that configure transparent huge pages on every boot, or nil if the
+// setting is Keep. The unit's condition prevents it from failing in containers, where /sys is read-only.
 func (o OS) atBoot() ([]machine.File, []machine.Service) {
 	o = o.WithDefaults()
 	if o.TransparentHugePages == Keep {

@@ -6,8 +6,7 @@ import (
 	"weir/provision/layout"
 )
 
-// Complete adds what an inventory that was written by hand leaves out: services and directories are where
-// weir has them by default.
+// Complete fills in weir's default unit names and paths for fields that a handwritten inventory omits.
 func (c *Cluster) Complete() {
 	const kafka, zookeeper = "kafka", "zookeeper"
 	if k := c.Kafka; k != nil {

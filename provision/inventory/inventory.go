@@ -1,6 +1,5 @@
-// Package inventory says what a cluster consists of and how to reach it: the
-// one description that the operator's tool works from, whether it comes from a
-// Pulumi stack's outputs or from a file.
+// Package inventory describes the components of a cluster and how to reach them. It is the only description
+// that the ops CLI works from, and is read either from a Pulumi stack's outputs or from a file.
 package inventory
 
 import (
@@ -17,7 +16,7 @@ import (
 	"weir/provision/remote"
 )
 
-// Cluster is everything an operator's tool must know of a cluster.
+// Cluster holds everything that the ops CLI needs to know about a cluster.
 type Cluster struct {
 	Name      string     `json:"name"`
 	Machines  []Machine  `json:"machines"`
@@ -25,36 +24,36 @@ type Cluster struct {
 	Kafka     *Kafka     `json:"kafka,omitempty"`
 	HDFS      *HDFS      `json:"hdfs,omitempty"`
 	Spark     *Spark     `json:"spark,omitempty"`
-	// Monitoring is the cluster's Prometheus; nil where it has none of its own.
+	// Monitoring is the cluster's Prometheus server. It is omitted if the cluster does not run one.
 	Monitoring *Monitoring `json:"monitoring,omitempty"`
-	// Watchers are the other services of monitoring, on all machines.
+	// Watchers are the remaining monitoring services on all machines.
 	Watchers []Server `json:"watchers,omitempty"`
 	Topics   []Topic  `json:"topics,omitempty"`
 	Jobs     []Job    `json:"jobs,omitempty"`
-	// Users lists the users of a closed cluster, those of jobs too.
+	// Users lists the Kafka users of a secured cluster, including the users of jobs.
 	Users []User `json:"users,omitempty"`
 }
 
-// User is a declared user.
+// User is a declared Kafka user.
 type User struct {
 	Name string `json:"name"`
-	// Password says that the user logs in with one; else by certificate.
+	// Password is true if the user authenticates with a password, and false if it uses a client certificate.
 	Password bool         `json:"password,omitempty"`
 	ACLs     []access.ACL `json:"acls,omitempty"`
 }
 
-// Machine is a machine and how to reach it.
+// Machine is a machine of the cluster with its SSH settings.
 type Machine struct {
 	Name string      `json:"name"`
 	Host remote.Host `json:"host"`
-	// Address is the one at which the cluster's other machines reach it; SSH may use
-	// another.
+	// Address is the address at which the other machines of the cluster reach this machine. It can differ from
+	// the SSH address.
 	Address string `json:"address"`
 }
 
-// ZooKeeper is the ensemble.
+// ZooKeeper describes the ZooKeeper ensemble.
 type ZooKeeper struct {
-	// Members maps machine names to their myid, 1 to 255.
+	// Members maps machine names to their myid, from 1 to 255.
 	Members    map[string]int `json:"members"`
 	ClientPort int            `json:"clientPort"`
 	Unit       string         `json:"unit"`
@@ -62,61 +61,61 @@ type ZooKeeper struct {
 	ConfigFile string         `json:"configFile"`
 }
 
-// Kafka is the brokers.
+// Kafka describes the Kafka brokers.
 type Kafka struct {
 	Version string `json:"version"`
-	// Mode is kraft where the brokers keep the cluster's metadata; else the ensemble does.
+	// Mode is kraft if the cluster's metadata is managed by KRaft. Otherwise it is stored in ZooKeeper.
 	Mode string `json:"mode,omitempty"`
-	// ClusterID is Kafka's own, where it is known: brokers that have another one
-	// are another cluster's.
+	// ClusterID is the Kafka cluster ID, if known. A broker that reports a different ID belongs to another
+	// cluster.
 	ClusterID string `json:"clusterId,omitempty"`
-	// Brokers maps machine names to broker ids.
+	// Brokers maps machine names to broker IDs.
 	Brokers map[string]int32 `json:"brokers"`
-	// Controllers are the dedicated controllers; nil where brokers keep the metadata, or
-	// the ensemble.
+	// Controllers describes the dedicated KRaft controllers. It is omitted in combined mode and with ZooKeeper.
 	Controllers *Controllers `json:"controllers,omitempty"`
-	// Port is the client listener's. In a closed cluster it is the brokers' own: ops and Kafka's
-	// tools log in there.
+	// Port is the port of the client listener. In a secured cluster it is the inter-broker listener, which ops
+	// and the Kafka command-line tools also use.
 	Port int `json:"port"`
-	// TLS are the listeners with encryption; nil where there are none.
+	// TLS describes the TLS listeners. It is omitted if there are none.
 	TLS *TLS `json:"tls,omitempty"`
-	// Listeners lists the listeners of kafka.listeners, the brokers' own first. Login names the properties file on a broker's
-	// machine with which ops and Kafka's tools log in; it is empty where brokers ask for no login.
+	// Listeners lists the listeners from kafka.listeners, starting with the inter-broker listener. Login is the
+	// path of the client properties file on a broker's machine that ops and the Kafka tools use to
+	// authenticate. It is empty if the brokers do not require authentication.
 	Listeners []Listener `json:"listeners,omitempty"`
 	Login     string     `json:"login,omitempty"`
 	Unit      string     `json:"unit"`
-	// Home is the current release's directory: its bin holds the kafka-*.sh.
+	// Home is the directory of the current release. Its bin directory contains the kafka-*.sh scripts.
 	Home       string `json:"home"`
 	ConfigFile string `json:"configFile"`
 	DataDir    string `json:"dataDir"`
-	// MoreDataDirs are further ones, as on other disks.
+	// MoreDataDirs lists additional log directories, typically on other disks.
 	MoreDataDirs []string `json:"moreDataDirs,omitempty"`
-	// Chroot is the path in ZooKeeper below which the cluster keeps everything.
+	// Chroot is the ZooKeeper path under which the cluster stores its metadata.
 	Chroot string `json:"chroot,omitempty"`
-	// MinInsyncReplicas is the broker default.
+	// MinInsyncReplicas is the brokers' default for min.insync.replicas.
 	MinInsyncReplicas int `json:"minInsyncReplicas"`
-	// NoReceipt has changes write no records of their own to the cluster.
+	// NoReceipt disables the canary records that weir writes to the cluster during a change.
 	NoReceipt bool `json:"noReceipt,omitempty"`
 }
 
-// Listener is one way into every broker.
+// Listener describes a listener that every broker exposes.
 type Listener struct {
 	Name     string `json:"name"`
 	Protocol string `json:"protocol"`
 	Port     int    `json:"port"`
 }
 
-// HDFS is the file system.
+// HDFS describes the HDFS file system.
 type HDFS struct {
-	// URI is its address for clients.
+	// URI is the address that clients use for the file system.
 	URI string `json:"uri"`
-	// User runs the servers, and may do everything in the file system.
+	// User is the system user that runs the servers. It is also the HDFS superuser.
 	User string `json:"user"`
-	// Servers lists the servers of all machines, the NameNode first.
+	// Servers lists the HDFS servers on all machines, starting with the NameNode.
 	Servers []Server `json:"servers"`
-	// DataDirs hold the data on each machine.
+	// DataDirs are the data directories on each machine.
 	DataDirs []string `json:"dataDirs"`
-	// Home is the current release's directory: its bin holds hdfs.
+	// Home is the directory of the current release. Its bin directory contains the hdfs command.
 	Home string `json:"home"`
 }
 
@@ -125,8 +124,8 @@ func (k Kafka) UsesTLS() bool {
 	return k.TLS != nil || slices.ContainsFunc(k.Listeners, func(l Listener) bool { return strings.HasSuffix(l.Protocol, "SSL") })
 }
 
-// ForClients is the address, host:port, that clients without TLS have for a broker: of one that
-// was asked by the brokers' own listener, and advertises that.
+// ForClients converts a broker's advertised address on the inter-broker listener to its address for clients
+// without TLS.
 func (k Kafka) ForClients(address string) string {
 	if k.TLS == nil {
 		return address
@@ -134,8 +133,7 @@ func (k Kafka) ForClients(address string) string {
 	return replacePort(address, k.TLS.BrokersPort, k.Port)
 }
 
-// AmongBrokers is the address that the other brokers have for one, of that for clients without
-// TLS.
+// AmongBrokers converts a broker's address for clients without TLS to its inter-broker address.
 func (k Kafka) AmongBrokers(address string) string {
 	if k.TLS == nil {
 		return address
@@ -143,14 +141,14 @@ func (k Kafka) AmongBrokers(address string) string {
 	return replacePort(address, k.Port, k.TLS.BrokersPort)
 }
 
-// WithTLS is the address of the same broker for clients with TLS.
+// WithTLS converts a broker's client address to its address for TLS clients.
 func (k Kafka) WithTLS(address string) string { return replacePort(address, k.Port, k.TLS.Port) }
 
-// Closed reports whether brokers refuse who has no certificate or password.
+// Closed reports whether the cluster is secured, meaning that clients need a certificate or a password.
 func (k Kafka) Closed() bool { return k.TLS != nil && k.TLS.PasswordsPort != 0 }
 
-// LoginFrom returns the file on a broker's machine that names the certificate or the password by which weir logs
-// in; "" where nobody has to.
+// LoginFrom returns the path of the file on a broker's machine that specifies weir's Kafka credentials. It
+// returns "" if authentication is not required.
 func (k Kafka) LoginFrom() string {
 	if !k.Closed() {
 		return k.Login
@@ -158,7 +156,8 @@ func (k Kafka) LoginFrom() string {
 	return k.ConfigFile
 }
 
-// moved has another port in place of a certain one.
+// replacePort returns address with its port changed from one value to another. An address with any other port
+// is returned unchanged.
 func replacePort(address string, from, to int) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || port != strconv.Itoa(from) {
@@ -167,31 +166,33 @@ func replacePort(address string, from, to int) string {
 	return net.JoinHostPort(host, strconv.Itoa(to))
 }
 
-// TLS are the listeners of brokers that have encryption.
+// TLS describes the brokers' TLS listeners.
 type TLS struct {
-	// Port is the clients', BrokersPort that of the brokers themselves, and of ops.
+	// Port is the port for TLS clients. BrokersPort is the port of the inter-broker listener, which ops also
+	// uses.
 	Port        int `json:"port"`
 	BrokersPort int `json:"brokersPort"`
-	// PasswordsPort is the port of clients with a password; 0 where the cluster is open.
+	// PasswordsPort is the port for clients that authenticate with a password. It is 0 if the cluster is
+	// unauthenticated.
 	PasswordsPort int `json:"passwordsPort,omitempty"`
-	// Open says that a cluster which is to be closed still serves everybody.
+	// Open is true if authentication is being enabled but the cluster still accepts anonymous clients.
 	Open bool `json:"open,omitempty"`
-	// Authority is the certificate by which the brokers are known, in PEM.
+	// Authority is the CA certificate that clients use to verify the brokers, in PEM format.
 	Authority string `json:"authority,omitempty"`
 }
 
-// Controllers keep a cluster's metadata as processes of their own.
+// Controllers describes dedicated KRaft controllers, which run as separate processes from the brokers.
 type Controllers struct {
-	// Members maps machine names to node ids.
+	// Members maps machine names to node IDs.
 	Members map[string]int32 `json:"members"`
-	// Port is the port at which they and the brokers reach each other.
+	// Port is the port of the controller listener, which is used by the controllers and the brokers.
 	Port       int    `json:"port"`
 	Unit       string `json:"unit"`
 	DataDir    string `json:"dataDir"`
 	ConfigFile string `json:"configFile"`
 }
 
-// Has says that a machine has one of the controllers; there may be none.
+// Has reports whether a machine runs a dedicated controller. c may be nil.
 func (c *Controllers) Has(machine string) bool {
 	if c == nil {
 		return false
@@ -200,27 +201,28 @@ func (c *Controllers) Has(machine string) bool {
 	return has
 }
 
-// Spark is a master and its workers.
+// Spark describes a Spark master and its workers.
 type Spark struct {
-	// Master and Workers are names of machines.
+	// Master and Workers are machine names.
 	Master  string   `json:"master"`
 	Workers []string `json:"workers"`
-	// Port is the master's for its workers and jobs, WorkerPort that of each worker.
+	// Port is the port on which the master accepts workers and jobs. WorkerPort is the port of each worker.
 	Port       int    `json:"port"`
 	WorkerPort int    `json:"workerPort"`
 	MasterUnit string `json:"masterUnit"`
 	WorkerUnit string `json:"workerUnit"`
-	// Console is host:port of the master's page, as seen on its machine.
+	// Console is the host:port of the master's web UI, as seen from the master's machine.
 	Console string `json:"console"`
 }
 
-// Monitoring is a Prometheus that watches the cluster.
+// Monitoring describes the Prometheus server that monitors the cluster.
 type Monitoring struct {
-	Machine string `json:"machine"` // its machine
-	// Address is host:port, as the cluster's other machines reach it.
+	Machine string `json:"machine"` // Machine is the machine that runs Prometheus.
+	// Address is the host:port at which the other machines of the cluster reach Prometheus.
 	Address string `json:"address"`
-	Unit    string `json:"unit"` // its service
-	// Exporter is the service on that machine that asks brokers about groups, partitions and disks.
+	Unit    string `json:"unit"` // Unit is the systemd unit of Prometheus.
+	// Exporter is the systemd unit on the same machine that exports metrics about consumer groups, partitions
+	// and disks.
 	Exporter string `json:"exporter,omitempty"`
 }
 
@@ -230,11 +232,12 @@ type Topic struct {
 	Partitions        int32             `json:"partitions"`
 	ReplicationFactor int16             `json:"replicationFactor"`
 	Config            map[string]string `json:"config,omitempty"`
-	// NeedsAllReplicas says that it is meant to refuse writes while one of its brokers is away.
+	// NeedsAllReplicas is true if the topic is intended to reject writes while any of its replicas is
+	// unavailable.
 	NeedsAllReplicas bool `json:"needsAllReplicas,omitempty"`
 }
 
-// MeantToNeedAll says that a topic is declared to refuse writes while one of its brokers is away.
+// MeantToNeedAll reports whether a topic is declared with NeedsAllReplicas.
 func (c Cluster) MeantToNeedAll(topic string) bool {
 	return slices.ContainsFunc(c.Topics, func(t Topic) bool { return t.Name == topic && t.NeedsAllReplicas })
 }
@@ -242,32 +245,32 @@ func (c Cluster) MeantToNeedAll(topic string) bool {
 // Job is a program deployed on a machine.
 type Job struct {
 	Name    string `json:"name"`
-	Kind    string `json:"kind"` // "producer", "popularity", "spark"
+	Kind    string `json:"kind"` // Kind is "producer", "popularity" or "spark".
 	Machine string `json:"machine"`
 	Unit    string `json:"unit"`
-	// Topic is the input of a calculator, the output of a producer.
+	// Topic is the input topic of a calculator or the output topic of a producer.
 	Topic           string `json:"topic"`
 	SnapshotTopic   string `json:"snapshotTopic,omitempty"`
 	DeadLetterTopic string `json:"deadLetterTopic,omitempty"`
-	// MetricsAddress is host:port of the Prometheus page, as seen on its machine.
+	// MetricsAddress is the host:port of the job's Prometheus endpoint, as seen from the job's machine.
 	MetricsAddress string `json:"metricsAddress,omitempty"`
-	// IntervalSeconds is the interval at which a calculator publishes.
+	// IntervalSeconds is the interval at which a calculator publishes its results.
 	IntervalSeconds float64 `json:"intervalSeconds,omitempty"`
-	// Console is host:port of the page of a job on Spark, as seen on its machine.
+	// Console is the host:port of a Spark job's web UI, as seen from the job's machine.
 	Console string `json:"console,omitempty"`
-	// Page is a calculator's page for other machines; nil where there is none.
+	// Page is the web page that a calculator serves to other machines. It is omitted if there is none.
 	Page *Page `json:"page,omitempty"`
 }
 
-// Page is a page that a job shows.
+// Page describes a web page served by a job.
 type Page struct {
-	// Address is host:port, as the cluster's other machines reach it.
+	// Address is the host:port at which the other machines of the cluster reach the page.
 	Address string `json:"address"`
-	// Access says who may look: "public" or "token".
+	// Access controls who can view the page. It is "public" or "token".
 	Access string `json:"access"`
 }
 
-// Machine returns the machine of that name.
+// Machine returns the machine with the given name.
 func (c Cluster) Machine(name string) (Machine, error) {
 	for _, m := range c.Machines {
 		if m.Name == name {
@@ -281,7 +284,7 @@ func (c Cluster) Machine(name string) (Machine, error) {
 	return Machine{}, fmt.Errorf("cluster %s has no machine %q; its machines are %s", c.Name, name, strings.Join(names, ", "))
 }
 
-// Job returns the job of that name.
+// Job returns the job with the given name.
 func (c Cluster) Job(name string) (Job, error) {
 	var names []string
 	for _, j := range c.Jobs {
@@ -294,8 +297,7 @@ func (c Cluster) Job(name string) (Job, error) {
 	return Job{}, fmt.Errorf("there is no job %q; the jobs are: %s", name, strings.Join(names, ", "))
 }
 
-// ZooKeeperConnect returns the members' client addresses, host:port, in the order
-// of Machines.
+// ZooKeeperConnect returns the client addresses (host:port) of the ZooKeeper servers, in the order of Machines.
 func (c Cluster) ZooKeeperConnect() []string {
 	if c.ZooKeeper == nil {
 		return nil
@@ -309,7 +311,7 @@ func (c Cluster) ZooKeeperConnect() []string {
 	return addrs
 }
 
-// Bootstrap returns the brokers' client addresses, host:port, in the order of Machines.
+// Bootstrap returns the client addresses (host:port) of the brokers, in the order of Machines.
 func (c Cluster) Bootstrap() []string {
 	if c.Kafka == nil {
 		return nil
@@ -317,7 +319,7 @@ func (c Cluster) Bootstrap() []string {
 	return c.BootstrapAt(c.Kafka.Port)
 }
 
-// BootstrapTLS returns those with TLS; none where there are none.
+// BootstrapTLS returns the bootstrap addresses for TLS clients, or nil if TLS is not enabled.
 func (c Cluster) BootstrapTLS() []string {
 	if c.Kafka == nil || c.Kafka.TLS == nil {
 		return nil
@@ -325,8 +327,7 @@ func (c Cluster) BootstrapTLS() []string {
 	return c.BootstrapAt(c.Kafka.TLS.Port)
 }
 
-// BootstrapJobs returns the brokers' addresses for the cluster's own jobs, which have certificates in
-// a closed cluster.
+// BootstrapJobs returns the bootstrap addresses for the cluster's jobs, which use mTLS in a secured cluster.
 func (c Cluster) BootstrapJobs() []string {
 	if c.Kafka != nil && c.Kafka.Closed() {
 		return c.BootstrapTLS()
@@ -334,7 +335,8 @@ func (c Cluster) BootstrapJobs() []string {
 	return c.Bootstrap()
 }
 
-// BootstrapPasswords returns those for clients with a password; none where the cluster is open.
+// BootstrapPasswords returns the bootstrap addresses for clients that authenticate with a password, or nil if
+// the cluster is unauthenticated.
 func (c Cluster) BootstrapPasswords() []string {
 	if c.Kafka == nil || !c.Kafka.Closed() {
 		return nil
@@ -342,7 +344,7 @@ func (c Cluster) BootstrapPasswords() []string {
 	return c.BootstrapAt(c.Kafka.TLS.PasswordsPort)
 }
 
-// BootstrapAt returns the brokers' addresses at a port.
+// BootstrapAt returns the brokers' addresses with the given port.
 func (c Cluster) BootstrapAt(port int) []string {
 	var addrs []string
 	for _, m := range c.Machines {
@@ -353,7 +355,7 @@ func (c Cluster) BootstrapAt(port int) []string {
 	return addrs
 }
 
-// Rebase makes the relative paths of the way to each machine relative to dir.
+// Rebase resolves the relative file paths in each machine's SSH settings against dir.
 func (c *Cluster) Rebase(dir string) {
 	c.eachHost(func(h *remote.Host) {
 		for _, path := range []*string{&h.PrivateKeyFile, &h.PassphraseFile, &h.KnownHosts, &h.RevokedHostKeys} {
@@ -367,7 +369,7 @@ func (c *Cluster) Rebase(dir string) {
 	})
 }
 
-// Secrets returns all secrets in the inventory, sorted, each once.
+// Secrets returns all secrets in the inventory, sorted and deduplicated.
 func (c *Cluster) Secrets() []string {
 	var all []string
 	c.eachHost(func(h *remote.Host) {
@@ -381,8 +383,8 @@ func (c *Cluster) Secrets() []string {
 	return slices.Compact(all)
 }
 
-// WithoutSecrets is the inventory without what must not be passed on, and the
-// names of the machines, sorted, that cannot be reached without it.
+// WithoutSecrets returns a copy of the inventory that is safe to share. It also returns the sorted names of the
+// machines whose SSH settings needed a secret.
 func (c Cluster) WithoutSecrets() (public Cluster, redacted []string) {
 	public = c
 	public.Machines = slices.Clone(c.Machines)
@@ -405,8 +407,8 @@ func (c Cluster) WithoutSecrets() (public Cluster, redacted []string) {
 	return public, redacted
 }
 
-// Says compares two descriptions of a cluster, without their secrets, the files of whoever logs in, and the values
-// that are not declared.
+// Says reports whether c and other describe the same cluster. It ignores secrets, per-operator SSH settings and
+// values that are not declared in the stack file.
 func (c Cluster) Says(other Cluster) bool {
 	a, err1 := c.declared()
 	b, err2 := other.declared()
@@ -426,7 +428,7 @@ func (c Cluster) declared() ([]byte, error) {
 	return json.Marshal(c)
 }
 
-// secrets are the fields of a Host that hold some.
+// secrets returns pointers to the secret fields of h.
 func secrets(h *remote.Host) []*string {
 	return []*string{&h.PrivateKey, &h.Passphrase, &h.Password, &h.SudoPassword}
 }

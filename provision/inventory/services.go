@@ -14,22 +14,22 @@ const (
 	MachineMetrics    = "machine-metrics"
 )
 
-// Service is a systemd unit that is declared on a machine.
+// Service is a systemd unit declared on a machine.
 type Service struct {
-	// Name is one of those above, or the job's.
+	// Name is one of the service name constants, or the name of a job.
 	Name string
 	Unit string
-	// Port is the one on which it listens for its clients; 0 where that is not checked.
+	// Port is the service's client port, or 0 if it is not checked.
 	Port int
-	// DataDirs hold its data, the first its identity too.
+	// DataDirs are the service's data directories. The first one also holds its identity.
 	DataDirs []string
-	// Job says that it is a job: those have checks of their own.
+	// Job is true if the service is a job. Jobs are checked separately.
 	Job bool
-	// Optional says that the cluster works without it: a machine may have no package with its program.
+	// Optional is true if the cluster works without the service, whose package may be unavailable on a machine.
 	Optional bool
 }
 
-// Services returns the services of a machine: those that others need come first, jobs last.
+// Services returns the services of a machine in dependency order, with jobs last.
 func (c Cluster) Services(machine string) []Service {
 	var all []Service
 	if z := c.ZooKeeper; z != nil {
@@ -56,7 +56,7 @@ func (c Cluster) Services(machine string) []Service {
 			all = append(all, Service{Name: SparkWorker, Unit: s.WorkerUnit, Port: s.WorkerPort})
 		}
 	}
-	if m := c.Monitoring; m != nil && m.Machine == machine && m.Exporter != "" { // most alerts need it
+	if m := c.Monitoring; m != nil && m.Machine == machine && m.Exporter != "" { // not optional, because most alerts depend on the exporter
 		all = append(all, Service{Name: ExporterService, Unit: m.Exporter})
 	}
 	for _, v := range servicesOf(c.Watchers, machine, nil) {
@@ -71,23 +71,23 @@ func (c Cluster) Services(machine string) []Service {
 	return all
 }
 
-// Server is one of several kinds of servers that make up a part of the cluster.
+// Server is one server process of a component that has several kinds of servers.
 type Server struct {
-	// Name is its kind: "namenode", "datanode".
+	// Name is the kind of server, such as "namenode" or "datanode".
 	Name    string `json:"name"`
 	Machine string `json:"machine"`
 	Unit    string `json:"unit"`
-	// Port is the one on which it listens for its clients.
+	// Port is the server's client port.
 	Port int `json:"port"`
 }
 
-// servicesOf are a machine's of some servers, which keep their data in the same directories.
+// servicesOf returns the services for the servers that run on machine. They share dataDirs.
 func servicesOf(servers []Server, machine string, dataDirs []string) []Service {
 	var all []Service
 	for _, s := range servers {
 		if s.Machine == machine {
 			all = append(all, Service{Name: s.Name, Unit: s.Unit, Port: s.Port, DataDirs: dataDirs})
-			dataDirs = nil // each is looked at once
+			dataDirs = nil // list shared directories only once, so that they are checked once
 		}
 	}
 	return all

@@ -1,6 +1,5 @@
-// Package job turns a program of ours that runs on the cluster into the state
-// of its machine: a static binary, a system user, a directory for what it must
-// remember and a systemd service that starts it again for ever.
+// Package job builds the desired machine state for a job that runs on the cluster: a static binary, a system
+// user, a state directory and a systemd service that always restarts it.
 package job
 
 import (
@@ -16,52 +15,51 @@ import (
 	"weir/provision/systemd"
 )
 
-// DefaultUser runs the jobs of people who named no other.
+// DefaultUser is the system user that runs a job if Spec.User is empty.
 const DefaultUser = "weir-job"
 
-// Spec describes one job. Fields that are zero take the defaults named.
+// Spec describes a job. Zero fields take their documented defaults.
 type Spec struct {
-	// Cluster owns the machine.
+	// Cluster is the name of the cluster that owns the machine.
 	Cluster string
-	// Name is unique in the cluster: lower-case letters, digits and -.
+	// Name is unique within the cluster and consists of lowercase letters, digits and hyphens.
 	Name string
-	// Machine is the machine that it runs on.
+	// Machine is the machine that runs the job.
 	Machine string
-	// Release holds the binary; Binary is its path in there ("bin/producer").
+	// Release contains the binary. Binary is its path within the release, such as "bin/producer".
 	Release machine.Release
 	Binary  string
-	// Command takes the place of Binary where other software starts the job: the words that
-	// stand before Args.
+	// Command replaces Binary if the job is started through a launcher. Args are appended to it.
 	Command []string
-	// Args are handed to the program exactly as they are.
+	// Args are passed to the program verbatim.
 	Args []string
 	// Environment is added to the program's environment.
 	Environment []systemd.Variable
-	// User runs it (DefaultUser).
+	// User is the system user that runs the job. It defaults to DefaultUser.
 	User string
-	// StateDir is the program's working directory and all that it may write
-	// (/var/lib/weir/jobs/NAME). It is data: only a delete with data removes it.
+	// StateDir is the program's working directory and, apart from Writes, the only place it can write to. It
+	// defaults to /var/lib/weir/jobs/NAME and is removed only if data deletion is requested.
 	StateDir string
-	// After are units of the same machine that start before it.
+	// After lists units on the same machine that must start before the job.
 	After []string
-	// Ports are the ports that it listens on.
+	// Ports are the ports that the job listens on.
 	Ports []int
-	// Files configure it: it is restarted where one changes.
+	// Files are the job's configuration files. A change to any of them restarts the job.
 	Files []machine.File
-	// Reads and Writes are paths that it needs beside Release and StateDir.
+	// Reads and Writes are paths that the job needs in addition to Release and StateDir.
 	Reads, Writes []string
-	// JVM says that it runs in a Java virtual machine.
+	// JVM is true if the job runs in a JVM.
 	JVM bool
-	// Login is the job's private key, its certificate, and that of the brokers' authority, by which it
-	// logs in to a closed cluster: in PEM, or with JVM as the settings of a Java client. Where it is
-	// empty, the cluster is open.
+	// Login holds the credentials that the job uses to authenticate to a secured cluster: its private key, its
+	// certificate and the brokers' CA certificate. The format is PEM, or Java client properties if JVM is set.
+	// It is empty for an unauthenticated cluster.
 	Login string
 }
 
-// User returns the name of the user that a job is in a closed cluster.
+// User returns the Kafka user name of a job in a secured cluster.
 func User(job string) string { return "job-" + job }
 
-// loginFile has the login, in a directory that only root can read.
+// credentialsFile returns the path of the file that holds s.Login. Only root can read its directory.
 func (s Spec) credentialsFile() string {
 	name := "kafka.pem"
 	if s.JVM {
@@ -70,10 +68,10 @@ func (s Spec) credentialsFile() string {
 	return "/etc/weir/job-" + s.Name + "/" + name
 }
 
-// Unit is the name of the job's service.
+// Unit returns the name of the job's systemd unit.
 func (s Spec) Unit() string { return "weir-job-" + s.Name + ".service" }
 
-// WithDefaults returns the spec with every field set that has a default.
+// WithDefaults returns s with empty fields set to their defaults.
 func (s Spec) WithDefaults() Spec {
 	if s.User == "" {
 		s.User = DefaultUser
@@ -85,14 +83,14 @@ func (s Spec) WithDefaults() Spec {
 }
 
 var (
-	// namePattern keeps "job-NAME" within the 32 characters of a component.
+	// namePattern keeps "job-NAME" within the 32-character limit for component names.
 	namePattern   = regexp.MustCompile(`^[a-z][a-z0-9-]{0,27}$`)
 	userPattern   = regexp.MustCompile(`^[a-z_][a-z0-9_-]{0,31}$`)
 	binaryPattern = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*(/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$`)
 	envPattern    = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 )
 
-// Validate returns everything that is wrong with the spec, in its order.
+// Validate returns all problems with s, in field order.
 func Validate(s Spec) problem.List {
 	s = s.WithDefaults()
 	var p problem.List
@@ -129,19 +127,19 @@ func Validate(s Spec) problem.List {
 }
 
 const (
-	// openFiles covers a connection to every broker and a state store's files.
+	// openFiles allows for a connection to every broker plus the files of a state store.
 	openFiles = 65536
-	// stopTimeout is the time that a job may take to stop: a producer waits for
-	// acknowledgements as long as a broker's restart lasts.
+	// stopTimeout is how long a job may take to stop. A producer may have to wait out a broker restart for its
+	// acknowledgements.
 	stopTimeout = 60 * time.Second
-	// restartDelay keeps a job that fails at once from filling the journal.
+	// restartDelay keeps a crash-looping job from flooding the journal.
 	restartDelay = 3 * time.Second
-	// freeBytes is room for state; a job that keeps more says so itself.
+	// freeBytes is the free disk space required for the state directory. A job that stores more must declare
+	// its own requirement.
 	freeBytes = 128 << 20
 )
 
-// State returns what the job's machine should be. A spec that Validate finds
-// fault with is a *problem.Error.
+// State returns the desired state of the job's machine. It returns a *problem.Error if s is invalid.
 func State(s Spec) (machine.State, error) {
 	if err := Validate(s).Err(); err != nil {
 		return machine.State{}, err

@@ -8,14 +8,14 @@ import (
 	"weir/provision/problem"
 )
 
-// Node is a machine with servers of a cluster.
+// Node is a machine that runs servers of a cluster.
 type Node struct {
 	Machine string
-	// Address reaches it from the other machines, without a port.
+	// Address is the host name or IP address at which other machines reach the node, without a port.
 	Address string
 }
 
-// Validate adds what is wrong with a node; at is its place in the spec.
+// Validate adds the node's problems to p. at is the node's path in the spec.
 func (n Node) Validate(at string, p *problem.List) {
 	if n.Machine == "" {
 		p.Add(at+".machine", "is empty; write the name of a machine")
@@ -25,7 +25,7 @@ func (n Node) Validate(at string, p *problem.List) {
 	}
 }
 
-// ValidateNodes adds what is wrong with a list of nodes, in which each machine is once.
+// ValidateNodes validates each node and checks that no machine is listed twice.
 func ValidateNodes(at string, nodes []Node, p *problem.List) {
 	for i, n := range nodes {
 		here := fmt.Sprintf("%s[%d]", at, i)

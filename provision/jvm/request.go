@@ -15,11 +15,11 @@ import (
 	"weir/provision/timeout"
 )
 
-// answerLimit bounds an answer, in bytes: some 500 for each machine or application.
+// maxResponseBytes limits the size of a response. Each machine or application takes about 500 bytes.
 const maxResponseBytes = 8 << 20
 
-// Request sends an HTTP request to a server through a dialer that reaches it, and decodes the JSON
-// of the answer, if it has a body. A status other than 200 is a *StatusError.
+// Request sends an HTTP request through d and decodes the JSON response body, if there is one. It returns a
+// *StatusError for any status other than 200.
 func Request(ctx context.Context, d remote.Dialer, limit time.Duration, method, url string, into any) error {
 	ctx, cancel := timeout.Limit(ctx, limit)
 	defer cancel()
@@ -34,7 +34,7 @@ func Request(ctx context.Context, d remote.Dialer, limit time.Duration, method, 
 	}
 	if res.StatusCode != http.StatusOK {
 		var statusErr StatusError
-		_ = json.Unmarshal(body, &statusErr) // a page has no message
+		_ = json.Unmarshal(body, &statusErr) // an HTML error page leaves the message empty
 		statusErr.URL, statusErr.Code = url, res.StatusCode
 		return &statusErr
 	}
@@ -44,11 +44,12 @@ func Request(ctx context.Context, d remote.Dialer, limit time.Duration, method, 
 	return json.Unmarshal(body, into)
 }
 
-// lineLimit bounds a line of an answer, in bytes: some 100 for each copy of a block, and the path of a file.
+// maxLineBytes limits the length of a response line, which holds a file path plus about 100 bytes per block
+// replica.
 const maxLineBytes = 1 << 20
 
-// Lines sends a GET request to a server through a dialer that reaches it, and calls each for every line of
-// the answer. A status other than 200 is a *StatusError.
+// Lines sends a GET request through d and calls each for every line of the response body. It returns a
+// *StatusError for any status other than 200.
 func Lines(ctx context.Context, d remote.Dialer, limit time.Duration, url string, each func(line string)) error {
 	ctx, cancel := timeout.Limit(ctx, limit)
 	defer cancel()
@@ -81,9 +82,9 @@ func send(ctx context.Context, d remote.Dialer, method, url string) (*http.Respo
 	return res, nil
 }
 
-// SilentError says that a server does not answer.
+// UnreachableError is returned when a server does not respond.
 type UnreachableError struct {
-	// Asked is its address, host:port.
+	// Asked is the server's address, as host:port.
 	Asked string
 	Err   error
 }
@@ -94,10 +95,11 @@ func (e *UnreachableError) Error() string {
 
 func (e *UnreachableError) Unwrap() error { return e.Err }
 
-// Starting says that the connection was refused, as while the server starts.
+// Starting reports whether the connection was refused, which is expected while the server is starting.
 func (e *UnreachableError) Starting() bool { return remote.AllRefused(e.Err) }
 
-// StatusError is an HTTP status other than 200, with Hadoop's reason if it gave one.
+// StatusError reports an HTTP status other than 200. It includes Hadoop's error message if the response had
+// one.
 type StatusError struct {
 	URL             string `json:"-"`
 	Code            int    `json:"-"`

@@ -9,27 +9,27 @@ import (
 )
 
 const (
-	// OldestJava is the release that the classes of Hadoop 3.5 and Spark 4 are compiled for.
+	// OldestJava is the minimum Java version: the one that Hadoop 3.5 and Spark 4 are compiled for.
 	OldestJava = 17
-	// openFiles is enough for thousands of files and connections at once.
+	// openFiles allows thousands of files and connections to be open at once.
 	openFiles = 65536
-	// stopTimeout lets a server write what is in its log, or end what it has started.
+	// stopTimeout gives a server time to flush its log or stop its child processes.
 	stopTimeout = 60 * time.Second
 )
 
-// Server is one of several programs of a component on a machine.
+// Server is one of the JVM services that a component runs on a machine.
 type Server struct {
 	systemd.Service
 	Unit string
-	// Heap is that of its virtual machine, "512m".
+	// Heap is the JVM heap size, such as "512m".
 	Heap string
-	// Ports are the ports that it listens on.
+	// Ports are the ports that the server listens on.
 	Ports []int
 }
 
-// Serve adds servers to the state of a node. They are restarted where the release changes, a unit,
-// or a file that the state has already, but for those that are written once. live are the keys of
-// their units that can change without that.
+// Serve adds servers to the node's state. A server is restarted when the release, its unit or any file already
+// in state changes, except for write-once files. live lists the unit file keys that can change without a
+// restart.
 func (n Node) Serve(state *machine.State, servers []Server, live ...string) {
 	watches := []string{state.Releases[0].Link()}
 	for _, f := range state.Files {
@@ -46,6 +46,7 @@ func (n Node) Serve(state *machine.State, servers []Server, live ...string) {
 		state.Services = append(state.Services, machine.Service{Unit: s.Unit, Watches: append(slices.Clone(watches), unit.Path), Ports: s.Ports})
 		state.Requires.Heap += systemd.HeapBytes(s.Heap)
 	}
-	// Ports of other machines are not tried: running servers do not accept a new machine yet.
+	// Connectivity to other machines is not checked, because their running servers do not accept a new machine
+	// yet.
 	state.Requires.Listen, state.Requires.OpenFiles, state.Requires.Java = []string{n.Address}, openFiles, OldestJava
 }

@@ -1,6 +1,5 @@
-// Package jvm says what brokers and members of an ensemble have in common: each is a
-// Java program of one release that systemd runs, with a user, directories and a
-// properties file of its own.
+// Package jvm holds the code shared by Kafka brokers and ZooKeeper servers. Both are Java programs that systemd
+// runs from a release, each with its own user, directories and properties file.
 package jvm
 
 import (
@@ -14,38 +13,35 @@ import (
 	"weir/provision/systemd"
 )
 
-// Service is such a program, as a person declares it. Specs embed it.
+// Service is the user-supplied configuration of a JVM service. It is embedded in the components' specs.
 type Service struct {
-	// Heap is the virtual machine's heap, "512m"; empty lets the start script
-	// size it from the machine's memory.
+	// Heap is the JVM heap size, such as "512m". If empty, the start script derives it from the machine's
+	// memory.
 	Heap string
-	// JVMOptions take the place of the start script's own choice of collector
-	// and compiler, words that begin with -XX, apart by spaces; empty keeps it.
+	// JVMOptions are space-separated -XX options that replace the start script's default garbage collector and
+	// compiler options. If empty, the defaults apply.
 	JVMOptions string
-	// Release holds the start script: Kafka's, of which ZooKeeper is a part.
+	// Release is the Kafka release that contains the start script. It also includes ZooKeeper.
 	Release machine.Release
 	Layout  layout.Layout
-	// Config is merged into the properties file; keys that have a field in the
-	// spec are refused.
+	// Config is merged into the properties file. Keys that have a dedicated field in the spec are rejected.
 	Config map[string]string
-	// Plain keeps out of the properties files what is neither the article's nor in
-	// Config: all else is as the program has it by default.
+	// Plain limits the properties files to the settings from the article and from Config. All other settings
+	// keep their upstream defaults.
 	Plain bool
-	// Adopt lets each server take the place of one that somebody started by hand on
-	// the same data directory.
+	// Adopt allows each server to replace a manually started server that uses the same data directory.
 	Adopt bool
 }
 
 const (
-	// releaseBytes is room for a release that is not there yet: Apache's archive
-	// takes 130 MB once it is unpacked.
+	// releaseBytes is the disk space needed to install a release. The Apache archive takes 130 MB unpacked.
 	releaseBytes = 256 << 20
-	// restartDelay lets a port, an address or a registration in ZooKeeper come free.
+	// restartDelay allows time for a port, an address or a ZooKeeper registration to be released.
 	restartDelay = 5 * time.Second
 )
 
-// Validate adds what is wrong with a service whose layout is complete. instead says
-// what to write in place of a key of Config, "" where the key may be.
+// Validate adds the service's problems to p. The layout must already have its defaults applied. instead returns
+// the alternative to a reserved Config key, or "" if the key is allowed.
 func (s Service) Validate(instead func(key string) string, p *problem.List) {
 	systemd.CheckJVMOptions("jvmOptions", s.JVMOptions, p)
 	systemd.CheckHeap("heap", s.Heap, p)
@@ -54,8 +50,8 @@ func (s Service) Validate(instead func(key string) string, p *problem.List) {
 	properties.Check("config", s.Config, instead, p)
 }
 
-// State is a machine's state with what the service has, whatever it serves: who runs
-// it, where, and from what. freeBytes is what it needs where its data is.
+// State returns the part of the desired state that all JVM services share: the user, the directories and the
+// release. freeBytes is the free space required in each data directory.
 func (s Service) State(freeBytes int64) machine.State {
 	software := s.Release
 	software.Fixed = machine.Fixed{Key: s.Release.Name + ".version", Next: machine.OtherVersion}
@@ -76,8 +72,8 @@ func (s Service) State(freeBytes int64) machine.State {
 	}
 }
 
-// Unit runs a start script of the release with its properties file. What else a unit
-// says is the component's.
+// Unit returns a systemd service that runs one of the release's start scripts with the given properties file.
+// The caller fills in the component-specific fields.
 func (s Service) Unit(script, config, logging string) systemd.Service {
 	return systemd.Service{
 		User:         s.Layout.User,
@@ -91,8 +87,7 @@ func (s Service) Unit(script, config, logging string) systemd.Service {
 	}
 }
 
-// Takeover returns t with the data directories of the service; nil where the service does
-// not adopt a server.
+// Takeover returns t with the service's data directories filled in, or nil if Adopt is not set.
 func (s Service) Takeover(t machine.Takeover) *machine.Takeover {
 	if !s.Adopt {
 		return nil

@@ -18,7 +18,7 @@ func TestEnsureClassArchive(t *testing.T) {
 		{"3.9.2", "-XX:+UseSerialGC -XX:TieredStopAtLevel=1", ""},
 		{"3.9.2", "-XX:+UseSerialGC -XX:SharedArchiveFile=/var/cache/a.jsa -Xss1m", "/var/cache/a.jsa"},
 		{"4.4.0", "-XX:SharedArchiveFile=/it's", "/it's"},
-		{"0.8.2.1", "-XX:SharedArchiveFile=/var/cache/a.jsa", ""}, // nobody has listed its classes
+		{"0.8.2.1", "-XX:SharedArchiveFile=/var/cache/a.jsa", ""}, // this version has no class list
 	} {
 		s := kafkatest.Spec()
 		s.Version, s.JVMOptions = c.version, c.options

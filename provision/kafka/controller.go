@@ -17,25 +17,25 @@ import (
 	"weir/provision/systemd"
 )
 
-// ControllerUnit is the service of a dedicated controller.
+// ControllerUnit is the systemd unit of a dedicated controller.
 const ControllerUnit = "weir-kafka-controller.service"
 
 const (
-	// controllerIDs is added to a broker's id for the controller beside it.
+	// controllerIDOffset is added to a broker's ID to get the ID of its co-located controller.
 	controllerIDOffset = 3000
-	// smallHeap holds the metadata of tens of thousands of partitions.
+	// defaultControllerHeap is enough for the metadata of tens of thousands of partitions.
 	defaultControllerHeap = "192m"
-	// controllerBytes is room for the metadata and its snapshots, which are small.
+	// controllerBytes is the disk space required for the metadata log and its snapshots.
 	controllerBytes = 512 << 20
-	// controllerStop is above the 5 s that a leader takes to hand over.
+	// controllerStopTimeout exceeds the 5 s that the active controller takes to resign.
 	controllerStopTimeout = 30 * time.Second
 )
 
-// ControllerID is the id of the controller that runs beside a broker.
+// ControllerID returns the node ID of the controller that is co-located with the given broker.
 func ControllerID(broker int32) int32 { return broker + controllerIDOffset }
 
-// ControllerLayout returns the directories of a dedicated controller. They are not below a broker's,
-// which takes each directory there for a partition.
+// ControllerLayout returns the directories of a dedicated controller. They are outside the broker's log
+// directory, because the broker treats every subdirectory there as a partition.
 func (s Spec) ControllerLayout() layout.Layout {
 	l := layout.Default(Component + "-controller")
 	l.User, l.Home, l.ConfigDir = s.Layout.User, s.Layout.Home, s.Layout.ConfigDir
@@ -47,10 +47,11 @@ func (s Spec) controllerHeap() string { return cmp.Or(s.ControllerHeap, defaultC
 
 func (s Spec) ControllerFile() string { return s.Layout.ConfigDir + "/controller.properties" }
 
-// HasDedicated reports whether the cluster has declared dedicated controllers.
+// HasDedicated reports whether the spec declares dedicated controllers.
 func (s Spec) HasDedicated() bool { return len(s.Controllers) > 0 }
 
-// DedicatedControllers returns the controllers that are processes of their own, and their port: those declared, or, on the way from ZooKeeper, one beside each broker.
+// DedicatedControllers returns the controllers that run as separate processes, and their port. These are the
+// declared controllers or, during a ZooKeeper migration, one temporary controller per broker.
 func (s Spec) DedicatedControllers() (all []Controller, port int) {
 	if s.HasDedicated() {
 		return s.Controllers, s.ControllerPort
@@ -61,8 +62,8 @@ func (s Spec) DedicatedControllers() (all []Controller, port int) {
 	return all, MigrationPort
 }
 
-// RunningControllers returns the dedicated controllers that run now, and their port: declared ones, and those of a
-// migration that can be rolled back.
+// RunningControllers returns the dedicated controllers that should currently be running, and their port: the
+// declared controllers, or the temporary controllers of a migration that can still be rolled back.
 func (s Spec) RunningControllers() (all []Controller, port int) {
 	if s = s.WithDefaults(); s.HasDedicated() || s.Phase() == Migrated {
 		return s.DedicatedControllers()
@@ -70,17 +71,18 @@ func (s Spec) RunningControllers() (all []Controller, port int) {
 	return nil, 0
 }
 
-// beside returns the controller that runs beside a broker while a cluster is migrated.
+// migrationController returns the temporary controller that runs on the broker's machine during a ZooKeeper
+// migration.
 func (b Broker) migrationController() Controller {
 	return Controller{Machine: b.Machine, ID: ControllerID(b.ID), Address: b.Address, Bind: b.Bind, After: b.After}
 }
 
-// addControllers has the machines of declared controllers run them, beside a broker or alone.
+// addControllers adds each declared controller to the state of its machine, which may also run a broker.
 func (s Spec) addControllers(states map[string]machine.State) {
 	for _, c := range s.Controllers {
 		state, colocated := states[c.Machine]
 		if colocated {
-			state.Directories = append(state.Directories, s.ControllerLayout().Directories()[1:]...) // the first is the broker's, too
+			state.Directories = append(state.Directories, s.ControllerLayout().Directories()[1:]...) // the first directory is shared with the broker
 		} else {
 			state = s.controllerOnlyState(c)
 		}
@@ -89,7 +91,7 @@ func (s Spec) addControllers(states map[string]machine.State) {
 	}
 }
 
-// alone returns the state of a machine that has a controller and no broker.
+// controllerOnlyState returns the base state of a machine that runs a controller but no broker.
 func (s Spec) controllerOnlyState(c Controller) machine.State {
 	service := s.Service
 	service.Layout, service.Heap, service.Adopt = s.ControllerLayout(), "", false
@@ -108,7 +110,7 @@ func (s Spec) addController(state *machine.State, c Controller, port int) {
 	config := l.ConfigFile("controller.properties", s.ControllerProperties(c).String())
 	config.Unread = s.controllerSpec().optional()
 	if s.HasDedicated() {
-		// What decides who leads is read by the controllers themselves, from their own files.
+		// Controllers read the unclean leader election setting from their own properties files.
 		config.Live = slices.DeleteFunc(slices.Clone(s.live()), func(key string) bool { return key == uncleanKey })
 		config.Unread = append(config.Unread, s.Unread()...)
 		config.Fixed = []machine.Fixed{{Key: "kafka.controllerDataDir", Setting: "log.dirs", Part: "^(.+?)/*$", Running: true, Stopped: true,
@@ -123,7 +125,7 @@ func (s Spec) addController(state *machine.State, c Controller, port int) {
 		state.Files = append(state.Files, s.controllerLoginFile(linesOf(s.ControllerProperties(c))))
 	}
 	service := s.Service
-	service.Layout, service.Adopt = l, s.Adopt && s.HasDedicated() // nobody made those of a migration by hand
+	service.Layout, service.Adopt = l, s.Adopt && s.HasDedicated() // migration controllers are never adopted
 	state.Services = append(state.Services, machine.Service{
 		Unit: ControllerUnit, Watches: watches,
 		Ports: []int{port}, First: l.DataDir + " is formatted first, where it is empty",
@@ -135,8 +137,8 @@ func (s Spec) addController(state *machine.State, c Controller, port int) {
 	}
 }
 
-// certify gives a machine the certificates of its controller in a closed cluster, if its broker
-// does not need them too, and returns their paths.
+// addCertificates adds a controller's certificate files to the machine state in a secured cluster, skipping any
+// that were already added for the broker. It returns the paths that the controller reads.
 func (s Spec) addCertificates(state *machine.State, c Controller) (paths []string) {
 	if s.Security == nil {
 		return nil
@@ -145,15 +147,15 @@ func (s Spec) addCertificates(state *machine.State, c Controller) (paths []strin
 		if !slices.ContainsFunc(state.Files, func(existing machine.File) bool { return existing.Path == f.Path }) {
 			state.Files = append(state.Files, f)
 		}
-		if f.Path != s.caKeyFile() { // which no server reads
+		if f.Path != s.caKeyFile() { // no server reads the CA key
 			paths = append(paths, f.Path)
 		}
 	}
 	return paths
 }
 
-// controllerTakeover is like the brokers' takeover, but the metadata may have a directory
-// of its own.
+// controllerTakeover describes how to adopt a controller. It matches the broker's, except that the metadata log
+// may have a separate directory.
 var controllerTakeover = machine.Takeover{Main: Main, Starts: takeover.Starts, Keys: append([]string{"metadata.log.dir"}, takeover.Keys...), Timeout: controllerStopTimeout}
 
 func (s Spec) controllerUnit(ctl Controller, config, logging string) systemd.Service {
@@ -169,9 +171,9 @@ func (s Spec) controllerUnit(ctl Controller, config, logging string) systemd.Ser
 	return unit
 }
 
-// known returns the spec from which a controller's file is written. The file of a
-// controller beside a broker is the same in all phases, except for ZooKeeper's part: the
-// controller need not restart for the others.
+// controllerSpec returns the spec used to generate a controller's properties file. A migration controller's
+// file is the same in every phase, apart from the ZooKeeper settings, so that other phase changes do not
+// restart it.
 func (s Spec) controllerSpec() Spec {
 	if s.HasDedicated() {
 		return s
@@ -179,16 +181,15 @@ func (s Spec) controllerSpec() Spec {
 	return s.At(Copying)
 }
 
-// ControllerProperties returns controller.properties of a controller. It has the brokers'
-// settings too: controllers create topics with them. Those without an effect are
-// [Spec.Unread].
+// ControllerProperties returns a controller's controller.properties. It includes the broker settings, because
+// controllers use them to create topics. [Spec.Unread] lists the settings that have no effect on a controller.
 func (s Spec) ControllerProperties(c Controller) properties.File {
 	_, port := s.DedicatedControllers()
 	if s.Security == nil {
-		s.TLS = nil // it is the brokers' alone
+		s.TLS = nil // without security, only brokers use TLS
 	}
 	listeners := s.controllerListeners()
-	listeners[0].Port = port // another one beside the brokers, on the way from ZooKeeper
+	listeners[0].Port = port // migration controllers use a different port
 	known := s.controllerSpec()
 	settings := []setting{
 		{key: "process.roles", value: "controller"},
@@ -218,20 +219,20 @@ func (s Spec) ControllerProperties(c Controller) properties.File {
 	return file.Override(s.withControllerConfig().config())
 }
 
-// ControllerAddress returns the address of a dedicated controller, host:port.
+// ControllerAddress returns the host:port address of a dedicated controller.
 func (s Spec) ControllerAddress(host string) string {
 	return address.WithPort(host, s.WithDefaults().ControllerPort)
 }
 
-// VotersKey names all who elect the controllers' leader, each as ID@HOST:PORT, as all clusters
-// had it before Kafka 3.9. Others have the list in their metadata, and change it while they
-// run (KIP-853).
+// VotersKey is the setting that defines a static quorum as a list of ID@HOST:PORT entries, which all clusters
+// used before Kafka 3.9. A dynamic quorum stores its voters in the metadata log and can change them at runtime
+// (KIP-853).
 const VotersKey = "controller.quorum.voters"
 
-// StaticQuorum says that the controllers are a list in the brokers' files.
+// StaticQuorum reports whether the voters are listed in the configuration.
 func (s Spec) StaticQuorum() bool { return s.Config[VotersKey] != "" }
 
-// Voters returns the addresses in such a list, host:port, by id.
+// Voters parses a controller.quorum.voters value and returns the host:port addresses by node ID.
 func Voters(list string) map[string]string {
 	all := map[string]string{}
 	for voter := range strings.SplitSeq(list, ",") {
@@ -246,7 +247,8 @@ func hostOf(address string) string {
 	return host
 }
 
-// validateListed: nobody can come to such a list, or leave it.
+// validateStaticQuorum checks that the voter list matches the declared controllers, because a static quorum
+// cannot add or remove voters.
 func validateStaticQuorum(s Spec, p *problem.List) {
 	if !s.StaticQuorum() {
 		return
@@ -276,8 +278,7 @@ func validateStaticQuorum(s Spec, p *problem.List) {
 	}
 }
 
-// ExpectedVoters returns the controllers of a cluster without ZooKeeper, whether they are brokers
-// too or not.
+// ExpectedVoters returns the controllers of a KRaft cluster, whether dedicated or in combined mode.
 func (s Spec) ExpectedVoters() []Controller {
 	if s.HasDedicated() {
 		return s.Controllers

@@ -65,7 +65,7 @@ func TestValidate_DedicatedControllers(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*kafka.Spec)
-		wants  string // a part of the problem; "" where there is none
+		wants  string // substring of the expected problem; "" if the spec is valid
 	}{
 		{"as declared", func(*kafka.Spec) {}, ""},
 		{"for seven brokers", func(s *kafka.Spec) {
@@ -100,7 +100,7 @@ func TestValidate_DedicatedControllers(t *testing.T) {
 	}
 }
 
-// adopted3 is such a cluster as it was made by hand.
+// adopted3 returns the spec of an existing cluster with three dedicated controllers that is being adopted.
 func adopted3() kafka.Spec {
 	s := kafkatest.Dedicated()
 	s.Adopt, s.ControllerDataDir, s.ControllerHeap = true, "/srv/kraft", "1g"

@@ -16,12 +16,13 @@ import (
 	"weir/provision/kafka/jaas"
 )
 
-// LoginSetting returns the value of sasl.jaas.config by which a client logs in.
+// LoginSetting returns the sasl.jaas.config value for a client with the given credentials.
 func LoginSetting(mechanism, user, password string) string {
 	return jaas.Module{Class: jaas.Class(mechanism), Flag: "required", Options: map[string]string{"username": user, "password": password}}.String()
 }
 
-// salted returns a password for SCRAM in the form of kafka-storage.sh, which does not tell the password itself.
+// saltPassword returns a salted SCRAM credential in the format of kafka-storage.sh, so that the plaintext
+// password is not exposed.
 func saltPassword(mechanism, password string) string {
 	const iterations = 8192
 	hash, size := sha512.New, sha512.Size
@@ -30,13 +31,13 @@ func saltPassword(mechanism, password string) string {
 	}
 	salt := rand.Text()
 	key, err := pbkdf2.Key(hash, password, []byte(salt), iterations, size)
-	if err != nil { // only with a password too short for FIPS 140
+	if err != nil { // fails only if the password is too short for FIPS 140 mode
 		return "password=" + password
 	}
 	return fmt.Sprintf("salt=%s,saltedpassword=%s,iterations=%d", base64.StdEncoding.EncodeToString([]byte(salt)), base64.StdEncoding.EncodeToString(key), iterations)
 }
 
-// loginOptions returns the options in a value of sasl.jaas.config.
+// loginOptions returns the options of a sasl.jaas.config value.
 func loginOptions(setting string) (map[string]string, error) {
 	m, err := jaas.ParseSetting(setting)
 	if err != nil {
@@ -45,7 +46,7 @@ func loginOptions(setting string) (map[string]string, error) {
 	return m.Options, nil
 }
 
-// Credentials returns the user and the password by which a server logs in, of the value of sasl.jaas.config.
+// Credentials returns the username and password in a sasl.jaas.config value.
 func Credentials(setting string) (user, password string, err error) {
 	options, err := loginOptions(setting)
 	return options["username"], options["password"], err
@@ -96,25 +97,25 @@ func mechanismPrefix(l Listener, mechanism string) string {
 	return listenerPrefix(l) + strings.ToLower(mechanism) + "."
 }
 
-// takes reports whether a server lets others in by a mechanism at a listener.
+// acceptsMechanism reports whether a SASL mechanism is enabled on a listener.
 func acceptsMechanism(lines map[string]string, l Listener, mechanism string) bool {
 	return slices.Contains(enabledMechanisms(lines, l), mechanism)
 }
 
-// enabled returns the mechanisms of SASL at a listener.
+// enabledMechanisms returns the SASL mechanisms that are enabled on a listener.
 func enabledMechanisms(lines map[string]string, l Listener) []string {
 	const key = "sasl.enabled.mechanisms"
 	list := cmp.Or(lines[listenerPrefix(l)+key], lines[key], "GSSAPI")
 	return strings.Split(strings.ToUpper(strings.ReplaceAll(list, " ", "")), ",")
 }
 
-// The settings by which a client logs in.
+// Client settings for SASL authentication.
 const (
 	jaasKey      = "sasl.jaas.config"
 	mechanismKey = "sasl.mechanism"
 )
 
-// Declared returns a person's settings, with those that are secret.
+// Declared returns the user's settings, including secrets.
 func (s Spec) Declared() map[string]string {
 	all := maps.Clone(s.Config)
 	if all == nil {
@@ -124,8 +125,8 @@ func (s Spec) Declared() map[string]string {
 	return all
 }
 
-// FirstUser returns the user as whom brokers log in to each other by SCRAM, in the form of kafka-storage.sh: a new cluster has the
-// password from the beginning. It is empty where they log in otherwise.
+// FirstUser returns the inter-broker SCRAM credential in the format of kafka-storage.sh, so that a new cluster
+// is formatted with it. It returns "" if the brokers do not use SCRAM.
 func (s Spec) FirstUser() string {
 	client := ClientSettings(s.Declared(), s.Listeners[0])
 	mechanism := client[mechanismKey]
@@ -136,7 +137,8 @@ func (s Spec) FirstUser() string {
 	return fmt.Sprintf("%s=[name=%q,%s]", mechanism, user, saltPassword(mechanism, password))
 }
 
-// admits reports whether servers with these settings let one with other settings log in at a listener.
+// admits reports whether a server configured with s would authenticate a server configured with other on
+// listener l.
 func (s Spec) admits(other Spec, l Listener) bool {
 	if !l.sasl() {
 		return true
@@ -146,13 +148,13 @@ func (s Spec) admits(other Spec, l Listener) bool {
 	user, password, err := Credentials(client[jaasKey])
 	own, err2 := loginOptions(server[jaasKey])
 	switch mechanism := client[mechanismKey]; {
-	case client[jaasKey] == server[jaasKey] && mechanism == server[mechanismKey], errors.Join(err, err2) != nil: // Kafka says what is wrong there
+	case client[jaasKey] == server[jaasKey] && mechanism == server[mechanismKey], errors.Join(err, err2) != nil: // leave it to Kafka to report an invalid value
 		return true
 	case !acceptsMechanism(s.Declared(), l, mechanism):
 		return false
 	case mechanism == "PLAIN":
 		return own["user_"+user] == password
-	default: // the cluster has one password for a user, whatever the file says
+	default: // SCRAM stores one password per user in the cluster, regardless of the file
 		return own["username"] != user || own["password"] == password
 	}
 }

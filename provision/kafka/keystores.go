@@ -14,24 +14,25 @@ import (
 	"weir/provision/systemd"
 )
 
-// CertificatesUnit is the service that looks for renewed certificates on the machines of a cluster with key stores of
-// somebody's own.
+// CertificatesUnit is the systemd unit that picks up renewed certificates in a cluster with user-provided
+// keystores.
 const CertificatesUnit = "weir-kafka-certificates.service"
 
-// storeCopies has the copies of such key stores, at their own paths. Their owner is often root alone, as with certbot.
-// It is in memory, so that no key is on one more disk.
+// storeCopies is the directory that holds copies of user-provided keystores, under their original paths. The
+// originals are often readable only by root, as with certbot. The directory is in memory, so that keys are not
+// written to another disk.
 const storeCopies = "/run/weir-kafka"
 
-// storeSetting matches the settings that name a key store or a trust store.
+// storeSetting matches the settings that give the location of a keystore or truststore.
 var storeSetting = regexp.MustCompile(`(^|\.)ssl\.(key|trust)store\.location$`)
 
-// NamesStore reports whether the value of a setting is the file of a key store or a trust store.
+// NamesStore reports whether the setting's value is the path of a keystore or truststore.
 func NamesStore(setting string) bool { return storeSetting.MatchString(setting) }
 
-// isPEM matches files in PEM by their names, which begin a key store in another format for Kafka.
+// isPEM matches the names of PEM files. Kafka assumes a different keystore format by default.
 var isPEM = regexp.MustCompile(`\.(pem|crt|cer|key)$`)
 
-// peer is a server on a machine, as the script below tells it of new certificates.
+// peer describes a broker or controller that the renewal script notifies of new certificates.
 type peer struct {
 	name, unit, bootstrapFlag, address, login string
 	id                                        int32
@@ -39,7 +40,7 @@ type peer struct {
 	listeners                                 []Listener
 }
 
-// renewed returns the settings that have the server read its stores again.
+// reloadSettings returns the dynamic settings that make the server reload its keystores and truststores.
 func (p peer) reloadSettings() (settings []string) {
 	for _, l := range p.listeners {
 		if !l.Encrypted() {
@@ -55,7 +56,7 @@ func (p peer) reloadSettings() (settings []string) {
 	return settings
 }
 
-// renewal copies key stores that are new and valid, and has the running servers read them: Kafka does that when it is told the
+// renewalScript copies key stores that are new and valid, and has the running servers read them: Kafka does that when it is told the
 // file's name again. The setting is deleted at once, or it would hide what server.properties says.
 const renewalScript = `#!/bin/sh
 # Written by weir; changes by hand are undone.
@@ -107,7 +108,7 @@ tell() { # NAME UNIT ID LOGIN OPTION ADDRESS SETTING...
 }
 `
 
-// certificatesUnit runs the script as root: nobody else may read all of the files.
+// certificatesUnit runs the script as root, because no other user can read all of the files.
 const certificatesUnit = `[Unit]
 Description=Certificates of the Kafka servers, which are renewed elsewhere
 StartLimitIntervalSec=0
@@ -126,7 +127,7 @@ PrivateTmp=yes
 WantedBy=multi-user.target
 `
 
-// brokerPeer and controllerPeer describe the servers of a machine.
+// brokerPeer describes a broker for the renewal script.
 func (s Spec) brokerPeer(b Broker) peer {
 	all := s.Listeners
 	if !s.HasDedicated() {
@@ -144,7 +145,7 @@ func (s Spec) controllerPeer(c Controller) peer {
 	}
 }
 
-// afterCertificates has a server start once the copies of its key stores are there.
+// afterCertificates orders a server's unit after the unit that copies its keystores.
 func (s Spec) afterCertificates(unit *systemd.Service) {
 	if slices.ContainsFunc(slices.Collect(maps.Values(s.withControllerConfig().config())), isCopy) {
 		unit.After, unit.Wants = append(slices.Clone(unit.After), CertificatesUnit), append(slices.Clone(unit.Wants), CertificatesUnit)
@@ -153,7 +154,8 @@ func (s Spec) afterCertificates(unit *systemd.Service) {
 
 func isCopy(value string) bool { return strings.HasPrefix(value, storeCopies+"/") }
 
-// renewAll has each machine look after the certificates of its servers, where these have key stores of somebody's own.
+// addRenewalServices adds the certificate renewal service to every machine whose servers use user-provided
+// keystores.
 func (s Spec) addRenewalServices(states map[string]machine.State) {
 	servers := map[string][]peer{}
 	for _, b := range s.Brokers {
@@ -169,7 +171,7 @@ func (s Spec) addRenewalServices(states map[string]machine.State) {
 	}
 }
 
-// renews does that for one machine.
+// addRenewalService adds the certificate renewal script and unit to one machine, if it needs them.
 func (s Spec) addRenewalService(state *machine.State, servers []peer) {
 	copies := map[string]bool{}
 	var notifications string

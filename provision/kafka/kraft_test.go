@@ -31,7 +31,7 @@ func TestStates_CombinedModeFiles(t *testing.T) {
 	}
 }
 
-// Kafka ignores a setting that it no longer knows, without an error.
+// Kafka silently ignores settings that it no longer supports.
 func TestStates_WritesOnlyKnownSettings(t *testing.T) {
 	for _, version := range []string{"3.9.2", "4.4.0"} {
 		states, err := kafka.States(kafkatest.Combined(version))
@@ -92,7 +92,7 @@ func TestValidate_Mode(t *testing.T) {
 	}
 }
 
-// wantProblemAt wants a spec to be refused for what is at a path, or for nothing.
+// wantProblemAt asserts that the spec fails validation at path, or is valid if path is empty.
 func wantProblemAt(t *testing.T, name string, s kafka.Spec, path string) {
 	t.Helper()
 	var paths []string

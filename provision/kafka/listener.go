@@ -13,22 +13,22 @@ import (
 	"weir/provision/problem"
 )
 
-// Listener is one way into every broker.
+// Listener is a Kafka listener that every broker exposes.
 type Listener struct {
-	// Name is unique, in capital letters.
+	// Name is the unique, uppercase listener name.
 	Name string
 	// Protocol is the security protocol: [Plaintext], [SSL], SASL_PLAINTEXT or SASL_SSL.
 	Protocol string
 	Port     int
 }
 
-// Encrypted reports whether clients need TLS there.
+// Encrypted reports whether the listener uses TLS.
 func (l Listener) Encrypted() bool { return l.Protocol == SSL || l.Protocol == saslSSL }
 
 func (l Listener) sasl() bool { return strings.HasPrefix(l.Protocol, "SASL_") }
 
-// The security protocols of Kafka. Plaintext has neither encryption nor authentication, and defaultPort is the port
-// of clients that use it. SSL is TLS without a password.
+// Kafka's security protocols. Plaintext has neither encryption nor authentication, and defaultPort is its
+// default client port. SSL is TLS without SASL.
 const (
 	Plaintext     = "PLAINTEXT"
 	SSL           = "SSL"
@@ -40,8 +40,8 @@ const (
 
 var protocols = []string{Plaintext, SSL, saslPlaintext, saslSSL}
 
-// Listen sets the listeners of brokers, the one that they use among themselves first, and takes that of controllers
-// out of the list.
+// Listen sets the spec's listeners from all, which must start with the inter-broker listener. The controller
+// listener is stored separately from the broker listeners.
 func (s *Spec) Listen(all []Listener) {
 	s.Listeners = slices.DeleteFunc(slices.Clone(all), func(l Listener) bool {
 		if l.Name == ControllerListener {
@@ -51,7 +51,7 @@ func (s *Spec) Listen(all []Listener) {
 	})
 }
 
-// Listened is the inverse of [Spec.Listen]; it returns none where there is only the usual listener.
+// Listened is the inverse of [Spec.Listen]. It returns nil if the spec has only the default listener.
 func (s Spec) Listened() []Listener {
 	if !s.OwnListeners() {
 		return nil
@@ -59,8 +59,8 @@ func (s Spec) Listened() []Listener {
 	return append(slices.Clone(s.Listeners), s.ControllerListener())
 }
 
-// OwnListeners reports whether somebody has declared listeners other than the usual one. What they ask of clients is in
-// the settings, in Kafka's words.
+// OwnListeners reports whether the user declared listeners other than the default. Their TLS and SASL
+// options are given as ordinary Kafka settings.
 func (s Spec) OwnListeners() bool {
 	if s.Security == nil && (cmp.Or(s.ControllerPort, DefaultControllerPort) != DefaultControllerPort || cmp.Or(s.ControllerProtocol, Plaintext) != Plaintext) {
 		return true
@@ -68,8 +68,8 @@ func (s Spec) OwnListeners() bool {
 	return len(s.Listeners) > 1 || len(s.Listeners) == 1 && (s.Listeners[0].Name != Plaintext || s.Listeners[0].Protocol != Plaintext)
 }
 
-// ListenerSettings returns the names of settings of TLS and SASL that a running broker may have for one of somebody's own
-// listeners.
+// ListenerSettings returns the names of the per-listener TLS and SASL settings that a running broker may have
+// for the custom listeners.
 func (s Spec) ListenerSettings() (names []string) {
 	for _, l := range s.Listened() {
 		for _, name := range configdef.Of(s.Version).Names(configdef.Broker) {
@@ -86,13 +86,13 @@ func (s Spec) ListenerSettings() (names []string) {
 	return names
 }
 
-// The settings by which a node logs in to the others.
+// Settings that select the SASL mechanism for connections between nodes.
 const (
 	brokersMechanism     = "sasl.mechanism.inter.broker.protocol"
 	controllersMechanism = "sasl.mechanism.controller.protocol"
 )
 
-// loginMechanisms lists the mechanisms of SASL by which weir can log in to brokers.
+// loginMechanisms lists the SASL mechanisms that weir can use to authenticate to brokers.
 var loginMechanisms = append([]string{"PLAIN"}, passwordMechanisms...)
 
 func validateCustomListeners(s Spec, p *problem.List) {
@@ -133,8 +133,9 @@ func validateCustomListeners(s Spec, p *problem.List) {
 	}
 }
 
-// Moved returns why brokers of a running cluster, declared by was, cannot be given these listeners one at a time: each
-// must have the listener by which it reaches the others, and they it, and let the others in.
+// Moved returns an error if a cluster running with spec was cannot switch to the listeners of s
+// in a rolling restart. Throughout the restart, old and new nodes must share the listeners used between nodes
+// and accept each other's credentials.
 func (s Spec) Moved(was Spec) error {
 	if !s.OwnListeners() && !was.OwnListeners() {
 		return nil
@@ -163,15 +164,16 @@ func (s Spec) Moved(was Spec) error {
 	return nil
 }
 
-// ReadListeners reads the listeners in a server's properties, that among brokers first, and that of controllers last.
+// ReadListeners parses the listeners in a server's properties. The inter-broker listener comes first and the
+// controller listener last.
 func ReadListeners(lines map[string]string) (all []Listener) {
 	known := readProtocols(lines)
 	for entry := range strings.SplitSeq(cmp.Or(lines["listeners"], Plaintext+"://:"+strconv.Itoa(defaultPort)), ",") {
 		name, address, _ := strings.Cut(strings.TrimSpace(entry), "://")
-		port, _ := strconv.Atoi(address[strings.LastIndexByte(address, ':')+1:]) // what is no port is found as one
+		port, _ := strconv.Atoi(address[strings.LastIndexByte(address, ':')+1:]) // an invalid port becomes 0 and fails validation later
 		name = strings.ToUpper(name)
 		protocol := cmp.Or(known[name], name)
-		if !slices.Contains(protocols, protocol) { // that of controllers, by default
+		if !slices.Contains(protocols, protocol) { // the controller listener defaults to PLAINTEXT
 			protocol = Plaintext
 		}
 		all = append(all, Listener{Name: name, Protocol: protocol, Port: port})
@@ -191,7 +193,7 @@ func ReadListeners(lines map[string]string) (all []Listener) {
 	return all
 }
 
-// readProtocols returns the security protocols of listeners, by name.
+// readProtocols returns the security protocol of each listener, by name.
 func readProtocols(lines map[string]string) map[string]string {
 	known := map[string]string{}
 	for entry := range strings.SplitSeq(lines["listener.security.protocol.map"], ",") {
@@ -201,8 +203,8 @@ func readProtocols(lines map[string]string) map[string]string {
 	return known
 }
 
-// readOwn returns the listeners of a broker and its controllers that are somebody's own; none where there is only the usual
-// one. Dedicated controllers have theirs in another file.
+// readCustomListeners returns a broker's custom listeners followed by the controller listener, or nil if the
+// broker has only the default listener. Dedicated controllers define their listener in a separate file.
 func readCustomListeners(lines map[string]string) []Listener {
 	var s Spec
 	s.Listen(ReadListeners(lines))
@@ -212,24 +214,25 @@ func readCustomListeners(lines map[string]string) []Listener {
 	return append(s.Listeners, ReadControllerListener(lines))
 }
 
-// ReadControllerListener reads the listener of the controllers in the properties of a broker, which need not have it.
+// ReadControllerListener derives the controller listener from a broker's properties, even if the broker does
+// not listen on it.
 func ReadControllerListener(lines map[string]string) Listener {
 	all := ReadListeners(lines)
 	if i := slices.IndexFunc(all, func(l Listener) bool { return l.Name == ControllerListener }); i >= 0 {
 		return all[i]
 	}
 	first, _, _ := strings.Cut(cmp.Or(lines[BootstrapControllersKey], lines[VotersKey]), ",")
-	port, _ := strconv.Atoi(first[strings.LastIndexByte(first, ':')+1:]) // what is no port is found as one
+	port, _ := strconv.Atoi(first[strings.LastIndexByte(first, ':')+1:]) // an invalid port becomes 0 and fails validation later
 	return Listener{ControllerListener, cmp.Or(readProtocols(lines)[ControllerListener], Plaintext), port}
 }
 
-// ofServers are settings of TLS and SASL that clients do not have.
+// serverOnlySettings lists prefixes of the TLS and SASL settings that do not apply to clients.
 var serverOnlySettings = []string{
 	"ssl.client.auth", "ssl.principal.mapping.rules", "ssl.allow.", "sasl.enabled.mechanisms", "sasl.server.", brokersMechanism, controllersMechanism,
 }
 
-// ClientSettings returns the settings by which a Java client, and a server with these properties, logs in at a listener
-// as the servers do among themselves.
+// ClientSettings returns the Java client settings for connecting to listener l with the same credentials that a
+// server with these properties uses for other nodes.
 func ClientSettings(lines map[string]string, l Listener) map[string]string {
 	settings := map[string]string{"security.protocol": l.Protocol}
 	if l.Protocol == Plaintext {
@@ -239,7 +242,7 @@ func ClientSettings(lines map[string]string, l Listener) map[string]string {
 	if l.Name == ControllerListener {
 		mechanism = cmp.Or(lines[controllersMechanism], "GSSAPI")
 	}
-	for _, prefix := range []string{"", listenerPrefix, listenerPrefix + strings.ToLower(mechanism) + "."} { // the most exact one wins, as in Kafka
+	for _, prefix := range []string{"", listenerPrefix, listenerPrefix + strings.ToLower(mechanism) + "."} { // as in Kafka, the most specific prefix wins
 		for key, value := range lines {
 			name, is := strings.CutPrefix(key, prefix)
 			if is && IsSecuritySetting(name) && !slices.ContainsFunc(serverOnlySettings, func(begins string) bool { return strings.HasPrefix(name, begins) }) {
@@ -258,7 +261,7 @@ func ClientSettings(lines map[string]string, l Listener) map[string]string {
 	return settings
 }
 
-// SecuresListeners reports whether a setting is of TLS or SASL.
+// IsSecuritySetting reports whether name is a TLS or SASL setting.
 func IsSecuritySetting(name string) bool {
 	return strings.HasPrefix(name, "ssl.") || strings.HasPrefix(name, "sasl.")
 }

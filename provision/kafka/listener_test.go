@@ -14,8 +14,8 @@ import (
 	"weir/testenv/golden"
 )
 
-// secured is a cluster as an Ansible collection sets it up: SCRAM over TLS among brokers and for clients, and PLAIN for
-// the controllers, each with a key store of the company's.
+// secured returns a cluster as an Ansible collection would set it up: SCRAM over TLS for brokers and clients,
+// PLAIN for the controllers, and user-provided keystores.
 func secured() kafka.Spec {
 	s := kafkatest.Combined("4.4.0")
 	s.Listen([]kafka.Listener{{"BROKER", "SASL_SSL", 9091}, {"INTERNAL", "SSL", 9092}, {"CONTROLLER", "SASL_SSL", 9093}})
@@ -25,7 +25,7 @@ func secured() kafka.Spec {
 		"ssl.keystore.location": "/var/ssl/private/kafka_broker.keystore.jks", "ssl.truststore.location": "/etc/ssl/company.pem", "ssl.truststore.type": "PEM",
 		"listener.name.internal.ssl.client.auth":           "required",
 		"listener.name.controller.sasl.enabled.mechanisms": "PLAIN",
-		"listener.name.internal.ssl.keystore.type":         "PEM", // as it would be without it
+		"listener.name.internal.ssl.keystore.type":         "PEM", // same as the inferred default
 		"listener.name.internal.ssl.keystore.location":     "/etc/letsencrypt/live/m/privkey.pem,/etc/letsencrypt/live/m/fullchain.pem",
 		"authorizer.class.name":                            "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:admin",
 	}
@@ -133,7 +133,8 @@ func TestCheckListenerChange_KeepsNodesFromBeingCutOff(t *testing.T) {
 	}
 }
 
-// loggingIn returns a cluster in which brokers log in as another user or by another mechanism, and to controllers by PLAIN.
+// withCredentials returns a cluster whose brokers use the given inter-broker credentials and mechanism. They
+// authenticate to the controllers with PLAIN.
 func withCredentials(user, password, mechanism string, atControllers ...string) kafka.Spec {
 	s := secured()
 	if mechanism != "PLAIN" {
@@ -149,7 +150,7 @@ func withCredentials(user, password, mechanism string, atControllers ...string) 
 	return s
 }
 
-// What a server's file says of its listeners, as people write it.
+// The cases mimic handwritten server.properties files.
 func TestReadListeners(t *testing.T) {
 	for _, c := range []struct {
 		name  string

@@ -13,7 +13,7 @@ func TestTopic_NeedsAllAndWithSpareReplica(t *testing.T) {
 		topic         kafka.Topic
 		brokerDefault int
 		needsAll      bool
-		gets          string // what a new one is given
+		gets          string // min.insync.replicas given to a new topic
 	}{
 		{"three replicas, two in sync", kafka.Newest, kafka.Topic{ReplicationFactor: 3}, 2, false, ""},
 		{"two replicas, two in sync", kafka.DefaultVersion, kafka.Topic{ReplicationFactor: 2}, 2, true, "1"},

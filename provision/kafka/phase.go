@@ -10,36 +10,37 @@ import (
 	"weir/provision/machine"
 )
 
-// Phase is a step of the migration from ZooKeeper to KRaft. Brokers, and the controllers beside
-// them, have other files in each. A migration goes through all of them, and can be rolled back up
-// to Migrated.
+// Phase is a step in the migration from ZooKeeper to KRaft. The configuration of the brokers and their
+// co-located controllers differs in each phase. A migration passes through the phases in order, and can be
+// rolled back up to and including Migrated.
 type Phase int
 
-// The phases, in their order.
+// The migration phases, in order.
 const (
-	// InZooKeeper: the ensemble keeps the metadata.
+	// InZooKeeper means that ZooKeeper stores the metadata.
 	InZooKeeper Phase = iota
-	// Awaiting: the brokers know where controllers are to be; none runs yet.
+	// Awaiting means that the brokers are configured with the controllers' addresses, but no controller is
+	// running yet.
 	Awaiting
-	// Copying: controllers run beside the brokers. They take over, and copy the metadata;
-	// they write to ZooKeeper whatever changes.
+	// Copying means that a controller runs on each broker's machine. The KRaft controllers take over, copy the
+	// metadata and write every change back to ZooKeeper.
 	//
-	// They start after the brokers, while nothing else is under way, and not before, as
-	// Apache's documentation has it: what a broker has asked the controller for when that
-	// becomes another one is forgotten (NodeToControllerRequestThread.maybeResetNetworkClient
-	// of 3.9). If that was a change of in-sync replicas, it asks for no other until it restarts.
+	// Contrary to the Apache documentation, the controllers start after the brokers have restarted, while
+	// nothing else is in progress. A broker drops its pending controller requests when the controller changes
+	// (NodeToControllerRequestThread.maybeResetNetworkClient in 3.9). If a dropped request was an ISR change,
+	// the broker sends no further one until it restarts.
 	Copying
-	// Migrated: the brokers have their metadata from the controllers, which still write
-	// to ZooKeeper. A cluster may stay so; it is the last phase that can be rolled back.
+	// Migrated means that the brokers get their metadata from the controllers, which still write to ZooKeeper
+	// (dual-write mode). A cluster can stay in this phase, which is the last that can be rolled back.
 	Migrated
-	// Severed: the controllers no longer write to ZooKeeper. Earlier versions of weir took
-	// this as a step of its own, and may have been cut off there.
+	// Severed means that the controllers no longer write to ZooKeeper. Earlier versions of weir ran this as a
+	// separate step and may have been interrupted in it.
 	Severed
-	// Doubled: the brokers are controllers, too, beside those, which stay as they are until
-	// they go: the first broker that leads them ends the migration (ActivationRecordsGenerator
-	// of 3.9).
+	// Doubled means that the brokers run in combined mode alongside the temporary controllers, which stay
+	// unchanged until they are removed. The first broker to become the active controller finalizes the
+	// migration (ActivationRecordsGenerator in 3.9).
 	Doubled
-	// InKRaft: the brokers are the controllers.
+	// InKRaft means that the brokers run in combined mode and are the only controllers.
 	InKRaft
 )
 
@@ -50,10 +51,10 @@ func (p Phase) String() string {
 	}[p]
 }
 
-// dedicated says that controllers are processes of their own in the phase.
+// dedicated reports whether the controllers run as separate processes in this phase.
 func (p Phase) dedicated() bool { return p > Awaiting && p < InKRaft }
 
-// Phase is the one that the spec declares.
+// Phase returns the migration phase that the spec declares.
 func (s Spec) Phase() Phase {
 	switch {
 	case s.transitional != InZooKeeper:
@@ -68,7 +69,7 @@ func (s Spec) Phase() Phase {
 	return InKRaft
 }
 
-// At is the spec of another phase.
+// At returns a copy of the spec for migration phase p.
 func (s Spec) At(p Phase) Spec {
 	s.transitional, s.Mode = p, ZooKeeper
 	if p >= Migrated {
@@ -77,7 +78,7 @@ func (s Spec) At(p Phase) Spec {
 	return s.WithDefaults()
 }
 
-// roles are process.roles of a broker.
+// roles returns a broker's process.roles value and the comment written next to it.
 func (s Spec) roles() (value, note string) {
 	if s.HasDedicated() {
 		return "broker", "controllers of their own keep the cluster's metadata"
@@ -88,7 +89,7 @@ func (s Spec) roles() (value, note string) {
 	return "broker,controller", "the brokers keep the cluster's metadata themselves, instead of ZooKeeper"
 }
 
-// ControllerAddresses are the addresses at which the controllers are found, host:port.
+// ControllerAddresses returns the host:port addresses of the controllers.
 func (s Spec) ControllerAddresses() []string {
 	var addrs []string
 	for _, c := range s.Controllers {
@@ -115,7 +116,7 @@ func (s Spec) controllerPorts() []int {
 	return []int{s.ControllerPort}
 }
 
-// copied returns the settings by which brokers in ZooKeeper mode know the controllers.
+// migrationSettings returns the settings that point ZooKeeper-mode brokers at the KRaft controllers.
 func (s Spec) migrationSettings() []setting {
 	return []setting{
 		{key: protocolVersionKey, value: migrationProtocolVersion},
@@ -124,30 +125,31 @@ func (s Spec) migrationSettings() []setting {
 		{key: "controller.listener.names", value: ControllerListener},
 		{key: "initial.broker.registration.timeout.ms", value: strconv.Itoa(math.MaxInt32),
 			note: "how long it runs without controllers"},
-		// By default 1000. An observer looks for controllers without a pause once it is over
-		// (KafkaRaftClient.pollUnattachedAsObserver of 3.9), and takes a processor for itself.
+		// The default is 1000. Once this timeout expires, an observer polls for controllers in a busy loop and
+		// uses a whole CPU (KafkaRaftClient.pollUnattachedAsObserver in 3.9).
 		{key: "controller.quorum.election.timeout.ms", value: "86400000", note: "it takes no part in elections"},
 	}
 }
 
-// sessions have controllers soon miss a broker that restarts, on the way from ZooKeeper. They
-// take it back only when its session before has ended (DuplicateBrokerRegistrationException),
-// and let the next one stop once they have heard from all others. Brokers that are controllers
-// begin without them: else each would restart once more to lose them.
+// sessionSettings shortens broker heartbeats and sessions during a ZooKeeper migration, so that restarts are
+// faster. The controller rejects a restarted broker until its previous session has expired
+// (DuplicateBrokerRegistrationException), and lets the next broker shut down only after heartbeats from all the
+// others. Combined-mode brokers start without these settings, because removing them later would cost another
+// restart.
 func (s Spec) sessionSettings() []setting {
 	if p := s.Phase(); p == InZooKeeper || p >= Doubled || s.HasDedicated() && p == Severed {
 		return nil
 	}
 	all := []setting{{key: heartbeatKey, value: "200", note: "by default 2000; a broker stops and comes back sooner"}}
 	_, heartbeat := s.Config[heartbeatKey]
-	if _, session := s.Config[sessionKey]; heartbeat || session { // they must fit together
+	if _, session := s.Config[sessionKey]; heartbeat || session { // the two values must be consistent
 		return all
 	}
 	return append(all, setting{key: sessionKey, value: "5000", note: "by default 9000; a restarted broker is taken back when its old session ends"})
 }
 
-// following has replicas ask a new leader again soon that does not lead yet: writes wait for
-// them. Brokers that are controllers keep that until their next restart: see [Spec.optional].
+// fetchBackoffSettings makes followers retry sooner when the new leader has not taken over yet, because writes
+// wait for the followers. Combined-mode brokers keep the setting until their next restart; see [Spec.optional].
 func (s Spec) fetchBackoffSettings() []setting {
 	_, given := s.Config[fetchBackoffKey]
 	if p := s.Phase(); given || p == InZooKeeper || p == InKRaft || s.HasDedicated() {
@@ -157,28 +159,28 @@ func (s Spec) fetchBackoffSettings() []setting {
 }
 
 const (
-	// BootstrapControllersKey names the controllers that a node asks when it starts. It learns of
-	// others from these.
+	// BootstrapControllersKey is the setting that lists the controllers a node contacts at startup to discover
+	// the rest of the quorum.
 	BootstrapControllersKey = "controller.quorum.bootstrap.servers"
 	fetchBackoffKey         = "replica.fetch.backoff.ms"
 	fetchBackoff            = "150"
 	heartbeatKey            = "broker.heartbeat.interval.ms"
 	sessionKey              = "broker.session.timeout.ms"
 	protocolVersionKey      = "inter.broker.protocol.version"
-	// migratesWith is the protocol between brokers that a migration starts from: that of
-	// the last versions that know both modes.
+	// migrationProtocolVersion is the inter-broker protocol version required for a migration. It is the last
+	// Kafka version that supports both modes.
 	migrationProtocolVersion = "3.9"
 )
 
-// Who checks what clients may do, in each mode.
+// The authorizer setting and its value in each mode.
 const (
 	authorizerKey      = "authorizer.class.name"
 	aclAuthorizer      = "kafka.security.authorizer.AclAuthorizer"
 	standardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 )
 
-// config returns the settings that the user gave, adapted to the phase: each mode has an
-// authorizer of its own, and the protocol version is only for ZooKeeper mode.
+// config returns the user's settings adapted to the migration phase: each mode has its own authorizer class,
+// and the inter-broker protocol version applies only to ZooKeeper mode.
 func (s Spec) config() map[string]string {
 	all := maps.Clone(s.Config)
 	if is := all[authorizerKey]; is == aclAuthorizer || is == standardAuthorizer {
@@ -194,8 +196,8 @@ func (s Spec) config() map[string]string {
 	return s.externalize(all)
 }
 
-// StatesWithPlainInterBroker are the states of machines whose brokers have these listeners with TLS, and do not
-// use them among themselves.
+// StatesWithPlainInterBroker returns the machine states in which each broker has the given TLS listeners but
+// still uses plaintext for inter-broker traffic.
 func (s Spec) StatesWithPlainInterBroker(tls map[string]*TLS) map[string]machine.State {
 	states := map[string]machine.State{}
 	for name, t := range tls {
@@ -209,13 +211,14 @@ func (s Spec) StatesWithPlainInterBroker(tls map[string]*TLS) map[string]machine
 	return states
 }
 
-// Login says how clients and other brokers are let in by a broker: with TLS or without, and who.
+// Login holds a broker's encryption and authentication configuration.
 type Login struct {
 	TLS      *TLS
 	Security *Security
 }
 
-// StatesWith are the states of machines whose brokers and controllers let others in so.
+// StatesWith returns the machine states in which each machine's broker and controller use the given encryption
+// and authentication configuration.
 func (s Spec) StatesWith(logins map[string]Login) map[string]machine.State {
 	states := map[string]machine.State{}
 	for name, l := range logins {
@@ -225,15 +228,16 @@ func (s Spec) StatesWith(logins map[string]Login) map[string]machine.State {
 	return states
 }
 
-// ReadLogin reads how a broker with these settings lets others in.
+// ReadLogin parses the encryption and authentication configuration from a broker's settings.
 func ReadLogin(lines map[string]string) Login { return Login{ReadTLS(lines), readSecurity(lines)} }
 
-// LoginKeys are the settings that [ReadLogin] needs.
+// LoginKeys returns the settings that [ReadLogin] needs.
 func LoginKeys() []string {
 	return []string{"listeners", InterBrokerListenerKey, TruststoreKey, controllerListenersKey}
 }
 
-// encrypting returns the machine states during the change to or from listeners with TLS.
+// tlsTransitionStates returns the intermediate machine states that occur while TLS is being enabled or
+// disabled.
 func (s Spec) tlsTransitionStates() []map[string]machine.State {
 	if s.TLS == nil {
 		return nil
@@ -245,8 +249,8 @@ func (s Spec) tlsTransitionStates() []map[string]machine.State {
 	return []map[string]machine.State{s.StatesWithPlainInterBroker(tls)}
 }
 
-// Between returns the machine states, by name, that can be found during a migration to or from the
-// declared phase, and during the change to or from listeners with TLS, or a closed cluster.
+// IntermediateStates returns every set of machine states, keyed by machine name, that can occur partway through
+// a migration or its rollback, or while TLS or authentication is being enabled or disabled.
 func IntermediateStates(s Spec) []map[string]machine.State {
 	s = s.WithDefaults()
 	all := s.tlsTransitionStates()
@@ -266,10 +270,10 @@ func IntermediateStates(s Spec) []map[string]machine.State {
 	return all
 }
 
-// StateIn returns what the machine of a broker should be in a phase.
+// StateIn returns the desired state of a broker's machine in phase p.
 func (s Spec) StateIn(p Phase, b Broker) machine.State { return s.At(p).state(b) }
 
-// CanMigrate reports whether the cluster's version knows both modes.
+// CanMigrate reports whether the cluster's version supports both ZooKeeper and KRaft.
 func (s Spec) CanMigrate() bool {
 	v, known := LookUp(s.Version)
 	return known && v.Runs(ZooKeeper) && v.Runs(KRaft)

@@ -40,7 +40,7 @@ func TestStateIn_FilesPerPhase(t *testing.T) {
 	}
 }
 
-// A migration stays for weeks where it is: a newer version of weir disturbs nothing there.
+// A cluster can stay mid-migration for weeks, so upgrading weir must not restart anything.
 func TestMigration_OnlyUserSessionSettingsTriggerRestart(t *testing.T) {
 	spec := kafkatest.InPhase(t, kafka.Migrated)
 	state := func(config map[string]string) machine.State {
@@ -78,7 +78,7 @@ func TestMigration_OnlyUserSessionSettingsTriggerRestart(t *testing.T) {
 	}
 }
 
-// Who has gone neither way has the files of before there was one.
+// A cluster that is not migrating must get the same files as before migration support was added.
 func TestStateIn_FirstAndLastPhaseMatchStates(t *testing.T) {
 	for _, p := range []kafka.Phase{kafka.InZooKeeper, kafka.InKRaft} {
 		s := kafkatest.InPhase(t, p)
@@ -119,8 +119,7 @@ func TestStateIn_AuthorizerMatchesMode(t *testing.T) {
 	}
 }
 
-// restarted are the services that restart where a machine that runs as one state says is to
-// be as another says.
+// restarted returns the units that restart when a machine goes from state was to state want.
 func restarted(was, want machine.State) (units []string) {
 	is := machine.Observed{
 		Files: map[string]machine.ObservedFile{}, Services: map[string]machine.ObservedService{},

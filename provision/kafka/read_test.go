@@ -10,7 +10,7 @@ import (
 	"weir/provision/machine"
 )
 
-// readable is a cluster of which the files tell everything.
+// readable returns a spec that can be fully reconstructed from its generated files.
 func readable(change func(*kafka.Spec)) kafka.Spec {
 	s := kafka.Spec{
 		Cluster: "prod", Version: kafka.DefaultVersion, ZooKeeper: []string{"10.0.0.1:2181", "10.0.0.2:2181"},

@@ -16,17 +16,17 @@ import (
 	"weir/provision/remote"
 )
 
-// ReleaseName is the name of Kafka's releases; they hold ZooKeeper too.
+// ReleaseName is the name of the Kafka release, which also includes ZooKeeper.
 const ReleaseName = "kafka"
 
-// programs are the start scripts and tools, and their log settings. bin/0.8
-// holds the tools whose classes had other names then.
+// programs holds the start scripts, the tool scripts and their logging configuration. bin/0.8 holds the tools
+// whose classes had different names in Kafka 0.8.
 //
 //go:embed bin config
 var programs embed.FS
 
-// Release returns the lock of a Kafka version: the jars by committed lock file,
-// with bin/ and config/ of our own. ZooKeeper runs from the same release.
+// Release returns the lock for a Kafka version: the jars from the committed lock file, plus weir's own bin/ and
+// config/. ZooKeeper runs from the same release.
 func Release(version string) (release.Lock, error) {
 	once, _ := releases.LoadOrStore(version, sync.OnceValues(func() (release.Lock, error) {
 		l, err := release.Named(ReleaseName, version)
@@ -36,19 +36,19 @@ func Release(version string) (release.Lock, error) {
 		return withPrograms(l)
 	}))
 	l, err := once.(func() (release.Lock, error))()
-	l.Items = slices.Clone(l.Items) // they are the caller's
+	l.Items = slices.Clone(l.Items) // the caller may modify the slice
 	return l, err
 }
 
-// releases are the locks by version: reading one takes some milliseconds, and two
-// components run on the same.
+// releases caches locks by version, because parsing one takes a few milliseconds and two components share the
+// same release.
 var releases sync.Map
 
-// ReleaseFrom returns the lock of Apache's own archive, "kafka_2.13-3.9.2.tgz",
-// from a URL or a path on the controller, with bin/ and config/ of our own over
-// those of the archive. See [release.FromArchive] for checksum.
+// ReleaseFrom returns the lock for an official Apache archive such as kafka_2.13-3.9.2.tgz, given as a URL or a
+// local path. weir's own bin/ and config/ files override those in the archive. See [release.FromArchive] for
+// the checksum argument.
 func ReleaseFrom(version, from, checksum string) (release.Lock, error) {
-	// Everything in the archive is below one directory.
+	// Strip the archive's single top-level directory.
 	l, err := release.FromArchive(ReleaseName, version, from, checksum, 1)
 	if err != nil {
 		return release.Lock{}, err
@@ -56,8 +56,8 @@ func ReleaseFrom(version, from, checksum string) (release.Lock, error) {
 	return withPrograms(l)
 }
 
-// moved has the start scripts of Kafka 3 say what 4 wants: other classes of tools, and
-// Log4j 2. Scripts of their own would be the same texts once more.
+// kafka4Replacer adapts the Kafka 3 scripts to Kafka 4, which moved some tool classes and uses Log4j 2. This
+// avoids a second, nearly identical set of scripts.
 var kafka4Replacer = strings.NewReplacer(
 	"kafka.admin.AclCommand", "org.apache.kafka.tools.AclCommand",
 	"kafka.admin.ConfigCommand", "org.apache.kafka.tools.ConfigCommand",
@@ -69,8 +69,8 @@ var kafka4Replacer = strings.NewReplacer(
 	"Kafka 3", "Kafka 4",
 )
 
-// programsOf returns weir's own files in a version's release, by patterns, and the edit to
-// make in them.
+// programsOf returns glob patterns for the embedded files that belong in a version's release, and a function
+// that adapts their contents to that version.
 func programsOf(version string) (patterns []string, edit func(string) string) {
 	v, known := LookUp(version)
 	switch {
@@ -100,7 +100,7 @@ func withPrograms(l release.Lock) (release.Lock, error) {
 			dir, _, _ := strings.Cut(f, "/")
 			items = append(items, release.Item{
 				Place: dir + "/" + path.Base(f), Text: edit(string(text)),
-				// What starts with #! is a program; lib.sh is read by them.
+				// Only files with a shebang are executable; lib.sh is sourced.
 				Executable: strings.HasPrefix(string(text), "#!"),
 			})
 		}
@@ -112,24 +112,24 @@ func withPrograms(l release.Lock) (release.Lock, error) {
 	return l, nil
 }
 
-// classLists are the classes that the servers of a version load while they start. To make one
-// anew, have -XX:DumpLoadedClassList=FILE among the options of each server that the version
-// has: a broker and a controller in each mode, and while a cluster is migrated, and a member of
-// an ensemble. Write the lines of all files, without comments and ids, each once, to
-// classes/VERSION.gz.
+// classLists holds, for each version, the classes that the servers load at startup. To regenerate a list, add
+// -XX:DumpLoadedClassList=FILE to the JVM options of every kind of server in that version: a broker and a
+// controller in each mode and during a migration, and a ZooKeeper server. Merge the files, strip comments, IDs
+// and duplicates, and write the result to classes/VERSION.gz.
 //
 //go:embed classes/*.gz
 var classLists embed.FS
 
-// archivePattern matches the option that names a file with classes as Java needs them: it maps them, and need not
-// read and check them.
+// archivePattern matches the JVM option that names a class data sharing archive. The JVM memory-maps the
+// archive instead of loading and verifying each class.
 var archivePattern = regexp.MustCompile(`(?:^|\s)-XX:SharedArchiveFile=(/\S+)`)
 
-// ArchiveOption returns that option, after a space; "" where the brokers have none.
+// ArchiveOption returns the brokers' -XX:SharedArchiveFile option with a leading space, or "" if it is not set.
 func (s Spec) ArchiveOption() string { return archivePattern.FindString(" " + s.JVMOptions) }
 
-// archiveScript has the archive made where it is missing, or does not fit: Java would not use it.
-// Java needs up to twenty seconds for that. systemd runs it in the background, at low priority. Machines may share the directory: one makes it.
+// archiveScript builds the class data sharing archive if it is missing or the JVM would reject it. That takes
+// up to twenty seconds, so systemd runs it in the background at low priority. If several machines share the
+// directory, only one builds the archive.
 const archiveScript = `set -u
 export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 archive=%s
@@ -152,12 +152,12 @@ systemd-run --quiet --collect --description="Archive of Kafka's Java classes" --
   /bin/sh "$new/make" "$new" "$archive" "$libs" 2>/dev/null || /bin/sh "$new/make" "$new" "$archive" "$libs"
 `
 
-// KeepClasses has the archive of classes made that the servers' Java options name, on a machine
-// that has none. A server that starts once it is there takes half the time.
+// KeepClasses builds the class data sharing archive named in the JVM options if the machine does not
+// have it. The archive halves a server's startup time.
 func (s Spec) KeepClasses(ctx context.Context, m remote.Runner) error {
 	named := archivePattern.FindStringSubmatch(s.JVMOptions)
 	list, err := classLists.ReadFile("classes/" + s.Version + ".gz")
-	if named == nil || err != nil { // no option, or a version without a list
+	if named == nil || err != nil { // the option is unset, or this version has no class list
 		return nil
 	}
 	text := fmt.Sprintf(archiveScript, remote.Quote(named[1]), remote.Quote(s.Release.Link()))

@@ -15,7 +15,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// tree writes a release's programs, and a java that prints what it is given.
+// tree is a temporary directory with a release's scripts and a fake java that prints its arguments.
 type tree struct {
 	dir string
 	env []string
@@ -23,7 +23,7 @@ type tree struct {
 
 func newTree(t *testing.T) tree {
 	t.Helper()
-	// A blank in the path: everything must be quoted.
+	// The space in the path checks that the scripts quote everything.
 	tr := tree{dir: filepath.Join(t.TempDir(), "a release")}
 	l, err := kafka.Release("3.9.2")
 	if err != nil {
@@ -56,7 +56,8 @@ func (tr tree) write(t *testing.T, place, text string, executable bool) {
 	}
 }
 
-// run returns both outputs and the exit code, with the tree's path as ROOT.
+// run executes a script and returns its stdout, stderr and exit code. The tree's path is replaced with ROOT in
+// the output.
 func (tr tree) run(t *testing.T, env []string, program string, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
 	var out, errs strings.Builder
@@ -71,7 +72,7 @@ func (tr tree) run(t *testing.T, env []string, program string, args ...string) (
 	return root(out.String()), root(errs.String()), cmd.ProcessState.ExitCode()
 }
 
-// passed are the arguments that the class was given.
+// classArgs returns the arguments that were passed to the Java main class.
 func classArgs(stdout string) []string {
 	lines := strings.Split(strings.TrimSuffix(stdout, "\n"), "\n")
 	for n, l := range lines {
@@ -86,7 +87,7 @@ func TestScripts_TranslateLegacyFlags(t *testing.T) {
 	tests := []struct {
 		name, program string
 		args          []string
-		want          string // arguments, each in <>
+		want          string // expected arguments, each wrapped in <>
 		message       string
 	}{
 		{"the article's topic command", "kafka-topics.sh",
@@ -172,7 +173,7 @@ func TestScripts_ErrorsIncludeHint(t *testing.T) {
 	}
 }
 
-// toolsOnly is a PATH with what the programs use, and no java.
+// toolsOnly returns a PATH that has the utilities the scripts need, but no java.
 func toolsOnly(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -220,12 +221,12 @@ func TestScripts_JavaCommandMatchesGolden(t *testing.T) {
 }
 
 func TestScripts_HeapScalesWithMemory(t *testing.T) {
-	const gb = 1 << 20 // kB, as in /proc/meminfo
+	const gb = 1 << 20 // in kB, as in /proc/meminfo
 	tests := []struct {
 		name       string
-		total      int               // kB
-		groups     string            // /proc/self/cgroup
-		limits     map[string]string // below /sys/fs/cgroup
+		total      int               // in kB
+		groups     string            // contents of /proc/self/cgroup
+		limits     map[string]string // files under /sys/fs/cgroup
 		kafka, zoo string
 	}{
 		{"a quarter and an eighth", 4 * gb, "0::/\n", nil, "1024", "512"},

@@ -10,19 +10,19 @@ import (
 	"weir/provision/properties"
 )
 
-// The properties files refer to secrets by a provider of this name (KIP-297).
+// Properties files reference secrets through a config provider with this name (KIP-297).
 const (
 	providersKey   = "config.providers"
 	secretProvider = "weir"
 )
 
-// SecretReference matches the value of a setting that is in a file of secrets. Its groups are the file and the key.
+// SecretReference matches a setting value that references the secrets file. It captures the file and the key.
 var SecretReference = regexp.MustCompile(`^\$\{` + secretProvider + `:([^:}]+):([^:}]+)\}$`)
 
 func (s Spec) secretsFile() string { return s.Layout.ConfigDir + "/secrets.properties" }
 
-// kept returns a person's settings as the servers read them: secrets are in a file of their own, and the servers' user
-// reads copies of key stores.
+// externalize rewrites the user's settings for the servers: secrets become references to a separate file, and
+// keystore paths point at copies that the service user can read.
 func (s Spec) externalize(all map[string]string) map[string]string {
 	if len(s.Secrets) == 0 && !s.OwnListeners() {
 		return all
@@ -51,7 +51,7 @@ func (s Spec) externalize(all map[string]string) map[string]string {
 	return all
 }
 
-// ofControllers returns the spec of dedicated controllers, some of whose settings differ from the brokers'.
+// withControllerConfig returns the spec with the controller-specific overrides applied to Config.
 func (s Spec) withControllerConfig() Spec {
 	if len(s.ControllerConfig) > 0 {
 		s.Config = maps.Clone(s.Config)
@@ -63,8 +63,8 @@ func (s Spec) withControllerConfig() Spec {
 	return s
 }
 
-// unkept is the inverse of kept: it returns the settings that a person gave, and the secret ones; these are empty where
-// texts, the files of the machine by path, lack them.
+// internalize is the inverse of externalize: it returns the user's settings and secrets. texts holds the
+// machine's files by path; a secret that is not found there is empty.
 func internalize(all, texts map[string]string) (config, secrets map[string]string) {
 	config = map[string]string{}
 	for key, value := range all {
@@ -95,8 +95,8 @@ func internalize(all, texts map[string]string) (config, secrets map[string]strin
 	return config, secrets
 }
 
-// withSecrets gives a machine the file with the settings that only the servers' user reads, and returns its path; none
-// where there are no such settings.
+// addSecretsFile adds the secrets file, which only the service user can read, to the machine state and returns
+// its path. It returns nil if there are no secrets.
 func (s Spec) addSecretsFile(state *machine.State) (paths []string) {
 	if len(s.Secrets) == 0 {
 		return nil
@@ -104,7 +104,7 @@ func (s Spec) addSecretsFile(state *machine.State) (paths []string) {
 	f := machine.File{
 		Path: s.secretsFile(), Owner: s.Layout.User, Group: s.Layout.User, Mode: 0o400, Content: properties.File{}.Override(s.Secrets).String(), Secret: true, Early: true,
 	}
-	if !slices.ContainsFunc(state.Files, func(existing machine.File) bool { return existing.Path == f.Path }) { // both servers of a machine read it
+	if !slices.ContainsFunc(state.Files, func(existing machine.File) bool { return existing.Path == f.Path }) { // a co-located broker and controller share the file
 		state.Files = append(state.Files, f)
 	}
 	return []string{f.Path}

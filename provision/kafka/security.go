@@ -15,56 +15,57 @@ import (
 	"weir/provision/properties"
 )
 
-// The further listeners of a closed cluster, and their ports. [BrokersListener] and
-// [ClientsListener] ask for a certificate there. A port keeps its protocol when a cluster is
-// opened or closed, so that nobody is refused meanwhile.
+// The additional listeners of a secured cluster and their default ports. In a secured cluster,
+// [BrokersListener] and [ClientsListener] require a client certificate. No port changes its protocol while
+// authentication is being enabled or disabled, so no client is rejected during the change.
 const (
-	// PasswordsListener is for clients with a name and a password.
+	// PasswordsListener is the listener for SASL/SCRAM clients.
 	PasswordsListener    = "PASSWORDS"
 	DefaultPasswordsPort = 9096
-	// ControllersListener takes the place of [ControllerListener].
+	// ControllersListener replaces [ControllerListener] in a secured cluster.
 	ControllersListener    = "CONTROLLERS"
 	DefaultControllersPort = 9097
 )
 
-// passwordMechanisms are those by which clients log in with a password. A user can have a password
-// for each, so that a new one works beside the old one.
+// passwordMechanisms lists the supported SCRAM mechanisms. A user can have one password per mechanism, so the
+// old and new passwords both work during a rotation.
 var passwordMechanisms = []string{"SCRAM-SHA-512", "SCRAM-SHA-256"}
 
-// The principals that may do everything: brokers and controllers, and weir.
+// The super users: one principal for brokers and controllers, and one for weir.
 const (
 	BrokerPrincipal   = "User:CN=broker"
 	OperatorPrincipal = "User:CN=weir"
-	// anonymous is the principal of clients without a certificate or a password.
+	// anonymous is the principal of unauthenticated clients.
 	anonymous = "User:ANONYMOUS"
 )
 
-// userRule is the rule by which the certificate of a user gives the user's name. All other
-// certificates keep their whole subject, which is no user's name: so no user is ever a broker.
+// userRule is the principal mapping rule that maps a user certificate to the username. Every other certificate
+// keeps its full subject, which is never a valid username, so a user cannot impersonate a broker.
 const userRule = `RULE:^CN=([A-Za-z0-9._-]+),OU=users$/$1/,DEFAULT`
 
-// Security closes a cluster: each listener asks who connects, and who has no rights is refused.
+// Security enables authentication on every listener and denies any request that no ACL allows.
 type Security struct {
-	// Port is that of clients with a password (DefaultPasswordsPort).
+	// Port is the port for SASL/SCRAM clients. The default is DefaultPasswordsPort.
 	Port int
-	// Stage is that of a running cluster on the way from an open one, or back.
+	// Stage tracks the progress of enabling or disabling authentication on a running cluster.
 	Stage Stage
 }
 
-// Stage is how far a running cluster is closed. Each node must have the listeners of a stage before
-// the first node uses them in the next.
+// Stage is a step in enabling authentication on a running cluster. Every node must have the listeners of one
+// stage before any node uses them in the next.
 type Stage int
 
 const (
-	// Closed is a cluster that refuses who has no key.
+	// Closed is the final stage, in which unauthenticated clients are rejected.
 	Closed Stage = iota
-	// Opened has all listeners, and everybody may do everything. Controllers are reached without TLS.
+	// Opened is the stage in which all listeners exist and every request is allowed. Nodes still connect to the
+	// controllers over plaintext.
 	Opened
-	// Moved is like Opened, and controllers are reached with certificates.
+	// Moved is like Opened, except that nodes connect to the controllers over mTLS.
 	Moved
 )
 
-// AtStage returns the spec of another stage.
+// AtStage returns a copy of the spec for the given stage.
 func (s Spec) AtStage(stage Stage) Spec {
 	security := *s.Security
 	security.Stage = stage
@@ -72,7 +73,7 @@ func (s Spec) AtStage(stage Stage) Spec {
 	return s.WithDefaults()
 }
 
-// admitsAll reports whether everybody may do everything.
+// admitsAll reports whether unauthenticated clients have full access.
 func (s Spec) admitsAll() bool { return s.Security == nil || s.Security.Stage != Closed }
 
 func (s Security) withDefaults() *Security {
@@ -82,13 +83,14 @@ func (s Security) withDefaults() *Security {
 
 var passwordsPattern = regexp.MustCompile(`\b` + PasswordsListener + `://[^,]*:(\d+)`)
 
-// readSecurity reads the settings of a broker in a closed cluster; nil if it is open.
+// readSecurity parses the security configuration from a broker's settings. It returns nil for an
+// unauthenticated cluster.
 func readSecurity(lines map[string]string) *Security {
 	port := passwordsPattern.FindStringSubmatch(lines["listeners"])
 	if port == nil {
 		return nil
 	}
-	n, _ := strconv.Atoi(port[1]) // digits alone; what is no port is found as one
+	n, _ := strconv.Atoi(port[1]) // the pattern matches only digits; an invalid port fails validation later
 	security := Security{Port: n}
 	switch names := lines[controllerListenersKey]; {
 	case strings.HasPrefix(names, ControllerListener+","):
@@ -106,7 +108,7 @@ func (s *Security) listeners() []Listener {
 	return []Listener{{PasswordsListener, saslSSL, s.Port}}
 }
 
-// openListeners returns the listeners without TLS, which a closed cluster does not have.
+// openListeners returns the plaintext listeners. A fully secured cluster has none.
 func (s Spec) openListeners() []Listener {
 	if !s.admitsAll() {
 		return nil
@@ -114,8 +116,8 @@ func (s Spec) openListeners() []Listener {
 	return s.Listeners
 }
 
-// SecuredListeners returns the listeners with TLS that brokers have for each other and for clients,
-// and those of controllers beside them.
+// SecuredListeners returns a broker's TLS listeners: those for inter-broker and client traffic and, in combined
+// mode, the controller listener.
 func (s Spec) SecuredListeners() []Listener {
 	all := slices.Concat(s.TLS.Listeners(), s.Security.listeners())
 	if s.Security != nil && !s.HasDedicated() {
@@ -124,13 +126,13 @@ func (s Spec) SecuredListeners() []Listener {
 	return all
 }
 
-// Has reports whether a broker listens with TLS at a port.
+// Has reports whether the broker has a TLS listener on the given port.
 func (l Login) Has(port int) bool {
 	s := Spec{TLS: l.TLS, Security: l.Security}
 	return slices.ContainsFunc(s.SecuredListeners(), func(l Listener) bool { return l.Port == port })
 }
 
-// controllerListeners returns the listeners of controllers. Nodes reach them by the first.
+// controllerListeners returns the controllers' listeners. Nodes connect to the first one.
 func (s Spec) controllerListeners() []Listener {
 	plain, secured := Listener{ControllerListener, Plaintext, DefaultControllerPort}, Listener{ControllersListener, SSL, DefaultControllersPort}
 	switch {
@@ -145,15 +147,15 @@ func (s Spec) controllerListeners() []Listener {
 	return []Listener{secured}
 }
 
-// ControllerListener returns the listener by which nodes reach the controllers.
+// ControllerListener returns the listener that nodes use to connect to the controllers.
 func (s Spec) ControllerListener() Listener { return s.controllerListeners()[0] }
 
-// ControllerListeners returns the names of the listeners of controllers, the one in use first.
+// ControllerListeners returns the names of the controllers' listeners, starting with the one in use.
 func (s Spec) ControllerListeners() []string {
 	return strings.Split(namesOf(s.WithDefaults().controllerListeners()), ",")
 }
 
-// namesOf returns the listeners' names, as a setting has them.
+// namesOf returns the listeners' names as a comma-separated list.
 func namesOf(all []Listener) string {
 	var names []string
 	for _, l := range all {
@@ -162,7 +164,7 @@ func namesOf(all []Listener) string {
 	return strings.Join(names, ",")
 }
 
-// The settings that decide who may connect, and do what.
+// Authentication and authorization settings.
 const (
 	controllerListenersKey = "controller.listener.names"
 
@@ -172,8 +174,7 @@ const (
 	everyoneKey   = "allow.everyone.if.no.acl.found"
 )
 
-// authorization returns the settings by which brokers and controllers know who connects, and
-// what they may do.
+// authorization returns the authentication and authorization settings for brokers and controllers.
 func (s Spec) authorization() []setting {
 	if s.Security == nil {
 		return nil
@@ -193,11 +194,11 @@ func (s Spec) authorization() []setting {
 	}
 }
 
-// reauthentication is the time in milliseconds after which a client with a password logs in
-// again: so a changed password ends its connections.
+// reauthentication is the interval in milliseconds at which SCRAM clients must re-authenticate, so that
+// changing a password eventually closes connections that used the old one.
 const reauthentication = "3600000"
 
-// passwords returns the settings of the listener for clients with a password.
+// passwords returns the settings of the SASL/SCRAM listener.
 func (s *Security) passwords() []setting {
 	if s == nil {
 		return nil
@@ -216,15 +217,16 @@ func (s *Security) passwords() []setting {
 	return all
 }
 
-// LoginFile is the name of the file, beside server.properties, by which Kafka's tools on a broker's
-// machine log in to a closed cluster. Only root and the brokers' user can read the key that it names.
+// LoginFile is the name of the client properties file that Kafka's command-line tools on a broker's machine use
+// to authenticate to a secured cluster. It is next to server.properties. Only root and the service user can
+// read the private key that it references.
 const LoginFile = "login.properties"
 
-// ControllerLoginFile is the same for the controllers of a cluster with listeners of somebody's own.
+// ControllerLoginFile is the equivalent of [LoginFile] for the controllers of a cluster with custom listeners.
 const ControllerLoginFile = "controller-" + LoginFile
 
-// LoginFrom returns the properties file on a broker's machine that names the certificate or the password by which weir
-// logs in; "" where the brokers ask for none.
+// LoginFrom returns the path of the properties file on a broker's machine from which weir reads its certificate
+// or password. It returns "" if the brokers require no credentials.
 func (s Spec) LoginFrom() string {
 	switch {
 	case s.Security != nil:
@@ -239,7 +241,7 @@ func (s Spec) loginFile() string { return s.Layout.ConfigDir + "/" + LoginFile }
 
 func (s Spec) controllerLogin() string { return s.Layout.ConfigDir + "/" + ControllerLoginFile }
 
-// login returns the settings with which a Java client on a broker's machine logs in.
+// login returns the settings that a Java client on a broker's machine uses to authenticate.
 func (s Spec) login() []setting {
 	switch {
 	case s.Security != nil:
@@ -250,7 +252,7 @@ func (s Spec) login() []setting {
 	return nil
 }
 
-// settingsOf returns settings sorted by key.
+// settingsOf converts a map to a list of settings sorted by key.
 func settingsOf(all map[string]string) (rows []setting) {
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		rows = append(rows, setting{key: key, value: all[key]})
@@ -258,7 +260,7 @@ func settingsOf(all map[string]string) (rows []setting) {
 	return rows
 }
 
-// loginFiles returns the files for Kafka's tools on a broker's machine.
+// loginFiles returns the client properties files for Kafka's tools on a broker's machine.
 func (s Spec) loginFiles() []machine.File {
 	if s.Security == nil && !s.OwnListeners() {
 		return nil
@@ -271,14 +273,15 @@ func (s Spec) loginFiles() []machine.File {
 	return all
 }
 
-// controllerLoginFile returns the file by which weir and Kafka's tools log in to controllers, as a server with these settings does.
+// controllerLoginFile returns the client properties file that lets weir and Kafka's tools authenticate to the
+// controllers with the credentials in the given server settings.
 func (s Spec) controllerLoginFile(lines map[string]string) machine.File {
 	settings := settingsOf(ClientSettings(lines, s.ControllerListener()))
 	return s.Layout.ConfigFile(ControllerLoginFile, properties.File{s.section(fileHeader, settings)}.String())
 }
 
-// ownedBySecurity are the settings with which a person would open a closed cluster, or lock
-// weir out.
+// ownedBySecurity lists the settings that users cannot override in a secured cluster, because doing so could
+// disable access control or lock weir out.
 var ownedBySecurity = []string{authorizerKey, everyoneKey, mappingKey, superUsersKey}
 
 func validateSecurity(s Spec, p *problem.List) {

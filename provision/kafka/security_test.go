@@ -70,10 +70,10 @@ func TestSecuredCluster_WritesOnlyKnownSettings(t *testing.T) {
 				t.Fatal(err)
 			}
 			for key := range given {
-				if key == "super.users" || key == "allow.everyone.if.no.acl.found" { // StandardAuthorizer's own
+				if key == "super.users" || key == "allow.everyone.if.no.acl.found" { // defined by StandardAuthorizer, not by the broker
 					continue
 				}
-				key = strings.NewReplacer(".scram-sha-512.", ".", ".scram-sha-256.", ".").Replace(key) // a mechanism's
+				key = strings.NewReplacer(".scram-sha-512.", ".", ".scram-sha-256.", ".").Replace(key) // strip the SASL mechanism prefix
 				if !configdef.Of(version).Knows(configdef.Broker, key) {
 					t.Errorf("%s: Kafka %s does not know %s", file, version, key)
 				}
@@ -82,7 +82,7 @@ func TestSecuredCluster_WritesOnlyKnownSettings(t *testing.T) {
 	}
 }
 
-// The rule is Java's, whose expressions mean the same here.
+// The rule is a Java regular expression, but Go interprets it the same way.
 func TestSecuredCluster_UserCertificateNeverMapsToBroker(t *testing.T) {
 	given, err := properties.Parse(kafkatest.File(t, statesOf(t, kafkatest.Secured("x"))["m1"], "server.properties").Content)
 	if err != nil {

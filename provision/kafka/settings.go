@@ -19,20 +19,20 @@ import (
 	"weir/provision/systemd"
 )
 
-// setting is a row of server.properties: a line, and which versions have it.
+// setting is one line of server.properties, with the features that decide which Kafka versions get it.
 type setting struct {
 	key, value, note string
-	// needs are features without which the line means nothing; unless is the
-	// feature that replaced it.
+	// The line is written only if the version has all features in needs, and lacks the feature in unless, which
+	// supersedes the setting.
 	needs, unless Feature
-	// added: it is weir's, and a plain file does without it.
+	// added marks a setting that weir adds to the article's configuration. Plain files omit it.
 	added bool
 }
 
-// written heads each file.
+// fileHeader is the comment at the top of every generated file.
 const fileHeader = "Written by weir; changes by hand are undone."
 
-// ServerProperties is server.properties of one broker.
+// ServerProperties returns a broker's server.properties.
 func (s Spec) ServerProperties(b Broker) properties.File {
 	file := properties.File{s.section(fileHeader+"\nThe article's settings, in the names of Kafka "+s.Version+".", s.articleSettings(b))}
 	if !s.Plain {
@@ -44,8 +44,8 @@ func (s Spec) ServerProperties(b Broker) properties.File {
 	return file.Override(s.config())
 }
 
-// section keeps the settings that the version has; in a plain file without a
-// word on them.
+// section builds a file section from the settings that apply to the Kafka version. In a plain file, it omits
+// all comments.
 func (s Spec) section(title string, settings []setting) properties.Section {
 	has := s.version().Features
 	out := properties.Section{Title: title}
@@ -108,11 +108,11 @@ func (s Spec) articleSettings(b Broker) []setting {
 	return slices.Concat(settings, s.idGenerationSettings(b), s.sessionSettings(), s.fetchBackoffSettings())
 }
 
-// reservedKey is the largest id that brokers with ZooKeeper take from their file.
+// reservedKey is the setting for the largest ID that can be configured on a ZooKeeper-mode broker.
 const reservedKey = "reserved.broker.max.id"
 
-// generated lets a broker keep an id that ZooKeeper gave it: those begin above the reserved ones,
-// and a broker refuses one in its file while such ids are generated.
+// idGenerationSettings lets a broker keep an ID that was generated through ZooKeeper. Generated IDs start above
+// the reserved range, and a broker rejects such an ID in its configuration while ID generation is enabled.
 func (s Spec) idGenerationSettings(b Broker) []setting {
 	reserved := 1000
 	if n, err := strconv.Atoi(s.Config[reservedKey]); err == nil {
@@ -191,8 +191,7 @@ func (s Spec) protocolMap() string {
 	return strings.Join(out, ",")
 }
 
-// allListeners returns the listeners without TLS, those with it, and that of controllers where the
-// brokers are controllers too.
+// allListeners returns a broker's plaintext and TLS listeners and, in combined mode, the controller listeners.
 func (s Spec) allListeners() []Listener {
 	all := slices.Concat(s.openListeners(), s.TLS.Listeners(), s.Security.listeners())
 	if s.Phase() < Doubled {
@@ -201,7 +200,7 @@ func (s Spec) allListeners() []Listener {
 	return append(all, s.controllerListeners()...)
 }
 
-// producer is producer.properties, for the console producer and people.
+// producer returns producer.properties, for use with the console producer and other clients.
 func (s Spec) producer() properties.File {
 	brokers := strings.Join(s.Bootstrap(), ",")
 	return properties.File{s.section(fileHeader, append([]setting{
@@ -218,7 +217,7 @@ func (s Spec) producer() properties.File {
 	}, s.login()...))}
 }
 
-// consumer is consumer.properties, for the console consumer and people.
+// consumer returns consumer.properties, for use with the console consumer and other clients.
 func (s Spec) consumer() properties.File {
 	return properties.File{s.section(fileHeader, append([]setting{
 		{key: "zookeeper.connect", value: s.connect(), unless: BrokerClients},
@@ -231,8 +230,8 @@ func (s Spec) consumer() properties.File {
 	}, s.login()...))}
 }
 
-// units are settings that a running broker takes and that win over others, by which
-// server.properties says the same in another unit (DynamicBrokerConfig's synonyms).
+// synonyms maps dynamic settings to the lower-precedence settings that express the same value in another unit
+// (see the synonyms in DynamicBrokerConfig).
 var synonyms = map[string][]string{
 	"log.flush.interval.ms": {"log.flush.scheduler.interval.ms"},
 	"log.retention.ms":      {"log.retention.minutes", "log.retention.hours"},
@@ -240,12 +239,12 @@ var synonyms = map[string][]string{
 	"log.roll.ms":           {"log.roll.hours"},
 }
 
-// HasSynonyms reports whether server.properties can say the setting by another name.
+// HasSynonyms reports whether the setting can also be given under another name in server.properties.
 func HasSynonyms(key string) bool { return synonyms[key] != nil }
 
-// Overruling returns, by broker id, the dynamic settings that a running broker must not be
-// given, as its server.properties sets the same by another name, sorted. Among them are those that have it
-// read a certificate again: left there, they would hide the file of another authority.
+// ShadowingKeys returns, by broker ID, the sorted keys that must not be set dynamically because they would
+// override a synonym in server.properties. It includes the keys used to reload certificates, because a leftover
+// value would override the keystore of a new CA.
 func ShadowingKeys(s Spec) map[int32][]string {
 	s = s.WithDefaults()
 	all := map[int32][]string{}
@@ -257,7 +256,7 @@ func ShadowingKeys(s Spec) map[int32][]string {
 			}
 		}
 		if s.TLS != nil {
-			for _, l := range []string{BrokersListener, ControllersListener} { // those for clients may have a certificate of somebody's own
+			for _, l := range []string{BrokersListener, ControllersListener} { // client listeners may use a user-provided certificate
 				all[b.ID] = append(all[b.ID], keySetting(Listener{Name: l}))
 			}
 			slices.Sort(all[b.ID])
@@ -266,8 +265,7 @@ func ShadowingKeys(s Spec) map[int32][]string {
 	return all
 }
 
-// sameElsewhere returns the line of a file that sets the same as key by another name, or
-// "".
+// synonymLine returns the key=value line in file that sets a synonym of key, or "" if there is none.
 func synonymLine(file map[string]string, key string) string {
 	for _, other := range synonyms[key] {
 		if value, isSet := file[other]; isSet {
@@ -277,12 +275,12 @@ func synonymLine(file map[string]string, key string) string {
 	return ""
 }
 
-// lines are the settings of a broker's server.properties.
+// lines returns the settings in a broker's server.properties as a map.
 func (s Spec) lines(b Broker) map[string]string {
 	return linesOf(s.ServerProperties(b))
 }
 
-// linesOf returns the settings of a file.
+// linesOf flattens a properties file into a map.
 func linesOf(file properties.File) map[string]string {
 	all := map[string]string{}
 	for _, section := range file {
@@ -293,7 +291,8 @@ func linesOf(file properties.File) map[string]string {
 	return all
 }
 
-// Setting returns what a broker's server.properties says of a setting, by whatever name.
+// Setting returns the value of key in a broker's server.properties. If only a synonym is set, it returns that
+// key=value line.
 func (s Spec) Setting(b Broker, key string) string {
 	file := s.WithDefaults().lines(b)
 	if value, ok := file[key]; ok {
@@ -302,9 +301,9 @@ func (s Spec) Setting(b Broker, key string) string {
 	return synonymLine(file, key)
 }
 
-// dynamic3 are the broker settings that a running broker of Kafka 3 takes, by
-// "Dynamic Update Mode" in the documentation of broker configs (KIP-226). Those
-// of listeners and their security are not here: they differ by listener.
+// dynamic3 lists the broker settings that Kafka 3 can update without a restart, according to "Dynamic Update
+// Mode" in the broker configuration reference (KIP-226). Per-listener settings, including the security
+// settings, are omitted.
 var dynamic3 = []string{
 	"background.threads", "compression.type", "follower.replication.throttled.rate", "leader.replication.throttled.rate",
 	"log.cleaner.backoff.ms", "log.cleaner.dedupe.buffer.size", "log.cleaner.delete.retention.ms",
@@ -318,19 +317,18 @@ var dynamic3 = []string{
 	"num.recovery.threads.per.data.dir", "num.replica.fetchers", "producer.id.expiration.ms", uncleanKey,
 }
 
-// dynamic returns the settings of the file that a running broker of this
-// version takes, by key.
+// dynamic returns the settings in server.properties that this version can update without a restart.
 func (s Spec) dynamic(b Broker) map[string]string {
 	live := s.lines(b)
-	// Throttles cannot be set by a file, and belong to a move of replicas.
+	// Throttles cannot be set in a file, and are managed by partition reassignment.
 	maps.DeleteFunc(live, func(key, _ string) bool {
 		return !slices.Contains(s.version().Dynamic, key) || slices.Contains(broker.BrokerThrottles, key)
 	})
 	return live
 }
 
-// Dynamic returns, by broker id, the settings of server.properties that take
-// effect without a restart. The spec must be valid.
+// Dynamic returns, by broker ID, the settings in server.properties that take effect without a restart. The spec
+// must be valid.
 func Dynamic(s Spec) map[int32]map[string]string {
 	s = s.WithDefaults()
 	all := make(map[int32]map[string]string, len(s.Brokers))
@@ -342,8 +340,8 @@ func Dynamic(s Spec) map[int32]map[string]string {
 	return all
 }
 
-// Withdrawn returns, by broker id, the dynamic settings that running brokers may have been
-// given for a spec and that another, which takes its place, leaves out, sorted.
+// RemovedDynamic returns, by broker ID, the sorted dynamic settings that are in spec was but not in spec now.
+// Running brokers may still have them.
 func RemovedDynamic(was, now Spec) map[int32][]string {
 	stay := Dynamic(now)
 	all := map[int32][]string{}
@@ -357,16 +355,16 @@ func RemovedDynamic(was, now Spec) map[int32][]string {
 	return all
 }
 
-// uncleanKey lets a replica lead that is not in sync: it loses messages.
+// uncleanKey is the setting that allows an out-of-sync replica to become leader, which loses messages.
 const uncleanKey = "unclean.leader.election.enable"
 
-// Read returns the spec that a broker's files were written by: the inverse of
-// [States], for one machine. texts are what it has, by path; version is Kafka's.
-// Brokers has all brokers in the files, in their order, those of other machines with
-// the id -1. Machine and Release are left out, and so is Adopt, which no file tells.
-// address is the machine's, for brokers of 0.8 that listen on all and tell nobody.
+// Read reconstructs the spec from a broker's files; it is the inverse of [States] for one machine. texts holds
+// the machine's files by path, and version is the Kafka version. address is the machine's address, used for 0.8
+// brokers that listen on all interfaces without advertising one.
 //
-// Settings that somebody changed by hand since are in Config, as they are in force.
+// Brokers lists every broker named in the files, in order; brokers on other machines have ID -1. Machine and
+// Release are left unset, as is Adopt, which no file records. Manually edited settings are returned in Config,
+// because they are in effect.
 func Read(texts map[string]string, version, address string) (s Spec, err error) {
 	s = Spec{Version: version, Mode: ZooKeeper}
 	if _, ok := LookUp(version); !ok {
@@ -406,7 +404,7 @@ func Read(texts map[string]string, version, address string) (s Spec, err error) 
 	}
 	b.Address = cmp.Or(b.Address, address)
 	s.TLS, s.Security = ReadTLS(lines), readSecurity(lines)
-	if s.Security != nil { // the first listener is the brokers' own, and controllers have another port
+	if s.Security != nil { // the first listener is the inter-broker one, and the controller port is derived
 		port, s.ControllerPort = defaultPort, 0
 	}
 	s.Listeners = []Listener{{Name: Plaintext, Protocol: Plaintext, Port: port}}
@@ -424,8 +422,8 @@ func Read(texts map[string]string, version, address string) (s Spec, err error) 
 	return s, nil
 }
 
-// controllersIn are the controllers that a file names, in their order and without ids; none
-// where they are beside the brokers on the way from ZooKeeper.
+// controllersIn returns the controllers named in a properties file, in order and without IDs. It omits the
+// temporary controllers of a ZooKeeper migration.
 func controllersIn(lines map[string]string) (all []Controller) {
 	addresses := strings.Split(lines[BootstrapControllersKey], ",")
 	if list := lines[VotersKey]; list != "" {
@@ -443,8 +441,8 @@ func controllersIn(lines map[string]string) (all []Controller) {
 	return all
 }
 
-// ReadController returns the controller of a machine that is no broker, by its files, and how
-// it runs; ok is false where there is none. alone says that the machine has no broker.
+// ReadController reconstructs the spec of a dedicated controller from its machine's files. ok is false if the
+// machine has no dedicated controller, and controllerOnly is true if it has no broker.
 func ReadController(texts map[string]string) (s Spec, controllerOnly, ok bool) {
 	unit, err := systemd.Read(texts[machine.UnitDir+"/"+ControllerUnit])
 	if err != nil || len(unit.Command) < 2 {
@@ -469,25 +467,25 @@ func ReadController(texts map[string]string) (s Spec, controllerOnly, ok bool) {
 	return s, texts[machine.UnitDir+"/"+Unit] == "", true
 }
 
-// connected returns zookeeper.connect: a broker in KRaft mode has none, and the controller
-// beside it has one while the migration can be rolled back.
+// readZooKeeperConnect returns the zookeeper.connect value. A KRaft-mode broker has none, but its co-located
+// controller does while the migration can still be rolled back.
 func (s Spec) readZooKeeperConnect(broker map[string]string, controller string) string {
 	if s.Mode != KRaft {
 		return broker["zookeeper.connect"]
 	}
-	lines, _ := properties.Parse(controller) // one that cannot be read says nothing
+	lines, _ := properties.Parse(controller) // an unparsable file is treated as empty
 	return lines["zookeeper.connect"]
 }
 
-// errorIn says which file is not as it was written; err may be nil.
+// errorIn returns an error stating that a generated file is missing or malformed. err may be nil.
 func errorIn(file string, err error) error {
 	return fmt.Errorf("%s is not as weir writes it: %w", file, cmp.Or(err, errIncomplete))
 }
 
 var errIncomplete = errors.New("it is missing or incomplete")
 
-// served returns the broker that has these settings, and its port. Address is
-// empty where only all of the machine's addresses are named.
+// parseBroker returns the broker described by the settings, and its port. Address is empty if the settings give
+// only a wildcard address.
 func parseBroker(lines map[string]string) (b Broker, port int, err error) {
 	id, err := strconv.ParseInt(cmp.Or(lines["node.id"], lines["broker.id"]), 10, 32)
 	if err != nil {
@@ -503,7 +501,7 @@ func parseBroker(lines map[string]string) (b Broker, port int, err error) {
 		}
 	}
 	wildcard := bind == "0.0.0.0" || bind == "::"
-	if address == "" && !wildcard { // a plain file has no other
+	if address == "" && !wildcard { // a plain file has no advertised address
 		address = bind
 	}
 	b = Broker{ID: int32(id), Address: address, Rack: lines["broker.rack"]}
@@ -514,14 +512,14 @@ func parseBroker(lines map[string]string) (b Broker, port int, err error) {
 	return b, port, err
 }
 
-// endpoint reads PLAINTEXT://HOST:PORT, the first of several: clients have that.
+// endpoint parses the first entry of a listener list, such as PLAINTEXT://HOST:PORT. Clients use that entry.
 func endpoint(listener string) (host, port string, err error) {
 	listener, _, _ = strings.Cut(listener, ",")
 	_, address, _ := strings.Cut(listener, "://")
 	return net.SplitHostPort(address)
 }
 
-// others puts a broker among those that the clients' file names.
+// brokerList returns the brokers named in producer.properties, with the local broker in its position.
 func brokerList(text string, own Broker) ([]Broker, error) {
 	clients, err := properties.Parse(text)
 	if err != nil {
@@ -540,8 +538,8 @@ func brokerList(text string, own Broker) ([]Broker, error) {
 	return append([]Broker{own}, all...), nil
 }
 
-// own returns the settings that the user gave: those that are marked so, and those whose
-// values differ from the ones that weir would write.
+// userConfig returns the user's settings: those marked as such in the file, and those whose values differ from
+// what weir would write.
 func (s Spec) userConfig(b Broker, text string, lines map[string]string) (map[string]string, error) {
 	own, err := properties.Overrides(text)
 	if err != nil {

@@ -1,11 +1,11 @@
-// Package kafka says what the brokers, controllers and topics of a Kafka cluster should be.
+// Package kafka defines the desired state of a Kafka cluster's brokers, controllers and topics.
 //
-// [States] is pure: the same spec gives the same machine states. The packages below ask a running
-// cluster and change it.
+// [States] is a pure function: the same spec always yields the same machine states. The subpackages query and
+// modify a running cluster.
 //
-// Limits: only clusters without ZooKeeper can ask who connects: see [Security]. There, either every broker is a controller too, or
-// the controllers are processes of their own: declared ones, or one beside each broker during the
-// migration from ZooKeeper to KRaft; see [Phase].
+// Authentication is supported only in KRaft mode; see [Security]. A KRaft cluster runs either in combined mode
+// or with separate controller processes. The latter are either declared, or run temporarily on each broker's
+// machine during a migration from ZooKeeper; see [Phase].
 package kafka
 
 import (
@@ -16,116 +16,113 @@ import (
 	"weir/provision/layout"
 )
 
-// Unit is the name of the service on every broker's machine.
+// Unit is the name of the broker's systemd unit.
 const Unit = "weir-kafka.service"
 
-// Main is the main class of a broker.
+// Main is the broker's Java main class.
 const Main = "kafka.Kafka"
 
-// Component is the name of the brokers in a machine's manifest.
+// Component is the name under which the brokers appear in a machine's manifest.
 const Component = "kafka"
 
-// DefaultVersion is the last version that runs with ZooKeeper, as the article's cluster
-// does.
+// DefaultVersion is the last Kafka version that supports ZooKeeper, which the article's cluster uses.
 const DefaultVersion = "3.9.2"
 
-// Newest is the newest version that weir supports, the one for new clusters.
+// Newest is the newest Kafka version that weir supports. New clusters use it.
 const Newest = "4.4.0"
 
-// The listener by which controllers reach each other, and its port. Controllers that run
-// beside the brokers have another port: the brokers are to have the first one later.
+// The controller listener and its default port. Temporary migration controllers use MigrationPort, because the
+// brokers take over the default port when they switch to combined mode.
 const (
 	ControllerListener    = "CONTROLLER"
 	DefaultControllerPort = 9093
 	MigrationPort         = 9095
 )
 
-// Spec describes a cluster's brokers. Fields that are zero take the defaults named.
+// Spec describes a cluster's brokers and controllers. Zero fields take their documented defaults.
 type Spec struct {
-	// Cluster owns the machines.
+	// Cluster is the name of the cluster that owns the machines.
 	Cluster string
-	// Version is Kafka's (DefaultVersion); see Supported.
+	// Version is the Kafka version; see [Supported]. The default is DefaultVersion.
 	Version string
-	// Mode says who keeps the metadata (ZooKeeper). With KRaft the brokers do, as
-	// controllers, and ZooKeeper and Chroot are empty. Where they are not, the cluster
-	// comes from there, and can go back: see [Migrated].
+	// Mode selects where the metadata is stored. The default is ZooKeeper. In KRaft mode, the ZooKeeper and
+	// Chroot fields are empty, unless the cluster is migrating and can still roll back; see [Migrated].
 	Mode    Mode
 	Brokers []Broker
-	// Controllers keep the metadata as processes of their own, on machines with a broker or
-	// without. Where there are none, each broker of KRaft is a controller too.
+	// Controllers lists the dedicated controllers, which may share a machine with a broker. If it is empty, a
+	// KRaft cluster runs in combined mode.
 	Controllers []Controller
-	// ControllerDataDir is the directory in which they keep the metadata, and
-	// ControllerHeap their heap, "512m"; where these are empty, they have a directory of
-	// their own and 192m.
+	// ControllerDataDir is the metadata directory of the dedicated controllers, and ControllerHeap is their
+	// heap size, such as "512m". The defaults are a separate controller directory and 192m.
 	ControllerDataDir, ControllerHeap string
-	// ZooKeeper are the ensemble's client addresses, host:port; Chroot is the
-	// path below which this cluster keeps everything ("/kafka"), empty for none.
+	// ZooKeeper lists the ensemble's client addresses as host:port. Chroot is the optional znode path under
+	// which the cluster stores its data, such as "/kafka".
 	ZooKeeper []string
 	Chroot    string
-	// ControllerPort is the port of the controllers (DefaultControllerPort), and ControllerProtocol the security
-	// protocol there (Plaintext).
+	// ControllerPort and ControllerProtocol are the port and security protocol of the controller listener. The
+	// defaults are DefaultControllerPort and Plaintext.
 	ControllerPort     int
 	ControllerProtocol string
-	// Listeners has the listeners of every broker (one, PLAINTEXT on 9092). Jobs use the
-	// first, and so do brokers among themselves where they have no TLS.
+	// Listeners lists the listeners of every broker. The default is PLAINTEXT on port 9092. Jobs use the first
+	// listener, as does inter-broker traffic unless TLS is enabled.
 	Listeners []Listener
-	// Secrets are settings like those of Config whose values only the servers' user reads.
+	// Secrets holds settings like those in Config, but only the service user can read their values.
 	Secrets map[string]string
-	// ControllerConfig has the settings of dedicated controllers that differ from Config.
+	// ControllerConfig overrides settings in Config for dedicated controllers.
 	ControllerConfig map[string]string
-	// TLS adds two listeners with encryption; nil adds none.
+	// TLS, if not nil, adds two encrypted listeners.
 	TLS *TLS
-	// Security closes the cluster to everybody without a certificate or a password; nil
-	// leaves it open. It needs TLS.
+	// Security, if not nil, requires every client to authenticate with a certificate or password. It requires
+	// TLS.
 	Security *Security
 
 	Inputs[string, bool, int]
-	// Service says how each broker runs; its Config is merged into server.properties.
+	// Service configures each broker's process. Its Config is merged into server.properties.
 	jvm.Service
 
-	// between is a phase on the way from one mode to the other; else Mode says it.
+	// transitional is the intermediate migration phase, if any. If it is unset, the phase is derived from Mode.
 	transitional Phase
 }
 
-// Inputs are the settings that a [Spec] has as they are declared, in the section kafka of a stack file or by the resource
-// Kafka. Both embed them, so that a new setting is declared here alone. Its comment describes it to their users. Pulumi
-// tells what is not set by pointers: the types of texts, flags and numbers are parameters.
+// Inputs holds the settings that are copied into a [Spec] unchanged from the kafka section of a stack file or
+// from the Kafka resource. Both embed it, so a new setting is declared only here, and its comment becomes the
+// user documentation. The string, boolean and number types are type parameters because Pulumi represents unset
+// values with pointers.
 type Inputs[Text, Flag, Number any] struct {
-	// RaiseLevels has the feature levels follow the software, which cannot be undone: the up after the
-	// one that upgrades it raises them.
+	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka
+	// version. This happens on the next up after the one that upgrades the software, and cannot be undone.
 	RaiseLevels Flag `yaml:"raiseLevels" pulumi:"raiseLevels,optional" json:",omitempty"`
 }
 
-// Broker is one broker.
+// Broker describes one broker.
 type Broker struct {
 	Machine string
-	// ID is its broker.id, 0 or more, unique; its data carries it for ever.
+	// ID is the unique, non-negative broker.id. It is stored with the broker's data and cannot change.
 	ID int32
-	// Address is the one for the other brokers and the clients, without a port.
+	// Address is the host that is advertised to clients and other brokers, without a port.
 	Address string
-	// Bind is the local address to listen on where it is not Address, as with address
-	// translation ("0.0.0.0").
+	// Bind is the local address to listen on if it differs from Address, for example "0.0.0.0" behind NAT.
 	Bind string
-	// Rack is broker.rack: what fails as a whole with the machine. All brokers have one,
-	// or none; Kafka spreads the copies of new topics over them.
+	// Rack is broker.rack, the machine's failure domain. It must be set on all brokers or on none. Kafka
+	// spreads the replicas of new topics across racks.
 	Rack string
-	// After are units of the same machine that start before it, as ZooKeeper's.
+	// After lists the units on the same machine that start before the broker, such as ZooKeeper.
 	After []string
 }
 
-// Controller is a dedicated controller.
+// Controller describes a dedicated controller.
 type Controller struct {
 	Machine string
-	// ID is its node.id: no broker and no other controller has it.
+	// ID is the node.id, which must be unique across brokers and controllers.
 	ID int32
-	// Address is the one for the brokers and the other controllers, without a port, and Bind
-	// as a broker's.
+	// Address is the host that is advertised to brokers and other controllers, without a port. Bind has the
+	// same meaning as [Broker.Bind].
 	Address, Bind string
-	// After are units of the same machine that start before it.
+	// After lists the units on the same machine that start before the controller.
 	After []string
 }
 
-// WithDefaults returns the spec with every field set that has a default.
+// WithDefaults returns a copy of the spec with defaults applied to its unset fields.
 func (s Spec) WithDefaults() Spec {
 	if s.Version == "" {
 		s.Version = DefaultVersion
@@ -149,11 +146,11 @@ func (s Spec) WithDefaults() Spec {
 	return s
 }
 
-// version returns the features of the brokers in their cluster's mode.
+// version returns the brokers' Kafka version, restricted to the cluster's mode.
 func (s Spec) version() Version { return versions[s.Version].In(s.Mode) }
 
-// Bootstrap returns the addresses, host:port, by which weir and Kafka's tools reach the brokers,
-// in their order. Clients of an open cluster use them too.
+// Bootstrap returns the host:port addresses that weir and Kafka's tools use to reach the brokers, in broker
+// order. Clients of an unauthenticated cluster use the same addresses.
 func (s Spec) Bootstrap() []string {
 	addrs := make([]string, len(s.Brokers))
 	for i, b := range s.Brokers {
@@ -162,8 +159,8 @@ func (s Spec) Bootstrap() []string {
 	return addrs
 }
 
-// Open says that some listener uses neither encryption nor authentication: everybody who
-// reaches its port may read and write everything. Users are warned.
+// Open reports whether any listener has neither encryption nor authentication, so that anyone who can reach its
+// port has full access. weir warns users about this.
 func (s Spec) Open() bool {
 	for _, l := range s.WithDefaults().openListeners() {
 		if l.Protocol == Plaintext {
@@ -173,18 +170,18 @@ func (s Spec) Open() bool {
 	return false
 }
 
-// replicas is the default replication factor: three where there are as many brokers.
+// replicas returns the default replication factor: three, or the number of brokers if there are fewer.
 func (s Spec) replicas() int { return min(3, len(s.Brokers)) }
 
-// ConfigFile is the path of server.properties on every machine.
+// ConfigFile returns the path of server.properties, which is the same on every machine.
 func (s Spec) ConfigFile() string {
 	return s.WithDefaults().Layout.ConfigDir + "/server.properties"
 }
 
-// connect is zookeeper.connect.
+// connect returns the zookeeper.connect value.
 func (s Spec) connect() string { return strings.Join(s.ZooKeeper, ",") + s.Chroot }
 
-// ClientAddress returns the address of a broker that [Spec.Bootstrap] has, host:port.
+// ClientAddress returns the broker's host:port entry in [Spec.Bootstrap].
 func (s Spec) ClientAddress(b Broker) string {
 	s = s.WithDefaults()
 	if s.Security != nil && s.TLS != nil {

@@ -15,20 +15,20 @@ import (
 	"weir/provision/systemd"
 )
 
-// What the brokers ask of a machine.
+// Resource requirements and limits of a broker.
 const (
-	// freeBytes is one full log segment of the default size: less would stop a
-	// broker at its first roll of a busy partition.
+	// freeBytes is one full log segment of the default size. With less free space, a broker would fail the
+	// first time a busy partition rolls a segment.
 	freeBytes = 1 << 30
-	// OpenFiles is the least number that Kafka's documentation asks for.
+	// OpenFiles is the minimum file descriptor limit that the Kafka documentation recommends.
 	OpenFiles = 100_000
-	// stopTimeout is well above controlled shutdown: 3 tries of at most 30 s
-	// (controller.socket.timeout.ms) with 5 s between them, then closing logs.
+	// stopTimeout comfortably exceeds the worst case of a controlled shutdown: 3 attempts of up to 30 s
+	// (controller.socket.timeout.ms), 5 s apart, followed by closing the logs.
 	stopTimeout = 180 * time.Second
 )
 
-// States returns what each broker's machine should be, by machine name.
-// A spec that Validate finds fault with is a *problem.Error.
+// States returns the desired state of each machine, by machine name. If the spec fails [Validate], it returns a
+// *problem.Error.
 func States(s Spec) (map[string]machine.State, error) {
 	if err := Validate(s).Err(); err != nil {
 		return nil, err
@@ -36,7 +36,7 @@ func States(s Spec) (map[string]machine.State, error) {
 	return s.WithDefaults().states(), nil
 }
 
-// states returns the machine states of a valid spec with its defaults.
+// states returns the machine states of a valid spec whose defaults have been applied.
 func (s Spec) states() map[string]machine.State {
 	states := make(map[string]machine.State, len(s.Brokers))
 	for _, b := range s.Brokers {
@@ -68,21 +68,21 @@ func (s Spec) state(b Broker) machine.State {
 	}
 	state.Services = []machine.Service{{
 		Unit: Unit,
-		// The clients' files are for people: a change of them disturbs no broker.
+		// The client properties files are not watched, so changing them restarts no broker.
 		Watches:  []string{server.Path, logging.Path, unit.Path, s.Release.Link()},
 		Ports:    s.ports(),
 		First:    s.prepareNote(),
 		Needs:    s.requiredFiles(),
 		Takeover: s.Takeover(takeover),
 		Trial:    s.trial(server),
-		// Without controllers, a broker waits in its controlled shutdown (BrokerServer.shutdown).
+		// A broker's controlled shutdown blocks if no controller is available (BrokerServer.shutdown).
 		NeedsVoters: true, Votes: s.Phase() == InKRaft && !s.HasDedicated(),
 	}}
 	state.Files = append(state.Files, s.loginFiles()...)
 	state.Services[0].Watches = append(state.Services[0].Watches, s.addSecretsFile(&state)...)
 	for _, f := range s.certificates(b.Machine) {
 		state.Files = append(state.Files, f)
-		if f.Path == s.trustFile() { // a running broker is told to read its key again: see Renewals
+		if f.Path == s.trustFile() { // a renewed keystore is reloaded without a restart; see Renewals
 			state.Services[0].Watches = append(state.Services[0].Watches, f.Path)
 		}
 	}
@@ -92,8 +92,8 @@ func (s Spec) state(b Broker) machine.State {
 	if s.HasDedicated() {
 		return state
 	}
-	if p := s.Phase(); p.dedicated() || p == Awaiting { // when they are to be there soon
-		state.Directories = append(state.Directories, s.ControllerLayout().Directories()[1:]...) // the first is the broker's, too
+	if p := s.Phase(); p.dedicated() || p == Awaiting { // in Awaiting, the controllers are about to start
+		state.Directories = append(state.Directories, s.ControllerLayout().Directories()[1:]...) // the first directory is shared with the broker
 	}
 	if s.Phase().dedicated() {
 		s.addController(&state, b.migrationController(), MigrationPort)
@@ -101,10 +101,10 @@ func (s Spec) state(b Broker) machine.State {
 	return state
 }
 
-// live returns the lines of server.properties whose change needs no restart. A controller
-// reads the list of controllers once, when it starts, and learns of changes from the
-// others. Dedicated brokers need some of that list: package rolling checks that before one
-// of these controllers goes.
+// live returns the keys in server.properties that can change without a restart. A controller reads the
+// bootstrap controller list only at startup, and learns about later changes from the quorum. Broker-only nodes
+// need at least one entry of that list to stay valid; package rolling checks this before it removes a
+// controller.
 func (s Spec) live() []string {
 	if s.Phase() != InKRaft && !s.HasDedicated() {
 		return s.version().Dynamic
@@ -112,10 +112,9 @@ func (s Spec) live() []string {
 	return append(slices.Clip(s.version().Dynamic), BootstrapControllersKey)
 }
 
-// optional returns the lines that cause no restart, be they in the file or not: a migration
-// that an older version of weir began has other ones, or none, and some stay after a
-// migration. A user who had set that very value, and removes it, has it until the next
-// restart.
+// optional returns the lines whose presence or absence does not trigger a restart. A migration started by an
+// older weir version has different lines or none, and some lines remain after a migration. As a result, if a
+// user set exactly that value and then removes it, it stays in effect until the next restart.
 func (s Spec) optional() (lines []string) {
 	for _, line := range s.sessionSettings() {
 		lines = append(lines, line.key+"="+line.value)
@@ -129,7 +128,7 @@ func (s Spec) optional() (lines []string) {
 	return lines
 }
 
-// first describes what Prepare does.
+// prepareNote describes the step that Prepare runs before the broker starts, if any.
 func (s Spec) prepareNote() string {
 	if s.Phase() < Doubled && !s.HasDedicated() {
 		return ""
@@ -137,11 +136,12 @@ func (s Spec) prepareNote() string {
 	return s.Layout.DataDir + " is formatted first, where it is empty"
 }
 
-// takeover: a broker that was started by hand ends as ours do, by controlled
-// shutdown, and may take as long.
+// takeover describes how to adopt a manually started broker. It stops with a controlled shutdown like a managed
+// broker, so it gets the same timeout.
 var takeover = machine.Takeover{Main: Main, Starts: `kafka-server-start|kafka\.Kafka`, Keys: []string{"log.dirs", "log.dir"}, Timeout: stopTimeout}
 
-// needs returns the file that a formatted directory has. KRaft does not start without it: systemd starts it again and again, and a look may come while it runs.
+// requiredFiles returns the file that marks a log directory as formatted. Without it, a KRaft node is in a
+// crash loop, and a status check might catch it while it is briefly running.
 func (s Spec) requiredFiles() []string {
 	if s.prepareNote() == "" {
 		return nil
@@ -157,8 +157,8 @@ func (s Spec) ports() []int {
 	return ports
 }
 
-// reach returns the addresses that a node connects to: ZooKeeper, every other broker's listeners, and
-// the dedicated controllers.
+// reach returns the addresses that a node connects to: ZooKeeper, the other brokers' listeners and the
+// dedicated controllers.
 func (s Spec) reach(id int32) []string {
 	addrs := append([]string(nil), s.ZooKeeper...)
 	for _, other := range s.Brokers {
@@ -175,7 +175,7 @@ func (s Spec) reach(id int32) []string {
 	return append(addrs, s.reachControllers(id)...)
 }
 
-// reachControllers returns the addresses of the dedicated controllers except the node itself.
+// reachControllers returns the addresses of the dedicated controllers other than node id.
 func (s Spec) reachControllers(id int32) (addrs []string) {
 	for _, c := range s.Controllers {
 		if c.ID != id {
@@ -188,7 +188,7 @@ func (s Spec) reachControllers(id int32) (addrs []string) {
 func (s Spec) unit(b Broker, server, logging string) systemd.Service {
 	unit := s.withAllowedURLs().Unit("kafka-server-start.sh", server, logging)
 	unit.Description = fmt.Sprintf("Kafka broker %d of cluster %s", b.ID, s.Cluster)
-	// Wanted and not required: a broker outlives a restart of its neighbour.
+	// Use Wants rather than Requires, so that restarting a co-located service does not stop the broker.
 	if s.Phase() < Migrated {
 		unit.After, unit.Wants = b.After, b.After
 	}
@@ -197,12 +197,11 @@ func (s Spec) unit(b Broker, server, logging string) systemd.Service {
 	return unit
 }
 
-// formattedFile names the cluster of a directory.
+// formattedFile is the file that records a log directory's cluster ID.
 const formattedFile = "meta.properties"
 
-// log4j sends everything to the journal, which rotates; the shipped
-// configuration also writes files that nobody removes. The loggers that it
-// keeps quiet are quiet here too.
+// log4j sends all logs to the journal, which rotates them. Kafka's stock configuration also writes log files
+// that are never cleaned up. The loggers that it silences are silenced here too.
 const log4j = `# Written by weir; changes by hand are undone.
 log4j.rootLogger=INFO, stdout
 log4j.appender.stdout=org.apache.log4j.ConsoleAppender
@@ -213,7 +212,7 @@ log4j.logger.kafka.network.RequestChannel$=WARN
 log4j.logger.org.apache.zookeeper=WARN
 `
 
-// log4j2 is the same for Log4j 2.
+// log4j2 is the Log4j 2 equivalent of log4j.
 const log4j2 = `# Written by weir; changes by hand are undone.
 status=error
 appender.stdout.type=Console
@@ -228,7 +227,7 @@ logger.channel.name=kafka.network.RequestChannel$
 logger.channel.level=WARN
 `
 
-// logging is the file that says what the brokers log.
+// logging returns the brokers' logging configuration file.
 func (s Spec) logging() machine.File {
 	if s.version().Features.Has(MovedTools) {
 		return s.Layout.LoggingFile(Component, "log4j2.properties", log4j2)
@@ -240,24 +239,24 @@ const (
 	hintStopAll      = "set it back; or stop the brokers on all machines (systemctl stop " + Unit + "), and run this again: they start together, as declared"
 	NoRollback       = "there is no way back to ZooKeeper, as its metadata is out of date: write kafka.mode: kraft, and take the section zookeeper out"
 	hintNoRoleChange = "set it back: brokers that are controllers too are not made to follow others, nor the other way round; a cluster with controllers of its own is a new one, to which the topics are copied"
-	// startFirst: the controllers know each other by the listener that they had, and learn of another
-	// from one that leads.
+	// hintStartFirst applies to a stopped broker: controllers keep addressing each other by their previous
+	// listener, and learn a new one only from an active leader.
 	hintStartFirst    = "start the broker first, as it is (systemctl start " + Unit + "), and run this again: who may connect changes in several steps, while all brokers run"
 	hintKeepZooKeeper = "put the section zookeeper back into the config, with kafka.mode: kraft: the cluster is migrated with a way back then, and goes on without ZooKeeper once you take the section out"
 )
 
-// fixed are the settings that brokers are not given one by one: a broker that is
-// restarted with another registry is alone there. The way from one mode to the other is
-// package migration's.
+// fixed returns the settings that cannot be changed in a rolling restart. For example, a broker restarted
+// against a different metadata store would be isolated from the rest. Package migration handles the change from
+// ZooKeeper to KRaft.
 func (s Spec) fixed() []machine.Fixed {
 	port := `:(\d+)(?:,|$)`
-	if s.Phase() > Migrated { // the controllers' comes to it, and a closed cluster has none
+	if s.Phase() > Migrated { // skip the controller listener; a secured cluster has no PLAINTEXT listener
 		port = "^" + Plaintext + "://[^,]*" + port
 	}
 	all := []machine.Fixed{
 		{Key: "kafka.security", Setting: "controller.listener.names", Part: `^(CONTROLLERS?)\b`, Both: true, Stopped: true, Next: hintStartFirst},
 		{Key: "kafka.port", Setting: "listeners", Part: port, Both: true, Running: true, Next: hintStopAll},
-		{Key: "kafka.port", Setting: "port", Part: `^(\d+)$`, Running: true, Next: hintStopAll}, // before 0.9
+		{Key: "kafka.port", Setting: "port", Part: `^(\d+)$`, Running: true, Next: hintStopAll}, // Kafka before 0.9
 	}
 	if v := versions[s.Version]; s.HasDedicated() || s.Phase() == InKRaft && !v.Runs(ZooKeeper) {
 		all = append(all, machine.Fixed{Key: "kafka.controllers", Setting: "process.roles", Part: `\b(controller)\b`, Running: true, Stopped: true, Next: hintNoRoleChange})
@@ -275,10 +274,11 @@ func (s Spec) fixed() []machine.Fixed {
 	return append([]machine.Fixed{{Key: "kafka.mode", Setting: "process.roles", Part: `\b(controller)\b`, Running: true, Stopped: true, Never: true, Next: NoRollback}}, all...)
 }
 
-// trial has a version's own StorageTool read a properties file: it refuses what the server would.
-// It shows what is in the data directory, and ends with an error where that does not suit the mode.
+// trial returns a check that validates a properties file with the version's StorageTool, which rejects the same
+// settings as the server. The tool also inspects the data directory, and fails if its contents do not match the
+// mode.
 func (s Spec) trial(config machine.File) *machine.Trial {
-	if !s.version().Features.Has(Listeners) { // 0.8.2.1 has no such tool
+	if !s.version().Features.Has(Listeners) { // Kafka 0.8.2.1 has no StorageTool
 		return nil
 	}
 	identity := "version=0\nbroker.id=0\ncluster.id=trial\n"
@@ -291,9 +291,9 @@ func (s Spec) trial(config machine.File) *machine.Trial {
 	}
 }
 
-// ofBrokers has the prefixes of settings that only brokers use. Those of groups
-// are named one by one: controllers check the settings of a group by the limits of the others
-// (ControllerConfigurationValidator), and those of a topic by log.*.
+// brokerOnlyPrefixes lists prefixes of the settings that only brokers use. Group settings are listed
+// individually, because controllers validate group configs against the remaining group limits
+// (ControllerConfigurationValidator). They likewise validate topic configs against log.*.
 var brokerOnlyPrefixes = []string{
 	"add.partitions.to.txn.", "alter.log.dirs.", "auto.create.topics.enable", "broker.heartbeat.interval.ms", "broker.rack",
 	"controlled.shutdown.", "delete.records.purgatory.", "fetch.", "group.coordinator.", "group.initial.rebalance.delay.ms",
@@ -303,32 +303,34 @@ var brokerOnlyPrefixes = []string{
 	"replication.quota.", "share.", "telemetry.max.bytes", "transaction.", "transactional.",
 }
 
-// Unread returns the lines of controller.properties that have no effect on a controller.
-// They stay in the file: without them the files of all clusters would change, for nothing.
+// Unread returns the keys in controller.properties that have no effect on a controller. They stay in the file,
+// because removing them would needlessly change it on every cluster.
 func (s Spec) Unread() []string {
 	return slices.DeleteFunc(configdef.Of(s.Version).Names(configdef.Broker), func(key string) bool {
 		return !slices.ContainsFunc(brokerOnlyPrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 	})
 }
 
-// cleanerBuffers measures the share of a broker's log cleaner in the heap, in megabytes, where
-// log.cleaner.dedupe.buffer.size says nothing else (CleanerConfig).
+// cleanerBufferMB is the heap that the log cleaner uses when log.cleaner.dedupe.buffer.size is unset, in
+// megabytes (CleanerConfig).
 const cleanerBufferMB = 128
 
-// need is the heap that a server takes besides, in megabytes. With less, each one ended for want of
-// memory within seconds of its start, or when it was given its first topic (Java 17).
+// heapNeed is the heap that a server needs in addition to the log cleaner's buffer, in megabytes. The values
+// were measured on Java 17: with less, the server ran out of memory within seconds of starting or on creating
+// its first topic.
 type heapNeed struct {
-	// most is by the start script's own options. old is the part of it in the old generation, which
-	// is two thirds of the heap with the serial collector.
+	// total was measured with the start script's default options. old is the part that lives in the old
+	// generation, which is two thirds of the heap with the serial collector.
 	total, old int64
 }
 
 var (
-	zooKeeperBrokerHeap = heapNeed{18, 0}  // a broker of 3.9.2 with ZooKeeper
-	combinedBrokerHeap  = heapNeed{33, 19} // a broker of 3.9.2 or 4.4.0 that is a controller too
+	zooKeeperBrokerHeap = heapNeed{18, 0}  // Kafka 3.9.2 in ZooKeeper mode
+	combinedBrokerHeap  = heapNeed{33, 19} // Kafka 3.9.2 or 4.4.0 in combined mode
 )
 
-// controllerNeeds returns the same for dedicated controllers: of 4.4.0, and of 3.9.2.
+// minControllerHeap returns the minimum heap of a dedicated controller in megabytes, as measured on 4.4.0 and
+// 3.9.2.
 func minControllerHeap(v Version) int64 {
 	if v.Features.Has(MovedTools) {
 		return 37
@@ -336,7 +338,7 @@ func minControllerHeap(v Version) int64 {
 	return 17
 }
 
-// validateHeap refuses heaps with which no server keeps running: "38m" where "384m" was meant.
+// validateHeap rejects heap sizes that are too small for a server to run, such as "38m" mistyped for "384m".
 func validateHeap(s Spec, p *problem.List) {
 	v, known := LookUp(s.Version)
 	if !known {
@@ -350,14 +352,14 @@ func validateHeap(s Spec, p *problem.List) {
 	}
 }
 
-// leastHeap is the smallest heap with which a broker runs, in megabytes.
+// minHeap returns the smallest heap that a broker can run with, in megabytes.
 func (s Spec) minHeap() int64 {
 	needs := zooKeeperBrokerHeap
 	if s.Mode == KRaft && !s.HasDedicated() {
 		needs = combinedBrokerHeap
 	}
 	minimum := s.cleanerHeap() + needs.total
-	if strings.Contains(s.JVMOptions, "-XX:+UseSerialGC") && !strings.Contains(s.JVMOptions, "New") { // NewRatio, MaxNewSize
+	if strings.Contains(s.JVMOptions, "-XX:+UseSerialGC") && !strings.Contains(s.JVMOptions, "New") { // NewRatio or MaxNewSize changes the generation sizes
 		minimum = max(minimum, (s.cleanerHeap()+needs.old)*3/2)
 	}
 	return minimum

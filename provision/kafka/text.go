@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Count writes a number of things: "1 record", "2 records".
+// Count formats a number with a singular or plural noun: "1 record", "2 records".
 func Count(n int64, noun string) string {
 	if n == 1 {
 		return "1 " + noun
@@ -13,10 +13,10 @@ func Count(n int64, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// ListLimit is the number of names that [List] writes; a broker has thousands of partitions.
+// ListLimit is the maximum number of names that [List] prints. A broker can have thousands of partitions.
 const ListLimit = 10
 
-// List writes the first of the names, and how many more there are.
+// List joins the first [ListLimit] names and appends the number of names omitted.
 func List(names []string) string {
 	text := strings.Join(names[:min(ListLimit, len(names))], ", ")
 	if more := len(names) - ListLimit; more > 0 {

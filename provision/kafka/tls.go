@@ -16,8 +16,8 @@ import (
 	"weir/provision/problem"
 )
 
-// The listeners with TLS, and their ports: brokers reach each other by the first, and ops
-// reaches them; the second is for clients.
+// The TLS listeners and their default ports. BrokersListener carries inter-broker traffic and connections from
+// ops; ClientsListener is for clients.
 const (
 	BrokersListener    = "BROKERS"
 	ClientsListener    = "CLIENTS"
@@ -25,22 +25,21 @@ const (
 	DefaultTLSPort     = 9094
 )
 
-// TLS has the ports and certificates of the listeners with encryption.
+// TLS holds the ports and certificates of the encrypted listeners.
 type TLS struct {
-	// Port is the clients', BrokersPort the brokers' own; each has a default.
+	// Port is the client port and BrokersPort is the inter-broker port. Both have defaults.
 	Port, BrokersPort int
-	// Authority is the certificate by which clients know the brokers, and Certificates are
-	// these' keys and certificates, by machine, all in PEM. Machines keep those that they
-	// have where they are left out.
+	// Authority is the CA certificate, and Certificates holds each broker's private key and certificate by
+	// machine name, all PEM-encoded. If one is omitted, the machine keeps its existing file.
 	Authority    string
 	Certificates map[string]string
-	// AuthorityKey is the authority's key. Each machine has a copy, for root alone, so that the stack's
-	// state may be lost: who is root there can read and change everything anyway.
+	// AuthorityKey is the CA's private key. Every machine has a root-only copy, so that the CA survives the
+	// loss of the stack's state. Root on a broker can already read and modify all data.
 	AuthorityKey string
 
-	// AuthorityMark is the authority's where its certificate is not known.
+	// AuthorityMark identifies the CA when its certificate is not available.
 	AuthorityMark string
-	// PlainInterBroker has the brokers reach each other without TLS, while some have no such listener.
+	// PlainInterBroker keeps inter-broker traffic on plaintext while some brokers still lack the TLS listener.
 	PlainInterBroker bool
 }
 
@@ -59,7 +58,7 @@ func (t *TLS) Listeners() []Listener {
 	return []Listener{{BrokersListener, SSL, t.BrokersPort}, {ClientsListener, SSL, t.Port}}
 }
 
-// amongBrokers is the listener by which brokers reach each other.
+// interBrokerListener returns the name of the inter-broker listener.
 func (s Spec) interBrokerListener() string {
 	if s.TLS == nil || s.TLS.PlainInterBroker {
 		return s.Listeners[0].Name
@@ -67,7 +66,7 @@ func (s Spec) interBrokerListener() string {
 	return BrokersListener
 }
 
-// InterBrokerAddresses are the addresses by which brokers with TLS reach each other, host:port.
+// InterBrokerAddresses returns the host:port addresses of the brokers' inter-broker TLS listeners.
 func (s Spec) InterBrokerAddresses() []string {
 	var all []string
 	for _, b := range s.Brokers {
@@ -76,21 +75,22 @@ func (s Spec) InterBrokerAddresses() []string {
 	return all
 }
 
-// The settings by which brokers find their certificates.
+// Settings for the keystore, the truststore and the inter-broker listener.
 const (
 	keystoreKey            = "ssl.keystore.location"
 	TruststoreKey          = "ssl.truststore.location"
 	InterBrokerListenerKey = "inter.broker.listener.name"
 )
 
-// Another authority has files of its own: brokers tell by their names which one they go by.
+// keyFile returns the keystore path. Each CA uses different file names, so a broker's settings show which CA it
+// is using.
 func (s Spec) keyFile() string { return s.Layout.ConfigDir + "/broker-" + s.TLS.AuthorityMark + ".pem" }
 
 func (s Spec) trustFile() string {
 	return s.Layout.ConfigDir + "/authority-" + s.TLS.AuthorityMark + ".pem"
 }
 
-// authorityKeyFile is beside the file with the authority's certificate: package login finds it there.
+// caKeyFile returns the path of the CA's private key. Package login expects it next to the CA certificate.
 func (s Spec) caKeyFile() string {
 	return s.Layout.ConfigDir + "/authority-" + s.TLS.AuthorityMark + ".key"
 }
@@ -114,8 +114,8 @@ func (s Spec) encryption() []setting {
 	}
 }
 
-// certificates returns the files with the certificates of a machine's broker with TLS, and of its
-// controller in a closed cluster; only their user reads the key.
+// certificates returns the TLS files for a machine's broker and, in a secured cluster, its controller. Only the
+// service user can read the private key.
 func (s Spec) certificates(name string) []machine.File {
 	if s.TLS == nil {
 		return nil
@@ -132,8 +132,8 @@ func (s Spec) certificates(name string) []machine.File {
 	return all
 }
 
-// ownedByTLS matches the settings that users must not set: with them, brokers would not
-// trust each other any more.
+// ownedByTLS matches the settings that users must not set, because overriding them would break trust between
+// brokers.
 var ownedByTLS = regexp.MustCompile(`^ssl\.(keystore\.|truststore\.|key\.|client\.auth$)`)
 
 func validateTLS(s Spec, p *problem.List) {
@@ -172,7 +172,7 @@ var (
 	markPattern    = regexp.MustCompile(`/authority-([0-9a-f]+)\.pem$`)
 )
 
-// ReadTLS reads the listeners with TLS from the settings of a broker; nil where it has none.
+// ReadTLS parses the TLS listeners from a broker's settings. It returns nil if there are none.
 func ReadTLS(lines map[string]string) *TLS {
 	brokers, clients := brokersPattern.FindStringSubmatch(lines["listeners"]), clientsPattern.FindStringSubmatch(lines["listeners"])
 	mark := markPattern.FindStringSubmatch(lines[TruststoreKey])
@@ -180,23 +180,24 @@ func ReadTLS(lines map[string]string) *TLS {
 		return nil
 	}
 	t := TLS{AuthorityMark: mark[1], PlainInterBroker: lines[InterBrokerListenerKey] != BrokersListener}
-	t.BrokersPort, _ = strconv.Atoi(brokers[1]) // digits alone; what is no port is found as one
+	t.BrokersPort, _ = strconv.Atoi(brokers[1]) // the pattern matches only digits; an invalid port fails validation later
 	t.Port, _ = strconv.Atoi(clients[1])
 	return &t
 }
 
-// Renewal holds a broker's declared certificate, and the settings by which a running broker reads it again.
+// Renewal holds a broker's desired certificate and the settings that make a running broker reload it.
 type Renewal struct {
-	// Certificate is the declared one, in DER. File has it with its key.
+	// Certificate is the desired certificate in DER form. File is the path of the keystore that holds it and
+	// its key.
 	Certificate []byte
 	File        string
-	// Authority has the certificates that the cluster trusts, in PEM.
+	// Authority holds the PEM-encoded CA certificates that the cluster trusts.
 	Authority string
-	// Settings name the file, one for each listener, by the address of that listener, host:port.
+	// Settings maps each listener's host:port address to the name of its keystore location setting.
 	Settings map[string]string
 }
 
-// Renewals returns them by broker id; brokers without a declared certificate have none.
+// Renewals returns a Renewal for each broker that has a declared certificate, by broker ID.
 func Renewals(s Spec) map[int32]Renewal {
 	s = s.WithDefaults()
 	all := map[int32]Renewal{}
@@ -207,7 +208,7 @@ func Renewals(s Spec) map[int32]Renewal {
 		text := []byte(s.TLS.Certificates[b.Machine])
 		pair, err := tls.X509KeyPair(text, text)
 		if err != nil {
-			continue // the machine keeps the one that it has
+			continue // the machine keeps its existing certificate
 		}
 		r := Renewal{Certificate: pair.Certificate[0], File: s.keyFile(), Authority: s.TLS.Authority, Settings: map[string]string{}}
 		for _, l := range s.SecuredListeners() {
@@ -218,7 +219,7 @@ func Renewals(s Spec) map[int32]Renewal {
 	return all
 }
 
-// keySetting returns the setting that names the file with the key of one listener.
+// keySetting returns the name of a listener's keystore location setting.
 func keySetting(l Listener) string {
 	return "listener.name." + strings.ToLower(l.Name) + "." + keystoreKey
 }

@@ -16,43 +16,43 @@ import (
 	"weir/provision/properties"
 )
 
-// Compacts says that a topic with this cleanup.policy keeps the last record of each key, and refuses
-// records without one.
+// Compacts reports whether a cleanup.policy value enables compaction. A compacted topic keeps the latest record
+// for each key and rejects records without a key.
 func Compacts(policy string) bool {
 	return slices.Contains(strings.Split(strings.ReplaceAll(policy, " ", ""), ","), "compact")
 }
 
-// ErrNoTopic says that the cluster has no topic of that name.
+// ErrNoTopic is returned when a topic does not exist.
 var ErrNoTopic = errors.New("there is no such topic")
 
-// Topic is a topic as it should be, or as it is.
+// Topic describes the desired or actual state of a topic.
 type Topic struct {
 	Name       string `json:"name"`
 	Partitions int32  `json:"partitions"`
-	// ReplicationFactor is the smallest of its partitions'.
+	// ReplicationFactor is the lowest replica count among the topic's partitions.
 	ReplicationFactor int16 `json:"replicationFactor"`
-	// Config are the settings made for this topic; defaults are not among them.
+	// Config holds the settings that are set on the topic. It does not include defaults.
 	Config map[string]string `json:"config,omitempty"`
 }
 
-// TopicChange has the changes that make a topic as declared.
+// TopicChange describes the changes that bring a topic to its declared state.
 type TopicChange struct {
-	// Partitions is the number to raise to; 0 leaves it.
+	// Partitions is the new partition count, or 0 to leave it unchanged.
 	Partitions int32
-	// Set are settings to make, Unset those to give back to the default.
+	// Set holds the settings to set, and Unset the settings to reset to their defaults.
 	Set   map[string]string
 	Unset []string
-	// Refused are differences that cannot be removed without moving or losing
-	// messages: a person must decide.
+	// Refused describes the differences that cannot be resolved without moving or losing data, and so need a
+	// decision by an operator.
 	Refused []string
 }
 
-// Empty says that nothing is to be done and nothing was refused.
+// Empty reports whether there is nothing to change and nothing was refused.
 func (c TopicChange) Empty() bool {
 	return c.Partitions == 0 && len(c.Set)+len(c.Unset)+len(c.Refused) == 0
 }
 
-// Compare says how to make a topic what it should be.
+// Compare returns the changes that turn the actual topic into the desired one.
 func Compare(want, actual Topic) TopicChange {
 	var c TopicChange
 	actual.Config = AsWritten(want.Config, actual.Config)
@@ -85,8 +85,8 @@ func Compare(want, actual Topic) TopicChange {
 	return c
 }
 
-// KeysMove tells, before partitions are added, what becomes of keys: a key's partition is its hash modulo
-// their number, and existing records stay where they are.
+// KeysMove is the warning shown before partitions are added. A key's partition is its hash modulo the partition
+// count, and existing records are not moved.
 const KeysMove = "with more partitions, keys map to other partitions: new records of a key are no longer in order with its earlier ones, and a compacted topic keeps both"
 
 // Parts describes each operation, in the order in which Change applies them. Settings that have a value in previous
@@ -111,15 +111,14 @@ func (c TopicChange) Parts(previous map[string]string) []string {
 	return parts
 }
 
-// String tells the change in one line, for a person.
+// String returns a one-line, human-readable summary of the change.
 func (c TopicChange) String() string { return strings.Join(append(c.Parts(nil), c.Refused...), "; ") }
 
-// settings have the types of topic settings: these are the same in all versions that have
-// them.
+// settings provides the types of topic settings, which are the same in every version that supports them.
 var settings = configdef.Of(DefaultVersion)
 
-// AsWritten returns a topic's settings as Kafka tells them, with those that mean
-// what a person wrote in that person's spelling: Kafka tells 0.50 as 0.5.
+// AsWritten returns the actual topic settings, using the user's spelling for any value that is equivalent to
+// the desired one. For example, Kafka reports 0.50 as 0.5.
 func AsWritten(want, actual map[string]string) map[string]string {
 	actual = maps.Clone(actual)
 	for name, reported := range actual {
@@ -130,8 +129,8 @@ func AsWritten(want, actual map[string]string) map[string]string {
 	return actual
 }
 
-// Drift lists how a topic differs from what it was last made. Throttles are left
-// out: they belong to a move of replicas that is under way.
+// Drift lists the differences between a topic and its last applied state. It ignores throttles, which belong to
+// an in-progress partition reassignment.
 func Drift(applied, actual Topic) []machine.Difference {
 	var all []machine.Difference
 	actual.Config = AsWritten(applied.Config, actual.Config)
@@ -167,11 +166,10 @@ func Drift(applied, actual Topic) []machine.Difference {
 	return all
 }
 
-// topicPattern is Kafka's own rule (org.apache.kafka.common.internals.Topic).
+// topicPattern is Kafka's rule for topic names (org.apache.kafka.common.internals.Topic).
 var topicPattern = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
 
-// ValidateTopic returns everything that is wrong with a topic for a cluster of
-// that many brokers, of a version.
+// ValidateTopic returns all problems with a topic, given the cluster's broker count and Kafka version.
 func ValidateTopic(t Topic, brokers int, version string) problem.List {
 	var p problem.List
 	switch {
@@ -196,11 +194,10 @@ func ValidateTopic(t Topic, brokers int, version string) problem.List {
 	return p
 }
 
-// MinInsyncReplicas is the broker default of min.insync.replicas: two copies
-// of what was acknowledged where a third may be lost, else one, as two of two
-// would make every restart an outage.
+// MinInsyncReplicas returns the broker default for min.insync.replicas. It is 2 with a replication factor of 3,
+// and 1 otherwise, because requiring both of two replicas would turn every restart into an outage.
 //
-// A plain server.properties leaves it at Kafka's own, one.
+// A plain server.properties keeps Kafka's default of 1.
 func (s Spec) MinInsyncReplicas() int {
 	if s.Plain {
 		return 1
@@ -208,16 +205,15 @@ func (s Spec) MinInsyncReplicas() int {
 	return max(1, s.replicas()-1)
 }
 
-// NeedsAll says that a topic refuses writes with acks=all while any one of its brokers is away,
-// as in each restart: minISR is the min.insync.replicas in force for it. A topic with one replica
-// is declared to go with its broker, unless the version wants more replicas than it has.
+// NeedsAll reports whether a topic rejects acks=all writes whenever one of its brokers is down, as during a
+// restart. minISR is the topic's effective min.insync.replicas. A single-replica topic is expected to go
+// offline with its broker, so it counts only if this version requires more in-sync replicas than the topic has.
 func (v Version) NeedsAll(minISR, replicas int) bool {
 	needed := v.InSync(minISR, replicas)
 	return needed > replicas || replicas > 1 && needed == replicas
 }
 
-// NeedsAll says the same of a declared topic; byDefault is the brokers'
-// min.insync.replicas.
+// NeedsAll is like [Version.NeedsAll] for a declared topic. brokerDefault is the brokers' min.insync.replicas.
 func (t Topic) NeedsAll(v Version, brokerDefault int) bool {
 	return v.NeedsAll(t.minISR(brokerDefault), int(t.ReplicationFactor))
 }
@@ -229,8 +225,8 @@ func (t Topic) minISR(brokerDefault int) int {
 	return brokerDefault
 }
 
-// Spared returns the topic with a min.insync.replicas that leaves one replica to spare, where its
-// own config has none and the brokers' would need all replicas.
+// Spared returns the topic with a min.insync.replicas that tolerates one replica being down, if the
+// topic does not set one and the broker default would require all replicas.
 func (t Topic) Spared(v Version, brokerDefault int) Topic {
 	if _, overridden := t.Config[MinISRKey]; overridden || !t.NeedsAll(v, brokerDefault) {
 		return t
@@ -243,15 +239,15 @@ func (t Topic) Spared(v Version, brokerDefault int) Topic {
 	return t
 }
 
-// NeedsAllWarning tells people of a topic for which NeedsAll is true, and what mends it.
+// NeedsAllWarning returns the warning, with a suggested fix, for a topic for which NeedsAll is true.
 func NeedsAllWarning(replicas int) string {
 	return fmt.Sprintf("needs all of its %s in sync for a write with acks=all: it refuses such writes while one of their brokers is away, as in each restart; set %s=%d",
 		Count(int64(replicas), "replica"), MinISRKey, max(1, replicas-1))
 }
 
-// LowerMinISR is the part of a topic's change that lets clients write while brokers restart: a
-// min.insync.replicas below the topic's own one; nothing where it stays or rises. byDefault is the
-// brokers', for a topic that is to have none of its own.
+// LowerMinISR returns the part of a topic change that must be applied before a restart to keep the topic
+// writable: a decrease of its topic-level min.insync.replicas. The result is empty if the value stays the same
+// or increases. brokerDefault applies if the desired topic does not set a value.
 func LowerMinISR(want, actual Topic, brokerDefault int) TopicChange {
 	if _, overridden := actual.Config[MinISRKey]; !overridden || want.minISR(brokerDefault) >= actual.minISR(brokerDefault) {
 		return TopicChange{}
@@ -262,5 +258,5 @@ func LowerMinISR(want, actual Topic, brokerDefault int) TopicChange {
 	return TopicChange{Unset: []string{MinISRKey}}
 }
 
-// MinISRKey is the topic setting that says how many replicas must be in sync.
+// MinISRKey is the topic setting for the minimum number of in-sync replicas.
 const MinISRKey = "min.insync.replicas"

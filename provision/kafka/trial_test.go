@@ -8,7 +8,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-// A broker refuses an id above the reserved ones while ZooKeeper gives out such ids.
+// A broker rejects a configured ID above the reserved range while ID generation is enabled.
 func TestStates_KeepsGeneratedBrokerID(t *testing.T) {
 	const line = "\nbroker.id.generation.enable=false\n"
 	for _, c := range []struct {

@@ -17,10 +17,10 @@ import (
 
 var (
 	listenerPattern = regexp.MustCompile(`^[A-Z][A-Z0-9_]*$`)
-	chrootPattern   = regexp.MustCompile(`^(/[A-Za-z0-9._:,-]+)+$`) // ZooKeeper takes paths after each host for one path
+	chrootPattern   = regexp.MustCompile(`^(/[A-Za-z0-9._:,-]+)+$`) // allows commas, because ZooKeeper treats per-host paths as a single path
 )
 
-// Validate returns everything that is wrong with the spec, in its order.
+// Validate returns all problems with the spec, in field order.
 func Validate(s Spec) problem.List {
 	s = s.WithDefaults()
 	var p problem.List
@@ -50,9 +50,8 @@ func Validate(s Spec) problem.List {
 	return p
 }
 
-// MostControllers limits the controllers of a cluster, and its brokers where these are controllers
-// too: each further vote makes every change of the metadata slower, and Kafka's
-// documentation names three or five.
+// MaxControllers is the maximum number of controllers, and of brokers in combined mode. Every additional voter
+// slows down metadata changes, and the Kafka documentation recommends three or five.
 const MaxControllers = 5
 
 func validateMode(s Spec, p *problem.List) {
@@ -85,7 +84,7 @@ func validateMode(s Spec, p *problem.List) {
 	}
 }
 
-// validateControllerService checks the data directory and the heap of dedicated controllers.
+// validateControllerService checks the data directory and heap size of dedicated controllers.
 func validateControllerService(s Spec, p *problem.List) {
 	for _, f := range []struct{ key, value string }{{"controllerDataDir", s.ControllerDataDir}, {"controllerHeap", s.ControllerHeap}} {
 		if f.value != "" && !s.HasDedicated() {
@@ -105,7 +104,7 @@ func validateControllerService(s Spec, p *problem.List) {
 	}
 }
 
-// validateControllers: every node of a cluster has an id of its own.
+// validateControllers checks the dedicated controllers, including that node IDs are unique across the cluster.
 func validateControllers(s Spec, p *problem.List) {
 	switch {
 	case !s.HasDedicated():
@@ -136,7 +135,7 @@ func validateControllers(s Spec, p *problem.List) {
 	}
 }
 
-// validateMigration: what a cluster needs that comes from ZooKeeper.
+// validateMigration checks the prerequisites for migrating from ZooKeeper.
 func validateMigration(s Spec, p *problem.List) {
 	if v, ok := LookUp(s.Version); ok && !v.Runs(ZooKeeper) {
 		p.Add("zooKeeper", "is not known to Kafka %s; leave it out", s.Version)
@@ -197,10 +196,10 @@ func validateBrokers(brokers []Broker, p *problem.List) {
 	}
 }
 
-// rackPattern leaves out what a properties file would read as more than a character.
+// rackPattern excludes characters that are special in a properties file.
 var rackPattern = regexp.MustCompile(`^[A-Za-z0-9._:/-]{1,100}$`)
 
-// validateRacks: Kafka makes no topic while some brokers have a rack and others none
+// validateRacks requires a rack on all brokers or on none, because Kafka cannot create topics otherwise
 // (AdminUtils.assignReplicasToBrokers).
 func validateRacks(s Spec, p *problem.List) {
 	if !slices.ContainsFunc(s.Brokers, func(b Broker) bool { return b.Rack != "" }) {
@@ -271,7 +270,7 @@ func validateListeners(s Spec, p *problem.List) {
 	}
 }
 
-// managed are the keys that weir sets, and what to use in their place.
+// managed maps each key that weir sets to a hint about what to use instead.
 var managed = map[string]string{
 	"broker.id":                      "use brokers[].id",
 	"broker.id.generation.enable":    "use brokers[].id",
@@ -292,7 +291,7 @@ var managed = map[string]string{
 	"node.id":                        "use brokers[].id",
 }
 
-// instead says what to write in place of a managed key; "" accepts the key.
+// managedKeyHint returns what to use instead of a managed key, or "" if the key is allowed.
 func managedKeyHint(key string) string {
 	if key == VotersKey {
 		return ""

@@ -16,53 +16,56 @@ import (
 	"weir/provision/problem"
 )
 
-// Feature is something that some versions of Kafka can do and others cannot.
-// Settings and checks name the features that they need, so that a version is a
-// row in a table and not a branch in the code.
+// Feature is a capability that only some Kafka versions have. Settings and checks name the features that they
+// need, so that supporting a version means adding a table row rather than branches in the code.
 type Feature uint32
 
-// The features that tell versions apart.
+// The features that distinguish Kafka versions.
 const (
-	// ZooKeeperMode: brokers register in ZooKeeper (up to 3.9).
+	// ZooKeeperMode means that brokers can register in ZooKeeper (up to 3.9).
 	ZooKeeperMode Feature = 1 << iota
-	// KRaftMode: controllers keep the metadata (production since 3.3).
+	// KRaftMode means that controllers can store the metadata (production-ready since 3.3).
 	KRaftMode
-	// Listeners: listeners= instead of port= and host.name= (KIP-2, 0.9).
+	// Listeners means that the listeners setting replaces port and host.name (KIP-2, 0.9).
 	Listeners
-	// NamedListeners: listener.security.protocol.map (KIP-103, 0.10.2).
+	// NamedListeners means that listener.security.protocol.map is supported (KIP-103, 0.10.2).
 	NamedListeners
-	// BrokerClients: clients and tools need only the brokers, bootstrap.servers (0.9).
+	// BrokerClients means that clients and tools need only bootstrap.servers, not ZooKeeper (0.9).
 	BrokerClients
-	// Compaction: the log cleaner runs without being asked for (KAFKA-2238, 0.9.0.1).
+	// Compaction means that the log cleaner is enabled by default (KAFKA-2238, 0.9.0.1).
 	Compaction
-	// AdminProtocol: topics are created, described and deleted by request (KIP-4, 0.10.1).
+	// AdminProtocol means that topics can be created, described and deleted through the admin API (KIP-4,
+	// 0.10.1).
 	AdminProtocol
-	// Transactions: idempotent and transactional producers, record headers (KIP-98, KIP-82, 0.11).
+	// Transactions means that idempotent and transactional producers and record headers are supported (KIP-98,
+	// KIP-82, 0.11).
 	Transactions
-	// IncrementalConfig: single topic settings are changed by request (KIP-339, 2.3).
+	// IncrementalConfig means that individual settings can be changed with IncrementalAlterConfigs (KIP-339,
+	// 2.3).
 	IncrementalConfig
-	// ElectLeaders: a preferred election is asked for by request (KIP-460, 2.4).
+	// ElectLeaders means that a preferred leader election can be triggered through the admin API (KIP-460,
+	// 2.4).
 	ElectLeaders
-	// TopicDeletion: brokers delete topics unless delete.topic.enable=false says otherwise
-	// (KIP-162, 1.0); before, only where it is true.
+	// TopicDeletion means that delete.topic.enable defaults to true (KIP-162, 1.0). Older brokers delete topics
+	// only if it is set explicitly.
 	TopicDeletion
-	// CappedMinISR: a min.insync.replicas above a partition's replicas asks for no
-	// more than there are (KAFKA-15583, 3.7); before, it refuses writes.
+	// CappedMinISR means that min.insync.replicas is capped at a partition's replica count (KAFKA-15583, 3.7).
+	// In older versions, a higher value rejects writes.
 	CappedMinISR
-	// Racks: broker.rack, over which the copies of new topics are spread (KIP-36, 0.10).
+	// Racks means that replicas of new topics are spread across racks according to broker.rack (KIP-36, 0.10).
 	Racks
-	// MovedTools: Kafka's tools have other classes, and log by Log4j 2 (KIP-653, KAFKA-14525, 4.0).
+	// MovedTools means that the tool classes have moved to new packages and logging uses Log4j 2 (KIP-653,
+	// KAFKA-14525, 4.0).
 	MovedTools
-	// ClusterMinISR: running brokers have one min.insync.replicas, and what their files
-	// say of it counts once, when the cluster is made (KIP-966, on by default since 4.1).
+	// ClusterMinISR means that min.insync.replicas is a cluster-wide setting. The value in server.properties
+	// applies only when the cluster is created (KIP-966, enabled by default since 4.1).
 	ClusterMinISR
-	// ListedToMetadata: controllers that are a list in files can become one in the metadata
-	// (KAFKA-16538, 4.1).
+	// StaticQuorumUpgrade means that a static quorum can be converted to a dynamic one (KAFKA-16538, 4.1).
 	StaticQuorumUpgrade
-	// MovableControllers: controllers tell their leader of new listeners (KAFKA-16538, 4.1). Before, they try
-	// only while no fetch of theirs is under way, which is hardly ever so.
+	// MovableControllers means that controllers report new listeners to the quorum leader (KAFKA-16538, 4.1).
+	// Older versions try only when they have no fetch in flight, which almost never happens.
 	MovableControllers
-	// HostNetworks: rules about users can name networks of clients (KIP-1276, 4.4), once metadata.version is
+	// HostNetworks means that ACL hosts can be CIDR ranges (KIP-1276, 4.4) once metadata.version reaches
 	// HostNetworksLevel.
 	HostNetworks
 	// OAuthAllowList: OAuth URLs must be listed in [AllowedURLsProperty], and the callback handlers
@@ -79,58 +82,58 @@ const (
 // HostNetworksLevel is IBP_4_4_IV1 (MetadataVersion.isCidrAclSupported).
 const HostNetworksLevel = 32
 
-// ReplicaMoves are the features with which topics, settings and replicas are changed by request.
+// ReplicaMoves is the set of features needed to manage topics, settings and replica assignments through the
+// admin API.
 const ReplicaMoves = AdminProtocol | IncrementalConfig | ElectLeaders
 
-// Has says that all features of need are among f.
+// Has reports whether f includes every feature in need.
 func (f Feature) Has(need Feature) bool { return f&need == need }
 
-// Version has the features of one version of Kafka.
+// Version describes the capabilities of a Kafka version.
 type Version struct {
-	// Name is Apache's, "3.9.2".
+	// Name is the Apache version number, such as "3.9.2".
 	Name     string
 	Features Feature
-	// Dynamic are the broker settings that take effect without a restart.
+	// Dynamic lists the broker settings that take effect without a restart.
 	Dynamic []string
-	// Protocol is the version for sarama.
+	// Protocol is the protocol version to configure in sarama.
 	Protocol sarama.KafkaVersion
-	// Negotiates says that brokers tell their request versions (KIP-35, 0.10).
+	// Negotiates is true if brokers support the ApiVersions request (KIP-35, 0.10).
 	Negotiates bool
-	// Java is the oldest release that runs it; 0 is systemd.OldestJava.
+	// Java is the minimum Java version. Zero means systemd.OldestJava.
 	Java int
-	// After are the versions that it takes a running cluster over from, broker by broker.
+	// After lists the versions from which a rolling upgrade to this one is supported.
 	After []string
-	// Levels has the range of each feature level that its brokers support, as they report it
-	// while they run (KIP-584).
+	// Levels holds the supported range of each feature level, as running brokers report it (KIP-584).
 	Levels map[string]broker.Levels
 }
 
-// Mode says who keeps a cluster's metadata.
+// Mode selects where a cluster stores its metadata.
 type Mode string
 
-// The modes. A cluster has one; some versions of Kafka know both.
+// The metadata modes. A cluster uses one, although some Kafka versions support both.
 const (
 	ZooKeeper Mode = "zookeeper"
 	KRaft     Mode = "kraft"
 )
 
-// modes has the feature that a version needs for each mode.
+// modes maps each mode to the feature that it requires.
 var modes = map[Mode]Feature{ZooKeeper: ZooKeeperMode, KRaft: KRaftMode}
 
-// In returns what the version can do in a cluster of that mode: one that it knows, and
-// "" is ZooKeeper.
+// In returns the version with its features restricted to the given mode, which the version must support. An
+// empty mode means ZooKeeper.
 func (v Version) In(mode Mode) Version {
 	v.Features &^= ZooKeeperMode | KRaftMode
 	v.Features |= modes[cmp.Or(mode, ZooKeeper)]
 	return v
 }
 
-// UsesKRaft reports whether the cluster is in KRaft mode; the version is one that In returned.
+// UsesKRaft reports whether the cluster is in KRaft mode. v must have been returned by [Version.In].
 func (v Version) UsesKRaft() bool {
 	return v.Features.Has(KRaftMode) && !v.Features.Has(ZooKeeperMode)
 }
 
-// Runs says that the version knows the mode.
+// Runs reports whether the version supports the mode.
 func (v Version) Runs(mode Mode) bool {
 	need, known := modes[cmp.Or(mode, ZooKeeper)]
 	return known && v.Features.Has(need)
@@ -156,19 +159,19 @@ var (
 	}
 )
 
-// versions has all for which weir writes configuration.
+// versions holds every Kafka version that weir can configure.
 var versions = map[string]Version{
 	"0.8.2.1": {Name: "0.8.2.1", Features: features0_8, Protocol: sarama.V0_8_2_1},
 	"3.9.2":   {Name: "3.9.2", Features: features3_9, Dynamic: dynamic3, Protocol: sarama.V3_9_2_0, Negotiates: true, Levels: levels3_9},
-	// sarama knows no newer protocol than that of 4.3.1.
+	// The newest protocol version that sarama supports is 4.3.1.
 	"4.3.2": {Name: "4.3.2", Features: features4_3, Dynamic: dynamic3, Protocol: sarama.V4_3_1_0, Negotiates: true, Java: 17,
 		After: []string{"3.9.2"}, Levels: levels4_3},
 	Newest: {Name: Newest, Features: features4_4, Dynamic: dynamic3, Protocol: sarama.V4_3_1_0, Negotiates: true, Java: 17,
 		After: []string{"3.9.2", "4.3.2"}, Levels: levels4_4},
 }
 
-// InSync returns the number of replicas that must be in sync for an acks=all
-// write, where min.insync.replicas is minISR.
+// InSync returns the number of in-sync replicas that an acks=all write requires, given min.insync.replicas and
+// the replica count.
 func (v Version) InSync(minISR, replicas int) int {
 	if v.Features.Has(CappedMinISR) {
 		return min(minISR, replicas)
@@ -176,14 +179,14 @@ func (v Version) InSync(minISR, replicas int) int {
 	return minISR
 }
 
-// LookUp returns what the named version can do; ok is false where weir does
-// not know it.
+// LookUp returns the version with the given name. ok is false if weir does not support it.
 func LookUp(name string) (v Version, ok bool) {
 	v, ok = versions[name]
 	return v, ok
 }
 
-// NewestOf returns the newest version that begins with some numbers, as 4.4.0 does with 4.4; "" if none does.
+// NewestOf returns the newest supported version with the given prefix, such as 4.4.0 for 4.4, or "" if there is
+// none.
 func NewestOf(numbers string) string {
 	var found []string
 	for _, name := range Supported() {
@@ -199,14 +202,13 @@ func NewestOf(numbers string) string {
 
 func numbersOf(version string) (all []int) {
 	for part := range strings.SplitSeq(version, ".") {
-		n, _ := strconv.Atoi(part) // the table has numbers alone
+		n, _ := strconv.Atoi(part) // supported versions are purely numeric
 		all = append(all, n)
 	}
 	return all
 }
 
-// Assume returns what the named version can do; one that weir does not know is
-// treated as DefaultVersion.
+// Assume returns the version with the given name, falling back to DefaultVersion if it is not supported.
 func Assume(name string) Version {
 	if v, ok := LookUp(name); ok {
 		return v
@@ -214,21 +216,21 @@ func Assume(name string) Version {
 	return versions[DefaultVersion]
 }
 
-// Supported returns the names of the versions weir knows, sorted.
+// Supported returns the sorted names of the supported versions.
 func Supported() []string { return slices.Sorted(maps.Keys(versions)) }
 
-// MetadataVersion names the level of a cluster's metadata records.
+// MetadataVersion is the feature that versions a cluster's metadata records.
 const MetadataVersion = "metadata.version"
 
-// CordonLevel is the level of MetadataVersion from which brokers can be told to get no new partitions (4.3-IV0).
+// CordonLevel is the first MetadataVersion level at which brokers can be cordoned, so that they get no new
+// partitions (4.3-IV0).
 const CordonLevel = 30
 
-// KRaftVersion says how controllers know each other, and no release needs it: raising it
-// makes a static quorum dynamic for ever, without a word (KAFKA-21426).
+// KRaftVersion is the feature that selects a static or dynamic quorum. No release requires raising it, and
+// doing so silently and irreversibly makes a static quorum dynamic (KAFKA-21426).
 const KRaftVersion = "kraft.version"
 
-// Level is the level of a feature that is in force in a cluster, and the highest that all of
-// its brokers can work with.
+// Level holds a feature's finalized level in a cluster and the highest level that all of its brokers support.
 type Level struct {
 	Feature string `json:"feature"`
 	Is      int16  `json:"is"`
@@ -237,8 +239,8 @@ type Level struct {
 
 func (l Level) String() string { return fmt.Sprintf("%s %d of %d", l.Feature, l.Is, l.Can) }
 
-// Behind returns the features that could have a higher level, as each broker reports;
-// sorted by feature.
+// UpgradableLevels returns the features whose finalized level is below what every broker supports, sorted by
+// name.
 func UpgradableLevels(brokers []broker.Features) []Level {
 	if len(brokers) == 0 {
 		return nil
@@ -246,7 +248,7 @@ func UpgradableLevels(brokers []broker.Features) []Level {
 	var all []Level
 	for _, name := range slices.Sorted(maps.Keys(brokers[0].Supported)) {
 		l := Level{Feature: name, Can: brokers[0].Supported[name].Max}
-		for _, b := range brokers { // one that has just started may not know the last level yet
+		for _, b := range brokers { // a broker that just started may report a stale level
 			l.Is, l.Can = max(l.Is, b.Finalised[name]), min(l.Can, b.Supported[name].Max)
 		}
 		if l.Is < l.Can && name != KRaftVersion {
@@ -256,23 +258,23 @@ func UpgradableLevels(brokers []broker.Features) []Level {
 	return all
 }
 
-// Follows says that a running cluster of that mode may go from one version to another.
+// CanUpgrade reports whether a running cluster in the given mode can be upgraded from one version to another.
 func CanUpgrade(from, to string, mode Mode) bool {
 	was, known := LookUp(from)
 	will, known2 := LookUp(to)
 	return known && known2 && was.Runs(mode) && will.Runs(mode) && slices.Contains(will.After, from)
 }
 
-// Neighbours are the versions from which a running cluster may come to this one: those
-// before it, and later ones, to which it can be a rollback while the feature levels allow.
+// CompatibleVersions returns the versions from which a running cluster can move to the given one: older
+// versions by an upgrade, and newer versions by a downgrade while the feature levels allow it.
 func CompatibleVersions(version string, mode Mode) []string {
 	return slices.DeleteFunc(Supported(), func(other string) bool {
 		return !CanUpgrade(other, version, mode) && !CanUpgrade(version, other, mode)
 	})
 }
 
-// Before returns the versions to which a running cluster may be downgraded from this one.
-// behind has the levels in force of the features that can still be raised.
+// DowngradeTargets returns the versions to which a running cluster can be downgraded from the given one. behind
+// holds the finalized levels of the features that can still be raised.
 func DowngradeTargets(version string, mode Mode, behind []Level) []string {
 	levels := map[string]int16{}
 	for _, l := range behind {
@@ -285,10 +287,11 @@ func DowngradeTargets(version string, mode Mode, behind []Level) []string {
 	})
 }
 
-// refusedTopics bounds how many settings of topics a refusal names.
+// maxListedProblems limits how many problems an error message lists.
 const maxListedProblems = 10
 
-// Unfit returns the error that refuses a version; nil where there is nothing against it.
+// Unfit returns a permanent error that explains why the cluster cannot run this version, or nil
+// if both lists are empty.
 func (v Version) Unfit(levels, topics problem.List) error {
 	switch {
 	case len(levels) > 0:
@@ -310,7 +313,7 @@ func joinProblems(all problem.List) string {
 	return strings.Join(parts, "; ")
 }
 
-// RefusedLevels are the levels in force that brokers of this version cannot work with.
+// RefusedLevels returns the finalized feature levels that brokers of this version do not support.
 func (v Version) RefusedLevels(finalised map[string]int16) (refused problem.List) {
 	for _, name := range slices.Sorted(maps.Keys(finalised)) {
 		level, can := finalised[name], v.Levels[name]
@@ -327,8 +330,8 @@ func (v Version) RefusedLevels(finalised map[string]int16) (refused problem.List
 	return refused
 }
 
-// RefusedSettings are the settings of topics with which brokers of this version do not
-// start: a log is not opened with a value that is out of range.
+// RefusedSettings returns the topic settings that would prevent brokers of this version from starting,
+// because a log cannot be opened with an out-of-range value.
 func (v Version) RefusedSettings(topics []string, configs []map[string]string) (refused problem.List) {
 	known := configdef.Of(v.Name)
 	for i, name := range topics {

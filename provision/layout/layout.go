@@ -1,4 +1,4 @@
-// Package layout says where a service lives on a machine and as whom it runs.
+// Package layout defines the directories that a service uses on a machine and the user that it runs as.
 package layout
 
 import (
@@ -13,27 +13,27 @@ import (
 	"weir/provision/properties"
 )
 
-// Layout is a service's user and directories. Fields that are empty take the
-// component's defaults, so a person writes only what differs.
+// Layout specifies the user and directories of a service. Empty fields take the component's defaults, so only
+// the differences need to be set.
 type Layout struct {
-	// User runs the service; its group has the same name.
+	// User is the system user that runs the service. Its group has the same name.
 	User string `json:"user,omitempty"`
 	// Home is the user's home directory.
 	Home string `json:"home,omitempty"`
-	// ConfigDir holds generated configuration, written by root.
+	// ConfigDir holds the generated configuration files, which are owned by root.
 	ConfigDir string `json:"configDir,omitempty"`
-	// DataDir holds what must survive everything but a delete with data.
+	// DataDir holds the service's persistent data. It is removed only if data deletion is explicitly requested.
 	DataDir string `json:"dataDir,omitempty"`
-	// MoreDataDirs are further ones, as on other disks.
+	// MoreDataDirs lists additional data directories, typically on other disks.
 	MoreDataDirs []string `json:"moreDataDirs,omitempty"`
-	// LogDir holds what does not go to the journal (garbage collection logs).
+	// LogDir holds logs that are not sent to the journal, such as garbage collection logs.
 	LogDir string `json:"logDir,omitempty"`
-	// TempDir is java.io.tmpdir: native codecs are unpacked and loaded from it,
-	// so it must not be on a file system mounted noexec, as /tmp often is.
+	// TempDir is used as java.io.tmpdir. Native compression libraries are extracted to it and loaded from it,
+	// so it must not be on a file system that is mounted noexec, as /tmp often is.
 	TempDir string `json:"tempDir,omitempty"`
 }
 
-// Default is the layout of a component that a person said nothing about.
+// Default returns the default layout of a component.
 func Default(component string) Layout {
 	return Layout{
 		User:      "weir-" + component,
@@ -64,15 +64,13 @@ func (l Layout) Or(other Layout) Layout {
 var (
 	// userPattern matches the names that useradd accepts by default.
 	userPattern = regexp.MustCompile(`^[a-z_][a-z0-9_-]{0,31}$`)
-	// pathPattern leaves out everything that a shell, systemd or a properties
-	// file would read as more than a character.
+	// pathPattern excludes all characters that are special to a shell, to systemd or in a properties file.
 	pathPattern = regexp.MustCompile(`^/[A-Za-z0-9._+-]+(/[A-Za-z0-9._+-]+)*$`)
-	// emptied matches directories that a unit with PrivateTmp does not see, and that systemd-tmpfiles
-	// empties.
+	// volatileDir matches paths that PrivateTmp hides from a unit and that systemd-tmpfiles cleans up.
 	volatileDir = regexp.MustCompile(`^(/tmp|/var/tmp)/`)
 )
 
-// Validate adds what is wrong with a complete layout to problems; at is its path.
+// Validate checks a layout whose defaults have been applied. at is the path prefix for the problems.
 func (l Layout) Validate(at string, problems *problem.List) {
 	CheckUser(at+".user", l.User, problems)
 	for _, d := range []struct{ field, value string }{
@@ -100,10 +98,10 @@ func (l Layout) Validate(at string, problems *problem.List) {
 	}
 }
 
-// DataDirs are all directories of data.
+// DataDirs returns DataDir followed by MoreDataDirs.
 func (l Layout) DataDirs() []string { return append([]string{l.DataDir}, l.MoreDataDirs...) }
 
-// On is the layout with these directories of data, where there are any.
+// On returns l with the given data directories. If dirs is empty, l is returned unchanged.
 func (l Layout) On(dirs ...string) Layout {
 	if len(dirs) > 0 {
 		l.DataDir = dirs[0]
@@ -114,41 +112,41 @@ func (l Layout) On(dirs ...string) Layout {
 	return l
 }
 
-// Overlap says that two directories are one, or one is in the other.
+// Overlap reports whether two directories are the same or one contains the other.
 func Overlap(a, b string) bool { return within(a, b) || within(b, a) }
 
 func within(dir, other string) bool { return strings.HasPrefix(dir+"/", other+"/") }
 
-// CheckUser adds a problem where user is not a name that useradd accepts.
+// CheckUser adds a problem if useradd would reject the user name.
 func CheckUser(at, user string, problems *problem.List) {
 	if !userPattern.MatchString(user) {
 		problems.Add(at, "%q is not a user name; write up to 32 lower-case letters, digits, _ or -", user)
 	}
 }
 
-// CheckPath adds a problem where dir is not an absolute, clean path of plain
-// characters, or is a top directory of the system.
+// CheckPath adds a problem if dir is not a clean, absolute path without special characters, or if it is a
+// top-level system directory.
 func CheckPath(at, dir string, problems *problem.List) {
 	if !pathPattern.MatchString(dir) || path.Clean(dir) != dir || machine.OfSystem(dir) {
 		problems.Add(at, "%q cannot be used; write an absolute path below a top directory, such as /srv/weir, of letters, digits and . _ + -", dir)
 	}
 }
 
-// Users is the user that runs the service.
+// Users returns the user that runs the service.
 func (l Layout) Users() []machine.User {
 	return []machine.User{{Name: l.User, Home: l.Home}}
 }
 
-// Modes of the service's directories: configuration is for everyone to read,
-// the rest for the service and its group.
+// Directory modes. The configuration is world-readable; the other directories are restricted to the service's
+// user and group.
 const (
 	configMode  fs.FileMode = 0o755
 	privateMode fs.FileMode = 0o750
 )
 
-// Directories are the service's directories, those of data marked.
+// Directories returns the service's directories, with Data set on the data directories.
 func (l Layout) Directories() []machine.Directory {
-	ours := strings.HasPrefix(l.ConfigDir, "/etc/weir/") // elsewhere others may keep things
+	ours := strings.HasPrefix(l.ConfigDir, "/etc/weir/") // a directory outside /etc/weir may contain unmanaged files
 	all := []machine.Directory{{Path: l.ConfigDir, Owner: "root", Group: "root", Mode: configMode, Exclusive: ours}}
 	for _, dir := range l.DataDirs() {
 		all = append(all, machine.Directory{Path: dir, Owner: l.User, Group: l.User, Mode: privateMode, Data: true})
@@ -158,8 +156,7 @@ func (l Layout) Directories() []machine.Directory {
 		machine.Directory{Path: l.TempDir, Owner: l.User, Group: l.User, Mode: privateMode})
 }
 
-// Own is a layout of whose places a person named some; a service that runs as
-// a person's user has that person's home.
+// Custom returns a partial layout from user-supplied values. If user is set, the home directory is /home/USER.
 func Custom(user, configDir, dataDir string) Layout {
 	l := Layout{User: user, ConfigDir: configDir, DataDir: dataDir}
 	if user != "" {
@@ -168,8 +165,8 @@ func Custom(user, configDir, dataDir string) Layout {
 	return l
 }
 
-// LoggingFile is the component's file of that name, "log4j.properties". In a directory
-// that several components share it carries the component's name.
+// LoggingFile returns the component's logging configuration file, such as "log4j.properties". If ConfigDir is
+// shared by several components, the file name is prefixed with the component's name.
 func (l Layout) LoggingFile(component, name, content string) machine.File {
 	if path.Base(l.ConfigDir) != component {
 		name = component + "-" + name
@@ -177,8 +174,8 @@ func (l Layout) LoggingFile(component, name, content string) machine.File {
 	return l.ConfigFile(name, content)
 }
 
-// ConfigFile is a generated file in ConfigDir. Every user of the machine may read it, as the
-// console tools must, unless a person's settings in it have a secret.
+// ConfigFile returns a generated file in ConfigDir. The file is world-readable, because the console tools need
+// to read it, unless it contains a secret.
 func (l Layout) ConfigFile(name, content string) machine.File {
 	file := machine.File{Path: l.ConfigDir + "/" + name, Owner: "root", Group: "root", Mode: 0o644, Content: content}
 	if properties.HasSecret(content) {

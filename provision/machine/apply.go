@@ -13,33 +13,30 @@ import (
 	"weir/provision/reply"
 )
 
-// Event tells that a step of a plan has been carried out.
+// Event reports that a step of a plan has completed.
 type Event struct {
 	Machine string
 	Step    Step
 	Took    time.Duration
 }
 
-// StepError says at which step a machine stopped. The steps before it are done,
-// the step itself is not, and none after it was begun; the next run goes on
-// from there.
+// StepError reports the step at which Apply failed. Earlier steps have completed and later steps have not
+// started. The next run resumes with the failed step.
 type StepError struct {
 	Machine string
 	Step    Step
-	// Done are the steps that were carried out before.
+	// Done are the steps that completed before the failure.
 	Done []Step
-	// Full is the file system that the step found no room on; nil where that was
-	// not the reason.
+	// Full is set if the step failed because a file system was full.
 	Full *Full
 	Err  error
 }
 
-// Full is a file system that is full.
+// Full describes a full file system.
 type Full struct {
 	// Mount is the mount point of the file system.
 	Mount string
-	// What names the exhausted resource, "bytes" or "inodes"; Left is how much of it is
-	// free.
+	// What names the exhausted resource, either "bytes" or "inodes". Left is the amount that is still free.
 	What string
 	Left int64
 }
@@ -61,10 +58,9 @@ func (e *StepError) Error() string {
 
 func (e *StepError) Unwrap() error { return e.Err }
 
-// Apply carries out the steps of one phase, in order, in one round trip. Before it sends a
-// large release, it asks in another which part of it the machine already has. Releases are
-// streamed from their files: memory does not grow with their size. observe, which may be
-// nil, is called as each step ends.
+// Apply runs the steps of one phase in order, in a single round trip. Before uploading a large release, it uses
+// one more round trip to check which parts the machine already has. Releases are streamed from disk, so memory
+// use does not depend on their size. observe, if not nil, is called after each step.
 func Apply(ctx context.Context, r remote.Runner, p Plan, phase Phase, packs Packs, observe func(Event)) error {
 	steps := p.In(phase)
 	if len(steps) == 0 {
@@ -85,8 +81,8 @@ func Apply(ctx context.Context, r remote.Runner, p Plan, phase Phase, packs Pack
 	return err
 }
 
-// tracker follows the script by the lines it prints: "begin N", "done N", and
-// where that was in the way of the step, "full N WHAT MOUNT".
+// tracker follows the progress of the apply script through its output: "begin N" and "done N" around each step,
+// and "full LEFT WHAT MOUNT" if a step failed on a full disk.
 type tracker struct {
 	machine string
 	steps   []Step
@@ -120,7 +116,7 @@ func (t *tracker) line(line string) {
 	}
 }
 
-// parseFull reads "LEFT WHAT MOUNT"; what is none counts for nothing.
+// parseFull parses "LEFT WHAT MOUNT". It returns nil if text is malformed.
 func parseFull(text string) *Full {
 	words := strings.SplitN(text, " ", 3)
 	if len(words) != 3 || words[1] != "bytes" && words[1] != "inodes" {
@@ -133,8 +129,8 @@ func parseFull(text string) *Full {
 	return &Full{Mount: Printable(reply.Clip(words[2])), What: words[1], Left: left}
 }
 
-// why returns how the step failed, without the machine's name. Where the step's command
-// ended by itself, it adds what to do next: a lost connection is no fault of the step.
+// why describes the failure without the machine's name. It adds a hint only if the command exited with a
+// status, because a lost connection is not a problem with the step.
 func (e *StepError) why() string {
 	if e.Full != nil {
 		return e.Full.String()
@@ -150,8 +146,7 @@ func (e *StepError) why() string {
 	return s
 }
 
-// hint returns what to look at on the machine after the step failed; it is empty where
-// there is nothing to add.
+// hint suggests what to check on the machine after the step has failed. It may be empty.
 func (s Step) hint() string {
 	target := remote.Quote(s.Target)
 	switch s.Kind {

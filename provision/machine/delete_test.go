@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// A disk that is mounted at a directory keeps that from being removed, and so does a directory above that its user
-// may not write to. Root may write everywhere.
+// A directory cannot be removed if it is a mount point. The test gets the same effect with a read-only parent,
+// and drops privileges because root can write anywhere.
 func TestDelete_EmptiesUnremovableDirectory(t *testing.T) {
 	const nobody = 65534
 	above, err := os.MkdirTemp("", "weir-delete-")
@@ -36,7 +36,7 @@ func TestDelete_EmptiesUnremovableDirectory(t *testing.T) {
 	if err := os.Chmod(above, 0o555); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Chmod(dir, 0o500); err != nil { // nothing in it can be deleted
+	if err := os.Chmod(dir, 0o500); err != nil { // prevent the contents from being deleted
 		t.Fatal(err)
 	}
 	if err := deletes(); err == nil {

@@ -9,11 +9,12 @@ import (
 	"weir/provision/reply"
 )
 
-// Diff compares what should be with what is. It is pure: no machine is asked.
+// Diff returns the plan that turns the observed state into the desired state. It is a pure function and does
+// not contact the machine.
 func Diff(name string, want State, is Observed) Plan {
 	old := is.Manifests[want.Component]
 	d := differ{want: want, is: is, old: old.union(old)}
-	d.packages() // first, as they may not be had: then nothing was changed at all
+	d.packages() // packages go first, so that nothing has changed if one is unavailable
 	d.claim()
 	d.users()
 	d.directories()
@@ -39,14 +40,13 @@ type differ struct {
 	is    Observed
 	old   Manifest
 	steps []Step
-	// changed are the paths of files and links that the plan touches.
+	// changed is the set of files and links whose content the plan changes.
 	changed map[string]bool
 }
 
 func (d *differ) add(s Step) { d.steps = append(d.steps, s) }
 
-// touch remembers that what a path holds changes, so that services that watch it
-// restart.
+// touch records that the content of path changes, so that services watching it are restarted.
 func (d *differ) touch(path string) {
 	if d.changed == nil {
 		d.changed = map[string]bool{}
@@ -54,8 +54,8 @@ func (d *differ) touch(path string) {
 	d.changed[path] = true
 }
 
-// markers comes before the first change of what a service watches: a run cut
-// off between the change and the restart leaves the mark for the next.
+// markers adds restart-pending markers before any watched file is changed. If a run is interrupted between the
+// change and the restart, the marker tells the next run to restart the service.
 func (d *differ) markers() {
 	for _, f := range d.want.AllFiles() {
 		if diff, rewrite := d.fileDiff(f); diff != "" && rewrite && !live(f, d.is.Files[f.Path]) {
@@ -78,8 +78,7 @@ func (d *differ) watchChanged(v Service) bool {
 	return slices.ContainsFunc(v.Watches, func(p string) bool { return d.changed[p] })
 }
 
-// obsolete removes what the component owned before and no longer declares.
-// Data is not among it.
+// obsolete removes everything that the component used to own but no longer declares, except for data.
 func (d *differ) obsolete() {
 	now := d.want.manifest(d.old)
 	for _, u := range missing(d.old.Services, now.Services) {
@@ -88,7 +87,7 @@ func (d *differ) obsolete() {
 	left := missing(d.old.Data, now.Data)
 	for _, p := range missing(d.old.Files, now.Files) {
 		if slices.Contains(left, path.Dir(p)) {
-			continue // a server does not start on data without its myid
+			continue // keep files such as myid, without which a server cannot start on the retained data
 		}
 		d.add(Step{Phase: Switch, Action: Remove, Kind: "file", Target: p, Detail: "no longer declared"})
 	}
@@ -101,7 +100,7 @@ func (d *differ) obsolete() {
 		}
 	}
 	dirs := missing(d.old.Directories, now.Directories)
-	slices.Reverse(dirs) // children before their parents
+	slices.Reverse(dirs) // remove children before their parents
 	for _, p := range dirs {
 		d.add(Step{Phase: Switch, Action: Remove, Kind: "directory", Target: p, Detail: "no longer declared, if empty"})
 	}
@@ -118,8 +117,8 @@ func missing(old, now []string) []string {
 	return gone
 }
 
-// shared says that another component on the machine keeps the same release, or
-// runs from it although its manifest is lost.
+// shared reports whether another component on the machine owns the release in dir, or runs from it even though
+// its manifest has been lost.
 func (d *differ) shared(dir string) bool {
 	for component, m := range d.is.Manifests {
 		if component != d.want.Component && slices.Contains(m.Releases, dir) {
@@ -134,8 +133,8 @@ func (d *differ) shared(dir string) bool {
 	return false
 }
 
-// claim writes, before anything that is ours, a manifest of what is owned and what will
-// be: whatever happens after it, the next run knows what was ours.
+// claim adds a step that writes the union of the old and new manifests before any managed path is changed. If
+// the run then fails, the next one still knows everything that weir may own.
 func (d *differ) claim() {
 	claimed := d.old.union(d.owned())
 	_, known := d.is.Manifests[d.want.Component]
@@ -155,14 +154,14 @@ func (d *differ) claim() {
 	}
 }
 
-// owned is the manifest of what will be.
+// owned returns the manifest as it will be after the plan is applied.
 func (d *differ) owned() Manifest {
 	m := d.want.manifest(d.old)
 	m.Formers = mergeFormers(m.Formers, d.formers())
 	return m
 }
 
-// manifest is written last, once what is no longer declared has been removed.
+// manifest adds the step that writes the final manifest. It comes last, after obsolete items have been removed.
 func (d *differ) manifest() {
 	now := d.owned()
 	claimed := d.old.union(now)
@@ -180,12 +179,12 @@ func (s State) empty() bool {
 	return len(s.Packages)+len(s.Users)+len(s.Directories)+len(s.Files)+len(s.Releases)+len(s.Services)+len(s.Sysctls) == 0
 }
 
-// ownership reads "0644 root:root".
+// ownership formats a mode, owner and group, as in "0644 root:root".
 func ownership(owner, group string, mode fs.FileMode) string {
 	return fmt.Sprintf("%04o %s:%s", uint32(mode), owner, group)
 }
 
-// ownerDiff says which of owner, group and mode differ, or nothing.
+// ownerDiff describes a difference in owner, group or mode. It returns "" if there is none.
 func ownerDiff(is Entry, owner, group string, mode fs.FileMode) string {
 	if was, now := ownership(is.Owner, is.Group, is.Mode), ownership(owner, group, mode); was != now {
 		return was + " to " + now

@@ -1,17 +1,16 @@
-// Package machine turns one machine into what it should be.
+// Package machine converges a single machine to its desired state.
 //
-// A component says what should be true as a [State], a plain value. [Observe]
-// asks the machine, with one read-only script, for everything the state names.
-// [Diff] compares the two without touching anything; the [Plan] it returns is
-// what a preview shows and, step by step, what [Apply] does with one more
-// script. Every step is atomic and can be repeated; a run that was cut off is
-// finished by the next.
+// A component describes its desired state as a [State], which is plain data. [Observe] collects the actual
+// state of everything in it with one read-only script. [Diff] compares the two without side effects and returns
+// a [Plan], which previews display and [Apply] executes with another script. Every step is atomic and
+// idempotent, so an interrupted run is completed by the next one.
 //
-// Guarantees: files are replaced by rename after fsync, with owner and mode set
-// before; nothing is touched that neither the state nor the manifest of the
-// same component names; a machine whose manifests name another cluster is
-// refused; data directories are removed only where Delete says so.
+// Guarantees:
+//   - Files are replaced by a rename, after their owner and mode are set and they are fsynced.
+//   - Nothing is modified unless it is listed in the state or in the same component's manifest.
+//   - A machine whose manifests belong to another cluster is rejected.
+//   - Data directories are removed only if deletion is explicitly requested.
 //
-// Limits: a Linux machine with systemd, a POSIX sh, GNU coreutils, findutils
-// and tar. Paths must be absolute, clean and free of control characters.
+// The machine must run Linux with systemd, a POSIX sh, GNU coreutils, findutils and tar. Paths must be
+// absolute, clean and free of control characters.
 package machine

@@ -7,25 +7,26 @@ import (
 	"weir/provision/phrase"
 )
 
-// Difference is one thing on a machine that is not as it was last applied.
+// Difference is one item on a machine that has drifted from its last applied state.
 type Difference struct {
-	// Kind is that of the step that would heal it: "file", "service", "stranger".
+	// Kind is the kind of step that would repair it, such as "file", "service" or "stranger" (an unmanaged
+	// file).
 	Kind   string
 	Target string
-	// Found and Expected say in a few words what is there and what should be;
-	// neither holds a secret, or a character that a terminal would obey.
+	// Found and Expected briefly describe the actual and the desired state. They never contain secrets or
+	// control characters.
 	Found, Expected string
-	// Diff shows how a text differs, in the form of diff -u from the expected to the found
-	// text, in at most diffLimit bytes. It is empty where there is no text to show.
+	// Diff is a unified diff from the expected to the actual content, truncated to diffLimit bytes. It is empty
+	// if there is no text to show.
 	Diff string
 }
 
-// diffLimit bounds the lines of one file's difference: a person reads the first
-// hundred, and what a machine sends is kept in the state.
+// diffLimit is the maximum size of one file's diff in bytes. About a hundred lines are enough for a reader, and
+// the diff is stored in the Pulumi state.
 const diffLimit = 16 << 10
 
-// Drift lists how a machine differs from a state that was applied to it, in the
-// order of the plan that would heal it. It is empty where that plan is.
+// Drift lists the differences between a machine and the state last applied to it, in the order of the plan that
+// would repair them. It is empty if that plan is empty.
 func Drift(want State, is Observed) []Difference {
 	d := drift{want: want, is: is}
 	for _, p := range want.Packages {
@@ -67,7 +68,7 @@ func (d *drift) add(kind, target, found, expected string) {
 	d.all = append(d.all, Difference{Kind: kind, Target: Printable(target), Found: Printable(found), Expected: expected})
 }
 
-// entry compares what a path is and who owns it.
+// entry compares the file type and ownership of a path.
 func (d *drift) entry(kind, path string, e Entry, exists, kindMatches bool, expected string) {
 	switch found := ownership(e.Owner, e.Group, e.Mode); {
 	case !exists:
@@ -79,10 +80,10 @@ func (d *drift) entry(kind, path string, e Entry, exists, kindMatches bool, expe
 	}
 }
 
-// listed bounds how many of several things are named.
+// maxListed is the maximum number of items that Several lists.
 const maxListed = 20
 
-// Several lists the first of several things: "(a, b and 7 more)".
+// Several formats a list in parentheses and truncates it if it is long, as in "(a, b and 7 more)".
 func Several(items []string) string {
 	if len(items) == 0 {
 		return ""
@@ -94,10 +95,10 @@ func Several(items []string) string {
 	return "(" + phrase.Few(words, maxListed) + ")"
 }
 
-// textDiff is the lines in which two texts differ, with those around them.
+// textDiff returns a unified diff of two texts, without the file header.
 func textDiff(expected, found string) string {
 	text := unified("", expected, found)
-	for range 2 { // the names of files that nobody compared
+	for range 2 { // drop the "---" and "+++" lines
 		_, text, _ = strings.Cut(text, "\n")
 	}
 	if len(text) > diffLimit {

@@ -13,15 +13,15 @@ import (
 	"weir/provision/properties"
 )
 
-// phases are their names, in order.
+// phases holds the name of each Phase.
 var phases = []string{Stage: "stage", Switch: "switch", Finish: "finish"}
 
 func (p Phase) String() string { return phases[p] }
 
-// MarshalText writes the phase's name.
+// MarshalText encodes the phase as its name.
 func (p Phase) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
 
-// UnmarshalText reads a phase's name.
+// UnmarshalText decodes a phase from its name.
 func (p *Phase) UnmarshalText(text []byte) error {
 	at := slices.Index(phases, string(text))
 	if at < 0 {
@@ -31,9 +31,8 @@ func (p *Phase) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Explain adds to the plan what a person wants to read of it: how each text
-// file changes, line by line. A secret's content is in none of it. is must be
-// what the plan was made from.
+// Explain returns p with a line-by-line diff added for each changed text file. The content of secret files is
+// never included. is must be the observation that p was computed from.
 func Explain(p Plan, is Observed) Plan {
 	steps := make([]Step, len(p.Steps))
 	manifest := ""
@@ -48,7 +47,7 @@ func Explain(p Plan, is Observed) Plan {
 			s.Secret, s.Diff = s.file.Secret, fileText(*s.file, is)
 		case s.Kind == "manifest" && s.Action != Remove:
 			s.Diff = unified(s.Target, manifest, s.manifest)
-			manifest = s.manifest // the plan may write it twice
+			manifest = s.manifest // a plan can write the manifest twice
 		}
 		steps[i] = s
 	}
@@ -56,9 +55,8 @@ func Explain(p Plan, is Observed) Plan {
 	return p
 }
 
-// fileText returns the change of a file's content in the form of diff -u, or sizes and
-// checksums where the old content is not known. It is empty where nothing changes, or where
-// the content must not be shown.
+// fileText returns a unified diff of a file's content, or only sizes and checksums if the old content is
+// unknown. It returns "" if the content is unchanged or secret.
 func fileText(f File, is Observed) string {
 	old, exists := is.Files[f.Path]
 	regular := strings.HasPrefix(old.Kind, "regular")
@@ -73,7 +71,7 @@ func fileText(f File, is Observed) string {
 	return unified(f.Path, old.Content, f.Content)
 }
 
-// unified is the difference of two texts in the form of diff -u.
+// unified returns a unified diff of two texts, with secrets masked.
 func unified(path, was, now string) string {
 	if !printable(was) || !printable(now) {
 		return fmt.Sprintf("%d bytes, sha256 %s, are replaced by %d bytes, sha256 %s\n", len(was), Digest(was), len(now), Digest(now))
@@ -86,19 +84,18 @@ func unified(path, was, now string) string {
 		to = "/dev/null"
 	}
 	text := string(diff.Diff(from, []byte(properties.Masked(was)), to, []byte(properties.Masked(now))))
-	_, body, _ := strings.Cut(text, "\n") // the command line that nobody typed
+	_, body, _ := strings.Cut(text, "\n") // drop the leading "diff" command line
 	return properties.WithoutDigests(body)
 }
 
-// printable says that a content is text. Content that a terminal would treat as commands,
-// or that JSON would not give back, is described by size and digest instead.
+// printable reports whether content is plain text. Content with control characters or invalid UTF-8 is unsafe
+// for terminals and does not survive JSON encoding, so it is shown as a size and a digest instead.
 func printable(content string) bool {
 	return utf8.ValidString(content) && !strings.ContainsFunc(content, func(r rune) bool { return isControl(r) && r != '\n' && r != '\t' && r != '\r' })
 }
 
-// Printable is a text as a person may be shown it: what is more than one line of
-// characters that can be seen is written as a Go string. Machines choose the
-// names of strangers, and a terminal obeys what it prints.
+// Printable returns text unchanged if it is a single line of printable characters, and as a quoted Go string
+// otherwise. Names of unmanaged files come from the machine and could contain terminal control sequences.
 func Printable(text string) string {
 	if utf8.ValidString(text) && !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return text

@@ -14,7 +14,7 @@ import (
 
 const serverProperties = "/etc/weir/kafka/server.properties"
 
-// explained is the plan for a broker whose first file should hold now and holds was.
+// explained returns the explained step that changes a broker's server.properties from was to now.
 func explained(t *testing.T, was, now string, change func(f *File, is *ObservedFile)) Step {
 	t.Helper()
 	want := broker()
@@ -118,7 +118,7 @@ func TestScripts_MatchRunAndMaskSecrets(t *testing.T) {
 	}
 }
 
-// memory is a pack that is in no file.
+// memory is an in-memory pack.
 type memory struct{ *strings.Reader }
 
 func (memory) Close() error { return nil }

@@ -12,70 +12,68 @@ import (
 	"weir/provision/reply"
 )
 
-// File is a regular file with all of its content.
+// File is a managed regular file and its content.
 type File struct {
 	Path         string
 	Owner, Group string
 	Mode         fs.FileMode
 	Content      string
-	// Secret keeps the content out of every plan, log and plain state.
+	// Secret keeps the content out of plans, logs and unencrypted state.
 	Secret bool
 	// NoDiff keeps the lines out of plans. It is for long source code that does not depend on the stack.
 	NoDiff bool
-	// Live are keys of a properties file whose values a service takes while it
-	// runs: it is restarted only where another key changes, or one of these goes.
+	// Live lists the keys of a properties file that can be updated dynamically. The service is restarted only
+	// if another key changes or one of these keys is removed.
 	Live []string
-	// Unread are keys of a properties file that no service works by, or such lines
-	// (key=value): whatever becomes of them, none is restarted.
+	// Unread lists keys, or exact key=value lines, of a properties file that have no effect on any service.
+	// Changing them never causes a restart.
 	Unread []string
-	// Fixed are settings of a properties file, or of a unit's, that a running
-	// cluster is not given one machine at a time.
+	// Fixed lists settings in a properties or unit file that cannot be changed with a rolling restart.
 	Fixed []Fixed
-	// Once marks a file that is written where it is missing and then left alone.
+	// Once marks a file that is created if it is missing but never overwritten.
 	Once bool
-	// Early marks a file that is written before any service is touched, where it is missing:
-	// a running one may need it to work with those that change first.
+	// Early marks a file that, if missing, is created before any service is touched. A running service may need
+	// it to interoperate with the servers that are changed first.
 	Early bool
 }
 
-// Directory is a directory with its owner and mode.
+// Directory is a managed directory with its owner and mode.
 type Directory struct {
 	Path         string
 	Owner, Group string
 	Mode         fs.FileMode
-	// Data marks a directory whose content is the user's: it is never removed
-	// with its component, only by a delete with data.
+	// Data marks a directory that holds user data. It is kept when the component is removed, unless data
+	// deletion is requested.
 	Data bool
-	// Exclusive marks a directory that is weir's alone: what is in it and neither
-	// this state, nor a manifest on the machine, nor a unit or link of weir's names
-	// is unmanaged. It is drift and is moved aside. In ReleaseDir only trees of
-	// releases are judged, and they are removed: they can be sent again.
+	// Exclusive marks a directory that only weir writes to. Any entry that is not referenced by this state, by
+	// a manifest on the machine, or by one of weir's units or links is unmanaged. It is reported as drift and
+	// moved aside. In ReleaseDir only release trees are considered, and they are deleted because they can be
+	// uploaded again.
 	Exclusive bool
 }
 
-// Entry describes a path.
+// Entry holds the file type, ownership and size of a path.
 type Entry struct {
-	Kind         string // "directory", "regular file", "symbolic link", as stat says
+	Kind         string // file type from stat, such as "directory", "regular file" or "symbolic link"
 	Owner, Group string
 	Mode         fs.FileMode
 	Size         int64
 }
 
-// ObservedFile is a file with its digest and, where it differs from the
-// desired one and is neither secret nor larger than ContentLimit, its content.
+// ObservedFile is a file with its digest. Its content is fetched only if it differs from the desired content,
+// is not secret and is no larger than ContentLimit.
 type ObservedFile struct {
 	Entry
 	SHA256  string
 	Content string
-	// Known says that Content is what the file holds.
+	// Known is true if Content holds the file's actual content.
 	Known bool
 }
 
-// ContentLimit bounds, in bytes, the content of a changed file that is brought
-// back to be shown as a diff.
+// ContentLimit is the maximum size in bytes of a changed file whose content is fetched for a diff.
 const ContentLimit = 64 << 10
 
-// regular says that a path is a file.
+// regular reports whether the entry is a regular file.
 func (e Entry) regular() bool { return e.Kind == "regular file" || e.Kind == "regular empty file" }
 
 func observePaths(b *strings.Builder, s State) {
@@ -89,18 +87,18 @@ func observePaths(b *strings.Builder, s State) {
 		paths = append(paths, f.Path)
 		files = append(files, f.Path)
 	}
-	for _, r := range s.Releases { // for the times of their last change
+	for _, r := range s.Releases { // needed for their modification times
 		paths = append(paths, r.Link(), fingerprint(r.Dir()))
 		files = append(files, sums(r.Dir()))
 	}
 	for _, v := range s.Services {
 		paths = append(paths, v.Needs...)
 	}
-	paths, files = unique(paths), unique(files) // components share trees
+	paths, files = unique(paths), unique(files) // components can share a release tree
 	if len(paths) > 0 {
 		fmt.Fprintf(b, "echo @stat\n"+entry+"\n", "", remote.QuoteAll(paths...))
 	}
-	if len(dirs) > 0 { // a link to a directory on a larger disk does as well
+	if len(dirs) > 0 { // also accept a symlink to a directory, for example on a larger disk
 		fmt.Fprintf(b, "for d in %s; do if [ -L \"$d\" ] && [ -d \"$d\" ]; then "+entry+"; fi; done\n", remote.QuoteAll(unique(dirs)...), " -L", `"$d"`)
 	}
 	if len(files) > 0 {
@@ -168,7 +166,7 @@ func (d *differ) directories() {
 	for _, dir := range d.want.Directories {
 		e, ok := d.is.Directories[dir.Path]
 		if ok && d.handsOver(dir, e) {
-			continue // not before what uses it has ended
+			continue // ownership changes later, after the old server has stopped
 		}
 		step := Step{Phase: Stage, Kind: "directory", Target: dir.Path, dir: &dir}
 		switch {
@@ -190,8 +188,8 @@ func (d *differ) directories() {
 	}
 }
 
-// inherits says that an existing, stopped service will run as another user, which must own
-// the data of the one before.
+// inherits reports whether an existing, stopped service is switching to a different user, who must then own the
+// previous user's data.
 func (d *differ) inherits(dir Directory, is Entry) bool {
 	stopped := func(v Service) bool { return d.is.Services[v.Unit].Load == "loaded" && !d.is.Services[v.Unit].Up() }
 	ours := slices.Contains(d.old.Data, dir.Path) || slices.Contains(d.old.Directories, dir.Path)
@@ -217,9 +215,8 @@ func (d *differ) files() {
 	}
 }
 
-// fileDiff says in a few words how the file differs, or nothing, and whether it
-// must be written anew: who owns it is put right without that, and without a
-// restart of what reads it.
+// fileDiff briefly describes how the file differs, or returns "" if it does not. rewrite is true if the content
+// must be written. A change of ownership or mode needs neither a rewrite nor a restart.
 func (d *differ) fileDiff(f File) (diff string, rewrite bool) {
 	is, ok := d.is.Files[f.Path]
 	switch {

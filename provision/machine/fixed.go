@@ -11,41 +11,40 @@ import (
 	"weir/provision/properties"
 )
 
-// Fixed is a setting by which servers find each other, or what they keep. Restarted
-// with another value, one machine at a time, they would look for the others where
-// those are not yet, or begin without their data.
+// Fixed is a setting that cannot be changed with a rolling restart, because it determines how servers find each
+// other or where their data is. A server restarted with a new value would fail to reach the servers that have
+// not changed yet, or would start without its data.
 type Fixed struct {
-	// Key is the name of the setting in messages, "zookeeper.clientPort".
+	// Key is the name of the setting in messages, such as "zookeeper.clientPort".
 	Key string
-	// Setting is its key in the properties file; one that ends with a full stop is
-	// the beginning of several.
+	// Setting is the key in the properties file. A value that ends with a dot matches all keys with that
+	// prefix.
 	Setting string
-	// Part is a regular expression whose first group is what counts of a value;
-	// empty is all of it, and a setting that is not there is an empty one.
+	// Part is a regular expression whose first group selects the parts of the value to compare. If it is empty,
+	// the whole value is compared and a missing setting counts as an empty value.
 	Part string
-	// Common says that one part that stays is enough, as of a list of addresses.
+	// Common allows a change as long as at least one part stays the same, as in a list of addresses.
 	Common bool
-	// Both says that a setting which is only there before or after the change does not count.
+	// Both ignores the setting unless it is present both before and after the change.
 	Both bool
-	// Running and Stopped say whether it is fixed while the service runs, and while
-	// it does not.
+	// Running and Stopped specify whether the setting is fixed while the service is running and while it is
+	// stopped.
 	Running, Stopped bool
-	// Never says that the value must not be changed even on a single machine, to repair it.
-	// No other move is reported then: its advice to stop the servers would lose data.
+	// Never forbids changing the value even on a single machine as a repair. If it is violated, no other Move
+	// is reported, because following their advice to stop the servers would lose data.
 	Never bool
-	// Next says what to do instead.
+	// Next tells the user what to do instead.
 	Next string
 }
 
-// Move is a fixed setting that a machine would be given another value of.
+// Move is a change to a fixed setting on one machine.
 type Move struct {
 	Fixed
 	From, To string
 }
 
-// Moves returns the fixed settings that a change of the machine would move. A file shows
-// the settings of a running process only where it was not written since the process
-// started.
+// Moves returns the fixed settings that applying want would change. A file is taken to reflect the settings of
+// a running process only if it has not been modified since the process started.
 func Moves(want State, is Observed) []Move {
 	all := versions(want, is)
 	for _, f := range want.Files {
@@ -59,7 +58,7 @@ func Moves(want State, is Observed) []Move {
 		from, manual, running := is.settings(want, f)
 		for _, x := range f.Fixed {
 			if manual && (x.Common || len(x.parts(to[x.Setting])) == 0 && !strings.HasSuffix(x.Setting, ".")) {
-				continue // who started it may have named the one on the same machine, or said it by another key: port, not listeners
+				continue // a manually started server may list only the local peer, or use another key, such as port instead of listeners
 			}
 			if running && x.Running || !running && x.Stopped {
 				all = append(all, x.moves(from, to)...)
@@ -69,9 +68,10 @@ func Moves(want State, is Observed) []Move {
 	return all
 }
 
-// Fixes says that a service runs there by a fixed setting: others say nothing of it.
+// Fixes reports whether the machine runs a service that uses the fixed setting key. Machines without such a
+// service are irrelevant for that setting.
 func (o Observed) Fixes(want State, key string) bool {
-	var by []string // the paths of what has it
+	var by []string // paths of the files and releases that define the setting
 	for _, r := range want.Releases {
 		if r.Fixed.Key == key {
 			by = append(by, r.Link())
@@ -87,8 +87,8 @@ func (o Observed) Fixes(want State, key string) bool {
 	})
 }
 
-// versions returns the releases that would be replaced by a version that does not accept
-// the data of the installed one.
+// versions returns a Move for each release whose new version cannot use the data written by the installed
+// version.
 func versions(want State, is Observed) []Move {
 	var all []Move
 	for _, r := range want.Releases {
@@ -101,9 +101,9 @@ func versions(want State, is Observed) []Move {
 	return all
 }
 
-// settings returns the settings that the file's service runs with, or ran with last, or
-// those of a server started by hand whose place the service takes. It returns none where
-// there was no such service, or where its settings are not known.
+// settings returns the settings that the service watching f is running with or last ran with. If the service is
+// adopting a manually started server, it returns that server's settings. It returns nil if there is no such
+// service or its settings are unknown.
 func (o Observed) settings(want State, f File) (settings map[string]string, manual, running bool) {
 	for _, v := range want.Services {
 		if !slices.Contains(v.Watches, f.Path) {
@@ -111,7 +111,7 @@ func (o Observed) settings(want State, f File) (settings map[string]string, manu
 		}
 		for _, j := range o.Displaced(v) {
 			if settings, err := j.Settings(); err == nil && path.Ext(f.Path) == ".properties" {
-				for _, key := range v.Takeover.Keys { // it was found by them, however they are written
+				for _, key := range v.Takeover.Keys { // the server was matched by these keys, so differences in spelling do not matter
 					delete(settings, key)
 				}
 				return settings, true, true
@@ -130,8 +130,8 @@ func (o Observed) settings(want State, f File) (settings map[string]string, manu
 	return settings, false, running
 }
 
-// moves are the values that would become others; none where those of before are
-// not known.
+// moves returns a Move if the setting differs between from and to. It returns nil if the old settings are
+// unknown.
 func (x Fixed) moves(from, to map[string]string) []Move {
 	if from == nil {
 		return nil
@@ -150,7 +150,7 @@ func (x Fixed) moves(from, to map[string]string) []Move {
 	return nil
 }
 
-// keys returns the keys of settings to which x applies.
+// keys returns the keys in settings that x applies to.
 func (x Fixed) keys(settings map[string]string) []string {
 	if !strings.HasSuffix(x.Setting, ".") {
 		return []string{x.Setting}
@@ -168,11 +168,11 @@ func (x Fixed) parts(value string) []string {
 	return all
 }
 
-// FixedUser returns the Fixed for the user that runs a component: its directories are given
-// to another user only while nothing writes there.
+// FixedUser returns the Fixed for the user that runs a component. Its directories can be transferred to another
+// user only while nothing is writing to them.
 func FixedUser(component, next string) Fixed {
 	return Fixed{Key: component + ".user", Setting: "User", Running: true, Next: next}
 }
 
-// OtherVersion says what to do where a version cannot use the data of another one.
+// OtherVersion is the advice for a version that cannot use the installed version's data.
 const OtherVersion = "set it back; ops version --kafka lists what a running cluster can go to, and any other version is a cluster of its own, to which the topics are copied"

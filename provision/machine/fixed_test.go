@@ -6,7 +6,8 @@ import (
 	"weir/provision/process"
 )
 
-// placed is a server whose file says where it listens, and its machine.
+// withFixedSettings returns the state of a server with fixed settings, and a machine on which it is running
+// with the given configuration.
 func withFixedSettings(content string) (State, Observed) {
 	const file, unit = "/etc/weir/test/test.properties", "weir-test.service"
 	want := State{

@@ -11,16 +11,15 @@ import (
 	"weir/provision/remote"
 )
 
-// member is the broker of these tests with a file in its data directory, which is
-// what a member of ZooKeeper has.
+// member returns the test broker's state plus a file inside its data directory, like the myid file of a
+// ZooKeeper server.
 func member() State {
 	s := adopting()
 	s.Files = append(s.Files, File{Path: "/var/lib/weir/kafka/myid", Owner: "weir-kafka", Group: "weir-kafka", Mode: 0o644, Content: "1\n"})
 	return s
 }
 
-// taken returns the observation of a machine after a plan has taken over the data of the
-// user fams.
+// adopted returns the observation of a machine after the data of the user fams has been adopted.
 func adopted(t *testing.T) Observed {
 	t.Helper()
 	before := unadopted(member())

@@ -11,7 +11,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// says is a machine that answers every script with the same.
+// printing returns a fake machine that prints the same output for every script.
 func printing(output string) *remotetest.Runner {
 	return remotetest.New("m").On(func(remote.Script) bool { return true }, func(remote.Script, []byte) (remote.Result, error) {
 		return remote.Result{Stdout: []byte(output)}, nil
@@ -56,7 +56,7 @@ func FuzzInstallable(f *testing.F) {
 	})
 }
 
-// FuzzTracker has a machine say of steps what it likes.
+// FuzzTracker feeds arbitrary progress output to the tracker.
 func FuzzTracker(f *testing.F) {
 	f.Add("begin 0\ndone 0\nbegin 1")
 	f.Add("done 2\ndone 99999999999999999999\nbegin -1\ndone")

@@ -14,34 +14,34 @@ import (
 )
 
 const (
-	// lockBeat is the interval at which the holder of a lock reports that it is alive.
+	// lockBeat is the interval between heartbeats from the lock holder.
 	lockBeat = 5 * time.Second
-	// lockTimeout is the time after which a silent holder loses the lock. A connection is
-	// given up after 35 s of silence (remote's keepalive), so that by then the holder knows
-	// that it lost the lock. A beat that queues after 2 MB, the most that an SSH stream can
-	// have under way, arrives in time over 50 kB/s.
+	// lockTimeout is how long the machine waits for a heartbeat before it releases the lock. The keepalive in
+	// package remote closes a connection after 35 s of silence, so the holder knows by then that it has lost
+	// the lock. A heartbeat queued behind 2 MB, the most that an SSH stream can have in flight, still arrives
+	// in time at 50 kB/s.
 	lockTimeout = 45 * time.Second
 )
 
-// LockedError says that another run is changing the machine.
+// LockedError means that another run is changing the machine.
 type LockedError struct {
 	Machine string
-	// Holder identifies the other run: its user, host and process.
+	// Holder identifies the other run by user, host and PID.
 	Holder string
-	// Held is the time since the other run took the lock, Silent the time since it was last
-	// heard of, both by the machine's clock.
+	// Held is the time since the other run acquired the lock, and Silent is the time since its last heartbeat.
+	// Both are measured by the machine's clock.
 	Held, Silent time.Duration
 }
 
-// Error also says what comes of a holder that is dead.
+// Error describes the holder and explains when the lock expires if the holder has died.
 func (e *LockedError) Error() string {
 	return fmt.Sprintf("machine %s is being changed by %s, for %v, last heard of %v ago: wait for it to end, or press Ctrl-C where it runs; "+
 		"if it is dead, the machine is free %v after it was last heard of, run again then",
 		e.Machine, e.Holder, e.Held, e.Silent, lockTimeout)
 }
 
-// LockLostError says that a run must not go on changing a machine, as another
-// may have begun to.
+// LockLostError means that a run has lost a machine's lock and must stop changing the machine, because another
+// run may have acquired it.
 type LockLostError struct {
 	Machine string
 	Err     error
@@ -53,20 +53,19 @@ func (e *LockLostError) Error() string {
 
 func (e *LockLostError) Unwrap() error { return e.Err }
 
-// Lock is a machine's lock while one run has it.
+// Lock is an acquired machine lock.
 type Lock struct {
 	machine string
 	beats   *io.PipeWriter
 	stop    context.CancelFunc
-	ended   chan struct{} // closed when the session has ended; err is set by then
+	ended   chan struct{} // closed when the session has ended, after err is set
 	err     error
 	once    sync.Once
 }
 
-// Acquire keeps other runs from changing the machine until Release is called or
-// the connection ends, at the latest 45 s after the machine last heard of this
-// process. holder says who has the lock ("anna on desk, process 4711"). Where
-// another run has it, the error is a *LockedError.
+// Acquire locks the machine against other runs. The lock is held until Release is called or the connection
+// closes, and expires 45 s after the last heartbeat. holder describes the caller, such as "anna on desk,
+// process 4711". Acquire returns a *LockedError if another run holds the lock.
 func Acquire(ctx context.Context, r remote.Runner, holder string) (*Lock, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	stdin, beats := io.Pipe()
@@ -102,8 +101,8 @@ func Acquire(ctx context.Context, r remote.Runner, holder string) (*Lock, error)
 	}
 }
 
-// beat tells the machine that this process lives. A connection that takes
-// nothing blocks it, which is what the machine is to notice.
+// beat sends heartbeats to the machine. On a stalled connection the write blocks, so the machine sees the
+// heartbeats stop.
 func (l *Lock) beat() {
 	tick := time.NewTicker(lockBeat)
 	defer tick.Stop()
@@ -119,8 +118,8 @@ func (l *Lock) beat() {
 	}
 }
 
-// Lost is nil while the lock is held, and a *LockLostError once its session has
-// ended without Release.
+// Lost returns nil while the lock is held, and a *LockLostError if its session has ended without a call to
+// Release.
 func (l *Lock) Lost() error {
 	select {
 	case <-l.ended:
@@ -130,7 +129,7 @@ func (l *Lock) Lost() error {
 	}
 }
 
-// Release gives the lock back. It may be called again.
+// Release releases the lock. It is idempotent.
 func (l *Lock) Release() {
 	l.once.Do(func() {
 		_ = l.beats.Close()
@@ -139,15 +138,13 @@ func (l *Lock) Release() {
 	})
 }
 
-// lockText holds a kernel lock for as long as the holder is heard of: the kernel
-// gives it back when the session ends, however it ends. What ends without
-// telling anybody, a computer that lost its network, is noticed by the beats
-// that do not come; sshd itself would take hours. The SSH connection is then
-// ended as a whole, as its other scripts belong to the same dead run: they end
-// when they next read or write.
+// lockText holds a flock for as long as heartbeats arrive. The kernel releases the lock when the session ends
+// for any reason. A holder that disappears silently, for example by losing its network, is detected by the
+// missing heartbeats, whereas sshd would take hours to notice. The script then kills the whole SSH connection,
+// because its other scripts belong to the same dead run. They exit on their next read or write.
 //
-// The beats are read by a child that has let the lock go: `timeout` leaves the
-// process group, and a lock that it kept would outlive a shell that was killed.
+// The heartbeats are read by a child that has closed the lock's file descriptor. `timeout` leaves the process
+// group, so a lock that it inherited would outlive a killed shell.
 const lockText = `set -eu
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 cd /run
@@ -188,7 +185,7 @@ func lockScript(holder string) string {
 	).Replace(lockText)
 }
 
-// parseLocked reads "held SECONDS SECONDS HOLDER".
+// parseLocked parses "held SECONDS SECONDS HOLDER".
 func parseLocked(machine, line string) *LockedError {
 	e := &LockedError{Machine: machine, Holder: "another run"}
 	var held, silent int64
@@ -201,5 +198,5 @@ func parseLocked(machine, line string) *LockedError {
 	return e
 }
 
-// seconds keeps what a machine says within what a duration holds.
+// seconds converts an untrusted number of seconds to a Duration, clamping it to avoid overflow.
 func seconds(n int64) time.Duration { return time.Duration(min(max(n, 0), 1<<31)) * time.Second }

@@ -11,32 +11,31 @@ import (
 	"weir/provision/reply"
 )
 
-// ManifestDir holds one manifest per component. One file each, rather than one
-// for the machine, lets two components be applied without reading back and
-// merging what the other wrote.
+// ManifestDir holds one manifest per component. Separate files let two components be applied independently,
+// without reading and merging each other's entries.
 const ManifestDir = "/var/lib/weir/manifest"
 
-// Manifest lists what a component owns on a machine. It is what lets the next
-// run remove what is no longer declared, and refuse another cluster's machine.
+// Manifest lists what a component owns on a machine. It lets the next run remove items that are no longer
+// declared, and reject a machine that belongs to another cluster.
 type Manifest struct {
 	Cluster   string `json:"cluster"`
 	Component string `json:"component"`
-	// Machine is the name that the machine was declared by last.
+	// Machine is the name under which the machine was last declared.
 	Machine     string   `json:"machine,omitempty"`
 	Files       []string `json:"files,omitempty"`
 	Services    []string `json:"services,omitempty"`
 	Directories []string `json:"directories,omitempty"`
-	// Data are directories that only a delete with data removes.
+	// Data lists the directories that are removed only if data deletion is requested.
 	Data []string `json:"data,omitempty"`
-	// Formers had some of Data before.
+	// Formers records the previous owners of adopted data directories.
 	Formers []Former `json:"formers,omitempty"`
-	// Links say which release is current.
+	// Links are the symlinks that point to the current releases.
 	Links []string `json:"links,omitempty"`
-	// Releases are the trees of the current release and the one before it, the
-	// newest first: going back is a switch.
+	// Releases are the directories of the current and the previous release, newest first. Keeping the previous
+	// release makes a rollback a simple switch.
 	Releases []string `json:"releases,omitempty"`
-	// Sum is the digest of all the rest. Things are removed on a manifest's word:
-	// one that was edited by hand is not believed.
+	// Sum is the checksum of all other fields. The manifest determines which files are deleted, so a manually
+	// edited manifest is not trusted.
 	Sum string `json:"sum"`
 }
 
@@ -45,11 +44,10 @@ func ManifestPath(component string) string {
 	return ManifestDir + "/" + component + ".json"
 }
 
-// keptReleases is the number of releases that stay on a machine: the current one and the
-// one before.
+// keptReleases is the number of releases retained on a machine: the current one and the previous one.
 const keptReleases = 2
 
-// manifest returns what the state owns once it is applied after old.
+// manifest returns the manifest that results from applying s on top of old.
 func (s State) manifest(old Manifest) Manifest {
 	m := s.Manifest()
 	for _, dir := range old.Releases {
@@ -65,7 +63,7 @@ func (s State) manifest(old Manifest) Manifest {
 	return m
 }
 
-// Manifest returns what the state owns by itself.
+// Manifest returns the manifest of s, without anything carried over from earlier runs.
 func (s State) Manifest() Manifest {
 	m := Manifest{Cluster: s.Cluster, Component: s.Component, Machine: s.Machine}
 	for _, f := range s.Files {
@@ -91,7 +89,7 @@ func (s State) Manifest() Manifest {
 	return m.union(m)
 }
 
-// union owns what either owns, the releases of n first.
+// union returns a manifest that owns everything in m or n. The releases of n are listed first.
 func (m Manifest) union(n Manifest) Manifest {
 	join := func(a, b []string) []string {
 		all := slices.Concat(a, b)
@@ -107,28 +105,28 @@ func (m Manifest) union(n Manifest) Manifest {
 	}
 }
 
-// encode is the file's text, with the sum of what the manifest says.
+// encode returns the content of the manifest file, including its checksum.
 func (m Manifest) encode() string {
 	m.Sum = m.sum()
 	b, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {
-		panic(err) // strings and slices of strings always encode
+		panic(err) // unreachable: strings and string slices always marshal
 	}
 	return string(b) + "\n"
 }
 
-// sum is the digest of the manifest without its sum, independent of layout.
+// sum returns the checksum of the manifest, excluding Sum. It does not depend on the file's formatting.
 func (m Manifest) sum() string {
 	m.Sum = ""
 	b, err := json.Marshal(m)
 	if err != nil {
-		panic(err) // as above
+		panic(err) // unreachable: strings and string slices always marshal
 	}
 	return Digest(string(b))
 }
 
-// parseManifest reads what a machine sent. Its paths are later removed on that
-// machine, so anything but what weir has written is damage.
+// parseManifest parses a manifest read from a machine. The listed paths may later be deleted, so anything that
+// weir would not have written marks the manifest as damaged.
 func parseManifest(component string, data []byte) (Manifest, *Damage) {
 	var m Manifest
 	damaged := func(format string, args ...any) (Manifest, *Damage) {
@@ -162,12 +160,12 @@ func parseManifest(component string, data []byte) (Manifest, *Damage) {
 	return m, nil
 }
 
-// OtherThings is the fault of a manifest that does not fit what is declared, as in the middle of a
-// change.
+// OtherThings is the ManifestFault result for a manifest that does not match the declared state, as happens in
+// the middle of a change.
 const OtherThings = "lists other things than are declared"
 
-// ManifestFault says what is wrong with the manifest of the state's component on
-// the machine, in a few words, or nothing.
+// ManifestFault briefly describes what is wrong with the component's manifest on the machine. It returns "" if
+// the manifest is correct.
 func ManifestFault(want State, is Observed) string {
 	old, valid := is.Manifests[want.Component]
 	damage, damaged := is.Damaged[want.Component]
@@ -188,16 +186,15 @@ func ManifestFault(want State, is Observed) string {
 	return ""
 }
 
-// anothers says that the machine was declared by another name since.
+// hasOtherName reports whether the manifest was written under a machine name other than name.
 func (m Manifest) hasOtherName(name string) bool {
 	return m.Machine != "" && name != "" && m.Machine != name
 }
 
-// checkPath accepts absolute, clean paths at least two levels deep.
-// systemPattern matches the top directories of every system (hier(7)).
+// systemPattern matches the standard top-level directories; see hier(7).
 var systemPattern = regexp.MustCompile(`^/(bin|boot|dev|etc|home|lib[0-9x]*|lost\+found|media|mnt|opt|proc|root|run|sbin|srv|sys|tmp|usr|var)$`)
 
-// OfSystem reports whether a path is a top directory that each system has, and others use too.
+// OfSystem reports whether p is a standard top-level directory, such as /etc or /var.
 func OfSystem(p string) bool { return systemPattern.MatchString(p) }
 
 func checkPath(p string) error {
@@ -219,13 +216,13 @@ func checkUnit(u string) error {
 
 func isControl(r rune) bool { return r < 0x20 || r == 0x7f }
 
-// Removal plans to take the component of was off a machine: its services are
-// stopped, its files and releases removed. Directories of data stay with all that
-// is in them, unless deleteData; those that were taken over are given back. What belongs to the component its manifest says; where that is
-// missing or damaged, was, which is what was last applied.
+// Removal returns the plan that removes a component from a machine: it stops the services and deletes the files
+// and releases. Data directories are kept unless deleteData is set, and adopted ones are returned to their
+// previous owners. The manifest determines what belongs to the component. If it is missing or damaged, the last
+// applied state, was, is used instead.
 //
-// A component that another cluster owns is refused with a *Refusal. One that is
-// on the machine by another name now is that name's: its plan is empty.
+// Removal returns a *Refusal if the component belongs to another cluster. If the component is now installed
+// under a different machine name, the plan is empty.
 func Removal(name string, was State, is Observed, deleteData bool) (Plan, error) {
 	owned, valid := is.Manifests[was.Component]
 	if cluster := owner(was.Component, is); cluster != "" && cluster != was.Cluster {
@@ -255,7 +252,7 @@ func Removal(name string, was State, is Observed, deleteData bool) (Plan, error)
 	return Plan{Machine: name, Steps: slices.Clip(d.steps), desired: d.want}, nil
 }
 
-// found returns the part of a manifest that exists on the machine.
+// existing returns the part of the manifest that exists on the machine.
 func (m Manifest) existing(is Observed) Manifest {
 	keep := func(paths []string, exists func(string) bool) []string {
 		return slices.DeleteFunc(slices.Clone(paths), func(p string) bool { return !exists(p) })
@@ -269,7 +266,7 @@ func (m Manifest) existing(is Observed) Manifest {
 	return m
 }
 
-// owner is the cluster that a component on the machine says it belongs to.
+// owner returns the cluster that a component on the machine belongs to, according to its manifest.
 func owner(component string, is Observed) string {
 	if m, ok := is.Manifests[component]; ok {
 		return m.Cluster

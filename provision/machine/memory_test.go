@@ -15,13 +15,12 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// endless is a packed release of a size, which is nowhere: not in memory, and
-// on no disk.
+// endless is a synthetic pack whose content is generated on the fly, so it uses no memory or disk space.
 type endless struct{ *io.SectionReader }
 
 func (endless) Close() error { return nil }
 
-// pattern is an io.ReaderAt of endless repetitions of the bytes 0 to 255.
+// pattern is an io.ReaderAt that repeats the bytes 0 to 255 forever.
 type pattern struct{}
 
 func (pattern) ReadAt(p []byte, off int64) (int, error) {
@@ -36,8 +35,8 @@ func (pattern) ReadAt(p []byte, off int64) (int, error) {
 func TestApply_StreamsReleaseInConstantMemory(t *testing.T) {
 	const (
 		size = 192 << 20
-		// most is far above what two connections, the garbage of a few rounds and
-		// this test need (4 to 8 MB were seen), and far below one release.
+		// maxHeap is well above what two connections, some garbage and the test itself need (4 to 8 MB in
+		// practice), and well below the size of one release.
 		maxHeap = 32 << 20
 	)
 	want := machine.State{Cluster: "c", Component: "big", Releases: []machine.Release{
@@ -68,7 +67,7 @@ func TestApply_StreamsReleaseInConstantMemory(t *testing.T) {
 	}
 }
 
-// watchHeap measures the most memory that is in use until peak is called.
+// watchHeap tracks the peak heap usage until peak is called.
 func watchHeap(t *testing.T) (peak func() uint64) {
 	t.Helper()
 	var maxHeap atomic.Uint64
@@ -82,7 +81,7 @@ func watchHeap(t *testing.T) (peak func() uint64) {
 		for {
 			select {
 			case <-tick.C:
-				runtime.GC() // what is garbage does not count
+				runtime.GC() // exclude garbage from the measurement
 				runtime.ReadMemStats(&m)
 				maxHeap.Store(max(maxHeap.Load(), m.HeapAlloc))
 			case <-ctx.Done():

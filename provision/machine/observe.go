@@ -11,8 +11,7 @@ import (
 	"weir/provision/remote"
 )
 
-// Observe asks the machine for everything the state names, in one round trip
-// and without changing anything.
+// Observe collects the actual state of everything in s. It takes one round trip and changes nothing.
 func Observe(ctx context.Context, r remote.Runner, s State) (Observed, error) {
 	seen, err := ObserveTogether(ctx, r, s)
 	if err != nil {
@@ -21,9 +20,9 @@ func Observe(ctx context.Context, r remote.Runner, s State) (Observed, error) {
 	return seen[0], nil
 }
 
-// observePrelude collects what does not depend on the state. Where a shell
-// builtin can do it no process is started: on a small machine each costs 1 ms,
-// and every preview pays. What a machine sends is bounded where it is received.
+// observePrelude collects the facts that do not depend on the state. It prefers shell builtins, because each
+// process costs about 1 ms on a small machine and the script runs on every preview. The size of the output is
+// limited by the receiver.
 const observePrelude = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 row() { printf '%s' "$1"; shift; printf '\t%s' "$@"; printf '\n'; }
 entry() { # PATH, in base64 where its characters are not plain
@@ -61,7 +60,7 @@ done
 [ $# -eq 0 ] || { sed -s '1F;s/^/\t/' -- "$@"; echo; } # the last one may end in the middle of a line
 `
 
-// ObserveScript is the read-only script that Observe runs.
+// ObserveScript returns the read-only script that Observe runs.
 func ObserveScript(s State) string {
 	var b strings.Builder
 	b.WriteString(observePrelude)
@@ -88,7 +87,8 @@ func unique(paths []string) []string {
 	return slices.Compact(paths)
 }
 
-// observeSpace asks for what df shows as available, where a path is or will be.
+// observeSpace queries the available space, as shown by df, on the file system that contains or will contain
+// each path.
 func observeSpace(b *strings.Builder, s State) {
 	if len(s.Requires.Space) == 0 {
 		return
@@ -110,7 +110,7 @@ stat -f --printf='%%n\t%%a\t%%S\n' -- "$@" 2>/dev/null
 `, remote.QuoteAll(paths...))
 }
 
-// AllFiles are the state's files and those that weir derives from it.
+// AllFiles returns s.Files plus the files that weir derives from the state.
 func (s State) AllFiles() []File {
 	files := s.Files
 	if f, ok := s.sysctlFile(); ok {
@@ -119,11 +119,11 @@ func (s State) AllFiles() []File {
 	return files
 }
 
-// PendingPath marks a service that runs with what it watched before a change.
-// It is on a tmpfs: after a reboot the service has started with what is there.
+// PendingPath returns the path of the marker for a service that has not been restarted since a watched file
+// changed. The marker is on a tmpfs, because a reboot restarts the service with the current files anyway.
 func PendingPath(unit string) string { return "/run/weir/restart/" + unit }
 
-// Digest is the sha256 of a file's content, in hex.
+// Digest returns the hex SHA-256 of content.
 func Digest(content string) string {
 	d := sha256.Sum256([]byte(content))
 	return hex.EncodeToString(d[:])

@@ -11,84 +11,81 @@ import (
 	"weir/provision/remote"
 )
 
-// Observed holds a machine's answers, checked for form and bounded in size. Missing items
-// have no entry.
+// Observed is the actual state of a machine, validated and limited in size. Items that do not exist have no map
+// entry.
 type Observed struct {
 	Facts Facts
-	// Manifests are the sound ones of all components found on the machine, Damaged
-	// those that are not to be believed, by component.
+	// Manifests holds the valid manifests of all components on the machine, and Damaged holds the untrusted
+	// ones. Both are keyed by component.
 	Manifests map[string]Manifest
 	Damaged   map[string]Damage
-	// Packages maps names of packages to installed versions; a package that is
-	// not needed because its Provides is there has the version "provided".
+	// Packages maps package names to installed versions. The version is "provided" if the package is
+	// unnecessary because its Provides command exists.
 	Packages    map[string]string
 	Users       map[string]bool
 	Directories map[string]Entry
 	Files       map[string]ObservedFile
-	// Releases is by Release.Dir.
+	// Releases is keyed by Release.Dir.
 	Releases map[string]ObservedRelease
-	// Links maps symlinks (Release.Link) to where they point.
+	// Links maps symlinks (Release.Link) to their targets.
 	Links map[string]string
 	// InUse maps the links of all components on the machine to their releases.
 	InUse    map[string]string
 	Services map[string]ObservedService
 	Sysctls  map[string]string
-	// Unmanaged are paths in exclusive directories that weir does not own; they may hold
-	// any character. Unused are trees of releases in ReleaseDir that nothing refers to any
-	// more.
+	// Unmanaged lists the paths in exclusive directories that weir does not own. They may contain any
+	// character. Unused lists the release trees in ReleaseDir that are no longer referenced.
 	Unmanaged, Unused []string
-	// PortHolders maps ports of services that are not running to the process
-	// that listens there.
+	// PortHolders maps a port needed by a stopped service to the process that is listening on it.
 	PortHolders map[int]string
-	// Servers are the Java servers that a service may take the place of; they
-	// are looked for only where a unit is not up.
+	// Servers are the Java servers that a service could adopt. They are searched for only if a unit is not
+	// running.
 	Servers []process.Java
-	// Starters are units that start such a server and are enabled, or about to, each
-	// as the server that it starts; they are looked for where servers are.
+	// Starters are the enabled or active units that start such a server, each represented by the server that it
+	// starts. They are searched for together with Servers.
 	Starters []process.Java
-	// Homes are data directories that a service would take over and that are a user's home
-	// directory.
+	// Homes lists the data directories to be adopted that are also a user's home directory.
 	Homes []string
-	// Absent are the Requires.Files that are not there, or empty.
+	// Absent lists the Requires.Files that are missing or empty.
 	Absent []string
-	// Free is the bytes free for each path of Requires.Space.
+	// Free holds the free bytes for each path in Requires.Space.
 	Free map[string]int64
-	// Java is the runtime that services find, where Requires names one.
+	// Java is the runtime on the services' PATH. It is set only if Requires.Java is.
 	Java Java
 }
 
 // Facts describe the machine itself.
 type Facts struct {
-	OS           string // os-release's ID: "debian"
-	OSVersion    string // "12"
-	Architecture string // Go's name: "amd64"
+	OS           string // ID from os-release, such as "debian"
+	OSVersion    string // VERSION_ID from os-release, such as "12"
+	Architecture string // GOARCH value, such as "amd64"
 	MemoryBytes  int64
 	Systemd      bool
-	// Clock is the machine's time when it answered, Uptime how long its kernel ran.
+	// Clock is the machine's time during the observation. Uptime is the time since its kernel booted.
 	Clock  time.Time
 	Uptime time.Duration
-	// PackageManager is that of the distribution's family, "apt", "dnf", …, by
-	// os-release's ID and ID_LIKE; empty where weir knows none that is there.
+	// PackageManager is the distribution's package manager, such as "apt" or "dnf", chosen by ID and ID_LIKE in
+	// os-release. It is empty if no supported one is installed.
 	PackageManager string
-	// Container says that the kernel is shared: sysctls cannot be set.
+	// Container is true if the kernel is shared with a host, so that sysctls cannot be set.
 	Container bool
 }
 
-// Written describes what weir has put on a machine, as the machine reports it.
+// Written describes what weir has installed on a machine, as read from the machine itself.
 type Written struct {
 	Facts Facts
-	// Manifests are the sound ones of all components, Damaged the others.
+	// Manifests holds the valid manifests of all components, and Damaged holds the invalid ones.
 	Manifests map[string]Manifest
 	Damaged   map[string]Damage
-	// Texts are the files that the manifests name, by path. One that is gone, or has
-	// more than ContentLimit bytes, is not among them.
+	// Texts maps the path of each file in the manifests to its content. Files that are missing or larger than
+	// ContentLimit are omitted.
 	Texts map[string]string
 	// InUse maps the links of components (Release.Link) to their releases.
 	InUse map[string]string
 }
 
-// ReadWritten asks a machine what weir has put there, in two round trips and without
-// changing anything. It needs to know nothing of any cluster.
+// ReadWritten reads what weir has installed on a machine. It takes two round trips, changes nothing and needs
+// no knowledge of the cluster.
 func ReadWritten(ctx context.Context, r remote.Runner) (Written, error) {
 	probe := State{Cluster: "any", Component: "any", Directories: []Directory{{Path: ReleaseDir, Owner: "root", Group: "root", Exclusive: true}}}
 	first, err := Observe(ctx, r, probe)
@@ -118,8 +115,8 @@ func ReadWritten(ctx context.Context, r remote.Runner) (Written, error) {
 	return w, nil
 }
 
-// ObserveTogether is Observe for several components of one machine, in one
-// round trip for all of them. The answers are in the order of the states.
+// ObserveTogether is like Observe but observes several components of one machine in a single round trip. The
+// results are in the same order as states.
 func ObserveTogether(ctx context.Context, r remote.Runner, states ...State) ([]Observed, error) {
 	var all State
 	for _, s := range states {
@@ -142,8 +139,8 @@ func ObserveTogether(ctx context.Context, r remote.Runner, states ...State) ([]O
 	return seen, nil
 }
 
-// share gives each answer the files' contents that another one knows: the machine does not send a
-// content that one of the states has already.
+// share copies known file contents between observations. The machine does not send a file whose content matches
+// one of the states, so the other observations would lack it.
 func share(seen []Observed) {
 	known := map[string]ObservedFile{}
 	for _, is := range seen {
@@ -163,11 +160,10 @@ func share(seen []Observed) {
 	}
 }
 
-// with returns a state with everything that either state names. It serves to observe a
-// machine, not to apply.
+// with returns the union of s and t. The result is only suitable for observing a machine, not for applying.
 func (s State) with(t State) State {
 	if len(t.Sysctls) > 0 {
-		s.Component = t.Component // whose file keeps them
+		s.Component = t.Component // the component name determines the path of the sysctl file
 	}
 	s.Packages = union(s.Packages, t.Packages, func(p Package) string { return p.Name })
 	s.Users = union(s.Users, t.Users, func(u User) string { return u.Name })
@@ -182,7 +178,7 @@ func (s State) with(t State) State {
 	return s
 }
 
-// union keeps the order, and of items with the same name the first.
+// union concatenates a and b, keeping only the first item with each name.
 func union[T any](a, b []T, name func(T) string) []T {
 	known := map[string]bool{}
 	var all []T

@@ -12,60 +12,61 @@ import (
 	"weir/provision/reply"
 )
 
-// Package is a package of the machine's own package manager. It is installed
-// where none of Provides is there, and never removed.
+// Package is an operating system package. It is installed unless the Provides command already exists, and is
+// never removed.
 type Package struct {
-	// Name is the Debian name; Names of other families are looked up in packages.go.
+	// Name is the Debian package name. Names for other distributions are looked up in packageNames.
 	Name string
-	// Provides is a command that makes the package unnecessary: "java", or its path where no other will do.
+	// Provides is a command whose presence makes the package unnecessary, such as "java". Use an absolute path
+	// if only that location is acceptable.
 	Provides string
-	// Unit is a service that the package would start. It is kept from running: a unit of weir's
+	// Unit is a service that the package would start. It is kept from running, because one of weir's own units
 	// runs the program.
 	Unit string
-	// Optional has a machine that cannot get the package go on without it, and without the
-	// services that need it.
+	// Optional lets a machine continue without the package, and without the services that need it, if it cannot
+	// be installed.
 	Optional bool
 }
 
-// manager is a package manager: by what it is recognised, and the bodies of
-// shell functions. None of them asks a question, and $elsewhere, where it
-// is set, has them leave the machine's own lists of packages alone; $soon has apt
-// give up early.
+// manager describes how to detect a package manager, and holds the bodies of the shell functions that drive it.
+// None of them prompt. If $elsewhere is set, they leave the machine's package lists untouched. $soon makes apt
+// fail fast.
 type manager struct {
 	name string
-	// command is on the PATH of a machine that has it.
+	// command is the executable whose presence on the PATH indicates this manager.
 	command string
-	// likes are the words of os-release's ID and ID_LIKE that speak for it.
+	// likes are the values of ID and ID_LIKE in os-release that select this manager.
 	likes []string
-	// refresh fetches the lists of packages, has says whether the lists know the package
-	// $1, get installs it and waits up to lockSeconds for another installation.
+	// refresh updates the package lists. has checks whether package $1 is available. get installs it, waiting
+	// up to lockSeconds for another installation to finish.
 	refresh, has, get string
-	// repair makes up for an installation that was cut off; empty where the manager goes on by itself.
+	// repair recovers from an interrupted installation. It is empty if the manager recovers on its own.
 	repair string
-	// elsewhere are options that keep lists in the directory $lists.
+	// elsewhere holds the options that redirect the package lists to the directory $lists.
 	elsewhere string
 }
 
-// lockSeconds is the time to wait for another installation: a distribution's nightly
-// updates take a minute or two.
+// lockSeconds is how long to wait for another installation. Nightly automatic updates take a minute or two.
 const lockSeconds = "120"
 
-// aptSoon has apt give up early.
+// aptFailFast disables retries and shortens apt's timeouts.
 const aptFailFast = `-o Acquire::Retries=0 -o Acquire::http::Timeout=10 -o Acquire::https::Timeout=10`
 
-// aptElsewhere also gives up early: who asks for a package waits at a screen.
+// aptTempLists keeps apt's package lists in $lists. It also fails fast, because a user is waiting for the
+// result.
 const aptTempLists = `-o Dir::State::Lists=$lists -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= ` +
 	`-o APT::Sandbox::User=root -o Acquire::Languages=none ` + aptFailFast
 
-// aptKeeps has dpkg keep configuration files that a person has written or changed. It asks
-// otherwise, and fails as nobody answers.
+// aptKeepConfig makes dpkg keep locally created or modified configuration files. Otherwise dpkg would prompt,
+// and fail because there is no terminal.
 const aptKeepConfig = `-o DPkg::Options::=--force-confold`
 
-// managers in the order in which they are taken where os-release does not help.
+// managers lists the supported package managers in the fallback order that applies if os-release is
+// inconclusive.
 var managers = []manager{
 	{
 		name: "apt", command: "apt-get", likes: []string{"debian", "ubuntu"}, elsewhere: aptTempLists,
-		// apt waits for dpkg's lock by itself, but not for that of its lists.
+		// apt waits for the dpkg lock on its own, but not for the lock on its lists.
 		refresh: `  i=0
   until said=$(apt-get -qq $soon $elsewhere update 2>&1); do
     case $said in *'Could not get lock'*) ;; *) break ;; esac
@@ -73,7 +74,7 @@ var managers = []manager{
     i=$((i + 2)); sleep 2
   done
   printf '%s\n' "$said" >&2`,
-		// Until packages that lack others are repaired, no simulation succeeds.
+		// Every simulation fails while there are broken dependencies, so fall back to apt-cache in that case.
 		has: `  apt-get -qq $elsewhere --simulate install --no-install-recommends -- "$1" >/dev/null ||
     { ! apt-get -qq check 2>/dev/null && apt-cache $elsewhere show -- "$1" >/dev/null; }`,
 		get: `  apt-get -qq $soon -o DPkg::Lock::Timeout=` + lockSeconds + ` ` + aptKeepConfig + ` install --yes --no-install-recommends -- "$1"`,
@@ -89,8 +90,8 @@ var managers = []manager{
 		get:     `  ZYPP_LOCK_TIMEOUT=` + lockSeconds + ` zypper --quiet --non-interactive install --no-recommends --auto-agree-with-licenses -- "$1"`,
 	},
 	{
-		// Lists are fetched only where those that are there do not do: on Arch, new
-		// lists beside old packages are half of an upgrade.
+		// Refresh the lists only if the existing ones are insufficient, because on Arch new lists with old
+		// packages amount to a partial upgrade.
 		name: "pacman", command: "pacman", likes: []string{"arch"}, elsewhere: `--dbpath $lists --logfile /dev/null`,
 		refresh: pacmanWaits + `
   if [ -n "$elsewhere" ]; then ln -sfn /var/lib/pacman/local "$lists/local"; fi
@@ -98,19 +99,19 @@ var managers = []manager{
 		has: `  pacman $elsewhere --sync --info -- "$1" >/dev/null`,
 		get: pacmanWaits + `
   pacman --sync --needed --noconfirm -- "$1"`,
-		// A pacman that was killed leaves its lock, which a living one keeps open.
+		// A killed pacman leaves its lock file behind. A running one keeps the file open.
 		repair: `  find /proc/[0-9]*/fd -lname ` + pacmanLock + ` 2>/dev/null | grep -q . || rm -f ` + pacmanLock,
 	},
 }
 
 const pacmanLock = "/var/lib/pacman/db.lck"
 
-// pacmanWaits is for pacman's lock, a file for which it does not wait itself.
+// pacmanWaits waits for pacman's lock file to disappear, which pacman does not do on its own.
 const pacmanWaits = `  i=0
   while [ -e ` + pacmanLock + ` ] && [ "$i" -lt ` + lockSeconds + ` ]; do i=$((i + 2)); sleep 2; done`
 
-// rpm returns the manager for dnf or yum. By default both wait for another installation
-// without a limit; with exit_on_lock they end with exit code 200 instead.
+// rpm returns the manager for dnf or yum. By default both wait indefinitely for another installation. With
+// exit_on_lock they exit with code 200 instead.
 func rpm(command, has string) manager {
 	return manager{
 		name: command, command: command, likes: []string{"fedora", "rhel", "centos", "amzn"}, elsewhere: `--setopt=cachedir=$lists`,
@@ -123,9 +124,9 @@ func rpm(command, has string) manager {
 	}
 }
 
-// packageNames are, for Debian's name of a package, those by which each manager
-// may have it, the preferred first: no version of Java is in every release of
-// every distribution. A package that is missing here has one name everywhere.
+// packageNames maps a Debian package name to the candidate names for each manager, in order of preference. No
+// single Java version is available in every release of every distribution. Packages that are not listed have
+// the same name everywhere.
 var packageNames = map[string]map[string][]string{
 	"openjdk-17-jre-headless": {
 		"apt":    {"openjdk-17-jre-headless", "openjdk-21-jre-headless", "default-jre-headless"},
@@ -136,7 +137,7 @@ var packageNames = map[string]map[string][]string{
 	},
 }
 
-// names returns the names that the manager may have for the package.
+// names returns the candidate names of the package for a manager.
 func (p Package) names(manager string) []string {
 	if names := packageNames[p.Name][manager]; len(names) > 0 {
 		return names
@@ -144,7 +145,7 @@ func (p Package) names(manager string) []string {
 	return []string{p.Name}
 }
 
-// allNames returns the names of the package with every manager, sorted.
+// allNames returns the sorted candidate names of the package across all managers.
 func (p Package) allNames() []string {
 	var all []string
 	for _, m := range managers {
@@ -154,14 +155,14 @@ func (p Package) allNames() []string {
 	return slices.Compact(all)
 }
 
-// managerOf picks the package manager of a machine's distribution: words are
-// os-release's ID and ID_LIKE, the nearest first, commands what is there. It is
-// the first of commands where the words are of no help, as a machine may have
-// other families' managers as mere programs; and "" where none is there.
+// managerOf returns the package manager of a machine's distribution. ids holds ID and ID_LIKE from os-release,
+// most specific first, and commands lists the installed managers. ids take precedence, because a machine can
+// have another distribution's manager installed as an ordinary program. If they do not match, managerOf returns
+// the first installed manager, or "" if there is none.
 func managerOf(ids, commands []string) string {
 	installed := slices.DeleteFunc(slices.Clone(managers), func(m manager) bool { return !slices.Contains(commands, m.command) })
 	for _, word := range ids {
-		family, _, _ := strings.Cut(word, "-") // opensuse-leap
+		family, _, _ := strings.Cut(word, "-") // for example, "opensuse-leap"
 		for _, m := range installed {
 			if slices.Contains(m.likes, family) {
 				return m.name
@@ -174,7 +175,7 @@ func managerOf(ids, commands []string) string {
 	return installed[0].name
 }
 
-// managerCommands are the programs that a machine is asked for.
+// managerCommands returns the executables of all supported package managers.
 func managerCommands() []string {
 	commands := make([]string, len(managers))
 	for i, m := range managers {
@@ -183,19 +184,19 @@ func managerCommands() []string {
 	return commands
 }
 
-// functions are the manager's, and pick, which sets name to the first of its
-// arguments that can be had.
+// functions returns the manager's shell functions, plus pick, which sets $name to the first of its arguments
+// that is available.
 func (m manager) functions() string {
 	return fmt.Sprintf("elsewhere= soon=\nrefresh() {\n%s\n}\nhas() {\n%s\n}\nget() {\n%s\n}\n"+
 		`pick() { for name do if has "$name" >/dev/null 2>&1; then return; fi; done; return 1; }`+"\n", m.refresh, m.has, m.get)
 }
 
-// command installs the first of the package's names that can be had. Lists that
-// are there are used; where they do not do, or are so old that they name files
-// which are gone, they are fetched once.
+// command returns a shell command that installs the first available name of the package. It uses the existing
+// package lists, and refreshes them once if they lack the package or refer to files that no longer exist.
 //
-// The package's unit is masked meanwhile: where the run is cut off, it stays so, and does not
-// start at the next boot. One that a person has written cannot be masked, and is left alone.
+// The package's unit is masked during the installation. If the run is interrupted, the unit stays masked and
+// does not start at the next boot. A unit file written by an administrator cannot be masked and is left
+// unchanged.
 func (p Package) command(by string) string {
 	install := p.install(by)
 	if p.Optional {
@@ -227,7 +228,7 @@ if ! { attempt || { repair; refresh; attempt; }; } >&2; then
 fi`
 }
 
-// Advice says what to do where the package cannot be had.
+// Advice returns a hint for when the package cannot be installed.
 func (p Package) Advice() string {
 	if p.Provides == "" {
 		return "give the machine a package source that has it"
@@ -247,7 +248,7 @@ func observePackages(b *strings.Builder, s State) {
 			b.WriteString("lacking=yes\n")
 			continue
 		}
-		// Units also look into /usr/local/bin: what is there does.
+		// Include /usr/local/bin, which is on the PATH of systemd units.
 		fmt.Fprintf(b, "if PATH=/usr/local/bin:$PATH command -v %s >/dev/null; then row %s provided; else lacking=yes%s; fi\n", remote.Quote(p.Provides), remote.Quote(p.Name), p.checkSkipped())
 	}
 	fmt.Fprintf(b, "if [ -z \"$lacking\" ]; then :; elif command -v dpkg-query >/dev/null; then dpkg-query -W -f='${Package}\\t${Version}\\t${db:Status-Status}\\n' %s 2>/dev/null\n"+
@@ -282,17 +283,16 @@ func (d *differ) packages() {
 	}
 }
 
-// saidLimit is the number of bytes that are kept of a package manager's output.
+// maxManagerBytes is the number of bytes of a package manager's output that are kept.
 const maxManagerBytes = "4096"
 
-// saidLines is the number of lines that are kept of it: more than a package manager prints
-// for one package that it does not know.
+// maxManagerLines is the number of lines of that output that are kept. It exceeds what a package manager prints
+// for one unknown package.
 const maxManagerLines = 40
 
-// Installable asks the machine, without changing it, whether the package manager
-// of that name can get the package. why is empty where it can; else its first
-// line is the reason, and those after it are what else the manager said. Whether
-// the files can be fetched shows only when they are.
+// Installable checks, without changing the machine, whether the named package manager can install p. why is
+// empty if it can. Otherwise the first line of why is the reason, and the rest is the manager's output.
+// Download failures are not detected until the actual installation.
 func Installable(ctx context.Context, r remote.Runner, p Package, by string) (why string, err error) {
 	i := slices.IndexFunc(managers, func(m manager) bool { return m.name == by })
 	if i < 0 {
@@ -314,9 +314,9 @@ func Installable(ctx context.Context, r remote.Runner, p Package, by string) (wh
 	return why, nil
 }
 
-// question prints nothing where the package can be had, else "cannot" and what
-// the manager says. Lists that do not know it are fetched to a directory that is
-// removed again: the machine's own stay as they are.
+// checkScript returns a script that prints nothing if the package is available, and "cannot" followed by the
+// manager's output if it is not. If the existing lists lack the package, it fetches new ones into a temporary
+// directory, leaving the machine's lists unchanged.
 func (p Package) checkScript(m manager) string {
 	names := remote.QuoteAll(p.names(m.name)...)
 	return "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive\n" + m.functions() +
@@ -332,24 +332,25 @@ echo cannot
 `
 }
 
-// withoutDir notes, until the next boot, the optional packages that the machine could not get: they
-// are not asked for again until then.
+// skippedDir records the optional packages that could not be installed. They are not retried until the next
+// boot clears the directory.
 const skippedDir = "/run/weir/without"
 
-// without is the version of such a package.
+// versionSkipped is the version reported for a skipped optional package.
 const versionSkipped = "without"
 
-// leftOut says what becomes of an optional package that cannot be had.
+// leftOut is the step detail for an optional package that could not be installed.
 const leftOut = "left out"
 
-// orWithout returns a command that notes that the package cannot be had, and goes on.
+// orSkip wraps install so that a failure marks the package as skipped instead of failing the script.
 func (p Package) orSkip(install string) string {
 	return "if ! why=$( (\n" + install + "\n) 2>&1 ); then\n" +
 		"  mkdir -p " + skippedDir + "\n  : >" + remote.Quote(skippedDir+"/"+p.Name) + "\n" +
 		`  printf 'without %s %s\n' "$step" "$(printf '%s\n' "$why" | tail -n 1)"` + "\nfi"
 }
 
-// askWithout returns what is done in addition where the program of an optional package is missing.
+// checkSkipped returns the shell code that reports a missing optional package as skipped, if it has been
+// marked.
 func (p Package) checkSkipped() string {
 	if !p.Optional {
 		return ""
@@ -357,7 +358,7 @@ func (p Package) checkSkipped() string {
 	return fmt.Sprintf("; [ ! -e %s ] || row %s %s", remote.Quote(skippedDir+"/"+p.Name), remote.Quote(p.Name), versionSkipped)
 }
 
-// readWithout takes services of packages that cannot be had to be as they should.
+// readSkipped treats the services of skipped packages as being in their desired state.
 func readSkipped(s State, _ scriptOutput, o *Observed) error {
 	for _, v := range s.Services {
 		if v.Package != "" && o.Packages[v.Package] == versionSkipped {
@@ -367,7 +368,7 @@ func readSkipped(s State, _ scriptOutput, o *Observed) error {
 	return nil
 }
 
-// unlessWithout returns a service's command, for a machine that may lack its package.
+// unlessSkipped guards a service's command so that it does not run if the service's package was skipped.
 func (v *Service) unlessSkipped(command string) string {
 	if v == nil || v.Package == "" {
 		return command
@@ -375,17 +376,17 @@ func (v *Service) unlessSkipped(command string) string {
 	return "[ -e " + remote.Quote(skippedDir+"/"+v.Package) + " ] || " + command
 }
 
-// Java is the runtime that a machine has; its fields are empty where there is none, or
-// where it does not say its version.
+// Java describes a machine's Java runtime. A field is empty if there is no runtime or its version cannot be
+// determined.
 type Java struct {
 	Path, Version string
 }
 
-// NewerJava says what to do about a version of Java that is too old.
+// NewerJava is the advice for a Java version that is too old.
 const NewerJava = "install a newer one, and have the PATH lead to it"
 
-// JavaFunction is a shell function that sets java and version to what the PATH leads to,
-// without starting it: most runtimes say their version in a file.
+// JavaFunction is a shell function that sets $java and $version for the runtime on the PATH. It reads the
+// release file that most runtimes include, to avoid starting a JVM.
 const JavaFunction = `find_java() {
   version=
   java=$(command -v java) || return 0
@@ -395,7 +396,7 @@ const JavaFunction = `find_java() {
 }
 `
 
-// observeJava asks for the runtime by the PATH that services have.
+// observeJava looks up the Java runtime using the PATH of systemd services.
 func observeJava(b *strings.Builder, s State) {
 	if s.Requires.Java > 0 {
 		b.WriteString("echo @java\n" + JavaFunction + `(PATH=/usr/local/sbin:/usr/local/bin:$PATH; find_java; row java "$java" "$version")` + "\n")
@@ -409,14 +410,14 @@ func readJava(_ State, a scriptOutput, o *Observed) error {
 	return nil
 }
 
-// Release is the feature release: 8 of "1.8.0_402", 17 of "17.0.10"; 0 where Version is
-// not one.
+// Release returns the feature release, such as 8 for "1.8.0_402" or 17 for "17.0.10". It returns 0 if Version
+// is invalid.
 func (j Java) Release() int {
 	first, rest, _ := strings.Cut(j.Version, ".")
 	if first == "1" {
 		first, _, _ = strings.Cut(rest, ".")
 	}
-	first, _, _ = strings.Cut(first, "-") // early access
+	first, _, _ = strings.Cut(first, "-") // strip an early-access suffix such as "-ea"
 	n, err := strconv.Atoi(first)
 	if err != nil || n < 1 || n > 1000 {
 		return 0

@@ -97,9 +97,8 @@ func TestPackageScripts_QuoteNames(t *testing.T) {
 	}
 }
 
-// program stands in for every package manager. It logs its calls. Files beside it say which
-// packages its lists know, at first and once refreshed, how often installing fails, and
-// how.
+// fakeManager is a script that simulates every package manager and logs its calls. Files in its directory
+// control which packages are available before and after a refresh, and the exit codes of failed installations.
 const fakeManager = `#!/bin/sh
 cd "${0%/*}" || exit
 self=${0##*/} package=
@@ -120,14 +119,13 @@ case " $* " in
 esac
 `
 
-// beside are the programs that apt-get's are used with.
+// aptHelpers are fakes of the other programs that the apt commands use.
 var aptHelpers = map[string]string{
 	"dpkg":      "#!/bin/sh\ncd \"${0%/*}\" && if [ -e interrupted ]; then rm interrupted; echo \"dpkg $*\" >>log; fi\n",
 	"apt-cache": "#!/bin/sh\nfor package do :; done\ngrep -sqx -- \"$package\" \"${0%/*}/known\"\n",
 }
 
-// play runs a package command with stand-ins on its PATH, and returns their log, a word
-// each.
+// runInstall runs the install command with the fakes on its PATH. It returns their log as a single line.
 func runInstall(t *testing.T, m manager, files map[string]string) (calls string, stderr string, err error) {
 	t.Helper()
 	dir := t.TempDir()
@@ -185,7 +183,7 @@ func TestInstall_RepairsCutOffInstallation(t *testing.T) {
 }
 
 func TestInstall_WaitsForConcurrentInstallation(t *testing.T) {
-	// The others wait by themselves, or by a file that only root may make.
+	// Only dnf is tested. The other managers wait internally, or use a lock file that only root can create.
 	dnf := managers[slices.IndexFunc(managers, func(m manager) bool { return m.name == "dnf" })]
 	name := jre.names(dnf.name)[0]
 	calls, stderr, err := runInstall(t, dnf, map[string]string{"known": name, "failures": "200\n200\n"})
@@ -193,7 +191,7 @@ func TestInstall_WaitsForConcurrentInstallation(t *testing.T) {
 		t.Errorf("told to %q, error %v; want %q\n%s", calls, err, want, stderr)
 	}
 	calls, _, err = runInstall(t, dnf, map[string]string{"known": name, "failures": strings.Repeat("200\n", 200)})
-	if waits := strings.Count(calls, "wait"); waits != 120 || err == nil { // 60 before, 60 after the lists are new
+	if waits := strings.Count(calls, "wait"); waits != 120 || err == nil { // 60 waits before the refresh and 60 after it
 		t.Errorf("waited %d times, error %v; want an end", waits, err)
 	}
 }

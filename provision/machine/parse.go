@@ -12,12 +12,11 @@ import (
 	"weir/provision/reply"
 )
 
-// answer holds a machine's output, cut into the sections of the script.
+// scriptOutput holds the lines printed by the observe script, keyed by section.
 type scriptOutput map[string][]string
 
-// parseObserved reads the answer to ObserveScript(s). Everything in it is
-// distrusted: only paths, units and keys that were asked for are taken, numbers
-// are checked, and a missing end means that the answer was cut off.
+// parseObserved parses the output of ObserveScript(s). The output is untrusted: only the requested paths, units
+// and keys are accepted, numbers are validated, and a missing end marker is reported as truncation.
 func parseObserved(s State, out []byte) (Observed, error) {
 	a, err := sections(out)
 	if err != nil {
@@ -61,7 +60,7 @@ func sections(out []byte) (scriptOutput, error) {
 	return a, nil
 }
 
-// rows splits a section's lines at tabs and drops those with fewer than n fields.
+// rows splits a section's lines at tabs and drops lines with fewer than n fields.
 func (a scriptOutput) rows(section string, n int) [][]string {
 	var rows [][]string
 	for _, line := range a[section] {
@@ -115,7 +114,7 @@ func readFacts(_ State, a scriptOutput, o *Observed) error {
 	return nil
 }
 
-// goArch translates uname's machine names.
+// goArch converts the output of uname -m to a GOARCH value.
 func goArch(uname string) string {
 	switch uname {
 	case "x86_64":
@@ -126,8 +125,8 @@ func goArch(uname string) string {
 	return uname
 }
 
-// manifests returns the texts of the manifests by the names of their files. Each begins
-// with a line for the path; the lines of the file follow, indented by a tab.
+// manifests returns the content of each manifest, keyed by file name. In the output, each manifest starts with
+// its path, followed by its lines indented with a tab.
 func (a scriptOutput) manifests() map[string]string {
 	texts := map[string]string{}
 	name, separator := "", ""
@@ -161,7 +160,7 @@ func readManifests(_ State, a scriptOutput, o *Observed) error {
 	return nil
 }
 
-// sums are the files' digests, as sha256sum tells them.
+// sums parses the output of sha256sum into a map from path to digest.
 func (a scriptOutput) sums() map[string]string {
 	sums := map[string]string{}
 	for _, line := range a["sums"] {
@@ -173,8 +172,8 @@ func (a scriptOutput) sums() map[string]string {
 	return sums
 }
 
-// chosen is the value of a setting; some of those below /sys list the values
-// that there are, with brackets around the one that holds.
+// chosen returns the active value of a kernel setting. Some files under /sys list all possible values, with the
+// active one in brackets.
 func chosen(value string) string {
 	if _, rest, ok := strings.Cut(value, "["); ok {
 		value, _, _ = strings.Cut(rest, "]")

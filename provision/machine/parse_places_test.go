@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// places is a section with paths.
+// pathSection returns an output section that lists paths.
 func pathSection(section string, paths ...string) string {
 	var b strings.Builder
 	b.WriteString("@" + section)
@@ -23,7 +23,7 @@ func pathSection(section string, paths ...string) string {
 	return b.String()
 }
 
-// keeper is a state that keeps the places which components share.
+// hostState returns a state that owns the directories shared by all components.
 func hostState() State {
 	return State{Cluster: "test", Component: "host", Directories: []Directory{
 		{Path: "/etc/weir", Owner: "root", Group: "root", Mode: 0o755, Exclusive: true},
@@ -105,7 +105,7 @@ func TestReadDropIns_IgnoresManagedDropIns(t *testing.T) {
 func TestReadOutdated_DetectsFilesModifiedAfterStart(t *testing.T) {
 	const properties = "/etc/weir/kafka/server.properties"
 	s := broker()
-	// Booted at 10,000; the process started 500 s later, at 10,500; now it is 20,000.
+	// The machine booted at t=10,000, the process started at t=10,500, and it is now t=20,000.
 	running := "@services\nId=weir-kafka.service\nActiveState=active\nSubState=running\nMainPID=7"
 	process := "@processes\n7\tS 1 7 7 0 -1 4194560 1 1 0 0 1 1 0 0 20 0 50 0 50000 1 1"
 	stat := func(path, modified string) string {
@@ -169,7 +169,7 @@ func TestReadRecentStarts_DetectsMissingFiles(t *testing.T) {
 	for _, c := range []struct {
 		name, sub string
 		restarts  int
-		runs      string // since when, in clock ticks after boot
+		runs      string // process start time, in clock ticks since boot
 		stat      string
 		want      string
 	}{
@@ -192,7 +192,7 @@ func TestReadRecentStarts_DetectsMissingFiles(t *testing.T) {
 	}
 }
 
-// changeOf is a plan's step at a target.
+// changeOf returns the plan's step for target.
 func changeOf(p Plan, target string) Step {
 	return p.Steps[slices.IndexFunc(p.Steps, func(s Step) bool { return s.Target == target })]
 }

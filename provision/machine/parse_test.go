@@ -84,7 +84,7 @@ func TestParseManifest_RejectsModifiedManifest(t *testing.T) {
 	}
 }
 
-// manifestOf is a section with a component's manifest.
+// manifestOf returns an output section that contains a component's manifest.
 func manifestOf(component, text string) string {
 	path := ManifestDir + "/" + component + ".json"
 	if text == "" {
@@ -93,7 +93,7 @@ func manifestOf(component, text string) string {
 	return "@manifests\n" + path + "\n" + path + "\n\t" + strings.ReplaceAll(strings.TrimSuffix(text, "\n"), "\n", "\n\t")
 }
 
-// observed returns the parser's result for sections of an answer.
+// observed parses the given output sections.
 func observed(t *testing.T, s State, sections ...string) Observed {
 	t.Helper()
 	o, err := parseObserved(s, []byte(strings.Join(sections, "\n")+"\n@end\n"))
@@ -139,7 +139,7 @@ func TestReadListeners_IdentifiesPortHolder(t *testing.T) {
 	}
 }
 
-// A running broker listens on its port for metrics only after its next start.
+// A running broker starts listening on its metrics port only after its next restart.
 func TestRefuse_ChecksPortsNeededAfterRestart(t *testing.T) {
 	s := broker()
 	s.Requires.Ports = map[string][]int{"weir-kafka.service": {9391}}
@@ -177,8 +177,8 @@ func FuzzParseObserved(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// Whatever a machine says: comparing does not panic, what is shown is text,
-		// and what would be moved or removed is in the places that were asked for.
+		// For any output, Diff must not panic, displayed values must be printable, and only paths in the
+		// requested directories may be moved or removed.
 		plan := Diff("weir-1", s, o)
 		for _, d := range Drift(s, o) {
 			if !utf8.ValidString(d.Target+d.Found+d.Expected+d.Diff) || strings.ContainsFunc(d.Target+d.Found, isControl) {

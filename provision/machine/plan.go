@@ -8,37 +8,35 @@ import (
 	"weir/provision/process"
 )
 
-// Plan lists the steps that bring one machine to its declared state. It is pure data, the
-// same in a preview and in a run.
+// Plan lists the steps that bring one machine to its declared state. It is plain data, and is the same for a
+// preview and a real run.
 type Plan struct {
 	Machine string `json:"machine"`
 	Steps   []Step `json:"steps,omitempty"`
-	// Was is the machine's earlier name, where the component was installed under another
-	// one.
+	// Was is the machine's previous name, if the component was installed under a different name.
 	Was string `json:"was,omitempty"`
 
 	desired State
-	// formers lists the owners of data that services take over.
+	// formers lists the previous owners of adopted data directories.
 	formers []Former
 }
 
-// Phase says when a step may run.
+// Phase determines when a step can run.
 type Phase int
 
 const (
-	// Stage steps disturb nothing that runs; they go on all machines at once.
+	// Stage steps do not affect running services, so they run on all machines concurrently.
 	Stage Phase = iota
-	// Switch steps change what runs; rollout puts them in a safe order.
+	// Switch steps affect running services. Package rollout runs them in a safe order.
 	Switch
-	// Finish steps are the cluster's, not a machine's: it is asked for them once
-	// all machines are switched.
+	// Finish steps are cluster-level operations that run after all machines have been switched.
 	Finish
 )
 
 // Action is the effect of a step on its target.
 type Action string
 
-// The actions, in a person's words.
+// Actions, named as they appear in output.
 const (
 	Create  Action = "create"
 	Change  Action = "change"
@@ -49,12 +47,12 @@ const (
 	Enable  Action = "enable"
 )
 
-// Replicas is the kind of the steps that move replicas of topics.
+// Replicas is the kind of a step that reassigns partition replicas.
 const Replicas = "replicas"
 
-// Noun returns the kind of a step, or of a difference, as people read it.
+// Noun returns the display name for the kind of a step or difference.
 func Noun(kind string) string {
-	if kind == "stranger" { // its name in documents for programs
+	if kind == "stranger" { // "stranger" remains the value in machine-readable output
 		return "unmanaged file"
 	}
 	return kind
@@ -62,23 +60,23 @@ func Noun(kind string) string {
 
 // Step is one action of a plan.
 type Step struct {
-	Phase  Phase  `json:"phase"`  // stage, switch or finish: when it may run
-	Action Action `json:"action"` // create, change, remove, start, stop, restart or enable
-	Kind   string `json:"kind"`   // "package", "user", "directory", "file", "release", "link", "sysctl", "service", "process", "mark", "stranger", "manifest", "data", "container", "topic", "setting", "metadata", "replicas"
-	// Target is a path, or the name of what Kind says.
+	Phase  Phase  `json:"phase"`  // Phase is stage, switch or finish, and determines when the step runs.
+	Action Action `json:"action"` // Action is create, change, remove, start, stop, restart or enable.
+	Kind   string `json:"kind"`   // Kind is one of "package", "user", "directory", "file", "release", "link", "sysctl", "service", "process", "mark", "stranger" (an unmanaged file), "manifest", "data", "container", "topic", "setting", "metadata" or "replicas".
+	// Target is the path or name of the object that the step acts on.
 	Target string `json:"target"`
-	// Detail says what differs, for a person; it never holds a secret.
+	// Detail is a human-readable description of the difference. It never contains a secret.
 	Detail string `json:"detail,omitempty"`
-	// Diff shows the change of a file's content in the form of diff -u; Explain adds it.
+	// Diff is a unified diff of the file's content. It is filled in by Explain.
 	Diff string `json:"diff,omitempty"`
-	// Secret says that a content is not shown.
+	// Secret is true if the content is secret and therefore not shown.
 	Secret bool `json:"secret,omitempty"`
 	// Scheduled marks a restart that is due although the stack file has not changed; Detail gives the reason.
 	Scheduled bool `json:"scheduled,omitempty"`
 
 	manifest    string
-	keepContent bool      // a file's content is right: only owner and mode are set
-	time        time.Time // a file's time, where it is not that of the step
+	keepContent bool      // the content is already correct, so only the owner and mode are set
+	time        time.Time // mtime to give the file; zero means the current time
 	file        *File
 	release     *Release
 	dir         *Directory
@@ -89,8 +87,8 @@ type Step struct {
 	sysctl      *Sysctl
 	process     *process.Java
 	former      *Former
-	// falls says that a service that is to restart may only fall, and down that it does: nothing
-	// runs then that the step interrupts.
+	// mayCrashLoop is true if a service that the step restarts may be crash-looping. down is true if that has
+	// been confirmed, in which case the step interrupts nothing.
 	mayCrashLoop, down bool
 }
 
@@ -104,18 +102,18 @@ func (s Step) String() string {
 
 func (s Step) auxiliary() bool { return s.service != nil && s.service.Auxiliary }
 
-// Empty says that the machine is as it should be.
+// Empty reports whether the plan has no steps, meaning that the machine is in its desired state.
 func (p Plan) Empty() bool { return len(p.Steps) == 0 }
 
-// Interrupts says that a service that is running now will be stopped or restarted.
+// Interrupts reports whether the plan stops or restarts a running service.
 func (p Plan) Interrupts() bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {
 		return (s.Action == Restart || s.Action == Stop) && !s.down && !s.auxiliary()
 	})
 }
 
-// Falling are the services that the plan interrupts, where systemd has started each of them again
-// by itself, a moment ago; none where one of them has run for longer.
+// Falling returns the services that the plan interrupts, provided that systemd has automatically restarted
+// every one of them recently. It returns nil if any of them has been running for longer.
 func (p Plan) Falling() (units []string) {
 	for _, s := range p.Steps {
 		switch {
@@ -129,7 +127,8 @@ func (p Plan) Falling() (units []string) {
 	return units
 }
 
-// Down is the plan for a machine whose services in Falling were found to do nothing but fall.
+// Down returns a copy of the plan in which the services from Falling are marked as crash-looping, so that
+// restarting them does not count as an interruption.
 func (p Plan) Down() Plan {
 	p.Steps = slices.Clone(p.Steps)
 	for i, s := range p.Steps {
@@ -138,7 +137,7 @@ func (p Plan) Down() Plan {
 	return p
 }
 
-// Starts says that a service will be started, or started again.
+// Starts reports whether the plan starts or restarts a service.
 func (p Plan) Starts() bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {
 		return s.Kind == "service" && (s.Action == Restart || s.Action == Start) && !s.auxiliary()

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// broker is a state with one of everything, as a component would return it.
+// broker returns a typical component state with at least one item of each kind.
 func broker() State {
 	release := Release{Name: "kafka", Version: "3.9.2", Digest: Digest("tree"), Root: "/opt/weir/kafka"}
 	return State{
@@ -23,7 +23,7 @@ func broker() State {
 	}
 }
 
-// settled returns the observation of a machine that matches the state.
+// settled returns the observation of a machine that matches s.
 func settled(s State) Observed {
 	o := Observed{
 		Facts:     Facts{OS: "debian", Architecture: "amd64", Systemd: true},
@@ -70,8 +70,8 @@ func with(m Manifest, release string) Manifest {
 	return m
 }
 
-// lives makes the state's first file one of which a service takes some values
-// while it runs, and changes it from one text to another.
+// changeLiveFile gives the state's first file some live keys, and sets its observed content to from and its
+// desired content to to.
 func changeLiveFile(w *State, is *Observed, from, to string) {
 	w.Files[0].Content, w.Files[0].Live = to, []string{"log.roll.ms", "num.io.threads"}
 	f := is.Files[w.Files[0].Path]
@@ -309,8 +309,8 @@ func TestRemoval_RejectsOtherCluster(t *testing.T) {
 	}
 }
 
-// A machine that only got another name is declared by that before it is removed
-// by the old one, which must not take away what goes on there.
+// A renamed machine is applied under its new name before it is removed under the old one. That removal must not
+// delete anything.
 func TestRemoval_IgnoresPreviousMachineName(t *testing.T) {
 	was, now := broker(), broker()
 	was.Machine, now.Machine = "old", "new"

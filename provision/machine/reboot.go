@@ -14,22 +14,23 @@ import (
 	"weir/provision/timeout"
 )
 
-// bootLookTimeout bounds reaching and asking one machine; needs-restarting looks at each process.
+// bootQueryTimeout limits connecting to and querying one machine. It allows for needs-restarting, which
+// inspects every process.
 const bootQueryTimeout = 15 * time.Second
 
 var bootID = regexp.MustCompile(`^[0-9a-f-]{36}-[0-9]+$`)
 
-// Boot describes the last start of a machine.
+// Boot describes a machine's most recent boot.
 type Boot struct {
-	// ID is another one after each start of the machine.
+	// ID changes on every boot.
 	ID string
-	// Required is "yes" where updates that were installed since are used only after a reboot, else
-	// "no", or "unknown" where the machine has nothing that tells.
+	// Required is "yes" if updates installed since the boot need a reboot to take effect, "no" if not, and
+	// "unknown" if the machine provides no way to tell.
 	Required string
 }
 
-// bootText sets boot. Containers have the kernel's boot id, which only their computer's reboot
-// changes. So the time at which the first process started is part of it (proc(5): field 22).
+// bootText sets $boot to the boot ID. A container shares the kernel's boot ID, which changes only when the host
+// reboots, so the ID also includes the start time of PID 1 (field 22 of stat in proc(5)).
 const bootText = `set -eu
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 read -r kernel </proc/sys/kernel/random/boot_id
@@ -68,7 +69,7 @@ fi
 echo "$boot $required"
 `
 
-// LookAtBoot asks a machine for its last start.
+// ReadBoot returns a machine's most recent boot.
 func ReadBoot(ctx context.Context, r remote.Runner) (Boot, error) {
 	ctx, cancel := timeout.Limit(ctx, bootQueryTimeout)
 	defer cancel()
@@ -83,8 +84,8 @@ func ReadBoot(ctx context.Context, r remote.Runner) (Boot, error) {
 	return Boot{ID: id, Required: required}, nil
 }
 
-// ThisBoot returns the [Boot] ID of this computer, by which it finds itself among machines; empty
-// where it is not Linux.
+// ThisBoot returns the [Boot] ID of the local host, which is used to detect whether it is one of the machines.
+// It returns "" on systems other than Linux.
 func ThisBoot() string {
 	kernel, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	stat, err2 := os.ReadFile("/proc/1/stat")
@@ -95,17 +96,17 @@ func ThisBoot() string {
 	return strings.TrimSpace(string(kernel)) + "-" + after[19]
 }
 
-// Reboot asks a machine to reboot, and does not wait for that. A machine whose last start is not
-// since has rebooted already: it is left alone, and asked is false.
+// Reboot requests a reboot and returns without waiting for it. If the machine's boot ID is no longer since, it
+// has already rebooted, so Reboot does nothing and returns false.
 func Reboot(ctx context.Context, r remote.Runner, since string) (requested bool, err error) {
 	out, err := r.Run(ctx, remote.Script{Step: "reboot", Root: true, Text: bootText +
 		"if [ \"$boot\" = " + remote.Quote(since) + " ]; then systemctl reboot; else echo " + rebooted + "; fi\n"})
-	// A script that did not end by itself was ended by the reboot, with its connection or before.
+	// If the script was killed or lost its connection, assume that the reboot caused it.
 	if cut, is := errors.AsType[*remote.CommandError](err); is && (cut.ExitCode < 0 || cut.ExitCode > 128) {
 		err = nil
 	}
 	return strings.TrimSpace(string(out.Stdout)) != rebooted, err
 }
 
-// rebooted is the answer of a machine that has rebooted before.
+// rebooted is the script's output if the machine has already rebooted.
 const rebooted = "rebooted"

@@ -7,7 +7,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// The script runs in a real shell, here.
+// This test runs the script in a real shell on the local host.
 func TestReadBoot_MatchesLocalBootID(t *testing.T) {
 	pool := remote.NewPool()
 	t.Cleanup(func() { _ = pool.Close() })

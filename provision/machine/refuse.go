@@ -12,21 +12,21 @@ import (
 	"weir/provision/timeout"
 )
 
-// Refusal lists why a machine must not be changed.
+// Refusal is an error that lists the reasons why a machine must not be changed.
 type Refusal struct {
 	Machine string
 	Reasons []Reason
 }
 
-// Reason is one thing that speaks against changing a machine.
+// Reason is one failed precondition for changing a machine.
 type Reason struct {
-	// Check names the check, one of the constants below.
+	// Check is the name of the failed check, one of the Check constants.
 	Check string
-	// Found, Expected and Next say what is, what should be, and what to do.
+	// Found, Expected and Next describe the actual state, the required state and the suggested fix.
 	Found, Expected, Next string
 }
 
-// What reasons are about.
+// Names of the checks.
 const (
 	CheckSystemd      = "systemd"
 	CheckCluster      = "cluster"
@@ -41,7 +41,7 @@ const (
 	CheckFiles        = "files"
 )
 
-// String is the reason as a sentence.
+// String formats the reason as a sentence.
 func (r Reason) String() string {
 	return fmt.Sprintf("%s, expected %s: %s", r.Found, r.Expected, r.Next)
 }
@@ -54,8 +54,8 @@ func (r *Refusal) Error() string {
 	return fmt.Sprintf("machine %s: nothing was changed: %s", r.Machine, strings.Join(reasons, "; "))
 }
 
-// Refuse checks what the state requires against what the machine is. It returns
-// nil or a *Refusal.
+// Refuse checks the requirements of want against the observed machine. It returns a *Refusal if any are not
+// met, and nil otherwise.
 func Refuse(name string, want State, is Observed) error {
 	r := &Refusal{Machine: name}
 	reject := func(check, expected, next, found string, args ...any) {
@@ -109,7 +109,7 @@ func Refuse(name string, want State, is Observed) error {
 	return r
 }
 
-// Missing is the reason for a package that cannot be had; why is Installable's.
+// Missing returns the Reason for a package that cannot be installed. why comes from Installable.
 func Missing(p Package, why string) Reason {
 	first, _, _ := strings.Cut(why, "\n")
 	return Reason{
@@ -118,7 +118,7 @@ func Missing(p Package, why string) Reason {
 	}
 }
 
-// Silent is the reason for addresses that the machine gets no answer from.
+// UnreachableReason returns the Reason for addresses that the machine cannot reach.
 func UnreachableReason(addresses []string) Reason {
 	return Reason{
 		Check: CheckReach, Found: "it gets no answer from " + strings.Join(addresses, ", "),
@@ -127,8 +127,8 @@ func UnreachableReason(addresses []string) Reason {
 	}
 }
 
-// begun: space is required to begin with, not again while data, or the releases
-// that it was for, fill it.
+// alreadyInstalled reports whether the data directory or the releases that need space at path already exist.
+// Free space is required only initially, because they then consume it.
 func alreadyInstalled(want State, is Observed, path string) bool {
 	if path == ReleaseDir {
 		return !slices.ContainsFunc(want.Releases, func(r Release) bool { return is.Releases[r.Dir()].Digest == "" })
@@ -137,7 +137,7 @@ func alreadyInstalled(want State, is Observed, path string) bool {
 	return ok && slices.ContainsFunc(want.Directories, func(d Directory) bool { return d.Path == path && d.Data })
 }
 
-// Size is a number of bytes as people read it, "64 MiB" or "1.5 GiB".
+// Size formats a byte count for display, such as "64 MiB" or "1.5 GiB".
 func Size(bytes int64) string {
 	if bytes < 1<<30 {
 		return fmt.Sprintf("%d MiB", bytes>>20)
@@ -145,12 +145,12 @@ func Size(bytes int64) string {
 	return fmt.Sprintf("%.1f GiB", float64(bytes)/(1<<30))
 }
 
-// reachLimit bounds one attempt to connect: a way that is open answers, or
-// refuses, within a round trip; one that drops packets never does.
+// reachTimeout limits one connection attempt. An open route accepts or refuses within one round trip, while a
+// route that drops packets never responds.
 const reachTimeout = 3 * time.Second
 
-// Unreachable asks the machine which of the addresses (host:port) it gets no
-// answer from. A refused connection is an answer: the way is open.
+// Unreachable returns the addresses (host:port) that do not respond to a connection attempt from the machine. A
+// refused connection counts as reachable, because it shows that the route is open.
 func Unreachable(ctx context.Context, r remote.Runner, addresses []string) ([]string, error) {
 	if len(addresses) == 0 {
 		return nil, nil
@@ -173,9 +173,9 @@ func Unreachable(ctx context.Context, r remote.Runner, addresses []string) ([]st
 	return unreachable, nil
 }
 
-// reachScript tries all addresses at once, and prints those that answer. bash is
-// asked for its /dev/tcp: it is on every distribution we know, and nothing else
-// that connects is.
+// reachScript returns a script that tries all addresses concurrently and prints the ones that respond. It uses
+// bash's /dev/tcp, because bash is the only tool that can open a connection and is present on every
+// distribution we know of.
 func reachScript(addresses []string, limit time.Duration) string {
 	return "export LC_ALL=C\ncommand -v bash >/dev/null || exit 0\necho tried\n" +
 		fmt.Sprintf("timeout %.0f", limit.Seconds()) + ` bash -c '

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// port returns a port of this computer. open says whether it accepts connections.
+// port returns a local address. It accepts connections if open is set, and refuses them otherwise.
 func port(t *testing.T, network, host string, open bool) string {
 	t.Helper()
 	l, err := net.Listen(network, net.JoinHostPort(host, "0"))

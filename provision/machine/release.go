@@ -10,51 +10,50 @@ import (
 	"weir/provision/remote"
 )
 
-// ReleaseDir holds all releases side by side. Components share it, so that what
-// two of them run on is sent and kept once; each has a link of its own, so that
-// they switch one after the other.
+// ReleaseDir holds all releases side by side. Components share it, so a release that two of them use is
+// uploaded and stored only once. Each component has its own symlink, so they can switch versions independently.
 const ReleaseDir = "/opt/weir/releases"
 
-// Release is versioned software, unpacked at Dir and reached through Link.
+// Release is a version of a software package, unpacked at Dir and accessed through Link.
 type Release struct {
 	Name    string
 	Version string
-	// Digest is the sha256, in hex, of the tree's SHA256SUMS file.
+	// Digest is the hex SHA-256 of the tree's SHA256SUMS file.
 	Digest string
-	// Root is the component's directory ("/opt/weir/kafka"): Link is in it.
+	// Root is the component's directory, such as "/opt/weir/kafka". It contains Link.
 	Root string
-	// Fixed, where it has a key, keeps another version from what this one has written.
+	// Fixed, if its Key is set, prevents this version from starting on data written by a different version.
 	Fixed Fixed
-	// Accepts are other versions whose data it goes on with all the same.
+	// Accepts lists the other versions whose data this version can use despite Fixed.
 	Accepts []string
 }
 
 // Dir returns the path of the release's tree.
 func (r Release) Dir() string {
 	dir := ReleaseDir + "/" + r.Name + "-" + r.Digest[:12]
-	if r.Version == r.Digest[:12] { // software of our own is known by its content
+	if r.Version == r.Digest[:12] { // the version of weir's own binaries already is the digest
 		return dir
 	}
 	return ReleaseDir + "/" + r.Name + "-" + r.Version + "-" + r.Digest[:12]
 }
 
-// Link is the symlink that says which release the component runs on.
+// Link returns the path of the symlink that points to the component's current release.
 func (r Release) Link() string { return r.Root + "/current" }
 
-// ObservedRelease is an unpacked release.
+// ObservedRelease is an unpacked release found on a machine.
 type ObservedRelease struct {
-	// Digest is the sha256 of its SHA256SUMS file: the release's identity.
+	// Digest is the SHA-256 of the release's SHA256SUMS file, which identifies the release.
 	Digest string
-	// Altered says that the tree is not as it was unpacked; Changes says how, as far
-	// as that is known: "libs/x.jar is missing".
+	// Altered is true if the tree has been modified since it was unpacked. Changes lists the known
+	// modifications, such as "libs/x.jar is missing".
 	Altered bool
 	Changes []string
 }
 
-// Damage says why a manifest is not trusted.
+// Damage explains why a manifest is not trusted.
 type Damage struct {
 	Reason string
-	// Cluster is the cluster that the manifest names, where it could be read.
+	// Cluster is the cluster named in the manifest, if it could be read.
 	Cluster string
 }
 
@@ -71,7 +70,7 @@ func observeReleases(b *strings.Builder, s State) {
 }
 `)
 	var dirs []string
-	for _, r := range s.Releases { // components share trees
+	for _, r := range s.Releases { // components can share a release tree
 		dirs = append(dirs, r.Dir())
 	}
 	for _, dir := range unique(dirs) {
@@ -79,22 +78,19 @@ func observeReleases(b *strings.Builder, s State) {
 	}
 }
 
-// treeFunction prints a fingerprint of a tree, a line for each thing in it with
-// its name, kind, mode, owner, group, size and time: it finds what was changed
-// by hand at the cost of a listing, where hashing 56 MB of jars at every look
-// would cost a second a machine.
+// treeFunction prints the fingerprint of a tree: one line per entry with its name, type, mode, owner, group,
+// size and mtime. This detects manual changes for the cost of a directory listing, whereas hashing 56 MB of
+// JARs on every observation would take a second per machine.
 const treeFunction = `tree() { find "$1" -mindepth 1 -printf '%P\t%y\t%m\t%U\t%G\t%s\t%T@\n' | sort; }
 `
 
-// sums is the file of a release's tree that has the digests of all others, and is
-// known by its own.
+// sums returns the path of a release's checksum file, whose own digest identifies the release.
 func sums(dir string) string { return dir + "/SHA256SUMS" }
 
-// fingerprint is the file that holds what a release's tree was when it was unpacked.
+// fingerprint returns the path of the file that stores a release's fingerprint from the time it was unpacked.
 func fingerprint(dir string) string { return dir + ".tree" }
 
-// readReleases reads the identity of each release's tree and how it differs
-// from what was unpacked.
+// readReleases parses the identity of each release tree and its changes since it was unpacked.
 func readReleases(s State, a scriptOutput, o *Observed) error {
 	digests := a.sums()
 	for _, f := range a.rows("releases", 2) {
@@ -111,9 +107,8 @@ func readReleases(s State, a scriptOutput, o *Observed) error {
 	return nil
 }
 
-// treeChanges reads the output of comm for two fingerprints: lines of the first, and lines
-// of the second after a tab. A directory of which only the time changed is left out:
-// something in it is listed.
+// treeChanges parses the output of comm for two fingerprints, in which lines from the second one start with a
+// tab. A directory that exists in both is omitted, because the changed entry inside it is listed instead.
 func treeChanges(lines string) []string {
 	was, is := map[string]bool{}, map[string]bool{}
 	changed := map[string]string{}
@@ -159,7 +154,7 @@ func (d *differ) releases() {
 	}
 }
 
-// differs says that the tree is not the release's, or not as it was unpacked.
+// differs reports whether the tree belongs to a different release or has been modified.
 func (is ObservedRelease) differs(r Release) bool { return is.Altered || is.Digest != r.Digest }
 
 func (d *drift) releases() {

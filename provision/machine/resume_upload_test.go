@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// packed is a tar file as a release is packed: directories before their files.
+// packed returns a tar file laid out like a release pack, with directories before their files.
 func packed(t *testing.T, files ...string) []byte {
 	t.Helper()
 	var b bytes.Buffer
@@ -38,7 +38,7 @@ func packed(t *testing.T, files ...string) []byte {
 	return b.Bytes()
 }
 
-// content is a file's; names that end in 0 name an empty one.
+// content returns the test content of a file. Files whose name ends in 0 are empty.
 func content(name string) string {
 	if strings.HasSuffix(name, "0") {
 		return ""
@@ -52,11 +52,11 @@ func digestOf(s string) string {
 }
 
 func TestResumeOffset_StartsAtFirstMissingFile(t *testing.T) {
-	long := "libs/" + strings.Repeat("long", 40) // has a header of its own for its name
+	long := "libs/" + strings.Repeat("long", 40) // needs an extra tar header for its long name
 	pack := packed(t, "A", "empty0", "libs/", "libs/a", "libs/b", long, "z")
 	for name, test := range map[string]struct {
 		has  []string
-		want []string // what the rest of the pack holds
+		want []string // entries expected in the remainder of the pack
 	}{
 		"nothing is there":                   {nil, []string{"A", "empty0", "libs/", "libs/a", "libs/b", long, "z"}},
 		"the first file is there":            {[]string{"A"}, []string{"empty0", "libs/", "libs/a", "libs/b", long, "z"}},
@@ -142,7 +142,7 @@ func TestResumeScript_ListsFilesInRealShell(t *testing.T) {
 			}
 		})
 	}
-	for text, want := range map[string]string{"": "", "hal": "", "pack": packPresent + "\n"} { // the pack's contents, of which 4 bytes are whole
+	for text, want := range map[string]string{"": "", "hal": "", "pack": packPresent + "\n"} { // keyed by the pack's content; a complete pack has 4 bytes
 		if err := os.WriteFile(pack, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}

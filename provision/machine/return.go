@@ -10,7 +10,7 @@ import (
 	"weir/provision/remote"
 )
 
-// Ended returns the servers that the steps end, as services take their place.
+// StoppedServers returns the servers that the steps stop so that weir's services can replace them.
 func StoppedServers(steps []Step) (servers []process.Java) {
 	for _, s := range steps {
 		if s.Kind == "process" && s.process != nil {
@@ -20,7 +20,7 @@ func StoppedServers(steps []Step) (servers []process.Java) {
 	return servers
 }
 
-// returnFunctions start servers again in the way in which they were started.
+// returnFunctions are the shell functions that restart a server the same way that it was originally started.
 const returnFunctions = `by_hand() { # what remember has kept, below $former
   { read -r uid; read -r gid; } <"$former/ids"
   IFS=: read -r soft hard <"$former/files" || true
@@ -52,8 +52,8 @@ again() { # CLASS CONFIG PID UNIT KEEPER NAME FILE
 }
 `
 
-// Return has the servers run again that a plan has ended, on their data, in place of the services
-// that took it over and did not come up.
+// Return rolls back a failed adoption. It stops the services that replaced servers and restarts those servers
+// on their data.
 func Return(ctx context.Context, r remote.Runner, p Plan, servers []process.Java) error {
 	_, err := r.Run(ctx, remote.Script{Step: "start the old server again", Text: returnScript(p, servers), Root: true})
 	return err

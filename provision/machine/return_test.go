@@ -28,7 +28,8 @@ func TestReturnScript(t *testing.T) {
 	}
 }
 
-// What is remembered of a server is enough to start it again with its words, variables and directory.
+// The saved process details must be enough to restart a server with the same arguments, environment and working
+// directory.
 func TestReturn_RestartsServerWithSameEnvironment(t *testing.T) {
 	dir := t.TempDir()
 	cmd := exec.Command("sh", "-c", `echo "$WORD $1 $(pwd)" >>said; exec sleep 97531`, "sh", "it's $(one) word")
@@ -38,7 +39,7 @@ func TestReturn_RestartsServerWithSameEnvironment(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = cmd.Process.Kill() })
 	pid := strconv.Itoa(cmd.Process.Pid)
-	// The program is sleep by now: it is started again in place of the shell.
+	// The shell has exec'd sleep by now, so sleep is the program that gets restarted.
 	script := strings.ReplaceAll(takeoverFunctions+returnFunctions, "/run/weir", dir)
 	out, err := exec.Command("sh", "-c", "set -eu\n"+script+`
 while ! [ -s `+dir+`/said ]; do sleep 0.01; done

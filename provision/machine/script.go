@@ -12,18 +12,17 @@ import (
 	"weir/provision/remote"
 )
 
-// AsideDir is the directory to which weir moves the files of others that are in the way of
-// its own. It is never removed.
+// AsideDir is the directory to which weir moves unmanaged files that conflict with its own. It is never
+// removed.
 const AsideDir = "/var/lib/weir/aside"
 
-// newPrefix begins the name that a file has until it is whole.
+// newPrefix is the name prefix of a file that is still being written.
 const newPrefix = ".weir-new."
 
-// leftBehind says what a leftover is.
+// leftBehind is the description of a leftover temporary file.
 const leftBehind = "left by a run that was cut off"
 
-// leftover says that a path is a file that never got its name, as its run was cut off; it
-// need not be kept.
+// leftover reports whether p is a temporary file from an interrupted run. Such a file can be deleted.
 func leftover(p string) bool { return strings.HasPrefix(path.Base(p), newPrefix) }
 
 // DeleteFunction is a shell function that deletes directories.
@@ -35,15 +34,14 @@ const DeleteFunction = `delete() { # DIRECTORY... with all that they hold; one a
 }
 `
 
-// oneAtATime waits for the step of another script.
+// oneAtATime is shell code that waits for any step still running from another script.
 const oneAtATime = `mkdir -p /run/weir # a run that died may have left a step at work, which goes on without its lock
 exec 8>>/run/weir/applying
 flock --timeout 300 8 || { echo "a step of an earlier run is still at work after 5 minutes: fuser -v /run/weir/applying names it" >&2; exit 1; }
 `
 
-// applyPrelude holds one shell function per kind of step. All of them can be
-// repeated. Contents arrive on standard input, each with its length: `take`
-// takes exactly that many bytes and leaves the rest for the steps after it.
+// applyPrelude defines one idempotent shell function per kind of step. File contents are sent on stdin with
+// known lengths: `take` reads exactly that many bytes and leaves the rest for later steps.
 const applyPrelude = `set -eu
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive
 tab=$(printf '\t')
@@ -168,8 +166,8 @@ user() { # NAME HOME
 }
 `
 
-// applyScript writes the steps as calls of the prelude's functions, each
-// between two lines that tell how far the machine has got.
+// applyScript returns a script that runs the steps by calling the prelude's functions. It prints a progress
+// line before and after each step.
 func applyScript(steps []Step, sizes map[int]packSize) string {
 	var b strings.Builder
 	b.WriteString(applyPrelude)
@@ -189,16 +187,16 @@ func applyScript(steps []Step, sizes map[int]packSize) string {
 	return b.String()
 }
 
-// unread tracks unit files that systemd has not read yet. Until it reads them, it reports
-// an enabled unit as not enabled.
+// pendingReload tracks unit files that systemd has not loaded yet. Until it loads them, it reports an enabled
+// unit as not enabled.
 type pendingReload struct {
-	// fresh are units whose files are new.
+	// fresh lists the units whose files were just created.
 	fresh []string
-	// changed says that there is more than those.
+	// changed is true if other changes require a full daemon-reload.
 	changed bool
 }
 
-// read returns the command that makes systemd read them.
+// command returns the shell command that makes systemd load the pending files.
 func (u *pendingReload) command() string {
 	switch {
 	case u.changed:
@@ -294,31 +292,31 @@ func (s Step) command(steps []Step, i int, size packSize) string {
 
 func octal(mode fs.FileMode) string { return fmt.Sprintf("%04o", uint32(mode)) }
 
-// ShownScript is a script as a machine would get it, for a person to read.
+// ShownScript is a script that would be sent to a machine, prepared for display.
 type ShownScript struct {
-	// Step names the purpose of the script: "lock", "observe", "stage", "try" or "switch".
+	// Step is the purpose of the script: "lock", "observe", "stage", "try" or "switch".
 	Step string `json:"step"`
-	// Text is exactly what would run, secrets and their digests masked. It runs as root.
+	// Text is the exact script, with secrets and their digests masked. It runs as root.
 	Text string `json:"text"`
-	// Payloads are the contents that the script reads on its standard input, in this order.
+	// Payloads are the contents that the script reads from its standard input, in order.
 	Payloads []Payload `json:"payloads,omitempty"`
 }
 
 // Payload describes content that is sent to a machine after a script.
 type Payload struct {
-	// Name is "file /etc/weir/kafka/server.properties", "release kafka 3.9.2".
+	// Name identifies the content, such as "file /etc/weir/kafka/server.properties" or "release kafka 3.9.2".
 	Name  string `json:"name"`
 	Bytes int64  `json:"bytes"`
-	// SHA256 is the content's; of a release that of its list of checksums,
-	// which the machine verifies. A secret has none here.
+	// SHA256 is the checksum of the content. For a release, it is the checksum of its SHA256SUMS file, which
+	// the machine verifies. It is omitted for secrets.
 	SHA256 string `json:"sha256,omitempty"`
 }
 
-// masked stands for what must not be shown.
+// masked is the placeholder for a secret.
 const masked = "[secret]"
 
-// Scripts returns the scripts that a run would send to the machine to carry out the plan,
-// in this order. They contain the sizes of releases, for which packs is asked.
+// Scripts returns, in order, the scripts that a run would send to the machine to apply the plan. The scripts
+// include the sizes of releases, which come from packs.
 func Scripts(ctx context.Context, p Plan, holder string, packs Packs) ([]ShownScript, error) {
 	scripts := []ShownScript{
 		{Step: "lock", Text: lockScript(holder)},
@@ -342,7 +340,7 @@ func Scripts(ctx context.Context, p Plan, holder string, packs Packs) ([]ShownSc
 	return scripts, nil
 }
 
-// applied is the script that carries out steps of one phase.
+// shownApplyScript returns the script that runs the steps of one phase.
 func shownApplyScript(ctx context.Context, steps []Step, packs Packs) (ShownScript, error) {
 	payload, err := openPayload(ctx, nil, steps, packs)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// odd is a state whose names and values hold what breaks careless quoting.
+// odd returns a state whose paths and contents would break naive shell quoting.
 func odd() State {
 	s := broker()
 	s.Files = append(s.Files, File{
@@ -64,7 +64,7 @@ func must(p Plan, err error) Plan {
 	return p
 }
 
-// here runs scripts on this computer: an observation changes nothing.
+// localRunner runs scripts on the local host, which is safe because observing is read-only.
 type localRunner struct{}
 
 func (localRunner) Machine() string { return "here" }

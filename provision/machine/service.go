@@ -16,38 +16,35 @@ import (
 	"weir/provision/reply"
 )
 
-// Service is a systemd unit that is enabled and running. Its unit file is one
-// of the state's Files.
+// Service is a systemd unit that should be enabled and running. Its unit file is one of the state's Files.
 type Service struct {
-	// Unit is the full name, "weir-kafka.service".
+	// Unit is the full unit name, such as "weir-kafka.service".
 	Unit string
-	// Watches are the paths of Files and the Links of Releases whose change
-	// needs a restart.
+	// Watches lists the file paths and release links whose changes require a restart.
 	Watches []string
-	// Ports are TCP ports that the service listens on; another process that
-	// holds one is reported before anything is changed.
+	// Ports are the TCP ports that the service listens on. A conflict with another process is reported before
+	// anything is changed.
 	Ports []int
-	// Stopped declares the unit present but not enabled and not running.
+	// Stopped declares that the unit is installed but disabled and stopped.
 	Stopped bool
-	// AtBoot declares a unit that does its work at each boot and ends: it is
-	// enabled, and whether it runs is not asked.
+	// AtBoot declares a oneshot unit that runs at every boot. It is enabled, but its running state is not
+	// checked.
 	AtBoot bool
-	// First describes, for people, what else is done right before the service starts for
-	// the first time. Its component does it.
+	// First describes, for display in plans, the additional work that the component does just before the
+	// service first starts.
 	First string
-	// Needs are files that are there once it has started for the first time. Without one, it
-	// falls and is started again: it is restarted, although it happens to run.
+	// Needs lists files that exist once the service has been initialized. If one is missing, the service
+	// crash-loops, so it is restarted even if it happens to be running.
 	Needs []string
-	// NeedsVoters says that the service ends by itself only while a majority of the component's services
-	// with Votes runs.
+	// NeedsVoters is true if the service can shut down cleanly only while a majority of the component's
+	// services with Votes set are running.
 	NeedsVoters, Votes bool
-	// Package names an optional package whose program it runs.
+	// Package names the optional package that provides the service's program.
 	Package string
-	// Takeover lets the service take the place of a server that somebody
-	// started by hand; nil leaves such a server alone.
+	// Takeover lets the service adopt a manually started server. If it is nil, such servers are left untouched.
 	Takeover *Takeover
-	// Trial says how new files of the service are tried before anything is stopped; nil
-	// tries nothing.
+	// Trial specifies how to test the service's new files before anything is stopped. If it is nil, they are
+	// not tested.
 	Trial *Trial
 	// RaftConfig is the properties file of a Kafka node whose controller listener uses TLS. The node is restarted before
 	// the certificate that its Raft client loaded expires.
@@ -56,52 +53,54 @@ type Service struct {
 	Auxiliary bool
 }
 
-// End stops a unit, and waits until it has ended. With kill, the unit is not given time for that.
+// StopUnit stops a unit and waits for it to exit. If kill is set, the unit gets SIGKILL instead of a graceful
+// shutdown.
 func StopUnit(ctx context.Context, r remote.Runner, unit string, kill bool) error {
 	text := "systemctl stop " + remote.Quote(unit) + "\n"
-	if kill { // without a stop before it, systemd would start the unit again
+	if kill { // request a stop first, or systemd would restart the killed unit
 		text = fmt.Sprintf("systemctl stop --no-block %[1]s\nsystemctl kill --signal=KILL %[1]s || true\n%[2]ssystemctl reset-failed %[1]s || true\n", remote.Quote(unit), text)
 	}
 	_, err := r.Run(ctx, remote.Script{Step: "stop " + unit, Text: text, Root: true})
 	return err
 }
 
-// ObservedService is the state of a unit.
+// ObservedService is the actual state of a unit.
 type ObservedService struct {
-	Load, Active, Sub string // "loaded", "active", "running"
+	Load, Active, Sub string // for example "loaded", "active" and "running"
 	Enabled           bool
 	NeedReload        bool
-	// RestartPending says that a file or release the service watches was
-	// changed and the process has not been restarted since.
+	// RestartPending is true if a watched file or release has changed and the service has not been restarted
+	// since.
 	RestartPending bool
 	MainPID        int
 	Restarts       int
-	// Started is when the main process did, to 2 s; zero where that is not known.
+	// Started is the start time of the main process, accurate to 2 s. It is zero if unknown.
 	Started time.Time
-	// Outdated are watched paths that were written after the process had started:
-	// what it runs with is not what is there.
+	// Outdated lists the watched paths that were modified after the process started, so the process is running
+	// with stale content.
 	Outdated []string
-	// Falls says that systemd has started a unit that runs again by itself, a moment ago.
+	// Falls is true if the unit is running but systemd restarted it automatically a short time ago, which
+	// suggests a crash loop.
 	Falls bool
-	// Lacks lists the missing files of Service.Needs, for a unit that runs.
+	// Lacks lists the files in Service.Needs that are missing. It is set only for a running unit.
 	Lacks []string
-	// DropIns are files in the unit's drop-in directories; DropInRead says that
-	// systemd runs the unit with one, be it still there or not.
+	// DropIns lists the files in the unit's drop-in directories. DropInRead is true if systemd has loaded a
+	// drop-in for the unit, even if the file has since been deleted.
 	DropIns    []string
 	DropInRead bool
 	// Raft is set for a running service with RaftConfig.
 	Raft raftcert.Report
 }
 
-// Up says that the unit runs, or is about to.
+// Up reports whether the unit is active, activating or reloading.
 func (s ObservedService) Up() bool {
 	return s.Active == "active" || s.Active == "activating" || s.Active == "reloading"
 }
 
-// Running says that the unit is up.
+// Running reports whether the unit is active and its process is running.
 func (s ObservedService) Running() bool { return s.Active == "active" && s.Sub == "running" }
 
-// serviceProperties are the properties that `systemctl show` is asked for.
+// serviceProperties are the properties requested from `systemctl show`.
 const serviceProperties = "Id,LoadState,ActiveState,SubState,UnitFileState,NeedDaemonReload,MainPID,NRestarts,DropInPaths"
 
 func observeServices(b *strings.Builder, s State) {
@@ -118,9 +117,8 @@ func observeServices(b *strings.Builder, s State) {
 	for _, u := range units {
 		fmt.Fprintf(b, "[ -e %s ] && row %s yes\n", remote.Quote(PendingPath(u)), remote.Quote(u))
 	}
-	// Who listens is asked only where a unit is not up: it is needed to say
-	// which process has taken its port.
-	if len(s.Requires.Ports) > 0 { // a unit that is up does not listen there yet
+	// List listening sockets only if a unit is down, to identify a process that has taken its port.
+	if len(s.Requires.Ports) > 0 { // also list them if a running unit will need a new port after its restart
 		b.WriteString("down=yes\n")
 	}
 	b.WriteString(`echo @listeners
@@ -131,8 +129,8 @@ fi
 `)
 }
 
-// observeProcesses tells of the units' processes, and notes whether a unit is not up
-// whose port or place another process may have taken.
+// observeProcesses reports the units' main processes. It sets $down if a unit that has ports or can adopt a
+// server is not active.
 func observeProcesses(b *strings.Builder, s State) {
 	var serving []string
 	for _, v := range s.Services {
@@ -157,7 +155,7 @@ END
 `, strings.Join(serving, " "))
 }
 
-// readServices reads the blocks of `systemctl show`, one a unit, each with its Id.
+// readServices parses the output of `systemctl show`, which has one block per unit, identified by Id.
 func readServices(s State, a scriptOutput, o *Observed) error {
 	block := map[string]string{}
 	flush := func() error {
@@ -215,16 +213,16 @@ func serviceFrom(block map[string]string, o *Observed) (ObservedService, error) 
 	return v, nil
 }
 
-// clockTick is the unit of times in /proc/PID/stat: 100 a second on every
-// architecture, whatever the kernel itself counts in.
+// clockTick is the time unit in /proc/PID/stat. It is 1/100 s on every architecture, regardless of the kernel's
+// internal tick rate.
 const clockTick = 10 * time.Millisecond
 
-// startSlack is the precision of a process's start time: clock, uptime and the times of
-// files are in whole seconds.
+// startSlack is the uncertainty of a process's start time. The clock, the uptime and file mtimes are all
+// reported in whole seconds.
 const startSlack = 2 * time.Second
 
-// readOutdated finds what was written after the process that reads it at its
-// start had started. Times of a file in the future prove nothing.
+// readOutdated finds the watched files that were modified after their service started. Modification times in
+// the future are ignored.
 func readOutdated(s State, a scriptOutput, o *Observed) error {
 	started := map[int]time.Time{}
 	for _, f := range a.rows("processes", 2) {
@@ -233,7 +231,8 @@ func readOutdated(s State, a scriptOutput, o *Observed) error {
 		if err != nil || len(stat) < 20 || o.Facts.Uptime == 0 {
 			continue
 		}
-		// The 22nd field; the second, the last with spaces, and the first are cut off.
+		// This is field 22 of stat. The script has removed the first two fields, the PID and the name, which
+		// can contain spaces.
 		if ticks, err := strconv.ParseInt(stat[19], 10, 53); err == nil && ticks >= 0 {
 			started[pid] = o.Facts.Clock.Add(-o.Facts.Uptime).Add(time.Duration(ticks) * clockTick)
 		}
@@ -261,12 +260,12 @@ func readOutdated(s State, a scriptOutput, o *Observed) error {
 	return nil
 }
 
-// fallsWithin is above what a program runs that falls for want of its data, or for a setting.
+// crashLoopWindow is longer than a program takes to crash because of missing data or a bad setting.
 const crashLoopWindow = time.Minute
 
-// readLacks finds processes that were started a moment ago, by systemd again and again perhaps, and what
-// they run without. One that works on is left alone: it may see a disk that is no longer mounted for
-// others.
+// readRecentStarts finds services that started recently and may be crash-looping, and records which of their
+// required files are missing. A service that has been running for longer is ignored, because it may still see a
+// disk that has been unmounted outside its namespace.
 func readRecentStarts(s State, a scriptOutput, o *Observed) error {
 	exists := map[string]bool{}
 	for _, f := range a.rows("stat", 7) {
@@ -288,14 +287,14 @@ func readRecentStarts(s State, a scriptOutput, o *Observed) error {
 	return nil
 }
 
-// takes says that a file differs only in what a service takes while it runs.
+// onlyLiveChanges reports whether the file at path differs only in settings that do not need a restart.
 func (s State) onlyLiveChanges(path string, o *Observed) bool {
 	i := slices.IndexFunc(s.Files, func(f File) bool { return f.Path == path })
 	return i >= 0 && o.Files[path].SHA256 != Digest(s.Files[i].Content) && live(s.Files[i], o.Files[path])
 }
 
-// reads returns the paths whose times tell when the files that the service watches were
-// last written. For a link to a release, they include the release's fingerprint.
+// watchedPaths returns the paths whose mtimes show when the service's watched files last changed. For a release
+// link, this includes the release's fingerprint file.
 func (s State) watchedPaths(v Service) []string {
 	paths := slices.Clone(v.Watches)
 	for _, r := range s.Releases {
@@ -311,9 +310,8 @@ var (
 	listenerUser = regexp.MustCompile(`users:\(\("([^"]{1,64})",pid=(\d{1,9})`)
 )
 
-// readListeners finds who holds the ports of services that are not running.
-// Lines come from ss (with the process) or, where ss is missing, as
-// hexadecimal addresses from /proc/net (without).
+// readListeners finds the processes that hold the ports of stopped services. The input is either ss output,
+// which includes the process, or hexadecimal addresses from /proc/net if ss is not installed.
 func readListeners(s State, a scriptOutput, o *Observed) error {
 	wanted := map[int]Service{}
 	for _, v := range s.Services {
@@ -321,7 +319,7 @@ func readListeners(s State, a scriptOutput, o *Observed) error {
 			wanted[p] = v
 		}
 	}
-	next := map[int]bool{} // those from the next start on
+	next := map[int]bool{} // ports that a service will use after its next start
 	for _, v := range s.Services {
 		for _, p := range s.Requires.Ports[v.Unit] {
 			wanted[p], next[p] = v, true
@@ -334,7 +332,7 @@ func readListeners(s State, a scriptOutput, o *Observed) error {
 			continue
 		}
 		is := o.Services[v.Unit]
-		if is.Running() && (pid == 0 || !next[port]) || pid == 0 && is.Active == "deactivating" { // a process that exits is not told any more, and holds its port still
+		if is.Running() && (pid == 0 || !next[port]) || pid == 0 && is.Active == "deactivating" { // ss no longer names an exiting process, although it still holds its port
 			continue
 		}
 		o.PortHolders[port] = holder
@@ -382,7 +380,7 @@ func (d *differ) services() {
 		switch {
 		case !is.Enabled:
 			add(Enable, "")
-		case is.NeedReload: // systemd runs an older text of the unit than what is on disk
+		case is.NeedReload: // systemd has loaded an older version of the unit file
 			add(Enable, "unit changed on disk")
 		}
 		if v.AtBoot {
@@ -420,8 +418,8 @@ func (d *differ) touched(v Service) []string {
 	return paths
 }
 
-// started is when a process that reads the file started. A change that it takes
-// while it runs must not look like one that it has missed.
+// started returns the earliest start time of the services that watch f. It becomes the file's mtime after a
+// live change, so that the services are not later considered outdated.
 func (d *differ) started(f File) time.Time {
 	var first time.Time
 	for _, v := range d.want.Services {
@@ -432,7 +430,7 @@ func (d *differ) started(f File) time.Time {
 	return first
 }
 
-// live says that a service takes the file's change while it runs, or does not work by it.
+// live reports whether the changes to f affect only dynamically updatable or unused settings.
 func live(f File, is ObservedFile) bool {
 	if len(f.Live)+len(f.Unread) == 0 || !is.Known || is.Kind != "regular file" {
 		return false
@@ -479,7 +477,7 @@ func (d *drift) service(v Service) {
 	for _, p := range is.DropIns {
 		d.add("stranger", p, "a drop-in of "+v.Unit, "nothing; up moves it aside, below "+AsideDir)
 	}
-	if len(is.DropIns) > 0 { // they are told, and are there
+	if len(is.DropIns) > 0 { // already reported above, so exclude them from the service's status
 		is.DropIns, is.DropInRead = nil, false
 	}
 	for _, j := range d.is.Displaced(v) {
@@ -493,7 +491,7 @@ func (d *drift) service(v Service) {
 	}
 }
 
-// Words says what the unit should be.
+// Words describes the desired state of the unit.
 func (v Service) Words() string {
 	switch {
 	case v.Stopped:
@@ -504,10 +502,11 @@ func (v Service) Words() string {
 	return "enabled, running"
 }
 
-// Words says what the unit is, as Service.Words does where it is what it should be.
+// Words describes the actual state of the unit. The result equals want.Words() if the unit is in its desired
+// state.
 func (s ObservedService) Words(want Service) string {
 	if want.Stopped && !s.Enabled && !s.Up() && len(s.DropIns) == 0 {
-		return want.Words() // or failed, or not there: it is not to run
+		return want.Words() // a failed or missing unit also counts as stopped
 	}
 	words := []string{"not enabled"}
 	switch {
@@ -517,7 +516,7 @@ func (s ObservedService) Words(want Service) string {
 		words[0] = "enabled"
 	}
 	switch {
-	case want.AtBoot && s.Active != "": // it does its work at boot, and ends
+	case want.AtBoot && s.Active != "": // a oneshot unit is not expected to keep running
 	case s.Running():
 		words = append(words, "running")
 	case s.Active == "" || s.Load == "not-found":

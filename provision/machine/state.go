@@ -6,17 +6,16 @@ import (
 	"regexp"
 )
 
-// State describes what one component declares for one machine: a plain value, made by pure
-// functions, compared and shown without touching anything. Fields are slices in the order
-// in which they are applied.
+// State is the desired state of one component on one machine. It is plain data, so it can be built, compared
+// and displayed without side effects. The slice fields are listed in the order in which they are applied.
 type State struct {
-	// Cluster owns the machine; a machine that belongs to another is refused.
+	// Cluster is the cluster that owns the machine. A machine that belongs to another cluster is rejected.
 	Cluster string
-	// Component owns what is listed here, and only that: "host", "zookeeper",
-	// "kafka", "job-producer". The manifest on the machine is kept per component.
+	// Component is the owner of everything in this state, such as "host", "zookeeper", "kafka" or
+	// "job-producer". Each component has its own manifest on the machine.
 	Component string
-	// Machine is the name that the machine is declared by. The manifest says it, so
-	// that a removal under a name that the machine had before takes nothing away.
+	// Machine is the machine's declared name. It is recorded in the manifest, so that a removal under a
+	// previous name does not delete anything.
 	Machine string
 
 	Packages    []Package
@@ -27,44 +26,43 @@ type State struct {
 	Services    []Service
 	Sysctls     []Sysctl
 
-	// Requires are conditions that are checked before anything is changed.
+	// Requires holds the preconditions that are checked before anything is changed.
 	Requires Requirements
 	// Precheck validates the new files before any service is touched; nil checks nothing.
 	Precheck *Precheck
 }
 
-// Requirements lists what a machine must offer before it is changed.
+// Requirements lists the preconditions that a machine must meet before it is changed.
 type Requirements struct {
-	// Space is free bytes needed on the file system that holds, or will hold, a path.
+	// Space lists the free disk space required for each path.
 	Space []Space
-	// Files lists files that must exist and that weir does not write, such as certificates.
+	// Files lists files that must exist but are not managed by weir, such as certificates.
 	Files []string
-	// Reach are host:port pairs that must answer, or refuse, from this machine:
-	// a refusal shows that the way is open.
+	// Reach lists the host:port addresses that must be reachable from this machine. A refused connection counts
+	// as reachable.
 	Reach []string
-	// Architecture is Go's name ("amd64", "arm64"); empty accepts any.
+	// Architecture is the required GOARCH value, such as "amd64" or "arm64". If empty, any architecture is
+	// accepted.
 	Architecture string
-	// Logs are directories in which a broker takes every directory for the log of a
-	// partition, and does not start where one has another name, such as lost+found.
+	// Logs lists Kafka log directories. A broker treats every subdirectory as a partition and fails to start if
+	// one has an unexpected name, such as lost+found.
 	Logs []string
-	// Programs are directories that programs, or libraries, are run from: their
-	// file systems must not be mounted noexec.
+	// Programs lists directories from which executables or libraries are loaded. They must not be on a file
+	// system that is mounted noexec.
 	Programs []string
-	// Listen are the addresses that services listen on, each an IP address or a
-	// name: they must be the machine's own.
+	// Listen lists the IP addresses or host names that services bind to. They must belong to the machine.
 	Listen []string
-	// Ports are, by unit, TCP ports that a service of another component is to listen on from its next start.
+	// Ports maps a unit of another component to the TCP ports that it will listen on after its next start.
 	Ports map[string][]int
-	// Heap is, in bytes, what a virtual machine is given; 0 where it is sized from
-	// the machine's memory.
+	// Heap is the JVM heap size in bytes, or 0 if it is derived from the machine's memory.
 	Heap int64
-	// Java is the oldest release of Java that does; 0 where none is needed.
+	// Java is the minimum Java version, or 0 if Java is not needed.
 	Java int
-	// OpenFiles is the limit of open files that services are to have.
+	// OpenFiles is the open file limit that the services need.
 	OpenFiles int
 }
 
-// Space is free bytes needed where Path is or will be.
+// Space requires Bytes of free space on the file system that contains or will contain Path.
 type Space struct {
 	Path  string
 	Bytes int64
@@ -76,8 +74,8 @@ var (
 	sysctlPattern = regexp.MustCompile(`^[a-z0-9_.-]+$`)
 )
 
-// Validate reports every part of the state that cannot be applied safely.
-// States come from components, so a problem here is a mistake in one of them.
+// Validate reports every part of the state that cannot be applied safely. States are built by components, so an
+// error indicates a bug in a component.
 func (s State) Validate() error {
 	var errs []error
 	report := func(what string, err error) {

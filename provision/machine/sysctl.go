@@ -7,12 +7,11 @@ import (
 	"weir/provision/remote"
 )
 
-// Sysctl is a kernel setting. It is set at once, unless the kernel has no such
-// setting or is a container's, which is shared.
+// Sysctl is a kernel setting. It is applied immediately, unless the kernel does not have it or the machine is a
+// container with a shared kernel.
 type Sysctl struct {
-	// Key is sysctl's, and a file of ours makes the value last. Or it is the path
-	// of a file below /sys, which nothing of systemd's sets at boot: the component
-	// adds a unit that does.
+	// Key is either a sysctl name, which weir also persists in a sysctl.d file, or a path under /sys. systemd
+	// does not restore values under /sys at boot, so the component must add a unit that does.
 	Key   string
 	Value string
 }
@@ -21,8 +20,8 @@ func observeSysctls(b *strings.Builder, s State) {
 	if len(s.Sysctls) == 0 {
 		return
 	}
-	// Not by the shell's read: it takes a byte at a time, and the kernel answers such a
-	// file's first byte and then the end.
+	// Use grep instead of the shell's read builtin, which reads one byte at a time. For these files the kernel
+	// returns EOF after the first read.
 	files := make([]string, len(s.Sysctls))
 	for i, c := range s.Sysctls {
 		files[i] = sysctlFile(c.Key)
@@ -30,11 +29,11 @@ func observeSysctls(b *strings.Builder, s State) {
 	fmt.Fprintf(b, "echo @sysctls\ngrep -s '' /dev/null %s\n", remote.QuoteAll(files...))
 }
 
-// SysctlPath is the file that makes the component's kernel settings last over a reboot.
+// SysctlPath returns the path of the file that persists the component's kernel settings across reboots.
 func (s State) SysctlPath() string { return "/etc/sysctl.d/60-weir-" + s.Component + ".conf" }
 
-// sysctlFile returns the file that sets the kernel parameters again at boot, and whether
-// there are any for it.
+// sysctlFile returns the file that restores the kernel settings at boot, and whether there are any settings to
+// put in it.
 func (s State) sysctlFile() (File, bool) {
 	var b strings.Builder
 	for _, c := range s.Sysctls {
@@ -71,7 +70,7 @@ func readSysctls(s State, a scriptOutput, o *Observed) error {
 
 func (d *differ) sysctls() {
 	if d.is.Facts.Container {
-		return // the kernel is shared and not ours to set; the file is kept for the record
+		return // the kernel belongs to the host; the file is still written for reference
 	}
 	for _, c := range d.want.Sysctls {
 		if is, ok := d.is.Sysctls[c.Key]; ok && is != strings.Join(strings.Fields(c.Value), " ") {

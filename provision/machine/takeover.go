@@ -11,39 +11,35 @@ import (
 	"weir/provision/remote"
 )
 
-// Takeover lets a service take the place of a Java server that somebody started
-// by hand on the same data: where the service does not run and such a server
-// does, the plan ends that one, hands its data to the service, and starts the
-// service. Where there is none, it means nothing.
+// Takeover lets a service adopt a manually started Java server that uses the same data directory. If such a
+// server is running and the service is not, the plan stops the server, transfers ownership of its data to the
+// service, and starts the service. Otherwise Takeover has no effect.
 type Takeover struct {
 	// Main is the server's main class.
 	Main string
 	// Starts is an extended regular expression that matches the ExecStart of a unit that
 	// starts such a server.
 	Starts string
-	// Keys are the settings of its properties file that name its data directory; the first
-	// that is set counts.
+	// Keys are the properties that can specify the data directory. The first one that is set is used.
 	Keys []string
-	// Data is the directory that both keep their data in. A server with another
-	// is no business of the service. MoreData are further ones, as on other disks: a
-	// server has all of them, and no other.
+	// Data is the data directory of both the server and the service. MoreData lists additional ones, typically
+	// on other disks. A server is adopted only if it uses exactly these directories.
 	Data     string
 	MoreData []string
-	// Timeout is the time that the server may take to end after it was asked to, in whole
-	// seconds. It is never killed.
+	// Timeout is how long the server may take to shut down, in whole seconds. The server is never killed.
 	Timeout time.Duration
 }
 
-// of says that the server keeps its data where the service does.
+// matches reports whether j has the expected main class and uses the service's data directories.
 func (t Takeover) matches(j process.Java) bool {
 	return j.Main == t.Main && slices.Equal(dataDirs(j, t.Keys), slices.Sorted(slices.Values(t.dirs())))
 }
 
-// dirs are all directories of the data.
+// dirs returns Data followed by MoreData.
 func (t Takeover) dirs() []string { return append([]string{t.Data}, t.MoreData...) }
 
-// dataDirs returns the directories in which a server keeps its data, read from its
-// properties file and sorted. It returns none where the file cannot be read.
+// dataDirs returns a server's sorted data directories, read from its properties file. It returns nil if the
+// file cannot be parsed.
 func dataDirs(j process.Java, keys []string) (dirs []string) {
 	settings, err := j.Settings()
 	if err != nil {
@@ -63,7 +59,7 @@ func dataDirs(j process.Java, keys []string) (dirs []string) {
 	return dirs
 }
 
-// mains are the main classes of the servers that the services may take over from.
+// mainClasses returns the main classes of the servers that the services can adopt.
 func (s State) mainClasses() []string {
 	var mains []string
 	for _, v := range s.Services {
@@ -74,14 +70,14 @@ func (s State) mainClasses() []string {
 	return slices.Compact(slices.Sorted(slices.Values(mains)))
 }
 
-// observeServers is asked, as the listeners are, only where a unit is not up.
+// observeServers searches for servers to adopt. Like the check for listeners, it runs only if a unit is down.
 func observeServers(b *strings.Builder, s State) {
 	mains := s.mainClasses()
 	if len(mains) == 0 {
 		return
 	}
 	b.WriteString("echo @servers\nif [ -n \"$down\" ]; then\n" + process.Script(mains...) + "echo @starters\n" + startersFunction)
-	seen := map[string]bool{} // a broker and a controller are of one kind
+	seen := map[string]bool{} // a broker and a controller have the same main class
 	for _, v := range s.Services {
 		if v.Takeover != nil && !seen[v.Takeover.Main] {
 			b.WriteString("starters " + remote.QuoteAll(v.Takeover.Main, v.Takeover.Starts) + "\n")
@@ -91,10 +87,9 @@ func observeServers(b *strings.Builder, s State) {
 	b.WriteString("echo @homes\n" + process.Homes + "\nfi\n")
 }
 
-// startersFunction lists units that start a server at boot or once it has ended:
-// while it fails and is started again and again, or after a reboot that it did
-// not come up from, no process of it may be there to be seen. Each with the
-// directory and the properties file that it starts it with.
+// startersFunction lists the units that would start a server at boot or restart it, each with its working
+// directory and properties file. Searching for processes is not enough, because a server has no process between
+// crashes or after it has failed to start on boot.
 const startersFunction = `starters() { # CLASS PATTERN
   grep -lsE "^[[:blank:]]*ExecStart=.*($2)" /etc/systemd/system/*.service /usr/local/lib/systemd/system/*.service /usr/lib/systemd/system/*.service | head -n 16 |
   while IFS= read -r f; do
@@ -117,7 +112,7 @@ END
 }
 `
 
-// readStarters takes a unit for a server that does not run: without a number.
+// readStarters represents each unit as a server that is not running and therefore has no PID.
 func readStarters(a scriptOutput, o *Observed) error {
 	for _, line := range a["starters"] {
 		f := strings.Split(line, "\t")
@@ -153,8 +148,8 @@ func readServers(s State, a scriptOutput, o *Observed) (err error) {
 	return nil
 }
 
-// Displaced are the servers that the service takes the place of: those that
-// keep its data, and are not it.
+// Displaced returns the running servers that the service will replace: those that use its data directories and
+// do not belong to its own unit.
 func (o Observed) Displaced(v Service) []process.Java {
 	if v.Takeover == nil || v.Stopped || o.Services[v.Unit].Running() {
 		return nil
@@ -164,8 +159,8 @@ func (o Observed) Displaced(v Service) []process.Java {
 	})
 }
 
-// starters are the units that would start a server again that the service takes
-// the place of, and of which nothing runs now.
+// starters returns the units that would restart a server that the service replaces, but that currently have no
+// running server.
 func (o Observed) starters(v Service) []process.Java {
 	if v.Takeover == nil || v.Stopped || o.Services[v.Unit].Running() {
 		return nil
@@ -176,15 +171,14 @@ func (o Observed) starters(v Service) []process.Java {
 	})
 }
 
-// displace ends the servers that services take the place of, and hands over
-// what they kept: before any file of the services is written, as some of those
-// are in the data directory.
+// displace stops the servers that are being adopted and transfers ownership of their data. It must precede
+// writing the services' files, because some of them are in the data directory.
 func (d *differ) displace() {
 	for _, v := range d.want.Services {
 		for _, j := range d.is.Displaced(v) {
 			d.add(Step{Phase: Switch, Action: Stop, Kind: "process", Target: fmt.Sprint(j.PID), Detail: describe(j), service: &v, process: &j})
 		}
-		for _, j := range d.is.starters(v) { // which interrupts nothing
+		for _, j := range d.is.starters(v) { // these units have no running server, so nothing is interrupted
 			d.add(Step{Phase: Switch, Action: Change, Kind: "service", Target: j.Unit, Detail: describeStarter(j) + ": stopped and disabled", service: &v, process: &j})
 		}
 	}
@@ -217,9 +211,9 @@ func describe(j process.Java) string {
 	return text
 }
 
-// handsOver says that the directory is data that a service is about to take
-// over. Its own owner is changed last, so that it tells whether that was done;
-// a server that still writes there says that it was not.
+// handsOver reports whether dir is a data directory that a service is about to adopt. The directory's own owner
+// is changed last, so it shows whether the transfer has completed. The transfer also counts as incomplete while
+// the old server is still running.
 func (d *differ) handsOver(dir Directory, is Entry) bool {
 	return dir.Data && is.Kind == "directory" && slices.ContainsFunc(d.want.Services, func(v Service) bool {
 		if v.Takeover == nil || !slices.Contains(v.Takeover.dirs(), dir.Path) || v.Stopped || d.is.Services[v.Unit].Running() {
@@ -229,8 +223,8 @@ func (d *differ) handsOver(dir Directory, is Entry) bool {
 	})
 }
 
-// refuseTakeover says what speaks against taking over, and whether a port that
-// is taken comes free by it.
+// refuseTakeover calls reject for each obstacle to the adoption. It returns a function that reports whether the
+// adoption will free a given port.
 func (o Observed) refuseTakeover(v Service, reject func(check, expected, next, found string, args ...any)) (frees func(port int) bool) {
 	displaced := o.Displaced(v)
 	for _, home := range o.Homes {
@@ -258,8 +252,8 @@ func (o Observed) refuseTakeover(v Service, reject func(check, expected, next, f
 	}
 }
 
-// holderOf adds to what is known of a port's holder that it is a server of the
-// service's kind with other data.
+// holderOf returns a more detailed description of a port's holder if it is a server of the same kind as the
+// service but with different data directories.
 func (o Observed) holderOf(v Service, port int, holder string) string {
 	if v.Takeover == nil {
 		return holder
@@ -272,13 +266,13 @@ func (o Observed) holderOf(v Service, port int, holder string) string {
 	return holder
 }
 
-// takesOver says that the step needs takeoverFunctions.
+// takesOver reports whether the step needs takeoverFunctions.
 func (s Step) takesOver() bool {
 	return s.process != nil || s.Action == Change && (s.Kind == "data" || s.ownsAll())
 }
 
-// ownsAll says that what is in the directory goes to its owner too: data that was
-// given back, or came from a backup, has another one.
+// ownsAll reports whether the step also changes the owner of the directory's contents. Data that was returned
+// to a previous owner or restored from a backup is owned by a different user.
 func (s Step) ownsAll() bool {
 	return s.Kind == "directory" && s.Action == Change && s.dir.Data
 }
@@ -289,8 +283,8 @@ func (s Step) finishCommand() string {
 	return "finish " + remote.QuoteAll(fmt.Sprint(j.PID), fmt.Sprint(j.Started), fmt.Sprint(seconds), j.Unit, j.Keeper.Program, j.Keeper.Name, j.Keeper.File)
 }
 
-// takeoverFunctions are the shell functions of the steps. A process is named by
-// its start too: its number may be another's by now.
+// takeoverFunctions are the shell functions for the adoption steps. They identify a process by its PID and
+// start time, because the PID may have been reused.
 const takeoverFunctions = `started_at() { # PID: when it was started, nothing once it has ended
   said=$(cat "/proc/$1/stat" 2>/dev/null) || return 0
   set -- ${said##*) }

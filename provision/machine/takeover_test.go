@@ -18,15 +18,14 @@ import (
 	"weir/testenv/golden"
 )
 
-// adopting is a broker that takes the place of one that was started by hand in
-// the same data directory.
+// adopting returns the state of a broker that adopts a manually started broker with the same data directory.
 func adopting() State {
 	s := broker()
 	s.Services[0].Takeover = &Takeover{Main: "kafka.Kafka", Starts: "kafka-server-start", Keys: []string{"log.dirs", "log.dir"}, Data: "/var/lib/weir/kafka", Timeout: 180 * time.Second}
 	return s
 }
 
-// byHand is the broker that was started by hand.
+// manualBroker returns the manually started broker.
 func manualBroker() process.Java {
 	return process.Java{
 		PID: 812, Started: 4711, User: "fams", Dir: "/home/fams/kafka", Main: "kafka.Kafka", Args: []string{"config/server.properties"},
@@ -34,12 +33,12 @@ func manualBroker() process.Java {
 	}
 }
 
-// starting is a unit that starts a server of which nothing runs.
+// starting returns a unit that would start a server but has no running process.
 func starting(unit, config string) []process.Java {
 	return []process.Java{{Unit: unit, Dir: "/home/fams/kafka", Main: "kafka.Kafka", Args: []string{"config/server.properties"}, Config: config}}
 }
 
-// unadopted is a machine on which everything is staged and the broker by hand runs.
+// unadopted returns a fully staged machine on which the manually started broker is still running.
 func unadopted(s State) Observed {
 	o := settled(s)
 	o.Services[s.Services[0].Unit] = ObservedService{Load: "not-found", Active: "inactive", Sub: "dead"}
@@ -55,7 +54,7 @@ func unadopted(s State) Observed {
 
 func TestTakeover(t *testing.T) {
 	const unit = "weir-kafka.service"
-	// Whatever was done by a run that was cut off, the rest is the same.
+	// The final steps are the same no matter where an earlier run was interrupted.
 	put, start := "create file /etc/weir/kafka/server.properties", []string{"enable service " + unit, "start service " + unit}
 	for _, c := range []struct {
 		name       string
@@ -201,7 +200,7 @@ func TestTakeover_Script(t *testing.T) {
 	}
 }
 
-// call runs functions of the apply script on this computer.
+// call runs a command on the local host with the takeover shell functions defined.
 func call(t *testing.T, command string) error {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", "set -eu\n"+takeoverFunctions+command)
@@ -213,8 +212,8 @@ func call(t *testing.T, command string) error {
 	return nil
 }
 
-// victim is a process of this test, its number and when it was started. It says
-// a line once it does what its script is for.
+// victim starts a process that runs script, and returns its PID and start time. The script must print a line
+// when it is ready.
 func victim(t *testing.T, script string) (cmd *exec.Cmd, pid, started string) {
 	t.Helper()
 	cmd = exec.Command("sh", "-c", script)
@@ -246,7 +245,7 @@ func startOf(t *testing.T, pid string) string {
 }
 
 func TestFinish_SendsSIGTERMButNeverSIGKILL(t *testing.T) {
-	// Not waited for until the end: what has ended is a zombie meanwhile.
+	// The process is not reaped until later, so the script has to treat a zombie as exited.
 	cmd, pid, started := victim(t, "echo; exec sleep 1000")
 	if err := call(t, "finish "+pid+" 1 5 ''"); err != nil {
 		t.Errorf("a number that is another process's by now: %v", err)

@@ -12,25 +12,25 @@ import (
 	"weir/provision/remote"
 )
 
-// Trial has a service's new files tried before anything that runs is stopped: a harmless program of
-// its release reads them in the service's own sandbox, with the options of its virtual machine.
+// Trial tests a service's new files before anything is stopped. A harmless program from the release reads them
+// in the service's sandbox, with the service's JVM options.
 type Trial struct {
-	// Program is in the release's directory bin, and Args are its arguments.
+	// Program is the name of an executable in the release's bin directory, and Args are its arguments.
 	Program string
 	Args    []string
-	// Config is the path of the properties file that it is given as its last argument, as that
-	// will be. Empty gives it none.
+	// Config is the path of a properties file. A copy with the new content is passed as the last argument. If
+	// Config is empty, no file is passed.
 	Config string
-	// DataKey is the setting of Config that names the data directory. The program is given one
-	// that holds the file DataFile alone: the service's own may not be its user's yet.
+	// DataKey is the key in Config that sets the data directory. The trial overrides it with a temporary
+	// directory that contains only DataFile, because the service's user may not own the real one yet.
 	DataKey  string
 	DataFile File
 }
 
-// tryDir has the files of trials, by unit.
+// tryDir holds the files for trials, in one subdirectory per unit.
 const tryDir = "/run/weir/try"
 
-// tries returns the services that the plan starts with files that are new.
+// tries returns the services with a Trial that the plan starts with changed files.
 func (p Plan) tries() (all []Service) {
 	changes := func(target string) bool {
 		return slices.ContainsFunc(p.Steps, func(s Step) bool {
@@ -45,7 +45,7 @@ func (p Plan) tries() (all []Service) {
 	return all
 }
 
-// TrialError says why a service would not start.
+// TrialError explains why a service would fail to start.
 type TrialError struct {
 	Machine string
 	Err     error
@@ -70,14 +70,15 @@ func Try(ctx context.Context, r remote.Runner, p Plan) error {
 			_, err = r.Run(ctx, script)
 		}
 	}
-	// A trial that was cut off says nothing about the files.
+	// An interrupted trial does not show that the files are invalid.
 	if ended, ok := errors.AsType[*remote.CommandError](err); ok && ended.ExitCode >= 0 && ctx.Err() == nil {
 		return &TrialError{Machine: p.Machine, Err: err}
 	}
 	return err
 }
 
-// tryFunctions start a unit that is there for the trial alone. What takes too long was not refused.
+// tryFunctions are the shell functions that run a temporary unit for the trial. A trial that times out counts
+// as passed.
 const tryFunctions = `set -eu
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 umask 022
@@ -98,7 +99,7 @@ try() { # UNIT: its trial is staged
 }
 `
 
-// tryScript returns the script of the plan's trials; empty where there are none.
+// tryScript returns the script for the plan's trials, or "" if there are none.
 func tryScript(p Plan) string {
 	var b strings.Builder
 	put := func(path, content string) {
@@ -128,7 +129,7 @@ func tryScript(p Plan) string {
 	return tryFunctions + oneAtATime + b.String()
 }
 
-// file returns a declared file by its path.
+// file returns the declared file with the given path.
 func (s State) file(path string) (File, bool) {
 	i := slices.IndexFunc(s.Files, func(f File) bool { return f.Path == path && path != "" })
 	if i < 0 {
@@ -137,7 +138,7 @@ func (s State) file(path string) (File, bool) {
 	return s.Files[i], true
 }
 
-// program returns the path of a program in the release that is to run.
+// program returns the path of a program in the release that the plan installs.
 func (p Plan) program(name string) string {
 	for _, r := range p.desired.Releases {
 		return r.Dir() + "/bin/" + name
@@ -145,14 +146,15 @@ func (p Plan) program(name string) string {
 	return name
 }
 
-// untried are the lines of a unit that say when it runs, and where: its data directory may not be its
-// user's yet.
+// omittedDirectives matches the unit file lines that a trial drops: the commands, the restart and stop policy,
+// the logging configuration and the working directory, which the service's user may not own yet.
 var omittedDirectives = regexp.MustCompile(`^(Exec\w+|Restart\w*|TimeoutStopSec|KillMode|SuccessExitStatus|WorkingDirectory)=|^Environment="?KAFKA_LOG4J_OPTS=`)
 
-// leastHeap has a virtual machine reserve its heap without taking it from the servers that run.
+// initialHeap matches the -Xms option. A trial drops it so that the JVM only reserves its heap and does not
+// take memory from running servers.
 var initialHeap = regexp.MustCompile(`-Xms\w+ `)
 
-// tryUnit returns a unit that runs a command once in the sandbox of another one.
+// tryUnit returns a oneshot unit that runs command with the same sandbox as the unit file in text.
 func tryUnit(text, dir string, command []string) string {
 	_, service, _ := strings.Cut(text, "[Service]\n")
 	service, _, _ = strings.Cut(service, "\n[Install]")

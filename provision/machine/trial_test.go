@@ -13,7 +13,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// tried is a broker whose new files are tried.
+// brokerWithTrial returns the state of a broker that has a Trial.
 func brokerWithTrial() State {
 	s := broker()
 	s.Services[0].Trial = &Trial{

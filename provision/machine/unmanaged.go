@@ -9,12 +9,12 @@ import (
 	"weir/provision/remote"
 )
 
-// UnitDir is the directory for an administrator's unit files.
+// UnitDir is the directory for locally installed systemd units.
 const UnitDir = "/etc/systemd/system"
 
-// observeUnmanaged lists what is in the directories that are weir's alone, and
-// what of it is in use: a release that a link points to and a path that a unit of
-// ours names are managed, whatever became of the manifest that owned them.
+// observeUnmanaged lists the entries of the exclusive directories and which of them are in use. A release that
+// a link points to, or a path that one of weir's units refers to, counts as managed even if its manifest has
+// been lost.
 func observeUnmanaged(b *strings.Builder, s State) {
 	b.WriteString("echo @strangers\n")
 	var paths []string
@@ -28,8 +28,8 @@ func observeUnmanaged(b *strings.Builder, s State) {
 	}
 	ownsReleaseDir := slices.Contains(paths, ReleaseDir)
 	if ownsReleaseDir || len(s.Releases) > 0 {
-		roots := []string{"/opt/weir/"} // with the slash, as it may be a link
-		for _, r := range s.Releases {  // an existing link is listed twice
+		roots := []string{"/opt/weir/"} // the trailing slash makes find follow a symlink
+		for _, r := range s.Releases {  // a link under /opt/weir is listed twice
 			roots = append(roots, r.Link())
 		}
 		fmt.Fprintf(b, "echo @links\nfind %s -maxdepth 3 -name current -type l -printf '%%p\\t%%l\\n' 2>/dev/null\n", remote.QuoteAll(unique(roots)...))
@@ -41,16 +41,16 @@ grep -hoE '/etc/weir/[A-Za-z0-9._+-]+' ` + UnitDir + `/weir-*.service 2>/dev/nul
 	}
 }
 
-// unitDirs are the directories in which a unit's drop-in directory may be made by hand.
-// Packages have theirs in /usr/lib, which weir does not judge.
+// unitDirs are the directories in which an administrator can create drop-ins. Drop-ins installed by packages
+// are in /usr/lib, which weir ignores.
 var unitDirs = []string{
 	"/etc/systemd/system.control", "/run/systemd/system.control", "/run/systemd/transient",
 	UnitDir, "/run/systemd/system",
 }
 
-// dropInDirs are the directories whose files change the unit, and it alone or
-// other units of weir's: of "weir-job-x.service" also "weir-job-.service.d" and
-// "weir-.service.d". The drop-ins of all services, "service.d", are not ours.
+// dropInDirs returns the drop-in directories that apply to unit and only to weir's units. For
+// "weir-job-x.service" they include "weir-job-.service.d" and "weir-.service.d", but not the system-wide
+// "service.d".
 func dropInDirs(unit string) []string {
 	stem, kind, _ := cutLast(unit, ".")
 	names := []string{unit + ".d"}
@@ -68,13 +68,13 @@ func dropInDirs(unit string) []string {
 	return dirs
 }
 
-// isDropIn says that a path is directly in one of the unit's drop-in directories.
+// isDropIn reports whether path is directly inside one of the unit's drop-in directories.
 func isDropIn(unit, path string) bool {
 	return slices.ContainsFunc(dropInDirs(unit), func(dir string) bool { return directlyIn(dir, path) })
 }
 
-// observeDropIns lists the files in the units' drop-in directories, which
-// systemd may not have read yet. No process is started where there are none.
+// observeDropIns lists the files in the units' drop-in directories, including any that systemd has not loaded
+// yet. It starts no process if there are none.
 func observeDropIns(b *strings.Builder, s State) {
 	if len(s.Services) == 0 {
 		return
@@ -86,10 +86,10 @@ func observeDropIns(b *strings.Builder, s State) {
 	fmt.Fprintf(b, "echo @dropins\nfor d in %s; do entries \"$d\"; done\n", remote.QuoteAll(unique(dirs)...))
 }
 
-// nameLimit bounds, in bytes, a path that a machine names: Linux's PATH_MAX.
+// nameLimit is the maximum length in bytes of a path reported by a machine. It equals PATH_MAX on Linux.
 const nameLimit = 4096
 
-// listed are the paths that the script's function entries printed in a section.
+// listed returns the paths that the shell function entries printed in a section.
 func (a scriptOutput) listed(section string) ([]string, error) {
 	var all []string
 	for _, f := range a.rows(section, 2) {
@@ -107,14 +107,14 @@ func (a scriptOutput) listed(section string) ([]string, error) {
 	return all, nil
 }
 
-// directlyIn says that a path is that of a thing in dir, and of nothing else,
-// whatever characters its name is made of.
+// directlyIn reports whether path is a direct child of dir. The name may contain any character that is valid in
+// a file name.
 func directlyIn(dir, path string) bool {
 	name, ok := strings.CutPrefix(path, dir+"/")
 	return ok && name != "" && name != "." && name != ".." && !strings.ContainsAny(name, "/\x00") && len(path) <= nameLimit
 }
 
-// readLinks reads which releases the links of all components point to.
+// readLinks parses the targets of all components' release links.
 func readLinks(s State, a scriptOutput, o *Observed) error {
 	for _, f := range a.rows("links", 2) {
 		if checkPath(f[0]) == nil && checkPath(f[1]) == nil {
@@ -127,8 +127,8 @@ func readLinks(s State, a scriptOutput, o *Observed) error {
 	return nil
 }
 
-// readUnmanaged finds files in weir's own places that weir does not own. Trees of releases
-// that nothing refers to are Unused.
+// readUnmanaged finds the entries in exclusive directories that weir does not own. Unreferenced release trees
+// are recorded as Unused.
 func readUnmanaged(s State, a scriptOutput, o *Observed) error {
 	owned := s.ownPaths(a, o)
 	isOwned := func(path string) bool {
@@ -153,7 +153,7 @@ func readUnmanaged(s State, a scriptOutput, o *Observed) error {
 	return nil
 }
 
-// exclusive is the directory of weir's alone that a path is directly in.
+// exclusive returns the exclusive directory that directly contains path.
 func (s State) exclusive(path string) (dir string, ok bool) {
 	for _, d := range s.Directories {
 		if d.Exclusive && directlyIn(d.Path, path) {
@@ -163,15 +163,15 @@ func (s State) exclusive(path string) (dir string, ok bool) {
 	return "", false
 }
 
-// ownPaths returns all paths that belong to weir: those that the state declares, that
-// manifests list, and that units and links of weir use.
+// ownPaths returns all paths that weir owns, whether they are declared in the state, listed in a manifest, or
+// used by one of weir's units or links.
 func (s State) ownPaths(a scriptOutput, o *Observed) []string {
 	m := s.Manifest()
 	paths := slices.Concat(m.Files, m.Directories, m.Data, m.Links, m.Releases, a["named"])
 	for _, target := range o.InUse {
 		paths = append(paths, target)
 	}
-	for _, f := range s.Files { // those written once are in no manifest
+	for _, f := range s.Files { // make sure that write-once files are included
 		paths = append(paths, f.Path)
 	}
 	for _, m := range o.Manifests {
@@ -180,7 +180,7 @@ func (s State) ownPaths(a scriptOutput, o *Observed) []string {
 	return paths
 }
 
-// owns says that a component has written a file, as a drop-in for the unit of another one.
+// owns reports whether any component's manifest lists the file, such as a drop-in for another component's unit.
 func (o *Observed) owns(path string) bool {
 	for _, m := range o.Manifests {
 		if slices.Contains(m.Files, path) {
@@ -190,7 +190,7 @@ func (o *Observed) owns(path string) bool {
 	return false
 }
 
-// readDropIns tells the files in drop-in directories apart by unit. Those of weir's own are left out.
+// readDropIns assigns the drop-in files to their units, excluding files that weir owns.
 func readDropIns(s State, a scriptOutput, o *Observed) error {
 	found, err := a.listed("dropins")
 	if err != nil {
@@ -235,11 +235,11 @@ func (d *drift) unmanaged() {
 	}
 }
 
-// unmanagedCommand also removes a drop-in directory that is now empty: systemd would list
-// it.
+// unmanagedCommand returns the command that moves an unmanaged file aside. It also removes a drop-in directory
+// that becomes empty, because systemd would still list it.
 func (s Step) unmanagedCommand() string {
 	command := "aside " + remote.Quote(s.Target)
-	if leftover(s.Target) { // a directory of that name is not of our making
+	if leftover(s.Target) { // delete it only if it is a file; weir never creates a directory with this name
 		command = "[ ! -f " + remote.Quote(s.Target) + " ] || rm -f -- " + remote.Quote(s.Target) + "\n" + command
 	}
 	if dir, _, _ := cutLast(s.Target, "/"); strings.Contains(dir, "/systemd/") {

@@ -17,16 +17,16 @@ import (
 // Pack is a packed release, ready to be streamed.
 type Pack struct {
 	Size int64
-	// Gzip says that the tar is compressed: it is for trees that shrink by it.
+	// Gzip is true if the tar file is compressed, which is done only for trees that compress well.
 	Gzip bool
 	Open func() (io.ReadSeekCloser, error)
 }
 
-// Packs finds the pack of a release that a plan wants to unpack.
+// Packs returns the pack of a release that a plan needs to unpack.
 type Packs func(ctx context.Context, r Release) (Pack, error)
 
-// payload is the contents that the steps consume from standard input, one
-// after the other, each with its size known beforehand.
+// payload is the concatenated content that the steps read from stdin. The size of each part is known in
+// advance.
 type payload struct {
 	io.Reader
 	closers []io.Closer
@@ -36,9 +36,9 @@ type payload struct {
 type packSize struct {
 	bytes int64
 	gzip  bool
-	// resumed says that the bytes are the rest of what is there in part.
+	// resumed is true if the bytes continue a partial upload.
 	resumed bool
-	// there is the path of the complete pack on the machine; bytes is 0 then.
+	// remotePath is the path of the complete pack if the machine already has it. In that case bytes is 0.
 	remotePath string
 }
 
@@ -66,7 +66,7 @@ func openPayload(ctx context.Context, r remote.Runner, steps []Step, packs Packs
 	return p, nil
 }
 
-// openRelease opens a release's pack where its stream to the machine begins.
+// openRelease opens a release's pack and seeks to the offset at which the upload should start.
 func openRelease(ctx context.Context, r remote.Runner, release Release, packs Packs) (io.ReadCloser, packSize, error) {
 	pack, err := packs(ctx, release)
 	if err != nil {
@@ -76,7 +76,7 @@ func openRelease(ctx context.Context, r remote.Runner, release Release, packs Pa
 	if err != nil {
 		return nil, packSize{}, err
 	}
-	if r == nil { // for show: the whole of it
+	if r == nil { // without a runner the script is only displayed, so assume a full upload
 		return file, packSize{bytes: pack.Size, gzip: pack.Gzip}, nil
 	}
 	skipped, remotePath, err := resume(ctx, r, release, pack, file)
@@ -93,7 +93,7 @@ func (p *payload) Close() {
 	}
 }
 
-// content returns the content that a step writes to a file, and whether it writes one.
+// content returns the content that a step writes to a file, and whether the step writes one.
 func (s Step) content() (string, bool) {
 	switch {
 	case s.Action == Remove:
@@ -106,31 +106,28 @@ func (s Step) content() (string, bool) {
 	return "", false
 }
 
-// worthResuming is the size of a pack, in bytes, from which a machine is asked which part
-// of it has arrived: the question takes as long as sending this much.
+// minResumeSize is the smallest pack, in bytes, for which the machine is checked for a partial upload. The
+// check takes about as long as uploading this much.
 const minResumeSize = 4 << 20
 
-// partial returns the path at which a release's tree grows until it is complete and is
-// renamed.
+// partial returns the temporary directory in which a release is unpacked before it is renamed to dir.
 func partial(dir string) string { return path.Join(path.Dir(dir), ".new-"+path.Base(dir)) }
 
-// packsDir is the directory in which a machine can have packs, each named by its release's
-// digest. Containers have those of this computer's cache there, so that nothing is sent to
-// them.
+// packsDir is the directory in which a machine may already have packs, named by release digest. Containers
+// mount the workstation's cache there, so nothing has to be uploaded to them.
 const packsDir = "/var/cache/weir"
 
-// atHand is the answer of a machine that has the whole pack.
+// packPresent is the script's output if the machine has the complete pack.
 const packPresent = "at hand"
 
-// resume leaves pack's file where the stream to a machine goes on that was cut
-// off before, and returns how many bytes it passed over; there is where the machine
-// has the whole pack, or "". The machine tells the digests of the files that did
-// arrive; the first one in the pack that is not among them is where the rest begins.
-// Whatever the machine says, the complete tree is verified there.
+// resume seeks file to the offset at which an interrupted upload should continue, and returns the number of
+// bytes skipped. remotePath is the location of the complete pack on the machine, or "". The machine reports the
+// digests of the files it already has, and the upload continues at the first file in the pack that is missing.
+// That report does not have to be trusted, because the complete tree is verified on the machine.
 //
-// Whole files, and not the bytes of the stream, because the machine then keeps
-// nothing twice and a stream that is not cut off costs nothing more. A
-// compressed pack cannot be entered in the middle; those are programs, and small.
+// Resuming at file boundaries instead of byte offsets means that the machine never stores the data twice, and
+// that an uninterrupted upload has no overhead. A compressed pack cannot be resumed, but only small binaries
+// are compressed.
 func resume(ctx context.Context, r remote.Runner, release Release, pack Pack, file io.ReadSeeker) (skipped int64, remotePath string, err error) {
 	if pack.Gzip || pack.Size < minResumeSize {
 		return 0, "", nil
@@ -152,12 +149,12 @@ func resume(ctx context.Context, r remote.Runner, release Release, pack Pack, fi
 	return skipped, remotePath, err
 }
 
-// arrived is the script that tells what is there of a release.
+// resumeScript returns a script that reports which parts of a release the machine already has.
 func resumeScript(pack string, size int64, partial string) string {
 	return fmt.Sprintf(resumeTemplate, remote.Quote(pack), size, packPresent, remote.Quote(partial))
 }
 
-// arrivedScript lists what is there of a release as sha256sum does.
+// resumeTemplate lists the files of a partial release in sha256sum format.
 const resumeTemplate = `set -eu
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 if [ "$(stat -Lc %%s %s 2>/dev/null)" = %d ]; then echo %q; exit 0; fi
@@ -166,7 +163,7 @@ if command -v openssl >/dev/null; then hash='openssl dgst -sha256 -r'; else hash
 find . -type f -print0 | xargs -0 -r $hash
 `
 
-// parseArrived reads lines "DIGEST *./PATH"; what is none counts for nothing.
+// parseDigests parses lines of the form "DIGEST *./PATH" and ignores all others.
 func parseDigests(text string) map[string]string {
 	have := map[string]string{}
 	for line := range strings.Lines(text) {
@@ -177,11 +174,11 @@ func parseDigests(text string) map[string]string {
 	return have
 }
 
-// tarBlock is the unit, in bytes, in which a tar file is written.
+// tarBlock is the block size of the tar format, in bytes.
 const tarBlock = 512
 
-// leftOff returns where in a tar file the first file begins that is not among
-// those that a machine has, by name and sha256.
+// resumeOffset returns the offset in a tar file of the first file that the machine does not have, comparing by
+// name and SHA-256.
 func resumeOffset(pack io.Reader, have map[string]string) (offset int64, err error) {
 	if len(have) == 0 {
 		return 0, nil
@@ -213,7 +210,7 @@ func resumeOffset(pack io.Reader, have map[string]string) (offset int64, err err
 	}
 }
 
-// counter counts what is read.
+// counter is a reader that counts the bytes read.
 type counter struct {
 	r io.Reader
 	n int64

@@ -45,8 +45,8 @@ func (d *differ) users() {
 	}
 }
 
-// Former holds the owner, group and mode that a data directory had before a service took it
-// over. A removal that leaves the data restores them.
+// Former records the owner, group and mode that a data directory had before a service adopted it. They are
+// restored if the component is removed and its data is kept.
 type Former struct {
 	Path  string      `json:"path"`
 	Owner string      `json:"owner"`
@@ -54,13 +54,13 @@ type Former struct {
 	Mode  fs.FileMode `json:"mode"`
 }
 
-// allBits has all bits of a mode that stat prints.
+// allBits is the mask of all mode bits that stat prints.
 const allBits fs.FileMode = 0o7777
 
-// nameless is the name that stat prints for an owner whose number has no name.
+// unknownOwner is what stat prints for a UID or GID that has no name.
 const unknownOwner = "UNKNOWN"
 
-// check accepts what weir has written.
+// check returns an error if f is not a value that weir could have written.
 func (f Former) check() error {
 	if f.Owner == "" || f.Group == "" || f.Mode > allBits {
 		return errors.New("names no former owner of " + f.Path)
@@ -68,8 +68,8 @@ func (f Former) check() error {
 	return checkPath(f.Path)
 }
 
-// joined are the former owners of both lists, by path. One in now holds: it was
-// seen later.
+// mergeFormers merges two lists of previous owners and sorts the result by path. Entries in now take
+// precedence, because they are more recent.
 func mergeFormers(old, now []Former) []Former {
 	all := slices.Clone(now)
 	for _, f := range old {
@@ -81,7 +81,7 @@ func mergeFormers(old, now []Former) []Former {
 	return all
 }
 
-// formers are the owners of the data that services are about to take over.
+// formers returns the current owners of the data directories that are about to be adopted.
 func (d *differ) formers() []Former {
 	var all []Former
 	for _, dir := range d.want.Directories {
@@ -93,7 +93,7 @@ func (d *differ) formers() []Former {
 	return all
 }
 
-// giveBack hands data that was taken over to who had it before.
+// giveBack returns adopted data directories to their previous owners.
 func (d *differ) giveBack() {
 	for _, f := range d.old.Formers {
 		is, ok := d.is.Directories[f.Path]

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// exporter is an optional package, whose service is weir's own.
+// exporter is an optional package whose program runs under one of weir's units.
 var exporter = Package{Name: "prometheus-node-exporter", Provides: "prometheus-node-exporter", Unit: "prometheus-node-exporter.service", Optional: true}
 
 func TestOptionalPackage_SkippedIfUnavailable(t *testing.T) {
@@ -60,7 +60,7 @@ func TestOptionalPackage_SkippedIfUnavailable(t *testing.T) {
 	}
 }
 
-// While a package is installed, its own unit must not start, not even after a power cut.
+// The package's own unit must not start during the installation, even after a power failure.
 func TestInstall_MasksPackageUnit(t *testing.T) {
 	for _, c := range []struct{ name, mask, does string }{
 		{"it is the package's", "0", "mask install unmask disable"},

@@ -13,7 +13,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// elsewhere looks at this computer, with the manifests in a directory of a test's.
+// manifestDirRunner runs scripts on the local host, with ManifestDir replaced by a test directory.
 type manifestDirRunner struct{ manifests string }
 
 func (manifestDirRunner) Machine() string { return "m" }

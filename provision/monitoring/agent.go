@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// AgentComponent is the name of the agents in a machine's manifest.
+	// AgentComponent is the name under which the JMX agents appear in a machine's manifest.
 	AgentComponent = "metrics"
-	// AgentName and AgentVersion are those of the agent's software.
+	// AgentName and AgentVersion identify the JMX exporter agent's release.
 	AgentName    = "jmx-agent"
 	AgentVersion = "1.0.1"
 
@@ -24,12 +24,12 @@ const (
 	agentJar    = "libs/jmx_prometheus_javaagent-" + AgentVersion + ".jar"
 )
 
-// agentRules says which metrics the agent serves.
+// agentRules selects the metrics that the agent exposes.
 //
 //go:embed agent.yaml
 var agentRules string
 
-// AgentTarget returns what the metrics of a service of Kafka's are called, and the port at which they are shown.
+// AgentTarget returns the Prometheus job name and the metrics port for a broker or controller unit.
 func AgentTarget(unit string) (job string, port int) {
 	if unit == kafka.ControllerUnit {
 		return "controller", 9392
@@ -37,29 +37,30 @@ func AgentTarget(unit string) (job string, port int) {
 	return "kafka", 9391
 }
 
-// AgentRelease returns the lock of the agent: one jar.
+// AgentRelease returns the lock for the agent, which is a single jar.
 var AgentRelease = sync.OnceValues(func() (release.Lock, error) { return release.Named(AgentName, AgentVersion) })
 
-// Agents describes the agents that show the metrics of brokers and controllers.
+// Agents describes the JMX agents that expose the metrics of brokers and controllers.
 type Agents struct {
 	Cluster string
 	Nodes   []Node
-	// Release holds the agent.
+	// Release is the agent's release.
 	Release machine.Release
 }
 
-// Node is a machine with servers of Kafka.
+// Node is a machine that runs Kafka servers.
 type Node struct {
 	Machine string
-	// Listen is the address of the machine at which the metrics are shown.
+	// Listen is the local address on which the metrics are served.
 	Listen string
-	// Units are the services of the brokers and controllers there.
+	// Units lists the machine's broker and controller units.
 	Units []string
 }
 
-// States returns what each machine should be, by its name. The agent is a file beside the server's
-// unit, and no part of the unit: nothing restarts for it, and the next start of a server takes it
-// along. It is in the unit's environment alone, as tools on the same machine would want its port too.
+// States returns the desired state of each machine, by machine name. The agent is configured in a systemd
+// drop-in rather than in the unit itself, so adding it restarts nothing and takes effect at the server's next
+// start. It is set only in the unit's environment, because command-line tools would otherwise try to bind the
+// same port.
 func (a Agents) States() map[string]machine.State {
 	states := map[string]machine.State{}
 	for _, n := range a.Nodes {
@@ -83,8 +84,8 @@ func (a Agents) States() map[string]machine.State {
 
 func dropInDir(unit string) string { return machine.UnitDir + "/" + unit + ".d" }
 
-// dropIn has the Java launcher of a unit load the agent. It reads this variable besides all others
-// (since Java 9), so that people's own options stay as they are.
+// dropIn returns a drop-in that loads the agent through JDK_JAVA_OPTIONS. Since Java 9, the launcher reads that
+// variable in addition to all others, so the user's JVM options are unaffected.
 func (a Agents) dropIn(unit, listen string) machine.File {
 	_, port := AgentTarget(unit)
 	option := "-javaagent:" + path.Join(a.Release.Link(), agentJar) + "=" + address.WithPort(listen, port) + ":" + agentConfig

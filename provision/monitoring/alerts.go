@@ -7,40 +7,40 @@ import (
 	"weir/provision/certificate"
 )
 
-// Alert is a condition that a person should know of.
+// Alert defines a Prometheus alerting rule.
 type Alert struct {
 	Name string
-	// Part is HDFS or Spark where the alert is about that; empty for Kafka's.
+	// Part is HDFS or Spark for an alert about that component, and empty for Kafka alerts.
 	Part string
-	// When is the condition, in Prometheus's language, and For how long it must hold.
+	// When is the PromQL condition, and For is how long it must hold.
 	When string
 	For  time.Duration
 	// Severity is Critical or Warning.
 	Severity string
-	// Means says what is wrong, and Next which command to type. {{...}} are labels of the series.
+	// Means describes the problem, and Next is the command to run. Both are Prometheus templates.
 	Means, Next string
 }
 
-// Parts of a cluster that not all have.
+// Optional components of a cluster.
 const (
 	HDFS  = "hdfs"
 	Spark = "spark"
 )
 
-// Severities of alerts: somebody must act now, or soon.
+// Alert severities. Critical needs action now, and Warning needs action soon.
 const (
 	Critical = "critical"
 	Warning  = "warning"
 )
 
-// idleThreads is the idle part of a broker's threads for requests. Before Kafka 4.2, a broker that is a
-// controller too adds that of its controller, and shows up to 2 (KAFKA-19606).
+// idleThreads is the idle fraction of a broker's request handler threads. Before Kafka 4.2, a combined-mode
+// broker adds its controller's fraction, so the value can reach 2 (KAFKA-19606).
 const (
 	bothIdle    = `kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent`
 	idleThreads = `(kafka_server_kafkarequesthandlerpool_brokerrequesthandleravgidlepercent or ` + bothIdle + ` - (max_over_time(` + bothIdle + `[1d]) > bool 1.1))`
 )
 
-// usedSpace is the used part of each broker's disks.
+// usedSpace is the used fraction of each broker's disks.
 const usedSpace = `(1 - sum by (instance) (weir_disk_free_bytes) / sum by (instance) (weir_disk_size_bytes))`
 
 // expiresSoon returns the seconds left for each certificate that has reached the alert threshold. prefix selects a pair
@@ -50,8 +50,8 @@ func expiresSoon(prefix string) string {
 	return fmt.Sprintf("%[2]s - time() < clamp_max((%[2]s - %[1]s) / %[3]d, %[4]d * 86400)", start, end, t.Divisor, t.Max/(24*time.Hour))
 }
 
-// Alerts are all alerts, the worst first. What the exporter says of a cluster holds for brokers that
-// show no metrics yet, too. Where a series is missing, MetricsMissing fires.
+// Alerts lists all alerts, most severe first. The ones based on weir's exporter also cover brokers that do not
+// expose metrics yet. MetricsMissing fires if a series is absent.
 var Alerts = []Alert{
 	{
 		Name: "PartitionsOffline", When: `weir_partitions_offline > 0`, For: time.Minute, Severity: Critical,
@@ -90,14 +90,14 @@ var Alerts = []Alert{
 		Next:  `ops up`,
 	},
 	{
-		// What was seen for less than three hours foretells nothing.
+		// The prediction requires at least three hours of history.
 		Name: "DiskFills", Severity: Critical, For: 10 * time.Minute,
 		When:  `weir_disk_free_bytes / weir_disk_size_bytes < 0.15 or (predict_linear(weir_disk_free_bytes[6h], 86400) < 0 and weir_disk_free_bytes offset 3h)`,
 		Means: `The disk with {{ $labels.directory }} on {{ $labels.instance }} is nearly full, or will be within a day: a broker without room stops.`,
 		Next:  `ops topic list`,
 	},
 	{
-		// Half-empty disks are no reason to copy data.
+		// An imbalance is not worth a rebalance while the disks are less than half full.
 		Name: "UnevenDisks", Severity: Warning, For: time.Hour,
 		When:  `max(` + usedSpace + `) - min(` + usedSpace + `) > 0.2 and max(` + usedSpace + `) > 0.5`,
 		Means: `The disks of one broker are {{ $value | humanizePercentage }} fuller than those of another: one fills up while others have room.`,
@@ -129,7 +129,7 @@ var Alerts = []Alert{
 		Next:  `ops up`,
 	},
 	{
-		// For each broker, as some are behind all the time while one after the other restarts.
+		// This is evaluated per broker, because some replica is always lagging during a rolling restart.
 		Name: "ReplicasBehind", When: `weir_replicas_behind > 0`, For: 5 * time.Minute, Severity: Warning,
 		Means: `{{ $value }} replicas on {{ $labels.instance }} are not in sync: these partitions have fewer copies than declared.`,
 		Next:  `ops status`,
@@ -150,7 +150,7 @@ var Alerts = []Alert{
 		Next:  `ops exec {{ $labels.instance }} -- top -b -n 1`,
 	},
 	{
-		// Each listener has threads of its own.
+		// Each listener has its own network threads.
 		Name: "NetworkBusy", When: `avg by (instance, listener) (kafka_server_socket_io_wait_ratio) < 0.3`, For: 15 * time.Minute, Severity: Warning,
 		Means: `The network threads of listener {{ $labels.listener }} on {{ $labels.instance }} are busy: raise num.network.threads, or add brokers.`,
 		Next:  `ops config get broker all`,

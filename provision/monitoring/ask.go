@@ -13,37 +13,38 @@ import (
 	"weir/provision/remote"
 )
 
-// askLimit bounds the answer of Prometheus, which has it in memory.
+// requestTimeout is the timeout for a Prometheus request, which is served from memory.
 const requestTimeout = 3 * time.Second
 
-// Report lists the alerts that fire.
+// Report lists the firing alerts.
 type Report struct {
-	// Alerts counts all of them.
+	// Alerts is the total number of alerting rules.
 	Alerts int `json:"alerts"`
-	// Firing has those that fire, the worst first.
+	// Firing lists the firing alerts, most severe first.
 	Firing []Firing `json:"firing"`
 }
 
-// Firing is an alert whose condition has held for long enough.
+// Firing is an alert whose condition has held for its required duration.
 type Firing struct {
 	Name string `json:"name"`
 	// Severity is Critical or Warning.
 	Severity string `json:"severity"`
-	// Means says what is wrong, and Next which command to type.
+	// Means describes the problem, and Next is the command to run.
 	Means string `json:"means"`
 	Next  string `json:"next"`
-	// Since is when its condition began to hold.
+	// Since is the time at which the condition became true.
 	Since time.Time `json:"since"`
 }
 
-// UntilFull asks the Prometheus at an address, host:port, in how many days the first disk of each broker will be full, at the
-// rate of the last day: by machine, 365 at most, and only those whose disks it has watched for hours.
+// UntilFull queries the Prometheus server at the given host:port for the number of days until each broker's
+// first disk is full, based on the last day's growth. The result is keyed by machine and capped at 365. It
+// omits disks with less than three hours of history.
 func UntilFull(ctx context.Context, d remote.Dialer, at string) (map[string]float64, error) {
 	var resp struct {
 		Data struct {
 			Result []struct {
 				Metric struct{ Instance string }
-				Value  [2]any // the time, and the value as text
+				Value  [2]any // the timestamp and the value as a string
 			}
 		}
 	}
@@ -57,7 +58,8 @@ func UntilFull(ctx context.Context, d remote.Dialer, at string) (map[string]floa
 	return days, err
 }
 
-// Ask asks the Prometheus at an address, host:port, which alerts fire: the worst first.
+// FetchAlerts returns the alerts that are firing on the Prometheus server at the given host:port, most severe
+// first.
 func FetchAlerts(ctx context.Context, d remote.Dialer, at string) (Report, error) {
 	var resp struct {
 		Data struct {

@@ -9,28 +9,29 @@ import (
 	"strings"
 )
 
-// row has the panels that answer one question.
+// row is a dashboard row. Its title is the question that its panels address.
 type row struct {
 	Question string  `json:"question"`
 	Panels   []panel `json:"panels"`
 }
 
-// panel shows series over time.
+// panel is a time series graph.
 type panel struct {
 	Title string `json:"title"`
-	// Unit is Grafana's name of it.
+	// Unit is the Grafana unit identifier.
 	Unit  string  `json:"unit"`
 	Lines []lines `json:"lines"`
 }
 
-// lines are the series of one expression, each called by the value of a label, or all by a name.
+// lines describes the series of one expression. The legend uses the value of the label By, or else the fixed
+// Name.
 type lines struct {
 	Expr string `json:"expr"`
 	By   string `json:"by,omitempty"`
 	Name string `json:"name,omitempty"`
 }
 
-// dashboard answers whether a cluster is healthy, is fast, and will fill up.
+// dashboard shows whether a cluster is healthy, how fast it is, and when it will run out of space.
 var dashboard = []row{
 	{"Is it healthy?", []panel{
 		{"Brokers that answer", "short", []lines{{Expr: `sum(weir_broker_up)`, Name: "answer"}, {Expr: `count(weir_broker_up)`, Name: "declared"}}},
@@ -64,41 +65,42 @@ var dashboard = []row{
 	}},
 }
 
-// untilFull is the number of days until the first of a broker's disks is full, at the rate of the last day; 365 where that
-// is later, or never. What was seen for less than three hours foretells nothing.
+// untilFull computes the days until a broker's first disk is full, based on the last day's growth and capped at
+// 365. It requires at least three hours of history.
 const untilFull = `min by (instance) (clamp_max(weir_disk_free_bytes / clamp_min(-deriv(weir_disk_free_bytes[1d]) * 86400, 1), 365) and weir_disk_free_bytes offset 3h)`
 
-// consoleName is the page's file, and ConsolePath its path in Prometheus.
+// consoleName is the file name of the console page, and ConsolePath is its URL path in Prometheus.
 const (
 	consoleName = "weir.html"
 	ConsolePath = "/consoles/" + consoleName
 )
 
-// page shows the dashboard without Grafana: a console template of Prometheus, which fills in nothing.
+// page renders the dashboard without Grafana. Prometheus serves it as a console template, although it contains
+// no template actions.
 //
 //go:embed console.html
 var page string
 
-// Console is the page that Prometheus serves.
+// Console returns the dashboard page that Prometheus serves.
 func (s Spec) Console() string {
 	data, err := json.Marshal(dashboard)
 	if err != nil {
-		panic(err) // these types always encode
+		panic(err) // marshaling these types cannot fail
 	}
 	return strings.NewReplacer("CLUSTER", s.Cluster, "DASHBOARD", string(data)).Replace(page)
 }
 
 const (
-	// datasource is the id by which the dashboard finds Prometheus.
+	// datasource is the UID of the Prometheus data source in Grafana.
 	datasource = "weir"
-	// columns is the width of Grafana's grid, panelHeight that of a panel in its units.
+	// columns is the width of Grafana's grid, and panelHeight is a panel's height in grid units.
 	columns, panelHeight = 24, 7
 )
 
-// idForm matches the ids that Grafana accepts for dashboards (pkg/util/shortid_generator.go).
+// idForm matches valid Grafana dashboard UIDs (pkg/util/shortid_generator.go).
 var idForm = regexp.MustCompile(`^[a-zA-Z0-9_-]{1,40}$`)
 
-// dashboardID is the same for a cluster at any time, so that links stay.
+// dashboardID returns a stable UID for the cluster's dashboard, so that links keep working.
 func dashboardID(cluster string) string {
 	if id := "weir-" + cluster; idForm.MatchString(id) {
 		return id
@@ -106,7 +108,7 @@ func dashboardID(cluster string) string {
 	return fmt.Sprintf("weir-%x", sha256.Sum256([]byte(cluster)))[:40]
 }
 
-// Grafana is the dashboard in Grafana's form.
+// Grafana returns the dashboard as Grafana JSON.
 func (s Spec) Grafana() string {
 	source := map[string]string{"type": "prometheus", "uid": datasource}
 	var panels []map[string]any
@@ -142,12 +144,13 @@ func (s Spec) Grafana() string {
 		"templating": map[string]any{"list": []any{}}, "annotations": map[string]any{"list": []any{}},
 	}, "", "  ")
 	if err != nil {
-		panic(err) // as above
+		panic(err) // marshaling these types cannot fail
 	}
 	return string(text) + "\n"
 }
 
-// provisioning has Grafana load the dashboard, and ask this Prometheus: files for its directory provisioning, by name.
+// provisioning returns the Grafana provisioning files, by name, that load the dashboard and use the given
+// Prometheus server as its data source.
 func (s Spec) provisioning(server string) map[string]string {
 	return map[string]string{
 		"datasources.yml": fmt.Sprintf(fileHeader+"apiVersion: 1\ndatasources:\n  - {name: weir, uid: %s, type: prometheus, access: proxy, url: %q}\n", datasource, "http://"+server),

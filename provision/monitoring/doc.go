@@ -1,6 +1,6 @@
-// Package monitoring says what shows and watches the metrics of a cluster: an agent in each broker,
-// exporters, Prometheus and its alerts.
+// Package monitoring defines a cluster's monitoring setup: a JMX agent in each broker, the exporters,
+// Prometheus and its alerts.
 //
-// [Agents] and [Spec] return machine states, as other components do. [Alerts] and the dashboard are data:
-// the files of Prometheus and Grafana, the reference and the tests are made from them.
+// [Agents] and [Spec] produce machine states, like other components. [Alerts] and the dashboard are data, from
+// which the Prometheus and Grafana files, the reference documentation and the tests are generated.
 package monitoring

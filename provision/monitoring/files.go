@@ -11,10 +11,10 @@ import (
 	"weir/provision/address"
 )
 
-// written heads each file.
+// fileHeader is the comment at the top of every generated file.
 const fileHeader = "# Written by weir; changes by hand are undone.\n"
 
-// The parts of Prometheus's files that are written.
+// The subset of the Prometheus configuration schema that weir writes.
 type (
 	config struct {
 		Global        map[string]string `yaml:"global"`
@@ -30,7 +30,7 @@ type (
 	}
 	scrape struct {
 		Name string `yaml:"job_name"`
-		// HonorLabels keeps the exporter's names of machines: it tells of others than its own.
+		// HonorLabels preserves the exporter's instance labels, because it reports on other machines too.
 		HonorLabels   bool     `yaml:"honor_labels,omitempty"`
 		StaticConfigs []static `yaml:"static_configs"`
 	}
@@ -60,12 +60,12 @@ func encode(v any) string {
 	e := yaml.NewEncoder(&b)
 	e.SetIndent(2)
 	if err := e.Encode(v); err != nil {
-		panic(err) // these types always encode
+		panic(err) // encoding these types cannot fail
 	}
 	return b.String()
 }
 
-// Config is prometheus.yml.
+// Config returns the content of prometheus.yml.
 func (s Spec) Config() string {
 	interval := cmp.Or(s.Interval, DefaultInterval).String()
 	c := config{
@@ -78,14 +78,14 @@ func (s Spec) Config() string {
 	return encode(c)
 }
 
-// Scrape lists what a Prometheus of somebody's own is to ask. It is a file for scrape_config_files.
+// Scrape returns a file for scrape_config_files that lists the targets for an external Prometheus.
 func (s Spec) Scrape() string {
 	return encode(struct {
 		ScrapeConfigs []scrape `yaml:"scrape_configs"`
 	}{s.scrapes()})
 }
 
-// scrapes calls each page by the name of its machine.
+// scrapes returns the scrape configurations, with each target's instance label set to its machine name.
 func (s Spec) scrapes() (all []scrape) {
 	targets := slices.Clone(s.Targets)
 	for _, m := range s.Machines {
@@ -101,7 +101,7 @@ func (s Spec) scrapes() (all []scrape) {
 	return all
 }
 
-// lasting writes how long a condition must hold; nothing where its first sight is enough.
+// formatFor formats an alert's "for" duration. It returns "" if the alert fires immediately.
 func formatFor(d time.Duration) string {
 	if d == 0 {
 		return ""
@@ -109,7 +109,7 @@ func formatFor(d time.Duration) string {
 	return d.Round(time.Second).String()
 }
 
-// Rules is alerts.yml.
+// Rules returns the content of alerts.yml.
 func (s Spec) Rules() string {
 	g := ruleGroup{Name: "weir"}
 	for _, a := range Alerts {
@@ -120,7 +120,7 @@ func (s Spec) Rules() string {
 		if given := s.Alerts[a.Name]; given == Off {
 			continue
 		} else if given != "" {
-			after, _ = time.ParseDuration(given) // which was validated
+			after, _ = time.ParseDuration(given) // already validated
 		}
 		r := rule{
 			Alert: a.Name, Expr: a.When, Labels: map[string]string{"severity": a.Severity},

@@ -42,7 +42,7 @@ func TestGeneratedFiles(t *testing.T) {
 	}
 }
 
-// Another copy of the program, as in /usr/local/bin, does not make its package unnecessary.
+// A copy of the program elsewhere, such as in /usr/local/bin, must not stop its package from being installed.
 func TestStates_PackagePathMatchesExecStart(t *testing.T) {
 	state := spec().States()["db-1"]
 	for i, p := range state.Packages {

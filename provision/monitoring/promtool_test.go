@@ -15,10 +15,10 @@ import (
 	"weir/testenv/child"
 )
 
-// step is the time between two samples of a series.
+// step is the interval between the samples of a series.
 const step = 30 * time.Second
 
-// The parts of promtool's test files that are written.
+// The subset of promtool's unit test schema that these tests use.
 type (
 	ruleTests struct {
 		RuleFiles []string   `yaml:"rule_files"`
@@ -56,20 +56,21 @@ type (
 	}
 )
 
-// cause describes series that make an alert fire.
+// cause describes the input series that make an alert fire.
 type cause struct {
 	alert string
-	// series changes, others stay as they are.
+	// series is the series that changes, while others stay constant.
 	series string
 	others []series
-	// good and bad are its values; of a counter how much it grows a step. With rises, it grows from bad on.
+	// good and bad are the healthy and unhealthy values or, for a counter, the increase per step. If rises is
+	// true, the value keeps growing from bad.
 	good, bad      float64
 	counter, rises bool
-	// value appears in the text.
+	// value is the value expected in the alert's text.
 	value string
-	// labels has those of the alert, without its severity.
+	// labels holds the alert's expected labels, except for the severity.
 	labels map[string]string
-	// lasts is the time for which the condition goes on to hold after its cause has gone.
+	// lasts is how long the condition keeps holding after the cause is gone.
 	lasts time.Duration
 }
 
@@ -131,14 +132,14 @@ var causes = []cause{
 	},
 }
 
-// Times of a test: all is well at first, then the cause lasts for longer than the alert waits, then it is gone.
+// Each test starts healthy, then has the cause for longer than the alert's "for" duration, and then recovers.
 const (
 	healthyPeriod = 20 * time.Minute
 	longer        = 10 * time.Minute
 	after         = 20 * time.Minute
 )
 
-// values returns the series while the cause is there, from a time on and for a time.
+// values returns the samples of a series in which the cause begins at from and lasts for the given duration.
 func (c cause) values(from, lasts time.Duration) string {
 	var all []string
 	value := c.good
@@ -206,10 +207,10 @@ func TestAlerts_FireAndResolve(t *testing.T) {
 	promtool(t, tests)
 }
 
-// restart is more than a broker was away in rolls on a busy computer.
+// restart exceeds the longest broker downtime measured in a rolling restart on a busy host.
 const restart = 90 * time.Second
 
-// A roll has each broker go away once, one after the other without a pause.
+// In a rolling restart, each broker goes down once, immediately after the previous one returns.
 func TestAlerts_QuietDuringRollingRestart(t *testing.T) {
 	one := ruleTest{Name: "roll", Interval: step.String(), Series: []series{
 		{`up{job="weir",instance="a"}`, "1x200"}, {`weir_controller_known`, "1x40 0 1x100"}, {`weir_hdfs_datanodes`, "3x200"}, {`weir_spark_workers`, "3x200"},
@@ -231,7 +232,8 @@ func TestAlerts_QuietDuringRollingRestart(t *testing.T) {
 	promtool(t, []ruleTest{one})
 }
 
-// A disk that loses a hundredth of its 2,400 a quarter of an hour is full in 25 hours less those that have passed.
+// A disk that loses 1% of its initial free space every 15 minutes is full after 25 hours, so 20 hours remain
+// after 5.
 func TestUntilFull_PredictsTimeToFullDisk(t *testing.T) {
 	promtool(t, []ruleTest{{Name: "disks", Interval: "15m", Series: []series{
 		{`weir_disk_free_bytes{instance="fills",directory="/1"}`, "2400-24x50"}, {`weir_disk_free_bytes{instance="fills",directory="/2"}`, "2400x50"},
@@ -248,7 +250,7 @@ func TestAlerts_MetricsMissing(t *testing.T) {
 	}}})
 }
 
-// Prometheus and Grafana would show an empty panel for an expression that is none.
+// An invalid expression would only show up as an empty panel in Prometheus and Grafana.
 func TestDashboard_ExpressionsAreValid(t *testing.T) {
 	type record struct {
 		Record string `yaml:"record"`
@@ -278,7 +280,7 @@ func TestDashboard_ExpressionsAreValid(t *testing.T) {
 	}
 }
 
-// promtool has Prometheus itself test the rules.
+// promtool runs the rule tests with Prometheus's promtool.
 func promtool(t *testing.T, tests []ruleTest) {
 	t.Helper()
 	dir := t.TempDir()

@@ -11,8 +11,8 @@ import (
 	"weir/provision/systemd"
 )
 
-// Read returns the settings that a machine's files were written by, without those that are the defaults: the
-// inverse of [Spec.States]. texts are what it has, by path. home is false for a machine without Prometheus's files.
+// Read reconstructs the non-default settings from a machine's files; it is the inverse of [Spec.States]. texts
+// holds the files by path. home is false if the machine has no Prometheus files.
 func Read(texts map[string]string) (s Spec, home bool, err error) {
 	alerts, home := texts[configDir+"/alerts.yml"]
 	if !home {
@@ -49,7 +49,7 @@ func Read(texts map[string]string) (s Spec, home bool, err error) {
 	return s, true, err
 }
 
-// changed returns the alerts that a person has given another time, or has turned off.
+// changed returns the alerts that the user has disabled or given a different duration.
 func changed(r rules) map[string]string {
 	after := map[string]string{}
 	for _, g := range r.Groups {
@@ -60,7 +60,7 @@ func changed(r rules) map[string]string {
 	changes := map[string]string{}
 	for _, a := range Alerts {
 		if _, present := after[a.Name]; a.Part != "" && !present {
-			continue // most clusters have no such part
+			continue // the cluster probably does not have this component
 		}
 		switch value, present := after[a.Name]; {
 		case !present:

@@ -16,18 +16,18 @@ import (
 )
 
 const (
-	// Component is the name of Prometheus and the machines' exporters in a machine's manifest.
+	// Component is the name under which Prometheus and the node exporters appear in a machine's manifest.
 	Component = "monitoring"
-	// ServerUnit and MachineUnit are the services of Prometheus, and of what shows a machine's metrics.
+	// ServerUnit and MachineUnit are the systemd units of Prometheus and the node exporter.
 	ServerUnit  = "weir-prometheus.service"
 	MachineUnit = "weir-node-exporter.service"
 
-	// ServerPort is Prometheus's own, MachinePort and ExporterPort those of what it asks.
+	// The ports of Prometheus, the node exporter and weir's exporter.
 	ServerPort   = 9090
 	MachinePort  = 9390
 	ExporterPort = 9393
 
-	// ExporterJob names the exporter in Prometheus. Its metrics are about the whole cluster.
+	// ExporterJob is the Prometheus job name of weir's exporter, whose metrics cover the whole cluster.
 	ExporterJob = "weir"
 
 	retentionFlag = "--storage.tsdb.retention.time="
@@ -37,53 +37,53 @@ const (
 	configDir = "/etc/weir/monitoring"
 )
 
-// Spec describes what watches a cluster. Fields that are zero take the defaults named.
+// Spec describes a cluster's monitoring. Zero fields take their documented defaults.
 type Spec struct {
 	Cluster  string
 	Machines []Machine
-	// Home is the machine with Prometheus, or just with the files for one elsewhere.
+	// Home is the machine that runs Prometheus, or that only holds the files for an external one.
 	Home string
-	// Elsewhere says that a Prometheus of somebody's own asks the exporters.
+	// Elsewhere is true if an external Prometheus scrapes the exporters.
 	Elsewhere bool
-	// Retention limits how long Prometheus keeps metrics (DefaultRetention).
+	// Retention is how long Prometheus keeps metrics. The default is DefaultRetention.
 	Retention string
-	// Interval separates two requests for metrics (DefaultInterval).
+	// Interval is the scrape interval. The default is DefaultInterval.
 	Interval time.Duration
-	// Alertmanager takes alerts, host:port; empty where nothing does.
+	// Alertmanager is the optional host:port address that alerts are sent to.
 	Alertmanager string
-	// Alerts says, by name, how long the condition of an alert must hold ("10m"), in place of its own time, or
-	// that there is no such alert (Off).
+	// Alerts overrides, by alert name, how long the condition must hold, such as "10m". The value Off disables
+	// the alert.
 	Alerts map[string]string
-	// Parts are those of the cluster besides Kafka that have alerts: HDFS, Spark.
+	// Parts lists the cluster's optional components that have alerts: HDFS and Spark.
 	Parts []string
-	// Targets lists further pages of metrics.
+	// Targets lists additional scrape targets.
 	Targets []Target
 }
 
-// Machine is a machine that is watched.
+// Machine is a monitored machine.
 type Machine struct {
 	Name string
-	// Listen is its address at which it shows metrics, Address the one for Prometheus.
+	// Listen is the local address on which metrics are served, and Address is the one that Prometheus scrapes.
 	Listen, Address string
-	// Disks are directories of data: their file systems are shown wherever they are.
+	// Disks lists data directories whose file systems are reported wherever they are mounted.
 	Disks []string
 }
 
-// Target is a page of metrics.
+// Target is a Prometheus scrape target.
 type Target struct {
-	// Job names the kind of server: "kafka", or ExporterJob.
+	// Job is the Prometheus job name, such as "kafka" or ExporterJob.
 	Job string
-	// Machine is the machine's name; Address is host:port.
+	// Machine is the machine's name, and Address is the target's host:port.
 	Machine, Address string
 }
 
-// What Prometheus does by default.
+// The default retention and scrape interval.
 const (
 	DefaultRetention = "15d"
 	DefaultInterval  = 30 * time.Second
 )
 
-// States returns what each machine should be, by its name.
+// States returns the desired state of each machine, by machine name.
 func (s Spec) States() map[string]machine.State {
 	states := map[string]machine.State{}
 	for _, m := range s.Machines {
@@ -101,7 +101,7 @@ func (s Spec) States() map[string]machine.State {
 	return states
 }
 
-// add has a machine run a program of a package, which restarts where one of its files changes.
+// add adds a packaged program to the machine state as a service that restarts when any of its files changes.
 func add(state *machine.State, p machine.Package, unit string, port int, service systemd.Service, files []machine.File) {
 	var watches []string
 	for _, f := range files {
@@ -113,8 +113,8 @@ func add(state *machine.State, p machine.Package, unit string, port int, service
 	state.Services = append(state.Services, machine.Service{Unit: unit, Watches: append(watches, file.Path), Ports: []int{port}, Package: p.Name})
 }
 
-// nodeExporter and prometheus are looked for where their services run them: one in /usr/local/bin
-// would not do.
+// nodeExporter returns the node exporter's package. Like the Prometheus package, it is detected by the exact
+// path that the unit runs, so a copy in /usr/local/bin does not count.
 func nodeExporter() machine.Package {
 	return machine.Package{Name: "prometheus-node-exporter", Provides: "/usr/bin/prometheus-node-exporter", Unit: "prometheus-node-exporter.service", Optional: true}
 }
@@ -123,7 +123,7 @@ func prometheus() machine.Package {
 	return machine.Package{Name: "prometheus", Provides: "/usr/bin/prometheus", Unit: "prometheus.service", Optional: true}
 }
 
-// service returns the settings that both programs have in common.
+// service returns the unit settings that Prometheus and the node exporter share.
 func service(description string, command ...string) systemd.Service {
 	const openFiles, stopTimeout, restartDelay = 65536, 30 * time.Second, 5 * time.Second
 	return systemd.Service{
@@ -140,12 +140,12 @@ func (s Spec) exporter(m Machine) systemd.Service {
 	return unit
 }
 
-// configFile is one of Prometheus's files, or of Grafana's.
+// configFile returns a Prometheus or Grafana configuration file.
 func configFile(name, content string) machine.File {
 	return machine.File{Path: configDir + "/" + name, Owner: "root", Group: "root", Mode: 0o644, Content: content}
 }
 
-// addServer has a machine run Prometheus, or just keep the files for one.
+// addServer adds Prometheus to the machine state, or only its configuration files if Prometheus is external.
 func (s Spec) addServer(state *machine.State, m Machine) {
 	for _, dir := range []string{"", "/consoles", "/grafana", "/grafana/provisioning"} {
 		state.Directories = append(state.Directories, machine.Directory{Path: configDir + dir, Owner: "root", Group: "root", Mode: 0o755, Exclusive: dir == ""})
@@ -167,13 +167,13 @@ func (s Spec) addServer(state *machine.State, m Machine) {
 		[]machine.File{alerts, configFile("prometheus.yml", s.Config())})
 }
 
-// Off is the value of an alert that is not wanted.
+// Off is the value that disables an alert.
 const Off = "off"
 
-// retention is a length of time as Prometheus takes it.
+// retention matches a Prometheus retention period.
 var retention = regexp.MustCompile(`^[1-9][0-9]*[hdwy]$`)
 
-// Validate returns everything that is wrong with what a person can write of a spec.
+// Validate returns all problems with the user-configurable fields of a spec.
 func Validate(s Spec) (p problem.List) {
 	if s.Retention != "" && !retention.MatchString(s.Retention) {
 		p.Add("retention", `is %q; write a number of hours, days, weeks or years, "48h" or "15d"`, s.Retention)

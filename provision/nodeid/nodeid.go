@@ -1,6 +1,7 @@
-// Package nodeid says which machine of a cluster has which id, and which may have it next.
-// An id outlives its machine: replicas are assigned to it, and a new machine with an old id
-// is treated as the old machine, without its data.
+// Package nodeid tracks which machine has which node ID and validates changes to that mapping.
+//
+// An ID outlives its machine: replicas are assigned to the ID, so a new machine that reuses it is treated as
+// the old machine with its data missing.
 package nodeid
 
 import (
@@ -13,24 +14,24 @@ import (
 	"weir/provision/problem"
 )
 
-// Node is an id and the machine that has it, or had it.
+// Node is an ID and the machine that it is or was assigned to.
 type Node struct {
 	ID      int
 	Machine string
-	// Replaces is the machine whose place, id and all, this one takes.
+	// Replaces names the machine that this one replaces and whose ID it inherits.
 	Replaces string
 }
 
-// Change is from the nodes of before to those that are declared now. Retired are
-// those that were given up before.
+// Change describes a transition from the previous nodes (Was) to the declared ones (Now). Retired lists the
+// nodes removed by earlier changes.
 type Change struct {
-	// At is the key under which the nodes are declared: "brokers", "members".
+	// At is the key under which the nodes are declared, such as "brokers" or "members".
 	At                string
 	Was, Now, Retired []Node
 }
 
-// Check finds ids that would go to another machine without being declared so, and machines
-// that would change their id.
+// Check returns a problem for each ID that would move to another machine without a declared replacement, and
+// for each machine whose ID would change.
 func (c Change) Check() problem.List {
 	var problems problem.List
 	had := map[string]int{}
@@ -53,7 +54,7 @@ func (c Change) Check() problem.List {
 	return problems
 }
 
-// owners are the machines that have, or had, the id of a node, the last one last.
+// owners returns the current and former holders of the ID of s, with the most recent last.
 func (c Change) owners(s Node) []string {
 	var names []string
 	for _, other := range slices.Concat(c.Retired, c.Was) {
@@ -64,7 +65,8 @@ func (c Change) owners(s Node) []string {
 	return names
 }
 
-// kept writes the ids of the machines that stay: "{weir-1: 0, weir-3: 2}".
+// formatRemaining formats the IDs of the machines that stay in the cluster, such as "brokers: {weir-1: 0,
+// weir-3: 2}".
 func (c Change) formatRemaining() string {
 	ids := map[string]int{}
 	for _, s := range c.Was {
@@ -79,7 +81,7 @@ func (c Change) formatRemaining() string {
 	return c.At + ": {" + strings.Join(words, ", ") + "}"
 }
 
-// unused is the first id above all that were ever used.
+// nextUnusedID returns the lowest ID that is greater than every ID used so far.
 func (c Change) nextUnusedID() int {
 	next := 0
 	for _, s := range slices.Concat(c.Was, c.Now, c.Retired) {
@@ -88,8 +90,8 @@ func (c Change) nextUnusedID() int {
 	return next
 }
 
-// Retire returns the nodes that are given up once the change is made: those of
-// before, and those that somebody had and has no more.
+// Retire returns the list of retired nodes after the change: all previously retired or active nodes that are
+// not declared now.
 func (c Change) Retire() []Node {
 	held := func(s Node) bool {
 		return slices.ContainsFunc(c.Now, func(n Node) bool { return n.ID == s.ID && n.Machine == s.Machine })
@@ -104,7 +106,7 @@ func (c Change) Retire() []Node {
 	return slices.Compact(gone)
 }
 
-// Kept says that somebody has the id of a machine that is no longer declared.
+// Kept reports whether the ID of a removed machine is still in use by a declared node.
 func (c Change) Kept(machine string) bool {
 	for _, s := range c.Was {
 		if s.Machine == machine {

@@ -14,7 +14,7 @@ func TestCheck_ReusingIDRequiresReplaces(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		now, retired []Node
-		wantParts    []string // one problem with these parts; none where empty
+		wantParts    []string // substrings of the one expected problem; empty if none is expected
 	}{
 		{"nothing changes", three(), nil, nil},
 		{"a machine leaves", three()[:2], nil, nil},

@@ -1,4 +1,4 @@
-// Package parallel does the same for several things at once, such as the machines of a cluster.
+// Package parallel runs a function concurrently for each item of a slice, such as the machines of a cluster.
 package parallel
 
 import (
@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// Map calls do for all items at once, and returns what it returns in the order of the items.
+// Map calls do concurrently for all items and returns the results in item order.
 func Map[T, R any](items []T, do func(T) R) []R {
 	results := make([]R, len(items))
 	var wg sync.WaitGroup
@@ -17,5 +17,5 @@ func Map[T, R any](items []T, do func(T) R) []R {
 	return results
 }
 
-// Each calls do for all items at once, and joins its errors in the order of the items.
+// Each calls do concurrently for all items and joins the errors in item order.
 func Each[T any](items []T, do func(T) error) error { return errors.Join(Map(items, do)...) }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestMap_RunsConcurrentlyAndPreservesOrder(t *testing.T) {
-	var all sync.WaitGroup // each waits for the others
+	var all sync.WaitGroup // barrier; deadlocks unless the calls run concurrently
 	all.Add(3)
 	got := parallel.Map([]int{1, 2, 3}, func(n int) int {
 		all.Done()

@@ -1,4 +1,4 @@
-// Package phrase puts long lists into sentences.
+// Package phrase formats long lists for use in messages.
 package phrase
 
 import (
@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Few names the first items, at most so many, and counts the rest: "a, b and 3 more".
+// Few joins up to limit items and summarizes the rest, as in "a, b and 3 more".
 func Few(items []string, limit int) string {
 	if len(items) <= limit {
 		return strings.Join(items, ", ")

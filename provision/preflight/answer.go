@@ -16,39 +16,38 @@ import (
 	"weir/provision/reply"
 )
 
-// answer holds a machine's reply to the question. Everything in it is distrusted: numbers
-// and addresses are checked, and what was not asked for is not taken.
+// probeResult holds the parsed output of the probe script. The output is untrusted: numbers and addresses are
+// validated, and anything that was not requested is ignored.
 type probeResult struct {
-	// offsetLeast and offsetMost bound the offset of the machine's clock from this
-	// computer's: the machine read it at some time between the question and the answer.
+	// minOffset and maxOffset bound the offset of the machine's clock from the local clock. The machine read
+	// its clock at some point between the request and the response.
 	minOffset, maxOffset time.Duration
 
-	memory, swap int64 // bytes
-	// files is the most open files that a service can be given.
+	memory, swap int64 // in bytes
+	// files is the highest open file limit that a service can get.
 	files int
-	// java is the command's path, empty without one; javaVersion is as it says.
+	// java is the path of the java command, or empty if there is none. javaVersion is the version that it
+	// reports.
 	java, javaVersion string
-	// lacks are the tools that are missing.
+	// missingTools lists the required tools that are not installed.
 	missingTools []string
 	mounts       []mount
 	addresses    []netip.Addr
-	// paths are, for each path that was asked about, the directory that holds it,
-	// or will, with symbolic links followed.
+	// paths maps each requested path to its nearest existing directory, with symlinks resolved.
 	paths map[string]string
-	// strangers are directories, by the log directory that they are in, on which a
-	// broker would not start.
+	// nonPartitionDirs maps each log directory to the subdirectories that would prevent a broker from starting.
 	nonPartitionDirs map[string][]string
-	// names are the addresses of each name; none where it is not known.
+	// names maps each host name to its addresses. The list is empty if the name does not resolve.
 	names map[string][]netip.Addr
-	// synchronised is systemd's word, "yes" or "no", or empty where it is not known.
+	// synchronised is systemd's NTPSynchronized property: "yes", "no", or empty if unknown.
 	synchronised string
-	// timekeepers are the units that keep the time.
+	// timekeepers are the active time synchronization units.
 	timekeepers []string
-	// boot are the files that set the kernel at boot, in the order of the answer.
+	// boot lists the sysctl.d files, in the order in which they were reported.
 	boot []bootFile
 }
 
-// mount is a file system and where it is.
+// mount is a mounted file system.
 type mount struct {
 	at, kind, source string
 	options          []string
@@ -56,7 +55,7 @@ type mount struct {
 
 func (m mount) has(option string) bool { return slices.Contains(m.options, option) }
 
-// answerOf reads what was heard to the question for a subject.
+// parseProbe parses the output of the probe script for s.
 func parseProbe(output *reply.Recorder, s Subject) (probeResult, error) {
 	a := probeResult{paths: map[string]string{}, nonPartitionDirs: map[string][]string{}, names: map[string][]netip.Addr{}}
 	lines, err := output.Lines("end")
@@ -105,7 +104,7 @@ func parseProbe(output *reply.Recorder, s Subject) (probeResult, error) {
 	return a, nil
 }
 
-// offset is the likeliest, and by how much it may be wrong.
+// offset returns the best estimate of the clock offset and its margin of error.
 func (a probeResult) offset() (offset, uncertain time.Duration) {
 	uncertain = (a.maxOffset - a.minOffset) / 2
 	return a.minOffset + uncertain, uncertain
@@ -125,7 +124,7 @@ func (a *probeResult) readMemory(key, text string) error {
 	return nil
 }
 
-// readFiles keeps the lowest of several limits; "unlimited" is none.
+// readFiles keeps the lowest of the reported limits. "unlimited" is ignored.
 func (a *probeResult) readFiles(text string) {
 	n, err := strconv.Atoi(text)
 	if err == nil && n > 0 && (a.files == 0 || n < a.files) {
@@ -133,8 +132,8 @@ func (a *probeResult) readFiles(text string) {
 	}
 }
 
-// readMount reads a line of /proc/self/mountinfo, as proc(5) describes it. It joins the
-// options of the mount point and those of the file system.
+// readMount parses a line of /proc/self/mountinfo; see proc(5). It merges the per-mount options with the file
+// system's options.
 func (a *probeResult) readMount(line string) {
 	before, after, ok := strings.Cut(line, " - ")
 	own, fs := strings.Fields(before), strings.Fields(after)
@@ -147,7 +146,7 @@ func (a *probeResult) readMount(line string) {
 	})
 }
 
-// unescape reads the octal escapes of blanks and backslashes.
+// unescape decodes the octal escapes for whitespace and backslashes.
 func unescape(field string) string {
 	for _, c := range []byte(" \t\n\\") {
 		field = strings.ReplaceAll(field, fmt.Sprintf(`\%03o`, c), string(c))
@@ -155,8 +154,8 @@ func unescape(field string) string {
 	return field
 }
 
-// mountOf is the file system that holds a path that was asked about: of mounts
-// at the same place, the last one made is on top.
+// mountOf returns the file system that contains a requested path. If several are mounted at the same point, the
+// last one wins.
 func (a probeResult) mountOf(requested string) (mount, bool) {
 	dir, ok := a.paths[requested]
 	var best mount
@@ -180,7 +179,7 @@ func (a *probeResult) readSynchronised(fields []string) {
 	}
 }
 
-// addresses returns the texts that are IP addresses, parsed.
+// addresses parses the valid IP addresses in texts and skips the rest.
 func addresses(texts []string) []netip.Addr {
 	var all []netip.Addr
 	for _, text := range texts {
@@ -197,16 +196,16 @@ func sorted(lists ...[]string) []string {
 	return slices.Compact(all)
 }
 
-// tools are the programs that the scripts use, beside the shell itself. Most come with
-// every system, in the packages coreutils, findutils, util-linux, procps and bash.
+// tools are the programs that weir's scripts need in addition to the shell. Most are preinstalled as part of
+// coreutils, findutils, util-linux, procps and bash.
 var tools = []string{
 	"awk", "base64", "bash", "comm", "dd", "find", "flock", "getent", "journalctl", "sed", "sha256sum",
 	"stat", "sysctl", "systemctl", "tar", "timeout", "useradd",
 }
 
-// questionPrelude tells what does not depend on the machine's components. The
-// clock comes first, as the time of its arrival is part of the answer. A runtime
-// that says its release in a file is not started to ask for it.
+// probePrelude collects the facts that do not depend on the machine's components. It prints the clock first,
+// because the arrival time of that line is used to compute the offset. It starts java only if the version is
+// not available from the release file.
 const probePrelude = `export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 tab=$(printf '\t')
 row() { # FIELD...: a line in one write, as others write at the same time
@@ -259,9 +258,9 @@ synchronised() {
 }
 `
 
-// question is the read-only script that tells what package machine does not ask
-// for: a line each, its kind and then fields apart by tabs. Its own limits are so many
-// times longer than usual.
+// probeScript returns the read-only script that collects the facts that package machine does not observe. Each
+// output line holds a kind followed by tab-separated fields. The script's internal timeouts are multiplied by
+// factor.
 func (s Subject) probeScript(factor float64) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "times=%.0f\n", math.Ceil(factor))
@@ -276,8 +275,8 @@ func (s Subject) probeScript(factor float64) string {
 	if keys := bootKeys(s.combinedState()); keys != "" {
 		fmt.Fprintf(&b, "boot %s\n", remote.Quote(keys))
 	}
-	// What may have to wait waits at the same time; its lines, each one write, are
-	// short enough to arrive whole.
+	// Run the potentially slow lookups concurrently. Each line is a single write and short enough not to be
+	// interleaved.
 	b.WriteString("synchronised &\n")
 	for _, n := range s.names() {
 		fmt.Fprintf(&b, "name %s &\n", remote.Quote(n))

@@ -16,7 +16,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// odd is a subject with names that hold what breaks careless quoting.
+// odd returns a subject whose names would break naive shell quoting.
 func odd() Subject {
 	s := broker("db-1", "db-1.example.org", "10.0.0.2", "it's$(touch pwned)")
 	s.States[1].Directories = append(s.States[1].Directories, machine.Directory{Path: `/srv/it's "$(touch pwned)" für`, Data: true})
@@ -25,7 +25,7 @@ func odd() Subject {
 
 func TestProbeScript(t *testing.T) { golden.Compare(t, "question.sh", odd().probeScript(1)) }
 
-// here runs scripts on this computer, which the question does not change.
+// localRunner runs scripts on the local host, which is safe because the probe is read-only.
 type localRunner struct{}
 
 func (localRunner) Machine() string { return "here" }
@@ -76,8 +76,7 @@ func TestProbeScript_RealShell(t *testing.T) {
 	}
 }
 
-// hear returns the result for an answer's lines, the clock of which came a second after the
-// question.
+// parseLines parses probe output whose clock line arrived one second after the request.
 func parseLines(lines string) (probeResult, error) {
 	sent := time.Unix(1_700_000_000, 0)
 	recorder := reply.Recorder{Sent: sent, Now: func() time.Time { return sent.Add(time.Second) }}
@@ -160,7 +159,7 @@ func FuzzAnswer(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// Whatever a machine says, judging it must not panic.
+		// The checks must not panic on any output.
 		s := fit("db-1", "10.0.0.1", "10.0.0.2")
 		s.probe = a
 		_ = evaluateAll([]observation{s, fit("db-2", "10.0.0.2", "10.0.0.1")}).Err()

@@ -11,27 +11,26 @@ import (
 	"weir/provision/reply"
 )
 
-// bootFile is a file that systemd-sysctl reads at boot. sysctl.d(5): files are read in
-// the order of their names, whatever directory they are in; of those with the same name
-// only the first directory's is; the last value that is read holds. Debian, Ubuntu and
-// Red Hat link one to /etc/sysctl.conf, which otherwise only procps' own sysctl reads,
-// when somebody types it.
+// bootFile is a file that systemd-sysctl reads at boot. According to sysctl.d(5), files are read in name order
+// regardless of directory, only the first of several files with the same name is used, and the last value wins.
+// Debian, Ubuntu and Red Hat include a symlink to /etc/sysctl.conf, which is otherwise read only when procps's
+// sysctl is run manually.
 type bootFile struct {
 	path string
-	// is is the file itself, where the path is a link.
+	// target is the resolved path if path is a symlink, and path otherwise.
 	target string
 	sets   []bootSetting
 }
 
-// bootSetting is a line that gives a key a value.
+// bootSetting is a line that assigns a value to a key.
 type bootSetting struct {
 	file       string
 	line       int
 	key, value string
 }
 
-// bootKeys matches lines that set one of the state's kernel settings; empty where
-// there are none that a file of ours keeps.
+// bootKeys returns a regular expression that matches lines assigning any of the state's sysctls. It returns ""
+// if the state has none that are persisted in a sysctl.d file.
 func bootKeys(s machine.State) string {
 	var keys []string
 	for _, c := range s.Sysctls {
@@ -45,7 +44,7 @@ func bootKeys(s machine.State) string {
 	return `^[[:space:]]*-?/?(` + strings.Join(keys, "|") + `)[[:space:]]*=`
 }
 
-// readBoot takes a file, and one of its lines as grep -n shows it, which may be empty.
+// readBoot records a file and, unless text is empty, one of its lines in grep -n format.
 func (a *probeResult) readBoot(name, target, text string) {
 	i := slices.IndexFunc(a.boot, func(f bootFile) bool { return f.path == name })
 	if i < 0 {
@@ -64,10 +63,9 @@ func (a *probeResult) readBoot(name, target, text string) {
 	})
 }
 
-// overruled finds the line that has the next boot give a setting another value than
-// weir's file does.
+// overriddenAtBoot returns the line that will override weir's value for c at the next boot, if there is one.
 func (s observation) overriddenAtBoot(c machine.Sysctl) (last bootSetting, ok bool) {
-	files := map[string]bootFile{} // by name, as the first directory has it
+	files := map[string]bootFile{} // keyed by base name; the first directory wins
 	for _, f := range s.probe.boot {
 		if _, masked := files[path.Base(f.path)]; !masked {
 			files[path.Base(f.path)] = f

@@ -10,8 +10,8 @@ import (
 	"weir/provision/machine"
 )
 
-// booted is a machine whose directories for kernel settings hold files: their contents
-// by their paths, or "-> TARGET". The question's own script reads them.
+// booted returns a machine whose sysctl.d directories contain files, as read by the real probe script. files
+// maps each path to its content, or to "-> TARGET" for a symlink.
 func booted(t *testing.T, files map[string]string) observation {
 	t.Helper()
 	root := t.TempDir()

@@ -11,16 +11,16 @@ import (
 	"weir/provision/reply"
 )
 
-// check is one of the questions that a report answers.
+// check is one preflight check.
 type check struct {
 	name, title string
-	// optional says that a config may give it up: what it finds fails no step of a
-	// change, and may be as its owner wants it.
+	// optional is true if the check can be disabled in the stack file. Its findings do not make any step fail,
+	// and the operator may have chosen that setup deliberately.
 	optional bool
 	evaluate func([]observation, *Result)
 }
 
-// checks in the order of a report: causes before what follows from them.
+// checks lists all checks in report order, with root causes before their consequences.
 var checks = []check{
 	{"ssh", "reached over SSH, and root", false, each(checkLogin)},
 	{machine.CheckSystemd, "booted with systemd", false, reasons(machine.CheckSystemd, describeSystem)},
@@ -39,8 +39,7 @@ var checks = []check{
 	{machine.CheckReach, "ports of the others answer", false, checkReach},
 }
 
-// Optional are the names of the checks that a config may give up, in the order
-// of a report.
+// Optional returns the names of the checks that can be disabled in the stack file, in report order.
 func Optional() []string {
 	var names []string
 	for _, c := range checks {
@@ -51,7 +50,7 @@ func Optional() []string {
 	return names
 }
 
-// refuse and advise add a finding.
+// refuse and advise add a finding with the corresponding severity.
 func (r *Result) refuse(s observation, found, expected, next string) {
 	r.add(Finding{Machine: s.name(), Severity: Refuse, Found: found, Expected: expected, Next: next})
 }
@@ -62,12 +61,13 @@ func (r *Result) advise(s observation, found, expected, next string) {
 
 func (r *Result) add(f Finding) { r.Findings = append(r.Findings, f) }
 
-// note adds evidence.
+// note adds a line of evidence.
 func (r *Result) note(s observation, format string, args ...any) {
 	r.Evidence = append(r.Evidence, Note{Machine: s.name(), Text: fmt.Sprintf(format, args...)})
 }
 
-// each judges machine by machine, looked only those that could be looked at.
+// each applies a per-machine check to every machine. eachReachable skips the machines that could not be
+// inspected.
 func each(evaluate func(observation, *Result)) func([]observation, *Result) {
 	return func(seen []observation, r *Result) {
 		for _, s := range seen {
@@ -80,13 +80,13 @@ func eachReachable(evaluate func(observation, *Result)) func([]observation, *Res
 	return func(seen []observation, r *Result) { each(evaluate)(reachable(seen), r) }
 }
 
-// answered returns the machines that could be looked at.
+// reachable returns the machines that were inspected successfully.
 func reachable(seen []observation) []observation {
 	return slices.DeleteFunc(slices.Clone(seen), func(s observation) bool { return s.err != nil })
 }
 
-// reasons takes over what package machine finds, and has describe say something
-// of the machines where it finds nothing.
+// reasons returns a check that reports package machine's refusals for the named check. describe, if not nil,
+// adds evidence for the machines that pass.
 func reasons(name string, describe func(observation, *Result)) func([]observation, *Result) {
 	return eachReachable(func(s observation, r *Result) {
 		found := false
@@ -102,7 +102,7 @@ func reasons(name string, describe func(observation, *Result)) func([]observatio
 	})
 }
 
-// judgeLogin takes apart why a machine could not be looked at.
+// checkLogin reports why a machine could not be inspected.
 func checkLogin(s observation, r *Result) {
 	var connect *remote.ConnectError
 	var command *remote.CommandError
@@ -173,8 +173,8 @@ func checkTools(s observation, r *Result) {
 	}
 }
 
-// judgeLimits: systemd gives a service as much as the kernel allows, without an
-// error where that is less than its unit says.
+// checkLimits checks the open file limit. If a unit requests more than the kernel allows, systemd silently
+// lowers the limit.
 func checkLimits(s observation, r *Result) {
 	want := s.maxRequired(func(q machine.Requirements) int { return q.OpenFiles })
 	switch is := s.probe.files; {
@@ -187,9 +187,8 @@ func checkLimits(s observation, r *Result) {
 	}
 }
 
-// judgeKernel finds no fault in what is: what can be set is set by up, and what cannot
-// is a container's, whose kernel is the computer's. But somebody's own file may say
-// otherwise at the next boot.
+// checkKernel does not treat the current values as problems: ops up sets them, except in containers, which
+// share the host's kernel. It only warns about files that would override weir's values at the next boot.
 func checkKernel(s observation, r *Result) {
 	var differ []string
 	for _, c := range s.combinedState().Sysctls {
@@ -210,10 +209,10 @@ func checkKernel(s observation, r *Result) {
 	}
 }
 
-// judgeReach: once a component is installed its neighbours may be down, which is
-// no reason to leave this one alone.
+// checkReach checks connectivity between machines. An unreachable peer blocks only a first installation,
+// because the peers of an installed component may simply be down.
 func checkReach(seen []observation, r *Result) {
-	down := map[string]bool{} // they have a finding of their own
+	down := map[string]bool{} // these machines already have their own finding
 	for _, s := range seen {
 		if s.err != nil {
 			down[s.Address] = true
@@ -241,7 +240,7 @@ func checkReach(seen []observation, r *Result) {
 	}
 }
 
-// needs says that a component that is not installed yet will connect there.
+// needs reports whether a component that is not installed yet has to connect to address.
 func (s observation) needs(address string) bool {
 	return slices.ContainsFunc(s.States, func(st machine.State) bool {
 		return !s.installed(st.Component) && slices.Contains(st.Requires.Reach, address)

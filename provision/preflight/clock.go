@@ -9,18 +9,18 @@ import (
 )
 
 const (
-	// skewTold is a difference that a person should know of: logs and records of
-	// different machines can no longer be put into order by their times. Machines
-	// that keep time with others are within some 10 ms of each other.
+	// skewWarning is the clock skew that triggers a warning. Beyond it, logs and records from different
+	// machines can no longer be ordered by timestamp. Synchronized machines are within about 10 ms of each
+	// other.
 	skewWarning = 500 * time.Millisecond
-	// skewRefused is the skew of a clock that is not synchronised: what is kept or deleted
-	// by time (log.retention.hours by a record's own time) goes by it.
+	// maxSkew is the largest accepted clock skew. More than this indicates an unsynchronized clock, which
+	// affects time-based retention, because log.retention.hours is applied to record timestamps.
 	maxSkew = 30 * time.Second
 )
 
-// judgeClocks compares the clocks with each other and with this computer's. The
-// one in the middle is taken to be right, so that one wrong clock is named and
-// not all the others: it may well be this computer's.
+// checkClocks compares the machines' clocks with each other and with the local clock. It treats the median as
+// correct, so that it reports the one wrong clock instead of all the others. The wrong clock may be the local
+// one.
 func checkClocks(seen []observation, r *Result) {
 	seen = reachable(seen)
 	right, doubt := medianOffset(seen)
@@ -46,9 +46,8 @@ func checkClocks(seen []observation, r *Result) {
 	}
 }
 
-// middle is the offset of the clock in the middle of all, and by how much it may
-// be wrong. This computer's is one of them, and the one that counts where there
-// is only one machine to compare it with.
+// medianOffset returns the median clock offset and its margin of error. The local clock is included, and is the
+// reference if there is only one machine.
 func medianOffset(seen []observation) (offset, uncertain time.Duration) {
 	if len(seen) < 2 {
 		return 0, 0
@@ -70,7 +69,7 @@ func direction(skew time.Duration) string {
 	return "ahead"
 }
 
-// round is a duration without its sign, as exactly as matters.
+// round formats the absolute value of d with an appropriate precision.
 func round(d time.Duration) string {
 	d = d.Abs()
 	if d < time.Second {
@@ -79,8 +78,7 @@ func round(d time.Duration) string {
 	return d.Round(100 * time.Millisecond).String()
 }
 
-// keepTime returns the command that sets up time synchronisation, by the family of the
-// distribution.
+// timeSyncCommand returns the command that sets up time synchronization on the machine's distribution.
 func timeSyncCommand(s observation) string {
 	if s.observed.Facts.PackageManager == "apt" {
 		return "apt-get install systemd-timesyncd"
@@ -88,7 +86,7 @@ func timeSyncCommand(s observation) string {
 	return "timedatectl set-ntp true"
 }
 
-// kept says who keeps the time, where that is known.
+// describeSync describes how the clock is synchronized, if that is known.
 func describeSync(s observation) string {
 	switch {
 	case s.probe.synchronised == "yes" && len(s.probe.timekeepers) > 0:

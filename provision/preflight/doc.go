@@ -1,40 +1,41 @@
-// Package preflight says whether machines are fit for what they are to become,
-// before anything is changed on one.
+// Package preflight checks that machines are suitable for their declared roles before anything is changed on
+// them.
 //
-// Run asks all machines at once and read-only, with a handful of scripts each,
-// and judges the answers together: some things, like clocks, can only be told by
-// comparing. What a machine must not be changed for is a refusal; what it merely
-// had better be is advice. The refusals that package machine knows are asked of
-// it, so that they read the same here and in the middle of a run.
+// Run inspects all machines concurrently with a few read-only scripts each. It evaluates the results together,
+// because some checks, such as clock skew, compare machines with each other. A finding is either a refusal,
+// which blocks changes to the machine, or advice, which does not. Checks that package machine also performs
+// during a run are delegated to it, so that the messages are identical.
 //
-// # What is refused, and what is advice
+// # Refusals and advice
 //
-//   - ssh: refused without a connection, the right host key, a login or a way to become root.
-//     Advice: a login shell that prints something before each command.
-//   - systemd: refused if the machine was not booted with it.
-//   - cluster: refused if the machine belongs to another cluster.
-//   - architecture: refused if it is not the declared one.
-//   - tools: refused if a program is missing that the scripts use.
-//   - java: refused if there is none and none can be installed, or if it is older than 11, or than
-//     17 for Kafka 4.
-//   - ports: refused if another program listens there.
-//   - space: refused if there is too little to start: 1 GiB for a broker's data, 512 MiB for
-//     ZooKeeper or a dedicated controller, 128 MiB for a job, 256 MiB for a new release.
-//   - storage: refused are data in memory (tmpfs), on a network file system, on an overlay outside of
-//     containers or read-only; programs on a file system mounted noexec; and a directory in a broker's
-//     data that is not a partition's, such as lost+found. Advice: noatime.
-//   - memory: refused are heaps larger than the memory, for containers all of them together. Advice:
-//     heaps of more than half; swap, if vm.swappiness stays above 10.
-//   - kernel: advice if another file sets another value at the next boot, with its name and line.
-//   - limits: advice if the services can open fewer files than they should.
-//   - clock: refused if a clock is more than 30 s from the others, advice from 0.5 s on, or if it is
-//     not synchronised. The median counts as correct, so that one wrong clock is named.
-//   - names: advice if an address is not the machine's own, or a name does not resolve, or resolves to
-//     127.0.0.1.
-//   - reach: refused before the first installation if ports of the other machines do not answer, advice
-//     afterwards.
+//   - ssh: Refused if the machine is unreachable, its host key does not match, authentication fails or the user
+//     cannot become root. Advice if the login shell prints output before every command.
+//   - systemd: Refused if the machine was not booted with systemd.
+//   - cluster: Refused if the machine belongs to another cluster.
+//   - architecture: Refused if the CPU architecture differs from the declared one.
+//   - tools: Refused if a program that weir's scripts need is missing.
+//   - java: Refused if Java is missing and cannot be installed, or if it is older than version 11 (17 for Kafka
+//     4).
+//   - ports: Refused if another process is listening on a required port.
+//   - space: Refused if there is not enough free disk space to start: 1 GiB for a broker's data, 512 MiB for
+//     ZooKeeper or a dedicated controller, 128 MiB for a job and 256 MiB for a new release.
+//   - storage: Refused if data would be stored in memory (tmpfs), on a network file system, on a read-only file
+//     system, or on an overlay file system outside a container. Also refused if programs would be on a file
+//     system mounted noexec, or if a broker's log directory contains a directory that is not a partition, such
+//     as lost+found. Advice if a data directory is not mounted with noatime.
+//   - memory: Refused if the JVM heaps exceed the machine's memory; the heaps of all containers count together.
+//     Advice if the heaps take more than half of the memory, or if the machine has swap and vm.swappiness stays
+//     above 10.
+//   - kernel: Advice if another file would override one of weir's kernel settings at the next boot. The finding
+//     names the file and the line.
+//   - limits: Advice if the services cannot get the open file limit that they need.
+//   - clock: Refused if a clock is more than 30 s off from the others. Advice if it is more than 0.5 s off or
+//     is not synchronized. The median clock is treated as correct, so only the outlier is reported.
+//   - names: Refused if an address does not belong to the machine, or if a host name does not resolve or
+//     resolves to a loopback address such as 127.0.0.1.
+//   - reach: Refused before the first installation if ports on the other machines are unreachable. After the
+//     first installation, this is only advice.
 //
-// Limits: disks are not measured, and ports are tried only from where something
-// will connect to them. A time zone makes no difference: clocks are compared in
-// seconds since 1970.
+// Preflight does not measure disk performance, and it tests each port only from the machines that will connect
+// to it. Time zones do not matter, because clocks are compared in Unix time.
 package preflight

@@ -7,8 +7,8 @@ import (
 	"weir/provision/machine"
 )
 
-// judgeMemory compares heaps with memory. Containers are on one computer: their
-// heaps come out of the same memory.
+// checkMemory compares heap sizes with the available memory. Containers share the memory of their host, so
+// their heaps are added up.
 func checkMemory(seen []observation, r *Result) {
 	var together int64
 	for _, s := range seen {
@@ -26,8 +26,8 @@ func checkMemory(seen []observation, r *Result) {
 	}
 }
 
-// judgeHeap leaves half to the page cache, from which Kafka serves consumers of the latest
-// records ("Don't fear the filesystem!" in its documentation).
+// checkHeap recommends leaving half of the memory to the page cache, from which Kafka serves recent records to
+// consumers. See "Don't fear the filesystem!" in the Kafka documentation.
 func checkHeap(s observation, heap int64, whose string, r *Result) {
 	found := fmt.Sprintf("%s take %s of %s", whose, machine.Size(heap), machine.Size(s.probe.memory))
 	switch {
@@ -43,12 +43,12 @@ func checkHeap(s observation, heap int64, whose string, r *Result) {
 	}
 }
 
-// swappinessTold is the highest vm.swappiness at which a kernel swaps only to
-// avoid running out of memory, more or less; 60 is its default.
+// maxSwappiness is roughly the highest vm.swappiness at which the kernel swaps only to avoid running out of
+// memory. The kernel's default is 60.
 const maxSwappiness = 10
 
-// judgeSwap asks what vm.swappiness will be: what is declared, or what is there
-// where that is kept. A container's is the computer's.
+// checkSwap checks the declared vm.swappiness, and assumes the kernel's default if weir does not set it. It
+// skips containers, which use the host's setting.
 func checkSwap(s observation, r *Result) {
 	if s.probe.swap == 0 || s.observed.Facts.Container {
 		return
@@ -68,8 +68,8 @@ func checkSwap(s observation, r *Result) {
 	r.note(s, "%s of swap, vm.swappiness %s", swap, value)
 }
 
-// judgeJava accepts an existing runtime as it is. A missing one is installed, or must be
-// installed by hand.
+// checkJava accepts an existing runtime if it is new enough. A missing runtime must be installable, or has to
+// be installed manually.
 func checkJava(s observation, r *Result) {
 	need := s.maxRequired(func(q machine.Requirements) int { return q.Java })
 	release := machine.Java{Version: s.probe.javaVersion}.Release()

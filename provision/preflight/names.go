@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// judgeNames: each service listens on the machine's address, so that it must be
-// one of the machine's own; names must lead there from everywhere; and what the
-// config calls two machines must be two.
+// checkNames verifies that each listen address belongs to its machine, that host names resolve on every
+// machine, and that no two declared machines are the same host.
 func checkNames(seen []observation, r *Result) {
 	seen = reachable(seen)
 	for i, s := range seen {
@@ -22,8 +21,8 @@ func checkNames(seen []observation, r *Result) {
 	}
 }
 
-// isAt says that an address is one of the machine's own. Loopback and link-local addresses
-// do not count: every machine has them.
+// isAt reports whether address belongs to the machine. Loopback and link-local addresses are ignored, because
+// every machine has them.
 func (s observation) isAt(address string) bool {
 	ip, err := netip.ParseAddr(address)
 	return err == nil && !ip.IsLoopback() && !ip.IsLinkLocalUnicast() && s.owns(ip.Unmap())
@@ -40,9 +39,9 @@ func (s observation) checkAddresses(r *Result) {
 	}
 }
 
-// judgeOwn refuses a name that resolves to a loopback address, such as 127.0.1.1, which
-// Debian's installation writes for a machine's own name: a service would listen where no
-// other machine reaches it.
+// checkListenAddress verifies that services can listen on address. It rejects a name that resolves to a
+// loopback address, such as the 127.0.1.1 that the Debian installer assigns to the host name, because other
+// machines could not reach a service there.
 func (s observation) checkListenAddress(address string, r *Result) {
 	ips := s.probe.names[address]
 	if ip, err := netip.ParseAddr(address); err == nil {
@@ -61,7 +60,8 @@ func (s observation) checkListenAddress(address string, r *Result) {
 	}
 }
 
-// alone says that no other machine connects to this one's services.
+// isLocalOnly reports whether the machine's address is a loopback address, meaning that no other machine
+// connects to it.
 func (s observation) isLocalOnly() bool {
 	ip, err := netip.ParseAddr(s.Address)
 	return err == nil && ip.IsLoopback()
@@ -71,7 +71,7 @@ func (s observation) owns(ip netip.Addr) bool {
 	return slices.ContainsFunc(s.probe.addresses, func(own netip.Addr) bool { return own.WithZone("") == ip.WithZone("") })
 }
 
-// ownAddresses lists the addresses at which others could reach the machine.
+// ownAddresses lists the addresses at which other hosts could reach the machine.
 func (s observation) ownAddresses() string {
 	var all []string
 	for _, ip := range s.probe.addresses {

@@ -7,7 +7,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// The reference is the package's comment, which names every check.
+// The reference page is generated from the package comment, which must document every check.
 func TestTheReferenceOfChecksIsUpToDate(t *testing.T) {
 	text := golden.PackageDoc(t, ".")
 	for _, c := range checks {

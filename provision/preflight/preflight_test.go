@@ -14,7 +14,7 @@ import (
 
 const dataDir, tempDir = "/srv/kafka", "/var/lib/weir/tmp/kafka"
 
-// broker is a subject with a host and a broker, as components describe them.
+// broker returns a subject with the states of a host and a broker.
 func broker(name, address string, others ...string) Subject {
 	var reach []string
 	for _, o := range others {
@@ -41,7 +41,7 @@ func broker(name, address string, others ...string) Subject {
 	}
 }
 
-// fit is a machine on which nothing is wrong, with nothing installed yet.
+// fit returns the observation of a new machine that passes all checks.
 func fit(name, address string, others ...string) observation {
 	s := observation{Subject: broker(name, address, others...)}
 	s.observed = machine.Observed{
@@ -64,14 +64,14 @@ func fit(name, address string, others ...string) observation {
 	return s
 }
 
-// pair are two machines that are fit, the second of which is changed.
+// pair returns two machines that pass all checks, with change applied to the second.
 func pair(change func(*observation)) []observation {
 	seen := []observation{fit("db-1", "10.0.0.1", "10.0.0.2"), fit("db-2", "10.0.0.2", "10.0.0.1")}
 	change(&seen[1])
 	return seen
 }
 
-// judged is the report on what was seen.
+// evaluateAll runs all checks on the given observations.
 func evaluateAll(seen []observation) Report {
 	var r Report
 	for _, c := range checks {
@@ -83,7 +83,7 @@ func evaluateAll(seen []observation) Report {
 	return r
 }
 
-// mounted has a file system on the machine.
+// mounted returns a function that adds a mount to an observation.
 func mounted(at, kind string, options ...string) func(*observation) {
 	return func(s *observation) {
 		s.probe.mounts = append(s.probe.mounts, mount{at: at, kind: kind, source: "x", options: options})
@@ -254,8 +254,8 @@ func TestCheckMemory_SumsContainerHeaps(t *testing.T) {
 	}
 }
 
-// The paths, ports and heaps in a stack file apply to all machines: changing them for the
-// sake of one has the others copy their data, or restart.
+// Paths, ports and heap sizes in the stack file apply to all machines. Changing them for the sake of one
+// machine would make the others move their data or restart.
 func TestChecks_SuggestMachineLocalFixFirst(t *testing.T) {
 	extraDirs := func(names ...string) func(*observation) {
 		return func(s *observation) {

@@ -8,21 +8,21 @@ import (
 	"weir/provision/machine"
 )
 
-// Severity says how much a finding matters.
+// Severity is the importance of a finding.
 type Severity string
 
-// The severities there are.
+// Severities of findings.
 const (
-	// Refuse: the machine must not be changed while this is so.
+	// Refuse means that the machine must not be changed until the problem is fixed.
 	Refuse Severity = "refuse"
-	// Advise: it will work, and had better be otherwise.
+	// Advise means that the machine will work, but a change is recommended.
 	Advise Severity = "advise"
 )
 
 // Outcome is the result of a check.
 type Outcome string
 
-// The outcomes there are, from good to bad.
+// Outcomes of a check, from best to worst.
 const (
 	OK      Outcome = "ok"
 	Skipped Outcome = "skipped"
@@ -30,49 +30,49 @@ const (
 	Refused Outcome = "refused"
 )
 
-// Report holds the results of all checks. Its JSON form is stable: fields are only added.
+// Report holds the results of all checks. Its JSON format is stable: fields may be added but are never removed.
 type Report struct {
 	Cluster string `json:"cluster"`
-	// Fit says that nothing refuses a machine.
+	// Fit is true if no machine was refused.
 	Fit     bool      `json:"fit"`
 	Started time.Time `json:"started"`
 	Seconds float64   `json:"seconds"`
-	// Checks are in a fixed order, those that were skipped too.
+	// Checks lists all checks in a fixed order, including skipped ones.
 	Checks []Result `json:"checks"`
 }
 
-// Result is one check's.
+// Result is the result of one check.
 type Result struct {
 	Name string `json:"name"`
-	// Title states, for people, the condition that holds where the outcome is ok.
+	// Title describes the condition that is met if the outcome is ok.
 	Title   string  `json:"title"`
 	Outcome Outcome `json:"outcome"`
-	// Findings are in the order of the machines.
+	// Findings lists the problems found, in machine order.
 	Findings []Finding `json:"findings"`
-	// Evidence lists the facts that were seen where nothing is wrong.
+	// Evidence lists the facts that were observed on machines that passed.
 	Evidence []Note `json:"evidence"`
 }
 
-// Note is something that was seen; without a machine it is about them all.
+// Note is an observed fact. If Machine is empty, it applies to all machines.
 type Note struct {
 	Machine string `json:"machine,omitempty"`
 	Text    string `json:"text"`
 }
 
-// Finding is one thing that is not as it should be.
+// Finding is a problem that a check found on a machine.
 type Finding struct {
 	Machine  string   `json:"machine"`
 	Severity Severity `json:"severity"`
 	Found    string   `json:"found"`
 	Expected string   `json:"expected"`
-	// Evidence is the machine's own answer, where that is more than Found; it may be empty.
+	// Evidence holds raw details from the machine that go beyond Found. It may be empty.
 	Evidence string `json:"evidence,omitempty"`
 	Next     string `json:"next"`
 
-	err error // why the machine was not reached
+	err error // set if the machine could not be reached
 }
 
-// Findings returns the findings of a severity, check by check.
+// Findings returns all findings with the given severity, in check order.
 func (r Report) Findings(s Severity) []Finding {
 	var all []Finding
 	for _, c := range r.Checks {
@@ -85,9 +85,8 @@ func (r Report) Findings(s Severity) []Finding {
 	return all
 }
 
-// Err is nil where all machines are fit, else a *machine.Refusal for each that
-// is not, and the error of each that was not reached, joined in the order of the
-// machines' names.
+// Err returns nil if all machines passed. Otherwise it joins, in name order, a *machine.Refusal for each
+// refused machine and the connection error of each unreachable one.
 func (r Report) Err() error {
 	refused := map[string]*machine.Refusal{}
 	errs := map[string]error{}
@@ -114,13 +113,13 @@ func (r Report) Err() error {
 	return errors.Join(all...)
 }
 
-// Reached says that nothing but machines that could not be reached refuses: what
-// needs them will say so itself, and the others may be worked on.
+// Reached reports whether all refusals are due to unreachable machines. In that case work can continue on the
+// others, and any operation that needs an unreachable machine reports its own error.
 func (r Report) Reached() bool {
 	return !slices.ContainsFunc(r.Findings(Refuse), func(f Finding) bool { return f.err == nil })
 }
 
-// settle sets the outcomes from the findings.
+// setOutcomes derives the outcomes and Fit from the findings.
 func (r *Report) setOutcomes() {
 	r.Fit = true
 	for i := range r.Checks {

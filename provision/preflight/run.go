@@ -15,34 +15,34 @@ import (
 	"weir/provision/timeout"
 )
 
-// Timeouts of one machine. They bound what a person waits for one that is
-// there and does not answer, and are far above what one that does takes.
+// Per-machine timeouts. They limit how long the user waits for an unresponsive machine, and are far longer than
+// a healthy machine needs.
 const (
-	// loginTimeout covers a jump host and a sshd that looks up our name.
+	// loginTimeout allows for a jump host and for sshd's reverse DNS lookup.
 	loginTimeout = 15 * time.Second
-	// madeTimeout is for containers, which are on this computer.
+	// containerLoginTimeout replaces loginTimeout for containers, which are local.
 	containerLoginTimeout = 2 * time.Second
-	// askTimeout covers a name server that is dead (5 s) on a machine under load.
+	// probeTimeout allows for an unresponsive name server (5 s) on a machine under load.
 	probeTimeout = 20 * time.Second
-	// packageTimeout covers lists of packages that are fetched over a slow line.
+	// packageTimeout allows for downloading package lists over a slow connection.
 	packageTimeout = 90 * time.Second
 )
 
-// answerLimit bounds a machine's answer in bytes: a container host with a
-// thousand mounts sends some 300 kB.
+// maxProbeBytes limits the output of the probe script. A container host with a thousand mounts produces about
+// 300 kB.
 const maxProbeBytes = 4 << 20
 
-// Options change what Run does. The zero value makes all checks.
+// Options configures Run. The zero value runs all checks.
 type Options struct {
-	// Skip are the names of checks that are not made; see Optional.
+	// Skip lists the names of checks to skip; see Optional.
 	Skip []string
-	// Now is the clock; nil is time.Now.
+	// Now returns the current time. It defaults to time.Now.
 	Now func() time.Time
 }
 
-// Run asks all machines at once, changing nothing, and judges what they say.
-// connect gives the way to a machine. Every machine costs its own time only:
-// one that does not answer is given up after 15 seconds.
+// Run inspects all machines concurrently, without changing them, and evaluates the checks. connect returns the
+// runner for a machine. A slow machine does not delay the others, and an unresponsive one times out after 15
+// seconds.
 func Run(ctx context.Context, connect func(remote.Host) remote.Runner, cluster string, subjects []Subject, o Options) Report {
 	if o.Now == nil {
 		o.Now = time.Now
@@ -66,30 +66,30 @@ func Run(ctx context.Context, connect func(remote.Host) remote.Runner, cluster s
 	return r
 }
 
-// sight holds the observation of a machine.
+// observation holds everything collected from one machine.
 type observation struct {
 	Subject
-	// err says why the machine could not be looked at; absent says that it is a container
-	// that does not exist or is stopped.
+	// err is the reason why the machine could not be inspected. absent is true if it is a container that is
+	// missing or stopped.
 	err    error
 	absent bool
-	// greeting is the text that its login shell prints before each command.
+	// greeting is the text that the login shell prints before every command.
 	greeting string
 
 	observed machine.Observed
-	reasons  []machine.Reason // of package machine, that speak against a change
+	reasons  []machine.Reason // refusals from package machine
 	probe    probeResult
-	// silent are the addresses that it gets no answer from.
+	// unreachable lists the addresses that the machine cannot reach.
 	unreachable []string
-	// installs are the packages that would be installed; missing why those cannot
-	// be had that cannot.
+	// installs lists the packages that would be installed. missing holds a reason for each one that is
+	// unavailable.
 	installs []machine.Package
 	missing  []machine.Reason
 }
 
 func (s observation) name() string { return s.Host.Name }
 
-// installed says that the component is on the machine already.
+// installed reports whether the component is already on the machine.
 func (s observation) installed(component string) bool {
 	_, ok := s.observed.Manifests[component]
 	return ok
@@ -114,7 +114,7 @@ func inspect(ctx context.Context, r remote.Runner, subject Subject, now func() t
 	return s
 }
 
-// login finds out whether the machine lets us in, and be root there.
+// login checks that SSH authentication succeeds and that the user can become root.
 func login(ctx context.Context, r remote.Runner, made bool) (greeting string, err error) {
 	limit := loginTimeout
 	if made {
@@ -126,7 +126,7 @@ func login(ctx context.Context, r remote.Runner, made bool) (greeting string, er
 	return result.Greeting, err
 }
 
-// observe asks package machine, and whether packages that are missing can be had.
+// observe observes the machine with package machine and checks whether missing packages can be installed.
 func (s *observation) observe(ctx context.Context, r remote.Runner) (err error) {
 	want := s.combinedState()
 	if s.observed, err = machine.Observe(ctx, r, want); err != nil {

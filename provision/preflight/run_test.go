@@ -14,7 +14,7 @@ import (
 	"weir/provision/timeout"
 )
 
-// sound answers every question as a machine does that is fit.
+// healthy returns a fake machine that passes all checks.
 func healthy(name, address string) *remotetest.Runner {
 	return remotetest.New(name).
 		On(remotetest.Step("log in"), remotetest.Stdout("")).
@@ -25,7 +25,7 @@ func healthy(name, address string) *remotetest.Runner {
 		})
 }
 
-// clock is the time as date +%s.%N prints it.
+// clock returns the current time in the format of date +%s.%N.
 func clock() string {
 	t := time.Now()
 	return fmt.Sprintf("%d.%09d", t.Unix(), t.Nanosecond())
@@ -76,7 +76,7 @@ func TestRun_ScalesTimeoutsBySlowFactor(t *testing.T) {
 	}
 }
 
-// deadline is a machine that admits no connection, and reports how long it was given.
+// deadline is a fake machine that reports the time left on the context and then fails.
 type deadline struct {
 	name   string
 	report func(time.Duration)
@@ -173,7 +173,7 @@ func TestRun_LimitsOutputSize(t *testing.T) {
 	}
 }
 
-// instead answers some steps in the place of another machine.
+// stepOverride runs the listed steps on its own Runner and all other steps on other.
 type stepOverride struct {
 	*remotetest.Runner
 	steps string
@@ -187,7 +187,7 @@ func (i stepOverride) Run(ctx context.Context, s remote.Script) (remote.Result, 
 	return i.other.Run(ctx, s)
 }
 
-// A real shell answers over a real SSH server.
+// This test uses a real shell behind a real SSH server.
 func TestRun_WarnsAboutLoginShellOutput(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{Name: "db-1", Startup: "echo Welcome to db-1"})
 	client := remotetest.Dial(t, server)

@@ -8,23 +8,22 @@ import (
 	"weir/provision/remote"
 )
 
-// Kinds of file systems that lose data, or break what brokers take for granted.
+// File system types that can lose data or break a broker's assumptions.
 var (
-	// volatile ones are empty after a boot.
+	// volatile file systems are empty after a reboot.
 	volatile = []string{"tmpfs", "ramfs"}
-	// remoteKinds are served over a network: a broker renames and deletes segments
-	// that it has open, which these do not keep up with, and a lock or a sync there
-	// may wait for minutes.
+	// remoteKinds are network file systems. They do not reliably support renaming and deleting open files,
+	// which a broker does with its segments, and a lock or an fsync can block for minutes.
 	remoteKinds = []string{"nfs", "nfs4", "cifs", "smb3", "9p", "ceph", "glusterfs", "fuse.sshfs", "fuse.glusterfs", "fuse.s3fs", "afs", "virtiofs"}
-	// layered ones copy a whole segment at its first change, and are those of
-	// containers and of systems that boot from an image.
+	// layered file systems are used by containers and image-based systems. They copy a whole segment on its
+	// first modification.
 	layered = []string{"overlay", "aufs", "squashfs"}
 )
 
-// judgeStorage looks at the file systems of data directories, of those that
-// programs run from, and of all that is written to.
+// checkStorage checks the file systems of the data directories, the program directories and all other
+// directories that weir writes to.
 func checkStorage(s observation, r *Result) {
-	refused := map[string]bool{} // mounts: one finding each
+	refused := map[string]bool{} // report each mount only once
 	for _, path := range s.written() {
 		if m, ok := s.probe.mountOf(path); ok && m.has("ro") && !refused[m.at] {
 			refused[m.at] = true
@@ -49,9 +48,9 @@ func checkStorage(s observation, r *Result) {
 	}
 }
 
-// withoutStrangers says how to take what is no partition's out of a data directory of this machine.
-// Another path in the stack file would be that of all brokers, and those that run would copy all
-// of their data to it.
+// removeDirsHint explains how to remove non-partition directories from a log directory on this machine. It does
+// not suggest a different path in the stack file, because that would apply to all brokers and force the running
+// ones to replicate all of their data again.
 func removeDirsHint(path string, found []string) string {
 	if slices.Equal(found, []string{"lost+found"}) {
 		return "on this machine: rmdir " + remote.Quote(path+"/lost+found") + " (a full check of an ext4 file system makes it again; xfs has none)"
@@ -59,8 +58,8 @@ func removeDirsHint(path string, found []string) string {
 	return "move them to another directory on this machine"
 }
 
-// judgeData: noatime is recommended by Kafka's documentation ("Filesystem
-// Selection"): reading would else write, and Kafka does not use the times.
+// checkDataDir checks the file system of a data directory. The Kafka documentation ("Filesystem Selection")
+// recommends noatime, because otherwise reads cause writes for access times that Kafka never uses.
 func (s observation) checkDataDir(path string, m mount, r *Result) {
 	refuse := func(why string) {
 		r.refuse(s, path+" is on "+m.describe()+", "+why, "a file system on a disk of the machine, such as xfs or ext4", "mount one there")

@@ -12,22 +12,21 @@ import (
 	"weir/provision/remote"
 )
 
-// Subject is a machine and what it is to become.
+// Subject is a machine to check, together with its desired state.
 type Subject struct {
-	// Host says how to reach it; its Name is what findings call it.
+	// Host holds the SSH settings. Its Name identifies the machine in findings.
 	Host remote.Host
-	// Address is the one at which the cluster's other machines reach it.
+	// Address is the address at which the other machines of the cluster reach this one.
 	Address string
-	// Made says that weir makes the machine itself, as a container: one that does
-	// not answer is yet to be made, or started.
+	// Made is true if the machine is a container that weir creates. If it is unreachable, it has not been
+	// created or started yet.
 	Made bool
-	// States are the states of the components that it is to have; at least one. Only their
-	// requirements are looked at.
+	// States holds the desired state of each component on the machine, and must not be empty. Only their
+	// requirements are checked.
 	States []machine.State
 }
 
-// asked returns the state that package machine is asked to observe, for all components at
-// once.
+// combinedState merges the states of all components into one for package machine to observe.
 func (s Subject) combinedState() machine.State {
 	all := machine.State{Cluster: s.States[0].Cluster, Component: host.Component}
 	for _, st := range s.States {
@@ -36,11 +35,11 @@ func (s Subject) combinedState() machine.State {
 		all.Sysctls = append(all.Sysctls, st.Sysctls...)
 		all.Directories = append(all.Directories, dataDirectories(st)...)
 		for _, r := range st.Releases {
-			if r.Digest != "" { // else nobody can say whether it is there
+			if r.Digest != "" { // without a digest, the release cannot be located on the machine
 				all.Releases = append(all.Releases, r)
 			}
 		}
-		for _, space := range st.Requires.Space { // components share releases, and the room for them
+		for _, space := range st.Requires.Space { // components share releases, so count their space only once
 			if !slices.Contains(all.Requires.Space, space) {
 				all.Requires.Space = append(all.Requires.Space, space)
 			}
@@ -62,7 +61,7 @@ func dataDirectories(s machine.State) []machine.Directory {
 	return slices.DeleteFunc(slices.Clone(s.Directories), func(d machine.Directory) bool { return !d.Data })
 }
 
-// collect returns the components' requirements of one kind, sorted, each once.
+// collect returns one kind of requirement from all components, sorted and deduplicated.
 func (s Subject) collect(of func(machine.State) []string) []string {
 	var all []string
 	for _, st := range s.States {
@@ -93,7 +92,7 @@ func (s Subject) listen() []string {
 	return s.collect(func(st machine.State) []string { return st.Requires.Listen })
 }
 
-// written are the directories that a change writes to.
+// written returns the directories that a change writes to.
 func (s Subject) written() []string {
 	return s.collect(func(st machine.State) []string {
 		paths := []string{machine.UnitDir, machine.ReleaseDir, machine.ManifestDir}
@@ -104,7 +103,7 @@ func (s Subject) written() []string {
 	})
 }
 
-// names are the DNS names by which services find each other, and the machine.
+// names returns the host names that the machine's services listen on or connect to.
 func (s Subject) names() []string {
 	return s.collect(func(st machine.State) (names []string) {
 		for _, address := range slices.Concat(st.Requires.Listen, hosts(st.Requires.Reach)) {
@@ -116,7 +115,7 @@ func (s Subject) names() []string {
 	})
 }
 
-// hosts are the addresses without their ports.
+// hosts returns the addresses without their ports.
 func hosts(addresses []string) []string {
 	all := make([]string, 0, len(addresses))
 	for _, a := range addresses {
@@ -127,7 +126,7 @@ func hosts(addresses []string) []string {
 	return all
 }
 
-// heap returns the sum of the heaps of the machine's JVMs.
+// heap returns the total heap size of the machine's JVMs.
 func (s Subject) heap() (bytes int64) {
 	for _, st := range s.States {
 		bytes += st.Requires.Heap
@@ -135,7 +134,7 @@ func (s Subject) heap() (bytes int64) {
 	return bytes
 }
 
-// most is the largest of what the components require.
+// maxRequired returns the largest value of a requirement across all components.
 func (s Subject) maxRequired(of func(machine.Requirements) int) int {
 	n := 0
 	for _, st := range s.States {

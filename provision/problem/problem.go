@@ -1,5 +1,5 @@
-// Package problem collects what is wrong with something a person wrote, so
-// that everything wrong is said at once and not one mistake a run.
+// Package problem collects validation errors in user input, so that they can all be reported at once instead of
+// one per run.
 package problem
 
 import (
@@ -8,13 +8,14 @@ import (
 	"strings"
 )
 
-// Problem is one mistake: where it is, and what to write instead.
+// Problem is a single validation error and its location.
 type Problem struct {
-	// Path leads to the value, "machines[1].address"; empty is the whole.
+	// Path identifies the value, such as "machines[1].address". An empty path refers to the whole input.
 	Path string
-	// Message says what was found, what was expected and what to write.
+	// Message describes what was found, what was expected and how to fix it.
 	Message string
-	// Line is that of the file which has the value, or the section where one is missing; 0 is unknown.
+	// Line is the line number of the value, or of the enclosing section if the value is missing. It is 0 if
+	// unknown.
 	Line int
 }
 
@@ -29,8 +30,8 @@ func (p Problem) String() string {
 	return text
 }
 
-// List is every mistake that was found, in the order of the text.
-// Its zero value is an empty list, ready for use.
+// List holds problems in the order in which they appear in the input. The zero value is an empty list, ready to
+// use.
 type List []Problem
 
 // Add appends a problem; the message is formatted as by fmt.Sprintf.
@@ -38,7 +39,7 @@ func (l *List) Add(path, format string, args ...any) {
 	*l = append(*l, Problem{Path: path, Message: fmt.Sprintf(format, args...)})
 }
 
-// Err returns the list as an error, or nil where it is empty.
+// Err returns the list as an error, or nil if it is empty.
 func (l List) Err() error {
 	if len(l) == 0 {
 		return nil
@@ -46,10 +47,11 @@ func (l List) Err() error {
 	return &Error{Problems: slices.Clone(l)}
 }
 
-// Error is a list of at least one problem.
+// Error is an error that holds one or more problems.
 type Error struct{ Problems List }
 
-// Error gives one line for a single problem, else a count and a line each.
+// Error returns a single line for one problem. For several, it returns a count followed by one line per
+// problem.
 func (e *Error) Error() string {
 	if len(e.Problems) == 1 {
 		return e.Problems[0].String()
@@ -62,8 +64,8 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// Nearest returns the candidate that differs from word by the fewest typing
-// mistakes, at most a third of its letters; "" where there is none.
+// Nearest returns the candidate with the smallest edit distance to word, or "" if none is within a third of the
+// word's length.
 func Nearest(word string, candidates []string) string {
 	best, fewest := "", len(word)/3+1
 	for _, c := range candidates {
@@ -74,8 +76,8 @@ func Nearest(word string, candidates []string) string {
 	return best
 }
 
-// typos counts the letters to insert, drop, change or swap with their
-// neighbour to get from a to b (optimal string alignment).
+// editDistance returns the number of insertions, deletions, substitutions and adjacent transpositions that turn
+// a into b (the optimal string alignment distance).
 func editDistance(a, b string) int {
 	before, last := make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range last {

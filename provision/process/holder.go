@@ -10,23 +10,23 @@ import (
 	"strings"
 )
 
-// Keeper is a program other than systemd that keeps a server running.
+// Supervisor is a process supervisor other than systemd that keeps a server running.
 type Supervisor struct {
-	// Program is "supervisord", "runit", or the name of one that weir cannot ask.
+	// Program is "supervisord", "runit", or the name of a supervisor that weir cannot control.
 	Program string
-	// Name identifies the server to it: "kafka:kafka", or the directory of a service.
+	// Name is the supervisor's identifier for the server, such as "kafka:kafka" or a runit service directory.
 	Name string
-	// File is the file that keeps it from starting the server again at boot. It is empty
-	// where there can be none.
+	// File is the path of the file that stops the supervisor from starting the server at boot. It is empty if
+	// no such file can be used.
 	File string
 }
 
-// Asks reports whether weir can ask the keeper to let the server go.
+// Controllable reports whether weir can tell the supervisor to stop managing the server.
 func (k Supervisor) Controllable() bool { return k.File != "" }
 
 var supervisorName = regexp.MustCompile(`^[A-Za-z0-9/:_.@ -]{1,200}$`)
 
-// keeper reads program, name and file, apart by tabs.
+// parseSupervisor parses a line of tab-separated fields: program, name and file.
 func parseSupervisor(line string) (Supervisor, error) {
 	if line == "" {
 		return Supervisor{}, nil
@@ -38,14 +38,15 @@ func parseSupervisor(line string) (Supervisor, error) {
 	return Supervisor{Program: f[0], Name: f[1], File: f[2]}, nil
 }
 
-// doors are services below which people's and others' programs run: what was
-// started through one is not its own.
+// launcherUnits are services that start arbitrary programs on behalf of users. A process in the cgroup of one
+// of them is not managed by that unit.
 var launcherUnits = []string{"ssh", "sshd", "cron", "crond", "atd", "dropbear", "monit", "rc-local", "cloud-init-local", "cloud-init", "cloud-config", "cloud-final"}
 
-// holder is the unit that a process belongs to in the sense that a stop of the
-// unit ends it and a start brings it back: the one whose main process it is, or
-// descends from, or that has none, as a script that starts and ends. A process
-// also stays in the group of sshd or cron where logins have none of their own.
+// owningUnit returns the unit that manages a process, meaning that stopping the unit stops the process and
+// starting the unit starts it again. That is the case if the process is the unit's main process or a descendant
+// of it, or if the unit has no main process, as with a script that starts the server and exits. The cgroup is
+// not sufficient evidence, because a process stays in the cgroup of sshd or cron if login sessions do not get
+// their own.
 func owningUnit(pid int, facts map[string]string) (unit string, userUnit bool, err error) {
 	line := func(key string) string { return strings.TrimSuffix(facts[key], "\n") }
 	for part := range strings.SplitSeq(line("group"), "/") {
@@ -63,13 +64,13 @@ func owningUnit(pid int, facts map[string]string) (unit string, userUnit bool, e
 		return "", false, fmt.Errorf("%.80q is not the name of a service", unit)
 	}
 	if userUnit {
-		return unit, true, nil // of which root's manager knows no main process
+		return unit, true, nil // the system manager does not know the main PID of a user unit
 	}
 	main, err := strconv.Atoi(cmp.Or(line("mainpid"), "0"))
 	if err != nil || main < 0 {
 		return "", false, fmt.Errorf("the main process of %s is %.20q, which is not a number", unit, line("mainpid"))
 	}
-	// A unit of such a name whose file starts a server is a person's own.
+	// A unit with a launcher's name is still the owner if its ExecStart starts a server.
 	if base, _, _ := strings.Cut(strings.TrimSuffix(unit, ".service"), "@"); slices.Contains(launcherUnits, base) && line("starts") != "yes" {
 		return "", false, nil
 	}
@@ -79,11 +80,11 @@ func owningUnit(pid int, facts map[string]string) (unit string, userUnit bool, e
 	return "", false, nil
 }
 
-// pipes are programs that read what a server prints, and end with it.
+// logPipes are programs that consume a server's output and exit when it does.
 var logPipes = []string{"tee", "cat", "logger", "rotatelogs", "cronolog", "multilog", "svlogd", "systemd-cat"}
 
-// companions sorts the processes of a unit: those that end with the server, as the shell that
-// started it, and all others. A line has a process's number, its parent's, and its name.
+// classifyMembers splits the other processes of a unit into those that exit with the server, such as the shell
+// that started it, and unrelated ones. Each line of members holds a PID, a parent PID and a process name.
 func classifyMembers(pid int, ancestors []string, members string) (along, others []string, err error) {
 	parents := map[string]string{}
 	var lines [][]string

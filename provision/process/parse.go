@@ -15,10 +15,8 @@ import (
 
 func decimal(n int) string { return strconv.Itoa(n) }
 
-// Parse reads the lines that [Script] printed: the servers whose main class is
-// one of classes, by PID. What is no Java server of those is passed over, as
-// the words of a command line that names one; a fact that cannot be read is an
-// error.
+// Parse parses the output of [Script] and returns the servers whose main class is one of classes, sorted by
+// PID. It skips processes that only have such a class among their arguments. Malformed output is an error.
 func Parse(lines []string, classes ...string) ([]Java, error) {
 	facts := map[int]map[string]string{}
 	for _, line := range lines {
@@ -45,7 +43,7 @@ func Parse(lines []string, classes ...string) ([]Java, error) {
 	var servers []Java
 	for _, pid := range slices.Sorted(maps.Keys(facts)) {
 		if f := facts[pid]; f["stat"] == "" || f["command"] == "" || f["dir"] == "" {
-			continue // it ended while it was looked at
+			continue // the process exited while it was being inspected
 		}
 		j, err := read(pid, facts[pid])
 		if err != nil {
@@ -100,7 +98,7 @@ func read(pid int, facts map[string]string) (Java, error) {
 	return j, err
 }
 
-// services are the names of units, a line each.
+// parseServices parses a list of service unit names, one per line.
 func parseServices(lines string) ([]string, error) {
 	var names []string
 	for name := range strings.FieldsSeq(lines) {
@@ -112,8 +110,8 @@ func parseServices(lines string) ([]string, error) {
 	return names, nil
 }
 
-// startTime is field 22 of proc(5)'s stat. The second field, the name, may hold
-// anything but ends with the last parenthesis.
+// startTime returns field 22 of /proc/PID/stat; see proc(5). The second field, the process name, can contain
+// any character, so parsing starts after the last closing parenthesis.
 func startTime(stat string) (uint64, error) {
 	rest := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
 	if len(rest) < 20 {
@@ -143,14 +141,14 @@ func modifiedSince(started uint64, times string) bool {
 	return modified > now-uptime+int64(started/ticksPerSecond)+modifiedSlack
 }
 
-// takesWord are the options of java(1) whose value is a word of its own.
+// optionsWithValue are the java(1) options that take their value as a separate argument.
 var optionsWithValue = []string{
 	"-cp", "-classpath", "--class-path", "-p", "--module-path", "--upgrade-module-path", "--add-modules",
 	"--add-opens", "--add-exports", "--add-reads", "--limit-modules", "--describe-module", "-d",
 }
 
-// words takes a java's command line apart. main is empty for one that runs no
-// class, but a jar or a module.
+// parseCommandLine splits a java command line into its parts. main is empty if the command runs a JAR or a
+// module instead of a class.
 func parseCommandLine(command []string) (options []string, classPath, main string, args []string) {
 	for i := 1; i < len(command); i++ {
 		w := command[i]

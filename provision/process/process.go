@@ -1,11 +1,11 @@
-// Package process finds the Java servers that run on a machine, whoever started
-// them, from what the kernel says of its processes.
+// Package process uses /proc to find the Java servers running on a machine, regardless of how they were
+// started.
 //
-// [Script] asks, and changes nothing; [Parse] reads the answer and distrusts it.
+// [Script] collects the data and is read-only. [Parse] treats its output as untrusted input.
 //
-// Limits: Linux with GNU grep and findutils, and setpriv of util-linux; asked as
-// root, since other users' processes do not show what they have open. What runs in a container of its
-// own is found, and marked: its paths mean nothing outside.
+// The script requires Linux with GNU grep, GNU findutils and setpriv from util-linux. It must run as root to
+// see the open files of other users' processes. Servers in containers are found but flagged, because their
+// paths are not valid on the host.
 package process
 
 import (
@@ -21,43 +21,42 @@ import (
 // Java is a running Java virtual machine.
 type Java struct {
 	PID int
-	// Started is when the kernel started it, in clock ticks since it booted:
-	// with PID it names this process and no later one.
+	// Started is the process start time, in clock ticks since boot. Together with PID it identifies the process
+	// even if the PID is reused.
 	Started uint64
-	// User runs it; a number where it has no name.
+	// User is the name of the user that runs the process, or the numeric UID if the user has no name.
 	User string
-	// Program is the java that runs; Dir is its working directory.
+	// Program is the path of the java executable. Dir is the working directory.
 	Program, Dir string
 	// Options are the JVM options from the command line and the environment, without the class path.
 	// A later option overrides an earlier one.
 	Options []string
-	// Main is the main class, Args what follows it.
+	// Main is the main class, and Args are the arguments that follow it.
 	Main string
 	Args []string
-	// Jars are the JAR files of Kafka and ZooKeeper that it has open, or has on its class
-	// path; sorted.
+	// Jars is the sorted list of Kafka and ZooKeeper JAR files that the process has open or on its class path.
 	Jars []string
-	// Ports are the TCP ports it listens on; sorted.
+	// Ports is the sorted list of TCP ports that the process listens on.
 	Ports []int
-	// Unit is the systemd unit that started it and would do so again; empty
-	// for a process of a login session.
+	// Unit is the systemd unit that started the process and would restart it. It is empty for a process started
+	// from a login session.
 	Unit string
-	// Dependents are the running services that systemd stops where somebody stops
-	// Unit, and not where it ends by itself: those that require it or are part of
-	// it. Bound are those that end with it however it ends (BindsTo=). Both sorted.
+	// Dependents are the running services that require Unit or are part of it. systemd stops them when Unit is
+	// stopped explicitly, but not when it exits on its own. Bound are the services that stop in both cases
+	// (BindsTo=). Both lists are sorted.
 	Dependents, Bound []string
-	// Along are further processes that end with Unit, as the shell that started the server;
-	// Others are programs in it that have nothing to do with the server: "sleep (412)".
+	// Along lists related processes that stop with Unit, such as the shell that started the server. Others
+	// lists the unit's processes that are unrelated to the server. Entries have the form "sleep (412)".
 	Along, Others []string
-	// Keeper keeps it running where that is not systemd; Unit is empty then.
+	// Keeper is set if a supervisor other than systemd manages the process. In that case Unit is empty.
 	Keeper Supervisor
-	// UsersUnit says that Unit belongs to a user's own service manager, of which
-	// root's knows nothing.
+	// UsersUnit is true if Unit belongs to a per-user service manager and is therefore invisible to the system
+	// manager.
 	UsersUnit bool
-	// Elsewhere says that it runs in a container: its paths are not the machine's.
+	// Elsewhere is true if the process runs in a container, so that its paths are not valid on the host.
 	Elsewhere bool
-	// Config is the text of ConfigFile, as far as it could be read, and JAAS that of the file that its options name for
-	// logins.
+	// Config is the content of ConfigFile, as far as it could be read. JAAS is the content of the JAAS
+	// configuration file named in the JVM options.
 	Config, JAAS string
 	// ConfigModified and JAASModified report that the file was modified after the process started.
 	ConfigModified, JAASModified bool
@@ -67,8 +66,8 @@ type Java struct {
 	JAASOverride string
 }
 
-// ConfigFile returns the absolute path of the properties file that it was started with, the
-// first argument after the main class; empty where there is none.
+// ConfigFile returns the absolute path of the server's properties file, which is the first argument after the
+// main class. It returns "" if there is no such argument.
 func (j Java) ConfigFile() string {
 	if len(j.Args) == 0 || j.Args[0] == "" {
 		return ""
@@ -76,7 +75,7 @@ func (j Java) ConfigFile() string {
 	return absolute(j.Dir, j.Args[0])
 }
 
-// Absolute is a path as the process means it, clean.
+// Absolute resolves p against the process's working directory and cleans the result.
 func (j Java) Absolute(p string) string { return absolute(j.Dir, p) }
 
 func absolute(dir, p string) string {
@@ -86,8 +85,8 @@ func absolute(dir, p string) string {
 	return path.Join(dir, p)
 }
 
-// Settings returns the settings of its properties file, without blanks around them, and of
-// the arguments --override KEY=VALUE after it, which win, as with Kafka.
+// Settings returns the settings from the properties file, with surrounding whitespace trimmed from the values.
+// As in Kafka, --override KEY=VALUE arguments take precedence over the file.
 func (j Java) Settings() (map[string]string, error) {
 	settings, err := properties.ParseLatin1(j.Config)
 	if err != nil {
@@ -107,10 +106,10 @@ func (j Java) Settings() (map[string]string, error) {
 	return settings, nil
 }
 
-// Listens says that the process listens on a TCP port.
+// Listens reports whether the process listens on the given TCP port.
 func (j Java) Listens(port int) bool { return slices.Contains(j.Ports, port) }
 
-// String names the process as a person would look for it.
+// String describes the process for use in messages.
 func (j Java) String() string {
 	s := fmt.Sprintf("process %d (%s)", j.PID, strings.TrimSpace(j.Main+" "+j.ConfigFile()))
 	if holder := cmp.Or(j.Unit, j.Keeper.Program); holder != "" {
@@ -119,13 +118,13 @@ func (j Java) String() string {
 	return s
 }
 
-// Unbind says how to let the units in Bound run on without Unit.
+// UnbindHint returns instructions for letting the units in Bound keep running without Unit.
 func (j Java) UnbindHint() string {
 	return "write Requires=" + j.Unit + " instead of BindsTo=" + j.Unit + " in " + strings.Join(j.Bound, ", ") + ", run systemctl daemon-reload"
 }
 
-// Entangled says why the server cannot be ended alone, or kept from being started again, and
-// what to do; both are empty where it can.
+// StopBlocker explains why the server cannot be stopped without affecting other programs, or cannot be kept
+// from restarting, and suggests a next step. Both results are empty if there is no obstacle.
 func (j Java) StopBlocker() (found, next string) {
 	switch {
 	case len(j.Others) > 0:

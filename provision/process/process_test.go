@@ -19,8 +19,8 @@ import (
 
 const class = "kafka.Kafka"
 
-// TestMain is also the server that is looked for: a program of the name java
-// that has a jar open and listens.
+// TestMain doubles as the fake server that the tests search for. When the test binary is run under the name
+// java, it opens a JAR file and listens on a port.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "java" {
 		os.Exit(serve())
@@ -38,18 +38,18 @@ func serve() int {
 		return 1
 	}
 	fmt.Println(listener.Addr().(*net.TCPAddr).Port)
-	_, _ = io.Copy(io.Discard, os.Stdin) // until the test ends
+	_, _ = io.Copy(io.Discard, os.Stdin) // block until the test closes stdin
 	return 0
 }
 
-// started is a server and the directory that it was started in.
+// fakeServer describes a running fake server.
 type fakeServer struct {
 	dir  string
 	pid  int
 	port int
 }
 
-// start runs this program as a java with those words on its command line.
+// start runs the test binary under the name java with the given arguments.
 func start(t *testing.T, args ...string) fakeServer {
 	t.Helper()
 	dir := t.TempDir()
@@ -87,13 +87,13 @@ func start(t *testing.T, args ...string) fakeServer {
 	return s
 }
 
-// look runs the script with a real shell.
+// findServers runs the script in a real shell and parses its output.
 func findServers(t *testing.T, classes ...string) []process.Java {
 	t.Helper()
 	return findServersAfter(t, "", classes...)
 }
 
-// lookAfter runs the script after other words of the shell.
+// findServersAfter is like findServers but runs the shell code in before first.
 func findServersAfter(t *testing.T, before string, classes ...string) []process.Java {
 	t.Helper()
 	out, err := exec.Command("sh", "-c", "export LC_ALL=C\n"+before+process.Script(classes...)).Output()
@@ -140,7 +140,7 @@ func TestSettings_MatchKafka(t *testing.T) {
 }
 
 func TestScript_ReportsServerDetails(t *testing.T) {
-	// Another class, so that what runs on this computer is not found.
+	// Use a unique class name so that real servers on this host do not match.
 	main := fmt.Sprintf("weir.test.Server%d", os.Getpid())
 	s := start(t, "-Xmx256m", "-cp", "/opt/it's a $(class)/zookeeper-3.8.4.jar:/opt/other.jar", "-Da=b c", main, "server.properties", "--override", "a=b\n c")
 	servers := findServers(t, main, "org.example.None")
@@ -171,8 +171,8 @@ func TestScript_ReportsServerDetails(t *testing.T) {
 	}
 }
 
-// Else it would be a server without a data directory, of a unit that is taken to
-// run: who takes its place would leave both alone.
+// A server that exits during the scan must be skipped. Otherwise it would be reported without a data directory
+// and its unit would be considered running, so adoption would ignore both.
 func TestScript_SkipsServerThatExitsDuringScan(t *testing.T) {
 	main := fmt.Sprintf("weir.test.Ends%d", os.Getpid())
 	s := start(t, main, "server.properties")
@@ -193,7 +193,7 @@ func TestScript_IgnoresClassNameInArguments(t *testing.T) {
 	}
 }
 
-// answer returns a machine's answer about one process, with facts changed.
+// scriptOutput returns the script's output for one process, with the given facts overridden.
 func scriptOutput(changed map[string]string) []string {
 	facts := map[string]string{
 		"stat":    "812 (java) S 1 812 812 0 -1 4194304 1 0 0 0 1 1 0 0 20 0 60 0 4711 1 1\n",
@@ -279,7 +279,7 @@ func TestParse_SupervisedServerHasNoUnit(t *testing.T) {
 	}
 }
 
-// systemd itself is asked on machines, by testenv/e2e.
+// This test mocks systemctl. testenv/e2e covers the same code against real systemd.
 func TestScript_FindsDependentUnits(t *testing.T) {
 	const systemctl = `systemctl() {
   case $* in

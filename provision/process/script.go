@@ -6,17 +6,17 @@ import (
 	"weir/provision/remote"
 )
 
-// Bounds on what a machine may say of one process: the class path of Kafka's
-// own scripts has 10 KiB, its properties file 7 KiB.
+// Limits on the process data that a machine may return. For reference, the class path built by Kafka's scripts
+// is 10 KiB and its properties file is 7 KiB.
 const (
 	maxProcesses = 16
 	maxCommand   = 128 << 10
 	maxConfig    = 64 << 10
 )
 
-// functions list the processes that have a word of the command line in common
-// with the classes: a line a fact, "PID key base64". Where one grep can find
-// the processes, none is started for the hundreds that are none of ours.
+// functions defines the shell functions that list the processes that have one of the given classes on their
+// command line. They print one fact per line, as "PID key base64". A single grep selects the candidates, which
+// avoids forking for each of the hundreds of unrelated processes.
 const functions = `fact() { printf '%s\t%s\t%s\n' "$pid" "$1" "$(head -c "$2" | base64 -w0)"; }
 ancestors() { # PID: itself, its parent, and so on
   while [ "${1:-0}" -gt 1 ]; do
@@ -110,12 +110,12 @@ java_servers() { # CLASS...
 }
 `
 
-// Homes is a command that prints the home directories of those who can log in, a
-// line each: what is below one is not a service's to take.
+// Homes is a shell command that prints the home directory of every user who can log in, one per line. A service
+// must not take ownership of anything under these directories.
 const Homes = `getent passwd | awk -F: '$7 !~ /(nologin|false)$/ { print $6 }'`
 
-// Script is a part of a POSIX shell script that prints what [Parse] reads: the
-// servers whose main class is one of classes. It changes nothing.
+// Script returns a read-only POSIX shell fragment that describes the servers whose main class is one of
+// classes, in the format that [Parse] expects.
 func Script(classes ...string) string {
 	text := strings.NewReplacer("MAXPROCESSES", decimal(maxProcesses), "MAXCOMMAND", decimal(maxCommand), "MAXCONFIG", decimal(maxConfig+1)).Replace(functions)
 	return text + "java_servers " + remote.QuoteAll(classes...) + "\n"

@@ -1,4 +1,4 @@
-// Package programs finds the programs that weir consists of, in a checkout or where it is installed.
+// Package programs locates weir's executables in a source checkout or an installation.
 package programs
 
 import (
@@ -7,17 +7,18 @@ import (
 	"path/filepath"
 )
 
-// Version is that of weir: of ops, the provider, and the packages. Resources of any version can be read
-// by any other. Packages are built with another one by WEIR_VERSION.
+// Version is the version of ops, the provider and the distribution packages. Any version can read resources
+// written by any other. Set WEIR_VERSION to build packages with a different version.
 var Version = "0.1.0"
 
-// Provider is the Pulumi provider's file name, by which Pulumi finds it.
+// Provider is the file name under which Pulumi looks up the provider.
 const Provider = "pulumi-resource-weir"
 
-// Dir returns the directory that holds the provider, and the jobs' programs below jobs/. That is
-// bin in root, where root is a checkout in which they were built; else the directory of the running
-// program, or lib/weir beside its directory, as packages install it; else the same of the ops on PATH,
-// for tests in Go, which run from anywhere.
+// Dir returns the directory that contains the provider and, under jobs/, the job binaries. It searches, in
+// order:
+//   - root/bin, for a checkout in which they have been built
+//   - the directory of the running executable, and ../lib/weir relative to it, where packages install them
+//   - the same two directories for the ops found on PATH, because Go test binaries can run from anywhere
 func Dir(root string) string {
 	built := filepath.Join(root, "bin")
 	candidates := []string{built}
@@ -32,10 +33,11 @@ func Dir(root string) string {
 			return dir
 		}
 	}
-	return built // what needs a program says that it is not there
+	return built // callers report the missing executable
 }
 
-// besides are the places of the other programs, seen from one of them. It may be run by a link.
+// siblingDirs returns the directories to search for the other executables, given the path of one of them. It
+// resolves symlinks first.
 func siblingDirs(program string) []string {
 	if target, err := filepath.EvalSymlinks(program); err == nil {
 		program = target

@@ -8,10 +8,9 @@ import (
 	"unicode/utf8"
 )
 
-// Parse reads a properties file as java.util.Properties does: the last of
-// several lines for a key holds, a line that ends with a backslash goes on, and
-// \uXXXX stands for a character. Bytes above ASCII are taken as UTF-8 where they
-// are that, else as ISO 8859-1. The error names the line.
+// Parse parses a properties file the way java.util.Properties does: the last value of a duplicate key wins, a
+// trailing backslash continues the line, and \uXXXX escapes are decoded. The text is read as UTF-8 if it is
+// valid UTF-8, and as ISO 8859-1 otherwise. Errors include the line number.
 func Parse(text string) (map[string]string, error) {
 	if !utf8.ValidString(text) {
 		text = latin1(text)
@@ -35,7 +34,7 @@ func Parse(text string) (map[string]string, error) {
 // do with the file that they start with: a UTF-8 "ü" in a password is two characters to them.
 func ParseLatin1(text string) (map[string]string, error) { return Parse(latin1(text)) }
 
-// LineOf returns the number of the line that sets a key, the last one if there are several; 0 if there is none.
+// LineOf returns the number of the last line that sets key, or 0 if there is none.
 func LineOf(text, key string) (found int) {
 	for number, line := range logicalLines(text) {
 		name, _ := cutKey(line)
@@ -54,11 +53,11 @@ func latin1(text string) string {
 	return b.String()
 }
 
-// blanks are the characters that Properties.load treats as white space within a line.
+// whitespace holds the characters that Properties.load treats as whitespace within a line.
 const whitespace = " \t\f"
 
-// logicalLines yields lines with their number in the file, continuations joined
-// and comments left out.
+// logicalLines yields each logical line with its starting line number. It joins continuation lines and skips
+// comments.
 func logicalLines(text string) func(yield func(int, string) bool) {
 	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
 	return func(yield func(int, string) bool) {
@@ -93,8 +92,8 @@ func endsInBackslash(line string) bool {
 	return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1
 }
 
-// cutKey splits a line at the first blank, = or : that is not escaped, and takes
-// the blanks and the one sign around it away.
+// cutKey splits a line at the first unescaped whitespace, '=' or ':', and strips the separator and the
+// whitespace around it.
 func cutKey(line string) (key, value string) {
 	end := len(line)
 	for i := 0; i < len(line); i++ {
@@ -112,13 +111,13 @@ func cutKey(line string) (key, value string) {
 	return line[:end], value
 }
 
-// unescape is the inverse of escape, and drops backslashes that mean nothing.
+// unescape is the inverse of escape. It drops the backslash from unknown escape sequences.
 func unescape(s string) (string, error) {
 	if !strings.Contains(s, `\`) {
 		return s, nil
 	}
 	var b strings.Builder
-	var units []uint16 // of \u escapes: two may be one character
+	var units []uint16 // pending \u code units, which may form surrogate pairs
 	flush := func() {
 		b.WriteString(string(utf16.Decode(units)))
 		units = nil

@@ -41,7 +41,8 @@ func TestParse_ErrorIncludesLineNumber(t *testing.T) {
 	}
 }
 
-// What String writes, Parse reads; and whatever it is given, it ends.
+// FuzzParse checks that Parse terminates on any input and that its result survives a round trip through
+// File.String.
 func FuzzParse(f *testing.F) {
 	f.Add("listeners=PLAINTEXT://:9092\nlog.dirs = /a,\\\n /b\n")
 	f.Add("\\u00e9\\\n=\\\\\n#")

@@ -1,5 +1,5 @@
-// Package properties writes Java properties files, which configure ZooKeeper
-// and Kafka, in the order in which a person reads them best.
+// Package properties reads and writes the Java properties files that configure Kafka and ZooKeeper. Generated
+// files are organized into commented sections for readability.
 package properties
 
 import (
@@ -14,10 +14,10 @@ import (
 	"weir/provision/problem"
 )
 
-// Setting is one line of a file.
+// Setting is a key-value pair in a properties file.
 type Setting struct {
 	Key, Value string
-	// Note is a comment above the line; empty is none.
+	// Note is an optional comment written above the setting.
 	Note string
 }
 
@@ -30,15 +30,14 @@ type Section struct {
 // File is a whole properties file.
 type File []Section
 
-// What stands above a person's own settings.
+// Comments that mark user overrides in a generated file.
 const (
 	insteadOf      = "from the configuration, instead of "
 	overridesTitle = "From the configuration."
 )
 
-// Override returns the file with a person's own settings: those it already has
-// are replaced where they stand, the others follow in a section of their own,
-// sorted by key.
+// Override returns a copy of f with the user's overrides applied. Existing keys are replaced in place, and new
+// keys are appended in a separate section, sorted by key.
 func (f File) Override(overrides map[string]string) File {
 	rest := maps.Clone(overrides)
 	out := make(File, 0, len(f)+1)
@@ -62,7 +61,7 @@ func (f File) Override(overrides map[string]string) File {
 	return append(out, last)
 }
 
-// String is the file's text, readable by java.util.Properties in any encoding.
+// String returns the file's content. It is pure ASCII, so java.util.Properties can read it in any encoding.
 func (f File) String() string {
 	var b strings.Builder
 	for i, s := range f {
@@ -86,7 +85,7 @@ func comment(b *strings.Builder, s string) {
 	}
 }
 
-// escapeValue also keeps leading white space, which a reader would skip.
+// escapeValue is like escape but also escapes a leading space, which a parser would otherwise skip.
 func escapeValue(v string) string {
 	e := escape(v, "")
 	if strings.HasPrefix(e, " ") {
@@ -95,8 +94,8 @@ func escapeValue(v string) string {
 	return e
 }
 
-// escape writes backslashes, control characters and all that is not ASCII the
-// way Properties.load reads them, and puts a backslash before each of also.
+// escape escapes backslashes, control characters and non-ASCII characters for Properties.load. It also puts a
+// backslash before every character listed in also.
 func escape(s, also string) string {
 	var b strings.Builder
 	for _, r := range s {
@@ -122,8 +121,8 @@ func escape(s, also string) string {
 
 var keyPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
-// Check adds a problem for each of a person's own settings that cannot be
-// taken: its key is not one, or instead says which field to use in its place.
+// Check adds a problem for each override whose key is malformed or reserved. A key is reserved if instead
+// returns an alternative for it.
 func Check(at string, overrides map[string]string, instead func(key string) string, problems *problem.List) {
 	for _, key := range slices.Sorted(maps.Keys(overrides)) {
 		path := fmt.Sprintf("%s[%q]", at, key)
@@ -136,8 +135,8 @@ func Check(at string, overrides map[string]string, instead func(key string) stri
 	}
 }
 
-// Own returns the settings that [File.Override] has put into a file, as far as the
-// comments above them tell: a value that is also the file's own is among them.
+// Overrides returns the settings that [File.Override] applied to a file, identified by the comments above them.
+// This includes overrides that are equal to the generated value.
 func Overrides(text string) (map[string]string, error) {
 	var overrides strings.Builder
 	last, next := false, false
@@ -156,16 +155,15 @@ func Overrides(text string) (map[string]string, error) {
 	return Parse(overrides.String())
 }
 
-// Telling are the parts of names that mark a value as secret.
+// SecretKeywords is a regular expression that matches the parts of a name that mark its value as a secret.
 const SecretKeywords = `password|passwd|passphrase|secret|credential|api[_-]?key|private[_-]?key|token|encryptionsalt`
 
-// secretLine is a line that gives a secret setting its value: Kafka's own of type
-// PASSWORD, and what plugins call so.
+// secretLine matches a line that assigns a secret: one of Kafka's settings of type PASSWORD, or a plugin
+// setting with a similar name.
 var secretLine = regexp.MustCompile(`(?i)^(\s*[\w.-]*(?:` + SecretKeywords + `|\.key|jaas\.config)s?\s*[=:]\s*)(\S.*)$`)
 
-// Masked is a text with the values of secret settings replaced, whole: those that a
-// backslash continues on the next line, too. Equal values are replaced alike, so
-// that a comparison still finds a change.
+// Masked returns text with the value of every secret setting, including continuation lines, replaced by a short
+// digest. Equal values get equal digests, so a diff still detects changes.
 func Masked(text string) string {
 	if !secretWords.MatchString(text) {
 		return text
@@ -191,20 +189,21 @@ func Masked(text string) string {
 	return out.String()
 }
 
-// HasSecret says whether Masked hides a secret in the text. A login module without options has none.
+// HasSecret reports whether text contains a value that Masked would hide. A JAAS login module without options
+// does not count as a secret.
 func HasSecret(text string) bool {
 	text = optionless.ReplaceAllString(text, "")
 	return Masked(text) != text
 }
 
-// optionless is the line of such a module: Kafka's own for SCRAM.
+// optionless matches a JAAS setting whose login module has no options, such as the broker's SCRAM module.
 var optionless = regexp.MustCompile(`(?m)^[\w.-]*jaas\.config=[\w.]+ \w+;$`)
 
-// WithoutDigests is a text of Masked's as people may see it: a digest would confirm a
-// guessed password.
+// WithoutDigests removes the digests from the output of Masked so that it is safe to display. A digest could be
+// used to confirm a guessed password.
 func WithoutDigests(text string) string { return digested.ReplaceAllString(text, "[secret]") }
 
 var digested = regexp.MustCompile(`\[secret [0-9a-f]{8}\]`)
 
-// secretWords are in every text with something to mask.
+// secretWords is a quick check for whether a text can contain anything to mask.
 var secretWords = regexp.MustCompile(`(?i)` + SecretKeywords + `|\.key|jaas\.config`)

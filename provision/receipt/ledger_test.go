@@ -6,13 +6,13 @@ import (
 	"testing"
 )
 
-// log is a partition's log: numbers of records by offset.
+// log simulates a partition's log. It holds record numbers by offset.
 type log struct {
 	start   int64
 	numbers []int64
 }
 
-// append returns the offset that it gives to a record.
+// append appends a record and returns its offset.
 func (g *log) append(number int64) int64 {
 	g.numbers = append(g.numbers, number)
 	return int64(len(g.numbers)) - 1
@@ -112,7 +112,7 @@ func TestLedger_TallyMatchesRandomLog(t *testing.T) {
 		send := func() {
 			number := l.Next()
 			for draw.IntN(8) == 0 {
-				g.append(number) // without an answer
+				g.append(number) // the acknowledgement is lost
 				l.Failed()
 			}
 			acked = append(acked, g.append(number))
@@ -122,7 +122,7 @@ func TestLedger_TallyMatchesRandomLog(t *testing.T) {
 			switch held := len(g.numbers) - int(g.start); draw.IntN(12) {
 			case 0:
 				g.numbers = g.numbers[:len(g.numbers)-draw.IntN(held+1)]
-				l.Failed() // by a leader that is no more
+				l.Failed() // the old leader is gone
 				send()
 			case 1:
 				g.start += int64(draw.IntN(held + 1))
@@ -132,7 +132,7 @@ func TestLedger_TallyMatchesRandomLog(t *testing.T) {
 				l.Reread()
 			case 5:
 				if n := len(acked); n > 0 {
-					g.append(int64(1 + draw.IntN(n))) // a late copy
+					g.append(int64(1 + draw.IntN(n))) // a delayed duplicate
 				}
 			default:
 				send()
@@ -147,7 +147,7 @@ func TestLedger_TallyMatchesRandomLog(t *testing.T) {
 		for i, at := range acked {
 			if at >= g.start && at < int64(len(g.numbers)) && g.numbers[at] == int64(i+1) {
 				present++
-				ordered, last = ordered && at > last, at // a late copy may come to where a cut one was
+				ordered, last = ordered && at > last, at // a delayed duplicate may land at a truncated record's offset
 			}
 		}
 		doubled := 0

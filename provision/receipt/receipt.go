@@ -1,6 +1,6 @@
-// Package receipt says what the clients of a cluster saw of a change: whether each record
-// that was acknowledged meanwhile is there, in order, and how long writes stood still. It is
-// arithmetic alone: package probe writes and reads.
+// Package receipt reports how a change affected a cluster's clients: whether every record acknowledged during
+// the change is still present and in order, and how long writes stalled. It only does the bookkeeping; package
+// probe produces and consumes the records.
 package receipt
 
 import (
@@ -11,42 +11,42 @@ import (
 	"time"
 )
 
-// Receipt sums a change up. Its JSON form is stable: fields are only ever added.
+// Receipt is the canary report of a change. Its JSON form is stable: fields are only ever added.
 type Receipt struct {
-	// Sent records were acknowledged by all replicas in sync, and There are those of them
-	// that were read back at the end.
+	// Sent is the number of records that all in-sync replicas acknowledged. There is the number of those that
+	// were read back at the end.
 	Sent  int `json:"sent"`
 	There int `json:"there"`
-	// Ordered says that they have the order in which they were sent.
+	// Ordered is true if the records were read back in the order in which they were sent.
 	Ordered bool `json:"ordered"`
-	// Doubled are further copies: a send without an answer in time is repeated.
+	// Doubled is the number of duplicate records, which are caused by retrying a send that timed out.
 	Doubled int `json:"doubled"`
-	// Partitions is the number of partitions that were written to, each led by another
-	// broker at first.
+	// Partitions is the number of partitions that were written to. Each was initially led by a different
+	// broker.
 	Partitions int `json:"partitions"`
-	// Pause is the longest time that one record took.
+	// Pause is the longest time that one record took to be acknowledged.
 	Pause Pause `json:"pause"`
-	// Unread says why not all could be read at the end; empty where all were.
+	// Unread explains why some records could not be read at the end. It is empty if the read completed.
 	Unread string `json:"unread,omitempty"`
 }
 
-// Pause is a time in which a partition took no record.
+// Pause is a period in which a partition accepted no record.
 type Pause struct {
-	// Seconds are from the first send of a record until it was acknowledged.
+	// Seconds is the time from a record's first send until its acknowledgement.
 	Seconds float64 `json:"seconds"`
-	// Machine and Step are what went on when it began; Machine is empty where that was the
-	// whole cluster's.
+	// Machine and Step identify the operation that was running when the pause began. Machine is empty for a
+	// cluster-wide step.
 	Machine string `json:"machine,omitempty"`
 	Step    string `json:"step,omitempty"`
 }
 
-// Add counts the records of a partition.
+// Add adds one partition's tally to the receipt.
 func (r *Receipt) Add(t Tally) {
 	r.Ordered = t.Ordered && (r.Ordered || r.Partitions == 0)
 	r.Sent, r.There, r.Doubled, r.Partitions = r.Sent+t.Sent, r.There+t.There, r.Doubled+t.Doubled, r.Partitions+1
 }
 
-// String is the receipt in one line: "310 sent, 310 there, in order, longest pause 1.8 s at
+// String formats the receipt on one line, such as "310 sent, 310 there, in order, longest pause 1.8 s at
 // weir-2: restart".
 func (r Receipt) String() string {
 	parts := []string{fmt.Sprintf("%d sent", r.Sent)}
@@ -75,7 +75,7 @@ func (p Pause) String() string {
 	return text + " at " + p.Step
 }
 
-// length has tenths of seconds, and below one hundredths.
+// length formats the pause in tenths of a second, or in hundredths if it is under a second.
 func (p Pause) length() string {
 	if p.Seconds < 1 {
 		return fmt.Sprintf("%.2f s", p.Seconds)
@@ -86,34 +86,34 @@ func (p Pause) length() string {
 	return fmt.Sprintf("%.1f s", p.Seconds)
 }
 
-// Ledger is the exact arithmetic of one partition whose records are numbered from 1. A
-// record is sent once the one before is acknowledged. It is there when the log holds its
-// number at the offset that was acknowledged; where the log holds it besides, a send was
-// repeated. The zero Ledger is ready. It is not safe for concurrent use.
+// Ledger tracks the records sent to one partition, which are numbered from 1. Each record is sent after the
+// previous one is acknowledged. A record is present if the log has its number at the acknowledged offset; any
+// other occurrence is a duplicate from a retry. The zero Ledger is ready to use. It is not safe for concurrent
+// use.
 type Ledger struct {
-	// offsets and there are by number.
+	// offsets and present are indexed by record number minus one.
 	offsets []int64
 	present []bool
-	// again are offsets of copies that no acknowledgement names.
+	// duplicates holds the offsets of record copies that were never acknowledged.
 	duplicates map[int64]bool
-	// start is the log's first offset, next the first one that was not read yet, and end
-	// the offset after the last acknowledged record.
+	// start is the log start offset, next is the first unread offset, and end is the offset after the last
+	// acknowledged record.
 	start, next, end int64
-	// failed says that the next record may have gone to another leader.
+	// failed is true if a send failed, so that the next record may go to a different leader.
 	failed bool
 }
 
-// Next is the number of the record to send.
+// Next returns the number of the next record to send.
 func (l *Ledger) Next() int64 { return int64(len(l.offsets)) + 1 }
 
-// Failed notes that a send was not acknowledged, and is repeated. Another broker may lead by
-// then, whose log was cut to what it had: once it has taken the record, all is read again.
+// Failed records that a send was not acknowledged and will be retried. The leader may have changed and
+// truncated the log, so the whole log is reread once the record is acknowledged.
 func (l *Ledger) Failed() { l.failed = true }
 
-// Acknowledged notes the offset of the record that was sent last.
+// Acknowledged records the offset of the most recently sent record.
 func (l *Ledger) Acknowledged(offset int64) {
 	l.start = min(l.start, offset)
-	if l.failed || offset < l.next { // given to another record before
+	if l.failed || offset < l.next { // a reused offset means that the log was truncated
 		l.failed, l.end = false, 0
 		l.Reread()
 	}
@@ -121,15 +121,15 @@ func (l *Ledger) Acknowledged(offset int64) {
 	l.offsets, l.present = append(l.offsets, offset), append(l.present, false)
 }
 
-// Unread are the offsets that are still to be read: from the first until before the end.
+// Unread returns the range of offsets [first, end) that remains to be read.
 func (l *Ledger) Unread() (first, end int64) { return l.next, max(l.next, l.end) }
 
-// Read notes a record that the log holds. Records are read in the order of their offsets,
-// from the first that Unread names until before its end.
+// Read registers a record found in the log. Records must be read in offset order, within the range returned by
+// Unread.
 func (l *Ledger) Read(offset, number int64) {
 	l.next = offset + 1
 	switch {
-	case number < 1 || number >= l.Next(): // somebody else's
+	case number < 1 || number >= l.Next(): // written by another producer
 	case l.offsets[number-1] == offset:
 		l.present[number-1] = true
 	default:
@@ -140,7 +140,7 @@ func (l *Ledger) Read(offset, number int64) {
 	}
 }
 
-// Starts notes the first offset that the log still has.
+// Starts records the current log start offset.
 func (l *Ledger) Starts(offset int64) {
 	if offset <= l.start {
 		return
@@ -152,13 +152,14 @@ func (l *Ledger) Starts(offset int64) {
 	maps.DeleteFunc(l.duplicates, func(at int64, _ bool) bool { return at < offset })
 }
 
-// Reread has everything read once more.
+// Reread resets the ledger so that the whole log is read again.
 func (l *Ledger) Reread() {
 	l.next, l.duplicates = l.start, nil
 	clear(l.present)
 }
 
-// Tally counts. What was not read is not there: all that Unread names must have been.
+// Tally counts the records. Unread records count as lost, so the caller must first read the whole range
+// returned by Unread.
 func (l *Ledger) Tally() Tally {
 	t := Tally{Sent: len(l.offsets), Doubled: len(l.duplicates), Ordered: true}
 	last := int64(-1)
@@ -174,21 +175,21 @@ func (l *Ledger) Tally() Tally {
 	return t
 }
 
-// Tally counts the records of one partition by their fate.
+// Tally counts the records of one partition by outcome.
 type Tally struct {
-	// Sent were acknowledged, and There are those of them that the log holds. Doubled are
-	// further copies.
+	// Sent is the number of acknowledged records, There is how many of them are in the log, and Doubled is the
+	// number of duplicates.
 	Sent, There, Doubled int
-	// Ordered says that those that are there have the order in which they were sent.
+	// Ordered is true if the records in the log are in the order in which they were sent.
 	Ordered bool
-	// Lost are the others, by number.
+	// Lost lists the missing records, by record number.
 	Lost []Loss
 }
 
-// Loss are acknowledged records, sent one after the other, that are missing.
+// Loss is a run of consecutive acknowledged records that are missing.
 type Loss struct {
 	Number, Records int64
-	// First and Last are the offsets that were acknowledged.
+	// First and Last are the lowest and highest offsets at which the records were acknowledged.
 	First, Last int64
 }
 

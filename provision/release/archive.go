@@ -22,23 +22,21 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// Limits on what an archive may unpack to: above the largest release there is
-// (Spark's, 1 GB in some 2,000 files; Hadoop's, 1.5 GB in 25,000) and below
-// what a compressed bomb would fill a disk with.
+// Limits on the unpacked size of an archive. They exceed the largest releases (Spark has 1 GB in about 2,000
+// files, Hadoop 1.5 GB in 25,000) but stop a decompression bomb from filling the disk.
 const (
 	unpackLimit = 8 << 30
 	unpackFiles = 200_000
 )
 
-// tree is the list of an archive's files, kept in the store so that an archive
-// is read once.
+// tree returns the path of an archive's file list. The list is cached in the store so that each archive is read
+// only once.
 func (s *Store) tree(i Item) string {
 	return filepath.Join(s.Dir, "trees", fmt.Sprintf("%s-%d.yaml", i.checksum(), i.Unpack.Strip))
 }
 
-// known replaces archives by their files as far as the store knows them; ok is
-// false where it does not. A file that the lock names itself wins over one that
-// an archive brings to the same place.
+// expandCached replaces the archives in l with their cached file lists. ok is false if a list is missing. A
+// file that the lock names explicitly takes precedence over a file with the same path in an archive.
 func (s *Store) expandCached(l Lock) (resolved Lock, ok bool) {
 	named := map[string]bool{}
 	for _, i := range l.Items {
@@ -71,7 +69,7 @@ func (s *Store) expandCached(l Lock) (resolved Lock, ok bool) {
 	return resolved, true
 }
 
-// unpack makes a blob of each of the archive's files and writes their list.
+// unpack stores each file of the archive as a blob and writes the file list.
 func (s *Store) unpack(ctx context.Context, tmp string, i Item) (err error) {
 	s.report("unpacking", i.String(), i.Size)
 	f, err := os.Open(s.blob(i.checksum()))
@@ -137,8 +135,8 @@ func (s *Store) unpackTar(ctx context.Context, tmp string, archive *tar.Reader, 
 	return nil, ctx.Err()
 }
 
-// archivePlace says where a file of the archive goes: "" for what is left out,
-// an error for what no release may hold.
+// archivePlace returns the destination path of an archive entry, or "" if the entry is skipped. It returns an
+// error for entries that are not allowed in a release.
 func archivePlace(h *tar.Header, strip int) (string, error) {
 	switch h.Typeflag {
 	case tar.TypeReg:
@@ -161,7 +159,7 @@ func archivePlace(h *tar.Header, strip int) (string, error) {
 	return name, checkPlace(name)
 }
 
-// admitStream makes a blob of what r holds.
+// admitStream stores the content of r as a blob.
 func (s *Store) admitStream(tmp string, r io.Reader) (item Item, err error) {
 	f, err := os.CreateTemp(tmp, "file-")
 	if err != nil {
@@ -176,7 +174,8 @@ func (s *Store) admitStream(tmp string, r io.Reader) (item Item, err error) {
 	return item, os.Rename(f.Name(), s.blob(item.SHA256))
 }
 
-// decompress finds out by its first bytes how the archive is compressed.
+// decompress detects the compression format from the magic bytes and returns a reader for the uncompressed
+// data.
 func decompress(r io.Reader) (io.ReadCloser, error) {
 	b := bufio.NewReader(r)
 	magic, err := b.Peek(4)
@@ -198,7 +197,7 @@ func decompress(r io.Reader) (io.ReadCloser, error) {
 	return io.NopCloser(b), nil
 }
 
-// limited fails, where io.LimitedReader would pretend that the end was reached.
+// limited is like io.LimitedReader but returns an error instead of io.EOF when the limit is exceeded.
 type limited struct {
 	r    io.Reader
 	left int64

@@ -1,22 +1,20 @@
-// Package release brings software to machines by lock file.
+// Package release fetches and packages software for machines, based on lock files.
 //
-// A [Lock] names every file of a release: where it comes from, what its sha256
-// must be and where it goes in the tree. From the lock alone follows the
-// release's identity, [Lock.Digest], so that a preview needs no download. A
-// [Store] is a cache on the controller: it fetches what is missing with the
-// ecosystems' own clients (Maven, pip) or by HTTP, believes nothing that does
-// not have the locked checksum, and packs the tree once into one tar file that
-// is streamed to all machines.
+// A [Lock] lists every file of a release with its source, its SHA-256 checksum and its path in the release
+// tree. The release's identity, [Lock.Digest], is computed from the lock, so a preview needs no download. A
+// [Store] is a cache on the workstation. It fetches missing files with the ecosystem's standard client (Maven,
+// pip) or over HTTP, rejects any file that does not match the locked checksum, and packs the tree once into a
+// tar file that is streamed to all machines.
 //
-// The tree holds its own list of checksums, SHA256SUMS, whose sha256 is the
-// release's digest: a machine that checks both has the release that the lock
-// meant, whatever brought it there.
+// The tree includes a SHA256SUMS file, whose own SHA-256 is the release digest. A machine that verifies both
+// has exactly the locked release, however it was delivered.
 //
-// Guarantees: what is in the store under a checksum had that checksum when it
-// came in, and is checked again whenever it is packed; two processes may use
-// one store; a killed process leaves nothing that looks complete; one lock
-// gives one tree, whenever and wherever it is packed.
+// Guarantees:
+//   - Blobs are verified when they enter the store and again whenever they are packed.
+//   - Several processes can share a store.
+//   - A killed process leaves no partial file that appears complete.
+//   - A lock always produces the same tree, whenever and wherever it is packed.
 //
-// Limits: releases hold regular files only, executable or not; archives are tar
-// files, plain or compressed with gzip or zstd.
+// Releases can contain only regular files, which may be executable. Archives must be tar files, optionally
+// compressed with gzip or zstd.
 package release

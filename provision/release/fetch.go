@@ -11,17 +11,16 @@ import (
 	"slices"
 )
 
-// Fetch brings everything the lock names into the store and verifies it,
-// whatever fetched it. Where all is there it touches neither network nor disk.
-// Errors name what is missing: *MismatchError, *MissingToolError, *FetchError.
+// Fetch downloads all items of the lock into the store and verifies them, regardless of their source. If
+// everything is cached, it neither uses the network nor writes to disk. The errors *MismatchError,
+// *MissingToolError and *FetchError identify the affected items.
 func (s *Store) Fetch(ctx context.Context, l Lock) error {
 	_, err := s.Resolve(ctx, l)
 	return err
 }
 
-// Resolve fetches the lock and returns it with every archive replaced by its
-// files, so that Sums and Digest know them. A lock without archives comes back
-// as it is.
+// Resolve fetches the lock's items and returns the lock with every archive replaced by its files, as Sums and
+// Digest require. A lock without archives is returned unchanged.
 func (s *Store) Resolve(ctx context.Context, l Lock) (Lock, error) {
 	if err := l.Validate(); err != nil {
 		return Lock{}, fmt.Errorf("release %s: %w", l, err)
@@ -40,9 +39,8 @@ func (s *Store) Resolve(ctx context.Context, l Lock) (Lock, error) {
 	return resolved, nil
 }
 
-// Digest is the identity of the lock's release. It follows from the lock alone,
-// and nothing is fetched for it, unless there are archives, which do not say
-// beforehand what is in them.
+// Digest returns the identity of the lock's release. It fetches nothing unless the lock has archives, whose
+// content is unknown until they are unpacked.
 func (s *Store) Digest(ctx context.Context, l Lock) (string, error) {
 	if slices.ContainsFunc(l.Items, func(i Item) bool { return i.Unpack != nil }) {
 		var err error
@@ -53,11 +51,11 @@ func (s *Store) Digest(ctx context.Context, l Lock) (string, error) {
 	return l.Digest()
 }
 
-// resolve is Resolve for a caller that has the store's lock.
+// resolve implements Resolve. The caller must hold the store's file lock.
 func (s *Store) resolve(ctx context.Context, tmp string, l Lock) (Lock, error) {
 	resolved, ok := s.expandCached(l)
 	if ok && len(s.missing(resolved)) == 0 {
-		return resolved, nil // another process was faster
+		return resolved, nil // another process fetched it first
 	}
 	if err := s.fetch(ctx, tmp, s.missing(l)); err != nil {
 		return Lock{}, err
@@ -75,7 +73,7 @@ func (s *Store) resolve(ctx context.Context, tmp string, l Lock) (Lock, error) {
 	return resolved, resolved.validateResolved()
 }
 
-// validateResolved finds places that an archive's files take twice.
+// validateResolved returns an error if two archives contain the same path.
 func (l Lock) validateResolved() error {
 	for n := range l.Items {
 		if n > 0 && l.Items[n].Place == l.Items[n-1].Place {
@@ -85,8 +83,8 @@ func (l Lock) validateResolved() error {
 	return nil
 }
 
-// missing are the items, each checksum once, that must be brought in. Local
-// files stay where they are unless they are archives.
+// missing returns the items that have to be fetched, deduplicated by checksum. Local files are not copied into
+// the store unless they are archives.
 func (s *Store) missing(l Lock) []Item {
 	var missing []Item
 	seen := map[string]bool{}
@@ -102,9 +100,8 @@ func (s *Store) missing(l Lock) []Item {
 	return missing
 }
 
-// fetch brings items in: from the sources, then each kind by its client. Every
-// client is tried although one before failed, so that one run brings and tells
-// as much as it can.
+// fetch copies items from s.Sources and downloads the rest with the appropriate client. It tries every client
+// even if an earlier one fails, so that a single run fetches as much as possible and reports all errors.
 func (s *Store) fetch(ctx context.Context, tmp string, items []Item) error {
 	items, err := s.fromSources(tmp, items)
 	if err != nil {
@@ -128,9 +125,9 @@ func (s *Store) fetch(ctx context.Context, tmp string, items []Item) error {
 	)
 }
 
-// fromSources takes what directories of blobs have, and returns what they do not.
-// A damaged blob is an error: a directory that was carried in by hand is meant
-// to be complete, and going to the network instead would hide that.
+// fromSources copies the items found in s.Sources into the store and returns the rest. A corrupt blob is an
+// error: an offline directory is expected to be complete, and falling back to the network would hide the
+// problem.
 func (s *Store) fromSources(tmp string, items []Item) (missing []Item, err error) {
 	var errs []error
 	for _, i := range items {
@@ -143,7 +140,7 @@ func (s *Store) fromSources(tmp string, items []Item) (missing []Item, err error
 	return missing, errors.Join(errs...)
 }
 
-// source returns the path of an item in the first directory that has it; "" if none has.
+// source returns the item's path in the first source directory that contains it, or "" if none does.
 func (s *Store) source(i Item) string {
 	for _, dir := range s.Sources {
 		path := filepath.Join(dir, i.checksum())
@@ -154,7 +151,8 @@ func (s *Store) source(i Item) string {
 	return ""
 }
 
-// Fetchable returns a *MissingToolError if a program is not installed that must fetch files of the lock. It fetches nothing.
+// Fetchable returns a *MissingToolError if a tool that is needed to fetch the lock's items is not installed. It
+// does not fetch anything.
 func (s *Store) Fetchable(l Lock) error {
 	var items []Item
 	for _, i := range s.missing(l) {
@@ -200,9 +198,8 @@ func copyFile(dst, src string) (err error) {
 	return errors.Join(err, out.Close())
 }
 
-// Export writes everything the lock must fetch into dir, one file a checksum,
-// ready to be carried to a controller without a network and named in
-// Store.Sources there. What is in dir already stays.
+// Export writes the lock's downloadable items to dir, one file per checksum. The directory can then be
+// transferred to an air-gapped workstation and added to Store.Sources there. Existing files in dir are kept.
 func (s *Store) Export(ctx context.Context, l Lock, dir string) error {
 	if err := s.Fetch(ctx, l); err != nil {
 		return err
@@ -213,9 +210,9 @@ func (s *Store) Export(ctx context.Context, l Lock, dir string) error {
 	for _, i := range l.Items {
 		to := filepath.Join(dir, i.checksum())
 		if _, err := os.Stat(to); err == nil || !s.has(i) {
-			continue // there already, or text or a local file: these come with the lock
+			continue // already exported, or inline text or a local file, which need no export
 		}
-		// Renamed into place, so that a cut-off export leaves no half a file.
+		// Write to a temporary name and rename, so that an interrupted export leaves no partial file.
 		part := to + ".part"
 		err := errors.Join(ignoreMissing(os.Remove(part)), copyFile(part, s.blob(i.checksum())))
 		if err == nil {
@@ -235,11 +232,11 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// downloadLimit is far above any release and far below a full disk, in bytes:
-// a server that never stops sending is not believed for ever.
+// downloadLimit is the maximum size of a download, in bytes. It is far larger than any release but keeps an
+// endless response from filling the disk.
 const downloadLimit = 4 << 30
 
-// fromWeb fetches items one after the other: they are few and large.
+// fromWeb downloads items sequentially, because they are few and large.
 func (s *Store) fromWeb(ctx context.Context, tmp string, items []Item) error {
 	var errs []error
 	for _, i := range items {
@@ -256,8 +253,7 @@ func (s *Store) download(ctx context.Context, tmp string, i Item) (err error) {
 	if err != nil {
 		return fmt.Errorf("%s: %w", i, err)
 	}
-	// An archive is wanted as it is: a transport that decompresses it on the
-	// way would change its checksum.
+	// Disable transparent decompression, which would change the archive's checksum.
 	request.Header.Set("Accept-Encoding", "identity")
 	client := s.HTTP
 	if client == nil {
@@ -278,7 +274,7 @@ func (s *Store) download(ctx context.Context, tmp string, i Item) (err error) {
 	return s.admit(i, file, i.URL)
 }
 
-// save writes r to file, up to the limit or the known size.
+// save writes r to file. It fails if r is larger than size, or than downloadLimit if the size is unknown.
 func save(file string, r io.Reader, size int64) (err error) {
 	limit := int64(downloadLimit)
 	if size > 0 {

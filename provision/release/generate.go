@@ -12,10 +12,9 @@ import (
 	"strings"
 )
 
-// LockMaven resolves the dependency tree of roots (group:artifact:version) with
-// Maven, as a project that depends on them at run time would, fetches every jar
-// into the store and locks it at dir/artifact-version.jar. It trusts what Maven
-// brings, once, with Maven's own checksums enforced: review what it returns.
+// LockMaven resolves the runtime dependencies of roots (group:artifact:version) with Maven, fetches every JAR
+// into the store and locks it at dir/artifact-version.jar. The files are trusted on first use, with only
+// Maven's own checksums enforced, so review the resulting lock.
 func (s *Store) LockMaven(ctx context.Context, name, version, dir string, roots ...string) (Lock, error) {
 	l := Lock{Name: name, Version: version}
 	err := s.exclusive(ctx, func(ctx context.Context, tmp string) error {
@@ -53,16 +52,16 @@ func (s *Store) LockMaven(ctx context.Context, name, version, dir string, roots 
 	return l, nil
 }
 
-// lockList locks what dependency:list wrote, "group:artifact:jar:version:scope"
-// lines, with a classifier before the version where there is one.
+// lockList creates lock items from the output of dependency:list. Each line has the form
+// "group:artifact:jar:version:scope", with an optional classifier before the version.
 func (s *Store) lockList(list []byte, from, dir string) ([]Item, error) {
 	var items []Item
 	lines := bufio.NewScanner(bytes.NewReader(list))
 	for lines.Scan() {
-		line, _, _ := strings.Cut(strings.TrimSpace(lines.Text()), " ") // newer plugins append module names
+		line, _, _ := strings.Cut(strings.TrimSpace(lines.Text()), " ") // newer plugin versions append the module name
 		f := strings.Split(line, ":")
 		if len(f) < 5 {
-			continue // "The following files have been resolved:"
+			continue // skip headers such as "The following files have been resolved:"
 		}
 		c := coordinate{Group: f[0], Artifact: f[1], Type: f[2], Version: f[len(f)-2]}
 		if len(f) == 6 {

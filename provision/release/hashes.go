@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// asOf identifies a file's content at some time. Every change of the file changes one of
-// these fields: users can set Modified, but not Changed.
+// fileVersion identifies a version of a file's content. Any change to the file changes at least one field,
+// because users can set the mtime (Modified) but not the ctime (Changed).
 type fileVersion struct {
 	Path              string
 	Inode             uint64
@@ -29,11 +29,11 @@ func statVersion(path string) (fileVersion, error) {
 	return fileVersion{path, st.Ino, st.Size, st.Mtim.Nano(), st.Ctim.Nano()}, nil
 }
 
-// hashes has the hashes of the files that this process has read, by asOf.
+// hashes maps a fileVersion to its hash for the files that this process has read.
 var hashes sync.Map
 
-// hashOnce is hashFile for files that people make: one that has not changed is not read again, nor
-// by the next process where it is large. Each run asks for the hashes of the jobs' programs.
+// cachedHash is like hashFile but does not reread a file that is unchanged. Hashes of large files are also
+// persisted for later processes, because every run needs the hashes of the job binaries.
 func cachedHash(path string) (hash string, size int64, err error) {
 	version, err := statVersion(path)
 	if err != nil {
@@ -62,23 +62,23 @@ func cachedHash(path string) (hash string, size int64, err error) {
 }
 
 const (
-	// keptSize is that of a file whose hash takes some milliseconds.
+	// minPersistSize is the file size from which hashes are persisted. Hashing such a file takes a few
+	// milliseconds.
 	minPersistSize = 1 << 20
-	// keptFiles is the number of hashes that are kept, the newest.
+	// maxPersisted is the number of most recent hashes that are persisted.
 	maxPersisted = 32
-	// settled is the time since a file's last change after which its hash is kept: a second
-	// change within the clock's tick would not be seen.
+	// minPersistAge is how long a file must be unchanged before its hash is persisted. A second change within
+	// the same clock tick would otherwise go unnoticed.
 	minPersistAge = 2 * time.Second
 )
 
-// keptHash is the hash of a file as it was.
+// persistedHash is the hash of one version of a file.
 type persistedHash struct {
 	File   fileVersion
 	SHA256 string
 }
 
-// keptHashes returns the hashes in the cache; none where it has none, or none that can be
-// read.
+// loadHashes returns the persisted hashes, or nil if the cache file is missing or unreadable.
 func loadHashes() (kept []persistedHash) {
 	if dir, err := DefaultDir(); err == nil {
 		text, _ := os.ReadFile(filepath.Join(dir, "hashes.json"))
@@ -87,7 +87,7 @@ func loadHashes() (kept []persistedHash) {
 	return kept
 }
 
-// keepHash adds a hash for later processes, which do without where that fails.
+// persistHash saves a hash for later processes. It is best effort.
 func persistHash(k persistedHash) {
 	others := slices.DeleteFunc(loadHashes(), func(old persistedHash) bool { return old.File.Path == k.File.Path })
 	kept := append([]persistedHash{k}, others...)

@@ -19,7 +19,7 @@ func TestCachedHash_RereadsOnlyChangedFiles(t *testing.T) {
 	}
 	hash := func() string {
 		t.Helper()
-		hashes.Clear() // as another process begins
+		hashes.Clear() // simulate a new process
 		found, size, err := cachedHash(path)
 		if err != nil || size != minPersistSize {
 			t.Fatalf("got size %d, %v", size, err)

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 )
 
-// Link returns a directory of the store with the lock's files at their places, for
-// programs on this computer. They are links to the store's own files: read them only.
+// Link returns a directory in the store that contains the lock's release tree, for use by local programs. The
+// files are symlinks into the store and must not be modified.
 func (s *Store) Link(ctx context.Context, l Lock) (dir string, err error) {
 	l, err = s.Resolve(ctx, l)
 	if err != nil {
@@ -33,7 +33,7 @@ func (s *Store) Link(ctx context.Context, l Lock) (dir string, err error) {
 		if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 			return err
 		}
-		if err := os.Rename(staging, dir); !errors.Is(err, fs.ErrExist) { // another process was faster
+		if err := os.Rename(staging, dir); !errors.Is(err, fs.ErrExist) { // ErrExist means that another process created it first
 			return err
 		}
 		return nil

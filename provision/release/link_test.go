@@ -10,7 +10,7 @@ func TestLink_CreatesReleaseTree(t *testing.T) {
 	url, requests := serve(t, map[string][]byte{"/a": []byte("jar")})
 	lock := webLock(url+"/a", []byte("jar"))
 	store := newStore(t)
-	for range 2 { // the second time all is there
+	for range 2 { // the second iteration hits the cache
 		dir, err := store.Link(t.Context(), lock)
 		if err != nil {
 			t.Fatal(err)

@@ -11,18 +11,17 @@ import (
 	"strings"
 )
 
-// File is a file on the controller and its place in a release made of such files.
+// File is a local file and its path within a release.
 type File struct {
 	Place string
-	// Path is the file's path; a relative one is taken from the current directory.
+	// Path is the local path. A relative path is resolved against the current directory.
 	Path       string
 	Executable bool
 }
 
-// FromFiles locks local files as they are now: a program that was just built.
-// The files are read and their checksums taken, once where they do not change; one that changes
-// before it is packed is an error then. An empty version becomes the first 12 hex digits of the
-// content's digest.
+// FromFiles creates a lock from the current content of local files, such as a freshly built binary. Checksums
+// of unchanged files are cached. If a file changes after it is locked, packing fails. An empty version defaults
+// to the first 12 hex digits of the digest.
 func FromFiles(name, version string, files ...File) (Lock, error) {
 	l := Lock{Name: name, Version: version}
 	for _, f := range files {
@@ -50,10 +49,9 @@ func FromFiles(name, version string, files ...File) (Lock, error) {
 	return l, nil
 }
 
-// FromArchive locks one archive, unpacked at the tree's root without its strip
-// leading directories. from is a URL or a path on the controller; checksum is a
-// sha256 or a sha512 in hex, and may be empty for a local file, whose content is
-// then taken as it is now.
+// FromArchive creates a lock for a single archive, which is unpacked at the root of the tree with strip leading
+// directories removed. from is a URL or a local path. checksum is a hex SHA-256 or SHA-512. For a local file it
+// may be empty, in which case the file's current checksum is used.
 func FromArchive(name, version, from, checksum string, strip int) (Lock, error) {
 	item := Item{Place: ".", Unpack: &Unpack{Strip: strip}}
 	checksum = strings.ToLower(strings.TrimSpace(checksum))

@@ -16,52 +16,51 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// Lock names a release and every item of it. Its YAML form is meant to be
-// reviewed and committed.
+// Lock identifies a release and lists all of its items. Its YAML form is meant to be reviewed and committed.
 type Lock struct {
 	Name    string `yaml:"name"`
 	Version string `yaml:"version"`
-	// Items are in the order of their places.
+	// Items are sorted by Place.
 	Items []Item `yaml:"items"`
 }
 
-// Item is one thing to fetch: a file of the tree, or an archive of many.
-// Exactly one of Maven, URL, File and Text says where it comes from.
+// Item is a single file of the release tree, or an archive of files. Its source is exactly one of Maven, URL,
+// File and Text.
 type Item struct {
-	// Place is the file's path in the tree, "libs/zookeeper-3.8.4.jar"; for an
-	// archive the directory it is unpacked in, "." for the tree's root.
+	// Place is the file's path in the tree, such as "libs/zookeeper-3.8.4.jar". For an archive, it is the
+	// directory to unpack into, or "." for the root of the tree.
 	Place string `yaml:"place"`
 
-	// Maven is group:artifact:version[:classifier][@type]; type defaults to jar.
+	// Maven is a coordinate of the form group:artifact:version[:classifier][@type]. The type defaults to jar.
 	Maven string `yaml:"maven,omitempty"`
-	// URL is fetched by HTTP or HTTPS, honouring HTTPS_PROXY and its kin.
+	// URL is fetched over HTTP or HTTPS. HTTPS_PROXY and related variables are honored.
 	URL string `yaml:"url,omitempty"`
-	// File is an absolute path on the controller.
+	// File is an absolute path on the workstation.
 	File string `yaml:"file,omitempty"`
-	// Text is the content itself; it needs no checksum.
+	// Text is the literal content of the file. It needs no checksum.
 	Text string `yaml:"text,omitempty"`
 
-	// SHA256 is in lower-case hex.
+	// SHA256 is the checksum in lowercase hex.
 	SHA256 string `yaml:"sha256,omitempty"`
-	// SHA512 may stand for SHA256 where the item is unpacked: it is what some
-	// projects publish beside their archives.
+	// SHA512 can be used instead of SHA256 for an item that is unpacked, because some projects publish only
+	// that checksum for their archives.
 	SHA512 string `yaml:"sha512,omitempty"`
-	// Size is in bytes; 0 is unknown.
+	// Size is the size in bytes, or 0 if it is unknown.
 	Size int64 `yaml:"size,omitempty"`
-	// Executable gives the file mode 0755, else it has 0644.
+	// Executable sets the file mode to 0755 instead of 0644.
 	Executable bool `yaml:"executable,omitempty"`
-	// Unpack, where it is set, replaces an archive by its content.
+	// Unpack, if set, marks the item as an archive that is replaced by its contents.
 	Unpack *Unpack `yaml:"unpack,omitempty"`
 }
 
-// Unpack says how an archive becomes part of the tree.
+// Unpack specifies how an archive is extracted into the tree.
 type Unpack struct {
 	// Strip is the number of leading directories that are dropped from the archive's paths.
 	Strip int `yaml:"strip"`
 }
 
-// Parse reads a lock and validates it. file is named in errors. An unknown key
-// is an error: a misspelt "exectuable" must not be passed over.
+// Parse parses and validates a lock. file is used in error messages. Unknown keys are rejected so that a typo
+// such as "exectuable" is not silently ignored.
 func Parse(file string, data []byte) (Lock, error) {
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	decoder.KnownFields(true)
@@ -79,8 +78,7 @@ func Parse(file string, data []byte) (Lock, error) {
 	return l, nil
 }
 
-// Encode returns the lock in its YAML form, items sorted by place, as Parse
-// reads it.
+// Encode returns the lock as YAML that Parse accepts, with the items sorted by path.
 func (l Lock) Encode() ([]byte, error) {
 	l.Items = slices.Clone(l.Items)
 	l.sort()
@@ -93,8 +91,7 @@ func (l Lock) Encode() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// With returns the lock with more items; one whose place is taken replaces
-// what was there.
+// With returns a copy of the lock with items added. A new item replaces an existing file at the same path.
 func (l Lock) With(items ...Item) Lock {
 	taken := make(map[string]bool, len(items))
 	for _, i := range items {
@@ -106,14 +103,14 @@ func (l Lock) With(items ...Item) Lock {
 	return l
 }
 
-// String returns the release's name and version, "kafka 3.9.2".
+// String returns the release's name and version, such as "kafka 3.9.2".
 func (l Lock) String() string { return l.Name + " " + l.Version }
 
 func (l Lock) sort() {
 	slices.SortStableFunc(l.Items, func(a, b Item) int { return cmp.Compare(a.Place, b.Place) })
 }
 
-// String names the item as a person would look for it.
+// String describes the item for use in messages.
 func (i Item) String() string {
 	switch {
 	case i.Text != "" || i.source() == "":
@@ -124,11 +121,11 @@ func (i Item) String() string {
 	return i.Place + " (" + i.source() + ")"
 }
 
-// source returns the item's source; empty for text, and for an item that is only in the
-// store.
+// source returns the item's Maven coordinate, URL or local path. It is empty for inline text and for an item
+// that exists only in the store.
 func (i Item) source() string { return cmp.Or(i.Maven, i.URL, i.File) }
 
-// checksum is the item's name in the store.
+// checksum returns the checksum under which the item is stored.
 func (i Item) checksum() string {
 	if i.Text != "" {
 		return sum([]byte(i.Text))
@@ -136,14 +133,13 @@ func (i Item) checksum() string {
 	return cmp.Or(i.SHA256, i.SHA512)
 }
 
-// ErrPacked says that a lock holds an archive whose content only the archive
-// itself tells: [Store.Resolve] replaces it by its files.
+// ErrPacked is returned for a lock that contains an archive whose files are not known yet. [Store.Resolve]
+// replaces archives with their files.
 var ErrPacked = errors.New("the files of an archive are not known until it is fetched")
 
-// Sums returns the text of the tree's SHA256SUMS file: what `sha256sum --check`
-// reads, sorted by path, after comments that name the release and each
-// executable file, so that the text stands for all that a tree is.
-// A lock that holds an archive gives ErrPacked.
+// Sums returns the content of the tree's SHA256SUMS file in `sha256sum --check` format, sorted by path. Leading
+// comments record the release's name and its executable files, so the content fully identifies the tree. Sums
+// returns ErrPacked if the lock contains an archive.
 func (l Lock) Sums() (string, error) {
 	l.Items = append([]Item(nil), l.Items...)
 	l.sort()
@@ -160,8 +156,8 @@ func (l Lock) Sums() (string, error) {
 	return fmt.Sprintf("# release: %s\n%s%s", l, modes.String(), sums.String()), nil
 }
 
-// Digest is the release's identity: the sha256, in hex, of Sums.
-// A lock that holds an archive gives ErrPacked.
+// Digest returns the release's identity, which is the hex SHA-256 of Sums. It returns ErrPacked if the lock
+// contains an archive.
 func (l Lock) Digest() (string, error) {
 	sums, err := l.Sums()
 	if err != nil {
@@ -170,7 +166,7 @@ func (l Lock) Digest() (string, error) {
 	return sum([]byte(sums)), nil
 }
 
-// sum is the sha256 of data in hex.
+// sum returns the hex SHA-256 of data.
 func sum(data []byte) string {
 	s := sha256.Sum256(data)
 	return hex.EncodeToString(s[:])
@@ -187,7 +183,7 @@ func sum(data []byte) string {
 //go:embed locks
 var locks embed.FS
 
-// Named returns the committed lock of that name and version.
+// Named returns the built-in lock with the given name and version.
 func Named(name, version string) (Lock, error) {
 	file := "locks/" + name + "-" + version + ".yaml"
 	data, err := locks.ReadFile(file)
@@ -197,11 +193,11 @@ func Named(name, version string) (Lock, error) {
 	return Parse(file, data)
 }
 
-// Available lists the committed locks, "kafka 3.9.2", sorted by file name.
+// Available lists the built-in locks, such as "kafka 3.9.2", sorted by file name.
 func Available() []string {
 	files, err := fs.Glob(locks, "locks/*.yaml")
 	if err != nil {
-		panic(err) // the pattern is a constant
+		panic(err) // unreachable: the pattern is a valid constant
 	}
 	var names []string
 	for _, f := range files {

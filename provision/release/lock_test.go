@@ -12,7 +12,7 @@ const hash = "ae475120e9fcd99b4b00b38329bd61cdc5eb754eee03fe66c01f50e137724f99"
 func TestParse_ValidatesItems(t *testing.T) {
 	tests := []struct {
 		name, items string
-		want        string // part of the error; "" is none
+		want        string // substring of the expected error, or "" for success
 	}{
 		{"a good lock is accepted", "- {place: libs/a.jar, maven: 'g:a:1', sha256: " + hash + "}", ""},
 		{"a classifier and a type are accepted", "- {place: a.zip, maven: 'g:a:1:linux-x86_64@zip', sha256: " + hash + "}", ""},

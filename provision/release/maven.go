@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// mavenTool is Maven, where the store does not name another command.
+// mavenTool returns the Maven client, which is s.Maven or mvn by default.
 func (s *Store) mavenTool() tool {
 	t := tool{command: s.Maven, install: "install Maven (Debian and Ubuntu: apt-get install maven)"}
 	if t.command == "" {
@@ -23,7 +23,7 @@ func (s *Store) mavenTool() tool {
 	return t
 }
 
-// fromMaven fetches all items in one run of Maven.
+// fromMaven fetches all items in a single Maven invocation.
 func (s *Store) fromMaven(ctx context.Context, tmp string, items []Item) error {
 	if len(items) == 0 {
 		return nil
@@ -36,16 +36,15 @@ func (s *Store) fromMaven(ctx context.Context, tmp string, items []Item) error {
 	if err := writePOM(filepath.Join(dir, "pom.xml"), copyPOM(items, filepath.Join(dir, "out"))); err != nil {
 		return err
 	}
-	// The plugin's version is the one that the installed Maven names itself: a
-	// company's mirror has that one, and copy is the same in all of them.
-	// Without --update-snapshots Maven would not ask again for what was once
-	// missing, however long ago that was mended.
+	// The plugin version is left to the installed Maven's default, because a corporate mirror will have that
+	// version and the copy goal behaves the same in all of them. Without --update-snapshots, Maven would not
+	// retry an artifact that it once failed to find, even long after the cause was fixed.
 	failed := s.mavenTool().run(ctx, dir, items,
 		"--batch-mode", "--quiet", "--update-snapshots", "-Dstyle.color=never", "dependency:copy")
 	return s.collect(items, "Maven", func(i Item) string { return filepath.Join(dir, "out", i.checksum()) }, failed)
 }
 
-// pom is the little of Maven's project file that is needed here.
+// pom is the minimal subset of a Maven POM that this package needs.
 type pom struct {
 	XMLName      xml.Name     `xml:"http://maven.apache.org/POM/4.0.0 project"`
 	Model        string       `xml:"modelVersion"`
@@ -68,7 +67,7 @@ type pomPlugin struct {
 	Items    []coordinate `xml:"configuration>artifactItems>artifactItem"`
 }
 
-// coordinate is one artifact, as a dependency or as an item to copy.
+// coordinate identifies a Maven artifact. It is used both for dependencies and for items to copy.
 type coordinate struct {
 	Group      string `xml:"groupId"`
 	Artifact   string `xml:"artifactId"`
@@ -78,7 +77,7 @@ type coordinate struct {
 	File       string `xml:"destFileName,omitempty"`
 }
 
-// parseCoordinate takes what mavenPattern accepts.
+// parseCoordinate parses a coordinate that matches mavenPattern.
 func parseCoordinate(s string) (coordinate, error) {
 	m := mavenPattern.FindStringSubmatch(s)
 	if m == nil {
@@ -107,16 +106,15 @@ func newPOM() pom {
 	return pom{Model: "4.0.0", Group: "weir", Artifact: "fetch", Version: "1", Packaging: "pom"}
 }
 
-// copyPOM has each item copied to out under its checksum. Items to copy, and
-// not dependencies: nothing is resolved but the files themselves, which is twice
-// as fast into an empty repository, and one run may hold two versions of one
-// artifact.
+// copyPOM returns a POM that copies each item to out, named by its checksum. It uses artifact items rather than
+// dependencies so that Maven skips transitive resolution. That is twice as fast with an empty local repository,
+// and it allows two versions of the same artifact in one run.
 func copyPOM(items []Item, out string) pom {
 	plugin := pomPlugin{Group: "org.apache.maven.plugins", Artifact: "maven-dependency-plugin", Output: out}
 	for _, i := range items {
 		c, err := parseCoordinate(i.Maven)
 		if err != nil {
-			panic(err) // the lock was validated
+			panic(err) // unreachable: the lock has been validated
 		}
 		c.File = i.checksum()
 		plugin.Items = append(plugin.Items, c)
@@ -143,20 +141,20 @@ func totalSize(items []Item) int64 {
 }
 
 const (
-	// toolGrace is the time that a cancelled client has to end by itself.
+	// toolGrace is how long a canceled client has to exit before it is killed.
 	toolGrace = 5 * time.Second
-	// outputTail is the number of bytes of a client's output that an error repeats.
+	// outputTail is how many trailing bytes of a client's output are included in an error.
 	outputTail = 4096
 )
 
-// tool is an ecosystem's own client: its settings, mirrors, proxies and
-// credentials apply because it is the one that a person configured.
+// tool is an ecosystem's standard client. Running it means that the user's settings, mirrors, proxies and
+// credentials apply.
 type tool struct {
 	command string
 	install string
 }
 
-// path returns the path of the program that is to fetch items.
+// path looks up the tool's executable. items are only used in the error.
 func (t tool) path(items []Item) (string, error) {
 	path, err := exec.LookPath(t.command)
 	if err != nil {
@@ -165,8 +163,8 @@ func (t tool) path(items []Item) (string, error) {
 	return path, nil
 }
 
-// run starts the client in dir for the items. The error is a
-// *MissingToolError, a *FetchError or the context's.
+// run runs the client in dir to fetch items. It returns a *MissingToolError, a *FetchError or the context's
+// error.
 func (t tool) run(ctx context.Context, dir string, items []Item, args ...string) error {
 	path, err := t.path(items)
 	if err != nil {
@@ -185,9 +183,9 @@ func (t tool) run(ctx context.Context, dir string, items []Item, args ...string)
 	return nil
 }
 
-// collect admits what the client left at path(i) for each item. What it
-// brought is kept although the client failed in the end, so that the next run
-// has less to do; the error names the rest.
+// collect adds the file that the client downloaded to path(i) to the store, for each item. Downloaded files are
+// kept even if the client failed, so that the next run has less to do. The error lists the items that are still
+// missing.
 func (s *Store) collect(items []Item, client string, path func(Item) string, failed error) error {
 	var errs []error
 	var absent []Item
@@ -213,7 +211,7 @@ func (s *Store) collect(items []Item, client string, path func(Item) string, fai
 	return errors.Join(append(errs, failed)...)
 }
 
-// tail keeps the last lines written to it.
+// tail is a writer that keeps the last outputTail bytes written to it.
 type tail struct{ b []byte }
 
 func (t *tail) Write(p []byte) (int, error) {
@@ -224,7 +222,7 @@ func (t *tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// String leaves out the colours that Maven sets at its end whatever its options are.
+// String returns the output without the color codes that Maven emits on exit regardless of its options.
 func (t *tail) String() string {
 	return strings.TrimSpace(colour.ReplaceAllString(string(t.b), ""))
 }

@@ -13,7 +13,7 @@ import (
 	"weir/provision/release"
 )
 
-// small are two of the lock's smallest jars.
+// small returns the Kafka lock reduced to two of its smallest JARs.
 func small(t *testing.T) release.Lock {
 	t.Helper()
 	l, err := release.Named("kafka", "3.9.2")
@@ -122,7 +122,7 @@ func TestMaven_CancelStopsProcess(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- s.Fetch(ctx, small(t)) }()
-	if _, err := os.ReadFile(begun); err != nil { // returns once the client runs
+	if _, err := os.ReadFile(begun); err != nil { // blocks until the client has started
 		t.Fatal(err)
 	}
 	cancel()
@@ -151,13 +151,13 @@ func TestLockMaven_LocksTransitiveDependencies(t *testing.T) {
 	if len(places) != 3 || places[0] != "libs/reload4j-1.2.19.jar" || places[1] != "libs/slf4j-api-1.7.36.jar" {
 		t.Errorf("locked %v, want reload4j, slf4j-api and slf4j-reload4j", places)
 	}
-	s.Maven = "no-such-mvn" // everything is in the store already
+	s.Maven = "no-such-mvn" // everything is already cached
 	if err := s.Fetch(t.Context(), l); err != nil {
 		t.Error(err)
 	}
 }
 
-// script stands in for a client whose misbehaviour is tested.
+// script writes a shell script that simulates a misbehaving client and returns its path.
 func script(t *testing.T, dir, text string) string {
 	t.Helper()
 	path := filepath.Join(dir, "client")

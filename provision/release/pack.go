@@ -15,44 +15,42 @@ import (
 	"github.com/klauspost/compress/gzip"
 )
 
-// Encoding names the compression of a pack's tar.
+// Encoding is the archive format of a pack.
 type Encoding string
 
-// Machines are trusted to have tar and gzip, which every Debian does; zstd is
-// not part of a minimal one.
+// Supported encodings. Every Debian system has tar and gzip, but a minimal installation lacks zstd.
 const (
 	Tar  Encoding = "tar"
 	Gzip Encoding = "tar.gz"
 )
 
-// worthwhile is the share that gzip must save. Jars are compressed already (a
-// Kafka release shrinks by a tenth, which costs more time than sending it);
-// static Go programs shrink by half.
+// minGzipSavings is the fraction of the size that gzip must save to be used. JARs are already compressed: a
+// Kafka release shrinks by only 10%, and that costs more time than it saves in transfer. Static Go binaries
+// shrink by half.
 const minGzipSavings = 0.20
 
-// keepPacks is the time that an unused pack is kept: packs of programs under development
-// would otherwise fill the disk. A pack is made again from its blobs in a second.
+// packRetention is how long an unused pack is kept. Without a limit, packs of programs under development would
+// fill the disk. Rebuilding a pack from its blobs takes about a second.
 const packRetention = 30 * 24 * time.Hour
 
-// Pack is a release in one file, ready to be streamed to machines.
+// Pack is a release packed into a single file, ready to be streamed to machines.
 type Pack struct {
 	Name, Version string
-	// Digest is the release's identity, Lock.Digest: the sha256 of the
-	// SHA256SUMS in the tree, not of the packed file.
+	// Digest is the release's identity; see Lock.Digest. It is the SHA-256 of the tree's SHA256SUMS file, not
+	// of the packed file.
 	Digest string
-	// Size is the packed file's, in bytes.
+	// Size is the size of the packed file in bytes.
 	Size     int64
 	Encoding Encoding
-	// Path is the packed file in the store.
+	// Path is the location of the packed file in the store.
 	Path string
 }
 
 // Open opens the packed file.
 func (p Pack) Open() (io.ReadSeekCloser, error) { return os.Open(p.Path) }
 
-// Pack returns the lock's release as one file, fetching and packing what is not
-// there yet. A pack, or a file in the store, that was damaged since is made or
-// fetched again. Memory use does not depend on the size of the release.
+// Pack returns the lock's release as a single file, fetching and packing it if necessary. A corrupt pack is
+// rebuilt, and a corrupt blob is fetched again. Memory use does not depend on the size of the release.
 func (s *Store) Pack(ctx context.Context, l Lock) (Pack, error) {
 	resolved, err := s.Resolve(ctx, l)
 	if err != nil {
@@ -69,11 +67,11 @@ func (s *Store) Pack(ctx context.Context, l Lock) (Pack, error) {
 	err = s.exclusive(ctx, func(ctx context.Context, tmp string) error {
 		var ok bool
 		if pack, ok = s.packed(resolved, digest); ok {
-			return nil // another process was faster
+			return nil // another process packed it first
 		}
 		err := s.pack(ctx, tmp, resolved, digest)
 		if _, damaged := errors.AsType[*damagedBlobError](err); damaged {
-			// The damaged blob has been removed: fetch it again, once.
+			// The corrupt blob has been removed. Fetch it again and retry once.
 			if resolved, err = s.resolve(ctx, tmp, l); err == nil {
 				err = s.pack(ctx, tmp, resolved, digest)
 			}
@@ -96,8 +94,8 @@ func (s *Store) packPath(digest, kind string) string {
 	return filepath.Join(s.Dir, "packs", digest+"."+kind)
 }
 
-// packed finds a finished pack and verifies it by the checksum beside it, once
-// in the life of this store: a run asks for the same pack for every machine.
+// packed returns an existing pack after verifying it against its checksum file. Each pack is verified only once
+// per Store, because a run requests the same pack for every machine.
 func (s *Store) packed(l Lock, digest string) (Pack, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -128,7 +126,7 @@ func (s *Store) verify(l Lock, digest string) (Pack, bool) {
 			continue
 		}
 		now := time.Now()
-		_ = os.Chtimes(file, now, now) // says that it is in use; another user's cache may refuse
+		_ = os.Chtimes(file, now, now) // mark as recently used; may fail in another user's cache
 		if encoding == Tar {
 			s.share(file)
 		}
@@ -137,8 +135,8 @@ func (s *Store) verify(l Lock, digest string) (Pack, bool) {
 	return Pack{}, false
 }
 
-// share gives a pack to the containers on this computer, which have the directory of [Shared]:
-// it need not be sent to them. Where that fails, it is sent.
+// share hard-links a pack into the [Shared] directory, which local containers mount, so that it does not have
+// to be uploaded to them. If linking fails, the pack is uploaded as usual.
 func (s *Store) share(pack string) {
 	shared := filepath.Join(s.Dir, sharedDir, filepath.Base(pack))
 	ours, err := os.Stat(pack)
@@ -152,7 +150,8 @@ func (s *Store) share(pack string) {
 	_ = os.Link(pack, shared)
 }
 
-// pack writes the tree both ways at once and keeps the one that is worth it.
+// pack writes the tree as a plain and a gzipped tar file in one pass, and keeps the gzipped file if it is
+// sufficiently smaller.
 func (s *Store) pack(ctx context.Context, tmp string, l Lock, digest string) (err error) {
 	s.report("packing", l.String(), totalSize(l.Items))
 	plain, err := os.CreateTemp(tmp, "pack-")
@@ -186,8 +185,7 @@ func (s *Store) pack(ctx context.Context, tmp string, l Lock, digest string) (er
 	return s.commitPack(plain.Name(), digest, Tar)
 }
 
-// keepPack gives a written pack its name. Its checksum comes first: a pack
-// without one does not count.
+// commitPack moves a finished pack and its checksum file into place. A pack without a checksum file is ignored.
 func (s *Store) commitPack(file, digest string, encoding Encoding) error {
 	hash, _, err := hashFile(file)
 	if err != nil {
@@ -203,7 +201,7 @@ func (s *Store) commitPack(file, digest string, encoding Encoding) error {
 	)
 }
 
-// forgetOld removes packs that have not been used for a long time.
+// prunePacks removes packs that have been unused for longer than packRetention.
 func (s *Store) prunePacks(now time.Time) error {
 	files, err := filepath.Glob(filepath.Join(s.Dir, "packs", "*"))
 	if err != nil {
@@ -226,10 +224,9 @@ func (s *Store) prunePacks(now time.Time) error {
 	return nil
 }
 
-// Carry completes a directory that Export has filled: it copies programs to
-// their places in it (place: path on this computer) and lists all files of it in
-// SHA256SUMS, so that `sha256sum --check` tells on the other side whether it
-// arrived whole. Files that the directory no longer needs stay, and are listed.
+// FinishExport completes a directory written by Export. It copies programs into it (a map from destination path
+// to local path) and lists all files in SHA256SUMS, so that the transfer can be verified with `sha256sum
+// --check`. Files that are no longer needed are kept and listed too.
 func FinishExport(dir string, programs map[string]string) (files int, bytes int64, err error) {
 	for _, place := range slices.Sorted(maps.Keys(programs)) {
 		if err := copyProgram(filepath.Join(dir, place), programs[place]); err != nil {
@@ -267,7 +264,7 @@ func copyProgram(to, from string) error {
 	})
 }
 
-// replaceFile gives a file its name once it is whole.
+// replaceFile calls write with a temporary path and then renames that file to path.
 func replaceFile(path string, write func(part string) error) error {
 	part := path + ".part"
 	if err := errors.Join(ignoreMissing(os.Remove(part)), write(part)); err != nil {

@@ -22,46 +22,45 @@ import (
 )
 
 const (
-	// fetchTimeout is for everything one lock is missing: half a gigabyte over
-	// a slow office line, with room to spare.
+	// fetchTimeout limits the time to fetch all missing items of one lock. It leaves ample room for 500 MB over
+	// a slow office connection.
 	fetchTimeout = 30 * time.Minute
-	// lockPoll is the interval at which a store looks whether another process has finished
-	// filling it.
+	// lockPoll is the interval between attempts to acquire the store's file lock while another process holds
+	// it.
 	lockPoll = 100 * time.Millisecond
 )
 
-// Store is a cache of what locks name: blobs by checksum, and packs of them.
-// Any number of processes may use the same directory, and any number of
-// goroutines the same Store, which must not be copied.
+// Store is a content-addressed cache of release files (blobs) and of the packs built from them. Multiple
+// processes can share its directory. A Store is safe for concurrent use and must not be copied.
 type Store struct {
-	// Dir is the cache directory; it is made where it is missing.
+	// Dir is the cache directory. It is created if it does not exist.
 	Dir string
-	// Sources are directories of blobs, as Export fills them, that are asked
-	// before any network.
+	// Sources are directories written by Export. They are searched before the network is used.
 	Sources []string
-	// Maven is the client's command; empty is "mvn".
+	// Maven is the Maven command. It defaults to "mvn".
 	Maven string
-	// HTTP fetches archives; nil is a client that honours the proxy variables.
+	// HTTP is the client used for downloads. If nil, a client that honors the proxy environment variables is
+	// used.
 	HTTP *http.Client
-	// Progress, which may be nil, is called as each piece of work begins. It may be called
-	// from several goroutines at once where several use the store.
+	// Progress, if not nil, is called at the start of each step. It may be called concurrently if several
+	// goroutines use the store.
 	Progress func(Progress)
 
 	mu       sync.Mutex
-	verified map[string]Pack // by digest: checked by this process
+	verified map[string]Pack // packs that this process has verified, keyed by digest
 }
 
-// Progress is one thing a store is doing, told when it begins.
+// Progress describes a step that the store is starting.
 type Progress struct {
 	// Doing is "waiting", "copying", "fetching", "unpacking" or "packing".
 	Doing string
-	// What names it: "105 files with mvn", "kafka 3.9.2".
+	// What identifies the object of the step, such as "105 files with mvn" or "kafka 3.9.2".
 	What string
-	// Bytes is the size of the work, 0 where that is not known.
+	// Bytes is the amount of data involved, or 0 if it is unknown.
 	Bytes int64
 }
 
-// String returns a line for a person.
+// String returns a human-readable progress line.
 func (p Progress) String() string {
 	if p.Bytes < 1e5 {
 		return p.Doing + " " + p.What
@@ -69,8 +68,8 @@ func (p Progress) String() string {
 	return fmt.Sprintf("%s %s (%.1f MB)", p.Doing, p.What, float64(p.Bytes)/1e6)
 }
 
-// DefaultDir returns the default directory of the cache: $WEIR_CACHE, else weir in the
-// user's cache directory ($XDG_CACHE_HOME).
+// DefaultDir returns the default cache directory: $WEIR_CACHE if it is set, otherwise weir under the user's
+// cache directory ($XDG_CACHE_HOME).
 func DefaultDir() (string, error) {
 	if dir := os.Getenv("WEIR_CACHE"); dir != "" {
 		return filepath.Abs(dir)
@@ -82,35 +81,36 @@ func DefaultDir() (string, error) {
 	return filepath.Join(dir, "weir"), nil
 }
 
-// sharedDir is that of [Shared], in the cache.
+// sharedDir is the name of the [Shared] directory within the cache.
 const sharedDir = "machines"
 
-// Shared is a directory of the cache for what all containers on this computer need alike: packs,
-// and archives of Java classes. It is "" where it cannot be made: they do without.
+// Shared returns the cache subdirectory that all local containers share. It holds packs and Java class data
+// archives. Shared returns "" if the directory cannot be created, in which case the containers run without it.
 func Shared() string {
 	cache, err := DefaultDir()
 	if err != nil {
 		return ""
 	}
 	dir := filepath.Join(cache, sharedDir)
-	if os.MkdirAll(dir, 0o755) != nil || strings.Contains(dir, ":") { // which the engine splits at
+	if os.MkdirAll(dir, 0o755) != nil || strings.Contains(dir, ":") { // the container engine treats ':' as a separator in mount specs
 		return ""
 	}
 	return dir
 }
 
-// SourcesVariable is the environment's variable that names directories of
-// fetched software, as `ops fetch` fills them, separated like those of PATH.
+// SourcesVariable is the environment variable that lists directories written by `ops fetch`. It uses the same
+// separator as PATH.
 const SourcesVariable = "WEIR_FETCHED"
 
-// DefaultSources are the directories that $WEIR_FETCHED names.
+// DefaultSources returns the directories listed in $WEIR_FETCHED.
 func DefaultSources() []string {
 	return slices.DeleteFunc(filepath.SplitList(os.Getenv(SourcesVariable)), func(dir string) bool { return dir == "" })
 }
 
 func (s *Store) blob(checksum string) string { return filepath.Join(s.Dir, "blobs", checksum) }
 
-// has says whether an item is there. After a power cut, its file may be empty.
+// has reports whether an item is in the store. It checks the size because a blob can be left empty by a power
+// failure.
 func (s *Store) has(i Item) bool {
 	info, err := os.Stat(s.blob(i.checksum()))
 	return err == nil && info.Mode().IsRegular() && (i.Size == 0 || i.Size == info.Size())
@@ -122,9 +122,9 @@ func (s *Store) report(doing, what string, bytes int64) {
 	}
 }
 
-// exclusive runs work with the store to itself, in this process and among all,
-// and a directory that is removed afterwards. What a killed process left in
-// such a directory is removed by the next.
+// exclusive runs work while holding the store's file lock, which excludes both other goroutines and other
+// processes. work gets a temporary directory that is removed afterwards. Leftovers from a killed process are
+// removed first.
 func (s *Store) exclusive(ctx context.Context, work func(ctx context.Context, tmp string) error) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
@@ -146,8 +146,8 @@ func (s *Store) exclusive(ctx context.Context, work func(ctx context.Context, tm
 	return work(ctx, tmp)
 }
 
-// lock takes the store's lock, which the kernel gives back when a process ends.
-// It asks again and again because a blocking flock cannot be cancelled.
+// lock acquires the store's file lock, which the kernel releases if the process exits. It polls because a
+// blocking flock cannot be canceled.
 func (s *Store) lock(ctx context.Context) (unlock func(), err error) {
 	f, err := os.OpenFile(filepath.Join(s.Dir, "lock"), os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
@@ -174,8 +174,8 @@ func (s *Store) lock(ctx context.Context) (unlock func(), err error) {
 	}
 }
 
-// admit takes a fetched file into the store if it is what the item says, and
-// removes it if it is not. from names who brought it.
+// admit moves a fetched file into the store if its checksum matches, and deletes it otherwise. from names the
+// file's source in error messages.
 func (s *Store) admit(i Item, file, from string) (err error) {
 	f, err := os.Open(file)
 	if err != nil {
@@ -194,7 +194,7 @@ func (s *Store) admit(i Item, file, from string) (err error) {
 	return os.Rename(file, s.blob(i.checksum()))
 }
 
-// checksumLike reads r to its end and returns the checksum of want's kind.
+// checksumLike returns the checksum of r, using the same algorithm as want.
 func checksumLike(r io.Reader, want string) (string, error) {
 	h := hasherFor(want)
 	if _, err := io.Copy(h, r); err != nil {
@@ -203,7 +203,7 @@ func checksumLike(r io.Reader, want string) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
-// hasherFor tells sha512 from sha256 by its length.
+// hasherFor returns a SHA-512 or SHA-256 hash, depending on the length of checksum.
 func hasherFor(checksum string) hash.Hash {
 	if len(checksum) == hex.EncodedLen(sha512.Size) {
 		return sha512.New()
@@ -211,11 +211,10 @@ func hasherFor(checksum string) hash.Hash {
 	return sha256.New()
 }
 
-// MismatchError says that what was fetched is not what the lock names.
-// Nothing of it was kept.
+// MismatchError is returned when a fetched file does not match the locked checksum. The file is discarded.
 type MismatchError struct {
 	Item string
-	// From is the source of the item: "mvn", a URL, a path.
+	// From is the source of the item: "mvn", a URL or a path.
 	From      string
 	Want, Got string
 }
@@ -225,13 +224,13 @@ func (e *MismatchError) Error() string {
 		e.Item, e.From, e.Want, e.Got)
 }
 
-// MissingToolError says that a client which fetches items is not installed.
+// MissingToolError is returned when the client needed to fetch items is not installed.
 type MissingToolError struct {
-	// Tool is the command that was looked for.
+	// Tool is the command that was not found.
 	Tool string
-	// Install says how to get it.
+	// Install explains how to install the tool.
 	Install string
-	// Items are the items that it was to fetch.
+	// Items are the items that need the tool.
 	Items []string
 }
 
@@ -240,12 +239,12 @@ func (e *MissingToolError) Error() string {
 		e.Tool, count(len(e.Items), "file"), phrase.Few(e.Items, shownItems), e.Install)
 }
 
-// FetchError says that a client ran and did not bring everything.
+// FetchError is returned when a client ran but did not fetch all items.
 type FetchError struct {
 	Tool string
 	// Items are the items that are still missing.
 	Items []string
-	// Output is the end of the client's output.
+	// Output is the tail of the client's output.
 	Output string
 	Err    error
 }
@@ -264,7 +263,7 @@ func (e *FetchError) Error() string {
 
 func (e *FetchError) Unwrap() error { return e.Err }
 
-// shownItems is the number of items that a message names.
+// shownItems is the maximum number of items listed in an error message.
 const shownItems = 5
 
 func count(n int, noun string) string {

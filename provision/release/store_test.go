@@ -34,7 +34,7 @@ func newStore(t *testing.T) *release.Store {
 	return &release.Store{Dir: filepath.Join(t.TempDir(), "cache")}
 }
 
-// serve answers each path with its content and counts the requests.
+// serve starts an HTTP server that serves content by path and counts requests.
 func serve(t *testing.T, content map[string][]byte) (url string, requests *int) {
 	t.Helper()
 	requests = new(int)
@@ -116,7 +116,7 @@ func TestPack_ConcurrentStoresFetchOnce(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "cache")
 	var wait sync.WaitGroup
 	for range 8 {
-		// A store each, as separate processes would have.
+		// Use one Store per goroutine to simulate separate processes.
 		s := &release.Store{Dir: dir}
 		wait.Go(func() {
 			if _, err := s.Pack(t.Context(), webLock(url+"/a", data)); err != nil {
@@ -136,7 +136,7 @@ func TestFetch_LockWaitHonorsContext(t *testing.T) {
 	inside := make(chan struct{})
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		close(inside)
-		<-r.Context().Done() // holds the store's lock until the first is cancelled
+		<-r.Context().Done() // the first Fetch holds the store's lock until it is canceled
 	}))
 	t.Cleanup(server.Close)
 	done := make(chan error)
@@ -247,7 +247,7 @@ func TestPack_RecoversFromCorruptStore(t *testing.T) {
 	want := read(t, first)
 	damage(t, first.Path)
 	damage(t, filepath.Join(s.Dir, "blobs", sha(data)))
-	// A new store, as the next run has: the old one has verified its pack.
+	// Use a new Store, as the next run would. The old one has already verified its pack.
 	second, err := (&release.Store{Dir: s.Dir}).Pack(t.Context(), l)
 	if err != nil {
 		t.Fatal(err)
@@ -443,7 +443,7 @@ func read(t *testing.T, p release.Pack) []byte {
 	return data
 }
 
-// unpack unpacks as a machine does, with its tar.
+// unpack extracts the pack with the system's tar, as a machine would.
 func unpack(t *testing.T, p release.Pack) string {
 	t.Helper()
 	dir := t.TempDir()

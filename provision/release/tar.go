@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// writeTar writes the tree: sorted, owned by root, without times, directories
-// before what is in them. The same lock gives the same bytes.
+// writeTar writes the release tree as a reproducible tar archive: entries are sorted, owned by root and have no
+// timestamps, and directories precede their contents.
 func (s *Store) writeTar(ctx context.Context, w io.Writer, l Lock) error {
 	sums, err := l.Sums()
 	if err != nil {
@@ -56,7 +56,7 @@ func header(name string, kind byte, mode, size int64) *tar.Header {
 	}
 }
 
-// writeFile copies one file into the tar and verifies it on the way.
+// writeFile copies one file into the archive and verifies its checksum while doing so.
 func (s *Store) writeFile(out *tar.Writer, i Item) (err error) {
 	mode := int64(0o644)
 	if i.Executable {
@@ -95,8 +95,8 @@ func (s *Store) writeFile(out *tar.Writer, i Item) (err error) {
 	return nil
 }
 
-// changed says that a file is not any more what it was when it was locked or
-// fetched. A blob of the store is removed, so that it is fetched again.
+// handleMismatch returns the error for a file that has changed since it was locked or fetched. If the file is a
+// blob, it is removed so that it will be fetched again.
 func (s *Store) handleMismatch(i Item, from, got string) error {
 	mismatch := &MismatchError{Item: i.String(), From: from, Want: i.checksum(), Got: got}
 	if i.File != "" {
@@ -105,7 +105,7 @@ func (s *Store) handleMismatch(i Item, from, got string) error {
 	return errors.Join(&damagedBlobError{mismatch}, os.Remove(from))
 }
 
-// damagedBlobError is a blob that changed in the store.
+// damagedBlobError reports a blob that was corrupted in the store.
 type damagedBlobError struct{ mismatch *MismatchError }
 
 func (e *damagedBlobError) Error() string { return e.mismatch.Error() }

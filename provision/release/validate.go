@@ -13,18 +13,18 @@ import (
 	"weir/provision/problem"
 )
 
-// SumsFile is the path, in the tree, of the list of its checksums.
+// SumsFile is the path of the checksum file in the release tree.
 const SumsFile = "SHA256SUMS"
 
 var (
-	// namePattern matches names that may become part of a file name anywhere.
+	// namePattern matches names that are safe to use in file names on any system.
 	namePattern   = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._+-]{0,63}$`)
 	mavenPattern  = regexp.MustCompile(`^([\w.-]+):([\w.-]+):([\w.+-]+)(?::([\w.-]+))?(?:@([\w.]+))?$`)
 	sha256Pattern = regexp.MustCompile(`^[0-9a-f]{64}$`)
 	sha512Pattern = regexp.MustCompile(`^[0-9a-f]{128}$`)
 )
 
-// Validate reports everything that is wrong with the lock, as a *problem.Error.
+// Validate returns all problems with the lock as a *problem.Error, or nil if it is valid.
 func (l Lock) Validate() error {
 	var p problem.List
 	if !namePattern.MatchString(l.Name) {
@@ -43,7 +43,7 @@ func (l Lock) Validate() error {
 	return p.Err()
 }
 
-// validatePlaces finds files that stand in each other's way.
+// validatePlaces reports duplicate paths, and paths whose parent directory is also a file.
 func (l Lock) validatePlaces(p *problem.List) {
 	files := map[string]int{}
 	for n, i := range l.Items {
@@ -129,7 +129,7 @@ func (i Item) validateChecksum(where string, p *problem.List) {
 	}
 }
 
-// checkPlace accepts clean relative paths that sha256sum lists without escapes.
+// checkPlace checks that place is a clean relative path that sha256sum can list without escaping.
 func checkPlace(place string) error {
 	switch {
 	case !fs.ValidPath(place) || place == ".":

@@ -5,14 +5,12 @@ import (
 	"syscall"
 )
 
-// tcpQuickACK is TCP_QUICKACK of linux/tcp.h.
+// tcpQuickACK is TCP_QUICKACK from linux/tcp.h.
 const tcpQuickACK = 12
 
-// acknowledge tells a peer at once what arrived from it. Until its first
-// session sshd leaves Nagle's algorithm on and holds the answer to our first
-// request back until what it said before is acknowledged, for which the kernel
-// otherwise waits 40 ms. The kernel forgets the wish soon: it is repeated after
-// each read.
+// acknowledge disables delayed ACKs on conn. sshd leaves Nagle's algorithm enabled until its first session, so
+// it holds back the response to our first request until its earlier data is acknowledged, which the kernel
+// would delay by 40 ms. TCP_QUICKACK is not permanent, so it is set again after every read.
 func acknowledge(conn net.Conn) {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {

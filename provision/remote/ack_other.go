@@ -4,5 +4,5 @@ package remote
 
 import "net"
 
-// acknowledge is for kernels that can be told when to acknowledge.
+// acknowledge is a no-op on platforms without TCP_QUICKACK.
 func acknowledge(net.Conn) {}

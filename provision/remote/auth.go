@@ -17,16 +17,16 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 )
 
-// credentials are the ways to authenticate that a Host sets, in order.
+// credentials holds the authentication methods configured for a Host, in the order in which they are tried.
 type credentials struct {
 	methods []ssh.AuthMethod
 	agent   net.Conn
-	// unusable says why keys that may be passed over were.
+	// unusable holds the reason for each optional key that was skipped.
 	unusable []string
 }
 
-// newCredentials opens what the Host names. Signers of the agent and of keys
-// make one method: x/crypto tries each SSH method once.
+// newCredentials loads the Host's credentials. Agent keys and key files are combined into a single method,
+// because x/crypto tries each SSH method only once.
 func newCredentials(ctx context.Context, h Host) (*credentials, error) {
 	c := new(credentials)
 	signers, err := c.publicKeys(ctx, h)
@@ -46,10 +46,10 @@ func newCredentials(ctx context.Context, h Host) (*credentials, error) {
 	return c, nil
 }
 
-// publicKeys are the signers to offer, in the order of OpenSSH (pubkey_prepare): the
-// Host's own keys that the agent holds, its other keys, and then the Host's own that
-// it does not hold. The agent's others come last where nobody named an agent: the
-// machine may let try no more keys than these.
+// publicKeys returns the signers to offer, in the same order as OpenSSH (pubkey_prepare): configured keys that
+// the agent holds, then the agent's other keys, then the remaining configured keys. Unless h.Agent is set, the
+// agent's other keys come last instead, because they could use up the server's limit on authentication
+// attempts.
 func (c *credentials) publicKeys(ctx context.Context, h Host) ([]ssh.Signer, error) {
 	configured, err := identities(h)
 	if err != nil {
@@ -70,8 +70,8 @@ func (c *credentials) publicKeys(ctx context.Context, h Host) ([]ssh.Signer, err
 	return append(signers, others...), err
 }
 
-// agentKeys returns the keys of the agent, where it is to be asked. As with ssh, a missing
-// agent is an error only where the Host demands one.
+// agentKeys returns the agent's keys, or nil if the agent is not used for this Host. As with ssh, a missing
+// agent is an error only if the Host requires one.
 func (c *credentials) agentKeys(ctx context.Context, h Host, configured []identity) ([]ssh.Signer, error) {
 	if h.Agent {
 		return c.openAgent(ctx, h.agentSocket())
@@ -82,12 +82,12 @@ func (c *credentials) agentKeys(ctx context.Context, h Host, configured []identi
 	}
 	held, err := c.openAgent(ctx, h.agentSocket())
 	if err != nil {
-		return nil, nil //nolint:nilerr // the other keys are tried
+		return nil, nil //nolint:nilerr // fall back to the other keys
 	}
 	return held, nil
 }
 
-// agentSocket returns the path of the agent's socket; "" where there is none.
+// agentSocket returns the path of the agent's socket, or "" if there is none.
 func (h Host) agentSocket() string {
 	switch h.AgentSocket {
 	case "", "SSH_AUTH_SOCK":
@@ -98,14 +98,14 @@ func (h Host) agentSocket() string {
 	return h.AgentSocket
 }
 
-// addOwn adds the Host's own keys that the agent does not hold, and after them the
-// certificates. An unusable key is an error where it is needed, or where there is no other.
+// addConfigured appends the configured keys that the agent does not hold, followed by the certificates. An
+// unusable key is an error only if it is required or no other key is available.
 func (c *credentials) addConfigured(signers []ssh.Signer, configured []identity) ([]ssh.Signer, error) {
 	var unusable error
 	c.unusable = nil
 	for _, id := range configured {
 		switch {
-		case holds(signers, id.public): // the agent signs with it
+		case holds(signers, id.public): // already covered by the agent
 		case id.signer != nil:
 			signers = append(signers, id.signer)
 		case id.needed:
@@ -126,7 +126,8 @@ func (c *credentials) addConfigured(signers []ssh.Signer, configured []identity)
 	return signers, unusable
 }
 
-// certified signs with a certificate, by whichever signer has its key; nil is none.
+// certSigner returns a signer for certificate, based on the signer that has its key. It returns nil if there is
+// none.
 func certSigner(signers []ssh.Signer, certificate *ssh.Certificate) ssh.Signer {
 	if certificate == nil {
 		return nil
@@ -142,7 +143,7 @@ func certSigner(signers []ssh.Signer, certificate *ssh.Certificate) ssh.Signer {
 	return nil
 }
 
-// partition tells the agent's keys that are among the Host's own from others.
+// partition splits the agent's keys into those that are configured for the Host and the rest.
 func partition(held []ssh.Signer, configured []identity) (first, others []ssh.Signer) {
 	for _, s := range held {
 		if slices.ContainsFunc(configured, func(id identity) bool { return sameKey(s.PublicKey(), id.public) }) {
@@ -162,7 +163,7 @@ func sameKey(a, b ssh.PublicKey) bool {
 	return a != nil && b != nil && bytes.Equal(a.Marshal(), b.Marshal())
 }
 
-// close lets the agent go; signers of the agent work until then.
+// close closes the connection to the agent, after which the agent's signers no longer work.
 func (c *credentials) close() {
 	if c.agent != nil {
 		_ = c.agent.Close()
@@ -177,7 +178,7 @@ func (c *credentials) openAgent(ctx context.Context, socket string) ([]ssh.Signe
 	if err != nil {
 		return nil, fmt.Errorf("SSH agent: %w; start one with `eval $(ssh-agent)` and `ssh-add`", err)
 	}
-	// An agent may ask its person to confirm: it gets as long as a handshake.
+	// Allow as much time as for a handshake, because the agent may prompt the user for confirmation.
 	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
 	signers, err := agent.NewClient(conn).Signers()
 	if err != nil {
@@ -188,9 +189,8 @@ func (c *credentials) openAgent(ctx context.Context, socket string) ([]ssh.Signe
 	return signers, nil
 }
 
-// answerWith answers each hidden question of keyboard-interactive with the
-// password. A question that is echoed asks for something else, a user name or
-// a token, and must not be told a password.
+// answerWith returns a callback that sends the password for every non-echoed keyboard-interactive prompt. An
+// echoed prompt asks for something else, such as a user name or a token, and must not receive the password.
 func answerWith(password string) ssh.KeyboardInteractiveChallenge {
 	return func(_, _ string, questions []string, echos []bool) ([]string, error) {
 		answers := make([]string, len(questions))
@@ -204,25 +204,24 @@ func answerWith(password string) ssh.KeyboardInteractiveChallenge {
 	}
 }
 
-// spoken is the number of lines of a standard error that a message holds.
+// maxStderrLines is the maximum number of stderr lines included in a message.
 const maxStderrLines = 5
 
-// trace matches lines of stack traces: Java's "at kafka.Kafka.main(Kafka.scala)"
-// and "... 12 more"; Go's "goroutine 1 [running]:", a call and its place. A call
-// is one only where it follows another line of a trace.
+// trace matches stack trace lines: "at kafka.Kafka.main(Kafka.scala)" and "... 12 more" in Java, and "goroutine
+// 1 [running]:" and file positions in Go. call matches a Go function call, which is treated as part of a trace
+// only if it follows another trace line.
 var (
 	trace = regexp.MustCompile(`^(at .+\(.*\)|\.\.\. \d+ (more|common frames omitted)|goroutine \d+ \[.*\]:|created by .+|\S+\.go:\d+( \+0x[0-9a-f]+)?)$`)
 	call  = regexp.MustCompile(`^[\w./*()-]+\(.*\)$`)
 )
 
-// manager matches what systemd says in a unit's journal: that it failed, which
-// is known by then.
+// systemdMessage matches systemd's own lines in a unit's journal. They only report that the unit failed, which
+// the caller already knows.
 var systemdMessage = regexp.MustCompile(`^(\S+\.service: |Start(ed|ing) |Stopp(ed|ing) |Failed to start )`)
 
-// Matters returns the lines of a standard error that a person needs to see, the
-// last of them, joined by "; ": no stack traces, and what a service manager says
-// about a failure only where nothing else is said. Each is Plain; it is empty where
-// nothing is.
+// SummarizeStderr returns the last few relevant lines of stderr, sanitized with Plain and joined by "; ". It
+// drops stack traces, and drops systemd's own messages unless there is nothing else. It returns "" if no lines
+// remain.
 func SummarizeStderr(stderr string) string {
 	var all, configured []string
 	traced := false

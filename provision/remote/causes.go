@@ -8,24 +8,24 @@ import (
 	"syscall"
 )
 
-// The causes that a ConnectError wraps. Decide on these, never on text.
+// Errors that a ConnectError can wrap. Test for them with errors.Is rather than by matching the message.
 var (
-	// ErrNoHostKey says that a Host neither pins a key nor names a known_hosts file.
+	// ErrNoHostKey means that a Host has neither a pinned key nor a known_hosts file.
 	ErrNoHostKey = errors.New("no host key is pinned and no known_hosts file is named")
-	// ErrNoCredentials says that a Host sets no way to authenticate.
+	// ErrNoCredentials means that a Host has no authentication method configured.
 	ErrNoCredentials = errors.New("no private key, agent or password is set")
-	// ErrPassphraseMissing says that a private key is encrypted and no passphrase is set.
+	// ErrPassphraseMissing means that a private key is encrypted and no passphrase is set.
 	ErrPassphraseMissing = errors.New("the private key is encrypted and no passphrase is set")
-	// ErrAgentOnly says that only an agent can sign with a key: its file holds the
-	// public half, or it is in a hardware token.
+	// ErrAgentOnly means that a key can only be used through an agent, because the file contains just the
+	// public key or the key is on a hardware token.
 	ErrAgentOnly = errors.New("an SSH agent must hold this key, and none does")
-	// ErrPassphraseWrong says that the passphrase does not open the private key.
+	// ErrPassphraseWrong means that the passphrase does not decrypt the private key.
 	ErrPassphraseWrong = errors.New("the passphrase does not open the private key")
-	// ErrClosed says that the connection was closed on this side.
+	// ErrClosed means that the connection was closed locally.
 	ErrClosed = errors.New("the connection is closed")
 )
 
-// The causes for which sudo does not make us root; a SudoError wraps one.
+// Reasons why sudo can fail. A SudoError wraps one of them.
 var (
 	ErrSudoMissing       = errors.New("sudo is not installed")
 	ErrSudoNeedsPassword = errors.New("sudo asks for a password")
@@ -35,13 +35,14 @@ var (
 	ErrSudoRefused       = errors.New("sudo refused")
 )
 
-// UnreachableError says that no SSH connection came about, or that an open one
-// was lost: the name does not resolve, nothing listens, nothing answers.
+// UnreachableError means that an SSH connection could not be established or was lost, for example because the
+// name does not resolve, the connection is refused or the machine does not respond.
 type UnreachableError struct{ Err error }
 
 func (e *UnreachableError) Error() string { return "unreachable: " + Plain(e.reason()) }
 
-// reason leaves out of a failed dial the address, which the message around it has.
+// reason returns the cause. For a dial error it omits the address, which the enclosing message already
+// includes.
 func (e *UnreachableError) reason() string {
 	dial, ok := errors.AsType[*net.OpError](e.Err)
 	if !ok || dial.Op != "dial" {
@@ -50,28 +51,28 @@ func (e *UnreachableError) reason() string {
 	if _, ours := errors.AsType[syscall.Errno](dial.Err); ours || dial.Timeout() {
 		return Reason(dial.Err)
 	}
-	return dial.Err.Error() // from a jump host: which one matters
+	return dial.Err.Error() // an error from a jump host; keep the part that identifies the host
 }
 
 func (e *UnreachableError) Unwrap() error { return e.Err }
 
-// LostError says that an open connection ended without being asked to.
+// LostError means that an established connection was closed unexpectedly.
 type LostError struct{ Err error }
 
 func (e *LostError) Error() string { return "connection lost: " + Plain(e.Err.Error()) }
 func (e *LostError) Unwrap() error { return e.Err }
 
-// HostKeyError says that a machine offered a key other than the expected ones:
-// it was reinstalled, or it is another machine.
+// HostKeyError means that a machine presented an unexpected host key, either because it was reinstalled or
+// because it is a different machine.
 type HostKeyError struct {
 	// Offered is the key's type and SHA256 fingerprint, as ssh-keygen -l prints it.
 	Offered string
 	// Expected are the keys that would have been accepted, in the same form.
 	Expected []string
-	// Revoked says that the offered key is marked as revoked.
+	// Revoked is true if the offered key is marked as revoked.
 	Revoked bool
-	// File is the known_hosts file that expects them, and Name what it calls the
-	// machine; both are empty where keys are pinned.
+	// File is the known_hosts file that lists the expected keys, and Name is the machine's name in that file.
+	// Both are empty for pinned keys.
 	File, Name string
 }
 
@@ -82,12 +83,11 @@ func (e *HostKeyError) Error() string {
 	return fmt.Sprintf("host key mismatch: offered %s, expected %s", e.Offered, strings.Join(e.Expected, " or "))
 }
 
-// UnknownHostError says that the known_hosts file has no key for a machine.
+// UnknownHostError means that the known_hosts file has no key for a machine.
 type UnknownHostError struct {
 	// Offered is the key's type and SHA256 fingerprint.
 	Offered string
-	// File is the known_hosts file that was asked, Name what it would call the
-	// machine.
+	// File is the known_hosts file that was searched, and Name is the name that was looked up.
 	File, Name string
 }
 
@@ -95,13 +95,13 @@ func (e *UnknownHostError) Error() string {
 	return fmt.Sprintf("unknown host: %s has no key for %s; it offered %s", e.File, e.Name, e.Offered)
 }
 
-// AuthError says that a machine did not let the user in.
+// AuthError means that SSH authentication failed.
 type AuthError struct {
 	User string
 	// Tried are the SSH methods that were tried: "publickey", "password",
 	// "keyboard-interactive".
 	Tried []string
-	// Allowed are the methods that the machine said it accepts.
+	// Allowed are the methods that the server accepts.
 	Allowed []string
 	// Unusable are the keys that could not be offered, each with the reason.
 	Unusable []string
@@ -119,18 +119,18 @@ func (e *AuthError) Error() string {
 
 func (e *AuthError) Unwrap() error { return e.Err }
 
-// SudoError says why a user who logged in cannot become root.
+// SudoError explains why an authenticated user cannot become root.
 type SudoError struct {
 	User string
 	// Stderr is the output of sudo.
 	Stderr string
-	// Err is one of the causes ErrSudo... or ErrNotInSudoers.
+	// Err is ErrNotInSudoers or one of the ErrSudo errors.
 	Err error
 }
 
 func (e *SudoError) Error() string { return e.Cause() + "; " + e.Advice() }
 
-// Cause says what happened, without the advice.
+// Cause returns the error message without the advice.
 func (e *SudoError) Cause() string {
 	s := fmt.Sprintf("user %s cannot become root: %v", e.User, e.Err)
 	if stderr := SummarizeStderr(e.Stderr); stderr != "" {
@@ -141,10 +141,9 @@ func (e *SudoError) Cause() string {
 
 func (e *SudoError) Unwrap() error { return e.Err }
 
-// SessionLimitError says that sshd lets one connection have fewer sessions at a
-// time than weir needs.
+// SessionLimitError means that sshd allows fewer concurrent sessions per connection than weir needs.
 type SessionLimitError struct {
-	// Allowed is the number of sessions that sshd allows to be open.
+	// Allowed is the number of concurrent sessions that sshd allows.
 	Allowed int
 	Err     error
 }
@@ -155,9 +154,9 @@ func (e *SessionLimitError) Error() string {
 
 func (e *SessionLimitError) Unwrap() error { return e.Err }
 
-// LimitError says that a machine sent more than it may.
+// LimitError means that data exceeded a size limit.
 type LimitError struct {
-	// What was too long: "standard output" or "a line of standard output".
+	// What names the data that was too long, such as "standard output" or "a line of standard output".
 	What string
 	// Limit is in bytes.
 	Limit int64
@@ -174,7 +173,7 @@ func list(words []string) string {
 	return strings.Join(words, ", ")
 }
 
-// Advice says what to do about it.
+// Advice returns a suggestion for fixing the error.
 func (e *SudoError) Advice() string {
 	switch e.Err {
 	case ErrSudoMissing:
@@ -191,8 +190,7 @@ func (e *SudoError) Advice() string {
 	return "run sudo -v there as that user to see why"
 }
 
-// sudoersName is a user as sudoers takes one: in quotes where it has characters that
-// mean something there.
+// sudoersName formats a user name for sudoers, quoting it if it contains special characters.
 func sudoersName(user string) string {
 	if strings.ContainsAny(user, "@") {
 		return `"` + user + `"`

@@ -14,24 +14,23 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// Client is one open connection to one machine. It is safe for concurrent use:
-// up to 8 scripts run at a time, or fewer where sshd allows fewer sessions; more
-// wait for their turn.
+// Client is an SSH connection to one machine. It is safe for concurrent use. Up to 8 scripts run at a time, or
+// fewer if sshd limits the number of sessions; further scripts wait.
 type Client struct {
 	host    Host
 	ssh     *ssh.Client
 	conn    *watchedConn
-	release func() // lets the jump host go
+	release func() // releases the jump host connection
 
 	options  *options
 	sessions *sessionTracker
-	slots    chan struct{} // one for each running session
-	stopping chan struct{} // one for the session that stops another
+	slots    chan struct{} // semaphore for running sessions
+	stopping chan struct{} // semaphore for the extra session that stops a running script
 	sudo     sudoState
 
 	once sync.Once
 	done chan struct{}
-	err  error // why done is closed; read it after that
+	err  error // why the connection ended; valid once done is closed
 }
 
 var (
@@ -57,14 +56,13 @@ func newClient(h Host, o *options, s *ssh.Client, conn *watchedConn, release fun
 	return c
 }
 
-// Machine is the name that messages call the machine.
+// Machine returns the machine's name for use in messages.
 func (c *Client) Machine() string { return c.host.label() }
 
-// Done is closed when the connection has ended, whichever side ended it.
+// Done returns a channel that is closed when either side ends the connection.
 func (c *Client) Done() <-chan struct{} { return c.done }
 
-// Err says why the connection ended, a *LostError or ErrClosed; it is nil while
-// the connection is open.
+// Err returns nil while the connection is open, and a *LostError or ErrClosed after it has ended.
 func (c *Client) Err() error {
 	select {
 	case <-c.done:
@@ -74,14 +72,14 @@ func (c *Client) Err() error {
 	}
 }
 
-// Close ends the connection and what runs over it. It is safe to call again.
+// Close closes the connection and all sessions on it. It is idempotent.
 func (c *Client) Close() error {
 	c.end(ErrClosed)
 	return nil
 }
 
-// end closes the TCP connection itself: a polite goodbye would wait for a
-// machine that may be gone.
+// end closes the underlying TCP connection directly, because a graceful shutdown could block on an unreachable
+// machine.
 func (c *Client) end(err error) {
 	c.once.Do(func() {
 		c.err = err
@@ -91,9 +89,9 @@ func (c *Client) end(err error) {
 	})
 }
 
-// keepalive closes the connection when nothing at all has arrived for the time lost. Any
-// byte counts: an answer may be queued after a long upload. Silence is counted in ticks, so
-// that time in which this process was stopped does not count.
+// keepalive closes the connection if nothing has been received for the duration lost. Any byte counts as
+// activity, because the keepalive response may be queued behind a long upload. Idle time is counted in ticks,
+// so time during which this process was suspended does not count.
 func (c *Client) keepalive(interval, lost time.Duration) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
@@ -122,13 +120,13 @@ func (c *Client) keepalive(interval, lost time.Duration) {
 	}
 }
 
-// endTimeout bounds the wait for why a connection ended, which is known at once.
+// endTimeout limits the wait for the reason that a connection ended, which is normally available immediately.
 const endTimeout = time.Second
 
-// cause returns the reason why something on the connection failed. Where the connection
-// ended meanwhile, that is the reason: the library has another error for each place that
-// notices it, such as the packet "<nil>" or a closed network connection, and the reason a
-// moment later.
+// cause returns the reason why an operation on the connection failed. If the connection has ended, it returns
+// c.err instead of err. The SSH library reports a lost connection differently depending on where it notices,
+// for example as packet "<nil>" or as a closed network connection, and provides the real reason only slightly
+// later.
 func (c *Client) cause(err error) error {
 	var refused *ssh.OpenChannelError
 	var exit *ssh.ExitError
@@ -143,10 +141,10 @@ func (c *Client) cause(err error) error {
 	}
 }
 
-// connectError is for what did not start because the connection is gone.
+// connectError wraps the error of an operation that could not start because the connection is gone.
 func (c *Client) connectError(err error) *ConnectError { return c.host.connectError(err) }
 
-// acquire waits for a free session.
+// acquire waits for a free session slot.
 func (c *Client) acquire(ctx context.Context) error {
 	select {
 	case <-c.done:
@@ -163,7 +161,7 @@ func (c *Client) acquire(ctx context.Context) error {
 	}
 }
 
-// watchedConn counts what arrives, as the sign of life.
+// watchedConn counts received bytes, which keepalive uses to detect a dead peer.
 type watchedConn struct {
 	net.Conn
 	received atomic.Int64
@@ -179,24 +177,23 @@ func (c *watchedConn) Read(p []byte) (int, error) {
 }
 
 const (
-	// connectTimeout bounds the TCP connection: on one continent it takes well
-	// below a second, and a SYN that was lost three times is sent again after 7 s.
+	// connectTimeout limits the TCP connect. It normally takes well under a second within a continent, and a
+	// SYN that is lost three times is retransmitted after 7 s.
 	connectTimeout = 10 * time.Second
-	// handshakeTimeout bounds key exchange and authentication together: a sshd
-	// that looks up our name in a dead DNS takes 10 to 20 s.
+	// handshakeTimeout limits key exchange and authentication combined. sshd can take 10 to 20 s if its reverse
+	// DNS lookup hits an unresponsive server.
 	handshakeTimeout = 30 * time.Second
-	// keepaliveInterval is the interval at which a silent machine is asked for a sign of
-	// life.
+	// keepaliveInterval is the interval between keepalive requests on an idle connection.
 	keepaliveInterval = 5 * time.Second
-	// keepaliveLost is the longest silence that a connection survives: a rebooting switch
-	// or a virtual machine being moved are back sooner.
+	// keepaliveLost is how long a machine may be unresponsive before the connection is closed. It is long
+	// enough to outlast a switch reboot or a VM migration.
 	keepaliveLost = 30 * time.Second
-	// maxSessions stays below sshd's default MaxSessions, 10 a connection, with
-	// room for the session that stops another. Where sshd allows fewer, they wait.
+	// maxSessions stays below sshd's default MaxSessions of 10 per connection, leaving room for the session
+	// that stops a script. If sshd allows fewer, sessions are queued.
 	maxSessions = 8
 )
 
-// Option changes how Dial and Pool connect.
+// Option configures how Dial and Pool connect.
 type Option func(*options)
 
 type options struct {
@@ -207,40 +204,40 @@ type options struct {
 	handshake time.Duration
 	interval  time.Duration
 	lost      time.Duration
-	// systemKnownHosts count for every user of this computer.
+	// systemKnownHosts are the system-wide known_hosts files.
 	systemKnownHosts []string
-	// pinned are the logins of WithPinned.
+	// pinned holds the login settings from WithPinned.
 	pinned Logins
-	// warned has the known_hosts files whose lines were named: once is enough.
+	// warned records the known_hosts files whose invalid lines have been logged, so that each file is reported
+	// only once.
 	warned sync.Map
-	// jump connects to a jump host; release gives the connection back.
+	// jump connects to a jump host. The caller calls release when it no longer needs the connection.
 	jump func(ctx context.Context, h Host) (via Dialer, release func(), err error)
 }
 
-// WithLogger says where warnings go; without it they go to slog's default.
+// WithLogger sets the logger for warnings. The default is slog.Default.
 func WithLogger(log *slog.Logger) Option { return func(o *options) { o.log = log } }
 
-// WithDialer makes the TCP connections, instead of a net.Dialer.
+// WithDialer sets the dialer for TCP connections. The default is a net.Dialer.
 func WithDialer(d Dialer) Option { return func(o *options) { o.dialer = d } }
 
-// WithNetworks tells which networks this computer has, instead of net.InterfaceAddrs.
+// WithNetworks sets the function that lists this host's networks. The default is net.InterfaceAddrs.
 func WithNetworks(n Networks) Option { return func(o *options) { o.networks = n } }
 
-// WithTimeouts bounds the TCP connection (10 s without it) and the SSH
-// handshake with authentication (30 s).
+// WithTimeouts sets the timeouts for the TCP connect (default 10 s) and for the SSH handshake including
+// authentication (default 30 s).
 func WithTimeouts(connect, handshake time.Duration) Option {
 	return func(o *options) { o.connect, o.handshake = connect, handshake }
 }
 
-// WithKeepalive asks a machine for a sign of life every interval (5 s without
-// it) and gives the connection up when it was silent for lost (30 s). A dead
-// peer is noticed within interval + lost.
+// WithKeepalive sets the interval between keepalive requests (default 5 s) and how long a machine may be
+// unresponsive before the connection is closed (default 30 s). A dead peer is detected within interval + lost.
 func WithKeepalive(interval, lost time.Duration) Option {
 	return func(o *options) { o.interval, o.lost = interval, lost }
 }
 
-// WithSystemKnownHosts names the known_hosts files that count besides a Host's own;
-// without it they are ssh's, /etc/ssh/ssh_known_hosts and ssh_known_hosts2.
+// WithSystemKnownHosts sets the known_hosts files that are used in addition to those of a Host. The defaults
+// are the same as for ssh: /etc/ssh/ssh_known_hosts and ssh_known_hosts2.
 func WithSystemKnownHosts(files ...string) Option {
 	return func(o *options) { o.systemKnownHosts = files }
 }
@@ -254,7 +251,7 @@ func newOptions(opts []Option) *options {
 		handshake: handshakeTimeout,
 		interval:  keepaliveInterval,
 		lost:      keepaliveLost,
-		// GlobalKnownHostsFile's default in ssh_config(5)
+		// the default of GlobalKnownHostsFile in ssh_config(5)
 		systemKnownHosts: []string{"/etc/ssh/ssh_known_hosts", "/etc/ssh/ssh_known_hosts2"},
 	}
 	o.jump = o.dialJump
@@ -264,7 +261,7 @@ func newOptions(opts []Option) *options {
 	return o
 }
 
-// dialJump opens a connection of its own to a jump host.
+// dialJump opens a dedicated connection to a jump host.
 func (o *options) dialJump(ctx context.Context, h Host) (Dialer, func(), error) {
 	c, err := dial(ctx, h, o)
 	if err != nil {
@@ -273,21 +270,22 @@ func (o *options) dialJump(ctx context.Context, h Host) (Dialer, func(), error) 
 	return c, func() { _ = c.Close() }, nil
 }
 
-// WithPinned has a Pool log in to machines as these hosts say, which are those of the stack file now.
+// WithPinned makes a Pool override the login settings of a Host with the matching entry in hosts, which come
+// from the current stack file.
 func WithPinned(hosts []Host) Option {
 	return func(o *options) { o.pinned = NewLogins(hosts) }
 }
 
-// Logins says how this account logs in to machines now: one that was reinstalled has another key than before, and another
-// person has other files.
+// Logins holds the current SSH login settings for machines. They can differ from stored settings, because a
+// reinstalled machine has a new host key and each operator has different key files.
 type Logins struct {
-	// at has the hosts of the stack file by host:port, and usual is one of them.
+	// byAddress maps host:port to the stack file's hosts. fallback is used for hosts that are not in the map.
 	byAddress map[string]*Host
 	fallback  *Host
 }
 
-// NewLogins returns the logins of the stack file's hosts. At an address at which two machines with different keys are, as
-// with different jump hosts, a Host's own say counts.
+// NewLogins returns the login settings of the stack file's hosts. If two machines with different host keys
+// share an address, as they can behind different jump hosts, that address is not overridden.
 func NewLogins(hosts []Host) Logins {
 	l := Logins{byAddress: map[string]*Host{}}
 	for _, first := range hosts {
@@ -305,8 +303,8 @@ func NewLogins(hosts []Host) Logins {
 	return l
 }
 
-// Of returns the host as it is logged in to now, and so are its jump hosts. One that the stack file does not have any more
-// is logged in to as others are, where this account cannot read its key.
+// Of returns h and its jump hosts with the current login settings applied. If a host is no longer in the stack
+// file and its key file is unreadable, it gets the settings of the stack file's first host.
 func (l Logins) Of(h Host) Host {
 	if h.Jump != nil {
 		jump := l.Of(*h.Jump)
@@ -319,12 +317,12 @@ func (l Logins) Of(h Host) Host {
 		return h
 	}
 	usual := *l.fallback
-	usual.HostKey, usual.HostKeyAlias = "", "" // which are another machine's
+	usual.HostKey, usual.HostKeyAlias = "", "" // these belong to a different machine
 	return h.WithLogin(usual)
 }
 
-// CanReadKey reports whether this account can read the host's key file, the first where there are several. It needs none
-// without one, and those of containers are on the computer that made them.
+// CanReadKey reports whether the current user can read the host's first private key file. It also returns true
+// if there is no key file, and for containers, whose keys are on the workstation that created them.
 func (h Host) CanReadKey() bool {
 	if h.PrivateKeyFile == "" || h.Container {
 		return true
@@ -334,8 +332,8 @@ func (h Host) CanReadKey() bool {
 	return err == nil
 }
 
-// WithLogin returns the host with the user, keys, agent and host key of another one, as far as that has them. Its own
-// passwords stay.
+// WithLogin returns h with the user, keys, agent and host key settings of other, to the extent that other sets
+// them. The passwords of h are kept.
 func (h Host) WithLogin(other Host) Host {
 	if other.PrivateKey != "" || other.PrivateKeyFile != "" || other.Agent {
 		h.User, h.PrivateKey, h.PrivateKeyFile, h.PassphraseFile = other.User, other.PrivateKey, other.PrivateKeyFile, other.PassphraseFile

@@ -10,7 +10,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// closing is input that closes a connection once that much of it was read.
+// closingReader is an endless input that closes the client after left bytes have been read.
 type closingReader struct {
 	client *remote.Client
 	left   int
@@ -23,8 +23,8 @@ func (c *closingReader) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Who notices first that a connection is closed is a matter of chance: the writer, the
-// reader, the end of the command or the next request.
+// The writer, the reader, the command's exit and the next request race to notice a closed connection. All of
+// them must report ErrClosed.
 func TestRun_ConcurrentCloseReturnsErrClosed(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{})
 	for i := range 60 {
@@ -34,7 +34,7 @@ func TestRun_ConcurrentCloseReturnsErrClosed(t *testing.T) {
 		}
 		script := remote.Script{Text: "while echo talking; do head -c 100000 >/dev/null; done", Limit: 1 << 30}
 		var input io.Reader = &closingReader{client, i * 20_000}
-		if i%3 == 0 { // at any moment, as the session opens too
+		if i%3 == 0 { // close at an arbitrary time, including while the session is opening
 			input = nil
 			time.AfterFunc(time.Duration(i)*200*time.Microsecond, func() { _ = client.Close() })
 		}

@@ -8,25 +8,25 @@ import (
 	"slices"
 )
 
-// ErrNoNetwork says that a container's network is not on this computer: a machine that
-// answers at its address is another one.
+// ErrNoNetwork means that a container's network does not exist on this host, so anything that responds at the
+// container's address is a different machine.
 var ErrNoNetwork = errors.New("the network of the containers is not on this computer, so their addresses may be other machines'")
 
-// NoContainerError says that a container is not there to answer.
+// NoContainerError means that a machine's container is not running.
 type NoContainerError struct {
-	// State is the state that the container engine reports: "missing", "stopped", "paused";
-	// or "yet to be made".
+	// State is the state reported by the container engine ("missing", "stopped" or "paused"), or "yet to be
+	// made".
 	State string
 }
 
 func (e *NoContainerError) Error() string { return "its container is " + e.State }
 
-// Unpause says how to resume a machine's paused container, whatever the cluster's name.
+// Unpause returns a hint on how to resume a machine's paused container. The command works for any cluster name.
 func Unpause(machine string) string {
 	return "to resume it: docker unpause $(docker ps -q -f " + Quote("name=-"+machine+"$") + ")"
 }
 
-// hint says what to do about it.
+// hint returns the suggested next step.
 func (e *NoContainerError) hint(machine string) string {
 	if e.State == "paused" {
 		return Unpause(machine)
@@ -37,10 +37,9 @@ func (e *NoContainerError) hint(machine string) string {
 	return "make it and start it: bin/ops up"
 }
 
-// Present returns a dialer that lets [Direct] check, before it dials a container, whether
-// the container exists. state returns a state of [NoContainerError], or nothing where the
-// container runs or its state is not known. Nothing else distinguishes a missing container
-// from a slow one in less than the kernel's 3 s.
+// Present wraps d so that [Direct] checks whether a container is running before dialing it. state returns a
+// [NoContainerError] state, or "" if the container is running or its state is unknown. Without this check,
+// telling a missing container from a slow one takes the kernel's 3 s timeout.
 func Present(d Dialer, state func(ctx context.Context, address string) string) Dialer {
 	return presentDialer{d, state}
 }
@@ -50,20 +49,19 @@ type presentDialer struct {
 	state func(context.Context, string) string
 }
 
-// absent says that an error is of a container that is not there: no other way leads to
-// it, and it does not come back by itself.
+// absent reports whether err is caused by a container that is missing or not running. In that case neither
+// another route nor a retry can succeed.
 func absent(err error) bool {
 	_, gone := errors.AsType[*NoContainerError](err)
 	return gone || errors.Is(err, ErrNoNetwork)
 }
 
-// Networks are the addresses of this computer, each with its network, as
-// net.InterfaceAddrs tells them.
+// Networks returns the addresses of this host with their prefixes, like net.InterfaceAddrs.
 type Networks func() ([]net.Addr, error)
 
-// reach refuses a container whose network is not here. A container engine gives
-// this computer the first address of each network that it makes: where it has none,
-// the address would be looked for wherever the routes lead.
+// reach returns ErrNoNetwork if the container's network does not exist on this host. A container engine assigns
+// the first address of each of its networks to the host. Without that address, packets would follow the routing
+// table to some other destination.
 func (n Networks) reach(address string) error {
 	own, err := n()
 	if err != nil {
@@ -79,15 +77,15 @@ func (n Networks) reach(address string) error {
 	return ErrNoNetwork
 }
 
-// IsGateway says whether an address of this computer, with its network, is the
-// first one of a network that ip is in.
+// IsGateway reports whether own, an interface address of this host, is the first address of a network that
+// contains ip.
 func IsGateway(own net.Addr, ip netip.Addr) bool {
 	network, err := netip.ParsePrefix(own.String())
 	return err == nil && network.Contains(ip) && network.Masked().Addr().Next() == network.Addr()
 }
 
-// Direct returns a dialer that does not dial containers whose network is not here;
-// all else is left to d. A nil networks is that of this computer.
+// Direct returns a dialer that refuses to dial containers whose network does not exist on this host, and
+// otherwise delegates to d. If networks is nil, net.InterfaceAddrs is used.
 func Direct(d Dialer, networks Networks, hosts ...Host) Dialer {
 	if networks == nil {
 		networks = net.InterfaceAddrs

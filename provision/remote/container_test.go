@@ -11,7 +11,7 @@ import (
 	"weir/provision/remote"
 )
 
-// dialled notes what would have been dialled, and dials nothing.
+// dialled is a dialer that records the addresses and never connects.
 type dialled []string
 
 var errNotDialled = errors.New("nothing is dialled here")
@@ -80,9 +80,9 @@ func TestPresent_FailsFastForMissingContainer(t *testing.T) {
 			return state
 		})
 		own := networks("172.30.77.1/24")
-		if state != "" { // which would be tried again for 3 s
+		if state != "" { // without the check, the pool would retry for 3 s
 			pool := remote.NewPool(remote.WithDialer(d), remote.WithNetworks(own))
-			defer pool.Close() //nolint:errcheck // nothing was opened
+			defer pool.Close() //nolint:errcheck // no connection was opened
 			_, err := pool.Get(t.Context(), h)
 			if err == nil || !strings.Contains(err.Error(), "its container is "+state) || !strings.Contains(err.Error(), advice) {
 				t.Errorf("%q: got %v, want it said, and %q", state, err, advice)

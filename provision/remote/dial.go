@@ -16,13 +16,12 @@ import (
 	"weir/provision/timeout"
 )
 
-// Dial connects to a machine, verifies its host key and logs in. The connection
-// outlives ctx, which bounds only the dialling; Close ends it.
+// Dial connects to a machine, verifies its host key and authenticates. ctx applies only to dialing; the
+// connection stays open until Close is called.
 //
-// The error is a *ConnectError that wraps one of: *UnreachableError,
-// *HostKeyError, *UnknownHostError, *AuthError, ErrNoHostKey,
-// ErrNoCredentials, ErrPassphraseMissing, ErrPassphraseWrong, the error of ctx,
-// or what is wrong with the Host. A jump host's error names the jump host.
+// Errors are of type *ConnectError and wrap *UnreachableError, *HostKeyError, *UnknownHostError, *AuthError,
+// ErrNoHostKey, ErrNoCredentials, ErrPassphraseMissing, ErrPassphraseWrong, the context's error, or a
+// validation error for h. An error from a jump host names that jump host.
 func Dial(ctx context.Context, h Host, opts ...Option) (*Client, error) {
 	return dial(ctx, h, newOptions(opts))
 }
@@ -53,7 +52,7 @@ func dial(ctx context.Context, h Host, o *options) (*Client, error) {
 	return newClient(h, o, client, conn, release), nil
 }
 
-// connect opens the TCP connection, directly or from the jump host.
+// connect opens the TCP connection, either directly or through the jump host.
 func connect(ctx context.Context, h Host, o *options) (*watchedConn, func(), error) {
 	via, release := Direct(o.dialer, o.networks, h), func() {}
 	if h.Jump != nil {
@@ -72,7 +71,7 @@ func connect(ctx context.Context, h Host, o *options) (*watchedConn, func(), err
 	return watch(conn), release, nil
 }
 
-// handshake bounds what x/crypto does not: its Timeout covers TCP only.
+// handshake runs the SSH handshake with a deadline. The Timeout field in x/crypto covers only the TCP connect.
 func handshake(ctx context.Context, h Host, o *options, conn net.Conn, l *login) (*ssh.Client, error) {
 	bounded, cancel := timeout.Limit(ctx, o.handshake)
 	defer cancel()
@@ -84,7 +83,7 @@ func handshake(ctx context.Context, h Host, o *options, conn net.Conn, l *login)
 	if err != nil {
 		return nil, l.cause(ctx, timeout.Why(bounded, err))
 	}
-	if !stop() { // ctx ended just now and closes the connection
+	if !stop() { // ctx was just canceled, and conn is being closed
 		_ = sshConn.Close()
 		return nil, context.Cause(ctx)
 	}
@@ -92,14 +91,14 @@ func handshake(ctx context.Context, h Host, o *options, conn net.Conn, l *login)
 	return ssh.NewClient(sshConn, channels, requests), nil
 }
 
-// login is one handshake; it remembers how far it got, so that a failure has a
-// cause that does not depend on the text of the library's errors.
+// login tracks the progress of one handshake, so that a failure can be classified without parsing the library's
+// error messages.
 type login struct {
 	host   Host
 	verify verifier
 	creds  *credentials
 
-	// mu: the library may still be calling back when its handshake has failed.
+	// mu guards the fields below. The library may still invoke callbacks after the handshake has failed.
 	mu             sync.Mutex
 	keyErr         error
 	authenticating bool
@@ -124,7 +123,7 @@ func (l *login) checkKey(address string, remote net.Addr, key ssh.PublicKey) err
 	return err
 }
 
-// next only listens: returning nothing leaves the choice to the order of Auth.
+// next records the authentication progress. It returns nil so that the library picks the next method from Auth.
 func (l *login) next(state *ssh.ClientAuthContext) (ssh.AuthMethod, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -152,8 +151,8 @@ func (l *login) cause(ctx context.Context, err error) error {
 	return unreachable(ctx, err)
 }
 
-// unreachable is the cause for a failed dial: the caller's own timeout
-// is not the machine's fault.
+// unreachable returns the cause of a failed dial. If the caller's context has ended, it returns the context's
+// error instead of blaming the machine.
 func unreachable(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -161,20 +160,20 @@ func unreachable(ctx context.Context, err error) error {
 	return &UnreachableError{Err: err}
 }
 
-// greetingLimit bounds, in bytes, what a login shell may print before a script: a long
-// message of the day fits.
+// greetingLimit is the maximum number of bytes that a login shell may print before a script starts. It is
+// enough for a long message of the day.
 const greetingLimit = 64 << 10
 
-// greeting takes what a login shell prints before it runs a command. sshd starts
-// the user's shell, and bash then reads ~/.bashrc: whatever that prints arrives
-// ahead of what the script says. Without until, all is the command's own.
+// greeting captures the output that a login shell prints before running a command. sshd starts the user's
+// shell, and bash reads ~/.bashrc, so any output from there precedes the script's. If marker is empty, all
+// output belongs to the command.
 type greeting struct {
-	marker string // the line that ends it
+	marker string // the line that ends the greeting
 	output []byte
 	ended  bool
 }
 
-// pass returns what of the output is the script's own.
+// pass consumes p and returns the part that belongs to the script.
 func (g *greeting) pass(p []byte) ([]byte, error) {
 	if g.marker == "" || g.ended {
 		return p, nil
@@ -191,7 +190,8 @@ func (g *greeting) pass(p []byte) ([]byte, error) {
 	return after, nil
 }
 
-// unended is the error of a command that ended well and never ran the script.
+// checkEnded returns an error if the marker was never seen, meaning that the command succeeded without running
+// the script.
 func (g *greeting) checkEnded() error {
 	if g.marker == "" || g.ended {
 		return nil
@@ -199,7 +199,7 @@ func (g *greeting) checkEnded() error {
 	return fmt.Errorf("the login shell did not run the script; it said %.200q", g.output)
 }
 
-// text returns the shell's output, for people.
+// text returns the shell's output for use in messages.
 func (g *greeting) text() string {
 	if g.marker == "" {
 		return ""
@@ -208,40 +208,39 @@ func (g *greeting) text() string {
 }
 
 const (
-	// neededSessions is the number of sessions that weir needs at a time: one holds the
-	// machine's lock while others work.
+	// neededSessions is the minimum number of concurrent sessions that weir needs: one holds the machine's lock
+	// while another does the work.
 	neededSessions = 2
-	// reopenFirst and reopenMost are the waits before a refused session is asked for
-	// again where none of this side's has ended meanwhile. They grow, as sshd logs an
-	// error each time.
+	// minReopenWait and maxReopenWait bound the backoff before a refused session is retried, if none of our
+	// sessions ends sooner. The backoff grows because sshd logs an error for every refusal.
 	minReopenWait = 5 * time.Millisecond
 	maxReopenWait = time.Second
-	// settling is for how long sshd may count a session that ended: it forgets the
-	// channel a little after it said so.
+	// closedSessionLag is how long sshd may keep counting a session after it has ended. sshd frees the channel
+	// shortly after reporting it closed.
 	closedSessionLag = time.Second
-	// lingering is the same for a session that was given up here: its script has
-	// stopGrace to clean up, and is then killed.
+	// abandonedSessionLag is the same for a session that we abandoned. Its script gets stopGrace to clean up
+	// and is then killed.
 	abandonedSessionLag = (stopGrace + 5) * time.Second
 )
 
-// opening opens the sessions of one connection. sshd refuses more than its MaxSessions,
-// which clients cannot ask for: 10 by default and 2 to 4 on hardened machines. A refused
-// session is asked for again when another one has ended.
+// sessionTracker tracks the sessions of one connection. sshd refuses sessions beyond its MaxSessions, which is
+// 10 by default and 2 to 4 on hardened machines, and clients cannot query the limit. A refused session is
+// retried when another one ends.
 type sessionTracker struct {
-	ended chan struct{} // a token for each that ended: one of who waits tries again
+	ended chan struct{} // one token per ended session; each wakes one waiter
 
 	mu      sync.Mutex
-	open    int       // sessions that sshd may count, those being opened too
-	ends    int       // how many have ended
-	settled time.Time // by when sshd has forgotten all that ended
+	open    int       // sessions that sshd may be counting, including those being opened
+	ends    int       // total number of sessions that have ended
+	settled time.Time // time by which sshd has freed all ended sessions
 }
 
 func newSessionTracker() *sessionTracker {
 	return &sessionTracker{ended: make(chan struct{}, maxSessions)}
 }
 
-// newSession returns an open session; closed gives it back. A refusal is waited
-// out until ctx ends, or until it is certain that sshd allows too few sessions.
+// newSession opens a session. The caller must call sessionTracker.closed when it is done. If sshd refuses the
+// session, newSession retries until ctx ends or it is certain that sshd's limit is too low.
 func (c *Client) newSession(ctx context.Context) (*ssh.Session, error) {
 	for wait := minReopenWait; ; wait = min(2*wait, maxReopenWait) {
 		ends := c.sessions.begin()
@@ -267,15 +266,14 @@ func (c *Client) newSession(ctx context.Context) (*ssh.Session, error) {
 	}
 }
 
-// atLimit says whether sshd refused one session more: its answer is "connect
-// failed" (server_input_channel_open in serverloop.c).
+// atLimit reports whether sshd refused a session because of MaxSessions. In that case it responds with "connect
+// failed"; see server_input_channel_open in serverloop.c.
 func atLimit(err error) bool {
 	var refused *ssh.OpenChannelError
 	return errors.As(err, &refused) && (refused.Reason == ssh.ConnectionFailed || refused.Reason == ssh.ResourceShortage)
 }
 
-// begin counts a session before it is asked for, so that others that are refused meanwhile
-// know of it.
+// begin counts a session before it is requested, so that concurrent refusals take it into account.
 func (o *sessionTracker) begin() (ends int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -283,8 +281,8 @@ func (o *sessionTracker) begin() (ends int) {
 	return o.ends
 }
 
-// refused returns how many sessions sshd allows, if that follows from the refusal:
-// no other one ended since begin, or so short before that sshd may still count it.
+// refused records a refusal and returns the number of sessions that sshd allows. The result is certain only if
+// no session has ended since begin, or so shortly before it that sshd may still have counted it.
 func (o *sessionTracker) refused(ends int) (allowed int, certain bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -292,7 +290,7 @@ func (o *sessionTracker) refused(ends int) (allowed int, certain bool) {
 	return o.open, ends == o.ends && time.Now().After(o.settled)
 }
 
-// closed notes that a session ended, or that it was left before its end.
+// closed records that a session has ended or was abandoned while still running.
 func (o *sessionTracker) closed(before bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -69,7 +69,7 @@ func knownHostsFile(t *testing.T, h remote.Host, keys ...ssh.Signer) string {
 	return writeFile(t, lines.String())
 }
 
-// mustRun shows that a connection works.
+// mustRun checks that r can run a script.
 func mustRun(t *testing.T, r remote.Runner) {
 	t.Helper()
 	result, err := r.Run(t.Context(), remote.Script{Step: "test", Text: "echo hello"})
@@ -161,7 +161,7 @@ func TestDial_Succeeds(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer client.Close() //nolint:errcheck // never fails
+			defer client.Close() //nolint:errcheck // Close never fails
 			mustRun(t, client)
 		})
 	}
@@ -420,7 +420,7 @@ func startAgent(t *testing.T, keyTexts ...string) {
 			t.Fatal(err)
 		}
 	}
-	dir, err := os.MkdirTemp("", "agent") // t.TempDir can be too long for a socket
+	dir, err := os.MkdirTemp("", "agent") // t.TempDir can exceed the length limit for socket paths
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -437,12 +437,12 @@ func startAgent(t *testing.T, keyTexts ...string) {
 			if err != nil {
 				return
 			}
-			go agent.ServeAgent(ring, conn) //nolint:errcheck // ends with the client
+			go agent.ServeAgent(ring, conn) //nolint:errcheck // returns when the client disconnects
 		}
 	}()
 }
 
-// strangers are keys that open nothing.
+// unauthorizedKeys returns n private keys that no server accepts.
 func unauthorizedKeys(t *testing.T, n int) []string {
 	t.Helper()
 	var texts []string
@@ -458,7 +458,7 @@ func freePort(t *testing.T) int {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer listener.Close() //nolint:errcheck // only its port matters
+	defer listener.Close() //nolint:errcheck // the listener is only needed for its port
 	return listener.Addr().(*net.TCPAddr).Port
 }
 

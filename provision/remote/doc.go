@@ -1,15 +1,14 @@
-// Package remote talks to machines over SSH: it dials, verifies, runs scripts,
-// streams to them, forwards connections through them, and stops when told to.
+// Package remote is an SSH client for machines. It dials and verifies hosts, runs and cancels scripts, streams
+// data to them, and forwards connections through them.
 //
-// What it guarantees:
+// Guarantees:
+//   - Host keys are always verified, against pinned keys or a known_hosts file. Disabling verification logs a
+//     warning on every connection.
+//   - No call blocks forever. It returns when it completes, when its context ends, or when the machine has been
+//     unresponsive for longer than the keepalive timeout (see WithKeepalive).
+//   - All data buffered from a machine is limited in size.
+//   - Errors and log lines never contain a password, a passphrase or a private key.
 //
-//   - A host key is always verified, against pinned keys or a known_hosts file;
-//     turning that off is a setting that warns on every connection.
-//   - Every call ends: by itself, when its context does, or when the machine
-//     has been silent for longer than the keepalive bound (see WithKeepalive).
-//   - What a machine sends is bounded in size before it is kept.
-//   - No error and no log line holds a password, a passphrase or a private key.
-//
-// One connection a machine carries all of its scripts and forwarded
-// connections; Pool keeps them. The package knows nothing of what it runs.
+// All scripts and forwarded connections for a machine share one SSH connection, which Pool caches. The package
+// does not interpret the scripts that it runs.
 package remote

@@ -11,16 +11,16 @@ import (
 	"strings"
 )
 
-// DefaultPort is sshd's.
+// DefaultPort is the default SSH port.
 const DefaultPort = 22
 
 const (
 	defaultUser = "root"
-	// maxJumps bounds a chain of jump hosts: longer ones are mistakes (or loops).
+	// maxJumps limits the length of a chain of jump hosts. A longer chain is assumed to be a mistake or a loop.
 	maxJumps = 8
 )
 
-// label returns the machine's name for messages, or its address where it was given no name.
+// label returns the machine's name for use in messages, or its address if it has no name.
 func (h Host) label() string {
 	if h.Name != "" {
 		return h.Name
@@ -37,7 +37,7 @@ func (h Host) hostport() string {
 	return net.JoinHostPort(h.bareAddress(), strconv.Itoa(port))
 }
 
-// bareAddress takes an IPv6 address out of the brackets people copy with it.
+// bareAddress returns the address without the brackets that users often copy along with an IPv6 address.
 func (h Host) bareAddress() string {
 	if rest, ok := strings.CutPrefix(h.Address, "["); ok {
 		return strings.TrimSuffix(rest, "]")
@@ -52,7 +52,7 @@ func (h Host) user() string {
 	return h.User
 }
 
-// check finds what no connection could be made with.
+// check returns an error if h is invalid and cannot be dialed.
 func (h Host) check() error {
 	depth := 0
 	for jump := h.Jump; jump != nil; jump = jump.Jump {
@@ -71,12 +71,12 @@ func (h Host) check() error {
 	return nil
 }
 
-// connectError puts the machine's name, address and advice on a cause.
+// connectError wraps err with the machine's name and address and a hint.
 func (h Host) connectError(err error) *ConnectError {
 	return &ConnectError{Machine: h.label(), Address: h.hostport(), Hint: h.hint(err), Err: err}
 }
 
-// hint is the advice for a cause, with the command to type next where there is one.
+// hint returns advice for err, including a command to run if one applies.
 func (h Host) hint(err error) string {
 	var unreachable *UnreachableError
 	var mismatch *HostKeyError
@@ -125,8 +125,8 @@ func (h Host) port() string {
 	return port
 }
 
-// mismatchHint says what to do with a key that changed: where the machine was
-// reinstalled, or its keys were exchanged, the new one takes the old one's place.
+// mismatchHint returns advice for a changed host key. If the machine was reinstalled or its keys were rotated,
+// the old key has to be replaced with the new one.
 func (h Host) mismatchHint(e *HostKeyError) string {
 	if e.Revoked {
 		return "others may have the key, and can pose as the machine: give it new host keys"
@@ -140,8 +140,8 @@ func (h Host) mismatchHint(e *HostKeyError) string {
 	return hint + "; if not, something else answers at this address"
 }
 
-// keyscan is the command that prints the machine's keys, from where it can be
-// reached.
+// keyscan returns the command that prints the machine's host keys. The command runs on the jump host, if there
+// is one.
 func (h Host) keyscan() string {
 	scan := QuoteAll("ssh-keyscan", "-p", h.port(), h.bareAddress())
 	if h.Jump == nil {
@@ -150,7 +150,7 @@ func (h Host) keyscan() string {
 	return h.Jump.SSHCommand("") + " " + scan
 }
 
-// keyscanFor is keyscan for a known_hosts file, with the name that it looks for.
+// keyscanFor is like keyscan but produces known_hosts lines for the given host name.
 func (h Host) keyscanFor(name string) string {
 	if h.HostKeyAlias == "" {
 		return h.keyscan()
@@ -158,8 +158,7 @@ func (h Host) keyscanFor(name string) string {
 	return h.keyscan() + " | sed 's/^[^ ]*/" + strings.NewReplacer("/", `\/`, "'", "").Replace(name) + "/'"
 }
 
-// JumpOption is the jump hosts in the form of ssh's option -J, the first to be
-// connected to in front; "" where there is none.
+// JumpOption returns the jump hosts in connection order, formatted for ssh -J. It returns "" if there are none.
 func (h Host) JumpOption() string {
 	var hops []string
 	for j, depth := h.Jump, 0; j != nil && depth < maxJumps; j, depth = j.Jump, depth+1 {

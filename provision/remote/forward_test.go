@@ -20,12 +20,12 @@ import (
 
 func echo(conn net.Conn) { _, _ = io.Copy(conn, conn) }
 
-// quiet neither reads nor writes nor hangs up until the test ends.
+// quiet returns a handler that holds the connection open and idle until the test ends.
 func quiet(t *testing.T) func(net.Conn) {
 	return func(net.Conn) { <-t.Context().Done() }
 }
 
-// srvr answers as ZooKeeper answers a four-letter word: once, then it hangs up.
+// srvr mimics ZooKeeper's handling of a four-letter word: it responds once and closes the connection.
 func srvr(conn net.Conn) {
 	word := make([]byte, 4)
 	if _, err := io.ReadFull(conn, word); err == nil {
@@ -52,7 +52,7 @@ func TestForward(t *testing.T) {
 			t.Errorf("remote address: got %s, want %s", got, address)
 		}
 		answers := bufio.NewReader(conn)
-		for range 100 { // as sarama: a new deadline before each operation
+		for range 100 { // set a new deadline before each operation, as sarama does
 			if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 				t.Fatal(err)
 			}
@@ -130,7 +130,7 @@ func TestForward(t *testing.T) {
 	})
 }
 
-// recorder is a way that is open or not, and remembers what it was asked.
+// recorder is a dialer that counts its calls and fails unless open is set.
 type recorder struct {
 	open  bool
 	calls atomic.Int32

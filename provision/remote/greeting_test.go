@@ -8,7 +8,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// greeter is a machine whose login shell has something to do before each command.
+// greeter returns a client for a server whose login shell runs startup before each command.
 func greeter(t *testing.T, startup string) *remote.Client {
 	t.Helper()
 	return remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Startup: startup}))

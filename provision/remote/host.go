@@ -15,81 +15,79 @@ import (
 	"weir/provision/timeout"
 )
 
-// Host says how to reach one machine and how to become root on it.
+// Host describes how to connect to a machine over SSH and how to become root on it.
 //
-// Exactly the authentication methods that are set are offered, in this order:
-// agent, private key, password.
+// Only the configured authentication methods are offered, in this order: agent, private key, password.
 type Host struct {
 	// Name identifies the machine in messages.
 	Name string `json:"name"`
 	// Address is a DNS name or an IP address, without a port.
 	Address string `json:"address"`
-	// Port is sshd's; 0 means 22.
+	// Port is the SSH port. It defaults to 22.
 	Port int `json:"port,omitempty"`
-	// User logs in; empty means root.
+	// User is the SSH user. It defaults to root.
 	User string `json:"user,omitempty"`
 
-	// PrivateKey is a key in PEM form; PrivateKeyFile names a file that holds one, or
-	// several, one a line, of which those that cannot be used are passed over. A
-	// file that holds a public key stands for the agent's, and a certificate beside
-	// a key (KEY-cert.pub) is offered too. One of ssh's usual keys in ~/.ssh stands
-	// for all of them: it comes first. Behind files come the agent's keys.
+	// PrivateKey is a private key in PEM format. PrivateKeyFile is the path of a key file, or several paths,
+	// one per line, in which case unusable keys are skipped. A file that contains a public key selects the
+	// matching key in the agent. A certificate next to a key (KEY-cert.pub) is offered too. If the file is one
+	// of ssh's default keys in ~/.ssh, it is tried first, followed by the other default keys. The agent's keys
+	// are tried after the files.
 	PrivateKey     string `json:"privateKey,omitempty"`
 	PrivateKeyFile string `json:"privateKeyFile,omitempty"`
-	// Passphrase opens an encrypted private key; where it is not set, the first
-	// line of PassphraseFile does, else what $WEIR_SSH_PASSPHRASE holds. A key
-	// that an agent holds too needs none.
+	// Passphrase decrypts an encrypted private key. If it is not set, the first line of PassphraseFile is used,
+	// and otherwise $WEIR_SSH_PASSPHRASE. No passphrase is needed for a key that is loaded in an agent.
 	Passphrase     string `json:"passphrase,omitempty"`
 	PassphraseFile string `json:"passphraseFile,omitempty"`
-	// Password is tried for the methods "password" and "keyboard-interactive".
+	// Password is used for the "password" and "keyboard-interactive" methods.
 	Password string `json:"password,omitempty"`
-	// Agent offers the keys of the agent at AgentSocket, else at $SSH_AUTH_SOCK, that of
-	// PrivateKeyFile first. IdentitiesOnly offers only that one: machines limit the number
-	// of keys that a client may try. AgentSocket without Agent is for an agent that may be
-	// missing; "SSH_AUTH_SOCK" and "none" are what they are in ssh_config's IdentityAgent.
+	// Agent offers the keys of the SSH agent at AgentSocket, which defaults to $SSH_AUTH_SOCK, starting with
+	// the key that matches PrivateKeyFile. IdentitiesOnly offers only that key, because servers limit the
+	// number of keys that a client may try. Setting AgentSocket without Agent makes the agent optional. The
+	// values "SSH_AUTH_SOCK" and "none" have the same meaning as for IdentityAgent in ssh_config.
 	Agent          bool   `json:"agent,omitempty"`
 	AgentSocket    string `json:"agentSocket,omitempty"`
 	IdentitiesOnly bool   `json:"identitiesOnly,omitempty"`
 
-	// HostKey pins the machine's public keys, one authorized_keys line each.
-	// KnownHosts names a file in OpenSSH's format, or several, one a line; the
-	// system's count too, as with ssh. One of the two is required unless
-	// InsecureIgnoreHostKey is set, which every connection warns of.
+	// HostKey pins the machine's public host keys, one per line in authorized_keys format. KnownHosts is the
+	// path of an OpenSSH known_hosts file, or several paths, one per line. As with ssh, the system-wide files
+	// are also used. One of the two is required unless InsecureIgnoreHostKey is set, which logs a warning on
+	// every connection.
 	HostKey               string `json:"hostKey,omitempty"`
 	KnownHosts            string `json:"knownHosts,omitempty"`
 	InsecureIgnoreHostKey bool   `json:"insecureIgnoreHostKey,omitempty"`
-	// HostKeyAlias is the name that KnownHosts has the machine by, where that is
-	// neither its address nor its port.
+	// HostKeyAlias is the name to look up in KnownHosts instead of the machine's address and port.
 	HostKeyAlias string `json:"hostKeyAlias,omitempty"`
-	// RevokedHostKeys names a file with public keys, one a line: no machine may have one.
+	// RevokedHostKeys is the path of a file of revoked public keys, one per line. A machine that presents one
+	// of them is rejected.
 	RevokedHostKeys string `json:"revokedHostKeys,omitempty"`
 
-	// SudoPassword is given to sudo where User is not root and sudo asks.
+	// SudoPassword is passed to sudo if User is not root and sudo prompts for a password.
 	SudoPassword string `json:"sudoPassword,omitempty"`
 
-	// Container says that this computer's container engine made the machine: it is
-	// dialled only where its network is here.
+	// Container is true if the machine is a container created by the local container engine. It is dialed only
+	// if its network exists on this host.
 	Container bool `json:"container,omitempty"`
 
-	// Jump, when set, is the machine through which this one is reached.
+	// Jump, if set, is the jump host through which this machine is reached.
 	Jump *Host `json:"jump,omitempty"`
 }
 
-// HostDigest tells Hosts apart by all that they say: no secrets in map keys.
+// HostDigest is a hash of all fields of a Host. It can be used as a map key without keeping secrets in the map.
 type HostDigest [sha256.Size]byte
 
-// Digest fails where the Host could not be dialled for what it says.
+// Digest returns the hash of h, or an error if h is invalid.
 func (h Host) Digest() (HostDigest, error) {
-	if err := h.check(); err != nil { // a loop of jump hosts has no JSON
+	if err := h.check(); err != nil { // a cycle of jump hosts cannot be marshaled
 		return HostDigest{}, err
 	}
 	text, err := json.Marshal(h)
 	return sha256.Sum256(text), err
 }
 
-// Reason returns the root cause of a network error in a few words: "no route to host". Of
-// several root causes it names each once, so that ten ways that fail alike give one reason; of answers that did not come
-// in time, the one that was waited for longest.
+// Reason returns a short description of the root cause of a network error, such as "no route to host". Multiple
+// root causes are deduplicated, so ten routes that fail in the same way yield one reason. Of several timeouts,
+// only the longest is reported.
 func Reason(err error) string {
 	var found []string
 	longest := time.Duration(0)
@@ -106,7 +104,7 @@ func Reason(err error) string {
 			found = append(found, text)
 		}
 	})
-	// That the others were cancelled follows from the one that was not.
+	// Drop cancellations, which are only a consequence of the other failure.
 	if cancelled := context.Canceled.Error(); len(found) > 1 {
 		found = slices.DeleteFunc(found, func(text string) bool { return text == cancelled })
 	}
@@ -122,14 +120,15 @@ func timeoutOf(root error) (*timeout.Error, bool) {
 	return late, ok
 }
 
-// AllRefused says that the connection was refused on every way.
+// AllRefused reports whether every root cause of err is a refused connection.
 func AllRefused(err error) bool {
 	all := err != nil
 	roots(err, func(root error) { all = all && Refused(root) })
 	return all
 }
 
-// roots finds the errors that wrap no other, or whose own words say it best.
+// roots calls found for each leaf of the error tree. Error types whose own message is the best description
+// count as leaves.
 func roots(err error, found func(error)) {
 	switch e := err.(type) {
 	case *UnreachableError, *AuthError, *SudoError, *CommandError, *LostError, *timeout.Error:
@@ -151,10 +150,10 @@ func rootText(err error) string {
 	switch e := err.(type) {
 	case *UnreachableError:
 		return Plain(e.reason())
-	case *AuthError, *SudoError, *CommandError, *LostError, *timeout.Error: // plain already, and longer
+	case *AuthError, *SudoError, *CommandError, *LostError, *timeout.Error: // already sanitized, and too long to pass through Plain
 		return err.Error()
 	case *ssh.OpenChannelError:
-		if e.Message != "" { // what connect(2) said there
+		if e.Message != "" { // the error from connect(2) on the remote side
 			return Plain(strings.ToLower(e.Message))
 		}
 	case net.Error:
@@ -165,12 +164,11 @@ func rootText(err error) string {
 	return Plain(err.Error())
 }
 
-// NoWayError says that an address cannot be reached: not directly, and not
-// through any machine.
+// NoWayError means that an address is unreachable, both directly and through every machine.
 type NoWayError struct {
 	// Address is host:port.
 	Address string
-	// Err joins why each way failed.
+	// Err joins the errors of all routes.
 	Err error
 }
 

@@ -10,8 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// presentable checks what a message makes of a machine's words: one line that a
-// terminal prints and does not obey.
+// checkPrintable checks that message is a single printable line of at most limit bytes.
 func checkPrintable(t *testing.T, message string, limit int) {
 	t.Helper()
 	if !utf8.ValidString(message) || strings.ContainsFunc(message, func(r rune) bool { return !unicode.IsPrint(r) }) {
@@ -59,7 +58,7 @@ func FuzzPlain(f *testing.F) {
 	})
 }
 
-// FuzzOutput has a machine's output arrive in pieces of any size.
+// FuzzOutput writes a script's output in chunks of arbitrary size.
 func FuzzOutput(f *testing.F) {
 	f.Add("begin 0\ndone 0\nlast", 3, 100)
 	f.Add("\n\n\r\n", 1, 2)

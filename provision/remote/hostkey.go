@@ -11,24 +11,24 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// maxPinned bounds the text of pinned keys: a machine has a handful.
+// maxPinned limits the size of the pinned keys in bytes. A machine has only a few keys.
 const maxPinned = 64 << 10
 
-// plainAlgorithms are the host key algorithms for plain keys, best first.
-// SHA-1 ("ssh-rsa") and DSA are left out.
+// plainAlgorithms are the host key algorithms for non-certificate keys, in order of preference. SHA-1
+// ("ssh-rsa") and DSA are excluded.
 var plainAlgorithms = []string{
 	ssh.KeyAlgoED25519,
 	ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521,
 	ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256,
 }
 
-// verifier decides whether a machine's key is the right one.
+// verifier verifies a machine's host key.
 type verifier struct {
 	callback ssh.HostKeyCallback
-	// algorithms puts those of the expected keys first. Without that a machine with several
-	// keys may offer one we do not know, which looks like an attack (golang/go#29286). The
-	// others follow so that a machine whose key changed type is reported as a mismatch,
-	// with the key that it offers.
+	// algorithms lists the algorithms of the expected keys first. Otherwise a machine with several keys could
+	// offer one that we do not know, which would look like an attack (golang/go#29286). The remaining
+	// algorithms are included so that a change of key type is reported as a mismatch that shows the offered
+	// key.
 	algorithms []string
 }
 
@@ -39,8 +39,8 @@ func newVerifier(h Host, o *options) (v verifier, err error) {
 	return v, err
 }
 
-// expectedVerifier makes the one of Host's ways to verify that is set; pinned keys
-// win over known_hosts.
+// expectedVerifier returns the verifier for the Host's configured method. Pinned keys take precedence over
+// known_hosts.
 func expectedVerifier(h Host, o *options) (verifier, error) {
 	switch {
 	case strings.TrimSpace(h.HostKey) != "":
@@ -50,7 +50,7 @@ func expectedVerifier(h Host, o *options) (verifier, error) {
 	case h.InsecureIgnoreHostKey:
 		o.log.Warn("host key is NOT verified: anyone on the way can read and change everything",
 			"machine", h.label(), "address", h.hostport())
-		//nolint:gosec // explicit, documented and loud
+		//nolint:gosec // explicit opt-in that is documented and logs a warning
 		return verifier{callback: ssh.InsecureIgnoreHostKey(), algorithms: plainAlgorithms}, nil
 	}
 	return verifier{}, ErrNoHostKey
@@ -75,7 +75,7 @@ func pinnedVerifier(text string) (verifier, error) {
 	return verifier{callback: callback, algorithms: knownFirst(types)}, nil
 }
 
-// knownFirst orders host key algorithms: those of the known keys, then the rest.
+// knownFirst returns the host key algorithms with those of the known key types first.
 func knownFirst(types []string) []string {
 	var algorithms []string
 	for _, t := range slices.Concat(types, plainAlgorithms) {
@@ -88,8 +88,7 @@ func knownFirst(types []string) []string {
 	return algorithms
 }
 
-// algorithmsOf returns the signature algorithms for a type of key: RSA keys sign with SHA-2
-// only.
+// algorithmsOf returns the signature algorithms for a key type. For RSA keys, only SHA-2 is allowed.
 func algorithmsOf(keyType string) []string {
 	if keyType == ssh.KeyAlgoRSA {
 		return []string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256}
@@ -101,14 +100,14 @@ func fingerprint(key ssh.PublicKey) string {
 	return key.Type() + " " + ssh.FingerprintSHA256(key)
 }
 
-// CheckHostKey says what is wrong with a text that is to be a Host's HostKey.
+// CheckHostKey returns an error if text is not a valid value for Host.HostKey.
 func CheckHostKey(text string) error {
 	_, err := parsePinned(text)
 	return err
 }
 
-// parsePinned reads one public key a line. It takes what people paste: lines of
-// authorized_keys ("type key comment") and of ssh-keyscan ("host type key").
+// parsePinned parses one public key per line. It accepts the formats that users are likely to paste:
+// authorized_keys ("type key comment") and ssh-keyscan ("host type key").
 func parsePinned(text string) ([]ssh.PublicKey, error) {
 	if len(text) > maxPinned {
 		return nil, &LimitError{What: "the text of pinned keys", Limit: maxPinned}

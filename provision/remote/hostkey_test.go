@@ -50,8 +50,8 @@ func TestKnownFirst_PrefersKnownKeyTypes(t *testing.T) {
 	}
 }
 
-// FuzzParsePinned holds that hostile text never panics, and that what is taken
-// is taken again in its canonical form.
+// FuzzParsePinned checks that parsePinned never panics and that accepted keys round-trip through their
+// canonical form.
 func FuzzParsePinned(f *testing.F) {
 	f.Add(pinnedKey)
 	f.Add("host " + pinnedKey + " comment\n# x\n@revoked y")

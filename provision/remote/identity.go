@@ -17,28 +17,28 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// PassphraseVariable is the environment's variable that holds the passphrase of
-// encrypted private keys, where a Host names none. A program that has asked a
-// person for it sets it for those that it starts.
+// PassphraseVariable is the environment variable that holds the passphrase for encrypted private keys if the
+// Host does not specify one. A program that has prompted for the passphrase sets it for its child processes.
 const PassphraseVariable = "WEIR_SSH_PASSPHRASE"
 
-// maxKeyFile bounds what is read of a key or a passphrase, in bytes.
+// maxKeyFile is the maximum size of a key or passphrase file, in bytes.
 const maxKeyFile = 256 << 10
 
-// identity is a private key that a Host names. Where it could not be opened,
-// signer is nil and err says why; an agent may hold it all the same.
+// identity is a private key configured for a Host. If the key could not be loaded, signer is nil and err holds
+// the reason, but an agent may still have the key.
 type identity struct {
-	public ssh.PublicKey // nil where it is not known
+	public ssh.PublicKey // nil if unknown
 	signer ssh.Signer
 	err    error
-	// certificate is for the key, and lies beside it or in its place; nil is none.
+	// certificate is the key's certificate, or nil. It is read from the file next to the key, or from the key
+	// file itself.
 	certificate *ssh.Certificate
-	// needed says that the Host names this key alone.
+	// needed is true if the key is the only one configured, so it cannot be skipped.
 	needed bool
 }
 
-// identities reads the Host's keys. A text that is not a key is an error; a key that is
-// encrypted, or of which only the public half is there, is not yet.
+// identities loads the Host's keys. Content that is not a key is an error. An encrypted key or a public key is
+// not an error at this point, because an agent may have the private key.
 func identities(h Host) ([]identity, error) {
 	var all []identity
 	files := Paths(h.PrivateKeyFile)
@@ -84,7 +84,7 @@ func openKey(path string, h Host) identity {
 	pem, err := readSmall(path)
 	if err != nil {
 		id := identity{err: err}
-		if errors.Is(err, fs.ErrNotExist) { // the agent may have what is not on the disk
+		if errors.Is(err, fs.ErrNotExist) { // the agent may have the key even though the file is missing
 			id.public = readPublic(path + ".pub")
 		}
 		return id
@@ -98,14 +98,14 @@ func openKey(path string, h Host) identity {
 	}
 	if id.err != nil {
 		id.err = fmt.Errorf("%s: %w", path, id.err)
-		if id.public == nil { // keys in PEM's old form do not tell
+		if id.public == nil { // legacy PEM keys do not expose their public key
 			id.public = readPublic(path + ".pub")
 		}
 	}
 	return id
 }
 
-// open opens a key in PEM form. Its errors never hold the key's text.
+// open parses a private key in PEM format. Its errors never include key material.
 func open(pem []byte, h Host) identity {
 	signer, err := ssh.ParsePrivateKey(pem)
 	var encrypted *ssh.PassphraseMissingError
@@ -135,7 +135,7 @@ func open(pem []byte, h Host) identity {
 	return id
 }
 
-// passphrase is the first one that is set; "" where none is.
+// passphrase returns the first configured passphrase, or "" if there is none.
 func (h Host) passphrase() (string, error) {
 	switch {
 	case h.Passphrase != "":
@@ -168,10 +168,9 @@ func readSmall(path string) ([]byte, error) {
 	return text, err
 }
 
-// NeedsPassphrase returns the Host's private key file that cannot be opened
-// without a passphrase that is not set; "" where there is none, or where the agent or
-// another file has a key to try. Jump hosts count: the first one that needs it is
-// named. An agent that is insisted on may hold the key, and is believed to.
+// NeedsPassphrase returns the path of a private key file that cannot be used because its passphrase is not set.
+// It returns "" if there is none, or if the agent or another file provides a usable key. Jump hosts are checked
+// too, and the first match is returned. If Agent is set, the agent is assumed to have the key.
 func (h Host) NeedsPassphrase() string {
 	for at, depth := &h, 0; at != nil && depth <= maxJumps; at, depth = at.Jump, depth+1 {
 		if at.Agent || at.PrivateKeyFile == "" {
@@ -189,7 +188,7 @@ func (h Host) NeedsPassphrase() string {
 	return ""
 }
 
-// encrypted is the first of the Host's files that a passphrase would open.
+// firstEncryptedKey returns the first of the Host's key files that needs a passphrase.
 func (h Host) firstEncryptedKey() string {
 	for _, file := range Paths(h.PrivateKeyFile) {
 		path, err := expandHome(file)
@@ -200,29 +199,29 @@ func (h Host) firstEncryptedKey() string {
 	return ""
 }
 
-// Opens says whether a passphrase opens the private key in a file.
+// Opens reports whether passphrase decrypts the private key in file.
 func Opens(file, passphrase string) bool {
 	all, err := identities(Host{PrivateKeyFile: file, Passphrase: passphrase})
 	return err == nil && len(all) > 0 && all[0].signer != nil
 }
 
-// usualKeys are the keys in ~/.ssh that ssh tries by default, in its order (IdentityFile in
-// ssh_config(5)).
+// defaultKeys are the keys in ~/.ssh that ssh tries by default, in order; see IdentityFile in ssh_config(5).
 var defaultKeys = []string{"id_rsa", "id_ecdsa", "id_ecdsa_sk", "id_ed25519", "id_ed25519_sk"}
 
-// hasUsualKey says whether the Host's key is one that ssh tries by itself.
+// hasDefaultKey reports whether the Host's key file is one of defaultKeys.
 func (h Host) hasDefaultKey() bool {
 	path, err := expandHome(h.PrivateKeyFile)
 	dir, noHome := expandHome("~/.ssh")
 	return err == nil && noHome == nil && h.PrivateKey == "" && filepath.Dir(path) == dir && slices.Contains(defaultKeys, filepath.Base(path))
 }
 
-// otherUsualKeys returns the paths of the usual keys that exist besides the Host's own one.
+// otherDefaultKeys returns the paths of the other existing default keys, if the Host's key is itself a default
+// key.
 func (h Host) otherDefaultKeys() (others []string) {
 	if !h.hasDefaultKey() || h.IdentitiesOnly {
 		return nil
 	}
-	own, _ := expandHome(h.PrivateKeyFile) // was found just now
+	own, _ := expandHome(h.PrivateKeyFile) // already succeeded in hasDefaultKey
 	for _, name := range defaultKeys {
 		path := filepath.Join(filepath.Dir(own), name)
 		if _, err := os.Stat(path); err == nil && path != filepath.Clean(own) {
@@ -232,8 +231,8 @@ func (h Host) otherDefaultKeys() (others []string) {
 	return others
 }
 
-// agentsOwn is a key whose private half only an agent can use. Where a certificate
-// stands in its place, that is offered too.
+// agentOnly returns an identity whose private key is available only through an agent. If public is a
+// certificate, the certificate is offered too.
 func agentOnly(public ssh.PublicKey, path string) identity {
 	id := identity{public: public, err: fmt.Errorf("%s: %w", path, ErrAgentOnly)}
 	if certificate, ok := public.(*ssh.Certificate); ok {
@@ -242,8 +241,8 @@ func agentOnly(public ssh.PublicKey, path string) identity {
 	return id
 }
 
-// readPublic reads a file that ssh-keygen puts beside a private key; nil where
-// there is none.
+// readPublic reads a public key or certificate file, such as those that ssh-keygen writes next to a private
+// key. It returns nil if that fails.
 func readPublic(path string) ssh.PublicKey {
 	text, err := readSmall(path)
 	if err != nil {
@@ -260,9 +259,8 @@ func parsePublic(text []byte) ssh.PublicKey {
 	return key
 }
 
-// hardwareKey is the public half of a key that is in a hardware token; nil for
-// others. The library does not read such files, which begin with it in plain
-// (PROTOCOL.key of OpenSSH).
+// hardwareKey returns the public key if text is a key file for a hardware token, and nil otherwise. x/crypto
+// cannot parse such files, but they store the public key unencrypted at the start; see PROTOCOL.key in OpenSSH.
 func hardwareKey(text []byte) ssh.PublicKey {
 	const magic = "openssh-key-v1\x00"
 	var file struct {

@@ -14,7 +14,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// certify makes a certificate of a key, signed by an authority of its own.
+// certify returns a user certificate for key, signed by a new CA.
 func certify(t *testing.T, key ssh.PublicKey) *ssh.Certificate {
 	t.Helper()
 	ca, _ := newKey(t, "")
@@ -34,9 +34,9 @@ func TestDial_TriesSameKeysAsOpenSSH(t *testing.T) {
 	certificate, lockedCertificate := certify(t, right.PublicKey()), certify(t, locked.PublicKey())
 	public := func(k ssh.PublicKey) string { return string(ssh.MarshalAuthorizedKey(k)) }
 	for name, test := range map[string]struct {
-		files  map[string]string // in ~/.ssh
-		agent  []string          // nil is none
-		key    string            // privateKeyFile
+		files  map[string]string // files to create in ~/.ssh
+		agent  []string          // keys in the agent; nil means no agent
+		key    string            // value of privateKeyFile
 		change func(*remote.Host)
 		accept ssh.PublicKey
 		fails  string
@@ -75,7 +75,7 @@ func TestDial_TriesSameKeysAsOpenSSH(t *testing.T) {
 			}
 			client, err := remote.Dial(t.Context(), h)
 			if err == nil {
-				defer client.Close() //nolint:errcheck // never fails
+				defer client.Close() //nolint:errcheck // Close never fails
 			}
 			if (err != nil) != (test.fails != "") || err != nil && !strings.Contains(err.Error(), test.fails) {
 				t.Errorf("got %v, want %q", err, test.fails)
@@ -87,7 +87,7 @@ func TestDial_TriesSameKeysAsOpenSSH(t *testing.T) {
 	}
 }
 
-// hardwareKey is the file that ssh-keygen -t ed25519-sk writes, up to its private part.
+// hardwareKey returns a key file like the one that ssh-keygen -t ed25519-sk writes, with a dummy private part.
 func hardwareKey(t *testing.T) string {
 	t.Helper()
 	public := ssh.Marshal(struct{ Type, Key, Application string }{ssh.KeyAlgoSKED25519, strings.Repeat("k", 32), "ssh:"})

@@ -18,8 +18,7 @@ import (
 	xknownhosts "golang.org/x/crypto/ssh/knownhosts"
 )
 
-// knownHostsVerifier verifies by all files that ssh would read, and finds the
-// machine there as ssh does.
+// knownHostsVerifier returns a verifier that uses the same files and lookup rules as ssh.
 func knownHostsVerifier(h Host, o *options) (verifier, error) {
 	files, err := h.knownHostsFiles(o.systemKnownHosts)
 	if err != nil {
@@ -34,7 +33,8 @@ func knownHostsVerifier(h Host, o *options) (verifier, error) {
 	return verifier{callback: m.verify, algorithms: m.algorithms()}, nil
 }
 
-// KeyKnown says whether there is a key to verify the machine by, or none is wanted. It does not ask the machine.
+// KeyKnown reports whether a host key is available to verify the machine, or verification is disabled. It does
+// not contact the machine.
 func (h Host) KeyKnown() bool {
 	if strings.TrimSpace(h.HostKey) != "" || h.KnownHosts == "" {
 		return strings.TrimSpace(h.HostKey) != "" || h.InsecureIgnoreHostKey
@@ -52,25 +52,25 @@ func (h Host) KeyKnown() bool {
 	return slices.ContainsFunc(slices.Concat(exact, portless), func(name string) bool { return len(db.HostKeyAlgorithms(name)) > 0 })
 }
 
-// knownMachine is a machine with the names that known_hosts files may have it by.
+// knownMachine holds the names under which a machine may be listed in known_hosts files.
 type knownMachine struct {
 	db              *knownHosts
 	check           ssh.HostKeyCallback
 	exact, portless []string
-	file            string // where a new machine belongs
+	file            string // the file to which new hosts should be added
 }
 
 func (m knownMachine) names() []string { return slices.Concat(m.exact, m.portless) }
 
-// certificateAlgorithms lists the host key algorithms for certificates, best first.
+// certificateAlgorithms lists the host key algorithms for certificates, in order of preference.
 var certificateAlgorithms = []string{
 	ssh.CertAlgoED25519v01,
 	ssh.CertAlgoECDSA256v01, ssh.CertAlgoECDSA384v01, ssh.CertAlgoECDSA521v01,
 	ssh.CertAlgoRSASHA512v01, ssh.CertAlgoRSASHA256v01,
 }
 
-// algorithms puts those of certificates first where an authority is known: its own key may have
-// another type than those that it has signed.
+// algorithms returns the host key algorithms to offer. If a CA is known for the machine, all certificate
+// algorithms come first, because the CA's key type may differ from that of the keys it signed.
 func (m knownMachine) algorithms() []string {
 	var known []string
 	for _, name := range m.names() {
@@ -89,8 +89,8 @@ func (m knownMachine) verify(_ string, remote net.Addr, offered ssh.PublicKey) e
 	return m.verifyKey(remote, offered)
 }
 
-// verifyCertificate also accepts one whose key is known by itself, as ssh does, unless its
-// authority is revoked.
+// verifyCertificate verifies a host certificate. Like ssh, it also accepts a certificate whose key is listed as
+// a plain key, unless the CA is revoked.
 func (m knownMachine) verifyCertificate(remote net.Addr, offered *ssh.Certificate) (refused error) {
 	for _, name := range m.names() {
 		err := m.check(name, remote, offered)
@@ -106,7 +106,7 @@ func (m knownMachine) verifyCertificate(remote net.Addr, offered *ssh.Certificat
 	if key == nil || caErr != nil {
 		return key
 	}
-	return refused // it has expired, or is another machine's
+	return refused // the certificate has expired or is for a different host
 }
 
 func (m knownMachine) verifyKey(remote net.Addr, offered ssh.PublicKey) (err error) {
@@ -115,7 +115,7 @@ func (m knownMachine) verifyKey(remote net.Addr, offered ssh.PublicKey) (err err
 			break
 		}
 	}
-	for _, name := range m.portless { // here only the right key counts
+	for _, name := range m.portless { // a mismatch under a portless name is ignored
 		if knownhosts.IsHostUnknown(err) && m.check(name, remote, offered) == nil {
 			return nil
 		}
@@ -123,11 +123,10 @@ func (m knownMachine) verifyKey(remote net.Addr, offered ssh.PublicKey) (err err
 	return knownHostsCause(err, offered, m.db, m.file, xknownhosts.Normalize(m.exact[0]))
 }
 
-// knownHostsFiles are the files to look into: those that the Host names, the first
-// of which is where a new machine belongs, and the system's. ~/.ssh/known_hosts
-// stands for known_hosts2 too, as the two are ssh's default.
+// knownHostsFiles returns the files to search: the Host's files, followed by the system-wide ones. New hosts
+// should be added to the first file. ~/.ssh/known_hosts implies known_hosts2, because ssh uses both by default.
 func (h Host) knownHostsFiles(system []string) ([]string, error) {
-	usual, _ := expandHome("~/.ssh/known_hosts") // without a home there is none
+	usual, _ := expandHome("~/.ssh/known_hosts") // empty if there is no home directory
 	var files []string
 	for _, named := range Paths(h.KnownHosts) {
 		file, err := expandHome(named)
@@ -141,7 +140,7 @@ func (h Host) knownHostsFiles(system []string) ([]string, error) {
 	return append(files, system...), nil
 }
 
-// Paths are the files that a field of a Host names, one a line.
+// Paths splits a Host field that lists one file per line.
 func Paths(field string) []string {
 	var paths []string
 	for line := range strings.Lines(field) {
@@ -152,7 +151,7 @@ func Paths(field string) []string {
 	return paths
 }
 
-// EachPath returns a field that names files with each of them changed.
+// EachPath applies change to every path in a Host field that lists files, and returns the new field value.
 func EachPath(field string, change func(path string) string) string {
 	paths := Paths(field)
 	for i, path := range paths {
@@ -161,9 +160,9 @@ func EachPath(field string, change func(path string) string) string {
 	return strings.Join(paths, "\n")
 }
 
-// knownNames are the names, as host:port, that known_hosts files may have the
-// machine by: as it is written or in small letters, which OpenSSH writes, and then
-// without its port, where check_host_key of OpenSSH looks last. An alias has none.
+// knownNames returns the names, as host:port, under which the machine may be listed in known_hosts. exact has
+// the name as written and in lowercase, which is how OpenSSH stores it. portless has the same names with the
+// default port, which check_host_key in OpenSSH tries last. An alias never has a port.
 func (h Host) knownNames() (exact, portless []string) {
 	host, port := h.bareAddress(), h.port()
 	if h.HostKeyAlias != "" {
@@ -178,7 +177,7 @@ func (h Host) knownNames() (exact, portless []string) {
 	return exact, portless
 }
 
-// knownHostsCause turns the library's verdict into our causes.
+// knownHostsCause converts an error from the knownhosts library to this package's error types.
 func knownHostsCause(err error, offered ssh.PublicKey, db *knownHosts, file, name string) error {
 	var revoked *xknownhosts.RevokedError
 	var keyErr *xknownhosts.KeyError
@@ -197,18 +196,18 @@ func knownHostsCause(err error, offered ssh.PublicKey, db *knownHosts, file, nam
 	return err
 }
 
-// knownHosts holds the entries of known_hosts files, without the lines that cannot be read.
+// knownHosts holds the entries of known_hosts files, excluding lines that cannot be parsed.
 type knownHosts struct {
 	*knownhosts.HostKeyDB
-	originals map[string]string // a readable copy's name to the file's
+	originals map[string]string // maps the path of a cleaned copy to the original path
 }
 
-// original is the name of the file that a person knows.
+// original returns the user's file name for a path that may be a temporary copy.
 func (k *knownHosts) original(file string) string { return cmp.Or(k.originals[file], file) }
 
-// readKnownHosts reads those of the files that are there, of which there must be
-// one. The library refuses a whole file for one line that it cannot read, such as
-// a key of SSH 1 or of a new type; OpenSSH passes over the line (hostkeys_foreach).
+// readKnownHosts reads the files that exist; at least one must. The library rejects a whole file if it cannot
+// parse one line, such as an SSH-1 key or a new key type. OpenSSH skips such lines (hostkeys_foreach), and so
+// does this function.
 func readKnownHosts(files []string, o *options) (*knownHosts, error) {
 	present, err := existing(files)
 	if err != nil {
@@ -221,7 +220,7 @@ func readKnownHosts(files []string, o *options) (*knownHosts, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // it holds public keys
+	defer os.RemoveAll(dir) //nolint:errcheck // contains only public keys
 	k := &knownHosts{originals: make(map[string]string)}
 	var copies []string
 	for i, file := range present {
@@ -239,8 +238,7 @@ func readKnownHosts(files []string, o *options) (*knownHosts, error) {
 	return k, err
 }
 
-// existing leaves out the files that are not there. Where none is, the first
-// one's absence is the error.
+// existing returns the files that exist. If none does, it returns the error for the first file.
 func existing(files []string) (present []string, missing error) {
 	for _, file := range files {
 		_, err := os.Stat(file)
@@ -259,8 +257,8 @@ func existing(files []string) (present []string, missing error) {
 	return present, missing
 }
 
-// copyReadable copies a file with each line that cannot be read left empty, so that
-// the others keep their numbers, and returns the numbers of those.
+// copyReadable copies a file and blanks out the lines that cannot be parsed, so that line numbers are
+// preserved. It returns the numbers of the blanked lines.
 func copyReadable(to, from string) (bad []string, err error) {
 	text, err := os.ReadFile(from)
 	if err != nil {
@@ -278,8 +276,8 @@ func copyReadable(to, from string) (bad []string, err error) {
 	return bad, os.WriteFile(to, bytes.Join(lines, []byte("\n")), 0o600)
 }
 
-// findUnreadable asks the library itself, about ever smaller parts: a second
-// parser would not always agree with it. first is the index of the first line.
+// findUnreadable returns the indexes of the lines that the library rejects. It bisects with the library's own
+// parser, because a second parser might disagree with it. first is the index of lines[0] in the file.
 func findUnreadable(scratch string, lines [][]byte, first int) ([]int, error) {
 	if err := os.WriteFile(scratch, bytes.Join(lines, []byte("\n")), 0o600); err != nil {
 		return nil, err
@@ -299,11 +297,11 @@ func findUnreadable(scratch string, lines [][]byte, first int) ([]int, error) {
 	return append(front, back...), err
 }
 
-// krlMagic begins a key revocation list, which ssh-keygen -k makes.
+// krlMagic is the header of a binary key revocation list, as created by ssh-keygen -k.
 const krlMagic = "SSHKRL\n"
 
-// refuseRevoked returns a callback that refuses keys, and certificates of authorities, that the
-// file lists. next judges the others.
+// refuseRevoked returns a callback that rejects the keys listed in file, as well as certificates signed by
+// them. All other keys are passed to next.
 func refuseRevoked(file string, next ssh.HostKeyCallback) (ssh.HostKeyCallback, error) {
 	if file == "" {
 		return next, nil

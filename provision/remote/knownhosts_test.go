@@ -20,8 +20,8 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// odd are lines that OpenSSH passes over: a key of SSH 1, one that was cut, one of a
-// new type, a marker that does not exist, and one longer than any key.
+// invalidLines are known_hosts lines that OpenSSH skips: an SSH-1 key, a truncated key, an unknown key type, an
+// unknown marker and an oversized line.
 var invalidLines = "old.example 1024 35 132986742351\n" +
 	"10.9.9.8 ssh-ed25519 AAAAC3Nz\n" +
 	"10.9.9.7 ssh-mldsa44-ed25519@openssh.com AAAA\n" +
@@ -34,7 +34,7 @@ func TestKnownHosts_LookupMatchesOpenSSH(t *testing.T) {
 	key, otherKey := host.HostKey, remotetest.AuthorizedKeys(first(newKey(t, "")))
 	exact := "[127.0.0.1]:" + strconv.Itoa(host.Port)
 	for name, test := range map[string]struct {
-		own, second, system string // the texts of the files
+		own, second, system string // contents of the known_hosts files
 		alias               string
 		refused             func(error) bool
 		warns               string
@@ -68,7 +68,7 @@ func TestKnownHosts_LookupMatchesOpenSSH(t *testing.T) {
 			h.HostKey, h.HostKeyAlias, h.KnownHosts = "", test.alias, files["own"]+"\n"+files["second"]+"\n"
 			client, err := remote.Dial(t.Context(), h, remote.WithSystemKnownHosts(files["system"]), remote.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 			if err == nil {
-				defer client.Close() //nolint:errcheck // never fails
+				defer client.Close() //nolint:errcheck // Close never fails
 			}
 			if (err != nil) != (test.refused != nil) || err != nil && !test.refused(err) {
 				t.Errorf("got %v, want it refused: %v", err, test.refused != nil)
@@ -112,7 +112,7 @@ func TestKnownHosts_HostCertificates(t *testing.T) {
 			h.HostKey, h.KnownHosts = "", writeFile(t, test.known)
 			client, err := remote.Dial(t.Context(), h, remote.WithSystemKnownHosts())
 			if err == nil {
-				defer client.Close() //nolint:errcheck // never fails
+				defer client.Close() //nolint:errcheck // Close never fails
 			}
 			if (err != nil) != (test.refused != "") || err != nil && !strings.Contains(err.Error(), test.refused) {
 				t.Errorf("got %v, want %q", err, test.refused)

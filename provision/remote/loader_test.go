@@ -7,7 +7,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// TestPrograms shows what runs on machines besides the scripts themselves.
+// TestPrograms compares the loader and stopper shell programs with their golden files.
 func TestPrograms(t *testing.T) {
 	plain, _ := become{}.load(Script{Text: "echo it's"}, "weir-tag")
 	asking := become{prefix: []string{"sudo", "-S", "-k", "-p", "", "--"}, password: "secret"}

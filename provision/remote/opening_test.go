@@ -12,7 +12,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// held runs a script that lasts until release, as a machine's lock does.
+// holdSession runs a script that occupies a session until release is called, like the machine lock does.
 func holdSession(t *testing.T, r remote.Runner) (release func()) {
 	t.Helper()
 	stdin, end := io.Pipe()
@@ -67,7 +67,7 @@ func TestRun_CancelsScriptAtSessionLimit(t *testing.T) {
 	if !errors.Is(err, context.Canceled) {
 		t.Fatalf("got %v, want it cancelled", err)
 	}
-	mustEnd(t, func() { mustRun(t, client) }) // it ends once the sleep did
+	mustEnd(t, func() { mustRun(t, client) }) // a session becomes free only once the sleep has been killed
 }
 
 func TestRun_ReportsSessionLimitOfOne(t *testing.T) {

@@ -15,32 +15,33 @@ import (
 )
 
 const (
-	// sshAnswer bounds one question to the ssh client. It takes milliseconds, and
-	// as long as what "Match exec" of the person's own file runs.
+	// sshTimeout limits one run of ssh -G. A run normally takes milliseconds, plus the time of any "Match exec"
+	// commands in the user's configuration.
 	sshTimeout = 15 * time.Second
-	// nobody is the user in a last block that weir adds to the configuration. ssh returns
-	// it where the file names no user: its answer does not tell a user that is named from
-	// the one who runs it.
+	// sentinelUser is set in a final block that weir appends to the configuration, so ssh returns it if the
+	// file sets no user. Without it, a configured user could not be distinguished from the default, which is
+	// the local user.
 	sentinelUser = "weir-names-nobody"
 )
 
-// openssh asks OpenSSH's client what a configuration file says of hosts.
+// openssh resolves host settings from a configuration file by running the OpenSSH client.
 type openssh struct {
 	program, file string
-	text          []byte // of the file
+	text          []byte // content of file
 
 	mu       sync.Mutex
 	cache    map[destination]settings
 	defaults settings
 }
 
-// destination names a host as one types it after ssh; user is empty where only the file names one.
+// destination is a host as given on the ssh command line. user is empty if it is left to the configuration
+// file.
 type destination struct{ user, alias string }
 
-// settings are keywords, in small letters, with their values, as ssh -G prints them.
+// settings maps lowercase keywords to their values, as printed by ssh -G.
 type settings map[string][]string
 
-// get is the first value; "" where there is none, or "none".
+// get returns the first value of keyword, or "" if it is unset or "none".
 func (s settings) get(keyword string) string {
 	values := s[strings.ToLower(keyword)]
 	if len(values) == 0 || strings.EqualFold(values[0], "none") {
@@ -49,7 +50,7 @@ func (s settings) get(keyword string) string {
 	return values[0]
 }
 
-// findOpenSSH returns nil where the client is not installed.
+// findOpenSSH returns nil if the ssh client is not installed.
 func findOpenSSH(file string, text []byte) *openssh {
 	program, err := exec.LookPath("ssh")
 	if err != nil {
@@ -58,7 +59,7 @@ func findOpenSSH(file string, text []byte) *openssh {
 	return &openssh{program: program, file: file, text: text, cache: make(map[destination]settings)}
 }
 
-// ask returns what the file says of a host, without what ssh has by itself.
+// query returns the file's settings for a host, excluding ssh's built-in defaults.
 func (o *openssh) query(to destination) (settings, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -85,14 +86,15 @@ func (o *openssh) query(to destination) (settings, error) {
 	return resolved, nil
 }
 
-// run asks about a copy that names the user last, as the first value counts. To
-// include the file would not do: ssh then minds who else may write it.
+// run runs ssh -G on a copy of the configuration with sentinelUser appended, which works because the first
+// value of a keyword wins. It copies the file instead of including it, because ssh enforces write permissions
+// on included files.
 func (o *openssh) run(text []byte, to destination) (settings, error) {
 	dir, err := os.MkdirTemp("", "weir-ssh-")
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // it holds no secret
+	defer os.RemoveAll(dir) //nolint:errcheck // contains no secrets
 	configPath := filepath.Join(dir, "config")
 	if err := os.WriteFile(configPath, append(slices.Clone(text), "\nMatch all\nUser "+sentinelUser+"\n"...), 0o600); err != nil {
 		return nil, err
@@ -103,7 +105,7 @@ func (o *openssh) run(text []byte, to destination) (settings, error) {
 	if to.user != "" {
 		arguments = append(arguments, "-l", to.user)
 	}
-	//nolint:gosec // a person's own file and host; "--" ends the options
+	//nolint:gosec // the file and host come from the user, and "--" ends the options
 	command := exec.CommandContext(ctx, o.program, append(arguments, "--", to.alias)...)
 	command.WaitDelay = time.Second
 	resolved, err := command.Output()
@@ -113,7 +115,7 @@ func (o *openssh) run(text []byte, to destination) (settings, error) {
 	return parseSettings(resolved), nil
 }
 
-// refusal returns ssh's reason for rejecting a file: "line 3: Bad port".
+// configError returns the reason why ssh rejected a file, such as "line 3: Bad port".
 func configError(err error, names *strings.Replacer) error {
 	exit, ok := errors.AsType[*exec.ExitError](err)
 	if !ok || len(bytes.TrimSpace(exit.Stderr)) == 0 {
@@ -132,17 +134,17 @@ func parseSettings(text []byte) settings {
 	return s
 }
 
-// followedFiles are keywords that are followed where the ssh client is asked.
+// followedFiles are the keywords that are supported only if the ssh client is available.
 var followedFiles = []string{"CertificateFile", "GlobalKnownHostsFile"}
 
-// knownHostsFiles are all files that ssh would look into, those that are there.
+// knownHostsFiles sets h.KnownHosts to the existing files that ssh would search.
 func (r *resolver) knownHostsFiles(h *Host) error {
 	if h.HostKey != "" || h.KnownHosts != "" || h.InsecureIgnoreHostKey {
 		return nil
 	}
 	users, systems := splitFiles(r.resolved.get("UserKnownHostsFile")), splitFiles(r.resolved.get("GlobalKnownHostsFile"))
 	if len(users) == 0 && len(systems) == 0 {
-		return nil // the usual ones
+		return nil // use the defaults
 	}
 	if len(users) == 0 {
 		users = []string{"~/.ssh/known_hosts"}
@@ -163,8 +165,8 @@ func (r *resolver) expandAll(files []string, h Host) (paths []string, err error)
 	return paths, nil
 }
 
-// found are the files that are there; where none is, the first, so that what needs
-// it says which file is missing.
+// existingOrFirst returns the files that exist. If none does, it returns the first one, so that a later error
+// names the missing file.
 func existingOrFirst(files []string) []string {
 	there := slices.DeleteFunc(slices.Clone(files), func(file string) bool { return !exists(file) && !exists(file+".pub") })
 	if len(there) == 0 && len(files) > 0 {
@@ -173,8 +175,8 @@ func existingOrFirst(files []string) []string {
 	return there
 }
 
-// splitFiles takes a list apart that ssh -G prints without its quotes: a word that
-// begins no path belongs to the one before.
+// splitFiles splits a list of paths that ssh -G prints without quotes. A word that does not look like the start
+// of a path is appended to the previous one.
 func splitFiles(list string) (files []string) {
 	for _, word := range strings.Split(list, " ") {
 		switch {
@@ -188,8 +190,8 @@ func splitFiles(list string) (files []string) {
 	return files
 }
 
-// identityFiles are all keys and certificates that the file names. Where it names
-// none, identity takes a usual one, which stands for the others.
+// identityFiles sets h.PrivateKeyFile to all keys and certificates in the configuration. If there are none,
+// identity picks a default key, which implies the other default keys.
 func (r *resolver) identityFiles(h *Host) error {
 	if strings.EqualFold(strings.Join(r.resolved["identityagent"], ""), "none") && !h.Agent && h.AgentSocket == "" {
 		h.AgentSocket = "none"

@@ -10,8 +10,8 @@ import (
 	"weir/provision/remote"
 )
 
-// written is a configuration as people write them, of which only ssh itself knows
-// what holds. HOME stands for their home.
+// complexConfig is a realistic configuration that only ssh itself can resolve. HOME is replaced with the home
+// directory.
 const complexConfig = `
 Include HOME/.ssh/mor?
 Host "db-1"
@@ -111,7 +111,7 @@ func TestSSHCommand_ParsedByOpenSSH(t *testing.T) {
 		t.Skip("OpenSSH's client is not installed")
 	}
 	dir := t.TempDir()
-	for _, key := range []string{"a b", "c"} { // ssh passes over a key that is not there
+	for _, key := range []string{"a b", "c"} { // ssh skips key files that do not exist
 		writeTo(t, filepath.Join(dir, key), "")
 	}
 	h := remote.Host{Address: "10.0.0.1", PrivateKeyFile: dir + "/a b\n" + dir + "/c\n/k/d e-cert.pub", KnownHosts: "/h/a b\n/h/c"}

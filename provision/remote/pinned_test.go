@@ -9,7 +9,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// The state has the key of before a machine was reinstalled, and the stack file the new one.
+// After a machine is reinstalled, the state has its old host key and the stack file has the new one.
 func TestWithPinned_UsesCurrentHostKey(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{})
 	now, last := server.Host(), server.Host()
@@ -30,7 +30,7 @@ func TestWithPinned_UsesCurrentHostKey(t *testing.T) {
 	}
 }
 
-// The state has the files of the colleague who ran the last up.
+// The state has the key file paths of the operator who last ran ops up.
 func TestWithPinned_UsesCurrentKeyFile(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{})
 	mine, theirs := server.Host(), server.Host()
@@ -43,7 +43,7 @@ func TestWithPinned_UsesCurrentKeyFile(t *testing.T) {
 		t.Errorf("a machine of the stack file: %v", err)
 	}
 	another := mine
-	another.Address = "192.0.2.1" // which is not dialled
+	another.Address = "192.0.2.1" // this address is never dialed
 	if _, err := newPool(t, remote.WithPinned([]remote.Host{another})).Get(t.Context(), theirs); err != nil {
 		t.Errorf("a machine that was taken out of it: %v", err)
 	}
@@ -84,7 +84,7 @@ func TestLogins_AppliesToJumpHost(t *testing.T) {
 	}
 }
 
-// A pipeline has no key file, but the stack's secret key.
+// A CI pipeline has no key file and uses the private key from the stack's secrets instead.
 func TestWithLogin_InlineKeyReplacesKeyFile(t *testing.T) {
 	theirs := remote.Host{User: "anna", PrivateKeyFile: "/home/anna/.ssh/id", Password: "pw"}
 	got := theirs.WithLogin(remote.Host{User: "root", PrivateKey: "a key"})

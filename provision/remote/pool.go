@@ -13,19 +13,19 @@ import (
 )
 
 const (
-	// firstTry limits the retries for a machine that was never reached: enough for an sshd
-	// that sheds load (MaxStartups), short for a machine that does not exist.
+	// firstDialTimeout limits retries for a machine that has never been reached. It is long enough for an sshd
+	// that is shedding load (MaxStartups), but fails fast for a machine that does not exist.
 	firstDialTimeout = 3 * time.Second
-	// redialTry limits the retries for a machine that was reached before: sshd or the
-	// network is restarting.
+	// redialTimeout limits retries for a machine that has been reached before, where sshd or the network is
+	// probably restarting.
 	redialTimeout = 15 * time.Second
-	// redialFirst and redialMost are the shortest and longest wait between tries.
+	// minRedialWait and maxRedialWait bound the backoff between attempts.
 	minRedialWait = 100 * time.Millisecond
 	maxRedialWait = 2 * time.Second
 )
 
-// Pool keeps one connection for each distinct Host, jump hosts included, and
-// dials again where one broke. It is safe for concurrent use.
+// Pool keeps one connection per distinct Host, including jump hosts, and redials broken connections. It is safe
+// for concurrent use.
 type Pool struct {
 	opts *options
 
@@ -35,11 +35,11 @@ type Pool struct {
 }
 
 type pooled struct {
-	client  *Client // the last one, maybe broken
+	client  *Client // most recent connection; may be broken
 	dialing *dialing
 }
 
-// dialing is one attempt that all who want the same machine wait for.
+// dialing is an in-flight dial that is shared by all callers waiting for the same machine.
 type dialing struct {
 	done    chan struct{}
 	cancel  context.CancelFunc
@@ -48,7 +48,7 @@ type dialing struct {
 	err     error
 }
 
-// NewPool returns an empty pool; opts are those of Dial. Close it after use.
+// NewPool returns an empty pool that dials with opts. The caller must close it.
 func NewPool(opts ...Option) *Pool {
 	p := &Pool{opts: newOptions(opts), hosts: make(map[HostDigest]*pooled)}
 	p.opts.jump = func(ctx context.Context, h Host) (Dialer, func(), error) {
@@ -58,13 +58,12 @@ func NewPool(opts ...Option) *Pool {
 	return p
 }
 
-// Get returns the open connection to a machine, or dials. Whoever asks at the
-// same time shares one dialling; it ends early only when all of them gave up.
+// Get returns the open connection to a machine, dialing if necessary. Concurrent callers share one dial, which
+// is canceled only when all of them have given up.
 //
-// Refused, reset and timed-out connections are tried again with growing waits,
-// for 3 s where the machine was never reached and 15 s where it was. A wrong
-// host key, failed authentication, a name that does not exist and a container that is
-// not there are not tried again. The error is Dial's.
+// Refused, reset and timed-out connections are retried with backoff, for 3 s if the machine has never been
+// reached and for 15 s otherwise. Host key mismatches, authentication failures, unknown DNS names and missing
+// containers are not retried. Get returns the same errors as Dial.
 func (p *Pool) Get(ctx context.Context, h Host) (*Client, error) {
 	h = p.opts.pinned.Of(h)
 	key, err := h.Digest()
@@ -84,12 +83,12 @@ func (p *Pool) Get(ctx context.Context, h Host) (*Client, error) {
 	}
 }
 
-// On returns a machine that is dialled when it is first needed and again when
-// the connection broke. A script that a broken connection cut off is not run
-// again: only its author knows whether it may be.
+// On returns a handle that dials the machine on first use and redials after the connection breaks. A script
+// that is interrupted by a broken connection is not retried, because only the caller knows whether that is
+// safe.
 func (p *Pool) On(h Host) *Lazy { return &Lazy{pool: p, host: h} }
 
-// Close ends all connections; Get fails with ErrClosed from then on.
+// Close closes all connections. Later calls to Get fail with ErrClosed.
 func (p *Pool) Close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -105,7 +104,7 @@ func (p *Pool) Close() error {
 	return nil
 }
 
-// join returns an open connection, or a dialling to wait for.
+// join returns either an open connection or an in-flight dial to wait for.
 func (p *Pool) join(ctx context.Context, key HostDigest, h Host) (*Client, *dialing, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -121,7 +120,7 @@ func (p *Pool) join(ctx context.Context, key HostDigest, h Host) (*Client, *dial
 		return entry.client, nil, nil
 	}
 	if entry.dialing == nil {
-		// The first one's timeout must not end the others'.
+		// Detach from ctx so that the first caller's timeout does not cancel the dial for the others.
 		shared, cancel := context.WithCancel(context.WithoutCancel(ctx))
 		entry.dialing = &dialing{done: make(chan struct{}), cancel: cancel}
 		go p.dial(shared, entry, entry.dialing, h)
@@ -130,7 +129,7 @@ func (p *Pool) join(ctx context.Context, key HostDigest, h Host) (*Client, *dial
 	return nil, entry.dialing, nil
 }
 
-// leave stops a dial for which no caller waits any more; the next caller starts a new one.
+// leave removes a waiter from d and cancels the dial if it was the last one. The next caller starts a new dial.
 func (p *Pool) leave(key HostDigest, d *dialing) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -181,19 +180,19 @@ func dialWithRetry(ctx context.Context, h Host, o *options, limit time.Duration)
 		return client, err
 	}, backoff.WithBackOff(waits), backoff.WithMaxElapsedTime(timeout.Of(ctx, limit)))
 	if err != nil && last != nil {
-		err = last // the machine's answer, not the retry's
+		err = last // prefer the last dial error to the retry loop's error
 	}
 	return client, err
 }
 
-// passing says whether a failure may pass by itself.
+// isTransient reports whether a dial failure is worth retrying.
 func isTransient(err error) bool {
 	var unreachable *UnreachableError
 	var name *net.DNSError
 	return errors.As(err, &unreachable) && !absent(err) && !(errors.As(err, &name) && name.IsNotFound)
 }
 
-// Lazy is a machine of a Pool. It is safe for concurrent use.
+// Lazy is a handle to a machine in a Pool that dials on demand. It is safe for concurrent use.
 type Lazy struct {
 	pool *Pool
 	host Host
@@ -204,10 +203,10 @@ var (
 	_ Dialer = (*Lazy)(nil)
 )
 
-// Machine is the name that messages call the machine.
+// Machine returns the machine's name for use in messages.
 func (l *Lazy) Machine() string { return l.host.label() }
 
-// Run is Client.Run on the pool's connection.
+// Run calls Client.Run on the pooled connection.
 func (l *Lazy) Run(ctx context.Context, s Script) (Result, error) {
 	c, err := l.pool.Get(ctx, l.host)
 	if err != nil {
@@ -216,7 +215,7 @@ func (l *Lazy) Run(ctx context.Context, s Script) (Result, error) {
 	return c.Run(ctx, s)
 }
 
-// DialContext is Client.DialContext on the pool's connection.
+// DialContext calls Client.DialContext on the pooled connection.
 func (l *Lazy) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	c, err := l.pool.Get(ctx, l.host)
 	if err != nil {

@@ -140,7 +140,7 @@ func TestPool_Close(t *testing.T) {
 	}
 }
 
-// failing is a dialer that fails for a while.
+// failing is a dialer that fails the first left calls.
 type failing struct {
 	left int
 	err  error

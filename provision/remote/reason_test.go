@@ -16,7 +16,7 @@ import (
 	"weir/provision/timeout"
 )
 
-// noRoute returns the error of a dial to a machine that is off.
+// noRoute returns the error from dialing a machine that is down.
 func noRoute(address string) error {
 	return &net.OpError{Op: "dial", Net: "tcp", Addr: &net.TCPAddr{IP: net.ParseIP(address), Port: 22},
 		Err: os.NewSyscallError("connect", syscall.EHOSTUNREACH)}
@@ -63,7 +63,7 @@ func TestUnreachableError_HasShortMessage(t *testing.T) {
 	}
 }
 
-// noWay dials nowhere.
+// failingDialer returns a dialer that always fails with err.
 func failingDialer(err error) Dialer { return failing{err} }
 
 type failing struct{ err error }

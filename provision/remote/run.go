@@ -12,21 +12,20 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// Run runs a script as the logged-in user, or as root where the script asks for
-// it, and returns when the script has ended and all of its output has arrived.
+// Run runs a script as the SSH user, or as root if s.Root is set. It returns when the script has exited and all
+// of its output has been received.
 //
-// Besides the errors of Runner: where sudo does not make us root, the
-// *CommandError wraps a *SudoError; more output than allowed, a *LimitError; a
-// connection that broke while the script ran, a *LostError (what the script did
-// is then not known). When ctx ends, the machine is told to end the script
-// (SIGTERM to its process group, SIGKILL 5 s later) and Run returns ctx's error
-// wrapped, within 2 s also where the machine does not answer. A script that
-// could not be told ends when it next reads or writes: its pipes are closed.
+// In addition to the errors documented on Runner, the *CommandError wraps a *SudoError if sudo fails, a
+// *LimitError if the output is too large, and a *LostError if the connection breaks while the script is
+// running. In the last case the outcome of the script is unknown.
 //
-// A Stdin that fails ends the script's input early and Run with its error; the
-// script cannot tell that from a complete input, so what it reads must carry
-// its own length or digest. Stdin is streamed, never held in memory. It may
-// still be read for a moment after Run returned, if it was blocked.
+// When ctx ends, Run sends SIGTERM to the script's process group, followed by SIGKILL 5 s later. It returns the
+// wrapped context error within 2 s, even if the machine is unresponsive. A script that could not be signaled
+// exits on its next read or write, because its pipes are closed.
+//
+// If reading s.Stdin fails, the script sees an early EOF and Run returns the read error. The script cannot
+// distinguish that from complete input, so the data must include its own length or digest. Stdin is streamed,
+// not buffered. A blocked read may still complete shortly after Run has returned.
 func (c *Client) Run(ctx context.Context, s Script) (Result, error) {
 	if strings.ContainsRune(s.Text, 0) {
 		return Result{}, c.commandError(s.Step, "", errors.New("the script holds a NUL byte"))
@@ -34,7 +33,7 @@ func (c *Client) Run(ctx context.Context, s Script) (Result, error) {
 	how, err := c.asUser(ctx, s.Root)
 	var failed *CommandError
 	switch {
-	case errors.As(err, &failed): // the probe's; name the step that needed it
+	case errors.As(err, &failed): // the sudo probe failed; attribute that to this step
 		return Result{}, c.commandError(s.Step, failed.Command, failed.Err)
 	case err != nil:
 		return Result{}, c.notStarted(s.Step, err)
@@ -51,7 +50,7 @@ func (c *Client) Run(ctx context.Context, s Script) (Result, error) {
 	})
 }
 
-// notStarted keeps errors of the connection and gives the others a step.
+// notStarted returns connection errors unchanged and wraps all others in a CommandError for step.
 func (c *Client) notStarted(step string, err error) error {
 	var connect *ConnectError
 	if errors.As(err, &connect) {
@@ -64,20 +63,20 @@ func (c *Client) commandError(step, command string, err error) *CommandError {
 	return &CommandError{Machine: c.Machine(), Step: step, Command: command, ExitCode: -1, Err: err}
 }
 
-// task is one command on one session.
+// task is a command to run in one session.
 type task struct {
 	step    string
-	command string // for sshd
-	shown   string // for people
+	command string // command line sent to sshd
+	shown   string // command line shown in messages
 	become  become
-	tag     string // by which it is found on the machine; empty for short ones
+	tag     string // identifies the process on the machine; empty for short commands
 	input   io.Reader
 	limit   int64
 	line    func(string)
 }
 
-// exec runs a task. Whatever ends it early (ctx, a limit, the connection) is
-// the cause of one context.
+// exec runs a task. Cancellation of ctx and an exceeded output limit both stop it through a single derived
+// context, whose cause records the reason.
 func (c *Client) exec(ctx context.Context, t task) (Result, error) {
 	if err := c.acquire(ctx); err != nil {
 		return Result{}, err
@@ -107,8 +106,8 @@ func (c *Client) exec(ctx context.Context, t task) (Result, error) {
 	return Result{}, failed
 }
 
-// explain says how the command ended. That it got no input is the cause of
-// whatever else it says.
+// explain records in e how the command ended. An input error that is already in e.Err takes precedence, because
+// it is the cause of any later failure.
 func (e *CommandError) explain(err error) {
 	var exit *ssh.ExitError
 	switch {
@@ -123,27 +122,26 @@ func (e *CommandError) explain(err error) {
 }
 
 const (
-	// maxLine bounds one line of a script that is read line by line.
+	// maxLine is the maximum line length in bytes when output is streamed line by line.
 	maxLine = 1 << 20
-	// stderrKept is the number of bytes that are kept of the end of standard error: the
-	// last lines of a failed script matter most.
+	// stderrKept is the number of trailing bytes of stderr that are retained. The last lines of a failed script
+	// are the most useful.
 	stderrKept = 64 << 10
 )
 
 var errStopped = errors.New("the script was stopped")
 
-// output takes a script's standard output, and stops the script when it says
-// more than it may.
+// output collects a script's stdout and stops the script if it exceeds the limit.
 type output struct {
 	limit int64
 	line  func(string)
 	stop  func(error)
-	// greeting holds the output that comes before the script's own.
+	// greeting holds the login shell's output, which precedes the script's.
 	greeting greeting
 
 	mu      sync.Mutex
 	written int64
-	buf     bytes.Buffer // all of it, or the line that is not complete yet
+	buf     bytes.Buffer // all output, or only the incomplete last line if streaming
 	failed  error
 }
 
@@ -167,7 +165,7 @@ func (o *output) Write(p []byte) (int, error) {
 	return len(p), o.lines(own)
 }
 
-// lines hands over what is complete and keeps the rest.
+// lines passes complete lines to the callback and buffers the remainder.
 func (o *output) lines(p []byte) error {
 	for {
 		end := bytes.IndexByte(p, '\n')
@@ -191,8 +189,8 @@ func (o *output) fail(err error) error {
 	return err
 }
 
-// close ends the output: after it Line is not called any more. It returns what
-// was kept, having handed over a last line without newline where whole is set.
+// close finishes the output and returns the buffered data. The line callback is not called after close returns.
+// If flush is set, a final unterminated line is passed to it first.
 func (o *output) close(flush bool) ([]byte, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -209,7 +207,7 @@ func (o *output) close(flush bool) ([]byte, error) {
 	return nil, nil
 }
 
-// tail keeps the end of what is written to it.
+// tail is a writer that keeps the last stderrKept bytes written to it.
 type tail struct {
 	mu  sync.Mutex
 	buf []byte
@@ -219,7 +217,7 @@ func (t *tail) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.buf = append(t.buf, p[max(0, len(p)-stderrKept):]...)
-	if extra := len(t.buf) - stderrKept; extra > stderrKept { // not on each write
+	if extra := len(t.buf) - stderrKept; extra > stderrKept { // compact only occasionally, not on every write
 		t.buf = append(t.buf[:0], t.buf[extra:]...)
 	}
 	return len(p), nil

@@ -22,7 +22,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// timeout is far above what any of these runs takes: a test that needs it hangs.
+// timeout is far longer than any of these runs should take, so reaching it means that the test hangs.
 const timeout = 20 * time.Second
 
 func TestRunScripts(t *testing.T) {
@@ -122,7 +122,7 @@ func TestRunStreamsLines(t *testing.T) {
 			Text: "mkfifo " + remote.Quote(fifo) + "; echo ask; cat " + remote.Quote(fifo),
 			Line: func(line string) {
 				if line == "ask" {
-					go os.WriteFile(fifo, []byte("answer\n"), 0o600) //nolint:errcheck // the script would hang
+					go os.WriteFile(fifo, []byte("answer\n"), 0o600) //nolint:errcheck // a failed write shows up as a hanging script
 				}
 			},
 		})
@@ -141,8 +141,7 @@ func TestRunStreamsLines(t *testing.T) {
 	})
 }
 
-// TestRunStreamsInput sends a stream after a script. The stream must arrive to the last
-// byte, with little memory in between.
+// Input that follows the script must arrive intact and must not be buffered in memory.
 func TestRunStreamsInput(t *testing.T) {
 	const size = 64 << 20
 	client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{}))
@@ -161,7 +160,7 @@ func TestRunStreamsInput(t *testing.T) {
 	}
 }
 
-// watchHeap measures the most memory that is in use until peak is called.
+// watchHeap tracks the peak heap usage until peak is called.
 func watchHeap(t *testing.T) (peak func() uint64) {
 	t.Helper()
 	var maxHeap atomic.Uint64
@@ -174,7 +173,7 @@ func watchHeap(t *testing.T) (peak func() uint64) {
 		for {
 			select {
 			case <-tick.C:
-				runtime.GC() // what is garbage does not count
+				runtime.GC() // exclude garbage from the measurement
 				runtime.ReadMemStats(&m)
 				maxHeap.Store(max(maxHeap.Load(), m.HeapAlloc))
 			case <-done:
@@ -215,7 +214,7 @@ func TestRun_StdinEdgeCases(t *testing.T) {
 	})
 	t.Run("does not wait for a reader that waits", func(t *testing.T) {
 		reader, _ := io.Pipe()
-		defer reader.Close() //nolint:errcheck // never fails
+		defer reader.Close() //nolint:errcheck // Close never fails
 		mustEnd(t, func() {
 			if _, err := client.Run(t.Context(), remote.Script{Text: "true", Stdin: reader}); err != nil {
 				t.Error(err)
@@ -289,7 +288,7 @@ func TestRun_Cancellation(t *testing.T) {
 	})
 }
 
-// cutting is a connection that, once armed, ends after the next write.
+// cuttingConn is a connection that, once armed, closes itself after the next write.
 type cuttingConn struct {
 	net.Conn
 	armed atomic.Bool

@@ -10,59 +10,57 @@ import (
 	"unicode/utf8"
 )
 
-// Runner runs scripts on one machine. It is the project's one seam for tests:
-// package remotetest has the fake.
+// Runner runs scripts on one machine. It is the project's only test seam; package remotetest provides a fake.
 type Runner interface {
-	// Machine is the name that messages call the machine.
+	// Machine returns the machine's name for use in messages.
 	Machine() string
-	// Run runs one script and waits for it. A script that ran and failed, was
-	// killed, or said more than its limit is a *CommandError; a machine that
-	// could not be asked at all is a *ConnectError.
+	// Run runs a script and waits for it to finish. It returns a *CommandError if the script failed, was killed
+	// or exceeded its output limit, and a *ConnectError if the machine could not be reached.
 	Run(ctx context.Context, s Script) (Result, error)
 }
 
-// Dialer opens connections as seen from a machine, through its SSH connection.
+// Dialer opens connections from a machine, tunneled through its SSH connection.
 type Dialer interface {
 	DialContext(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Script is a POSIX sh script and what goes with it.
+// Script is a POSIX shell script with its input and options.
 type Script struct {
-	// Step names the script for people ("observe", "apply"); errors carry it.
+	// Step names the script in error messages, such as "observe" or "apply".
 	Step string
-	// Text is the script. It must be complete: nothing is added to it.
+	// Text is the complete script. Nothing is added to it.
 	Text string
-	// Root runs it as root: directly where the user is root, else with sudo.
+	// Root runs the script as root, using sudo unless the SSH user is root.
 	Root bool
-	// Stdin is the script's standard input; nil is empty.
+	// Stdin is the script's standard input. If nil, the input is empty.
 	Stdin io.Reader
-	// Limit bounds standard output in bytes; 0 means DefaultLimit. More than
-	// that is an error, never a silent cut: what a machine sends is distrusted.
+	// Limit is the maximum size of stdout in bytes, or 0 for DefaultLimit. Output from a machine is untrusted,
+	// so exceeding the limit is an error rather than a silent truncation.
 	Limit int64
-	// Line, when set, is given each line of standard output as it arrives,
-	// without its newline, and Result.Stdout stays empty.
+	// Line, if set, is called with each line of stdout as it arrives, without the newline. Result.Stdout is
+	// then empty.
 	Line func(line string)
 }
 
-// DefaultLimit limits the standard output of a script, in bytes: an observation of a few
-// hundred files with contents fits many times over.
+// DefaultLimit is the default maximum size of a script's stdout in bytes. It is many times the size of an
+// observation that includes the contents of a few hundred files.
 const DefaultLimit = 16 << 20
 
-// Result holds the output of a script that exited 0.
+// Result holds the output of a script that exited with status 0.
 type Result struct {
 	Stdout []byte
-	// Stderr is cut to its last 64 KiB.
+	// Stderr holds the last 64 KiB of standard error.
 	Stderr []byte
-	// Greeting is the output of the login shell before the script ran, which is no part of
-	// Stdout: a start-up file that prints does so at each command.
+	// Greeting is the output that the login shell printed before the script started. It is excluded from
+	// Stdout, because a startup file that prints something does so for every command.
 	Greeting string
 }
 
-// ConnectError says that a machine could not be reached or did not let us in.
+// ConnectError means that a machine was unreachable or rejected the connection.
 type ConnectError struct {
 	Machine string
 	Address string // host:port
-	// Hint tells people what to do next; it may be empty.
+	// Hint suggests what to do next. It may be empty.
 	Hint string
 	Err  error
 }
@@ -77,17 +75,17 @@ func (e *ConnectError) Error() string {
 
 func (e *ConnectError) Unwrap() error { return e.Err }
 
-// CommandError says that a script ran and did not succeed.
+// CommandError means that a script failed.
 type CommandError struct {
 	Machine string
 	Step    string
 	// Command is the remote command line, without secrets.
 	Command string
-	// ExitCode is -1 where the script did not exit by itself.
+	// ExitCode is the script's exit status, or -1 if it did not exit normally.
 	ExitCode int
-	// Stderr is the end of standard error, as much of it as was kept.
+	// Stderr is the retained tail of standard error.
 	Stderr string
-	// Err is a further error (a signal, a limit, a lost connection); it may be nil.
+	// Err is the underlying error, such as a signal, an exceeded limit or a lost connection. It may be nil.
 	Err error
 }
 
@@ -95,8 +93,7 @@ func (e *CommandError) Error() string {
 	return fmt.Sprintf("machine %s: %s failed: %s", e.Machine, e.Step, e.Why())
 }
 
-// Why returns how the command ended, without the machine and the step: "exit code 1: no
-// space left".
+// Why describes the failure without the machine and step, for example "exit code 1: no space left".
 func (e *CommandError) Why() string {
 	var parts []string
 	if e.ExitCode >= 0 {
@@ -113,8 +110,8 @@ func (e *CommandError) Why() string {
 
 func (e *CommandError) Unwrap() error { return e.Err }
 
-// Quote makes one word of s for a POSIX shell, whatever s holds.
-// A NUL byte cannot be part of a word and is a programming error: it panics.
+// Quote quotes s as a single POSIX shell word. It panics if s contains a NUL byte, which a shell word cannot
+// represent.
 func Quote(s string) string {
 	if strings.ContainsRune(s, 0) {
 		panic("remote: NUL byte in a shell word")
@@ -125,7 +122,7 @@ func Quote(s string) string {
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
-// QuoteAll quotes each word and joins them by spaces.
+// QuoteAll quotes each word and joins the results with spaces.
 func QuoteAll(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, w := range words {
@@ -142,13 +139,13 @@ func needsQuote(r rune) bool {
 	return !strings.ContainsRune("-_./:=@%+,", r)
 }
 
-// saidLimit bounds, in bytes, one thing that a machine says in a message: long
-// enough for each line that a program has for people.
+// maxPlainBytes limits the length of a string from a machine in a message. It is enough for any human-readable
+// line.
 const maxPlainBytes = 1000
 
-// Plain returns a machine's text in a form for messages: one line that can be printed, of a
-// kilobyte at most. A terminal obeys what it prints, and a machine must not move the cursor
-// of the terminal that shows its errors.
+// Plain sanitizes text from a machine for use in a message, returning a single printable line truncated to
+// about 1 KB. This prevents a machine from injecting control sequences into the terminal that displays its
+// errors.
 func Plain(text string) string {
 	cut := len(text) > maxPlainBytes
 	if cut {

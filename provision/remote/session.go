@@ -13,12 +13,11 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// inputGrace limits how long a script's input may still be read after the script has ended:
-// readers of files and memory return at once, and one that waits for something else must
-// not delay the result.
+// inputGrace is how long to wait for a pending read of a script's input after the script has exited. Readers
+// backed by files or memory return immediately, and a reader that blocks must not delay the result.
 const inputGrace = time.Second
 
-// session is one SSH session, from its opening to its end.
+// session manages the lifecycle of one SSH session.
 type session struct {
 	client *Client
 	task   task
@@ -26,23 +25,23 @@ type session struct {
 	stderr tail
 
 	ssh   *ssh.Session
-	ended chan error    // how the command ended
-	fed   chan struct{} // closed when the input was sent, or never will be
+	ended chan error    // receives the command's result
+	fed   chan struct{} // closed when sending the input has finished or failed
 
 	mu      sync.Mutex
 	readErr error
 }
 
-// opened is a session whose command runs, or why there is none.
+// opened is the result of opening a session and starting its command.
 type opened struct {
 	session *ssh.Session
 	input   io.WriteCloser
 	err     error
 }
 
-// start opens the session and starts the command and the flow of its input.
-// The library waits for the machine without a context, so a goroutine waits;
-// one that is left behind ends with the machine's answer or the connection.
+// start opens the session, starts the command and begins sending its input. The library's calls do not take a
+// context, so they run in a goroutine. An abandoned goroutine exits when the machine responds or the connection
+// closes.
 func (s *session) start(ctx context.Context) error {
 	result := make(chan opened, 1)
 	go func() { result <- s.open(ctx) }()
@@ -76,7 +75,7 @@ func (s *session) open(ctx context.Context) opened {
 	return opened{session: session, input: input, err: s.client.cause(err)}
 }
 
-// wait returns how the command ended, or what ended it early.
+// wait returns the command's result, or the reason why it was interrupted.
 func (s *session) wait(ctx context.Context) error {
 	select {
 	case err := <-s.ended:
@@ -86,20 +85,20 @@ func (s *session) wait(ctx context.Context) error {
 	case <-s.client.done:
 		s.client.discard(s.ssh, true)
 		select {
-		case err := <-s.ended: // it ended just before the connection did
+		case err := <-s.ended: // the command finished just before the connection closed
 			return s.client.endOf(ctx, err)
 		default:
 			return s.client.err
 		}
 	case <-ctx.Done():
-		// In the background: a machine that hangs may not even take the goodbye.
+		// Close in the background, because Close can block if the machine hangs.
 		go s.client.discard(s.ssh, true)
 		s.client.stop(s.task)
 		return stopped(ctx)
 	}
 }
 
-// awaitInput leaves the caller's reader alone again, if it lets us.
+// awaitInput waits up to inputGrace for feed to stop using the caller's reader.
 func (s *session) awaitInput(ctx context.Context) {
 	grace := time.NewTimer(inputGrace)
 	defer grace.Stop()
@@ -110,11 +109,11 @@ func (s *session) awaitInput(ctx context.Context) {
 	}
 }
 
-// feed sends the input and then its end. A write that fails says that the
-// command wants no more; only a read that fails is an error.
+// feed sends the input and then closes it. A write error only means that the command has stopped reading, so
+// only read errors are recorded.
 func (s *session) feed(to io.WriteCloser) {
 	defer close(s.fed)
-	defer to.Close() //nolint:errcheck // the session may have ended before its input
+	defer to.Close() //nolint:errcheck // the session may have ended before all input was sent
 	from := &watchedReader{from: s.task.input}
 	_, _ = io.Copy(to, from)
 	if from.err != nil {
@@ -130,8 +129,8 @@ func (s *session) inputError() error {
 	return s.readErr
 }
 
-// discard closes a session, if there is one, and returns its slot. before says that
-// its command may still run.
+// discard closes s, if it is not nil, and releases its slot. abandoned means that the command may still be
+// running.
 func (c *Client) discard(s *ssh.Session, abandoned bool) {
 	if s != nil {
 		_ = s.Close()
@@ -140,8 +139,8 @@ func (c *Client) discard(s *ssh.Session, abandoned bool) {
 	<-c.slots
 }
 
-// endOf tells a script that ended without a status, because the machine sent
-// none, from one whose connection broke.
+// endOf returns the error for a finished command. If the exit status is missing, it sends a keepalive to
+// distinguish a server that omitted the status from a broken connection.
 func (c *Client) endOf(ctx context.Context, err error) error {
 	var missing *ssh.ExitMissingError
 	if !errors.As(err, &missing) {
@@ -163,12 +162,12 @@ func (c *Client) endOf(ctx context.Context, err error) error {
 	}
 }
 
-// stopped returns the reason why a script was stopped before its end.
+// stopped returns the error for a script that was stopped because ctx ended.
 func stopped(ctx context.Context) error {
 	return fmt.Errorf("stopped: %w", context.Cause(ctx))
 }
 
-// watchedReader remembers why reading ended, if not because of the end.
+// watchedReader records read errors other than io.EOF.
 type watchedReader struct {
 	from io.Reader
 	err  error
@@ -183,25 +182,23 @@ func (r *watchedReader) Read(p []byte) (int, error) {
 }
 
 const (
-	// stopTimeout bounds how long a cancelled Run waits for the machine to say
-	// that it told the script: a few round trips where the machine is well.
+	// stopTimeout limits how long a canceled Run waits for confirmation that the script was signaled. On a
+	// healthy machine that takes a few round trips.
 	stopTimeout = 2 * time.Second
-	// stopGrace is the time, in seconds, that a script has to clean up after SIGTERM before
-	// it is killed.
+	// stopGrace is the number of seconds that a script has to clean up between SIGTERM and SIGKILL.
 	stopGrace = 5
 )
 
-// newTag names one run of a script on a machine, so that it can be found there.
+// newTag returns a unique tag by which a script's process can be found on the machine.
 func newTag() string { return "weir-" + strings.ToLower(rand.Text()[:16]) }
 
-// stopper is a shell program that ends the process group of the run with that
-// tag: SIGTERM at once, SIGKILL after the grace. SSH's own signals do not
-// do: they do not reach what sudo runs, and leave children of the shell behind
-// (seen with OpenSSH 9.2).
+// stopper returns a shell program that terminates the process group of the script with the given tag. It sends
+// SIGTERM immediately and SIGKILL after stopGrace. SSH signal requests are not sufficient: they do not reach
+// commands run by sudo, and they leave the shell's children running (observed with OpenSSH 9.2).
 //
-// The tag is an argument of the script's shell. The brackets keep grep from
-// finding itself. The third word after the name in /proc/PID/stat is the group.
-// kill is given neither -s nor "--": dash wants the "--" that busybox refuses.
+// The tag is an argument of the script's shell. The brackets keep grep from matching itself. The third field
+// after the name in /proc/PID/stat is the process group. kill is called without -s, because dash would then
+// require a "--" that busybox rejects.
 func stopper(tag string) string {
 	return fmt.Sprintf(`for f in $(grep -al "[%s]%s" /proc/[0-9]*/cmdline 2>/dev/null); do `+
 		`read -r stat 2>/dev/null < "${f%%/cmdline}/stat" || continue; set -- ${stat##*) }; `+
@@ -210,9 +207,8 @@ func stopper(tag string) string {
 		`done`, tag[:1], tag[1:], stopGrace)
 }
 
-// stop ends a task on the machine, as well as that can be done in stopTimeout:
-// a machine that is not there must not hold up who gave up on it. One at a time,
-// so that stopping many scripts does not go beyond sshd's sessions.
+// stop terminates a task on the machine. It gives up after stopTimeout so that an unreachable machine does not
+// block the caller. Stops are serialized so that canceling many scripts does not exceed sshd's session limit.
 func (c *Client) stop(t task) {
 	if t.tag == "" {
 		return
@@ -245,8 +241,8 @@ func (c *Client) stop(t task) {
 	}
 }
 
-// stopSession opens a session that need not wait for the one that it is to end:
-// where sshd allows no more, on a connection of its own.
+// stopSession opens a session for stopping a script without waiting for a free slot. If sshd allows no more
+// sessions, it uses a separate connection.
 func (c *Client) stopSession(ctx context.Context) (*ssh.Session, func(), error) {
 	ends := c.sessions.begin()
 	session, err := c.ssh.NewSession()
@@ -272,25 +268,24 @@ func (c *Client) stopSession(ctx context.Context) (*ssh.Session, func(), error) 
 type Terminal struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
-	// Kind is the value of $TERM. Empty asks for no terminal on the machine: Stdin is then
-	// a pipe, and may end.
+	// Kind is the value of $TERM. If it is empty, no pseudo-terminal is requested and Stdin is a pipe that may
+	// reach EOF.
 	Kind          string
 	Rows, Columns int
-	// Resized tells each new size, rows first; nil never does.
+	// Resized delivers the new size, as rows and columns, whenever it changes. It may be nil.
 	Resized <-chan [2]int
 }
 
-// Shell runs a command, or the user's own shell where it is empty, as the user
-// who logs in, with nothing between it and the terminal. It returns the exit
-// code, or -1 where the session did not end by itself: ctx ended, or the
-// connection broke (a *LostError), which a silent machine's does after 35 s.
+// Shell runs command under the SSH user's account and connects it directly to the terminal. An empty command
+// starts the login shell. Shell returns the exit code, or -1 if ctx was canceled or the connection was lost (a
+// *LostError). An unresponsive machine is considered lost after 35 s.
 func (c *Client) Shell(ctx context.Context, command string, t Terminal) (exitCode int, err error) {
 	session, err := c.newSession(ctx)
 	if err != nil {
 		return -1, c.connectError(err)
 	}
 	defer func() {
-		go session.Close() //nolint:errcheck // a machine that hangs may not take the goodbye
+		go session.Close() //nolint:errcheck // in the background, because Close can block if the machine hangs
 		c.sessions.closed(true)
 	}()
 	session.Stdin, session.Stdout, session.Stderr = t.Stdin, t.Stdout, t.Stderr
@@ -313,7 +308,7 @@ func (c *Client) Shell(ctx context.Context, command string, t Terminal) (exitCod
 		case err := <-ended:
 			return endOfShell(c.cause(err))
 		case size := <-t.Resized:
-			_ = session.WindowChange(size[0], size[1]) // the text is only broken elsewhere
+			_ = session.WindowChange(size[0], size[1]) // best effort; a failure only affects line wrapping
 		case <-c.done:
 			return -1, c.err
 		case <-ctx.Done():

@@ -15,25 +15,24 @@ import (
 	"github.com/kevinburke/ssh_config"
 )
 
-// SSHConfig is an OpenSSH client's configuration (ssh_config(5)), as far as weir follows
-// it: Host and "Match host" blocks, Include, and of their keywords HostName, Port, User,
-// IdentityFile, IdentitiesOnly, IdentityAgent, ProxyJump, HostKeyAlias, UserKnownHostsFile
-// and RevokedHostKeys. Other keywords that change where a connection goes, or which
-// machines it trusts, are reported and not followed; a ProxyCommand is an error, and so are other
-// Match blocks, as what they hold cannot be judged.
+// SSHConfig is an OpenSSH client configuration; see ssh_config(5). weir supports Host and "Match host" blocks,
+// Include, and the keywords HostName, Port, User, IdentityFile, IdentitiesOnly, IdentityAgent, ProxyJump,
+// HostKeyAlias, UserKnownHostsFile and RevokedHostKeys. Other keywords that affect routing or host verification
+// are reported and ignored. ProxyCommand is an error, as are other kinds of Match blocks, which cannot be
+// evaluated.
 //
-// Where OpenSSH's client is installed it is asked instead (ssh -G): its answer holds for
-// every block, Include, token and quote.
+// If the OpenSSH client is installed, the configuration is resolved with ssh -G instead, which handles all
+// blocks, includes, tokens and quoting.
 type SSHConfig struct {
 	file, home, user string
 	config           *ssh_config.Config
-	client           *openssh // nil where it is not installed
+	client           *openssh // nil if ssh is not installed
 }
 
-// maxSSHConfig bounds the file, in bytes: people's have a few kilobytes.
+// maxSSHConfig is the maximum file size in bytes. Typical files are a few kilobytes.
 const maxSSHConfig = 1 << 20
 
-// ReadSSHConfig reads such a file. home is what ~ stands for in it.
+// ReadSSHConfig reads an OpenSSH client configuration file. home is the directory that ~ expands to.
 func ReadSSHConfig(file, home string) (*SSHConfig, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -55,18 +54,18 @@ func ReadSSHConfig(file, home string) (*SSHConfig, error) {
 	return c, nil
 }
 
-// notFollowed are keywords whose effect a person may count on.
+// unsupportedKeywords are keywords that weir ignores but users may rely on, so they produce a note.
 var unsupportedKeywords = []string{
 	"AddressFamily", "BindAddress", "BindInterface", "CanonicalizeHostname", "CASignatureAlgorithms", "CertificateFile", "GlobalKnownHostsFile",
 	"Ciphers", "HostKeyAlgorithms", "KexAlgorithms", "MACs", "PubkeyAcceptedAlgorithms", "KnownHostsCommand",
 	"PKCS11Provider", "PreferredAuthentications", "RequiredRSASize", "SecurityKeyProvider", "VerifyHostKeyDNS",
 }
 
-// Complete returns h with its empty fields filled from the configuration for alias, the
-// name that one would type after `ssh`. Fields that are set are kept, as options on a
-// command line win over the file. Jump hosts are completed too, by their addresses; those
-// of the file log in as h does unless the file says otherwise. notes list the settings of
-// the file that are not followed, one a line.
+// Complete returns h with its empty fields filled in from the configuration for alias, the host name as it
+// would be passed to ssh. Fields that are already set take precedence, like options on the ssh command line.
+// The jump hosts of h are completed too, using their addresses as aliases. Jump hosts defined in the file
+// inherit the credentials of h unless the file overrides them. notes has one line for each setting that is
+// ignored.
 func (c *SSHConfig) Complete(h Host, alias string) (completed Host, notes []string, err error) {
 	r := resolver{SSHConfig: c, alias: alias}
 	h, err = r.complete(h, true)
@@ -76,21 +75,20 @@ func (c *SSHConfig) Complete(h Host, alias string) (completed Host, notes []stri
 	return h, r.notes, nil
 }
 
-// resolving is the completion of one Host, and of its jump hosts.
+// resolver holds the state for completing one Host and its jump hosts.
 type resolver struct {
 	*SSHConfig
 	alias    string
 	depth    int
 	notes    []string
-	resolved settings // of the ssh client, where it is asked
+	resolved settings // output of ssh -G, if the client is used
 }
 
 func (r *resolver) note(format string, args ...any) {
 	r.notes = append(r.notes, fmt.Sprintf("%s, host %s: ", r.file, r.alias)+fmt.Sprintf(format, args...))
 }
 
-// get is the first value that the file has for the alias, "" where it has none
-// or "none".
+// get returns the first value of keyword for the alias, or "" if it is unset or "none".
 func (r *resolver) get(keyword string) string {
 	if r.client != nil {
 		return r.resolved.get(keyword)
@@ -134,7 +132,7 @@ func (r *resolver) complete(h Host, jumps bool) (Host, error) {
 
 func (r *resolver) address(h *Host) (err error) {
 	if name := r.get("HostName"); name != "" {
-		if r.client == nil { // else ssh has replaced the tokens
+		if r.client == nil { // otherwise ssh -G has already expanded the tokens
 			name, err = r.expand(name, *h)
 		}
 		if h.Address = name; err != nil {
@@ -150,11 +148,11 @@ func (r *resolver) address(h *Host) (err error) {
 	return nil
 }
 
-// hostKeys never gives verification up, whatever the file says.
+// hostKeys fills in the host key settings. It never disables verification, regardless of the configuration.
 func (r *resolver) hostKeys(h *Host) (err error) {
 	h.HostKeyAlias = cmp.Or(h.HostKeyAlias, r.get("HostKeyAlias"))
 	strict := strings.ToLower(r.get("StrictHostKeyChecking"))
-	strict = cmp.Or(map[string]string{"true": "yes", "false": "no"}[strict], strict) // as ssh -G has them
+	strict = cmp.Or(map[string]string{"true": "yes", "false": "no"}[strict], strict) // ssh -G prints true and false
 	if strict != "" && strict != "yes" && strict != "ask" {
 		r.note("StrictHostKeyChecking %s is not followed: host keys are always verified", strict)
 	}
@@ -169,7 +167,7 @@ func (r *resolver) hostKeys(h *Host) (err error) {
 	return err
 }
 
-// identity finds the key, and whose keys are offered.
+// identity fills in the private key file and the agent settings.
 func (r *resolver) identity(h *Host) (err error) {
 	h.IdentitiesOnly = h.IdentitiesOnly || strings.EqualFold(r.get("IdentitiesOnly"), "yes")
 	switch socket := r.get("IdentityAgent"); {
@@ -194,15 +192,15 @@ func (r *resolver) identity(h *Host) (err error) {
 	if len(files) == 0 {
 		files = []string{"~/.ssh/id_ed25519", "~/.ssh/id_ecdsa", "~/.ssh/id_rsa"}
 		if h.Agent || h.Password != "" {
-			return nil // no default key beside an agent or a password
+			return nil // do not add a default key if an agent or a password is configured
 		}
 	}
 	h.PrivateKeyFile, err = r.first("IdentityFile", files, *h)
 	return err
 }
 
-// first is the first of files that is there; where none is, the first of all,
-// so that what needs it says which file is missing.
+// first returns the first of files that exists. If none does, it returns the first one, so that a later error
+// names the missing file.
 func (r *resolver) first(keyword string, files []string, h Host) (string, error) {
 	found, all := "", []string{}
 	for _, file := range files {
@@ -214,7 +212,7 @@ func (r *resolver) first(keyword string, files []string, h Host) (string, error)
 			return "", fmt.Errorf("%s: %w", keyword, err)
 		}
 		all = append(all, path)
-		if !exists(path) && !exists(path+".pub") { // an agent may hold the private half
+		if !exists(path) && !exists(path+".pub") { // a .pub file is enough, because an agent may have the private key
 			continue
 		}
 		if found == "" {
@@ -234,8 +232,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// jump follows ProxyJump: the last host of the list connects to the machine,
-// and the first one is reached as its own entry in the file says.
+// jump applies ProxyJump. The last host in the list connects to the machine, and the first is reached according
+// to its own entry in the configuration.
 func (r *resolver) jump(h *Host, login Host) error {
 	list := r.get("ProxyJump")
 	if command := r.get("ProxyCommand"); command != "" && list == "" {
@@ -268,7 +266,7 @@ func (r *resolver) jump(h *Host, login Host) error {
 	return nil
 }
 
-// given completes the jump host that the Host has of its own.
+// completeJump completes a jump host that is set explicitly in h.
 func (r *resolver) completeJump(h *Host) error {
 	if r.depth++; r.depth > maxJumps {
 		return fmt.Errorf("more than %d jump hosts in a row: is there a loop?", maxJumps)
@@ -282,7 +280,7 @@ func (r *resolver) completeJump(h *Host) error {
 	return nil
 }
 
-// logInLike takes over how to log in and whom to trust, but not as whom.
+// inheritLogin copies the credentials and the known_hosts settings from other, but not the user.
 func (h *Host) inheritLogin(other Host) {
 	like := other
 	like.Name, like.Address, like.Port, like.User, like.Jump = h.Name, h.Address, h.Port, h.User, h.Jump
@@ -290,7 +288,7 @@ func (h *Host) inheritLogin(other Host) {
 	*h = like
 }
 
-// parseHop reads [user@]host[:port], or ssh://[user@]host[:port].
+// parseHop parses [user@]host[:port] or ssh://[user@]host[:port].
 func parseHop(hop string) (h Host, alias string, err error) {
 	rest := strings.TrimPrefix(hop, "ssh://")
 	if at := strings.LastIndex(rest, "@"); at >= 0 {
@@ -311,7 +309,7 @@ func parseHop(hop string) (h Host, alias string, err error) {
 	return h, alias, nil
 }
 
-// expand replaces ~, ${VARIABLES} and the tokens that weir knows the values of.
+// expand expands ~, ${VARIABLE} references and the % tokens that weir supports.
 func (r *resolver) expand(value string, h Host) (string, error) {
 	value = strings.Trim(value, `"`)
 	if rest, ok := strings.CutPrefix(value, "~/"); ok {

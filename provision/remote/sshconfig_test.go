@@ -11,7 +11,7 @@ import (
 	"weir/provision/remote"
 )
 
-// peoples is a configuration as people have them. HOME stands for their home.
+// typicalConfig is a realistic ssh_config. HOME is replaced with the home directory.
 const typicalConfig = `
 # what comes first wins
 Host db-1 db-2
@@ -58,7 +58,7 @@ Host *
     ServerAliveInterval 15
 `
 
-// home has the keys that the configuration names.
+// home creates a home directory with config and the key files that it refers to.
 func home(t *testing.T, config string) (dir, file string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -78,7 +78,7 @@ func home(t *testing.T, config string) (dir, file string) {
 	return dir, file
 }
 
-// withoutSSH has no ssh client found, so that the file is read here.
+// withoutSSH hides the ssh client, which forces the use of the built-in parser.
 func withoutSSH(t testing.TB) { t.Setenv("PATH", "") }
 
 func read(t *testing.T, config string) (*remote.SSHConfig, string) {
@@ -151,7 +151,7 @@ func TestComplete_FillsHostFromConfig(t *testing.T) {
 	}
 }
 
-// compare compares two Hosts with all of their jump hosts.
+// compare compares two Hosts, including their jump hosts.
 func compare(t *testing.T, got, want remote.Host) {
 	t.Helper()
 	for at := "the host"; ; at = "the jump host of " + at {
@@ -173,8 +173,7 @@ func compare(t *testing.T, got, want remote.Host) {
 func TestComplete_BuildsJumpHostChain(t *testing.T) {
 	c, _ := read(t, typicalConfig)
 	h := complete(t, c, remote.Host{Name: "far", Passphrase: "p", SudoPassword: "s", HostKey: "k"}, "far")
-	// "second" has a ProxyJump of its own, which does not count: the list says
-	// how it is reached.
+	// "second" has its own ProxyJump, which is ignored because the list determines how it is reached.
 	if got, want := h.JumpOption(), "ops@192.0.2.7:2222,everybody@[fd00::1]:2201,everybody@second.example.org:22"; got != want {
 		t.Errorf("got the jump hosts %s, want %s", got, want)
 	}
@@ -286,13 +285,13 @@ func TestReadSSHConfig_RejectsUnsupportedFiles(t *testing.T) {
 }
 
 func FuzzSSHConfig(f *testing.F) {
-	withoutSSH(f) // which would run what a "Match exec" says
+	withoutSSH(f) // the real ssh would run "Match exec" commands from the fuzzed input
 	f.Add(typicalConfig, "far")
 	f.Add("Host *\nProxyJump [", "x")
 	f.Add("Host *\nProxyJump a@b:1,,ssh://c\nIdentityFile %", "x")
 	f.Fuzz(func(t *testing.T, config, alias string) {
 		if strings.Contains(strings.ToLower(config), "include") {
-			return // reads other files
+			return // Include would read other files
 		}
 		file := filepath.Join(t.TempDir(), "config")
 		if err := os.WriteFile(file, []byte(config), 0o600); err != nil {

@@ -8,21 +8,20 @@ import (
 	"strings"
 )
 
-// sudoMissing is the exit code of the probe where there is no sudo; sudo's own is 1.
+// sudoMissing is the probe's exit code if sudo is not installed. sudo itself exits with 1.
 const sudoMissing = 3
 
 const (
-	// probeFree asks whether sudo works without a password; -k disregards that
-	// the user may have typed it a moment ago.
+	// probeFree checks whether sudo works without a password. -k ignores cached credentials.
 	probeFree = `command -v sudo >/dev/null || exit 3; exec sudo -n -k -- true`
-	// probePassword tries a password once: after its line the input ends, so that
-	// sudo cannot take what follows for a second and third try.
+	// probePassword tries a password exactly once. The input ends after the password, so sudo cannot consume
+	// further lines as retries.
 	probePassword = `exec sudo -S -k -p "" -- true`
 )
 
-// sudoState remembers how sudo makes us root on this connection.
+// sudoState caches how to become root on this connection.
 type sudoState struct {
-	turn chan struct{} // holds one token: who has it may probe
+	turn chan struct{} // holds one token, which must be taken before probing
 	how  *become
 }
 
@@ -32,9 +31,8 @@ func newSudoState() sudoState {
 	return s
 }
 
-// asUser finds out how a script's user is reached; the answer for root is asked
-// once a connection. Asking apart from the script keeps what sudo says and what
-// a script says from being mixed up.
+// asUser returns how to run a command as the SSH user or as root. sudo is probed once per connection,
+// separately from any script, so that its output cannot be confused with a script's.
 func (c *Client) asUser(ctx context.Context, root bool) (become, error) {
 	if !root || c.host.user() == defaultUser {
 		return become{}, nil
@@ -94,9 +92,9 @@ func (c *Client) probe(ctx context.Context, program, input string) (stderr strin
 	return string(result.Stderr), err
 }
 
-// sudoCause reads what sudo said: it has one exit code for all of its refusals.
-// The words are those of sudo 1.8 to 1.9 and of sudo-rs, in English (LC_ALL=C);
-// unknown words are ErrSudoRefused, with the words.
+// sudoCause classifies a sudo failure by its stderr, because sudo uses the same exit code for all failures. It
+// recognizes the English (LC_ALL=C) messages of sudo 1.8 to 1.9 and of sudo-rs, and returns ErrSudoRefused for
+// anything else.
 func sudoCause(e *CommandError) error {
 	stderr := strings.ToLower(e.Stderr)
 	for _, known := range []struct {
@@ -125,28 +123,25 @@ func sudoCause(e *CommandError) error {
 	return ErrSudoRefused
 }
 
-// loaderFailed is the loader's exit code where a script did not arrive whole.
+// loaderFailed is the loader's exit code if the script was truncated in transit.
 const loaderFailed = 125
 
-// startMark is the line that the loader waits for where sudo reads a password
-// from the same input: whether sudo took the password line or left it, the
-// script begins after this line.
+// startMark precedes the script on stdin if a sudo password is sent first. The loader skips to this line, so it
+// works whether or not sudo consumed the password.
 const startMark = "weir-script"
 
-// loader is a shell program that takes exactly n bytes of script from its
-// input, runs them in its own shell, and leaves the rest of the input to them.
+// loader returns a shell program that reads exactly n bytes of script from stdin, evaluates them in the current
+// shell and leaves the rest of stdin for the script.
 //
-// A shell that were given the script on its input would read ahead into what
-// follows (dash does), and so do some implementations of `head -c`: busybox'
-// loses what follows. dd reads what it is told to and no more. The script is
-// kept in a variable, not in a file: nothing is left behind when the machine or
-// the connection dies, a full disk does not matter, and secrets touch no disk.
+// A shell that read the script directly from stdin could read ahead into the data that follows, as dash does.
+// So do some implementations of `head -c`, including busybox's. dd reads only what it is told to. The script is
+// held in a variable rather than a file, so nothing is left behind if the machine or the connection dies, a
+// full disk does not matter, and secrets are never written to disk.
 //
-// "#" keeps the trailing newlines from being stripped; it is an empty comment
-// after the script. The one argument is the run's tag (see session.go), which is
-// nothing to the script. It is printed first: what came before it is the login
-// shell's own, and not of the script (see dial.go). The text holds no single quote and no newline, so that any
-// login shell passes it on as it is.
+// The appended "#" keeps command substitution from stripping trailing newlines, and becomes an empty comment at
+// the end of the script. The only argument is the run's tag (see session.go), which is hidden from the script.
+// It is printed first to mark the end of the login shell's own output (see dial.go). The program contains no
+// single quotes or newlines, so any login shell passes it through unchanged.
 func loader(n int, marked bool) string {
 	var b strings.Builder
 	b.WriteString(`echo "$1"; shift; PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; export PATH; `)
@@ -160,26 +155,25 @@ func loader(n int, marked bool) string {
 	return b.String()
 }
 
-// become says how a command runs as the wanted user.
+// become describes how to run a command as the target user.
 type become struct {
-	prefix   []string // sudo and its options; empty where we are that user already
-	password string   // what sudo reads first; empty where it does not ask
+	prefix   []string // sudo and its options; empty if we already are that user
+	password string   // sent to sudo first; empty if no password is needed
 }
 
-// shown is the command line for people: the loader's text would not help them.
+// shown returns the command line for use in messages. It omits the loader, which would not help the reader.
 func (b become) shown() string {
 	return QuoteAll(append(append([]string{}, b.prefix...), "env", "LC_ALL=C", "sh")...)
 }
 
-// command runs a shell program as the wanted user, with messages in English;
-// args are the program's.
+// command returns a command line that runs a shell program with args as the target user, in the C locale.
 func (b become) command(program string, args ...string) string {
 	words := append([]string{"exec"}, b.prefix...)
 	words = append(words, "env", "LC_ALL=C", "sh", "-c", program, "weir")
 	return QuoteAll(append(words, args...)...)
 }
 
-// load makes the command and the whole input for a script.
+// load returns the command line and the complete stdin for running s.
 func (b become) load(s Script, tag string) (command string, input io.Reader) {
 	text := s.Text
 	if !strings.HasSuffix(text, "\n") {

@@ -11,8 +11,8 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// fakeSudo behaves as sudo 1.9 does with the options that are used, and says
-// what it says. It asks where FAKE_SUDO_PASSWORD is set.
+// fakeSudo mimics the behavior and messages of sudo 1.9 for the options that weir uses. It requires a password
+// if FAKE_SUDO_PASSWORD is set.
 const fakeSudo = `#!/bin/sh
 stdin= noask=
 while :; do
@@ -46,7 +46,7 @@ FAKE_ROOT=yes exec "$@"
 func sudoPath(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "sudo"), []byte(fakeSudo), 0o755); err != nil { //nolint:gosec // a program
+	if err := os.WriteFile(filepath.Join(dir, "sudo"), []byte(fakeSudo), 0o755); err != nil { //nolint:gosec // the file must be executable
 		t.Fatal(err)
 	}
 	return "PATH=" + dir + ":" + os.Getenv("PATH")
@@ -73,7 +73,7 @@ func TestRunAsRoot(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer client.Close() //nolint:errcheck // never fails
+			defer client.Close() //nolint:errcheck // Close never fails
 			for range 2 {
 				result, err := client.Run(t.Context(), remote.Script{Text: script, Root: test.root, Stdin: strings.NewReader("input\n")})
 				if err != nil || string(result.Stdout) != test.want {
@@ -115,7 +115,7 @@ func TestRun_SudoErrors(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer client.Close() //nolint:errcheck // never fails
+			defer client.Close() //nolint:errcheck // Close never fails
 			_, err = client.Run(t.Context(), remote.Script{Step: "observe", Text: "true", Root: true})
 			if !errors.Is(err, test.cause) || !as[*remote.SudoError](err) || !as[*remote.CommandError](err) {
 				t.Fatalf("got %v, want %v", err, test.cause)
@@ -129,7 +129,7 @@ func TestRun_SudoErrors(t *testing.T) {
 	}
 }
 
-// withoutSudo is a PATH with what the probe needs, and no sudo.
+// withoutSudo returns a PATH that has the tools needed by the probe, but not sudo.
 func withoutSudo(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()

@@ -17,33 +17,30 @@ import (
 	"weir/provision/timeout"
 )
 
-// directTimeout limits the direct try: an address in the same network answers in
-// milliseconds, one that a firewall blocks never does.
+// directTimeout limits a direct connection attempt. An address on the same network responds within
+// milliseconds, while one behind a firewall never does.
 const directTimeout = time.Second
 
-// Reach dials addresses of a cluster from wherever this program runs: directly
-// where that works, else through machines that are reached by SSH. It remembers
-// per address which way worked. It is safe for concurrent use.
+// Reach dials cluster addresses directly if possible, and otherwise through SSH tunnels to the machines. It
+// remembers which route worked for each address. It is safe for concurrent use.
 type Reach struct {
 	routes []Dialer
 
 	mu     sync.Mutex
-	worked map[string]int // address to index of ways
+	worked map[string]int // maps an address to the index of the route that last worked
 }
 
 var _ Dialer = (*Reach)(nil)
 
-// Via returns a Reach that tries direct first, for at most a second an address,
-// and then through, all at once: several machines, so that one that is down does
-// not hide the others.
+// Via returns a Reach that tries direct first, for at most one second per address, and then all of through
+// concurrently. Passing several machines keeps the cluster reachable if one of them is down.
 func Via(direct Dialer, through ...Dialer) *Reach {
 	routes := append([]Dialer{shortDialer{direct}}, through...)
 	return &Reach{routes: routes, worked: make(map[string]int)}
 }
 
-// DialContext connects to address by the way that worked last; else directly,
-// and else through all machines at once, by the first that gets there: those
-// that are down cost no time then. The error is a *NoWayError.
+// DialContext connects to address. It tries the route that worked last, then a direct connection, and then all
+// machines concurrently, so that machines that are down add no delay. Errors are of type *NoWayError.
 func (r *Reach) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	var failed []error
 	for _, routes := range r.order(address) {
@@ -63,8 +60,8 @@ func (r *Reach) DialContext(ctx context.Context, network, address string) (net.C
 	return nil, &NoWayError{Address: address, Err: errors.Join(failed...)}
 }
 
-// order is the indexes of the ways, in the groups in which they are tried: the
-// one that worked last, the direct one, all others at once.
+// order returns the route indexes in the groups in which they are tried: the route that worked last, the direct
+// route, and then all others.
 func (r *Reach) order(address string) [][]int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -108,7 +105,7 @@ func (r *Reach) first(ctx context.Context, network, address string, routes []int
 			failed[a.route] = a.err
 			continue
 		}
-		go func() { // those that come too late
+		go func() { // close the connections that lose the race
 			for range len(routes) - i - 1 {
 				if late := <-results; late.err == nil {
 					_ = late.conn.Close()
@@ -126,7 +123,7 @@ func (r *Reach) remember(address string, route int) {
 	r.worked[address] = route
 }
 
-// shortDialer gives up where an answer from the same network would have come.
+// shortDialer limits each dial to directTimeout.
 type shortDialer struct{ Dialer }
 
 func (d shortDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
@@ -136,13 +133,12 @@ func (d shortDialer) DialContext(ctx context.Context, network, address string) (
 	return conn, timeout.Why(ctx, err)
 }
 
-// DialContext opens a TCP connection from the machine to address (host:port as
-// the machine sees it), through the SSH connection. Unlike x/crypto's, the
-// connection has deadlines, which Kafka clients need. It ends as a whole: there
-// is no closing of one direction. ctx bounds the dialling only.
+// DialContext opens a TCP connection from the machine to address, tunneled through the SSH connection. address
+// is a host:port as seen from the machine. Unlike the connections from x/crypto, the result supports deadlines,
+// which Kafka clients need. It does not support half-close. ctx applies only to dialing.
 //
-// A refusal by the address is a *net.OpError that wraps *ssh.OpenChannelError;
-// a broken SSH connection is a *ConnectError.
+// If the target refuses the connection, the error is a *net.OpError that wraps an *ssh.OpenChannelError. If the
+// SSH connection is broken, it is a *ConnectError.
 func (c *Client) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	if err := c.Err(); err != nil {
 		return nil, c.connectError(err)
@@ -165,7 +161,7 @@ func (c *Client) DialContext(ctx context.Context, network, address string) (net.
 	}
 }
 
-// Refused says that a connection was refused, dialled from here or from a machine.
+// Refused reports whether err is a refused connection, whether it was dialed directly or through a machine.
 func Refused(err error) bool {
 	var channelErr *ssh.OpenChannelError
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.As(err, &channelErr) && channelErr.Reason == ssh.ConnectionFailed && strings.Contains(channelErr.Message, "refused")
@@ -196,8 +192,8 @@ func NotListening(err error) bool {
 	return joined && slices.ContainsFunc(routes.Unwrap(), refusedByTarget)
 }
 
-// forwardConn is one end of a pipe whose other end is copied to and from an SSH
-// channel: the pipe has the deadlines that a channel lacks.
+// forwardConn is one end of a pipe whose other end is copied to and from an SSH channel. The pipe adds the
+// deadline support that a channel lacks.
 type forwardConn struct {
 	net.Conn
 	remote forwardAddr
@@ -216,7 +212,7 @@ func forward(channel net.Conn, address string) net.Conn {
 	return &forwardConn{Conn: ours, remote: forwardAddr(address)}
 }
 
-// RemoteAddr is the address that was dialled, as the machine sees it.
+// RemoteAddr returns the dialed address, as seen from the machine.
 func (c *forwardConn) RemoteAddr() net.Addr { return c.remote }
 
 type forwardAddr string

@@ -1,9 +1,9 @@
-// Package reply reads what a script on a machine printed: lines, most of them of
-// fields apart by tabs, and a mark at the end.
+// Package reply parses the output of scripts that run on machines. The output consists of lines, usually with
+// tab-separated fields, followed by an end marker.
 //
-// Everything in an answer is distrusted. One without its mark was cut off, and is an
-// error; text is made valid, and [Clip] bounds what of it goes into a message. How much a
-// machine may say in all is the limit of the [remote.Script].
+// All output is untrusted. A missing end marker means that the output was truncated, which is an error. Invalid
+// UTF-8 is replaced, and [Clip] limits how much text ends up in a message. The total size is limited by the
+// [remote.Script].
 package reply
 
 import (
@@ -16,10 +16,10 @@ import (
 	"weir/provision/remote"
 )
 
-// ErrCutOff says that an answer has no mark at its end.
+// ErrCutOff means that the output does not end with its marker.
 var ErrCutOff = errors.New("the answer was cut off: the script did not reach its end")
 
-// Lines returns the lines of an answer before its mark, which is the last one.
+// Lines returns the lines of out before mark, which must be the last line.
 func Lines(out []byte, mark string) ([]string, error) {
 	return trimMarker(strings.Split(strings.TrimSuffix(string(out), "\n"), "\n"), mark)
 }
@@ -35,14 +35,14 @@ func trimMarker(lines []string, mark string) ([]string, error) {
 	return lines[:last], nil
 }
 
-// Fields are a line's, apart by tabs; there is always one.
+// Fields splits a line at tabs. The result has at least one element.
 func Fields(line string) []string { return strings.Split(line, "\t") }
 
-// TextLimit bounds, in bytes, what of a machine's words goes into a message.
+// TextLimit is the maximum number of bytes of a machine's output that Clip keeps.
 const TextLimit = 200
 
-// Clip is a text that a machine chose as a message may hold it: one line that can be
-// printed, of 200 bytes and three dots at most.
+// Clip sanitizes text from a machine for use in a message. It returns a single printable line of at most 200
+// bytes plus an ellipsis.
 func Clip(text string) string {
 	if len(text) > TextLimit {
 		text = strings.ToValidUTF8(text[:TextLimit], "") + "..."
@@ -50,18 +50,18 @@ func Clip(text string) string {
 	return remote.Plain(text)
 }
 
-// Heard is an answer that is read as it arrives, since its script tells the machine's
-// time: a line "clock", with seconds since 1970 and a fraction.
+// Recorder collects a script's output as it arrives and notes when the first "clock" line is received. That
+// line holds the machine's time as fractional Unix seconds.
 type Recorder struct {
-	// Sent is when the question was; Now is the clock, and nil is time.Now.
+	// Sent is when the script was sent. Now returns the current time and defaults to time.Now.
 	Sent time.Time
 	Now  func() time.Time
 
-	clock time.Time // when the first line about it came
+	clock time.Time // when the first "clock" line arrived
 	lines []string
 }
 
-// Line takes the next line; it is made for a [remote.Script].
+// Line records a line of output. Use it as the Line callback of a [remote.Script].
 func (h *Recorder) Line(line string) {
 	if h.clock.IsZero() && strings.HasPrefix(line, "clock\t") {
 		now := h.Now
@@ -73,11 +73,11 @@ func (h *Recorder) Line(line string) {
 	h.lines = append(h.lines, line)
 }
 
-// Lines returns the lines before the mark.
+// Lines returns the recorded lines before mark.
 func (h *Recorder) Lines(mark string) ([]string, error) { return trimMarker(h.lines, mark) }
 
-// Offset returns the least and the most that a clock is ahead of this computer's: it was
-// read after the question was sent, and before the answer was heard.
+// Offset returns lower and upper bounds on how far the machine's clock is ahead of the local clock. The machine
+// read its clock after the script was sent and before the line was received.
 func (h *Recorder) Offset(clock string) (lower, upper time.Duration, err error) {
 	seconds, fraction, _ := strings.Cut(clock, ".")
 	sec, err := strconv.ParseInt(seconds, 10, 40)

@@ -7,33 +7,33 @@ import (
 	"strings"
 )
 
-// Turn is a machine's place in the order of a change.
+// Turn is a machine's position in the order of a change.
 type Turn struct {
 	Machine string `json:"machine"`
-	// Why says what puts it first or last; it is empty where nothing does.
+	// Why explains why the machine goes first or last. It is empty otherwise.
 	Why string `json:"why,omitempty"`
-	// First says that no other can change well before it.
+	// First is true if no other machine can safely change before this one.
 	First bool `json:"-"`
 }
 
-// Conditions say in words what the gates of a change wait for.
+// Conditions describes what the gates of a change wait for.
 type Conditions struct {
 	Before  string `json:"before,omitempty"`
 	After   string `json:"after,omitempty"`
 	Healthy string `json:"healthy,omitempty"`
 }
 
-// Place is the position of a machine among those that are to change.
+// Place is a machine's priority in the order of a change.
 type Place int
 
-// The places. Among equals the order in which they were given stays.
+// Places, in order. Machines with the same place keep their original order.
 const (
 	First Place = iota
 	Between
 	Last
 )
 
-// Arrange puts machines into the order of their places.
+// Arrange stably sorts machines by their place.
 func Arrange(machines []string, place func(machine string) (p Place, why string)) []Turn {
 	type placed struct {
 		Turn
@@ -52,16 +52,17 @@ func Arrange(machines []string, place func(machine string) (p Place, why string)
 	return turns
 }
 
-// Replaced is a machine that leaves, and whose id another machine gets.
+// Replaced is a machine that is being removed and whose ID goes to another machine.
 type Replaced struct {
 	Machine string
 	ID      int
-	// Runs says that its server is yet to be stopped, Back that the server with its id runs on the other machine.
+	// Runs is true if the old server is still running. Back is true if the server with this ID is running on
+	// the new machine.
 	Runs, Back bool
 }
 
-// OneByOne refuses to replace a machine that runs together with others. It stops only while no server is missing, and
-// the machines that take the places of others start after that.
+// OneByOne rejects replacing a running machine together with other machines. A running server is stopped only
+// while no server is missing, but the replacements start only after it has stopped.
 func OneByOne(replaced []Replaced) error {
 	var running []string
 	left := map[int]bool{}

@@ -12,7 +12,7 @@ func TestOneByOne(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		replaced []Replaced
-		wantErr  string // what is to be listed again; empty where the change may begin
+		wantErr  string // substring of the expected error; empty if the change is allowed
 	}{
 		{"one runs", []Replaced{runs("m1", 1)}, ""},
 		{"two run", []Replaced{runs("m1", 1), runs("m2", 2)}, "list m2 again"},

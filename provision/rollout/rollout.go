@@ -1,11 +1,11 @@
 // Package rollout changes the machines of a cluster in a safe order.
 //
-// Machines on which nothing runs now are switched all at once: new ones, and those whose server is down. The others are
-// switched one at a time: before each the order is asked again, since leaders
-// move; a gate must hold before the change and another after it; the first
-// failure ends the run before the next machine. Nothing here knows what the
-// cluster is, and nothing is undone: the next run finds what is still pending
-// and goes on from there.
+// Machines without a running server, such as new ones, are switched concurrently. The others are switched one
+// at a time. The order is recomputed before each machine because leadership moves, and a gate must pass both
+// before and after each switch. The first failure stops the rollout before the next machine.
+//
+// The package knows nothing about the kind of cluster, and it never rolls back. The next run finds the changes
+// that are still pending and resumes from there.
 package rollout
 
 import (
@@ -23,74 +23,72 @@ import (
 	"weir/provision/timeout"
 )
 
-// DefaultTimeout is the longest time that a gate may stay shut. A broker that died checks
-// its logs when it starts and then copies what it missed: minutes, while Strimzi's five
-// were seen to be too few on large disks.
+// DefaultTimeout is the longest wait at a gate. After an unclean shutdown, a broker has to recover its logs and
+// then catch up with its leaders, which takes minutes. Strimzi's five minutes have proved too short for large
+// disks.
 const DefaultTimeout = 10 * time.Minute
 
-// Rollout is one change of a cluster. Functions that are nil hold at once.
+// Rollout describes one change to a cluster. A nil gate passes immediately.
 type Rollout struct {
-	// Fresh are machines on which nothing runs that a change could disturb.
+	// Fresh are the machines that have no running service to interrupt.
 	Fresh []string
-	// Running are machines whose service is interrupted by the change.
+	// Running are the machines whose service the change interrupts.
 	Running []string
 
-	// Ready must hold before the fresh machines are switched.
+	// Ready is the gate that must pass before the fresh machines are switched.
 	Ready func(ctx context.Context) error
-	// Order returns the pending machines in the order in which they should
-	// change as things are now. Only the first is taken: it is asked again for
-	// each, since leaders move. It may fail while a cluster that just changed
-	// finds itself, and is then asked again.
+	// Order returns the pending machines in the order in which they should change, given the cluster's current
+	// state. Only the first one is used before Order is called again, because leadership moves. Errors are
+	// retried, because the cluster may still be settling after the previous change.
 	Order func(ctx context.Context, pending []string) ([]Turn, error)
-	// Before and After are the gates around the change of a running machine.
+	// Before and After are the gates before and after the switch of a running machine.
 	Before, After func(ctx context.Context, machine string) error
-	// Switch changes one machine. It is called once for each and for several
-	// fresh ones at the same time; its error, which must name the machine, ends
-	// the run.
+	// Switch changes one machine. It is called once per machine, and concurrently for fresh machines. An error
+	// aborts the rollout and must name the machine.
 	Switch func(ctx context.Context, machine string) error
-	// Healthy is the gate of the whole cluster, after the fresh machines and at the end.
+	// Healthy is the cluster-wide gate. It is checked after the fresh machines and at the end.
 	Healthy func(ctx context.Context) error
-	// Joined replaces Healthy after the fresh machines where running ones are still to
-	// change; nil leaves it to Healthy.
+	// Joined, if not nil, is used instead of Healthy after the fresh machines if running machines still have to
+	// change.
 	Joined func(ctx context.Context) error
 
-	// Timeout bounds the wait for each gate; 0 is DefaultTimeout.
+	// Timeout limits the wait at each gate. It defaults to DefaultTimeout.
 	Timeout time.Duration
-	// Observe is called for every step as it happens, one call at a time.
+	// Observe is called for every event. Calls are serialized.
 	Observe func(Event)
 }
 
-// Start is a machine whose service a change starts, or starts again.
+// Start is a machine whose service a change starts or restarts.
 type Start struct {
 	Machine string
-	// Runs says that the service runs until then, New that the machine is yet to be made.
+	// Runs is true if the service is currently running. New is true if the machine has not been created yet.
 	Runs, New bool
 }
 
-// UnansweredError says that there was no answer to the question whether a service may
-// start. No change goes on without the answer; a plan does, as it may make the machines
-// that are asked.
+// UnansweredError means that the cluster could not be queried about whether a service can start. This blocks a
+// change but not a plan, because the plan may itself create the machines that would be queried.
 type UnansweredError struct{ Err error }
 
 func (e *UnansweredError) Error() string { return e.Err.Error() }
 
 func (e *UnansweredError) Unwrap() error { return e.Err }
 
-// Step is a part of a rollout.
+// Step is a stage of a rollout.
 type Step string
 
-// The steps, in a person's words.
+// Steps, named as they appear in output.
 const (
 	Ordering Step = "choose the next machine"
 	Before   Step = "wait until it may change"
 	Switch   Step = "switch"
 	After    Step = "wait until it is back"
 	Healthy  Step = "wait until the cluster is healthy"
-	// Reboot is a part of Switch, and is only waited for.
+	// Reboot is the part of Switch that waits for a machine to boot. It is reported only with the phase
+	// Waiting.
 	Reboot Step = "wait for its reboot"
 )
 
-// Doing describes the step to people while it is under way.
+// Doing returns the progress message for a step that is in progress.
 func (s Step) Doing() string {
 	if s == Switch {
 		return "change it and restart its servers; a stop can take 3 minutes"
@@ -98,20 +96,20 @@ func (s Step) Doing() string {
 	return string(s)
 }
 
-// Event is something that happened.
+// Event reports the progress of a step.
 type Event struct {
-	// Machine is empty where the step concerns the whole cluster.
+	// Machine is empty for a cluster-wide step.
 	Machine string
 	Step    Step
 	Phase   Phase
-	// Took is the duration of the step so far.
+	// Took is the time elapsed since the step started.
 	Took time.Duration
-	// Err says why the step failed, or what it still waits for.
+	// Err is the reason why the step failed or is still waiting.
 	Err error
 }
 
-// Reason explains Err to people. Servers that were just started refuse connections, which is no
-// fault while a step waits for them.
+// Reason returns a human-readable form of Err. A refused connection while waiting is reported as a startup in
+// progress, because servers refuse connections until they are ready.
 func (e Event) Reason() string {
 	var cause interface {
 		error
@@ -126,11 +124,11 @@ func (e Event) Reason() string {
 	return e.Err.Error()
 }
 
-// Phase says what became of a step.
+// Phase is the status of a step.
 type Phase string
 
-// The phases of a step: started once, waiting any number of times, then
-// finished or failed.
+// Phases of a step. A step is started once, can be waiting any number of times, and then is either finished or
+// failed.
 const (
 	Started  Phase = "started"
 	Waiting  Phase = "waiting"
@@ -138,13 +136,12 @@ const (
 	Failed   Phase = "failed"
 )
 
-// Error says where a rollout stopped.
+// Error reports where a rollout failed.
 type Error struct {
-	// Machine is empty where the step concerns the whole cluster.
+	// Machine is empty for a cluster-wide step.
 	Machine string
 	Step    Step
-	// Done and Pending are the machines that were changed with success, and
-	// those that were not: Machine is among the latter.
+	// Done lists the machines that were changed successfully. Pending lists the rest, including Machine.
 	Done, Pending []string
 	Err           error
 }
@@ -154,7 +151,7 @@ func (e *Error) Error() string {
 	if e.Machine != "" {
 		where = "machine " + e.Machine + ": " + where
 	}
-	if e.Step == Switch { // whose error names the machine, and the step within it
+	if e.Step == Switch { // the error from Switch already names the machine and the failed step
 		where = ""
 	}
 	s := fmt.Sprintf("%s%v", where, e.Err)
@@ -166,7 +163,7 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// Run carries out the rollout. Its error is an *Error.
+// Run executes the rollout. Errors are of type *Error.
 func Run(ctx context.Context, r Rollout) error {
 	run := &run{Rollout: r, pending: slices.Sorted(slices.Values(slices.Concat(r.Fresh, r.Running)))}
 	if r.Timeout == 0 {
@@ -178,22 +175,22 @@ func Run(ctx context.Context, r Rollout) error {
 	if err := run.rolling(ctx); err != nil {
 		return err
 	}
-	// Behind fresh machines alone this gate has just held.
+	// If there were only fresh machines, this gate has just passed.
 	if len(r.Running) == 0 && len(r.Fresh) > 0 {
 		return nil
 	}
 	return run.gate(ctx, "", Healthy, r.Healthy)
 }
 
-// run is a rollout under way.
+// run holds the state of a rollout in progress.
 type run struct {
 	Rollout
 	mu            sync.Mutex
 	done, pending []string
 }
 
-// fresh switches all machines on which nothing runs, waits for every one of
-// them even if one fails, and then for the cluster that they make up.
+// fresh switches all fresh machines concurrently and waits for all of them, even if one fails. It then waits
+// for the cluster-wide gate.
 func (r *run) fresh(ctx context.Context) error {
 	if len(r.Fresh) == 0 {
 		return nil
@@ -233,8 +230,9 @@ func (r *run) rolling(ctx context.Context) error {
 	return nil
 }
 
-// chosen returns the next machine once it may change. While that waits, another can come to be
-// the first: a broker that stopped a moment before is missed late, and no other may change then.
+// awaitNext returns the next machine once its Before gate has passed. While it waits, another machine may get
+// priority: a broker that has just stopped is noticed only after a delay, and no other machine can change until
+// it is back.
 func (r *run) awaitNext(ctx context.Context, pending []string) (string, error) {
 	for {
 		turn, err := r.next(ctx, pending)
@@ -259,7 +257,7 @@ func (r *run) awaitNext(ctx context.Context, pending []string) (string, error) {
 	}
 }
 
-// one changes a machine that may change, and waits until it is back.
+// switchOne switches one machine and waits until it is back.
 func (r *run) switchOne(ctx context.Context, machine string) error {
 	err := r.step(machine, Switch, func(func(error)) error { return r.Switch(ctx, machine) })
 	if err != nil {
@@ -271,7 +269,7 @@ func (r *run) switchOne(ctx context.Context, machine string) error {
 	return r.gate(ctx, machine, After, func(ctx context.Context) error { return r.After(ctx, machine) })
 }
 
-// next asks for the machine to change next. Without an order it is the first.
+// next returns the machine to change next. If Order is nil, that is the first pending machine.
 func (r *run) next(ctx context.Context, pending []string) (Turn, error) {
 	if r.Order == nil {
 		return Turn{Machine: pending[0]}, nil
@@ -290,7 +288,7 @@ func (r *run) next(ctx context.Context, pending []string) (Turn, error) {
 	return turns[0], nil
 }
 
-// gate waits until condition holds.
+// gate waits until condition returns nil.
 func (r *run) gate(ctx context.Context, machine string, step Step, condition func(context.Context) error) error {
 	if condition == nil {
 		return nil
@@ -304,7 +302,7 @@ func (r *run) gate(ctx context.Context, machine string, step Step, condition fun
 	return nil
 }
 
-// step does something and tells the observer of it.
+// step runs do and reports its progress to the observer.
 func (r *run) step(machine string, step Step, do func(waiting func(error)) error) error {
 	began := time.Now()
 	emit := func(phase Phase, err error) {

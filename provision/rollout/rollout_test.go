@@ -15,7 +15,7 @@ import (
 
 var errGateClosed = errors.New("replica missing")
 
-// diary writes down in order what the engine asks for.
+// callLog records the calls that a rollout makes, in order.
 type callLog struct {
 	mu    sync.Mutex
 	lines []string
@@ -27,7 +27,7 @@ func (d *callLog) write(format string, args ...any) {
 	d.lines = append(d.lines, fmt.Sprintf(format, args...))
 }
 
-// rollout is one whose functions all hold and are written down.
+// rollout returns a Rollout whose hooks all succeed and record their calls.
 func (d *callLog) rollout() Rollout {
 	note := func(what string) func(context.Context, string) error {
 		return func(_ context.Context, m string) error { d.write("%s %s", what, m); return nil }
@@ -59,7 +59,7 @@ func TestRun_RecomputesOrderBeforeEachMachine(t *testing.T) {
 	d.expect(t, "order a,b", "before b", "switch b", "after b", "order a", "before a", "switch a", "after a", "healthy")
 }
 
-// A broker is registered for seconds after it has stopped.
+// A broker stays registered for several seconds after it has stopped.
 func TestRun_PriorityMachinePreemptsWaitingOne(t *testing.T) {
 	var d callLog
 	r := d.rollout()
@@ -187,7 +187,7 @@ func TestRun_StopsAtFirstFailure(t *testing.T) {
 				if !slices.Equal(stop.Pending, []string{"a", "b"}) {
 					t.Errorf("pending %v, want [a b]", stop.Pending)
 				}
-				d.lines = slices.Compact(d.lines) // the order is asked again while the gate is shut
+				d.lines = slices.Compact(d.lines) // Order is called repeatedly while the gate is closed
 				d.expect(t, test.lines...)
 			})
 		})

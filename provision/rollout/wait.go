@@ -9,18 +9,17 @@ import (
 	"github.com/cenkalti/backoff/v5"
 )
 
-// How often a condition is looked at: soon at first, as most hold at once or
-// within a second, and never so often that looking disturbs. Each pause is
-// longer by pauseGrowth, so that it is about a twentieth of what was waited so
-// far: a broker that starts in eight seconds is seen within half of one.
-// There is no jitter, as nobody else waits at the same time.
+// Polling intervals for a condition. They start short, because most conditions are met within a second, but
+// never so short that polling burdens the cluster. Each interval grows by pauseGrowth, which keeps it at about
+// 5% of the time waited so far, so a broker that starts in 8 s is noticed within 0.5 s. There is no jitter,
+// because there is only one waiter.
 const (
 	firstPause  = 150 * time.Millisecond
 	lastPause   = 1500 * time.Millisecond
 	pauseGrowth = 1.04
 )
 
-// WaitError says that a condition did not come to hold in time.
+// WaitError means that a condition was not met before the timeout.
 type WaitError struct {
 	Waited time.Duration
 	// Err is the condition's last error.
@@ -33,10 +32,10 @@ func (e *WaitError) Error() string {
 
 func (e *WaitError) Unwrap() error { return e.Err }
 
-// Wait checks condition until it returns nil, at once and then with growing pauses, for as
-// long as the timeout allows; a check that is running then is cancelled. The error is a
-// *WaitError where the time ran out; where ctx ended, it is ctx's cause, with the condition's
-// last error. waiting, when set, is called each time it does not hold.
+// Wait polls condition, first immediately and then with backoff, until it returns nil or the timeout expires. A
+// check that is in progress at the timeout is canceled. Wait returns a *WaitError on timeout. If ctx is
+// canceled, it returns the context's cause joined with the condition's last error. waiting, if not nil, is
+// called after each failed check.
 func Wait(ctx context.Context, timeout time.Duration, condition func(context.Context) error, waiting func(error)) error {
 	began := time.Now()
 	bounded, cancel := context.WithTimeout(ctx, timeout)
@@ -44,7 +43,7 @@ func Wait(ctx context.Context, timeout time.Duration, condition func(context.Con
 	var last error
 	poll := func() (struct{}, error) {
 		err := condition(bounded)
-		// What a cancelled look says is only that it was cancelled.
+		// Keep the previous error if this check failed only because it was canceled.
 		if err != nil && (last == nil || bounded.Err() == nil) {
 			last = err
 		}
@@ -67,5 +66,5 @@ func Wait(ctx context.Context, timeout time.Duration, condition func(context.Con
 	case bounded.Err() != nil:
 		return &WaitError{Waited: time.Since(began), Err: last}
 	}
-	return err // the condition said that it will never hold (backoff.Permanent)
+	return err // the condition returned a permanent error (backoff.Permanent)
 }

@@ -63,7 +63,7 @@ func TestWait_DelayWithinFivePercent(t *testing.T) {
 
 func TestWait_TimeoutKeepsLastError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		// The last look is cancelled: its own error must not hide the reason.
+		// The last check is canceled, and its error must not hide the real reason.
 		polls := 0
 		err := Wait(t.Context(), 10*time.Second, func(ctx context.Context) error {
 			if polls++; polls < 3 {

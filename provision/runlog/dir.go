@@ -17,28 +17,28 @@ import (
 )
 
 const (
-	// kept is the number of logs that a stack keeps: those of some weeks of work, also where a script has
-	// changed many topics.
+	// maxLogs is the number of logs retained per stack. It covers a few weeks of work, even if a script changes
+	// many topics.
 	maxLogs = 300
-	// sizeLimit bounds, in bytes, what is read of one log. A first install of a
-	// hundred machines writes some ten MB.
+	// sizeLimit is the maximum number of bytes read from one log. The initial installation of 100 machines
+	// writes tens of megabytes.
 	sizeLimit = 256 << 20
 
 	suffix = ".jsonl"
 )
 
-// Dir is the directory with the logs of a stack's runs.
+// Dir is the directory that holds a stack's run logs.
 type Dir string
 
-// In is the directory of a stack of the project in root.
+// In returns the run log directory of a stack in the project at root.
 func In(root, stack string) Dir { return Dir(filepath.Join(root, ".weir", stack, "runs")) }
 
-// idTime is the format of the time at the beginning of an ID. Two runs may well follow each
-// other within a second, and the later one must have the later ID.
+// idTime is the format of the timestamp that starts a run ID. It has millisecond precision so that runs within
+// the same second sort in order.
 const idTime = "20060102T150405.000Z"
 
-// Begin begins the log of a run and removes the oldest ones. Until it is closed, or this
-// process ends, the run counts as running.
+// Begin creates the log for a new run and prunes the oldest logs. The run counts as running until the log is
+// closed or the process exits.
 func (d Dir) Begin(b Begin, now func() time.Time) (*Log, error) {
 	if err := os.MkdirAll(string(d), 0o700); err != nil {
 		return nil, fmt.Errorf("run log: %w", err)
@@ -58,7 +58,7 @@ func (d Dir) Begin(b Begin, now func() time.Time) (*Log, error) {
 
 func (d Dir) file(id string) string { return filepath.Join(string(d), id+suffix) }
 
-// ids returns the ids of all logs, the newest first: they begin with the time.
+// ids returns the IDs of all logs, newest first. IDs start with a timestamp, so they sort chronologically.
 func (d Dir) ids() ([]string, error) {
 	files, err := os.ReadDir(string(d))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -82,14 +82,14 @@ func (d Dir) prune() error {
 	}
 	var errs []error
 	for _, id := range ids[maxLogs:] {
-		if err := os.Remove(d.file(id)); !errors.Is(err, fs.ErrNotExist) { // another run may prune too
+		if err := os.Remove(d.file(id)); !errors.Is(err, fs.ErrNotExist) { // another run may be pruning concurrently
 			errs = append(errs, err)
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// Runs are all runs that are kept, the newest first.
+// Runs returns all retained runs, newest first.
 func (d Dir) Runs() ([]Run, error) {
 	ids, err := d.ids()
 	if err != nil {
@@ -99,7 +99,7 @@ func (d Dir) Runs() ([]Run, error) {
 	for _, id := range ids {
 		entries, running, err := Read(d.file(id))
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // pruned meanwhile
+			continue // pruned since the directory was listed
 		}
 		if err != nil {
 			return nil, err
@@ -109,11 +109,11 @@ func (d Dir) Runs() ([]Run, error) {
 	return runs, nil
 }
 
-// Last is the name that the newest run has besides its own.
+// Last is an alias for the ID of the most recent run.
 const Last = "last"
 
-// Find returns the run whose ID begins like that, with its entries. More than
-// one, or none, is an error.
+// Find returns the run whose ID starts with prefix, along with its entries. It returns an error unless exactly
+// one run matches.
 func (d Dir) Find(prefix string) (Run, []Entry, error) {
 	ids, err := d.ids()
 	if err != nil {
@@ -134,14 +134,14 @@ func (d Dir) Find(prefix string) (Run, []Entry, error) {
 	return runOf(found[0], entries, running), entries, err
 }
 
-// Read reads a log and says whether who began it still runs. What a kill, or a
-// full disk, left of a line is passed over.
+// Read returns the entries of a log and reports whether the process that started it is still running. It skips
+// partial lines left by a kill or a full disk.
 func Read(path string) (entries []Entry, running bool, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, false, err
 	}
-	defer f.Close() //nolint:errcheck // it was only read
+	defer f.Close() //nolint:errcheck // read-only; a close error is harmless
 	lines := bufio.NewReaderSize(io.LimitReader(f, sizeLimit), 64<<10)
 	for {
 		line, err := lines.ReadBytes('\n')

@@ -1,12 +1,12 @@
-// Package runlog keeps what runs did: one file a run, one JSON object a line.
+// Package runlog records what each run did, in one JSON Lines file per run.
 //
-// Whoever starts a run begins its log; the provider, which is another process,
-// appends to it. Each entry is one write, so that a kill at any moment leaves a
-// log that can be read: what was written is there, and a run without an end was
-// cut off. Secrets that the writer knows of are masked in every entry.
+// The process that starts a run creates the log, and the provider, which is a separate process, appends to it.
+// Each entry is appended with a single write, so the log stays readable if a process is killed at any point. A
+// log without an End entry belongs to a run that was killed. Secrets known to the writer are masked in every
+// entry.
 //
-// Limits: a log is for one computer and one user; it is no proof against
-// whoever may write to the project's directory.
+// Logs are local to one workstation and one user. They are not tamper-proof: anyone with write access to the
+// project directory can modify them.
 package runlog
 
 import (
@@ -22,11 +22,12 @@ import (
 	"weir/provision/rollout"
 )
 
-// Entry is one line of a log. Exactly one of its parts is set. Fields are only
-// ever added.
+// Entry is one line of a log. Exactly one of the payload fields is set. Fields may be added in later versions
+// but are never removed.
 type Entry struct {
 	At time.Time `json:"at"`
-	// Resource names the resource of the entry, "Kafka kafka"; empty is the run.
+	// Resource names the resource that the entry refers to, such as "Kafka kafka". It is empty for entries
+	// about the whole run.
 	Resource string `json:"resource,omitempty"`
 
 	Begin   *Begin           `json:"begin,omitempty"`
@@ -41,61 +42,61 @@ type Entry struct {
 	End     *End             `json:"end,omitempty"`
 }
 
-// Begin says who started the run, and how. It is a log's first entry.
+// Begin records who started the run and how. It is the first entry of a log.
 type Begin struct {
 	Stack string `json:"stack"`
-	// Command is the command that was typed: "up", "down --yes"; "pulumi" where ops was
-	// bypassed and its arguments are not known.
+	// Command is the command that was run, such as "up" or "down --yes". It is "pulumi" if the Pulumi CLI was
+	// used directly, in which case the arguments are unknown.
 	Command string `json:"command"`
 	Who     string `json:"who"`
 	On      string `json:"on"`
 	PID     int    `json:"pid"`
-	// Version is that of the program that began the log.
+	// Version is the version of the program that created the log.
 	Version string `json:"version"`
 }
 
-// Plan lists what would be done to a resource. Only previews have one.
+// Plan lists the planned changes to a resource. It appears only in previews.
 type Plan struct {
-	// Removal says that this is what would be done where the resource is no
-	// longer declared; which of the two it is, only the engine knows.
+	// Removal is true if this plan applies only when the resource is no longer declared. Only the Pulumi engine
+	// knows whether that is the case.
 	Removal bool `json:"removal,omitempty"`
-	// Unknown says why there is no plan yet.
+	// Unknown explains why the plan cannot be computed yet.
 	Unknown string `json:"unknown,omitempty"`
-	// Note is further information for people.
+	// Note is additional human-readable information.
 	Note string `json:"note,omitempty"`
 	fleet.Plan
 }
 
-// Work is the engine's work on one resource: an entry at its beginning, and
-// another at its end.
+// Work records an operation of the Pulumi engine on one resource. One entry is written when the operation
+// starts and another when it ends.
 type Work struct {
-	Action machine.Action `json:"action"` // create, change or remove
+	Action machine.Action `json:"action"` // Action is create, change or remove.
 	Ended  bool           `json:"ended,omitempty"`
-	// Error says why the work failed; empty where it did not.
+	// Error is the reason why the operation failed. It is empty on success.
 	Error   string  `json:"error,omitempty"`
 	Seconds float64 `json:"seconds,omitempty"`
 }
 
-// Step is a step that was carried out. Machine is empty where the cluster did it.
+// Step records a completed step. Machine is empty for a cluster-level step.
 type Step struct {
 	Machine string `json:"machine,omitempty"`
 	machine.Step
 	Seconds float64 `json:"seconds"`
 }
 
-// Gate is a condition that was waited for. While it does not hold there is an
-// entry for each new reason.
+// Gate records a wait for a health check. While the check is not passing, an entry is written whenever the
+// reason changes.
 type Gate struct {
-	// Machine is empty where the gate is the whole cluster's.
+	// Machine is empty for a cluster-wide gate.
 	Machine string        `json:"machine,omitempty"`
 	Gate    rollout.Step  `json:"gate"`
-	Phase   rollout.Phase `json:"phase"` // waiting, finished or failed
-	// Reason says what the gate still waits for, or why it failed.
+	Phase   rollout.Phase `json:"phase"` // Phase is waiting, finished or failed.
+	// Reason describes what the gate is waiting for, or why it failed.
 	Reason  string  `json:"reason,omitempty"`
 	Seconds float64 `json:"seconds"`
 }
 
-// End says how a run ended. It is the last entry of a run that was not cut off.
+// End records how a run ended. It is the last entry, and is missing if the run was killed.
 type End struct {
 	Outcome Outcome  `json:"outcome"`
 	Errors  []string `json:"errors,omitempty"`
@@ -105,8 +106,8 @@ type End struct {
 // Outcome is the result of a run.
 type Outcome string
 
-// The outcomes. Running is never written, and CutOff where the engine alone was killed:
-// that they have no end tells them.
+// Run outcomes. Running is never written to a log, and CutOff is written only if just the Pulumi engine was
+// killed. Otherwise both are inferred from the absence of an End entry.
 const (
 	Done        Outcome = "done"
 	Unhealthy   Outcome = "not healthy"
@@ -116,11 +117,11 @@ const (
 	Running     Outcome = "running"
 )
 
-// Seconds is a duration as entries hold it, to the millisecond.
+// Seconds converts d to seconds with millisecond precision, as stored in entries.
 func Seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
 
-// Gates returns an observer that writes what is worth telling of a roll: the end
-// of each wait, and each new reason to go on waiting.
+// Gates returns an observer that logs the notable events of a rolling restart: the end of each wait, and each
+// change in the reason for waiting.
 func Gates(write func(Entry)) func(rollout.Event) {
 	reason := ""
 	return func(ev rollout.Event) {
@@ -131,50 +132,50 @@ func Gates(write func(Entry)) func(rollout.Event) {
 		case ev.Phase == rollout.Waiting:
 			reason = g.Reason
 		default:
-			reason = "" // the next gate's reasons are its own
+			reason = "" // reset so that the next gate's first reason is logged
 		}
 		write(Entry{Gate: &g})
 	}
 }
 
-// Roll says what a rolling restart of one component began with. It is what the
-// next one goes on from where this one was stopped.
+// Roll records the state of a component at the start of a rolling restart, so that a later run can resume the
+// restart if it is interrupted.
 type Roll struct {
 	// Component is "zookeeper" or "kafka".
 	Component string `json:"component"`
 	// Wanted are the machines to restart, sorted.
 	Wanted []string `json:"wanted"`
-	// Began has the process that each of them ran at the beginning, by machine:
-	// systemd's id of the unit's invocation, which each start changes.
+	// Began maps each machine to the systemd invocation ID of its service at the start of the rolling restart.
+	// The ID changes whenever the service starts.
 	Began map[string]string `json:"began"`
-	// Since is the beginning of the first of the rolls that went on from each other.
+	// Since is the start time of the original rolling restart, even if it has been resumed since.
 	Since time.Time `json:"since"`
-	// Reason says why the restart was begun, where a person gave a reason.
+	// Reason is the reason for the restart, if the operator gave one.
 	Reason string `json:"reason,omitempty"`
 }
 
-// Failure says why work on a resource stopped, on one machine.
+// Failure describes why an operation on a resource failed on one machine.
 type Failure struct {
-	// Machine is empty where it is the whole cluster's.
+	// Machine is empty for a cluster-wide failure.
 	Machine string `json:"machine,omitempty"`
-	// Step names the step that failed: a step of a plan, a gate, "observe".
+	// Step names what failed: a plan step, a gate or "observe".
 	Step string `json:"step,omitempty"`
-	// Command ran there and ended with ExitCode; both are missing where none ran
-	// to its end.
+	// Command is the command that failed on the machine, and ExitCode is its exit status. They are omitted if
+	// no command ran to completion.
 	Command  string `json:"command,omitempty"`
 	ExitCode *int   `json:"exitCode,omitempty"`
-	// Stderr is the end of what it said.
+	// Stderr is the tail of the command's standard error.
 	Stderr string `json:"stderr,omitempty"`
 	Error  string `json:"error"`
-	// Interrupted says that somebody stopped the run meanwhile: nothing had failed by itself.
+	// Interrupted is true if the run was canceled and nothing had actually failed.
 	Interrupted bool `json:"interrupted,omitempty"`
 }
 
-// stderrKept is the number of bytes that are logged of the end of a standard error: a
-// service's last words, which its journal has in full.
+// stderrKept is the number of trailing bytes of stderr that are logged. They are typically a service's final
+// log lines, which are available in full in its journal.
 const stderrKept = 4 << 10
 
-// Failures takes an error apart: one failure for each machine that it speaks of.
+// Failures splits err into one Failure per machine that it involves.
 func Failures(err error) []Failure {
 	if err == nil {
 		return nil
@@ -182,7 +183,7 @@ func Failures(err error) []Failure {
 	return collectFailures(err, Failure{}.withError(err))
 }
 
-// parts follows an error down; so far is what was learnt on the way.
+// collectFailures walks the error tree. partial holds the details gathered from the enclosing errors.
 func collectFailures(err error, partial Failure) []Failure {
 	switch e := err.(type) {
 	case *rollout.Error:

@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// Log takes the entries of one run. Its methods are safe for concurrent use,
-// and do nothing on a nil Log: a run that cannot be logged goes on.
+// Log writes the entries of one run. It is safe for concurrent use. Writing to a nil Log is a no-op, so that a
+// run can continue if its log cannot be opened.
 type Log struct {
 	mu   sync.Mutex
 	file *os.File
@@ -26,7 +26,7 @@ type Log struct {
 	err  error
 }
 
-// Open opens a log to append to it, and makes it where it is missing.
+// Open opens a log for appending, creating it if necessary.
 func Open(path string) (*Log, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
@@ -35,11 +35,11 @@ func Open(path string) (*Log, error) {
 	return &Log{file: f, now: time.Now}, nil
 }
 
-// Path is the log's file.
+// Path returns the path of the log file.
 func (l *Log) Path() string { return l.file.Name() }
 
-// Hide masks secrets in all entries from now on. A text of several lines, as
-// a key is, is masked line by line too.
+// Hide masks secrets in all subsequent entries. Each line of a multi-line secret, such as a private key, is
+// also masked on its own.
 func (l *Log) Hide(secrets ...string) {
 	if l == nil {
 		return
@@ -49,8 +49,8 @@ func (l *Log) Hide(secrets ...string) {
 	l.mask.add(secrets)
 }
 
-// Write appends an entry, with the time. Close returns the error of an entry that could not
-// be written: a full disk must not end a run.
+// Write timestamps and appends an entry. Write errors are deferred to Close, because a full disk must not abort
+// a run.
 func (l *Log) Write(e Entry) {
 	if l == nil {
 		return
@@ -69,7 +69,7 @@ func (l *Log) Write(e Entry) {
 	}
 }
 
-// Close ends this process's part of the log, and says whether all was written.
+// Close closes this process's handle on the log. It returns an error if any entry could not be written.
 func (l *Log) Close() error {
 	if l == nil {
 		return nil
@@ -82,17 +82,17 @@ func (l *Log) Close() error {
 	return nil
 }
 
-// hold says for as long as this process has the log open that the run goes on.
-// The kernel forgets it when the process ends, however it does.
+// hold takes a file lock that marks the run as in progress while this process has the log open. The kernel
+// releases the lock when the process exits for any reason.
 func (l *Log) hold() error { return syscall.Flock(int(l.file.Fd()), syscall.LOCK_EX) }
 
-// held says that the process which began the log still runs.
+// held reports whether the process that created the log is still running.
 func held(f *os.File) bool {
 	err := syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
 	return errors.Is(err, syscall.EWOULDBLOCK)
 }
 
-// Me fills in who this process is run by, and where.
+// WithCurrentProcess returns b with the current user, host name and PID filled in.
 func (b Begin) WithCurrentProcess() Begin {
 	b.Who, b.On, b.PID = "somebody", "an unknown computer", os.Getpid()
 	if u, err := user.Current(); err == nil {
@@ -104,19 +104,19 @@ func (b Begin) WithCurrentProcess() Begin {
 	return b
 }
 
-// Holder identifies this run to others while it holds a machine's lock.
+// Holder returns the description of this run that others see while it holds a machine's lock.
 func (b Begin) Holder() string { return fmt.Sprintf("%s on %s (process %d)", b.Who, b.On, b.PID) }
 
-// shortest is the number of bytes that a secret must have to be masked: shorter ones would
-// mask the log's own words, and are no secrets.
+// minSecretLen is the minimum length of a secret that is masked, in bytes. Shorter strings would match ordinary
+// words in the log and are not real secrets anyway.
 const minSecretLen = 4
 
-// masked stands in the place of a secret.
+// masked is the placeholder that replaces a secret.
 const masked = "[secret]"
 
-// mask replaces secrets in the values of JSON.
+// mask replaces secrets in JSON string values.
 type mask struct {
-	secrets  []string // the longest first: one may begin another
+	secrets  []string // sorted longest first, because one secret may be a prefix of another
 	replacer *strings.Replacer
 }
 
@@ -136,11 +136,11 @@ func (m *mask) add(secrets []string) {
 	m.replacer = strings.NewReplacer(pairs...)
 }
 
-// jsonString matches a string in JSON, with the colon after it where it is a key.
+// jsonString matches a JSON string, including the following colon if the string is an object key.
 var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(:?)`)
 
-// apply masks what values hold; the keys are ours. Each value is replaced as
-// the text that it is: in its JSON form a secret could begin inside an escape.
+// apply masks secrets in string values and leaves keys unchanged. It decodes each value first, because in the
+// encoded form a match could start inside an escape sequence.
 func (m *mask) apply(line []byte) []byte {
 	if len(m.secrets) == 0 {
 		return line
@@ -156,20 +156,19 @@ func (m *mask) apply(line []byte) []byte {
 		}
 		quoted, err := json.Marshal(hidden)
 		if err != nil {
-			return []byte(`"` + masked + `"`) // it never fails for a text
+			return []byte(`"` + masked + `"`) // unreachable: marshaling a string cannot fail
 		}
 		return quoted
 	})
 }
 
-// Masker replaces secrets in texts that are no log, as Hide does in a log.
-// It is not safe for concurrent use.
+// Masker masks secrets in arbitrary text in the same way as Log.Hide. It is not safe for concurrent use.
 type Masker struct{ mask mask }
 
-// Hide masks these secrets from now on, each line of a text of several too.
+// Hide adds secrets to mask. Each line of a multi-line secret is also masked on its own.
 func (m *Masker) Hide(secrets ...string) { m.mask.add(secrets) }
 
-// Text is a text with its secrets replaced.
+// Text returns text with its secrets masked.
 func (m *Masker) Text(text string) string {
 	if len(m.mask.secrets) == 0 {
 		return text
@@ -177,6 +176,6 @@ func (m *Masker) Text(text string) string {
 	return m.mask.replacer.Replace(text)
 }
 
-// JSON is a JSON text with the secrets in its strings replaced, whatever their
-// form there.
+// JSON returns a JSON document with the secrets in its string values masked, regardless of how they are
+// escaped.
 func (m *Masker) JSON(text []byte) []byte { return m.mask.apply(text) }

@@ -8,39 +8,39 @@ import (
 	"weir/provision/receipt"
 )
 
-// Run sums up the log of a run.
+// Run summarizes the log of a run.
 type Run struct {
 	ID string `json:"id"`
 	Begin
 	Started time.Time `json:"started"`
 	Outcome Outcome   `json:"outcome"`
-	// Seconds is the duration of the run; where it was cut off, until its last entry, and
-	// where it still runs, until now.
+	// Seconds is the duration of the run. It is measured up to the last entry if the run was killed, and up to
+	// the current time if it is still running.
 	Seconds float64  `json:"seconds"`
 	Changed Changed  `json:"changed"`
 	Errors  []string `json:"errors,omitempty"`
-	// Rolls are the rolling restarts that it began or went on with.
+	// Rolls are the rolling restarts that the run started or resumed.
 	Rolls []Roll `json:"rolls,omitempty"`
-	// Receipts say what clients saw of its changes.
+	// Receipts are the canary reports, which show how the run's changes affected clients.
 	Receipts []receipt.Receipt `json:"receipts,omitempty"`
 }
 
-// Changed counts what a run did.
+// Changed counts the changes that a run made.
 type Changed struct {
-	// Created, Changed and Removed are resources on which work ended well.
+	// Created, Changed and Removed count the resources whose operation succeeded.
 	Created int `json:"created"`
 	Changed int `json:"changed"`
 	Removed int `json:"removed"`
-	// Steps were carried out, on Machines machines.
+	// Steps is the number of completed steps, and Machines is the number of machines that they ran on.
 	Steps    int `json:"steps"`
 	Machines int `json:"machines"`
 }
 
-// runOf sums a log up. One without any sound entry is a run that was cut off
-// before it began to be logged.
+// runOf summarizes a log. A log without any valid entry belongs to a run that was killed before its first
+// write.
 func runOf(id string, entries []Entry, running bool) Run {
 	r := Run{ID: id}
-	open := map[string]bool{} // resources that are worked on
+	open := map[string]bool{} // resources with an operation in progress
 	machines := map[string]bool{}
 	for _, e := range entries {
 		switch {
@@ -92,12 +92,12 @@ func (r *Run) count(w Work) {
 	}
 }
 
-// Typed is the command of a run that was started with the pulumi CLI instead of ops: no
-// process writes its end.
+// PulumiCommand is the Command of a run that was started with the pulumi CLI instead of ops. Such a run has no
+// End entry.
 const PulumiCommand = "pulumi"
 
-// without is the outcome of a run that has no end, while open resources are
-// being worked on.
+// inferOutcome returns the outcome of a run that has no End entry. open is the number of resources with an
+// unfinished operation.
 func (r *Run) inferOutcome(running bool, open int) Outcome {
 	switch {
 	case running:

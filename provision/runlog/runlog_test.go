@@ -22,7 +22,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// clock is a second further each time it is asked.
+// clock returns a fake clock that advances by one second on every call.
 func clock() func() time.Time {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	return func() time.Time { now = now.Add(time.Second); return now }
@@ -30,7 +30,7 @@ func clock() func() time.Time {
 
 var anna = Begin{Stack: "demo", Command: "up", Who: "anna", On: "desk", PID: 4711, Version: "1a2b"}
 
-// logged writes entries after a beginning and returns the log, still open.
+// logged starts a log, writes entries to it and returns it without closing it.
 func logged(t *testing.T, d Dir, b Begin, entries ...Entry) *Log {
 	t.Helper()
 	l, err := d.Begin(b, clock())
@@ -131,7 +131,7 @@ func TestRuns_Outcome(t *testing.T) {
 	}
 }
 
-// TestAKilledRunLeavesAReadableLog runs itself as the process that is killed.
+// The test re-executes its own binary to get a process to kill.
 func TestAKilledRunLeavesAReadableLog(t *testing.T) {
 	const here = "RUNLOG_TEST_DIR"
 	if dir := os.Getenv(here); dir != "" {
@@ -141,7 +141,7 @@ func TestAKilledRunLeavesAReadableLog(t *testing.T) {
 		}
 		l.Write(step("m1"))
 		fmt.Println("written")
-		select {} // until it is killed
+		select {} // block until killed
 	}
 	d := Dir(t.TempDir())
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestAKilledRunLeavesAReadableLog$")
@@ -162,7 +162,7 @@ func TestAKilledRunLeavesAReadableLog(t *testing.T) {
 	if err := cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	_ = cmd.Wait() // it was killed
+	_ = cmd.Wait() // expected to fail, because the process was killed
 	run, entries, err := d.Find(Last)
 	if err != nil || run.Outcome != CutOff || run.Changed.Steps != 1 || len(entries) != 2 || run.PID != cmd.Process.Pid {
 		t.Errorf("once it is killed: got %+v with %d entries, %v", run, len(entries), err)
@@ -285,7 +285,7 @@ func TestSecretsAreMasked(t *testing.T) {
 			l := logged(t, d, anna)
 			l.Hide(c.secret)
 			l.Write(Entry{Warning: c.input})
-			l.Write(step("m1")) // its keys stay what they are
+			l.Write(step("m1")) // JSON keys must not be masked
 			run, entries, err := d.Find(Last)
 			if err != nil || entries[1].Warning != c.want || run.Changed.Steps != 1 {
 				t.Errorf("got %q, %+v, %v; want %q", entries[1].Warning, run.Changed, err, c.want)

@@ -12,23 +12,24 @@ import (
 	"weir/provision/remote"
 )
 
-// askLimit bounds one question: a master answers in milliseconds, and a driver that is asked for
-// the first time loads what answers, which takes seconds.
+// requestTimeout is the timeout for one HTTP request. The master responds within milliseconds, but a driver
+// takes seconds to load its REST API on the first request.
 const requestTimeout = 10 * time.Second
 
-// View is the cluster as its master sees it.
+// View is the state of the cluster as reported by its master.
 type View struct {
 	// Status is ALIVE, or RECOVERING while a restarted master waits for its workers.
 	Status string `json:"status"`
-	// Workers lists all that have ever been registered with this master, Apps those that run.
+	// Workers lists every worker that has ever registered with this master. Apps lists the running
+	// applications.
 	Workers []Worker `json:"workers"`
 	Apps    []App    `json:"activeapps"`
 }
 
-// Worker is a worker as its master sees it. Memory is in MB.
+// Worker is a worker as reported by the master. Memory is in MB.
 type Worker struct {
 	ID string `json:"id"`
-	// Console is the URL of its page, which only its own machine reaches.
+	// Console is the URL of the worker's web UI, which is reachable only from its own machine.
 	Console    string `json:"webuiaddress"`
 	Host       string `json:"host"`
 	State      string `json:"state"`
@@ -38,20 +39,20 @@ type Worker struct {
 	MemoryUsed int    `json:"memoryused"`
 }
 
-// App is an application: a driver that has asked for executors.
+// App is a Spark application, that is, a driver that has requested executors.
 type App struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
-	// Cores are the processors of its executors.
+	// Cores is the total number of cores granted to the application's executors.
 	Cores int `json:"cores"`
-	// Memory is that of each of its executors, in MiB.
+	// Memory is the memory per executor, in MiB.
 	Memory int `json:"memoryperexecutor"`
 }
 
-// Alive is the state of a master that works, and of a worker that reports to it.
+// Alive is the state of a working master, and of a worker that sends heartbeats.
 const Alive = "ALIVE"
 
-// Live says that the master hears of the worker at an address.
+// Live reports whether the worker at the given address is registered and alive.
 func (v View) Live(address string) bool {
 	for _, w := range v.Workers {
 		if w.Host == host(address) && w.State == Alive {
@@ -61,12 +62,13 @@ func (v View) Live(address string) bool {
 	return false
 }
 
-// Lost says that a machine has a worker of which the master does not hear.
+// Lost reports whether a machine has a declared worker that the master does not list as alive.
 func (s Spec) Lost(v View, machine string) bool {
 	return slices.Contains(s.Workers, machine) && !v.Live(s.address(machine))
 }
 
-// Ask asks the master whose console is at an address, through a dialer that reaches it.
+// FetchView queries the master's web UI at the given address for the state of the cluster. d must be able to
+// reach it.
 func FetchView(ctx context.Context, d remote.Dialer, console string) (View, error) {
 	var v View
 	if err := Get(ctx, d, "http://"+console+"/json/", &v); err != nil {
@@ -75,7 +77,7 @@ func FetchView(ctx context.Context, d remote.Dialer, console string) (View, erro
 	return v, nil
 }
 
-// AppOf asks a driver, whose console is at an address, for the id by which the master knows it.
+// AppOf returns the application ID of the driver whose web UI is at the given address.
 func AppOf(ctx context.Context, d remote.Dialer, console string) (string, error) {
 	var apps []struct{ ID string }
 	err := Get(ctx, d, "http://"+console+"/api/v1/applications", &apps)
@@ -88,10 +90,11 @@ func AppOf(ctx context.Context, d remote.Dialer, console string) (string, error)
 	return apps[0].ID, nil
 }
 
-// submitted is the form of times in the answers of a driver.
+// timeLayout is the timestamp format of the driver's REST API.
 const timeLayout = "2006-01-02T15:04:05.000GMT"
 
-// Running asks a driver since when the oldest part of its work runs; the time is zero if nothing does.
+// Running returns the submission time of the driver's oldest running Spark job, or the zero time if no job is
+// running.
 func Running(ctx context.Context, d remote.Dialer, console, app string) (oldest time.Time, err error) {
 	var jobs []struct{ SubmissionTime string }
 	if err := Get(ctx, d, "http://"+console+"/api/v1/applications/"+url.PathEscape(app)+"/jobs?status=running", &jobs); err != nil {
@@ -105,7 +108,7 @@ func Running(ctx context.Context, d remote.Dialer, console, app string) (oldest 
 	return oldest, nil
 }
 
-// Get reads what a console of Spark answers in JSON.
+// Get fetches a URL from a Spark web UI and decodes the JSON response.
 func Get(ctx context.Context, d remote.Dialer, url string, into any) error {
 	return jvm.Request(ctx, d, requestTimeout, http.MethodGet, url, into)
 }

@@ -10,23 +10,24 @@ import (
 	"weir/provision/rollout"
 )
 
-// Workers guard a running cluster: its master is asked whether the other workers are there before
-// one is stopped, whose executors they take over, and whether it is back.
+// Workers provides the health gates for a running Spark cluster. Before a worker stops, it checks that the
+// other workers are registered and can take over its executors. Afterward, it checks that the worker has
+// registered again.
 type Workers struct {
 	Spec
-	// On reaches the machine of the master.
+	// On dials from the master's machine.
 	On remote.Dialer
 }
 
-// Guard lists what is asked of the workers when some of them change.
+// Guard returns the checks for a change to the workers.
 func (w Workers) Guard() fleet.Guard {
 	return fleet.Guard{Order: w.Order, Before: w.CanStop, After: w.CheckRejoined, Healthy: w.Healthy, Conditions: rollout.Conditions{
 		Before: "all other workers are registered", After: "its worker is registered", Healthy: "all workers are registered",
 	}}
 }
 
-// Order has the master's machine first: workers find it again by themselves. Those follow whose
-// worker is not registered, as the others wait for it.
+// Order restarts the master's machine first, because the workers reconnect to it automatically. Machines with
+// an unregistered worker go next, because the others wait for them.
 func (w Workers) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	if i := slices.Index(pending, w.Master); i > 0 {
 		pending = slices.Concat([]string{w.Master}, pending[:i], pending[i+1:])
@@ -43,8 +44,9 @@ func (w Workers) Order(ctx context.Context, pending []string) ([]rollout.Turn, e
 	}), nil
 }
 
-// Before holds where the others can take over. While no master answers, no executor is replaced
-// anyway, and a worker that is not registered has none.
+// CanStop returns nil if the other workers can take over the machine's executors. The master's machine can
+// always be stopped, because no executor is replaced while the master is down. So can an unregistered worker,
+// which has no executors.
 func (w Workers) CanStop(ctx context.Context, machine string) error {
 	if machine == w.Master {
 		return nil
@@ -56,12 +58,12 @@ func (w Workers) CanStop(ctx context.Context, machine string) error {
 	return w.evaluate(v, func(worker string) bool { return worker != machine }).Err()
 }
 
-// After holds once the machine's worker is registered; the master's, once it answers.
+// CheckRejoined returns nil once the master is alive and the machine's worker, if any, is registered.
 func (w Workers) CheckRejoined(ctx context.Context, machine string) error {
 	return w.registered(ctx, func(worker string) bool { return worker == machine })
 }
 
-// Healthy holds where all workers are registered.
+// Healthy returns nil if all workers are registered.
 func (w Workers) Healthy(ctx context.Context) error {
 	return w.registered(ctx, func(string) bool { return true })
 }
@@ -78,7 +80,7 @@ func (w Workers) view(ctx context.Context) (View, error) {
 	return FetchView(ctx, w.On, w.MasterConsole())
 }
 
-// judge finds what is wrong with the master and with some of the workers.
+// evaluate lists the problems with the master and with the selected workers.
 func (w Workers) evaluate(v View, selected func(worker string) bool) health.Findings {
 	var found health.Findings
 	if v.Status != Alive {

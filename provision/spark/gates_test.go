@@ -13,14 +13,14 @@ import (
 	"weir/provision/rollout"
 )
 
-// console is a master's page on this computer, whatever address it is asked by.
+// console is a dialer that connects to a local fake master, regardless of the address.
 type console struct{ address string }
 
 func (c console) DialContext(ctx context.Context, network, _ string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, network, c.address)
 }
 
-// answering is a master that gives one answer; none where that is empty.
+// fakeMaster starts a master that always returns the given body, or fails with 503 if it is empty.
 func fakeMaster(t *testing.T, body string) console {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -62,7 +62,7 @@ func TestGates(t *testing.T) {
 	}
 }
 
-// Machines are in the order m2, m4, m1 when they are given; m1 has the master.
+// The input order is m2, m4, m1, and m1 runs the master.
 func TestOrder(t *testing.T) {
 	const lost = `{"status": "ALIVE", "workers": [{"host": "10.0.0.1", "state": "ALIVE"}, {"host": "10.0.0.2", "state": "ALIVE"}]}`
 	four := three()
@@ -117,7 +117,7 @@ func TestRestarts_WaitForExecutors(t *testing.T) {
 	}
 }
 
-// A driver says when each of its running jobs was submitted, in GMT.
+// A driver reports each running job's submission time in GMT.
 func TestRunning_ReturnsOldestSubmissionTime(t *testing.T) {
 	for body, want := range map[string]string{
 		`[]`: "0001-01-01T00:00:00Z",

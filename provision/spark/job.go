@@ -17,45 +17,45 @@ import (
 	"weir/provision/systemd"
 )
 
-// Job is a program on Spark. Its driver runs as a service on a machine that has Spark's software,
-// and its executors on the workers. Fields that are zero take the defaults named.
+// Job describes a Spark application. Its driver runs as a systemd service on a machine that has Spark
+// installed, and its executors run on the workers. Zero fields take their documented defaults.
 type Job struct {
-	// Cluster owns the machine, Name is unique in it.
+	// Cluster is the name of the cluster that owns the machine. Name is unique within it.
 	Cluster, Name string
-	// Node is the machine of the driver.
+	// Node is the machine that runs the driver.
 	Node jvm.Node
-	// Master is the master's address, as [Spec.URL] has it.
+	// Master is the master's URL, as returned by [Spec.URL].
 	Master string
-	// Software is Spark's release; Release holds the program's jar, at [JarPlace], and those that
-	// it needs, in [LibraryDir].
+	// Software is the Spark release. Release holds the application's jar at [JarPlace], and its dependencies in
+	// [LibraryDir].
 	Software, Release machine.Release
-	// Libraries says that there are some.
+	// Libraries is true if the release includes dependencies.
 	Libraries bool
-	// Class is the main class; the one that the jar names where it is empty.
+	// Class is the main class. If it is empty, the jar's manifest determines it.
 	Class string
 	Args  []string
-	// Cores are the processors of all executors together (2). Memory is each executor's heap, and
-	// DriverMemory the driver's ("512m").
+	// Cores is the total number of executor cores, 2 by default. Memory is the heap size of each executor, and
+	// DriverMemory is the driver's. Both default to "512m".
 	Cores                int
 	Memory, DriverMemory string
-	// StateDir is the URL of a directory in a file system that all machines share: checkpoints are
-	// there unless the program says where.
+	// StateDir is the URL of a directory in a file system that all machines share. It is the default location
+	// for checkpoints.
 	StateDir string
-	// Config are settings of Spark.
+	// Config holds additional Spark settings.
 	Config map[string]string
-	// Number tells jobs apart whose drivers may share a machine: it is added to the ports.
+	// Number is added to the driver's console port, so that several drivers can share a machine.
 	Number int
-	// Login is the settings of Kafka's clients by which the job logs in to a closed cluster.
+	// Login holds the Kafka client settings that the job uses to authenticate to a secured cluster.
 	Login string
 }
 
-// Places in a job's release.
+// Paths within a job's release.
 const (
 	JarPlace   = "job.jar"
 	LibraryDir = "libs"
 )
 
-// Names that are written, and read again.
+// Names that JobState writes and ReadJob reads back.
 const (
 	propertiesOption = "--properties-file"
 	classOption      = "--class"
@@ -67,30 +67,29 @@ const (
 	checkpointDir    = "/checkpoint"
 )
 
-// Ports of drivers. The console of the first job, which only its own machine reaches, has
-// ConsolePort, further jobs the next ones. Drivers and executors exchange data by the first free port
-// from BlocksPort on. Executors reach a driver at a port that is another one after each start: a
-// master that restarted too takes a driver at the same address for the one before, and gives it no
-// executors.
+// Driver ports. The first job's web UI listens on ConsolePort, on localhost only, and further jobs use the
+// following ports. Drivers and executors exchange blocks on the first free port starting at BlocksPort. The
+// driver's RPC port changes on every start. Otherwise, a master that also restarted would mistake the new
+// driver for the old one and give it no executors.
 const (
 	BlocksPort  = 7200
 	ConsolePort = 4040
 )
 
-// WithDefaults returns the job with every field set that has a default.
+// WithDefaults returns a copy of the job with defaults applied to its unset fields.
 func (j Job) WithDefaults() Job {
 	j.Cores = cmp.Or(j.Cores, 2)
 	j.Memory, j.DriverMemory = cmp.Or(j.Memory, minHeap), cmp.Or(j.DriverMemory, minHeap)
 	return j
 }
 
-// leastHeap is the smallest heap with which Spark starts a driver or an executor.
+// minHeap is the smallest heap that Spark accepts for a driver or executor.
 const minHeap = "512m"
 
-// Console returns the address of the driver's console, which only its own machine reaches.
+// Console returns the address of the driver's web UI, which is reachable only from its own machine.
 func (j Job) Console() string { return "127.0.0.1:" + strconv.Itoa(ConsolePort+j.Number) }
 
-// ValidateJob returns everything that is wrong with a job, in its order.
+// ValidateJob returns all problems with a job, in field order.
 func ValidateJob(j Job) problem.List {
 	j = j.WithDefaults()
 	p := job.Validate(j.spec())
@@ -108,8 +107,8 @@ func ValidateJob(j Job) problem.List {
 	return p
 }
 
-// JobState returns what the machine of a job's driver should be. A job that ValidateJob finds
-// fault with is a *problem.Error.
+// JobState returns the desired state of the machine that runs a job's driver. If the job fails [ValidateJob],
+// it returns a *problem.Error.
 func JobState(j Job) (machine.State, error) {
 	if err := ValidateJob(j).Err(); err != nil {
 		return machine.State{}, err
@@ -120,8 +119,8 @@ func JobState(j Job) (machine.State, error) {
 	return state, err
 }
 
-// spec is the driver as a job like others. It runs as Spark's own user, who alone may read the
-// secret.
+// spec returns the driver as a generic job spec. It runs as the Spark user, the only one that can read the
+// shared secret.
 func (j Job) spec() job.Spec {
 	shared := layout.Default(Component)
 	s := job.Spec{
@@ -131,9 +130,9 @@ func (j Job) spec() job.Spec {
 	}.WithDefaults()
 	s.Environment = environment(shared.ConfigDir, s.StateDir)
 	settings := shared.ConfigFile("job-"+j.Name+".conf", j.settings(shared.TempDir).String())
-	settings.Owner, settings.Group, settings.Mode = shared.User, shared.User, 0o600 // a person may write secrets there
+	settings.Owner, settings.Group, settings.Mode = shared.User, shared.User, 0o600 // users may put secrets in this file
 	s.Files = []machine.File{settings}
-	// By the release's directory, and not by the link to it: another release restarts the driver.
+	// Use the release directory rather than its symlink, so that a new release restarts the driver.
 	s.Command = []string{j.software() + "/bin/spark", "submit", propertiesOption, settings.Path, "--load-spark-defaults"}
 	if j.Class != "" {
 		s.Command = append(s.Command, classOption, j.Class)
@@ -143,7 +142,8 @@ func (j Job) spec() job.Spec {
 	return s
 }
 
-// software returns Spark's directory, for a preflight too, which knows no digest.
+// software returns Spark's installation directory. During preflight checks the digest is unknown, so it returns
+// the symlink.
 func (j Job) software() string {
 	if j.Software.Digest == "" {
 		return j.Software.Link()
@@ -151,7 +151,7 @@ func (j Job) software() string {
 	return j.Software.Dir()
 }
 
-// settings returns the driver's file of settings, which adds to spark-defaults.conf.
+// settings returns the driver's properties file, which supplements spark-defaults.conf.
 func (j Job) settings(tempDir string) properties.File {
 	java := "-XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -Djava.io.tmpdir=" + tempDir
 	f := properties.File{{
@@ -180,16 +180,17 @@ func (j Job) settings(tempDir string) properties.File {
 	return f.Override(j.Config)
 }
 
-// Software is the release of Spark as all machines have it.
+// Software returns the Spark release that is installed on all machines.
 func Software() machine.Release {
 	r := machine.Release{Name: ReleaseName, Version: Version, Root: "/opt/weir/" + Component}
 	if l, err := Release(); err == nil {
-		r.Digest, _ = l.Digest() // the lock is sound, as its test says
+		r.Digest, _ = l.Digest() // a test verifies that the lock is valid
 	}
 	return r
 }
 
-// JobRelease locks a program's jar, and what the lock file at packages names, where there is one.
+// JobRelease returns a lock for an application's jar and, if packages is not empty, for the dependencies in
+// that lock file.
 func JobRelease(name, jar, packages string) (release.Lock, error) {
 	l, err := release.FromFiles("job-"+name, "", release.File{Place: JarPlace, Path: jar})
 	if err != nil || packages == "" {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// run starts bin/spark with a java that prints its arguments, and answers as Spark's launcher
-// and Java's own flags do.
+// run runs bin/spark with a fake java that prints its arguments, and that mimics Spark's launcher and
+// -XX:+PrintFlagsFinal.
 func run(t *testing.T, env []string, args ...string) string {
 	t.Helper()
 	root := t.TempDir()

@@ -12,7 +12,7 @@ import (
 	"weir/provision/release"
 )
 
-// ReleaseName and Version are those of the software.
+// ReleaseName and Version identify the Spark release.
 const (
 	ReleaseName = "spark"
 	Version     = "4.3.0"
@@ -21,8 +21,8 @@ const (
 //go:embed bin/spark
 var program string
 
-// Release returns the lock of the software: the jars by the committed lock file, and bin/spark,
-// which runs the services and drivers.
+// Release returns the lock for the Spark release: the jars from the committed lock file, plus bin/spark, which
+// runs the services and drivers.
 var Release = sync.OnceValues(func() (release.Lock, error) {
 	l, err := release.Named(ReleaseName, Version)
 	if err != nil {
@@ -32,13 +32,13 @@ var Release = sync.OnceValues(func() (release.Lock, error) {
 	return l, l.Validate()
 })
 
-// What Spark's settings are called where several places need them.
+// Spark settings that are used in several places.
 const (
 	masterConsoleKey = "spark.master.ui.port"
 	workerConsoleKey = "spark.worker.ui.port"
 )
 
-// defaults is spark-defaults.conf: services and drivers on a machine read it.
+// defaults returns spark-defaults.conf, which all services and drivers on a machine read.
 func (s Spec) defaults() properties.File {
 	f := properties.File{{
 		Title: "Written by weir; changes by hand are undone.",
@@ -65,7 +65,7 @@ func (s Spec) defaults() properties.File {
 	return f.Override(s.Config)
 }
 
-// MasterConsole returns the address of the master's console, which only its own machine reaches.
+// MasterConsole returns the address of the master's web UI, which is reachable only from its own machine.
 func (s Spec) MasterConsole() string {
 	return "127.0.0.1:" + s.port(masterConsoleKey, MasterConsolePort)
 }
@@ -74,7 +74,7 @@ func (s Spec) port(key string, defaultPort int) string {
 	return cmp.Or(s.Config[key], strconv.Itoa(defaultPort))
 }
 
-// log4j2 sends everything to the journal, and leaves out what each batch would say.
+// log4j2 sends all logs to the journal and suppresses the per-batch messages.
 const log4j2 = `# Written by weir; changes by hand are undone.
 status=error
 appender.stderr.type=Console

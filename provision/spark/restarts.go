@@ -11,15 +11,15 @@ import (
 	"weir/provision/rollout"
 )
 
-// Restarts guard restarts that change nothing. Unlike a change, which may be what a job without
-// executors needs, they also wait until every job has some.
+// Restarts provides the health gates for a rolling restart without a configuration change. Unlike the gates for
+// a change, which may be what fixes a job without executors, they also wait until every job has executors.
 type Restarts struct {
 	Workers
-	// OfMaster says that the master is restarted, and not the workers.
+	// OfMaster is true if the master is being restarted rather than the workers.
 	OfMaster bool
 }
 
-// Guard lists what is asked when servers restart.
+// Guard returns the checks for a rolling restart.
 func (r Restarts) Guard() fleet.Guard {
 	const healthy = "all workers are registered, and every job has executors"
 	g := fleet.Guard{Order: r.Order, Before: r.CanStop, After: r.CheckRejoined, Healthy: r.Healthy}
@@ -30,7 +30,7 @@ func (r Restarts) Guard() fleet.Guard {
 	return g
 }
 
-// Order has those first that are not registered.
+// Order restarts unregistered workers first.
 func (r Restarts) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	v, err := r.view(ctx)
 	if err != nil && !r.OfMaster {
@@ -44,7 +44,8 @@ func (r Restarts) Order(ctx context.Context, pending []string) ([]rollout.Turn, 
 	}), nil
 }
 
-// Before holds for servers that do not work at once.
+// CanStop returns nil if the cluster is healthy enough to stop the machine's server. A server that is already
+// down can always be stopped.
 func (r Restarts) CanStop(ctx context.Context, machine string) error {
 	v, err := r.view(ctx)
 	switch {
@@ -60,7 +61,7 @@ func (r Restarts) CanStop(ctx context.Context, machine string) error {
 	return append(r.evaluate(v, func(worker string) bool { return worker != machine }), evaluateJobs(v)...).Err()
 }
 
-// After holds once the machine's worker is registered; for the master, as Healthy does.
+// CheckRejoined returns nil once the machine's worker is registered. For the master, it is the same as Healthy.
 func (r Restarts) CheckRejoined(ctx context.Context, machine string) error {
 	if r.OfMaster {
 		return r.Healthy(ctx)
@@ -68,7 +69,7 @@ func (r Restarts) CheckRejoined(ctx context.Context, machine string) error {
 	return r.Workers.CheckRejoined(ctx, machine)
 }
 
-// Healthy holds where all workers are registered and every job has executors.
+// Healthy returns nil if all workers are registered and every job has executors.
 func (r Restarts) Healthy(ctx context.Context) error {
 	v, err := r.view(ctx)
 	if err != nil {
@@ -90,10 +91,10 @@ func evaluateJobs(v View) (found health.Findings) {
 	return found
 }
 
-// Of is the spec of a cluster's Spark as far as its inventory tells it: enough to ask the master.
-// The cluster must have one.
+// Of reconstructs a partial spec from a cluster's inventory, with enough detail to query the master. The
+// cluster must have Spark.
 func Of(c inventory.Cluster) Spec {
-	_, console, _ := net.SplitHostPort(c.Spark.Console) // without a port, Spark's own
+	_, console, _ := net.SplitHostPort(c.Spark.Console) // an empty port selects Spark's default
 	s := Spec{Cluster: c.Name, Master: c.Spark.Master, Workers: c.Spark.Workers, Service: jvm.Service{Config: map[string]string{masterConsoleKey: console}}}
 	for _, m := range c.Machines {
 		s.Nodes = append(s.Nodes, jvm.Node{Machine: m.Name, Address: m.Address})

@@ -36,7 +36,7 @@ func TestGeneratedFiles(t *testing.T) {
 			if strings.Contains(f.Content, "a secret") && (f.Mode != 0o600 || f.Owner != "weir-spark") {
 				t.Errorf("%s: %s has the secret, and mode %o of %s", name, f.Path, f.Mode, f.Owner)
 			}
-			if name == "m1" { // the others have some of the same
+			if name == "m1" { // the other machines have a subset of these files
 				golden.Compare(t, path.Base(f.Path), f.Content)
 			}
 		}

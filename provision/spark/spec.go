@@ -1,10 +1,10 @@
-// Package spark turns the description of a standalone Spark cluster, and of the jobs that run on
-// it, into machine states, and tells whether its workers are registered.
+// Package spark derives machine states from the description of a standalone Spark cluster and its jobs, and
+// checks whether the workers are registered.
 //
-// [States] and [JobState] are pure: the same spec gives the same states. [Workers] asks the
-// running master over HTTP.
+// [States] and [JobState] are pure functions: the same spec always yields the same states. [Workers] queries
+// the running master over HTTP.
 //
-// Limits: one master, which goes on with its applications after a restart.
+// It supports a single master, which recovers its applications after a restart.
 package spark
 
 import (
@@ -19,16 +19,16 @@ import (
 	"weir/provision/systemd"
 )
 
-// The services: one master, and a worker on each machine that runs executors.
+// The systemd units: one master, and a worker on each machine that runs executors.
 const (
 	MasterUnit = "weir-spark-master.service"
 	WorkerUnit = "weir-spark-worker.service"
 )
 
-// Component names Spark in the manifests of machines.
+// Component is the name under which Spark appears in a machine's manifest.
 const Component = "spark"
 
-// Ports of the services, Spark's own. Their consoles answer on their own machine only.
+// Spark's default ports. The web UIs listen only on localhost.
 const (
 	MasterPort        = 7077
 	WorkerPort        = 7078
@@ -36,31 +36,31 @@ const (
 	WorkerConsolePort = 8081
 )
 
-// Spec describes a cluster. Fields that are zero take the defaults named.
+// Spec describes a Spark cluster. Zero fields take their documented defaults.
 type Spec struct {
-	// Cluster owns the machines.
+	// Cluster is the name of the cluster that owns the machines.
 	Cluster string
-	// Nodes are all machines with Spark's software: those of the master, of workers and of jobs.
+	// Nodes lists all machines that have Spark installed: for the master, the workers and the jobs' drivers.
 	Nodes []jvm.Node
-	// Master is the machine whose master assigns executors to workers.
+	// Master is the machine that runs the master, which assigns executors to workers.
 	Master string
-	// Workers are the machines that run executors.
+	// Workers lists the machines that run executors.
 	Workers []string
-	// Cores and Memory are what each worker has for executors: all processors and half of the
-	// machine's memory by default.
+	// Cores and Memory are the resources that each worker offers to executors. The defaults are all cores and
+	// half of the machine's memory.
 	Cores  int
 	Memory string
 	// Secret authenticates the master, workers, drivers and executors to each other.
 	Secret string
-	// Hadoop are settings for clients of a file system, such as fs.defaultFS.
+	// Hadoop holds Hadoop client settings, such as fs.defaultFS.
 	Hadoop map[string]string
 
-	// Service says how the services run; its Heap is that of each ("192m"), and its Config is merged
-	// into spark-defaults.conf.
+	// Service configures the master and worker processes. Its Heap applies to each and defaults to "192m". Its
+	// Config is merged into spark-defaults.conf.
 	jvm.Service
 }
 
-// WithDefaults returns the spec with every field set that has a default.
+// WithDefaults returns a copy of the spec with defaults applied to its unset fields.
 func (s Spec) WithDefaults() Spec {
 	s.Heap = cmp.Or(s.Heap, "192m")
 	s.JVMOptions = cmp.Or(s.JVMOptions, "-XX:+UseSerialGC -XX:TieredStopAtLevel=1")
@@ -68,7 +68,7 @@ func (s Spec) WithDefaults() Spec {
 	return s
 }
 
-// URL returns the master's address for drivers and workers.
+// URL returns the master URL that drivers and workers connect to.
 func (s Spec) URL() string { return "spark://" + address.WithPort(s.address(s.Master), MasterPort) }
 
 func (s Spec) address(machine string) string {
@@ -78,7 +78,7 @@ func (s Spec) address(machine string) string {
 	return ""
 }
 
-// Validate returns everything that is wrong with the spec, in its order.
+// Validate returns all problems with the spec, in field order.
 func Validate(s Spec) problem.List {
 	s = s.WithDefaults()
 	var p problem.List
@@ -109,7 +109,7 @@ func Validate(s Spec) problem.List {
 	return p
 }
 
-// managed are the keys that weir sets, and what to use in their place.
+// managed maps each key that weir sets to a hint about what to use instead.
 var managed = map[string]string{
 	"spark.authenticate":             "leave it out: it is always on",
 	"spark.authenticate.secret":      "leave it out: weir makes the secret",

@@ -12,18 +12,18 @@ import (
 	"weir/provision/systemd"
 )
 
-// freeBytes is room for what executors write while they sort, and for jars of jobs.
+// freeBytes is the disk space required for the executors' spill files and the jobs' jars.
 const freeBytes = 1 << 30
 
-// Names that are written, and read again.
+// Names that States writes and Read reads back.
 const (
 	defaultsFile = "spark-defaults.conf"
 	coresOption  = "--cores"
 	memoryOption = "--memory"
 )
 
-// States returns what each machine should be, by name. A spec that Validate finds fault with is
-// a *problem.Error.
+// States returns the desired state of each machine, by machine name. If the spec fails [Validate], it returns a
+// *problem.Error.
 func States(s Spec) (map[string]machine.State, error) {
 	if err := Validate(s).Err(); err != nil {
 		return nil, err
@@ -39,18 +39,18 @@ func States(s Spec) (map[string]machine.State, error) {
 func (s Spec) state(on jvm.Node) machine.State {
 	state := s.State(freeBytes)
 	state.Cluster, state.Component, state.Machine = s.Cluster, Component, on.Machine
-	state.Releases[0].Fixed = machine.Fixed{} // nothing of one version is kept for the next
+	state.Releases[0].Fixed = machine.Fixed{} // the version can change freely, because no data outlives it
 	for i := range state.Directories {
-		state.Directories[i].Data = false // checkpoints are elsewhere
+		state.Directories[i].Data = false // checkpoints are stored elsewhere
 	}
 	settings := s.Layout.ConfigFile(defaultsFile, s.defaults().String())
-	settings.Owner, settings.Group, settings.Mode = s.Layout.User, s.Layout.User, 0o600 // it has the secret
+	settings.Owner, settings.Group, settings.Mode = s.Layout.User, s.Layout.User, 0o600 // the file contains the shared secret
 	state.Files = []machine.File{settings, s.Layout.ConfigFile("log4j2.properties", log4j2)}
 	on.Serve(&state, s.services(on))
 	return state
 }
 
-// services returns the services of a machine, the master first.
+// services returns a machine's services, starting with the master.
 func (s Spec) services(on jvm.Node) []jvm.Server {
 	var all []jvm.Server
 	if on.Machine == s.Master {
@@ -85,16 +85,16 @@ func (s Spec) service(on jvm.Node, unit, part string, port int, console string) 
 	return v
 }
 
-// host is an address as Spark takes it: IPv6 in brackets.
+// host formats an address for Spark, with an IPv6 address in brackets.
 func host(a string) string { return strings.TrimSuffix(address.WithPort(a, 0), ":0") }
 
-// java are the options of each service.
+// java returns the JVM options for the master and workers.
 func (s Spec) java() string {
 	return s.JVMOptions + " -XX:+ExitOnOutOfMemoryError -XX:-UsePerfData -Djava.io.tmpdir=" + s.Layout.TempDir
 }
 
-// environment returns the variables of services and drivers. Consoles, which ask nobody for a
-// password, listen on SPARK_LOCAL_IP. HDFS believes who its clients say that they are.
+// environment returns the environment variables for services and drivers. The web UIs have no authentication,
+// so SPARK_LOCAL_IP binds them to localhost. HDFS trusts the username in HADOOP_USER_NAME.
 func environment(configDir, dataDir string) []systemd.Variable {
 	return []systemd.Variable{
 		{Name: "SPARK_CONF_DIR", Value: configDir}, {Name: "SPARK_LOCAL_IP", Value: "127.0.0.1"}, {Name: "HADOOP_USER_NAME", Value: hadoopUser},

@@ -7,13 +7,12 @@ import (
 	"unicode/utf8"
 )
 
-// CommandLine quotes a command and its arguments for ExecStart= so that the
-// program receives exactly them: systemd.service(5) reads quotes, backslashes,
-// % specifiers and $ variables there.
+// CommandLine quotes a command and its arguments for ExecStart= so that the program receives them verbatim.
+// systemd interprets quotes, backslashes, % specifiers and $ variables in that setting; see systemd.service(5).
 func CommandLine(command []string) string {
 	words := make([]string, len(command))
 	for i, arg := range command {
-		// The program's path is not searched for variables, so there $ stays single.
+		// systemd does not expand variables in the executable's path, so $ is not doubled there.
 		if i > 0 {
 			arg = strings.ReplaceAll(arg, "$", "$$")
 		}
@@ -22,13 +21,13 @@ func CommandLine(command []string) string {
 	return strings.Join(words, " ")
 }
 
-// Representable says that s can be an argument or a variable: systemd reads
-// unit files as UTF-8, and a NUL byte ends every string.
+// Representable reports whether s can be used as an argument or a variable value. It must be valid UTF-8, which
+// systemd requires in unit files, and must not contain a NUL byte.
 func Representable(s string) bool {
 	return utf8.ValidString(s) && !strings.ContainsRune(s, 0)
 }
 
-// word quotes s only where it must, so that unit files stay easy to read.
+// word quotes s only if necessary, to keep unit files readable.
 func word(s string) string {
 	if s != "" && strings.IndexFunc(s, special) < 0 {
 		return s
@@ -44,7 +43,7 @@ func special(r rune) bool {
 	return !strings.ContainsRune("-_./:=@+,", r)
 }
 
-// quote makes one double-quoted word of s.
+// quote returns s as a single double-quoted word.
 func quote(s string) string {
 	var b strings.Builder
 	b.WriteByte('"')
@@ -65,8 +64,8 @@ func quote(s string) string {
 	return b.String()
 }
 
-// line makes one line of free text, in which % would begin a specifier and a
-// backslash at the end would take in the next line.
+// line sanitizes free text for a single-line setting, in which % would start a specifier and a trailing
+// backslash would continue the line.
 func line(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if r < 0x20 || r == 0x7f || r == '\\' {
@@ -77,10 +76,10 @@ func line(s string) string {
 	return strings.ReplaceAll(strings.TrimSpace(s), "%", "%%")
 }
 
-// seconds writes a duration the way systemd.time(7) reads it.
+// seconds formats d as a systemd.time(7) time span.
 func seconds(d time.Duration) string { return fmt.Sprintf("%gs", d.Seconds()) }
 
-// text is a unit file in the making.
+// text builds the content of a unit file.
 type text struct{ strings.Builder }
 
 func (t *text) section(name string) {
@@ -94,7 +93,7 @@ func (t *text) comment(line string) { fmt.Fprintf(t, "# %s\n", line) }
 
 func (t *text) set(key, value string) { fmt.Fprintf(t, "%s=%s\n", key, value) }
 
-// words sets a list, or nothing where the list is empty.
+// words writes a list-valued setting. It writes nothing if the list is empty.
 func (t *text) words(key string, list []string) {
 	if len(list) == 0 {
 		return

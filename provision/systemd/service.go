@@ -1,10 +1,9 @@
-// Package systemd writes the unit files of the services that weir runs.
+// Package systemd generates the unit files for the services that weir runs.
 //
-// The hardening is what works on Debian 12 (systemd 252) and later and inside
-// a container with CAP_SYS_ADMIN; directives that an older systemd does not
-// know are ignored by it with a warning. ProtectClock and ProtectProc are left
-// out: the first needs the devices controller, the second a fresh mount of
-// /proc, and containers have neither.
+// The hardening directives work on Debian 12 (systemd 252) and later, and in containers with CAP_SYS_ADMIN.
+// Older versions of systemd ignore unknown directives with a warning. ProtectClock and ProtectProc are omitted
+// because they need the devices cgroup controller and a fresh mount of /proc, respectively, and containers have
+// neither.
 package systemd
 
 import (
@@ -20,49 +19,49 @@ import (
 	"weir/provision/problem"
 )
 
-// Service is one long-running program as systemd is to run it.
+// Service describes a long-running systemd service.
 type Service struct {
 	Description string
-	// After are units that start first where they start at all; Wants are units
-	// that are started along.
+	// After lists units that are ordered before this one if they are started too. Wants lists units that are
+	// started along with it.
 	After, Wants []string
-	// User runs the program; its group has the same name.
+	// User is the user that runs the program. Its group has the same name.
 	User string
-	// Command is the program's absolute path and its arguments, in plain text.
+	// Command is the program's absolute path followed by its arguments, unquoted.
 	Command []string
 	// Environment is added to the program's environment.
 	Environment []Variable
 	// Directory is the working directory.
 	Directory string
-	// Reads and Writes are the paths the program needs; what it writes must be
-	// listed, the rest of the file system is read-only to it.
+	// Reads and Writes are the paths that the program needs. Everything outside Writes is read-only to it.
 	Reads, Writes []string
-	// OpenFiles is the limit of open files; systemd lowers it silently to what
-	// a container's engine allows.
+	// OpenFiles is the open file limit. In a container, systemd silently lowers it to the engine's limit.
 	OpenFiles int
-	// StopTimeout is the time that a graceful stop may take before SIGKILL.
+	// StopTimeout is how long a graceful stop may take before SIGKILL is sent.
 	StopTimeout time.Duration
-	// RestartDelay is the pause before a failed program is started again. It is
-	// started again for ever: what it waits for may be away for hours.
+	// RestartDelay is the delay before a failed program is restarted. Restarts are unlimited, because a
+	// dependency may be down for hours.
 	RestartDelay time.Duration
-	// Always has it started again also where it ended without an error.
+	// Always restarts the program even if it exits successfully.
 	Always bool
-	// Credentials are files with secrets. The program finds each by its name in the directory
-	// $CREDENTIALS_DIRECTORY, which no other service can read.
+	// Credentials are secret files. The program finds them by name in $CREDENTIALS_DIRECTORY, which other
+	// services cannot read.
 	Credentials []Credential
-	// Peers are the IP addresses that it exchanges packets with, besides the machine itself: the
-	// kernel drops all others. None are all. Some containers, and kernels without BPF, drop none.
+	// Peers are the IP addresses that the program may communicate with, in addition to localhost. The kernel
+	// drops all other packets. An empty list allows all addresses. The filter has no effect in some containers
+	// and on kernels without BPF.
 	Peers []string
-	// JVM says that the program is a Java virtual machine: SIGTERM ends it with
-	// code 143, and it writes the code that it executes.
+	// JVM is true if the program is a JVM, which exits with code 143 on SIGTERM and needs writable executable
+	// memory for its JIT compiler.
 	JVM bool
 }
 
-// PeersKey is the line of a unit file that lists [Service.Peers]. systemd follows a change of it
-// without a restart.
+// PeersKey is the unit file setting that lists [Service.Peers]. systemd applies changes to it without
+// restarting the service.
 const PeersKey = "IPAddressAllow"
 
-// Credential is a file, which only root need be able to read, by its name in the service.
+// Credential makes the file at Path available to the service under Name. The file only needs to be readable by
+// root.
 type Credential struct{ Name, Path string }
 
 // shareRun makes /run a shared mount before every start, so it also takes effect after a reboot.
@@ -75,15 +74,15 @@ type Credential struct{ Name, Path string }
 // fail to start in containers without mount namespaces.
 const shareRun = "-+nsenter --target 1 --mount mount --make-shared /run"
 
-// Variable is one environment variable.
+// Variable is an environment variable.
 type Variable struct{ Name, Value string }
 
-// File is the unit file as part of a machine's state.
+// File returns the unit file as an entry for a machine's desired state.
 func (s Service) File(unit string) machine.File {
 	return machine.File{Path: machine.UnitDir + "/" + unit, Owner: "root", Group: "root", Mode: 0o644, Content: s.String()}
 }
 
-// String is the text of the unit file.
+// String returns the content of the unit file.
 func (s Service) String() string {
 	var b text
 	b.section("Unit")
@@ -152,9 +151,9 @@ func (s Service) hardening(b *text) {
 	}
 }
 
-// protectHome hides home directories. What the service uses of one, as where the
-// article keeps its data, is shown in an empty one: others' homes stay hidden,
-// and a home that only its owner may enter is no obstacle.
+// protectHome hides the home directories. If the service uses paths inside one, as the article does for its
+// data, they are bind-mounted into an empty tmpfs. Other home directories stay hidden, and the mounts work even
+// if only the owner can enter the home directory.
 func (s Service) protectHome(b *text) {
 	reads := homes(append(slices.Clone(s.Reads), path.Dir(s.Command[0])))
 	writes := homes(append(slices.Clone(s.Writes), s.Directory))
@@ -168,7 +167,7 @@ func (s Service) protectHome(b *text) {
 	b.words("BindPaths", writes)
 }
 
-// homes returns the paths that lie in a home directory, each once.
+// homes returns the paths that are inside a home directory, sorted and deduplicated.
 func homes(paths []string) []string {
 	below := slices.DeleteFunc(paths, func(p string) bool { return !underHome(p) })
 	slices.Sort(below)
@@ -184,17 +183,17 @@ func underHome(p string) bool {
 	return false
 }
 
-// Variables with which Kafka's start scripts take the heap, and options instead of their
-// own choice.
+// Environment variables that pass the heap size and JVM options to Kafka's start scripts. optionsVariable
+// replaces the scripts' default performance options.
 const (
 	heapVariable    = "KAFKA_HEAP_OPTS"
 	commonVariable  = "KAFKA_OPTS"
 	optionsVariable = "KAFKA_JVM_PERFORMANCE_OPTS"
 )
 
-// JVMVariables are the environment of Kafka's own start scripts: heap size
-// ("" leaves it to the script), directories and log settings. A virtual
-// machine out of memory is ended, so that systemd starts a sound one.
+// JVMVariables returns the environment for Kafka's start scripts: heap size, directories and logging
+// configuration. An empty heap leaves the size to the script. The JVM is configured to exit on OutOfMemoryError
+// so that systemd restarts it.
 func JVMVariables(heap, options, tempDir, logDir, log4j string) []Variable {
 	properties, options := splitProperties(options)
 	v := []Variable{
@@ -211,11 +210,13 @@ func JVMVariables(heap, options, tempDir, logDir, log4j string) []Variable {
 	return v
 }
 
-// endsCommon is the last option of weir's own in commonVariable: system properties of a person's
-// follow it. With them in optionsVariable, the script would leave out its own choice.
+// lastBuiltinOption is the last option that weir itself puts in commonVariable. The user's system properties
+// follow it. They are not put in optionsVariable, because setting that variable disables the script's default
+// options.
 const lastBuiltinOption = " -XX:+ExitOnOutOfMemoryError"
 
-// parted returns the system properties among options, each after a space, and the others.
+// splitProperties separates the system properties (-D) in options from the rest. Each property is preceded by a
+// space.
 func splitProperties(options string) (properties, others string) {
 	var rest []string
 	for word := range strings.FieldsSeq(options) {
@@ -231,7 +232,7 @@ func splitProperties(options string) (properties, others string) {
 	return properties, strings.Join(rest, " ")
 }
 
-// loggingOption names the file to Log4j: files of its second version are called so.
+// loggingOption returns the JVM option that points Log4j at file. It detects Log4j 2 by the file name.
 func loggingOption(file string) string {
 	if strings.HasSuffix(file, "log4j2.properties") {
 		return "-Dlog4j2.configurationFile=" + file
@@ -239,13 +240,12 @@ func loggingOption(file string) string {
 	return "-Dlog4j.configuration=file:" + file
 }
 
-// OldestJava is the oldest release that the start scripts and options of our
-// services suit: they log garbage collection by -Xlog, which came with Java 9
-// (JEP 158), and 11 is the first with long-term support after it.
+// OldestJava is the minimum Java version for weir's start scripts and options. They use -Xlog for GC logging,
+// which was added in Java 9 (JEP 158), and 11 is the first LTS release after that.
 const OldestJava = 11
 
-// HeapBytes is a heap as the JVM takes it, "512m" or "2g", in bytes; 0 where it
-// is neither, as an empty one, which is sized on the machine.
+// HeapBytes converts a JVM heap size such as "512m" or "2g" to bytes. It returns 0 for any other format,
+// including the empty string, which means that the heap is sized on the machine.
 func HeapBytes(heap string) int64 {
 	shift := map[byte]int{'m': 20, 'M': 20, 'g': 30, 'G': 30}
 	if heap == "" || shift[heap[len(heap)-1]] == 0 {
@@ -258,12 +258,11 @@ func HeapBytes(heap string) int64 {
 	return n << shift[heap[len(heap)-1]]
 }
 
-// jvmOption is one word as the JVM takes it, with nothing that a shell or
-// systemd would read otherwise.
+// jvmOption matches a -XX or -D option that contains no characters that are special to a shell or systemd.
 var jvmOption = regexp.MustCompile(`^(-XX:[A-Za-z0-9+=._:/-]+|-D[A-Za-z0-9._-]+(=[A-Za-z0-9+=._:/,@-]*)?)$`)
 
-// CheckJVMOptions adds a problem where options are not words of that form; at
-// is their path.
+// CheckJVMOptions adds a problem for each option that is not a valid -XX or -D option. at is the path of the
+// setting.
 func CheckJVMOptions(at, options string, problems *problem.List) {
 	for word := range strings.FieldsSeq(options) {
 		if !jvmOption.MatchString(word) {
@@ -272,10 +271,10 @@ func CheckJVMOptions(at, options string, problems *problem.List) {
 	}
 }
 
-// jvmHeap is a size as -Xmx takes it.
+// jvmHeap matches a heap size for -Xmx.
 var jvmHeap = regexp.MustCompile(`^[1-9][0-9]*[mMgG]$`)
 
-// CheckHeap adds a problem where a heap that is set is not a size; at is its path.
+// CheckHeap adds a problem if heap is set but is not a valid size. at is the path of the setting.
 func CheckHeap(at, heap string, problems *problem.List) {
 	if heap != "" && !jvmHeap.MatchString(heap) {
 		problems.Add(at, `is %q; write a size as the JVM takes it, "512m" or "2g"`, heap)

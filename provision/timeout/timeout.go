@@ -1,6 +1,6 @@
-// Package timeout bounds what machines and brokers are waited for. Each limit is that of
-// a healthy one; where they are slow, one factor makes all of them longer. It is part of
-// the context, as deadlines are, so that it reaches whatever waits.
+// Package timeout limits how long weir waits for machines and brokers. Each timeout is sized for a healthy
+// system, and a single factor scales all of them for slow environments. Like a deadline, the factor is carried
+// in the context so that it reaches every wait.
 package timeout
 
 import (
@@ -16,15 +16,16 @@ import (
 	"time"
 )
 
-// Variable holds the factor, for ops and for the provider alike; --slow is the same.
+// Variable is the environment variable that sets the factor for both ops and the provider. It is equivalent to
+// --slow.
 const Variable = "WEIR_SLOW"
 
-// most bounds the factor: beyond it a limit of seconds would be one of hours.
+// maxFactor is the largest allowed factor. Anything larger would turn timeouts of seconds into hours.
 const maxFactor = 100
 
 type key struct{}
 
-// Parse reads a factor from 1 to 100: "3", "1.5" or "3x". Nothing is 1.
+// Parse parses a factor from 1 to 100, such as "3", "1.5" or "3x". The empty string means 1.
 func Parse(text string) (float64, error) {
 	if text == "" {
 		return 1, nil
@@ -36,12 +37,12 @@ func Parse(text string) (float64, error) {
 	return factor, nil
 }
 
-// With returns a context in which every limit is so many times longer.
+// With returns a context in which all timeouts are multiplied by factor.
 func With(ctx context.Context, factor float64) context.Context {
 	return context.WithValue(ctx, key{}, factor)
 }
 
-// Factor returns the factor by which limits are longer; 1 where none was set.
+// Factor returns the timeout factor of ctx, or 1 if none is set.
 func Factor(ctx context.Context) float64 {
 	if factor, ok := ctx.Value(key{}).(float64); ok {
 		return factor
@@ -49,7 +50,7 @@ func Factor(ctx context.Context) float64 {
 	return 1
 }
 
-// Of is a limit as it is in this context.
+// Of returns limit scaled by the factor of ctx.
 func Of(ctx context.Context, limit time.Duration) time.Duration {
 	factor := Factor(ctx)
 	if factor == 1 {
@@ -57,29 +58,29 @@ func Of(ctx context.Context, limit time.Duration) time.Duration {
 	}
 	longer := time.Duration(float64(limit) * factor)
 	if longer > time.Second {
-		longer = longer.Round(100 * time.Millisecond) // people read it
+		longer = longer.Round(100 * time.Millisecond) // round for readable messages
 	}
 	return longer
 }
 
-// Limit ends ctx when a limit is over, as it is in this context. The cause is an *Error.
+// Limit returns a context that expires after limit, scaled by the factor of ctx. Its cause is an *Error.
 func Limit(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
 	return LimitTo(ctx, limit, "no answer within")
 }
 
-// LimitTo is Limit for more than an answer: what says in front of the time what is
-// missing then, "not done after" for example.
+// LimitTo is like Limit with a custom message. what precedes the duration in the error, for example "not done
+// after".
 func LimitTo(ctx context.Context, limit time.Duration, what string) (context.Context, context.CancelFunc) {
 	return context.WithTimeoutCause(ctx, Of(ctx, limit), &Error{What: what, After: Of(ctx, limit), factor: Factor(ctx)})
 }
 
-// Late is the error of an answer that did not come within a limit.
+// Late returns the error for a response that did not arrive within limit.
 func Late(ctx context.Context, limit time.Duration) *Error {
 	return &Error{What: "no answer within", After: Of(ctx, limit), factor: Factor(ctx)}
 }
 
-// Why is err, and where that is only how a library tells that ctx ran out of time, the
-// cause of that.
+// Why returns the cause of ctx if err is a library's generic timeout error and ctx has expired. Otherwise it
+// returns err.
 func Why(ctx context.Context, err error) error {
 	var netErr net.Error
 	if !errors.As(err, &netErr) || !netErr.Timeout() {
@@ -88,14 +89,14 @@ func Why(ctx context.Context, err error) error {
 	if _, explained := errors.AsType[*Error](err); explained {
 		return err
 	}
-	// A connection has the same deadline, and may notice it a moment earlier.
+	// A connection with the same deadline may time out slightly before ctx does.
 	if deadline, ok := ctx.Deadline(); ok && !time.Now().Before(deadline) {
 		<-ctx.Done()
 	}
 	if ctx.Err() == nil {
 		return err
 	}
-	if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" { // what was waited for matters
+	if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" { // keep the dial details in the message
 		late := *dial
 		late.Err = context.Cause(ctx)
 		return &late
@@ -103,9 +104,9 @@ func Why(ctx context.Context, err error) error {
 	return context.Cause(ctx)
 }
 
-// Error says that time ran out. Whose answer was waited for is said by what wraps it.
+// Error is a timeout error. The error that wraps it identifies what timed out.
 type Error struct {
-	// What is missing After that time: "no answer within".
+	// What and After form the message, as in "no answer within" followed by "3s".
 	What  string
 	After time.Duration
 
@@ -121,16 +122,16 @@ func (e *Error) Error() string {
 	return text + fmt.Sprintf("; to wait longer: --slow %g, or %s=%[1]g", math.Ceil(max(1, e.factor)*more), Variable)
 }
 
-// Timeout and Temporary make it a net.Error.
+// Timeout and Temporary implement net.Error.
 func (e *Error) Timeout() bool   { return true }
 func (e *Error) Temporary() bool { return true }
 
-// Is makes it one of the errors of time that is over.
+// Is makes e match context.DeadlineExceeded and os.ErrDeadlineExceeded.
 func (e *Error) Is(target error) bool {
 	return target == context.DeadlineExceeded || target == os.ErrDeadlineExceeded
 }
 
-// Pause waits for d. It returns why ctx has ended, where that was sooner.
+// Pause sleeps for d. If ctx ends first, it returns the context's cause.
 func Pause(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():
@@ -140,10 +141,8 @@ func Pause(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Bounded calls a function that takes no context and returns when it does or
-// when ctx ends. In the second case the function goes on by itself until limits
-// of its own end it. What
-// it opens then, an io.Closer, is closed.
+// Bounded calls f, which takes no context, and returns when f returns or ctx ends. In the latter case f keeps
+// running in the background until its own timeouts stop it, and its result is closed if it is an io.Closer.
 func Bounded[T any](ctx context.Context, f func() (T, error)) (T, error) {
 	type outcome struct {
 		value T
@@ -160,7 +159,7 @@ func Bounded[T any](ctx context.Context, f func() (T, error)) (T, error) {
 	case <-ctx.Done():
 		go func() {
 			if late, ok := any((<-done).value).(io.Closer); ok {
-				_ = late.Close() // nobody has it
+				_ = late.Close() // the caller has already returned
 			}
 		}()
 		var zero T

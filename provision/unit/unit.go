@@ -1,5 +1,4 @@
-// Package unit says how a systemd unit runs on a machine, and whether it will go on
-// falling.
+// Package unit inspects the state of a systemd unit on a machine and detects crash loops.
 package unit
 
 import (
@@ -16,29 +15,28 @@ import (
 )
 
 const (
-	// lookTimeout bounds reaching and asking one machine, a slow handshake included.
+	// inspectTimeout limits connecting to and querying one machine, including a slow handshake.
 	inspectTimeout = 8 * time.Second
-	// lookLimit bounds what a machine says of one unit, in bytes, its last words
-	// included.
+	// maxOutputBytes limits the output for one unit, including its journal lines.
 	maxOutputBytes = 64 << 10
-	// fallsTolerated is the number of times that systemd may start a server again by itself
-	// while it comes back. One that falls a third time would go on falling until the timeout.
+	// maxRestarts is the number of automatic restarts at which a starting server is considered to be in a crash
+	// loop. A server that crashes three times would keep crashing until the timeout.
 	maxRestarts = 3
-	// sessionFallsTolerated is that number for a broker whose old session in ZooKeeper has not
-	// ended. Sessions last up to 40 s after a broker was killed, and it starts each 5 to 8 s.
+	// maxSessionRestarts replaces maxRestarts for a broker whose previous ZooKeeper session has not expired
+	// yet. The session can outlive a killed broker by up to 40 s, and the broker restarts every 5 to 8 s.
 	maxSessionRestarts = 10
 )
 
 const (
-	// SteadyAfter is the time for which a service must run after each of systemd's restarts to count as
-	// up: above the time that a program runs which ends over its settings or a port.
+	// SteadyAfter is the uptime that a service needs per automatic restart to be considered stable. It is
+	// longer than a program takes to exit because of bad settings or a port conflict.
 	SteadyAfter = 10 * time.Second
-	// steadyMost is enough after any number of restarts.
+	// maxSteadyAfter is the uptime at which a service is stable regardless of its restart count.
 	maxSteadyAfter = 2 * time.Minute
 )
 
-// Steady says whether a service that runs can be expected to go on. systemd has restarted it by itself
-// so many times, and it has run since for so long: the more often it has ended, the longer that must be.
+// Steady reports whether a running service is stable, given its number of automatic restarts and its uptime
+// since the last one. The more often it has restarted, the longer it must have been running.
 func Steady(restarts int, running time.Duration) bool {
 	return restarts <= 0 || running >= maxSteadyAfter || running >= time.Duration(min(restarts, int(maxSteadyAfter/SteadyAfter)))*SteadyAfter
 }
@@ -54,7 +52,7 @@ func Age(uptime float64, activeEnter int64) time.Duration {
 	return max(age, time.Millisecond)
 }
 
-// Ended tells that of a service that is not steady.
+// DescribeRestarts describes the restarts of a service that is not steady.
 func DescribeRestarts(restarts int, running time.Duration) string {
 	times := fmt.Sprintf("%d times", restarts)
 	switch restarts {
@@ -66,22 +64,24 @@ func DescribeRestarts(restarts int, running time.Duration) string {
 	return fmt.Sprintf("ended and was restarted %s, last %.0f s ago", times, running.Seconds())
 }
 
-// Process is a unit as it runs on a machine.
+// Process is the runtime state of a unit on a machine.
 type Process struct {
-	// Invocation is systemd's id of this start; empty where it was never started.
+	// Invocation is the systemd invocation ID of the current start. It is empty if the unit has never been
+	// started.
 	Invocation string
-	// Active and Sub are systemd's words: "active", "running".
+	// Active and Sub are the unit's ActiveState and SubState, such as "active" and "running".
 	Active, Sub string
-	// Restarts counts systemd's automatic restarts since the last explicit start.
+	// Restarts is the number of automatic restarts since the last explicit start.
 	Restarts int
-	// Words are the last lines of its journal, Errors the last ones that tell of an error.
+	// Words holds the last lines of the unit's journal. Errors holds the most recent error lines.
 	Words, Errors []string
 }
 
-// Runs says that it is up, as far as systemd knows.
+// Runs reports whether systemd considers the unit to be running.
 func (p Process) Runs() bool { return p.Active == "active" && p.Sub == "running" }
 
-// Fallen says why a unit that should come up does not; empty where it may.
+// FailureReason explains why the unit has failed or is in a crash loop. It returns "" if the unit may still
+// come up.
 func (p Process) FailureReason() string {
 	tolerated := maxRestarts
 	if slices.ContainsFunc(slices.Concat(p.Errors, p.Words), oldSession.MatchString) {
@@ -93,13 +93,13 @@ func (p Process) FailureReason() string {
 	return p.Why()
 }
 
-// Why says how systemd sees the unit, and its last words: those that tell of an error, where its last
-// lines do not say why it ended.
+// Why describes the unit's state and quotes its last journal lines. If those lines do not explain the exit, it
+// quotes the most recent errors instead.
 func (p Process) Why() string {
 	why := fmt.Sprintf("its service is %s (%s), started again %d times by systemd", p.Active, p.Sub, p.Restarts)
 	words := slices.DeleteFunc(slices.Clone(p.Words), routine.MatchString)
 	if len(p.Errors) > 0 && !slices.ContainsFunc(words, func(line string) bool { return !ordinaryLogLine.MatchString(line) }) {
-		words = p.Errors // the last lines are those of the next start
+		words = p.Errors // the last lines already belong to the next start
 	}
 	if len(words) == 0 {
 		words = p.Words
@@ -110,29 +110,30 @@ func (p Process) Why() string {
 	return why
 }
 
-// logged is a line that the server's own log has while all is well, a setting among them, or a stack trace's.
+// ordinaryLogLine matches a line that does not explain an exit by itself: a regular log line, a dumped setting
+// or part of a stack trace.
 var ordinaryLogLine = regexp.MustCompile(`^(\[[^]]*\] [A-Z]+ |[a-zA-Z0-9._-]+ =( |$)|\s*at |\.\.\. |Caused by: |[a-zA-Z0-9_.$]+(Exception|Error)\b)`)
 
-// oldSession matches what brokers write that find their id registered in ZooKeeper: newer ones, and
-// those of 0.8.
+// oldSession matches the errors that a broker logs if its ID is still registered in ZooKeeper, both in current
+// versions and in 0.8.
 var oldSession = regexp.MustCompile(`Error while creating ephemeral at /\S*brokers/ids/\d+, node already exists|A broker is already registered on the path`)
 
-// wordsShown are the lines of a journal that a reason repeats.
+// linesShown is the number of journal lines quoted in a message.
 const linesShown = 3
 
-// routine matches lines that systemd and the JVM write after each fall, and that do not say
-// why.
+// routine matches the boilerplate that systemd and the JVM log after every crash, which does not explain the
+// cause.
 var routine = regexp.MustCompile(`(Main process exited|Failed with result|Scheduled restart job|Consumed .* CPU time|^Error: (Could not create the Java|A fatal exception)|^(NOTE: )?Picked up |^(Started|Starting|Stopped|Stopping) )`)
 
-// loading and loaded find a broker that loads its logs: it is not registered, and must not
-// be mistaken for one that hangs.
+// loading and loaded detect a broker that is recovering its logs. Such a broker is not registered yet and must
+// not be mistaken for a hung one.
 var (
 	loading = regexp.MustCompile(`(Loading logs from log dirs|Recovering \d+ logs|Recovering unflushed segment)`)
 	loaded  = regexp.MustCompile(`Loaded \d+ logs in`)
 )
 
-// Recovering returns the line that says so where a broker's journal ends with
-// it loading its logs; else it is empty.
+// Recovering returns the latest log recovery line if the journal shows that the broker is still loading its
+// logs, and "" otherwise.
 func (p Process) Recovering() string {
 	found := ""
 	for _, line := range p.Words {
@@ -146,11 +147,11 @@ func (p Process) Recovering() string {
 	return found
 }
 
-// wordsKept are lines of a journal that are looked at: an unclean start of a
-// large broker writes one for each of its logs.
+// journalLines is the number of journal lines to fetch. After an unclean shutdown, a large broker writes one
+// line for each log that it recovers.
 const journalLines = 40
 
-// Look asks a machine for one of its units.
+// Inspect returns the state of a unit on a machine.
 func Inspect(ctx context.Context, machine remote.Runner, unit string) (Process, error) {
 	ctx, cancel := timeout.Limit(ctx, inspectTimeout)
 	defer cancel()
@@ -166,8 +167,8 @@ func Inspect(ctx context.Context, machine remote.Runner, unit string) (Process, 
 	return parse(string(out.Stdout)), nil
 }
 
-// Down returns the units of weir that start with a machine and do not run, sorted. A job that was
-// stopped by hand does not start with it.
+// Down returns the sorted names of weir's units that are enabled but not running. A job that was stopped
+// manually is not enabled and is therefore not listed.
 func Down(ctx context.Context, machine remote.Runner) ([]string, error) {
 	ctx, cancel := timeout.Limit(ctx, inspectTimeout)
 	defer cancel()
@@ -186,8 +187,7 @@ done
 	return strings.Fields(remote.Plain(string(out.Stdout))), nil
 }
 
-// errorLine matches a line of log4j's, or of the JVM's, that reports an error. An exception
-// after it says why.
+// errorLine matches an error line from Log4j or the JVM. An exception on the following line gives the cause.
 const errorLine = `^\[[^]]*\] (ERROR|FATAL) |^Terminating due to |^Exception in thread `
 
 var (
@@ -195,7 +195,7 @@ var (
 	exception        = regexp.MustCompile(`^[a-zA-Z0-9_.$]+(Exception|Error)\b`)
 )
 
-// alike says that two lines of a log tell the same, at different times.
+// sameMessage reports whether two log lines are identical apart from their timestamps.
 func sameMessage(a, b string) bool {
 	_, a, _ = strings.Cut(a, "] ")
 	_, b, _ = strings.Cut(b, "] ")
@@ -204,8 +204,8 @@ func sameMessage(a, b string) bool {
 
 var invocation = regexp.MustCompile(`^[0-9a-f]{32}$`)
 
-// parse reads properties, an empty line, and the end of a journal. What is not
-// as systemd writes it is left out.
+// parse parses unit properties, followed by an empty line and the tail of the journal. It ignores malformed
+// values.
 func parse(text string) Process {
 	properties, journal, _ := strings.Cut(text, "\n\n")
 	var p Process
@@ -227,7 +227,7 @@ func parse(text string) Process {
 		case "SubState":
 			p.Sub = value
 		case "NRestarts":
-			p.Restarts, _ = strconv.Atoi(value) // 0 where systemd does not count
+			p.Restarts, _ = strconv.Atoi(value) // stays 0 if systemd does not report a count
 		}
 	}
 	p.Errors = slices.CompactFunc(p.Errors, sameMessage)

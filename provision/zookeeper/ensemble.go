@@ -17,43 +17,44 @@ import (
 	"weir/provision/rollout"
 )
 
-// Ensemble asks running members. It is safe for concurrent use.
+// Ensemble provides the health gates for a running ensemble. It is safe for concurrent use.
 type Ensemble struct {
 	Members    []Member
 	ClientPort int
-	// Dialer returns the dialer for a member's machine: its own, so that a
-	// firewall between the caller and the client port does not matter.
+	// Dialer returns a dialer that connects from the member's own machine, so that a firewall between the
+	// caller and the client port does not interfere.
 	Dialer func(machine string) remote.Dialer
-	// Leaving are members that are no longer declared; see [Leaver].
+	// Leaving lists the members that are no longer declared; see [Leaver].
 	Leaving []Leaver
-	// Spec and Runner, which asks a member's machine, are what Steps needs.
+	// Spec and Runner are needed only by Steps. Runner runs scripts on a member's machine.
 	Spec   Spec
 	Runner func(machine string) remote.Runner
 
-	// counted is the number of members on the list before one joined; 0 where none does.
+	// counted is the size of the server list before a member joins, or 0 if no member is joining.
 	counted int
 }
 
-// Answer holds the answer of one member, or the reason why there is none.
+// ProbeResult holds one member's status, or the error from probing it.
 type ProbeResult struct {
 	Member Member
 	Status Status
 	Err    error
 }
 
-// Serves says that the member takes part in a quorum.
+// Serves reports whether the member is part of a quorum.
 func (a ProbeResult) Serves() bool { return a.Err == nil }
 
-// waits says that the member runs and has no quorum. One that refuses the question may have one.
+// waitingForQuorum reports whether the member is running without a quorum. It is false for a member that
+// rejects the command, which may have a quorum.
 func (a ProbeResult) waitingForQuorum() bool {
 	idle, results := errors.AsType[*NotServingError](a.Err)
 	return results && idle.Answer == "This ZooKeeper instance is not currently serving requests"
 }
 
-// down says that the member serves nobody for sure. One that has not answered in time may serve.
+// down reports whether the member is definitely not serving. A member that timed out may still be serving.
 func (a ProbeResult) down() bool { return a.waitingForQuorum() || remote.Refused(a.Err) }
 
-// Ask asks all members at once. The answers are in the order of Members.
+// ProbeAll probes all members in parallel and returns the results in the order of Members.
 func (e Ensemble) ProbeAll(ctx context.Context) []ProbeResult {
 	return parallel.Map(e.Members, func(m Member) ProbeResult {
 		status, err := Probe(ctx, e.Dialer(m.Machine), address.WithPort(m.Address, e.ClientPort))
@@ -61,7 +62,7 @@ func (e Ensemble) ProbeAll(ctx context.Context) []ProbeResult {
 	})
 }
 
-// Guard lists what is asked of the members when some of them change.
+// Guard returns the checks for a change to the ensemble's members.
 func (e Ensemble) Guard() fleet.Guard {
 	const healthy = "every member serves, and one leads"
 	return fleet.Guard{
@@ -70,13 +71,12 @@ func (e Ensemble) Guard() fleet.Guard {
 	}
 }
 
-// Healthy is the gate of the whole ensemble: nil where Check finds nothing.
+// Healthy is the ensemble-wide health gate. It returns nil if [Check] finds no problem.
 func (e Ensemble) Healthy(ctx context.Context) error { return Check(e.ProbeAll(ctx)).Err() }
 
-// Before is the gate in front of a change of one machine: a member that serves, or
-// may serve, may be stopped only while every other one serves. One that does not serve
-// may be changed at any time: that may be its cure. Members that were restarted
-// with another list than the others agree with them again at the end of a change.
+// CanStop is the health gate before a machine is changed. A member that is or may be serving can be stopped
+// only while all others are serving. A member that is not serving can always be stopped, because the change may
+// be what repairs it. Differing server lists are tolerated, because they converge by the end of a change.
 func (e Ensemble) CanStop(ctx context.Context, machine string) error {
 	e = e.during(machine, true)
 	results := e.ProbeAll(ctx)
@@ -92,13 +92,13 @@ func (e Ensemble) CanStop(ctx context.Context, machine string) error {
 	return e.checkListsUpdated(ctx, results, machine)
 }
 
-// silent reports whether the machine's member may serve, although it has not answered.
+// unresponsive reports whether the machine's member did not respond but may still be serving.
 func unresponsive(results []ProbeResult, machine string) bool {
 	return slices.ContainsFunc(results, func(a ProbeResult) bool { return a.Member.Machine == machine && !a.Serves() && !a.down() })
 }
 
-// spareable says that the machine's member does not serve, or has not answered and either the others serve
-// without it or no other one can.
+// safeToStop reports whether the machine's member is not serving, or is unresponsive while the others are
+// either all healthy or all down.
 func safeToStop(results []ProbeResult, machine string) bool {
 	i := slices.IndexFunc(results, func(a ProbeResult) bool { return a.Member.Machine == machine })
 	if i < 0 || results[i].Serves() {
@@ -109,8 +109,8 @@ func safeToStop(results []ProbeResult, machine string) bool {
 	return results[i].down() || len(checkRoles(others)) == 0 || othersDown
 }
 
-// After is the gate after a change of one machine: every member serves again, so that the
-// next may go.
+// CheckRejoined is the health gate after a machine has changed. It checks that every member is serving again,
+// so that the next one can be stopped.
 func (e Ensemble) CheckRejoined(ctx context.Context, machine string) error {
 	results := e.during(machine, false).ProbeAll(ctx)
 	if e.outvoted(results, machine) {
@@ -119,8 +119,7 @@ func (e Ensemble) CheckRejoined(ctx context.Context, machine string) error {
 	return checkRoles(results).Err()
 }
 
-// Joined is the gate after new members have joined, while the others do not have them on
-// their lists.
+// Joined is the health gate after new members have started, before the others have them in their server lists.
 func (e Ensemble) Joined(ctx context.Context) error {
 	results := e.ProbeAll(ctx)
 	if e.awaitsStandalone(results) {
@@ -129,14 +128,14 @@ func (e Ensemble) Joined(ctx context.Context) error {
 	return checkRoles(results).Err()
 }
 
-// Order returns pending as it should change: members that do not serve first,
-// then followers, the leader last, as fewer elections follow.
+// Order returns the pending machines in restart order: members that are not serving first, then followers, and
+// the leader last to minimize elections.
 func (e Ensemble) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	return e.withLeavers(e.ProbeAll(ctx), pending)
 }
 
-// Order is Ensemble.Order on answers already had. Among equals the order of
-// members decides. That no member is pending is an error that will not go away.
+// Order is like [Ensemble.Order], but works on existing probe results. Ties keep the order of the members. It
+// returns a permanent error if no pending machine is a member.
 func Order(results []ProbeResult, pending []string) ([]rollout.Turn, error) {
 	var members []string
 	by := map[string]ProbeResult{}
@@ -147,7 +146,7 @@ func Order(results []ProbeResult, pending []string) ([]rollout.Turn, error) {
 			continue
 		}
 		by[m] = a
-		if a.down() { // no other may be stopped before
+		if a.down() { // no other member can be stopped while this one is down
 			members = slices.Insert(members, down, m)
 			down++
 		} else {
@@ -168,16 +167,15 @@ func Order(results []ProbeResult, pending []string) ([]rollout.Turn, error) {
 	}), nil
 }
 
-// Check says what is wrong with an ensemble that gave these answers: it should
-// have one leader, all others following it, each with its own id, and all with
-// the same membership. A single member is to be standalone.
+// Check lists the problems that the probe results show. A healthy ensemble has exactly one leader and otherwise
+// followers, each with its declared ID and all with the same server list. A single member must be standalone.
 func Check(results []ProbeResult) health.Findings {
 	f := checkRoles(results)
 	checkMembership(results, &f)
 	return f
 }
 
-// sound is Check without the membership.
+// checkRoles is like [Check], but does not compare the server lists.
 func checkRoles(results []ProbeResult) health.Findings {
 	var f health.Findings
 	var leaders []string
@@ -205,8 +203,8 @@ func checkRoles(results []ProbeResult) health.Findings {
 	return f
 }
 
-// checkMembership compares what the members run with: two that started from
-// different lists can both find a majority.
+// checkMembership checks that all members run with the same server list. Members with different lists could
+// form two separate majorities.
 func checkMembership(results []ProbeResult, f *health.Findings) {
 	var first *ProbeResult
 	for _, a := range results {

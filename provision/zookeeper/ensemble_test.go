@@ -19,7 +19,8 @@ func sortedCopy(list []string) []string {
 	return list
 }
 
-// answers gives one answer a mode, for members 1, 2, … on m1, m2, …; "" is down.
+// resultsOf returns one probe result per mode, for members 1, 2, … on machines m1, m2, …. An empty mode means
+// that the member is down.
 func resultsOf(modes ...string) []ProbeResult {
 	list := make([]ProbeResult, len(modes))
 	for i, mode := range modes {
@@ -33,7 +34,7 @@ func resultsOf(modes ...string) []ProbeResult {
 	return list
 }
 
-// unanswered has one of the members answer too late.
+// timedOut makes the result at index i a timeout.
 func timedOut(list []ProbeResult, i int) []ProbeResult {
 	list[i].Err = context.DeadlineExceeded
 	return list

@@ -15,20 +15,19 @@ import (
 
 // Leaver is a member that is no longer declared.
 //
-// A static ensemble becomes smaller in an order that keeps a quorum, and what it
-// has committed, at every step. First the followers that stay are restarted with
-// the new list, one at a time, while those that leave still count. Then those
-// that leave are stopped: from now on the leader, which counts by the old list,
-// commits only what all that stay have. The leader is restarted last; the others
-// are a quorum by the new list. Stopping them first, or a leader among them,
-// would leave too few to count, or a follower that finds no one to follow.
+// A static ensemble shrinks in an order that preserves its quorum and its committed data at every step. First,
+// the remaining followers restart one at a time with the new server list, while the departing members still
+// vote. Next, the departing members stop. From then on the leader, which still uses the old list, commits only
+// writes that all remaining members have. The leader restarts last, while the others form a quorum under the
+// new list. Stopping the departing members first, or a departing leader, would lose the quorum or leave a
+// follower with no leader to follow.
 type Leaver struct {
 	Member
-	// Replaced says that another machine takes its place, with its id.
+	// Replaced is true if another machine takes over the member's ID.
 	Replaced bool
 }
 
-// smallest is the number of members that must stay: of two, each stops the other.
+// minMembers is the minimum number of members that must remain. With two, stopping either loses the quorum.
 const minMembers = 3
 
 func (e Ensemble) leaver(machine string) (Leaver, bool) {
@@ -39,8 +38,8 @@ func (e Ensemble) leaver(machine string) (Leaver, bool) {
 	return e.Leaving[i], true
 }
 
-// during returns the ensemble while a replaced member is stopped: with the old one in the
-// place of the new one, or, after the stop, with neither.
+// during returns the ensemble as it is while a replaced member is being stopped. If with is true, the old
+// member stands in for its replacement; otherwise both are excluded.
 func (e Ensemble) during(machine string, with bool) Ensemble {
 	l, leaves := e.leaver(machine)
 	if !leaves || !l.Replaced {
@@ -53,7 +52,7 @@ func (e Ensemble) during(machine string, with bool) Ensemble {
 	return e
 }
 
-// parting are the members that leave without a replacement.
+// parting returns the members that leave without a replacement.
 func (e Ensemble) parting() []Member {
 	var members []Member
 	for _, l := range e.Leaving {
@@ -64,8 +63,8 @@ func (e Ensemble) parting() []Member {
 	return members
 }
 
-// MayLeave says why members cannot be spared. Interrupted are the machines whose
-// members the change will stop or restart.
+// MayLeave returns an error if the departing members cannot be removed safely. interrupted lists the machines
+// whose members the change will stop or restart.
 func (e Ensemble) MayLeave(ctx context.Context, unreachable, interrupted []string) error {
 	if err := e.checkReplacedStopped(ctx, unreachable); err != nil {
 		return err
@@ -94,10 +93,10 @@ func (e Ensemble) MayLeave(ctx context.Context, unreachable, interrupted []strin
 	return checkRestartQuorum(all.ProbeAll(ctx), parting, interrupted)
 }
 
-// remembers refuses to replace so many members at once that the new ones, which know
-// nothing yet, could be a quorum by themselves and begin anew without the data.
+// checkReplacementCount returns an error if so many members are replaced together that the new, empty ones
+// could form a quorum and start over without the data.
 func (e Ensemble) checkReplacementCount() error {
-	replaced := map[int]bool{} // by id: a change that failed may have begun to replace one by another machine
+	replaced := map[int]bool{} // keyed by ID, because a failed change may have left several leavers with the same one
 	for _, l := range e.Leaving {
 		if l.Replaced {
 			replaced[l.ID] = true
@@ -111,7 +110,7 @@ func (e Ensemble) checkReplacementCount() error {
 		len(replaced), len(e.Members), limit)
 }
 
-// oneByOne refuses to replace a member that runs together with others.
+// oneByOne returns an error if a running member would be replaced together with another member.
 func (e Ensemble) oneByOne(ctx context.Context, interrupted []string) error {
 	if !slices.ContainsFunc(e.Leaving, func(l Leaver) bool { return slices.Contains(interrupted, l.Machine) }) {
 		return nil
@@ -127,8 +126,8 @@ func (e Ensemble) oneByOne(ctx context.Context, interrupted []string) error {
 	return rollout.OneByOne(replaced)
 }
 
-// spared checks, on the answers of all members, that each follower that stays can
-// be spared for its restart.
+// checkRestartQuorum checks, given the probe results of all members, that the quorum survives the restart of
+// each remaining follower.
 func checkRestartQuorum(results []ProbeResult, parting []Member, interrupted []string) error {
 	followers, serving, notServing := 0, 0, []string(nil)
 	for _, a := range results {
@@ -149,8 +148,9 @@ func checkRestartQuorum(results []ProbeResult, parting []Member, interrupted []s
 	return nil
 }
 
-// holdsOn finds a member that still runs on a machine that cannot be reached, while
-// another machine is to have its id. It need not serve, or answer in time.
+// checkReplacedStopped returns an error if a member is still running on an unreachable machine while another
+// machine is about to take over its ID. An open client port is enough, even if the member is not serving or
+// responding.
 func (e Ensemble) checkReplacedStopped(ctx context.Context, unreachable []string) error {
 	if len(unreachable) == 0 || len(e.Members) == 0 {
 		return nil
@@ -159,7 +159,7 @@ func (e Ensemble) checkReplacedStopped(ctx context.Context, unreachable []string
 		if !l.Replaced || !slices.Contains(unreachable, l.Machine) {
 			continue
 		}
-		// Its own machine cannot be asked to dial: one that stays is.
+		// Its own machine is unreachable, so dial from the remaining members' machines.
 		for _, m := range e.Members {
 			if listens(ctx, e.Dialer(m.Machine), address.WithPort(l.Address, e.ClientPort)) {
 				return fmt.Errorf("member %d at %s runs, and its machine %s cannot be reached; another machine takes its id, and two members with one id damage the ensemble: stop it first",
@@ -175,12 +175,12 @@ func listens(ctx context.Context, dial remote.Dialer, address string) bool {
 	defer cancel()
 	conn, err := dial.DialContext(ctx, "tcp", address)
 	if err == nil {
-		_ = conn.Close() // it is only to be there
+		_ = conn.Close() // only reachability matters
 	}
 	return err == nil
 }
 
-// spare checks the further conditions for disturbing a machine while others leave.
+// checkListsUpdated checks that all followers have the new server list before a departing member is stopped.
 func (e Ensemble) checkListsUpdated(_ context.Context, results []ProbeResult, machine string) error {
 	l, leaves := e.leaver(machine)
 	if !leaves || l.Replaced {
@@ -198,7 +198,7 @@ func (e Ensemble) checkListsUpdated(_ context.Context, results []ProbeResult, ma
 	return f.Err()
 }
 
-// withLeavers puts machines that leave after the followers and before the leader.
+// withLeavers orders departing machines after the followers and before the leader.
 func (e Ensemble) withLeavers(results []ProbeResult, pending []string) ([]rollout.Turn, error) {
 	var leavers []rollout.Turn
 	for _, m := range pending {

@@ -10,7 +10,7 @@ import (
 	"weir/provision/remote"
 )
 
-// members are 1, 2, … on m1, m2, ….
+// members returns members 1 to n on machines m1 to mn.
 func members(n int) []Member {
 	var all []Member
 	for _, a := range resultsOf(slices.Repeat([]string{Follower}, n)...) {
@@ -64,7 +64,7 @@ func TestMayLeave_LimitsSimultaneousReplacements(t *testing.T) {
 	}
 }
 
-// A change that failed may have left the id with a machine that is lost, too.
+// A failed change may have assigned the ID to a machine that has since been lost too.
 func TestMayLeave_AllowsReplacingLostReplacement(t *testing.T) {
 	all := members(3)
 	replacement := Member{Machine: "m4", ID: 3}
@@ -92,7 +92,7 @@ func TestMayLeave_ReplacesRunningMembersOneAtATime(t *testing.T) {
 	e := ensembleOf([]int{1, 2, 3}, map[int]fakeMember{1: {mode: Leader}, 2: serves, 3: serves, 4: serves, 5: serves})
 	for i := range e.Leaving {
 		e.Leaving[i].Replaced = true
-		e.Members = append(e.Members, Member{Machine: "heir", ID: e.Leaving[i].ID}) // which does not run
+		e.Members = append(e.Members, Member{Machine: "heir", ID: e.Leaving[i].ID}) // the replacement is not running
 	}
 	if err := e.MayLeave(t.Context(), nil, []string{"m4", "m5"}); err == nil || !strings.Contains(err.Error(), "list m5 again") {
 		t.Errorf("both run: got %v, want one after the other", err)
@@ -108,7 +108,7 @@ func TestCheckRestartQuorum_MemberLeavesOnlyWithQuorum(t *testing.T) {
 		name        string
 		modes       []string
 		interrupted []string
-		wantErr     string // nothing where it may
+		wantErr     string // substring of the expected error; empty if the members may leave
 	}{
 		{"all serve", []string{Follower, Leader, Follower, Follower, Follower}, []string{"m1", "m2", "m3", "m4", "m5"}, ""},
 		{"one that leaves is down", []string{Follower, Leader, Follower, "", Follower}, []string{"m1", "m2", "m3", "m5"}, ""},

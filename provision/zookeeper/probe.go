@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// probeTimeout bounds one four-letter word: a member that serves answers
-	// within milliseconds, and one that garbage collects for longer is not well.
+	// probeTimeout is the timeout for one four-letter command. A serving member responds within milliseconds,
+	// and a longer garbage collection pause counts as unhealthy.
 	probeTimeout = 5 * time.Second
-	// answerLimit bounds an answer in bytes; srvr and conf need about one KiB.
+	// maxResponseBytes limits the size of a response. srvr and conf return about 1 KiB.
 	maxResponseBytes = 64 << 10
 )
 
-// The modes a member can be in.
+// The modes that a member can report.
 const (
 	Leader     = "leader"
 	Follower   = "follower"
@@ -32,30 +32,29 @@ const (
 	Standalone = "standalone"
 )
 
-// Status holds a member's report about itself.
+// Status is the state that a member reports.
 type Status struct {
 	Mode    string `json:"mode"`
 	Version string `json:"version"`
-	// ID is its myid; 0 where the member did not say (before 3.5).
+	// ID is the member's myid, or 0 if it is not reported, as before ZooKeeper 3.5.
 	ID int `json:"id"`
-	// ZxID is the last transaction it has seen: epoch in the upper 32 bits.
+	// ZxID is the last transaction ID that the member has seen. The upper 32 bits are the epoch.
 	ZxID uint64 `json:"zxid"`
-	// Connections are its clients, this probe included.
+	// Connections is the number of client connections, including this probe.
 	Connections int `json:"connections"`
-	// Outstanding are requests that wait for an answer.
+	// Outstanding is the number of queued requests.
 	Outstanding int `json:"outstanding"`
-	// Membership are the server lines that it runs with, sorted; empty before 3.5.
+	// Membership lists the member's sorted server.N lines. It is empty before ZooKeeper 3.5.
 	Membership []string `json:"membership,omitempty"`
 }
 
-// NotServingError says that a member runs but has no quorum to serve with, or
-// refuses the question.
+// NotServingError is returned when a member is running but has no quorum, or rejects the command.
 type NotServingError struct{ Answer string }
 
 func (e *NotServingError) Error() string { return "does not serve: " + e.Answer }
 
-// Probe asks the member at address (host:port) for its status, twice through
-// dial. A member that answers without serving is a *NotServingError.
+// Probe returns the status of the member at address (host:port), using two connections. If the member responds
+// but is not serving, the error is a *NotServingError.
 func Probe(ctx context.Context, dial remote.Dialer, address string) (Status, error) {
 	resp, err := sendCommand(ctx, dial, address, "srvr")
 	if err != nil {
@@ -73,7 +72,7 @@ func Probe(ctx context.Context, dial remote.Dialer, address string) (Status, err
 	return s, nil
 }
 
-// ask sends one four-letter word and reads until the member closes.
+// sendCommand sends one four-letter command and reads the response until the member closes the connection.
 func sendCommand(ctx context.Context, dial remote.Dialer, address, word string) ([]byte, error) {
 	ctx, cancel := timeout.Limit(ctx, probeTimeout)
 	defer cancel()
@@ -82,7 +81,7 @@ func sendCommand(ctx context.Context, dial remote.Dialer, address, word string) 
 		return nil, fmt.Errorf("zookeeper %s: %w", address, err)
 	}
 	defer conn.Close()
-	// Closing works on every connection; those through SSH know no deadlines.
+	// Cancel by closing the connection, because SSH-tunneled connections do not support deadlines.
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	defer stop()
 	if _, err = io.WriteString(conn, word); err == nil {
@@ -100,7 +99,7 @@ func sendCommand(ctx context.Context, dial remote.Dialer, address, word string) 
 	return nil, fmt.Errorf("zookeeper %s: %s was not answered: %w", address, word, err)
 }
 
-// parseServer reads the answer to srvr: "Name: value" lines.
+// parseServer parses the "Name: value" lines of a srvr response.
 func parseServer(resp []byte) (Status, error) {
 	fields := maps.Collect(lines(resp, ":"))
 	s := Status{Mode: fields["Mode"]}
@@ -109,27 +108,27 @@ func parseServer(resp []byte) (Status, error) {
 	default:
 		return Status{}, &NotServingError{Answer: firstLine(resp)}
 	}
-	// "3.8.4-9316c2a, built on 2024-02-12 22:16 UTC"
+	// Example: "3.8.4-9316c2a, built on 2024-02-12 22:16 UTC"
 	version, _, _ := strings.Cut(fields["Zookeeper version"], ",")
 	s.Version, _, _ = strings.Cut(version, "-")
 	var err error
 	if s.ZxID, err = strconv.ParseUint(fields["Zxid"], 0, 64); err != nil {
 		return Status{}, fmt.Errorf("zookeeper answered srvr with the zxid %q: %w", fields["Zxid"], err)
 	}
-	// Missing counts are 0: 3.3 did not have them and nothing depends on them.
+	// Missing counts become 0. ZooKeeper 3.3 does not report them, and nothing depends on them.
 	s.Connections, _ = strconv.Atoi(fields["Connections"])
 	s.Outstanding, _ = strconv.Atoi(fields["Outstanding"])
 	return s, nil
 }
 
-// parseConf reads myid and membership from the answer to conf: "name=value" lines.
+// parseConf parses the myid and the server list from the "name=value" lines of a conf response.
 func parseConf(resp []byte) (id int, membership []string) {
 	for key, value := range lines(resp, "=") {
 		switch {
 		case key == "serverId":
 			id, _ = strconv.Atoi(value)
 		case strings.HasPrefix(key, "server."):
-			// What follows is the client address, which a member knows of itself alone.
+			// Drop the client address, which a member knows only for itself.
 			peer, _, _ := strings.Cut(value, ";")
 			membership = append(membership, key+"="+peer)
 		}
@@ -138,7 +137,7 @@ func parseConf(resp []byte) (id int, membership []string) {
 	return id, membership
 }
 
-// lines yields what stands before and after the first separator of each line.
+// lines yields the text before and after the first separator on each line.
 func lines(text []byte, separator string) func(yield func(string, string) bool) {
 	return func(yield func(string, string) bool) {
 		scan := bufio.NewScanner(bytes.NewReader(text))
@@ -151,7 +150,7 @@ func lines(text []byte, separator string) func(yield func(string, string) bool) 
 	}
 }
 
-// quotedLimit bounds what of a stranger's answer goes into a message.
+// quotedLimit limits how much of an unexpected response is quoted in an error.
 const quotedLimit = 120
 
 func firstLine(resp []byte) string {
@@ -164,23 +163,20 @@ func firstLine(resp []byte) string {
 
 // Disk describes a member's data and configuration on disk, whether it runs or not.
 type Disk struct {
-	// Holds says that it has taken part in an ensemble, or served alone: it has
-	// transactions, a snapshot of some, or the epoch of a leader. A member that was
-	// only started has none of them.
+	// Holds is true if the member has ever served, in an ensemble or standalone: it has a transaction log, a
+	// non-empty snapshot or a leader's epoch. A member that has only been started has none of these.
 	Holds bool
-	// Epoch is that of the last leader that it has followed.
+	// Epoch is the epoch of the last leader that the member followed.
 	Epoch uint64
-	// Listed are the server lines of its configuration, sorted.
+	// Listed holds the sorted server.N lines of its configuration.
 	Listed []string
 }
 
-// diskAnswer limits the script's output, in bytes: it has room for a line of each of 255
-// members.
+// maxDiskOutput limits the script's output, in bytes. It allows for the server lines of 255 members.
 const maxDiskOutput = 64 << 10
 
-// diskScript says "epoch N", "holds" and the lines "server.N=…". What a member writes
-// when it starts for the first time is a snapshot of nothing, snapshot.0
-// (FileTxnSnapLog.restore).
+// diskScript prints the server.N lines, "epoch N" and, if the member has data, "holds". It ignores snapshot.0,
+// the empty snapshot that a member writes on its first start (FileTxnSnapLog.restore).
 const diskScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 if [ -f %[1]s ]; then grep '^server\.' %[1]s || true; fi
 for dir in %[2]s; do
@@ -191,7 +187,7 @@ for dir in %[2]s; do
 done
 `
 
-// ReadDisk looks at what the member on a machine has in its data directory.
+// ReadDisk inspects the data directory and configuration of the member on a machine.
 func (s Spec) ReadDisk(ctx context.Context, r remote.Runner) (Disk, error) {
 	script := fmt.Sprintf(diskScript, remote.Quote(s.ConfigFile()), remote.QuoteAll(s.dataDirs()...))
 	res, err := r.Run(ctx, remote.Script{Step: "look at the ensemble's data", Text: script, Root: true, Limit: maxDiskOutput})
@@ -218,8 +214,7 @@ func (s Spec) ReadDisk(ctx context.Context, r remote.Runner) (Disk, error) {
 	return d, nil
 }
 
-// dataDirs returns the directory of the snapshots and, where one is set, that of the
-// transaction log.
+// dataDirs returns the snapshot directory and, if dataLogDir is set, the transaction log directory.
 func (s Spec) dataDirs() []string {
 	s = s.WithDefaults()
 	dirs := []string{s.Layout.DataDir + version2}
@@ -229,5 +224,5 @@ func (s Spec) dataDirs() []string {
 	return dirs
 }
 
-// version2 is the name of the directory that ZooKeeper makes in its data directories.
+// version2 is the subdirectory that ZooKeeper creates in its data directories.
 const version2 = "/version-2"

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Answers as ZooKeeper 3.8.4 gives them.
+// Responses from ZooKeeper 3.8.4.
 const (
 	srvrResponse = `Zookeeper version: 3.8.4-9316c2a7a97e1666d8f4593f34dd6fc36ecc436c, built on 2024-02-12 22:16 UTC
 Latency min/avg/max: 0/0.5/12
@@ -93,7 +93,7 @@ func FuzzAnswers(f *testing.F) {
 	})
 }
 
-// member listens like a ZooKeeper member: one answer a connection, by word.
+// member starts a fake ZooKeeper server that handles one four-letter command per connection.
 func member(t *testing.T, serve func(conn net.Conn, word string)) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -15,17 +15,17 @@ import (
 	"weir/provision/systemd"
 )
 
-// serverLine is a member as States writes it: its id, address and two ports.
+// serverLine matches a server.N line as States writes it, and captures the ID, the address and both ports.
 var serverLine = regexp.MustCompile(`(?m)^server\.(\d+)=\[?(.+?)\]?:(\d+):(\d+)$`)
 
 var errIncomplete = errors.New("it is missing or incomplete")
 
-// Read returns the spec that a member's files were written by, and that member's id: the
-// inverse of [States], for one machine. texts are what it has, by path. Members are
-// all that the files name, in their order. Their machines are left out, and so are
-// Release and Adopt, which no file tells.
+// Read reconstructs the spec and the member's ID from a member's files; it is the inverse of [States] for one
+// machine. texts holds the machine's files by path.
 //
-// Settings that somebody changed by hand since are in Config, as they are in force.
+// Members lists every server named in the files, in order and without machine names. Release and Adopt are left
+// unset, because no file records them. Manually edited settings are returned in Config, because they are in
+// effect.
 func Read(texts map[string]string) (s Spec, id int, err error) {
 	unit, err := systemd.Read(texts[machine.UnitDir+"/"+Unit])
 	if err != nil || len(unit.Command) < 2 {
@@ -57,15 +57,14 @@ func errorIn(file string, err error) error {
 	return fmt.Errorf("%s is not as weir writes it: %w", file, cmp.Or(err, errIncomplete))
 }
 
-// number returns 0 for a text that is not a number: a port or limit that is left out has
-// its default.
+// number parses an integer. It returns 0 for invalid input, which selects the default for a port or limit.
 func number(text string) int {
 	n, _ := strconv.Atoi(text)
 	return n
 }
 
-// own returns the settings that the user gave: those that are marked so, and those whose
-// values differ from the ones that weir would write.
+// userConfig returns the user's settings: the ones marked as such in the file, and the ones whose values differ
+// from weir's.
 func (s Spec) userConfig(text string, lines map[string]string) (map[string]string, error) {
 	own, err := properties.Overrides(text)
 	if err != nil {

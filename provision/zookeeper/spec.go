@@ -1,10 +1,10 @@
-// Package zookeeper turns the description of a ZooKeeper ensemble into machine
-// states, and tells whether a running ensemble is sound.
+// Package zookeeper derives machine states from the description of a ZooKeeper ensemble, and checks whether a
+// running ensemble is healthy.
 //
-// [States] is pure: the same spec gives the same states. [Ensemble] asks the
-// members with four-letter words, which need no session and no library.
+// [States] is a pure function: the same spec always yields the same states. [Ensemble] probes the members with
+// four-letter commands, which need neither a session nor a client library.
 //
-// Limits: static membership (no dynamic reconfiguration), no authentication.
+// Dynamic reconfiguration and authentication are not supported.
 package zookeeper
 
 import (
@@ -18,46 +18,45 @@ import (
 	"weir/provision/properties"
 )
 
-// Unit is the name of the service on every member's machine.
+// Unit is the name of a member's systemd unit.
 const Unit = "weir-zookeeper.service"
 
-// Main is the main class of a member.
+// Main is a member's Java main class.
 const Main = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
 
-// Component is the name of the ensemble's part in the machine's manifest.
+// Component is the name under which the ensemble appears in a machine's manifest.
 const Component = "zookeeper"
 
-// Spec describes an ensemble. Fields that are zero take the defaults named.
+// Spec describes an ensemble. Zero fields take their documented defaults.
 type Spec struct {
-	// Cluster owns the machines.
+	// Cluster is the name of the cluster that owns the machines.
 	Cluster string
-	// Members are the ensemble's servers, one a machine.
+	// Members lists the ensemble's servers, one per machine.
 	Members []Member
 
-	// ClientPort serves clients (2181); PeerPort followers (2888); ElectionPort
-	// elections (3888).
+	// ClientPort is the port for clients, PeerPort is the port that followers use to reach the leader, and
+	// ElectionPort is the port for leader election. The defaults are 2181, 2888 and 3888.
 	ClientPort, PeerPort, ElectionPort int
-	// TickTime is the basic time unit in milliseconds (2000).
+	// TickTime is the basic time unit in milliseconds. The default is 2000.
 	TickTime int
-	// InitLimit is the number of ticks that a follower may take to connect and sync (5),
-	// SyncLimit the number that it may lag (2).
+	// InitLimit is the number of ticks that a follower may take to connect and sync, and SyncLimit is the
+	// number that it may lag. The defaults are 5 and 2.
 	InitLimit, SyncLimit int
 
-	// Service says how each member runs; its Config is merged into zookeeper.properties.
+	// Service configures each member's process. Its Config is merged into zookeeper.properties.
 	jvm.Service
 }
 
 // Member is one server of the ensemble.
 type Member struct {
 	Machine string
-	// ID is its myid, 1 to 255, unique for the ensemble's lifetime.
+	// ID is the member's myid, from 1 to 255. It must be unique for the lifetime of the ensemble.
 	ID int
-	// Address is the one at which the other members and the clients reach it, without a
-	// port.
+	// Address is the host that other members and clients connect to, without a port.
 	Address string
 }
 
-// WithDefaults returns the spec with every field set that has a default.
+// WithDefaults returns a copy of the spec with defaults applied to its unset fields.
 func (s Spec) WithDefaults() Spec {
 	for _, f := range []struct {
 		field *int
@@ -74,8 +73,7 @@ func (s Spec) WithDefaults() Spec {
 	return s
 }
 
-// Connect returns the members' client addresses, host:port, in their order:
-// what Kafka's zookeeper.connect is made of.
+// Connect returns the members' host:port client addresses, in order, for use in Kafka's zookeeper.connect.
 func (s Spec) Connect() []string {
 	s = s.WithDefaults()
 	addrs := make([]string, len(s.Members))
@@ -85,17 +83,17 @@ func (s Spec) Connect() []string {
 	return addrs
 }
 
-// ConfigFile is the path of zookeeper.properties on every machine.
+// ConfigFile returns the path of zookeeper.properties, which is the same on every machine.
 func (s Spec) ConfigFile() string {
 	return s.WithDefaults().Layout.ConfigDir + "/zookeeper.properties"
 }
 
-// fourLetterWords are the commands that the health checks and an operator send: ZooKeeper
-// answers only srvr unless configured otherwise (since 3.5.3).
+// fourLetterWords lists the commands that the health checks and operators use. Since 3.5.3, ZooKeeper allows
+// only srvr by default.
 const fourLetterWords = "conf,mntr,ruok,srvr"
 
-// properties is zookeeper.properties: the article's settings in the article's
-// order, then what keeps an ensemble sound for years.
+// properties returns zookeeper.properties: the article's settings in their original order, followed by the
+// settings needed for long-term operation.
 func (s Spec) properties() properties.File {
 	article := properties.Section{
 		Title: "Written by weir; changes by hand are undone.\nThe article's settings.",
@@ -109,7 +107,7 @@ func (s Spec) properties() properties.File {
 	}
 	if s.Plain {
 		article.Title = ""
-		article.Settings[1].Value += "/" // as the article writes it
+		article.Settings[1].Value += "/" // the article has a trailing slash
 	}
 	for _, m := range s.Members {
 		article.Settings = append(article.Settings, properties.Setting{
@@ -133,8 +131,8 @@ func (s Spec) properties() properties.File {
 	return properties.File{article, today}.Override(s.Config)
 }
 
-// log4j sends everything to the journal, which rotates; the shipped
-// configuration also writes files that nobody removes.
+// log4j sends all logs to the journal, which rotates them. The stock configuration also writes log files that
+// are never cleaned up.
 const log4j = `# Written by weir; changes by hand are undone.
 log4j.rootLogger=INFO, stdout
 log4j.appender.stdout=org.apache.log4j.ConsoleAppender
@@ -150,9 +148,9 @@ const (
 	hintKeepDataDir = "set it back, and mount the other disk there: a member has its data from others, and there are too few"
 )
 
-// fixed are the settings that members are not given one by one: those by which
-// they, and the brokers, find each other. What a member keeps is copied from the
-// others where it is restarted with another directory; that takes a quorum that has it.
+// fixed returns the settings that cannot be changed in a rolling restart, such as the ports that members and
+// brokers use to find each other. A data directory can change only while a running quorum has the data for the
+// restarted member to copy.
 func (s Spec) fixed() []machine.Fixed {
 	all := []machine.Fixed{{Key: "zookeeper.clientPort", Setting: "clientPort", Running: true, Next: hintStopAll}}
 	if len(s.Members) > 1 {
@@ -161,7 +159,7 @@ func (s Spec) fixed() []machine.Fixed {
 			machine.Fixed{Key: "zookeeper.electionPort", Setting: "server.", Part: `:\d+:(\d+)(?:[:;]|$)`, Running: true, Next: hintStopAll})
 	}
 	for _, data := range []machine.Fixed{
-		{Key: "zookeeper.dataDir", Setting: "dataDir", Part: "^(.+?)/*$"}, // the article ends it with a slash
+		{Key: "zookeeper.dataDir", Setting: "dataDir", Part: "^(.+?)/*$"}, // the article's value has a trailing slash
 		{Key: "zookeeper.config.dataLogDir", Setting: "dataLogDir"},
 	} {
 		data.Stopped, data.Next = true, hintStartAll

@@ -9,21 +9,20 @@ import (
 	"weir/provision/systemd"
 )
 
-// What the ensemble asks of a machine.
+// Resource requirements and limits of a member.
 const (
-	// freeBytes is room for snapshots and transaction logs, which ZooKeeper
-	// allocates in pieces of 64 MiB.
+	// freeBytes is the disk space required for snapshots and transaction logs, which ZooKeeper preallocates in
+	// 64 MiB chunks.
 	freeBytes = 512 << 20
-	// OpenFiles covers the default of 60 connections a client address many
-	// times over.
+	// OpenFiles is the file descriptor limit. It allows for many clients at the default of 60 connections per
+	// address.
 	OpenFiles = 16384
-	// stopTimeout: a member stops within a second; a snapshot being written may
-	// take longer.
+	// stopTimeout allows time to finish writing a snapshot. A member normally stops within a second.
 	stopTimeout = 60 * time.Second
 )
 
-// States returns what each member's machine should be, by machine name.
-// A spec that Validate finds fault with is a *problem.Error.
+// States returns the desired state of each member's machine, by machine name. If the spec fails [Validate], it
+// returns a *problem.Error.
 func States(s Spec) (map[string]machine.State, error) {
 	if err := Validate(s).Err(); err != nil {
 		return nil, err
@@ -59,12 +58,10 @@ func (s Spec) state(m Member) machine.State {
 	return state
 }
 
-// takeover says how to find a member that was started by hand, and how long it may take to
-// end.
+// takeover describes how to find a manually started member, and how long it may take to stop.
 var takeover = machine.Takeover{Main: Main, Starts: `zookeeper-server-start|zkServer|QuorumPeerMain`, Keys: []string{"dataDir"}, Timeout: stopTimeout}
 
-// ports returns the ports that a member listens on: its peer port opens only while it
-// leads.
+// ports returns the ports that a member listens on. The peer port is open only while the member is the leader.
 func (s Spec) ports() []int {
 	if len(s.Members) == 1 {
 		return []int{s.ClientPort}
@@ -72,7 +69,7 @@ func (s Spec) ports() []int {
 	return []int{s.ClientPort, s.PeerPort, s.ElectionPort}
 }
 
-// reach returns the addresses that m connects to: every other member's three ports.
+// reach returns the addresses that m connects to: all three ports of every other member.
 func (s Spec) reach(m Member) []string {
 	var addrs []string
 	for _, other := range s.Members {

@@ -19,11 +19,11 @@ import (
 	"weir/provision/remote"
 )
 
-// Steps are the parts in which the ensemble becomes what is declared; see [path].
-// Members without data are kept from making up an ensemble by themselves while
-// another one has data: it would begin anew, and empty that one when it joins.
+// Steps returns the steps that bring the ensemble to its declared membership; see [path]. It keeps empty
+// members from forming a quorum while another member has data, because they would start over and erase that
+// member when it joins.
 //
-// It needs Spec and Runner, and says nothing without.
+// Steps requires Spec and Runner, and returns nil if Runner is not set.
 func (e Ensemble) Steps(ctx context.Context) ([]fleet.Step, error) {
 	if e.Runner == nil {
 		return nil, nil
@@ -51,7 +51,7 @@ func (e Ensemble) Steps(ctx context.Context) ([]fleet.Step, error) {
 	return e.steps(p.moves())
 }
 
-// path compares the list that those that serve have with the declared one.
+// path compares the serving members' server list with the declared one.
 func (e Ensemble) path(serving []ProbeResult) path {
 	ids, settled := listed(serving, len(e.Members))
 	p := path{unsettled: !settled}
@@ -67,7 +67,7 @@ func (e Ensemble) path(serving []ProbeResult) path {
 			p.joining = append(p.joining, m)
 		}
 	}
-	for _, l := range e.Leaving { // one that runs stops only while all on the list serve, and who joins does not yet
+	for _, l := range e.Leaving { // replace first, because a running member stops only while all listed members are serving
 		back := slices.ContainsFunc(serving, func(a ProbeResult) bool { return a.Member.ID == l.ID })
 		p.unsettled = p.unsettled || l.Replaced && !back && len(p.joining) > 0
 	}
@@ -80,8 +80,8 @@ func (e Ensemble) path(serving []ProbeResult) path {
 	return p
 }
 
-// tellLists asks the configuration of members that do not tell their list themselves:
-// those before 3.5, and those that were started by hand and answer srvr alone.
+// readServerLists reads the server list from the configuration of members that do not report it: versions
+// before 3.5, and manually started members that allow only srvr.
 func (e Ensemble) readServerLists(ctx context.Context, serving []ProbeResult) error {
 	for i, a := range serving {
 		if len(a.Status.Membership) > 0 || a.Status.Mode == Standalone {
@@ -96,9 +96,9 @@ func (e Ensemble) readServerLists(ctx context.Context, serving []ProbeResult) er
 	return nil
 }
 
-// listed returns the ids on the lists of the members that serve, and whether all have the
-// same list. Where no list can be seen, it returns nil if the members that serve are a
-// majority of the declared ones, else their own ids.
+// listed returns the IDs in the serving members' server lists, and whether all lists are identical. If no list
+// is available, it returns nil when the serving members are a majority of the declared ones, and their own IDs
+// otherwise.
 func listed(serving []ProbeResult, declared int) (ids map[int]bool, settled bool) {
 	ids, settled = map[int]bool{}, true
 	entries := 0
@@ -123,7 +123,7 @@ func listed(serving []ProbeResult, declared int) (ids map[int]bool, settled bool
 	return ids, true
 }
 
-// apart finds members that serve, and not with each other.
+// checkSingleEnsemble returns an error if a standalone member is serving separately from the others.
 func (e Ensemble) checkSingleEnsemble(serving []ProbeResult) error {
 	i := slices.IndexFunc(serving, func(a ProbeResult) bool { return a.Status.Mode == Standalone })
 	if i < 0 || len(serving) == 1 {
@@ -141,8 +141,9 @@ func (e Ensemble) checkSingleEnsemble(serving []ProbeResult) error {
 		serving[i].Member.Machine, names(others), names(others), Unit, remote.Quote(e.Spec.dataDirs()[0])))
 }
 
-// mayMove refuses to replace a member by one that the others would look for at the old address: before 3.5, those with
-// higher ids connect to it, and not it to them, by their own lists (QuorumCnxManager.receiveConnection).
+// mayMove returns an error if a replacement member could not be found at its new address. Before ZooKeeper 3.5,
+// members with higher IDs initiate the connection, using the address in their own server lists
+// (QuorumCnxManager.receiveConnection).
 func (e Ensemble) mayMove(serving []ProbeResult) error {
 	v := serving[0].Status.Version
 	if !strings.HasPrefix(v, "3.4.") {
@@ -160,7 +161,7 @@ func (e Ensemble) mayMove(serving []ProbeResult) error {
 	return nil
 }
 
-// lookedFor says that a member with a higher id has the leaver's address on its list.
+// listsOldAddress reports whether a member with a higher ID has the leaver's address in its server list.
 func (e Ensemble) listsOldAddress(serving []ProbeResult, l Leaver) bool {
 	place := fmt.Sprintf("server.%d=%s", l.ID, address.WithPort(l.Address, e.Spec.PeerPort))
 	return slices.ContainsFunc(serving, func(a ProbeResult) bool {
@@ -168,8 +169,8 @@ func (e Ensemble) listsOldAddress(serving []ProbeResult, l Leaver) bool {
 	})
 }
 
-// mayJoin refuses a new member that would not follow: a member that knows of a later leader
-// than the ensemble does, or has data where the other served alone, is followed itself.
+// mayJoin returns an error if a new member would win the election instead of following. That happens if it has
+// a higher epoch than the ensemble, or has data when joining a standalone server.
 func (e Ensemble) mayJoin(ctx context.Context, serving []ProbeResult, p path) error {
 	if len(p.joining) == 0 {
 		return nil
@@ -184,9 +185,9 @@ func (e Ensemble) mayJoin(ctx context.Context, serving []ProbeResult, p path) er
 	}
 	d, err := e.Spec.ReadDisk(ctx, e.Runner(next.Machine))
 	if _, unreachable := errors.AsType[*remote.ConnectError](err); unreachable {
-		return nil // a preview; nothing is done to a machine that is away
+		return nil // tolerated in a preview; an unreachable machine is never changed
 	}
-	epoch := uint64(0) // a follower tells that of the last transaction it had, which may be older
+	epoch := uint64(0) // use the maximum, because a follower reports the epoch of its last transaction
 	for _, a := range serving {
 		epoch = max(epoch, a.Status.ZxID>>32)
 	}
@@ -198,7 +199,8 @@ func (e Ensemble) mayJoin(ctx context.Context, serving []ProbeResult, p path) er
 		next.Machine, names(p.counted), e.Spec.dataDirs()[0], next.Machine))
 }
 
-// awaken has those that have data serve before any that has none is started.
+// coldStartSteps starts the members that have data, and waits until they serve before starting any empty
+// member.
 func (e Ensemble) coldStartSteps(ctx context.Context) ([]fleet.Step, error) {
 	holding, empty, err := e.disks(ctx)
 	switch {
@@ -219,8 +221,8 @@ func (e Ensemble) coldStartSteps(ctx context.Context) ([]fleet.Step, error) {
 	})
 }
 
-// mayBegin refuses to begin anew where the ensemble's data would leave with its members. Nothing is removed from a
-// machine that cannot be reached.
+// mayBegin returns an error if a new ensemble would be formed while the only members with data are leaving. It
+// skips unreachable machines, from which nothing is removed.
 func (e Ensemble) mayBegin(ctx context.Context) error {
 	for _, l := range e.Leaving {
 		d, err := e.Spec.ReadDisk(ctx, e.Runner(l.Machine))
@@ -237,7 +239,7 @@ func (e Ensemble) mayBegin(ctx context.Context) error {
 	return nil
 }
 
-// disks tells the members that have data from those that have none.
+// disks splits the members into those with data and those without.
 func (e Ensemble) disks(ctx context.Context) (holding, empty []Member, err error) {
 	disks, errs := make([]Disk, len(e.Members)), make([]error, len(e.Members))
 	var wg sync.WaitGroup
@@ -255,7 +257,7 @@ func (e Ensemble) disks(ctx context.Context) (holding, empty []Member, err error
 	return holding, empty, errors.Join(errs...)
 }
 
-// steps are moves with the states of machines, and with guards.
+// steps converts moves to steps, with their machine states and guards.
 func (e Ensemble) steps(moves []move) ([]fleet.Step, error) {
 	all := make([]fleet.Step, len(moves))
 	for i, m := range moves {
@@ -281,7 +283,7 @@ func (e Ensemble) steps(moves []move) ([]fleet.Step, error) {
 	return all, nil
 }
 
-// madeBy returns the ensemble that a move makes.
+// ensembleAfter returns the ensemble that results from a move.
 func (e Ensemble) ensembleAfter(m move, last bool) Ensemble {
 	leaving := e.Leaving
 	e.Members, e.Leaving, e.counted = m.members, nil, m.counted
@@ -289,7 +291,7 @@ func (e Ensemble) ensembleAfter(m move, last bool) Ensemble {
 		e.Members = m.only
 	}
 	for _, l := range leaving {
-		// A machine whose place another one takes goes before all others.
+		// A replaced machine leaves in the first step.
 		if l.Replaced || l.Machine == m.off || last {
 			e.Leaving = append(e.Leaving, l)
 		}
@@ -301,39 +303,38 @@ func has(members []Member, machine string) bool {
 	return slices.ContainsFunc(members, func(m Member) bool { return m.Machine == machine })
 }
 
-// path is a change of a running ensemble's list of members.
+// path describes a change to the server list of a running ensemble.
 //
-// Static lists are changed by restarts, so that for a while some members count by the
-// old list and others by the new one. Where the two differ by one member, each majority
-// of the one has a member in common with each of the other: no two leaders can commit,
-// and whoever is elected has all that was committed. Where they differ by two, three of
-// five could elect a leader while the other two are still a majority of three.
+// A static list is changed by restarting members, so for a while some use the old list and others the new one.
+// If the lists differ by one member, every majority of one overlaps every majority of the other. Two leaders
+// then cannot both commit, and any elected leader has all committed data. If they differ by two, three of five
+// members could elect a leader while the other two still form a majority of the old three.
 type path struct {
-	// counted are the members on the list now, joining those to be added to it, in
-	// their order, and parting those to be taken off.
+	// counted lists the members in the current server list, joining the members to add, in order, and parting
+	// the members to remove.
 	counted, joining, parting []Member
-	// unsettled says that some that run do not have that list yet.
+	// unsettled is true if some running members do not have the current list yet.
 	unsettled bool
-	// leads is the leader's machine.
+	// leads is the machine of the current leader.
 	leads string
 }
 
-// move is a part of a path.
+// move is one step of a path.
 type move struct {
 	text string
-	// members are the list after the move; off is a machine that is taken off it.
+	// members is the server list after the move. off is the machine that the move removes, if any.
 	members []Member
 	off     string
-	// only are the members that are changed; nil is all of them.
+	// only restricts the move to these members. If it is nil, all members change.
 	only []Member
-	// resigns is a machine whose member is restarted as it is, so that another leads.
+	// resigns is a machine whose member is restarted unchanged, to trigger a leader election.
 	resigns string
-	// counted is the number of members on the list before one joined.
+	// counted is the size of the server list before a member joins.
 	counted int
 }
 
-// moves returns the moves of the path. Members join before others leave, as more can then
-// be spared.
+// moves returns the moves of the path. Members join before others leave, which keeps the ensemble more fault
+// tolerant.
 func (p path) moves() []move {
 	var all []move
 	list := slices.Clone(p.counted)
@@ -344,8 +345,8 @@ func (p path) moves() []move {
 		all = append(all, move{text: m.Machine + " joins", members: append(slices.Clone(list), m), counted: len(list)})
 		list = append(list, m)
 	}
-	// A follower finds no leader that is not on its list. The last leader to be taken
-	// off has resigned by then: it is restarted with the list that lacks the one before.
+	// Remove the leader last, because a follower cannot follow a leader that is not in its list. By then it has
+	// stepped down, having been restarted when the previous member was removed.
 	parting := slices.Clone(p.parting)
 	slices.SortStableFunc(parting, func(a, b Member) int { return cmp.Compare(p.rank(a), p.rank(b)) })
 	if len(parting) > 0 && len(all) == 0 && parting[0].Machine == p.leads {
@@ -365,22 +366,22 @@ func (p path) rank(m Member) int {
 	return 0
 }
 
-// awaited says that a member that served alone has yet to be restarted for another one,
-// which runs and waits for it: two elect no leader without each other.
+// awaitsStandalone reports whether a joining member is waiting for a standalone member to restart with the new
+// list. Two members cannot elect a leader without each other.
 func (e Ensemble) awaitsStandalone(results []ProbeResult) bool {
 	serving, waiting := splitByQuorum(results)
 	return e.counted == 1 && len(serving) == 1 && serving[0].Status.Mode == Standalone && len(waiting) == len(results)-1
 }
 
-// outvoted says that of two members the one was restarted for a third, and that these
-// two have elected a leader. The other one, which counts by the list of two, finds none
-// until it is restarted itself, and is next.
+// outvoted reports whether, while growing from two members to three, the restarted member and the new one have
+// elected a leader. The remaining member still has the two-member list and cannot join until it is restarted,
+// which happens next.
 func (e Ensemble) outvoted(results []ProbeResult, restarted string) bool {
 	serving, waiting := splitByQuorum(results)
 	return e.counted == 2 && len(serving) == 2 && len(waiting) == 1 && waiting[0].Member.Machine != restarted && len(checkRoles(serving)) == 0
 }
 
-// apartBy tells members that serve from those that run and have no quorum to serve with.
+// splitByQuorum splits the results into serving members and members that are running without a quorum.
 func splitByQuorum(results []ProbeResult) (serving, waiting []ProbeResult) {
 	for _, a := range results {
 		if a.waitingForQuorum() {

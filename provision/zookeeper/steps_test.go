@@ -20,17 +20,18 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// pretended holds a member's answers, and the data on its machine's disk. A mode of "waits"
-// is one that runs without a quorum; one that is empty does not run. One that is "silent", or
-// "refuses" the question, may serve.
+// fakeMember describes a fake member's responses and the data on its disk. Besides the real modes, "waits" runs
+// without a quorum, "" is not running, "silent" never responds, and "refuses" rejects the command. The last two
+// may be serving.
 type fakeMember struct {
 	mode, version string
 	zxid          string
 	list          []int
-	disk          string // what the script for disks says
+	disk          string // the output of diskScript
 }
 
-// dialer answers four-letter words as a member does; one that does not run refuses.
+// dialer responds to four-letter commands like a member. It refuses the connection if the member is not
+// running.
 type dialer fakeMember
 
 func (d dialer) DialContext(context.Context, string, string) (net.Conn, error) {
@@ -62,7 +63,8 @@ func (d dialer) DialContext(context.Context, string, string) (net.Conn, error) {
 	return here, nil
 }
 
-// ensembleOf declares the members that stay, of machines m1, m2, … that are as told.
+// ensembleOf returns an ensemble of the fake members on machines m1, m2, …. The IDs in stay are declared, and
+// the others are leaving.
 func ensembleOf(stay []int, all map[int]fakeMember) Ensemble {
 	e := Ensemble{Spec: three().WithDefaults(), ClientPort: 2181}
 	e.Spec.Members = nil
@@ -105,7 +107,7 @@ func TestSteps_ChangeOneMemberAtATime(t *testing.T) {
 		name string
 		stay []int
 		is   map[int]fakeMember
-		want string // the steps, or what the refusal says
+		want string // the expected steps, or a substring of the expected error
 	}{
 		{"a first install is made at once", []int{1, 2, 3}, map[int]fakeMember{1: {}, 2: {}, 3: {}}, ""},
 		{"so is one that was cut off when one member had started", []int{1, 2, 3}, map[int]fakeMember{1: {mode: "waits", disk: "epoch 0\n"}, 2: {}, 3: {}}, ""},
@@ -160,13 +162,14 @@ func TestSteps_ReplaceBeforeJoin(t *testing.T) {
 	}
 }
 
-// Its heir would wait for good, and the gate before each restart that tells the others of it, too.
+// Otherwise the replacement would wait forever, and so would the health gate before each restart that gives the
+// others its address.
 func TestSteps_RejectUnreachableReplacementOnZooKeeper34(t *testing.T) {
 	for _, c := range []struct {
 		name, version, address string
 		id                     int
 		replacement            fakeMember
-		lists                  string // the heir's place on the lists of the others
+		lists                  string // the address that the other members list for this ID
 		refused                bool
 	}{
 		{"others have higher ids", "3.4.6", "old", 1, fakeMember{}, "old", true},
@@ -197,8 +200,7 @@ func TestSteps_RejectUnreachableReplacementOnZooKeeper34(t *testing.T) {
 	}
 }
 
-// Whatever way is taken, each majority of a list has a member in common with each
-// majority of the next.
+// On every path, each majority of one server list must overlap each majority of the next.
 func TestPath_ConsecutiveMajoritiesOverlap(t *testing.T) {
 	all := members(7)
 	for was := 1; was <= 7; was++ {
@@ -257,7 +259,8 @@ func serversOf(s machine.State) (ids []string) {
 	return ids
 }
 
-// Gates of a step that starts from one member, or two: these cannot spare one.
+// An ensemble that grows from one or two members cannot keep its quorum during a restart, so the gates must not
+// wait for it.
 func TestGates_TolerateQuorumLossWhileGrowingSmallEnsemble(t *testing.T) {
 	const waits = "waits"
 	for _, c := range []struct {
@@ -290,7 +293,7 @@ func TestGates_TolerateQuorumLossWhileGrowingSmallEnsemble(t *testing.T) {
 	}
 }
 
-// A real shell reads a real directory.
+// This test runs the script with a real shell on a real directory.
 func TestReadDisk(t *testing.T) {
 	for _, c := range []struct {
 		name  string

@@ -10,13 +10,14 @@ import (
 	"weir/provision/systemd"
 )
 
-// maxID is the largest myid; ZooKeeper keeps it in one byte of a session id.
+// maxID is the largest myid, because ZooKeeper stores it in one byte of the session ID.
 const maxID = 255
 
-// leastHeap is the smallest heap with which a member runs, in megabytes: 3.8 ended with 8 (Java 17).
+// minHeap is the smallest heap that a member can run with, in megabytes. ZooKeeper 3.8 on Java 17 ran out of
+// memory with 8.
 const minHeap = 9
 
-// Validate returns everything that is wrong with the spec, in its order.
+// Validate returns all problems with the spec, in field order.
 func Validate(s Spec) problem.List {
 	s = s.WithDefaults()
 	var p problem.List
@@ -88,7 +89,7 @@ func validatePorts(s Spec, p *problem.List) {
 	}
 }
 
-// managed are the keys that weir sets, and what to use in their place.
+// managed maps each key that weir sets to a hint about what to use instead.
 var managed = map[string]string{
 	"tickTime":               "use tickTime",
 	"initLimit":              "use initLimit",
@@ -99,7 +100,7 @@ var managed = map[string]string{
 	"4lw.commands.whitelist": "leave it: the health checks need these commands",
 }
 
-// instead says what to write in place of a managed key; "" accepts the key.
+// managedKeyHint returns the hint for a managed key, or "" if the key is allowed.
 func managedKeyHint(key string) string {
 	if strings.HasPrefix(key, "server.") {
 		return "use members"

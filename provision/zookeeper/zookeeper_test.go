@@ -11,7 +11,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// three is the article's ensemble.
+// three returns the article's three-member ensemble.
 func three() Spec {
 	return Spec{
 		Cluster: "article",

@@ -10,8 +10,7 @@ import (
 	"weir/testenv"
 )
 
-// everywhere runs a script as root on all machines at once, without SSH, and
-// returns the output of each.
+// runOnAll runs a script as root on all machines concurrently, without SSH, and returns each machine's output.
 func runOnAll(ctx context.Context, all []testenv.Machine, script string) ([]string, error) {
 	outputs := make([]string, len(all))
 	group, ctx := errgroup.WithContext(ctx)
@@ -24,17 +23,17 @@ func runOnAll(ctx context.Context, all []testenv.Machine, script string) ([]stri
 	return outputs, group.Wait()
 }
 
-// pythonScript installs Python on a machine, as Ansible needs it there; weir needs nothing.
+// pythonScript installs Python, which Ansible needs on each machine. weir has no such requirement.
 const pythonScript = `command -v python3 >/dev/null && exit
 export DEBIAN_FRONTEND=noninteractive
 apt-get update -qq
 apt-get install -y -qq --no-install-recommends python3 python3-apt`
 
-// pythonTimeout bounds the download of a Python and its installation.
+// pythonTimeout limits downloading and installing Python.
 const pythonTimeout = 5 * time.Minute
 
-// wipeScript removes everything that was installed on a machine. It kills the
-// running services, as their data is not needed.
+// wipeScript removes everything that was installed on a machine. It kills running services, because their data
+// is not needed.
 const wipeScript = `for unit in $(cd /etc/systemd/system && ls -d weir-*.service 2>/dev/null); do
   systemctl disable --quiet "$unit" 2>/dev/null || true
   systemctl kill --signal KILL "$unit" 2>/dev/null || true
@@ -48,15 +47,15 @@ for user in weir-kafka weir-zookeeper; do
 done
 sync`
 
-// ours lists the paths where an installation leaves something.
+// installedPaths lists the paths that an installation writes to.
 const installedPaths = `/etc/weir /opt/weir /var/lib/weir /var/log/weir /etc/systemd/system/weir-* /etc/systemd/system/*.wants/weir-* /etc/sysctl.d/60-weir-* /etc/security/limits.d/60-weir*`
 
-// traces lists the remains of an installation: after a wipe it must print nothing.
+// leftoversScript lists anything left over from an installation. After a wipe it must print nothing.
 const leftoversScript = `ls -d ` + installedPaths + ` 2>/dev/null || true
 getent passwd | grep weir || true
 pgrep -a java || true`
 
-// wipe makes the machines bare again and looks whether they are.
+// wipe returns the machines to their bare state and verifies the result.
 func wipe(ctx context.Context, all []testenv.Machine) error {
 	if _, err := runOnAll(ctx, all, wipeScript); err != nil {
 		return err

@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// brokerTimeout bounds the start of a broker.
+// brokerTimeout is how long to wait for a broker to start.
 const brokerTimeout = time.Minute
 
-// linked returns a directory with the files of a release.
+// linked returns a directory that contains the files of a release.
 func linked(ctx context.Context, name, version string) (string, error) {
 	out, err := exec.CommandContext(ctx, "go", "run", "./provision/release/linked", name, version).Output()
 	if err != nil {
@@ -24,7 +24,7 @@ func linked(ctx context.Context, name, version string) (string, error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-// startBroker starts a broker on this computer, without containers, until stop is called.
+// startBroker starts a broker on this host, outside any container. It runs until stop is called.
 func (l *lab) startBroker(ctx context.Context) (stop func(), err error) {
 	software, err := linked(ctx, "kafka", "4.4.0")
 	if err != nil {

@@ -16,11 +16,11 @@ import (
 	"weir/jobs/popularity/store/disk"
 )
 
-// tenMillion is the number of messages for which times of counting are given.
+// tenMillion is the message count to which counting times are normalized.
 const tenMillion = 10_000_000
 
-// beside measures the calculator and another engine over the same topic: ours,
-// theirs, theirs, ours, and so on. leastProcessor is the least ratio of processors' time.
+// compareEngines measures the calculator and another engine on the same topic, alternating in ABBA order.
+// minCPURatio is the target ratio of their CPU times.
 func (l *lab) compareEngines(ctx context.Context, other engine, what string, minCPURatio float64) (findings, error) {
 	in, err := l.input(ctx, articlePages, millions*million)
 	if err != nil {
@@ -48,7 +48,7 @@ func (l *lab) compareEngines(ctx context.Context, other engine, what string, min
 	return findings{rows: []*measurement{ours, theirs, oursCPU, theirsCPU}, notes: []string{note}}, nil
 }
 
-// measureCount runs an engine once.
+// measureCount runs an engine once and records its wall time and CPU time.
 func (l *lab) measureCount(ctx context.Context, e engine, in *input, wall, cpu *measurement) error {
 	reports, err := l.count(ctx, e, in)
 	if err != nil {
@@ -61,7 +61,7 @@ func (l *lab) measureCount(ctx context.Context, e engine, in *input, wall, cpu *
 	return nil
 }
 
-// newCalculator returns the calculator as people run it, except for the address of its metrics.
+// newCalculator returns the calculator with its default settings, except for a free metrics address.
 func newCalculator(args ...string) (engine, error) {
 	metrics, err := freeAddress()
 	if err != nil {
@@ -70,29 +70,29 @@ func newCalculator(args ...string) (engine, error) {
 	return calculatorAt(metrics, args...), nil
 }
 
-// calculatorAt returns a calculator with its metrics, and the popular pages, at an address.
+// calculatorAt returns a calculator that serves its metrics and web page on the given address.
 func calculatorAt(metrics string, args ...string) engine {
 	return engine{
 		name: "weir-popularity", results: goResults,
 		command: func(in *input, dir string) []string {
 			return append([]string{job("popularity"), "--bootstrap-server", in.brokers, "--topic", in.topic, "--state-dir", dir,
-				"--rebuild", "--metrics-address", metrics}, args...) // a run before has left offsets with the group
+				"--rebuild", "--metrics-address", metrics}, args...) // a previous run may have committed offsets for the group
 		},
 		counted: func(line string) (int64, bool) {
-			if !strings.HasPrefix(line, "Time: ") { // follows a commit
+			if !strings.HasPrefix(line, "Time: ") { // this line is printed after each commit
 				return 0, false
 			}
 			n, err := records(metrics)
 			return n, err == nil
 		},
 		finish: func(c *engineProcess) (map[string]string, error) {
-			c.kill() // what is committed is there, however it ends
+			c.kill() // committed totals survive a kill
 			return stored(c.dir)
 		},
 	}
 }
 
-// freeAddress returns an address on which nothing listens now.
+// freeAddress returns a loopback address with a currently unused port.
 func freeAddress() (string, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -116,10 +116,10 @@ func records(metrics string) (int64, error) {
 	if err != nil || found == nil {
 		return 0, errors.Join(err, errors.New("the metrics tell no weir_popularity_records_total"))
 	}
-	return int64(number(found[1])), nil // written with an exponent, and exact up to 2^53
+	return int64(number(found[1])), nil // formatted as a float, which is exact up to 2^53
 }
 
-// stored returns the sums of a state, over all partitions.
+// stored returns the per-page totals of the state in dir, across all partitions.
 func stored(dir string) (sums map[string]string, err error) {
 	ctx := context.Background()
 	s, err := disk.Open(dir, false, slog.New(slog.DiscardHandler))

@@ -15,23 +15,22 @@ import (
 	"weir/testenv"
 )
 
-// cluster describes the cluster that both sides of a comparison set up on three
-// bare machines: ZooKeeper, Kafka and a topic, no jobs.
+// cluster describes what both weir and Ansible install on three bare machines: ZooKeeper, Kafka and one topic,
+// but no jobs.
 type cluster struct {
 	machines []testenv.Machine
-	// digest is the digest of the release, which identifies it on disk.
+	// digest identifies the release on disk.
 	digest string
-	// retention is the value of the one line of server.properties that a roll
-	// changes. Brokers read that setting when they start, and only then.
+	// retention is the server.properties value that the rolling restart changes. Brokers only read this setting
+	// at startup.
 	retention int
-	// jvmOptions are the options of all Java virtual machines; if empty, those of
-	// the start scripts apply.
+	// jvmOptions applies to all JVMs. If it is empty, the defaults of the start scripts are used.
 	jvmOptions string
 }
 
-// The settings that every cluster here declares. Where an installation or a roll is
-// measured, JVMs start quickly on both sides alike, as those of the local stack do: with
-// an archive of Java classes, which the first installation makes.
+// Settings shared by all benchmark clusters. When an installation or a rolling restart is measured, both sides
+// use the local stack's fast JVM startup options, including a class data sharing archive that the first
+// installation creates.
 const (
 	zooKeeperHeap  = "256m"
 	kafkaHeap      = "512m"
@@ -45,7 +44,7 @@ func (c cluster) topic() kafka.Topic {
 	return kafka.Topic{Name: topicName, Partitions: 3, ReplicationFactor: 3}
 }
 
-// config returns the stack's config, for machines that exist already.
+// config returns the stack file for the existing machines.
 func (c cluster) config() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "config:\n  weir:cluster:\n    name: %s\n    machines:\n", stack)
@@ -86,11 +85,11 @@ func (c cluster) brokers() kafka.Spec {
 	return s.WithDefaults()
 }
 
-// component holds the target of one component for each of its machines.
+// component maps each machine to its target for one component.
 type component = map[string]fleet.Target
 
-// components returns the host's part of every machine, the ensemble and the
-// brokers: the same that the program declares for this config.
+// components returns the host, ZooKeeper and Kafka components, exactly as weir declares them for this stack
+// file.
 func (c cluster) components() ([]component, error) {
 	ensemble, err := zookeeper.States(c.ensemble())
 	if err != nil {
@@ -115,7 +114,7 @@ func (c cluster) components() ([]component, error) {
 	return all, nil
 }
 
-// reached returns the address and the keys with which a machine is reached over SSH.
+// sshHost returns the SSH address and keys of a machine.
 func sshHost(m testenv.Machine) remote.Host {
 	return remote.Host{Name: m.Name, Address: m.Address, User: "root", PrivateKeyFile: m.PrivateKeyFile, HostKey: m.HostKey}
 }

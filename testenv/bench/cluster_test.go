@@ -13,7 +13,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// paper returns a cluster of machines that do not exist.
+// fakeCluster returns a cluster of machines that do not exist.
 func fakeCluster() cluster {
 	c := cluster{digest: strings.Repeat("ab", 32), retention: 24, jvmOptions: quickStart}
 	for i, name := range []string{"weir-1", "weir-2", "weir-3"} {
@@ -25,8 +25,8 @@ func fakeCluster() cluster {
 	return c
 }
 
-// Both sides must be compared with the cluster that the program declares for the
-// config of `ops up`.
+// The cluster that both tools are checked against must match the one that weir declares for the stack file used
+// by `ops up`.
 func TestConfig_MatchesComparedCluster(t *testing.T) {
 	key := filepath.Join(t.TempDir(), "id")
 	if err := os.WriteFile(key, []byte("a key"), 0o600); err != nil {

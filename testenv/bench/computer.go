@@ -11,22 +11,22 @@ import (
 	"time"
 )
 
-// computer describes the computer that the figures were measured on, and its other load.
+// hostInfo describes the benchmark host and its background load.
 type hostInfo struct {
 	cpuModel string
 	cores    int
-	memory   int64 // bytes
+	memory   int64 // in bytes
 	kernel   string
-	// load is the load average over the last minute, and busy the part of the
-	// processors' time, from 0 to 1, that others used just before the start: a load
-	// average still includes a build that has ended.
+	// load is the one-minute load average. busy is the fraction of CPU time, from 0 to 1, that other processes
+	// used just before the start. It is measured separately because the load average still reflects a build
+	// that has already finished.
 	load, busy float64
 }
 
-// busyFor is the time for which the computer is watched to measure its other load.
+// loadSampleTime is how long the background load is sampled.
 const loadSampleTime = 3 * time.Second
 
-// lookAround describes this computer; it takes busyFor.
+// inspectHost describes this host. It blocks for loadSampleTime.
 func inspectHost(ctx context.Context) (hostInfo, error) {
 	before, err := os.ReadFile("/proc/stat")
 	if err != nil {
@@ -55,7 +55,7 @@ func inspectHost(ctx context.Context) (hostInfo, error) {
 	}, nil
 }
 
-// field returns the first value of a name in a file of lines "name : value".
+// field returns the first value for name in text that consists of "name : value" lines.
 func field(text, name string) string {
 	for line := range strings.Lines(text) {
 		if key, value, ok := strings.Cut(line, ":"); ok && strings.TrimSpace(key) == name {
@@ -65,7 +65,7 @@ func field(text, name string) string {
 	return ""
 }
 
-// number returns the number at the beginning of a text; 0 if there is none.
+// number parses the first word of text as a number, and returns 0 if that fails.
 func number(text string) float64 {
 	word, _, _ := strings.Cut(strings.TrimSpace(text), " ")
 	n, err := strconv.ParseFloat(word, 64)
@@ -75,8 +75,7 @@ func number(text string) float64 {
 	return n
 }
 
-// busy returns the part of the processors' time that was used between two readings
-// of /proc/stat; see proc(5).
+// busy returns the fraction of CPU time used between two readings of /proc/stat; see proc(5).
 func busy(before, after string) float64 {
 	allBefore, idleBefore := ticks(before)
 	allAfter, idleAfter := ticks(after)
@@ -86,8 +85,8 @@ func busy(before, after string) float64 {
 	return 1 - (idleAfter-idleBefore)/(allAfter-allBefore)
 }
 
-// ticks adds up the line of all processors: user, nice, system, idle, iowait,
-// irq, softirq, steal. Waiting for a disk is idle; guests are in user already.
+// ticks sums the aggregate CPU line: user, nice, system, idle, iowait, irq, softirq and steal. iowait counts as
+// idle, and guest time is already included in user.
 func ticks(stat string) (all, idle float64) {
 	line, _, _ := strings.Cut(stat, "\n")
 	for i, word := range strings.Fields(line) {
@@ -105,19 +104,17 @@ func ticks(stat string) (all, idle float64) {
 
 func (c hostInfo) String() string {
 	cpuModel := c.cpuModel
-	if cpuModel == "" { // arm64 has no model name
+	if cpuModel == "" { // /proc/cpuinfo has no model name on arm64
 		cpuModel = runtime.GOARCH
 	}
 	return fmt.Sprintf("%d cores (%s), %d GiB of memory, Linux %s, load average %.2f at the start",
 		c.cores, cpuModel, (c.memory+1<<29)>>30, c.kernel, c.load)
 }
 
-// idleEnough is the part of the processors' time that other programs may use: a
-// desktop's clock and the like.
+// maxBackgroundLoad is the fraction of CPU time that other programs, such as a desktop clock, may use.
 const maxBackgroundLoad = 0.05
 
-// warning returns the reason why the figures are not reliable; it is empty if the
-// computer had nothing else to do.
+// warning explains why the results are unreliable, or returns "" if the host was idle.
 func (c hostInfo) warning() string {
 	if c.busy <= maxBackgroundLoad {
 		return ""

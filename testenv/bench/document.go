@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// figures returns the text with the findings of one run, which command started.
+// formatResults formats the results of a run that was started with command.
 func formatResults(c hostInfo, found findings, command string, at time.Time) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Measured on %s with `%s` on %s.\n", at.UTC().Format(time.DateOnly), command, c)
@@ -26,18 +26,16 @@ func formatResults(c hostInfo, found findings, command string, at time.Time) str
 	return b.String()
 }
 
-// Between these two lines -write replaces all there is; the rest of the
-// document is people's.
+// -write replaces everything between these two marker lines. The rest of the document is maintained manually.
 const (
 	opening = "<!-- what follows is written by: make bench WRITE=1 -->"
 	closing = "<!-- end of what is written by: make bench WRITE=1 -->"
 )
 
-// newDocument is the initial text of the document.
+// newDocument is the initial content of the document.
 const newDocument = "# Performance\n\n" + opening + "\n" + closing + "\n"
 
-// replaceFigures replaces the text between the opening and the closing line of a
-// file, which is created if it is missing.
+// replaceResults replaces the text between the marker lines of a file, creating the file if necessary.
 func replaceResults(path, text string) error {
 	current, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {

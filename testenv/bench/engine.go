@@ -14,27 +14,25 @@ import (
 	"time"
 )
 
-// engine is a program that reads a topic from its beginning and counts.
+// engine is a program that consumes a topic from the beginning and computes totals.
 type engine struct {
 	name string
-	// results is the suffix of its snapshot topic; empty where it publishes nothing.
+	// results is the suffix of the engine's snapshot topic, or empty if it publishes nothing.
 	results string
-	// warm is the part of the messages, in hundredths, that is not measured:
-	// virtual machines compile meanwhile.
+	// warm is the percentage of messages that is excluded from the measurement as JIT warm-up.
 	warm int64
-	// anywhere lets it use all cores, if nothing is compared.
+	// unpinned lets the engine use all cores. It is only set when nothing is being compared.
 	unpinned bool
-	// command reads a topic; dir is empty, and for whatever the program keeps.
+	// command returns the command line for consuming a topic. dir is an empty directory for the engine's state.
 	command func(in *input, dir string) []string
-	// counted returns the number of messages that are counted by a line of the
-	// program's output; false if the line does not contain it.
+	// counted extracts the number of messages counted so far from a line of output. It returns false if the
+	// line does not report progress.
 	counted func(line string) (int64, bool)
-	// conclude ends the program, which has counted everything, and returns its
-	// sums.
+	// finish stops the program after it has counted everything, and returns its totals.
 	finish func(c *engineProcess) (map[string]string, error)
 }
 
-// counting is a running engine.
+// engineProcess is a running engine.
 type engineProcess struct {
 	*exec.Cmd
 	dir       string
@@ -44,19 +42,18 @@ type engineProcess struct {
 	errOutput bytes.Buffer
 }
 
-// report holds the number of messages counted up to a time, and the processor time
-// spent by then.
+// report is a progress sample: the messages counted and the CPU time used up to a point in time.
 type report struct {
 	counted int64
 	at      time.Time
 	cpu     time.Duration
 }
 
-// countTimeout bounds one run of the slowest engine over the longest topic.
+// countTimeout allows for one run of the slowest engine on the largest topic.
 const countTimeout = 15 * time.Minute
 
-// count runs an engine once over all of a topic, on one core of its own, and
-// wants the sums to be those that the producer of the topic wrote down.
+// count runs an engine once over a whole topic, pinned to one core unless it is unpinned, and verifies its
+// totals against the producer's manifest.
 func (l *lab) count(ctx context.Context, e engine, in *input) ([]report, error) {
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
@@ -84,7 +81,7 @@ func (l *lab) count(ctx context.Context, e engine, in *input) ([]report, error) 
 	return c.reports, nil
 }
 
-// lastCore makes a command run on one core, the last: brokers have the others.
+// lastCore pins a command to the last core, leaving the others to the brokers.
 func lastCore(command []string) []string {
 	if _, err := exec.LookPath("taskset"); err != nil || runtime.NumCPU() == 1 {
 		return command
@@ -108,7 +105,7 @@ func (l *lab) startUnpinned(ctx context.Context, command []string, in *input, di
 	return c, c.Start()
 }
 
-// kill ends the processes that have not ended by themselves.
+// kill kills the process unless it has already exited.
 func (c *engineProcess) kill() {
 	if c.ProcessState == nil {
 		_ = c.Process.Kill()
@@ -116,7 +113,7 @@ func (c *engineProcess) kill() {
 	}
 }
 
-// follow reads the program's output until everything is counted.
+// follow reads the program's output until it has counted everything.
 func (c *engineProcess) follow(e engine) (map[string]string, error) {
 	for c.lines.Scan() {
 		n, ok := e.counted(c.lines.Text())
@@ -135,8 +132,7 @@ func (c *engineProcess) follow(e engine) (map[string]string, error) {
 	return nil, fmt.Errorf("it ended before it had counted %d messages: %v", c.in.messages, c.Wait())
 }
 
-// processorTime returns the processor time that a process has used, all threads
-// together; see proc(5).
+// cpuTime returns the CPU time used by all threads of a process; see proc(5).
 func cpuTime(pid int) (time.Duration, error) {
 	stat, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
 	if err != nil {
@@ -144,18 +140,17 @@ func cpuTime(pid int) (time.Duration, error) {
 	}
 	_, rest, _ := strings.Cut(string(stat), ") ")
 	fields := strings.Fields(rest)
-	const user, system = 11, 12 // counted from the state, which is the third field
+	const user, system = 11, 12 // indexes relative to the state, which is the third field
 	if len(fields) <= system {
 		return 0, fmt.Errorf("/proc/%d/stat has %d fields: %s", pid, len(fields), stat)
 	}
-	const tick = time.Second / 100 // USER_HZ, on every Linux that Go runs on
+	const tick = time.Second / 100 // USER_HZ on every Linux platform that Go supports
 	return time.Duration(number(fields[user])+number(fields[system])) * tick, nil
 }
 
-// window returns the messages in the middle of a run, and the time and processor
-// time that they took: from the first report after the warm-up to the last before
-// the end, as the last messages may only have waited for an interval to end. A run
-// too short for that counts whole.
+// window returns the message count, wall time and CPU time for the steady part of a run. That part extends from
+// the first report after the warm-up to the last report before the end, because the final messages may just be
+// waiting for the next commit interval. If the run is too short, all of it is used.
 func window(reports []report, warm, messages int64) (counted int64, wall, cpu time.Duration) {
 	first, last := reports[0], reports[len(reports)-1]
 	for _, r := range reports {
@@ -175,7 +170,7 @@ func window(reports []report, warm, messages int64) (counted int64, wall, cpu ti
 	return last.counted - first.counted, last.at.Sub(first.at), last.cpu - first.cpu
 }
 
-// same returns an error if two programs have different sums.
+// compareTotals returns an error if two sets of totals differ.
 func compareTotals(got, want map[string]string) error {
 	if len(got) != len(want) {
 		return fmt.Errorf("it has sums of %d pages, the producer of %d", len(got), len(want))
@@ -188,7 +183,7 @@ func compareTotals(got, want map[string]string) error {
 	return nil
 }
 
-// saysCounted reads "counted N".
+// parseCounted parses a line of the form "counted N".
 func parseCounted(line string) (int64, bool) {
 	text, ok := strings.CutPrefix(line, "counted ")
 	if !ok {
@@ -198,7 +193,7 @@ func parseCounted(line string) (int64, bool) {
 	return n, err == nil
 }
 
-// saySums reads "sum PAGE N CLICKS STAY LIKE" until the program ends.
+// readTotals parses lines of the form "sum PAGE N CLICKS STAY LIKE" until the program exits.
 func readTotals(c *engineProcess) (map[string]string, error) {
 	sums := map[string]string{}
 	for c.lines.Scan() {

@@ -10,7 +10,7 @@ import (
 	"weir/jobs/behavior"
 )
 
-// reportsOf returns reports a second apart, with half a second of processor time each.
+// reportsOf returns reports one second apart, each adding half a second of CPU time.
 func reportsOf(counted ...int64) []report {
 	var all []report
 	start := time.Now()
@@ -59,7 +59,7 @@ func TestCompareTotals_DetectsDifferences(t *testing.T) {
 }
 
 func TestCPUTime_IsPositive(t *testing.T) {
-	for start := time.Now(); time.Since(start) < 50*time.Millisecond; { // uses some
+	for start := time.Now(); time.Since(start) < 50*time.Millisecond; { // burn some CPU time
 	}
 	if used, err := cpuTime(os.Getpid()); err != nil || used <= 0 {
 		t.Errorf("got %s, %v; want that this process has used some", used, err)
@@ -77,8 +77,7 @@ func TestParseCounted_IgnoresOtherLines(t *testing.T) {
 	}
 }
 
-// The digest depends on the files that determine what is fetched and compiled:
-// another version of one gives another digest.
+// The digest must change whenever a file that affects the dependencies or the compilation changes.
 func TestDigestOf_ChangesWithFileContents(t *testing.T) {
 	files := fstest.MapFS{"pom.xml": {Data: []byte("1")}, "A.java": {Data: []byte("2")}}
 	before, sources, err := digestOf(files)

@@ -16,15 +16,15 @@ import (
 	"time"
 )
 
-// engineFiles holds the rivals' programs, and the dependencies that Maven fetches for them.
+// engineFiles holds the sources of the baseline engines and their Maven dependency lists.
 //
 //go:embed engines
 var engineFiles embed.FS
 
-// errNoEngine means that a rival of the calculator is not available.
+// errNoEngine means that a baseline engine is unavailable.
 var errNoEngine = errors.New("no such engine to compare with")
 
-// mavenTimeout bounds the download of Spark, 300 MB, over a slow line.
+// mavenTimeout allows for downloading Spark, which is 300 MB, over a slow connection.
 const mavenTimeout = 20 * time.Minute
 
 // measureStreams compares the calculator with a Kafka Streams program.
@@ -34,7 +34,7 @@ func measureStreams(ctx context.Context, l *lab) (findings, error) {
 	})
 }
 
-// besideJava calls beside, for a program of engines/NAME.
+// compareJava builds the Java program in engines/NAME and passes it to compareEngines.
 func (l *lab) compareJava(ctx context.Context, name, what string, minCPURatio float64, warm int64, command func(java []string, in *input, dir string) []string) (findings, error) {
 	dir, err := buildJava(ctx, name)
 	if errors.Is(err, errNoEngine) && ctx.Err() == nil {
@@ -51,8 +51,8 @@ func (l *lab) compareJava(ctx context.Context, name, what string, minCPURatio fl
 	}, what, minCPURatio)
 }
 
-// buildJava fetches a program's dependencies with Maven, and compiles it, unless an earlier run
-// has done so. It records that at the end, so that interrupted work is done again.
+// buildJava fetches a program's dependencies with Maven and compiles it, unless an earlier run already has. The
+// completion marker is written last, so that an interrupted build is redone.
 func buildJava(ctx context.Context, name string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, mavenTimeout)
 	defer cancel()
@@ -88,7 +88,7 @@ func buildJava(ctx context.Context, name string) (string, error) {
 	return dir, os.WriteFile(done, digest, 0o644)
 }
 
-// digestOf returns the digest of all files of a program, and the files that are to be compiled.
+// digestOf returns a digest of all of a program's files, and the names of its Java sources.
 func digestOf(files fs.FS) (digest []byte, sources []string, err error) {
 	entries, err := fs.ReadDir(files, ".")
 	if err != nil {

@@ -19,17 +19,17 @@ import (
 	"weir/jobs/producer"
 )
 
-// input is a topic that is full before anything is measured, with the sums that its
-// producer recorded.
+// input is a topic that is filled before the measurement, together with the totals from its producer's
+// manifest.
 type input struct {
 	topic    string
-	brokers  string // host:port,...
+	brokers  string // comma-separated host:port list
 	messages int64
-	sums     map[string]string // by page: messages, clicks, 1e-9 minutes, likes
+	sums     map[string]string // messages, clicks, 1e-9 minutes and likes, by page
 }
 
-// How much is counted, and how often. The variables are for who works on the
-// rows: figures of short runs are worth nothing, as most of them is start-up.
+// The input size in millions of messages, and the number of runs per measurement. The environment variables are
+// meant for developing the benchmark; short runs are dominated by startup and give meaningless results.
 var (
 	millions = setting("WEIR_BENCH_MILLIONS", 40)
 	numRuns  = setting("WEIR_BENCH_RUNS", 5)
@@ -43,13 +43,13 @@ func setting(name string, fallback int64) int64 {
 	return n
 }
 
-// Both inputs have the article's messages; one has very many pages.
+// Page counts of the two inputs, both of which use the article's message format.
 const (
 	articlePages = 100
 	manyPages    = 1_000_000
 )
 
-// input returns a topic of so many pages, which it fills on the first call.
+// input returns a topic with the given numbers of pages and messages, filling it on first use.
 func (l *lab) input(ctx context.Context, pages int, messages int64) (*input, error) {
 	in := &input{topic: fmt.Sprintf("bench-%d-pages-%d-messages", pages, messages), messages: messages, brokers: l.broker, sums: map[string]string{}}
 	if l.broker == "" {
@@ -81,8 +81,8 @@ func (l *lab) input(ctx context.Context, pages int, messages int64) (*input, err
 	return in, nil
 }
 
-// makeTopics makes the topic, and those to which the calculator writes. One replica
-// is enough for topics that are only read.
+// makeTopics creates the input topic and the calculators' output topics. One replica is enough for an input
+// that is only consumed.
 func (in *input) makeTopics(replicas int16) error {
 	config := sarama.NewConfig()
 	config.Version = sarama.V2_8_0_0
@@ -103,12 +103,12 @@ func (in *input) makeTopics(replicas int16) error {
 	)
 }
 
-// job returns the path of one of our programs.
+// job returns the path of a job binary.
 func job(name string) string {
 	return filepath.Join("bin", "jobs", "linux-"+runtime.GOARCH, "weir-"+name)
 }
 
-// produce runs our producer until it ends.
+// produce runs weir-producer to completion.
 func (in *input) produce(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, job("producer"), append([]string{"--bootstrap-server", in.brokers, "--topic", in.topic,
 		"--seed", "1", "--quiet", "--metrics-address", "127.0.0.1:0"}, args...)...)
@@ -137,7 +137,7 @@ func (in *input) readManifest(path string) error {
 	return nil
 }
 
-// written returns sums in the form in which all engines write them.
+// formatTotals formats totals the way all engines print them.
 func formatTotals(s behavior.Sums) string {
 	return fmt.Sprintf("%d %d %s %d", s.N, s.Clicks, s.StayNano, s.Like)
 }

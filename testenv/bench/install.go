@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// measureInstall has both sides install the same cluster on the same machines:
-// ours, theirs, theirs, ours, so that a drift affects both alike. Both must have
-// the same result, or there is nothing to compare.
+// measureInstall has weir and Ansible install the same cluster on the same machines. They run in ABBA order, so
+// that drift affects both equally. Both must produce the same result for the comparison to be valid.
 func measureInstall(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.site(ctx)
 	if err == nil {
@@ -34,21 +33,21 @@ func measureInstall(ctx context.Context, l *lab) (findings, error) {
 	return s.compared([]*measurement{ours}, theirs), nil
 }
 
-// turn is one run of a piece of work.
+// turn is one timed run of a task.
 type turn struct {
 	m  *measurement
 	do func(context.Context) (time.Duration, error)
 }
 
-// installs runs installations on the same machines, which must all have the same result.
+// installs runs installations on the same machines and checks that all have the same result.
 type installs struct {
 	lab  *lab
 	site *site
-	// left holds the remains of the first installation on the machines.
+	// reference is the fingerprint of the first installation.
 	reference []string
 }
 
-// run has one side install on bare machines, and checks the result.
+// run wipes the machines, lets one side install, and checks the result.
 func (i *installs) run(ctx context.Context, t turn) error {
 	if err := wipe(ctx, i.site.machines); err != nil {
 		return err
@@ -73,7 +72,7 @@ func (i *installs) run(ctx context.Context, t turn) error {
 	return nil
 }
 
-// weir installs with a project that has never seen the machines.
+// weir installs from a fresh project that has no state for the machines.
 func (i *installs) weir(ctx context.Context) (time.Duration, error) {
 	s := i.site
 	if err := os.RemoveAll(s.project.dir); err != nil {

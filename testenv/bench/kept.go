@@ -14,26 +14,25 @@ import (
 	"time"
 )
 
-// keptFor limits the age of a section's figures that a run with -resume takes
-// instead of measuring again: those of one evening on one computer.
+// resumeMaxAge is the maximum age of saved results that -resume reuses. It covers one evening's session on one
+// host.
 const resumeMaxAge = 12 * time.Hour
 
-// kept holds the figures of one section, for another run that continues where this
-// one was stopped.
+// savedSection holds the results of one section, so that an interrupted run can be resumed.
 type savedSection struct {
 	Section string
 	At      time.Time
-	// Build is the digest of the programs that were measured.
+	// Build is the digest of the measured binaries.
 	Build string
-	// Warning is the reason why the figures are not reliable, if they are not.
+	// Warning, if set, explains why the results are unreliable.
 	Warning  string
 	Versions []string
 	Rows     []savedRow
 	Notes    []string
 }
 
-// keptRow is a measurement; To is the index of the row that it is compared
-// with, of the same section, or -1.
+// savedRow is a serialized measurement. To is the index of the row in the same section that it is compared
+// with, or -1.
 type savedRow struct {
 	Work   string
 	Unit   unit
@@ -54,7 +53,7 @@ func (k *savedSection) put(f findings) {
 	}
 }
 
-// findings returns the findings of the section, with a note on their age.
+// findings returns the section's results, with a note stating when they were measured.
 func (k savedSection) findings() findings {
 	f := findings{notes: slices.Clone(k.Notes)}
 	for _, row := range k.Rows {
@@ -73,7 +72,7 @@ func (k savedSection) findings() findings {
 	return f
 }
 
-// keptPath returns the file in which a section's figures are kept.
+// savedPath returns the file that holds a section's saved results.
 func savedPath(dir, section string) string { return filepath.Join(dir, "kept", section+".json") }
 
 func (k savedSection) save(dir string) error {
@@ -88,8 +87,7 @@ func (k savedSection) save(dir string) error {
 	return os.WriteFile(path, append(text, '\n'), 0o644)
 }
 
-// load returns a section's figures, where there are some of the same programs
-// that are not too old.
+// load returns a section's saved results, and reports whether they are recent enough and from the same build.
 func load(dir, section, build string, now time.Time) (savedSection, bool, error) {
 	var k savedSection
 	text, err := os.ReadFile(savedPath(dir, section))
@@ -105,10 +103,10 @@ func load(dir, section, build string, now time.Time) (savedSection, bool, error)
 	return k, k.Section == section && k.Build == build && now.Sub(k.At) < resumeMaxAge, nil
 }
 
-// programs lists the programs that are measured.
+// programs lists the measured binaries.
 var programs = []string{"bin/ops", "bin/pulumi-resource-weir", job("producer"), job("popularity")}
 
-// buildDigest returns a digest of the measured programs, and of this one.
+// buildDigest returns a digest of the measured binaries and the benchmark itself.
 func buildDigest() (string, error) {
 	self, err := os.Executable()
 	if err != nil {

@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	// migrationMost is the promised limit for the whole migration from ZooKeeper to KRaft.
+	// migrationTarget is the target time for the whole migration from ZooKeeper to KRaft.
 	migrationTarget = 90 * time.Second
-	// pauseLeast promises that a write waits at most one and a half times as long during the
-	// migration as in a plain roll.
+	// minPauseRatio expresses the target that a write stalls at most 1.5 times as long during the migration as
+	// during an ordinary rolling restart.
 	minPauseRatio = 1 / 1.5
 )
 
-// measureKRaft installs and rolls clusters without ZooKeeper beside such with it, and leads one
-// from there to KRaft.
+// measureKRaft compares the installation and rolling restart of KRaft and ZooKeeper clusters, and then migrates
+// a ZooKeeper cluster to KRaft.
 func measureKRaft(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.site(ctx)
 	if err != nil {
@@ -62,22 +62,22 @@ func measureKRaft(ctx context.Context, l *lab) (findings, error) {
 	return findings{rows: []*measurement{installs, installsMore, rolls, rollsMore, migration, waits, waitsLess}}, k.reset(ctx)
 }
 
-// ruling determines where the metadata of the site's cluster is kept.
+// metadataMode is where a cluster stores its metadata.
 type metadataMode int
 
 const (
 	modeZooKeeper metadataMode = iota
-	modeDualWrite              // of a cluster that was led to KRaft, and can go back
-	modeKRaft                  // of one without ZooKeeper
+	modeDualWrite              // migrated to KRaft, but can still be rolled back
+	modeKRaft                  // KRaft without ZooKeeper
 )
 
-// keepers holds clusters on the same machines, by where their metadata is kept.
+// kraftBench installs clusters in different metadata modes on the same machines.
 type kraftBench struct {
 	lab  *lab
 	site *site
 }
 
-// fresh leaves bare machines, and a project that has never seen them.
+// reset wipes the machines and creates a fresh project.
 func (k kraftBench) reset(ctx context.Context) error {
 	s := k.site
 	s.installed = false
@@ -92,7 +92,7 @@ func (k kraftBench) reset(ctx context.Context) error {
 	return err
 }
 
-// lead migrates a cluster from ZooKeeper to KRaft in two steps, as people do.
+// migrate migrates a cluster from ZooKeeper to KRaft in two steps, as an operator would.
 func (k kraftBench) migrate(ctx context.Context, migration, waits *measurement) error {
 	both, end := timing("", 0), timing("", 0)
 	first, err := k.up(ctx, modeDualWrite, both)
@@ -111,12 +111,12 @@ func (k kraftBench) migrate(ctx context.Context, migration, waits *measurement) 
 	return nil
 }
 
-// errNoPause is returned if there is no receipt: only receipts tell how long writes waited.
+// errNoPause is returned if ops up printed no receipt, which is the only source for the longest write stall.
 var errNoPause = errors.New("ops up had no receipt, or one without a pause in seconds")
 
 var longestPause = regexp.MustCompile(`receipt: .* longest pause ([0-9.]+) s`)
 
-// up makes the cluster that which its config says, and returns the longest that a write waited.
+// up applies the stack file for a metadata mode and returns the longest write stall.
 func (k kraftBench) up(ctx context.Context, mode metadataMode, m *measurement, flags ...string) (pause time.Duration, err error) {
 	s := k.site
 	if err := os.WriteFile(filepath.Join(s.project.dir, "Pulumi."+stack+".yaml"), []byte(s.configFor(mode)), 0o644); err != nil {
@@ -140,7 +140,7 @@ func (k kraftBench) up(ctx context.Context, mode metadataMode, m *measurement, f
 	return pause, nil
 }
 
-// ruledBy returns the stack's config with its metadata kept elsewhere.
+// configFor returns the stack file for a metadata mode.
 func (c cluster) configFor(mode metadataMode) string {
 	text := c.config()
 	if mode == modeZooKeeper {

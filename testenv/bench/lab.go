@@ -14,35 +14,34 @@ import (
 	"weir/provision/release"
 )
 
-// lab holds the things that the sections share: machines and rivals, each made when
-// the first section needs it.
+// lab holds the resources that the sections share, such as machines and baseline tools. Each is created on
+// first use.
 type lab struct {
-	// dir is removed at the end of this run.
+	// dir is a temporary directory that is removed when the run ends.
 	dir      string
 	rounds   int
 	progress io.Writer
-	// build identifies the build of the measured programs; warning is the reason
-	// why the figures are not reliable, if they are not.
+	// build is the digest of the measured binaries. warning, if set, explains why the results are unreliable.
 	build, warning string
-	// broker is the address of a broker on this computer, for sections that need no others.
+	// broker is the address of a local broker, for sections that need only one.
 	broker string
-	// closed is another address of that broker, where clients need a certificate.
+	// secured is the address of the same broker's mTLS listener.
 	secured string
 
 	shared *site
-	inputs map[string]*input // of the calculator, by brokers and topic
+	inputs map[string]*input // calculator inputs, keyed by brokers and topic
 }
 
-// cache is the directory of files that later runs can use again.
+// cache is the directory for files that are reused across runs.
 const cache = ".weir/bench"
 
-// note records a time and reports it.
+// record adds a duration to a measurement and prints it.
 func (l *lab) record(m *measurement, took time.Duration) {
 	m.add(took)
 	fmt.Fprintf(l.progress, "  %s: %s (load average %s)\n", m.work, seconds.format(took.Seconds()), loadAverage())
 }
 
-// loadAverage returns the load average of the last minute, as the kernel writes it.
+// loadAverage returns the one-minute load average as formatted by the kernel.
 func loadAverage() string {
 	text, err := os.ReadFile("/proc/loadavg")
 	if err != nil {
@@ -52,21 +51,21 @@ func loadAverage() string {
 	return average
 }
 
-// site is three machines, and the two programs that install a cluster on them in turn.
+// site is a set of three machines on which weir and Ansible take turns installing a cluster.
 type site struct {
 	cluster
 	project
-	// rival is nil if Ansible is not available, for the reason in why, and before
-	// invite is called.
+	// rival is nil until prepareAnsible has been called, or if Ansible is unavailable, in which case rivalErr
+	// holds the reason.
 	rival    *rival
 	rivalErr error
-	// pack is the packed release on this computer.
+	// pack is the local path of the packed release.
 	pack string
-	// installed tells that the last installation there was made by `ops up`.
+	// installed is true if the most recent installation was made by `ops up`.
 	installed bool
 }
 
-// site returns the three machines, bare where no section has installed anything.
+// site returns the three shared machines, which are bare unless an earlier section installed something.
 func (l *lab) site(ctx context.Context) (*site, error) {
 	if l.shared != nil {
 		return l.shared, nil
@@ -87,7 +86,7 @@ func (l *lab) site(ctx context.Context) (*site, error) {
 	return s, nil
 }
 
-// invite prepares the rivals, for sections that measure them.
+// prepareAnsible sets up Ansible on first use, for the sections that compare against it.
 func (l *lab) prepareAnsible(ctx context.Context, s *site) error {
 	if s.rival != nil || s.rivalErr != nil {
 		return nil
@@ -101,7 +100,7 @@ func (l *lab) prepareAnsible(ctx context.Context, s *site) error {
 	return nil
 }
 
-// fetch puts the release into the store, so that no measurement includes a download.
+// fetch downloads the release into the store in advance, so that no measurement includes a download.
 func (s *site) fetch(ctx context.Context) error {
 	dir, err := release.DefaultDir()
 	if err != nil {
@@ -119,8 +118,8 @@ func (s *site) fetch(ctx context.Context) error {
 	return nil
 }
 
-// invite prepares the rivals, here and on the machines. If they are not available,
-// it records the reason for the sections.
+// prepareAnsible sets up Ansible on this host and Python on the machines. If either is unavailable, it records
+// the reason in s.rivalErr.
 func (s *site) prepareAnsible(ctx context.Context, dir string) error {
 	keep, err := filepath.Abs(cache)
 	if err != nil {
@@ -145,8 +144,8 @@ func (s *site) prepareAnsible(ctx context.Context, dir string) error {
 	return nil
 }
 
-// up applies the config to the site's machines, and returns how long the whole
-// command took. changes tells whether it must find something to do.
+// up applies the stack file to the site's machines and returns the duration of the whole command. changes
+// specifies whether it is expected to change anything.
 func (s *site) up(ctx context.Context, changes bool) (time.Duration, error) {
 	if err := os.WriteFile(filepath.Join(s.project.dir, "Pulumi."+stack+".yaml"), []byte(s.config()), 0o644); err != nil {
 		return 0, err
@@ -162,8 +161,7 @@ func (s *site) up(ctx context.Context, changes bool) (time.Duration, error) {
 	return took, nil
 }
 
-// compared returns our rows, followed by the rivals' rows or by notes that say why
-// those are missing.
+// compared returns weir's rows, followed by Ansible's rows or by notes that explain why they are missing.
 func (s *site) compared(ours []*measurement, rivals ...*measurement) findings {
 	f := findings{rows: ours}
 	for _, m := range rivals {
@@ -177,18 +175,17 @@ func (s *site) compared(ours []*measurement, rivals ...*measurement) findings {
 	return f
 }
 
-// question returns the question for a look at the whole site.
+// checkRequest returns a request that checks the whole site.
 func (s *site) checkRequest() (checkRequest, error) {
 	all, err := s.components()
 	return checkRequest{Components: all, Topic: s.topic(), Bootstrap: s.brokers().Bootstrap()}, err
 }
 
-// ensureInstalled returns a site with a cluster, for sections that begin with one.
+// ensureInstalled returns a site with an installed cluster.
 func (l *lab) ensureInstalled(ctx context.Context) (*site, error) { return l.ensure(ctx, quickStart) }
 
-// ensureServing returns a site for sections that measure a cluster at work: its virtual
-// machines run as they do in production, as the options for a quick start keep them from
-// compiling well.
+// ensureServing returns a site for measuring a cluster under load. Its JVMs use production settings, because
+// the fast startup options limit JIT compilation.
 func (l *lab) ensureServing(ctx context.Context) (*site, error) { return l.ensure(ctx, "") }
 
 func (l *lab) ensure(ctx context.Context, jvmOptions string) (*site, error) {
@@ -202,7 +199,7 @@ func (l *lab) ensure(ctx context.Context, jvmOptions string) (*site, error) {
 	return s, err
 }
 
-// versions returns notes that tell which versions were compared.
+// versions returns notes that list the software versions used.
 func (l *lab) versions(ctx context.Context) ([]string, error) {
 	s := l.shared
 	if s == nil {

@@ -22,31 +22,31 @@ import (
 	"weir/provision/remote"
 )
 
-// question is the input of a separate process that only looks: are these machines,
-// and this topic, as they should be?
+// checkRequest is the input of the check subprocess, which verifies that machines and a topic match their
+// declared state.
 type checkRequest struct {
 	Components []component
-	// Topic is checked if Bootstrap names brokers.
+	// Topic is only checked if Bootstrap is not empty.
 	Topic     kafka.Topic
 	Bootstrap []string
 }
 
-// lookCommand makes this program answer a question: it reads one on its standard input.
+// checkCommand is the subcommand that reads a checkRequest from standard input and runs it.
 const checkCommand = "look"
 
-// glance holds the cost of a process that looked.
+// checkCost holds the resource usage of a check subprocess.
 type checkCost struct {
-	// took is the time from the process's start to its end.
+	// took is the wall time of the process, and cpu its CPU time.
 	took, cpu time.Duration
-	// memory is the most that the process had resident, in bytes.
+	// memory is the peak resident set size in bytes.
 	memory int64
 }
 
-// lookTimeout bounds one look at up to a hundred machines.
+// checkTimeout allows for checking up to a hundred machines.
 const checkTimeout = time.Minute
 
-// look starts a process that checks everything: the provisioner alone, from no connection to the
-// result. A difference is an error, as then other work was measured.
+// runCheck runs a check in a subprocess. This measures only the provisioner, including connection setup. Any
+// drift is an error, because the measurement would then include different work.
 func runCheck(ctx context.Context, q checkRequest) (checkCost, error) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -69,11 +69,11 @@ func runCheck(ctx context.Context, q checkRequest) (checkCost, error) {
 	}
 	usage := cmd.ProcessState.SysUsage().(*syscall.Rusage)
 	g.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	g.memory = usage.Maxrss << 10 // Linux counts in KiB
+	g.memory = usage.Maxrss << 10 // Linux reports Maxrss in KiB
 	return g, nil
 }
 
-// answer reads a question, and returns the differences from the expected state as an error.
+// serveCheck reads a checkRequest and returns any differences from the declared state as an error.
 func serveCheck(ctx context.Context, stdin io.Reader) error {
 	var q checkRequest
 	if err := json.NewDecoder(stdin).Decode(&q); err != nil {
@@ -92,7 +92,7 @@ func serveCheck(ctx context.Context, stdin io.Reader) error {
 	return group.Wait()
 }
 
-// unchanged looks at a component's machines and compares.
+// unchanged inspects a component's machines and returns an error for each difference from the declared state.
 func unchanged(ctx context.Context, f *fleet.Fleet, targets component) error {
 	var errs []error
 	observations := f.Observe(ctx, targets)

@@ -9,7 +9,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// The machines are this computer, by a real SSH server and a real shell.
+// The machine under test is this host, reached through a real SSH server and shell.
 func TestRunCheck_ReportsCostWithoutDrift(t *testing.T) {
 	h := remotetest.Start(t, remotetest.Config{Name: "here"}).Host()
 	g, err := runCheck(t.Context(), checkRequest{Components: []component{{"here": fleet.Target{

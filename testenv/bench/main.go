@@ -1,17 +1,13 @@
-// Command bench measures how fast weir is: how long people wait for the
-// programs of bin/, and how long others take for the same work, on the same
-// machines, in the same run. It prints one table with what is promised.
+// Command bench benchmarks weir. It measures the binaries in bin/ and, in the same run and on the same
+// machines, other tools that do the same work. It prints one table with the results and their targets.
 //
-// It measures and does not judge: it ends with 0 also where a promise is not
-// kept, which the table says. It ends with 1 where the work itself went wrong,
-// as then there is nothing to measure. The figures are worth something only on
-// a computer that has nothing else to do; it says so where it has. What cannot
-// be had for a comparison, as where Python packages are out of reach, is left
-// out, and it says that.
+// A missed target is shown in the table, but the exit code is still 0. The exit code is 1 only if the measured
+// work itself fails. Results are only meaningful on an otherwise idle host, and bench warns if the host is
+// busy. If a baseline tool is unavailable, for example because Python packages cannot be downloaded, its rows
+// are omitted with a note.
 //
-// What it needs: the checkout as the current directory, built (`make build`),
-// and a Docker engine. What it leaves: the rivals' programs in .weir/bench, and
-// what -write changes.
+// Run it from the root of a built checkout (`make build`) on a host with Docker. It leaves the baseline tools
+// in .weir/bench, and with -write it updates the performance document.
 package main
 
 import (
@@ -41,7 +37,7 @@ func main() {
 	}
 }
 
-// document is the file to which -write writes the figures.
+// document is the file that -write updates.
 const document = "docs/reference/performance.md"
 
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
@@ -83,7 +79,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	return nil
 }
 
-// asked returns the command with which a run was started.
+// commandLine returns the make command that corresponds to the given options.
 func commandLine(rows string, resume bool) string {
 	command := "make bench"
 	if rows != "all" {
@@ -101,7 +97,7 @@ type section struct {
 	measure func(context.Context, *lab) (findings, error)
 }
 
-// findings holds rows of the table, and the notes that belong to them.
+// findings holds table rows and their notes.
 type findings struct {
 	rows  []*measurement
 	notes []string
@@ -111,9 +107,9 @@ func (f *findings) add(more findings) {
 	f.rows, f.notes = append(f.rows, more.rows...), append(f.notes, more.notes...)
 }
 
-// sections lists everything that can be measured, in the order of the table. To add rows,
-// write a function that returns them, and name it here: ROWS=NAME measures them alone. The
-// cluster of the first is gone when the next begins; the others share machines.
+// sections lists all benchmarks in table order. To add rows, write a function that returns them and register it
+// here; ROWS=NAME runs only that section. The first section destroys its own cluster before the next one
+// starts, and the others share machines.
 var sections = []section{
 	{"ops", measureOps},
 	{"install", measureInstall},
@@ -137,7 +133,7 @@ func names(all []section) string {
 	return strings.Join(list, ",")
 }
 
-// choose returns the sections that a list names, in the order of all.
+// choose returns the sections named in a comma-separated list, in table order.
 func choose(all []section, list string) ([]section, error) {
 	if list == "all" {
 		return all, nil
@@ -159,8 +155,8 @@ func choose(all []section, list string) ([]section, error) {
 	return chosen, nil
 }
 
-// measure measures sections, one after the other, and removes all machines at the
-// end. Each section's figures are kept for a run that resumes this one.
+// measure runs the sections in order and removes all machines at the end. Each section's results are saved for
+// -resume.
 func measure(ctx context.Context, chosen []section, l *lab, resume bool) (found findings, err error) {
 	if l.build, err = buildDigest(); err != nil {
 		return found, err
@@ -169,7 +165,7 @@ func measure(ctx context.Context, chosen []section, l *lab, resume bool) (found 
 		return found, err
 	}
 	defer os.RemoveAll(l.dir)
-	if err := sweep(ctx); err != nil { // what a killed run left
+	if err := sweep(ctx); err != nil { // clean up after a killed run
 		return found, err
 	}
 	defer func() { err = errors.Join(err, sweep(context.WithoutCancel(ctx))) }()
@@ -193,7 +189,7 @@ func measure(ctx context.Context, chosen []section, l *lab, resume bool) (found 
 	return found, nil
 }
 
-// measure measures one section and keeps what it found.
+// measure runs one section and saves its results.
 func (l *lab) measure(ctx context.Context, s section) (findings, savedSection, error) {
 	start := time.Now()
 	fmt.Fprintf(l.progress, "%s (load average %s)\n", s.name, loadAverage())

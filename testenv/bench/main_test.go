@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestMain lets look start this test's own program, as it starts bench.
+// TestMain lets runCheck re-execute the test binary the same way it re-executes bench.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == checkCommand {
 		if err := serveCheck(context.Background(), os.Stdin); err != nil {

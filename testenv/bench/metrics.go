@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// metricsMost is two hundredths of the time between two requests of Prometheus.
+	// scrapeTarget is the target CPU time per scrape: 2% of the scrape interval.
 	scrapeTarget = monitoring.DefaultInterval / 50
-	// widePartitions is a number that a broker of that size has in production.
+	// widePartitions is a realistic production partition count for a broker of this size.
 	widePartitions = 2000
-	// metricsRequests are measured together, as a single one takes little time.
+	// metricsRequests is the number of scrapes measured together, because a single one is too short to time.
 	metricsRequests = 20
 )
 
-// measureMetrics measures what a broker with many partitions does for each request for its metrics.
+// measureMetrics measures the CPU cost of a metrics scrape on a broker with many partitions.
 func measureMetrics(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.ensureServing(ctx)
 	if err != nil {
@@ -28,7 +28,7 @@ func measureMetrics(ctx context.Context, l *lab) (findings, error) {
 	if err := os.WriteFile(filepath.Join(s.project.dir, "Pulumi."+stack+".yaml"), []byte(s.config()+"    monitoring: {}\n"), 0o644); err != nil {
 		return findings{}, err
 	}
-	s.installed = false // another section would take monitoring off first
+	s.installed = false // otherwise the next section would start by removing monitoring
 	for _, command := range [][]string{
 		{"up", "--yes", "--no-verify"},
 		{"topic", "create", "wide", "--partitions", fmt.Sprint(widePartitions), "--replication-factor", "3", "--yes", "--slow", "5"},
@@ -49,8 +49,8 @@ func measureMetrics(ctx context.Context, l *lab) (findings, error) {
 	return findings{rows: []*measurement{row}}, nil
 }
 
-// processorScript prints the processors' time that a broker takes while it does nothing else, for a time, and then
-// while it answers requests, each with how long that was, in hundredths of a second.
+// cpuScript measures a broker first while idle and then while being scraped. For each phase it prints the CPU
+// time and the elapsed time, in hundredths of a second.
 const cpuScript = `systemctl stop weir-prometheus.service 2>/dev/null || true
 pid=$(systemctl show --property=MainPID --value weir-kafka.service)
 used() { sed 's/.*) //' "/proc/$pid/stat" | { read -r _ _ _ _ _ _ _ _ _ _ _ user system _; echo $((user + system)); }; }
@@ -64,7 +64,7 @@ measure sleep 10
 measure ask
 `
 
-// processorOf returns what a request costs the first broker.
+// scrapeCost returns the CPU time that one scrape costs the first broker.
 func (s *site) scrapeCost(ctx context.Context) (time.Duration, error) {
 	m := s.machines[0]
 	_, port := monitoring.AgentTarget("weir-kafka.service")

@@ -5,12 +5,12 @@ import (
 	"fmt"
 )
 
-// looks is the number of times that our side looks in each turn: one look takes a
-// third of a second, where one of Ansible's runs takes half a minute.
+// checksPerTurn is the number of checks that weir runs per turn. A check takes a third of a second, whereas an
+// Ansible run takes half a minute.
 const checksPerTurn = 3
 
-// measureNoop has all sides check a cluster on which nothing is to be done. Ours is
-// the provisioner alone, in a process of its own.
+// measureNoop measures how long each tool takes to check a cluster that needs no changes. For weir, it runs
+// only the provisioner, in a separate process.
 func measureNoop(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.ensureInstalled(ctx)
 	if err == nil {
@@ -39,10 +39,10 @@ func measureNoop(ctx context.Context, l *lab) (findings, error) {
 	return s.compared([]*measurement{ours}, theirs, faster), nil
 }
 
-// step measures something once or a few times.
+// step takes one or more measurements.
 type step = func(context.Context) error
 
-// noop runs on machines that need no change.
+// noop measures runs against machines that are already up to date.
 type noop struct {
 	lab  *lab
 	site *site

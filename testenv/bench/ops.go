@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// opsRows holds the times that a person waits, in the order in which they are shown.
+// opsRows holds the durations of the ops commands, in display order.
 type opsRows struct {
 	firstUp, healthy, secondUp, status, verify *measurement
 }
@@ -29,7 +29,7 @@ func (m opsRows) all() []*measurement {
 	return []*measurement{m.firstUp, m.healthy, m.secondUp, m.status, m.verify}
 }
 
-// measureOps warms the caches in a round that does not count, and runs the others.
+// measureOps runs one unmeasured round to warm the caches, followed by the measured rounds.
 func measureOps(ctx context.Context, l *lab) (findings, error) {
 	p, err := newProject(filepath.Join(l.dir, "ops"))
 	if err != nil {
@@ -52,14 +52,14 @@ func measureOps(ctx context.Context, l *lab) (findings, error) {
 	return findings{rows: rows.all()}, nil
 }
 
-// round is a cluster with all of its jobs, from bare machines to its end.
+// round is the full lifecycle of a cluster with all of its jobs, from bare machines to teardown.
 type round struct {
 	project
 	lab  *lab
 	rows opsRows
 }
 
-// repeats sets how often a round does the work that it can do more than once.
+// repeats is the number of times that a round runs each repeatable command.
 type repeats struct{ up, status, verify int }
 
 var (
@@ -67,12 +67,12 @@ var (
 	often = repeats{up: 5, status: 5, verify: 3}
 )
 
-// nothingToChange is the text that `ops up` prints if it changed nothing.
+// nothingToChange is the message that `ops up` prints if it changed nothing.
 const nothingToChange = "nothing to change"
 
-// run makes a cluster on fresh machines, measures it, and takes it down.
+// run creates a cluster on fresh machines, measures it, and destroys it.
 func (r round) run(ctx context.Context, n repeats) error {
-	// The stack adopts existing machines.
+	// Create the machines in advance; the stack adopts them.
 	if _, err := makeMachines(ctx, filepath.Join(r.dir, ".weir", stack)); err != nil {
 		return err
 	}
@@ -97,11 +97,11 @@ func (r round) run(ctx context.Context, n repeats) error {
 	return err
 }
 
-// healthTimeout bounds the wait for a new cluster to be healthy: its jobs have
-// to have published twice, which takes them a quarter of a minute.
+// healthTimeout is how long to wait for a new cluster to become healthy. Its jobs must have published twice,
+// which takes about 15 seconds.
 const healthTimeout = 3 * time.Minute
 
-// untilHealthy verifies until verify is content, and returns how long that took.
+// untilHealthy repeats `ops verify` until it succeeds, and returns the elapsed time.
 func (r round) untilHealthy(ctx context.Context) (time.Duration, error) {
 	start := time.Now()
 	for {

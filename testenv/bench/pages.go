@@ -11,23 +11,22 @@ import (
 )
 
 const (
-	// pagesMost is the promised limit for ten million messages of many pages: 1.5
-	// million a second.
+	// pagesTarget is the target time for ten million messages with many pages, or 1.5 million per second.
 	pagesTarget = 20 * time.Second / 3
-	// restartMost is the promised limit for a start with a large state.
+	// restartTarget is the target time for a restart with a large state.
 	restartTarget = 5 * time.Second
 )
 
-// measurePages counts a million distinct pages, and then starts again and again
-// with their sums, each time after a kill -9.
+// measurePages counts a million distinct pages, and then measures repeated restarts with that state after kill
+// -9.
 func measurePages(ctx context.Context, l *lab) (findings, error) {
-	in, err := l.input(ctx, manyPages, millions*million/2) // each of the pages twenty times
+	in, err := l.input(ctx, manyPages, millions*million/2) // twenty messages per page
 	if err != nil {
 		return findings{}, err
 	}
 	took := timing("count ten million messages of 1,000,000 pages, all-time sums, durable every 2 s, on one core: `weir-popularity`", pagesTarget)
 	cpu := timing("… processors' time", 0)
-	// Sums are published once a minute, as people with so many pages are advised.
+	// Publish once a minute, as recommended for this many pages.
 	calculator, err := newCalculator("--keep-minutes", "0", "--keep-hours", "0", "--snapshot-interval", "1m")
 	if err != nil {
 		return findings{}, err
@@ -48,7 +47,7 @@ func measurePages(ctx context.Context, l *lab) (findings, error) {
 	return findings{rows: []*measurement{took, cpu, restart, memory}, notes: []string{note}}, nil
 }
 
-// keeping keeps the state of a calculator that has ended.
+// withStateCopy wraps finish so that it saves a copy of the first run's state directory.
 func withStateCopy(finish func(*engineProcess) (map[string]string, error), kept *string, dir string) func(*engineProcess) (map[string]string, error) {
 	return func(c *engineProcess) (map[string]string, error) {
 		sums, err := finish(c)
@@ -60,8 +59,8 @@ func withStateCopy(finish func(*engineProcess) (map[string]string, error), kept 
 	}
 }
 
-// measureRestarts kills a calculator and starts it again: its first result is the
-// first top that it prints.
+// measureRestarts repeatedly kills and restarts a calculator, and measures the time until it prints its first
+// ranking.
 func (l *lab) measureRestarts(ctx context.Context, in *input, state string) (restart, memory *measurement, err error) {
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
@@ -91,7 +90,7 @@ func (l *lab) measureRestarts(ctx context.Context, in *input, state string) (res
 	return restart, memory, nil
 }
 
-// residentMost returns the most memory that a process has had resident, in bytes.
+// peakRSS returns the peak resident set size of a process in bytes.
 func peakRSS(pid int) (int64, error) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {

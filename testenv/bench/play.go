@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// The playbooks, and the strategies that carry them out.
+// Ansible playbooks and execution strategies.
 const (
 	installPlaybook = "site.yml"
 	rollPlaybook    = "roll.yml"
@@ -20,12 +20,11 @@ const (
 	mitogen         = "mitogen_linear"
 )
 
-// playTimeout bounds one playbook; an installation takes a minute on two idle
-// cores, and four on busy ones.
+// playTimeout limits one playbook run. An installation takes one minute on two idle cores, and four minutes on
+// busy ones.
 const playTimeout = 8 * time.Minute
 
-// play runs a playbook and returns how many of its tasks changed something, and
-// how long the whole command took.
+// play runs a playbook and returns the number of changed tasks and the duration of the whole command.
 func (r rival) play(ctx context.Context, playbook, strategy string) (changed int, took time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, playTimeout)
 	defer cancel()
@@ -35,7 +34,7 @@ func (r rival) play(ctx context.Context, playbook, strategy string) (changed int
 	if cmd.Env, err = r.environ(strategy); err != nil {
 		return 0, 0, err
 	}
-	cmd.WaitDelay = killTimeout // the connections that it keeps have its output too
+	cmd.WaitDelay = killTimeout // persistent SSH connections keep the output pipes open
 	start := time.Now()
 	err = cmd.Run()
 	took = time.Since(start)
@@ -48,8 +47,7 @@ func (r rival) play(ctx context.Context, playbook, strategy string) (changed int
 	return changed, took, nil
 }
 
-// environ returns Ansible's environment variables. They hold the paths, which its
-// ansible.cfg does not contain.
+// environ returns the environment for Ansible. It supplies the paths, which are not in ansible.cfg.
 func (r rival) environ(strategy string) ([]string, error) {
 	env := append(os.Environ(), "ANSIBLE_CONFIG="+filepath.Join(r.dir, "ansible.cfg"), "ANSIBLE_NOCOLOR=1",
 		"ANSIBLE_LOCAL_TEMP="+filepath.Join(r.dir, "tmp"), "ANSIBLE_STRATEGY="+strategy,
@@ -65,10 +63,10 @@ func (r rival) environ(strategy string) ([]string, error) {
 	return append(env, "ANSIBLE_STRATEGY_PLUGINS="+plugins[0]), nil
 }
 
-// recapLine matches the line of a machine in Ansible's final summary.
+// recapLine matches a host's line in Ansible's PLAY RECAP.
 var recapLine = regexp.MustCompile(`(?m)^\S+\s+: ok=\d+\s+changed=(\d+)\s+unreachable=(\d+)\s+failed=(\d+)`)
 
-// recap adds up the changes of all machines. Tasks that failed are an error.
+// recap sums the changed tasks of all hosts. It returns an error if a task failed or a host was unreachable.
 func recap(output string) (changed int, err error) {
 	lines := recapLine.FindAllStringSubmatch(output, -1)
 	if len(lines) == 0 {

@@ -15,26 +15,24 @@ import (
 	"weir/testenv"
 )
 
-// The messages that both producers send, each as fast as the cluster takes them:
-// messages of the article, to a topic of its own, with the same settings. Ours
-// sends more, so that both take about as long.
+// Both producers send the article's messages to a dedicated topic at an unlimited rate, with the same settings.
+// weir-producer sends more, so that both run for about the same time.
 const (
 	producerTopic = "bench-producer"
 	producerProps = "acks=all enable.idempotence=true linger.ms=5 batch.size=262144 buffer.memory=33554432 compression.type=none"
 	oursSent      = 40_000_000
 	theirsSent    = 20_000_000
-	// payloads is the number of our messages from which Kafka's tool chooses: it
-	// draws a line of a file for each message that it sends.
+	// payloads is the number of messages in the payload file, from which kafka-producer-perf-test.sh picks a
+	// random line for each record.
 	payloads = 100_000
-	// million is the number of messages for which times are given.
+	// million is the message count to which times are normalized.
 	million = 1_000_000
 )
 
-// measureProducer compares weir-producer with kafka-producer-perf-test.sh on one
-// machine of a cluster: ours, theirs, theirs, ours, five times each, after four runs
-// in which the brokers warm up: with so little of the processors left to them, they
-// compile for the first hundred million messages. Both print the same lines every five
-// seconds; what comes before the first is their own warm-up, and counts for neither.
+// measureProducer compares weir-producer with kafka-producer-perf-test.sh on one machine of a cluster, five
+// runs each in ABBA order. Four unmeasured runs come first, because with so little CPU left, the brokers' JIT
+// compilation lasts for the first hundred million messages. Both tools print the same progress line every five
+// seconds. The period before the first line is their own warm-up and is excluded for both.
 func measureProducer(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.ensureServing(ctx)
 	if err != nil {
@@ -61,7 +59,7 @@ func measureProducer(ctx context.Context, l *lab) (findings, error) {
 	return findings{rows: []*measurement{ours, theirs, oursCPU, theirsCPU}, notes: []string{note}}, nil
 }
 
-// producers are two programs on one machine that write to the same cluster.
+// producers runs two producer programs on one machine against the same cluster.
 type producers struct {
 	lab          *lab
 	site         *site
@@ -69,13 +67,13 @@ type producers struct {
 	messageBytes float64
 }
 
-// Where our program and the messages are on the machine.
+// Paths of weir-producer and the payload file on the machine.
 const (
 	producerPath = "/tmp/weir-producer"
 	payloadPath  = "/tmp/weir-messages"
 )
 
-// prepare brings our program to the machine, and makes messages of it.
+// prepare uploads weir-producer and uses it to generate the payload file.
 func (p *producers) prepare(ctx context.Context) error {
 	client, err := remote.Dial(ctx, sshHost(p.machine))
 	if err != nil {
@@ -95,13 +93,13 @@ func (p *producers) prepare(ctx context.Context) error {
 		return err
 	}
 	size, err := strconv.ParseFloat(strings.TrimSpace(out), 64)
-	p.messageBytes = size/payloads - 1 // without the end of the line
+	p.messageBytes = size/payloads - 1 // excluding the newline
 	return err
 }
 
 func (p *producers) bootstrap() string { return strings.Join(p.site.brokers().Bootstrap(), ",") }
 
-// topic makes the topic anew; its files go at once, as there are many.
+// topic recreates the topic. Its files are deleted almost immediately, because there are many of them.
 func (p *producers) topic(ctx context.Context) error {
 	tool := fmt.Sprintf("/opt/weir/kafka/current/bin/kafka-topics.sh --bootstrap-server %s --topic %s ", remote.Quote(p.bootstrap()), producerTopic)
 	_, err := p.machine.Exec(ctx, "sh", "-ec", tool+"--delete --if-exists\n"+
@@ -120,8 +118,8 @@ func (p *producers) theirs(wall, cpuRow *measurement) step {
 		payloadPath, remote.Quote(p.bootstrap()), producerProps))
 }
 
-// watched runs a producer. After its output it prints the processor time that it
-// had used when it printed its first line, and in all.
+// watchScript runs a producer. After the producer's output, it prints the CPU time used up to the first
+// progress line and in total.
 const watchScript = `out=$(mktemp)
 %s --topic %s --num-records %d >$out 2>&1 &
 pid=$!
@@ -137,7 +135,7 @@ cat $out
 echo "processors $first $last $(getconf CLK_TCK)"
 rm $out`
 
-// run measures one producer once, on an empty topic.
+// run returns a step that measures one producer run on an empty topic.
 func (p *producers) run(wall, cpuRow *measurement, messages int, command string) step {
 	return func(ctx context.Context) error {
 		if err := p.topic(ctx); err != nil {
@@ -163,8 +161,8 @@ var (
 	processorLine = regexp.MustCompile(`(?m)^processors (\d+) (\d+) (\d+)$`)
 )
 
-// perMillion returns the time and the processor time that a million messages took
-// after the first line of progress. Every message must have been sent.
+// perMillion returns the wall time and CPU time per million messages after the first progress line. It fails
+// unless every message was sent.
 func perMillion(out string, messages int) (took, used time.Duration, err error) {
 	lines := progressLine.FindAllStringSubmatch(out, -1)
 	last := lastLine.FindStringSubmatch(out)
@@ -187,7 +185,7 @@ func perMillion(out string, messages int) (took, used time.Duration, err error) 
 	return time.Duration(seconds / sent * million * second), time.Duration(ticks / after * million * second), nil
 }
 
-// upload brings a program to a machine.
+// upload copies an executable to a machine.
 func upload(ctx context.Context, client *remote.Client, program, path string) error {
 	f, err := os.Open(program)
 	if err != nil {

@@ -18,7 +18,7 @@ func TestPerMillion_ExcludesWarmUp(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// 3,000,000 in 10 s after the first line, and 7 s for 3,500,000.
+	// After the first line, 3,000,000 messages took 10 s of wall time and 3,500,000 took 7 s of CPU time.
 	if want := 10 * time.Second / 3; (took-want).Abs() > time.Millisecond || used != 2*time.Second {
 		t.Errorf("a million took %s and %s of processors, want %s and 2s", took, used, want)
 	}

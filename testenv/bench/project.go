@@ -20,8 +20,8 @@ import (
 	"weir/testenv"
 )
 
-// The stack is the local one, except for its name and its network. The variables
-// allow two runs on one computer: each removes the remains of its own stack.
+// The benchmark stack is the local stack with a different name and subnet. The environment variables allow two
+// concurrent runs on one host; each cleans up only its own stack.
 var (
 	stack  = cmp.Or(os.Getenv("WEIR_BENCH_STACK"), "bench")
 	subnet = cmp.Or(os.Getenv("WEIR_BENCH_SUBNET"), "172.30.81.0/24")
@@ -30,18 +30,18 @@ var (
 
 const localPrefix = "172.30.77."
 
-// machines holds the stack's machines, with the addresses that its config gives them.
+// machines maps the stack's machine names to their addresses.
 var machines = map[string]string{
 	"weir-1": prefix + "11",
 	"weir-2": prefix + "12",
 	"weir-3": prefix + "13",
 }
 
-// project is a separate project directory, with the programs of the checkout: it
-// shares its state, keys and passphrase with no other.
+// project is an isolated project directory that uses the checkout's binaries. It has its own state, keys and
+// passphrase.
 type project struct{ dir string }
 
-// newProject makes the directory where it is missing.
+// newProject sets up a project in dir, creating the directory if necessary.
 func newProject(dir string) (project, error) {
 	checkout, err := os.Getwd()
 	if err != nil {
@@ -67,8 +67,8 @@ func newProject(dir string) (project, error) {
 	return project{dir}, os.WriteFile(filepath.Join(dir, "Pulumi.yaml"), file, 0o644)
 }
 
-// configure writes the stack's config: the default one of the local stack, so that
-// the measured cluster is the one that people have.
+// configure writes the default stack file of the local stack, so that the benchmark measures the cluster that
+// users get.
 func (p project) configure(ctx context.Context) error {
 	if _, _, err := p.ops(ctx, "init", "--containers", fmt.Sprint(len(machines))); err != nil {
 		return err
@@ -85,7 +85,7 @@ func (p project) configure(ctx context.Context) error {
 	return os.WriteFile(path, []byte(moved), 0o644)
 }
 
-// move puts the local stack's config on the network of this one.
+// move rewrites the local stack file to use the benchmark's subnet.
 func move(local string) (string, error) {
 	const anchor = "    machines:\n"
 	moved := strings.ReplaceAll(local, localPrefix, prefix)
@@ -98,22 +98,21 @@ func move(local string) (string, error) {
 	return strings.Replace(moved, anchor, "    containers: {subnet: "+subnet+"}\n"+anchor, 1), nil
 }
 
-// commandTimeout bounds one command; each ends within half a minute, even on
-// two busy cores.
+// commandTimeout limits one command. Each normally finishes within half a minute, even on two busy cores.
 const commandTimeout = 5 * time.Minute
 
-// environ returns the environment of all programs that are run in this project.
+// environ returns the environment for commands that run in this project.
 func (p project) environ() []string {
 	return append(os.Environ(), "WEIR_ROOT="+p.dir, "PWD="+p.dir, "NO_COLOR=1", "PULUMI_STACK=")
 }
 
-// ops runs bin/ops on the stack and returns its output and how long it took. An
-// exit code other than 0 is an exitError.
+// ops runs bin/ops on the stack and returns its output and duration. A nonzero exit code is returned as an
+// *exitError.
 func (p project) ops(ctx context.Context, args ...string) (stdout string, took time.Duration, err error) {
 	return p.run(ctx, filepath.Join(p.dir, "bin", "ops"), append(args, "--stack", stack)...)
 }
 
-// exitError means that a command ended with an exit code other than 0.
+// exitError reports that a command exited with a nonzero code.
 type exitError struct {
 	command, output string
 	code            int
@@ -129,7 +128,7 @@ func (p project) run(ctx context.Context, program string, args ...string) (strin
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = p.dir, p.environ(), &stdout, &stderr
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it tidies up
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // let the command clean up
 	cmd.WaitDelay = killTimeout
 	start := time.Now()
 	err := cmd.Run()
@@ -140,11 +139,11 @@ func (p project) run(ctx context.Context, program string, args ...string) (strin
 	return stdout.String(), took, err
 }
 
-// killTimeout limits how long an interrupted command may take to release its locks.
+// killTimeout is how long an interrupted command has to release its locks.
 const killTimeout = 30 * time.Second
 
-// makeMachines makes the stack's machines, or takes those that are there, and
-// returns them, by name, once each has booted and answers on SSH.
+// makeMachines creates the stack's machines or reuses existing ones. It returns them in name order once all
+// have booted and accept SSH connections.
 func makeMachines(ctx context.Context, keysDir string) ([]testenv.Machine, error) {
 	names := slices.Sorted(maps.Keys(machines))
 	made := make([]testenv.Machine, len(names))
@@ -160,7 +159,7 @@ func makeMachines(ctx context.Context, keysDir string) ([]testenv.Machine, error
 	return made, group.Wait()
 }
 
-// sweepTimeout bounds the removal of three containers.
+// sweepTimeout limits the removal of three containers.
 const sweepTimeout = 2 * time.Minute
 
 func sweep(ctx context.Context) error {

@@ -14,10 +14,9 @@ import (
 	"weir/provision/remote"
 )
 
-// remains returns a description of an installation's files and settings: a text for
-// each machine, and one of the cluster. Two installations of the same have the same
-// remains, whichever side made them; files that only one side keeps, such as
-// manifests, are not in them.
+// fingerprint describes the files and settings of an installation, with one string per machine and one for the
+// cluster. Equivalent installations have the same fingerprint regardless of the tool that made them, because
+// tool-specific files such as manifests are excluded.
 func (s *site) fingerprint(ctx context.Context) ([]string, error) {
 	all, err := s.components()
 	if err != nil {
@@ -35,9 +34,8 @@ func (s *site) fingerprint(ctx context.Context) ([]string, error) {
 	return append(left, fmt.Sprintf("%+v\n", topic)), err
 }
 
-// remainsScript returns a script that prints the present state of everything that
-// states name: the kind, owner and contents of paths, the release file by file,
-// users, links, and units.
+// fingerprintScript returns a script that prints the actual state of everything declared in states: the type,
+// owner and contents of paths, every file of the release, users, links and units.
 func fingerprintScript(states []machine.State) string {
 	var b strings.Builder
 	b.WriteString("export LC_ALL=C\n")
@@ -71,7 +69,7 @@ func fingerprintScript(states []machine.State) string {
 	return b.String()
 }
 
-// describeTopic asks the brokers.
+// describeTopic fetches the topic's description from the brokers.
 func (s *site) describeTopic(ctx context.Context) (kafka.Topic, error) {
 	admin, err := newAdmin(s.brokers().Bootstrap())
 	if err != nil {
@@ -82,11 +80,11 @@ func (s *site) describeTopic(ctx context.Context) (kafka.Topic, error) {
 }
 
 func newAdmin(bootstrap []string) (*kafkacluster.Admin, error) {
-	version, _ := kafka.LookUp(kafka.DefaultVersion) // it is in the table
+	version, _ := kafka.LookUp(kafka.DefaultVersion) // the default version is always known
 	return kafkacluster.NewAdmin(bootstrap, version, &net.Dialer{}, nil)
 }
 
-// difference shows the lines that only one of two texts has.
+// difference returns the lines that appear in only one of the two strings, in diff style.
 func difference(before, after string) string {
 	var b strings.Builder
 	only := func(sign, text, other string) {

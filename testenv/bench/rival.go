@@ -18,28 +18,27 @@ import (
 	"weir/provision/machine"
 )
 
-// rivalFiles holds a playbook that does the same as `ops up` to the same machines,
-// and Ansible's settings for speed.
+// rivalFiles holds an Ansible playbook that is equivalent to `ops up`, and an Ansible configuration tuned for
+// speed.
 //
 //go:embed rival
 var rivalFiles embed.FS
 
-// rival is Ansible with a directory that holds its playbook and, for the cluster,
-// the same files that our side writes.
+// rival is the Ansible baseline. dir holds its playbook and the same cluster files that weir writes.
 type rival struct {
 	dir string
-	// bin holds the programs of its virtual environment.
+	// bin is the bin directory of Ansible's virtual environment.
 	bin string
 }
 
-// errNoRival means that Ansible is not available, and so there is nothing to compare with.
+// errNoRival means that Ansible is unavailable, so the comparison is skipped.
 var errNoRival = errors.New("no Ansible to compare with")
 
-// venvTimeout bounds the download of Ansible and its installation.
+// venvTimeout limits downloading and installing Ansible.
 const venvTimeout = 10 * time.Minute
 
-// findRival installs the pinned Ansible and Mitogen into a virtual environment
-// in cache, where a run before has not done so, and writes the playbook to dir.
+// findRival installs the pinned Ansible and Mitogen versions into a virtual environment in cache, unless an
+// earlier run already has, and writes the playbook to dir.
 func findRival(ctx context.Context, cache, dir string) (rival, error) {
 	pinned, err := rivalFiles.ReadFile("rival/requirements.txt")
 	if err != nil {
@@ -55,8 +54,8 @@ func findRival(ctx context.Context, cache, dir string) (rival, error) {
 	return r, r.writePlaybook()
 }
 
-// install makes the environment anew. It records the installed versions at the end,
-// so that an interrupted installation is repeated.
+// install recreates the virtual environment. The installed versions are recorded last, so that an interrupted
+// installation is redone.
 func (r rival) install(ctx context.Context, venv string, pinned []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, venvTimeout)
 	defer cancel()
@@ -78,7 +77,7 @@ func (r rival) install(ctx context.Context, venv string, pinned []byte) error {
 	return os.WriteFile(filepath.Join(venv, "requirements.txt"), pinned, 0o644)
 }
 
-// versions returns the versions of the installed packages, and of Python.
+// versions returns the versions of Python and the installed packages.
 func (r rival) versions(ctx context.Context) (string, error) {
 	const script = `import platform; from importlib.metadata import version
 print(", ".join(f"{name} {version(name)}" for name in ("ansible-core", "mitogen")), "on Python", platform.python_version())`
@@ -94,7 +93,7 @@ func (r rival) writePlaybook() error {
 	return os.CopyFS(r.dir, files)
 }
 
-// The inventory, as the playbook reads it.
+// Inventory types, in the format that the playbook expects.
 type (
 	rivalFile struct {
 		Path  string `json:"path"`
@@ -119,8 +118,8 @@ type (
 	}
 )
 
-// declare writes the cluster down for the playbook: an inventory, and for each
-// machine its files, with the content that our side gives them.
+// declare writes the playbook's inputs: an inventory, and each machine's files with the same content that weir
+// gives them.
 func (r rival) declare(c cluster, pack string) error {
 	all, err := c.components()
 	if err != nil {
@@ -167,8 +166,7 @@ func inventoryHosts(c cluster) map[string]any {
 	return hosts
 }
 
-// inventoryVars returns the variables that are the same on all machines: only the
-// contents of files differ.
+// inventoryVars returns the variables that all machines share. Only file contents differ between machines.
 func inventoryVars(c cluster, all []component, pack string) map[string]any {
 	first := c.machines[0].Name
 	own, ensemble, brokers := all[0][first].State, all[1][first].State, all[2][first].State

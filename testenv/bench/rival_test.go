@@ -35,7 +35,7 @@ func TestRecap_SumsChangesAcrossHosts(t *testing.T) {
 	}
 }
 
-// The rival's files are ours, byte for byte, and its playbook names no others.
+// Ansible must get byte-identical copies of weir's files, and each must be listed in the inventory.
 func TestAnsible_GetsSameFiles(t *testing.T) {
 	r := rival{dir: t.TempDir()}
 	c := fakeCluster()

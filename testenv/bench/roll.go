@@ -11,8 +11,8 @@ import (
 	"weir/provision/rollout"
 )
 
-// measureRoll changes one line of server.properties and has it rolled over the
-// three brokers: in turn by each side, each time to a value of its own.
+// measureRoll measures a rolling restart of three brokers that applies a one-line change to server.properties.
+// The tools take turns, each time with a new value.
 func measureRoll(ctx context.Context, l *lab) (findings, error) {
 	s, err := l.ensureInstalled(ctx)
 	if err == nil {
@@ -41,8 +41,8 @@ type roll struct {
 	site *site
 }
 
-// run changes the line and has one side roll it. Every broker must have been
-// restarted by it, run with the new line, and be in sync.
+// run changes the setting and lets one tool roll it out. Afterward every broker must have been restarted, have
+// the new setting, and be in sync.
 func (r roll) run(ctx context.Context, t turn) error {
 	before, err := r.processes(ctx)
 	if err != nil {
@@ -69,17 +69,17 @@ func (r roll) run(ctx context.Context, t turn) error {
 	return nil
 }
 
-// processes returns the processes of the brokers on all machines.
+// processes returns the broker PID on each machine.
 func (r roll) processes(ctx context.Context) ([]string, error) {
 	return runOnAll(ctx, r.site.machines, "systemctl show --property=MainPID --value "+kafka.Unit)
 }
 
-// settleTimeout limits the wait for a healthy cluster after a side has reported
-// its end: a side that ends too early must not spoil the next measurement.
+// settleTimeout is how long to wait for the cluster to become healthy after a tool has finished, so that a tool
+// that returns early cannot distort the next measurement.
 const settleTimeout = time.Minute
 
-// rolled returns an error unless the machines are as declared, whichever side
-// changed them, and the brokers are in sync.
+// verifyRolled checks that the machines match their declared state, whichever tool changed them, and that the
+// brokers are in sync.
 func (r roll) verifyRolled(ctx context.Context) error {
 	q, err := r.site.checkRequest()
 	if err != nil {

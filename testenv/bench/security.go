@@ -12,11 +12,11 @@ import (
 	"weir/provision/certificate"
 )
 
-// securitySent counts the messages of each run of the producer.
+// securitySent is the number of messages per producer run.
 const securitySent = 10 * million
 
-// measureSecurity compares our programs with themselves, at two ports of one broker: in plain text, and with
-// TLS and a certificate by which they log in, as in a closed cluster.
+// measureSecurity measures the overhead of security by running the jobs against two listeners of one broker: a
+// plaintext one, and an mTLS one like that of a secured cluster.
 func measureSecurity(ctx context.Context, l *lab) (findings, error) {
 	stop, err := l.startBroker(ctx)
 	if err != nil {
@@ -58,7 +58,7 @@ func measureSecurity(ctx context.Context, l *lab) (findings, error) {
 	return findings{rows: []*measurement{sends, sendsMore, sendsCPU, sendsMoreCPU, counts, countsMore, countsCPU, countsMoreCPU}}, nil
 }
 
-// send runs the producer once, on a topic of its own.
+// send runs the producer once on a new topic.
 func (l *lab) send(ctx context.Context, run int, address string, wall, cpu *measurement) error {
 	in := &input{topic: fmt.Sprintf("bench-security-%d", run), brokers: l.broker}
 	if err := in.makeTopics(1); err != nil {
@@ -79,12 +79,14 @@ func (l *lab) send(ctx context.Context, run int, address string, wall, cpu *meas
 	return nil
 }
 
-// login is the variable by which our programs find their certificate, as systemd sets it.
+// credentialsEnv returns the environment variable through which the jobs find their certificate, as systemd
+// would set it.
 func (l *lab) credentialsEnv() string {
 	return "CREDENTIALS_DIRECTORY=" + filepath.Join(l.dir, "broker")
 }
 
-// closedListener returns the settings of a broker's listener that wants certificates, which it makes in dir.
+// mtlsListener generates certificates in dir and returns the broker settings for a listener that requires
+// client certificates.
 func mtlsListener(dir string) (string, error) {
 	now := time.Now()
 	ca, err := certificate.NewCA("bench", now)

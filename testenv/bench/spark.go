@@ -19,17 +19,17 @@ import (
 )
 
 const (
-	// goResults and sparkResults name the snapshot topics, behind the counted one.
+	// goResults and sparkResults are appended to the input topic's name to form the snapshot topic names.
 	goResults, sparkResults = ".popularity", ".spark.popularity"
-	// sparkMost is how many messages a batch has at most: as many as serve its throughput.
+	// sparkMaxBatch is the maximum number of messages per micro-batch, chosen to maximize Spark's throughput.
 	sparkMaxBatch = 4 * million
-	// sparkProcessor is how much more of a processor the Spark job needs at least.
+	// sparkCPURatio is the target ratio of the Spark job's CPU time to the calculator's.
 	sparkCPURatio = 10
-	// shownTimeout bounds the wait for a result after a start: Java loads Spark first.
+	// resultTimeout is how long to wait for a result after a start, which includes loading Spark.
 	resultTimeout = 5 * time.Minute
 )
 
-// measureSpark compares the calculator with its Spark job.
+// measureSpark compares the calculator with the equivalent Spark job.
 func measureSpark(ctx context.Context, l *lab) (findings, error) {
 	stop, err := l.startBroker(ctx)
 	if err != nil {
@@ -55,7 +55,7 @@ func measureSpark(ctx context.Context, l *lab) (findings, error) {
 	return found, err
 }
 
-// sparkJob is the Spark job in one process.
+// sparkJob builds the Spark job and returns an engine that runs it in a single process.
 func sparkJob(ctx context.Context, l *lab) (engine, error) {
 	if out, err := exec.CommandContext(ctx, "make", "spark").CombinedOutput(); err != nil {
 		return engine{}, fmt.Errorf("make spark: %w\n%s", err, out)
@@ -107,7 +107,7 @@ func (in *input) config() *sarama.Config {
 	return config
 }
 
-// published are the sums in the snapshot topic, over all partitions.
+// published returns the totals from the Spark job's snapshot topic, across all partitions.
 func (in *input) published() (map[string]string, error) {
 	client, err := sarama.NewClient(strings.Split(in.brokers, ","), in.config())
 	if err != nil {
@@ -156,8 +156,8 @@ func (in *input) published() (map[string]string, error) {
 	return sums, nil
 }
 
-// live measures an engine that has caught up, with nothing else to do: how long a message takes to the
-// published top ten, its memory, and how long results are missing after it was killed.
+// live measures an idle engine that has caught up: the latency from producing a message to the published
+// ranking, its memory use, and its recovery time after a kill.
 func (l *lab) live(ctx context.Context, e engine) (findings, error) {
 	in := &input{topic: "bench-live-" + strings.ReplaceAll(e.name, " ", "-"), brokers: l.broker}
 	if err := in.makeTopics(1); err != nil {
@@ -213,7 +213,7 @@ func (l *lab) live(ctx context.Context, e engine) (findings, error) {
 	return findings{rows: []*measurement{latency, memory, recovery}}, err
 }
 
-// awaitShown sends a message, and waits until a published top has it.
+// awaitRanked sends a message and waits until a published ranking includes it.
 func (in *input) awaitRanked(ctx context.Context, results string) error {
 	tops, stop, err := in.tops(results)
 	if err != nil {
@@ -245,24 +245,22 @@ func (in *input) awaitRanked(ctx context.Context, results string) error {
 	}
 }
 
-// resident is a process's memory in MiB; see proc(5).
+// resident returns the resident set size of a process in MiB; see proc(5).
 func resident(pid int) float64 {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // one that has ended has none
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // an exited process is reported as 0
 	_, rest, _ := strings.Cut(string(text), "VmRSS:")
 	kib, _, _ := strings.Cut(strings.TrimSpace(rest), " ")
 	return number(kib) / 1024
 }
 
-// published is a top, with the time at which a reader received it.
+// published holds the offsets of a ranking and the time at which it was received.
 type published struct {
 	at      time.Time
 	offsets map[int32]int64
 }
 
-// tops returns the rankings that are published from now on, until stop is called.
-// They come over separate connections: a broker answers the requests of one
-// connection in order, and a fetch that waits for records would delay the messages
-// that are sent.
+// tops streams newly published rankings until stop is called. It uses separate connections, because a broker
+// processes each connection's requests in order, and a long-polling fetch would delay produce requests.
 func (in *input) tops(results string) (tops <-chan published, stop func(), err error) {
 	consumer, err := sarama.NewConsumer(strings.Split(in.brokers, ","), in.config())
 	if err != nil {
@@ -272,7 +270,7 @@ func (in *input) tops(results string) (tops <-chan published, stop func(), err e
 	if err != nil {
 		return nil, nil, errors.Join(err, consumer.Close())
 	}
-	const bufferSize = 1000 // more than come while nobody listens
+	const bufferSize = 1000 // large enough that the sender never blocks
 	all := make(chan published, bufferSize)
 	go func() {
 		for m := range from.Messages() {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// unit determines the unit of a measurement's values, and their format.
+// unit is the unit of a measurement's values, which also determines their format.
 type unit string
 
 const (
@@ -16,8 +16,7 @@ const (
 	mebibytes    unit = "MiB"
 )
 
-// write writes a value with its unit: times to a hundredth of a second, the
-// rest in whole units.
+// format formats a value with its unit. Seconds get two decimal places, and other units none.
 func (u unit) format(value float64) string {
 	if u == seconds {
 		return fmt.Sprintf("%.2f s", value)
@@ -25,41 +24,41 @@ func (u unit) format(value float64) string {
 	return fmt.Sprintf("%.0f %s", value, u)
 }
 
-// measurement is a piece of work with its measured values.
+// measurement is a named task and its measured values.
 type measurement struct {
 	work string
 	unit unit
-	// most is the promised limit of the median; 0 if there is none.
+	// limit is the target upper bound for the median, or 0 for no target.
 	limit  float64
 	values []float64
-	// ratio compares with another measurement of the same run; nil does not.
+	// ratio optionally compares this measurement with another one from the same run.
 	ratio *ratio
 }
 
-// ratio is a quotient of two medians of one run.
+// ratio is the quotient of the medians of two measurements from the same run.
 type ratio struct {
 	of, to *measurement
-	// least is the promised minimum of the ratio; 0 if there is none.
+	// minRatio is the target lower bound for the ratio, or 0 for no target.
 	minRatio float64
 }
 
 // value returns the quotient.
 func (r *ratio) value() float64 { return r.of.median() / r.to.median() }
 
-// timing returns a measurement of time, with a promised limit; 0 is no promise.
+// timing returns a time measurement with the given target. Zero means no target.
 func timing(work string, limit time.Duration) *measurement {
 	return &measurement{work: work, unit: seconds, limit: limit.Seconds()}
 }
 
-// slower returns a measurement of a rival's time: the promise is that the same work
-// takes it at least that many times as long as ours.
+// slower returns a time measurement for a baseline. The target is that it takes at least minRatio times as long
+// as ours.
 func slower(work string, ours *measurement, minRatio float64) *measurement {
 	m := timing(work, 0)
 	m.ratio = &ratio{of: m, to: ours, minRatio: minRatio}
 	return m
 }
 
-// took adds a time.
+// add records a duration.
 func (m *measurement) add(d time.Duration) { m.values = append(m.values, d.Seconds()) }
 
 // median returns the middle value, or the mean of the two in the middle.
@@ -75,7 +74,7 @@ func (m *measurement) median() float64 {
 	return (sorted[half-1] + sorted[half]) / 2
 }
 
-// none fills the cells of the table that have no value.
+// none is the placeholder for empty table cells.
 const none = "–"
 
 func (m *measurement) target() string {
@@ -88,8 +87,8 @@ func (m *measurement) target() string {
 	return none
 }
 
-// met tells whether the median is within the target, and how many runs were, if the
-// runs differ in that. For a ratio, which has no runs, it only tells whether.
+// met reports whether the median meets the target and, if the runs disagree, how many of them did. A ratio has
+// no individual runs, so it only gets a yes or no.
 func (m *measurement) met() string {
 	if m.limit == 0 {
 		return m.ratioMet()
@@ -137,8 +136,7 @@ func (m *measurement) row() []string {
 	}
 }
 
-// table formats measurements for people and for Markdown alike; work that was not
-// measured is left out.
+// table formats measurements as an aligned Markdown table. Measurements without values are omitted.
 func table(all []*measurement) string {
 	rows := [][]string{{"work", "runs", "median", "min", "max", "ratio", "target", "met"}}
 	for _, m := range all {

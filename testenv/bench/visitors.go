@@ -18,24 +18,25 @@ import (
 )
 
 const (
-	// listeners are browsers with the page open, each with a stream of events.
+	// listeners is the number of simulated browsers, each with an open event stream.
 	listeners = 200
-	// listenedInputs is the number of times that the usual input is counted in one
-	// run, so that clients listen for a minute; listenedRuns are few for that reason.
+	// listenedInputs multiplies the usual input size so that clients stay connected for a minute. listenedRuns
+	// is small because such runs are long.
 	listenedInputs, listenedRuns = 8, 3
-	// listenedMost is the promised part of the calculator's speed that is left
-	// while they listen.
+	// minListenedSpeed is the target for the fraction of its throughput that the calculator keeps while clients
+	// are connected.
 	minListenedSpeed = 0.9
-	// answerMost is the promised limit of the API, for 99 in 100 requests.
+	// apiTarget is the target for the 99th percentile of API latency.
 	apiTarget = 10 * time.Millisecond
-	// usableMost is the promised limit of the page.
+	// pageLoadTarget is the target time until the page shows a ranking.
 	pageLoadTarget = time.Second
-	// requests are enough for several intervals: the first of each is ranked anew.
+	// The requests span several intervals, so they include the first request of each, which recomputes the
+	// ranking.
 	requests, requestEvery = 2000, 5 * time.Millisecond
 )
 
-// measureVisitors measures how long people and programs wait for the popular pages, and how
-// much of the calculator's speed they cost.
+// measureVisitors measures the latency of the web page and the API, and how much their clients slow down the
+// calculator.
 func measureVisitors(ctx context.Context, l *lab) (findings, error) {
 	found, err := l.measureListeners(ctx)
 	if err != nil {
@@ -46,7 +47,7 @@ func measureVisitors(ctx context.Context, l *lab) (findings, error) {
 	return found, err
 }
 
-// listened compares counting with and without clients that listen to events.
+// measureListeners compares counting throughput with and without event stream clients.
 func (l *lab) measureListeners(ctx context.Context) (findings, error) {
 	in, err := l.input(ctx, articlePages, listenedInputs*millions*million)
 	if err != nil {
@@ -74,8 +75,8 @@ func (l *lab) measureListeners(ctx context.Context) (findings, error) {
 	return findings{rows: []*measurement{with, without, cpu, idle}, notes: []string{note}}, nil
 }
 
-// heardBy returns an engine to whose events clients listen, from its first result to
-// its end. It records the shortest time that they listened.
+// withListeners wraps an engine so that clients subscribe to its events from its first result until it
+// finishes. It records the shortest subscription time in shortest.
 func withListeners(e engine, address string, shortest *time.Duration) engine {
 	var all *audience
 	counted, finish := e.counted, e.finish
@@ -95,7 +96,7 @@ func withListeners(e engine, address string, shortest *time.Duration) engine {
 	return e
 }
 
-// audience holds the clients that listen to events.
+// audience is a group of event stream clients.
 type audience struct {
 	since  time.Time
 	stop   context.CancelFunc
@@ -125,7 +126,7 @@ func listen(address string) *audience {
 	return a
 }
 
-// leave ends the streams, and returns an error if one of them received no event.
+// leave closes the streams and returns an error if any of them received no event.
 func (a *audience) leave() error {
 	a.stop()
 	a.all.Wait()
@@ -135,7 +136,7 @@ func (a *audience) leave() error {
 	return nil
 }
 
-// visited asks a calculator that has a million pages, and looks at its page.
+// measureWeb measures the API and the web page of a calculator with a million pages.
 func (l *lab) measureWeb(ctx context.Context) (findings, error) {
 	in, err := l.input(ctx, manyPages, millions*million/2)
 	if err != nil {
@@ -149,7 +150,7 @@ func (l *lab) measureWeb(ctx context.Context) (findings, error) {
 	usable := timing("from opening the page in a browser until it shows the top ten", pageLoadTarget)
 	found := findings{rows: []*measurement{latency}}
 	calculator := calculatorAt(address, "--keep-minutes", "0", "--keep-hours", "0", "--snapshot-interval", "1m")
-	calculator.unpinned = true // as people run it
+	calculator.unpinned = true // unpinned, like in production
 	finish := calculator.finish
 	calculator.finish = func(c *engineProcess) (map[string]string, error) {
 		for range numRuns {
@@ -173,7 +174,7 @@ func (l *lab) measureWeb(ctx context.Context) (findings, error) {
 	return found, err
 }
 
-// answers asks again and again, and returns how long 99 in 100 requests take at most.
+// p99Latency sends a series of requests and returns the 99th percentile of their latency.
 func p99Latency(ctx context.Context, address string) (time.Duration, error) {
 	var took []time.Duration
 	for range requests {
@@ -197,21 +198,21 @@ func p99Latency(ctx context.Context, address string) (time.Duration, error) {
 	return took[len(took)*99/100], nil
 }
 
-// untilShown is a script that returns the time since the navigation began, once the
-// page has a list.
+// untilShown is a script that waits until the page shows a ranking and returns the time since navigation
+// started.
 const untilShown = `new Promise((done) => {
 	const look = () => document.querySelector('#pages bdi') ? done(performance.now()) : setTimeout(look, 5)
 	look()
 })`
 
-// open looks at the page with a browser, which runs already, several times.
+// open measures several page loads in an already running browser.
 func (l *lab) open(ctx context.Context, address string, usable *measurement) error {
 	path, err := exec.LookPath("chromium")
 	if err != nil {
 		return err
 	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.Flag("no-proxy-server", true))
-	if os.Getuid() == 0 { // it refuses root its sandbox
+	if os.Getuid() == 0 { // Chromium's sandbox does not work as root
 		options = append(options, chromedp.NoSandbox)
 	}
 	allocated, end := chromedp.NewExecAllocator(ctx, options...)
@@ -226,7 +227,7 @@ func (l *lab) open(ctx context.Context, address string, usable *measurement) err
 		if err != nil {
 			return err
 		}
-		if i > 0 { // the browser's own start
+		if i > 0 { // skip the first load, which includes browser startup
 			l.record(usable, time.Duration(took*float64(time.Millisecond)))
 		}
 	}

@@ -1,2 +1,2 @@
-// Package child has programs that a test starts end with the test.
+// Package child locates the external programs that tests run and ensures that they exit with the test process.
 package child

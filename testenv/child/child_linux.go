@@ -2,7 +2,7 @@ package child
 
 import "syscall"
 
-// Bound has a program end with the one that starts it, however that ends.
+// Bound returns a copy of a that makes the kernel kill the child process when its parent exits for any reason.
 func Bound(a syscall.SysProcAttr) *syscall.SysProcAttr {
 	a.Pdeathsig = syscall.SIGKILL
 	return &a

@@ -4,5 +4,5 @@ package child
 
 import "syscall"
 
-// Bound is for Linux: elsewhere a program may outlive a test that is killed.
+// Bound has no effect outside Linux, so a child process may outlive a killed test.
 func Bound(a syscall.SysProcAttr) *syscall.SysProcAttr { return &a }

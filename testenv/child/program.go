@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// Program returns the path of a program that a test needs: from the checkout's bin, PATH, or
-// the directory where Debian has PostgreSQL's. `make test` installs them all, so a missing one
-// fails the test; with -short, as in `make check`, the test is left out.
+// Program returns the path of a program that a test needs. It searches the checkout's bin directory, PATH, and
+// Debian's PostgreSQL directory. `make test` installs all required programs, so a missing one fails the test.
+// With -short, as in `make check`, the test is skipped instead.
 func Program(t testing.TB, name string) string {
 	t.Helper()
 	if path := find(name); path != "" {
@@ -29,13 +29,13 @@ func find(name string) string {
 	if path, err := exec.LookPath(name); err == nil {
 		return path
 	}
-	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + name); len(found) > 0 { // the pattern is right
+	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + name); len(found) > 0 { // Glob fails only on a malformed pattern
 		return found[len(found)-1]
 	}
 	return ""
 }
 
-// root returns the checkout that a test runs in: the nearest directory upwards with a go.mod.
+// root returns the root of the checkout: the nearest enclosing directory that contains a go.mod.
 func root() string {
 	dir, _ := os.Getwd()
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {

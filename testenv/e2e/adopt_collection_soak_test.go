@@ -33,18 +33,19 @@ import (
 	"weir/testenv"
 )
 
-// secured is a cluster of three as Confluent's Ansible collection sets it up: each machine has a controller and a broker, which
-// units of its own start, with properties, key stores and passwords in the collection's places.
+// confluentCluster is a secured three-machine cluster laid out the way Confluent's Ansible collection does it.
+// Each machine runs a controller and a broker under separate systemd units, with properties files, keystores
+// and passwords at the collection's paths.
 type confluentCluster struct {
 	existingCluster
-	// mechanism is that of SASL for brokers and clients; with none, they have certificates. store is the format of key stores.
+	// mechanism is the SASL mechanism for brokers and clients, or "" for mTLS. store is the keystore format.
 	mechanism, store string
 	caCert           *x509.Certificate
 	key              *ecdsa.PrivateKey
 }
 
 const (
-	// certificateLife is that of certbot's certificates.
+	// certValidity matches the validity period of certbot's certificates.
 	certValidity = 90 * 24 * time.Hour
 
 	storePassword = "confluentkeystorestorepass"
@@ -52,7 +53,8 @@ const (
 	shopPassword  = "shop-secret"
 )
 
-// issue makes a certificate, and signs it by the company's authority; that of the authority itself if there is none yet.
+// issue creates a certificate signed by the cluster's CA. If there is no CA yet, it creates a self-signed CA
+// certificate.
 func (s *confluentCluster) issue(t *testing.T, name, address string, end time.Time) (*x509.Certificate, *ecdsa.PrivateKey) {
 	t.Helper()
 	serial, _ := rand.Int(rand.Reader, big.NewInt(1<<62))
@@ -87,7 +89,7 @@ func (s *confluentCluster) issue(t *testing.T, name, address string, end time.Ti
 	return made, key
 }
 
-// stores returns a key store and a trust store in the cluster's format.
+// stores returns a keystore and a truststore in the cluster's format.
 func (s *confluentCluster) stores(t *testing.T, c *x509.Certificate, key *ecdsa.PrivateKey) (own, trust []byte) {
 	t.Helper()
 	der, err := x509.MarshalPKCS8PrivateKey(key)
@@ -121,7 +123,7 @@ func (s *confluentCluster) stores(t *testing.T, c *x509.Certificate, key *ecdsa.
 	return keys.Bytes(), trusted.Bytes()
 }
 
-// certify writes the key stores of a machine, as the collection names them.
+// installKeystores writes a machine's keystores and truststores, using the Ansible collection's file names.
 func (s *confluentCluster) installKeystores(t *testing.T, m testenv.Machine, end time.Time) {
 	t.Helper()
 	var text strings.Builder
@@ -137,7 +139,7 @@ func (s *confluentCluster) installKeystores(t *testing.T, m testenv.Machine, end
 	on(t, m, text.String())
 }
 
-// listener returns the settings that the collection writes for a listener.
+// listener returns the settings that the Ansible collection writes for a listener.
 func (s *confluentCluster) listener(server, name, mechanism string) string {
 	of := "listener.name." + strings.ToLower(name) + "."
 	text := fmt.Sprintf(`%[1]sssl.truststore.location=/var/ssl/private/%[2]s.truststore.jks
@@ -164,7 +166,7 @@ func (s *confluentCluster) listener(server, name, mechanism string) string {
 `, of, mechanism, strings.ToLower(mechanism), adminPassword)
 }
 
-// properties returns the files of the controller and the broker of machine i.
+// properties returns the controller and broker properties files for machine i.
 func (s *confluentCluster) properties(i int) (controller, broker string) {
 	protocol, controllers := "SASL_SSL", "PLAIN"
 	if s.mechanism == "" {
@@ -203,7 +205,7 @@ super.users=User:admin;%[3]s
 	return controller, broker
 }
 
-// install unpacks Kafka on a machine, and starts its servers by units.
+// install unpacks Kafka on machine i and starts its controller and broker as systemd units.
 func (s *confluentCluster) install(t *testing.T, i int, tree release.Pack) {
 	m := s.machines[i]
 	software, err := tree.Open()
@@ -251,7 +253,7 @@ END
 	}
 }
 
-// client returns the settings of a client that logs in as a user, as the cluster's clients do.
+// client returns the configuration for a client that authenticates as user with the cluster's mechanism.
 func (s *confluentCluster) client(t *testing.T, user, password string) *sarama.Config {
 	t.Helper()
 	c := loadConfig()
@@ -275,7 +277,7 @@ func (s *confluentCluster) client(t *testing.T, user, password string) *sarama.C
 	return c
 }
 
-// newSecured sets up such a cluster, with rights for the user shop and none for guest.
+// newConfluentCluster starts a confluentCluster with ACLs for the user shop and none for guest.
 func newConfluentCluster(t *testing.T, mechanism, store string, numbers ...int) *confluentCluster {
 	t.Helper()
 	s := &confluentCluster{mechanism: mechanism, store: store}
@@ -331,7 +333,7 @@ func newConfluentCluster(t *testing.T, mechanism, store string, numbers ...int) 
 	return s
 }
 
-// admin is a user who may do everything; with certificates, those of brokers may.
+// admin returns the name of a super user. With mTLS, the brokers' certificates identify the super users.
 func (s *confluentCluster) admin() string {
 	if s.mechanism == "" {
 		return s.machines[0].Name
@@ -339,7 +341,7 @@ func (s *confluentCluster) admin() string {
 	return "admin"
 }
 
-// refused returns what a user without rights is told.
+// unauthorizedError returns the error message that a user without ACLs gets when producing.
 func (s *confluentCluster) unauthorizedError(t *testing.T) string {
 	t.Helper()
 	p, err := sarama.NewSyncProducer(s.brokers, s.client(t, "guest", shopPassword))
@@ -351,13 +353,14 @@ func (s *confluentCluster) unauthorizedError(t *testing.T) string {
 	return fmt.Sprint(err)
 }
 
-// ends returns when the certificates end that a machine's servers show, by port.
+// certExpiries returns the expiry date of the certificate that each of a machine's listeners presents, keyed by
+// port.
 func certExpiries(t *testing.T, m testenv.Machine) map[string]string {
 	t.Helper()
 	found := map[string]string{}
 	for _, port := range []string{"9091", "9092", "9093"} {
 		conn, err := tls.Dial("tcp", net.JoinHostPort(m.Address, port), &tls.Config{
-			InsecureSkipVerify: true, //nolint:gosec // it is only looked at
+			InsecureSkipVerify: true, //nolint:gosec // the certificate is only inspected
 			VerifyPeerCertificate: func(chain [][]byte, _ [][]*x509.Certificate) error {
 				c, err := x509.ParseCertificate(chain[0])
 				if err == nil {
@@ -374,11 +377,11 @@ func certExpiries(t *testing.T, m testenv.Machine) map[string]string {
 }
 
 func TestAdopt_SecuredClusterAndCertificateRenewal_Soak(t *testing.T) {
-	t.Parallel() // it has machines of its own
+	t.Parallel() // this test uses dedicated machines
 	newConfluentCluster(t, "SCRAM-SHA-512", "PKCS12", 51, 52, 53).wantAdopted(t, nil)
 }
 
-// flags returns those by which ops logs in to the machines, as root.
+// flags returns the flags that make ops log in to the machines as root.
 func (s *confluentCluster) flags(t *testing.T) []string {
 	t.Helper()
 	all := s.existingCluster.flags(t)
@@ -388,7 +391,7 @@ func (s *confluentCluster) flags(t *testing.T) []string {
 	return all
 }
 
-// wantTakenOver takes the cluster over, changes a setting, and renews certificates, while a client writes.
+// wantAdopted adopts the cluster, changes a setting and renews certificates while a client is producing.
 func (s *confluentCluster) wantAdopted(t *testing.T, then func(p project, stack string), flags ...string) {
 	l := startLoadAs(t, "meanwhile", s.brokers, s.client(t, "shop", shopPassword))
 	before := s.unauthorizedError(t)
@@ -406,7 +409,7 @@ func (s *confluentCluster) wantAdopted(t *testing.T, then func(p project, stack 
 		wantAll(t, on(t, s.machines[0], "cat /etc/weir/kafka/secrets.properties; stat -c '%U %a' /etc/weir/kafka/secrets.properties"), adminPassword, "weir-kafka 400")
 	}
 
-	if thorough { // all servers restart again
+	if thorough { // this restarts every server again
 		editStackFile(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)["socket.request.max.bytes"] = 104857601 })
 		wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--yes").stdout, "is healthy")
 	}
@@ -422,7 +425,7 @@ func (s *confluentCluster) wantAdopted(t *testing.T, then func(p project, stack 
 	pids := on(t, m, "pgrep java | sort")
 	end := time.Now().Add(200 * 24 * time.Hour)
 	s.installKeystores(t, m, end)
-	on(t, m, "/etc/weir/kafka/certificates.sh") // which its service runs every five minutes
+	on(t, m, "/etc/weir/kafka/certificates.sh") // its service normally runs this every five minutes
 	want := end.UTC().Format(time.DateOnly)
 	eventually(t, "the servers show the new certificates", func() bool {
 		all := certExpiries(t, m)

@@ -14,8 +14,8 @@ import (
 	"weir/testenv"
 )
 
-// newNodes makes a cluster without ZooKeeper by hand, as the quick start of Kafka 3.9 has it:
-// each broker is a controller, and their files list them all.
+// newCombinedNodes starts an unmanaged KRaft cluster as in the Kafka 3.9 quickstart, in combined mode with a
+// static quorum.
 func newCombinedNodes(t *testing.T, tree release.Pack, numbers ...int) existingCluster {
 	t.Helper()
 	return newExistingKRaft(t, tree, numbers, len(numbers), func(i int, m testenv.Machine, at func(i int) string) []string {
@@ -34,8 +34,8 @@ log.retention.hours=48
 	})
 }
 
-// newDedicatedNodes makes a cluster with separate brokers and controllers: there are brokers on
-// all machines but the last, and controllers on all but the first.
+// newDedicatedNodes starts an unmanaged KRaft cluster with dedicated controllers. Every machine except the last
+// runs a broker, and every machine except the first runs a controller.
 func newDedicatedNodes(t *testing.T, numbers ...int) existingCluster {
 	t.Helper()
 	return newExistingKRaft(t, kafkaTree(t), numbers, len(numbers)-1, func(i int, m testenv.Machine, at func(i int) string) (files []string) {
@@ -66,8 +66,8 @@ log.retention.hours=48
 	})
 }
 
-// newKRaft makes machines, the first of which have brokers, and starts the servers that
-// their properties files declare; at returns a machine's address.
+// newExistingKRaft creates machines and starts one server for each properties file that files returns. brokers
+// is the number of leading machines that run a broker, and at returns the address of machine i.
 func newExistingKRaft(t *testing.T, tree release.Pack, numbers []int, brokers int, files func(i int, m testenv.Machine, at func(i int) string) []string) existingCluster {
 	t.Helper()
 	h := existingCluster{machines: bareMachines(t, numbers...)}
@@ -87,7 +87,7 @@ func newExistingKRaft(t *testing.T, tree release.Pack, numbers []int, brokers in
 	return h
 }
 
-// installNodes unpacks Kafka, and formats and starts a process for each properties file.
+// installNodes unpacks Kafka, then formats storage and starts a server for each properties file.
 func (h existingCluster) installNodes(t *testing.T, m testenv.Machine, tree release.Pack, files []string) {
 	addFams(t, m)
 	software, err := tree.Open()
@@ -113,7 +113,7 @@ func TestAdopt_KRaftCluster_Soak(t *testing.T) {
 	newCombinedNodes(t, kafkaTree(t), 21, 22, 23).wantNodesAdopted(t, kafka.DefaultVersion, "3 brokers, which are the controllers")
 }
 
-// The first version that was for production without ZooKeeper.
+// Kafka 3.3 is the first release in which KRaft is production-ready.
 func TestAdopt_OlderKRaftCluster_Soak(t *testing.T) {
 	newCombinedNodes(t, olderTree(t, "3.3.2"), 21, 22, 23).wantNodesAdopted(t, "3.3.2", "3 brokers, which are the controllers")
 }
@@ -124,8 +124,8 @@ func TestAdopt_DedicatedControllers_Soak(t *testing.T) {
 	wantAll(t, p.mustOps(t, 0, "describe", "controller", "103", "--stack", adoptStack).stdout, famsHome+"/metadata")
 }
 
-// wantNodesTakenOver takes the cluster over, upgrades it, and has it do without the list of its
-// controllers, under load.
+// wantNodesAdopted adopts the cluster, upgrades it and converts its static quorum to a dynamic one, all under
+// load.
 func (h existingCluster) wantNodesAdopted(t *testing.T, version, found string) project {
 	t.Helper()
 	h.seedTopic(t, "kept", keptMessages)
@@ -140,7 +140,7 @@ func (h existingCluster) wantNodesAdopted(t *testing.T, version, found string) p
 	editStackFile(t, p, adoptStack, func(_, k map[string]any) { k["version"] = kafka.Newest })
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", adoptStack, "--yes-finish").all(), "is healthy")
 
-	// Without its list, a broker would find no controller.
+	// Without the static voter list, a broker could not find the controllers, so its removal must be rejected.
 	before := on(t, h.machines[0], "cat /etc/weir/kafka/server.properties")
 	editStackFile(t, p, adoptStack, func(_, k map[string]any) { delete(k["config"].(map[string]any), kafka.VotersKey) })
 	wantAll(t, p.mustOps(t, 1, "preview", "--stack", adoptStack).all(), "put "+kafka.VotersKey+" back under kafka.config")

@@ -9,7 +9,7 @@ import (
 	"weir/provision/kafka"
 )
 
-// unitBySteps writes a unit the way that tutorials have it.
+// tutorialUnit defines a shell function that writes a systemd unit in the style of typical tutorials.
 const tutorialUnit = `unit() { # NAME FILE REQUIRES
   cat >/etc/systemd/system/$1.service <<END
 [Unit]
@@ -111,8 +111,9 @@ systemctl start all
 	})
 }
 
-// correctsABrokerThatFalls gives the only broker a setting with which it ends some seconds after each start,
-// and then takes that back while it runs: nobody answers who could say that it may change.
+// repairsCrashLoopingBroker gives the only broker a setting that crashes it a few seconds after each start,
+// then reverts the setting while the broker is running. The fix must go through even though no broker can
+// respond to the safety check.
 func repairsCrashLoopingBroker(t *testing.T, p project, stack string, h existingCluster) {
 	const key = "authorizer.class.name"
 	editStackFile(t, p, stack, func(_, k map[string]any) { k["config"].(map[string]any)[key] = "no.such.Authorizer" })

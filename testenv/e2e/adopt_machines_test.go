@@ -14,30 +14,31 @@ import (
 	"weir/testenv"
 )
 
-// setUp is a machine with one broker as people make it: Kafka is in /opt/kafka, and belongs to the
-// user kafka.
+// adoptCase describes a typical manual installation of a single broker. Kafka is installed in /opt/kafka and
+// owned by the user kafka.
 type adoptCase struct {
 	name string
-	// kraft has no ZooKeeper; settings are lines of server.properties besides usualSettings.
+	// kraft selects KRaft instead of ZooKeeper. settings holds extra server.properties lines to add to
+	// singleBrokerSettings.
 	kraft    bool
 	settings string
-	// script starts the servers; ADDRESS is the machine's.
+	// script starts the servers. ADDRESS is replaced with the machine's address.
 	script string
-	// hosts is the machine's name for itself, which is 127.0.1.1 in its /etc/hosts, as Debian has it.
+	// hosts is a hostname that the machine's /etc/hosts maps to 127.0.1.1, as Debian does.
 	hosts string
-	// refused lists parts of adopt's refusal; it is empty for machines that are taken over.
+	// refused lists substrings of the expected error from ops adopt. It is empty if adoption should succeed.
 	refused []string
-	// says lists parts of what adopt shows. after is a script that is run at the end, and left its
-	// expected output.
+	// wantOutput lists substrings expected in the output of ops adopt. after is a script to run at the end, and
+	// wantAfter is its expected output.
 	wantOutput       []string
 	after, wantAfter string
-	// then does more with the cluster that was taken over.
+	// then runs additional checks on the adopted cluster.
 	then func(t *testing.T, p project, stack string, h existingCluster)
-	// fails says that the new server does not come up, and the old one is started again.
+	// fails is true if the new server is expected to fail to start, so that the old one is restarted.
 	fails bool
 }
 
-// usualSettings suit a broker without others, as the file that comes with Kafka.
+// singleBrokerSettings are settings for a single-broker cluster, as in Kafka's sample configuration.
 const singleBrokerSettings = `listeners=PLAINTEXT://:9092
 advertised.listeners=PLAINTEXT://ADDRESS:9092
 offsets.topic.replication.factor=1
@@ -56,7 +57,8 @@ controller.listener.names=CONTROLLER
 listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
 `
 
-// prepared makes the user, the files and, without ZooKeeper, the metadata.
+// adoptPrelude is the start of every setup script. It creates the kafka user, the data directories and the
+// ZooKeeper configuration.
 const adoptPrelude = `useradd --system --home-dir /opt/kafka --shell /bin/bash kafka
 mkdir -p /srv/kafka /srv/zookeeper
 printf 'dataDir=/srv/zookeeper\nclientPort=2181\n' >/opt/kafka/config/zookeeper.properties
@@ -69,10 +71,10 @@ by_hand() { # NAME FILE
 
 const format = "su kafka -c '/opt/kafka/bin/kafka-storage.sh format --standalone -t " + kraftID + " -c /opt/kafka/config/server.properties'\n"
 
-// kraftID is the id with which clusters without ZooKeeper are formatted by hand.
+// kraftID is the cluster ID used to format unmanaged KRaft clusters.
 const kraftID = "iInmDtGlRV287r7LFor6mg"
 
-// setUps are tried by make test, and further ones by make soak.
+// adoptCases lists the installations that `make test` covers. `make soak` adds more.
 var adoptCases = []adoptCase{
 	{
 		name:     "supervisord, which has a shop too",
@@ -138,7 +140,7 @@ chmod +x /usr/local/bin/java
 	},
 }
 
-// firstSetUp is the number of the first machine of setUps.
+// firstAdoptMachine is the machine number of the first entry in adoptCases.
 const firstAdoptMachine = 31
 
 func TestAdopt_TypicalManualInstallations_Soak(t *testing.T) {
@@ -156,7 +158,7 @@ func TestAdopt_TypicalManualInstallations_Soak(t *testing.T) {
 	}
 }
 
-// made returns the machine, on which the servers were started.
+// install creates the machine and starts its servers.
 func (s adoptCase) install(t *testing.T, tree release.Pack, number int) existingCluster {
 	t.Helper()
 	t.Cleanup(func() {
@@ -199,14 +201,14 @@ func (s adoptCase) install(t *testing.T, tree release.Pack, number int) existing
 	return h
 }
 
-// try has a person take the machine over, while a client writes and counts its records.
+// run adopts the machine while a client is producing, and checks that no records are lost.
 func (s adoptCase) run(t *testing.T, tree release.Pack, number int) {
 	h := s.install(t, tree, number)
 	stack := fmt.Sprintf("%s-%d", adoptStack, number)
 	m := h.machines[0]
 	h.seedTopic(t, "kept", 1000)
 	finish := func(*testing.T) {}
-	if len(s.refused) == 0 { // else it is over too soon to prove anything
+	if len(s.refused) == 0 { // a rejected adoption ends too quickly for a load test to prove anything
 		finish = startLoad(t, "meanwhile", h.brokers).finish
 	}
 	p := newTestProject(t)

@@ -13,12 +13,12 @@ import (
 	"weir/provision/release"
 )
 
-// olderTree is a Kafka that nobody installs any more, with our start scripts, which suit it
-// too: clusters of it are taken over. Its lock file is made by
+// olderTree returns an old Kafka release that weir can adopt but no longer installs, packaged with weir's start
+// scripts, which are compatible with it. Its lock file is generated with:
 //
 //	go run ./provision/release/lockgen -name kafka -version 2.8.2 -o testenv/e2e/testdata/kafka-2.8.2.yaml org.apache.kafka:kafka_2.13:2.8.2 org.slf4j:slf4j-log4j12:1.7.30
 //
-// with slf4j-reload4j:1.7.36 for 3.3.2.
+// For 3.3.2, use slf4j-reload4j:1.7.36 instead.
 func olderTree(t *testing.T, version string) release.Pack {
 	t.Helper()
 	file := "testdata/kafka-" + version + ".yaml"
@@ -37,7 +37,8 @@ func olderTree(t *testing.T, version string) release.Pack {
 	return packRelease(t, lock.With(slices.DeleteFunc(ours.Items, func(i release.Item) bool { return i.Text == "" })...))
 }
 
-// Apache upgrades in two rolls: new software with the old protocol, then the new protocol.
+// Apache's upgrade procedure has two rolling restarts: one to install the new software with the old
+// inter-broker protocol, and one to raise the protocol version.
 func TestAdopt_UpgradesOlderCluster_Soak(t *testing.T) {
 	h := newExistingClusterOf(t, olderTree(t, "2.8.2"), 21, 22, 23)
 	h.seedTopic(t, "kept", keptMessages)

@@ -25,8 +25,8 @@ func TestAdopt_SASLPlain_Soak(t *testing.T) {
 	s.wantAdopted(t, s.postAdoptionChecks(t))
 }
 
-// wantWatched returns a test of what a cluster gets after it was taken over: monitoring and a job, which log in as brokers do, and
-// users whom the stack file declares.
+// postAdoptionChecks returns a function that tests the features added to an adopted cluster: monitoring and a
+// job, both of which authenticate the same way as the brokers, and users declared in the stack file.
 func (s *confluentCluster) postAdoptionChecks(t *testing.T) func(p project, stack string) {
 	return func(p project, stack string) {
 		t.Helper()
@@ -48,7 +48,7 @@ func (s *confluentCluster) postAdoptionChecks(t *testing.T) func(p project, stac
 			return strings.Contains(output, `weir_broker_up{instance="`+s.machines[1].Name+`"} 1`) && strings.Contains(output, "weir_certificate_end_timestamp_seconds{")
 		})
 		wantAll(t, p.mustOps(t, 0, "user", "list", "--stack", stack).stdout, "late")
-		for _, declared := range []bool{true, false} { // what somebody had given the user before stays, and the client writes on
+		for _, declared := range []bool{true, false} { // the user's existing ACLs must survive, so the client keeps producing
 			editStackFile(t, p, stack, func(c, _ map[string]any) {
 				users := c["users"].(map[string]any)
 				delete(users, "shop")
@@ -58,7 +58,7 @@ func (s *confluentCluster) postAdoptionChecks(t *testing.T) func(p project, stac
 			})
 			want := "1 removed"
 			if declared {
-				want = ": 1 c" // created, or changed where the take-over declared the users
+				want = ": 1 c" // matches "created", or "changed" if adoption already declared the users
 			}
 			wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--yes", "--no-verify").stdout, want)
 		}
@@ -75,7 +75,7 @@ func (s *confluentCluster) postAdoptionChecks(t *testing.T) func(p project, stac
 	}
 }
 
-// newCompanys writes the stack file of a new cluster, whose certificates a company signs.
+// newOwnCAStack writes the stack file for a new cluster whose certificates are signed by an external CA.
 func newOwnCAStack(t *testing.T, stack, kafka string, numbers ...int) (*confluentCluster, project) {
 	t.Helper()
 	s, p := &confluentCluster{store: "PEM"}, newTestProject(t)
@@ -102,7 +102,7 @@ func newOwnCAStack(t *testing.T, stack, kafka string, numbers ...int) (*confluen
 	return s, p
 }
 
-// Files that only root reads, as certbot leaves them, are found new by the machines themselves.
+// Each machine detects renewed certificate files on its own, even if only root can read them, as with certbot.
 func TestCertificateFiles_ReloadedAfterRenewal_Soak(t *testing.T) {
 	const stack = adoptStack + "-files"
 	s, p := newOwnCAStack(t, stack, `      listeners: [{name: BROKERS, port: 9092, protocol: SASL_SSL}, {name: CONTROLLER, port: 9093, protocol: SSL}]
@@ -145,7 +145,7 @@ func TestCertificateFiles_ReloadedAfterRenewal_Soak(t *testing.T) {
 			if all := certExpiries(t, m); all["9092"] != end.UTC().Format(time.DateOnly) || all["9093"] != all["9092"] {
 				return false
 			}
-			if on(t, m, "pgrep -f '[C]onfigCommand' || true") != "" { // it still tells the broker
+			if on(t, m, "pgrep -f '[C]onfigCommand' || true") != "" { // the broker's certificate reload is still in progress
 				return false
 			}
 		}
@@ -158,7 +158,8 @@ func TestCertificateFiles_ReloadedAfterRenewal_Soak(t *testing.T) {
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", stack, "--no-verify").stdout, "nothing to change")
 }
 
-// A closed cluster gets a company's authority while clients write.
+// A secured cluster switches from weir's CA to an external CA in two steps: it first trusts the new CA, then
+// uses it.
 func TestSecuredCluster_SwitchesToExternalCA_Soak(t *testing.T) {
 	const stack = adoptStack + "-authority"
 	s, p := newOwnCAStack(t, stack, `      tls: {}

@@ -22,19 +22,19 @@ import (
 	"weir/testenv"
 )
 
-// adoptStack is the stack that the cluster made by hand becomes.
+// adoptStack is the name of the stack that the existing cluster is adopted into.
 const adoptStack = "e2e-adopted"
 
-// famsHome is the directory that contains everything from the article.
+// famsHome is the home directory that holds the article's entire installation.
 const famsHome = "/home/fams"
 
-// newHandMade makes the cluster on machines that are removed when the test ends.
+// newExistingCluster starts an unmanaged cluster on machines that are removed when the test ends.
 func newExistingCluster(t *testing.T, numbers ...int) existingCluster {
 	t.Helper()
 	return newExistingClusterOf(t, kafkaTree(t), numbers...)
 }
 
-// newHandMadeOf is newHandMade with another release.
+// newExistingClusterOf is like newExistingCluster but uses the given release.
 func newExistingClusterOf(t *testing.T, tree release.Pack, numbers ...int) existingCluster {
 	t.Helper()
 	t.Cleanup(func() {
@@ -54,7 +54,7 @@ func newExistingClusterOf(t *testing.T, tree release.Pack, numbers ...int) exist
 	return h
 }
 
-// explain shows the last output of the servers if the test has failed.
+// dumpLogs logs the servers' most recent output if the test has failed.
 func (h existingCluster) dumpLogs(t *testing.T) {
 	if !t.Failed() {
 		return
@@ -65,7 +65,7 @@ func (h existingCluster) dumpLogs(t *testing.T) {
 	}
 }
 
-// each does something on all machines at once.
+// each calls do for every machine concurrently.
 func (h existingCluster) each(do func(i int, m testenv.Machine)) {
 	var wg sync.WaitGroup
 	for i, m := range h.machines {
@@ -74,7 +74,7 @@ func (h existingCluster) each(do func(i int, m testenv.Machine)) {
 	wg.Wait()
 }
 
-// kafkaTree is Kafka's release as one tar file.
+// kafkaTree returns the default Kafka release as a tar archive.
 func kafkaTree(t *testing.T) release.Pack {
 	t.Helper()
 	lock, err := kafka.Release(kafka.DefaultVersion)
@@ -97,8 +97,8 @@ func packRelease(t *testing.T, lock release.Lock) release.Pack {
 	return pack
 }
 
-// addFams makes the article's user on a machine: he logs in with the key that root
-// has there, may use sudo, and nobody else may enter his home.
+// addFams creates fams, the user from the article. The user shares root's authorized keys, has passwordless
+// sudo, and has a private home directory.
 func addFams(t *testing.T, m testenv.Machine) {
 	t.Helper()
 	on(t, m, `useradd --create-home --shell /bin/bash fams
@@ -108,10 +108,10 @@ install -d -m 0700 -o fams -g fams `+famsHome+`/.ssh
 install -m 0600 -o fams -g fams /root/.ssh/authorized_keys `+famsHome+`/.ssh/authorized_keys`)
 }
 
-// install is the article's steps 2 to 6 on one machine.
+// install performs steps 2 to 6 of the article on one machine.
 func (h existingCluster) install(t *testing.T, i int, m testenv.Machine, tree release.Pack) {
 	addFams(t, m)
-	on(t, m, "sed -i '1i echo Welcome back, fams' "+famsHome+"/.bashrc") // before Debian's own ends where nobody types
+	on(t, m, "sed -i '1i echo Welcome back, fams' "+famsHome+"/.bashrc") // insert before Debian's early return for non-interactive shells
 	fams := h.login(t, m)
 	software, err := tree.Open()
 	if err != nil {
@@ -154,8 +154,8 @@ zookeeper.connection.timeout.ms=60000
 	}
 }
 
-// alone returns the settings that a broker without others needs for its own topics,
-// as in the file that comes with Kafka: without them there are no consumer groups.
+// singleBrokerConfig returns the internal topic settings that a single-broker cluster needs, as in Kafka's
+// sample configuration. Consumer groups do not work without them.
 func (h existingCluster) singleBrokerConfig() string {
 	if len(h.machines) > 1 {
 		return ""
@@ -163,7 +163,7 @@ func (h existingCluster) singleBrokerConfig() string {
 	return "offsets.topic.replication.factor=1\ntransaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\n"
 }
 
-// login returns a connection to a machine as fams.
+// login connects to a machine as fams.
 func (h existingCluster) login(t *testing.T, m testenv.Machine) *remote.Client {
 	host := sshHost(m)
 	host.User = "fams"
@@ -175,10 +175,12 @@ func (h existingCluster) login(t *testing.T, m testenv.Machine) *remote.Client {
 	return c
 }
 
-// quickLater makes servers start faster still once they run weir's release.
+// quickJVMWithCDS adds a class data sharing archive to quickJVM, which speeds up startup further once the
+// servers run weir's release.
 const quickJVMWithCDS = quickJVM + " -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa"
 
-// start is the article's step 7: nohup, but for the last machine's servers.
+// start performs step 7 of the article, which starts the servers with nohup. The last machine uses systemd
+// units instead.
 func (h existingCluster) start(t *testing.T, i int, m testenv.Machine) {
 	fams := h.login(t, m)
 	if i == len(h.machines)-1 {
@@ -195,7 +197,7 @@ nohup bin/kafka-server-start.sh config/server.properties >kafka.log 2>&1 </dev/n
 	}
 }
 
-// famsUnit writes a unit the way that guides have it; unit is its section of that name.
+// famsUnit returns a script that writes a tutorial-style systemd unit. unit is the body of its [Unit] section.
 func famsUnit(server, unit string) string {
 	file := map[string]string{"zookeeper": "zookeeper", "kafka": "server"}[server]
 	return `cat >/etc/systemd/system/` + server + `.service <<'END'
@@ -214,7 +216,7 @@ END
 `
 }
 
-// keep writes numbered messages to a topic and returns their number by partition.
+// seedTopic creates a topic and writes count numbered messages to it.
 func (h existingCluster) seedTopic(t *testing.T, topic string, count int) {
 	t.Helper()
 	config := loadConfig()
@@ -229,12 +231,12 @@ func (h existingCluster) seedTopic(t *testing.T, topic string, count int) {
 			return false
 		}
 		err = admin.CreateTopic(topic, &sarama.TopicDetail{NumPartitions: 3, ReplicationFactor: int16(min(3, len(h.brokers)))}, false)
-		return err == nil || errors.Is(err, sarama.ErrTopicAlreadyExists) // by the attempt before
+		return err == nil || errors.Is(err, sarama.ErrTopicAlreadyExists) // a previous attempt may have created it
 	})
 	produceNumbered(t, h.brokers, topic, count)
 }
 
-// asksForPassword makes sudo ask fams for his password, which is its default.
+// requireSudoPassword makes sudo require a password from fams, which is sudo's default behavior.
 func (h existingCluster) requireSudoPassword(t *testing.T) {
 	t.Helper()
 	for _, m := range h.machines {
@@ -242,7 +244,7 @@ func (h existingCluster) requireSudoPassword(t *testing.T) {
 	}
 }
 
-// identity returns the ids that a take-over must not change: myid, broker.id and cluster.id.
+// identity returns the IDs that adoption must preserve: myid, broker.id and cluster.id.
 func (h existingCluster) identity(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
@@ -252,7 +254,7 @@ func (h existingCluster) identity(t *testing.T) string {
 	return b.String()
 }
 
-// flags returns the flags with which a person names the machines to ops adopt.
+// flags returns the ops adopt flags that identify the machines.
 func (h existingCluster) flags(t *testing.T) []string {
 	t.Helper()
 	known := filepath.Join(t.TempDir(), "known_hosts")
@@ -270,7 +272,7 @@ func (h existingCluster) flags(t *testing.T) []string {
 const keptMessages = 10_000
 
 func TestAdopt_PreservesDataAndIDs_Soak(t *testing.T) {
-	t.Parallel() // it has machines of its own
+	t.Parallel() // this test uses dedicated machines
 	h := newExistingCluster(t, 21, 22, 23)
 	h.seedTopic(t, "kept", keptMessages)
 	before := h.identity(t)
@@ -302,7 +304,7 @@ func TestAdopt_PreservesDataAndIDs_Soak(t *testing.T) {
 	h.wantAdopted(t)
 	h.wantOneServerAtATime(t)
 
-	if !thorough { // else all servers start twice again
+	if !thorough { // the migration restarts every server twice more
 		migrateToKRaft(t, p)
 	}
 	l.finish(t)
@@ -321,8 +323,8 @@ func TestAdopt_PreservesDataAndIDs_Soak(t *testing.T) {
 	}
 }
 
-// wantOneServerAtATime checks that a broker whose unit requires ZooKeeper's ran on
-// until its own turn, and that neither unit is left failed.
+// wantOneServerAtATime checks that a broker whose unit requires the ZooKeeper unit kept running while ZooKeeper
+// was adopted, and that neither unit was left in a failed state.
 func (h existingCluster) wantOneServerAtATime(t *testing.T) {
 	t.Helper()
 	last := h.machines[len(h.machines)-1]
@@ -335,8 +337,8 @@ func (h existingCluster) wantOneServerAtATime(t *testing.T) {
 	}
 }
 
-// wantTakenOver checks that units run the servers, as separate users and with the
-// same settings as before, and that no server runs that was started by hand.
+// wantAdopted checks that the servers run under weir's units, as separate users and with unchanged settings,
+// and that no manually started server remains.
 func (h existingCluster) wantAdopted(t *testing.T) {
 	t.Helper()
 	for _, m := range h.machines {
@@ -357,11 +359,11 @@ func (h existingCluster) wantAdopted(t *testing.T) {
 	wantAll(t, on(t, h.machines[len(h.machines)-1], "systemctl is-enabled kafka.service || true"), "disabled")
 }
 
-// impostor starts a program of the name java by hand: it has the class on its
-// command line, listens, and keeps a file open in its data.
+// fakeServer starts a process named java that imitates a manually started server. It has the main class on its
+// command line, listens on a port, and holds a file open in its data directory.
 const fakeServer = fakeServerFiles + "su fams -c 'sh /home/fams/taken/start'"
 
-// takenFiles creates the impostor's files.
+// fakeServerFiles creates the files that fakeServer needs.
 const fakeServerFiles = `id fams >/dev/null 2>&1 || useradd --create-home --shell /bin/bash fams
 chmod 0700 /home/fams
 mkdir -p /home/fams/taken/data/topic-0
@@ -374,10 +376,10 @@ nohup ./java "-euse IO::Socket::INET;\$s=IO::Socket::INET->new(Listen=>1,LocalPo
 END
 `
 
-// takenData is the directory in which the impostor keeps its data.
+// fakeServerData is the data directory of fakeServer.
 const fakeServerData = "/home/fams/taken/data"
 
-// taking returns a component that takes the impostor's place.
+// adoptingState returns the desired state of a component that replaces fakeServer.
 func adoptingState(t *testing.T, p machineConn) provision.State {
 	t.Helper()
 	undo(t, p.at, "pkill -u fams || true; userdel --remove fams 2>/dev/null || true; rm -rf /home/fams")
@@ -388,8 +390,8 @@ func adoptingState(t *testing.T, p machineConn) provision.State {
 	return want
 }
 
-// loops installs a unit that starts a server which ends at once, again and again.
-// The same happens after a reboot if something that the server needs did not start.
+// crashLoopUnit installs a unit whose server is stuck in a crash loop. This can happen after a reboot if one of
+// the server's dependencies failed to start.
 const crashLoopUnit = `cat >/etc/systemd/system/by-hand.service <<'END'
 [Unit]
 StartLimitIntervalSec=0
@@ -405,7 +407,7 @@ END
 systemctl daemon-reload
 systemctl enable --quiet --now by-hand.service || true`
 
-// A server that fails as soon as it is started has no process that could be found.
+// A crash-looping server has no process to find, so it has to be detected by its unit.
 func TestAdopt_DisablesCrashLoopingUnit(t *testing.T) {
 	p := connect(t)
 	want := adoptingState(t, p)
@@ -420,8 +422,8 @@ func TestAdopt_DisablesCrashLoopingUnit(t *testing.T) {
 	}
 }
 
-// No virtual machine and no cluster is needed to see that a server is ended, its
-// data handed over, and the unit started in its place.
+// Adoption stops the old server, transfers ownership of its data, and starts a unit in its place. A fake server
+// is enough to test this, without a cluster.
 func TestAdopt_ReplacesManuallyStartedServer(t *testing.T) {
 	p := connect(t)
 	want := adoptingState(t, p)
@@ -452,7 +454,7 @@ func TestAdopt_ReplacesManuallyStartedServer(t *testing.T) {
 	}
 }
 
-// dependents makes units that systemd stops whenever the server's unit is stopped.
+// dependentUnits creates units that systemd stops whenever the server's unit is stopped.
 const dependentUnits = fakeServerFiles + `
 unit() { # NAME TYPE LINE COMMAND
   printf '[Unit]\n%s\n[Service]\nType=%s\nExecStart=%s\nUser=fams\n' "$3" "$2" "$4" >"/etc/systemd/system/by-hand$1.service"

@@ -13,17 +13,17 @@ import (
 	"weir/testenv"
 )
 
-// articleStack is the stack of the article's cluster, to the letter.
+// articleStack is the stack that reproduces the article's cluster exactly.
 const articleStack = "e2e-article"
 
-// forum is the article's three machines: each with a user fams, who may use sudo.
+// articleCluster is the three-machine cluster from the article. Each machine has a user fams with sudo access.
 type articleCluster struct {
 	project
 	existingCluster
 }
 
-// newForum makes machines that are removed when the test ends, and the stack that
-// ops init writes for them.
+// newArticleCluster creates the machines and runs ops init for them. The machines are removed when the test
+// ends.
 func newArticleCluster(t *testing.T) articleCluster {
 	t.Helper()
 	numbers := []int{31, 32, 33}
@@ -45,7 +45,7 @@ func newArticleCluster(t *testing.T) articleCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Nothing else is small about it.
+	// Shrink the JVMs, but leave everything else as in the article.
 	small := func(heap string) string {
 		return "plain: true\n      heap: " + heap + "\n      jvmOptions: \"" + quickJVM + "\"\n"
 	}
@@ -57,7 +57,7 @@ func newArticleCluster(t *testing.T) articleCluster {
 	return f
 }
 
-// addresses puts a machine's addresses in the place of the article's.
+// addresses replaces the article's IP addresses in text with the test machines' addresses.
 func (f articleCluster) addresses(text string) string {
 	for i, m := range f.machines {
 		text = strings.ReplaceAll(text, fmt.Sprintf("192.168.1.%d", i+1), m.Address)
@@ -74,7 +74,7 @@ func TestArticle_ClusterMatchesToTheLetter(t *testing.T) {
 	f.wantUserAndDataDir(t)
 	t.Run("the errata", f.errata)
 
-	// A change by hand is found and healed, and rolls one broker.
+	// A manual change is detected and reverted, which restarts only the affected broker.
 	before := f.processes(t)
 	on(t, f.machines[2], "echo num.io.threads=3 >>"+articleConfig+"/server.properties")
 	wantAll(t, f.mustOps(t, 10, "drift", "--stack", articleStack).stdout, f.machines[2].Name, "num.io.threads=3")
@@ -90,7 +90,7 @@ func TestArticle_ClusterMatchesToTheLetter(t *testing.T) {
 	f.wantConsole(t)
 	wantAll(t, f.mustOps(t, 1, "topic", "list", "--stack", articleStack).stderr, "kafka 0.8.2.1 is too old for this request", "/opt/weir/kafka/current/bin")
 	if !thorough {
-		return // what follows rolls all brokers, twice
+		return // the remaining steps restart every broker twice
 	}
 	before = f.processes(t)
 	f.mustOps(t, 0, "roll", "--stack", articleStack, "--yes")
@@ -103,7 +103,8 @@ func TestArticle_ClusterMatchesToTheLetter(t *testing.T) {
 	f.wantReplacement(t)
 }
 
-// wantReplacement loses the machine whose member has the lowest id: the others look for it at its old address.
+// wantReplacement replaces the machine that hosts the ZooKeeper member with the lowest ID. The replacement must
+// reuse the old address, because the other members keep connecting to it.
 func (f articleCluster) wantReplacement(t *testing.T) {
 	t.Helper()
 	lost, replacement := f.machines[0], tempMachine(t, 34)
@@ -130,8 +131,8 @@ func (f articleCluster) wantReplacement(t *testing.T) {
 	wantAll(t, f.mustOps(t, 0, "up", "--stack", articleStack).stdout, "cluster "+articleStack+" is healthy")
 }
 
-// wantDeletion removes a topic from brokers on which deletion is disabled, declares
-// it again, and removes it once deletion is enabled.
+// wantDeletion tries to remove a topic while topic deletion is disabled on the brokers, then checks that it is
+// removed once deletion is enabled.
 func (f articleCluster) wantDeletion(t *testing.T) {
 	t.Helper()
 	file := filepath.Join(f.dir, "Pulumi."+articleStack+".yaml")
@@ -157,7 +158,7 @@ func (f articleCluster) wantDeletion(t *testing.T) {
 	if output := marks(); strings.Contains(output, "scratch") {
 		t.Errorf("a deletion mark was left: %s", output)
 	}
-	// A mark of a time when the topic was not declared.
+	// Simulate a deletion marker left over from a time when the topic was undeclared.
 	shell("create /admin/delete_topics/user-behavior-topic x")
 	output := f.mustOps(t, 0, "preview", "--stack", articleStack).all()
 	_, advice, found := strings.Cut(output, "take the mark away first, on a machine: ")
@@ -175,8 +176,8 @@ func (f articleCluster) wantDeletion(t *testing.T) {
 	})
 }
 
-// wantConsole writes a record with the client of ops and one with Kafka's tool on a
-// machine, and reads both with either. A compacted topic takes records with keys only.
+// wantConsole produces one record with the built-in client and one with Kafka's console producer, then reads
+// both back with each consumer. The records have keys because the topic is compacted.
 func (f articleCluster) wantConsole(t *testing.T) {
 	t.Helper()
 	topic := []string{"user-behavior-topic.dead-letter", "--stack", articleStack}
@@ -194,10 +195,10 @@ func (f articleCluster) wantConsole(t *testing.T) {
 	}
 }
 
-// articleConfig is the directory in which the article edits its files.
+// articleConfig is the directory that holds the article's configuration files.
 const articleConfig = famsHome + "/kafka_2.10-0.8.2.1/config"
 
-// wantItsFiles compares the property files and myid, byte by byte.
+// wantConfigFiles compares the properties files and myid with the article's, byte for byte.
 func (f articleCluster) wantConfigFiles(t *testing.T) {
 	t.Helper()
 	for _, name := range []string{"zookeeper", "server", "producer", "consumer"} {
@@ -207,7 +208,7 @@ func (f articleCluster) wantConfigFiles(t *testing.T) {
 		}
 		for i, m := range f.machines {
 			want := f.addresses(string(golden))
-			if name == "server" { // the article's step 6 edits these two
+			if name == "server" { // step 6 of the article edits broker.id and host.name
 				want = strings.Replace(want, "broker.id=0", fmt.Sprintf("broker.id=%d", i), 1)
 				want = strings.Replace(want, "host.name="+f.machines[0].Address, "host.name="+m.Address, 1)
 			}
@@ -223,7 +224,7 @@ func (f articleCluster) wantConfigFiles(t *testing.T) {
 	}
 }
 
-// wantItsUser checks who runs the servers, and where their data is.
+// wantUserAndDataDir checks that the servers run as fams and that the data is in the article's directory.
 func (f articleCluster) wantUserAndDataDir(t *testing.T) {
 	t.Helper()
 	const want = "fams kafka.Kafka\nfams org.apache.zookeeper.server.quorum.QuorumPeerMain\n"
@@ -236,7 +237,7 @@ func (f articleCluster) wantUserAndDataDir(t *testing.T) {
 	}
 }
 
-// processes returns the brokers' process ids.
+// processes returns the brokers' PIDs.
 func (f articleCluster) processes(t *testing.T) (all []string) {
 	t.Helper()
 	for _, m := range f.machines {

@@ -17,7 +17,7 @@ import (
 	"weir/provision/runlog"
 )
 
-// bigger writes so many records of a kilobyte to a topic, as many to each partition.
+// fillTopic creates a topic and writes the given number of 1 KB records, spread evenly across its partitions.
 func (k kraft) fillTopic(t *testing.T, topic string, records int) {
 	t.Helper()
 	k.mustOps(t, 0, "topic", "create", topic, "--partitions", "12", "--yes", "--stack", kraftStack)
@@ -25,7 +25,7 @@ func (k kraft) fillTopic(t *testing.T, topic string, records int) {
 		topic, records, k.brokers[0]))
 }
 
-// held returns the bytes of each broker, as ops balance plans with them.
+// brokerBytes returns the number of bytes on each broker, as reported by ops balance.
 func (k kraft) brokerBytes(t *testing.T) (all []int64) {
 	t.Helper()
 	var d moves.Document
@@ -36,7 +36,7 @@ func (k kraft) brokerBytes(t *testing.T) (all []int64) {
 	return all
 }
 
-// racked declares so many machines, in three racks.
+// declareRacks declares the given number of machines, spread across three racks.
 func (k kraft) declareRacks(t *testing.T, machines int) {
 	t.Helper()
 	text := strings.NewReplacer("VERSION", balanceSettings, "RELEASE", "4.4.0", "SETTINGS", "").Replace(kraftConfig)
@@ -52,7 +52,7 @@ func (k kraft) declareRacks(t *testing.T, machines int) {
 
 const balanceSettings = "4.4.0, tls: {}, balance: always"
 
-// crowded names the partitions of a topic that have two replicas in a rack.
+// rackViolations returns the partitions of a topic that have more than one replica in the same rack.
 func rackViolations(t *testing.T, admin sarama.ClusterAdmin, topic string) (all []string) {
 	t.Helper()
 	brokers, _, err := admin.DescribeCluster()
@@ -80,7 +80,8 @@ func rackViolations(t *testing.T, admin sarama.ClusterAdmin, topic string) (all 
 	return all
 }
 
-// Three brokers become five, and these four, while clients write and nobody types anything but ops up, which is killed once.
+// The cluster grows from three brokers to five and then shrinks to four, under load and using only ops up. One
+// run is killed partway through.
 func TestUp_RebalancesWhenScaling_Soak(t *testing.T) {
 	if room, err := hasRoom(); err != nil || !room {
 		t.Fatalf("the disk of this computer has less than a fifth of its space left, and gets no more replicas: %v", err)
@@ -115,7 +116,7 @@ func TestUp_RebalancesWhenScaling_Soak(t *testing.T) {
 	t.Logf("ops up after the kill said:\n%s", k.mustOps(t, 0, up...).all())
 	after := k.brokerBytes(t)
 	t.Logf("the brokers had %d bytes, %d after the kill, and have %d, %s later", before, killed, after, time.Since(began).Round(time.Second))
-	for _, rack := range [][]int{{0, 3}, {1, 4}} { // broker 2 is alone in the third
+	for _, rack := range [][]int{{0, 3}, {1, 4}} { // broker 2 is the only one in the third rack
 		if len(after) != 5 || min(after[rack[0]], after[rack[1]])*4 < max(after[rack[0]], after[rack[1]])*3 {
 			t.Fatalf("the brokers have %d bytes: want about as much on each of a rack", after)
 		}

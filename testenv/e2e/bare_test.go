@@ -16,12 +16,11 @@ import (
 	"weir/testenv"
 )
 
-// firstBare is the first bare machine's place in their network.
+// firstBare is the offset of the first bare machine's address within the subnet.
 const firstBare = 11
 
-// bare returns a machine that belongs to no cluster, as a person who rents
-// machines gets them. It is made where it is not there yet; a test leaves it
-// without traces.
+// bareMachine returns a freshly installed machine that belongs to no cluster, creating it if necessary.
+// Machines are reused, so tests must undo their changes.
 func bareMachine(t *testing.T, number int) testenv.Machine {
 	t.Helper()
 	m, err := testenv.Ensure(t.Context(), testenv.Spec{
@@ -34,7 +33,7 @@ func bareMachine(t *testing.T, number int) testenv.Machine {
 	return m
 }
 
-// bares returns several bare machines, made at once.
+// bareMachines creates several bare machines concurrently.
 func bareMachines(t *testing.T, numbers ...int) []testenv.Machine {
 	t.Helper()
 	machines := make([]testenv.Machine, len(numbers))
@@ -44,12 +43,12 @@ func bareMachines(t *testing.T, numbers ...int) []testenv.Machine {
 	}
 	wg.Wait()
 	if t.Failed() {
-		t.FailNow() // a Fatal elsewhere ends only its own goroutine
+		t.FailNow() // t.Fatal in another goroutine does not stop this one
 	}
 	return machines
 }
 
-// bareAddress returns an address of the bare machines' network.
+// bareAddress returns the address at the given offset in the bare machines' subnet.
 func bareAddress(t *testing.T, offset int) string {
 	t.Helper()
 	subnet, err := netip.ParsePrefix(bareSubnet)
@@ -61,12 +60,12 @@ func bareAddress(t *testing.T, offset int) string {
 	return netip.AddrFrom4(address).String()
 }
 
-// reached returns the address and the keys with which a bare machine is reached over SSH.
+// sshHost returns the SSH connection settings for a bare machine.
 func sshHost(m testenv.Machine) remote.Host {
 	return remote.Host{Name: m.Name, Address: m.Address, PrivateKeyFile: m.PrivateKeyFile, HostKey: m.HostKey}
 }
 
-// on runs a command in a bare machine, past SSH.
+// on runs a shell script on a machine, bypassing SSH, and returns its output.
 func on(t *testing.T, m testenv.Machine, script string) string {
 	t.Helper()
 	out, err := m.Exec(t.Context(), "sh", "-ec", script)
@@ -76,7 +75,7 @@ func on(t *testing.T, m testenv.Machine, script string) string {
 	return out
 }
 
-// undo runs a command in a bare machine when the test has ended.
+// undo registers a shell script to run on a machine when the test ends.
 func undo(t *testing.T, m testenv.Machine, script string) {
 	t.Helper()
 	t.Cleanup(func() {
@@ -86,14 +85,13 @@ func undo(t *testing.T, m testenv.Machine, script string) {
 	})
 }
 
-// withoutEnd returns a context for cleaning up after a test, whose own context has
-// ended by then.
+// cleanupContext returns a context for use in cleanup functions, which run after the test's context is
+// canceled.
 func cleanupContext(t *testing.T) context.Context { return context.WithoutCancel(t.Context()) }
 
-// fingerprintScript lists everything that weir could change: files with their kinds, modes,
-// owners, sizes and times, users, packages, enabled and running units. It leaves out things that
-// change by themselves while somebody logs in, or looks for packages: the package manager's
-// cache, and the notes of sudo and systemd.
+// fingerprintScript lists everything that weir could change: files (with type, mode, owner, size and
+// modification time), users, packages, and enabled and running units. It excludes files that change as a side
+// effect of logging in or querying packages: the apt cache and the state of sudo and systemd.
 const fingerprintScript = `
 find /etc /home /opt /root /srv /usr/bin /usr/local /var/lib \( \
     -path /var/lib/apt -o -path /var/lib/sudo -o -path /var/lib/systemd -o -path /var/lib/dpkg/lock -o -path /var/lib/dpkg/lock-frontend \
@@ -103,13 +101,13 @@ getent group
 dpkg-query --show
 systemctl list-units --no-legend --no-pager --plain --type=service --state=running 'weir-*'`
 
-// fingerprint returns the present state of a machine, one thing a line.
+// fingerprint returns the current state of a machine, one item per line.
 func fingerprint(t *testing.T, m testenv.Machine) string {
 	t.Helper()
 	return on(t, m, fingerprintScript)
 }
 
-// wantUnchanged compares a machine with an earlier fingerprint.
+// wantUnchanged checks that a machine still matches an earlier fingerprint.
 func wantUnchanged(t *testing.T, m testenv.Machine, before string) {
 	t.Helper()
 	after := fingerprint(t, m)
@@ -119,7 +117,7 @@ func wantUnchanged(t *testing.T, m testenv.Machine, before string) {
 	t.Errorf("machine %s was changed:\n%s", m.Name, difference(before, after))
 }
 
-// difference shows lines that only one of two texts has.
+// difference returns the lines that appear in only one of before and after.
 func difference(before, after string) string {
 	var b strings.Builder
 	show := func(sign, text, other string) {
@@ -138,8 +136,7 @@ func difference(before, after string) string {
 	return b.String()
 }
 
-// secrets sets secrets of a stack as a person does: with the pulumi CLI, on the
-// project's state.
+// secrets sets a stack's secrets with the pulumi CLI, as a user would.
 func (p project) secrets(t *testing.T, stack string, secrets map[string]string) {
 	t.Helper()
 	for key, value := range secrets {
@@ -152,7 +149,7 @@ func (p project) pulumi(t *testing.T, input string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "sh", append([]string{"-ec", `eval "$(bin/ops env)"; pulumi "$@"`, "sh"}, args...)...)
 	cmd.Dir, cmd.Stdin = p.dir, strings.NewReader(input)
-	// The pulumi CLI must not write its own files to the user's home.
+	// Keep the pulumi CLI from writing to the real home directory.
 	cmd.Env = append(p.environ(), "PULUMI_HOME="+filepath.Join(p.dir, ".weir", "pulumi"))
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -161,8 +158,8 @@ func (p project) pulumi(t *testing.T, input string, args ...string) string {
 	return string(out)
 }
 
-// passing returns a bare machine that is removed with all that is on it when
-// the test ends: quicker than taking a cluster off it.
+// tempMachine returns a bare machine that is deleted when the test ends, which is faster than uninstalling a
+// cluster from it.
 func tempMachine(t *testing.T, number int) testenv.Machine {
 	t.Helper()
 	t.Cleanup(func() {
@@ -173,8 +170,8 @@ func tempMachine(t *testing.T, number int) testenv.Machine {
 	return bareMachine(t, number)
 }
 
-// personsKey adds a new key to the shared cluster's machines, and returns the flags with
-// which ops logs in with it.
+// authorizeNewKey authorizes a new SSH key on the machines for the duration of the test, and returns the flags
+// that make ops use it.
 func authorizeNewKey(t *testing.T, machines []testenv.Machine) []string {
 	t.Helper()
 	dir := t.TempDir()
@@ -213,7 +210,7 @@ func heal(t *testing.T, m testenv.Machine) {
 
 const tools = "/opt/weir/kafka/current/bin/"
 
-// inside runs a command in a machine of the shared cluster, from outside of it.
+// inside runs a command on a machine of the shared cluster, bypassing SSH.
 func inside(t *testing.T, name string, command ...string) string {
 	t.Helper()
 	out, err := machine(name).Exec(t.Context(), command...)

@@ -14,7 +14,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// edit replaces a text in the stack file, which has it.
+// edit replaces the first occurrence of old in the stack file. It fails the test if there is none.
 func (c securedCluster) edit(t *testing.T, old, now string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(c.dir, "Pulumi."+securedStack+".yaml"))
@@ -29,8 +29,8 @@ func (c securedCluster) edit(t *testing.T, old, now string) {
 	}
 }
 
-// oneAway has users, passwords, topics and settings change while a machine has neither sshd nor a broker. It
-// gets its part from the first up that reaches it.
+// testMachineDown changes users, passwords, topics and settings while sshd and the broker are stopped on one
+// machine. The first up that reaches the machine must bring it up to date.
 func (c securedCluster) testMachineDown(t *testing.T) {
 	t.Helper()
 	down := c.machines[2]

@@ -13,8 +13,8 @@ import (
 	"weir/provision/broker"
 )
 
-// operated has commands of ops, and Kafka's tools on a machine, work on a closed cluster without any
-// further option.
+// testCommands checks that ops commands, and Kafka's tools on a machine, work against a secured cluster without
+// extra options.
 func (c securedCluster) testCommands(t *testing.T) {
 	t.Helper()
 	wantAll(t, c.mustOps(t, 0, "status", "--stack", securedStack).stdout, "RESTART BY")
@@ -40,8 +40,8 @@ func (c securedCluster) testCommands(t *testing.T) {
 	c.mustOps(t, 0, "topic", "delete", "tried", "--yes", "--stack", securedStack)
 }
 
-// keepsKeys searches for the private keys of the authority and of a broker in everything that weir has
-// written: runs, state, a bundle, journals. They are in their own files alone.
+// wantNoKeyLeaks checks that the private keys of the CA and a broker appear only in their key files, and not in
+// run logs, state, a support bundle or the journal.
 func (c securedCluster) wantNoKeyLeaks(t *testing.T) {
 	t.Helper()
 	bundle := t.TempDir()
@@ -83,8 +83,9 @@ func (c securedCluster) wantNoKeyLeaks(t *testing.T) {
 	}
 }
 
-// recovered manages the cluster by its machines alone, as somebody does who has lost the stack's file, state and
-// keys. An earlier version of weir set them up, without the authority's key. Clients go on with what they have.
+// testRecover recovers the stack from its machines after the stack file, state and keys have been lost. The
+// machines have no copy of the CA key, as if an earlier version of weir had set them up. Existing client
+// credentials must keep working.
 func (c securedCluster) testRecover(t *testing.T, client broker.Login) {
 	t.Helper()
 	for _, m := range c.machines {

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// renewed gives the brokers new keys and certificates, which they show without a restart.
+// testRenewal renews the brokers' keys and certificates and checks that they take effect without a restart.
 func (c securedCluster) testRenewal(t *testing.T) {
 	t.Helper()
 	before, ran := c.servedCerts(t), c.processes(t)
@@ -26,7 +26,7 @@ func (c securedCluster) testRenewal(t *testing.T) {
 	}
 }
 
-// processes returns the brokers' process ids.
+// processes returns the brokers' PIDs.
 func (c securedCluster) processes(t *testing.T) (all []string) {
 	t.Helper()
 	for _, m := range c.machines {
@@ -35,7 +35,7 @@ func (c securedCluster) processes(t *testing.T) (all []string) {
 	return all
 }
 
-// shown returns the certificate that each listener shows, by address.
+// servedCerts returns the certificate that each listener presents, keyed by address.
 func (c securedCluster) servedCerts(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -45,11 +45,11 @@ func (c securedCluster) servedCerts(t *testing.T) map[string]string {
 			if err != nil {
 				t.Fatal(err)
 			}
-			tlsConn := tls.Client(conn, &tls.Config{InsecureSkipVerify: true, VerifyPeerCertificate: func(chain [][]byte, _ [][]*x509.Certificate) error { //nolint:gosec // it is only compared
+			tlsConn := tls.Client(conn, &tls.Config{InsecureSkipVerify: true, VerifyPeerCertificate: func(chain [][]byte, _ [][]*x509.Certificate) error { //nolint:gosec // the certificate is only compared, not trusted
 				all[address] = string(chain[0])
 				return nil
 			}})
-			_ = tlsConn.HandshakeContext(t.Context()) // refused without a certificate, after the server has shown its own
+			_ = tlsConn.HandshakeContext(t.Context()) // fails without a client certificate, but only after the server has sent its certificate
 			_ = conn.Close()
 		}
 	}

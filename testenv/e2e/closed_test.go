@@ -22,7 +22,7 @@ import (
 	"weir/testenv"
 )
 
-// closedStack is a cluster that refuses who has no key.
+// securedStack is the stack of a cluster that requires authentication.
 var securedStack = stackName + "-closed"
 
 const securedConfig = `config:
@@ -41,21 +41,21 @@ const securedConfig = `config:
       - {name: popularity, kind: popularity, machine: closed-2, topic: user-behavior-topic}
 `
 
-// closed is such a cluster, and its project.
+// securedCluster is the project and machines of securedStack.
 type securedCluster struct {
 	project
 	config   string
 	machines []testenv.Machine
 }
 
-// newClosed prepares the stack; its machines are removed when the test ends.
+// newSecuredCluster prepares the stack. Its machines are removed when the test ends.
 func newSecuredCluster(t *testing.T) securedCluster {
 	t.Helper()
 	c := securedCluster{project: newTestProject(t), config: securedConfig}
 	for i := range 3 {
 		c.machines = append(c.machines, testenv.Machine{Stack: securedStack, Name: fmt.Sprintf("closed-%d", i+1)})
 	}
-	if _, err := testenv.Sweep(t.Context(), securedStack); err != nil { // what a killed run left
+	if _, err := testenv.Sweep(t.Context(), securedStack); err != nil { // clean up after a killed run
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -66,7 +66,7 @@ func newSecuredCluster(t *testing.T) securedCluster {
 	return c
 }
 
-// declare writes the stack file, with kafka.security or without.
+// declare writes the stack file, with kafka.security if secure is true.
 func (c securedCluster) declare(t *testing.T, secure bool) {
 	t.Helper()
 	security := map[bool]string{true: "security: {}, "}[secure]
@@ -80,7 +80,7 @@ func (c securedCluster) up(t *testing.T, args ...string) string {
 	return c.mustOps(t, 0, append([]string{"up", "--stack", securedStack}, args...)...).all()
 }
 
-// at returns the brokers' addresses with a port.
+// at returns the brokers' addresses with the given port.
 func (c securedCluster) at(port int) (all []string) {
 	for i := range c.machines {
 		all = append(all, fmt.Sprintf("172.30.130.%d:%d", 11+i, port))
@@ -93,7 +93,7 @@ func (c securedCluster) ca(t *testing.T) certificate.Pair {
 	return c.project.ca(t, securedStack)
 }
 
-// authority returns the one that signs the certificates of a stack's cluster.
+// ca returns the CA that signs the certificates of a stack's cluster.
 func (p project) ca(t *testing.T, stack string) certificate.Pair {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(p.dir, ".weir", stack, "authority.pem"))
@@ -104,7 +104,7 @@ func (p project) ca(t *testing.T, stack string) certificate.Pair {
 	return certificate.Pair{Certificate: "-----BEGIN CERTIFICATE" + cert, Key: key}
 }
 
-// user returns the settings of a client with a user's certificate.
+// userTLSConfig returns a client TLS configuration with a certificate issued to the named user.
 func userTLSConfig(t *testing.T, ca certificate.Pair, name string, now time.Time) *tls.Config {
 	t.Helper()
 	issued, err := ca.IssueUser(name, now)
@@ -114,8 +114,7 @@ func userTLSConfig(t *testing.T, ca certificate.Pair, name string, now time.Time
 	return clientTLSConfig(t, ca, issued)
 }
 
-// holding returns the settings of a client that trusts an authority, and has a certificate where
-// there is one.
+// clientTLSConfig returns a client TLS configuration that trusts ca and presents own, unless own is empty.
 func clientTLSConfig(t *testing.T, ca, own certificate.Pair) *tls.Config {
 	t.Helper()
 	config := &tls.Config{RootCAs: x509.NewCertPool()}
@@ -132,8 +131,8 @@ func clientTLSConfig(t *testing.T, ca, own certificate.Pair) *tls.Config {
 	return config
 }
 
-// refuses tries everything that a closed cluster must refuse, and a broker's own certificate, which it
-// must not.
+// wantAccessControl checks that the cluster rejects every kind of unauthenticated or unauthorized client, and
+// accepts a broker certificate.
 func (c securedCluster) wantAccessControl(t *testing.T, when string) {
 	t.Helper()
 	now := time.Now()
@@ -188,10 +187,10 @@ func (c securedCluster) wantAccessControl(t *testing.T, when string) {
 	}
 }
 
-// errNotAllowed says that a client is let in and may not see the cluster's topics.
+// errNotAllowed means that a client connected but is not authorized to describe topics.
 var errNotAllowed = errors.New("no topic is shown")
 
-// ask connects to one broker and asks for its topics, as every client does first.
+// fetchMetadata connects to a broker and sends a metadata request, as every client does first.
 func fetchMetadata(address string, tlsConfig *tls.Config) error {
 	config := loadConfig()
 	config.Net.DialTimeout, config.Net.ReadTimeout = 5*time.Second, 5*time.Second
@@ -200,7 +199,7 @@ func fetchMetadata(address string, tlsConfig *tls.Config) error {
 	if err := b.Open(config); err != nil {
 		return err
 	}
-	defer b.Close() //nolint:errcheck // it was only asked
+	defer b.Close() //nolint:errcheck // best effort
 	if _, err := b.Connected(); err != nil {
 		return err
 	}
@@ -214,7 +213,7 @@ func fetchMetadata(address string, tlsConfig *tls.Config) error {
 	return nil
 }
 
-// serving returns a certificate with which nobody may log in.
+// serverOnlyCert returns a certificate that is not valid for client authentication.
 func serverOnlyCert(t *testing.T, ca certificate.Pair) certificate.Pair {
 	t.Helper()
 	return signCert(t, ca, &x509.Certificate{
@@ -223,7 +222,7 @@ func serverOnlyCert(t *testing.T, ca certificate.Pair) certificate.Pair {
 	})
 }
 
-// The cluster refuses the same after the next up, and after a reboot.
+// Unauthenticated and unauthorized clients must still be rejected after another up and after a reboot.
 func TestSecuredCluster_EnforcesAccessControl(t *testing.T) {
 	c := newSecuredCluster(t)
 	c.declare(t, true)

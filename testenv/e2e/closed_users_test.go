@@ -19,7 +19,8 @@ import (
 	"weir/provision/rollout"
 )
 
-// closedUsers are a user with kafkatest's ShopRights, and closedTopics the topics that those are about.
+// securedUsers declares a user with the ACLs that kafkatest's AssertShopPermissions check expects, and securedTopics declares
+// the topics that those ACLs refer to.
 const (
 	securedTopics = `    topics:
       - {name: orders.old}
@@ -42,7 +43,7 @@ func (c securedCluster) login(t *testing.T, user string) broker.Login {
 	return c.project.login(t, securedStack, user)
 }
 
-// login returns what ops env writes for the clients of a user.
+// login returns the client credentials that ops env writes for a user.
 func (p project) login(t *testing.T, stack, user string) broker.Login {
 	t.Helper()
 	dir := t.TempDir()
@@ -77,7 +78,7 @@ func (c securedCluster) authenticateAll(ctx context.Context, l broker.Login) err
 	return authenticateAll(ctx, l, c.at(9096))
 }
 
-// eachLetsIn says that every broker takes a password.
+// authenticateAll returns an error unless every broker accepts the credentials.
 func authenticateAll(ctx context.Context, l broker.Login, brokers []string) error {
 	access := broker.Access{Client: "a test", Version: sarama.V3_9_0_0, Negotiates: true, Dialer: &net.Dialer{}, Answer: 10 * time.Second}
 	for _, address := range brokers {
@@ -88,8 +89,8 @@ func authenticateAll(ctx context.Context, l broker.Login, brokers []string) erro
 	return nil
 }
 
-// users has users in the cluster, who may do what is declared and nothing else, also after the
-// next up. It returns the login of one.
+// testUsers declares users and checks that they have exactly the declared permissions, including after another
+// up. It returns one user's credentials.
 func (c securedCluster) testUsers(t *testing.T) broker.Login {
 	t.Helper()
 	file := filepath.Join(c.dir, "Pulumi."+securedStack+".yaml")
@@ -123,7 +124,7 @@ func (c securedCluster) testUsers(t *testing.T) broker.Login {
 	return c.testRotation(t, seller)
 }
 
-// rotated gives a user a new password while the old one works, and then ends that.
+// testRotation rotates a user's password. Both passwords must work until the old one is revoked.
 func (c securedCluster) testRotation(t *testing.T, old broker.Login) broker.Login {
 	t.Helper()
 	output := c.mustOps(t, 0, "user", "password", old.User, "--yes", "--stack", securedStack).all()

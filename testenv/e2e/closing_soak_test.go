@@ -12,8 +12,9 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// A running cluster is closed while clients write 600 messages a second, first to the open port, and
-// then with a certificate. It closes no port that one of them uses. The first run is killed.
+// Authentication is enabled on a running cluster while clients produce 600 messages per second, first over
+// plaintext and then with mTLS. A listener must stay open as long as a client uses it. The first run is killed
+// partway through.
 func TestSecurity_EnabledUnderLoad_Soak(t *testing.T) {
 	for _, kind := range []struct{ name, was, is string }{
 		{"brokers that are controllers", "", ""},
@@ -27,7 +28,8 @@ func TestSecurity_EnabledUnderLoad_Soak(t *testing.T) {
 	}
 }
 
-// The oldest version can be closed from the start, and not later.
+// On the oldest supported version, authentication can be enabled only when the cluster is created, and cannot
+// be disabled later.
 func TestSecurity_CannotBeDisabledOnOldestVersion_Soak(t *testing.T) {
 	c := newSecuredCluster(t)
 	c.config = strings.Replace(c.config, "version: 4.4.0, ", "version: 3.9.2, ", 1)
@@ -68,7 +70,8 @@ func (c securedCluster) testEnableAuth(t *testing.T) {
 	c.wantAccessControl(t, "a cluster that was open")
 }
 
-// permit gives a user all rights for topics, while everybody may do so.
+// permit grants a user all operations on all topics. It must be called while the cluster still accepts
+// anonymous clients.
 func (c securedCluster) permit(t *testing.T, name string) {
 	t.Helper()
 	admin, err := sarama.NewClusterAdmin(c.at(9092), loadConfig())
@@ -84,7 +87,7 @@ func (c securedCluster) permit(t *testing.T, name string) {
 	}
 }
 
-// A closed cluster serves everybody again, while clients with a certificate go on.
+// Authentication is disabled on a running cluster without interrupting mTLS clients.
 func TestSecurity_DisabledUnderLoad_Soak(t *testing.T) {
 	c := newSecuredCluster(t)
 	c.declare(t, true)
@@ -100,7 +103,7 @@ func TestSecurity_DisabledUnderLoad_Soak(t *testing.T) {
 	l.finish(t)
 }
 
-// operator returns the settings of a client that may do everything.
+// operator returns the TLS configuration of a super user.
 func (c securedCluster) operator(t *testing.T) *tls.Config {
 	t.Helper()
 	own := c.ca(t)

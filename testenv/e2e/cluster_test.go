@@ -14,8 +14,8 @@ func TestUp_SecondRunChangesNothing(t *testing.T) {
 	p.mustOps(t, 0, "verify", "--stack", stackName)
 	r := p.mustOps(t, 0, "up", "--stack", stackName, "--no-verify")
 	wantAll(t, r.stdout, "nothing to change", "popular pages       "+pageAddress+"\n")
-	// Java refuses a class data archive that does not fit if it is told to use one. One
-	// machine makes the archive after the up, as these machines share the directory.
+	// With -Xshare:on, Java fails if the class data sharing archive does not match. The machines share the
+	// cache directory, so only one of them builds the archive, after up returns.
 	const classes = `java -Xshare:on -XX:SharedArchiveFile=/var/cache/weir/kafka-3.9.2.jsa -cp "$(readlink -f /opt/weir/kafka/current)/libs/*" -version`
 	for _, m := range []string{"weir-1", "weir-2", "weir-3"} {
 		eventuallyWithin(t, 5*time.Minute, "an archive of classes on "+m, func() bool {
@@ -25,7 +25,7 @@ func TestUp_SecondRunChangesNothing(t *testing.T) {
 	}
 }
 
-// report holds the fields that `ops verify -o json` promises to programs.
+// report holds the documented fields of `ops verify -o json`.
 type report struct {
 	Healthy bool `json:"healthy"`
 	Checks  []struct {
@@ -94,7 +94,7 @@ func TestKafkaTools_AcceptLegacyFlagsFromArticle(t *testing.T) {
 	inside(t, "weir-3", bin+"kafka-topics.sh", "--delete", "--bootstrap-server", "172.30.78.13:9092", "--topic", "the-articles-way")
 }
 
-// Kafka's own tool, without the additions of weir's programs in bin.
+// This runs Kafka's tool directly, bypassing the compatibility wrappers that weir installs in bin.
 func TestKafkaTools_UpstreamRejectsAbbreviatedFlag(t *testing.T) {
 	cluster(t)
 	out := inside(t, "weir-1", "sh", "-c", tools+"kafka-run-class.sh org.apache.kafka.tools.TopicCommand --create --bootstrap-server "+brokers[0]+
@@ -106,7 +106,7 @@ func TestCalculator_CountsExactlyOnceAcrossKills(t *testing.T) {
 	p := cluster(t)
 	for kill := range 5 {
 		inside(t, "weir-2", "systemctl", "kill", "--signal", "KILL", "weir-job-popularity.service")
-		if kill > 0 { // systemd has shown that it starts it again, and need not be waited for
+		if kill > 0 { // systemd's automatic restart was verified in the first iteration; skip the delay
 			inside(t, "weir-2", "systemctl", "start", "weir-job-popularity.service")
 		}
 		eventually(t, "the calculator runs again", func() bool {

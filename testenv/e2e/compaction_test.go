@@ -12,14 +12,14 @@ import (
 	"weir/jobs/popularity/snapshot"
 )
 
-// quickCleaner makes brokers look for something to compact all the time, instead of every 15 s.
+// quickCleaner lowers the log cleaner backoff from 15s to 100ms.
 func quickCleaner(t *testing.T) {
 	t.Helper()
 	alterBroker(t, "", "log.cleaner.backoff.ms", "100")
 }
 
-// compactable returns the settings of a topic in which everything but the latest
-// records is compacted at once.
+// compactable returns a topic configuration that compacts everything except the latest records almost
+// immediately.
 func compactable() map[string]*string {
 	settings := map[string]*string{}
 	for key, value := range map[string]string{
@@ -30,12 +30,12 @@ func compactable() map[string]*string {
 	return settings
 }
 
-// compacted waits until a partition has each of its keys once, and returns the remaining
-// records. The key of the records that begin new segments may occur more often.
+// compacted waits until a partition has one record per key and returns those records. The key that it writes to
+// force segment rolls is exempt.
 func (l *floodTopic) compacted(topic string, partition int32) (left []*sarama.ConsumerMessage) {
 	l.t.Helper()
 	l.until(fmt.Sprintf("%s-%d is compacted", topic, partition), func() bool {
-		l.write(topic, partition, &sarama.ProducerMessage{Key: sarama.StringEncoder(snapshot.TopKey)}) // begins a new segment
+		l.write(topic, partition, &sarama.ProducerMessage{Key: sarama.StringEncoder(snapshot.TopKey)}) // forces a segment roll
 		left = nil
 		l.read(topic, partition, func(m *sarama.ConsumerMessage) { left = append(left, m) })
 		keys := map[string]int{}
@@ -48,7 +48,7 @@ func (l *floodTopic) compacted(topic string, partition int32) (left []*sarama.Co
 	return left
 }
 
-// write writes messages to a partition, in one go, and waits until readers see them.
+// write produces messages to a partition in one batch and waits until they are visible to consumers.
 func (l *floodTopic) write(topic string, partition int32, messages ...*sarama.ProducerMessage) {
 	l.t.Helper()
 	config := *l.client.Config()

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// A wrong config is refused before any machine is contacted: nothing answers at
-// these addresses, and that is never noticed.
+// An invalid config is rejected before any machine is contacted, so it does not matter that these addresses are
+// unreachable.
 func TestUp_ReportsAllConfigErrorsBeforeConnecting(t *testing.T) {
 	for _, c := range []struct {
 		name, config string

@@ -10,8 +10,8 @@ import (
 	"weir/testenv"
 )
 
-// A person changes brokers, moves replicas and looks at groups as on any cluster, although no
-// broker is a controller.
+// Changing broker configs, reassigning partitions and describing groups must also work when no broker is a
+// controller.
 func TestDedicatedControllers_AdminCommands_Soak(t *testing.T) {
 	a := newDedicatedCluster(t)
 	ops := func(args ...string) string {
@@ -35,7 +35,7 @@ setsid nohup timeout 100 ./kafka-console-consumer.sh --bootstrap-server 172.30.1
 		if time.Now().After(until) {
 			t.Fatalf("the group has no member after a minute:\n%s", output)
 		}
-		r, err := a.ops(t.Context(), "group", "describe", "modern", "--stack", dedicatedStack) // it comes to be
+		r, err := a.ops(t.Context(), "group", "describe", "modern", "--stack", dedicatedStack) // fails until the group exists
 		if err != nil {
 			t.Fatal(err)
 		}

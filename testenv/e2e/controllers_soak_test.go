@@ -12,7 +12,7 @@ import (
 	"weir/testenv"
 )
 
-// apartStack is a cluster with dedicated controllers.
+// dedicatedStack is the stack of a cluster with dedicated controllers.
 var dedicatedStack = stackName + "-apart"
 
 const dedicatedConfig = `config:
@@ -33,16 +33,16 @@ const dedicatedConfig = `config:
       controllers: {CONTROLLERS}
 `
 
-// apart is such a cluster, and its project.
+// dedicatedCluster is the project of dedicatedStack.
 type dedicatedCluster struct{ project }
 
 const threeControllers = "apart-1: 3001, apart-4: 3004, apart-5: 3005"
 
-// newApart brings up such a cluster; its machines are removed when the test ends.
+// newDedicatedCluster brings up dedicatedStack. Its machines are removed when the test ends.
 func newDedicatedCluster(t *testing.T) dedicatedCluster {
 	t.Helper()
 	a := dedicatedCluster{newTestProject(t)}
-	if _, err := testenv.Sweep(t.Context(), dedicatedStack); err != nil { // what a killed run left
+	if _, err := testenv.Sweep(t.Context(), dedicatedStack); err != nil { // clean up after a killed run
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -54,8 +54,8 @@ func newDedicatedCluster(t *testing.T) dedicatedCluster {
 	return a
 }
 
-// up declares controllers, runs ops up, and checks that these controllers vote, and no
-// others. It returns the output.
+// up declares the given controllers, runs ops up, and checks that exactly those controllers are voters. It
+// returns the output of ops up.
 func (a dedicatedCluster) up(t *testing.T, controllers string, args ...string) string {
 	t.Helper()
 	if err := a.write(dedicatedStack, strings.Replace(dedicatedConfig, "CONTROLLERS", controllers, 1)); err != nil {
@@ -73,7 +73,7 @@ func (a dedicatedCluster) up(t *testing.T, controllers string, args ...string) s
 		Away []string
 	}
 	var r result
-	eventually(t, "all services run for long enough to count on them", func() bool { // one may have ended while it was repaired
+	eventually(t, "all services run for long enough to count on them", func() bool { // a service may have exited during the repair
 		var err error
 		r, err = a.ops(t.Context(), "status", "--stack", dedicatedStack, "-o", "json")
 		return err == nil && r.code == 0
@@ -93,7 +93,7 @@ func (a dedicatedCluster) up(t *testing.T, controllers string, args ...string) s
 	return upResult.all()
 }
 
-// brokers returns the processes of the brokers, by machine.
+// brokers returns the brokers' PIDs, keyed by machine.
 func (a dedicatedCluster) brokers(t *testing.T) map[string]string {
 	t.Helper()
 	return a.processes(t, "weir-kafka.service", "apart-1", "apart-2", "apart-3")
@@ -108,8 +108,8 @@ func (a dedicatedCluster) processes(t *testing.T, unit string, machines ...strin
 	return all
 }
 
-// While a cluster takes messages, its controllers become more and fewer, and one dies with
-// its disk. The brokers run on, until they would know too few of those that stay.
+// Controllers are added and removed under load, and one is lost along with its disk. The brokers do not need a
+// restart until they would know too few of the remaining controllers.
 func TestDedicatedControllers_AddRemoveAndReplace_Soak(t *testing.T) {
 	a := newDedicatedCluster(t)
 	wantAll(t, a.up(t, threeControllers, "--no-verify"), "nothing to change")
@@ -117,7 +117,7 @@ func TestDedicatedControllers_AddRemoveAndReplace_Soak(t *testing.T) {
 	before := a.brokers(t)
 
 	a.up(t, "apart-1: 3001, apart-2: 3002, apart-3: 3003, apart-4: 3004, apart-5: 3005", "--no-verify")
-	if err := testenv.Remove(t.Context(), dedicatedStack, "apart-5"); err != nil { // and its disk
+	if err := testenv.Remove(t.Context(), dedicatedStack, "apart-5"); err != nil { // also deletes its disk
 		t.Fatal(err)
 	}
 	remaining := "apart-2: 3002, apart-3: 3003, apart-5: 3005"
@@ -155,8 +155,8 @@ func TestDedicatedControllers_RollingRestart_Soak(t *testing.T) {
 	l.finish(t)
 }
 
-// A controller without its disk falls, and systemd starts it again and again: up repairs it in
-// one go, whether or not it runs at the moment.
+// A controller that has lost its disk goes into a crash loop. A single up must repair it, whether or not it
+// happens to be running at the time.
 func TestDedicatedControllers_RepairedAfterDiskLoss_Soak(t *testing.T) {
 	a := newDedicatedCluster(t)
 	before := a.brokers(t)
@@ -171,7 +171,7 @@ until [ $(systemctl show --property=NRestarts --value $unit) -ge 3 ]; do sleep 1
 	}
 }
 
-// Settings that only brokers use are written for controllers too, and restart none.
+// Broker-only settings are also written to the controllers' files, but must not restart the controllers.
 func TestDedicatedControllers_NotRestartedForBrokerSetting_Soak(t *testing.T) {
 	a := newDedicatedCluster(t)
 	controllers := func() map[string]string {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// All brokers stopped at once, and one of them has lost its disk: it is in sync by the
-// cluster's records, and must not be the first to lead.
+// All brokers stop at once and one loses its disk. The cluster metadata still lists that broker in the ISR, so
+// it must not start first and become leader.
 func TestUp_StartsEmptyBrokerLastAfterFullOutage_Soak(t *testing.T) {
 	p := cluster(t)
 	seedTopicOn(t, "kept-while-down", 2, 0)
@@ -22,7 +22,7 @@ func TestUp_StartsEmptyBrokerLastAfterFullOutage_Soak(t *testing.T) {
 	existingCluster{brokers: brokers}.wantMessages(t, "kept-while-down", countedMessages)
 }
 
-// Of the copies that are left, the one that Kafka would choose is not the fullest.
+// Kafka's own unclean election would pick a surviving replica that does not have the most records.
 func TestUncleanElection_PicksReplicaWithMostRecords_Soak(t *testing.T) {
 	p := cluster(t)
 	const topic = "kept-unequally"
@@ -41,7 +41,7 @@ func TestUncleanElection_PicksReplicaWithMostRecords_Soak(t *testing.T) {
 	t.Cleanup(func() { _, _ = machine("weir-3").Exec(cleanupContext(t), "systemctl", start, "weir-kafka.service") })
 	var r result
 	eventually(t, "both copies are counted", func() bool {
-		r, _ = p.ops(t.Context(), "topic", "elect", "--unclean", topic, "--dry-run", "--stack", stackName) // brokers are coming up
+		r, _ = p.ops(t.Context(), "topic", "elect", "--unclean", topic, "--dry-run", "--stack", stackName) // may fail while the brokers are starting
 		return strings.Contains(r.stdout, "broker 1 would lead, with 2000 records")
 	})
 	wantAll(t, r.stdout, "broker 2 still has its data")
@@ -50,7 +50,8 @@ func TestUncleanElection_PicksReplicaWithMostRecords_Soak(t *testing.T) {
 	do(start, "weir-3")
 }
 
-// Each broker fills its new directory from the others before the next one's turn.
+// When dataDir changes, each broker must replicate its data into the new directory before the next broker is
+// restarted.
 func TestDataDir_ChangedUnderLoad_Soak(t *testing.T) {
 	p := cluster(t)
 	restoreOnCleanup(t, p)
@@ -68,8 +69,8 @@ var (
 	discardHint = regexp.MustCompile(`bin/ops (up --give-up \S+ --stack \S+)`)
 )
 
-// A single broker's data is taken to another directory as the refusal says, and not left
-// there when the first one is declared again.
+// With a single broker, changing dataDir is rejected until the data has been copied with the suggested command.
+// The same applies when changing back to the original directory.
 func TestDataDir_SingleBrokerRequiresManualCopy_Soak(t *testing.T) {
 	g := newSmall(t, 31)
 	g.mustOps(t, 0, "up", "--stack", smallName, "--no-verify")

@@ -11,13 +11,13 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// behind is a topic with replicas on two brokers, one of which is not in sync.
+// laggingTopic is a topic with two replicas, one of which is out of the ISR.
 type laggingTopic struct {
 	topic, machine string
 	lagging        int32
 }
 
-// keptOn makes a topic of one partition on these brokers, with numbered messages.
+// seedTopicOn creates a single-partition topic with the given replicas and fills it with numbered messages.
 func seedTopicOn(t *testing.T, topic string, replicas ...int32) {
 	t.Helper()
 	admin, err := sarama.NewClusterAdmin(brokers, loadConfig())
@@ -42,7 +42,8 @@ func seedTopicOn(t *testing.T, topic string, replicas ...int32) {
 	produceNumbered(t, brokers, topic, countedMessages)
 }
 
-// leaveBehind stops the second broker, so that the first alone is in sync.
+// newLaggingTopic creates a topic on two brokers and stops the second, so that only the first remains in the
+// ISR.
 func newLaggingTopic(t *testing.T, ahead, lagging int32) laggingTopic {
 	t.Helper()
 	b := laggingTopic{topic: "kept-by-one", machine: fmt.Sprintf("weir-%d", lagging+1), lagging: lagging}
@@ -53,8 +54,8 @@ func newLaggingTopic(t *testing.T, ahead, lagging int32) laggingTopic {
 
 var electHint = regexp.MustCompile(`bin/ops (topic elect --unclean [^;]*);`)
 
-// lead starts the broker that is not in sync, and makes it the leader, as an up that
-// refuses to continue advises.
+// lead starts the out-of-sync broker and makes it the leader, using the command that ops up suggests when it
+// refuses to continue.
 func (b laggingTopic) lead(t *testing.T, p project) {
 	t.Helper()
 	inside(t, b.machine, "systemctl", "start", "weir-kafka.service")

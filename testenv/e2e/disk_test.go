@@ -12,14 +12,14 @@ import (
 	"weir/provision/release"
 )
 
-// A disk may fill at any time. The error names the file that was being written, and
-// nothing else was begun; once there is room, the next run does the rest.
+// If a disk fills up during a run, the error names the file being written and no later step is started. Once
+// space is freed, the next run completes the change.
 func TestApply_FullDiskFailsWithoutPartialChanges(t *testing.T) {
 	p := connect(t)
 	for _, c := range []struct {
-		name, dir string // the disk
+		name, dir string // dir is the mount point of the small disk
 		change    func(*provision.State)
-		phase     provision.Phase // in which it fills
+		phase     provision.Phase // the phase in which the disk fills up
 		step      string
 	}{
 		{"while a release is staged", provision.ReleaseDir, func(s *provision.State) {
@@ -57,7 +57,7 @@ func TestApply_FullDiskFailsWithoutPartialChanges(t *testing.T) {
 			if free := strings.TrimSpace(on(t, p.at, "stat -f -c %a "+c.dir)); free == "0" {
 				t.Error("what did not fit was left, and keeps the disk full")
 			}
-			// What is claimed and marked comes before what failed.
+			// The manifest and the restart marker are written before the failing step, so they may differ.
 			left := difference(before, endState(t, p.at))
 			for line := range strings.Lines(left) {
 				if !strings.Contains(line, "/var/lib/weir/manifest/filled.json") && !strings.Contains(line, "/run/weir/restart/weir-filled.service") {
@@ -73,7 +73,7 @@ func TestApply_FullDiskFailsWithoutPartialChanges(t *testing.T) {
 			if now := p.pid(t, "weir-filled.service"); now == pid {
 				t.Error("the service was not restarted once there was room")
 			}
-			p.converge(t, want) // so that it is taken off as it was put on
+			p.converge(t, want) // restore the original state so that cleanup matches it
 		})
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// driftReport holds the fields that `ops drift -o json` promises to programs.
+// driftReport holds the documented fields of `ops drift -o json`.
 type driftReport struct {
 	Drifted  bool `json:"drifted"`
 	Machines []struct {
@@ -23,7 +23,7 @@ type driftReport struct {
 
 type driftDifference struct{ Component, Kind, Target, Found, Expected, Diff string }
 
-// listed returns the differences as lines: "weir-1 kafka file /etc/x: found".
+// listed returns the differences as sorted lines of the form "weir-1 kafka file /etc/x: found".
 func (r driftReport) listed() []string {
 	var lines []string
 	add := func(machine string, all []driftDifference) {
@@ -39,7 +39,7 @@ func (r driftReport) listed() []string {
 	return lines
 }
 
-// drifted asks `ops drift` and expects an exit code.
+// drift runs `ops drift`, checks its exit code and returns the report.
 func (p project) drift(t *testing.T, code int) driftReport {
 	t.Helper()
 	var r driftReport
@@ -50,18 +50,18 @@ func (p project) drift(t *testing.T, code int) driftReport {
 	return r
 }
 
-// changedOn holds the manual changes on each machine of the cluster.
+// manualChanges holds the script that introduces drift on each machine.
 var manualChanges = map[string]string{
-	// Changes that need no restart of a broker or member.
+	// Changes that do not require restarting Kafka or ZooKeeper.
 	"weir-1": `chmod 0600 /etc/weir/kafka/producer.properties
 systemctl disable --quiet --now weir-job-producer
 rm /var/lib/weir/manifest/zookeeper.json
 echo precious >"/etc/weir/it's a \$(note)"
 mkdir /opt/weir/releases/kafka-0.0.1-000000000000; : >/opt/weir/releases/kafka-0.0.1-000000000000.tree`,
-	// The release that ZooKeeper and Kafka run from.
+	// Changes to the release that both ZooKeeper and Kafka run from.
 	"weir-2": `cd /opt/weir/kafka/current/
 echo '# more' >>bin/kafka-topics.sh; rm LICENSE 2>/dev/null || rm -f bin/zookeeper-shell.sh; : >libs/stray.jar`,
-	// The broker alone.
+	// Changes that require restarting only the broker.
 	"weir-3": `echo log.roll.jitter.hours=1 >>/etc/weir/kafka/server.properties
 rm /etc/weir/kafka/consumer.properties
 mkdir /etc/systemd/system/weir-kafka.service.d; printf '[Service]\nNice=5\n' >/etc/systemd/system/weir-kafka.service.d/nice.conf; systemctl daemon-reload
@@ -69,7 +69,7 @@ chown nobody /var/log/weir/zookeeper
 sed -i 's|/etc/weir/kafka/log4j.properties|/etc/hostname|' /var/lib/weir/manifest/kafka.json`,
 }
 
-// disturbed lists the services that must have been restarted then, and no more.
+// wantRestarted lists exactly the services that must restart when manualChanges is reverted.
 var wantRestarted = []string{
 	"weir-1 weir-job-producer", "weir-2 weir-kafka", "weir-2 weir-zookeeper", "weir-3 weir-kafka",
 }
@@ -107,7 +107,7 @@ func TestDrift_ReportedAndRepairedWithMinimalRestarts(t *testing.T) {
 	if !slices.EqualFunc(listed, want, strings.HasPrefix) {
 		t.Errorf("listed are\n%s\nwant\n%s", strings.Join(listed, "\n"), strings.Join(want, "\n"))
 	}
-	// Nothing was saved: a second look lists the same, as lines for people.
+	// ops drift saves nothing, so a second run reports the same differences, this time as text.
 	text := p.mustOps(t, 10, "drift", "--stack", stackName).stdout
 	wantAll(t, text, "    +log.roll.jitter.hours=1\n", "libs/stray.jar was added", "bin/kafka-topics.sh was changed", "14 differences;")
 
@@ -137,7 +137,7 @@ func TestDrift_ReportsUnreachableMachine(t *testing.T) {
 	p.drift(t, 0)
 }
 
-// processes returns the main processes of weir's services: "weir-1 weir-kafka".
+// processes returns the main PIDs of weir's services, with keys such as "weir-1 weir-kafka".
 func processes(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}

@@ -19,20 +19,20 @@ import (
 	"weir/testenv"
 )
 
-// firstMember is the bare machine of member 1; those of the others follow.
+// firstMember is the bare machine number of member 1. The other members use consecutive numbers.
 const firstMember = 41
 
-// ensemble is a ZooKeeper ensemble without brokers, on bare machines of its own.
+// ensemble is a ZooKeeper ensemble without brokers, running on dedicated bare machines.
 type ensemble struct {
-	machines []testenv.Machine // by id, from 1
+	machines []testenv.Machine // indexed by member ID minus 1
 	fleet    *fleet.Fleet
 	software provision.Release
 	packs    provision.Packs
-	// declared holds the ids that were applied last.
+	// declared holds the most recently applied member IDs.
 	declared []int
 }
 
-// newEnsemble makes machines for as many members, which are removed when the test ends.
+// newEnsemble creates machines for the given number of members. They are removed when the test ends.
 func newEnsemble(t *testing.T, number int, tree release.Pack) *ensemble {
 	t.Helper()
 	numbers := make([]int, number)
@@ -66,8 +66,8 @@ func (e *ensemble) spec(ids []int) zookeeper.Spec {
 	return s.WithDefaults()
 }
 
-// become applies the list of these members, as the provider does, and returns the
-// members that were switched, in their order.
+// apply reconfigures the ensemble to the given members, as the provider does, and returns the resulting service
+// actions in order.
 func (e *ensemble) apply(t *testing.T, ids ...int) (switched []string, err error) {
 	t.Helper()
 	spec, was := e.spec(ids), e.spec(e.declared)
@@ -127,15 +127,15 @@ func (e *ensemble) id(name string) int {
 	return 1 + slices.IndexFunc(e.machines, func(m testenv.Machine) bool { return m.Name == name })
 }
 
-// ask runs a command of ZooKeeper's own shell at one member.
+// zkShell runs a zookeeper-shell command against one member.
 func (e *ensemble) zkShell(t *testing.T, id int, command string) string {
 	t.Helper()
 	m := e.machines[id-1]
 	return on(t, m, "/opt/weir/zookeeper/current/bin/zookeeper-shell.sh "+m.Address+":2181 "+command+" 2>&1")
 }
 
-// An ensemble of one member becomes one of three: the two that are new would be a
-// majority without it, and it would lose all to them.
+// When an ensemble grows from one member to three, the two new members must not start together. They would form
+// a quorum without the original member and overwrite its data.
 func TestEnsemble_GrowsFromOneToThreeWithoutDataLoss(t *testing.T) {
 	e := newEnsemble(t, 3, kafkaTree(t))
 	e.mustApply(t, 1)

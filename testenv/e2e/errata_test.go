@@ -11,8 +11,8 @@ import (
 	"weir/testenv"
 )
 
-// errata shows, with the article's own software on its own machines, which of its
-// instructions cannot work as printed: docs/demo.md lists each.
+// errata uses the article's software versions to demonstrate which of its instructions do not work as printed.
+// docs/demo.md lists them.
 func (f articleCluster) errata(t *testing.T) {
 	m := f.machines[0]
 	bin := tools
@@ -27,8 +27,8 @@ func (f articleCluster) errata(t *testing.T) {
 	})
 
 	t.Run("zookeeper.contact in the shipped file: it warns, and knows its own machine's ZooKeeper alone", func(t *testing.T) {
-		// The shipped file names localhost; port, id and directory keep its broker apart from the
-		// existing one.
+		// Kafka's sample file connects to localhost. Use a different port, ID and log directory to avoid
+		// clashing with the running broker.
 		out := on(t, m, java+`cat >/tmp/shipped.properties <<'END'
 broker.id=77
 port=9977
@@ -52,7 +52,7 @@ kill "$pid"; wait; rm -rf /tmp/shipped*`)
 		}
 	})
 
-	if thorough { // it takes several elections
+	if thorough { // slow, because it takes several elections
 		t.Run("server.2 with the address of server.3: member 2 never leads", f.testDuplicateAddress)
 	}
 
@@ -81,11 +81,10 @@ kill "$pid"; wait; rm -rf /tmp/shipped*`)
 	})
 }
 
-// twoEqualAddresses runs a separate ensemble beside the article's, with the address
-// that is printed for member 2: that of member 3. Member 2 cannot listen there, so
-// that no member can follow it: only two of three members can lead. Whether it joins
-// as a follower, and whether members 1 and 2 continue without member 3, depends on
-// whose vote wins; that it never leads does not.
+// testDuplicateAddress runs a second ensemble with the article's misprint, which gives member 2 the address of
+// member 3. Member 2 cannot bind to that address, so no member can follow it and it can never be the leader.
+// Whether it joins as a follower, and whether members 1 and 2 keep serving without member 3, depends on the
+// outcome of the election and is not checked.
 func (f articleCluster) testDuplicateAddress(t *testing.T) {
 	file := f.addresses("tickTime=2000\ndataDir=/tmp/two\nclientPort=2191\ninitLimit=5\nsyncLimit=2\n" +
 		"server.1=192.168.1.1:2898:3898\nserver.2=192.168.1.3:2898:3898\nserver.3=192.168.1.3:2898:3898\n")
@@ -110,7 +109,7 @@ func (f articleCluster) testDuplicateAddress(t *testing.T) {
 	eventually(t, "members 1 and 3 serve", func() bool { return mode(0) != "" && mode(2) != "" })
 	wantAll(t, on(t, f.machines[1], "grep -h 'Cannot assign requested address' /tmp/two.log | head -n 1"), "Cannot assign requested address")
 	on(t, f.machines[2], "pkill -9 -f '[t]wo.properties'")
-	for range 5 { // elections of a sound ensemble take less than one of these
+	for range 5 { // a healthy ensemble elects a leader within one iteration
 		time.Sleep(2 * time.Second)
 		first, second := mode(0), mode(1)
 		t.Logf("without member 3, members 1 and 2 are: %q, %q", first, second)

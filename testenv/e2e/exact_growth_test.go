@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A partition that is added while a calculator works is counted from its beginning.
+// A partition added while the calculator is running is counted from its first offset.
 func TestCalculator_CountsNewPartition(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	x := newTrial(t, "exact-growth", faultSeed(t), "--state-dir", dir)
@@ -17,7 +17,7 @@ func TestCalculator_CountsNewPartition(t *testing.T) {
 	if err := x.admin.CreatePartitions(x.topic, 4, nil, false); err != nil {
 		t.Fatal(err)
 	}
-	x.until("the new partition has a leader", func() bool { // and takes what it is sent
+	x.until("the new partition has a leader", func() bool { // it cannot accept writes until then
 		_ = x.client.RefreshMetadata(x.topic)
 		_, err := x.client.Leader(x.topic, 3)
 		return err == nil

@@ -19,7 +19,7 @@ func TestCalculator_InstancesOnPostgreSQLCountExactlyOnce(t *testing.T) {
 	x.startCalculator(0)
 	x.awaitLog(0, "partition taken", 3)
 	x.startCalculator(1)
-	x.awaitLog(1, "partition taken", 1) // a part, of one that works
+	x.awaitLog(1, "partition taken", 1) // takes over some partitions from the running instance
 	x.suspendPastLease(0, 1)
 	x.killBroker("weir-2", func() {
 		x.killAndRestart(1)
@@ -29,7 +29,7 @@ func TestCalculator_InstancesOnPostgreSQLCountExactlyOnce(t *testing.T) {
 	})
 	x.awaitLog(0, "partition taken", 1)
 	x.awaitRecords(5_000)
-	x.stop(1, syscall.SIGTERM, 0) // and 0 takes over its partitions
+	x.stop(1, syscall.SIGTERM, 0) // instance 0 takes over its partitions
 	x.awaitLog(0, "partition taken", 3)
 	x.startCalculator(1)
 	x.finish()
@@ -38,8 +38,8 @@ func TestCalculator_InstancesOnPostgreSQLCountExactlyOnce(t *testing.T) {
 	}
 }
 
-// suspendPastLease suspends an instance until another has all partitions, and
-// wakes it: what it still had in memory must not count.
+// suspendPastLease suspends an instance until the other one owns all partitions, then resumes it. Its stale
+// in-memory counts must be discarded.
 func (x *trial) suspendPastLease(suspended, other int) {
 	x.t.Helper()
 	if err := x.calculators[suspended].Process.Signal(syscall.SIGSTOP); err != nil {

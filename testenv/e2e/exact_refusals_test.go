@@ -9,17 +9,16 @@ import (
 	"testing"
 )
 
-// refusals checks the states from which a calculator must refuse to continue, once all of the
-// topic is counted in a state. before is an earlier copy of that state, and beyond one that
-// was started on the topic that [trial.beyond] describes. Records that the last check deletes
-// are not counted any more.
+// testInvalidStates checks that the calculator refuses to start from an unusable state directory. state has
+// counted the whole topic, before is an earlier copy of it, and beyond is the result of [trial.startBeyondEnd].
+// The last subtest deletes records from the topic, so nothing can be recounted afterwards.
 func (x *trial) testInvalidStates(state, before string, beyond *trial) {
 	x.t.Run("a state that is missing is refused, and made anew with --rebuild", func(t *testing.T) {
 		x := x.in(t)
 		dir := filepath.Join(t.TempDir(), "state")
 		x.wantStartFailure(dir, "the state is missing", "--rebuild")
 		x.storeFlags, x.starts = []string{"--state-dir", dir, "--rebuild"}, 2
-		x.group += ".rebuilt" // the other says already that all is counted
+		x.group += ".rebuilt" // the original group's offsets are already at the end
 		x.startCalculator(0)
 		x.awaitCounted()
 		x.stop(0, syscall.SIGTERM, 0)
@@ -49,8 +48,8 @@ func (x *trial) testInvalidStates(state, before string, beyond *trial) {
 	})
 }
 
-// beyond starts a calculator on a copy of a state that has counted more than the topic holds. It waits
-// half a minute for the rest while the test continues, so it publishes to topics of its own.
+// startBeyondEnd starts a calculator on a copy of a state whose offset is past the end of the log. The
+// calculator waits 30s for the missing records while the test continues, so it publishes to separate topics.
 func (x *trial) startBeyondEnd(before string) *trial {
 	x.t.Helper()
 	dir := copyState(x.t, before)
@@ -64,7 +63,7 @@ func (x *trial) startBeyondEnd(before string) *trial {
 	return late
 }
 
-// copied returns a copy of a state.
+// copyState copies a state directory and returns the path of the copy.
 func copyState(t *testing.T, state string) (dir string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "state")
@@ -74,7 +73,7 @@ func copyState(t *testing.T, state string) (dir string) {
 	return dir
 }
 
-// refused starts a calculator on a state, and wants it to end and say why.
+// wantStartFailure starts a calculator on a state directory and checks that it exits with the given messages.
 func (x *trial) wantStartFailure(dir string, want ...string) {
 	x.t.Helper()
 	x.wantStartFailureOf(0, dir, want...)

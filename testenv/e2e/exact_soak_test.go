@@ -14,24 +14,24 @@ import (
 	"weir/jobs/popularity/store/postgres"
 )
 
-// soakFaults is the number of faults in a round: enough for most pairs of them to
-// follow each other in some round.
+// soakFaults is the number of faults per round. It is high enough that most pairs of faults occur back to back
+// in some round.
 const soakFaults = 12
 
-// Whatever happens in whatever order, in the end every sum is right. A round has a
-// topic and a state of its own; WEIR_SOAK_ROUNDS and WEIR_SOAK_SEED are as above.
+// The final totals must be exact after any sequence of faults. Each round uses a new topic and state.
+// WEIR_SOAK_ROUNDS sets the number of rounds and WEIR_SOAK_SEED the random seed.
 func TestCalculator_ExactlyOnceUnderRandomFaults_Soak(t *testing.T) {
 	seed := faultSeed(t)
 	for i := range envInt(t, "WEIR_SOAK_ROUNDS", 20) {
 		ok := t.Run(fmt.Sprintf("a directory, round %d", i+1), func(t *testing.T) { soakDirectory(t, seed+uint64(i), i) }) &&
 			t.Run(fmt.Sprintf("PostgreSQL, round %d", i+1), func(t *testing.T) { soakShared(t, seed+uint64(i), i) })
 		if !ok {
-			return // the cluster may not be healthy
+			return // the cluster may be unhealthy after a failure
 		}
 	}
 }
 
-// common returns the faults that any trial can have.
+// commonFaults returns the faults that apply to every kind of store.
 func (x *trial) commonFaults(instances int) []func() {
 	broker := func() string { return fmt.Sprintf("weir-%d", 1+x.random.IntN(3)) }
 	return []func(){
@@ -44,7 +44,7 @@ func (x *trial) commonFaults(instances int) []func() {
 	}
 }
 
-// suspend stops a process for longer than sessions, leases and requests last.
+// suspend suspends a process for longer than the session, lease and request timeouts.
 func (x *trial) suspend(signal func(os.Signal) error) {
 	x.t.Helper()
 	const past = 20 * time.Second
@@ -87,7 +87,7 @@ func soakShared(t *testing.T, seed uint64, round int) {
 	x.produce()
 	x.startCalculator(0)
 	x.startCalculator(1)
-	drain := func() { // and the other takes over its partitions
+	drain := func() { // the other instance takes over its partitions
 		instance := x.random.IntN(2)
 		x.stop(instance, syscall.SIGTERM, 0)
 		x.sleepRandom(5 * time.Second)

@@ -16,8 +16,8 @@ import (
 	"weir/jobs/popularity/store/disk"
 )
 
-// stateDisk holds a state of a hundred pages with room for the logs of its last
-// commits, each of which takes its 18 MB at once.
+// stateDisk is the size of the state disk in bytes. It fits the state for 100 pages plus the logs of the most
+// recent commits, each of which preallocates 18 MB.
 const stateDisk = 256 << 20
 
 func TestCalculator_NothingIsLostOrCountedTwiceUnderFaults(t *testing.T) {
@@ -44,7 +44,7 @@ func TestCalculator_NothingIsLostOrCountedTwiceUnderFaults(t *testing.T) {
 	x.abort()
 	x.awaitRecords(5_000)
 
-	// What comes now is counted by those below as well, from a copy of the state.
+	// Copy the state here. The subtests below count the remaining records again, starting from the copy.
 	x.stop(0, syscall.SIGTERM, 0)
 	before := copyState(t, state)
 	beyond := x.startBeyondEnd(before)
@@ -59,8 +59,8 @@ func TestCalculator_NothingIsLostOrCountedTwiceUnderFaults(t *testing.T) {
 	x.testInvalidStates(state, before, beyond)
 }
 
-// abort writes a transaction to every partition and aborts it: no reader of
-// committed records may see it.
+// abort writes to every partition in a transaction and then aborts it. read_committed consumers must not see
+// those records.
 func (x *trial) abort() {
 	x.t.Helper()
 	config := *x.client.Config()
@@ -84,9 +84,9 @@ func (x *trial) abort() {
 	}
 }
 
-// planted makes a calculator's state one that has counted some records and does
-// not know it, or has not and believes so: it moves the offset and leaves the
-// sums. Counting goes on from there; the comparison that passed must fail.
+// wantShiftDetected corrupts a copy of the state by shifting its offset without changing its totals, so that
+// records are skipped or counted twice. It then resumes counting and checks that the comparison with the
+// recount fails.
 func (x *trial) wantShiftDetected(before string, shift int64) {
 	t := x.t
 	dir := copyState(t, before)
@@ -122,7 +122,7 @@ func shiftOffset(t *testing.T, dir string, shift int64) (err error) {
 	p := positions[0]
 	p.Next += shift
 	p.Published = min(p.Published, p.Next)
-	// The record before is another one, perhaps of another leader's time: not known.
+	// The preceding record is now a different one, so its leader epoch is unknown.
 	p.LeaderEpoch = -1
 	return s.(*disk.Store).Begin(t.Context(), id, map[int32]store.Position{0: p})
 }

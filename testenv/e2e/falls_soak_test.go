@@ -8,8 +8,8 @@ import (
 	"weir/infra/stack/stacktest"
 )
 
-// A setting has a broker fall each time that it has just registered. Another value is its cure,
-// which waits for no healthy cluster; the other brokers are changed once it is back.
+// A bad setting crashes a broker right after it registers. The corrected setting must be applied to that broker
+// without waiting for a healthy cluster, and to the other brokers once it has recovered.
 func TestUp_RepairsCrashLoopingBroker_Soak(t *testing.T) {
 	p := cluster(t)
 	restoreOnCleanup(t, p)

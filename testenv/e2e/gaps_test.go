@@ -16,8 +16,8 @@ import (
 	"weir/jobs/popularity/snapshot"
 )
 
-// The calculator's own fetch loop must skip the gaps that compaction leaves: records
-// within batches, the ends of batches, and whole ones.
+// The calculator's fetch loop must skip the offset gaps that compaction leaves in the middle of a batch, at the
+// end of a batch, and in place of whole batches.
 func TestFetch_SkipsCompactionGaps(t *testing.T) {
 	x := newTrial(t, "gaps", faultSeed(t))
 	quickCleaner(t)
@@ -26,7 +26,7 @@ func TestFetch_SkipsCompactionGaps(t *testing.T) {
 		alter(t, topic, key, *value)
 	}
 	written := 0
-	for round := range 40 { // the last of a key stays, wherever its batch has it
+	for round := range 40 { // compaction keeps each key's last record, wherever it is in its batch
 		var messages []*sarama.ProducerMessage
 		for i := range 50 {
 			key := (i*(round+1) + round) % 500
@@ -42,12 +42,12 @@ func TestFetch_SkipsCompactionGaps(t *testing.T) {
 		t.Fatalf("%d records of %d are left: that shows nothing", len(left), written)
 	}
 	end := left[len(left)-1].Offset + 1
-	left = slices.DeleteFunc(left, func(m *sarama.ConsumerMessage) bool { return string(m.Key) == snapshot.TopKey }) // they go on being compacted
+	left = slices.DeleteFunc(left, func(m *sarama.ConsumerMessage) bool { return string(m.Key) == snapshot.TopKey }) // records with this key are still being compacted
 	want := make([]string, len(left))
 	for i, m := range left {
 		want[i] = formatRecord(m.Offset, m.Key, m.Value)
 	}
-	for from := int64(0); from < end; from += 7 { // in gaps, and in the middle of batches
+	for from := int64(0); from < end; from += 7 { // start in gaps and in the middle of batches
 		first, _ := slices.BinarySearchFunc(left, from, func(m *sarama.ConsumerMessage, offset int64) int { return int(m.Offset - offset) })
 		if got := x.fetchRange(topic, from, end); !slices.Equal(got, want[first:]) {
 			t.Fatalf("from offset %d: %d records, want %d\ngot  %.300v\nwant %.300v", from, len(got), len(want)-first, got, want[first:])
@@ -56,7 +56,7 @@ func TestFetch_SkipsCompactionGaps(t *testing.T) {
 	t.Logf("%d records of %d are left, in %d offsets", len(left), written, end)
 }
 
-// fetched returns the records that the calculator's reader finds in partition 0.
+// fetchRange returns the records that the calculator's reader fetches from partition 0 between two offsets.
 func (l *floodTopic) fetchRange(topic string, from, until int64) (all []string) {
 	l.t.Helper()
 	ctx, cancel := context.WithTimeout(l.t.Context(), floodTimeout)
@@ -76,8 +76,8 @@ func formatRecord(offset int64, key, value []byte) string {
 	return fmt.Sprintf("%d: %s=%s", offset, key, value)
 }
 
-// If the beginning of a log was deleted, reading continues in the middle of a batch,
-// and never as if the deleted records had not existed.
+// After the start of a log has been deleted, a reader can resume in the middle of a batch. Reading from a
+// deleted offset must fail instead of silently skipping records.
 func TestFetch_RejectsOffsetBelowLogStart(t *testing.T) {
 	l := newFloodTopic(t, "cut")
 	var messages []*sarama.ProducerMessage
@@ -85,7 +85,7 @@ func TestFetch_RejectsOffsetBelowLogStart(t *testing.T) {
 		messages = append(messages, &sarama.ProducerMessage{Value: sarama.StringEncoder(fmt.Sprint(i))})
 	}
 	l.write(l.topic, 0, messages...)
-	const start = 41 // within a batch
+	const start = 41 // in the middle of a batch
 	if err := l.admin.DeleteRecords(l.topic, map[int32]int64{0: start}); err != nil {
 		t.Fatal(err)
 	}

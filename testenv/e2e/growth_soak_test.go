@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// shares matches the command that verify prints for a broker without replicas.
+// reassignHint matches the command that verify suggests for a broker with no replicas.
 var reassignHint = regexp.MustCompile(`broker 3 has yet to carry a part of .*: ops (topic reassign .*)`)
 
 func TestAddBroker_VerifySuggestsReassignment_Soak(t *testing.T) {
@@ -23,7 +23,7 @@ func TestAddBroker_VerifySuggestsReassignment_Soak(t *testing.T) {
 	if hint == nil || strings.Contains(r.all(), "checking again: topics") {
 		t.Fatalf("want a healthy cluster, at once, and what gives broker 3 its share; got\n%s", r.all())
 	}
-	t.Cleanup(func() { // before the config is as it was
+	t.Cleanup(func() { // runs before the original config is restored
 		r, err := p.ops(context.WithoutCancel(t.Context()), "topic", "reassign", "--remove-broker", "3", "--stack", stackName, "--yes")
 		if err != nil || r.code != 0 {
 			t.Errorf("broker 3 is not empty: %v\n%s", err, r.all())

@@ -12,9 +12,9 @@ import (
 	"weir/testenv"
 )
 
-// endStateScript lists everything that a run leaves on a machine, except for things
-// that differ between two runs with the same result: times, numbers of users, and
-// the data of services. Of /run, which a reboot empties, it lists pending restarts.
+// endStateScript lists everything that a run leaves on a machine, except details that differ between equivalent
+// runs: timestamps, UIDs and service data. Under /run, which a reboot clears, it lists only the pending restart
+// markers.
 const endStateScript = `
 find /etc /home /opt /root /srv /usr/local /var/lib /var/log/weir /run/weir/restart \( \
     -path /var/lib/apt -o -path /var/lib/sudo -o -path /var/lib/systemd -o -path /var/lib/dpkg -o -path '/var/lib/weir/*/*' -not -path '/var/lib/weir/manifest/*' -o -path '/var/log/weir/*/*' -o -path '/home/fams/kafka-logs/*' -o -path '/home/fams/zk_data/*' \
@@ -28,15 +28,15 @@ getent passwd | cut -d: -f1,6,7 | sort
 dpkg-query --show
 systemctl show --property=NeedDaemonReload 'weir-*' | grep yes | sort -u
 systemctl daemon-reload # a unit is loaded when it is first asked about, or after a reboot
-systemctl list-units --no-legend --no-pager --plain --all --type=service 'weir-*' | sort` // which knows no order: after a reboot it is another
+systemctl list-units --no-legend --no-pager --plain --all --type=service 'weir-*' | sort` // sorted because the order of list-units changes after a reboot
 
-// endState lists the things that a run has left on a machine, one a line.
+// endState returns the output of endStateScript for a machine, one item per line.
 func endState(t *testing.T, m testenv.Machine) string {
 	t.Helper()
 	return on(t, m, endStateScript)
 }
 
-// wantEndState compares a machine with the result of an uninterrupted run.
+// wantEndState checks that a machine is in the same state as after an uninterrupted run.
 func wantEndState(t *testing.T, m testenv.Machine, want string) {
 	t.Helper()
 	if got := endState(t, m); got != want {
@@ -44,17 +44,17 @@ func wantEndState(t *testing.T, m testenv.Machine, want string) {
 	}
 }
 
-// passage is a plan that is interrupted: from one state of a machine to another.
+// transition is a change from one machine state to another, for a test to interrupt.
 type transition struct {
 	name string
 	p    machineConn
-	// was is the state before; nil if the machine has nothing of the component yet.
+	// was is the initial state, or nil if the component is not installed yet.
 	was *provision.State
 	now provision.State
-	end string // what the machine is once nothing interrupted it
+	end string // the machine's endState after an uninterrupted run
 }
 
-// begin puts the machine where the passage begins, and returns the plan.
+// begin resets the machine to the initial state and returns the plan for the transition.
 func (g *transition) begin(t *testing.T) provision.Plan {
 	t.Helper()
 	if g.was != nil {
@@ -71,14 +71,14 @@ func (g *transition) begin(t *testing.T) provision.Plan {
 	return g.p.diff(t, g.now)
 }
 
-// finish makes the next run do the rest.
+// finish completes the transition with another run and checks the end state.
 func (g *transition) finish(t *testing.T) {
 	t.Helper()
 	g.p.converge(t, g.now)
 	wantEndState(t, g.p.at, g.end)
 }
 
-// passages returns an installation, and a change of every kind of thing.
+// transitions returns a fresh installation and an update that touches every kind of resource.
 func transitions(t *testing.T) []transition {
 	t.Helper()
 	p := connect(t)
@@ -90,10 +90,10 @@ func transitions(t *testing.T) []transition {
 	first.Services[0].Watches = append(first.Services[0].Watches, first.Releases[0].Link())
 	second.Services = append([]provision.Service(nil), first.Services...)
 	second.Files[0].Content, second.Files[0].Mode = "2\n", 0o600
-	second.Files[1] = rootFile("/etc/weir/halfway/another", "new\n") // and "ignored" is no longer declared
+	second.Files[1] = rootFile("/etc/weir/halfway/another", "new\n") // replaces the file "ignored", which is no longer declared
 	second.Directories = append(second.Directories, provision.Directory{Path: "/etc/weir/halfway-too", Owner: "weir-halfway", Group: "root", Mode: 0o750})
 	all := []transition{{name: "an installation", p: p, now: first}, {name: "a change", p: p, was: &first, now: second}}
-	p.install(t, second) // which takes it off when the test ends
+	p.install(t, second) // registers the cleanup that removes the component
 	for i := range all {
 		all[i].begin(t)
 		p.converge(t, all[i].now)
@@ -102,8 +102,8 @@ func transitions(t *testing.T) []transition {
 	return all
 }
 
-// Every number of steps may be all that a run came to: the next one ends where
-// an uninterrupted one would have, and leaves nothing that it would not have left.
+// A run may stop after any number of steps. The next run must reach the same state as an uninterrupted one,
+// with no leftovers.
 func TestApply_RecoversWhenCutOffAfterAnyStep(t *testing.T) {
 	for _, g := range transitions(t) {
 		t.Run(g.name, func(t *testing.T) {
@@ -136,8 +136,8 @@ func lastStep(p provision.Plan) string {
 	return p.Steps[len(p.Steps)-1].String()
 }
 
-// dying makes a script that changes a machine die before one of its lines, the
-// first time that it gets there, as in a power cut: nothing of it ends in order.
+// crashingRunner simulates a power failure during an apply script. It kills the script with SIGKILL the first
+// time it reaches a given line, so no cleanup runs.
 type crashingRunner struct {
 	remote.Runner
 	before int
@@ -151,8 +151,8 @@ func (d crashingRunner) Run(ctx context.Context, s remote.Script) (remote.Result
 	return d.Runner.Run(ctx, s)
 }
 
-// deaths returns the lines, with their text, before which a script may die: those
-// of its functions that change something. Continuation lines do not count.
+// crashPoints returns the lines before which a script can be killed, keyed by line number. These are the bodies
+// of the functions that modify the machine, excluding continuation lines.
 func crashPoints(script string) map[int]string {
 	found := map[int]string{}
 	lines := strings.Split(script, "\n")
@@ -164,7 +164,7 @@ func crashPoints(script string) map[int]string {
 	return found
 }
 
-// scriptOf returns the script that a machine would be sent for the plan's phase.
+// scriptOf returns the script that would be sent to the machine for one phase of a plan.
 func (p machineConn) scriptOf(t *testing.T, plan provision.Plan, phase provision.Phase) string {
 	t.Helper()
 	scripts, err := provision.Scripts(t.Context(), plan, "nobody", p.packs)
@@ -180,12 +180,12 @@ func (p machineConn) scriptOf(t *testing.T, plan provision.Plan, phase provision
 	return ""
 }
 
-// A script may die within a step too: between a file's content and its name,
-// between a tree's name and the list of what is in it.
+// A script can also die in the middle of a step, for example between writing a file and renaming it, or between
+// renaming a release directory and writing its file list.
 func TestApply_RecoversWhenScriptDiesWithinStep(t *testing.T) {
 	died, all := 0, transitions(t)
 	if !thorough {
-		all = all[1:] // a change has all that an installation has
+		all = all[1:] // the update covers every kind of step in the installation
 	}
 	for _, g := range all {
 		for _, phase := range []provision.Phase{provision.Stage, provision.Switch} {
@@ -204,17 +204,18 @@ func TestApply_RecoversWhenScriptDiesWithinStep(t *testing.T) {
 	t.Logf("%d scripts died within a step", died)
 }
 
-// dangerous lines are those between which a thing is there and has no name yet,
-// or has it and is not complete.
+// isCriticalLine reports whether a crash before line could leave a file or directory written but not yet
+// renamed, or renamed but incomplete.
 func isCriticalLine(line string) bool {
 	return strings.HasPrefix(line, "sync ") || strings.HasPrefix(line, "mv ") || strings.HasPrefix(line, "tree ")
 }
 
-// die returns the number of scripts that died: one, or 0 if none came to the line.
+// die kills the phase's script before the given line and checks that the next run recovers. It returns 1 if the
+// script was killed, or 0 if it never reached the line.
 func (g *transition) die(t *testing.T, phase provision.Phase, line int, text string) (died int) {
 	t.Helper()
 	plan := g.begin(t)
-	// Both phases begin with the same lines, and only one is to die.
+	// Both phases' scripts start with the same lines, so wrap only the runner of the phase under test.
 	runners := map[provision.Phase]remote.Runner{provision.Stage: g.p.Client, provision.Switch: g.p.Client}
 	runners[phase] = crashingRunner{g.p.Client, line}
 	err := provision.Apply(t.Context(), runners[provision.Stage], plan, provision.Stage, g.p.packs, nil)

@@ -11,7 +11,7 @@ import (
 	"weir/testenv"
 )
 
-// A file survives a rolling restart, the loss of a machine, and the machine that takes its place.
+// A file survives a rolling restart, the loss of a machine, and that machine's replacement.
 func TestHDFS_SurvivesMachineLoss_Soak(t *testing.T) {
 	p, machines := newHDFS(t)
 	p.mustOps(t, 0, "up", "--stack", hdfsStack, "--yes")
@@ -42,7 +42,8 @@ func TestHDFS_SurvivesMachineLoss_Soak(t *testing.T) {
 	})
 	read()
 
-	// One that is still there leaves once its blocks are elsewhere, also those with a single copy.
+	// A live DataNode is removed only after its blocks have been copied elsewhere, including blocks with a
+	// single replica.
 	on(t, machines[1], "HADOOP_USER_NAME=spark "+hdfs+"-D dfs.replication=1 -put /root/sent /spark/single")
 	if err := p.write(hdfsStack, strings.Replace(another, "hdfs: {}", "hdfs: {dataNodes: [hdfs-1, hdfs-4]}", 1)); err != nil {
 		t.Fatal(err)
@@ -53,9 +54,9 @@ func TestHDFS_SurvivesMachineLoss_Soak(t *testing.T) {
 	}
 }
 
-// The NameNode and the DataNodes use a disk that is added, and then do without the old one: what was in it has been
-// copied from machine to machine. A file system that lacks blocks, as nobody waited for that, has them back once the
-// old disk is listed again.
+// The NameNode and DataNodes start using a new disk and then drop the old one, whose blocks are re-replicated
+// from other machines. If the old disk is dropped without waiting for that, listing it again restores the
+// missing blocks.
 func TestHDFS_MovesToAnotherDisk_Soak(t *testing.T) {
 	p, machines := newHDFS(t)
 	p.mustOps(t, 0, "up", "--stack", hdfsStack, "--yes")
@@ -99,7 +100,7 @@ func TestHDFS_MovesToAnotherDisk_Soak(t *testing.T) {
 	p.mustOps(t, 0, "up", "--stack", hdfsStack, "--yes")
 	read("the old directory is listed again")
 
-	// A file with a single copy stops it before anything is lost.
+	// A file with a single replica blocks the change before any data is lost.
 	on(t, machines[1], "for i in 1 2 3 4; do "+dfs+"-D dfs.replication=1 -put /etc/services /spark/single-$i; done")
 	declare(added)
 	refused := p.mustOps(t, 1, "up", "--stack", hdfsStack, "--yes").all()

@@ -9,7 +9,7 @@ import (
 	"weir/testenv"
 )
 
-// hdfsStack is a file system without anything else.
+// hdfsStack is a stack that contains only HDFS.
 var hdfsStack = stackName + "-hdfs"
 
 const hdfsConfig = `config:
@@ -22,14 +22,14 @@ const hdfsConfig = `config:
     hdfs: {}
 `
 
-// newHDFS writes the stack; its machines are removed when the test ends.
+// newHDFS writes the stack file. The machines are removed when the test ends.
 func newHDFS(t *testing.T) (p project, machines []testenv.Machine) {
 	t.Helper()
 	p = newTestProject(t)
 	for _, name := range []string{"hdfs-1", "hdfs-2", "hdfs-3"} {
 		machines = append(machines, testenv.Machine{Stack: hdfsStack, Name: name})
 	}
-	if _, err := testenv.Sweep(t.Context(), hdfsStack); err != nil { // what a killed run left
+	if _, err := testenv.Sweep(t.Context(), hdfsStack); err != nil { // clean up after a killed run
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -43,8 +43,8 @@ func newHDFS(t *testing.T) (p project, machines []testenv.Machine) {
 	return p, machines
 }
 
-// A file system comes up, keeps a file, is left alone where nothing differs, and is never
-// formatted while there is a block of it.
+// HDFS starts, stores a file, and is not restarted by a no-op up. The NameNode is never reformatted while the
+// DataNodes still hold blocks.
 func TestHDFS_PreservesData(t *testing.T) {
 	p, machines := newHDFS(t)
 	wantAll(t, p.mustOps(t, 0, "up", "--stack", hdfsStack, "--yes").stdout, "3 of 3 DataNodes live", "cluster "+hdfsStack+" is healthy")
@@ -69,7 +69,7 @@ func TestHDFS_PreservesData(t *testing.T) {
 		t.Errorf("an up without a change has restarted servers: %s, were %s", after, before)
 	}
 
-	// The NameNode's disk is lost: what the DataNodes hold must stay readable.
+	// Simulate losing the NameNode's disk. The DataNodes' blocks must remain recoverable.
 	on(t, machines[0], "systemctl stop weir-hdfs-namenode && mv /var/lib/weir/hdfs/name /root/lost")
 	wantAll(t, p.mustOps(t, 1, "up", "--stack", hdfsStack, "--yes").all(), "its NameNode has lost its files", "/var/lib/weir/hdfs/checkpoint on hdfs-2")
 	if listing := strings.TrimSpace(on(t, machines[0], "ls /var/lib/weir/hdfs")); strings.Contains(listing, "name") {

@@ -18,21 +18,21 @@ import (
 	"weir/testenv"
 )
 
-// desk is an operator's computer: a machine with weir's package, and without Go or a checkout.
+// workstation is an operator's machine. It has the weir package installed, but neither Go nor a checkout.
 type workstation struct {
 	testenv.Machine
 	client *remote.Client
 }
 
-// The package is all that a computer needs besides the Pulumi CLI: a cluster comes up from a Git repository
-// of a person's own, with software from a directory, and outlives the package.
+// A workstation needs only the weir package and the Pulumi CLI. The cluster is created from the user's own Git
+// repository with pre-fetched software, and keeps running after the package is removed.
 func TestPackage_WorksWithoutCheckout(t *testing.T) {
 	d := newWorkstation(t, tempMachine(t, 41))
 	brokers := []testenv.Machine{tempMachine(t, 42), tempMachine(t, 43), tempMachine(t, 44)}
 	first := buildPackages(t, "", "tar.gz deb rpm")
 	d.install(t, first)
 	wantAll(t, d.run(t, "! command -v go; ops version; weir version --short"), "0.1.0")
-	// Its answer would be what somebody has typed ahead.
+	// ops must not query the terminal, because reading the reply would consume the user's typeahead.
 	wantNone(t, d.run(t, "TERM=xterm script -qec 'ops version --short' /dev/null | cat -v"), "^[")
 
 	d.upload(t, "/usr/local/bin", filepath.Dir(findPulumi(t)), "pulumi")
@@ -45,7 +45,7 @@ func TestPackage_WorksWithoutCheckout(t *testing.T) {
 	}
 	in := "cd /root/our/kafka && export NO_COLOR=1 WEIR_FETCHED=/srv/fetched && "
 	d.run(t, in+"ops init shop --user root --key /root/.ssh/machines --known-hosts /root/.ssh/known_hosts"+machines)
-	// The heap would be a quarter of this computer's memory for each broker.
+	// By default, each broker's heap would be a quarter of the host's memory.
 	d.run(t, `sed -i 's|^      version: .*|&\n      heap: 384m\n      jvmOptions: "`+quickJVM+` -XX:SharedArchiveFile=/var/cache/weir/kafka-4.4.0.jsa"|' /root/our/kafka/Pulumi.shop.yaml`)
 	wantAll(t, d.run(t, in+"ops preview"), "create Kafka")
 	output := d.run(t, in+"ops up --yes")
@@ -80,7 +80,7 @@ func newWorkstation(t *testing.T, m testenv.Machine) workstation {
 	return workstation{m, client}
 }
 
-// run runs a script at the desk, and returns its output.
+// run runs a script on the workstation and returns its output.
 func (d workstation) run(t *testing.T, script string) string {
 	t.Helper()
 	return d.runWithInput(t, script, nil)
@@ -97,7 +97,7 @@ func (d workstation) runWithInput(t *testing.T, script string, input io.Reader) 
 	return output
 }
 
-// carry copies a file or directory, named as from dir, into a directory at the desk.
+// upload copies the file or directory name, relative to dir, into a directory on the workstation.
 func (d workstation) upload(t *testing.T, to, dir, name string) {
 	t.Helper()
 	tar := exec.CommandContext(t.Context(), "tar", "-C", dir, "-ch", name)
@@ -114,7 +114,8 @@ func (d workstation) upload(t *testing.T, to, dir, name string) {
 	}
 }
 
-// packaged returns a directory with packages of weir, in the source's version or another one.
+// buildPackages builds weir's packages and returns their directory. An empty version means the version in the
+// source tree.
 func buildPackages(t *testing.T, version, formats string) string {
 	t.Helper()
 	repo, err := repository()
@@ -130,14 +131,14 @@ func buildPackages(t *testing.T, version, formats string) string {
 	return dir
 }
 
-// install checks packages at the desk, and installs the .deb.
+// install uploads the packages, verifies their checksums and installs the .deb.
 func (d workstation) install(t *testing.T, packages string) {
 	t.Helper()
 	d.upload(t, "/root/package", packages, ".")
 	d.run(t, "cd /root/package && sha256sum --check --quiet SHA256SUMS && dpkg --install *.deb && rm -r /root/package")
 }
 
-// login gives the desk's user the key of machines, and their host keys.
+// login installs the machines' SSH private key and host keys on the workstation.
 func (d workstation) login(t *testing.T, machines []testenv.Machine) {
 	t.Helper()
 	key, err := os.ReadFile(machines[0].PrivateKeyFile)
@@ -152,7 +153,8 @@ func (d workstation) login(t *testing.T, machines []testenv.Machine) {
 	d.runWithInput(t, "cat >/root/.ssh/known_hosts", strings.NewReader(known))
 }
 
-// wantRestChanged adds a machine that is not fit, and a topic: the topic need not wait for the machine.
+// wantUpWithoutMachine adds a topic and a machine that fails preflight, and checks that --without creates the
+// topic anyway.
 func wantUpWithoutMachine(t *testing.T, d workstation, in string) {
 	t.Helper()
 	d.run(t, "mv /usr/bin/flock /usr/bin/flock.away; cd /root/our/kafka; cp Pulumi.shop.yaml /root/shop.yaml\n"+
@@ -165,7 +167,7 @@ func wantUpWithoutMachine(t *testing.T, d workstation, in string) {
 	d.run(t, "mv /usr/bin/flock.away /usr/bin/flock; mv /root/shop.yaml /root/our/kafka/Pulumi.shop.yaml; "+in+"ops up --yes --no-verify")
 }
 
-// findPulumi returns the CLI that set-up has put into bin, or an installed one.
+// findPulumi returns the path of the Pulumi CLI, preferring the one that setup.sh installed in bin.
 func findPulumi(t *testing.T) string {
 	t.Helper()
 	repo, err := repository()
@@ -182,7 +184,7 @@ func findPulumi(t *testing.T) string {
 	return path
 }
 
-// fetchedSoftware returns a directory with the software of a new stack on machines of one's own.
+// fetchedSoftware runs ops fetch for a new stack of SSH machines and returns the download directory.
 func fetchedSoftware(t *testing.T, m testenv.Machine) string {
 	t.Helper()
 	p, dir := newTestProject(t), t.TempDir()
@@ -192,15 +194,15 @@ func fetchedSoftware(t *testing.T, m testenv.Machine) string {
 	return dir
 }
 
-// wantColleague checks that another project with the same state lists what was done from the first one.
+// wantSharedRunHistory checks that a second project with the same state lists the first project's runs.
 func wantSharedRunHistory(t *testing.T, d workstation) {
 	t.Helper()
 	output := d.run(t, "cp -r /root/our /root/theirs && cd /root/theirs/kafka && rm -r .weir/shop/runs && NO_COLOR=1 ops runs; rm -r /root/theirs")
 	wantAll(t, output, "up --yes", "done")
 }
 
-// wantPipeline runs the steps of the manual's workflow for GitHub on a checkout that has no state, as a runner does: without
-// a terminal, and with two secrets. The comment is not sent.
+// wantPipeline runs the steps of the manual's GitHub Actions workflow the way a runner would: in a checkout
+// with no local state, without a terminal, and with two secrets. It does not post the pull request comment.
 func wantPipeline(t *testing.T, d workstation) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(repositoryOf(t), "docs", "teams.md"))
@@ -220,7 +222,7 @@ func wantPipeline(t *testing.T, d workstation) {
 	wantAll(t, refused, "would change nothing, and stop", "unheard")
 }
 
-// wantTracked checks which files of a directory at the desk Git would track.
+// wantTracked checks which files Git would track in a directory on the workstation.
 func wantTracked(t *testing.T, d workstation, dir string, want ...string) {
 	t.Helper()
 	here := t.TempDir()

@@ -12,7 +12,7 @@ import (
 	"weir/testenv"
 )
 
-// opened returns a condition: a gate has opened a number of times.
+// gatePassed returns a condition that holds once a gate has been passed the given number of times.
 func gatePassed(gate rollout.Step, times int) func([]runlog.Entry) bool {
 	return func(entries []runlog.Entry) bool {
 		count := 0
@@ -66,7 +66,7 @@ func TestRollingRestart_ResumesWithoutLossWhenInterrupted_Soak(t *testing.T) {
 	}
 }
 
-// fewMessages is large enough to see that none is lost.
+// fewMessages is just enough messages to detect data loss.
 const fewMessages = 1000
 
 func TestAdopt_ResumesWhenInterrupted_Soak(t *testing.T) {

@@ -13,23 +13,22 @@ import (
 	"weir/testenv"
 )
 
-// scenario describes a run that is interrupted after each of its steps.
+// scenario describes a run that is repeated with an interruption after each step in turn.
 type scenario struct {
 	name string
-	// ends is the number of ways in which it may end: begin's nth run ends in way n%ends.
+	// ends is the number of distinct end states. Run n reaches end state n%ends.
 	ends int
-	// begin brings machines to where the nth run begins, which args are the words of.
+	// begin prepares the machines for run n and returns the ops arguments for that run.
 	begin func(t *testing.T, n int) (g target, args []string)
-	// check checks the things that must have been kept; it may be nil.
+	// check, if not nil, verifies that existing data was preserved.
 	check func(t *testing.T)
 }
 
-// After every step of a first install, of a change and of a take-over a fault
-// occurs, one kind after the other: the next up ends in the same state as a run
-// without interruption, and leaves nothing else.
+// A fault is injected after every step of an initial install, a config change and an adoption, cycling through
+// the kinds of fault. The next up must reach the same state as an uninterrupted run, with no leftovers.
 //
-// WEIR_SOAK_STEPS ("10-19") selects the steps after which faults occur, to soak in
-// parts; -run selects the scenario.
+// To run only part of the test, use WEIR_SOAK_STEPS (for example "10-19") to select the steps, and -run to
+// select the scenario.
 func TestUp_ResumesWhenInterruptedAfterAnyStep_Soak(t *testing.T) {
 	first, last := stepsToSoak(t)
 	for _, s := range []scenario{installScenario(), changeScenario(t), adoptScenario()} {
@@ -41,7 +40,7 @@ func (s scenario) soak(t *testing.T, first, last int) {
 	began := time.Now()
 	var ends [][]string
 	var whole []runlog.Entry
-	for n := range s.ends { // which nothing interrupts
+	for n := range s.ends { // uninterrupted reference runs
 		g, args := s.begin(t, n)
 		g.mustOps(t, 0, args...)
 		var run []string
@@ -89,8 +88,7 @@ func installScenario() scenario {
 	}}
 }
 
-// changing returns a scenario in which the brokers restart for a setting that
-// changes back and forth.
+// changeScenario returns a scenario that toggles a setting that requires a broker restart.
 func changeScenario(parent *testing.T) scenario {
 	var g target
 	return scenario{name: "change", ends: 2, begin: func(t *testing.T, n int) (target, []string) {
@@ -110,7 +108,7 @@ func adoptScenario() scenario {
 	var ids string
 	return scenario{name: "adopt", ends: 1,
 		begin: func(t *testing.T, _ int) (target, []string) {
-			if err := testenv.Remove(t.Context(), bareStack, "bare-32"); err != nil { // which the run before has left
+			if err := testenv.Remove(t.Context(), bareStack, "bare-32"); err != nil { // left over from the previous run
 				t.Fatal(err)
 			}
 			h = newExistingCluster(t, 32)
@@ -128,7 +126,7 @@ func adoptScenario() scenario {
 	}
 }
 
-// stepsToSoak returns the first and the last step that WEIR_SOAK_STEPS names.
+// stepsToSoak returns the range of steps selected by WEIR_SOAK_STEPS.
 func stepsToSoak(t *testing.T) (first, last int) {
 	t.Helper()
 	text, set := os.LookupEnv("WEIR_SOAK_STEPS")

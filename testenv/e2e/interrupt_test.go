@@ -21,14 +21,14 @@ import (
 	"weir/testenv"
 )
 
-// target is a stack that a run changes, with its machines.
+// target is a stack under test, together with its machines.
 type target struct {
 	project
 	stack    string
 	machines []testenv.Machine
 }
 
-// running is an ops process that changes a target.
+// opsProcess is a running ops command that modifies a target.
 type opsProcess struct {
 	target
 	cmd   *exec.Cmd
@@ -36,15 +36,16 @@ type opsProcess struct {
 	ended chan error
 }
 
-// logPoll is short beside a step on a machine, so that few pass unseen.
+// logPoll is the interval for polling the run log. It is much shorter than a step, so that few steps are
+// missed.
 const logPoll = 2 * time.Millisecond
 
-// begin begins an ops.
+// begin starts ops in the background.
 func (g target) begin(t *testing.T, args ...string) *opsProcess {
 	t.Helper()
 	r := &opsProcess{target: g, cmd: g.command(t.Context(), args...), ended: make(chan error, 1)}
 	r.cmd.Stdout, r.cmd.Stderr = &r.res, &r.res
-	r.cmd.WaitDelay = time.Second // for what outlives an ops that was killed alone
+	r.cmd.WaitDelay = time.Second // child processes may keep the pipes open if only ops is killed
 	if err := r.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -56,20 +57,20 @@ func (g target) begin(t *testing.T, args ...string) *opsProcess {
 func (r *opsProcess) entries() []runlog.Entry {
 	run, entries, err := runlog.In(r.dir, r.stack).Find(runlog.Last)
 	if err != nil || run.PID != r.cmd.Process.Pid {
-		return nil // it has not begun to be logged
+		return nil // this run has no log yet
 	}
 	return entries
 }
 
-// points returns the entries between which a run may be interrupted: those of work,
-// steps, and gates that opened.
+// interruptionPoints returns the log entries between which a run can be interrupted: work, steps and passed
+// gates.
 func interruptionPoints(entries []runlog.Entry) []runlog.Entry {
 	return slices.DeleteFunc(slices.Clone(entries), func(e runlog.Entry) bool {
 		return e.Work == nil && e.Step == nil && (e.Gate == nil || e.Gate.Phase != rollout.Finished)
 	})
 }
 
-// describe returns a text by which a person finds an entry again.
+// describe returns a human-readable description of a log entry.
 func describe(e runlog.Entry) string {
 	switch {
 	case e.Step != nil:
@@ -84,13 +85,13 @@ func describe(e runlog.Entry) string {
 	return "the beginning"
 }
 
-// fault ends a run, or something that it needs, without a warning.
+// fault abruptly kills a run or something that it depends on.
 type fault struct {
 	name   string
 	inject func(t *testing.T, r *opsProcess)
 }
 
-// faults lists all faults, the most frequent in practice first.
+// faults lists all faults, starting with the most common in practice.
 var faults = []fault{
 	{"all processes are killed", func(t *testing.T, r *opsProcess) { r.kill(t, "") }},
 	{"the provider is killed", func(t *testing.T, r *opsProcess) { r.kill(t, "pulumi-resource-weir") }},
@@ -113,7 +114,7 @@ func faultOf(t *testing.T, name string) fault {
 	return faults[i]
 }
 
-// at returns the machine on which the run did something last, or the first one.
+// at returns the machine that the run most recently acted on, defaulting to the first machine.
 func (r *opsProcess) at() testenv.Machine {
 	for _, e := range slices.Backward(r.entries()) {
 		name := ""
@@ -129,7 +130,7 @@ func (r *opsProcess) at() testenv.Machine {
 	return r.machines[0]
 }
 
-// reboot pulls a machine's plug and puts it in again.
+// reboot power-cycles a machine and waits for sshd to start.
 func reboot(t *testing.T, m testenv.Machine) {
 	t.Helper()
 	if err := m.Kill(t.Context()); err != nil {
@@ -144,8 +145,7 @@ func reboot(t *testing.T, m testenv.Machine) {
 	})
 }
 
-// kill kills the processes of the run that have a program's name; of all names
-// where it is empty.
+// kill kills the run's processes that have the given program name, or all of them if program is empty.
 func (r *opsProcess) kill(t *testing.T, program string) {
 	t.Helper()
 	if err := r.project.kill(program); err != nil {
@@ -153,14 +153,12 @@ func (r *opsProcess) kill(t *testing.T, program string) {
 	}
 }
 
-// endTimeout limits how long a run may continue after a fault: it closes a silent
-// connection after 35 s, and it waits for a broker whose machine was rebooted until
-// that has checked its logs.
+// endTimeout bounds how long a run may continue after a fault. A run closes an unresponsive connection after
+// 35s, and waits for a rebooted broker to finish log recovery.
 const endTimeout = 3 * time.Minute
 
-// interrupted runs ops until when holds, and then causes a fault. It returns the
-// output of the run, and its last entry before the fault; struck is false if the
-// run ended before, which must have been successful.
+// interrupted runs ops until when returns true, then injects f. It returns the run's result and its last log
+// entry before the fault. If the run finishes first, it must succeed, and injected is false.
 func (g target) interrupted(t *testing.T, f fault, when func([]runlog.Entry) bool, args ...string) (res result, last string, injected bool) {
 	t.Helper()
 	r := g.begin(t, args...)
@@ -192,7 +190,7 @@ func (g target) interrupted(t *testing.T, f fault, when func([]runlog.Entry) boo
 	return result{stdout: r.res.String(), code: r.cmd.ProcessState.ExitCode()}, last, true
 }
 
-// finished makes the next run do the rest, and expects that nothing is left to do.
+// wantResumed runs up to complete an interrupted run, then checks that there is nothing left to do.
 func (g target) wantResumed(t *testing.T) {
 	t.Helper()
 	first := g.mustOps(t, 0, "up", "--stack", g.stack, "--no-verify")
@@ -208,7 +206,7 @@ func (g target) wantResumed(t *testing.T) {
 	}
 }
 
-// smallStack is a whole cluster on one machine.
+// smallStack is the config of a complete single-machine cluster.
 const smallStack = `config:
   weir:cluster:
     machines:
@@ -224,8 +222,8 @@ const smallStack = `config:
 
 const smallName = "small"
 
-// newSmall returns a project for a cluster on one machine that has nothing yet. The
-// machine has the same name and address each time.
+// newSmall returns a target for a single-machine cluster on a fresh machine. The machine always has the same
+// name and address.
 func newSmall(t *testing.T, number int) target {
 	t.Helper()
 	name := fmt.Sprintf("bare-%d", number)
@@ -234,7 +232,7 @@ func newSmall(t *testing.T, number int) target {
 		t.Fatal(err)
 	}
 	g := target{project: newTestProject(t), stack: smallName, machines: []testenv.Machine{bareMachine(t, number)}}
-	on(t, g.machines[0], `for pack in /var/cache/weir/*.tar; do [ ! -f "$pack" ] || mount --bind /dev/null "$pack"; done`) // it is sent them, as others are
+	on(t, g.machines[0], `for pack in /var/cache/weir/*.tar; do [ ! -f "$pack" ] || mount --bind /dev/null "$pack"; done`) // hide the shared cache so that releases are uploaded, as on a real machine
 	t.Cleanup(func() {
 		if err := errors.Join(g.killAll(), remove()); err != nil {
 			t.Error(err)
@@ -244,8 +242,8 @@ func newSmall(t *testing.T, number int) target {
 	return g
 }
 
-// declare writes the config of a cluster on one machine, with a setting that
-// brokers are restarted for.
+// declare writes the single-machine config with the given queued.max.requests, a setting that requires a broker
+// restart.
 func (g target) declare(t *testing.T, queued int) {
 	t.Helper()
 	if err := g.write(g.stack, fill(t, smallStack, map[string]any{"machine": g.machines[0], "queued": queued})); err != nil {
@@ -253,7 +251,7 @@ func (g target) declare(t *testing.T, queued int) {
 	}
 }
 
-// done returns a condition: a step of a run is done on a machine.
+// stepDone returns a condition that holds once the run has completed a step for the given resource and target.
 func stepDone(resource, target string) func([]runlog.Entry) bool {
 	return func(entries []runlog.Entry) bool {
 		return slices.ContainsFunc(entries, func(e runlog.Entry) bool {
@@ -262,7 +260,8 @@ func stepDone(resource, target string) func([]runlog.Entry) bool {
 	}
 }
 
-// The test interrupts at the most dangerous moments; `make soak` does so after each step.
+// This test interrupts only at the riskiest moments. TestUp_ResumesWhenInterruptedAfterAnyStep_Soak covers
+// every step.
 func TestInstall_ResumesWhenInterrupted(t *testing.T) {
 	whole := newSmall(t, 31)
 	whole.mustOps(t, 0, "up", "--stack", smallName, "--no-verify")
@@ -295,8 +294,8 @@ func TestInstall_ResumesWhenInterrupted(t *testing.T) {
 	g.mustOps(t, 0, "status", "--stack", smallName)
 }
 
-// unsay removes the stack's outputs from the state. A run records them last, so one
-// that was killed after its last change has not recorded them.
+// dropOutputs removes the stack outputs from the state. Outputs are recorded last, so this simulates a run that
+// was killed just after its final change.
 func (g target) dropOutputs(t *testing.T) {
 	t.Helper()
 	file := filepath.Join(g.dir, ".weir/state/.pulumi/stacks/weir", g.stack+".json")

@@ -9,8 +9,8 @@ import (
 	"weir/testenv"
 )
 
-// formatAsBefore gives a broker the bootstrap metadata of earlier versions of weir: the feature
-// levels of the software, instead of those that are in force.
+// legacyFormatScript gives a broker the bootstrap metadata that earlier versions of weir wrote, which has the
+// software's default feature levels instead of the cluster's finalized ones.
 const legacyFormatScript = `set -e
 cd /
 data=/var/lib/weir/kafka file=bootstrap.checkpoint
@@ -22,7 +22,7 @@ mv "$own/$file" "$data/$file"
 grep -c share.version "$data/$file"
 `
 
-// withFourth declares a cluster of this version, with a fourth broker.
+// withFourth declares a cluster of the given version with a fourth broker.
 func (k kraft) withFourth(t *testing.T, config, version string) {
 	t.Helper()
 	config = strings.NewReplacer("VERSION", version, "RELEASE", version, "SETTINGS", "",
@@ -32,7 +32,8 @@ func (k kraft) withFourth(t *testing.T, config, version string) {
 	}
 }
 
-// A broker joins while new software works with the old feature levels. It is rolled back with the others.
+// A broker joins after an upgrade that has not been finalized. It can still be downgraded along with the
+// others.
 func TestDowngrade_IncludesBrokerAddedDuringUpgrade_Soak(t *testing.T) {
 	k := newKraft(t, "3.9.2")
 	k.up(t, "--no-verify")

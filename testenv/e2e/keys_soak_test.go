@@ -13,16 +13,16 @@ import (
 	"weir/infra/stack/stacktest"
 )
 
-// Every key of the servers is changed there and back. Those that one roll can
-// change are changed together, as a roll takes most of the time.
+// Every server setting in the stack file is changed and then reverted. Rolling restarts take most of the time,
+// so all settings that one restart can apply are changed together.
 func TestSettings_ChangedAndRevertedWithoutLoss_Soak(t *testing.T) {
 	p := cluster(t)
 	restoreOnCleanup(t, p)
 	l := startLoad(t, "all-keys", brokers)
 	changes := changedAs(stack.Rolls)
 	maps.Copy(changes, changedAs(stack.Live))
-	delete(changes, "Kafka.dataDir")  // a test of its own looks for only copies
-	delete(changes, "Kafka.dataDirs") // and another for what lies on a disk
+	delete(changes, "Kafka.dataDir")  // covered by the test for losing the only replica
+	delete(changes, "Kafka.dataDirs") // covered by the test for data on a removed disk
 	for _, config := range []string{stacktest.Change(t, stackConfig, changes), stackConfig} {
 		before := serverPIDs(t)
 		if err := p.write(stackName, config); err != nil {
@@ -40,18 +40,18 @@ func TestSettings_ChangedAndRevertedWithoutLoss_Soak(t *testing.T) {
 	l.finish(t)
 }
 
-// Settings that no roll changes are changed as the messages say, and all records
-// that were acknowledged before are there afterwards.
+// Settings that a rolling restart cannot apply are changed with all servers stopped, as the error messages
+// advise. No acknowledged record may be lost.
 func TestSettings_ChangedWithClusterStopped_Soak(t *testing.T) {
 	p := cluster(t)
 	restoreOnCleanup(t, p)
 	t.Cleanup(func() {
-		if t.Failed() { // wherever they are, they come back together
+		if t.Failed() { // stop everything so that the cleanup restarts the servers together
 			stopAll(t)
 		}
 	})
 	l := startLoad(t, "stopped", brokers)
-	time.Sleep(5 * time.Second) // of messages
+	time.Sleep(5 * time.Second) // produce some messages
 	l.finish(t)
 	together := changedAs(stack.Refused)
 	maps.DeleteFunc(together, func(key, _ string) bool { return !strings.Contains(stack.Changes()[key].Note, "stop the brokers") })
@@ -98,7 +98,7 @@ func TestUp_RejectsInvalidJVMOptionBeforeRestart_Soak(t *testing.T) {
 	l.finish(t)
 }
 
-// stopAll stops all brokers, and then the ensemble.
+// stopAll stops all brokers and then ZooKeeper.
 func stopAll(t *testing.T) {
 	t.Helper()
 	for _, unit := range []string{"weir-kafka.service", "weir-zookeeper.service"} {

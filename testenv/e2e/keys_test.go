@@ -12,14 +12,14 @@ import (
 	"weir/infra/stack/stacktest"
 )
 
-// changedAs returns the keys of a server that are changed in one way, with another value.
+// changedAs returns an alternative value for each server setting whose change is applied as how specifies.
 func changedAs(how stack.How) map[string]string {
 	others := stacktest.Others()
 	maps.DeleteFunc(others, func(key, _ string) bool { return stack.Changes()[key].How != how })
 	return others
 }
 
-// servers returns the processes of all brokers and members.
+// serverPIDs returns the PIDs of all ZooKeeper members and brokers.
 func serverPIDs(t *testing.T) [2][3]string {
 	t.Helper()
 	return [2][3]string{pids(t, "weir-zookeeper.service"), pids(t, "weir-kafka.service")}
@@ -36,7 +36,7 @@ func TestUp_RejectsSettingsThatWouldSplitCluster(t *testing.T) {
 	before, filesBefore := serverPIDs(t), inside(t, "weir-1", "sh", "-c", files)
 	for _, c := range []struct{ verb, section string }{{"preview", "Kafka."}, {"up", "ZooKeeper."}} {
 		refused := changedAs(stack.Refused)
-		// Another version is refused by the ensemble, which comes first.
+		// A change of Kafka version is rejected by the ZooKeeper resource, which is processed first.
 		maps.DeleteFunc(refused, func(key, _ string) bool { return !strings.HasPrefix(key, c.section) || key == "Kafka.version" })
 		if c.verb == "up" {
 			refused["Kafka.version"] = stacktest.Others()["Kafka.version"]

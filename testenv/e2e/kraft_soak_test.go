@@ -21,8 +21,8 @@ func TestKRaft_Kafka3_Soak(t *testing.T) {
 	}
 }
 
-// Brokers that run get TLS, and lose it, while they take messages. A run is killed once the first
-// has other listeners than the others.
+// TLS is enabled and then disabled on a running cluster under load. Each time, a run is killed as soon as one
+// broker's listeners differ from the rest.
 func TestTLS_EnabledAndDisabledUnderLoad_Soak(t *testing.T) {
 	k := newKraft(t, "4.4.0")
 	k.up(t, "--no-verify")

@@ -13,7 +13,7 @@ import (
 	"weir/testenv"
 )
 
-// kraftStack is a cluster without ZooKeeper.
+// kraftStack is the stack of a KRaft cluster.
 var kraftStack = stackName + "-kraft"
 
 const kraftConfig = `config:
@@ -31,14 +31,14 @@ const kraftConfig = `config:
       - {name: popularity, kind: popularity, machine: kraft-2, topic: user-behavior-topic}
 `
 
-// kraft is such a cluster, and its project.
+// kraft is the project and machines of kraftStack.
 type kraft struct {
 	project
 	machines []testenv.Machine
 	brokers  []string
 }
 
-// newKraft writes the stack; its machines are removed when the test ends.
+// newKraft writes the stack file. The machines are removed when the test ends.
 func newKraft(t *testing.T, version string) kraft {
 	t.Helper()
 	k := kraft{project: newTestProject(t)}
@@ -46,7 +46,7 @@ func newKraft(t *testing.T, version string) kraft {
 		k.machines = append(k.machines, testenv.Machine{Stack: kraftStack, Name: fmt.Sprintf("kraft-%d", i+1)})
 		k.brokers = append(k.brokers, fmt.Sprintf("172.30.98.%d:9092", 11+i))
 	}
-	if _, err := testenv.Sweep(t.Context(), kraftStack); err != nil { // what a killed run left
+	if _, err := testenv.Sweep(t.Context(), kraftStack); err != nil { // clean up after a killed run
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -58,8 +58,8 @@ func newKraft(t *testing.T, version string) kraft {
 	return k
 }
 
-// declare writes a stack file with a version, which further keys may follow; settings are
-// some of the brokers', each with a comma.
+// declare writes the stack file. version may be followed by other keys of the kafka section. settings are extra
+// broker settings, each followed by a comma.
 func (k kraft) declare(t *testing.T, version string, settings ...string) {
 	t.Helper()
 	release, _, _ := strings.Cut(version, ",")
@@ -74,7 +74,7 @@ func (k kraft) up(t *testing.T, args ...string) string {
 	return k.mustOps(t, 0, append([]string{"up", "--stack", kraftStack}, args...)...).stdout
 }
 
-// processes returns the process ids of the brokers.
+// processes returns the brokers' PIDs.
 func (k kraft) processes(t *testing.T) []string {
 	t.Helper()
 	var all []string
@@ -84,17 +84,16 @@ func (k kraft) processes(t *testing.T) []string {
 	return all
 }
 
-// formatted reports whether a broker's directory is formatted for a cluster, on any
-// of the machines.
+// formatted reports whether any broker's log directory has been formatted.
 func (k kraft) formatted(ctx context.Context) bool {
 	return slices.ContainsFunc(k.machines, func(m testenv.Machine) bool {
 		_, err := m.Exec(ctx, "test", "-e", "/var/lib/weir/kafka/meta.properties")
-		return err == nil // a machine that is not there yet has none
+		return err == nil // also fails if the machine does not exist yet
 	})
 }
 
-// The life of such a cluster, while it takes messages: an installation that is killed, changes,
-// and the loss of a machine.
+// This test covers the lifecycle of a KRaft cluster under load: an interrupted install, config changes and the
+// loss of a machine.
 func TestKRaft_Lifecycle(t *testing.T) {
 	k := newKraft(t, "4.4.0, tls: {}")
 	if err := killUpWhen(t, k.project, kraftStack, k.formatted); err != nil {
@@ -108,7 +107,8 @@ func TestKRaft_Lifecycle(t *testing.T) {
 	on(t, k.machines[2], "echo num.io.threads=3 >>/etc/weir/kafka/server.properties")
 	wantAll(t, k.mustOps(t, 10, "drift", "--stack", kraftStack).stdout, "kraft-3", "num.io.threads=3")
 
-	// Running brokers of Kafka 4 have one min.insync.replicas for all, which no file changes.
+	// In Kafka 4, min.insync.replicas is a cluster-wide dynamic config, so the properties file cannot change it
+	// on a running cluster.
 	k.declare(t, "4.4.0, tls: {}", "min.insync.replicas: 1, ")
 	before := k.processes(t)
 	k.up(t, "--no-verify")
@@ -122,22 +122,22 @@ func TestKRaft_Lifecycle(t *testing.T) {
 	k.wantReceipt(t, kraftStack)
 	k.mustOps(t, 0, "drift", "--stack", kraftStack)
 
-	// A machine dies with its disk: the new one is another voter, and its vote takes the
-	// place of the old one's, which verify would miss. No other is restarted before that.
+	// A machine is lost along with its disk. Its replacement is a new voter and must take the old voter's place
+	// in the quorum, or verify fails. No other node may be restarted before that.
 	if err := testenv.Remove(t.Context(), kraftStack, "kraft-3"); err != nil {
 		t.Fatal(err)
 	}
 	k.declare(t, "4.4.0, tls: {}", "min.insync.replicas: 1, queued.max.requests: 400, ")
 	wantAll(t, k.up(t), "cluster "+kraftStack+" is healthy")
 
-	// Kafka does not start on a further disk that is not formatted.
+	// Kafka does not start with an unformatted log directory, so a new disk must be formatted first.
 	k.declare(t, "4.4.0, tls: {}, dataDirs: [/var/lib/weir/kafka, /var/lib/weir/second]", "min.insync.replicas: 1, queued.max.requests: 400, ")
 	k.up(t, "--no-verify")
 	for _, m := range k.machines {
 		wantAll(t, on(t, m, "cat /var/lib/weir/second/meta.properties"), "cluster.id=")
 	}
 
-	// Existing partitions move to the new disk on request, while records are written to them.
+	// On request, existing partitions are moved to the new disk while they are being written to.
 	second := func() (replicas []int) {
 		for _, m := range k.machines {
 			replicas = append(replicas, len(strings.Fields(on(t, m, "find /var/lib/weir/second -maxdepth 1 -name '*-[0-9]*'"))))

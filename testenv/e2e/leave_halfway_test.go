@@ -13,8 +13,8 @@ import (
 	"weir/testenv"
 )
 
-// A machine is added, the up is interrupted once its broker was started, and the
-// machine is taken out of the brokers again.
+// A machine is added, up is interrupted just after starting its broker, and the machine is then removed from
+// the broker list.
 func TestRemoveBroker_StopsBrokerStartedByInterruptedUp(t *testing.T) {
 	p := cluster(t)
 	restoreOnCleanup(t, p)

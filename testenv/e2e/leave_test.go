@@ -11,13 +11,13 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// fourBrokers is the shared cluster's config with a fourth machine for a broker.
+// fourBrokers is the shared cluster's config with a fourth, broker-only machine.
 var fourBrokers = strings.NewReplacer(
 	"    containers:", "      - {name: weir-4, address: 172.30.78.14, container: true}\n    containers:",
 	"    zookeeper: {", "    zookeeper: {members: {weir-1: 1, weir-2: 2, weir-3: 3}, ",
 ).Replace(stackConfig)
 
-// asBefore brings the shared cluster back to its own config, whatever a test did.
+// restoreOnCleanup restores the shared cluster's original config when the test ends.
 func restoreOnCleanup(t *testing.T, p project) {
 	t.Helper()
 	t.Cleanup(func() {
@@ -68,7 +68,7 @@ func TestBroker_LeavesClusterOnlyAfterDrain(t *testing.T) {
 	wantAll(t, r.all(), "is 3, which was that of weir-4", "replaces: weir-4")
 }
 
-// reassign moves topics to brokers, all partitions alike, and waits.
+// reassign moves every partition of each topic to the given brokers and waits for the reassignment to finish.
 func reassign(t *testing.T, topics map[string][]int32) {
 	t.Helper()
 	admin, err := sarama.NewClusterAdmin(brokers, loadConfig())

@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// A broker leaves in the run that upgrades the software. Its registration, which knows no level of the new
-// version, must not keep the next run from raising them.
+// A broker is removed in the same run that upgrades Kafka. Its stale registration does not support the new
+// feature levels, but must not stop the next run from finalizing the upgrade.
 func TestUpgrade_FinalizesAfterBrokerRemoval_Soak(t *testing.T) {
 	k := newKraft(t, "4.3.2")
-	empty, _, _ := strings.Cut(kraftConfig, "    topics:") // so that it holds nothing
+	empty, _, _ := strings.Cut(kraftConfig, "    topics:") // omit topics so that the fourth broker holds no replicas
 	k.withFourth(t, empty, "4.3.2")
 	k.up(t, "--no-verify")
 	if err := k.write(kraftStack, strings.NewReplacer("VERSION", "4.4.0", "RELEASE", "4.4.0", "SETTINGS", "").Replace(empty)); err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// load is a producer at work while a cluster is changed: numbered messages at a
-// steady rate, acknowledged by all in-sync replicas, idempotent.
+// load is a background producer that runs while a cluster is being changed. It sends numbered messages at a
+// steady rate, with acks=all and idempotence enabled.
 type load struct {
 	topic    string
 	producer sarama.AsyncProducer
@@ -34,20 +34,21 @@ type load struct {
 const (
 	// loadRate is the number of messages per second.
 	loadRate = 200
-	// loadPause makes messages go together: a request for each takes brokers a third of two cores.
+	// loadLinger is how long the producer batches messages. One request per message would cost the brokers a
+	// third of a two-core host.
 	loadLinger = 250 * time.Millisecond
-	// loadTimeout limits the time for which a message waits, as Kafka's delivery.timeout.ms does.
-	// It bounds the reading of the topic too.
+	// loadTimeout bounds the delivery time of a message, like Kafka's delivery.timeout.ms. It also bounds
+	// reading the topic back.
 	loadTimeout = 2 * time.Minute
 )
 
-// startLoad makes the topic and begins to send.
+// startLoad creates the topic and starts producing to it.
 func startLoad(t *testing.T, topic string, brokers []string) *load {
 	t.Helper()
 	return startLoadAs(t, topic, brokers, loadConfig())
 }
 
-// startLoadAs is like startLoad, for a client that logs in.
+// startLoadAs is like startLoad but uses the given client config, for example to authenticate.
 func startLoadAs(t *testing.T, topic string, brokers []string, config *sarama.Config) *load {
 	t.Helper()
 	l := &load{topic: topic, brokers: brokers, config: config, acked: map[int]bool{}}
@@ -89,20 +90,20 @@ func loadConfig() *sarama.Config {
 	c := sarama.NewConfig()
 	c.Version = sarama.V3_9_2_0
 	c.Metadata.AllowAutoTopicCreation = false
-	// Brokers that have just started, on a busy machine, take longer than sarama's 3 seconds for
-	// a topic. They make it all the same, so that a repeated request would find it there.
+	// On a busy host, freshly started brokers can take longer than sarama's default of 3s to create a topic.
+	// The topic is still created, so a retry would fail because it already exists.
 	c.Admin.Timeout = c.Net.ReadTimeout - time.Second
 	c.Producer.RequiredAcks, c.Producer.Idempotent = sarama.WaitForAll, true
 	c.Producer.Return.Successes, c.Producer.Return.Errors = true, true
 	c.Producer.Partitioner = sarama.NewRoundRobinPartitioner
 	c.Net.MaxOpenRequests = 1
-	// A broker that dies is missed after its session at the latest.
+	// Retry for long enough to outlast a dead broker's session timeout.
 	c.Producer.Retry.Max, c.Producer.Retry.Backoff = 600, 100*time.Millisecond
 	return c
 }
 
-// leaderRetries makes the producer look for a leader as long as a message may wait, 250 ms apart.
-// The library fails the message when they are used up, also while the only broker restarts.
+// leaderRetries is the number of metadata retries, 250ms apart, that fit in loadTimeout. sarama fails a message
+// once they are exhausted, even if the only broker is merely restarting.
 const leaderRetries = int(loadTimeout / (250 * time.Millisecond))
 
 func (l *load) send(ctx context.Context) {
@@ -121,8 +122,8 @@ func (l *load) send(ctx context.Context) {
 	}
 }
 
-// settle waits until the outcome of all messages is known: the library fails those
-// that it has to send again once it is told to end.
+// drain waits until every message has been acknowledged or has failed. Once the producer is closing, sarama
+// fails messages instead of retrying them.
 func (l *load) drain() {
 	for deadline := time.Now().Add(loadTimeout); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		l.mu.Lock()
@@ -150,8 +151,8 @@ func (l *load) collectErrors() {
 	}
 }
 
-// finish ends the load and counts, from the topic's first offset: each message
-// was acknowledged, is there, and is there once.
+// finish stops the producer and reads the topic from the beginning. It checks that every message was
+// acknowledged and appears exactly once, in order.
 func (l *load) finish(t *testing.T) {
 	t.Helper()
 	l.stop()
@@ -185,8 +186,8 @@ func (l *load) finish(t *testing.T) {
 	t.Logf("%d messages acknowledged and read back once, in order", len(found))
 }
 
-// read counts how often each message is on the topic, and how many follow a
-// later one of their partition.
+// read returns the number of occurrences of each message in the topic, and the number of messages that are out
+// of order within their partition.
 func (l *load) read(ctx context.Context) (found map[int]int, disordered int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
@@ -246,7 +247,7 @@ func (l *load) readPartition(ctx context.Context, client sarama.Client, consumer
 	}
 }
 
-// unpreferred returns the partitions that are not led by their preferred leader.
+// unpreferred returns the partitions whose leader is not the preferred replica.
 func unpreferred(t *testing.T, brokers []string) []string {
 	t.Helper()
 	admin, err := sarama.NewClusterAdmin(brokers, loadConfig())
@@ -274,7 +275,7 @@ func unpreferred(t *testing.T, brokers []string) []string {
 	return all
 }
 
-// number writes numbered messages, all acknowledged.
+// produceNumbered writes count numbered messages and waits for them to be acknowledged.
 func produceNumbered(t *testing.T, brokers []string, topic string, count int) {
 	t.Helper()
 	producer, err := sarama.NewSyncProducer(brokers, loadConfig())
@@ -296,20 +297,20 @@ func produceNumbered(t *testing.T, brokers []string, topic string, count int) {
 	}
 }
 
-// countedMessages is the number of messages that were lost when an empty broker
-// became the leader.
+// countedMessages is the number of messages written by the data loss tests. It matches the number once lost
+// when an empty broker became leader.
 const countedMessages = 1000
 
-// handMade is a cluster that was set up the article's way: a user fams, a
-// directory below his home, files by hand, and nohup. His home is closed to
-// others, his shell greets him at each command, and the last machine's servers are
-// started by units that he wrote, of which the broker's requires ZooKeeper's.
+// existingCluster is an unmanaged cluster installed as the article describes: under the home directory of a
+// user fams, with handwritten config files, and started with nohup. To make adoption harder, the home directory
+// is private, the user's shell prints a greeting for every command, and the last machine's servers run under
+// custom units in which Kafka requires ZooKeeper.
 type existingCluster struct {
 	machines []testenv.Machine
 	brokers  []string
 }
 
-// wantKept checks that each message is there once and in order.
+// wantMessages checks that the topic holds each of count numbered messages exactly once and in order.
 func (h existingCluster) wantMessages(t *testing.T, topic string, count int) {
 	t.Helper()
 	l := &load{topic: topic, brokers: h.brokers, config: loadConfig()}

@@ -61,11 +61,11 @@ func TestLock_ExpiresAfterSilentDisconnect_Soak(t *testing.T) {
 	if err := lock.Lost(); !isErrorType[*provision.LockLostError](err) {
 		t.Errorf("got %v, want that the vanished run knows that it lost its lock", err)
 	}
-	// Its other script ended with the lock, and did nothing more.
+	// The run's other script must be terminated when the lock expires, before it runs another command.
 	on(t, p.at, "for i in $(seq 50); do pgrep -f waits-for-its-[i]nput >/dev/null || exit 0; sleep 0.1; done; pgrep -af waits-for-its-[i]nput; exit 1")
 	on(t, p.at, "! test -e /run/weir/went-on")
 
-	// A run that still sends something keeps its lock for longer than the timeout.
+	// A run that keeps sending heartbeats holds its lock for longer than the timeout.
 	_, err = provision.Acquire(t.Context(), dial(t, p.at), "carl's run")
 	if !errors.As(err, &locked) || locked.Silent > 15*time.Second {
 		t.Errorf("got %v, want that bert's run has the lock and was heard of", err)
@@ -81,7 +81,7 @@ func (d dialer) DialContext(ctx context.Context, network, address string) (net.C
 	return d(ctx, network, address)
 }
 
-// is reports whether an error is, or wraps, one of a type.
+// isErrorType reports whether err is or wraps an error of type E.
 func isErrorType[E error](err error) bool {
 	var e E
 	return errors.As(err, &e)

@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	// lockGone bounds how long a lock may outlive its connection: sshd notices
-	// the end of one at once, and ends what ran in it, however busy the computer is.
+	// lockGone bounds how long a lock may outlive a closed connection, even on a busy host. sshd detects the
+	// close immediately and terminates the connection's processes.
 	lockGone = 20 * time.Second
-	// lockStale bounds how long a lock may outlive a run that vanished: as long
-	// as a person is told, and what a busy computer needs to look.
+	// lockStale bounds how long a lock may outlive a run that disappeared without closing its connection: the
+	// timeout quoted to users, plus slack for a busy host.
 	lockStale = 60 * time.Second
 )
 
-// take takes the machine's lock as soon as it is free.
+// acquireLock acquires the machine's lock, retrying for up to within.
 func acquireLock(t *testing.T, r remote.Runner, holder string, within time.Duration) *provision.Lock {
 	t.Helper()
 	for deadline := time.Now().Add(within); ; {
@@ -55,7 +55,7 @@ func TestLock_ReportsHolderAndIsReleasedOnDisconnect(t *testing.T) {
 	if err := lock.Lost(); !errors.As(err, &lost) || lost.Machine != p.at.Name {
 		t.Errorf("got %v, want that the first lock is lost", err)
 	}
-	lock.Release() // does nothing, and does not wait
+	lock.Release() // a no-op that must not block
 	again.Release()
 	acquireLock(t, second, "bert's run", 0)
 }

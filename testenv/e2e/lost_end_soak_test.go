@@ -13,10 +13,10 @@ import (
 	"weir/jobs/popularity/fetch"
 )
 
-// A replica that was not in sync became the leader (an unclean election), and others wrote
-// where the lost records had been: a reader of those records must not continue.
+// After an unclean leader election, new records overwrite the offsets of the lost ones. A reader that had
+// consumed the lost records must detect the divergence and stop.
 func TestFetch_DetectsLogTruncation_Soak(t *testing.T) {
-	l := newFloodTopic(t, "lost-end-of-others") // for its client; it is not written to
+	l := newFloodTopic(t, "lost-end-of-others") // used only for its clients; nothing is written to this topic
 	const topic = "lost-end"
 	seedTopicOn(t, topic, 0, 1)
 	yes := "true"
@@ -44,7 +44,7 @@ func TestFetch_DetectsLogTruncation_Soak(t *testing.T) {
 	do(start, "weir-2")
 	l.until("all brokers are in sync", l.healthy)
 
-	const lostEpoch = 1 // of broker 1; 0 was broker 0's
+	const lostEpoch = 1 // broker 1 led in epoch 1, broker 0 in epoch 0
 	place := fetch.Position{Topic: topic, Next: countedMessages + 5, LeaderEpoch: lostEpoch}
 	ctx, cancel := context.WithTimeout(t.Context(), floodTimeout)
 	defer cancel()

@@ -21,7 +21,7 @@ import (
 
 const lostStack = "e2e-lost"
 
-// lost is a closed cluster on machines of one's own, and the computer from which it is managed.
+// lostStateCluster is a secured cluster on SSH machines, together with the project that manages it.
 type lostStateCluster struct {
 	project
 	machines []testenv.Machine
@@ -50,7 +50,8 @@ func newLostStateCluster(t *testing.T, numbers ...int) lostStateCluster {
 	return l
 }
 
-// lose leaves the stack file as Git has it, and the machines.
+// loseState deletes all local state, leaving only the machines and the stack file as it would be committed to
+// Git.
 func (l lostStateCluster) loseState(t *testing.T) {
 	t.Helper()
 	file := filepath.Join(l.dir, "Pulumi."+lostStack+".yaml")
@@ -84,7 +85,7 @@ func (l lostStateCluster) at(port int) (all []string) {
 	return all
 }
 
-// staysClosed looks, until the test ends, for the ports that a closed cluster does not have.
+// watchPlaintextPorts fails the test if a plaintext port opens at any time before the test ends.
 func (l lostStateCluster) watchPlaintextPorts(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	var done sync.WaitGroup
@@ -103,7 +104,8 @@ func (l lostStateCluster) watchPlaintextPorts(t *testing.T) {
 	t.Cleanup(func() { stop(); done.Wait() })
 }
 
-// A closed cluster whose stack lost its state is managed again, and clients go on with the password that they have.
+// A secured cluster can be managed again after its stack state is lost, and existing client passwords keep
+// working.
 func TestSecuredCluster_SurvivesStateLoss_Soak(t *testing.T) {
 	for _, numbers := range [][]int{{41}, {41, 42, 43}} {
 		t.Run(fmt.Sprintf("%d machines", len(numbers)), func(t *testing.T) {
@@ -135,7 +137,7 @@ func TestSecuredCluster_SurvivesStateLoss_Soak(t *testing.T) {
 			}
 
 			l.loseState(t)
-			l.each(t, "rm /etc/weir/kafka/authority-*.key") // which earlier versions did not write
+			l.each(t, "rm /etc/weir/kafka/authority-*.key") // earlier versions did not store the CA key on the machines
 			wantAll(t, l.mustOps(t, 0, "up", "--stack", lostStack, "--yes").all(), "shop --end-old="+access.SCRAM256)
 			l.mustOps(t, 0, "user", "password", "shop", "--end-old="+access.SCRAM256, "--yes", "--stack", lostStack)
 			up()

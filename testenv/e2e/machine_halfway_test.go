@@ -20,7 +20,7 @@ import (
 	"weir/testenv"
 )
 
-// engineUntil returns the provider as Pulumi's engine uses it, until ctx ends.
+// providerServer returns a server that drives the provider the way the Pulumi engine does, until ctx is done.
 func providerServer(ctx context.Context, t *testing.T) integration.Server {
 	t.Helper()
 	env := &provider.Env{Fleet: &fleet.Fleet{Pool: remote.NewPool()}}
@@ -36,8 +36,8 @@ func providerServer(ctx context.Context, t *testing.T) integration.Server {
 	return server
 }
 
-// A container whose boot was cut off would run on, known to nobody, once its machine
-// is taken out of the stack file.
+// A container whose boot was interrupted must be recorded in the state. Otherwise it would keep running
+// untracked after its machine is removed from the stack file.
 func TestMachine_RecoversWhenBootIsCutOff(t *testing.T) {
 	const name = "halfway"
 	at := testenv.Machine{Stack: bareStack, Name: name}
@@ -51,7 +51,7 @@ func TestMachine_RecoversWhenBootIsCutOff(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	bareMachine(t, 1) // the network and the image are there: what is cut off is the boot
+	bareMachine(t, 1) // create the network and image first, so that the cancellation hits the boot
 	ctx, cut := context.WithCancel(t.Context())
 	go func() {
 		defer cut()

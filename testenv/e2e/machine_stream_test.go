@@ -14,7 +14,7 @@ import (
 	"weir/provision/remote"
 )
 
-// faulty damages the input of a plan's steps on its way to the machine.
+// corruptingRunner corrupts the stdin of apply scripts on its way to the machine.
 type corruptingRunner struct {
 	remote.Runner
 	corrupt func(io.Reader) io.Reader
@@ -27,7 +27,7 @@ func (f corruptingRunner) Run(ctx context.Context, s remote.Script) (remote.Resu
 	return f.Runner.Run(ctx, s)
 }
 
-// damages holds the ways in which a network or a full disk damages a stream.
+// corruptions lists the ways in which a network or a full disk can corrupt a stream.
 var corruptions = map[string]func(io.Reader) io.Reader{
 	"with one bit changed": func(r io.Reader) io.Reader {
 		content, _ := io.ReadAll(r)
@@ -106,7 +106,7 @@ func TestRelease_UnpackVerifyAndRepair(t *testing.T) {
 	}
 }
 
-// pack makes a release of one program, and has p.packs find it.
+// pack creates a release that contains a single program and registers it with p.packs.
 func (p *machineConn) pack(t *testing.T, program string) provision.Release {
 	t.Helper()
 	lock, err := release.FromFiles("hello", "", release.File{Place: "bin/hello", Path: newFile(t, "hello", program), Executable: true})

@@ -14,18 +14,18 @@ import (
 	"weir/testenv"
 )
 
-// plainCluster is the cluster that these tests' machine belongs to.
+// plainCluster is the cluster name used by the single-machine provisioning tests.
 const plainCluster = "plain"
 
-// plain is a bare machine and a connection to it.
+// machineConn is a bare machine and an SSH connection to it.
 type machineConn struct {
 	at testenv.Machine
 	*remote.Client
 	packs provision.Packs
 }
 
-// connect returns the machine of these tests. Each test has a component of its
-// own there, and takes it off when it ends.
+// connect connects to the machine shared by the provisioning tests. Each test installs a separate component on
+// it and removes the component afterwards.
 func connect(t *testing.T) machineConn {
 	t.Helper()
 	m := bareMachine(t, 4)
@@ -63,8 +63,7 @@ func (p machineConn) apply(ctx context.Context, plan provision.Plan) error {
 	return provision.Apply(ctx, p, plan, provision.Switch, p.packs, nil)
 }
 
-// converge applies a state to the machine, and expects no difference afterwards. It
-// returns the plan that was carried out.
+// converge applies a desired state, checks that no difference remains, and returns the plan that it applied.
 func (p machineConn) converge(t *testing.T, want provision.State) provision.Plan {
 	t.Helper()
 	plan := p.diff(t, want)
@@ -77,7 +76,7 @@ func (p machineConn) converge(t *testing.T, want provision.State) provision.Plan
 	return plan
 }
 
-// owned puts a component on the machine, and takes it off when the test ends.
+// install installs a component and removes it when the test ends.
 func (p machineConn) install(t *testing.T, want provision.State) provision.Plan {
 	t.Helper()
 	t.Cleanup(func() {
@@ -113,15 +112,14 @@ func steps(p provision.Plan) string {
 	return b.String()
 }
 
-// does reports whether a plan has a step of that kind.
+// hasStep reports whether a plan has a step with the given action, kind and target.
 func hasStep(p provision.Plan, action provision.Action, kind, target string) bool {
 	return slices.ContainsFunc(p.Steps, func(s provision.Step) bool {
 		return s.Action == action && s.Kind == kind && s.Target == target
 	})
 }
 
-// sleeper returns a component with a service that does nothing, one file that the
-// service watches, and one that it does not.
+// sleeper returns a component with an idle service, one file that the service watches, and one that it ignores.
 func sleeper(component string) provision.State {
 	dir, unit := "/etc/weir/"+component, "weir-"+component+".service"
 	unitFile := "/etc/systemd/system/" + unit
@@ -185,13 +183,13 @@ func TestApply_RestartsOnlyServicesWatchingChangedFile(t *testing.T) {
 	p.install(t, two)
 	before := []string{p.pid(t, "weir-one.service"), p.pid(t, "weir-two.service")}
 
-	one.Files[1].Content, two.Files[1].Content = "2\n", "2\n" // ignored
+	one.Files[1].Content, two.Files[1].Content = "2\n", "2\n" // the unwatched file
 	p.converge(t, one)
 	p.converge(t, two)
 	if now := p.pid(t, "weir-one.service"); now != before[0] {
 		t.Errorf("a file that nobody watches restarted the service: pid %s, before %s", now, before[0])
 	}
-	one.Files[0].Content = "2\n" // watched
+	one.Files[0].Content = "2\n" // the watched file
 	p.converge(t, one)
 	if now := p.pid(t, "weir-one.service"); now == before[0] {
 		t.Error("the watched file was changed, and the service was not restarted")
@@ -207,12 +205,12 @@ func TestApply_EnablesBootUnitWithoutDaemonReload(t *testing.T) {
 	want := sleeper("boot")
 	want.Services = []provision.Service{{Unit: "weir-boot.service", AtBoot: true}}
 	before := read()
-	p.install(t, want) // which finds the unit enabled, and no reload owed
+	p.install(t, want) // also checks that the unit is enabled and no reload is pending
 	if now := read(); now != before {
 		t.Errorf("systemd read all units again: at %s, before at %s", now, before)
 	}
 
-	// One that systemd still has as it was, as it failed, is read again.
+	// systemd keeps a failed unit's old definition in memory, so in that case a reload is required.
 	stale := sleeper("stale")
 	stale.Services = []provision.Service{{Unit: "weir-stale.service", AtBoot: true}}
 	undo(t, p.at, "systemctl reset-failed weir-stale.service || true")
@@ -252,13 +250,12 @@ func TestApply_CompletesPendingRestart(t *testing.T) {
 	}
 }
 
-// byHand is a manual change on a machine, with the expected messages and actions of weir.
+// driftCase is a manual change to a machine, with the drift report and repair that weir should produce.
 type driftCase struct {
 	name, script string
-	// kind, target and the beginning of found describe the difference that is listed.
+	// kind and target identify the expected difference, and found is a prefix of its Found field.
 	kind, target, found string
-	// heals is the action that repairs the target; restarts tells whether the
-	// service is another process afterwards.
+	// repair is the action that fixes the target. restarts is true if the repair restarts the service.
 	repair   provision.Action
 	restarts bool
 }

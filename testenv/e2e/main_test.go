@@ -1,9 +1,8 @@
-// Package e2e tests weir from end to end: real containers with systemd and
-// sshd, real SSH, real ZooKeeper and Kafka, and the programs that people run.
+// Package e2e contains weir's end-to-end tests. They run the real binaries against real ZooKeeper and Kafka
+// servers, over SSH, in containers with systemd.
 //
-// One cluster serves all tests. The first test that needs it brings it up, and the
-// last one, which tests just that, takes it down. Each test leaves the cluster
-// healthy.
+// Most tests share one cluster. The first test that needs it brings it up, and the last test, which covers ops
+// down, removes it. Every test must leave the cluster healthy.
 package e2e
 
 import (
@@ -29,32 +28,31 @@ import (
 	"weir/testenv"
 )
 
-// stackName is the stack of the shared cluster; the machines of bareStack belong to
-// no cluster. The variables allow two runs on one computer: each removes the
-// remains of its own stacks.
+// stackName is the stack of the shared cluster, and bareStack is the stack of machines that belong to no
+// cluster. Overriding them lets two test runs share a host, because each run cleans up only its own stacks.
 var (
 	stackName = cmp.Or(os.Getenv("WEIR_E2E_STACK"), "e2e")
 	bareStack = cmp.Or(os.Getenv("WEIR_E2E_BARE"), "e2e-bare")
-	// bareSystem is the distribution of bare machines, if that is not Debian: with
-	// another name for their stack, their tests can run on another distribution.
+	// bareSystem is the Linux distribution of the bare machines, or "" for Debian. Set it together with a
+	// different bareStack to run their tests on another distribution.
 	bareSystem = os.Getenv("WEIR_E2E_SYSTEM")
 	bareSubnet = cmp.Or(os.Getenv("WEIR_E2E_BARE_SUBNET"), "172.30.79.0/24")
 )
 
-// classes is the directory in which all machines keep their archives of Java classes: with
-// them, servers start with half the work. Some tests use another directory later.
+// classes is the directory in which all machines share their Java class data archives, which halve the cost of
+// starting a server. Some tests later switch to another directory.
 var classes = release.Shared()
 
-// quickJVM starts in half the time, and is found again on the command line.
+// quickJVM holds JVM options that halve startup time. Tests also look for them on a server's command line.
 const quickJVM = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
 
-// keptProject is a directory in which the shared cluster's project is kept, and
-// with it the cluster. It is for work on one test, without the wait for a new
-// cluster each time. The test of down removes it.
+// keptProject, if set, is a directory that preserves the shared cluster's project, and therefore the cluster,
+// between runs. This avoids waiting for a new cluster when iterating on a single test. The ops down test still
+// removes the cluster.
 var keptProject = os.Getenv("WEIR_E2E_KEEP")
 
-// stackConfig is the config of the shared cluster. It notices a dead broker after 6 s, the
-// clusters that tests take over after the usual 18 s.
+// stackConfig is the config of the shared cluster. It detects a dead broker after 6s, whereas the clusters in
+// the adoption tests use the default of 18s.
 const stackConfig = `config:
   weir:cluster:
     machines:
@@ -83,7 +81,7 @@ const sweepTimeout = 2 * time.Minute
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	if flag.Lookup("test.list").Value.String() != "" { // it runs nothing, and removes nothing
+	if flag.Lookup("test.list").Value.String() != "" { // listing tests must not run or remove anything
 		os.Exit(m.Run())
 	}
 	os.Exit(run(m))
@@ -103,7 +101,7 @@ func run(m *testing.M) int {
 		shared.project, err = newProject(dir)
 	}
 	if err == nil {
-		err = sweep(ctx) // what a killed run left
+		err = sweep(ctx) // clean up after a killed run
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "end-to-end tests cannot begin:", err)
@@ -118,8 +116,8 @@ func run(m *testing.M) int {
 	return code
 }
 
-// alone returns an error if another run uses the same stacks, as the machines of that
-// run would be removed. The locks are held until this process ends.
+// lockStacks locks this run's stacks until the process exits. It returns an error if another run is using them,
+// because this run would remove that run's machines.
 func lockStacks() error {
 	for _, stack := range []string{stackName, bareStack} {
 		file, err := os.OpenFile(filepath.Join(os.TempDir(), "weir-e2e-"+stack+".lock"), os.O_CREATE|os.O_RDWR, 0o600)
@@ -134,7 +132,7 @@ func lockStacks() error {
 	return nil
 }
 
-// locks keeps the lock files from the garbage collector, which would close them.
+// locks keeps the lock files reachable so that the garbage collector does not close them.
 var locks []*os.File
 
 func projectDir() (string, error) {
@@ -159,8 +157,8 @@ func sweep(ctx context.Context) error {
 	return nil
 }
 
-// cluster returns the shared cluster, healthy. The first call brings it up; its
-// first `ops up` is killed in the middle, as the next must finish its work.
+// cluster returns the shared cluster once it is healthy. The first call brings it up, and kills the first `ops
+// up` partway through to test that the next one completes the install.
 func cluster(t *testing.T) project {
 	t.Helper()
 	shared.once.Do(func() { shared.err = bringUp(t) })
@@ -181,8 +179,8 @@ func cluster(t *testing.T) project {
 	return shared.project
 }
 
-// elect gives partitions back to their preferred leaders, which a test before took
-// them from: brokers do so by themselves only minutes later.
+// elect runs a preferred leader election to undo leadership changes from earlier tests. The brokers would take
+// minutes to rebalance leaders on their own.
 func elect(t *testing.T, brokers []string) {
 	t.Helper()
 	admin, err := sarama.NewClusterAdmin(brokers, loadConfig())
@@ -208,9 +206,8 @@ func elect(t *testing.T, brokers []string) {
 	eventually(t, "every partition is led as it should be", func() bool { return len(unpreferred(t, brokers)) == 0 })
 }
 
-// inSync returns an error unless a cluster's brokers know each other and are in
-// sync everywhere. Each broker is asked over a connection of its own: a dead one
-// may be in sync in the eyes of others until its session ends.
+// inSync returns an error unless every broker knows all the others and no partition is under-replicated. It
+// queries each broker directly, because a dead broker can stay in the ISR until its session expires.
 func inSync(brokers []string) error {
 	for _, broker := range brokers {
 		if err := checkBrokerMetadata(broker, len(brokers)); err != nil {
@@ -263,7 +260,7 @@ func bringUp(t *testing.T) error {
 		return err
 	}
 	if keptProject == "" {
-		// A machine that does not exist yet has none of them: it is asked again.
+		// Exec fails until the machine exists, in which case the caller polls again.
 		begun := func(ctx context.Context) bool {
 			out, err := machine("weir-2").Exec(ctx, "ls", "/etc/weir")
 			return err == nil && strings.Contains(out, "kafka")
@@ -283,7 +280,7 @@ func bringUp(t *testing.T) error {
 	return nil
 }
 
-// killedUp begins a first install and kills it, with all of its processes, as soon as when holds.
+// killUpWhen starts ops up and kills it, along with all its child processes, as soon as when returns true.
 func killUpWhen(t *testing.T, p project, stack string, when func(context.Context) bool, args ...string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), opsTimeout)
 	defer cancel()
@@ -309,11 +306,11 @@ func killUpWhen(t *testing.T, p project, stack string, when func(context.Context
 	}
 }
 
-// machine returns a machine of the shared cluster, for changes to it from outside.
+// machine returns a handle to a machine of the shared cluster, for manipulating it through Docker.
 func machine(name string) testenv.Machine { return testenv.Machine{Stack: stackName, Name: name} }
 
-// brokers of the shared cluster, as this computer reaches them.
+// brokers holds the addresses of the shared cluster's brokers, as seen from the host.
 var brokers = []string{"172.30.78.11:9092", "172.30.78.12:9092", "172.30.78.13:9092"}
 
-// database is the PostgreSQL server for the trials that need one.
+// database is the PostgreSQL server for tests that need one.
 var database postgrestest.Server

@@ -13,7 +13,7 @@ import (
 	"weir/testenv"
 )
 
-// fromManual returns the program in a language that a page of the manual has.
+// fromManual returns the first code block in the given language from a page of the manual.
 func fromManual(t *testing.T, page, language string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(repositoryOf(t), "docs", page))
@@ -27,7 +27,7 @@ func fromManual(t *testing.T, page, language string) string {
 	return string(found[1])
 }
 
-// inProject returns a shell in a project of a person's own, with these files beside Pulumi.yaml.
+// inProject creates a standalone Pulumi project with the given files and returns a shell in it.
 func inProject(t *testing.T, stack string, files map[string]string) shell {
 	t.Helper()
 	p, err := newProject(t.TempDir())
@@ -49,7 +49,7 @@ func inProject(t *testing.T, stack string, files map[string]string) shell {
 			t.Error(err)
 		}
 	}
-	sweep() // what a killed run left
+	sweep() // clean up after a killed run
 	t.Cleanup(sweep)
 	return shell{p, stack, dir + string(os.PathListSeparator) + os.Getenv("PATH")}
 }
@@ -73,7 +73,7 @@ func TestManual_GoExampleRuns_Soak(t *testing.T) {
 	s.must(t, 0, "pulumi destroy --yes")
 }
 
-// yamlHost is Pulumi's program for projects in YAML, which its releases come with.
+// yamlHost is Pulumi's YAML language host, which is normally bundled with Pulumi releases.
 const yamlHost = "github.com/pulumi/pulumi-yaml/cmd/pulumi-language-yaml@v1.36.0"
 
 func TestManual_YAMLExampleRuns_Soak(t *testing.T) {

@@ -14,7 +14,8 @@ import (
 	"weir/testenv"
 )
 
-// passed returns a condition: a machine's file has a line that shows how far a migration is.
+// configHasLine returns a condition that holds once a config file on migrate-2 has a line matching the pattern.
+// Tests use it to track a migration's progress.
 func configHasLine(file, line string) func(context.Context) bool {
 	m := testenv.Machine{Stack: migrateStack, Name: "migrate-2"}
 	return func(ctx context.Context) bool {
@@ -23,7 +24,7 @@ func configHasLine(file, line string) func(context.Context) bool {
 	}
 }
 
-// There, back, and there for good.
+// The cluster migrates to KRaft, rolls back, then migrates again and finalizes.
 func TestMigration_RollbackThenFinalize_Soak(t *testing.T) {
 	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
@@ -37,7 +38,7 @@ func TestMigration_RollbackThenFinalize_Soak(t *testing.T) {
 	l.finish(t)
 }
 
-// settingChanged gives running brokers a setting, and takes it back.
+// testDynamicSetting applies a setting to the running brokers and then reverts it.
 func (m migratingCluster) testDynamicSetting(t *testing.T, mode string) {
 	t.Helper()
 	current := func() string {
@@ -56,7 +57,7 @@ func (m migratingCluster) testDynamicSetting(t *testing.T, mode string) {
 	}
 }
 
-// phase is a phase of a migration, with the condition that it has begun.
+// phase is a migration phase, with a condition that holds once it has started.
 type phase struct {
 	name string
 	when func(context.Context) bool
@@ -70,7 +71,7 @@ func phasesToKRaft() []phase {
 	}
 }
 
-// cutOff begins the migration, and kills it in a phase.
+// killInPhase starts the migration and kills the run when it reaches phase p.
 func (m migratingCluster) killInPhase(t *testing.T, p phase) {
 	t.Helper()
 	m.declare(t, "kraft")
@@ -79,7 +80,7 @@ func (m migratingCluster) killInPhase(t *testing.T, p phase) {
 	}
 }
 
-// A run is killed in each phase, and the cluster goes back from there.
+// A run is killed in each phase, and the migration is rolled back each time.
 func TestMigration_RollsBackFromAnyPhase_Soak(t *testing.T) {
 	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
@@ -91,7 +92,7 @@ func TestMigration_RollsBackFromAnyPhase_Soak(t *testing.T) {
 	l.finish(t)
 }
 
-// A run is killed in each phase, and the next goes on from there.
+// A run is killed in each phase, and the next run resumes the migration.
 func TestMigration_ResumesFromAnyPhase_Soak(t *testing.T) {
 	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
@@ -115,13 +116,13 @@ func TestMigration_ResumesFromAnyPhase_Soak(t *testing.T) {
 	l.finish(t)
 }
 
-// agreed checks that ops status reports the same controller for all brokers, while some still use
-// ZooKeeper: those name another one each time.
+// wantSameController checks that ops status reports the same controller for every broker. Brokers still in
+// ZooKeeper mode name a different controller in each response.
 func (m migratingCluster) wantSameController(t *testing.T) {
 	t.Helper()
 	for range 5 {
 		var current status.Status
-		r, err := m.ops(t.Context(), "status", "--stack", migrateStack, "-o", "json") // a broker may be down
+		r, err := m.ops(t.Context(), "status", "--stack", migrateStack, "-o", "json") // ignore the exit code, because a broker may be down
 		if err == nil {
 			err = json.Unmarshal([]byte(r.stdout), &current)
 		}
@@ -136,8 +137,8 @@ func (m migratingCluster) wantSameController(t *testing.T) {
 	}
 }
 
-// upgraded brings the cluster to Kafka 4.4, with its feature levels: Kafka 3.9 remembers the
-// controllers of the migration, and would not raise any for their sake.
+// testUpgrade upgrades the cluster to Kafka 4.4 and finalizes its feature levels. Kafka 3.9 keeps the
+// registrations of the migration's controllers, which would otherwise block finalization.
 func (m migratingCluster) testUpgrade(t *testing.T) {
 	t.Helper()
 	if err := m.write(migrateStack, strings.Replace(m.config("finished"), "heap: 320m", "version: 4.4.0, heap: 320m", 1)); err != nil {
@@ -148,8 +149,8 @@ func (m migratingCluster) testUpgrade(t *testing.T) {
 	m.wantNoChanges(t)
 }
 
-// A majority of the controllers starts first, and has copied all when the run is gone. The next
-// one begins with the controller that is missing, also where settings were changed.
+// The run is killed after starting only a majority of the controllers, which then copy the metadata. The next
+// run must start the missing controller first, even if settings have changed.
 func TestMigration_StartsMissingControllerFirst_Soak(t *testing.T) {
 	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
@@ -174,7 +175,7 @@ func TestMigration_StartsMissingControllerFirst_Soak(t *testing.T) {
 	l.finish(t)
 }
 
-// The controllers wait for all brokers. One that does not find them is restarted.
+// The controllers wait for every broker, so a broker that cannot find them must be restarted.
 func TestMigration_RestartsBrokerThatCannotFindControllers_Soak(t *testing.T) {
 	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
@@ -183,8 +184,8 @@ func TestMigration_RestartsBrokerThatCannotFindControllers_Soak(t *testing.T) {
 	if err := killUpWhen(t, m.project, migrateStack, configHasLine("server.properties", migrationEnabled)); err != nil {
 		t.Fatal(err)
 	}
-	// The broker's file is as declared, but its process has not read it. The work that the
-	// killed run had begun on the machine ends first.
+	// Leave the broker with a correct config file that its process has not loaded. First wait for any work that
+	// the killed run started on the machine.
 	broker := testenv.Machine{Stack: migrateStack, Name: "migrate-2"}
 	eventually(t, "the broker runs for ten seconds", func() bool {
 		return strings.TrimSpace(on(t, broker, `pid=$(systemctl show --property=MainPID --value weir-kafka.service)
@@ -205,8 +206,8 @@ rm -f /run/weir/restart/weir-kafka.service`)
 	l.finish(t)
 }
 
-// The controllers take over once all brokers are there. One that comes back just then has to
-// get in sync again: its leaders may have lost what they asked for.
+// The controllers take over once all brokers have registered. A broker that returns at that moment must still
+// rejoin the ISR, even though the partition leaders' requests may have been lost in the handover.
 func TestMigration_BrokerRejoinsDuringControllerHandover_Soak(t *testing.T) {
 	m := newMigratingCluster(t)
 	l := startLoad(t, "loaded", m.brokers)
@@ -224,7 +225,7 @@ func TestMigration_BrokerRejoinsDuringControllerHandover_Soak(t *testing.T) {
 	started := configHasLine("controller.properties", "^process.roles=controller$")
 	eventuallyWithin(t, opsTimeout, "controllers start", func() bool { return started(t.Context()) })
 	on(t, broker, "systemctl stop weir-kafka.service")
-	time.Sleep(30 * time.Second) // they wait for it meanwhile
+	time.Sleep(30 * time.Second) // the controllers wait for the broker during this time
 	on(t, broker, "systemctl start weir-kafka.service")
 	if a := <-ended; a.error != nil || a.code != 0 {
 		t.Fatalf("%v, exit code %d\n%s", a.error, a.code, a.all())

@@ -10,7 +10,7 @@ import (
 	"weir/testenv"
 )
 
-// migrateStack is a cluster that migrates from ZooKeeper to KRaft.
+// migrateStack is the stack of a cluster that migrates from ZooKeeper to KRaft.
 var migrateStack = stackName + "-migrate"
 
 const migrateConfig = `config:
@@ -26,21 +26,20 @@ const migrateConfig = `config:
       - {name: orders, partitions: 3, config: {retention.ms: 86400000}}
 `
 
-// migrating is such a cluster, and its project.
+// migratingCluster is the project and brokers of migrateStack.
 type migratingCluster struct {
 	project
 	brokers []string
 }
 
-// newMigrating brings the cluster up with ZooKeeper; its machines are removed when the
-// test ends.
+// newMigratingCluster brings up the cluster in ZooKeeper mode. Its machines are removed when the test ends.
 func newMigratingCluster(t *testing.T) migratingCluster {
 	t.Helper()
 	m := migratingCluster{project: newTestProject(t)}
 	for i := range 3 {
 		m.brokers = append(m.brokers, fmt.Sprintf("172.30.101.%d:9092", 11+i))
 	}
-	if _, err := testenv.Sweep(t.Context(), migrateStack); err != nil { // what a killed run left
+	if _, err := testenv.Sweep(t.Context(), migrateStack); err != nil { // clean up after a killed run
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -53,7 +52,7 @@ func newMigratingCluster(t *testing.T) migratingCluster {
 	return m
 }
 
-// config returns the stack with a mode; "finished" is kraft without the ensemble.
+// config returns the stack file for the given mode. The mode "finished" means KRaft with ZooKeeper removed.
 func (m migratingCluster) config(mode string) string {
 	if mode == "finished" {
 		return strings.Replace(m.config("kraft"), "    zookeeper: {heap", "    # zookeeper: {heap", 1)
@@ -61,7 +60,7 @@ func (m migratingCluster) config(mode string) string {
 	return strings.Replace(migrateConfig, "mode: zookeeper", "mode: "+mode, 1)
 }
 
-// declare writes the stack with a mode.
+// declare writes the stack file for the given mode.
 func (m migratingCluster) declare(t *testing.T, mode string) {
 	t.Helper()
 	if err := m.write(migrateStack, m.config(mode)); err != nil {
@@ -100,7 +99,7 @@ func (m migratingCluster) finish(t *testing.T) {
 	}
 }
 
-// unchanged checks that the cluster is as it is declared.
+// wantNoChanges checks that the cluster matches the stack file.
 func (m migratingCluster) wantNoChanges(t *testing.T) {
 	t.Helper()
 	wantAll(t, m.up(t, "--no-verify"), "nothing to change")

@@ -17,7 +17,7 @@ import (
 	"weir/provision/monitoring"
 )
 
-// quick is the section of a stack whose alerts do not wait.
+// fastAlerts returns a monitoring section in which alerts fire after only 5s.
 func fastAlerts(parts ...string) string {
 	var all []string
 	for _, a := range monitoring.Alerts {
@@ -46,7 +46,8 @@ func TestAlerts_FireOnClusterFaults_Soak(t *testing.T) {
 	w.firing(t, "PartitionsOffline", "PartitionsUnderMinIsr", "BrokerDown", "ReplicasBehind", "QuorumMemberMissing", "MetricsMissing", "LagGrows")
 	on(t, w.machines[1], "systemctl start weir-job-popularity.service weir-node-exporter.service")
 
-	// What is written now, the third broker does not have, and it leads where the second was the other replica.
+	// The third broker misses these records, and later wins an unclean election for the partitions that it
+	// shares with the second.
 	on(t, w.machines[0], "seq 1 1000 | /opt/weir/kafka/current/bin/kafka-console-producer.sh --bootstrap-server 172.30.137.11:9092 --topic unclean")
 	on(t, w.machines[1], stop)
 	w.firing(t, "NoController")
@@ -92,7 +93,8 @@ func TestAlerts_FireOnOverloadedSecuredCluster_Soak(t *testing.T) {
 	stop()
 }
 
-// hammer asks a broker for more than its one network thread can answer, and tries wrong passwords.
+// hammer saturates a broker's single network thread with requests and repeatedly authenticates with a wrong
+// password.
 func (c securedCluster) hammer(t *testing.T) (stop func()) {
 	t.Helper()
 	own := c.ca(t)

@@ -13,7 +13,7 @@ import (
 	"weir/testenv"
 )
 
-// watchedStack is a cluster that gets monitoring while it runs.
+// monitoredStack is the stack of a cluster to which monitoring is added while it is running.
 var monitoredStack = stackName + "-watched"
 
 const monitoredConfig = `config:
@@ -31,7 +31,7 @@ const monitoredConfig = `config:
       - {name: popularity, kind: popularity, machine: watched-2, topic: user-behavior-topic}
 `
 
-// watched is such a cluster, and its project.
+// monitoredCluster is the project and machines of monitoredStack.
 type monitoredCluster struct {
 	project
 	machines []testenv.Machine
@@ -43,7 +43,7 @@ func newMonitoredCluster(t *testing.T) monitoredCluster {
 	for i := range 3 {
 		w.machines = append(w.machines, testenv.Machine{Stack: monitoredStack, Name: fmt.Sprintf("watched-%d", i+1)})
 	}
-	if _, err := testenv.Sweep(t.Context(), monitoredStack); err != nil { // what a killed run left
+	if _, err := testenv.Sweep(t.Context(), monitoredStack); err != nil { // clean up after a killed run
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -54,7 +54,7 @@ func newMonitoredCluster(t *testing.T) monitoredCluster {
 	return w
 }
 
-// up runs `ops up` with a section about monitoring, or none.
+// up runs `ops up` with the given monitoring section, which may be empty.
 func (w monitoredCluster) up(t *testing.T, monitoring string) string {
 	t.Helper()
 	if err := w.write(monitoredStack, monitoredConfig+monitoring); err != nil {
@@ -71,7 +71,8 @@ func (w monitoredCluster) processes(t *testing.T) (all []string) {
 	return all
 }
 
-// firing waits until `ops status` shows all of some alerts, or where there are none, no alert.
+// firing waits until `ops status` shows all the given alerts. With no arguments, it waits until no alert is
+// firing.
 func (w monitoredCluster) firing(t *testing.T, alerts ...string) {
 	t.Helper()
 	w.alerts(t, monitoredStack, 4*time.Minute, alerts...)
@@ -89,7 +90,8 @@ func (p project) alerts(t *testing.T, stack string, within time.Duration, alerts
 	})
 }
 
-// Monitoring comes to a cluster that runs, without a restart; its alerts fire for their causes and no longer.
+// Monitoring is added to a running cluster without a restart. Alerts fire when a fault occurs and resolve once
+// it is fixed.
 func TestMonitoring_AlertsFireAndResolve(t *testing.T) {
 	w := newMonitoredCluster(t)
 	w.up(t, "")
@@ -101,7 +103,7 @@ func TestMonitoring_AlertsFireAndResolve(t *testing.T) {
 	}
 	wantAll(t, w.up(t, monitoring), "nothing to change")
 
-	on(t, w.machines[1], "systemctl stop weir-job-popularity.service") // it reads, and others write
+	on(t, w.machines[1], "systemctl stop weir-job-popularity.service") // stop the consumer so that its lag grows
 	wantNone(t, on(t, w.machines[0], curl("172.30.137.13:9391")), "kafka_server")
 	on(t, w.machines[2], "systemctl restart weir-kafka.service")
 	eventually(t, "metrics of a broker that was restarted", func() bool {
@@ -123,7 +125,8 @@ func TestMonitoring_AlertsFireAndResolve(t *testing.T) {
 	w.firing(t)
 }
 
-// curl returns a command that gets a page of metrics, for machines without curl.
+// curl returns a shell command that fetches /metrics from address. It uses bash because the machines do not
+// have curl.
 func curl(address string) string {
 	host, port, _ := strings.Cut(address, ":")
 	return "bash -c 'exec 3<>/dev/tcp/" + host + "/" + port + " && printf \"GET /metrics HTTP/1.0\\r\\n\\r\\n\" >&3 && cat <&3' 2>&1 || true"

@@ -18,7 +18,7 @@ func TestCommands_DoNotHangOnDeadBroker_Soak(t *testing.T) {
 		{[]string{"verify", "--only", "machines"}, 10, 30*time.Second + slack, []string{"weir-2"}},
 		{[]string{"doctor"}, 0, 15*time.Second + slack, []string{"answer; cluster id "}},
 		{[]string{"roll", "--dry-run"}, 0, 15*time.Second + slack, []string{"kafka (weir-kafka.service)", "weir-2"}},
-		// A broker that was killed is missed when its session ends, after 6 s.
+		// A killed broker is detected only when its session expires, after 6s.
 		{[]string{"bench", "producer", "--records", "1000", "--rate", "500", "--yes"}, 0, 40*time.Second + slack, []string{"failed 0, lost 0"}},
 		{[]string{"support-bundle", "--no-verify", "--file", dir + "/b.tar.gz"}, 0, 25*time.Second + slack, []string{dir + "/b.tar.gz\n"}},
 	})

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// bounded describes how a command must behave while something is broken: its exit
-// code, its time limit and the output that it must still show.
+// boundedCommand describes how a command must behave during a fault: its exit code, its time limit and the
+// output that it must still produce.
 type boundedCommand struct {
 	args   []string
 	code   int
@@ -19,8 +19,8 @@ type boundedCommand struct {
 	shows  []string
 }
 
-// runBounded runs all commands at once: one that hangs must not make another hang,
-// and the fault lasts as long as the slowest.
+// runBounded runs all commands concurrently, so that one hanging command does not hold up the others and the
+// fault lasts only as long as the slowest.
 func runBounded(t *testing.T, p project, commands []boundedCommand) {
 	t.Helper()
 	var wg sync.WaitGroup
@@ -46,7 +46,7 @@ func runBounded(t *testing.T, p project, commands []boundedCommand) {
 	wg.Wait()
 }
 
-// slack is for seven of these commands at the same time on two busy cores.
+// slack is extra time to allow for running about seven of these commands at once on two busy cores.
 const slack = 20 * time.Second
 
 func TestCommands_DoNotHangOnPausedMachine(t *testing.T) {

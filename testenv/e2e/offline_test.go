@@ -10,12 +10,11 @@ import (
 	"testing"
 )
 
-// The machine has no way out, the cache is empty, and every request to the network
-// goes to a server that refuses and counts it. Without the fetched directory there
-// are such requests: this shows that none is needed with it.
+// The machine has no default route, the cache is empty, and all outbound requests go to a local server that
+// counts and drops them. An install makes such requests without WEIR_FETCHED, and must make none with it.
 func TestInstall_OfflineWithNetworkRefused(t *testing.T) {
 	m := tempMachine(t, 9)
-	m.Address = ipv6(t, m) // so the test covers IPv6 too
+	m.Address = ipv6(t, m) // also exercises IPv6
 	p := newTestProject(t)
 	p.writeRelease(t, m, "")
 	fetched := filepath.Join(t.TempDir(), "carried by hand")
@@ -41,8 +40,8 @@ func TestInstall_OfflineWithNetworkRefused(t *testing.T) {
 	}
 }
 
-// refuseNetwork sends Maven, and all that honours the proxy variables, to a port
-// on which every connection is closed at once, and counts them.
+// refuseNetwork points Maven and the proxy environment variables at a local port that closes every connection
+// immediately. It returns the connection counter.
 func refuseNetwork(t *testing.T) *atomic.Int64 {
 	t.Helper()
 	door, err := net.Listen("tcp", "127.0.0.1:0")
@@ -62,7 +61,7 @@ func refuseNetwork(t *testing.T) *atomic.Int64 {
 		}
 	}()
 	address := "http://" + door.Addr().String()
-	home := t.TempDir() // with an empty repository in it
+	home := t.TempDir() // gives Maven an empty local repository
 	if err := os.MkdirAll(filepath.Join(home, ".m2"), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +69,7 @@ func refuseNetwork(t *testing.T) *atomic.Int64 {
 	if err := os.WriteFile(filepath.Join(home, ".m2", "settings.xml"), []byte(settings), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("MAVEN_OPTS", "-Duser.home="+home) // Java does not take it from HOME
+	t.Setenv("MAVEN_OPTS", "-Duser.home="+home) // Java ignores $HOME
 	for _, variable := range []string{"HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "http_proxy", "https_proxy", "all_proxy"} {
 		t.Setenv(variable, address)
 	}

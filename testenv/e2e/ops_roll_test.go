@@ -17,11 +17,11 @@ import (
 	"weir/ops/machines/roll"
 )
 
-// brokenStart keeps a machine's broker from starting.
+// brokenStart is the path of a systemd drop-in that prevents the broker from starting.
 const brokenStart = "/run/systemd/system/weir-kafka.service.d/zz-broken.conf"
 
-// breakBroker keeps the broker from coming back after its next restart, until mend; then somebody
-// has to start it, as systemd has given up.
+// breakBroker prevents the broker from starting again until repair is called. Automatic restarts are disabled,
+// so the broker must then be started explicitly.
 func breakBroker(t *testing.T, name string) (repair func()) {
 	t.Helper()
 	inside(t, name, "sh", "-c", "mkdir -p ${0%/*} && printf '[Service]\\nExecStartPre=/bin/false\\nRestart=no\\n' >$0 && systemctl daemon-reload", brokenStart)
@@ -78,7 +78,7 @@ func TestRollingRestart_StopsAtFailedBrokerAndResumes(t *testing.T) {
 	wantNone(t, p.mustOps(t, 0, "roll", "--stack", stackName, "--dry-run").stdout, "resumes run")
 }
 
-// dryRoll returns the order in which a roll would go.
+// dryRoll returns the order in which a rolling restart would restart the machines.
 func dryRoll(t *testing.T, p project) []string {
 	t.Helper()
 	var plan roll.Plan
@@ -96,19 +96,19 @@ func dryRoll(t *testing.T, p project) []string {
 	return order
 }
 
-// of returns the element for a machine from a list for the three machines.
+// forMachine looks up a machine's entry in a per-machine array, using the number at the end of its name.
 func forMachine(all [3]string, machine string) string { return all[machine[len(machine)-1]-'1'] }
 
-// syncWatch follows which brokers lack a replica in sync while a roll goes on.
+// isrWatcher records which brokers have out-of-sync replicas during a rolling restart.
 type isrWatcher struct {
 	stop context.CancelFunc
 	done sync.WaitGroup
-	// seen are the states, as they came: the ids of the brokers that lag.
+	// seen holds each distinct set of lagging broker IDs, in the order observed.
 	seen []string
 }
 
-// watchEvery is far below the time between two restarts, which is a look at the
-// gates and two scripts over SSH.
+// watchEvery is the polling interval. It is much shorter than the gap between two restarts, which includes a
+// gate check and two SSH scripts.
 const watchEvery = 25 * time.Millisecond
 
 func watchISR(t *testing.T) *isrWatcher {
@@ -131,8 +131,8 @@ func watchISR(t *testing.T) *isrWatcher {
 	return w
 }
 
-// lagging asks the first broker that answers and is itself in sync: one that
-// just started knows little of the others.
+// lagging returns the IDs of the brokers with out-of-sync replicas. It uses the metadata of the first broker
+// that responds and is itself in sync, because a freshly started broker has incomplete metadata.
 func lagging() (ids string, ok bool) {
 	for i, address := range brokers {
 		missing, err := laggingBy(address)
@@ -172,8 +172,8 @@ func laggingBy(address string) ([]int32, error) {
 	return missing, nil
 }
 
-// finish checks that never two brokers lagged, and that between two of them none
-// did: the next restart waited for the one before.
+// finish checks that at most one broker lagged at a time, and that all replicas were back in sync before the
+// next restart.
 func (w *isrWatcher) finish(t *testing.T) {
 	t.Helper()
 	w.stop()

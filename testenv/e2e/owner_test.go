@@ -12,7 +12,7 @@ import (
 	"weir/testenv"
 )
 
-// ownedStack is a stack of one machine without services, which two projects declare.
+// ownedStack is a single-machine stack with no services that two projects both declare.
 const (
 	ownedStack  = "e2e-owned"
 	ownedConfig = `config:
@@ -31,8 +31,8 @@ func sweepOwned(t *testing.T) {
 }
 
 func TestOwnership_ProtectsOtherProjectsStack(t *testing.T) {
-	t.Parallel()  // it has machines of its own
-	sweepOwned(t) // what a killed run left
+	t.Parallel()  // this test uses dedicated machines
+	sweepOwned(t) // clean up after a killed run
 	t.Cleanup(func() { sweepOwned(t) })
 	first, second := newTestProject(t), newTestProject(t)
 	for _, p := range []project{first, second} {
@@ -40,12 +40,12 @@ func TestOwnership_ProtectsOtherProjectsStack(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// The second project has brought its stack up, too, and its container was removed by hand.
+	// Give the second project state for this stack too, then remove its container manually.
 	second.mustOps(t, 0, "up", "--stack", ownedStack, "--no-verify")
 	sweepOwned(t)
 	first.mustOps(t, 0, "up", "--stack", ownedStack, "--no-verify")
 	m := testenv.Machine{Stack: ownedStack, Name: "owned-1"}
-	on(t, m, "echo kept | tee /root/data >/run/data") // the second one is lost with a restart
+	on(t, m, "echo kept | tee /root/data >/run/data") // /run/data would not survive a restart
 
 	for _, c := range []struct {
 		code int
@@ -64,21 +64,21 @@ func TestOwnership_ProtectsOtherProjectsStack(t *testing.T) {
 			t.Errorf("ops %s does not say whose the machine is:\n%s", strings.Join(c.args, " "), r.all())
 		}
 	}
-	// Now it has neither state nor stack file, as a new clone.
+	// A third project has neither state nor a stack file, like a fresh clone.
 	third := newTestProject(t)
 	wantAll(t, third.mustOps(t, 2, "down", "--stack", ownedStack, "--yes").all(), "there is no stack "+ownedStack+" in this project", first.dir)
 	if got := on(t, m, "cat /root/data /run/data"); got != "kept\nkept\n" {
 		t.Errorf("the first project's machine has %q, want its data", got)
 	}
 
-	// Who gives up a state keeps the machines.
+	// down --forget discards the state but keeps the machines.
 	wantAll(t, first.mustOps(t, 0, "down", "--stack", ownedStack, "--yes", "--forget").stdout, "left on owned-1: everything")
 	first.mustOps(t, 0, "up", "--stack", ownedStack, "--no-verify")
 	if got := on(t, m, "cat /root/data /run/data"); got != "kept\nkept\n" {
 		t.Errorf("after its state was given up, the machine has %q, want its data", got)
 	}
 
-	// A colleague shares the first one's state, but has a checkout of his own.
+	// A colleague shares the first project's state from a separate checkout.
 	first.mustOps(t, 0, "state", "move", "file://"+t.TempDir(), "--stack", ownedStack)
 	colleague := newTestProject(t)
 	for _, name := range []string{"Pulumi.yaml", "Pulumi." + ownedStack + ".yaml"} {
@@ -93,7 +93,7 @@ func TestOwnership_ProtectsOtherProjectsStack(t *testing.T) {
 		t.Errorf("after its own project's down, the machine is %+v, %v", s, err)
 	}
 
-	// The project is deleted, and cloned again.
+	// The project directory is deleted and cloned again.
 	first.mustOps(t, 0, "up", "--stack", ownedStack, "--no-verify")
 	on(t, m, "echo kept | tee /root/data >/run/data")
 	if err := os.RemoveAll(first.dir); err != nil {
@@ -106,7 +106,7 @@ func TestOwnership_ProtectsOtherProjectsStack(t *testing.T) {
 		t.Errorf("the lost project's machine has %q, want its data", got)
 	}
 
-	// The containers are on another computer, or were removed by hand.
+	// Simulate containers that are on another host or were removed manually.
 	first.mustOps(t, 0, "state", "move", "file://"+t.TempDir(), "--stack", ownedStack)
 	sweepOwned(t)
 	wantAll(t, first.mustOps(t, 1, "down", "--stack", ownedStack, "--yes").all(), "is shared", "not on this computer")

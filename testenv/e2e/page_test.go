@@ -18,17 +18,19 @@ import (
 const (
 	pageHost    = "172.30.78.12"
 	pageAddress = "http://" + pageHost + ":9480/"
-	// pageTimeout limits the wait for changes that the page notices by itself: it notices
-	// silence after ten seconds.
+	// pageTimeout bounds the wait for the dashboard to update itself. The dashboard takes 10s to detect that
+	// updates have stopped.
 	pageTimeout = 60 * time.Second
 )
 
-// hostilePages are page ids that users may choose; ten thousand ordinary ones follow them.
+// hostilePages are user-supplied page IDs that could break the dashboard. The test adds 10,000 ordinary IDs
+// after them.
 var hostilePages = []string{
 	`<img src=x onerror="window.broken=1">`, strings.Repeat("long", 250), "\u202e\u05e9\u05dc\u05d5\u05dd", "🐟👩‍👩‍👧",
 }
 
-// visit writes visits of so many clicks that their pages are the most popular ones.
+// visit writes one visit per page, with click counts descending from clicks, to put those pages at the top of
+// the ranking.
 func visit(t *testing.T, clicks int, pages ...string) {
 	t.Helper()
 	producer, err := sarama.NewSyncProducer(brokers, loadConfig())
@@ -45,7 +47,7 @@ func visit(t *testing.T, clicks int, pages ...string) {
 	}
 }
 
-// onEach does something to the broker of each machine at once.
+// systemctlBrokers runs a systemctl action on all brokers concurrently.
 func systemctlBrokers(t *testing.T, action string) {
 	t.Helper()
 	var all sync.WaitGroup
@@ -97,10 +99,10 @@ func TestDashboard_UpdatesLiveAndReportsOutages(t *testing.T) {
 	}
 
 	b.Press(kb.Tab)
-	b.Press(kb.Enter) // the language
+	b.Press(kb.Enter) // switch the language
 	b.Await(pageTimeout, "document.querySelector('h1').textContent === '热门页面'")
 	b.Press(kb.Tab)
-	b.Press(kb.ArrowRight) // the view
+	b.Press(kb.ArrowRight) // switch the view
 	b.Await(pageTimeout, "location.search === '?lang=zh-CN&view=today' && document.body.dataset.state === 'live' && "+shown+"[0] === 'after-the-outage'")
 	b.CheckAccessibility()
 	p.mustOps(t, 0, "verify", "--stack", stackName, "--only", "jobs")

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// shownPlan holds the fields that `ops preview -o json` promises to programs.
+// previewJSON holds the documented fields of `ops preview -o json`.
 type previewJSON struct {
 	Changes   bool
 	Resources []struct {
@@ -30,7 +30,7 @@ type previewJSON struct {
 
 type planStep struct{ Phase, Action, Kind, Target, Detail, Diff string }
 
-// shownRun holds the fields that `ops runs` and `ops runs show` promise.
+// runJSON holds the documented JSON fields of `ops runs` and `ops runs show`.
 type runJSON struct {
 	Command, Outcome, Who string
 	Changed               struct{ Created, Changed, Removed, Steps, Machines int }
@@ -44,14 +44,13 @@ type runJSON struct {
 	}
 }
 
-// line returns a step in the form in which both are compared: its kind, its place,
-// and how a file changes.
+// line formats a step as a single line, for comparing planned steps with executed ones.
 func (s planStep) line(machine string) string {
 	return strings.Join([]string{machine, s.Action, s.Kind, s.Target, s.Detail, s.Diff}, " | ")
 }
 
-// whatChanges turns the shared cluster's config into one that differs in a line
-// of server.properties, the brokers' heap, a topic's setting, and a job that is gone.
+// changedConfig returns the shared cluster's config with a different broker setting, broker heap and topic
+// setting, and with one job removed.
 func changedConfig(t *testing.T) string {
 	t.Helper()
 	config := stackConfig
@@ -78,7 +77,7 @@ func TestPreview_MatchesUp(t *testing.T) {
 	})
 	for _, c := range []struct {
 		name, config string
-		// byHand makes the manual changes that precede the preview.
+		// manualChange modifies the machines before the preview.
 		manualChange func()
 		want         []string
 	}{
@@ -108,7 +107,7 @@ func TestPreview_MatchesUp(t *testing.T) {
 	p.mustOps(t, 0, "verify", "--stack", stackName)
 }
 
-// decode runs an ops command with -o json and decodes its output.
+// decode runs an ops command with -o json and unmarshals its output.
 func (p project) decode(t *testing.T, into any, args ...string) {
 	t.Helper()
 	r := p.mustOps(t, 0, append(args, "-o", "json")...)
@@ -117,8 +116,8 @@ func (p project) decode(t *testing.T, into any, args ...string) {
 	}
 }
 
-// compare checks for each resource that the steps shown are the steps done: those
-// that go at once in the order of each machine, the others in the order of all.
+// wantRunMatchesPreview checks that each resource executed exactly the previewed steps. Parallel steps are
+// compared in per-machine order, and rolling steps in overall order.
 func wantRunMatchesPreview(t *testing.T, shown previewJSON, run runJSON) {
 	t.Helper()
 	want, got := map[string][]string{}, map[string][]string{}
@@ -176,7 +175,7 @@ func TestRuns_ListsOutcomesIncludingKilledRun(t *testing.T) {
 	if len(list) < 2 {
 		t.Fatalf("%d runs are listed, want the killed up and the one after it", len(list))
 	}
-	// The first two of the cluster: see cluster.
+	// These are the two runs that brought up the shared cluster; see cluster.
 	first, second := list[len(list)-1], list[len(list)-2]
 	if first.Outcome != "cut off" || first.Changed.Steps == 0 {
 		t.Errorf("the up that was killed is listed as %+v, want it cut off after some steps", first)

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// The power fails on all machines, and they come back in each order, one of them with an empty disk
-// or an old copy of it.
+// All machines lose power and come back in every possible order, one of them with an empty or stale disk.
 func TestPowerFailure_NoSilentDataLossInAnyRestartOrder_Soak(t *testing.T) {
 	for _, version := range []string{"4.4.0", "3.9.2"} {
 		t.Run(version, func(t *testing.T) {

@@ -14,33 +14,33 @@ import (
 	"weir/testenv"
 )
 
-// powerCut is an outage of all machines, after which one disk is empty or an old copy.
+// powerCut is an outage of all machines, after which one machine's disk is empty or restored from an old copy.
 type powerCut struct {
-	// back lists the machines, by index, that run again before ops up does.
+	// back lists the indexes of the machines that restart before ops up runs.
 	back []int
-	// damaged is the machine whose disk is empty, or an old copy.
+	// damaged is the index of the machine whose disk is empty, or stale if old is set.
 	damaged int
 	old     bool
 }
 
-// brokerDisks are all directories of the brokers of newKraft, now and then.
+// brokerDisks lists every log directory that a newKraft broker may use.
 const brokerDisks = "/var/lib/weir/kafka /var/lib/weir/second"
 
-// A message advises these commands where records would be lost.
+// These patterns match the commands that error messages suggest when records could be lost.
 var (
 	uncleanAdvice = regexp.MustCompile(`bin/ops (topic elect --unclean [^;:)]*)`)
 	giveUpAdvice  = regexp.MustCompile(`bin/ops up --give-up (\S+)`)
 	serviceAdvice = regexp.MustCompile(`bin/ops (exec [^;)]* systemctl (?:start|stop) [^;)]+)`)
 )
 
-// survive cuts the power, and has ops up bring the cluster back as it advises. Topics with one, two
-// and three replicas have a thousand acknowledged records each: they are all there in the end, or
-// the topic was named before it was given up.
+// survive simulates the outage and recovers the cluster by following the hints from ops up. It uses topics with
+// one, two and three replicas and 1,000 acknowledged records each. Every topic must keep all its records unless
+// ops up explicitly reported it as lost.
 func (c powerCut) survive(t *testing.T, k kraft, run int) {
 	t.Helper()
 	other := (c.damaged + 1) % 3
 	only := c.damaged
-	if c.old { // nobody could tell that the only copy is older
+	if c.old { // a stale replica is undetectable if it is the only one
 		only = other
 	}
 	third := 3 - c.damaged - other
@@ -68,7 +68,7 @@ func (c powerCut) survive(t *testing.T, k kraft, run int) {
 	for _, i := range c.back {
 		on(t, k.machines[i], "systemctl start weir-kafka.service")
 	}
-	if len(c.back) > 1 { // a majority of the controllers: Kafka misses the third broker
+	if len(c.back) > 1 { // with a controller quorum, Kafka notices that the third broker is down
 		eventually(t, "the brokers that are back answer", func() bool { return len(leaders(k.brokers[c.back[0]], topics)) == len(topics) })
 	}
 	lostTopics := k.recover(t)
@@ -83,8 +83,8 @@ func (c powerCut) survive(t *testing.T, k kraft, run int) {
 	}
 }
 
-// recover runs ops up, and follows its advice, until it succeeds; given holds the topics that it
-// reported as lost.
+// recover runs ops up and follows its hints until it succeeds. It returns the topics that were reported as
+// lost.
 func (k kraft) recover(t *testing.T) (lostTopics []string) {
 	t.Helper()
 	args := []string{"up", "--stack", kraftStack, "--no-verify", "--yes"}
@@ -98,7 +98,7 @@ func (k kraft) recover(t *testing.T) (lostTopics []string) {
 			return lostTopics
 		}
 		t.Logf("ops %s said:\n%s", strings.Join(args, " "), r.stderr)
-		_, advice, _ := strings.Cut(r.stderr, "error: ") // warnings above it repeat what an earlier run advised
+		_, advice, _ := strings.Cut(r.stderr, "error: ") // skip the warnings, which repeat hints from earlier runs
 		advised := false
 		for _, kind := range []*regexp.Regexp{serviceAdvice, uncleanAdvice} {
 			if command := kind.FindStringSubmatch(advice); command != nil {
@@ -123,7 +123,7 @@ func (k kraft) recover(t *testing.T) (lostTopics []string) {
 	return nil
 }
 
-// assign makes topics of one partition with these replicas.
+// assign creates single-partition topics with the given replica assignments.
 func (k kraft) assign(t *testing.T, topics map[string][]int32) {
 	t.Helper()
 	admin, err := sarama.NewClusterAdmin(k.brokers, loadConfig())
@@ -139,8 +139,8 @@ func (k kraft) assign(t *testing.T, topics map[string][]int32) {
 	}
 }
 
-// tellsOffset reports whether the leader returns the end of the topic. It does not before its
-// followers have confirmed its high watermark after an election.
+// servesEndOffset reports whether the leader returns the topic's end offset. After an election, it does so only
+// once the followers have confirmed its high watermark.
 func servesEndOffset(brokers []string, topic string) bool {
 	client, err := sarama.NewClient(brokers, loadConfig())
 	if err != nil {
@@ -151,7 +151,8 @@ func servesEndOffset(brokers []string, topic string) bool {
 	return err == nil
 }
 
-// leaders asks one broker for the leaders of topics; it knows none before it serves.
+// leaders returns the topics' leaders according to one broker. The result is empty until the broker is serving
+// requests.
 func leaders(broker string, topics map[string][]int32) map[string]int32 {
 	all := map[string]int32{}
 	client, err := sarama.NewClient([]string{broker}, loadConfig())
@@ -175,7 +176,8 @@ func leaders(broker string, topics map[string][]int32) map[string]int32 {
 	return all
 }
 
-// Two machines are back before Kafka has missed the third, which comes back with an empty disk.
+// Two machines restart before Kafka notices that the third is down. The third then comes back with an empty
+// disk.
 func TestPowerFailure_NothingIsLostSilently(t *testing.T) {
 	k := newKraft(t, "4.4.0")
 	k.up(t, "--no-verify")

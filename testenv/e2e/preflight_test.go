@@ -11,7 +11,7 @@ import (
 	"weir/testenv"
 )
 
-// checked holds the fields that `ops preflight -o json` promises to programs.
+// preflightReport holds the documented fields of `ops preflight -o json`.
 type preflightReport struct {
 	result
 	Fit    bool `json:"fit"`
@@ -26,7 +26,7 @@ type finding struct {
 	Machine, Severity, Found, Expected, Evidence, Next string
 }
 
-// preflight checks machines and expects an exit code.
+// preflight runs `ops preflight`, checks its exit code and returns the report.
 func (p project) preflight(t *testing.T, code int, args ...string) preflightReport {
 	t.Helper()
 	c := preflightReport{result: p.mustOps(t, code, append([]string{"preflight", "-o", "json"}, args...)...)}
@@ -39,7 +39,7 @@ func (p project) preflight(t *testing.T, code int, args ...string) preflightRepo
 	return c
 }
 
-// refusal returns the finding for which a check refuses a machine; empty if it does not.
+// refusal returns the finding with which a check rejects a machine, or the zero value if there is none.
 func (c preflightReport) refusal(check, machine string) finding {
 	return c.finding(check, machine, "refuse")
 }
@@ -55,7 +55,7 @@ func (c preflightReport) finding(check, machine, severity string) finding {
 	return finding{}
 }
 
-// refused returns the checks that refuse a machine.
+// refused returns the names of the checks that rejected any machine.
 func (c preflightReport) refused() (names []string) {
 	for _, result := range c.Checks {
 		if result.Outcome == "refused" {
@@ -65,8 +65,7 @@ func (c preflightReport) refused() (names []string) {
 	return names
 }
 
-// wrongClock makes a machine report another time. Containers cannot have a clock of
-// their own, so it replaces the program date.
+// wrongClock simulates clock skew. Containers share the host's clock, so it replaces the date program instead.
 func wrongClock(shift string) func(*testing.T, testenv.Machine) {
 	return func(t *testing.T, m testenv.Machine) {
 		t.Helper()
@@ -76,7 +75,7 @@ func wrongClock(shift string) func(*testing.T, testenv.Machine) {
 	}
 }
 
-// withoutIPv6 hides a machine's IPv6 addresses, which other tests may have given it.
+// withoutIPv6 hides any IPv6 addresses that other tests have assigned to a machine.
 func withoutIPv6(t *testing.T, m testenv.Machine) {
 	t.Helper()
 	undo(t, m, "mv /srv/right/ip $(command -v ip); rmdir /srv/right")
@@ -160,7 +159,7 @@ timeout 60 sh -c 'until ss -ltn | grep -q :9391; do sleep 0.1; done'`)
 				}
 			}
 			for _, other := range got.refused() {
-				// If no machine has an address, the other machine gets no answer from it either.
+				// An address that belongs to no machine also fails the reachability check.
 				if other != c.check && !(c.check == "names" && other == "reach") {
 					t.Errorf("check %s refuses too:\n%s", other, got.stdout)
 				}
@@ -174,7 +173,7 @@ func TestPreflight_DoesNotModifyMachines(t *testing.T) {
 	first, second := machines[0], machines[1]
 	p := newTestProject(t)
 	refusal{}.write(t, p, map[string]any{"first": first, "second": second})
-	withoutJava(t, first, second) // so that it looks for packages, too
+	withoutJava(t, first, second) // makes preflight query the package manager too
 	before := []string{fingerprint(t, first), fingerprint(t, second)}
 	r := p.mustOps(t, 10, "preflight", "--stack", "refused")
 	wantAll(t, r.stdout, "REFUSED  java ", "bare-2: openjdk-17-jre-headless cannot be installed", "are NOT fit: 1 refusal,")
@@ -189,7 +188,7 @@ func TestPreflight_WorksWithoutProjectOrContainers(t *testing.T) {
 		"config:\n  weir:cluster:\n    machines: [{name: bare-1, address: %s}]\n    ssh: {privateKeyFile: %s, knownHosts: %s}\n", m.Address, m.PrivateKeyFile, m.KnownHosts))
 	p.preflight(t, 0, "--stack-file", elsewhere)
 
-	// Containers that up would make.
+	// Containers that do not exist yet are accepted, because up would create them.
 	if err := p.write("unmade", strings.ReplaceAll(stackConfig, "172.30.78.", "172.30.250.")); err != nil {
 		t.Fatal(err)
 	}

@@ -23,16 +23,16 @@ import (
 	"weir/jobs/producer"
 )
 
-// flood is a topic of a test's own, with three partitions, and what is known of it.
+// floodTopic is a three-partition topic dedicated to one test, with the clients needed to inspect it.
 type floodTopic struct {
 	t      *testing.T
 	topic  string
-	shape  producer.Shape // of the messages
+	shape  producer.Shape // shape of the generated messages
 	client sarama.Client
 	admin  sarama.ClusterAdmin
 }
 
-// newFlood makes the topic, and removes it after the test.
+// newFloodTopic creates the topic and deletes it when the test ends.
 func newFloodTopic(t *testing.T, topic string) *floodTopic {
 	t.Helper()
 	cluster(t)
@@ -57,14 +57,14 @@ func newFloodTopic(t *testing.T, topic string) *floodTopic {
 	return &floodTopic{t, topic, producer.Article(), client, admin}
 }
 
-// process is a producer on this computer, with a manifest.
+// producerProcess is a weir-producer process running on the host, with the path of its manifest.
 type producerProcess struct {
 	*exec.Cmd
 	manifest string
 	output   *bytes.Buffer
 }
 
-// start starts a producer of the flood; small batches make for many in flight.
+// start starts a producer for the topic. It uses small batches to keep many requests in flight.
 func (l *floodTopic) start(args ...string) *producerProcess {
 	l.t.Helper()
 	p := &producerProcess{manifest: filepath.Join(l.t.TempDir(), "manifest.json"), output: &bytes.Buffer{}}
@@ -75,7 +75,7 @@ func (l *floodTopic) start(args ...string) *producerProcess {
 	if err := p.Start(); err != nil {
 		l.t.Fatal(err)
 	}
-	l.t.Cleanup(func() { // it has ended, where all went well
+	l.t.Cleanup(func() { // the process is still running only if the test failed
 		if p.ProcessState == nil {
 			_ = p.Process.Kill()
 			_ = p.Wait()
@@ -87,19 +87,19 @@ func (l *floodTopic) start(args ...string) *producerProcess {
 	return p
 }
 
-// end sends a signal and waits for an exit code; -1 is that of a kill.
+// end sends a signal to the producer and checks its exit code, which is -1 if it was killed.
 func (l *floodTopic) end(p *producerProcess, signal syscall.Signal, code int) {
 	l.t.Helper()
 	if err := p.Process.Signal(signal); err != nil {
 		l.t.Fatal(err)
 	}
-	_ = p.Wait() // the exit code says it
+	_ = p.Wait() // the exit code is checked below
 	if got := p.ProcessState.ExitCode(); got != code {
 		l.t.Fatalf("the producer ended with exit code %d, want %d\n%s", got, code, p.output)
 	}
 }
 
-// moveLeaders gives each partition another leader, and waits until it has it.
+// moveLeaders moves every partition to a different leader and waits for the change.
 func (l *floodTopic) moveLeaders() {
 	l.t.Helper()
 	topics, err := l.admin.DescribeTopics([]string{l.topic})
@@ -122,23 +122,23 @@ func (l *floodTopic) moveLeaders() {
 	})
 }
 
-// healthy asks every broker itself: one that was killed is in sync in the eyes
-// of the others until its session ends.
+// healthy reports whether all replicas are in sync. It queries every broker, because a killed broker stays in
+// the ISR until its session expires.
 func (l *floodTopic) healthy() bool { return inSync(brokers) == nil }
 
-// more waits until the topic holds so many more records than now.
+// awaitRecords waits until the topic has grown by the given number of records.
 func (l *floodTopic) awaitRecords(records int64) {
 	l.t.Helper()
 	before := l.size()
 	l.until(fmt.Sprintf("%d more records", records), func() bool { return l.size() >= before+records })
 }
 
-// floodTimeout bounds the wait for a broker that was killed to be in sync
-// again, and the reading of a partition: a session of 6 s and a start of 10,
-// many times over, as two cores may serve three brokers and a flood.
+// floodTimeout bounds reading a partition and waiting for a killed broker to rejoin the ISR. That normally
+// takes a 6s session timeout plus a 10s startup, but can take far longer when three brokers and an unthrottled
+// producer share two cores.
 const floodTimeout = 3 * time.Minute
 
-// until waits until something holds.
+// until polls until holds returns true, and fails the test after floodTimeout.
 func (l *floodTopic) until(what string, holds func() bool) {
 	l.t.Helper()
 	for deadline := time.Now().Add(floodTimeout); !holds(); time.Sleep(100 * time.Millisecond) {
@@ -148,7 +148,7 @@ func (l *floodTopic) until(what string, holds func() bool) {
 	}
 }
 
-// size returns the number of offsets in the topic; 0 if a partition's leader does not answer.
+// size returns the sum of the partitions' end offsets, or 0 if a leader is unreachable.
 func (l *floodTopic) size() (n int64) {
 	for partition := range int32(3) {
 		end, err := l.client.GetOffset(l.topic, partition, sarama.OffsetNewest)
@@ -160,16 +160,15 @@ func (l *floodTopic) size() (n int64) {
 	return n
 }
 
-// compare recounts the topic, message by message and in plain arithmetic. Each
-// partition must hold what the seed gives it, from the first message on, once,
-// in order and nothing else; and the sums must be the manifest's.
+// compare recounts the topic independently, message by message. Each partition must hold exactly the messages
+// that the seed generates for it, once and in order, and the totals must match the producer's manifest.
 func (l *floodTopic) compare(p *producerProcess, seed uint64, run string) error {
 	l.t.Helper()
 	_, err := l.compareAndCount(p, seed, run)
 	return err
 }
 
-// compared does the same as compare, and returns the counts of each partition.
+// compareAndCount is like compare but also returns the counts for each partition.
 func (l *floodTopic) compareAndCount(p *producerProcess, seed uint64, run string) ([3]partitionCounts, error) {
 	l.t.Helper()
 	var parts [3]partitionCounts
@@ -218,14 +217,14 @@ func TestProducer_ExactlyOnceAcrossBrokerKillsAndLeaderChanges(t *testing.T) {
 	if err := l.compare(p, 11, ""); err != nil {
 		t.Fatal(err)
 	}
-	// The comparison can fail: it sees a single record too many.
+	// Check that the comparison can fail: it must detect a single extra record.
 	l.inject("page1|1|1.0|1")
 	if err := l.compare(p, 11, ""); err == nil {
 		t.Error("a record that nobody counted was not noticed")
 	}
 }
 
-// plant puts a record into partition 0.
+// inject writes a record to partition 0.
 func (l *floodTopic) inject(value string) {
 	l.t.Helper()
 	l.injectAt(0, value)
@@ -235,7 +234,7 @@ func (l *floodTopic) injectAt(partition int32, value string) {
 	l.t.Helper()
 	config := *l.client.Config()
 	config.Producer.Return.Successes = true
-	config.Producer.RequiredAcks = sarama.WaitForAll // else readers may not see it yet
+	config.Producer.RequiredAcks = sarama.WaitForAll // otherwise consumers may not see the record yet
 	config.Producer.Partitioner = sarama.NewManualPartitioner
 	l.until(fmt.Sprintf("a broker that knows partition %d takes a message", partition), func() bool {
 		sync, err := sarama.NewSyncProducer(brokers, &config)
@@ -257,7 +256,7 @@ func TestProducer_ResumesKilledRunExactlyOnce(t *testing.T) {
 	for range 4 {
 		p := l.start(args...)
 		l.awaitRecords(20_000)
-		time.Sleep(rand.N(300 * time.Millisecond)) // any moment is one to be killed at
+		time.Sleep(rand.N(300 * time.Millisecond)) // kill at a random moment
 		l.end(p, syscall.SIGKILL, -1)
 	}
 	frozen := l.start(args...)

@@ -16,7 +16,7 @@ import (
 	"weir/ops/inspect/runs"
 )
 
-// repository returns the checkout whose bin/ was built by `make build`.
+// repository returns the root of the checkout. It fails unless `make build` has populated bin.
 func repository() (string, error) {
 	dir, err := filepath.Abs("../..")
 	if err != nil {
@@ -39,8 +39,8 @@ func repositoryOf(t *testing.T) string {
 	return dir
 }
 
-// project is a separate project directory, with the programs of the checkout: it
-// shares its state, keys and passphrase with no other.
+// project is an isolated project directory that uses the checkout's binaries but has its own state, keys and
+// passphrase.
 type project struct{ dir string }
 
 func newProject(dir string) (project, error) {
@@ -57,7 +57,7 @@ func newProject(dir string) (project, error) {
 	}
 	for _, name := range []string{"bin", "infra"} {
 		link := filepath.Join(dir, name)
-		// A kept project's may be another checkout's.
+		// In a kept project, the existing link may point to a different checkout.
 		if err := os.Remove(link); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return project{}, err
 		}
@@ -68,8 +68,8 @@ func newProject(dir string) (project, error) {
 	return project{dir}, noEngineLogs(dir)
 }
 
-// noEngineLogs puts a file where Pulumi's engine would make the directory for its logs, which
-// take a tenth of each run, and which no test reads.
+// noEngineLogs disables the Pulumi engine's logs by creating a file in place of its log directory. Logging adds
+// about 10% to each run, and no test reads the logs.
 func noEngineLogs(dir string) error {
 	home := filepath.Join(dir, ".weir", "pulumi")
 	if err := os.MkdirAll(home, 0o700); err != nil {
@@ -78,7 +78,7 @@ func noEngineLogs(dir string) error {
 	return os.WriteFile(filepath.Join(home, "logs"), nil, 0o600)
 }
 
-// newTestProject returns a project that is removed after its test.
+// newTestProject returns a project that is removed when the test ends.
 func newTestProject(t *testing.T) project {
 	t.Helper()
 	p, err := newProject(t.TempDir())
@@ -88,7 +88,7 @@ func newTestProject(t *testing.T) project {
 	return p
 }
 
-// write writes the config of a stack.
+// write writes a stack file.
 func (p project) write(stack, config string) error {
 	return os.WriteFile(filepath.Join(p.dir, "Pulumi."+stack+".yaml"), []byte(config), 0o644)
 }
@@ -101,11 +101,11 @@ type result struct {
 
 func (r result) all() string { return r.stdout + r.stderr }
 
-// opsTimeout bounds one command of ops: a first install on two busy cores
-// takes half a minute, a roll of three brokers a whole one.
+// opsTimeout bounds a single ops command. On two busy cores, an initial install takes 30s and a rolling restart
+// of three brokers takes a minute.
 const opsTimeout = 8 * time.Minute
 
-// command returns the command bin/ops in this project, not yet started.
+// command returns an unstarted bin/ops command for this project.
 func (p project) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, filepath.Join(p.dir, "bin", "ops"), args...)
 	cmd.Dir = p.dir
@@ -113,12 +113,12 @@ func (p project) command(ctx context.Context, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// environ returns the environment of all programs that are run in this project.
+// environ returns the environment for programs run in this project.
 func (p project) environ() []string {
 	return append(os.Environ(), "WEIR_ROOT="+p.dir, "NO_COLOR=1", "PULUMI_STACK=")
 }
 
-// ops runs bin/ops and waits for it.
+// ops runs bin/ops to completion. A non-zero exit code is not an error.
 func (p project) ops(ctx context.Context, args ...string) (result, error) {
 	ctx, cancel := context.WithTimeout(ctx, opsTimeout)
 	defer cancel()
@@ -134,7 +134,7 @@ func (p project) ops(ctx context.Context, args ...string) (result, error) {
 	return r, err
 }
 
-// mustOps runs bin/ops and expects an exit code.
+// mustOps runs bin/ops and fails the test unless it exits with code.
 func (p project) mustOps(t *testing.T, code int, args ...string) result {
 	t.Helper()
 	r, err := p.ops(t.Context(), args...)
@@ -147,7 +147,7 @@ func (p project) mustOps(t *testing.T, code int, args ...string) result {
 	return r
 }
 
-// wantAll checks that a text says each of some things.
+// wantAll checks that text contains all the given substrings.
 func wantAll(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
@@ -157,7 +157,7 @@ func wantAll(t *testing.T, text string, parts ...string) {
 	}
 }
 
-// wantNone checks that a text contains none of some parts.
+// wantNone checks that text contains none of the given substrings.
 func wantNone(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
@@ -167,10 +167,10 @@ func wantNone(t *testing.T, text string, parts ...string) {
 	}
 }
 
-// killAll kills, without warning, every process that was started for this project.
+// killAll sends SIGKILL to every process started for this project.
 func (p project) killAll() error { return p.kill("") }
 
-// kill kills those of one program.
+// kill sends SIGKILL to this project's processes that have the given program name.
 func (p project) kill(program string) error {
 	pids, err := p.processes(program)
 	if err != nil {
@@ -184,9 +184,9 @@ func (p project) kill(program string) error {
 	return nil
 }
 
-// processes returns the processes that were started for this project: ops, the
-// Pulumi CLI and the provider plugin, which lead process groups of their own.
-// program is the name of its file; empty is all.
+// processes returns the PIDs of the processes started for this project: ops, the Pulumi CLI and the provider
+// plugin. They are found by environment because each has its own process group. If program is not empty, only
+// processes with that executable name are returned.
 func (p project) processes(program string) ([]int, error) {
 	files, err := filepath.Glob("/proc/[0-9]*/environ")
 	if err != nil {
@@ -197,7 +197,7 @@ func (p project) processes(program string) ([]int, error) {
 	for _, file := range files {
 		environ, err := os.ReadFile(file)
 		if err != nil || !bytes.Contains(environ, mark) {
-			continue // ended meanwhile, or another's
+			continue // already exited, or not one of ours
 		}
 		words, _ := os.ReadFile(filepath.Join(filepath.Dir(file), "cmdline"))
 		name, _, _ := strings.Cut(string(words), "\x00")
@@ -213,7 +213,7 @@ func (p project) processes(program string) ([]int, error) {
 	return pids, nil
 }
 
-// eventually waits until something holds.
+// eventually polls until holds returns true, and fails the test after settleTimeout.
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	eventuallyWithin(t, settleTimeout, what, holds)
@@ -230,11 +230,10 @@ func eventuallyWithin(t *testing.T, timeout time.Duration, what string, holds fu
 	}
 }
 
-// settling bounds the wait for something that a healthy machine does by itself, be the computer
-// as busy as it may.
+// settleTimeout bounds the wait for something that a healthy machine does on its own, even on a very busy host.
 const settleTimeout = 2 * time.Minute
 
-// wantPresentable checks that a message is made for people, and contains no secret.
+// wantCleanOutput checks that the output contains no stack traces, formatting errors or secrets.
 func wantCleanOutput(t *testing.T, r result, secrets map[string]string) {
 	t.Helper()
 	bad := []string{"goroutine ", "panic:", "runtime error", ".go:", "%!", "<nil>", "PRIVATE KEY", usersPassword}
@@ -253,11 +252,11 @@ func newFile(t *testing.T, name, content string) string {
 	return path
 }
 
-// usersPassword is the password of the users anna and bert.
+// usersPassword is the password of the test users anna and bert.
 const usersPassword = "correct-horse-battery"
 
-// wantReceipt checks that the last run restarted brokers and lost no record that was
-// written meanwhile.
+// wantReceipt checks that the last run has a receipt, and that no canary record was lost or reordered while the
+// brokers restarted.
 func (p project) wantReceipt(t *testing.T, stack string) {
 	t.Helper()
 	r := p.mustOps(t, 0, "runs", "show", "last", "--stack", stack, "-o", "json")

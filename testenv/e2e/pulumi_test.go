@@ -19,8 +19,8 @@ import (
 	"weir/testenv"
 )
 
-// typedStack is a stack of one machine without services, on which commands of the
-// pulumi CLI are tried from its creation to its end.
+// pulumiCLIStack is a single-machine stack with no services, used to test a stack's whole lifecycle with the
+// pulumi CLI.
 const (
 	pulumiCLIStack  = "e2e-typed"
 	pulumiCLIConfig = `config:
@@ -32,8 +32,8 @@ const (
 )
 
 func TestPulumiCLI_StackLifecycle(t *testing.T) {
-	t.Parallel()           // it has machines of its own
-	sweepPulumiCLIStack(t) // what a killed run left
+	t.Parallel()           // this test uses dedicated machines
+	sweepPulumiCLIStack(t) // clean up after a killed run
 	p, err := newProject(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -88,8 +88,8 @@ func TestPulumiCLI_StackLifecycle(t *testing.T) {
 	}
 }
 
-// wantTypedRun waits until the newest run was started with the pulumi CLI instead of ops, has
-// ended, and did what is asked for. Its log ends when its provider does.
+// wantPulumiRun waits until the latest run is a completed pulumi CLI run that satisfies did. It has to poll
+// because the run log is not finished until the provider exits.
 func wantPulumiRun(t *testing.T, p project, did func(runJSON) bool) {
 	t.Helper()
 	var list []runJSON
@@ -132,14 +132,14 @@ func TestPulumiCLI_SharesStackWithOps(t *testing.T) {
 	}
 }
 
-// expectedNoChanges is the exit code of the CLI if --expect-no-changes was wrong.
+// expectedNoChanges is the pulumi CLI's exit code when --expect-no-changes finds changes.
 const expectedNoChanges = 7
 
-// shell describes the shell of a person who ran eval "$(bin/ops env)".
+// shell simulates a user's shell after eval "$(bin/ops env)".
 type shell struct {
 	p     project
 	stack string
-	path  string // PATH, with a Go language host on it
+	path  string // value of PATH, including a Go language host
 }
 
 func newShell(t *testing.T, p project, stack string) shell {
@@ -159,8 +159,8 @@ func newShell(t *testing.T, p project, stack string) shell {
 	return shell{p, stack, path}
 }
 
-// must types a command and expects an exit code. The shell comes with another
-// project's passphrase, as a person's may.
+// must runs a command line and checks its exit code. The environment starts out with another project's
+// passphrase, as a user's might.
 func (s shell) must(t *testing.T, code int, line string) result {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), opsTimeout)
@@ -170,7 +170,7 @@ func (s shell) must(t *testing.T, code int, line string) result {
 	cmd.Dir, cmd.Stdout, cmd.Stderr = s.p.dir, &stdout, &stderr
 	cmd.Env = append(s.p.environ(), "PATH="+s.path, "PWD="+s.p.dir, "PULUMI_CONFIG_PASSPHRASE=of another project",
 		"PULUMI_HOME="+filepath.Join(s.p.dir, ".weir", "pulumi"), "PULUMI_SKIP_UPDATE_CHECK=true")
-	cmd.WaitDelay = time.Second // what the shell has started may hold on to the outputs
+	cmd.WaitDelay = time.Second // child processes may keep the output pipes open
 	err := cmd.Run()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
@@ -183,8 +183,8 @@ func (s shell) must(t *testing.T, code int, line string) result {
 	return r
 }
 
-// addSource adds to the project the Go module from which the program of Pulumi.yaml
-// is built, as in a checkout.
+// addSource links weir's Go module into the project so that Pulumi can build the program, as it would in a
+// checkout.
 func (p project) addSource() error {
 	repo, err := repository()
 	if err != nil {
@@ -199,8 +199,8 @@ func (p project) addSource() error {
 	return nil
 }
 
-// languageHost builds the stand-in for pulumi-language-go and returns its
-// directory; empty if PATH has the real one.
+// languageHost builds a substitute for pulumi-language-go and returns its directory, or "" if the real one is
+// on PATH.
 var languageHost = sync.OnceValues(func() (string, error) {
 	const name = "pulumi-language-go"
 	if _, err := exec.LookPath(name); err == nil {

@@ -13,8 +13,8 @@ import (
 	"weir/provision/systemd"
 )
 
-// awkward holds values that contain special characters of a shell, systemd or a
-// properties file. None holds a NUL, which no argument can.
+// specialValues holds values with characters that are special to a shell, systemd or a properties file. NUL is
+// omitted because arguments cannot contain it.
 var specialValues = map[string]string{
 	"quotes":       `it's "quoted" 'twice'`,
 	"newlines":     "one\ntwo\n\nthree\n",
@@ -25,8 +25,7 @@ var specialValues = map[string]string{
 	"operators":    "a; b && c | d > e # f = g : h !",
 }
 
-// The kernel tells what a unit's program received: it keeps the arguments and the
-// environment of each process as they were given.
+// The test reads /proc to see the exact arguments and environment that the service received.
 func TestService_ReceivesSpecialCharactersUnchanged(t *testing.T) {
 	p := connect(t)
 	const unit, settings = "weir-quoted.service", "/etc/weir/quoted/it's $(touch pwned).properties"
@@ -70,7 +69,7 @@ func TestService_ReceivesSpecialCharactersUnchanged(t *testing.T) {
 	}
 }
 
-// A state that cannot be written safely is refused before the machine is asked.
+// A state with paths that cannot be quoted safely is rejected before the machine is contacted.
 func TestObserve_RejectsUnsafePaths(t *testing.T) {
 	p := connect(t)
 	for _, path := range []string{"/etc/weir/two\nlines", "/etc/weir/../shadow", "relative/path", "/etc/weir/\x1b[2J"} {

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// racked is the shared cluster with its first machine in a rack of its own, and with two
-// disks a broker.
+// rackedConfig is the shared cluster's config with weir-1 in one rack, the other machines in another, and two
+// log directories per broker.
 var rackedConfig = strings.NewReplacer(
 	"11, container: true", "11, container: true, rack: north", "12, container: true", "12, container: true, rack: south",
 	"13, container: true", "13, container: true, rack: south", "kafka: {", "kafka: {dataDirs: [/var/lib/weir/kafka, "+secondDisk+"], ",
@@ -45,7 +45,7 @@ func TestUp_AppliesRacksAndRejectsRemovingUsedDisk_Soak(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, partition := range topics[0].Partitions {
-		if !slices.Contains(partition.Replicas, 0) { // weir-1 is alone in its rack
+		if !slices.Contains(partition.Replicas, 0) { // every partition needs broker 0, the only one in its rack
 			t.Errorf("partition %d is on brokers %v, all in one rack", partition.ID, partition.Replicas)
 		}
 	}

@@ -16,26 +16,25 @@ import (
 	"weir/testenv"
 )
 
-// way is one way to reach a machine, as a person writes it into a stack, with the
-// preparations that it needs on the machines and on this computer.
+// sshCase is one way to connect to a machine: its stack file settings, and the setup that it needs on the
+// machines and the host.
 type sshCase struct {
 	name string
-	// machine holds the fields that follow name and address in the machine's line
-	// of the stack, such as sshAddress; ssh is the section of that name.
+	// machine holds the fields after name and address in the machine's stack file entry, such as sshAddress.
+	// ssh is the content of the ssh section.
 	machine, ssh string
 	secrets      map[string]string
-	// arrange closes every other way and opens this one.
+	// arrange enables this connection method and blocks the others.
 	arrange func(t *testing.T, net sshTopology)
-	// up changes something that way; elsewhere preflight, which becomes root by
-	// the same connection, is shown alone, as it takes a third of the time.
+	// up runs ops up for this case. The other cases run only preflight, which becomes root over the same
+	// connection in a third of the time.
 	up bool
 }
 
-// reachable holds the machines of these tests: gate and second may pass connections
-// on to inner, which is the one that is set up.
+// sshTopology holds the machines for these tests. inner is the target, and gate and second serve as jump hosts.
 type sshTopology struct {
 	gate, second, inner testenv.Machine
-	// key opens all of them; encrypted is the same with passphrase.
+	// key is the private key for all three machines. encrypted is the same key, protected with passphrase.
 	key, encrypted string
 	values         map[string]any
 }
@@ -44,8 +43,8 @@ const (
 	passphrase = "open sesame, $(really) 'now'"
 	// otherPort is the port on which a second sshd listens.
 	otherPort = "2222"
-	// limitsFile is one of the files that weir puts on every machine: if it is back
-	// after it was removed, weir had root's rights there.
+	// limitsFile is a file that weir installs on every machine. If it reappears after being deleted, weir had
+	// root access.
 	limitsFile = "/etc/security/limits.d/60-weir.conf"
 )
 
@@ -118,7 +117,7 @@ var sshCases = []sshCase{
 		secrets: map[string]string{"sshPassword": usersPassword, "sudoPassword": usersPassword},
 		arrange: func(t *testing.T, n sshTopology) {
 			newUsers(t, n.inner)
-			on(t, n.inner, "sed -i '1i echo Property of ACME, all use is logged' /home/anna/.bashrc") // before Debian's own ends where nobody types
+			on(t, n.inner, "sed -i '1i echo Property of ACME, all use is logged' /home/anna/.bashrc") // insert before Debian's early return for non-interactive shells
 			startSSHD(t, n.inner, otherPort, "-o", "MaxSessions=2")
 			allowOnly(t, n.inner, "22", "127.0.0.1")
 		},
@@ -136,11 +135,11 @@ var sshCases = []sshCase{
 	},
 }
 
-// forgetHost removes the files that weir puts on every machine.
+// resetHost is a script that removes the files that weir installs on every machine.
 const resetHost = "rm -rf /var/lib/weir /etc/weir " + limitsFile + " /etc/sysctl.d/60-weir-host.conf /etc/systemd/system/weir-*; systemctl daemon-reload"
 
-// Where up is shown, it begins with the machine being changed by hand, and ends
-// with that undone: that it had nothing to do would prove little.
+// The cases that run up first delete a managed file and then check that it was restored, because a no-op run
+// would prove little.
 func TestSSH_MachineIsReachedByEveryMethod(t *testing.T) {
 	machines := bareMachines(t, 1, 2, 3)
 	n := sshTopology{gate: machines[0], second: machines[1], inner: machines[2], key: machines[2].PrivateKeyFile}
@@ -178,8 +177,8 @@ func (w sshCase) write(t *testing.T, p project, values map[string]any) {
 	p.secrets(t, "reached", w.secrets)
 }
 
-// ipv6 returns an IPv6 address of a machine. If the kernel or the engine has no
-// IPv6 the test fails: it is not skipped.
+// ipv6 assigns an IPv6 address to a machine and returns it. If the kernel or Docker lacks IPv6 support, the
+// test fails rather than being skipped.
 func ipv6(t *testing.T, m testenv.Machine) string {
 	t.Helper()
 	address, err := m.IPv6(t.Context())
@@ -187,7 +186,7 @@ func ipv6(t *testing.T, m testenv.Machine) string {
 		t.Fatalf("no IPv6 address for %s: %v; on this computer nothing of IPv6 is shown (see /proc/sys/net/ipv6/conf/all/disable_ipv6, and the engine's ip6tables)", m.Name, err)
 	}
 	eventually(t, "sshd answers on IPv6", func() bool {
-		conn, err := net.DialTimeout("tcp", net.JoinHostPort(address, "22"), time.Second) // the first may find no way, and wait on
+		conn, err := net.DialTimeout("tcp", net.JoinHostPort(address, "22"), time.Second) // short timeout, because the first attempt may hang with no route
 		if err == nil {
 			_ = conn.Close()
 		}
@@ -196,8 +195,8 @@ func ipv6(t *testing.T, m testenv.Machine) string {
 	return address
 }
 
-// letsIn makes a machine's firewall refuse all addresses but one at a port until
-// the test ends, and shows that it refuses this computer.
+// allowOnly firewalls a port so that only one source address can connect until the test ends, and verifies that
+// the host is blocked.
 func allowOnly(t *testing.T, m testenv.Machine, port, from string) {
 	t.Helper()
 	rule := "INPUT -p tcp --dport " + port + " ! -s " + from + " -j REJECT --reject-with tcp-reset"
@@ -210,7 +209,7 @@ func allowOnly(t *testing.T, m testenv.Machine, port, from string) {
 	}
 }
 
-// listens makes another sshd listen at a port until the test ends.
+// startSSHD starts an additional sshd on port until the test ends.
 func startSSHD(t *testing.T, m testenv.Machine, port string, options ...string) {
 	t.Helper()
 	undo(t, m, "systemctl stop other-sshd")
@@ -218,7 +217,7 @@ func startSSHD(t *testing.T, m testenv.Machine, port string, options ...string) 
 		"for i in $(seq 100); do ss -Hltn | grep -q ':"+port+" ' && exit; sleep 0.05; done; exit 1")
 }
 
-// encryptedKey returns a copy of a key that its passphrase opens.
+// encryptedKey returns the path of a copy of key that is encrypted with passphrase.
 func encryptedKey(t *testing.T, key string) string {
 	t.Helper()
 	text, err := os.ReadFile(key)
@@ -230,10 +229,10 @@ func encryptedKey(t *testing.T, key string) string {
 	return path
 }
 
-// startAgent starts OpenSSH's own agent with a key, as a person's session has it.
+// startAgent starts ssh-agent, adds key to it and sets SSH_AUTH_SOCK.
 func startAgent(t *testing.T, key string) {
 	t.Helper()
-	// Below /tmp itself: the path of a socket has 108 bytes at most.
+	// Avoid t.TempDir, because socket paths are limited to 108 bytes.
 	dir, err := os.MkdirTemp("", "weir-agent-")
 	if err != nil {
 		t.Fatal(err)
@@ -250,7 +249,7 @@ func startAgent(t *testing.T, key string) {
 	command(t, "ssh-add", "-q", key)
 }
 
-// newHome makes a home directory with the files that a person keeps in ~/.ssh.
+// newHome points HOME at a temporary directory with a typical ~/.ssh.
 func newHome(t *testing.T, n sshTopology) {
 	t.Helper()
 	home := t.TempDir()
@@ -289,8 +288,8 @@ Host *
 	t.Setenv("HOME", home)
 }
 
-// commandTimeout bounds programs of OpenSSH that do their work at once: one
-// that asks a person something would wait for ever.
+// commandTimeout bounds OpenSSH commands that should finish immediately, but would hang forever if they
+// prompted for input.
 const commandTimeout = 30 * time.Second
 
 func command(t *testing.T, name string, args ...string) {

@@ -10,8 +10,8 @@ import (
 	"weir/testenv"
 )
 
-// A roll that reboots machines is killed while one of them is off. The next one starts that, and
-// reboots only the machines that did not reboot before.
+// A rolling reboot is killed while one machine is down. The next one starts that machine and reboots only the
+// remaining ones.
 func TestRollingReboot_RebootsEachMachineOnceWhenInterrupted_Soak(t *testing.T) {
 	p := cluster(t)
 	l := startLoad(t, "rebooted", brokers)
@@ -35,7 +35,7 @@ func TestRollingReboot_RebootsEachMachineOnceWhenInterrupted_Soak(t *testing.T) 
 	if err := p.killAll(); err != nil {
 		t.Fatal(err)
 	}
-	_ = cmd.Wait() // it was killed
+	_ = cmd.Wait() // returns an error because the process was killed
 
 	r := p.mustOps(t, 0, "roll", "--reboot", "--yes", "--stack", stackName)
 	wantAll(t, r.stdout, "cluster "+stackName+": ")

@@ -15,7 +15,7 @@ import (
 	kafkacluster "weir/provision/kafka/cluster"
 )
 
-// After a reboot of the computer its containers are stopped, with their disks.
+// After a host reboot, the containers are stopped but keep their disks.
 func TestUp_RestoresClusterAfterHostReboot(t *testing.T) {
 	p := cluster(t)
 	inside(t, "weir-1", tools+"kafka-topics.sh", "--bootstrap-server", "172.30.78.11:9092", "--create", "--topic", "kept", "--replication-factor", "3", "--partitions", "1")
@@ -37,7 +37,7 @@ func TestUp_RestoresClusterAfterHostReboot(t *testing.T) {
 	inside(t, "weir-1", tools+"kafka-topics.sh", "--bootstrap-server", "172.30.78.11:9092", "--delete", "--topic", "kept")
 }
 
-// Updates that wait for a reboot leave a file on Debian, which the reboot removes.
+// On Debian, updates that require a reboot create /run/reboot-required, which the reboot clears.
 func TestRollingReboot_RebootsOnlyMachinesThatRequireIt(t *testing.T) {
 	p := cluster(t)
 	roll := []string{"roll", "--reboot", "--if-required", "--stack", stackName}
@@ -57,7 +57,7 @@ func TestRollingReboot_RebootsOnlyMachinesThatRequireIt(t *testing.T) {
 	wantAll(t, p.mustOps(t, 0, append(roll, "--dry-run")...).stdout, "weir-2  (its updates need no reboot)", "nothing to reboot")
 }
 
-// starts returns when the first process of each machine started, in ticks of the computer's clock.
+// bootTimes returns the start time of PID 1 on each machine, in host clock ticks.
 func bootTimes(t *testing.T) (all [3]string) {
 	t.Helper()
 	for i := range all {
@@ -66,9 +66,9 @@ func bootTimes(t *testing.T) (all [3]string) {
 	return all
 }
 
-// everBelieved asks each broker for a topic, again and again, until the function
-// that it returns is called. A broker that starts knows no topic at first, and its
-// clients must not conclude that the topic is gone.
+// watchTopicExists repeatedly describes a topic on every broker until end is called, and fails the test if the
+// topic is ever reported missing. A starting broker knows no topics at first, and the client must not mistake
+// that for a deletion.
 func watchTopicExists(t *testing.T, topic string) (end func()) {
 	t.Helper()
 	version, _ := kafka.LookUp(kafka.DefaultVersion)
@@ -109,5 +109,5 @@ func watchTopicExists(t *testing.T, topic string) (end func()) {
 	}
 }
 
-// askAgain is short compared with the time for which a broker knows no topic.
+// describeInterval is much shorter than the window in which a starting broker has no metadata.
 const describeInterval = 5 * time.Millisecond

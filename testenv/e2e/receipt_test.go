@@ -13,8 +13,8 @@ import (
 	kafkacluster "weir/provision/kafka/cluster"
 )
 
-// deleteRecords deletes the records of a change that is about to begin from one of its
-// partitions, as soon as there are some.
+// deleteRecords waits in the background for the next run's canary topic, and deletes records from one partition
+// as soon as it has some.
 func deleteRecords(t *testing.T, brokers []string) (deleted <-chan struct{}) {
 	t.Helper()
 	done := make(chan struct{})
@@ -32,8 +32,8 @@ func deleteRecords(t *testing.T, brokers []string) (deleted <-chan struct{}) {
 	return done
 }
 
-// deletedRecords tries once, with a client that knows who leads now: the broker that led a
-// moment ago may be the one that restarts.
+// tryDeleteRecords makes a single attempt and reports whether it succeeded. It uses a new client for fresh
+// metadata, because the previous leader may be restarting.
 func tryDeleteRecords(brokers []string) bool {
 	admin, err := sarama.NewClusterAdmin(brokers, loadConfig())
 	if err != nil {

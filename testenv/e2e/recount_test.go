@@ -17,15 +17,14 @@ import (
 	"weir/jobs/producer"
 )
 
-// recount holds sums of pages, added up without the jobs' arithmetic.
-type recount map[string]*[4]int64 // messages, clicks, minutes in 1e-9, likes
+// recount holds per-page totals, computed independently of the jobs' code.
+type recount map[string]*[4]int64 // messages, clicks, minutes in units of 1e-9, likes
 
-// visitForm matches the good messages among a producer's records: those that it
-// makes bad on purpose do not have this form. It is for the messages that producers
-// draw here, whose numbers are all in range.
+// visitForm matches the producer's valid messages but not its deliberately malformed ones. It does not check
+// ranges, because the generated numbers are always in range.
 var visitForm = regexp.MustCompile(`^page\d+\|\d+\|\d+(\.\d+)?(E-?\d+)?\|(-1|0|1)$`)
 
-// add counts a record; false where it is no message.
+// add counts a record and reports whether it is a valid message.
 func (r recount) add(value string) bool {
 	if !visitForm.MatchString(value) {
 		return false
@@ -34,7 +33,7 @@ func (r recount) add(value string) bool {
 	clicks, err1 := strconv.ParseInt(fields[1], 10, 64)
 	likes, err2 := strconv.ParseInt(fields[3], 10, 64)
 	if err := errors.Join(err1, err2); err != nil {
-		panic(err) // the form says that they are numbers
+		panic(err) // unreachable: visitForm guarantees that both are numbers
 	}
 	r.sums(fields[0], [4]int64{1, clicks, nano(fields[2]), likes})
 	return true
@@ -57,13 +56,13 @@ func (r recount) addAll(more recount) {
 	}
 }
 
-// nano converts a decimal number to units of 1e-9, half to even.
+// nano converts a decimal number to units of 1e-9, rounding half to even.
 func nano(text string) int64 {
 	whole, fraction, _ := strings.Cut(text, ".")
 	if n, err := strconv.ParseInt(whole+fraction+strings.Repeat("0", max(0, 9-len(fraction))), 10, 64); err == nil && len(fraction) <= 9 {
 		return n
 	}
-	exact, _ := new(big.Rat).SetString(text) // with an exponent, or more digits
+	exact, _ := new(big.Rat).SetString(text) // slow path for an exponent or more than nine decimal places
 	exact.Mul(exact, big.NewRat(1_000_000_000, 1))
 	quotient, rest := new(big.Int).QuoRem(exact.Num(), exact.Denom(), new(big.Int))
 	if twice := rest.Lsh(rest, 1).Cmp(exact.Denom()); twice > 0 || twice == 0 && quotient.Bit(0) == 1 {
@@ -72,7 +71,7 @@ func nano(text string) int64 {
 	return quotient.Int64()
 }
 
-// equal compares the sums with those of a program, page by page.
+// equal returns an error if any page's totals differ from those in counted.
 func (r recount) equal(counted map[string]behavior.Sums) error {
 	if len(r) != len(counted) {
 		return fmt.Errorf("the topic has %d pages, %d were counted", len(r), len(counted))
@@ -86,12 +85,12 @@ func (r recount) equal(counted map[string]behavior.Sums) error {
 	return nil
 }
 
-// held describes the contents of a partition.
+// partitionCounts summarizes the contents of a partition.
 type partitionCounts struct {
-	messages int64 // bad ones included
+	messages int64 // includes malformed messages
 	sums     recount
-	minutes  map[int32]recount // by minutes since 1970 of the records' timestamps
-	bad      map[int64]string  // what is no message, by offset
+	minutes  map[int32]recount // keyed by record timestamp, in minutes since the Unix epoch
+	bad      map[int64]string  // malformed messages, keyed by offset
 	end      int64             // the offset after the last record
 }
 
@@ -111,8 +110,8 @@ func (h *partitionCounts) add(m *sarama.ConsumerMessage) {
 	h.minutes[minute].add(value)
 }
 
-// recount counts a partition. It must hold exactly the messages that the seed gives
-// it, from the first one on, once and in order.
+// recount counts a partition and checks that it holds exactly the messages that the seed generates for it, once
+// and in order.
 func (l *floodTopic) recount(partition int, seed uint64, run string) (partitionCounts, error) {
 	l.t.Helper()
 	h := partitionCounts{sums: recount{}, minutes: map[int32]recount{}, bad: map[int64]string{}}
@@ -136,8 +135,7 @@ func (l *floodTopic) recount(partition int, seed uint64, run string) (partitionC
 	return h, wrong
 }
 
-// read returns every record of a partition, in order, as a consumer of
-// committed records sees them.
+// read calls fn for every record in a partition, in order, with read_committed isolation.
 func (l *floodTopic) read(topic string, partition int32, fn func(*sarama.ConsumerMessage)) {
 	l.t.Helper()
 	end, err := l.client.GetOffset(topic, partition, sarama.OffsetNewest)

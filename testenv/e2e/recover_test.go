@@ -13,14 +13,14 @@ import (
 	"weir/testenv"
 )
 
-// runningUnits prints weir's services on a machine, each with the id of its start.
+// runningUnits is a command that prints weir's services with their invocation IDs and PIDs.
 const runningUnits = "systemctl show --property=Id,InvocationID,MainPID 'weir-*.service'"
 
-// The computer with the stack file, the state and the keys is gone. Only the machines
-// are left, and a person's key that they accept.
+// The workstation with the stack file, state and keys has been lost. Only the machines and a personal SSH key
+// remain.
 func TestRecover_RebuildsStackFileWithoutRestart(t *testing.T) {
 	cluster(t)
-	machines := []string{"weir-3", "weir-1", "weir-2"} // as somebody remembers them
+	machines := []string{"weir-3", "weir-1", "weir-2"} // deliberately out of order
 	running := func() string {
 		var b strings.Builder
 		for _, name := range machines {

@@ -17,27 +17,26 @@ import (
 	"weir/testenv"
 )
 
-// refusal is a mistake, or a machine that is not fit, with the expected messages of `ops up`
-// and `ops preflight`. Every stack has a second machine that is in order: it is not touched
-// either, as nothing is changed anywhere when something is refused.
+// refusal is a config error or an unsuitable machine, with the messages expected from `ops up` and `ops
+// preflight`. Each stack also has a valid machine, which must stay untouched too, because a failed check blocks
+// all changes.
 type refusal struct {
 	name string
-	// second, ssh and rest are parts of the config; empty parts are in order.
+	// second, ssh and rest are fragments of the config. Empty ones default to valid values.
 	second, ssh, rest string
 	secrets           map[string]string
-	// arrange makes the second machine unfit and sees to it that it is fit again.
+	// arrange breaks the second machine and registers a cleanup that repairs it.
 	arrange func(t *testing.T, first, second testenv.Machine)
-	// says lists the texts that the message must contain: the machine or the path
-	// in the config, the value that was found, and what was expected or what to do.
+	// wantErr lists substrings that the error must contain: the machine or config path, the actual value, and
+	// the expected value or a hint.
 	wantErr []string
-	// check is the check of preflight that finds it on the second machine; "ssh" if empty.
+	// check is the preflight check that should fail for the second machine. The default is "ssh".
 	check string
-	// long ones are in the soak alone: they wait for time to pass, or differ from
-	// another in a little.
+	// long cases run only in the soak tests, because they wait for a timeout or nearly duplicate another case.
 	long bool
 }
 
-// The parts of a config that is in order.
+// Fragments of a valid config.
 const (
 	validSecond = "{name: bare-2, address: {{.second.Address}}, hostKey: {{.second.HostKey}}}"
 	validSSH    = "{privateKeyFile: {{.second.PrivateKeyFile}}}"
@@ -54,8 +53,8 @@ const refusedConfig = `config:
     ssh: SSHREST
 `
 
-// setPasswords takes name:password, and hashes quickly: sudo asks at each step of a run, and by
-// default that takes a machine 70 ms.
+// setPasswords is a command that reads name:password lines and sets them with a cheap hash. sudo verifies the
+// password at every step of a run, which takes 70ms with the default hash.
 const setPasswords = "chpasswd --crypt-method SHA512 --sha-rounds 1000"
 
 var refusals = []refusal{
@@ -151,7 +150,7 @@ var refusals = []refusal{
 }
 
 func TestUp_RejectsMachinesThatAreNotFit(t *testing.T) {
-	t.Parallel() // it has machines of its own
+	t.Parallel() // this test uses dedicated machines
 	machines := bareMachines(t, 1, 2)
 	first, second := machines[0], machines[1]
 	newUsers(t, second)
@@ -159,7 +158,7 @@ func TestUp_RejectsMachinesThatAreNotFit(t *testing.T) {
 		"first": first, "second": second, "nobody": bareAddress(t, 250),
 		"empty": newFile(t, "known_hosts", ""), "stranger": unauthorizedKey(t),
 	}
-	// One stack does for all: nothing that is refused becomes a part of it.
+	// All cases can share one stack, because a rejected run adds nothing to its state.
 	p := newTestProject(t)
 	p.pulumi(t, "", "stack", "init", "--no-select", "refused")
 	for _, c := range refusals {
@@ -181,10 +180,10 @@ func TestUp_RejectsMachinesThatAreNotFit(t *testing.T) {
 			wantCleanOutput(t, checked.result, c.secrets)
 			found := checked.refusal(cmp.Or(c.check, "ssh"), second.Name).Found
 			if c.check == "" {
-				// The network's own words differ with how long it was waited for.
+				// Strip the network error, whose text depends on the timeout.
 				found, _, _ = strings.Cut(found, ": ")
 			}
-			// A child of sshd's holds its port for a moment too.
+			// Strip the PID, because a child of sshd may briefly hold the port too.
 			found, _, _ = strings.Cut(found, " (pid ")
 			if found == "" || !strings.Contains(r.stderr, found) {
 				t.Errorf("want check %s to find of %s what up says; got %q of\n%s", cmp.Or(c.check, "ssh"), second.Name, found, checked.stdout)
@@ -198,7 +197,7 @@ func TestUp_RejectsMachinesThatAreNotFit(t *testing.T) {
 	}
 }
 
-// write writes the stack of the case, with its secrets.
+// write writes the stack file and secrets for the case.
 func (c refusal) write(t *testing.T, p project, values map[string]any) {
 	t.Helper()
 	config := strings.NewReplacer(
@@ -210,8 +209,8 @@ func (c refusal) write(t *testing.T, p project, values map[string]any) {
 	p.secrets(t, "refused", c.secrets)
 }
 
-// newUsers makes anna, whose password sudo asks for, and bert, who may not use
-// sudo. Both may log in with the key.
+// newUsers creates two users that accept the machine's SSH key: anna, who needs a password for sudo, and bert,
+// who has no sudo access.
 func newUsers(t *testing.T, m testenv.Machine) {
 	t.Helper()
 	undo(t, m, "userdel --remove anna 2>/dev/null; userdel --remove bert 2>/dev/null; rm -f /etc/sudoers.d/anna")
@@ -224,8 +223,7 @@ printf '%s\n' anna:`+usersPassword+` bert:`+usersPassword+` | `+setPasswords+`
 echo 'anna ALL=(ALL) ALL' >/etc/sudoers.d/anna`)
 }
 
-// withoutJava makes a machine as if no Java had ever been installed, with no
-// place to get one from.
+// withoutJava makes a machine look as if Java had never been installed, and removes its package sources.
 func withoutJava(t *testing.T, _, m testenv.Machine) {
 	t.Helper()
 	undo(t, m, "cd /root/java; cp -p status /var/lib/dpkg/status; mv java /usr/bin/java; cp -a apt/. /etc/apt/; cd /; rm -rf /root/java")
@@ -237,7 +235,7 @@ awk 'BEGIN { RS = ""; ORS = "\n\n" } $2 !~ /^openjdk/' status >/var/lib/dpkg/sta
 find /etc/apt -type f \( -name '*.list' -o -name '*.sources' \) -delete`)
 }
 
-// fill puts a case's addresses, keys and files into a text.
+// fill executes text as a template with the given values.
 func fill(t *testing.T, text string, values map[string]any) string {
 	t.Helper()
 	var b bytes.Buffer
@@ -247,7 +245,7 @@ func fill(t *testing.T, text string, values map[string]any) string {
 	return b.String()
 }
 
-// strangersKey returns a file with a private key that no machine accepts.
+// unauthorizedKey returns the path of a private key that no machine accepts.
 func unauthorizedKey(t *testing.T) string {
 	t.Helper()
 	_, key, err := ed25519.GenerateKey(rand.Reader)

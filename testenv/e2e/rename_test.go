@@ -7,15 +7,15 @@ import (
 	"testing"
 )
 
-// namedStack is a machine without a cluster on it.
+// namedStack is the config of a single machine with no cluster on it.
 const namedStack = `config:
   weir:cluster:
     machines: [{name: NAME, address: {{.Address}}, hostKey: {{.HostKey}}}]
     ssh: {privateKeyFile: {{.PrivateKeyFile}}}
 `
 
-// The engine makes the resource with the new name before it removes the old one:
-// that removal could take away from the machine what it has just been given.
+// On a rename, Pulumi creates the new resource before deleting the old one. The deletion must not remove what
+// was just installed on the machine.
 func TestRenameMachine_KeepsFiles(t *testing.T) {
 	m := bareMachine(t, 3)
 	p := newTestProject(t)
@@ -41,7 +41,7 @@ func TestRenameMachine_KeepsFiles(t *testing.T) {
 	wantNone(t, r.stdout, "remove file", "remove directory")
 	p.mustOps(t, 0, "up", "--stack", "named", "--no-verify")
 	after := state()
-	// The sum covers the name.
+	// Ignore the manifest checksum, which includes the machine name.
 	if withoutLines(after, `"sum"`) != withoutLines(before, `"sum"`) {
 		t.Errorf("the machine is not as it was:\n%s", difference(before, after))
 	}
@@ -49,7 +49,7 @@ func TestRenameMachine_KeepsFiles(t *testing.T) {
 	wantAll(t, r.stdout, "nothing to change")
 }
 
-// People put what grows on a larger disk.
+// Operators often symlink growing directories to a larger disk.
 func TestUp_PreservesSymlinkedDirectories(t *testing.T) {
 	m := bareMachine(t, 3)
 	p := newTestProject(t)
@@ -65,7 +65,7 @@ func TestUp_PreservesSymlinkedDirectories(t *testing.T) {
 	on(t, m, "test -L /opt/weir -a -L /var/lib/weir -a -s /srv/large/var/lib/weir/manifest/host.json")
 }
 
-// without returns a text without the lines that contain a word.
+// withoutLines returns text without the lines that contain word.
 func withoutLines(text, word string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {

@@ -9,9 +9,9 @@ import (
 	"weir/testenv"
 )
 
-// A machine is lost for good; another one, of another name and address, takes
-// its place: its ids in the ensemble and among the brokers, and its replicas.
-// Then the cluster goes back to its own machine, while the other one is alive.
+// A machine is permanently lost. A replacement with a different name and address inherits its ZooKeeper ID,
+// broker ID and replicas. The cleanup then switches back to the original machine while the replacement is still
+// running.
 func TestReplaceMachine_UnderLoad_Soak(t *testing.T) {
 	p := cluster(t)
 	restoreOnCleanup(t, p)
@@ -38,8 +38,8 @@ func TestReplaceMachine_UnderLoad_Soak(t *testing.T) {
 	}
 }
 
-// A machine of a cluster is listed by another name, with its address: nothing on
-// it is stopped, restarted or removed, although its data may go with it.
+// A machine is renamed in the stack file but keeps its address. Nothing on it may be stopped, restarted or
+// removed, even with deleteData set.
 func TestRenameMachine_KeepsServicesRunning_Soak(t *testing.T) {
 	g := newSmall(t, 31)
 	m := g.machines[0]
@@ -65,7 +65,8 @@ func TestRenameMachine_KeepsServicesRunning_Soak(t *testing.T) {
 	r := g.mustOps(t, 1, "up", "--stack", smallName, "--no-verify")
 	wantAll(t, r.all(), "which was that of "+m.Name, "write replaces: "+m.Name+" at the machine db-1")
 
-	// By another way too, it would leave by the one and come by the other.
+	// Changing the SSH address as well is rejected, because the same machine would be removed through one
+	// address and added through the other.
 	declare(strings.Replace(renamed, "address: "+m.Address, `sshAddress: "`+ipv6(t, m)+`", address: `+m.Address, 1))
 	r = g.mustOps(t, 1, "up", "--stack", smallName, "--no-verify")
 	wantAll(t, r.all(), "machine db-1: nothing was changed: it is machine "+m.Name+" by its manifests", "leave its address as it was")

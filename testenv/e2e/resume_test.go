@@ -20,11 +20,11 @@ import (
 	"weir/provision/remote"
 )
 
-// metered counts what a plan's steps send, and may cut the connection.
+// metered counts the bytes that apply scripts send, and can close the connection after a given number.
 type metered struct {
 	*remote.Client
 	sent  atomic.Int64
-	cutAt int64 // 0 does not cut
+	cutAt int64 // 0 means never close the connection
 }
 
 func (m *metered) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
@@ -50,7 +50,7 @@ func (m meter) Read(p []byte) (int, error) {
 func TestUpload_ResumesWhenCutOff(t *testing.T) {
 	p := connect(t)
 	want := provision.State{Cluster: plainCluster, Component: "cut-off"}
-	packed := largeRelease(t, 30) // far more than is under way when a connection is cut
+	packed := largeRelease(t, 30) // much larger than the data in flight when the connection closes
 	want.Releases = []provision.Release{{Name: "large", Version: "1", Digest: packed.Digest, Root: "/opt/weir/cut-off"}}
 	p.packs = func(context.Context, provision.Release) (provision.Pack, error) {
 		return provision.Pack{Size: packed.Size, Gzip: packed.Encoding == release.Gzip, Open: packed.Open}, nil
@@ -58,7 +58,7 @@ func TestUpload_ResumesWhenCutOff(t *testing.T) {
 	tree := want.Releases[0].Dir()
 	list := "ls -A " + provision.ReleaseDir + " | grep large || true"
 
-	// run returns the number of bytes that a run sends until it ends, or is cut.
+	// run stages the release and returns the number of bytes sent before it finished or was disconnected.
 	run := func(cutAt int64) (sent int64, err error) {
 		m := &metered{Client: dial(t, p.at), cutAt: cutAt}
 		err = provision.Apply(t.Context(), m, p.diff(t, want), provision.Stage, p.packs, nil)
@@ -73,7 +73,7 @@ func TestUpload_ResumesWhenCutOff(t *testing.T) {
 	if got := on(t, p.at, list); got != partial+"\n" {
 		t.Fatalf("a stream that was cut off left\n%s", got)
 	}
-	// The files that were sent in part may be damaged meanwhile: they do not count then.
+	// Files from a partial upload that have since been corrupted must be sent again.
 	on(t, p.at, "cd "+provision.ReleaseDir+"/"+partial+"; echo >>$(find . -type f | sort | head -n 1)")
 	if sent, err := run(packed.Size * 9 / 10); err == nil || sent < half {
 		t.Fatalf("with its first file damaged %d bytes were sent, %v; want all of them", sent, err)
@@ -85,7 +85,7 @@ func TestUpload_ResumesWhenCutOff(t *testing.T) {
 		t.Errorf("beside the complete release there is\n%s", got)
 	}
 
-	// The rest is less than what was there already.
+	// A resumed upload sends only the remainder.
 	on(t, p.at, "rm -rf "+tree)
 	if _, err := run(half); !errors.Is(err, remote.ErrClosed) {
 		t.Fatalf("got %v, want that the connection was cut", err)
@@ -104,7 +104,7 @@ func TestUpload_ResumesWhenCutOff(t *testing.T) {
 	}
 }
 
-// Containers can use the packs of this computer's cache.
+// Containers read release archives directly from the host's cache.
 func TestUpload_SkippedWhenArchiveIsCached(t *testing.T) {
 	p := connect(t)
 	want := provision.State{Cluster: plainCluster, Component: "at-hand"}
@@ -128,7 +128,7 @@ func TestUpload_SkippedWhenArchiveIsCached(t *testing.T) {
 		return m.sent.Load(), err
 	}
 
-	for _, at := range []int{0, len(content) / 2} { // tar cannot read the one, and does not see the other
+	for _, at := range []int{0, len(content) / 2} { // tar fails on the first corruption but does not notice the second
 		damaged := bytes.Clone(content)
 		damaged[at] ^= 1
 		if _, err := run(damaged); err == nil || !strings.Contains(err.Error(), packed.Digest+".tar was damaged, and is removed: run again") {
@@ -151,7 +151,7 @@ func TestUpload_SkippedWhenArchiveIsCached(t *testing.T) {
 	}
 }
 
-// largeRelease packs files of 1 MB each that do not compress.
+// largeRelease packs a release of incompressible files of 1 MB each.
 func largeRelease(t *testing.T, files int) release.Pack {
 	t.Helper()
 	noise := rand.NewChaCha8([32]byte{})

@@ -14,12 +14,12 @@ import (
 	"weir/testenv"
 )
 
-// withKafka returns the shared cluster's config with settings of server.properties.
+// withKafka returns the shared cluster's config with extra server.properties settings.
 func withKafka(settings string) string {
 	return strings.Replace(stackConfig, "    kafka: {config: {", "    kafka: {config: {"+settings+", ", 1)
 }
 
-// pids returns the main processes of a unit on the three machines.
+// pids returns a unit's main PID on each of the three machines.
 func pids(t *testing.T, unit string) [3]string {
 	t.Helper()
 	var all [3]string
@@ -33,7 +33,7 @@ func TestConfigChange_RollingRestartWithoutMessageLoss(t *testing.T) {
 	p := cluster(t)
 	t.Cleanup(func() {
 		if !t.Failed() {
-			return // it is as it was
+			return // a passing test has already restored the config
 		}
 		err := p.write(stackName, stackConfig)
 		if err == nil {
@@ -74,7 +74,7 @@ func TestConfigChange_RollingRestartWithoutMessageLoss(t *testing.T) {
 	if moved := unpreferred(t, brokers); len(moved) > 0 {
 		t.Errorf("not led by their preferred leaders: %v", moved)
 	}
-	// Dynamic settings of a broker outlive its restart, unless they are removed.
+	// Dynamic broker configs survive a restart, so up has to delete them explicitly.
 	if err := p.write(stackName, stackConfig); err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestConfigChange_RollingRestartWithoutMessageLoss(t *testing.T) {
 	}
 }
 
-// wantInForce checks by which value of a setting each broker works.
+// wantEffectiveConfig checks the effective value of a setting on every broker.
 func wantEffectiveConfig(t *testing.T, key, value string) {
 	t.Helper()
 	admin, err := sarama.NewClusterAdmin(brokers, loadConfig())
@@ -137,8 +137,8 @@ func lastStarted(t *testing.T) string {
 	return last
 }
 
-// The usual recovery: a machine dies with its disks, a new one takes its place. Of one
-// topic it had the only copy in sync, which the new one must not make the leader.
+// A machine is lost along with its disks and replaced by a new one. It held the only in-sync replica of one
+// topic, so the empty replacement must not become that topic's leader.
 func TestReplaceMachine_RebuildsReplicasUnderLoad(t *testing.T) {
 	p := cluster(t)
 	l := startLoad(t, "kept-by-two", brokers)
@@ -160,7 +160,7 @@ func TestReplaceMachine_RebuildsReplicasUnderLoad(t *testing.T) {
 		t.Errorf("not led by their preferred leaders: %v", moved)
 	}
 	bytes := strings.Fields(inside(t, "weir-3", "du", "-sb", "/var/lib/weir/kafka/kept-by-two-0"))[0]
-	if len(bytes) < 5 { // some ten thousand numbers
+	if len(bytes) < 5 { // expect at least 10,000 bytes
 		t.Errorf("the replica on the new machine has %s bytes: it was not rebuilt", bytes)
 	}
 }

@@ -4,5 +4,5 @@ package e2e
 
 const thorough = false
 
-// victims is the number of brokers that die during a flood.
+// victims is the number of brokers that the producer fault test kills.
 const victims = 1

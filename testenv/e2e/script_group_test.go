@@ -12,24 +12,25 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// members are consumers that scripts add to a group: they read from the beginning
-// and commit their positions.
+// members holds the consumers that scripts have added to groups. They read from the earliest offset and commit
+// their offsets.
 type members struct {
 	mu sync.Mutex
 	of map[string]*groupMember
 }
 
-// groupMember is one of them, until it leaves.
+// groupMember is a running member of a consumer group.
 type groupMember struct {
 	group sarama.ConsumerGroup
 	stop  context.CancelFunc
 	done  chan struct{}
-	// assigned is closed when it has partitions.
+	// assigned is closed once the member has been assigned partitions.
 	assigned chan struct{}
 	once     sync.Once
 }
 
-// join GROUP TOPIC: it has partitions when the command ends.
+// join implements the script command "join GROUP TOPIC". It returns once the member has been assigned
+// partitions.
 func (ms *members) join(ts *testscript.TestScript, neg bool, args []string) {
 	checkUsage(ts, neg, args, 2, "join GROUP TOPIC")
 	config := loadConfig()
@@ -58,7 +59,8 @@ func (ms *members) join(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// leave GROUP: what was read is committed, and the group is empty.
+// leave implements the script command "leave GROUP". It commits the member's offsets and leaves the group
+// empty.
 func (ms *members) leave(ts *testscript.TestScript, neg bool, args []string) {
 	checkUsage(ts, neg, args, 1, "leave GROUP")
 	ms.mu.Lock()
@@ -73,10 +75,10 @@ func (ms *members) leave(ts *testscript.TestScript, neg bool, args []string) {
 func (m *groupMember) leave() {
 	m.stop()
 	<-m.done
-	_ = m.group.Close() // a second time says that it is closed
+	_ = m.group.Close() // harmless error if already closed
 }
 
-// Setup, Cleanup and ConsumeClaim make it a sarama.ConsumerGroupHandler.
+// Setup, Cleanup and ConsumeClaim implement sarama.ConsumerGroupHandler.
 func (m *groupMember) Setup(sarama.ConsumerGroupSession) error {
 	m.once.Do(func() { close(m.assigned) })
 	return nil

@@ -24,25 +24,26 @@ import (
 
 var update = flag.Bool("update", false, "write what the scripts' commands showed, masked, into the scripts")
 
-// Each script of testdata/script is one behaviour of ops on the shared cluster,
-// and leaves the cluster healthy. `go test -run TestVerbs/NAME` runs one.
+// Each script in testdata/script tests one behavior of ops against the shared cluster and must leave the
+// cluster healthy. To run a single script, use `go test -run TestVerbs/NAME`.
 //
-// Besides testscript's own commands there are:
+// In addition to the built-in testscript commands, scripts can use:
 //
-//	exits CODE PROGRAM [ARGS...]     run a program that must end with that code
-//	within DURATION PROGRAM...       run a program that must end in time, however it ends
-//	inside MACHINE COMMAND...        run a command in a machine, past sshd
-//	pause|unpause MACHINE            freeze a machine; it is unfrozen when the script ends
-//	cut|heal MACHINE [PEER...]       drop a machine's packets; healed when the script ends
-//	mask [PATTERN=SHOWN...]          write the last stdout again, without what varies; stderr is gone then
-//	eventually PATTERN PROGRAM...    run a program until it exits 0 and shows the pattern
-//	healthy                          wait until every broker is in sync
-//	join GROUP TOPIC, leave GROUP    a consumer that reads from the beginning and commits
-//	finally PROGRAM [ARGS...]        run a program when the script ends, however it ends
+//	exits CODE PROGRAM [ARGS...]    run a program and check its exit code
+//	within DURATION PROGRAM...      run a program with a time limit, ignoring its exit code
+//	inside MACHINE COMMAND...       run a command on a machine, bypassing sshd
+//	pause|unpause MACHINE           freeze a machine; undone when the script ends
+//	cut|heal MACHINE [PEER...]      drop a machine's packets; undone when the script ends
+//	mask [PATTERN=SHOWN...]         reprint the last stdout with variable parts masked; clears stderr
+//	eventually PATTERN PROGRAM...   retry a program until it exits 0 and its output matches
+//	healthy                         wait until every broker is in sync
+//	join GROUP TOPIC, leave GROUP   start or stop a consumer that reads from the beginning and commits
+//	finally PROGRAM [ARGS...]       run a program when the script ends, even if it fails
 //
-// The condition room says that ops balance would put more on the disk of this computer, which all machines have.
+// The condition "room" is true if the host's disk, which all machines share, has enough free space for ops
+// balance to move replicas.
 //
-// Those in testdata/script/long are in the soak alone.
+// The scripts in testdata/script/long run only in the soak tests.
 func TestVerbs(t *testing.T) { scripts(t, "testdata/script") }
 
 func scripts(t *testing.T, dir string) {
@@ -78,10 +79,10 @@ func scripts(t *testing.T, dir string) {
 func hasRoom() (bool, error) {
 	var disk syscall.Statfs_t
 	err := syscall.Statfs("/", &disk)
-	return disk.Bavail > disk.Blocks/5, err // ops balance stops at 85 % of the space
+	return disk.Bavail > disk.Blocks/5, err // ops balance does not fill a disk beyond 85%
 }
 
-// inTurn runs scripts one after the other: each would see the changes of another to the cluster.
+// sequentialT makes testscript run scripts one at a time, because they all modify the same cluster.
 type sequentialT struct{ *testing.T }
 
 func (t sequentialT) Parallel()     {}
@@ -101,7 +102,7 @@ func waitInSync() error {
 	return nil
 }
 
-// need ends a script that calls a command wrongly.
+// checkUsage fails the script if a command is negated or has too few arguments.
 func checkUsage(ts *testscript.TestScript, neg bool, args []string, count int, usage string) {
 	if neg || len(args) < count {
 		ts.Fatalf("usage: %s", usage)
@@ -144,10 +145,10 @@ func insideMachine(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 }
 
-// stop does something to a machine, and undoes it when the script ends.
+// injectFault applies a fault to a machine and undoes it when the script ends.
 func injectFault(ts *testscript.TestScript, do func(context.Context) error, undo func(context.Context) error) {
 	ts.Check(do(context.Background()))
-	ts.Defer(func() { _ = undo(context.Background()) }) // already undone, where the script did it
+	ts.Defer(func() { _ = undo(context.Background()) }) // may fail if the script has already undone it
 }
 
 func pause(ts *testscript.TestScript, neg bool, args []string) {
@@ -174,9 +175,8 @@ func healCut(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(machine(args[0]).Heal(context.Background()))
 }
 
-// varies lists patterns for output that differs from run to run, with the text that
-// replaces it. Runs of spaces and of dashes are replaced too: a column is as wide
-// as its contents.
+// maskRules lists patterns for output that varies between runs, with their replacements. Padding is collapsed
+// too, because column widths depend on the contents.
 var maskRules = []struct {
 	pattern *regexp.Regexp
 	shown   string
@@ -185,11 +185,11 @@ var maskRules = []struct {
 	{regexp.MustCompile(`\b\d+(\.\d+)? ?(ms|s|min|h|d)\b`), "DURATION"},
 	{regexp.MustCompile(`\b\d+(\.\d+)? (B|KiB|MiB|GiB|TiB)\b`), "SIZE"},
 	{regexp.MustCompile(`\b(process|pid|PID) \d+`), "$1 PID"},
-	{regexp.MustCompile(`\b(id) [A-Za-z0-9_-]{22}\b`), "$1 ID"}, // Kafka's
+	{regexp.MustCompile(`\b(id) [A-Za-z0-9_-]{22}\b`), "$1 ID"}, // Kafka UUID
 	{regexp.MustCompile(` {2,}`), "  "},
 }
 
-// mask also takes patterns of the script's own, each "REGEXP=SHOWN".
+// mask reprints the last stdout with maskRules applied, after any "REGEXP=SHOWN" rules given as arguments.
 func mask(ts *testscript.TestScript, neg bool, args []string) {
 	checkUsage(ts, neg, args, 0, "mask [PATTERN=SHOWN...]")
 	text := ts.ReadFile("stdout")
@@ -230,5 +230,5 @@ func healthy(ts *testscript.TestScript, neg bool, args []string) {
 
 func finally(ts *testscript.TestScript, neg bool, args []string) {
 	checkUsage(ts, neg, args, 1, "finally PROGRAM [ARGS...]")
-	ts.Defer(func() { _ = ts.Exec(args[0], args[1:]...) }) // it may be done already
+	ts.Defer(func() { _ = ts.Exec(args[0], args[1:]...) }) // may fail if the script has already cleaned up
 }

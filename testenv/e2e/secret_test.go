@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// hostOnly is a stack of one machine without services: the smallest that changes a machine.
+// hostOnly is a single-machine stack with no services, the smallest config that modifies a machine.
 const hostOnly = `config:
   weir:cluster:
     machines:
@@ -40,7 +40,7 @@ func TestSecrets_NotLeakedToOutputOrFiles(t *testing.T) {
 	run("up", "--no-verify")
 	on(t, m, "chmod 0700 /etc/weir")
 	wantAll(t, run("preview").stdout, "/etc/weir", "0700")
-	for range 2 { // after a refresh has kept it, too
+	for range 2 { // the drift must still be reported after a refresh
 		drifted := p.mustOps(t, 10, "drift", "--stack", "secretive")
 		wantAll(t, drifted.stdout, "bare-3  directory /etc/weir: 0700 root:root; expected 0755 root:root", "1 difference;")
 		output.WriteString(drifted.all())
@@ -81,13 +81,13 @@ func TestUp_RejectsMachineOfAnotherCluster(t *testing.T) {
 	}
 }
 
-// bodyLines returns the lines of a key in PEM form between its first and its last.
+// bodyLines returns the lines of a PEM key without its header and footer.
 func bodyLines(pem string) []string {
 	lines := strings.Split(strings.TrimSpace(pem), "\n")
 	return lines[1 : len(lines)-1]
 }
 
-// wantNoFileWith looks into every file that the project has made.
+// wantNoFileWith checks that no file under dir contains any of the secrets.
 func wantNoFileWith(t *testing.T, dir string, secrets []string) {
 	t.Helper()
 	seen := 0
@@ -107,7 +107,7 @@ func wantNoFileWith(t *testing.T, dir string, secrets []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if seen < 5 { // the config, the passphrase, a checkpoint, its backups, the history
+	if seen < 5 { // expect at least the config, passphrase, checkpoint, backups and history
 		t.Errorf("looked into %d files only: is the state kept elsewhere now?", seen)
 	}
 }

@@ -7,15 +7,15 @@ import (
 	"testing"
 )
 
-// fiveMembers is the shared cluster's config with two more machines for ZooKeeper.
+// fiveMembers is the shared cluster's config with two extra ZooKeeper-only machines.
 var fiveMembers = strings.NewReplacer(
 	"    containers:", "      - {name: weir-4, address: 172.30.78.14, container: true}\n"+
 		"      - {name: weir-5, address: 172.30.78.15, container: true}\n    containers:",
 	"    kafka: {", "    kafka: {brokers: {weir-1: 0, weir-2: 1, weir-3: 2}, ",
 ).Replace(stackConfig)
 
-// An ensemble grows from three members to five and becomes smaller again while
-// messages are sent: none is lost or refused.
+// The ensemble grows from three members to five and shrinks back under load. No message may be lost or
+// rejected.
 func TestEnsemble_ShrinksFromFiveToThreeUnderLoad_Soak(t *testing.T) {
 	p := cluster(t)
 	restoreOnCleanup(t, p)
@@ -31,7 +31,7 @@ func TestEnsemble_ShrinksFromFiveToThreeUnderLoad_Soak(t *testing.T) {
 	}
 	r = p.mustOps(t, 0, "preview", "--stack", stackName)
 	wantAll(t, r.stdout, "stop service weir-zookeeper.service", "it leaves", "changes in", "weir-4 leaves")
-	// The new member with the highest id leads more often than not: another one has to.
+	// The new member with the highest ID is usually the leader, so removing it forces an election.
 	r = p.mustOps(t, 0, "up", "--stack", stackName)
 	wantAll(t, r.all(), "2 of 2 follow", "cluster "+stackName+" is healthy")
 	l.finish(t)

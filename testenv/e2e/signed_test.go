@@ -12,7 +12,8 @@ import (
 	"weir/provision/certificate"
 )
 
-// signed has an authority sign a certificate that weir would not make.
+// signCert signs an arbitrary certificate template with ca, for certificates that weir itself would never
+// issue.
 func signCert(t *testing.T, ca certificate.Pair, template *x509.Certificate) certificate.Pair {
 	t.Helper()
 	signer, err := tls.X509KeyPair([]byte(ca.Certificate), []byte(ca.Key))

@@ -17,43 +17,41 @@ import (
 	"weir/testenv"
 )
 
-// soakStack is a stack of this file's own: its cluster is made and removed in
-// every round.
+// soakStack is the stack for this file's test. Its cluster is created and removed in every round.
 const soakStack = "soak"
 
-// soakConfig returns the stack's config with a retention in hours.
+// soakConfig returns the stack's config with the given log retention in hours.
 func soakConfig(hours int) string {
 	config := strings.ReplaceAll(stackConfig, "172.30.78.", "172.30.82.")
 	return strings.Replace(config, "kafka: {config: {",
 		fmt.Sprintf("kafka: {config: {log.retention.hours: %d, ", hours), 1)
 }
 
-// An ops up is killed after a time that is drawn from shortestLife to
-// longestLife, up to mostKills times in a row: a first install takes less than
-// longestLife on an idle computer, so that every step of it has its turn.
+// ops up is killed after a random delay between minKillDelay and maxKillDelay, up to maxKills times in a row.
+// An initial install takes less than maxKillDelay on an idle host, so any step can be hit.
 const (
 	minKillDelay = 500 * time.Millisecond
 	maxKillDelay = 30 * time.Second
 	maxKills     = 5
 )
 
-// Every ops up may be killed at any moment: the next one that is not killed
-// succeeds, whatever the earlier ones had done, and down leaves nothing.
+// ops up may be killed at any moment. The next uninterrupted run must succeed regardless, and down must remove
+// everything.
 //
-// WEIR_SOAK_ROUNDS is the number of clusters that are made. WEIR_SOAK_SEED repeats
-// the kills of a failed run at the same times.
+// WEIR_SOAK_ROUNDS sets the number of clusters to create. WEIR_SOAK_SEED reproduces the kill timings of a
+// failed run.
 func TestUp_RecoversFromRandomKills_Soak(t *testing.T) {
 	rounds := envInt(t, "WEIR_SOAK_ROUNDS", 20)
 	seed := uint64(envInt(t, "WEIR_SOAK_SEED", int(time.Now().Unix())))
 	t.Logf("%d rounds; to have them again: WEIR_SOAK_SEED=%d", rounds, seed)
-	sweepSoak(t) // what a killed run left
+	sweepSoak(t) // clean up after a killed run
 	t.Cleanup(func() { sweepSoak(t) })
 	for i := range rounds {
 		done := t.Run(fmt.Sprintf("round %d", i+1), func(t *testing.T) {
 			soakRound(t, rand.New(rand.NewPCG(seed, uint64(i))))
 		})
 		if !done {
-			return // the machines of the round that failed are not the next one's
+			return // the failed round's machines would break the next round
 		}
 	}
 }
@@ -65,14 +63,14 @@ func soakRound(t *testing.T, random *rand.Rand) {
 			t.Error(err)
 		}
 	})
-	for _, hours := range []int{72, 71} { // install, then change
+	for _, hours := range []int{72, 71} { // the first value is the initial install, the second a config change
 		if err := p.write(soakStack, soakConfig(hours)); err != nil {
 			t.Fatal(err)
 		}
 		for range 1 + random.IntN(maxKills) {
 			p.killUpAfter(t, soakStack, minKillDelay+time.Duration(random.Int64N(int64(maxKillDelay-minKillDelay))))
 		}
-		p.mustOps(t, 0, "up", "--stack", soakStack) // which also verifies
+		p.mustOps(t, 0, "up", "--stack", soakStack) // up also runs verify
 		p.mustOps(t, 0, "verify", "--stack", soakStack)
 		wantAll(t, p.mustOps(t, 0, "up", "--stack", soakStack, "--no-verify").stdout, "nothing to change")
 		wantRetention(t, hours)
@@ -84,14 +82,14 @@ func soakRound(t *testing.T, random *rand.Rand) {
 	p.wantOnlyLogs(t, soakStack)
 }
 
-// upFor begins an ops up and kills it, with all of its processes, after a time.
-// One that ends before must have ended well.
+// killUpAfter starts ops up and kills it, along with all its child processes, after a delay. If it exits before
+// then, it must succeed.
 func (p project) killUpAfter(t *testing.T, stack string, delay time.Duration) {
 	t.Helper()
 	var output bytes.Buffer
 	cmd := p.command(t.Context(), "up", "--stack", stack, "--no-verify")
 	cmd.Stdout, cmd.Stderr = &output, &output
-	cmd.WaitDelay = time.Second // for a process that was born while the others were killed
+	cmd.WaitDelay = time.Second // a process spawned during the kill may keep the pipes open
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +104,7 @@ func (p project) killUpAfter(t *testing.T, stack string, delay time.Duration) {
 	case <-time.After(delay):
 		err := p.killAll()
 		<-ended
-		if err := errors.Join(err, p.killAll()); err != nil { // again, for that one
+		if err := errors.Join(err, p.killAll()); err != nil { // kill again to catch a process spawned during the first kill
 			t.Fatal(err)
 		}
 		t.Logf("killed ops up after %s", delay)
@@ -132,7 +130,7 @@ func sweepSoak(t *testing.T) (removed []string) {
 	return removed
 }
 
-// setting returns a whole number from the environment.
+// envInt returns the positive integer in an environment variable, or fallback if it is unset.
 func envInt(t *testing.T, name string, fallback int) int {
 	t.Helper()
 	text, ok := os.LookupEnv(name)

@@ -23,7 +23,7 @@ import (
 	"weir/testenv"
 )
 
-// apachesDir is the directory that contains everything in Apache's archive.
+// archiveRoot is the top-level directory in Apache's release archive.
 const archiveRoot = "kafka_2.13-3.9.2/"
 
 const releaseConfig = `config:
@@ -34,7 +34,7 @@ const releaseConfig = `config:
     kafka: {heap: 256m, jvmOptions: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1", RELEASE}
 `
 
-// writeRelease writes a stack of one machine, with these settings for its software.
+// writeRelease writes a single-machine stack with the given Kafka release settings.
 func (p project) writeRelease(t *testing.T, m testenv.Machine, release string) {
 	t.Helper()
 	config := strings.NewReplacer("MACHINE", m.Name, "ADDRESS", m.Address, "HOSTKEY", m.HostKey, "KEY", m.PrivateKeyFile, "RELEASE", release).Replace(releaseConfig)
@@ -43,8 +43,8 @@ func (p project) writeRelease(t *testing.T, m testenv.Machine, release string) {
 	}
 }
 
-// An archive of Apache's shape is made from the jars that are in the cache: a
-// download of the real one is 120 MB, from where not everybody gets to.
+// The test builds an archive with Apache's layout from the cached jars, because the real one is a 120 MB
+// download from a server that not everyone can reach.
 func TestRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
 	m := tempMachine(t, 8)
 	web := newArchiveServer(t)
@@ -84,11 +84,11 @@ func TestRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
 		{"from the web", web.named("good", sum), "from the web", false},
 	} {
 		if c.long && !thorough {
-			continue // both are read alike, once they are here
+			continue // local and downloaded archives are unpacked by the same code
 		}
 		t.Run(c.name, func(t *testing.T) {
 			p.writeRelease(t, m, c.release)
-			p.mustOps(t, 0, "up", "--stack", "sources", "--no-verify") // its gates ask the broker
+			p.mustOps(t, 0, "up", "--stack", "sources", "--no-verify") // the gates still check the broker
 			const current = "/opt/weir/kafka/current/"
 			wantAll(t, on(t, m, "systemctl is-active weir-kafka; cat "+current+"NOTICE; "+current+"bin/kafka-topics.sh --version"),
 				"active\n", c.notice, "3.9.2")
@@ -96,8 +96,7 @@ func TestRelease_InstalledFromAnArchiveOnlyIfValid(t *testing.T) {
 	}
 }
 
-// archives is a web server, with a certificate of its own that programs of this
-// test trust.
+// archiveServer is an HTTPS server for release archives. Programs started by the test trust its certificate.
 type archiveServer struct {
 	*httptest.Server
 	files map[string][]byte
@@ -116,7 +115,7 @@ func newArchiveServer(t *testing.T) archiveServer {
 		w.Header().Set("Content-Length", strconv.Itoa(len(data)))
 		if name == "cut" {
 			_, _ = w.Write(data[:len(data)/2])
-			panic(http.ErrAbortHandler) // the connection ends here
+			panic(http.ErrAbortHandler) // drop the connection mid-download
 		}
 		_, _ = w.Write(data)
 	}))
@@ -126,14 +125,14 @@ func newArchiveServer(t *testing.T) archiveServer {
 	return a
 }
 
-// add offers a file, and returns its checksum.
+// add serves a file and returns its SHA-256 checksum.
 func (a archiveServer) add(name string, data []byte) string {
 	a.files[name] = data
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])
 }
 
-// named returns the line of a stack that names the file with a checksum.
+// named returns the stack file setting that selects a file on this server with the given checksum.
 func (a archiveServer) named(name, sum string) string {
 	return fmt.Sprintf("release: {archive: %s/%s, sha256: %s}", a.URL, name, sum)
 }
@@ -147,13 +146,12 @@ func fileSum(t *testing.T, path string) string {
 	return archiveServer{files: map[string][]byte{}}.add("", data)
 }
 
-// archive returns a distribution of Kafka in the shape that Apache gives it: the
-// same jars, with its own programs and settings, and a notice. With other files, it
-// holds only those.
+// archive returns a Kafka distribution with Apache's layout: the same jars as weir's release, but different
+// scripts and config, and the given NOTICE. If others is not nil, the archive contains only those files.
 func archive(t *testing.T, notice string, others map[string]string) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	compressed, err := gzip.NewWriterLevel(&b, gzip.NoCompression) // jars are
+	compressed, err := gzip.NewWriterLevel(&b, gzip.NoCompression) // jars are already compressed
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -174,7 +172,7 @@ func archive(t *testing.T, notice string, others map[string]string) []byte {
 	return b.Bytes()
 }
 
-// copyJars puts the jars of weir's own release where Apache has them.
+// copyJars writes the jars from weir's release to w, at the paths that Apache's archive uses.
 func copyJars(t *testing.T, w *tar.Writer) {
 	t.Helper()
 	software, err := kafkaTree(t).Open()

@@ -10,7 +10,7 @@ import (
 	"weir/provision/monitoring"
 )
 
-// Whatever ends, the job goes on from its checkpoint, and counts each message once.
+// Whichever process fails, the job resumes from its checkpoint and counts each message exactly once.
 func TestSparkCountsExactlyOnceUnderFaults_Soak(t *testing.T) {
 	s := newSpark(t)
 	s.begin(t)
@@ -36,10 +36,10 @@ func TestSparkCountsExactlyOnceUnderFaults_Soak(t *testing.T) {
 		on(t, s.machine(fault.machine), fault.script)
 		s.wantRecovery(t, fault.name)
 	}
-	s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes") // which starts the DataNode
+	s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes") // restarts the stopped DataNode
 }
 
-// goesOn sends messages after a fault, and waits until all are counted.
+// wantRecovery sends messages after a fault and waits until all of them are counted.
 func (s *spark) wantRecovery(t *testing.T, fault string) {
 	t.Helper()
 	started := time.Now()
@@ -59,7 +59,7 @@ func (s *spark) killExecutors(t *testing.T) {
 	}
 }
 
-// HDFS gives a DataNode up that has been silent for ten and a half minutes.
+// This test is slow because HDFS takes 10.5 minutes to declare an unresponsive DataNode dead.
 func TestAlerts_FireOnSparkAndHDFSFaults_Soak(t *testing.T) {
 	s := newSpark(t)
 	if err := s.write(sparkStack, sparkConfig+fastAlerts(monitoring.HDFS, monitoring.Spark)); err != nil {
@@ -75,7 +75,8 @@ func TestAlerts_FireOnSparkAndHDFSFaults_Soak(t *testing.T) {
 	s.alerts(t, sparkStack, 5*time.Minute)
 }
 
-// The driver and its executors log in, and nobody finds the job's key in what they write.
+// The driver and executors authenticate to Kafka without leaking the job's private key into their files or
+// logs.
 func TestSparkCountsOnSecuredCluster_Soak(t *testing.T) {
 	s := newSpark(t)
 	if err := s.write(sparkStack, strings.Replace(sparkConfig, "version: 4.4.0, ", "version: 4.4.0, tls: {}, security: {}, ", 1)); err != nil {

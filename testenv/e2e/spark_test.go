@@ -20,7 +20,7 @@ import (
 	"weir/testenv"
 )
 
-// sparkStack is a cluster with HDFS and Spark.
+// sparkStack is the stack of a cluster with HDFS and Spark.
 var sparkStack = stackName + "-spark"
 
 const sparkConfig = `config:
@@ -40,11 +40,11 @@ const sparkConfig = `config:
       - {name: own, kind: spark, machine: spark-2, jar: own.jar, class: forum.Own, arguments: [1000, "a b $x"], cores: 1}
 `
 
-// sparkTimeout covers the first batch on a busy computer: Java loads thousands of classes
-// in the driver and in each executor.
+// sparkTimeout allows for the first batch on a busy host, when the driver and each executor load thousands of
+// classes.
 const sparkTimeout = 8 * time.Minute
 
-// spark is such a cluster, and what was sent to it.
+// spark is the project of sparkStack, with a Kafka client and the totals of all messages sent so far.
 type spark struct {
 	project
 	client sarama.Client
@@ -54,7 +54,7 @@ type spark struct {
 func newSpark(t *testing.T) *spark {
 	t.Helper()
 	s := &spark{project: newTestProject(t), sent: recount{}}
-	if _, err := testenv.Sweep(t.Context(), sparkStack); err != nil { // what a killed run left
+	if _, err := testenv.Sweep(t.Context(), sparkStack); err != nil { // clean up after a killed run
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -69,7 +69,7 @@ func newSpark(t *testing.T) *spark {
 	return s
 }
 
-// compile makes own.jar in the project, as a person makes a program for Spark.
+// compile builds own.jar, a user-supplied Spark program, in the project directory.
 func (s *spark) compile(t *testing.T) {
 	t.Helper()
 	root, err := repository()
@@ -97,7 +97,7 @@ func (s *spark) machine(number int) testenv.Machine {
 	return testenv.Machine{Stack: sparkStack, Name: fmt.Sprintf("spark-%d", number)}
 }
 
-// send writes n messages, and adds them up.
+// send produces n messages and adds them to the expected totals.
 func (s *spark) send(t *testing.T, n int) {
 	t.Helper()
 	p, err := sarama.NewSyncProducerFromClient(s.client)
@@ -116,7 +116,7 @@ func (s *spark) send(t *testing.T, n int) {
 	}
 }
 
-// counted waits until the job has published what it made of all messages, and compares every integer.
+// awaitTotals waits until the job's published totals exactly match the expected totals.
 func (s *spark) awaitTotals(t *testing.T) {
 	t.Helper()
 	var last error
@@ -126,13 +126,14 @@ func (s *spark) awaitTotals(t *testing.T) {
 			last = s.sent.equal(pages)
 		}
 		if last != nil {
-			time.Sleep(time.Second) // the topic is read from its beginning
+			time.Sleep(time.Second) // back off, because each attempt rereads the whole topic
 		}
 		return last == nil
 	})
 }
 
-// published are the sums of all partitions together, as far as all their messages were counted.
+// published returns the job's published totals across all partitions. It returns an error if any partition has
+// not been counted to its end.
 func (s *spark) published(t *testing.T) (map[string]behavior.Sums, error) {
 	t.Helper()
 	const topic = "user-behavior-topic.spark.popularity"
@@ -178,7 +179,7 @@ func (s *spark) published(t *testing.T) (map[string]behavior.Sums, error) {
 	return all, nil
 }
 
-// begin brings the cluster up, and connects to it.
+// begin brings the cluster up and connects to it.
 func (s *spark) begin(t *testing.T) {
 	t.Helper()
 	s.mustOps(t, 0, "up", "--stack", sparkStack, "--yes", "--no-verify")
@@ -195,7 +196,7 @@ func (s *spark) connect(t *testing.T, broker string, config *sarama.Config) {
 	s.client = client
 }
 
-// printed returns all that the program of one's own has printed that matches a pattern.
+// printed returns all matches of pattern in the logs of the user-supplied job.
 func (s *spark) printed(t *testing.T, pattern string) []string {
 	t.Helper()
 	logs := s.mustOps(t, 0, "job", "logs", "own", "--stack", sparkStack, "--lines", "10000").stdout
@@ -220,7 +221,7 @@ func TestSparkCountsEveryMessageOnce(t *testing.T) {
 	var rows []string
 	eventuallyWithin(t, sparkTimeout, "its query has further results after the restart", func() bool {
 		rows = s.printed(t, batch)
-		return len(rows) > before+1 // one may be repeated
+		return len(rows) > before+1 // one batch may be replayed after the restart
 	})
 	if slices.Contains(rows[1:], rows[0]) {
 		t.Errorf("the query began anew with the job: %q", rows)

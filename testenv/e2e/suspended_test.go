@@ -15,13 +15,13 @@ import (
 	"weir/jobs/popularity/snapshot"
 )
 
-// latePages is large enough that publishing them takes several requests: the
-// instance can be suspended in between.
+// latePages is enough pages that publishing them takes several requests, so that an instance can be suspended
+// in between.
 const latePages = 12_000
 
-// An instance is suspended in the middle of a publication, others continue, and it wakes
-// up: its remaining messages about pages must not arrive after newer ones, as compaction
-// keeps the last one.
+// An instance is suspended halfway through publishing, another takes over, and the first then resumes. Its
+// stale page records must not be written after the newer ones, because compaction keeps only the last record
+// per key.
 func TestCalculator_ResumedInstanceCannotPublishStalePages(t *testing.T) {
 	url := database.URL(t)
 	x := newTrial(t, "late-pages", faultSeed(t), "--store", url, "--snapshot-interval", "100ms")
@@ -37,7 +37,7 @@ func TestCalculator_ResumedInstanceCannotPublishStalePages(t *testing.T) {
 	x.awaitLog(1, "partition taken", 3)
 	visits += x.visitAll()
 	x.awaitCounted()
-	x.stop(1, syscall.SIGTERM, 0) // all is published
+	x.stop(1, syscall.SIGTERM, 0) // a clean shutdown publishes everything
 	if err := x.calculators[0].Process.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func TestCalculator_ResumedInstanceCannotPublishStalePages(t *testing.T) {
 	}
 }
 
-// visitAll writes a visit of each page to partition 0.
+// visitAll writes one visit for every page to partition 0.
 func (x *trial) visitAll() int {
 	x.t.Helper()
 	messages := make([]*sarama.ProducerMessage, latePages)
@@ -75,8 +75,8 @@ func (x *trial) visitAll() int {
 	return 1
 }
 
-// suspendWhilePublishing suspends an instance when it has published some pages, but not
-// yet the marker that follows them. It returns how many visits to each page that took.
+// suspendWhilePublishing suspends an instance after it has published some pages but before the marker that
+// follows them. It returns the number of visits per page that it wrote to achieve this.
 func (x *trial) suspendWhilePublishing(instance int) (visits int) {
 	x.t.Helper()
 	process := x.calculators[instance].Process
@@ -89,7 +89,7 @@ func (x *trial) suspendWhilePublishing(instance int) (visits int) {
 		x.visitAll()
 		visits++
 		from := x.endOf(x.snapshots())
-		// Asked without a pause: all of it takes less than a second.
+		// Poll without sleeping, because publishing takes less than a second.
 		for deadline := time.Now().Add(floodTimeout); x.endOf(x.snapshots()) <= from+latePages/100; {
 			if time.Now().After(deadline) {
 				x.t.Fatalf("nothing was published within %s", floodTimeout)
@@ -106,9 +106,8 @@ func (x *trial) suspendWhilePublishing(instance int) (visits int) {
 	return visits
 }
 
-// amidPublication reports whether the last message that was published from an offset on is
-// a page: the last page is followed by a marker. Messages that were on their way to the
-// brokers have arrived by then.
+// isMidPublish reports whether the last record published since offset from is a page rather than the closing
+// marker. It first waits for in-flight records to reach the brokers.
 func (x *trial) isMidPublish(from int64) bool {
 	x.t.Helper()
 	time.Sleep(time.Second)
@@ -124,7 +123,7 @@ func (x *trial) isMidPublish(from int64) bool {
 	return strings.Contains(last, "/")
 }
 
-// endOf returns the offset after the last record in partition 0 of a topic.
+// endOf returns the end offset of partition 0 of a topic.
 func (x *trial) endOf(topic string) int64 {
 	x.t.Helper()
 	end, err := x.client.GetOffset(topic, 0, sarama.OffsetNewest)

@@ -17,7 +17,8 @@ import (
 	"weir/testenv"
 )
 
-// A test in Go has a cluster by one call, and sees its own code through the death of a broker.
+// A Go test can start a cluster with a single call, and then kill and restore a broker to exercise its own
+// code.
 func TestTestcluster_KillAndHealBroker(t *testing.T) {
 	repo, err := repository()
 	if err != nil {
@@ -59,7 +60,7 @@ func TestTestcluster_KillAndHealBroker(t *testing.T) {
 	eventually(t, "a record is written after the broker is back", func() bool { return send() == nil })
 }
 
-// wantGone checks that nothing is left of a cluster.
+// wantGone checks that a cluster's directory and containers have been removed.
 func wantGone(t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
 	if _, err := os.Stat(c.Dir); err == nil {
@@ -72,8 +73,8 @@ func wantGone(t *testing.T, c *testcluster.Cluster) {
 	}
 }
 
-// A command in any language finds its cluster by the environment. The cluster goes however the command
-// ends, and that of a killed ops with the next one.
+// `ops test` passes the cluster to an arbitrary command through environment variables, and removes the cluster
+// however the command exits. If ops itself is killed, the next `ops test` cleans up.
 func TestOpsTest_RunsCommandWithTemporaryCluster(t *testing.T) {
 	p := newTestProject(t)
 	killed := p.command(t.Context(), "test", "--", "sh", "-c", `echo "$WEIR_ROOT" >where; kill -KILL $PPID`)

@@ -2,8 +2,8 @@
 
 package e2e
 
-// thorough makes tests interrupt a run everywhere, and not only at some places.
+// thorough makes tests interrupt a run at every point instead of a sample, and enables slow cases.
 const thorough = true
 
-// victims is the number of brokers that die during a flood.
+// victims is the number of brokers that the producer fault test kills.
 const victims = 2

@@ -14,8 +14,8 @@ import (
 	"weir/provision/certificate"
 )
 
-// writesWithTLS makes a topic and sends a message as clients with TLS do. One that trusts another
-// authority does not talk to the brokers.
+// wantTLSWrites checks that a TLS client can create a topic and produce to it, and that a client trusting a
+// different CA rejects the brokers.
 func (k kraft) wantTLSWrites(t *testing.T) {
 	t.Helper()
 	other, err := certificate.NewCA(kraftStack, time.Now())
@@ -53,7 +53,7 @@ func writeTo(brokers []string, config *sarama.Config) error {
 		return err
 	}
 	producerConfig := *config
-	producerConfig.Metadata.Retry.Max = leaderRetries // not every broker knows of the topic yet
+	producerConfig.Metadata.Retry.Max = leaderRetries // the new topic may not have reached every broker yet
 	producer, err := sarama.NewSyncProducer(brokers, &producerConfig)
 	if err != nil {
 		return err

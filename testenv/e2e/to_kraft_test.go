@@ -10,7 +10,7 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// toKRaft migrates the cluster to KRaft, and ends its ensemble.
+// migrateToKRaft migrates the adopted cluster to KRaft and removes ZooKeeper.
 func migrateToKRaft(t *testing.T, p project) {
 	t.Helper()
 	editAndUp(t, p, "may stay so", func(_, kafka map[string]any) {
@@ -20,7 +20,7 @@ func migrateToKRaft(t *testing.T, p project) {
 	editAndUp(t, p, "", func(cluster, _ map[string]any) { delete(cluster, "zookeeper") }, "--yes-finish", "--no-verify")
 }
 
-// changed brings the stack up with a changed file.
+// editAndUp edits the adopted stack's file, runs ops up, and checks that the output contains want.
 func editAndUp(t *testing.T, p project, want string, change func(cluster, kafka map[string]any), flags ...string) {
 	t.Helper()
 	editStackFile(t, p, adoptStack, change)
@@ -35,7 +35,7 @@ func merged(all ...map[string]any) map[string]any {
 	return one
 }
 
-// rewritten changes a stack file as a person does.
+// editStackFile parses a stack file, applies change and writes it back.
 func editStackFile(t *testing.T, p project, stack string, change func(cluster, kafka map[string]any)) {
 	t.Helper()
 	file := p.dir + "/Pulumi." + stack + ".yaml"

@@ -15,8 +15,8 @@ import (
 	"weir/provision/broker"
 )
 
-// showsWhatClustersOfTodayHave tries groups of every type, records that were deleted before a group had read
-// them, and a policy that is written twice.
+// testKafka4Features checks how ops handles classic, share and streams groups, records that were deleted before
+// a group consumed them, and a cleanup.policy with a duplicate value.
 func testKafka4Features(t *testing.T, p project, stack string, h existingCluster) {
 	client, err := sarama.NewClient(h.brokers, loadConfig())
 	if err != nil {
@@ -56,7 +56,7 @@ func testKafka4Features(t *testing.T, p project, stack string, h existingCluster
 	wantAll(t, ops("up", "--no-verify"), "nothing to change")
 }
 
-// commits has a group commit an offset and leave.
+// commitGroupOffset commits an offset for a group that has no members.
 func commitGroupOffset(t *testing.T, client sarama.Client, group, topic string, partition int32, offset int64) {
 	t.Helper()
 	offsets, err := sarama.NewOffsetManagerFromClient(group, client)
@@ -77,7 +77,7 @@ func commitGroupOffset(t *testing.T, client sarama.Client, group, topic string, 
 	}
 }
 
-// streams has a member of Kafka Streams join a group, as its client does first (KIP-1071).
+// joinStreamsGroup joins a streams group by sending the initial heartbeat of a Kafka Streams client (KIP-1071).
 func joinStreamsGroup(t *testing.T, address, group, topic string) {
 	t.Helper()
 	request := kmsg.NewPtrStreamsGroupHeartbeatRequest()
@@ -94,7 +94,7 @@ func joinStreamsGroup(t *testing.T, address, group, topic string) {
 	}
 }
 
-// wantMatch checks that a text matches patterns.
+// wantMatch checks that text matches all the given regular expressions.
 func wantMatch(t *testing.T, text string, patterns ...string) {
 	t.Helper()
 	for _, pattern := range patterns {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// withTopic returns the shared cluster's config with one more topic.
+// withTopic returns the shared cluster's config with one additional topic.
 func withTopic(line string) string {
 	const first = "      - {name: user-behavior-topic, partitions: 3, replicationFactor: 3}\n"
 	return strings.Replace(stackConfig, first, first+"      - "+line+"\n", 1)
@@ -47,7 +47,7 @@ func TestTopic_CreateUpdateAndDelete(t *testing.T) {
 	up(0, "{name: scratch, partitions: 4, replicationFactor: 2, config: {retention.ms: 600000}}")
 	wantAll(t, described("scratch", t), "ReplicationFactor: 2")
 	up(0, "")
-	wantAll(t, described("scratch", t), "PartitionCount: 4") // no longer declared, and kept
+	wantAll(t, described("scratch", t), "PartitionCount: 4") // an undeclared topic is kept
 
 	up(0, "{name: scratch, partitions: 4, replicationFactor: 2, config: {retention.ms: 600000}, deleteData: true}")
 	up(0, "")

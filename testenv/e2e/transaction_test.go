@@ -10,8 +10,8 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Records after the beginning of an open transaction exist, but cannot be read: a
-// reader that goes to the end says so, and gets them once the transaction has ended.
+// A read_committed consumer cannot read past the start of an open transaction. With --to-end, it reports the
+// open transaction, and can reach the end once the transaction finishes.
 func TestConsoleConsumer_ReportsOpenTransaction(t *testing.T) {
 	p := cluster(t)
 	const topic = "verbs-transaction"
@@ -54,7 +54,7 @@ func TestConsoleConsumer_ReportsOpenTransaction(t *testing.T) {
 	if lines := strings.Count(r.stdout, "\n"); lines != 70 {
 		t.Errorf("got %d records behind which a transaction is open, want 70", lines)
 	}
-	end(producer.AbortTxn) // what it wrote is never seen, and its end is the topic's
+	end(producer.AbortTxn) // the topic now ends with aborted records, which stay invisible
 	if lines := strings.Count(p.mustOps(t, 0, read...).stdout, "\n"); lines != 70 {
 		t.Errorf("got %d records of a topic that ends with a transaction given up, want 70", lines)
 	}

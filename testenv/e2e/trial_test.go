@@ -20,40 +20,39 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// trial is a producer and calculators on this computer, with a topic and a state of
-// their own, to which any fault may happen: in the end not a message may be lost or
-// counted twice.
+// trial is an exactly-once test harness. It runs a producer and calculators on the host, with a dedicated topic
+// and state, and injects faults. No message may be lost or counted twice.
 type trial struct {
 	*floodTopic
 	random *rand.Rand
-	// where holds the flags that name the place of the state.
+	// storeFlags holds the calculator flags that select the state store.
 	storeFlags []string
-	// group is the consumer group in which offsets are mirrored.
+	// group is the consumer group to which the calculators mirror their offsets.
 	group       string
 	producer    *producerProcess
 	calculators []*calculator
-	// starts is the number of times that counting began at the topic's beginning.
+	// starts is the number of times that counting has started from the beginning of the topic.
 	starts int
 }
 
-// The messages that a trial's producer draws, and how many: enough for every
-// commit, and few enough to recount them one by one.
+// Settings for a trial's producer. The rate is high enough for every commit to contain messages, and low enough
+// to recount them one by one.
 const (
 	trialSeed = 14
 	trialRun  = "trial"
 	trialRate = "20000"
-	// trialLinger makes brokers get 60 requests a second for that, and not 600.
+	// trialLinger reduces the load on the brokers from 600 to 60 requests per second.
 	trialLinger = "50ms"
 )
 
-// calculator is a calculator under trial; said is a file.
+// calculator is a running weir-popularity process. logFile is the path of its captured stderr.
 type calculator struct {
 	*exec.Cmd
 	logFile string
 }
 
-// newTrial makes the topics. The faults of a seed come in the same order again,
-// though not at the same moments of the programs' work.
+// newTrial creates the topics for a trial. The same seed reproduces the order of the faults, but not their
+// exact timing.
 func newTrial(t *testing.T, topic string, seed uint64, storeFlags ...string) *trial {
 	t.Helper()
 	x := &trial{floodTopic: newFloodTopic(t, topic), random: rand.New(rand.NewPCG(seed, 0)), storeFlags: storeFlags, group: topic, starts: 1}
@@ -67,7 +66,7 @@ func newTrial(t *testing.T, topic string, seed uint64, storeFlags ...string) *tr
 	return x
 }
 
-// published makes the topics to which a calculator publishes.
+// createOutputTopics creates the compacted topics that a calculator publishes to.
 func (x *trial) createOutputTopics(topics ...string) {
 	x.t.Helper()
 	compact := "compact"
@@ -84,7 +83,7 @@ func (x *trial) createOutputTopics(topics ...string) {
 	}
 }
 
-// in returns the trial for a subtest.
+// in returns a copy of the trial for use in subtest t.
 func (x *trial) in(t *testing.T) *trial {
 	inner, l := *x, *x.floodTopic
 	l.t = t
@@ -92,7 +91,7 @@ func (x *trial) in(t *testing.T) *trial {
 	return &inner
 }
 
-// removeTopic uses a client of its own: the flood's has ended by then, or not.
+// removeTopic deletes a topic using a new client, because the shared one may already be closed.
 func (x *trial) removeTopic(name string) error {
 	admin, err := sarama.NewClusterAdmin(brokers, x.client.Config())
 	if err != nil {
@@ -104,15 +103,15 @@ func (x *trial) removeTopic(name string) error {
 func (x *trial) snapshots() string       { return x.topic + ".popularity" }
 func (x *trial) deadLetterTopic() string { return x.topic + ".dead-letter" }
 
-// produce starts the producer, or goes on with its run.
+// produce starts the producer, resuming its run if it has run before.
 func (x *trial) produce() {
 	x.t.Helper()
 	x.producer = x.start("--seed", fmt.Sprint(trialSeed), "--run-id", trialRun, "--throughput", trialRate, "--linger", trialLinger,
 		"--bad", fmt.Sprint(x.shape.Bad), "--late", fmt.Sprint(x.shape.Late))
 }
 
-// count starts a calculator, the first or one that has ended before. It commits
-// often, as it is at commits that something can go wrong.
+// startCalculator starts or restarts a calculator instance. It uses a short commit interval, because commits
+// are where bugs are most likely.
 func (x *trial) startCalculator(instance int) {
 	x.t.Helper()
 	x.startCalculatorWith(instance, append([]string{"--group", x.group, "--instance", fmt.Sprintf("instance-%d", instance)}, x.storeFlags...)...)
@@ -124,7 +123,7 @@ func (x *trial) startCalculatorWith(instance int, args ...string) {
 	if err != nil {
 		x.t.Fatal(err)
 	}
-	defer logFile.Close() // the process has it
+	defer logFile.Close() // the child process has its own descriptor
 	c := &calculator{logFile: logFile.Name()}
 	c.Cmd = exec.Command(filepath.Join(shared.dir, "bin", "jobs", "linux-"+runtime.GOARCH, "weir-popularity"),
 		append([]string{"--bootstrap-server", strings.Join(brokers, ","), "--topic", x.topic, "--interval", "100ms",
@@ -135,7 +134,7 @@ func (x *trial) startCalculatorWith(instance int, args ...string) {
 	}
 	x.calculators = slices.Grow(x.calculators, instance+1)[:max(len(x.calculators), instance+1)]
 	x.calculators[instance] = c
-	x.t.Cleanup(func() { // it has ended, where all went well
+	x.t.Cleanup(func() { // the process is still running only if the test failed
 		if c.ProcessState == nil {
 			_ = c.Process.Kill()
 			_ = c.Wait()
@@ -146,7 +145,7 @@ func (x *trial) startCalculatorWith(instance int, args ...string) {
 	})
 }
 
-// mostSaid limits how much of a program's output is shown: its end tells most.
+// maxLogBytes is the number of trailing bytes of a calculator's output to show on failure.
 const maxLogBytes = 8 << 10
 
 func (c *calculator) text() string {
@@ -165,8 +164,7 @@ func (c *calculator) end() string {
 	return text[max(0, len(text)-maxLogBytes):]
 }
 
-// stop sends a signal to a calculator and waits for an exit code; -1 is that of a
-// kill.
+// stop sends a signal to a calculator and checks its exit code, which is -1 if it was killed.
 func (x *trial) stop(instance int, signal syscall.Signal, code int) {
 	x.t.Helper()
 	c := x.calculators[instance]
@@ -176,23 +174,22 @@ func (x *trial) stop(instance int, signal syscall.Signal, code int) {
 	x.await(c, code)
 }
 
-// farewellTimeout limits how long a calculator may take to end after it was told to,
-// or if it cannot continue: it gives itself 20 s to publish its last commit, and 5 to
-// give partitions back.
+// exitTimeout bounds how long a calculator may take to exit after a signal or a fatal error. It allows itself
+// 20s to publish its last commit and 5s to release its partitions.
 const exitTimeout = time.Minute
 
-// await waits until a calculator ends. One that does not end gets a signal that
-// makes it print its goroutines.
+// await waits for a calculator to exit and checks its exit code. On timeout, it sends SIGQUIT to get a
+// goroutine dump.
 func (x *trial) await(c *calculator, code int) {
 	x.t.Helper()
 	timer := time.AfterFunc(exitTimeout, func() { _ = c.Process.Signal(syscall.SIGQUIT) })
-	_ = c.Wait() // the exit code says it
+	_ = c.Wait() // the exit code is checked below
 	if timer.Stop(); c.ProcessState.ExitCode() != code {
 		x.t.Fatalf("the calculator ended with exit code %d, want %d\n%s", c.ProcessState.ExitCode(), code, c.end())
 	}
 }
 
-// says waits until a calculator has printed a text so many times.
+// awaitLog waits until a calculator has logged a message the given number of times.
 func (x *trial) awaitLog(instance int, what string, times int) {
 	x.t.Helper()
 	x.until(fmt.Sprintf("the calculator %d says %q", instance, what), func() bool {
@@ -200,12 +197,12 @@ func (x *trial) awaitLog(instance int, what string, times int) {
 	})
 }
 
-// moment sleeps for a random time up to a limit, so that a fault can happen at any moment.
+// sleepRandom sleeps for a random duration up to limit, to vary the timing of faults.
 func (x *trial) sleepRandom(limit time.Duration) {
 	time.Sleep(time.Duration(x.random.Int64N(int64(limit))))
 }
 
-// ends returns the offsets after the last records, markers included.
+// ends returns each partition's end offset, including transaction markers.
 func (x *trial) ends() (ends [3]int64) {
 	x.t.Helper()
 	for partition := range ends {
@@ -218,21 +215,21 @@ func (x *trial) ends() (ends [3]int64) {
 	return ends
 }
 
-// countedAll waits until everything that the topic holds is counted and committed.
+// awaitCounted waits until every record in the topic has been counted and committed.
 func (x *trial) awaitCounted() {
 	x.t.Helper()
 	ends := x.ends()
 	x.until("everything is counted", func() bool { return x.mirrored() == ends })
 }
 
-// mirrored returns the group's offsets; 0 if they are not available now.
+// mirrored returns the group's committed offsets, or zeros if they are currently unavailable.
 func (x *trial) mirrored() [3]int64 { return [3]int64(x.mirroredOf(0, 1, 2)) }
 
 func (x *trial) mirroredOf(partitions ...int32) []int64 {
 	next := make([]int64, len(partitions))
 	offsets, err := x.admin.ListConsumerGroupOffsets(x.group, map[string][]int32{x.topic: partitions})
 	if err != nil {
-		_ = x.client.RefreshCoordinator(x.group) // it may have moved; asked again
+		_ = x.client.RefreshCoordinator(x.group) // the coordinator may have moved; the caller retries
 		return next
 	}
 	for i, partition := range partitions {
@@ -243,7 +240,7 @@ func (x *trial) mirroredOf(partitions ...int32) []int64 {
 	return next
 }
 
-// killBroker kills a broker and does something while it is away.
+// killBroker kills a broker, calls whileDown, and waits for the broker to rejoin the ISR.
 func (x *trial) killBroker(name string, whileDown func()) {
 	x.t.Helper()
 	pid := mainPID(x.t, name, "weir-kafka.service")
@@ -252,7 +249,7 @@ func (x *trial) killBroker(name string, whileDown func()) {
 	x.until("the broker is back in sync", func() bool { return mainPID(x.t, name, "weir-kafka.service") != pid && x.healthy() })
 }
 
-// killAndRestart kills the calculator and the producer, each at a moment of its own.
+// killAndRestart kills and restarts a calculator and then the producer, each after a random delay.
 func (x *trial) killAndRestart(instance int) {
 	x.t.Helper()
 	x.sleepRandom(time.Second)
@@ -263,8 +260,8 @@ func (x *trial) killAndRestart(instance int) {
 	x.produce()
 }
 
-// smallDisk makes a file system of so many bytes in memory, for a state; if this
-// user may not mount one, it is a directory, and limited is false.
+// smallDisk mounts a tmpfs of the given size. If the user is not allowed to mount, it returns an ordinary
+// directory and limited is false.
 func smallDisk(t *testing.T, bytes int) (dir string, limited bool) {
 	t.Helper()
 	dir = t.TempDir()
@@ -284,7 +281,7 @@ func smallDisk(t *testing.T, bytes int) (dir string, limited bool) {
 	return dir, true
 }
 
-// fillDisk leaves no room where a directory is, until empty is called.
+// fillDisk fills the file system that holds dir until empty is called.
 func fillDisk(t *testing.T, dir string) (empty func()) {
 	t.Helper()
 	ballast := filepath.Join(dir, "ballast")
@@ -307,8 +304,8 @@ func fillDisk(t *testing.T, dir string) (empty func()) {
 	}
 }
 
-// fullDisk fills the calculator's disk while it works and when it starts, and
-// checks that it continues when there is room again.
+// fullDisk checks that the calculator exits on a full disk, both while running and at startup, and resumes once
+// space is freed.
 func (x *trial) fullDisk(dir string) {
 	x.t.Helper()
 	empty := fillDisk(x.t, dir)
@@ -320,7 +317,7 @@ func (x *trial) fullDisk(dir string) {
 	x.startCalculator(0)
 }
 
-// finish ends the producer, has all of it counted, and ends the calculators.
+// finish stops the producer, waits until everything is counted, and stops the calculators.
 func (x *trial) finish() {
 	x.t.Helper()
 	x.end(x.producer, syscall.SIGTERM, 0)
@@ -330,7 +327,7 @@ func (x *trial) finish() {
 	}
 }
 
-// faultSeed returns the seed for the order of the faults, from the environment or a new one.
+// faultSeed returns the seed for the order of faults: WEIR_SOAK_SEED if it is set, or a random value.
 func faultSeed(t *testing.T) uint64 {
 	t.Helper()
 	var seed uint64

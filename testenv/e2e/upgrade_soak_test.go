@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// An upgrade is taken back, and made again for good.
+// An upgrade is rolled back, then repeated and finalized.
 func TestUpgrade_RollbackThenFinalize_Soak(t *testing.T) {
 	k := newKraft(t, "3.9.2")
 	k.up(t, "--no-verify")
@@ -24,7 +24,7 @@ func TestUpgrade_RollbackThenFinalize_Soak(t *testing.T) {
 	l.finish(t)
 }
 
-// One Kafka 4 follows another: there, back, and there for good.
+// An upgrade between two Kafka 4 releases is applied, rolled back, then repeated and finalized.
 func TestUpgrade_BetweenKafka4Releases_Soak(t *testing.T) {
 	k := newKraft(t, "4.3.2")
 	k.up(t, "--no-verify")
@@ -36,12 +36,12 @@ func TestUpgrade_BetweenKafka4Releases_Soak(t *testing.T) {
 	wantNone(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes", "--no-verify").all(), "feature levels")
 	k.declare(t, "4.4.0")
 	wantAll(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes-finish", "--no-verify").stderr, "metadata.version 30 of 33", "the run that upgrades the software does not raise them")
-	k.declare(t, "4.4.0, raiseLevels: true") // as a program does, which cannot be asked
+	k.declare(t, "4.4.0, raiseLevels: true") // the non-interactive way to finalize, as used by Pulumi programs
 	k.wantFinalized(t, k.mustOps(t, 0, "up", "--stack", kraftStack, "--yes"))
 	l.finish(t)
 }
 
-// started returns the brokers' machines in the order in which they were started last.
+// startOrder returns the machines ordered by the most recent start time of their brokers.
 func (k kraft) startOrder(t *testing.T) []string {
 	t.Helper()
 	var all []string
@@ -56,7 +56,7 @@ func (k kraft) startOrder(t *testing.T) []string {
 	return all
 }
 
-// leader returns the machine of the controllers' leader.
+// leader returns the machine that hosts the active controller.
 func (k kraft) leader(t *testing.T) string {
 	t.Helper()
 	var status struct {
@@ -75,8 +75,8 @@ func (k kraft) leader(t *testing.T) string {
 	return ""
 }
 
-// upgrade upgrades the cluster from Kafka 3.9.2 to 4.4.0 in two steps, the second of which
-// cannot be undone.
+// upgrade upgrades the cluster from Kafka 3.9.2 to 4.4.0 and then finalizes the upgrade, which cannot be
+// undone.
 func (k kraft) upgrade(t *testing.T) {
 	t.Helper()
 	k.declare(t, "4.4.0")
@@ -98,7 +98,7 @@ func (k kraft) upgrade(t *testing.T) {
 	}
 }
 
-// finished checks that levels were raised by a run, and that nothing is left to do.
+// wantFinalized checks that a run finalized all feature levels and that nothing is left to do.
 func (k kraft) wantFinalized(t *testing.T, r result) {
 	t.Helper()
 	wantNone(t, r.stderr, "older feature levels")

@@ -22,8 +22,8 @@ func (k kraft) features(t *testing.T) broker.Features {
 	return f
 }
 
-// asTold compares the table of versions with the answer of a broker: if no broker runs, the
-// table decides whether a cluster may be rolled back.
+// wantFeatureTable checks weir's built-in table of feature levels against a broker's response. The table
+// decides whether a downgrade is allowed when no broker is running.
 func (k kraft) wantFeatureTable(t *testing.T, version string) {
 	t.Helper()
 	v, _ := kafka.LookUp(version)

@@ -18,9 +18,9 @@ import (
 	"weir/jobs/popularity/store/disk"
 )
 
-// verdict compares, integer by integer and page by page: the manifest with an
-// independent recount of the topic, the recount with the state, that with what
-// was published, and the dead letters with the records that are no messages.
+// checkTotals recounts the topic independently and checks that the producer's manifest, the calculator's state
+// and the published snapshots all match exactly. It also checks that the dead letters match the malformed
+// records.
 func (x *trial) checkTotals(open func() (store.Store, error)) error {
 	x.t.Helper()
 	parts, err := x.compareAndCount(x.producer, trialSeed, trialRun)
@@ -36,7 +36,7 @@ func (x *trial) checkTotals(open func() (store.Store, error)) error {
 	return x.deadLettersEqual(parts)
 }
 
-// onDisk opens the state of a calculator that has ended.
+// onDisk returns a function that opens a stopped calculator's state directory.
 func onDisk(dir string) func() (store.Store, error) {
 	return func() (store.Store, error) { return disk.Open(dir, false, slog.New(slog.DiscardHandler)) }
 }
@@ -67,7 +67,7 @@ func (x *trial) stateEquals(parts [3]partitionCounts, open func() (store.Store, 
 		if err == nil {
 			err = minutesEqual(ctx, state, int32(partition), part.minutes)
 		}
-		// Bad records have no sums, and markers are no records at all.
+		// Malformed records and transaction markers are not counted.
 		if want := part.messages - int64(len(part.bad)); err == nil && counted != want {
 			err = fmt.Errorf("%d messages are counted, %d are there", counted, want)
 		}
@@ -81,7 +81,7 @@ func (x *trial) stateEquals(parts [3]partitionCounts, open func() (store.Store, 
 	return nil
 }
 
-// pagesOf returns the sums of a partition's pages.
+// pagesOf returns the per-page totals of a partition.
 func pagesOf(ctx context.Context, state store.Store, partition int32) (map[string]behavior.Sums, error) {
 	pages := map[string]behavior.Sums{}
 	err := state.Pages(ctx, partition, func(page []byte, sums behavior.Sums, _ int64) error {
@@ -91,8 +91,8 @@ func pagesOf(ctx context.Context, state store.Store, partition int32) (map[strin
 	return pages, err
 }
 
-// minutesEqual compares the sums by minute of event time. No trial is as long as they
-// are kept, late records included.
+// minutesEqual compares the per-minute totals, bucketed by event time. No bucket expires during a trial, even
+// for late records.
 func minutesEqual(ctx context.Context, state store.Store, partition int32, want map[int32]recount) error {
 	got := map[int32]map[string]behavior.Sums{}
 	err := state.Buckets(ctx, store.Minute, partition, func(minute int32, page []byte, sums behavior.Sums) error {
@@ -116,7 +116,7 @@ func minutesEqual(ctx context.Context, state store.Store, partition int32, want 
 	return err
 }
 
-// publishedEquals compares the snapshots, read from their topic's beginning.
+// publishedEquals reads the snapshot topic from the beginning and compares it with a recount.
 func (x *trial) publishedEquals(parts [3]partitionCounts) error {
 	x.t.Helper()
 	var view snapshot.View
@@ -142,12 +142,12 @@ func (x *trial) publishedEquals(parts [3]partitionCounts) error {
 	return nil
 }
 
-// mostTwice limits how many letters may have come twice: a killed calculator may
-// leave one request on the network, and it reads its outbox by this many letters.
+// maxDuplicateDeadLetters is the number of duplicate dead letters tolerated. A killed calculator may leave one
+// request in flight, and it reads its outbox in batches of this size.
 const maxDuplicateDeadLetters = 500
 
-// lettersEqual checks that there is a dead letter for every bad record, with its
-// value and the reason, and no other letter.
+// deadLettersEqual checks that every malformed record has a dead letter with its value and a reason, and that
+// there are no other dead letters.
 func (x *trial) deadLettersEqual(parts [3]partitionCounts) error {
 	x.t.Helper()
 	want, got := map[string]string{}, map[string]string{}

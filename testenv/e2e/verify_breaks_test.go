@@ -22,7 +22,7 @@ import (
 	"weir/jobs/popularity/store/disk"
 )
 
-// The units of the shared cluster, and its topics.
+// Unit and topic names in the shared cluster.
 const (
 	kafkaUnit               = "weir-kafka.service"
 	zookeeperUnit           = "weir-zookeeper.service"
@@ -34,8 +34,8 @@ const (
 
 const all = "weir-1, weir-2, weir-3"
 
-// breakages returns the ways that are tried, by the part that breaks: processes,
-// units, the network, disks, settings, clocks, ZooKeeper, topics and jobs.
+// breakages returns all faults to test, grouped by what they break: processes, units, the network, disks,
+// settings, clocks, ZooKeeper, topics and jobs.
 func breakages() []breakage {
 	return slices.Concat(brokenProcesses(), brokenNetworks(), brokenDisks(), brokenSettings(), brokenTopics(), brokenJobs())
 }
@@ -234,8 +234,7 @@ func brokenSettings() []breakage {
 		{
 			name: "a machine whose clock is a minute ahead", quick: true, only: []string{"clock"},
 			breaks: func(t *testing.T, _ project) {
-				// A container's clock is the computer's, so only the replaced
-				// program date is removed.
+				// Containers share the host's clock, so simulate skew with a wrapper around the date program.
 				undo(t, machine("weir-2"), "rm /usr/local/bin/date")
 				on(t, machine("weir-2"), `printf '#!/bin/sh\nexec /bin/date -d "+60 seconds" "$@"\n' >/usr/local/bin/date; chmod 0755 /usr/local/bin/date`)
 			},
@@ -249,7 +248,7 @@ func brokenSettings() []breakage {
 				undo(t, machine("weir-3"), "systemctl restart "+kafkaUnit)
 				dropIn(t, "weir-3", kafkaUnit, "Environment=LD_PRELOAD="+library+" FAKETIME=+60s FAKETIME_DONT_FAKE_MONOTONIC=1")
 				on(t, machine("weir-3"), "systemctl restart "+kafkaUnit)
-				// The library makes a broker several times as slow to start.
+				// libfaketime makes broker startup several times slower.
 				eventuallyWithin(t, 3*time.Minute, "the broker is back", func() bool { return inSync(brokers) == nil })
 				elect(t, brokers)
 			},
@@ -365,14 +364,14 @@ func stopUnit(t *testing.T, name, unit string) {
 	on(t, machine(name), "systemctl stop "+unit)
 }
 
-// freeze stops a unit's process as a debugger does: systemd takes it for running.
+// freeze sends SIGSTOP to a unit's main process. systemd still reports the unit as running.
 func freeze(t *testing.T, name, unit string) {
 	t.Helper()
 	undo(t, machine(name), "systemctl kill --kill-who=main --signal=CONT "+unit)
 	on(t, machine(name), "systemctl kill --kill-who=main --signal=STOP "+unit)
 }
 
-// dropIn gives a unit a setting of its section Service until the test ends.
+// dropIn adds a setting to a unit's [Service] section until the test ends.
 func dropIn(t *testing.T, name, unit, setting string) {
 	t.Helper()
 	dir := "/run/systemd/system/" + unit + ".d"
@@ -380,7 +379,7 @@ func dropIn(t *testing.T, name, unit, setting string) {
 	on(t, machine(name), "mkdir -p "+dir+"; printf '[Service]\\n"+setting+"\\n' >"+dir+"/broken.conf; systemctl daemon-reload")
 }
 
-// edit changes a file by a sed script, and restarts the unit that reads it.
+// edit applies a sed script to a file until the test ends, and restarts unit if it is not empty.
 func edit(t *testing.T, name, unit, file, change string) {
 	t.Helper()
 	restart := ""
@@ -391,7 +390,7 @@ func edit(t *testing.T, name, unit, file, change string) {
 	on(t, machine(name), "cp -p "+file+" "+file+".kept; sed -i '"+change+"' "+file+restart)
 }
 
-// drop makes a machine drop packets by a rule of iptables.
+// drop adds an iptables DROP rule to a machine until the test ends.
 func drop(t *testing.T, name, rule string) {
 	t.Helper()
 	undo(t, machine(name), "iptables -w -D "+rule+" -j DROP")
@@ -408,7 +407,7 @@ func admin(t *testing.T) sarama.ClusterAdmin {
 	return a
 }
 
-// alter sets a topic's setting until the test ends.
+// alter sets a topic config until the test ends.
 func alter(t *testing.T, topic, key, value string) {
 	t.Helper()
 	configure(t, sarama.TopicResource, topic, key, value)
@@ -442,7 +441,7 @@ func configure(t *testing.T, kind sarama.ConfigResourceType, name, key, value st
 	}
 }
 
-// again makes the topics again when the test ends.
+// upOnCleanup runs ops up when the test ends, to recreate deleted topics.
 func upOnCleanup(t *testing.T, p project) {
 	t.Helper()
 	t.Cleanup(func() {
@@ -470,7 +469,7 @@ func deleteTopic(t *testing.T, topic string) {
 	})
 }
 
-// ledBy returns a partition whose preferred leader is a broker, and its replicas.
+// ledBy returns a partition whose preferred leader is broker, along with its replicas.
 func ledBy(t *testing.T, topic string, broker int32) (partition int32, replicas []int32) {
 	t.Helper()
 	described, err := admin(t).DescribeTopics([]string{topic})
@@ -488,7 +487,7 @@ func ledBy(t *testing.T, topic string, broker int32) (partition int32, replicas 
 
 func rotate(replicas []int32) []int32 { return append(slices.Clone(replicas[1:]), replicas[0]) }
 
-// assign gives a partition replicas, and waits until it has them.
+// assign reassigns a partition to the given replicas and waits until they are all in sync.
 func assign(t *testing.T, topic string, partition int32, replicas []int32) {
 	t.Helper()
 	a, err := sarama.NewClusterAdmin(brokers, loadConfig())
@@ -519,9 +518,8 @@ func assign(t *testing.T, topic string, partition int32, replicas []int32) {
 	})
 }
 
-// countTwice doubles the sums of every page in the calculator's state, like a bug
-// that counts messages again after a restart. It is repaired as a person would do
-// it: by counting the topic anew.
+// countTwice doubles every page's totals in the calculator's state, simulating a bug that recounts messages
+// after a restart. The cleanup repairs the state as an operator would, with --rebuild.
 func countTwice(t *testing.T) {
 	t.Helper()
 	const dir = "/var/lib/weir/jobs/popularity/state"
@@ -562,7 +560,7 @@ func pack(t *testing.T, dir string) string {
 	return base64.StdEncoding.EncodeToString(content)
 }
 
-// double doubles all sums of the state in a directory.
+// double doubles all totals in a state directory.
 func double(t *testing.T, dir string) {
 	t.Helper()
 	state, err := disk.Open(dir, false, slog.New(slog.DiscardHandler))

@@ -10,7 +10,7 @@ func TestVerify_ReportsAllFaults_Soak(t *testing.T) {
 	runBreakages(t, func(breakage) bool { return true })
 }
 
-// A healthy cluster never fails: WEIR_SOAK_VERIFIES is how often it is asked.
+// verify must never fail on a healthy cluster. WEIR_SOAK_VERIFIES sets the number of runs.
 func TestVerify_NoFalsePositives_Soak(t *testing.T) {
 	cluster(t).staysHealthy(t, envInt(t, "WEIR_SOAK_VERIFIES", 50))
 }

@@ -17,40 +17,39 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// breakage is one way to break a cluster, with the expected findings of verify: the
-// right checks name the right machines.
+// breakage is a fault to inject, with the findings that verify must report for it.
 type breakage struct {
 	name string
-	// breaks breaks it, and registers how it is mended.
+	// breaks injects the fault and registers a cleanup that repairs it.
 	breaks func(t *testing.T, p project)
-	// only lists the checks that run. Empty means all, and shows that the fault
-	// makes none of them hang, and hides nothing.
+	// only lists the checks to run. If it is empty, all checks run, which also shows that the fault neither
+	// hangs any check nor masks any finding.
 	only  []string
 	wants []want
-	// quick ones are in every run of the tests; the others take a restart of
-	// something, or are shown by another test too, and are in the soak.
+	// quick faults are part of every test run. The rest need a restart or overlap with another test, and run
+	// only in the soak tests.
 	quick bool
 }
 
-// want is a finding that is expected.
+// want is an expected finding.
 type want struct {
 	check, machine, found string
-	// others tells that the check fails for other machines too.
+	// others allows the check to report other machines as well.
 	others bool
 }
 
-// verifyBound is the time limit that verify promises: half a minute, whatever is broken.
+// verifyBound is the documented time limit of verify, which holds regardless of the fault.
 const verifyBound = 30 * time.Second
 
-// mendTimeout bounds the wait for health once a cluster is mended: above a session
-// of a broker (6 s) and its start on a busy computer.
+// recoveryTimeout bounds the wait for a repaired cluster to become healthy. It must exceed the 6s broker
+// session timeout plus a broker's startup time on a busy host.
 const recoveryTimeout = "2m"
 
 func TestVerify_ReportsFaults(t *testing.T) {
 	runBreakages(t, func(b breakage) bool { return b.quick })
 }
 
-// showAll breaks the cluster in each chosen way, and wants it healthy after each.
+// runBreakages injects each chosen fault in turn, and checks that the cluster is healthy again afterwards.
 func runBreakages(t *testing.T, chosen func(breakage) bool) {
 	for _, b := range breakages() {
 		if !chosen(b) {
@@ -65,8 +64,8 @@ func runBreakages(t *testing.T, chosen func(breakage) bool) {
 	}
 }
 
-// wantHealthy waits until the checks that failed find nothing. A cleanup runs after
-// those that were registered later, which repair the cluster.
+// wantHealthy waits until the given checks pass. When used as a cleanup, it must be registered before the
+// cleanups that repair the cluster, so that it runs after them.
 func (p project) wantHealthy(t *testing.T, only []string) {
 	t.Helper()
 	args := []string{"verify", "--stack", stackName, "--exit-when-healthy", "--interval", "1s", "--timeout", recoveryTimeout}
@@ -82,8 +81,8 @@ func (p project) wantHealthy(t *testing.T, only []string) {
 	}
 }
 
-// show verifies until all is named that should be, and nothing else by those checks:
-// it takes brokers a while to miss each other.
+// wantReported runs verify until the relevant checks report exactly the expected findings. It has to retry
+// because brokers take a while to detect each other's failures.
 func (b breakage) wantReported(t *testing.T, p project) {
 	t.Helper()
 	args := []string{"verify", "--stack", stackName, "-o", "json"}
@@ -119,7 +118,7 @@ func (b breakage) wantReported(t *testing.T, p project) {
 	})
 }
 
-// lacks returns the differences between a report and an expected finding.
+// mismatches returns the differences between a report and an expected finding.
 func (r report) mismatches(w want) (wrong []string) {
 	found := false
 	for _, c := range r.Checks {
@@ -144,7 +143,7 @@ func (r report) mismatches(w want) (wrong []string) {
 	return wrong
 }
 
-// A cluster in order is found so, each time and within the time that verify has.
+// verify must pass on a healthy cluster every time, and within its time limit.
 func TestVerify_PassesOnHealthyCluster(t *testing.T) {
 	p := cluster(t)
 	p.staysHealthy(t, 3)
@@ -161,21 +160,22 @@ func (p project) staysHealthy(t *testing.T, runs int) {
 		r := p.mustOps(t, 0, "verify", "--stack", stackName, "-o", "wide")
 		t.Logf("run %d of %d: healthy in %s", i+1, runs, time.Since(began).Round(time.Millisecond))
 		if i == 0 {
-			// Nothing is left behind but the topic.
+			// Each run must clean up everything except its topic.
 			wantAll(t, r.stdout, "3 coordinators", "6 replicas equal to their leaders", "9 connections between machines open", "partitions from where counting began")
 		}
 	}
 	groups := inside(t, "weir-1", tools+"kafka-consumer-groups.sh", "--bootstrap-server", brokers[0], "--list")
 	wantNone(t, groups, old)
 	for _, run := range regexp.MustCompile(`weir-verify-(\d+)-`).FindAllStringSubmatch(groups, -1) {
-		// A test before may have paused a broker that was asked to commit; the next ten minutes' runs keep that.
+		// Ignore groups from earlier tests, which may have paused a broker during a commit. verify keeps such
+		// groups for ten minutes.
 		if at, err := strconv.ParseInt(run[1], 10, 64); err != nil || at >= began {
 			t.Errorf("a run that began at %s left a group:\n%s", run[1], groups)
 		}
 	}
 }
 
-// commitOffset makes a group without members.
+// commitOffset creates an empty consumer group by committing an offset.
 func commitOffset(t *testing.T, group string) {
 	t.Helper()
 	client, err := sarama.NewClient(brokers, loadConfig())
@@ -217,7 +217,7 @@ func TestVerify_ExitWhenHealthyAndWatch(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// The person who watches ends it; the last report determines the exit code.
+	// --watch runs until it is interrupted, and the last report determines the exit code.
 	watching := p.command(t.Context(), append(verify, "--watch")...)
 	out, err := watching.StdoutPipe()
 	if err != nil {

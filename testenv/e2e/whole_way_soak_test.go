@@ -21,9 +21,8 @@ func TestAdopt_ThenMigrateUpgradeAndReplaceMachine_Soak(t *testing.T) {
 	h.wantMessages(t, "kept", keptMessages)
 }
 
-// wholeWay migrates a cluster that was taken over to today's Kafka: to KRaft, on without ZooKeeper, to Kafka 4
-// with its feature levels. Back to ZooKeeper goes a cluster in the long tests. Then another machine, the heir, takes
-// the place of the first one.
+// modernize migrates an adopted cluster to KRaft, removes ZooKeeper, upgrades to Kafka 4 and finalizes the
+// feature levels. It then replaces the first machine. Other soak tests cover rolling back to ZooKeeper.
 func (h *existingCluster) modernize(t *testing.T, p project, replacement testenv.Machine) {
 	t.Helper()
 	migrateToKRaft(t, p)

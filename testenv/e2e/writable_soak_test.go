@@ -16,7 +16,7 @@ import (
 	"weir/testenv"
 )
 
-// strictStack is a cluster whose topics need all replicas for a write until somebody changes that.
+// strictStack is the stack of a cluster whose min.insync.replicas initially equals the replication factor.
 var strictStack = stackName + "-strict"
 
 const strictConfig = `config:
@@ -36,8 +36,8 @@ const strictConfig = `config:
       - {name: own, partitions: 3, config: {min.insync.replicas: N}}
 `
 
-// Brokers restart in the same run in which writes begin, or cease, to need all replicas. No write is
-// refused for want of replicas in sync.
+// A single run both restarts the brokers and changes min.insync.replicas to or from the replication factor. No
+// write may fail with NOT_ENOUGH_REPLICAS.
 func TestMinISR_TopicsStayWritableDuringChange_Soak(t *testing.T) {
 	p := newTestProject(t)
 	sweep := func() {
@@ -45,7 +45,7 @@ func TestMinISR_TopicsStayWritableDuringChange_Soak(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	sweep() // what a killed run left
+	sweep() // clean up after a killed run
 	t.Cleanup(sweep)
 	up := func(heap, minISR string) string {
 		t.Helper()
@@ -67,7 +67,8 @@ func TestMinISR_TopicsStayWritableDuringChange_Soak(t *testing.T) {
 	wantAll(t, up("386m", "3"), "nothing to change")
 }
 
-// writing writes to topics until it is asked which writes were refused for want of replicas in sync.
+// startWriting produces to topics in the background until end is called. end returns the writes rejected for
+// too few in-sync replicas, and the number of successful writes.
 func startWriting(t *testing.T, brokers []string, topics ...string) (end func() (refusals []string, accepted int)) {
 	t.Helper()
 	config := loadConfig()
@@ -81,7 +82,7 @@ func startWriting(t *testing.T, brokers []string, topics ...string) (end func() 
 	ctx, stop := context.WithCancel(t.Context())
 	var done sync.WaitGroup
 	done.Go(func() {
-		defer producer.Close() //nolint:errcheck // each write has its own error
+		defer producer.Close() //nolint:errcheck // errors are handled per write
 		for i := 0; ctx.Err() == nil; i++ {
 			topic := topics[i%len(topics)]
 			_, _, err := producer.SendMessage(&sarama.ProducerMessage{Topic: topic, Value: sarama.StringEncoder("x")})

@@ -11,7 +11,7 @@ import (
 	"weir/testenv"
 )
 
-// The last test of the package: files are taken in the order of their names.
+// This test must run last. Test files run in name order, hence the zz prefix.
 func TestDown_LeavesNothingBehind(t *testing.T) {
 	p := cluster(t)
 	refused := p.mustOps(t, 2, "down", "--stack", stackName)
@@ -36,7 +36,7 @@ func TestDown_LeavesNothingBehind(t *testing.T) {
 	}
 }
 
-// wantOnlyLogs checks that only the logs of its runs are kept of a stack.
+// wantOnlyLogs checks that nothing remains of a stack except its run logs.
 func (p project) wantOnlyLogs(t *testing.T, stack string) {
 	t.Helper()
 	files, err := os.ReadDir(filepath.Join(p.dir, ".weir", stack))

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// PackageDoc returns the comment of the package in dir as Markdown, for pages that are
-// generated. Its headings are of the third level.
+// PackageDoc returns the doc comment of the package in dir as Markdown with level 3 headings, for use in
+// generated pages.
 func PackageDoc(t *testing.T, dir string) string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))

@@ -1,4 +1,4 @@
-// Package golden compares generated text with files that people review.
+// Package golden compares generated text with checked-in golden files.
 package golden
 
 import (
@@ -10,15 +10,14 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the files that generated text is compared with")
 
-// Compare fails the test where got is not the content of testdata/name.golden.
-// With -update it writes the file instead.
+// Compare fails the test if got differs from the contents of testdata/name.golden. With -update, it writes the
+// file instead.
 func Compare(t *testing.T, name, got string) {
 	t.Helper()
 	File(t, filepath.Join("testdata", name+".golden"), got)
 }
 
-// File does the same as Compare, for a file elsewhere, such as a page of the
-// documentation.
+// File is like Compare but takes an arbitrary path, such as a documentation page.
 func File(t *testing.T, path, got string) {
 	t.Helper()
 	if *update {

@@ -11,32 +11,32 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 )
 
-// host answers the engine. Methods that it does not define return "unimplemented",
-// which the CLI accepts as the answer of an older host.
+// host implements Pulumi's LanguageRuntime gRPC service. Methods that it does not define return Unimplemented,
+// which the CLI accepts as it would from an older host.
 type host struct {
 	pulumirpc.UnimplementedLanguageRuntimeServer
 
-	engine string // where the engine listens; programs report to it
-	builds string // the directory of what it builds
+	engine string // address of the engine, passed on to programs
+	builds string // output directory for built programs
 
 	stdout, stderr io.Writer
 
-	running context.Context // ends when the programs must end
+	running context.Context // canceled when running programs must exit
 	end     context.CancelFunc
 }
 
-// GetPluginInfo names no version: this is no release of Pulumi's.
+// GetPluginInfo reports no version, because this is not an official Pulumi release.
 func (h *host) GetPluginInfo(context.Context, *emptypb.Empty) (*pulumirpc.PluginInfo, error) {
 	return &pulumirpc.PluginInfo{}, nil
 }
 
-// GetRequiredPackages returns none. The engine finds the provider when the program
-// asks for its first resource, by Pulumi.yaml.
+// GetRequiredPackages returns no packages. The engine locates the provider through Pulumi.yaml when the program
+// registers its first resource.
 func (h *host) GetRequiredPackages(context.Context, *pulumirpc.GetRequiredPackagesRequest) (*pulumirpc.GetRequiredPackagesResponse, error) {
 	return &pulumirpc.GetRequiredPackagesResponse{}, nil
 }
 
-// About tells which Go builds the programs.
+// About returns the path and version of the Go toolchain that builds programs.
 func (h *host) About(ctx context.Context, _ *pulumirpc.AboutRequest) (*pulumirpc.AboutResponse, error) {
 	path, err := exec.LookPath("go")
 	if err != nil {
@@ -49,8 +49,8 @@ func (h *host) About(ctx context.Context, _ *pulumirpc.AboutRequest) (*pulumirpc
 	return &pulumirpc.AboutResponse{Executable: path, Version: strings.TrimSpace(string(version))}, nil
 }
 
-// Run runs the project's program to its end. It is an error when the program
-// cannot be built or started; how it ended is in the response.
+// Run runs the project's program to completion. It returns an error if the program cannot be built or started.
+// The program's outcome is reported in the response.
 func (h *host) Run(ctx context.Context, req *pulumirpc.RunRequest) (*pulumirpc.RunResponse, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -62,7 +62,7 @@ func (h *host) Run(ctx context.Context, req *pulumirpc.RunRequest) (*pulumirpc.R
 	return h.run(ctx, path, req)
 }
 
-// Cancel ends the program that runs: a person has pressed Ctrl-C.
+// Cancel interrupts the running program. The engine calls it when the user presses Ctrl-C.
 func (h *host) Cancel(context.Context, *emptypb.Empty) (*emptypb.Empty, error) {
 	h.end()
 	return &emptypb.Empty{}, nil

@@ -1,21 +1,18 @@
-// Command languagehost lets Pulumi's CLI run Go programs where Pulumi's own
-// language host is missing. It answers the part of the protocol that `preview`,
-// `up`, `refresh` and `destroy` use.
+// Command languagehost lets the Pulumi CLI run Go programs when Pulumi's own language host is not installed. It
+// implements the subset of the protocol that `preview`, `up`, `refresh` and `destroy` use.
 //
-// A full installation of Pulumi has pulumi-language-go, and that one is to be
-// used. It is not published as a Go module, though, so that a CLI built from
-// its module comes without it. The end-to-end tests build this program, under
-// that name, only where PATH has no pulumi-language-go, and say so.
+// A full Pulumi installation includes pulumi-language-go, which should be preferred. However, it is not
+// published as a Go module, so a CLI built from its module lacks it. The end-to-end tests build this program
+// under that name only if pulumi-language-go is not on PATH, and log that they did.
 //
-// What it does as Pulumi's own: it builds the directory that `main:` names, or
-// takes the program of the runtime's option `binary`; it hands on the
-// environment that the SDK's pulumi.Run reads; and it understands how such a
-// program ends. It differs in that it keeps what it has built, next to itself:
-// linking takes seconds, and the next command finds the program up to date.
+// Like the official host, it builds the directory named by `main:` or runs the runtime's `binary` option, sets
+// the environment that the SDK's pulumi.Run reads, and interprets the program's exit status. Unlike the
+// official host, it keeps the built program next to its own executable, which saves the next command several
+// seconds of linking.
 //
-// What it does not: `pulumi new`, `install`, `convert` and `package`, plugins
-// and policies written in Go, debuggers, and finding out which plugins a
-// program needs. Pulumi.yaml names the one that weir's program needs.
+// It does not support `pulumi new`, `install`, `convert` or `package`, plugins and policies written in Go,
+// debuggers, or discovering a program's required plugins. Pulumi.yaml lists the one plugin that weir's program
+// needs.
 package main
 
 import (
@@ -34,9 +31,8 @@ import (
 	"google.golang.org/grpc"
 )
 
-// engineCheck is the interval at which the program checks that the engine is alive.
-// A CLI that was killed cannot report its end, and a program that waits for it
-// would wait for ever.
+// engineCheck is the interval between engine health checks. A killed CLI cannot announce its exit, so without
+// them this process would wait forever.
 const engineCheck = 5 * time.Second
 
 func main() {
@@ -48,13 +44,13 @@ func main() {
 	}
 }
 
-// serve answers the engine until ctx ends or the engine is gone. The first line
-// of stdout is the port; what a program prints follows it.
+// serve handles requests until ctx is done or the engine exits. It writes its port as the first line of stdout,
+// followed by the program's output.
 func serve(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if len(args) == 0 {
 		return errors.New("the address of Pulumi's engine is missing; Pulumi's CLI starts this program itself")
 	}
-	engine := args[len(args)-1] // before it come flags for logs and traces
+	engine := args[len(args)-1] // any preceding arguments are logging and tracing flags
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if err := rpcutil.Healthcheck(ctx, engine, engineCheck, cancel); err != nil {

@@ -17,8 +17,8 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 )
 
-// newEngine starts an engine that only tells that it is alive. It returns its
-// address and a function that stops it.
+// newEngine starts a stub engine that only responds to health checks. It returns the address and a function
+// that stops it.
 func newEngine(t *testing.T) (string, func()) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -31,7 +31,7 @@ func newEngine(t *testing.T) (string, func()) {
 	return listener.Addr().String(), s.Stop
 }
 
-// begin serves as the CLI starts it and returns a client, and how it ended.
+// startServer runs serve the way the CLI would. It returns a client and a channel that receives serve's result.
 func startServer(t *testing.T, ctx context.Context, args ...string) (pulumirpc.LanguageRuntimeClient, <-chan error) {
 	t.Helper()
 	out, stdout := io.Pipe()

@@ -17,13 +17,12 @@ import (
 	pulumirpc "github.com/pulumi/pulumi/sdk/v3/proto/go"
 )
 
-// endGrace limits how long a program may take to end once it is interrupted. It
-// only declares resources, and has nothing to save.
+// exitGrace is how long an interrupted program has to exit. It can be short because the program only declares
+// resources and has nothing to save.
 const exitGrace = 5 * time.Second
 
-// program returns the executable to run: the runtime's option `binary`, or one that
-// is built from the program's directory. Each directory has its own file, so that
-// building an unchanged program takes no time.
+// program returns the executable to run: the runtime's `binary` option if set, or else a build of the program's
+// directory. Each directory has its own output file, so rebuilding an unchanged program is nearly instant.
 func (h *host) program(ctx context.Context, info *pulumirpc.ProgramInfo) (string, error) {
 	if binary := info.GetOptions().GetFields()["binary"].GetStringValue(); binary != "" {
 		path, err := exec.LookPath(binary)
@@ -42,8 +41,8 @@ func (h *host) program(ctx context.Context, info *pulumirpc.ProgramInfo) (string
 	return path, nil
 }
 
-// run runs a program and reports how it ended: successfully, with an error that the
-// program itself has reported to the engine, or with any other.
+// run runs a program and reports its outcome: success, an error that the program has already reported to the
+// engine, or any other error.
 func (h *host) run(ctx context.Context, path string, req *pulumirpc.RunRequest) (*pulumirpc.RunResponse, error) {
 	environ, err := environment(os.Environ(), h.engine, req)
 	if err != nil {
@@ -67,7 +66,7 @@ func (h *host) run(ctx context.Context, path string, req *pulumirpc.RunRequest) 
 	return &pulumirpc.RunResponse{Error: fmt.Sprintf("the program ended with %v", exit)}, nil
 }
 
-// environment returns base with the variables that the SDK's pulumi.Run reads.
+// environment returns base plus the variables that the SDK's pulumi.Run reads.
 func environment(base []string, engine string, req *pulumirpc.RunRequest) ([]string, error) {
 	config, err := json.Marshal(req.GetConfig())
 	if err != nil {

@@ -24,7 +24,7 @@ func newHost(t *testing.T, stdout io.Writer) *host {
 	return h
 }
 
-// script makes a program and the project that runs it without building.
+// script writes a shell script and returns a request that runs it as a prebuilt binary.
 func script(t *testing.T, text string) *pulumirpc.RunRequest {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "program")
@@ -126,7 +126,7 @@ func main() { fmt.Println("`+word+`", os.Getenv("PULUMI_STACK")) }
 	}
 }
 
-// soon limits things that take milliseconds if they work.
+// testTimeout bounds operations that normally take milliseconds.
 const testTimeout = 30 * time.Second
 
 func TestCancel_InterruptsProgram(t *testing.T) {

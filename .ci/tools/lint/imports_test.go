@@ -1,5 +1,5 @@
-// Package lint pins the linters, and proves that the import rule bites: a rule
-// that matches nothing looks just like one that everybody keeps.
+// Package lint pins the linter versions and tests that the import rules reject violations. Without that test, a
+// rule that matches nothing would look the same as a rule that is never broken.
 package lint
 
 import (
@@ -43,7 +43,7 @@ func TestTheImportRuleHoldsTheArrows(t *testing.T) {
 	}
 }
 
-// depguard runs the linter on a module that holds one import, by our rules.
+// depguard runs the linter with weir's rules on a temporary module that contains a single import.
 func depguard(t *testing.T, tool, file, imports string) (string, error) {
 	t.Helper()
 	here, err := os.Getwd()
@@ -54,10 +54,10 @@ func depguard(t *testing.T, tool, file, imports string) (string, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root := filepath.Join(t.TempDir(), "jobs [ops]", "weir") // a checkout may be anywhere
+	root := filepath.Join(t.TempDir(), "jobs [ops]", "weir") // the checkout path may contain glob characters and package names
 	imported := strings.TrimPrefix(imports, "weir/")
 	mod := "module weir\n\ngo 1.26.0\n"
-	if imported == imports { // a module of its own
+	if imported == imports { // third-party import; give it its own module
 		mod += "\nrequire " + imports + " v0.0.0\nreplace " + imports + " => ./" + imports + "\n"
 		write(t, filepath.Join(root, imported, "go.mod"), "module "+imports+"\n")
 	}

@@ -1,7 +1,7 @@
 //go:build tools
 
-// Package tools pins the Pulumi CLI: a module of its own, as the CLI's
-// dependencies are many and none of weir's business.
+// Package tools pins the version of the Pulumi CLI. It is a separate module to keep the CLI's many dependencies
+// out of weir's go.mod.
 package tools
 
 import _ "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi"

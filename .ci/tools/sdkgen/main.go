@@ -1,7 +1,7 @@
-// Command sdkgen writes the Go SDK of a provider from its schema: the typed
-// resources in infra/weir. It is what `pulumi package gen-sdk` does, without
-// the language host that only a full installation of Pulumi has. Beside the
-// files it leaves the schema's checksum, by which a test sees that they are stale.
+// Command sdkgen generates a provider's Go SDK (the typed resources in infra/weir) from its schema. It is
+// equivalent to `pulumi package gen-sdk`, but does not need the language host that ships only with a full
+// Pulumi installation. It also writes the schema's checksum next to the generated files so that a test can
+// detect when they are stale.
 //
 //	sdkgen DIRECTORY < schema.json
 package main
@@ -29,7 +29,7 @@ func main() {
 	}
 }
 
-// alone loads no other packages: the schema refers to none.
+// alone is a stub schema.Loader. It is never called because the schema references no other packages.
 type alone struct{ schema.Loader }
 
 func generate(dir string) error {
@@ -50,7 +50,7 @@ func generate(dir string) error {
 		return err
 	}
 	for name, content := range files {
-		// The generator puts everything below the package's own name.
+		// The generator prefixes every path with the package name.
 		rel, err := filepath.Rel(spec.Name, name)
 		if err != nil || !filepath.IsLocal(rel) {
 			continue
@@ -63,6 +63,6 @@ func generate(dir string) error {
 			return err
 		}
 	}
-	sum := fmt.Sprintf("%x  schema.json\n", sha256.Sum256(text)) // as sha256sum writes it
+	sum := fmt.Sprintf("%x  schema.json\n", sha256.Sum256(text)) // sha256sum format
 	return os.WriteFile(filepath.Join(dir, "schema.sha256"), []byte(sum), 0o644)
 }

@@ -1,5 +1,4 @@
-// Package stacktest changes stack files as people do, key by key, for tests of
-// what a cluster makes of it.
+// Package stacktest edits stack files one key at a time, for tests of how a cluster reacts to changes.
 package stacktest
 
 import (
@@ -10,8 +9,8 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// Others has another value, in YAML, for each key by which a server is declared and
-// that a cluster of three can be given alone. Keys are named as in stack.Changes.
+// Others returns a non-default YAML value for each server setting that can be changed independently on a
+// three-machine cluster. Keys are named as in stack.Changes.
 func Others() map[string]string {
 	return map[string]string{
 		"ZooKeeper.clientPort": "2182", "ZooKeeper.peerPort": "2889", "ZooKeeper.electionPort": "3889",
@@ -30,7 +29,7 @@ func Others() map[string]string {
 	}
 }
 
-// Change returns a stack file with other values under weir:cluster.
+// Change returns a copy of a stack file with the given values set under weir:cluster.
 func Change(t *testing.T, file string, values map[string]string) string {
 	t.Helper()
 	var doc map[string]map[string]map[string]any

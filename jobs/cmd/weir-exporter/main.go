@@ -1,4 +1,4 @@
-// Command weir-exporter: see package exporter.
+// Command weir-exporter exports Kafka cluster metrics to Prometheus. See package exporter.
 package main
 
 import (

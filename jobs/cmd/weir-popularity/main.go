@@ -1,4 +1,4 @@
-// Command weir-popularity: see package popularity.
+// Command weir-popularity computes page popularity from a Kafka topic. See package popularity.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Command weir-producer: see package producer.
+// Command weir-producer sends synthetic page visits to a Kafka topic. See package producer.
 package main
 
 import (

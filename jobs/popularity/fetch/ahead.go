@@ -9,22 +9,19 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Ahead describes the records that a partition still has for a reader of committed
-// records, as its leader reports them.
+// Ahead describes what a read_committed consumer has left to read in a partition, according to its leader.
 type Ahead struct {
-	// Next is the offset of the next record, or the end of the range that was asked for.
+	// Next is the offset of the next visible record, or the end of the requested range if there is none.
 	Next int64
-	// Open tells that a transaction is open there: nothing from Next on can be read
-	// before it ends.
+	// Open is true if a transaction is open at Next, so nothing from there on can be read until it completes.
 	Open bool
 }
 
-// notSaid is the last stable offset before any answer has reported it.
+// unknownStable is the value of the last stable offset until a response reports it.
 const unknownStable = -1
 
-// Look asks a partition's leader for the state of its log from one offset up to, not
-// including, another. An error means that this is unknown: a leader that is silent,
-// slow or new proves nothing about the log.
+// Peek asks the partition leader for the next visible record in the offset range [from, until). An error means
+// that the result is unknown: an unreachable, slow or newly elected leader proves nothing about the log.
 func Peek(ctx context.Context, client sarama.Client, topic string, partition int32, from, until int64) (Ahead, error) {
 	r := NewReader(client, Position{topic, partition, from, noEpoch}, slog.New(slog.DiscardHandler))
 	defer r.disconnect()
@@ -37,11 +34,12 @@ func Peek(ctx context.Context, client sarama.Client, topic string, partition int
 	return Ahead{Next: until}, nil
 }
 
-// look sends one request, and continues after records that no reader sees.
+// peek sends one fetch request. If the response has only invisible records, peek advances past them and returns
+// known as false.
 func (r *Reader) peek(ctx context.Context, until int64) (found Ahead, known bool, err error) {
 	r.stable = unknownStable
 	chunk, err := r.fetch(ctx)
-	if errors.Is(err, ErrOldFormat) { // older than transactions: each of them is seen
+	if errors.Is(err, ErrOldFormat) { // the old format has no transactions, so every record is visible
 		return Ahead{Next: r.pos.Next}, true, nil
 	}
 	if err != nil {
@@ -62,11 +60,11 @@ func (r *Reader) peek(ctx context.Context, until int64) (found Ahead, known bool
 	return r.interpretEmpty(until)
 }
 
-// nothing interprets an answer without a batch. Brokers also send none if
-// compaction has deleted everything after the offset (LocalLog.read).
+// interpretEmpty interprets a response without batches. Brokers also send one if compaction has removed
+// everything after the offset (LocalLog.read).
 func (r *Reader) interpretEmpty(until int64) (found Ahead, known bool, err error) {
 	switch {
-	case r.stable == unknownStable: // throttled: the log was not read
+	case r.stable == unknownStable: // the request was throttled before the log was read
 		return Ahead{}, false, nil
 	case r.HighWater() < until:
 		return Ahead{}, false, fmt.Errorf("the leader knows of records up to offset %d, and not yet of those up to %d", r.HighWater(), until)

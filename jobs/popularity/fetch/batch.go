@@ -7,37 +7,37 @@ import (
 	"hash/crc32"
 )
 
-// ErrOldFormat is returned if the log holds records of a format before Kafka 0.11's.
+// ErrOldFormat is returned if the log contains records in a message format older than Kafka 0.11.
 var ErrOldFormat = errors.New("the log holds records in a format older than Kafka 0.11's, which is not supported")
 
-// batch is a record batch of format 2 (Kafka documentation, "Record Batch").
+// batch is a v2 record batch (see "Record Batch" in the Kafka documentation).
 type batch struct {
-	base, last  int64 // offsets
+	base, last  int64 // first and last offset
 	leaderEpoch int32
 	attributes  int16
-	// first and latest are timestamps in milliseconds.
+	// first and latest are the base and maximum timestamps, in milliseconds.
 	first, latest int64
 	producer      int64
 	count         int32
-	records       []byte // compressed or not
+	records       []byte // encoded records, possibly compressed
 }
 
-// The bits of a batch's attributes, and the positions of its fields.
+// Attribute bits and field offsets of a record batch.
 const (
 	codecMask         = 0x07
 	logAppendTime     = 0x08
 	transactional     = 0x10
 	control           = 0x20
 	batchHeader       = 61
-	lengthEnd         = 12 // of the base offset and the length
+	lengthEnd         = 12 // end of the base offset and length fields
 	crcStart, crcData = 17, 21
 )
 
-// castagnoli is the table for the checksums of batches: it would otherwise be made for each one.
+// castagnoli is the CRC-32C table for batch checksums, created once rather than per batch.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// nextBatch reads the batch that data begins with. It is false where data ends
-// before the batch does: brokers cut the last one off.
+// nextBatch decodes the batch at the start of data. complete is false if the batch is truncated, which is
+// normal for the last batch in a fetch response.
 func nextBatch(data []byte) (b batch, rest []byte, complete bool, err error) {
 	if len(data) < crcStart {
 		return batch{}, nil, false, nil
@@ -78,12 +78,11 @@ func (b *batch) is(attribute int16) bool { return b.attributes&attribute != 0 }
 // Record is one record of a partition.
 type Record struct {
 	Offset int64
-	// Time is the record's timestamp in milliseconds since 1970, set by the
-	// producer or, where the topic says so, by the broker; NoTime where there is
-	// none.
+	// Time is the record timestamp in Unix milliseconds, or NoTime if there is none. It is set by the producer,
+	// or by the broker if the topic uses LogAppendTime.
 	Time int64
-	// Key is nil where there is none, Value for a tombstone. They must not be
-	// kept or changed.
+	// Key is nil if the record has no key, and Value is nil for a tombstone. Callers must not retain or modify
+	// either.
 	Key, Value []byte
 	headers    []byte
 }
@@ -93,14 +92,14 @@ const NoTime = -1
 
 var errRecord = errors.New("a record that is longer than its batch")
 
-// next reads the record that the batch's records begin with.
+// next decodes the batch's next record into r.
 func (b *batch) next(r *Record) error {
 	length, data, ok := varint(b.records)
 	if !ok || length < 1 || length > int64(len(data)) {
 		return errRecord
 	}
 	b.records = data[length:]
-	data = data[1:length] // without attributes, of which there are none
+	data = data[1:length] // skip the unused attributes byte
 	time, data, ok1 := varint(data)
 	offset, data, ok2 := varint(data)
 	key, data, ok3 := field(data)
@@ -120,7 +119,7 @@ func (b *batch) next(r *Record) error {
 	return nil
 }
 
-// Header returns the value of the first header with a key; nil where none has it.
+// Header returns the value of the first header with the given key, or nil if there is none.
 func (r *Record) Header(key string) []byte {
 	n, data, _ := varint(r.headers)
 	for ; n > 0; n-- {
@@ -138,7 +137,7 @@ func (r *Record) Header(key string) []byte {
 	return nil
 }
 
-// varint reads a number in zig-zag encoding. One byte is what nearly all take.
+// varint decodes a zigzag varint, with a fast path for the common single-byte case.
 func varint(data []byte) (n int64, rest []byte, ok bool) {
 	if len(data) > 0 && data[0] < 0x80 {
 		u := data[0]
@@ -151,7 +150,7 @@ func varint(data []byte) (n int64, rest []byte, ok bool) {
 	return n, data[size:], true
 }
 
-// field reads bytes with their length before them, -1 for none.
+// field decodes a length-prefixed byte string. A length of -1 means nil.
 func field(data []byte) (value, rest []byte, ok bool) {
 	n, data, ok := varint(data)
 	if !ok || n > int64(len(data)) {

@@ -1,15 +1,14 @@
-// Package fetch reads partitions with Kafka's fetch request, without the channel
-// hop a record that the client library's consumer makes, and without making an
-// object of each record.
+// Package fetch consumes partitions with raw Fetch requests. Unlike sarama's consumer, it needs no channel send
+// or allocation per record.
 //
-// Guarantees: every record of a committed transaction, and every record outside
-// of transactions, is seen once, in order, from the offset where reading began;
-// leader changes, broker restarts, gaps left by compaction, transaction markers
-// and aborted transactions are passed over. An offset that the log no longer has,
-// or does not have yet, and a log that was cut below what was read and written
-// anew, end reading with an error: nothing is ever skipped to get on. Limits:
-// record batches of format 2, brokers of Kafka 0.11 and newer; that a log was
-// written anew is noticed with Kafka 2.7 and newer.
+// Every non-transactional record and every record of a committed transaction is delivered exactly once, in
+// order, from the starting offset. Leader changes, broker restarts, compaction gaps, transaction markers and
+// aborted transactions are handled transparently. Reading fails with an error if the offset is out of range, or
+// if the log was truncated below the consumed offset and then rewritten; the offset is never reset
+// automatically.
+//
+// The package supports v2 record batches, which require Kafka 0.11 or later. Detecting a rewritten log requires
+// Kafka 2.7 or later.
 package fetch
 
 import (
@@ -19,34 +18,33 @@ import (
 	"slices"
 )
 
-// Chunk holds the records of one fetch. It must be released once its records are no
-// longer used.
+// Chunk holds the records of one fetch response. Call Release when the records are no longer needed.
 type Chunk struct {
-	// From and Next are the offsets where it begins and where the next begins.
-	// Next is larger than From; there may be no record between them.
+	// From is the offset at which the chunk starts, and Next the offset at which the following chunk starts.
+	// Next is greater than From, but the range may contain no records.
 	From, Next int64
-	// LeaderEpoch is the epoch under which the last record was written.
+	// LeaderEpoch is the leader epoch of the last record.
 	LeaderEpoch int32
-	memory      *buffer // its batches have records to be seen, decompressed
+	memory      *buffer // holds the decompressed batches that have visible records
 	free        chan<- *buffer
 }
 
-// Release gives the chunk's memory back. Records of it are overwritten then.
+// Release returns the chunk's buffer for reuse. Its records must not be accessed afterward.
 func (c *Chunk) Release() {
 	select {
 	case c.free <- c.memory:
-	default: // for the garbage collector, as is a chunk that is not released
+	default: // the pool is full; leave the buffer to the garbage collector
 	}
 	c.memory = nil
 }
 
-// Parse makes a chunk of record batches that a broker sent, or would have, to who
-// asked for them from an offset.
+// Parse builds a chunk from encoded record batches, as if a broker had returned them for a fetch at offset
+// from.
 func Parse(batches []byte, from int64) (Chunk, error) {
 	return newChunk(response{records: batches}, from, new(buffer), new(decompressor))
 }
 
-// newChunk makes a chunk of the response to a request from an offset.
+// newChunk builds a chunk from the response to a fetch at offset from.
 func newChunk(r response, from int64, memory *buffer, u *decompressor) (Chunk, error) {
 	c := Chunk{From: from, Next: from, LeaderEpoch: noEpoch, memory: memory}
 	memory.batches = memory.batches[:0]
@@ -77,16 +75,16 @@ func newChunk(r response, from int64, memory *buffer, u *decompressor) (Chunk, e
 		if visible && b.count > 0 {
 			memory.batches = append(memory.batches, b)
 		}
-		// A batch keeps its last offset when compaction takes its last records.
+		// A batch keeps its last offset even if compaction removes its last records.
 		c.Next, c.LeaderEpoch = b.last+1, b.leaderEpoch
 	}
 	return c, nil
 }
 
-// Records returns a cursor before the chunk's first record.
+// Records returns a cursor positioned before the chunk's first record.
 func (c *Chunk) Records() Cursor { return Cursor{batches: c.memory.batches, from: c.From} }
 
-// Cursor goes through a chunk's records in the order of their offsets.
+// Cursor iterates over a chunk's records in offset order.
 type Cursor struct {
 	// Record is the current record; Next overwrites it.
 	Record  Record
@@ -96,7 +94,7 @@ type Cursor struct {
 	err     error
 }
 
-// Next moves to the next record, if there is one.
+// Next advances to the next record and reports whether there is one.
 func (c *Cursor) Next() bool {
 	for {
 		for c.batch.count == 0 {
@@ -110,20 +108,20 @@ func (c *Cursor) Next() bool {
 			c.err, c.batch.count = fmt.Errorf("batch at offset %d: %w", c.batch.base, err), 0
 			return false
 		}
-		if c.Record.Offset >= c.from { // a batch is sent whole, from its beginning
+		if c.Record.Offset >= c.from { // brokers send whole batches, which may start before the fetch offset
 			return true
 		}
 	}
 }
 
-// Err says why there was no next record, other than that there is none.
+// Err returns the error that stopped the iteration, if any.
 func (c *Cursor) Err() error { return c.err }
 
-// transactions finds the batches of aborted transactions: those of a producer from the offset at
-// which, according to the broker, its transaction began, up to its next marker.
+// transactions filters out the batches of aborted transactions. These are a producer's batches from the first
+// offset that the broker reports for the transaction up to the producer's next abort marker.
 type transactions struct {
-	upcoming []transaction  // aborted ones, by first offset
-	open     map[int64]bool // aborted ones, by producer
+	upcoming []transaction  // aborted transactions not reached yet, sorted by first offset
+	open     map[int64]bool // producer IDs currently inside an aborted transaction
 }
 
 func newTransactions(aborted []transaction) *transactions {
@@ -131,8 +129,8 @@ func newTransactions(aborted []transaction) *transactions {
 	return &transactions{upcoming: aborted}
 }
 
-// visible reports whether readers may see a batch's records. Batches must be given
-// in the order of the log.
+// visible reports whether a batch's records are visible to a read_committed consumer. It must be called for
+// each batch in log order.
 func (t *transactions) visible(b batch) (bool, error) {
 	for len(t.upcoming) > 0 && t.upcoming[0].FirstOffset <= b.last {
 		if t.open == nil {
@@ -160,8 +158,8 @@ func (t *transactions) visible(b batch) (bool, error) {
 	return false, nil
 }
 
-// isAbort reads a control record's key: version and type, two bytes each; type
-// 0 aborts (Kafka documentation, "Control Batches").
+// isAbort reports whether a control record key denotes an abort marker. The key is a 2-byte version followed by
+// a 2-byte type, where type 0 is abort (see "Control Batches" in the Kafka documentation).
 func isAbort(key []byte) (bool, error) {
 	const size = 4
 	if len(key) < size {

@@ -13,7 +13,7 @@ import (
 	"weir/jobs/popularity/fetch/fetchtest"
 )
 
-// plainBatch returns a batch whose records have the given offsets; it ends at last.
+// plainBatch returns a batch spanning first through last, with records at the given offsets.
 func plainBatch(first, last int64, offsets ...int64) fetchtest.Batch {
 	b := fetchtest.Batch{First: first, Last: last, FirstTime: 1000, LatestTime: 9000}
 	for _, offset := range offsets {
@@ -28,7 +28,7 @@ func inTransaction(b fetchtest.Batch, producer int64) fetchtest.Batch {
 	return b
 }
 
-// marker ends a producer's transaction; kind 0 aborts it, 1 commits it.
+// marker returns a control batch that ends a producer's transaction. kind is 0 for abort and 1 for commit.
 func marker(offset, producer int64, kind byte) fetchtest.Batch {
 	b := inTransaction(plainBatch(offset, offset, offset), producer)
 	b.Attributes |= fetchtest.Control
@@ -43,8 +43,7 @@ func log(batches ...fetchtest.Batch) (data []byte) {
 	return data
 }
 
-// chunkOf returns the chunk that is made from a response with these batches and
-// aborted transactions.
+// chunkOf builds a chunk from a response with the given batches and aborted transactions.
 func chunkOf(t *testing.T, from int64, aborted []transaction, batches ...fetchtest.Batch) Chunk {
 	t.Helper()
 	c, err := newChunk(response{records: log(batches...), aborted: aborted}, from, new(buffer), new(decompressor))
@@ -152,7 +151,7 @@ func TestChunk_DecompressesAllCodecs(t *testing.T) {
 			Headers: []fetchtest.Header{{Key: "a", Value: "1"}, {Key: "b", Value: fmt.Sprint(offset)}},
 		})
 	}
-	memory, u := new(buffer), new(decompressor) // both are used again
+	memory, u := new(buffer), new(decompressor) // shared by the subtests to exercise reuse
 	for codec, name := range []string{"plain", "gzip", "snappy", "lz4", "zstd", "framed snappy"} {
 		t.Run(name, func(t *testing.T) {
 			b.Attributes, b.Xerial = int16(codec), codec == 5
@@ -231,20 +230,19 @@ func TestCursor_DoesNotAllocatePerRecord(t *testing.T) {
 				seen += len(records.Record.Value)
 			}
 		})
-		// A few for a chunk, none for a record.
+		// A few allocations per chunk are allowed, but none per record.
 		if seen == 0 || allocated > 5 {
 			t.Errorf("codec %d: a chunk of 1000 records allocates %v times", codec, allocated)
 		}
 	}
 }
 
-// FuzzParse gives hostile bytes with right checksums: whatever they say, it must
-// neither crash nor read beyond them.
+// FuzzParse checks that arbitrary bytes with a valid checksum cause neither a panic nor an out-of-bounds read.
 func FuzzParse(f *testing.F) {
 	f.Add(log(plainBatch(0, 3, 0, 1, 2, 3)), int64(0))
 	f.Add(log(inTransaction(plainBatch(0, 1, 0, 1), 5), marker(2, 5, 0)), int64(1))
 	f.Fuzz(func(t *testing.T, data []byte, from int64) {
-		if len(data) >= batchHeader { // the first batch gets past the first checks
+		if len(data) >= batchHeader { // fix up the first batch so that it passes the magic and CRC checks
 			data = slices.Clone(data)
 			data[16] = 2
 			if size := int64(binary.BigEndian.Uint32(data[8:])) + lengthEnd; size >= batchHeader && size <= int64(len(data)) {

@@ -9,21 +9,19 @@ import (
 	"weir/jobs/cluster"
 )
 
-// conn is a connection to a broker for fetch requests only. The library's own
-// requests lack the fields that are needed to pass empty batches and to notice that
-// a log was cut.
+// conn is a broker connection used only for Fetch requests. sarama's request types lack the fields needed to
+// skip empty batches and to detect log truncation.
 type conn struct {
 	*cluster.Connection
-	version     int16 // 0 for a broker before 0.10
+	version     int16 // Fetch version, or 0 for brokers older than 0.10
 	clientID    string
 	timeout     time.Duration
 	correlation int32
-	request     []byte // reused
+	request     []byte // reusable request buffer
 	stop        func() bool
 }
 
-// dial connects to the broker at an address. Cancelling ctx makes every use of
-// the connection fail at once.
+// dial connects to the broker at address. Canceling ctx makes I/O on the connection fail immediately.
 func dial(ctx context.Context, address string, config *sarama.Config) (*conn, error) {
 	connection, err := cluster.Dial(address, config)
 	if err != nil {
@@ -32,7 +30,7 @@ func dial(ctx context.Context, address string, config *sarama.Config) (*conn, er
 	version := int16(0)
 	if !cluster.Old(config) {
 		if version, err = connection.Newest(fetchKey, oldestFetch, newestFetch); err != nil {
-			_ = connection.Close() // nothing but questions was sent
+			_ = connection.Close() // nothing has been written that could be lost
 			return nil, err
 		}
 	}
@@ -41,14 +39,14 @@ func dial(ctx context.Context, address string, config *sarama.Config) (*conn, er
 	return c, nil
 }
 
-// close closes the connection; nothing is lost with one that only reads.
+// close closes the connection. The error is ignored because the connection is only used for reading.
 func (c *conn) close() {
 	c.stop()
 	_ = c.Close()
 }
 
-// maxResponse bounds a response: many times what is asked for, as one batch of
-// records is sent whole however large it is.
+// maxResponse is the maximum response size. It is much larger than the requested size, because the broker
+// always returns at least one whole batch.
 const maxResponse = 100 << 20
 
 // fetch sends a request and reads the response into a buffer.
@@ -71,8 +69,8 @@ func (c *conn) fetch(r request, into *buffer) (response, error) {
 	return parse(frame, c.version, c.correlation, r.partition)
 }
 
-// buffer is the memory of a response, of its batches and of what was decompressed
-// of them.
+// buffer holds the reusable memory for a response: the raw bytes, the parsed batches and the decompressed
+// records.
 type buffer struct {
 	bytes   []byte
 	batches []batch

@@ -13,13 +13,12 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// maxUnpacked bounds what a response's records may be once decompressed, so that
-// a hostile batch cannot fill the memory.
+// maxDecompressed limits the decompressed size of a response, so that a malicious batch cannot exhaust memory.
 const maxDecompressed = 1 << 30
 
 var errTooLarge = fmt.Errorf("records that are larger than %d bytes when decompressed", maxDecompressed)
 
-// Codecs, as a batch's attributes tell them.
+// Compression codecs, as encoded in the batch attributes.
 const (
 	codecNone = iota
 	codecGzip
@@ -28,7 +27,7 @@ const (
 	codecZstd
 )
 
-// unpacker decompresses; it keeps its tables between batches.
+// decompressor decompresses record batches, reusing its decoders.
 type decompressor struct {
 	input bytes.Reader
 	gzip  *gzip.Reader
@@ -36,7 +35,7 @@ type decompressor struct {
 	zstd  *zstd.Decoder
 }
 
-// unpack appends the decompressed records.
+// decompress appends the decompressed records to dst.
 func (u *decompressor) decompress(dst []byte, codec int16, records []byte) (out []byte, err error) {
 	u.input.Reset(records)
 	switch codec {
@@ -68,7 +67,7 @@ func (u *decompressor) decompress(dst []byte, codec int16, records []byte) (out 
 	}
 }
 
-// readAll appends everything that r returns.
+// readAll reads r to EOF and appends the data to dst.
 func readAll(dst []byte, r io.Reader) ([]byte, error) {
 	const minRead = 4096
 	for {
@@ -88,8 +87,8 @@ func readAll(dst []byte, r io.Reader) ([]byte, error) {
 	}
 }
 
-// xerial begins snappy in the framing of the Java library that most producers
-// use: eight bytes, two versions of four bytes, then blocks with their length.
+// xerial is the magic prefix of the snappy-java framing that most producers use. The 8-byte magic is followed
+// by two 4-byte versions and then by length-prefixed blocks.
 const xerial = "\x82SNAPPY\x00"
 
 func decodeSnappy(dst, records []byte) ([]byte, error) {

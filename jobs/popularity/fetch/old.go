@@ -6,8 +6,8 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// fetchOld asks a broker before 0.10 by way of the client library, whose message
-// sets are few enough for such a cluster.
+// fetchOld fetches from a broker older than 0.10 through sarama, whose message set decoding is adequate for the
+// volume of such a cluster.
 func (c *conn) fetchOld(r request) (response, error) {
 	req := &sarama.FetchRequest{MaxWaitTime: int32(maxWait.Milliseconds()), MinBytes: 1}
 	req.AddBlock(r.topic, r.partition, r.offset, r.maxBytes, noEpoch)
@@ -28,7 +28,7 @@ func (c *conn) fetchOld(r request) (response, error) {
 	return found, nil
 }
 
-// appendMessages unpacks compressed messages, which hold others.
+// appendMessages appends blocks to all, flattening compressed wrapper messages.
 func appendMessages(all []*sarama.MessageBlock, blocks []*sarama.MessageBlock) []*sarama.MessageBlock {
 	for _, b := range blocks {
 		if b.Msg != nil && b.Msg.Set != nil {
@@ -40,14 +40,13 @@ func appendMessages(all []*sarama.MessageBlock, blocks []*sarama.MessageBlock) [
 	return all
 }
 
-// newOldChunk makes a chunk of old messages: a batch in today's format, whose
-// records have no timestamp.
+// newOldChunk converts legacy messages to a chunk with a single v2 batch whose records have no timestamps.
 func newOldChunk(messages []*sarama.MessageBlock, from int64, memory *buffer) Chunk {
 	c := Chunk{From: from, Next: from, LeaderEpoch: noEpoch, memory: memory}
 	memory.batches, memory.scratch = memory.batches[:0], memory.scratch[:0]
 	b := batch{base: from, leaderEpoch: noEpoch, first: NoTime, latest: NoTime}
 	for _, m := range messages {
-		if m.Offset < from || m.Msg == nil { // a compressed message is sent whole
+		if m.Offset < from || m.Msg == nil { // a compressed message set may start before the fetch offset
 			continue
 		}
 		memory.scratch = appendRecord(memory.scratch, m.Offset-from, m.Msg.Key, m.Msg.Value)
@@ -61,12 +60,12 @@ func newOldChunk(messages []*sarama.MessageBlock, from int64, memory *buffer) Ch
 	return c
 }
 
-// appendRecord writes a record of format 2 without time and headers.
+// appendRecord encodes a v2 record without timestamp or headers.
 func appendRecord(dst []byte, offset int64, key, value []byte) []byte {
-	body := []byte{0, 0} // attributes, time
+	body := []byte{0, 0} // attributes and timestamp delta
 	body = binary.AppendVarint(body, offset)
 	body = appendField(appendField(body, key), value)
-	body = append(body, 0) // headers
+	body = append(body, 0) // header count
 	return append(binary.AppendVarint(dst, int64(len(body))), body...)
 }
 

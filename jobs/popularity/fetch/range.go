@@ -8,9 +8,8 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Range visits the committed records of a partition from one offset up to, not
-// including, another that the log has reached. It waits for the rest as long as
-// ctx lasts.
+// Range calls visit for each committed record of a partition in the offset range [from, until). The log must
+// already have reached until. Range blocks until it has read the whole range or ctx is done.
 func Range(ctx context.Context, client sarama.Client, topic string, partition int32, from, until int64, visit func(*Record)) error {
 	if from >= until {
 		return nil

@@ -14,30 +14,28 @@ import (
 )
 
 const (
-	// maxWait limits how long a broker holds a fetch that has nothing to return,
-	// and so how long a reader takes to stop.
+	// maxWait is how long a broker may hold a fetch when there is no data. It also bounds the time that a
+	// reader takes to stop.
 	maxWait = 250 * time.Millisecond
-	// maxBytes limits the size of a fetch, unless a single batch is larger.
+	// maxBytes is the maximum fetch size. A single larger batch is still returned whole.
 	maxBytes = 4 << 20
-	// endGrace limits how long a reader waits for an offset beyond the log's end. A new leader
-	// learns the high watermark after its election, within a fetch of its followers
-	// (replica.fetch.wait.max.ms, 500 ms). The limit is many times that.
+	// endGrace is how long a reader tolerates its offset being beyond the log end. A newly elected leader
+	// learns the high watermark within one follower fetch (replica.fetch.wait.max.ms, 500 ms), and the grace
+	// period is many times longer.
 	endGrace = 30 * time.Second
-	// longestPause bounds how long one answer may make us wait: it is a broker's
-	// quota window, and more than that is asked for again.
+	// maxThrottle caps the pause after a throttled response. It equals the broker's quota window; if a longer
+	// pause is needed, the broker throttles again.
 	maxThrottle = time.Second
 )
 
-// OffsetError says that a partition's log does not hold the offset to read next,
-// or not the record before it: records were lost to retention, or the log was cut
-// or replaced.
+// OffsetError reports that a partition's log does not contain the next offset to read, or the record before it.
+// Either retention deleted the records, or the log was truncated or replaced.
 type OffsetError struct {
 	Topic            string
 	Partition        int32
 	Offset           int64
 	LogStart, LogEnd int64
-	// Diverged says that the log was cut at LogEnd or before, and may have been
-	// written anew from there.
+	// Diverged is true if the log was truncated at or before LogEnd and may have been rewritten from there.
 	Diverged bool
 }
 
@@ -53,18 +51,18 @@ func (e *OffsetError) Error() string {
 	return fmt.Sprintf("topic %s partition %d: next offset %d %s", e.Topic, e.Partition, e.Offset, what)
 }
 
-// Place is the position in a partition at which to read.
+// Position is a read position in a partition.
 type Position struct {
 	Topic     string
 	Partition int32
-	// Next is the offset of the next record, LeaderEpoch the epoch under which the
-	// one before was written; negative where it is not known.
+	// Next is the offset of the next record. LeaderEpoch is the leader epoch of the preceding record, or
+	// negative if unknown.
 	Next        int64
 	LeaderEpoch int32
 }
 
-// Reader reads one partition. It has a connection of its own to the partition's
-// leader, because a broker answers one request at a time on a connection.
+// Reader consumes one partition. It uses a dedicated connection to the leader, because a broker processes only
+// one request at a time per connection.
 type Reader struct {
 	client sarama.Client
 	pos    Position
@@ -73,20 +71,20 @@ type Reader struct {
 	unpacker        decompressor
 	free            chan *buffer
 	highWater       atomic.Int64
-	lastResponse    atomic.Int64 // UnixNano
-	stable          int64        // the last stable offset, as the leader last said
-	conn            *conn        // nil while not connected
-	epoch           int32        // the leader's, as known when connected
-	failures        int          // in a row
-	lastLogged      string       // the last problem that was logged
-	outOfRangeSince time.Time    // since when the log does not seem to hold our place
+	lastResponse    atomic.Int64 // time of the last successful fetch, in Unix nanoseconds
+	stable          int64        // last stable offset from the most recent response
+	conn            *conn        // nil while disconnected
+	epoch           int32        // current leader epoch at the time of connecting
+	failures        int          // number of consecutive failures
+	lastLogged      string       // last error logged, to suppress repeats
+	outOfRangeSince time.Time    // when our offset first appeared to be out of range
 }
 
-// buffers is the number of chunks that may be in use without new memory: one is
-// counted, one waits, one is read.
+// poolSize is the number of chunks that can be in use without allocating: one being counted, one queued and one
+// being fetched.
 const poolSize = 3
 
-// NewReader returns a reader that begins at a place.
+// NewReader returns a reader that starts at pos.
 func NewReader(client sarama.Client, pos Position, log *slog.Logger) *Reader {
 	return &Reader{
 		client: client, pos: pos, free: make(chan *buffer, poolSize),
@@ -94,12 +92,11 @@ func NewReader(client sarama.Client, pos Position, log *slog.Logger) *Reader {
 	}
 }
 
-// HighWater returns the offset after the last record that all in-sync replicas
-// have, as the leader last reported it; 0 before that.
+// HighWater returns the high watermark that the leader last reported, or 0 before the first response.
 func (r *Reader) HighWater() int64 { return r.highWater.Load() }
 
-// Heard returns the time at which the leader last reported the state of the partition;
-// the zero time before that.
+// LastResponse returns the time at which the leader last reported the partition's state, or the zero time
+// before the first response.
 func (r *Reader) LastResponse() time.Time {
 	if at := r.lastResponse.Load(); at != 0 {
 		return time.Unix(0, at)
@@ -107,9 +104,9 @@ func (r *Reader) LastResponse() time.Time {
 	return time.Time{}
 }
 
-// Run sends chunks to out until ctx is cancelled, which is its error then, or until
-// the partition cannot be read further without missing something. Errors that may
-// be temporary (no leader, no connection) are logged, and Run tries again for ever.
+// Run sends chunks to out until ctx is canceled, in which case it returns ctx.Err(), or until it cannot
+// continue without losing records. Transient errors, such as a missing leader or a failed connection, are
+// logged and retried indefinitely.
 func (r *Reader) Run(ctx context.Context, out chan<- Chunk) error {
 	defer r.disconnect()
 	for {
@@ -137,7 +134,7 @@ func (r *Reader) Run(ctx context.Context, out chan<- Chunk) error {
 	}
 }
 
-// fetch asks the leader once.
+// fetch sends one Fetch request to the leader.
 func (r *Reader) fetch(ctx context.Context) (Chunk, error) {
 	if err := r.connect(ctx); err != nil {
 		return Chunk{}, err
@@ -165,7 +162,7 @@ func (r *Reader) buffer() *buffer {
 	}
 }
 
-// pause waits where the broker asks for it (KIP-219); it may have sent nothing.
+// pause waits for the throttle time that the broker requested (KIP-219). A throttled response may be empty.
 func pause(ctx context.Context, milliseconds int32) error {
 	if milliseconds <= 0 {
 		return nil
@@ -234,8 +231,7 @@ func (r *Reader) disconnect() {
 	}
 }
 
-// recover decides what an error means: one that ends reading is returned, any
-// other is logged, and after a pause the leader is looked up again.
+// recover returns err if it is fatal. Otherwise it logs the error, backs off and refreshes the leader metadata.
 func (r *Reader) recover(ctx context.Context, err error) error {
 	if errors.Is(err, ErrOldFormat) {
 		return fmt.Errorf("topic %s partition %d: %w", r.pos.Topic, r.pos.Partition, err)
@@ -271,8 +267,8 @@ func (r *Reader) recovered() {
 	r.failures, r.lastLogged, r.outOfRangeSince = 0, "", time.Time{}
 }
 
-// outOfRange asks for the log's range and returns the error in our place; nil if
-// that cannot be determined, and the next attempt asks again.
+// outOfRange fetches the log's start and end offsets and returns an OffsetError for the current position. It
+// returns nil if the offsets are unavailable; the next attempt requests them again.
 func (r *Reader) outOfRange() *OffsetError {
 	start, err := r.client.GetOffset(r.pos.Topic, r.pos.Partition, sarama.OffsetOldest)
 	if err != nil {
@@ -282,13 +278,12 @@ func (r *Reader) outOfRange() *OffsetError {
 	if err != nil {
 		return nil
 	}
-	// Where the range holds our offset, the leader does not know the epoch of the
-	// record before it.
+	// If our offset is within the log, the leader must have rejected the epoch of the preceding record.
 	return r.offsetError(start, end, start <= r.pos.Next && r.pos.Next <= end)
 }
 
-// doubt returns the error in our place: at once if records were deleted, and
-// otherwise if the error persists for a while.
+// fatalOffsetError returns offsetErr if it should stop the reader: immediately if records were deleted, and
+// otherwise once it has persisted for endGrace.
 func (r *Reader) fatalOffsetError(offsetErr *OffsetError) error {
 	if !offsetErr.Diverged && offsetErr.Offset < offsetErr.LogStart {
 		return offsetErr

@@ -8,68 +8,68 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The fetch request and its versions (Kafka protocol guide, "Fetch API"). Version
-// 4 brought transactions, 12 the check of the last epoch (KIP-595) and compact
-// encoding; 13 needs topic ids.
+// The Fetch API key and the supported versions (see "Fetch API" in the Kafka protocol guide). Version 4 added
+// transactions, version 12 added the last fetched epoch check (KIP-595) and compact encoding, and version 13
+// requires topic IDs.
 const (
 	fetchKey    = 1
 	oldestFetch = 4
 	newestFetch = 12
 )
 
-// noEpoch stands for an unknown leader epoch.
+// noEpoch represents an unknown leader epoch.
 const noEpoch = -1
 
-// request asks for the records of one partition from an offset on.
+// request is a Fetch request for a single partition.
 type request struct {
 	topic     string
 	partition int32
 	offset    int64
-	// leaderEpoch is the leader's epoch as far as we know, lastEpoch the epoch
-	// under which the record before offset was written; noEpoch if unknown.
+	// leaderEpoch is the current leader epoch as far as we know, and lastEpoch is the leader epoch of the
+	// record before offset. Either is noEpoch if unknown.
 	leaderEpoch, lastEpoch int32
 	maxBytes               int32
 }
 
-// append appends the request as a frame.
+// append appends the size-prefixed request to dst.
 func (r request) append(dst []byte, version int16, correlation int32, clientID string) []byte {
 	partition := kmsg.NewFetchRequestTopicPartition()
 	partition.Partition, partition.FetchOffset, partition.PartitionMaxBytes = r.partition, r.offset, r.maxBytes
 	partition.CurrentLeaderEpoch, partition.LastFetchedEpoch = r.leaderEpoch, r.lastEpoch
 	topic := kmsg.NewFetchRequestTopic()
 	topic.Topic, topic.Partitions = r.topic, []kmsg.FetchRequestTopicPartition{partition}
-	all := kmsg.NewFetchRequest() // without a session
+	all := kmsg.NewFetchRequest() // no fetch session
 	all.Version, all.IsolationLevel = version, int8(sarama.ReadCommitted)
 	all.MaxWaitMillis, all.MinBytes, all.MaxBytes = int32(maxWait.Milliseconds()), 1, r.maxBytes
 	all.Topics = []kmsg.FetchRequestTopic{topic}
 	return kmsg.NewRequestFormatter(kmsg.FormatterClientID(clientID)).AppendRequest(dst, &all, correlation)
 }
 
-// response holds a broker's answer for one partition.
+// response is the part of a Fetch response for one partition.
 type response struct {
-	throttle int32 // milliseconds
-	present  bool  // whether the partition is in it at all
+	throttle int32 // throttle time in milliseconds
+	present  bool  // whether the response includes the partition
 	err      sarama.KError
-	// highWater, lastStable and logStart are offsets of the log.
+	// highWater is the high watermark, lastStable the last stable offset and logStart the log start offset.
 	highWater, lastStable, logStart int64
-	aborted                         []transaction // as the broker sent them
-	// diverges tells that the log was cut: the records of the epoch that we read
-	// last end at an offset before ours.
+	aborted                         []transaction // in the order sent by the broker
+	// diverges is true if the log was truncated: the epoch that we last read ends at divergedAt, before our
+	// offset.
 	diverges   bool
 	divergedAt int64
 	records    []byte
-	// old holds the messages of a broker before 0.10; there are no records then.
+	// old holds the messages from a broker older than 0.10, in which case records is empty.
 	old []*sarama.MessageBlock
 }
 
 // transaction is an aborted transaction.
 type transaction = kmsg.FetchResponseTopicPartitionAbortedTransaction
 
-// parse reads a response. Its records are part of frame.
+// parse decodes a response. The returned records alias frame.
 func parse(frame []byte, version int16, correlation, partition int32) (response, error) {
 	header := 4
 	if version >= 12 {
-		header++ // the number of tagged fields, which are none
+		header++ // the tagged field count, assumed to be zero
 	}
 	if len(frame) < header {
 		return response{}, fmt.Errorf("a response of %d bytes", len(frame))

@@ -31,7 +31,7 @@ func TestRequest_EncodingMatchesProtocolGuide(t *testing.T) {
 	}
 }
 
-// answer returns a response in the encoding of a version: of another partition, and of this one.
+// encodeResponse encodes a Fetch response of the given version that contains p and one unrelated partition.
 func encodeResponse(version int16, p kmsg.FetchResponseTopicPartition) []byte {
 	all := kmsg.NewFetchResponse()
 	all.Version, all.ThrottleMillis = version, 3
@@ -89,7 +89,7 @@ func FuzzResponse(f *testing.F) {
 		f.Add(encodeResponse(version, partition()), version)
 	}
 	f.Fuzz(func(_ *testing.T, frame []byte, version int16) {
-		_, _ = parse(frame, version, 7, 3) // it must come back, and not take much memory
+		_, _ = parse(frame, version, 7, 3) // must terminate without excessive allocation
 	})
 }
 

@@ -11,7 +11,7 @@ func TestRequest_PendingUntilDone(t *testing.T) {
 	if Pending(dir, Rebuild) || Done(dir, Rebuild) != nil {
 		t.Error("where nobody asked, there is a request, or none to take away is an error")
 	}
-	for _, name := range []string{"rebuild", Rebuild} { // the first is somebody's own
+	for _, name := range []string{"rebuild", Rebuild} { // "rebuild" is an unrelated user file
 		if Pending(dir, Rebuild) {
 			t.Error("another file is taken for a request")
 		}

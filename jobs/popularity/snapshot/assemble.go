@@ -6,18 +6,18 @@ import (
 	"weir/jobs/behavior"
 )
 
-// Publication holds the complete changes of a partition since its last publication.
+// Publication holds all changes to a partition since its previous publication.
 type Publication struct {
 	Marker
 	// News holds the pages that changed.
 	News map[string]Page
 }
 
-// Assembler puts publications together from the messages of one partition of the
-// snapshot topic, read from anywhere. Its zero value is ready to use.
+// Assembler reassembles publications from the messages of one snapshot topic partition, starting at any offset.
+// The zero value is ready to use.
 type Assembler struct {
 	open map[publicationID]map[string]Page
-	done map[int32]Position // the newest complete one
+	done map[int32]Position // position of the newest complete publication, by partition
 }
 
 type publicationID struct {
@@ -27,9 +27,9 @@ type publicationID struct {
 	from, until int64
 }
 
-// Add takes the next message. It returns a publication if that is the marker of a
-// complete one that is newer than all before. A publication whose beginning was not
-// read, or from which compaction removed pages, is never complete.
+// Add processes the next message. If it is the marker of a complete publication that is newer than all previous
+// ones, Add returns that publication. A publication never completes if its first messages were not read or
+// compaction removed some of its pages.
 func (a *Assembler) Add(m Message) (Publication, bool) {
 	if a.open == nil {
 		a.open, a.done = map[publicationID]map[string]Page{}, map[int32]Position{}
@@ -50,7 +50,7 @@ func (a *Assembler) Add(m Message) (Publication, bool) {
 func (a *Assembler) close(m Marker) (Publication, bool) {
 	id := publicationID{m.Partition, m.State, m.Epoch, m.From, m.NextOffset}
 	news := a.open[id]
-	for other := range a.open { // what came before a marker can no longer get one
+	for other := range a.open { // earlier publications without a marker can no longer complete
 		if other.partition == m.Partition && other.epoch <= m.Epoch {
 			delete(a.open, other)
 		}
@@ -71,22 +71,21 @@ func newer(p, q Position) bool {
 	) > 0
 }
 
-// Snapshot holds one input partition's sums at a position.
+// Snapshot holds the totals of one input partition at a position.
 type Snapshot struct {
 	Position
 	Pages map[string]behavior.Sums
 }
 
-// View holds the contents of the snapshot topic, for a reader that starts at its
-// beginning. Messages of a partition's earlier owner that arrive after those of the
-// next owner change nothing. Its zero value is ready to use.
+// View materializes the snapshot topic for a consumer that reads it from the beginning. Late messages from a
+// partition's previous owner are ignored. The zero value is ready to use.
 type View struct {
 	pages   map[int32]map[string]Page
 	markers map[int32]Marker
-	state   string // the latest
+	state   string // the newest state ID seen
 }
 
-// Add takes the next message.
+// Add applies the next message to the view.
 func (v *View) Add(m Message) {
 	if v.pages == nil {
 		v.pages, v.markers = map[int32]map[string]Page{}, map[int32]Marker{}
@@ -109,14 +108,14 @@ func (v *View) Add(m Message) {
 	}
 }
 
-// position returns the position that newer compares.
+// position returns the page's position for comparison with newer.
 func (p Page) position() Position {
 	return Position{State: p.State, Epoch: p.Epoch, NextOffset: p.Next}
 }
 
-// Snapshot returns a partition's sums at its last marker. It returns false while there is no
-// marker, and while pages are missing or belong to a later publication: a later marker then
-// completes it. It also returns false if counting has started anew since.
+// Snapshot returns a partition's totals as of its last marker. It returns false if there is no marker yet, or
+// if pages are missing or belong to a later publication; a later marker then completes the snapshot. It also
+// returns false if a newer state has been published since.
 func (v *View) Snapshot(partition int32) (Snapshot, bool) {
 	marker, ok := v.markers[partition]
 	ok = ok && marker.State == v.state
@@ -124,7 +123,7 @@ func (v *View) Snapshot(partition int32) (Snapshot, bool) {
 	var total behavior.Sums
 	for id, page := range v.pages[partition] {
 		if page.State != marker.State {
-			continue // of a state before
+			continue // left over from an earlier state
 		}
 		s.Pages[id] = page.Sums
 		if page.Next > marker.NextOffset || total.Add(page.Sums) != nil {

@@ -10,8 +10,7 @@ import (
 	"weir/jobs/behavior"
 )
 
-// The example reader of docs/examples is another program that reads the topic by its
-// description alone.
+// The example consumer in docs/examples is an independent implementation based only on the documented format.
 func TestExampleConsumer_SumsPublishedTotals(t *testing.T) {
 	var lines bytes.Buffer
 	emit := func(state string, partition int32, page string, clicks, likes int64, stay uint64) {
@@ -24,8 +23,8 @@ func TestExampleConsumer_SumsPublishedTotals(t *testing.T) {
 	}
 	emit("1", 0, "of an earlier state", 99, 0, 0)
 	emit("2", 0, "a/b|热", 1, 0, 0)
-	emit("2", 0, "a/b|热", 4, -1, 1_500_000_001) // the last one counts
-	emit("2", 1, "a/b|热", 1, 0, 0)              // and so does each partition
+	emit("2", 0, "a/b|热", 4, -1, 1_500_000_001) // the last message for a key wins
+	emit("2", 1, "a/b|热", 1, 0, 0)              // totals are summed across partitions
 	emit("2", 2, "deleted", 50, 0, 0)
 	fmt.Fprintf(&lines, "%s\tnull\n%s\t{\"state\":\"2\"}\n%s\t{}\n", PageKey(2, "deleted"), MarkerKey(2), TopKey)
 	for i := range 12 {

@@ -1,43 +1,38 @@
-// Package snapshot defines the messages with which the calculator publishes its sums,
-// and reads and checks them.
+// Package snapshot defines, decodes and validates the messages in which the calculator publishes its totals.
 //
 // # Contract
 //
-// The snapshot topic is compacted. After a commit the calculator publishes, for
-// each input partition whose offset moved, a message for each page whose sums
-// changed, and then a marker. Keys are
+// The snapshot topic is compacted. After a commit, for each input partition whose offset advanced, the
+// calculator publishes one message per changed page, followed by a marker. The keys are:
 //
-//	<partition>/<page>   a page's sums            Page
-//	<partition>          the partition's marker   Marker
-//	top                  the most popular pages   Top
+//	<partition>/<page>   the totals of a page        Page
+//	<partition>          the marker of a partition   Marker
+//	top                  the most popular pages      Top
 //
-// so that compaction leaves of every page its last sums and of every partition
-// its last marker. All messages of an input partition are in one partition of
-// the snapshot topic, in the order in which they were sent. Values are JSON.
+// Compaction therefore retains the latest totals of every page and the latest marker of every partition. All
+// messages for an input partition go to the same partition of the snapshot topic, in the order in which they
+// were sent. Values are JSON.
 //
-// A publication is a marker and the pages before it with the same State, Epoch,
-// From and Next. It says:
+// A publication consists of a marker and the preceding page messages with the same State, Epoch, From and Next.
+// It contains:
 //
-//   - Sums: a page's sums over exactly the records of the input partition from
-//     FirstOffset up to, not including, NextOffset (those visible to
-//     read_committed, without the bad ones);
-//   - Added: the part of them from From up to NextOffset. It equals a recount of
-//     those offsets, and pages that are not in the publication have nothing
-//     there: so each publication can be checked by itself, from the topic's end;
-//   - Total and Pages: the sums of all pages added up, and how many there are: so
-//     whoever reads from the topic's beginning knows that nothing is missing.
+//   - Sums: a page's totals over exactly the input records from FirstOffset (inclusive) to NextOffset
+//     (exclusive). Only valid records that are visible to read_committed consumers are counted.
+//   - Added: the part of those totals between From and NextOffset. It equals a recount of these offsets, and
+//     pages outside the publication have no records in this range. Each publication can therefore be verified
+//     independently by a consumer that starts at the end of the topic.
+//   - Total and Pages: the totals over all pages and the number of pages. A consumer that reads the topic from
+//     the beginning can use them to verify that nothing is missing.
 //
-// From is the offset at which the previous publication ended. The first one after a start of the
-// calculator may not know what was added to each page: then From is negative and
-// Added is missing. A publication that was cut off by a crash has no marker; its
-// pages are published again.
+// From is the end offset of the previous publication. In the first publication after a restart, the calculator
+// may not know how much was added to each page; From is then negative and Added is omitted. A publication that
+// is interrupted by a crash has no marker, and its pages are published again.
 //
-// The field state of every message names the state that the sums come from. It
-// changes when counting starts anew, and when a state is restored from a backup;
-// then nothing before is comparable. Ids of later states are larger as strings.
-// A new state has a marker for every partition, also where it has counted nothing
-// there; pages that only an earlier state had are deleted, by messages without a
-// value. Epoch rises with each owner of a partition.
+// The state field of every message identifies the state that the totals come from. It changes when the state is
+// rebuilt or restored from a backup, and messages from different states are not comparable. IDs of later states
+// sort later as strings. A new state publishes a marker for every partition, even an empty one, and deletes
+// pages that only existed in an earlier state by writing tombstones. Epoch increases whenever a partition
+// changes owner.
 package snapshot
 
 import (
@@ -49,69 +44,73 @@ import (
 	"weir/jobs/behavior"
 )
 
-// TopKey is the key of a Top.
+// TopKey is the record key of a Top message.
 const TopKey = "top"
 
-// Position identifies the records that a snapshot has counted.
+// Position identifies the input records that a snapshot covers.
 type Position struct {
-	// ClusterID, Topic and TopicID are the input topic's; the ids may be empty
-	// where brokers are too old to tell them.
+	// ClusterID, Topic and TopicID identify the input topic. The IDs may be empty if the brokers are too old to
+	// report them.
 	ClusterID string `json:"clusterId"`
 	Topic     string `json:"topic"`
 	TopicID   string `json:"topicId"`
-	// State is the id of the calculator's state, drawn when counting began, or when
-	// the state was restored from a backup.
+	// State is the ID of the calculator's state. It is generated when counting begins and when the state is
+	// restored from a backup.
 	State string `json:"state"`
-	// Epoch is the number of times that the partition's sums changed owner, from 1.
+	// Epoch starts at 1 and increases each time the partition changes owner.
 	Epoch     int64 `json:"epoch"`
 	Partition int32 `json:"partition"`
-	// FirstOffset is the first offset that was counted, NextOffset the first not counted.
+	// FirstOffset is the first offset that was counted, and NextOffset is the first offset that has not been
+	// counted yet.
 	FirstOffset int64 `json:"firstOffset"`
 	NextOffset  int64 `json:"nextOffset"`
 }
 
-// Page is one page's message.
+// Page is the message that carries the totals of one page.
 type Page struct {
 	State string `json:"state"`
 	Epoch int64  `json:"epoch"`
-	// From and Next are the publication's: the marker's From and NextOffset.
+	// From and Next are the offset range of the publication. They equal the marker's From and NextOffset.
 	From int64 `json:"from"`
 	Next int64 `json:"next"`
-	// Sums holds the sums of the page at Next.
+	// Sums holds the page's totals up to offset Next.
 	Sums behavior.Sums `json:"sums"`
-	// Added holds the sums of the offsets from From up to Next; nil where From is negative.
+	// Added holds the totals for the offsets from From (inclusive) to Next (exclusive). It is omitted if From
+	// is negative.
 	Added *behavior.Sums `json:"added,omitempty"`
 }
 
-// Marker ends a publication.
+// Marker is the message that completes a publication.
 type Marker struct {
 	Position
-	// From is the offset at which the previous publication ended, or negative.
+	// From is the end offset of the previous publication. It is negative if the amounts added since then are
+	// unknown.
 	From int64 `json:"from"`
-	// Changes is the number of pages in the publication, Pages the number of all pages.
+	// Changes is the number of pages in this publication, and Pages is the total number of pages in the
+	// partition.
 	Changes int `json:"changes"`
 	Pages   int `json:"pages"`
-	// Total is the sums of all pages added up.
+	// Total holds the totals over all pages of the partition.
 	Total behavior.Sums `json:"total"`
 }
 
-// Top holds the most popular pages over all partitions.
+// Top holds the most popular pages across all partitions.
 type Top struct {
 	Topic string `json:"topic"`
 	State string `json:"state"`
-	// Time is the time at which it was made, in milliseconds since 1970.
+	// Time is when the ranking was computed, in milliseconds since the Unix epoch.
 	Time int64 `json:"time"`
-	// Offsets holds, by partition, the first offset that is not in it.
+	// Offsets maps each partition to the first offset that the ranking does not include.
 	Offsets map[int32]int64 `json:"offsets"`
 	Weights string          `json:"weights"`
-	// WindowSeconds is the event time that the ranking covers; 0 for all.
+	// WindowSeconds is the span of event time that the ranking covers, or 0 for all time.
 	WindowSeconds int64 `json:"windowSeconds"`
-	// Pages are sorted by popularity, falling, then by page id.
+	// Pages is sorted by descending popularity, then by page ID.
 	Pages []Ranked `json:"pages"`
 }
 
-// Ranked is a page of a Top with its popularity, and the parts of that which come from clicks,
-// minutes and likes: exact decimals. Earlier versions left out the parts.
+// Ranked is an entry of a Top: a page, its popularity, and the contributions of clicks, minutes and likes, all
+// as exact decimals. Messages written by older versions omit the contributions.
 type Ranked struct {
 	Page       string `json:"page"`
 	Popularity string `json:"popularity"`
@@ -126,7 +125,7 @@ func PageKey(partition int32, page string) string { return MarkerKey(partition) 
 // MarkerKey returns the key of a partition's marker.
 func MarkerKey(partition int32) string { return strconv.Itoa(int(partition)) }
 
-// Encode returns the message's value: one line of JSON. It never fails.
+// Encode returns the record value as one line of JSON. The error is always nil.
 func (p Page) Encode() ([]byte, error) {
 	state, err := json.Marshal(p.State)
 	if err != nil {
@@ -144,26 +143,25 @@ func (p Page) Encode() ([]byte, error) {
 	return append(dst, '}'), nil
 }
 
-// Encode returns the message's value: one line of JSON. It never fails.
+// Encode returns the record value as one line of JSON. The error is always nil.
 func (m Marker) Encode() ([]byte, error) { return json.Marshal(m) }
 
-// Encode returns the message's value: one line of JSON. It never fails.
+// Encode returns the record value as one line of JSON. The error is always nil.
 func (t Top) Encode() ([]byte, error) { return json.Marshal(t) }
 
-// Message is a decoded message: one of Page, Marker and Top is set, or Deleted.
+// Message is a decoded message. Exactly one of Page, Marker, Top and Deleted is set.
 type Message struct {
-	// PageID and Partition identify the page of the message, or the deleted one.
+	// PageID and Partition are parsed from the record key, so they are also set for tombstones.
 	PageID    string
 	Partition int32
 	Page      *Page
 	Marker    *Marker
 	Top       *Top
-	// Deleted tells that the earlier message with this key is deleted.
+	// Deleted is true if the record is a tombstone.
 	Deleted bool
 }
 
-// Decode decodes a message of the snapshot topic. A nil value deletes the earlier
-// message with its key.
+// Decode decodes a record of the snapshot topic. A nil value is a tombstone.
 func Decode(key, value []byte) (Message, error) {
 	m, err := decode(string(key), value)
 	if err != nil {
@@ -219,5 +217,5 @@ func (m *Marker) check(partition int32) error {
 	return nil
 }
 
-// clip keeps a hostile key out of an error's way.
+// clip truncates a key so that an oversized one cannot flood an error message.
 func clip(key []byte) []byte { return key[:min(len(key), 100)] }

@@ -20,7 +20,7 @@ func sums(n int64) behavior.Sums {
 	return behavior.Sums{N: n, Clicks: 1<<61 + n, StayNano: behavior.Uint128{Hi: 1 << 63, Lo: uint64(n)}, Like: -1 << 61}
 }
 
-// wire encodes and decodes.
+// roundTrip encodes value and decodes the result.
 func roundTrip(t *testing.T, key string, value interface{ Encode() ([]byte, error) }) Message {
 	t.Helper()
 	text, err := value.Encode()
@@ -86,8 +86,8 @@ func TestDecode_RejectsInvalidMessages(t *testing.T) {
 	}
 }
 
-// published returns the messages of a publication that adds one message to each of
-// some pages, which have `before` already.
+// published returns the messages of a publication that adds one message to each of the given pages. before is
+// each page's previous message count.
 func published(from, next, before int64, pages ...string) []Message {
 	added := behavior.Sums{N: 1}
 	var messages []Message
@@ -107,7 +107,7 @@ func TestAssembler_YieldsOnlyCompletePublications(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		messages [][]Message
-		want     []int64 // where the publications end
+		want     []int64 // end offsets of the complete publications
 	}{
 		{"one behind the other", [][]Message{first, second}, []int64{8, 10}},
 		{"the beginning was not read", [][]Message{first[1:], second}, []int64{10}},
@@ -145,7 +145,7 @@ func TestView_CompleteWhenTotalsMatch(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		messages [][]Message
-		want     map[string]behavior.Sums // nil where it is not complete
+		want     map[string]behavior.Sums // nil if the snapshot is incomplete
 	}{
 		{"nothing", nil, nil},
 		{"one publication", [][]Message{first}, map[string]behavior.Sums{"a": {N: 1}, "b": {N: 1}}},
@@ -189,7 +189,7 @@ func TestView_ExcludesPagesOfEarlierState(t *testing.T) {
 	}
 }
 
-// A topic may hold publications from before every partition of a new state had a marker.
+// The topic may hold publications from a time when a new state did not yet write a marker for every partition.
 func TestView_ExcludesPartitionWithoutMarkerFromNewState(t *testing.T) {
 	var v View
 	for _, m := range published(5, 8, 0, "old") {
@@ -230,7 +230,7 @@ func TestKeys_StartWithPartition(t *testing.T) {
 	}
 }
 
-// Whatever is in the topic, what is read from it makes sense, or is an error.
+// FuzzDecode checks that any input either decodes to a consistent message or returns an error.
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte("top"), []byte("null"))
 	f.Add([]byte("0"), []byte(`{"state":"a","partition":0,"nextOffset":3,"pages":1,"changes":1}`))

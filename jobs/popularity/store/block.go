@@ -2,39 +2,36 @@ package store
 
 import "weir/jobs/behavior"
 
-// BlockPages is the number of pages that are stored together.
+// BlockPages is the number of pages per block.
 const BlockPages = 64
 
-// Block holds the pages of some consecutive slots: a partition numbers its pages 0,
-// 1, 2, ... as they come, and never renumbers them.
+// Block holds the pages in a range of consecutive slots. A partition assigns slots 0, 1, 2, ... as pages first
+// appear and never reassigns them.
 type Block struct {
-	// First is the slot of its first page, a multiple of BlockPages.
+	// First is the slot of the first page, a multiple of BlockPages.
 	First uint32
-	// Sums holds all sums of its pages, by slot. Only the last block of a partition
-	// may have fewer than BlockPages.
+	// Sums holds the cumulative totals of the pages in slot order. Only the last block of a partition may have
+	// fewer than BlockPages entries.
 	Sums []behavior.Sums
-	// Changed holds, by page, the next offset of the commit that changed it last.
+	// Changed holds, for each page, the end offset of the last commit that changed it.
 	Changed []int64
-	// Name returns the id of the page at a slot. It is valid until the block's
-	// commit is applied.
+	// Name returns the ID of the page in a slot. The result is valid until the commit is applied.
 	Name func(slot uint32) []byte
-	// New tells that it has pages that no earlier commit had.
+	// New is true if the block contains pages that have not been committed before.
 	New bool
-	// Dirty has a bit for each page that this commit changes, the lowest for the
-	// first one.
+	// Dirty is a bitmap of the pages changed by this commit. Bit 0 is the first page.
 	Dirty uint64
 }
 
-// Page is a page as it is stored.
+// Page is a stored page.
 type Page struct {
 	ID   string
 	Sums behavior.Sums
-	// Changed is the next offset of the commit that changed it last.
+	// Changed is the end offset of the last commit that changed the page.
 	Changed int64
 }
 
-// Blocks returns all pages of a partition, in the order of their slots, as blocks
-// in which everything is new.
+// Blocks splits all pages of a partition, given in slot order, into blocks that are marked new and fully dirty.
 func Blocks(pages ...Page) []Block {
 	var blocks []Block
 	for slot, page := range pages {

@@ -9,61 +9,56 @@ import (
 	"weir/jobs/behavior"
 )
 
-// Format is the version of the states that this program reads and writes.
+// Format is the state format version that this program reads and writes.
 const Format = 3
 
-// Identity identifies a state and the topics that belong to it. It is written once.
+// Identity identifies a state and its topics. It is written when the state is created.
 type Identity struct {
-	// Format is the version of the state; other versions than ours cannot be read.
+	// Format is the format version of the state. Only the current version can be read.
 	Format int `json:"format"`
-	// State is the state's own id: a time, so that later states sort later,
-	// and random digits.
+	// State is the ID of the state: a timestamp, so that later states sort later, followed by random digits.
 	State string `json:"state"`
-	// ClusterID, Topic and TopicID are the input topic's; an id is empty where
-	// the brokers did not tell one.
+	// ClusterID, Topic and TopicID identify the input topic. An ID is empty if the brokers did not report it.
 	ClusterID string `json:"clusterId"`
 	Topic     string `json:"topic"`
 	TopicID   string `json:"topicId"`
-	// SnapshotTopicID is the id of the topic to which the state was published last.
+	// SnapshotTopicID is the ID of the topic to which the state was last published.
 	SnapshotTopicID string `json:"snapshotTopicId"`
-	// PublishedAs is the id under which it is published since it was restored from
-	// a backup; empty if that is State.
+	// PublishedAs is the ID under which the state is published after a restore from a backup. If it is empty,
+	// State is used.
 	PublishedAs string `json:"publishedAs,omitempty"`
 }
 
-// Published returns the id under which the state is published.
+// Published returns the ID under which the state is published.
 func (i Identity) Published() string { return cmp.Or(i.PublishedAs, i.State) }
 
-// Position describes how far an input partition is counted.
+// Position records the counting progress of an input partition.
 type Position struct {
-	// Epoch is the number of times that the partition changed owner; it identifies the owner.
+	// Epoch increases each time the partition changes owner, and so identifies the current owner.
 	Epoch int64 `json:"epoch"`
-	// First is the first offset that was counted, Next the first not counted.
+	// First is the first offset that was counted, and Next is the first offset that has not been counted yet.
 	First int64 `json:"first"`
 	Next  int64 `json:"next"`
-	// LeaderEpoch is the leader epoch under which the record before Next was
-	// written; it means nothing if Next is First.
+	// LeaderEpoch is the leader epoch of the record before Next. It is meaningless if Next equals First.
 	LeaderEpoch int32 `json:"leaderEpoch"`
-	// Published is the offset up to which the sums are known to have been
-	// published; First or less where nothing was.
+	// Published is the offset up to which the totals are known to be published. It is at most First if nothing
+	// has been published.
 	Published int64 `json:"published"`
-	// Announced tells that the snapshot topic has a marker of this state, and no
-	// page of an earlier one.
+	// Announced is true if the snapshot topic has a marker for this state and no pages from earlier states.
 	Announced bool `json:"announced,omitempty"`
-	// Pages is the number of the partition's pages.
+	// Pages is the number of pages in the partition.
 	Pages int64 `json:"pages"`
-	// Latest is the latest event time that was counted, in milliseconds since
-	// 1970.
+	// Latest is the latest event time counted, in milliseconds since the Unix epoch.
 	Latest int64 `json:"latest"`
-	// MinutesFrom and HoursFrom are the first buckets that are kept.
+	// MinutesFrom and HoursFrom are the oldest retained minute and hour buckets.
 	MinutesFrom int32 `json:"minutesFrom"`
 	HoursFrom   int32 `json:"hoursFrom"`
-	// QuartersFrom is the same for quarters of an hour. Versions without them leave it out.
+	// QuartersFrom is the oldest retained quarter-hour bucket. Older versions without these buckets omit it.
 	QuartersFrom int32 `json:"quartersFrom,omitempty"`
 }
 
-// Quarters returns the first quarter of an hour from which on all are kept: the next one, if
-// a version without them has counted last.
+// Quarters returns the oldest complete quarter-hour bucket. If the position was written by a version without
+// these buckets, that is the bucket after the latest event.
 func (p Position) Quarters() int32 {
 	if p.QuartersFrom == 0 && p.Latest > 0 {
 		return int32(p.Latest/Quarter.Duration().Milliseconds()) + 1
@@ -71,27 +66,25 @@ func (p Position) Quarters() int32 {
 	return p.QuartersFrom
 }
 
-// DeadLetter is a record that is not a message, on its way to the dead-letter
-// topic.
+// DeadLetter is an invalid record that is queued for the dead-letter topic.
 type DeadLetter struct {
 	Partition int32 `json:"partition"`
 	Offset    int64 `json:"offset"`
-	// Time is the record's timestamp in milliseconds since 1970.
+	// Time is the record timestamp, in milliseconds since the Unix epoch.
 	Time int64 `json:"time"`
-	// Kept is the time at which it was put into the outbox, in milliseconds since 1970.
+	// Kept is when the record was added to the outbox, in milliseconds since the Unix epoch.
 	Kept   int64           `json:"kept"`
 	Reason behavior.Reason `json:"reason"`
-	// Value is the record's value, or its beginning if that was longer than
-	// MaxLetterBytes; Size is its length.
+	// Value is the record value, truncated to MaxLetterBytes. Size is its original length.
 	Value []byte `json:"value"`
 	Size  int    `json:"size"`
 }
 
-// MaxLetterBytes limits how much of a bad record is kept: a dead letter must fit
-// the dead-letter topic, headers included, or it would never leave the outbox.
+// MaxLetterBytes is the size to which the value of a dead letter is truncated. A dead letter and its headers
+// must fit in one message of the dead-letter topic, or it would stay in the outbox forever.
 const MaxLetterBytes = 512 << 10
 
-// NewState returns an id for a state that begins now.
+// NewState returns a new state ID based on the time now.
 func NewState(now time.Time) string {
 	var random [4]byte
 	_, _ = rand.Read(random[:]) // documented never to fail

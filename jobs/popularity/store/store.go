@@ -1,7 +1,6 @@
-// Package store defines how the calculator accesses its state: for each input
-// partition the next offset and the sums of its pages, and an outbox of dead
-// letters. Package disk keeps it in a directory, package postgres in a database
-// that several instances share.
+// Package store defines the interface to the calculator's state, which consists of the next offset and page
+// totals of each input partition, plus an outbox of dead letters. Package disk implements it in a local
+// directory, and package postgres in a database that several instances can share.
 package store
 
 import (
@@ -12,105 +11,100 @@ import (
 	"weir/jobs/behavior"
 )
 
-// Store is an open state. Its methods may be called concurrently.
+// Store provides access to a state. It is safe for concurrent use.
 type Store interface {
-	// Identity returns the identity of the state; false if the state is new.
+	// Identity returns the identity of the state. found is false if the state is new.
 	Identity(ctx context.Context) (id Identity, found bool, err error)
-	// Begin writes the identity, and some positions, in one atomic write.
+	// Begin atomically writes the identity and the given positions.
 	Begin(ctx context.Context, id Identity, positions map[int32]Position) error
-	// Positions returns the stored position of each partition, whoever owns it.
+	// Positions returns the stored positions of all partitions, regardless of their owner.
 	Positions(ctx context.Context) (map[int32]Position, error)
-	// Share takes partitions for this process to count, under a new epoch, and
-	// returns them. It also names those that this process should release because
-	// others count as well. It is called again and again. A partition that the
-	// state does not know begins at offset 0.
+	// Share acquires this process's share of the partitions under a new epoch and returns the newly acquired
+	// ones. It also returns the surplus partitions that this process should release to other instances. It is
+	// called periodically. A partition that is new to the state starts at offset 0.
 	Share(ctx context.Context, partitions []int32) (taken map[int32]Position, surplus []int32, err error)
-	// Release gives a partition up, so that any other process can take it.
+	// Release gives up ownership of a partition, so that another process can acquire it.
 	Release(ctx context.Context, partition int32) error
-	// Pages calls visit once with each page of a partition, its stored sums, and the
-	// next offset of the commit that changed them last. If slots are stored, the
-	// visits are in their order; otherwise the order of the visits determines the
-	// slots from now on. The page is only valid during the call.
+	// Pages calls visit for each page of a partition, with its stored totals and the end offset of the last
+	// commit that changed them. If the store persists slots, pages are visited in slot order; otherwise the
+	// visiting order defines the slots from then on. page is only valid during the call.
 	Pages(ctx context.Context, partition int32, visit func(page []byte, sums behavior.Sums, changed int64) error) error
-	// Buckets calls visit with the stored sums of each bucket and page of a
-	// partition. The page is only valid during the call.
+	// Buckets calls visit for each stored (bucket, page) entry of a partition. page is only valid during the
+	// call.
 	Buckets(ctx context.Context, w Width, partition int32, visit func(bucket int32, page []byte, sums behavior.Sums) error) error
-	// NewCommit begins a change of partitions that this process owns. Apply or
-	// Discard ends it.
+	// NewCommit starts an atomic update of partitions that this process owns. The caller must call Apply or
+	// Discard.
 	NewCommit() Commit
-	// Outbox returns up to limit dead letters of the partitions that this process
-	// owns, by partition and offset.
+	// Outbox returns up to limit dead letters from the partitions that this process owns, ordered by partition
+	// and offset.
 	Outbox(ctx context.Context, limit int) ([]DeadLetter, error)
-	// Waiting returns how many dead letters these partitions have, and the bytes of their
-	// values, which it does not load.
+	// Waiting returns the number of dead letters in the owned partitions and the total size of their values,
+	// without loading the values.
 	Waiting(ctx context.Context) (letters, bytes int64, err error)
-	// Delivered takes dead letters out of the outbox. A crash may bring some back.
+	// Delivered removes dead letters from the outbox. They may reappear after a crash.
 	Delivered(ctx context.Context, letters []DeadLetter) error
-	// Close releases everything. Closing twice is no error.
+	// Close releases all resources. It may be called more than once.
 	Close(ctx context.Context) error
 }
 
-// Ranker is a store that several instances share: it has the sums of partitions
-// that others count.
+// Ranker is implemented by shared stores, which can rank pages across the partitions of all instances.
 type Ranker interface {
-	// Top returns the sums, over all partitions, of the k most popular pages,
-	// highest first and of equally popular ones the smaller page id first; and the
-	// first offset of each partition that is not in them. They are those of the
-	// last so many buckets of a width, up to the one with the latest event time, or
-	// of all time where buckets is 0.
+	// Top returns the totals of the k most popular pages across all partitions, in descending order with ties
+	// broken by ascending page ID. It also returns the first offset of each partition that is not included. The
+	// totals cover the given number of buckets of width w, ending at the latest event time, or all time if
+	// buckets is 0.
 	Top(ctx context.Context, k int, weights behavior.Weights, w Width, buckets int32) ([]PageSums, map[int32]int64, error)
-	// Rank returns the k most popular pages by a plan, in the same order.
+	// Rank returns the k most popular pages according to plan, in the same order as Top.
 	Rank(ctx context.Context, k int, weights behavior.Weights, plan Plan) (Ranking, error)
-	// History returns the popularity of one page in each span of a plan, which has at
-	// least one. A page without visits has zeros.
+	// History returns the popularity of one page in each span of plan, which must have at least one span. The
+	// popularity is zero for a page without visits.
 	History(ctx context.Context, page string, weights behavior.Weights, plan Plan) (History, error)
 }
 
-// Owner is a store that several instances share: it knows which of them counts a partition.
+// Owner is implemented by shared stores, which track which instance owns each partition.
 type Owner interface {
-	// Owns returns a *LostError where this process does not own a partition any more.
+	// Owns returns a *LostError if this process no longer owns the partition.
 	Owns(ctx context.Context, partition int32) error
 }
 
-// Bounded is a store in which large commits take long.
+// Bounded is implemented by stores in which large commits are slow.
 type Bounded interface {
-	// CommitSums returns about how many sums of a partition a commit should have at most.
+	// CommitSums returns the approximate maximum number of totals per partition in one commit.
 	CommitSums() int
 }
 
-// PageSums is a page with its sums.
+// PageSums is a page with its totals.
 type PageSums struct {
 	Page string
 	behavior.Sums
 }
 
-// Commit collects one atomic change of the state.
+// Commit is a batch of changes that is applied to the state atomically.
 type Commit interface {
 	// Empty reports whether there is nothing to apply.
 	Empty() bool
-	// Position stores how far a partition is counted.
+	// Position stores the position of a partition.
 	Position(partition int32, p Position) error
-	// Block stores all sums of some pages of a partition, not only the changes. In
-	// a commit, each block is stored once, in ascending order.
+	// Block stores the cumulative totals of a block of pages. Within a commit, each block must be stored at
+	// most once, in ascending order.
 	Block(partition int32, b Block) error
-	// Bucket stores all sums of a page of a partition in a bucket; the last ones
-	// count.
+	// Bucket stores the cumulative totals of a page in a time bucket. If it is called repeatedly for the same
+	// entry, the last call wins.
 	Bucket(w Width, partition, bucket int32, page []byte, sums behavior.Sums) error
-	// DropBuckets drops the buckets of a partition up to, not including, one. It
-	// must be called before the others are stored.
+	// DropBuckets deletes a partition's buckets before until. It must be called before the remaining buckets
+	// are stored.
 	DropBuckets(w Width, partition, until int32) error
-	// Letter puts a dead letter into the outbox.
+	// Letter adds a dead letter to the outbox.
 	Letter(d DeadLetter) error
-	// Apply makes the change durable. After an error it may be there or not, so
-	// the state must be read again before counting on.
+	// Apply makes the commit durable. After an error the outcome is unknown, so the state must be reloaded
+	// before counting resumes.
 	Apply(ctx context.Context) error
-	// Discard drops the change.
+	// Discard abandons the commit.
 	Discard()
 }
 
-// LostError means that the sums in memory may differ from the stored ones, or that
-// this process no longer owns them. Only time is lost: the stored sums are exact,
-// and counting can continue from them.
+// LostError means that the in-memory totals may differ from the stored ones, or that this process no longer
+// owns its partitions. No data is lost: the stored totals are exact, and counting can resume from them.
 type LostError struct {
 	Reason string
 	Err    error // may be nil
@@ -125,5 +119,5 @@ func (e *LostError) Error() string {
 
 func (e *LostError) Unwrap() error { return e.Err }
 
-// ErrClosed is returned if the store was closed before the call.
+// ErrClosed is returned by operations on a closed store.
 var ErrClosed = errors.New("the state is closed")

@@ -2,13 +2,14 @@ package store
 
 import "time"
 
-// Width is the event time that a bucket covers: the tag of its keys.
+// Width is the span of event time that a bucket covers. Its value is also the prefix of the bucket's storage
+// keys.
 type Width byte
 
-// The widths there are.
+// Supported bucket widths.
 const (
 	Minute  Width = 'm'
-	Quarter Width = 'q' // of an hour
+	Quarter Width = 'q' // 15 minutes
 	Hour    Width = 'h'
 )
 
@@ -35,8 +36,7 @@ func (w Width) String() string {
 	}
 }
 
-// Start returns the time at which a bucket begins. Buckets are numbered from the
-// beginning of 1970.
+// Start returns the start time of a bucket. Buckets are numbered from the Unix epoch.
 func (w Width) Start(bucket int32) time.Time {
 	return time.Unix(int64(bucket)*int64(w.Duration()/time.Second), 0).UTC()
 }

@@ -1,20 +1,21 @@
-// Package view defines what popular can mean. Each view adds up a page's sums by minute and hour of
-// event time, with whole numbers as factors, so that memory and database give the same digits:
+// Package view defines the available popularity rankings. Each view sums a page's per-minute and per-hour
+// totals with integer factors, so the in-memory and database results are identical:
 //
-//   - all-time: all visits, as the article has it;
-//   - today: visits since midnight in --time-zone; days on which clocks change have 23 or 25 hours;
-//   - hour: visits of the last 60 minutes;
-//   - half-life: a visit counts half after --half-life, a quarter after two, and nothing after eight;
-//     factors are rounded to a millionth, and visits older than this hour and the one before count as
-//     made at the end of their hour;
-//   - rising: what a day at the pace of the last 60 minutes would have more than the 24 hours before;
-//     only pages that have more.
+//   - all-time counts all visits, as in the article.
+//   - today counts visits since midnight in --time-zone. Days with a daylight saving transition have 23 or 25
+//     hours.
+//   - hour counts visits in the last 60 minutes.
+//   - half-life weights a visit by one half after --half-life, by a quarter after two half-lives, and by zero
+//     after eight. Factors are rounded to six decimal places. Visits before the previous hour are treated as if
+//     they occurred at the end of their hour.
+//   - rising extrapolates the last 60 minutes to a full day and subtracts the preceding 24 hours. Only pages
+//     with a positive result are listed.
 //
-// A view ends with the latest event time, not with a clock's. So it is the same however late it is
-// read. If a view needs sums that are not kept, that is an error and never a smaller sum. The default
-// --keep-minutes and --keep-hours are enough for all views. In a zone whose midnight is in the middle
-// of an hour of UTC, sums by quarter of an hour are kept for 26 hours too, and the view today is
-// there from the first midnight after --time-zone was set.
+// A view ends at the latest event time rather than the wall clock time, so it does not depend on when it is
+// read. A view that needs totals that are not retained returns an error, never a partial result. The default
+// --keep-minutes and --keep-hours are sufficient for all views. In a time zone whose midnight falls inside a
+// UTC hour, quarter-hour totals are also kept for 26 hours, and the today view is available from the first
+// midnight after --time-zone was set.
 package view
 
 import (
@@ -29,30 +30,30 @@ import (
 
 // View is a way to rank pages.
 type View struct {
-	// Name is the view's name in requests and answers.
+	// Name identifies the view in requests and responses.
 	Name string
-	// Digits is the number of digits by which a popularity must be shifted: it is
-	// divided by that power of ten.
+	// Digits is the fixed-point scale of the view's factors. Popularities must be divided by 10^Digits.
 	Digits int
-	// Rising leaves out pages whose popularity is not above zero.
+	// Rising excludes pages whose popularity is zero or negative.
 	Rising bool
 	spans  func(latest minute) []store.Span
 }
 
-// minute is the number of a minute since the beginning of 1970.
+// minute is a number of minutes since the Unix epoch.
 type minute int64
 
 func (m minute) hour() int32 { return int32(m / 60) }
 
-// Settings holds the settings that a person can choose.
+// Settings holds the user-configurable parameters of the views.
 type Settings struct {
 	// Zone is the time zone that determines when a day begins.
 	Zone *time.Location
-	// HalfLife is the time after which a visit counts half: whole hours from 1 to 240.
+	// HalfLife is the age at which a visit's weight is halved. It must be a whole number of hours from 1 to
+	// 240.
 	HalfLife time.Duration
 }
 
-// All returns the views, the article's first.
+// All returns all views, starting with the article's all-time view.
 func All(s Settings) []View {
 	return []View{
 		{Name: "all-time", spans: func(minute) []store.Span { return nil }},
@@ -63,7 +64,7 @@ func All(s Settings) []View {
 	}
 }
 
-// OnSpark is the view of all time as a job on Spark counts it, which ranks the pages itself.
+// OnSpark is the name of the all-time view as computed and ranked by a Spark job.
 const OnSpark = "spark"
 
 // Plan implements store.Plan.
@@ -83,12 +84,12 @@ func (v View) Plan(kept store.Kept) ([]store.Span, error) {
 // quarter is the number of minutes in a quarter of an hour.
 const quarter = 15
 
-// inMinutes returns the same quarters of an hour by minute.
+// inMinutes converts a span of quarter-hour buckets to the equivalent span of minute buckets.
 func inMinutes(s store.Span) store.Span {
 	return store.Span{Width: store.Minute, From: s.From * quarter, Until: s.Until * quarter, Factor: s.Factor}
 }
 
-// lacks returns a *MissingError if part of a span has expired.
+// checkRetained returns a *MissingError if part of a span has expired.
 func (v View) checkRetained(s store.Span, kept store.Kept) error {
 	from, flag := kept.MinutesFrom, "--keep-minutes"
 	switch s.Width {
@@ -97,13 +98,13 @@ func (v View) checkRetained(s store.Span, kept store.Kept) error {
 	case store.Hour:
 		from, flag = kept.HoursFrom, "--keep-hours"
 	}
-	if from > 0 && s.From < from { // at 0 nothing has fallen out yet
+	if from > 0 && s.From < from { // 0 means that no bucket has expired yet
 		return &MissingError{View: v.Name, Width: s.Width, From: s.From, Flag: flag}
 	}
 	return nil
 }
 
-// Shown returns the ranked pages that belong to the view.
+// Filter returns the prefix of ranked that belongs in the view.
 func (v View) Filter(ranked []store.Scored) []store.Scored {
 	if !v.Rising {
 		return ranked
@@ -112,11 +113,11 @@ func (v View) Filter(ranked []store.Scored) []store.Scored {
 	return ranked[:n]
 }
 
-// MissingError means that a view needs sums that are not kept, or not yet.
+// MissingError means that a view needs buckets that are not retained, or not available yet.
 type MissingError struct {
 	View  string
 	Width store.Width
-	From  int32 // the first bucket that it needs
+	From  int32 // the oldest bucket that the view needs
 	Flag  string
 }
 
@@ -125,26 +126,25 @@ func (e *MissingError) Error() string {
 		e.View, e.Width, e.Width.Start(e.From).Format("2006-01-02 15:04 UTC"), e.Flag)
 }
 
-// since returns the spans from one minute on. If that minute is not an hour's first, as
-// at midnight in India, the rest of that hour comes by quarter.
+// since returns the spans that cover from through latest. If from is not on a UTC hour boundary, like midnight
+// in India, the rest of that hour uses quarter-hour buckets.
 func since(from, latest minute) []store.Span {
-	whole := (from + 59) / 60 // the first hour that is all in it
+	whole := (from + 59) / 60 // the first hour that is fully included
 	spans := []store.Span{{Width: store.Hour, From: int32(whole), Until: latest.hour() + 1, Factor: 1}}
 	switch {
 	case from%60 == 0:
 	case from%quarter == 0:
 		spans = append(spans, store.Span{Width: store.Quarter, From: int32(from / quarter), Until: int32(whole * 60 / quarter), Factor: 1})
-	default: // clocks of the 19th century
+	default: // odd UTC offsets, as used in the 19th century
 		spans = append(spans, store.Span{Width: store.Minute, From: int32(from), Until: int32(whole * 60), Factor: 1})
 	}
 	return spans
 }
 
-// LongestDay is longer than a day on which clocks are set back.
+// LongestDay is an upper bound on the length of a day when clocks are set back.
 const LongestDay = 26 * time.Hour
 
-// Divides reports whether some day of the year before or after begins inside an hour of
-// UTC, as in India.
+// SplitsUTCHour reports whether any day within a year of now starts inside a UTC hour, as in India.
 func (s Settings) SplitsUTCHour(now time.Time) bool {
 	for day := -366; day <= 366; day++ {
 		if midnight(minute(now.Unix()/60)+minute(day*24*60), s.Zone)%60 != 0 {
@@ -154,8 +154,8 @@ func (s Settings) SplitsUTCHour(now time.Time) bool {
 	return false
 }
 
-// midnight returns the first minute of a minute's day. If clocks are set forward at
-// midnight there is no 0:00, and the day begins later.
+// midnight returns the first minute of the day that contains latest. If clocks are set forward at midnight,
+// 0:00 does not exist and the day starts later.
 func midnight(latest minute, zone *time.Location) minute {
 	date := func(m minute) [3]int {
 		year, month, day := time.Unix(int64(m)*60, 0).In(zone).Date()
@@ -166,7 +166,7 @@ func midnight(latest minute, zone *time.Location) minute {
 	return latest - minute(back) + 1
 }
 
-// lastHour returns the spans of the last 60 minutes, including the one under way.
+// lastHour returns the spans for the last 60 minutes, including the current minute.
 func lastHour(latest minute) []store.Span {
 	return []store.Span{{Width: store.Minute, From: int32(latest) - 59, Until: int32(latest) + 1, Factor: 1}}
 }
@@ -174,7 +174,7 @@ func lastHour(latest minute) []store.Span {
 // recentMinutes is the length of a page's history.
 const recentMinutes = 30
 
-// Recent returns the view of the last half hour, a span a minute, for the history of one page.
+// Recent returns the view used for a page's history: the last half hour, with one span per minute.
 func Recent() View {
 	return View{Name: "history", spans: func(latest minute) (spans []store.Span) {
 		for m := latest - recentMinutes + 1; m <= latest; m++ {
@@ -184,8 +184,8 @@ func Recent() View {
 	}}
 }
 
-// rising returns spans whose sum is a day at the last hour's pace, less the 24 hours
-// before that hour: an always popular page does not rise.
+// rising returns spans that extrapolate the last hour to a full day and subtract the preceding 24 hours, so
+// that a page with constant popularity scores zero.
 func rising(latest minute) []store.Span {
 	begun := (latest - 59).hour()
 	return []store.Span{
@@ -195,15 +195,14 @@ func rising(latest minute) []store.Span {
 }
 
 const (
-	// millionth is the unit of factors that are no whole numbers.
+	// factorDigits is the number of decimal places to which fractional factors are scaled.
 	factorDigits = 6
-	// lives is the number of half-lives after which a visit no longer counts: it
-	// would be 0.4%.
+	// maxHalfLives is the age, in half-lives, after which a visit is ignored. Its weight would be 0.4%.
 	maxHalfLives = 8
 )
 
-// fading counts a visit half after each half-life. Those of this hour and the one before
-// are counted by minute, others as if they had been made in the last minute of their hour.
+// decaying returns spans that halve a visit's weight with every half-life. The current and previous hours are
+// weighted per minute. Older visits are treated as if they occurred in the last minute of their hour.
 func decaying(latest minute, halfLife time.Duration) []store.Span {
 	factor := func(age minute) int64 { return int64(math.Round(1e6 * math.Exp2(-float64(age)/halfLife.Minutes()))) }
 	var spans []store.Span

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 	"time"
-	_ "time/tzdata" // machines for tests may have none
+	_ "time/tzdata" // test hosts may have no time zone database
 
 	"weir/jobs/behavior"
 	"weir/jobs/popularity/store"
@@ -23,7 +23,8 @@ func zone(t *testing.T, name string) *time.Location {
 	return z
 }
 
-// added adds up visits as a calculator does: by buckets, and then by a view's spans.
+// sumViaBuckets scores visits the way the calculator does: it groups them into buckets and then applies the
+// view's spans.
 func sumViaBuckets(t *testing.T, v View, latest time.Time, visits []time.Time) int64 {
 	t.Helper()
 	type key struct {
@@ -57,8 +58,7 @@ func sumViaBuckets(t *testing.T, v View, latest time.Time, visits []time.Time) i
 	return sum
 }
 
-// counts holds, for each view, a function that returns the weight of a visit from
-// the visit's time, without buckets.
+// counts maps each view to a reference function that computes a visit's weight directly from its timestamp.
 var counts = map[string]func(s Settings, latest, at time.Time) float64{
 	"all-time": func(Settings, time.Time, time.Time) float64 { return 1 },
 	"today": func(s Settings, latest, at time.Time) float64 {
@@ -92,7 +92,7 @@ func when(b bool) float64 {
 	return 0
 }
 
-// On any kind of day, each view equals a count of the single visits.
+// Every view must match a per-visit count, including on days with unusual time zone transitions.
 func TestViews_MatchPerVisitCount(t *testing.T) {
 	rng := rand.New(rand.NewPCG(4, 2))
 	for _, c := range []struct{ name, zone, day string }{
@@ -119,7 +119,7 @@ func TestViews_MatchPerVisitCount(t *testing.T) {
 				for range 400 {
 					back := time.Duration(rng.Int64N(int64(30 * time.Hour)))
 					if rng.IntN(3) == 0 {
-						back /= 20 // many are recent
+						back /= 20 // bias toward recent visits
 					}
 					visits = append(visits, latest.Add(-back))
 				}
@@ -142,15 +142,15 @@ func TestPlan_FailsIfBucketsAreNotRetained(t *testing.T) {
 	hour, minute := int32(latest.Unix()/3600), int32(latest.Unix()/60)
 	for _, c := range []struct {
 		zone                     string
-		minutes, quarters, hours int32 // how many are kept
+		minutes, quarters, hours int32 // number of retained buckets
 		refused                  string
 	}{
 		{"UTC", 120, 0, 48, ""},
 		{"UTC", 120, 0, 12, "today half-life rising"},
 		{"UTC", 30, 0, 48, "hour half-life rising"},
-		{"Asia/Kolkata", 120, 104, 48, ""}, // its day begins in the middle of an hour
+		{"Asia/Kolkata", 120, 104, 48, ""}, // midnight is on a half hour in UTC
 		{"Asia/Kolkata", 120, 71, 48, "today"},
-		{"Asia/Kolkata", 25 * 60, 0, 48, ""}, // minutes do as well
+		{"Asia/Kolkata", 25 * 60, 0, 48, ""}, // minute buckets can substitute for quarter-hour buckets
 	} {
 		var refused []string
 		for _, v := range All(Settings{Zone: zone(t, c.zone), HalfLife: 6 * time.Hour}) {
@@ -175,7 +175,7 @@ func TestSplitsUTCHour(t *testing.T) {
 	for name, want := range map[string]bool{
 		"UTC": false, "Asia/Shanghai": false, "Europe/Berlin": false, "America/Havana": false,
 		"Asia/Kolkata": true, "Asia/Kathmandu": true, "America/St_Johns": true,
-		"Australia/Lord_Howe": true, // half of the year
+		"Australia/Lord_Howe": true, // only for half of the year
 	} {
 		if got := (Settings{Zone: zone(t, name)}).SplitsUTCHour(now); got != want {
 			t.Errorf("%s: got %v, want %v", name, got, want)

@@ -16,12 +16,12 @@ type state struct {
 	Status string `json:"status"`
 }
 
-// Problem is the JSON answer to a request that failed.
+// Problem is the JSON response to a failed request.
 type Problem struct {
 	Error string `json:"error"`
 }
 
-// ready reports whether there are results, and new ones come.
+// ready serves the readiness check, which passes if results exist and are being updated.
 func (s *Server) ready(w http.ResponseWriter, _ *http.Request) {
 	if err := s.Healthy(); err != nil {
 		writeError(w, http.StatusServiceUnavailable, err)
@@ -30,12 +30,12 @@ func (s *Server) ready(w http.ResponseWriter, _ *http.Request) {
 	writeJSON(w, http.StatusOK, state{"ok"})
 }
 
-// status returns the status code for an error.
+// status returns the HTTP status code for err.
 func status(err error) int {
 	if errors.As(err, new(*view.MissingError)) {
 		return http.StatusConflict
 	}
-	return http.StatusServiceUnavailable // it may pass
+	return http.StatusServiceUnavailable // the error may be transient
 }
 
 func writeError(w http.ResponseWriter, code int, err error) { writeJSON(w, code, Problem{err.Error()}) }
@@ -54,5 +54,5 @@ func write(w http.ResponseWriter, code int, text []byte) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.WriteHeader(code)
-	_, _ = w.Write(text) // who asked may have gone
+	_, _ = w.Write(text) // the client may have disconnected
 }

@@ -16,16 +16,15 @@ import (
 //go:embed page
 var files embed.FS
 
-// pageRules is the Content-Security-Policy of a page, without the sites that may frame it:
-// nothing from another host, and no markup with code or style of its own.
+// pageCSP is the Content-Security-Policy for HTML pages, up to the frame-ancestors value, which the caller
+// appends. It forbids resources from other origins and inline scripts and styles.
 const pageCSP = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors "
 
-// assetRules is the Content-Security-Policy of the page's other files, which need
-// not be shown alone.
+// assetCSP is the Content-Security-Policy for all other assets, which are not meant to be opened directly.
 const assetCSP = "default-src 'none'; frame-ancestors 'none'"
 
-// types holds the files of the page, with their types.
+// contentTypes maps the embedded files to their content types.
 var contentTypes = map[string]string{
 	"page.css":   "text/css; charset=utf-8",
 	"page.js":    "text/javascript; charset=utf-8",
@@ -41,18 +40,18 @@ var contentTypes = map[string]string{
 	"page.html":  "text/html; charset=utf-8",
 }
 
-// asset serves a file of the page. Browsers keep it, and ask each time whether it changed.
+// asset returns a handler for an embedded file. Browsers cache the file and revalidate it on every use.
 func asset(name, csp string) http.HandlerFunc { return content(name, read(name), csp) }
 
 func read(name string) []byte {
 	text, err := files.ReadFile("page/" + name)
 	if err != nil {
-		panic(err) // a name in this package that no file has
+		panic(err) // programming error: the file is not embedded
 	}
 	return text
 }
 
-// page returns the page with the available views: not every calculator has that of Spark.
+// page returns the HTML page, without the Spark view if this calculator does not offer it.
 func (s *Server) page() []byte {
 	text := read("page.html")
 	if slices.ContainsFunc(s.Views, func(v view.View) bool { return v.Name == view.OnSpark }) {

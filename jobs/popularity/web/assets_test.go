@@ -11,7 +11,7 @@ import (
 	"weir/jobs/popularity/view"
 )
 
-// mostBytes limits the size of the page with all its files.
+// maxPageSize is the size budget in bytes for the page and all of its assets.
 const maxPageSize = 100_000
 
 func TestPage_IsSmallAndSelfContained(t *testing.T) {

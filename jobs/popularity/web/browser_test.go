@@ -19,10 +19,10 @@ import (
 	"weir/jobs/popularity/web/webtest"
 )
 
-// soon is longer than the five seconds within which the page receives an event.
+// waitTimeout is longer than the five-second maximum interval between events.
 const waitTimeout = 20 * time.Second
 
-// stage is a server with data that the test makes up.
+// fixture is a running server whose ranking is set by the test.
 type fixture struct {
 	*Server
 	standing atomic.Pointer[Standing]
@@ -30,7 +30,7 @@ type fixture struct {
 	running  *httptest.Server
 }
 
-// standingOf ranks pages by the clicks before their ids.
+// standingOf returns a ranking of the given pages, in order of decreasing clicks.
 func standingOf(pages ...string) *Standing {
 	s := Standing{AsOf: time.Now()}
 	s.Kept.Latest, s.Offsets = time.Now().UnixMilli(), map[int32]int64{0: 1}
@@ -85,7 +85,7 @@ func (s *fixture) open(t *testing.T, width int, query string) *webtest.Browser {
 	return b
 }
 
-// first is an expression for the page in the first row.
+// first is a JavaScript expression for the page ID in the first row.
 const first = "document.querySelector('#pages bdi').textContent"
 
 func TestPage_UpdatesLiveAndReportsOutages(t *testing.T) {
@@ -145,7 +145,7 @@ func TestPage_RendersMaliciousIDsAsTextOnSmallScreen(t *testing.T) {
 	if b.Value("window.broken") != "undefined" || b.Value("document.querySelectorAll('#pages img, #pages script').length") != "0" {
 		t.Error("an id became markup")
 	}
-	for _, clicks := range []int64{9_999_999, 9_000_000_000_000_000} { // the widest numbers there are
+	for _, clicks := range []int64{9_999_999, 9_000_000_000_000_000} { // the numbers that render widest
 		huge := standingOf(ids...)
 		huge.Pages[0].Popularity = behavior.Article().Popularity(behavior.Sums{Clicks: clicks})
 		huge.Pages[0].Page = fmt.Sprint(clicks)
@@ -164,8 +164,8 @@ func TestPage_RendersMaliciousIDsAsTextOnSmallScreen(t *testing.T) {
 func TestPage_SupportsKeyboardAndBothLanguages(t *testing.T) {
 	s := newFixture(t, "a", "b")
 	b := s.open(t, 800, "")
-	b.Press(kb.Tab) // to the language
-	b.Press(kb.Tab) // to the views
+	b.Press(kb.Tab) // focus the language switch
+	b.Press(kb.Tab) // focus the view selector
 	b.Press(kb.ArrowRight)
 	b.Await(waitTimeout, "location.search === '?view=today' && document.getElementById('meaning').textContent === 'Visits since midnight.'")
 	if style := b.Value("getComputedStyle(document.activeElement.parentElement).outlineStyle"); style != "solid" {

@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	// mostListeners limits how many clients may listen for events; each costs some 30 KB.
+	// maxListeners is the maximum number of event stream clients. Each uses about 30 KB.
 	maxListeners = 500
-	// slowest limits how long a client may take for an event before it is dropped. Events do
-	// not queue up: a slow client gets the latest one next.
+	// writeTimeout is how long a client may take to receive an event before it is disconnected. Events are not
+	// queued; a slow client skips to the latest one.
 	writeTimeout = 5 * time.Second
 )
 
-// events sends a client the popular pages whenever there is a new result.
+// events streams the ranking to a client as server-sent events.
 func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	q, err := parameters(r, "view")
 	if err != nil {
@@ -42,13 +42,13 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
-	w.Header().Set("X-Accel-Buffering", "no") // nginx would keep events back
+	w.Header().Set("X-Accel-Buffering", "no") // disable response buffering in nginx
 	f := s.feeds.join(v.Name, func(ctx context.Context) []byte { return s.event(ctx, v) }, s.eventInterval())
 	defer s.feeds.leave(v.Name)
 	streamEvents(r.Context(), w, f)
 }
 
-// tell sends a feed's events until the client is gone, or too slow.
+// streamEvents writes a feed's events until the client disconnects or is too slow.
 func streamEvents(ctx context.Context, w http.ResponseWriter, f *feed) {
 	client := http.NewResponseController(w)
 	for {
@@ -69,8 +69,8 @@ func streamEvents(ctx context.Context, w http.ResponseWriter, f *feed) {
 	}
 }
 
-// The limits for the time between two events to a client, even without a new result:
-// clients treat more than a few seconds of silence as a lost connection.
+// Bounds on the interval between events. Events are sent even without a new result, because clients treat a gap
+// of more than a few seconds as a lost connection.
 const (
 	minEventInterval = time.Second
 	maxEventInterval = 5 * time.Second
@@ -80,8 +80,7 @@ func (s *Server) eventInterval() time.Duration {
 	return min(max(s.Interval, minEventInterval), maxEventInterval)
 }
 
-// event returns the most popular pages of a view, or the reason why they are not known, in the
-// form of an event stream.
+// event returns a server-sent event with the ranking of a view, or with the error that prevented it.
 func (s *Server) event(ctx context.Context, v view.View) []byte {
 	kind := "top"
 	top, err := s.rank(ctx, v, defaultPages)
@@ -89,14 +88,14 @@ func (s *Server) event(ctx context.Context, v view.View) []byte {
 	if err != nil {
 		kind, payload = "problem", errorEvent{status(err), err.Error()}
 	}
-	text, err := json.Marshal(payload) // one line, as it must be
+	text, err := json.Marshal(payload) // always a single line, as the data field requires
 	if err != nil {
 		return nil
 	}
 	return fmt.Appendf(nil, "event: %s\ndata: %s\n\n", kind, text)
 }
 
-// trouble holds the reason why there is no ranking.
+// errorEvent is the payload of an event that reports why no ranking is available.
 type errorEvent struct {
 	Code  int    `json:"code"`
 	Error string `json:"error"`

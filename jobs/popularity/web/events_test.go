@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// pipes is a listener whose connections buffer nothing.
+// pipeListener is a net.Listener with unbuffered in-memory connections.
 type pipeListener struct {
 	conns  chan net.Conn
 	closed chan struct{}
@@ -30,7 +30,7 @@ func (p pipeListener) Accept() (net.Conn, error) {
 func (p pipeListener) Close() error   { return nil }
 func (p pipeListener) Addr() net.Addr { return &net.TCPAddr{} }
 
-// listen asks for events and returns the answer, as it comes.
+// listen subscribes to an event stream and returns the connection and the response body.
 func (p pipeListener) listen(t *testing.T, path string) (net.Conn, *bufio.Reader) {
 	t.Helper()
 	ours, theirs := net.Pipe()
@@ -45,7 +45,7 @@ func (p pipeListener) listen(t *testing.T, path string) (net.Conn, *bufio.Reader
 	return ours, bufio.NewReader(r.Body)
 }
 
-// event reads one: its kind, and its data as openapi.json describes it.
+// event reads one event, validates its data against the schema in openapi.json, and returns its type and data.
 func event(t *testing.T, r *bufio.Reader, schema string) (kind, data string) {
 	t.Helper()
 	for {
@@ -72,7 +72,7 @@ func event(t *testing.T, r *bufio.Reader, schema string) (kind, data string) {
 	return kind, data
 }
 
-// serve makes a server answer on pipes, until the end of the test.
+// serve runs s on a pipeListener until the test ends.
 func serve(t *testing.T, s *Server) pipeListener {
 	p := pipeListener{make(chan net.Conn), make(chan struct{})}
 	h := &http.Server{Handler: s.Local()}
@@ -112,7 +112,7 @@ func TestEvents_DisconnectsSlowClient(t *testing.T) {
 		event(t, events, "Top")
 		quick, fastEvents := p.listen(t, "/v1/events")
 		defer quick.Close()
-		for range 7 { // one is not held up by the other
+		for range 7 { // the slow client must not delay the fast one
 			event(t, fastEvents, "Top")
 		}
 		synctest.Wait()
@@ -126,11 +126,11 @@ func TestEvents_FeedStopsWithoutClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := server()
 		p := serve(t, s)
-		for range 2 { // it begins again for the next one
+		for range 2 { // the feed must restart for the next client
 			conn, events := p.listen(t, "/v1/events")
 			event(t, events, "Top")
 			conn.Close()
-			time.Sleep(time.Minute) // of the bubble's: the server finds out when it writes
+			time.Sleep(time.Minute) // fake time; the server notices the disconnect on its next write
 			if len(s.feeds.byView) != 0 || len(s.feeds.sem) != 0 {
 				t.Errorf("%d feeds are left, and %d clients", len(s.feeds.byView), len(s.feeds.sem))
 			}

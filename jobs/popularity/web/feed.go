@@ -6,26 +6,26 @@ import (
 	"time"
 )
 
-// feeds holds the events for clients, by view. An event is made once for any number of
-// clients, and not at all without a client.
+// feeds holds one feed per view. Each event is built once for all clients, and a feed only runs while it has
+// clients.
 type feeds struct {
-	sem    chan struct{} // of all clients
+	sem    chan struct{} // semaphore that limits the total number of clients
 	mu     sync.Mutex
 	byView map[string]*feed
 }
 
 // feed holds the latest event of a view.
 type feed struct {
-	clients int // belongs to feeds
+	clients int // guarded by feeds.mu
 	stop    context.CancelFunc
 
 	mu    sync.Mutex
-	event []byte        // nil before the first
-	next  chan struct{} // closed when there is another
+	event []byte        // nil until the first event
+	next  chan struct{} // closed when a newer event is published
 }
 
-// join returns a view's feed. The first client starts it: from then on it makes an event
-// at every pace until the last one has left.
+// join subscribes to the feed of a view. The first client starts the feed, which then publishes an event every
+// interval until the last client leaves.
 func (f *feeds) join(view string, event func(context.Context) []byte, interval time.Duration) *feed {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -78,7 +78,7 @@ func (f *feed) publish(event []byte) {
 	f.next = make(chan struct{})
 }
 
-// latest returns the latest event, and a channel that is closed when there is another.
+// latest returns the latest event and a channel that is closed when a newer one is published.
 func (f *feed) latest() (event []byte, next <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

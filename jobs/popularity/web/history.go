@@ -10,10 +10,10 @@ import (
 	"weir/jobs/behavior"
 )
 
-// past holds the popularity of a page's visits, minute after minute.
+// historyResponse holds the per-minute popularity of a page.
 type historyResponse struct {
 	Page string `json:"page"`
-	// From is the time at which the first minute begins; the last one is under way.
+	// From is the start of the first minute. The last minute is still in progress.
 	From    time.Time `json:"from"`
 	Minutes []string  `json:"minutes"`
 }

@@ -6,14 +6,15 @@ import (
 	"strings"
 )
 
-// place stands for a page's id in a pattern.
+// placeholder marks the position of the page ID in a link pattern.
 const placeholder = "{page}"
 
-// Link is a pattern for the addresses of pages, such as https://forum.example/read?id={page}.
-// The zero value makes none.
+// Link is a URL pattern for pages, such as https://forum.example/read?id={page}. The zero value produces no
+// links.
 type Link struct{ before, after string }
 
-// ParseLink parses a pattern. The id must come after the host: users choose it.
+// ParseLink parses a URL pattern. The placeholder must come after the host, because page IDs are untrusted
+// input.
 func ParseLink(pattern string) (Link, error) {
 	if pattern == "" {
 		return Link{}, nil
@@ -26,8 +27,8 @@ func ParseLink(pattern string) (Link, error) {
 	return Link{before, after}, nil
 }
 
-// to returns the address of a page; empty if there is no pattern. It escapes all characters
-// that mean something in an address, in its path and in its query alike.
+// to returns the URL of a page, or "" if there is no pattern. The page ID is escaped so that it is safe in both
+// the path and the query.
 func (l Link) to(page string) string {
 	if l.before == "" {
 		return ""
@@ -35,9 +36,8 @@ func (l Link) to(page string) string {
 	return l.before + strings.ReplaceAll(url.QueryEscape(page), "+", "%20") + l.after
 }
 
-// ParseFrames parses the sites that may show /embed in a frame: origins such as
-// https://forum.example, separated by spaces. It returns the source list of a
-// Content-Security-Policy; without an origin, no site may.
+// ParseFrames parses a space-separated list of origins, such as https://forum.example, that may embed /embed in
+// a frame. It returns a Content-Security-Policy source list, which is 'none' for empty input.
 func ParseFrames(origins string) (string, error) {
 	all := strings.Fields(origins)
 	for _, origin := range all {

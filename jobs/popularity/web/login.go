@@ -14,39 +14,39 @@ import (
 )
 
 const (
-	// codeLife limits how long a link can be opened: one person sends it, another reads it.
+	// codeTTL is how long a sign-in link is valid. It allows time to send the link to another person.
 	codeTTL = 10 * time.Minute
-	// cookieLife limits how long a browser has access after it opened a link.
+	// cookieTTL is how long a browser stays signed in after opening a link.
 	cookieTTL = 30 * 24 * time.Hour
-	// mostCodes limits how many links may wait to be opened.
+	// maxCodes is the maximum number of outstanding sign-in links.
 	maxCodes = 1000
 	cookie   = "weir-popularity"
 )
 
-// errNoLogin is the answer to a request with neither token nor cookie.
+// errNoLogin is returned for a request without a valid token or cookie.
 var errNoLogin = errors.New("this needs a link, which bin/ops open makes, or the header Authorization: Bearer TOKEN")
 
-// Login admits clients that have a token: programs send it. Browsers send a cookie that is
-// derived from it, and that a link sets which can be opened once. All calculators with the
-// same token accept the cookie, also after a restart.
+// Login authenticates clients with a shared token. Programs send it as a bearer token. Browsers send a cookie
+// that is signed with it and set by a single-use link. Every calculator with the same token accepts the cookie,
+// even after a restart.
 type Login struct {
 	key [sha256.Size]byte
 	now func() time.Time
 
 	mu    sync.Mutex
-	codes map[string]time.Time // and when they end
+	codes map[string]time.Time // expiry time of each outstanding code
 }
 
-// NewLogin returns a login by a token, which should be long and random.
+// NewLogin returns a Login for token, which should be long and random.
 func NewLogin(token string, now func() time.Time) *Login {
 	return &Login{key: sha256.Sum256([]byte(token)), now: now, codes: map[string]time.Time{}}
 }
 
-// guard passes only requests of admitted clients on. It also opens links.
+// guard wraps next so that it only receives authenticated requests. It also serves the sign-in links.
 func (l *Login) guard(next http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /enter", l.enter)
-	mux.Handle("GET /healthz", next) // for load balancers, and says nothing
+	mux.Handle("GET /healthz", next) // unauthenticated for load balancers; exposes no data
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		if !l.hasValidToken(r) && !l.hasValidCookie(r) {
 			w.Header().Set("WWW-Authenticate", "Bearer")
@@ -80,13 +80,13 @@ func (l *Login) sign(until string) string {
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// Invitation holds a path that admits one browser, as JSON.
+// Invitation is the JSON response that contains a single-use sign-in path.
 type Invitation struct {
 	Path    string    `json:"path"`
 	Expires time.Time `json:"expires"`
 }
 
-// invite makes a link. Only clients that are admitted already get here.
+// invite creates a sign-in link. It is only reachable by local or authenticated clients.
 func (l *Login) invite(w http.ResponseWriter, _ *http.Request) {
 	code, expiry := rand.Text(), l.now().Add(codeTTL)
 	l.mu.Lock()
@@ -104,7 +104,7 @@ func (l *Login) invite(w http.ResponseWriter, _ *http.Request) {
 	writeJSON(w, http.StatusOK, Invitation{"/enter?code=" + code, expiry.UTC().Truncate(time.Second)})
 }
 
-// enter takes a link's code for a cookie, once.
+// enter exchanges a single-use code for a session cookie.
 func (l *Login) enter(w http.ResponseWriter, r *http.Request) {
 	code := r.URL.Query().Get("code")
 	l.mu.Lock()

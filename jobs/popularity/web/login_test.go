@@ -12,7 +12,7 @@ import (
 
 const secret = "a long and random token"
 
-// visitor asks a server as somebody with a cookie or a header.
+// visitor sends requests with a fixed set of headers, such as a cookie or a token.
 type visitor struct {
 	h      http.Handler
 	header http.Header
@@ -85,7 +85,7 @@ func TestLogin_RequiresTokenLinkOrCookie(t *testing.T) {
 	want("a link that is too old", open.do("GET", l.Path), 401)
 }
 
-// The refusals that programs receive are described, like other answers.
+// Error responses must be documented in openapi.json like any other response.
 func TestOpenAPI_DocumentsAccessErrors(t *testing.T) {
 	var all struct {
 		Paths map[string]map[string]struct{ Responses map[string]json.RawMessage }

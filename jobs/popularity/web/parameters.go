@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// parameters returns the parameters of a request. Each must be known, and may occur only once.
+// parameters returns the query parameters of a request. It rejects unknown and repeated parameters.
 func parameters(r *http.Request, known ...string) (map[string]string, error) {
 	q := map[string]string{}
 	for key, values := range r.URL.Query() {

@@ -19,10 +19,10 @@ import (
 
 var update = flag.Bool("update", false, "take the README's pictures again")
 
-// pictures is the directory with the pictures, and with a digest of the page that they show.
+// pictures is the directory that holds the screenshots and a digest of the page that they show.
 const pictures = "../../../docs/images"
 
-// The README shows the page as it is: whoever changes it takes the pictures again.
+// The screenshots in the README must be regenerated whenever the page changes.
 func TestReadmePictures_AreUpToDate(t *testing.T) {
 	sum := sha256.New()
 	err := fs.WalkDir(files, "page", func(path string, d fs.DirEntry, err error) error {

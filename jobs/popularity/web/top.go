@@ -11,31 +11,30 @@ import (
 	"weir/jobs/popularity/view"
 )
 
-// defaultPages is the number of pages in an answer to a request that names none.
+// defaultPages is the number of pages returned if the request does not specify n.
 const defaultPages = 10
 
-// Top is the answer with the most popular pages, as JSON. Popularities are exact decimals, and
-// text for that reason.
+// Top is the JSON response with the most popular pages. Popularities are encoded as strings because they are
+// exact decimals.
 type Top struct {
 	View    string `json:"view"`
 	Topic   string `json:"topic"`
 	Weights string `json:"weights"`
-	// Latest is the latest event time; nil before there is one.
+	// Latest is the latest event time, or null if no event has been counted.
 	Latest *time.Time `json:"latest"`
-	// AsOf, Stale and Lag are those of a Standing.
+	// AsOf, Stale and Lag describe how current the ranking is; see Standing.
 	AsOf  *time.Time `json:"asOf"`
 	Stale bool       `json:"stale"`
 	Lag   int64      `json:"lag"`
-	// Offsets holds, by partition, the first offset that is not counted.
+	// Offsets maps each partition to the first offset that has not been counted.
 	Offsets map[int32]int64 `json:"offsets"`
 	Pages   []Page          `json:"pages"`
 }
 
-// Page is a page with its popularity, and the parts of that which come from its
-// clicks, minutes and likes.
+// Page is a ranked page with its popularity and the contributions of its clicks, minutes and likes.
 type Page struct {
 	Page string `json:"page"`
-	// URL is the page's address, if the calculator has a pattern for addresses.
+	// URL is the address of the page. It is omitted unless --page-link is set.
 	URL        string `json:"url,omitempty"`
 	Popularity string `json:"popularity"`
 	Clicks     string `json:"clicks"`
@@ -57,7 +56,7 @@ func (s *Server) top(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, http.StatusOK, a)
 }
 
-// rank returns the answer with the n most popular pages of a view.
+// rank builds the response with the n most popular pages of a view.
 func (s *Server) rank(ctx context.Context, v view.View, n int) (Top, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -76,7 +75,7 @@ func (s *Server) rank(ctx context.Context, v view.View, n int) (Top, error) {
 	return a, nil
 }
 
-// moment returns a time as answers contain it; nil if it is not known.
+// optionalTime converts t to UTC with millisecond precision for a response. It returns nil if t is unset.
 func optionalTime(t time.Time) *time.Time {
 	if t.Unix() <= 0 {
 		return nil
@@ -85,7 +84,7 @@ func optionalTime(t time.Time) *time.Time {
 	return &t
 }
 
-// read reads which view is wanted, and how many pages of it.
+// parseTopQuery returns the requested view and number of pages.
 func (s *Server) parseTopQuery(r *http.Request) (v view.View, n int, err error) {
 	q, err := parameters(r, "view", "n")
 	if err != nil {
@@ -101,7 +100,7 @@ func (s *Server) parseTopQuery(r *http.Request) (v view.View, n int, err error) 
 	return v, n, err
 }
 
-// view returns the view that the request names, or the article's.
+// view returns the requested view, defaulting to the all-time view.
 func (s *Server) view(q map[string]string) (view.View, error) {
 	wanted, present := q["view"]
 	var names []string

@@ -1,24 +1,24 @@
-// Package web shows over HTTP which pages are popular: a page for people, and JSON for programs.
+// Package web serves the popularity rankings over HTTP, as a web page and as a JSON API.
 //
-// A ranking is computed once an interval, however many clients ask. Popularities are exact decimals,
-// and text for that reason. Up to 500 clients can listen to /v1/events; one that takes longer than
-// five seconds for an event is dropped.
+// A ranking is computed at most once per interval, regardless of the number of clients. Popularities are
+// encoded as strings because they are exact decimals. Up to 500 clients can subscribe to /v1/events; a client
+// that takes more than five seconds to receive an event is disconnected.
 //
 // # Access
 //
-// On --metrics-address, which by default is the machine's own, programs of the same machine are
-// answered without a login. The name in a request must be the machine's own too, so that no web page
-// can read it by a name that leads here. If other machines reach that address, it serves metrics alone.
+// On --metrics-address, which is a loopback address by default, local clients need no authentication. The Host
+// header must be localhost or a loopback address, which prevents DNS rebinding attacks. If the address is
+// reachable from other hosts, it only serves metrics.
 //
-// On --http-address, --http-access public answers everybody, and --http-access token those with a
-// token: programs send "Authorization: Bearer TOKEN", people open a link that works once, within ten
-// minutes, and sets a cookie for 30 days. The token is in --http-token-file, which the calculator
-// creates, or in $WEIR_HTTP_TOKEN; instances with one token accept each other's cookies. The port
-// speaks plain HTTP: put a proxy with TLS before it on a network that you do not trust.
+// On --http-address, --http-access public allows anonymous access, and --http-access token requires a token.
+// Programs send "Authorization: Bearer TOKEN". People open a single-use link, valid for ten minutes, that sets
+// a cookie for 30 days. The token is read from $WEIR_HTTP_TOKEN or from --http-token-file, which the calculator
+// creates if necessary. Instances with the same token accept each other's cookies. The port serves plain HTTP,
+// so put a TLS-terminating proxy in front of it on untrusted networks.
 //
-// The path /embed is a bare list of names for a frame, on the sites that --embed-in names; the page
-// itself can never be framed. Behind a token, only frames of the same site work, as browsers send no
-// cookie to others.
+// /embed is a minimal list of pages that the sites listed in --embed-in can show in a frame. The main page can
+// never be framed. With token access, only same-site frames work, because browsers do not send the cookie from
+// cross-site frames.
 package web
 
 import (
@@ -38,66 +38,65 @@ import (
 	"weir/jobs/popularity/view"
 )
 
-// MostPages limits the number of pages in an answer.
+// MaxPages is the maximum number of pages in a response.
 const MaxPages = 100
 
 const (
-	// timeout limits how long an answer may take: a commit that is under way comes first.
+	// timeout limits the time to compute a response, which may have to wait for a commit in progress.
 	timeout = 10 * time.Second
-	// mostAtOnce limits how many requests are answered at a time; others are refused.
+	// maxConcurrent is the maximum number of concurrent requests. Additional requests are rejected.
 	maxConcurrent = 32
 )
 
 //go:embed openapi.json
 var openAPISpec []byte
 
-// ErrStarting says that there is nothing to rank yet.
+// ErrStarting means that the calculator has no results yet.
 var ErrStarting = errors.New("starting")
 
-// Server answers requests.
+// Server serves the web page and the JSON API.
 type Server struct {
 	Topic   string
 	Version string
 	Weights behavior.Weights
 	Views   []view.View
-	// Link makes the addresses of the pages.
+	// Link builds the URLs of ranked pages.
 	Link Link
-	// Frames names the sites that may show /embed in a frame; see ParseFrames.
+	// Frames lists the origins that may embed /embed in a frame; see ParseFrames.
 	Frames string
 	// Interval is the time between new results.
 	Interval time.Duration
-	// Healthy returns nil, or what is wrong.
+	// Healthy returns an error if the calculator is unhealthy.
 	Healthy func() error
-	// Rank returns the MostPages first pages of a view.
+	// Rank returns the top MaxPages pages of a view.
 	Rank func(ctx context.Context, v view.View) (Standing, error)
-	// History returns the popularity of one page's visits, by minute.
+	// History returns the per-minute popularity of a page.
 	History func(ctx context.Context, page string) (store.History, error)
-	// Login determines who has access from other machines; nil admits everybody.
+	// Login authenticates clients on other hosts. If it is nil, access is public.
 	Login *Login
 	once  sync.Once
-	// busy has room for the requests that are under way.
+	// inFlight is a semaphore that limits concurrent requests.
 	inFlight chan struct{}
 	feeds    feeds
 }
 
-// Standing is a ranking, and how current it is.
+// Standing is a ranking together with its freshness.
 type Standing struct {
 	store.Ranking
-	// AsOf is the time up to which all records are counted, except for Lag records; zero if
-	// that is not known.
+	// AsOf is the time up to which all but Lag records have been counted, or zero if it is unknown.
 	AsOf time.Time
 	Lag  int64
-	// Stale tells that Kafka no longer reports whether there are new records.
+	// Stale is true if a partition leader has not reported its end offset recently.
 	Stale bool
 }
 
-// Local serves programs and people of this machine, and makes links for others.
+// Local returns the handler for local clients. It needs no authentication and can create sign-in links for
+// other users.
 func (s *Server) Local() http.Handler {
 	return onlyLocal(s.pages())
 }
 
-// Open returns the handler for other machines: it serves everybody, or with a login
-// those whom it admits.
+// Remote returns the handler for other hosts. It requires authentication if s.Login is set.
 func (s *Server) Remote() http.Handler {
 	if s.Login == nil {
 		return s.pages()
@@ -105,7 +104,7 @@ func (s *Server) Remote() http.Handler {
 	return s.Login.guard(s.pages())
 }
 
-// pages serves the page, /v1/, /healthz and /readyz.
+// pages returns the handler for the web page, /v1/, /healthz and /readyz.
 func (s *Server) pages() http.Handler {
 	s.once.Do(func() {
 		s.inFlight = make(chan struct{}, maxConcurrent)
@@ -136,7 +135,8 @@ func (s *Server) pages() http.Handler {
 	return mux
 }
 
-// links makes links for those without a token, where one is wanted.
+// links returns the handler that creates sign-in links for users without the token. It rejects cross-origin
+// requests.
 func (s *Server) links() http.Handler {
 	protection := http.NewCrossOriginProtection()
 	protection.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -145,7 +145,7 @@ func (s *Server) links() http.Handler {
 	return protection.Handler(http.HandlerFunc(s.Login.invite))
 }
 
-// onlyLocal refuses requests that were not sent to a name which always belongs to this machine.
+// onlyLocal rejects requests whose Host header is not localhost or a loopback address.
 func onlyLocal(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !local(r.Host) {
@@ -165,7 +165,7 @@ func local(hostPort string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// limited refuses requests while too many are answered.
+// limited rejects requests with status 503 while maxConcurrent requests are in flight.
 func (s *Server) limited(next http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {

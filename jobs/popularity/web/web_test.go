@@ -18,10 +18,11 @@ import (
 	"weir/jobs/popularity/view"
 )
 
-// hostile is a page id with markup: users choose the ids.
+// hostile is a page ID that contains markup. Page IDs are untrusted input.
 const hostile = `<script>alert("1")</script>&` + "\u2028"
 
-// server returns a server that knows three pages, and refuses a view whose sums are not kept.
+// server returns a server with three ranked pages. Its rising view fails because the required buckets are not
+// retained.
 func server() *Server {
 	popularity := func(clicks int64) behavior.Popularity {
 		return behavior.Article().Popularity(behavior.Sums{N: 1, Clicks: clicks})
@@ -49,7 +50,7 @@ func server() *Server {
 			case "hour":
 				return Standing{}, ErrStarting
 			case "today":
-				return Standing{Ranking: store.Ranking{Offsets: map[int32]int64{}}}, nil // nothing is counted yet
+				return Standing{Ranking: store.Ranking{Offsets: map[int32]int64{}}}, nil // nothing has been counted yet
 			}
 			return r, nil
 		},
@@ -65,7 +66,7 @@ func get(t *testing.T, h http.Handler, host, path string) *httptest.ResponseReco
 	return w
 }
 
-// schemaOf returns the schema of an answer from openapi.json.
+// schemaOf returns the response schema for a path and status code from openapi.json.
 func schemaOf(t *testing.T, path string, code int) *jsonschema.Schema {
 	t.Helper()
 	var all struct {
@@ -88,7 +89,7 @@ func schemaOf(t *testing.T, path string, code int) *jsonschema.Schema {
 	return compile(t, pointer+"/content/application~1json/schema")
 }
 
-// compile makes the schema that is at a place in openapi.json.
+// compile compiles the schema at a JSON pointer in openapi.json.
 func compile(t *testing.T, pointer string) *jsonschema.Schema {
 	t.Helper()
 	c := jsonschema.NewCompiler()
@@ -181,7 +182,7 @@ func TestServer_RejectsRequestsOverConcurrencyLimit(t *testing.T) {
 		t.Errorf("got %d %v, want a refusal that says when to come back", w.Code, w.Header())
 	}
 	<-s.inFlight
-	for range 2 { // it makes room again
+	for range 2 { // completed requests must release the semaphore
 		if w := get(t, h, "localhost", "/v1/top"); w.Code != 200 {
 			t.Errorf("got %d %s", w.Code, w.Body)
 		}

@@ -11,51 +11,49 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Record is one message on its way. Batch.Add copies its bytes.
+// Record is a message to send. Batch.Add copies its contents.
 type Record struct {
 	Value []byte
-	// Header is the value of the header RunHeader; nil is none.
+	// Header is the value of the RunHeader header, or nil to omit the header.
 	Header []byte
-	// Millis is the timestamp, in milliseconds since 1970.
+	// Millis is the record timestamp in Unix milliseconds.
 	Millis int64
-	// Due is the time at which it should have been sent, counted from a moment of
-	// the caller's choice.
+	// Due is the record's scheduled send time, relative to an origin that the caller chooses.
 	Due time.Duration
 }
 
-// RunHeader is the key of the header that tells which run a record belongs to.
+// RunHeader is the key of the header that identifies a record's run.
 const RunHeader = "weir-run"
 
-// Batch is records on their way to one partition. It is filled by one
-// goroutine, then belongs to its Writer, and is used again when it has been
-// acknowledged: in steady state nothing is allocated for a record.
+// Batch is a record batch for one partition. One goroutine fills it and hands it to its Writer, which recycles
+// it after the acknowledgement. In steady state, adding a record does not allocate.
 type Batch struct {
 	limit int
-	// bytes is the batch as Kafka keeps it ("Record Batch" in its documentation of
-	// the message format): a header, whose room is left, and records.
+	// bytes is the batch in wire format (see "Record Batch" in the Kafka documentation): space reserved for the
+	// header, followed by the records.
 	bytes      []byte
 	refs       []recordRef
 	begun      time.Time
-	first      int64 // timestamps, of the first record and the latest
+	first      int64 // base timestamp; latest is the maximum timestamp
 	latest     int64
 	compressor compressor
-	compressed []byte // the same, compressed; empty where it is not
+	compressed []byte // compressed form of bytes; empty if uncompressed
 
-	generation int // of the producer id that its number belongs to; 0 for none
+	generation int // Writer.generation under which the batch was stamped, or 0
 	id         Identity
 	sequence   int32
 	state      state
-	attempted  bool // it has been sent before
+	attempted  bool // whether the batch has been sent at least once
 	offset     int64
 }
 
-// mark holds the position of a record's value, and the time at which it was due.
+// recordRef holds the location of a record's value in the batch, and the record's due time.
 type recordRef struct {
 	start, end int32
 	due        time.Duration
 }
 
-// state says where a batch is.
+// state is the delivery state of a batch.
 type state uint8
 
 const (
@@ -64,8 +62,7 @@ const (
 	acknowledged
 )
 
-// NewBatch returns an empty batch for records of so many bytes in all. Writers
-// have their own.
+// NewBatch returns an empty batch that holds up to limit bytes of records. Writers allocate their own batches.
 func NewBatch(limit int) *Batch {
 	return &Batch{limit: limit, bytes: make([]byte, headerSize, headerSize+limit)}
 }
@@ -79,25 +76,23 @@ func (b *Batch) reset() {
 // Len returns the number of records.
 func (b *Batch) Len() int { return len(b.refs) }
 
-// Size returns the number of bytes of the records as they are sent, before
-// compression.
+// Size returns the encoded size of the records in bytes, before compression.
 func (b *Batch) Size() int { return len(b.bytes) - headerSize }
 
 // Begun returns the time at which the first record was added.
 func (b *Batch) Begun() time.Time { return b.begun }
 
-// Offset returns the offset of the first record once the batch is acknowledged; -1
-// if the cluster did not report it.
+// Offset returns the base offset of an acknowledged batch, or -1 if the broker did not report it.
 func (b *Batch) Offset() int64 { return b.offset }
 
-// Value returns the value of record i. It must not be kept or changed.
+// Value returns the value of record i. The caller must not retain or modify it.
 func (b *Batch) Value(i int) []byte { return b.bytes[b.refs[i].start:b.refs[i].end] }
 
-// Due returns the time at which record i should have been sent.
+// Due returns the scheduled send time of record i.
 func (b *Batch) Due(i int) time.Duration { return b.refs[i].due }
 
-// Add adds a record, unless the batch would get larger than its limit: that is
-// false then. Into an empty one everything goes. now is only used for the first.
+// Add appends a record, or returns false if that would exceed the size limit. An empty batch accepts a record
+// of any size. now is only used for the first record.
 func (b *Batch) Add(r Record, now time.Time) bool {
 	empty := len(b.refs) == 0
 	if empty {
@@ -116,7 +111,7 @@ func (b *Batch) Add(r Record, now time.Time) bool {
 	dst = append(dst, 0) // attributes
 	dst = appendVarint(dst, delta)
 	dst = appendVarint(dst, number)
-	dst = appendVarint(dst, -1) // no key
+	dst = appendVarint(dst, -1) // null key
 	dst = appendVarint(dst, int64(len(r.Value)))
 	start := len(dst)
 	dst = append(dst, r.Value...)
@@ -133,9 +128,9 @@ func (b *Batch) Add(r Record, now time.Time) bool {
 	return true
 }
 
-// sizeOf returns the number of bytes of a record after its length field.
+// sizeOf returns the encoded size of a record, excluding its length prefix.
 func (b *Batch) sizeOf(r Record, number, delta int64) int {
-	const fixed = 3 // attributes, no key, number of headers
+	const fixed = 3 // attributes, null key and header count
 	n := fixed + varintLen(delta) + varintLen(number) + varintLen(int64(len(r.Value))) + len(r.Value)
 	if len(r.Header) > 0 {
 		n += 1 + len(RunHeader) + varintLen(int64(len(r.Header))) + len(r.Header)
@@ -143,12 +138,12 @@ func (b *Batch) sizeOf(r Record, number, delta int64) int {
 	return n
 }
 
-// varint returns the number of bytes that n takes, zigzag and in groups of seven bits.
+// varintLen returns the size of n when encoded as a zigzag varint.
 func varintLen(n int64) int {
 	return (bits.Len64(uint64(n<<1)^uint64(n>>63)|1) + 6) / 7
 }
 
-// appendVarint is binary.AppendVarint, quicker for the small numbers of records.
+// appendVarint is binary.AppendVarint with a fast path for single-byte values.
 func appendVarint(dst []byte, n int64) []byte {
 	if u := uint64(n<<1) ^ uint64(n>>63); u < 0x80 {
 		return append(dst, byte(u))
@@ -156,8 +151,7 @@ func appendVarint(dst []byte, n int64) []byte {
 	return binary.AppendVarint(dst, n)
 }
 
-// The positions of the fields in a batch's header; the checksum covers everything
-// from the attributes on.
+// Field offsets in the batch header. The CRC covers everything from the attributes onward.
 const (
 	lengthAt     = 8
 	epochAt      = 12
@@ -173,7 +167,7 @@ const (
 	headerSize   = 61
 )
 
-// seal completes the batch but for its number.
+// seal compresses the records and fills in the header, except for the fields that stamp sets.
 func (b *Batch) seal(codec sarama.CompressionCodec) error {
 	if codec != sarama.CompressionNone {
 		var err error
@@ -183,9 +177,9 @@ func (b *Batch) seal(codec sarama.CompressionCodec) error {
 		}
 	}
 	be, batch := binary.BigEndian, b.sealed()
-	clear(batch[:headerSize]) // the first offset is the leader's to say
+	clear(batch[:headerSize]) // the leader assigns the base offset
 	be.PutUint32(batch[lengthAt:], uint32(len(batch)-epochAt))
-	be.PutUint32(batch[epochAt:], math.MaxUint32) // as is its epoch
+	be.PutUint32(batch[epochAt:], math.MaxUint32) // the leader also sets the partition leader epoch
 	batch[formatAt] = 2
 	be.PutUint16(batch[attributesAt:], uint16(codec))
 	be.PutUint32(batch[lastAt:], uint32(len(b.refs)-1))
@@ -195,7 +189,7 @@ func (b *Batch) seal(codec sarama.CompressionCodec) error {
 	return nil
 }
 
-// sealed returns the batch as it is sent.
+// sealed returns the bytes to send.
 func (b *Batch) sealed() []byte {
 	if len(b.compressed) > 0 {
 		return b.compressed
@@ -205,7 +199,7 @@ func (b *Batch) sealed() []byte {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// stamp gives the batch its place in the sequence of a producer id.
+// stamp sets the producer ID, epoch and base sequence, and recomputes the CRC.
 func (b *Batch) stamp(id Identity, sequence int32) {
 	b.id, b.sequence = id, sequence
 	be, batch := binary.BigEndian, b.sealed()

@@ -11,7 +11,7 @@ import (
 	"weir/jobs/popularity/fetch/fetchtest"
 )
 
-// records holds examples of all kinds of records that a batch can hold.
+// records holds test cases for every kind of record that a batch can contain.
 var records = map[string][]Record{
 	"one short record":     {{Value: []byte("a")}},
 	"an empty record":      {{Value: []byte{}}},
@@ -21,7 +21,7 @@ var records = map[string][]Record{
 	"many":                 make([]Record, 20_000),
 }
 
-// filled returns a batch with records, as it is sent under an identity.
+// filled returns a sealed and stamped batch with the given records.
 func filled(t *testing.T, codec sarama.CompressionCodec, records []Record) *Batch {
 	t.Helper()
 	b := NewBatch(1 << 20)
@@ -37,7 +37,7 @@ func filled(t *testing.T, codec sarama.CompressionCodec, records []Record) *Batc
 	return b
 }
 
-// described returns the same batch, encoded by other code.
+// referenceBatch returns the same batch for the independent encoder in fetchtest.
 func referenceBatch(records []Record) fetchtest.Batch {
 	d := fetchtest.Batch{Last: int64(len(records) - 1), LeaderEpoch: -1, FirstTime: records[0].Millis, LatestTime: records[0].Millis, Producer: 41}
 	for i, r := range records {
@@ -70,7 +70,7 @@ func TestBatch_MatchesWireFormat(t *testing.T) {
 	}
 }
 
-// A batch that is sent again under another number has another checksum.
+// Restamping a batch with another identity or sequence number must update its CRC.
 func TestBatch_RestampUpdatesChecksum(t *testing.T) {
 	records := records["times far apart"]
 	b := filled(t, sarama.CompressionNone, records)

@@ -10,56 +10,53 @@ import (
 )
 
 const (
-	// window limits how many batches of a partition may be in flight. Since Kafka
-	// 1.0 (KAFKA-5494) a broker remembers the last five of a producer, and it
-	// recognises only those as duplicates.
+	// maxInFlight is the maximum number of in-flight batches per partition. Since Kafka 1.0 (KAFKA-5494), a
+	// broker caches a producer's last five batches and can only detect duplicates of those.
 	maxInFlight = 5
-	// answerTimeout limits how long a leader waits for its followers before it
-	// answers that they are late. It is below the 10 s after which the connection
-	// is given up: an answer says more than silence.
+	// produceTimeout is how long the leader waits for its followers before it responds with a timeout error. It
+	// is shorter than the 10 s connection timeout, because an error response is more informative than a dropped
+	// connection.
 	produceTimeout = 8 * time.Second
 )
 
-// Config returns the settings of the client whose connections writers use.
+// Config returns the client configuration that writers require.
 func Config(clientID string, v cluster.Version) *sarama.Config {
 	c := cluster.Config(clientID, v)
 	c.Net.MaxOpenRequests = maxInFlight
-	c.Metadata.Retry.Max = 0 // writers try again themselves, and say why
+	c.Metadata.Retry.Max = 0 // writers do their own retrying and logging
 	return c
 }
 
-// connection is a connection to a partition's leader. The package's tests simulate it.
+// connection is a connection to a partition leader. Tests provide a simulated implementation.
 type connection interface {
-	// produce sends a batch. Unless it returns an error, it calls answer once,
-	// from any goroutine: with the offset of the first record, -1 where that is
-	// not known, or with an error.
+	// produce sends a batch. Unless it returns an error, it calls callback exactly once, from any goroutine,
+	// with either the base offset (-1 if unknown) or an error.
 	produce(b *Batch, callback func(offset int64, err error)) error
-	// producerID asks for a new one.
+	// producerID requests a new producer ID.
 	producerID() (Identity, error)
-	// remembers returns how many of a producer's last batches the broker recognises.
+	// remembers returns the number of recent batches for which the broker can detect duplicates.
 	remembers() int
-	// close answers all unanswered requests with an error.
+	// close fails all in-flight requests.
 	close()
 }
 
-// leader connects to a partition's leader; after a failure it finds out anew
-// which broker that is.
+// leader connects to a partition's leader. After a failure, it refreshes the metadata first.
 type leader interface {
 	connect(failed bool) (connection, error)
 }
 
-// partition is a leader in a real cluster.
+// partition implements leader for a real cluster.
 type partition struct {
 	client sarama.Client
 	topic  string
 	id     int32
 	acks   sarama.RequiredAcks
-	old    bool // the leader knows no record batches
+	old    bool // whether the brokers predate record batches
 }
 
 func (p partition) connect(failed bool) (connection, error) {
 	if failed {
-		// Its error may be about another partition; this one's shows below.
+		// The error may concern another partition. An error for this one surfaces below.
 		_ = p.client.RefreshMetadata(p.topic)
 	}
 	if p.old {
@@ -79,7 +76,7 @@ func (p partition) connect(failed bool) (connection, error) {
 	}
 	version, err := conn.Newest(produceKey, oldestProduce, newestProduce)
 	if err != nil {
-		_ = conn.Close() // nothing but questions was sent
+		_ = conn.Close() // nothing has been produced on this connection
 		return nil, err
 	}
 	return newProduceConn(p, conn, version, p.client.Config()), nil
@@ -93,8 +90,8 @@ func (p partition) findLeader() (*sarama.Broker, error) {
 	return leader, nil
 }
 
-// dial opens a connection of its own to the leader: requests on one connection
-// are answered one after the other.
+// dial opens a dedicated connection to the leader, because a broker processes the requests on a connection
+// sequentially.
 func (p partition) dial() (*sarama.Broker, error) {
 	known, err := p.findLeader()
 	if err != nil {

@@ -1,37 +1,28 @@
-// Package send writes partitions with Kafka's produce request, in record
-// batches of its own, without the channel hop a record that the client
-// library's producer makes: a batch is filled by whoever makes records, byte by
-// byte as it is sent, and passed on as a whole.
+// Package send writes to partitions with raw Produce requests. Unlike sarama's producer, it needs no channel
+// send per record: the caller encodes records directly into a wire-format batch and submits the whole batch.
 //
-// With acknowledgement by all in-sync replicas it is idempotent. Then every
-// record that was handed over is in its partition once, in the order of
-// hand-over, whatever happens to brokers, leaders and connections; or Run ends
-// with an error that says what is not known to be. How:
+// With acks=all, the writer is idempotent. Every submitted record is then written exactly once and in order,
+// despite broker failures, leader changes and broken connections. Otherwise Run returns an error that
+// identifies the records whose outcome is unknown. This works as follows:
 //
-//   - Each partition has a producer id, a connection and a window of batches in
-//     flight of its own (5, as many as a broker remembers, KAFKA-5494), so that
-//     partitions need not agree on anything.
-//   - What has no answer, or one that may pass, is sent again: the same records
-//     under the same sequence number, so that a broker that has them already
-//     knows them. Before the first acknowledgement under a producer id one batch
-//     is in flight at a time: a broker that knows nothing of a producer takes
-//     any sequence number for its first (KIP-360), and two batches on their way
-//     could then change places.
-//   - A number that a broker refuses though everything before it was
-//     acknowledged means that acknowledged records are gone. That ends Run: to
-//     go on under a new epoch, as other producers do, would hide the loss.
+//   - Each partition has its own producer ID, connection and in-flight window (5 batches, the number that a
+//     broker caches; KAFKA-5494), so partitions need no coordination.
+//   - A batch that gets no response or a retriable error is resent with the same sequence number, so that the
+//     broker can detect a duplicate. Until the first acknowledgement for a producer ID, only one batch is in
+//     flight. A broker accepts any sequence number from an unknown producer (KIP-360), so two in-flight batches
+//     could be reordered.
+//   - If a broker rejects a sequence number although all earlier batches were acknowledged, acknowledged
+//     records have been lost, and Run fails. Bumping the epoch and continuing, as other producers do, would
+//     hide the loss.
 //
-// Without idempotence, nothing is lost either where acknowledgements are asked
-// for, but a failure can leave records twice or out of order.
+// Without idempotence, records are not lost as long as acknowledgements are requested, but a failure can
+// duplicate or reorder them.
 //
-// A run can be continued after its process was killed: TakeOver keeps the messages
-// that the killed process may still have on their way out of the partition, and
-// Last finds the last one that arrived.
+// A run can be resumed after its process was killed. TakeOver fences any messages from that process that are
+// still in flight, and Last finds the last one that was written.
 //
-// A run's identity is renewed every hour, as the cluster forgets one for which it
-// receives no requests.
+// A run's producer identity is renewed every hour, because the cluster expires idle transactional IDs.
 //
-// Limits: record batches of format 2 (Kafka 0.11 and newer). A producer id is
-// forgotten by brokers after a day without records (producer.id.expiration.ms):
-// nothing is sent again after half of that.
+// The package uses v2 record batches, which require Kafka 0.11 or later. Brokers expire a producer ID after a
+// day without records (producer.id.expiration.ms), so a batch is never resent after half of that time.
 package send

@@ -7,16 +7,14 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// UndeliveredError means that a record was not acknowledged within the bound, or
-// was refused for good. It may be in the topic nevertheless: a missing answer does
-// not mean a missing record.
+// UndeliveredError means that a record was not acknowledged within the delivery timeout, or was rejected with a
+// non-retriable error. The record may still have been written, because only the response may have been lost.
 type UndeliveredError struct {
 	Topic     string
 	Partition int32
-	// Value is the first record that is not acknowledged.
+	// Value is the value of the first unacknowledged record.
 	Value string
-	// Open counts the records of the partition that were handed over and not
-	// acknowledged, this one included.
+	// Open is the number of submitted but unacknowledged records in the partition, including this one.
 	Open int
 	Err  error
 }
@@ -32,11 +30,11 @@ func (e *UndeliveredError) Error() string {
 
 func (e *UndeliveredError) Unwrap() error { return e.Err }
 
-// LostError means that the cluster no longer has records that it acknowledged.
+// LostError means that the cluster has lost records that it acknowledged.
 type LostError struct {
 	Topic     string
 	Partition int32
-	// LastOffset is the offset of the last record that it acknowledged.
+	// LastOffset is the offset of the last acknowledged record.
 	LastOffset int64
 	Err        error
 }
@@ -49,7 +47,7 @@ func (e *LostError) Error() string {
 
 func (e *LostError) Unwrap() error { return e.Err }
 
-// FencedError means that another process continues the same run.
+// FencedError means that another process has taken over the run.
 type FencedError struct {
 	Run string
 	Err error
@@ -61,8 +59,8 @@ func (e *FencedError) Error() string {
 
 func (e *FencedError) Unwrap() error { return e.Err }
 
-// ForgottenError means that the cluster can no longer tell whether another process
-// had the run meanwhile.
+// ExpiredError means that the run's transactional ID has expired, so it is impossible to tell whether another
+// process took over the run in the meantime.
 type ExpiredError struct{ Run string }
 
 func (e *ExpiredError) Error() string {
@@ -70,8 +68,8 @@ func (e *ExpiredError) Error() string {
 		"start it again: it continues after what the topic holds", e.Run)
 }
 
-// refusals lists the answers that a retry does not change. All others may be
-// temporary, also those that are unknown here: the bound limits the retries.
+// nonRetriableErrors lists the error codes that a retry cannot fix. All other codes, including unknown ones,
+// are retried until the delivery timeout.
 var nonRetriableErrors = []sarama.KError{
 	sarama.ErrMessageSizeTooLarge, sarama.ErrMessageSetSizeTooLarge, sarama.ErrInvalidTopic,
 	sarama.ErrInvalidRequiredAcks, sarama.ErrTopicAuthorizationFailed, sarama.ErrClusterAuthorizationFailed,
@@ -80,8 +78,8 @@ var nonRetriableErrors = []sarama.KError{
 	sarama.ErrInvalidRecord, sarama.ErrInvalidRequest,
 }
 
-// refused reports whether an error is one of the refusals, or an error of encoding,
-// after which nothing was sent.
+// nonRetriable reports whether err is in nonRetriableErrors or is an encoding error, in which case nothing was
+// sent.
 func nonRetriable(err error) bool {
 	var kafka sarama.KError
 	if errors.As(err, &kafka) {
@@ -95,7 +93,7 @@ func nonRetriable(err error) bool {
 	return errors.As(err, &encoding) || errors.Is(err, sarama.ErrUnsupportedVersion)
 }
 
-// fenced reports whether an answer means that the producer id belongs to another process.
+// fenced reports whether err means that another process now owns the producer ID.
 func fenced(err error) bool {
 	return errors.Is(err, sarama.ErrInvalidProducerEpoch) || errors.Is(err, sarama.ErrProducerFenced)
 }

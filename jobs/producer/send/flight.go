@@ -9,22 +9,22 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// answer holds the result of a batch that was sent.
+// produceResult is the outcome of sending a batch.
 type produceResult struct {
 	batch  *Batch
 	offset int64
 	err    error
 }
 
-// launch sends as many batches as the window allows. An error ends writing.
+// sendPending sends as many batches as the in-flight window allows. Any error that it returns is fatal.
 func (w *Writer) sendPending() error {
-	if err := w.checkTimeout(time.Now()); err != nil { // after a sleep, nothing else has looked yet
+	if err := w.checkTimeout(time.Now()); err != nil { // the timeout ticker may not have fired yet after a suspend
 		return err
 	}
 	for w.sendErr == nil && w.numInFlight < w.inFlightLimit() {
 		more, err := w.sendNext()
 		if err != nil {
-			w.disconnect() // those in flight are answered with an error
+			w.disconnect() // fails all in-flight requests
 			if err := w.fatalError(err); err != nil {
 				return err
 			}
@@ -37,8 +37,8 @@ func (w *Writer) sendPending() error {
 	return nil
 }
 
-// forward sends the next batch that waits; false if none can be sent now. While an
-// identity is renewed, no batch may be without an answer.
+// sendNext sends the next waiting batch, and returns false if none can be sent now. An identity is only renewed
+// when no batch is in flight or awaiting a retry.
 func (w *Writer) sendNext() (more bool, err error) {
 	i := slices.IndexFunc(w.open, func(b *Batch) bool { return b.state == waiting })
 	isRetry := i >= 0 && w.open[i].attempted
@@ -51,8 +51,8 @@ func (w *Writer) sendNext() (more bool, err error) {
 	return true, w.send(w.open[i])
 }
 
-// width returns how many batches may be in flight now. Brokers that do not know sequence
-// numbers would accept the batches after a failed one, and then the failed one.
+// inFlightLimit returns the number of batches that may currently be in flight. A broker that does not check
+// sequence numbers would accept later batches before the retry of a failed one.
 func (w *Writer) inFlightLimit() int {
 	switch {
 	case w.options.Ordered || w.options.Idempotent && !w.known:
@@ -72,7 +72,7 @@ func (w *Writer) send(b *Batch) error {
 	}
 	b.state, b.attempted = inFlight, true
 	w.numInFlight++
-	// The channel has room for the answers to all batches in flight.
+	// The channel is buffered for a full window, so the callback never blocks.
 	err := w.conn.produce(b, func(offset int64, err error) { w.results <- produceResult{b, offset, err} })
 	if err != nil {
 		b.state = waiting
@@ -82,7 +82,7 @@ func (w *Writer) send(b *Batch) error {
 	return nil
 }
 
-// prepare connects, and gives the batch its number.
+// prepare connects if necessary and assigns the batch its sequence number.
 func (w *Writer) prepare(b *Batch) (err error) {
 	if w.conn == nil {
 		if w.conn, err = w.leader.connect(w.failures > 0); err != nil {
@@ -106,7 +106,7 @@ func (w *Writer) prepare(b *Batch) (err error) {
 	return nil
 }
 
-// identify takes a new producer id or epoch; nothing is in flight then.
+// identify obtains a new producer ID or epoch. No batch may be in flight.
 func (w *Writer) identify() error {
 	id, err := w.renew(w.conn, w.id)
 	if err == nil {
@@ -115,19 +115,20 @@ func (w *Writer) identify() error {
 	return err
 }
 
-// adopt begins to send under an identity.
+// adopt switches to a new identity and resets the sequence number.
 func (w *Writer) adopt(id Identity) {
 	w.id, w.sequence, w.known, w.needsRenewal, w.renewed = id, 0, false, false, time.Now()
 	w.generation++
 }
 
-// land takes an answer.
+// handleResult processes the outcome of a produce request.
 func (w *Writer) handleResult(a produceResult) error {
 	w.numInFlight--
 	a.batch.state = waiting
 	var err error
 	switch {
-	// A duplicate so old that the broker has forgotten its offset is there.
+	// A duplicate sequence error means that the batch was written, although the broker no longer has its
+	// offset.
 	case a.err == nil, errors.Is(a.err, sarama.ErrDuplicateSequenceNumber):
 		a.batch.state, a.batch.offset = acknowledged, a.offset
 		w.known, w.gaps = true, 0

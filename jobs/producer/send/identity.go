@@ -2,18 +2,18 @@ package send
 
 import "math"
 
-// Identity holds the id and epoch by which a broker recognises a producer: under
-// them it accepts each sequence number once and in order.
+// Identity is a producer ID and epoch. For each identity, a broker accepts every sequence number once and in
+// order.
 type Identity struct {
 	ID    int64
 	Epoch int16
 }
 
-// nobody is the identity that is sent without idempotence, and before there is an id.
+// noIdentity is used without idempotence, and before a producer ID has been assigned.
 var noIdentity = Identity{-1, -1}
 
-// ownIdentity renews an id that no other process has: its epoch can be raised
-// without a request, as Kafka's own producer does (KIP-360).
+// bumpEpoch renews a producer ID that no other process uses. The epoch can be incremented locally without a
+// request, as the Java producer does (KIP-360).
 func bumpEpoch(c connection, prev Identity) (Identity, error) {
 	if prev != noIdentity && prev.Epoch < math.MaxInt16 {
 		return Identity{prev.ID, prev.Epoch + 1}, nil
@@ -21,8 +21,7 @@ func bumpEpoch(c connection, prev Identity) (Identity, error) {
 	return c.producerID()
 }
 
-// advance returns the sequence number n records after this one: they count from 0
-// to the largest int32 and then begin again.
+// advance returns the sequence number n records later. Sequence numbers wrap to 0 after math.MaxInt32.
 func advance(sequence int32, n int) int32 {
 	return int32((int64(sequence) + int64(n)) & math.MaxInt32)
 }

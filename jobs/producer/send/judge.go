@@ -10,14 +10,13 @@ import (
 	"weir/jobs/cluster"
 )
 
-// gapEvidence is the number of times that a broker must refuse a sequence number
-// before records count as lost: each time its leader is looked up anew.
+// maxSequenceErrors is the number of out-of-order sequence errors after which acknowledged records are
+// considered lost. The leader is looked up again after each one.
 const maxSequenceErrors = 3
 
-// judge decides what the failure of a batch means: it returns the error that ends
-// writing, or nil if the batch is sent again.
+// handleError handles a failed batch. It returns a fatal error, or nil if the batch will be retried.
 func (w *Writer) handleError(b *Batch, err error) error {
-	first := b == w.open[0] // so that all before it is acknowledged
+	first := b == w.open[0] // if so, all earlier batches are acknowledged
 	if err := w.fatalError(err); err != nil {
 		return err
 	}
@@ -27,15 +26,15 @@ func (w *Writer) handleError(b *Batch, err error) error {
 			return &LostError{Topic: w.options.Topic, Partition: w.partition, LastOffset: w.lastOffset, Err: err}
 		}
 	case errors.Is(err, sarama.ErrUnknownProducerID) && first:
-		// The brokers before Kafka 2.4 forget a producer with its last record,
-		// when retention takes that: nothing is lost, its numbers begin anew.
+		// Brokers older than Kafka 2.4 forget a producer when retention deletes its last record. Nothing is
+		// lost, but the sequence must restart under a new epoch.
 		w.needsRenewal = true
 	}
 	w.fail(err)
 	return nil
 }
 
-// final returns the error that ends writing if a retry is of no use.
+// fatalError returns the error that stops the writer if err is not retriable, and nil otherwise.
 func (w *Writer) fatalError(err error) error {
 	var expired *ExpiredError
 	switch {
@@ -49,7 +48,7 @@ func (w *Writer) fatalError(err error) error {
 	return nil
 }
 
-// fail stops sending; the first reason counts, others follow from it.
+// fail suspends sending. Only the first error is kept, because later ones are its consequences.
 func (w *Writer) fail(err error) {
 	if w.sendErr == nil {
 		w.sendErr = err
@@ -57,8 +56,8 @@ func (w *Writer) fail(err error) {
 	w.backOff()
 }
 
-// settle ends a failure once there are answers for all that was in flight: the
-// connection is given up, and after a pause sending begins anew.
+// backOff closes a failed connection once every in-flight request has completed, and schedules sending to
+// resume after a delay.
 func (w *Writer) backOff() {
 	if w.sendErr == nil || w.numInFlight > 0 || w.pause != nil {
 		return
@@ -72,8 +71,8 @@ func (w *Writer) backOff() {
 	w.pause = time.After(cluster.Backoff(w.failures, 0))
 }
 
-// release gives acknowledged batches back, in order; at the end also those that
-// have one before them that is not acknowledged.
+// release recycles acknowledged batches in order. If final is true, it also releases those that follow an
+// unacknowledged batch.
 func (w *Writer) release(final bool) {
 	now := time.Now()
 	for i := 0; i < len(w.open); {

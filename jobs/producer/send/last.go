@@ -11,30 +11,28 @@ import (
 )
 
 const (
-	// firstStep is the number of offsets before the log's end at which Last looks
-	// first. It then goes back four times as far each time, at most by mostStep.
+	// firstStep is the number of offsets at the end of the log that Last scans first. Each further step back is
+	// four times as large, up to maxStep.
 	firstStep = 10_000
 	maxStep   = 1_000_000
 	// fetchBytes limits the size of one fetch.
 	fetchBytes = 8 << 20
-	// readAttempts bounds how often in a row a part of the log is asked for in
-	// vain: with the pauses in between for about half a minute, so that a leader
-	// can be elected meanwhile.
+	// readAttempts is the maximum number of consecutive attempts to read part of the log. With backoff they
+	// take about half a minute, which allows for a leader election.
 	readAttempts = 35
-	// noSession asks for an answer without a fetch session (KIP-227). A broker has room
-	// for 1,000 of them, which followers and consumers need.
+	// noSession is the session epoch that disables fetch sessions (KIP-227). A broker caches only 1,000
+	// sessions, which followers and consumers need.
 	noSession = -1
 )
 
-// Found is a record of a run.
+// Found is a record that Last found.
 type Found struct {
 	Offset        int64
 	Header, Value []byte
 }
 
-// Last finds the last record of the partition whose header RunHeader belongs to the
-// run, searching backwards from the end; nil if there is none. In that case it
-// reads the whole partition: it calls progress with the offset that it has reached.
+// Last searches the partition backward for the last record whose RunHeader satisfies match. If no record does,
+// it scans the whole partition and returns nil. It calls progress with each offset that it reaches.
 func (w *Writer) Last(ctx context.Context, client sarama.Client, match func(header []byte) bool, progress func(offset int64)) (*Found, error) {
 	r := &reverseScanner{partition: partition{client: client, topic: w.options.Topic, id: w.partition}, match: match}
 	defer r.disconnect()
@@ -51,7 +49,7 @@ func (w *Writer) Last(ctx context.Context, client sarama.Client, match func(head
 	return r.found, nil
 }
 
-// lookBack reads parts of a partition, the later ones first.
+// reverseScanner scans a partition in ranges, from the end to the beginning.
 type reverseScanner struct {
 	partition
 	match  func([]byte) bool
@@ -59,7 +57,7 @@ type reverseScanner struct {
 	found  *Found
 }
 
-// bounds returns the offsets at which the log begins and ends.
+// bounds returns the log start and end offsets.
 func (r *reverseScanner) bounds(ctx context.Context) (start, end int64, err error) {
 	err = r.retry(ctx, func() error {
 		if start, err = r.client.GetOffset(r.topic, r.id, sarama.OffsetOldest); err != nil {
@@ -71,12 +69,12 @@ func (r *reverseScanner) bounds(ctx context.Context) (start, end int64, err erro
 	return start, end, err
 }
 
-// read looks through the offsets from one to before another.
+// read scans the offset range [from, to).
 func (r *reverseScanner) read(ctx context.Context, from, to int64) error {
 	for from < to {
 		err := r.retry(ctx, func() error {
 			next, err := r.fetch(from, to)
-			if errors.Is(err, sarama.ErrOffsetOutOfRange) { // retention has moved on meanwhile
+			if errors.Is(err, sarama.ErrOffsetOutOfRange) { // retention may have advanced the log start offset
 				if oldest, _ := r.client.GetOffset(r.topic, r.id, sarama.OffsetOldest); oldest > from {
 					next, err = oldest, nil
 				}
@@ -91,7 +89,7 @@ func (r *reverseScanner) read(ctx context.Context, from, to int64) error {
 	return nil
 }
 
-// insist repeats a read until it succeeds, for a while.
+// retry calls read until it succeeds, up to readAttempts times.
 func (r *reverseScanner) retry(ctx context.Context, read func() error) error {
 	for failures := 1; ; failures++ {
 		err := read()
@@ -102,11 +100,11 @@ func (r *reverseScanner) retry(ctx context.Context, read func() error) error {
 		if cluster.Pause(ctx, failures) != nil {
 			return context.Cause(ctx)
 		}
-		_ = r.client.RefreshMetadata(r.topic) // the next try shows its error
+		_ = r.client.RefreshMetadata(r.topic) // best effort; errors surface on the next attempt
 	}
 }
 
-// fetch reads once and returns the offset to go on from.
+// fetch sends one Fetch request and returns the next offset to read.
 func (r *reverseScanner) fetch(from, to int64) (next int64, err error) {
 	if r.broker == nil {
 		if r.broker, err = r.dial(); err != nil {
@@ -141,8 +139,8 @@ func (r *reverseScanner) fetch(from, to int64) (next int64, err error) {
 	return next, nil
 }
 
-// look remembers the batch's last record of the run before an offset, and returns
-// the offset after the batch.
+// scanBatch records the batch's last matching record below the offset before, and returns the offset that
+// follows the batch.
 func (r *reverseScanner) scanBatch(batch *sarama.RecordBatch, before int64) int64 {
 	for _, record := range batch.Records {
 		offset := batch.FirstOffset + record.OffsetDelta
@@ -160,7 +158,7 @@ func (r *reverseScanner) scanBatch(batch *sarama.RecordBatch, before int64) int6
 
 func (r *reverseScanner) disconnect() {
 	if r.broker != nil {
-		_ = r.broker.Close() // it only reads
+		_ = r.broker.Close() // read-only; a close error is harmless
 		r.broker = nil
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// The last record of a run is found, and no fetch session is opened for it.
+// Last must find the run's last record without opening a fetch session.
 func TestLast_DoesNotOpenFetchSession(t *testing.T) {
 	b := sarama.NewMockBroker(t, 1)
 	defer b.Close()

@@ -13,28 +13,28 @@ import (
 	"weir/jobs/cluster"
 )
 
-// The produce request and its versions (Kafka protocol guide, "Produce API"): 3
-// brought record batches, 7 zstd (KIP-110); all of them are sent alike.
+// The Produce API key and the supported versions (see "Produce API" in the Kafka protocol guide). Version 3
+// added record batches and version 7 added zstd (KIP-110). The request encoding is the same for all of them.
 const (
 	produceKey    = 0
 	oldestProduce = 3
 	newestProduce = 7
 )
 
-// link is a connection for produce requests. Batches are sent as they are in memory.
+// produceConn is a connection for Produce requests. It writes batches directly from their buffers.
 type produceConn struct {
 	partition
 	conn        *cluster.Connection
 	version     int16
 	clientID    string
-	timeout     time.Duration // to send a batch, and to wait for an answer
+	timeout     time.Duration // write and read timeout for each request
 	correlation int32
-	head        []byte // of a request, reused
+	head        []byte // reusable buffer for the request header
 	pending     chan pendingRequest
-	done        chan struct{} // closed when all is answered
+	done        chan struct{} // closed when every request has completed
 }
 
-// unanswered is a request that was sent.
+// pendingRequest is a request that is awaiting its response.
 type pendingRequest struct {
 	correlation int32
 	callback    func(offset int64, err error)
@@ -49,8 +49,8 @@ func newProduceConn(p partition, conn *cluster.Connection, version int16, config
 	return l
 }
 
-// produce does not wait for a throttled connection: the broker reads nothing from
-// it meanwhile (KIP-219).
+// produce sends a batch. It does not back off when throttled, because the broker stops reading from the
+// connection for that time (KIP-219).
 func (l *produceConn) produce(b *Batch, answer func(offset int64, err error)) error {
 	l.correlation++
 	records := b.sealed()
@@ -70,20 +70,20 @@ func (l *produceConn) produce(b *Batch, answer func(offset int64, err error)) er
 	return nil
 }
 
-// appendHead appends the part of a request that precedes a batch of so many bytes.
+// appendHead appends the part of a Produce request that precedes a batch of the given size.
 func (l *produceConn) appendHead(dst []byte, size int) []byte {
 	be := binary.BigEndian
-	dst = append(dst, 0, 0, 0, 0) // the length, when it is known
+	dst = append(dst, 0, 0, 0, 0) // size placeholder, filled in below
 	dst = be.AppendUint16(dst, produceKey)
 	dst = be.AppendUint16(dst, uint16(l.version))
 	dst = be.AppendUint32(dst, uint32(l.correlation))
 	dst = appendString(dst, l.clientID)
-	dst = be.AppendUint16(dst, 0xffff) // no transaction
+	dst = be.AppendUint16(dst, 0xffff) // null transactional ID
 	dst = be.AppendUint16(dst, uint16(l.acks))
 	dst = be.AppendUint32(dst, uint32(produceTimeout.Milliseconds()))
-	dst = be.AppendUint32(dst, 1) // topic
+	dst = be.AppendUint32(dst, 1) // topic count
 	dst = appendString(dst, l.topic)
-	dst = be.AppendUint32(dst, 1) // partition
+	dst = be.AppendUint32(dst, 1) // partition count
 	dst = be.AppendUint32(dst, uint32(l.id))
 	dst = be.AppendUint32(dst, uint32(size))
 	be.PutUint32(dst, uint32(len(dst)-4+size))
@@ -94,8 +94,8 @@ func appendString(dst []byte, text string) []byte {
 	return append(binary.BigEndian.AppendUint16(dst, uint16(len(text))), text...)
 }
 
-// listen reads the answers, which come in the order of the requests; after one that
-// cannot be read, no later one can be read either.
+// readResponses reads the responses in request order. After a read error, all remaining requests fail with the
+// same error.
 func (l *produceConn) readResponses() {
 	defer close(l.done)
 	var buf []byte
@@ -115,10 +115,10 @@ func (l *produceConn) readResponses() {
 	}
 }
 
-// maxAnswer bounds an answer, which has some fifty bytes and a topic's name.
+// maxResponseBytes is the maximum response size. A normal response is about 50 bytes plus the topic name.
 const maxResponseBytes = 1 << 16
 
-// read reads an answer, into memory where that has room.
+// read reads one response, reusing buf if it is large enough.
 func (l *produceConn) read(buf []byte) ([]byte, error) {
 	if err := l.conn.SetReadDeadline(time.Now().Add(l.timeout)); err != nil {
 		return buf, err
@@ -126,10 +126,10 @@ func (l *produceConn) read(buf []byte) ([]byte, error) {
 	return l.conn.Frame(maxResponseBytes, func(size int) []byte { return slices.Grow(buf[:0], size)[:size] })
 }
 
-// outcome reads an answer: about one topic and one partition, as was asked.
+// outcome decodes a response for a single topic and partition.
 func (l *produceConn) outcome(answer []byte, correlation int32) (int64, error) {
-	before := 4 + 4 + 2 + len(l.topic) + 4 // correlation id, topics, the name, partitions
-	const partition = 4 + 2 + 8            // number, error, offset; the rest is not for us
+	before := 4 + 4 + 2 + len(l.topic) + 4 // correlation ID, topic count, topic name and partition count
+	const partition = 4 + 2 + 8            // partition index, error code and base offset; the rest is ignored
 	if len(answer) < before+partition {
 		return -1, sarama.ErrIncompleteResponse
 	}
@@ -147,7 +147,8 @@ func (l *produceConn) outcome(answer []byte, correlation int32) (int64, error) {
 	return int64(be.Uint64(answer[2:])), nil
 }
 
-// remembers depends on the version of produce requests: 5 came with Kafka 1.0.
+// remembers infers the broker's duplicate cache size from its Produce version. Version 5 was introduced in
+// Kafka 1.0.
 func (l *produceConn) remembers() int {
 	if l.version < 5 {
 		return 1
@@ -155,7 +156,7 @@ func (l *produceConn) remembers() int {
 	return maxInFlight
 }
 
-// producerID requests a producer id. Nothing may be in flight meanwhile.
+// producerID requests a new producer ID. No produce request may be in flight.
 func (l *produceConn) producerID() (Identity, error) { return initProducerID(l.conn.Broker) }
 
 func initProducerID(broker *sarama.Broker) (Identity, error) {
@@ -169,7 +170,7 @@ func initProducerID(broker *sarama.Broker) (Identity, error) {
 	return Identity{r.ProducerID, r.ProducerEpoch}, nil
 }
 
-// close makes the writer send all requests without an answer again.
+// close fails all in-flight requests, which makes the writer resend them.
 func (l *produceConn) close() {
 	_ = l.conn.Close()
 	close(l.pending)

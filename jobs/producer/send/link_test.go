@@ -14,16 +14,16 @@ import (
 	"weir/jobs/cluster"
 )
 
-// listener is a broker that leads partition 0 of topic t and speaks as much of
-// Kafka's protocol as a link needs. It keeps no record, only how many there were.
+// listener is a minimal broker that leads partition 0 of topic t and implements just enough of the protocol for
+// a produceConn. It counts records but does not store them.
 type listener struct {
 	net.Listener
 	records atomic.Int64
-	bytes   atomic.Int64         // of batches
-	answer  func() sarama.KError // of a produce request; nil for none
+	bytes   atomic.Int64         // total size of the received batches
+	answer  func() sarama.KError // error code for each produce request; nil means success
 }
 
-// listen starts one; answer is what a produce request gets, nil for none.
+// listen starts a listener. The optional callback returns the error code for each produce request.
 func listen(t testing.TB, answer func() sarama.KError) *listener {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -54,7 +54,7 @@ func (l *listener) connect(bool) (connection, error) {
 	return newProduceConn(partition{topic: "t", id: 0, acks: sarama.WaitForAll}, conn, newestProduce, config), nil
 }
 
-// serve answers until the other side hangs up.
+// serve handles requests until the client disconnects.
 func (l *listener) serve(conn net.Conn) {
 	defer conn.Close()
 	var size [4]byte
@@ -72,7 +72,7 @@ func (l *listener) serve(conn net.Conn) {
 			return
 		}
 		answer = append(answer[:0], 0, 0, 0, 0)
-		answer = append(answer, request[4:8]...) // the correlation id
+		answer = append(answer, request[4:8]...) // correlation ID
 		answer = l.body(answer, request)
 		binary.BigEndian.PutUint32(answer, uint32(len(answer)-4))
 		if _, err := conn.Write(answer); err != nil {
@@ -85,30 +85,29 @@ const initIDKey = 22
 
 func (l *listener) body(dst, request []byte) []byte {
 	switch binary.BigEndian.Uint16(request) {
-	case initIDKey: // throttle time, error, id 41, epoch 0
+	case initIDKey: // throttle time, error code, producer ID 41, epoch 0
 		return append(dst, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 41, 0, 0)
 	case produceKey:
 		code := sarama.ErrNoError
 		if l.answer != nil {
 			code = l.answer()
 		}
-		// The number of records is the last thing before them in the batch's
-		// header of 61 bytes; the batch is the last thing in the request.
+		// The batch is the last field of the request, and the record count is the last field of its 61-byte
+		// header.
 		header := request[len(request)-l.batchSize(request):]
 		l.bytes.Add(int64(len(header)))
 		l.records.Add(int64(binary.BigEndian.Uint32(header[57:])))
 		dst = append(dst, 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 1, 0, 0, 0, 0)
 		dst = binary.BigEndian.AppendUint16(dst, uint16(code))
-		dst = append(dst, 0, 0, 0, 0, 0, 0, 0, 5) // the offset
+		dst = append(dst, 0, 0, 0, 0, 0, 0, 0, 5) // base offset
 		dst = append(dst, 255, 255, 255, 255, 255, 255, 255, 255)
-		return append(dst, make([]byte, 8+4)...) // the log's start, throttle time
+		return append(dst, make([]byte, 8+4)...) // log start offset and throttle time
 	}
 	return dst
 }
 
-// batchSize reads past the request's header: key, version, correlation id,
-// client id "test"; no transactional id, acks, timeout, one topic "t", one
-// partition, and how many bytes follow.
+// batchSize returns the size field of the batch in a Produce request. It skips the API key, version,
+// correlation ID, client ID "test", null transactional ID, acks, timeout, topic "t" and partition.
 func (l *listener) batchSize(request []byte) int {
 	const before = 8 + 2 + 4 + 2 + 2 + 4 + 4 + 3 + 4 + 4
 	return int(binary.BigEndian.Uint32(request[before:]))
@@ -152,7 +151,7 @@ func TestProduceConn_SendsBatchesAndDecodesResponses(t *testing.T) {
 }
 
 func TestProduceConn_CloseFailsInFlightRequests(t *testing.T) {
-	l := listen(t, func() sarama.KError { select {} }) // for ever
+	l := listen(t, func() sarama.KError { select {} }) // never respond
 	c, err := l.connect(false)
 	if err != nil {
 		t.Fatal(err)
@@ -172,8 +171,8 @@ func TestProduceConn_CloseFailsInFlightRequests(t *testing.T) {
 	}
 }
 
-// A record takes no allocation on its way, from Free to its acknowledgement:
-// those of a batch are spread over its thousands of records.
+// BenchmarkRecord measures a record's path from Free to its acknowledgement. It should not allocate, because
+// the allocations of a batch are amortized over thousands of records.
 func BenchmarkRecord(b *testing.B) {
 	l := listen(b, nil)
 	o := options()

@@ -7,9 +7,8 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// oldLink is a connection to a broker before 0.10, which knows no record batches;
-// the client library encodes what such brokers take: values, without timestamps,
-// headers and numbers.
+// legacyConn is a connection to a broker older than 0.10, which does not support record batches. sarama encodes
+// the legacy message sets, which carry values but no timestamps, headers or sequence numbers.
 type legacyConn struct {
 	partition
 	broker *sarama.Broker
@@ -47,4 +46,4 @@ func (l *legacyConn) remembers() int { return 1 }
 
 func (l *legacyConn) producerID() (Identity, error) { return initProducerID(l.broker) }
 
-func (l *legacyConn) close() { _ = l.broker.Close() } // what had no answer is sent again
+func (l *legacyConn) close() { _ = l.broker.Close() } // unacknowledged batches are resent

@@ -12,15 +12,15 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// packer compresses; it keeps its tables between batches.
+// compressor compresses record batches, reusing its encoders.
 type compressor struct {
 	gzip *gzip.Writer
 	lz4  *lz4.Writer
 	zstd *zstd.Encoder
 }
 
-// pack appends records, compressed as Kafka's own clients do: snappy in the
-// framing of the Java library, LZ4 in blocks of 64 KiB.
+// compress appends the compressed records to dst in the same formats as the Java client: snappy with
+// snappy-java framing, and LZ4 with 64 KiB blocks.
 func (p *compressor) compress(dst []byte, codec sarama.CompressionCodec, records []byte) (_ []byte, err error) {
 	out := bytes.NewBuffer(dst)
 	switch codec {
@@ -31,7 +31,7 @@ func (p *compressor) compress(dst []byte, codec sarama.CompressionCodec, records
 		p.gzip.Reset(out)
 		err = write(p.gzip, records)
 	case sarama.CompressionSnappy:
-		return append(dst, xerial.Encode(nil, records)...), nil // it begins anew only in an empty one
+		return append(dst, xerial.Encode(nil, records)...), nil // xerial.Encode only writes its header to an empty buffer
 	case sarama.CompressionLZ4:
 		if p.lz4 == nil {
 			p.lz4 = lz4.NewWriter(nil)

@@ -36,7 +36,7 @@ func TestBatch_CompressionRoundTripsAfterReuse(t *testing.T) {
 		t.Run(codec.String(), func(t *testing.T) {
 			records := records["many"]
 			b := filled(t, codec, records)
-			for range 2 { // a batch is used again
+			for range 2 { // the second round reuses the batch
 				got := b.sealed()
 				if len(got) > b.Size()/2 || got[attributesAt+1] != byte(codec) {
 					t.Fatalf("%d bytes are sent of %d, with attributes %x", len(got), b.Size(), got[attributesAt:lastAt])

@@ -11,9 +11,8 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// coordinator keeps the identity of one run as Kafka's does
-// (TransactionCoordinator.prepareInitProducerIdTransit), and forgets it after a
-// while without requests.
+// coordinator simulates Kafka's transaction coordinator for one run (see
+// TransactionCoordinator.prepareInitProducerIdTransit). The identity expires after a period without requests.
 type coordinator struct {
 	ttl         time.Duration
 	id          Identity
@@ -35,7 +34,7 @@ func (c *coordinator) initialize(prev Identity) (Identity, error) {
 	return c.id, nil
 }
 
-// next gives the run to a new process.
+// next returns the identity for a new process that takes over the run.
 func (c *coordinator) next(t *testing.T) Identity {
 	t.Helper()
 	id, err := c.initialize(noIdentity)
@@ -45,7 +44,7 @@ func (c *coordinator) next(t *testing.T) Identity {
 	return id
 }
 
-// writer returns the writer of a new process of the run.
+// writer returns the Writer of a new process that has taken over the run.
 func (c *coordinator) writer(t *testing.T, r *replica) *Writer {
 	t.Helper()
 	o := options()
@@ -65,7 +64,7 @@ func start(t *testing.T, w *Writer) (ended chan error) {
 	return ended
 }
 
-// mark leaves a marker: older epochs of its producer id are refused.
+// mark simulates a transaction marker, after which older epochs of the producer ID are rejected.
 func (r *replica) mark(id Identity) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -75,7 +74,7 @@ func (r *replica) mark(id Identity) {
 	r.producers[id.ID] = &memory{epoch: id.Epoch}
 }
 
-// say sends one record.
+// sendOne sends a single record.
 func sendOne(w *Writer, value string) {
 	b := <-w.Free()
 	b.Add(Record{Value: []byte(value)}, time.Now())
@@ -85,7 +84,7 @@ func sendOne(w *Writer, value string) {
 func TestRenewal_LongRunningProcessIsStillFenced(t *testing.T) {
 	for _, c := range []struct {
 		name  string
-		every time.Duration // between its records
+		every time.Duration // interval between the older process's records
 		runs  time.Duration
 	}{{"that sends all the time", 10 * time.Minute, 8 * time.Hour}, {"that had nothing to send", 9 * time.Hour, 8 * time.Hour}} {
 		t.Run(c.name, func(t *testing.T) {
@@ -125,7 +124,7 @@ func TestRenewal_SuspendedProcessRenewsBeforeSending(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		takeOver bool
-		later    time.Duration // how long ago that was
+		later    time.Duration // time elapsed since the takeover
 		want     any
 	}{
 		{"another has the run", true, time.Minute, new(*FencedError)},

@@ -10,26 +10,25 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// replica simulates a partition as its leader keeps it: the log, and the state that
-// Kafka 3.9 keeps of producers (ProducerAppendInfo, ProducerStateEntry). It
-// outlives connections and leaders, like everything that all in-sync replicas have.
+// replica simulates a partition leader: the log, plus the producer state that Kafka 3.9 keeps
+// (ProducerAppendInfo and ProducerStateEntry). Like fully replicated data, it survives reconnects and leader
+// changes.
 type replica struct {
 	mu        sync.Mutex
 	log       []string
 	producers map[int64]*memory
 	ids       int64
-	// fate returns the outcome of the next request; nil lets all succeed.
+	// fault returns the fault to inject into the next request. If it is nil, all requests succeed.
 	fault func() fault
-	// refuse, where set, answers before anything is looked at.
+	// refuse, if set, can reject a batch before any validation.
 	refuse       func(b batchID) error
-	numInFlight  int // requests sent and not answered, and the most there were
+	numInFlight  int // current number of in-flight requests; peakInFlight is the maximum
 	peakInFlight int
-	// memory is the number of a producer's batches that are remembered; 0 for the window.
+	// cacheSize is the number of batches cached per producer. Zero means maxInFlight.
 	cacheSize int
 }
 
-// memory holds a broker's record of a producer: the next sequence number, and the
-// last five batches.
+// memory is a broker's state for one producer: its epoch, the next sequence number and the last five batches.
 type memory struct {
 	epoch int16
 	next  int32
@@ -41,18 +40,18 @@ type cachedBatch struct {
 	offset int64
 }
 
-// fate determines the outcome of a request.
+// fault is a failure that is injected into a request.
 type fault int
 
 const (
 	noFault           fault = iota
-	requestLost             // the connection breaks before the broker has read it
-	responseLost            // the broker appends it, and the connection breaks
-	delayed                 // the connection breaks, and the broker appends it later
-	timedOut                // appended, but the followers are late
-	notLeader               // this broker leads no longer: not appended
-	notEnoughReplicas       // too few replicas: not appended
-	numFaults               // how many there are
+	requestLost             // the connection breaks before the broker reads the request
+	responseLost            // the batch is appended, and then the connection breaks
+	delayed                 // the connection breaks, and the batch is appended later
+	timedOut                // the batch is appended, but replication times out
+	notLeader               // the broker is no longer the leader; not appended
+	notEnoughReplicas       // the ISR is too small; not appended
+	numFaults
 )
 
 func (r *replica) connect(bool) (connection, error) {
@@ -61,21 +60,21 @@ func (r *replica) connect(bool) (connection, error) {
 	return c, nil
 }
 
-// wire is one connection; it is answered in order.
+// fakeConn is a simulated connection that processes requests in order.
 type fakeConn struct {
 	replica      *replica
 	requests     chan request
 	broken, done chan struct{}
 }
 
-// numbered holds the fields by which a broker recognises a batch.
+// batchID holds the fields that a broker uses to detect duplicate batches.
 type batchID struct {
 	Identity
 	sequence int32
 	records  int
 }
 
-// request holds the parts of a batch as it was sent: the batch's memory is used again.
+// request is a copy of a batch's contents, which is needed because batches are reused.
 type request struct {
 	batch    batchID
 	values   []string
@@ -107,7 +106,7 @@ func (c *fakeConn) close() {
 	<-c.done
 }
 
-// serve answers in order; once broken, everything with an error.
+// serve processes requests in order. Once the connection is broken, all remaining requests fail.
 func (c *fakeConn) serve() {
 	defer close(c.done)
 	broken := false
@@ -134,7 +133,7 @@ func (r *replica) count(n int) {
 	r.peakInFlight = max(r.peakInFlight, r.numInFlight)
 }
 
-// handle applies the outcome to a request; io.EOF is a connection that breaks.
+// handle processes a request, injecting the next fault. io.EOF represents a broken connection.
 func (r *replica) handle(req request) (int64, error) {
 	what := noFault
 	if r.fault != nil {
@@ -162,7 +161,7 @@ func (r *replica) handle(req request) (int64, error) {
 	return r.append(req)
 }
 
-// append handles a batch as a leader does.
+// append validates a batch and appends it to the log, like a partition leader.
 func (r *replica) append(req request) (offset int64, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -181,10 +180,11 @@ func (r *replica) append(req request) (offset int64, err error) {
 	return offset, nil
 }
 
-// admit checks a batch's number; there is the offset of one that is in the log.
+// admit validates a batch's epoch and sequence number. For a duplicate it returns the original offset, and
+// otherwise -1.
 func (r *replica) admit(b batchID, offset int64) (dupOffset int64, err error) {
 	m := r.producers[b.ID]
-	if m == nil { // of an unknown producer any number is taken
+	if m == nil { // an unknown producer may start at any sequence number
 		if r.producers == nil {
 			r.producers = map[int64]*memory{}
 		}

@@ -12,17 +12,14 @@ import (
 )
 
 const (
-	// takeOverLimit bounds TakeOver: above the time that a cluster needs to
-	// elect a leader for the coordinator's partition, and to make the topic of
-	// transactions when they are first used.
+	// takeOverTimeout limits TakeOver. It allows time to elect the transaction coordinator, and to create the
+	// transaction state topic on first use.
 	takeOverTimeout = 60 * time.Second
-	// transactionTimeout is Kafka's default. No transaction is open for longer
-	// than two requests take.
+	// transactionTimeout is Kafka's default. Our transactions only stay open for two requests.
 	transactionTimeout = 60 * time.Second
 )
 
-// owner identifies the writers of a run to the cluster's transaction coordinator,
-// one for each partition.
+// owner represents one partition of a run to the transaction coordinator.
 type owner struct {
 	client    sarama.Client
 	topic     string
@@ -34,14 +31,12 @@ func (o owner) transactionalID() string {
 	return fmt.Sprintf("weir-producer/%s/%s/%d", o.topic, o.run, o.partition)
 }
 
-// TakeOver makes the writer the only one of its run. Once it has returned, messages
-// that an earlier process still has on their way to the partition are not appended
-// any more, and a process that still runs ends with a *FencedError.
+// TakeOver makes w the only writer of its run in this partition. After it returns, in-flight messages from
+// earlier processes are rejected, and a process that is still running fails with a *FencedError.
 //
-// How: the run has the same producer id each time, under a higher epoch. An empty
-// transaction, which is aborted, leaves a marker with that epoch in the partition,
-// and the leader refuses older epochs from then on. Consumers do not see markers;
-// they take an offset each.
+// Every process of a run gets the same producer ID with a higher epoch. Aborting an empty transaction writes a
+// marker with that epoch to the partition, after which the leader rejects older epochs. Markers are invisible
+// to consumers, but each occupies an offset.
 func (w *Writer) TakeOver(ctx context.Context, client sarama.Client) error {
 	o := owner{client, w.options.Topic, w.partition, w.options.Run}
 	ctx, cancel := context.WithTimeoutCause(ctx, takeOverTimeout, fmt.Errorf("not done within %s", takeOverTimeout))
@@ -60,13 +55,13 @@ func (w *Writer) TakeOver(ctx context.Context, client sarama.Client) error {
 	return nil
 }
 
-// mark writes a marker to the partition and returns the identity for the records after it.
+// writeMarker writes an abort marker to the partition and returns the identity to use for subsequent records.
 func (o owner) writeMarker(ctx context.Context) (id Identity, err error) {
 	steps := []func() error{
 		func() error { id, err = o.initialize(noIdentity); return err },
 		func() error { return o.addPartition(id) },
 		func() error { return o.abort(id) },
-		// It is answered when the marker is written, not before.
+		// This request only succeeds once the marker has been written.
 		func() error { id, err = o.initialize(id); return err },
 	}
 	for _, step := range steps {
@@ -77,8 +72,8 @@ func (o owner) writeMarker(ctx context.Context) (id Identity, err error) {
 	return id, nil
 }
 
-// insist repeats a step until it is done, another producer has the run, or ctx
-// ends. Each step may be repeated when its outcome is not known.
+// retry repeats step until it succeeds, fails with a fencing or non-retriable error, or ctx is done. Every step
+// is safe to repeat if its outcome is unknown.
 func (o owner) retry(ctx context.Context, step func() error) error {
 	for failures := 1; ; failures++ {
 		err := step()
@@ -94,23 +89,23 @@ func (o owner) retry(ctx context.Context, step func() error) error {
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		}
 		if !errors.Is(err, sarama.ErrConcurrentTransactions) {
-			_ = o.client.RefreshTransactionCoordinator(o.transactionalID()) // the next try shows its error
+			_ = o.client.RefreshTransactionCoordinator(o.transactionalID()) // best effort; errors surface on the next attempt
 		}
 	}
 }
 
-// coordinator returns the broker that keeps the run's identity.
+// coordinator returns the transaction coordinator for the run's transactional ID.
 func (o owner) coordinator() (*sarama.Broker, error) {
 	broker, err := o.client.TransactionCoordinator(o.transactionalID())
 	if err != nil {
 		return nil, fmt.Errorf("find the transaction coordinator: %w", err)
 	}
-	_ = broker.Open(o.client.Config()) // it may be open; if it cannot be, requests fail
+	_ = broker.Open(o.client.Config()) // may already be open; a connection error fails the next request
 	return broker, nil
 }
 
-// initialize gets the run's identity under the next epoch. With the one it had,
-// it is refused if another has taken the run since.
+// initialize bumps the epoch of the run's producer ID. If prev is set, the request fails if another process has
+// taken over the run since.
 func (o owner) initialize(prev Identity) (Identity, error) {
 	broker, err := o.coordinator()
 	if err != nil {
@@ -129,7 +124,7 @@ func (o owner) initialize(prev Identity) (Identity, error) {
 	return Identity{r.ProducerID, r.ProducerEpoch}, nil
 }
 
-// join adds the partition to the identity's transaction.
+// addPartition adds the partition to the current transaction.
 func (o owner) addPartition(id Identity) error {
 	broker, err := o.coordinator()
 	if err != nil {
@@ -150,7 +145,7 @@ func (o owner) addPartition(id Identity) error {
 	return nil
 }
 
-// abort gives the transaction up.
+// abort aborts the current transaction.
 func (o owner) abort(id Identity) error {
 	broker, err := o.coordinator()
 	if err != nil {

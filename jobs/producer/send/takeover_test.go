@@ -10,7 +10,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// finder is a client that only counts how often a coordinator is looked up.
+// refreshCounter is a client that only counts transaction coordinator refreshes.
 type refreshCounter struct {
 	sarama.Client
 	refreshes int
@@ -21,7 +21,7 @@ func (f *refreshCounter) RefreshTransactionCoordinator(string) error { f.refresh
 func TestTakeOver_RetriesOnlyRetriableErrors(t *testing.T) {
 	for _, c := range []struct {
 		name      string
-		errs      []error // of one try after the other; then it succeeds
+		errs      []error // errors of consecutive attempts, after which the step succeeds
 		tries     int
 		refreshes int
 		want      error
@@ -74,7 +74,7 @@ func TestScanBatch_FindsLastRecordOfRun(t *testing.T) {
 		name    string
 		before  int64
 		control bool
-		want    int64 // 0 for none
+		want    int64 // expected offset, or 0 if no record matches
 	}{{"in the whole batch", 110, false, 106}, {"before an offset", 106, false, 103}, {"none before", 101, false, 0}, {"in a marker", 110, true, 0}} {
 		batch.Control = c.control
 		r := &reverseScanner{match: match}

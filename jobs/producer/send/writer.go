@@ -12,33 +12,31 @@ import (
 	"weir/jobs/cluster"
 )
 
-// Options holds the settings of a writer.
+// Options configures a Writer.
 type Options struct {
 	Topic string
-	// Acks determines which replicas acknowledge a batch; Idempotent needs WaitForAll.
+	// Acks is the required acknowledgement level. Idempotent requires WaitForAll.
 	Acks       sarama.RequiredAcks
 	Idempotent bool
-	// Ordered sends one batch at a time: it keeps the order where idempotence is
-	// not to be had.
+	// Ordered allows only one batch in flight, which preserves ordering when idempotence is unavailable.
 	Ordered bool
 	Codec   sarama.CompressionCodec
-	// BatchSize bounds a batch's records in bytes, before compression, and
-	// Batches how many batches a writer has, those in flight included: together
-	// they bound its memory, at about twice their product where records are as
-	// short as the article's.
+	// BatchSize is the maximum uncompressed size of a batch's records in bytes, and Batches is the number of
+	// batches per writer, including those in flight. With records as short as the article's, a writer uses
+	// about twice their product in memory.
 	BatchSize, Batches int
-	// Run is the run that the records belong to, in its header; "" is none.
+	// Run is the optional run ID that the records carry in their header.
 	Run string
-	// Bound limits how long a record may stay unacknowledged.
+	// Bound is the delivery timeout: how long a record may remain unacknowledged.
 	Bound time.Duration
-	// Acknowledged is called for each batch in the order of sending, by the
-	// goroutine of Run, which it must not block.
+	// Acknowledged is called for each acknowledged batch, in send order, on the goroutine that calls Run. It
+	// must not block.
 	Acknowledged func(b *Batch, now time.Time)
 	Log          *slog.Logger
 }
 
-// Writer writes to one partition. Free, Send and Close are for one goroutine, Run
-// for another; any goroutine may call the other methods.
+// Writer writes to one partition. Free, Send and Close must be called from one goroutine, and Run from another.
+// The remaining methods are safe for concurrent use.
 type Writer struct {
 	options   Options
 	partition int32
@@ -50,30 +48,29 @@ type Writer struct {
 	results  chan produceResult
 
 	submitted, acked, resent atomic.Int64
-	oldest                   atomic.Int64 // when the first open batch was begun; 0 for none
+	oldest                   atomic.Int64 // creation time of the oldest open batch in Unix nanoseconds, or 0
 
-	// The following fields belong to Run.
-	open         []*Batch // in order; an acknowledged one waits for those before it
+	// The following fields are only accessed by Run.
+	open         []*Batch // in send order; acknowledged batches stay until all earlier ones are acknowledged
 	numInFlight  int
 	closed       bool
 	conn         connection
 	id           Identity
-	needsRenewal bool // id must be renewed before anything more is sent
-	autoRenew    bool // id is renewed again and again
+	needsRenewal bool // whether id must be renewed before the next send
+	autoRenew    bool // whether id is renewed periodically
 	renewed      time.Time
-	generation   int   // of id; 0 before the first
-	sequence     int32 // the next
-	known        bool  // the cluster has acknowledged something under this id
-	sendErr      error // why nothing is sent at the moment
+	generation   int   // incremented for each new id; 0 before the first
+	sequence     int32 // next sequence number
+	known        bool  // whether any batch has been acknowledged under id
+	sendErr      error // the error that suspended sending, if any
 	pause        <-chan time.Time
-	failures     int // in a row
-	gaps         int // in a row: numbers refused though all before is acknowledged
+	failures     int // number of consecutive failures
+	gaps         int // consecutive out-of-order sequence errors for the oldest batch
 	lastLogged   string
 	lastOffset   int64
 }
 
-// NewWriter returns a writer whose connections have the client's settings, which
-// must be those of Config.
+// NewWriter returns a writer for partition id. The client must have been created with Config.
 func NewWriter(client sarama.Client, id int32, o Options) *Writer {
 	return newWriter(partition{client, o.Topic, id, o.Acks, cluster.Old(client.Config())}, id, o)
 }
@@ -95,48 +92,46 @@ func newWriter(l leader, id int32, o Options) *Writer {
 	return w
 }
 
-// Free returns the channel of empty batches. It gives none while all are filled or
-// on their way.
+// Free returns the channel of empty batches. Receiving blocks while all batches are being filled or in flight.
 func (w *Writer) Free() <-chan *Batch { return w.free }
 
-// enough is the number of batches that keep a broker busy: it handles one of a
-// connection at a time, and has the next by then.
+// busyBatches is the number of batches that keeps a broker busy: it processes one request per connection at a
+// time, with the next one already queued.
 const busyBatches = 2
 
-// Busy reports whether enough batches are on their way: one more would only wait,
-// and can be filled up meanwhile. Fewer and larger ones cost brokers less.
+// Busy reports whether enough batches are in flight that another would only queue. The caller should then keep
+// filling it, because fewer and larger batches are cheaper for the broker.
 func (w *Writer) Busy() bool { return cap(w.free)-len(w.free)-1 >= busyBatches }
 
-// Send hands a batch over that Free gave and that holds at least one record. It
-// does not wait, and the batch must not be used any more.
+// Send submits a non-empty batch obtained from Free. It does not block. The caller must not use the batch
+// afterward.
 func (w *Writer) Send(b *Batch) {
 	w.submitted.Add(int64(b.Len()))
 	w.in <- b
 }
 
-// Close ends the input: nothing more is sent.
+// Close signals that no more batches will be submitted.
 func (w *Writer) Close() { close(w.in) }
 
-// Handed and Acknowledged are how many records were handed over, and how many
-// of them acknowledged; Resent counts batches that were sent again.
+// Submitted returns the number of records submitted. Acknowledged returns how many of them were acknowledged,
+// and Resent the number of batch retries.
 func (w *Writer) Submitted() int64    { return w.submitted.Load() }
 func (w *Writer) Acknowledged() int64 { return w.acked.Load() }
 func (w *Writer) Resent() int64       { return w.resent.Load() }
 
-// Waiting returns the time since which the oldest record waits for its
-// acknowledgement; false if none does.
+// Waiting returns the time since which the oldest unacknowledged record has been waiting. ok is false if no
+// record is waiting.
 func (w *Writer) Waiting() (since time.Time, ok bool) {
 	nano := w.oldest.Load()
 	return time.Unix(0, nano), nano != 0
 }
 
-// watchInterval is the interval at which the oldest batch is checked. A bound may
-// be exceeded by as much.
+// watchInterval is how often the oldest batch is checked for a timeout. The delivery timeout may be exceeded by
+// this much.
 const watchInterval = 500 * time.Millisecond
 
-// Run sends the batches that are handed over until Close has been called and
-// everything is acknowledged. It ends before with an *UndeliveredError, a
-// *LostError, a *FencedError or a *ForgottenError, or when ctx does.
+// Run sends the submitted batches until Close has been called and everything is acknowledged. It returns early
+// if ctx is done, or with an *UndeliveredError, *LostError, *FencedError or *ExpiredError.
 func (w *Writer) Run(ctx context.Context) error {
 	defer w.disconnect()
 	watch := time.NewTicker(watchInterval)
@@ -169,8 +164,7 @@ func (w *Writer) step(ctx context.Context, watch <-chan time.Time) error {
 	return nil
 }
 
-// intake returns the channel of new batches while there is room in the window, and
-// nil otherwise.
+// intake returns the channel of submitted batches, or nil if the input is closed or the window is full.
 func (w *Writer) intake() <-chan *Batch {
 	if w.closed || len(w.open) >= maxInFlight {
 		return nil
@@ -191,7 +185,7 @@ func (w *Writer) take(b *Batch, more bool) error {
 	return nil
 }
 
-// note makes the oldest batch known to other goroutines.
+// updateOldest publishes the creation time of the oldest open batch for Waiting.
 func (w *Writer) updateOldest() {
 	if len(w.open) == 0 {
 		w.oldest.Store(0)
@@ -200,7 +194,7 @@ func (w *Writer) updateOldest() {
 	w.oldest.Store(w.open[0].begun.UnixNano())
 }
 
-// overdue ends writing when the oldest batch has waited for too long.
+// checkTimeout returns a fatal error if the oldest batch has been waiting for too long.
 func (w *Writer) checkTimeout(now time.Time) error {
 	if len(w.open) == 0 {
 		return nil

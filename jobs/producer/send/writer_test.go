@@ -23,8 +23,8 @@ func options() Options {
 	}
 }
 
-// run sends so many records, value "0" and up, in batches of at most 120
-// bytes, and returns how Run ended and what was acknowledged.
+// run sends records with the values "0", "1", ... in batches of at most 120 bytes. It returns the acknowledged
+// values and the error from Run.
 func run(t *testing.T, r *replica, o Options, records int) (acked []string, err error) {
 	t.Helper()
 	o.Acknowledged = func(b *Batch, _ time.Time) {
@@ -62,7 +62,7 @@ func run(t *testing.T, r *replica, o Options, records int) (acked []string, err 
 	return acked, err
 }
 
-// counted returns "0" to n-1.
+// counted returns the decimal strings from 0 to n-1.
 func counted(n int) []string {
 	var all []string
 	for i := range n {
@@ -77,7 +77,7 @@ func TestWriter_ExactlyOnceInOrderUnderFaults(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			often := 2 + random.IntN(20)
-			// A quarter of the brokers are as old as those that know one batch again.
+			// A quarter of the seeds simulate an old broker that caches only one batch.
 			r := &replica{cacheSize: []int{0, 0, 0, 1}[seed%4], fault: func() fault {
 				if random.IntN(often) > 0 {
 					return noFault
@@ -85,7 +85,7 @@ func TestWriter_ExactlyOnceInOrderUnderFaults(t *testing.T) {
 				return fault(random.IntN(int(numFaults)))
 			}}
 			acked, err := run(t, r, options(), records)
-			time.Sleep(time.Second) // what was delayed has arrived
+			time.Sleep(time.Second) // let delayed appends complete
 			if err != nil {
 				t.Fatalf("seed %d: %v", seed, err)
 			}
@@ -99,7 +99,7 @@ func TestWriter_ExactlyOnceInOrderUnderFaults(t *testing.T) {
 	}
 }
 
-// The test above must be able to fail: without idempotence it does.
+// This control shows that the test above can fail: without idempotence, the same faults cause duplicates.
 func TestWriter_DuplicatesWithoutIdempotence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := 0
@@ -235,11 +235,11 @@ func TestWriter_CancelReportsUnacknowledgedRecords(t *testing.T) {
 func TestWriter_ReportsOutOfOrderAcksOnFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := options()
-		o.BatchSize = 1 // a record a batch
+		o.BatchSize = 1 // one record per batch
 		n := 0
 		r := &replica{fault: func() fault { n++; return []fault{noFault, noFault, timedOut}[min(n, 3)-1] }}
 		r.refuse = func(b batchID) error {
-			if n > 7 { // nothing more is taken once the rest of the window has been
+			if n > 7 { // reject everything after the rest of the window has been appended
 				return sarama.ErrNotEnoughReplicas
 			}
 			return nil
@@ -265,7 +265,7 @@ func TestWriter_BusyOnceEnoughBatchesAreInFlight(t *testing.T) {
 	o := options()
 	o.Batches = maxInFlight
 	w := newWriter(&replica{}, 0, o)
-	for n := range busyBatches + 1 { // the last is the one that is filled
+	for n := range busyBatches + 1 { // one extra for the batch that is being filled
 		if w.Busy() {
 			t.Errorf("it is busy with %d batches on their way, want that from %d on", max(0, n-1), busyBatches)
 		}

@@ -1,4 +1,5 @@
-// Package rights lists who may do what in a closed cluster, and whether that was declared.
+// Package rights lists the users and ACLs of a secured cluster and reports whether each is declared in the
+// stack file.
 package rights
 
 import (
@@ -13,28 +14,29 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Right is one rule of Kafka's authorizer. Fields are only ever added.
+// Binding is one ACL binding in Kafka's authorizer. Its JSON form is stable: fields are only ever added.
 type Binding struct {
-	// User is the name in the principal User:NAME; of a certificate that is no user's, its whole subject.
+	// User is the name in the principal User:NAME. For a certificate that does not belong to a user, it is the
+	// full subject.
 	User string `json:"user"`
 	access.ACL
-	// Declared says that the rule follows from the stack file.
+	// Declared is true if the ACL comes from the stack file.
 	Declared bool `json:"declared"`
 }
 
-// Look lists the rules of a user, or of all where that is "", in order.
+// List returns the sorted ACLs of a user, or of all users if user is empty.
 func List(ctx context.Context, s *connect.Session, user string) ([]Binding, error) {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer admin.Close() //nolint:errcheck // it was only asked
+	defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
 	principal := ""
 	if user != "" {
 		principal = access.Principal(user)
 	}
 	rules, err := admin.Rules(ctx, principal)
-	if errors.Is(err, cluster.ErrOpenCluster) { // which says all
+	if errors.Is(err, cluster.ErrOpenCluster) { // drop the wrapping, because this error is self-explanatory
 		err = cluster.ErrOpenCluster
 	}
 	all := []Binding{}
@@ -55,18 +57,18 @@ func declares(c inventory.Cluster, r access.Rule) bool {
 	})
 }
 
-// Undeclared returns those that nobody declared.
+// Undeclared returns the ACLs that are not declared in the stack file.
 func Undeclared(all []Binding) []Binding {
 	return slices.DeleteFunc(slices.Clone(all), func(r Binding) bool { return r.Declared })
 }
 
-// Delete deletes rules.
+// Delete deletes the given ACLs.
 func Delete(ctx context.Context, s *connect.Session, all []Binding) error {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return err
 	}
-	defer admin.Close() //nolint:errcheck // the answers have come
+	defer admin.Close() //nolint:errcheck // best-effort cleanup
 	byUser := map[string][]access.ACL{}
 	for _, r := range all {
 		byUser[r.User] = append(byUser[r.User], r.ACL)
@@ -81,27 +83,27 @@ func Delete(ctx context.Context, s *connect.Session, all []Binding) error {
 	return nil
 }
 
-// User is somebody who can log in, or has rights. Fields are only ever added.
+// User is a principal that has credentials or ACLs. Its JSON form is stable: fields are only ever added.
 type User struct {
 	Name string `json:"name"`
-	// Passwords are the mechanisms for which the user has one; two during a rotation. Without any, the user
-	// logs in by certificate.
+	// Passwords lists the SCRAM mechanisms for which the user has a password. There are two during a rotation.
+	// If the list is empty, the user authenticates with a certificate.
 	Passwords []string `json:"passwords"`
-	// RefusedBy are machines whose brokers refuse the user's password, which ops up mends.
+	// RefusedBy lists the machines whose brokers reject the user's password. Run ops up to repair them.
 	RefusedBy []string `json:"refusedBy,omitempty"`
-	// Rights counts the rules about the user.
+	// Rights is the number of ACLs that apply to the user.
 	Rights int `json:"rights"`
-	// Quotas are the user's limits, also those that nobody declared.
+	// Quotas holds the user's quotas, including undeclared ones.
 	Quotas map[string]float64 `json:"quotas,omitempty"`
-	// Declared says that the stack file has the user, or a job that logs in so.
+	// Declared is true if the stack file declares the user, or a job that authenticates as the user.
 	Declared bool `json:"declared"`
-	// OfBrokers says that the brokers log in to each other as this user, and ops to them.
+	// OfBrokers is true if this is the inter-broker user, which ops also uses to authenticate.
 	OfBrokers bool `json:"ofBrokers,omitempty"`
-	// elsewhere says that others may let the user in, too: the listeners are theirs.
+	// externalAuth is true if the cluster has custom listeners, which may authenticate the user by other means.
 	externalAuth bool
 }
 
-// Users lists the users of a cluster, by name.
+// Users lists the users of a cluster, sorted by name.
 func Users(ctx context.Context, s *connect.Session) ([]User, error) {
 	rules, err := List(ctx, s, "")
 	if err != nil {
@@ -111,7 +113,7 @@ func Users(ctx context.Context, s *connect.Session) ([]User, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer admin.Close() //nolint:errcheck // it was only asked
+	defer admin.Close() //nolint:errcheck // read-only; a close error is harmless
 	passwords, err := admin.Passwords(ctx)
 	if err != nil {
 		return nil, err
@@ -131,7 +133,7 @@ func Users(ctx context.Context, s *connect.Session) ([]User, error) {
 	return all, err
 }
 
-// Tried returns the users with the machines whose brokers refuse their passwords.
+// CheckPasswords tries each known password on every broker and returns the users with RefusedBy filled in.
 func CheckPasswords(ctx context.Context, s *connect.Session, all []User) ([]User, error) {
 	refused, _, err := s.TryPasswords(ctx)
 	for _, r := range refused {
@@ -142,7 +144,8 @@ func CheckPasswords(ctx context.Context, s *connect.Session, all []User) ([]User
 	return all, err
 }
 
-// Remove takes rights, passwords and quotas from a user, rights first, so that open connections can do nothing.
+// Remove deletes a user's ACLs, passwords and quotas. It deletes the ACLs first, so that open connections lose
+// access immediately.
 func Remove(ctx context.Context, s *connect.Session, u User) error {
 	rules, err := List(ctx, s, u.Name)
 	if err != nil {
@@ -155,7 +158,7 @@ func Remove(ctx context.Context, s *connect.Session, u User) error {
 	if err != nil {
 		return err
 	}
-	defer admin.Close() //nolint:errcheck // the answers have come
+	defer admin.Close() //nolint:errcheck // best-effort cleanup
 	for _, mechanism := range u.Passwords {
 		if err := admin.RevokePassword(ctx, u.Name, mechanism); err != nil {
 			return err

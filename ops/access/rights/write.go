@@ -13,7 +13,7 @@ import (
 	"weir/provision/kafka/access"
 )
 
-// Write writes rules for people.
+// Write writes ACLs as a table.
 func Write(w io.Writer, all []Binding, style table.Style) error {
 	if len(all) == 0 {
 		_, err := fmt.Fprintln(w, "no rights: only the cluster's own brokers and ops may do anything")
@@ -32,7 +32,7 @@ func Write(w io.Writer, all []Binding, style table.Style) error {
 	return err
 }
 
-// WriteUsers writes users for people.
+// WriteUsers writes users as a table.
 func WriteUsers(w io.Writer, all []User, style table.Style) error {
 	if len(all) == 0 {
 		_, err := fmt.Fprintln(w, "no user; declare one in the stack file, under users, or: ops user add NAME")

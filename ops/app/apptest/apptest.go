@@ -1,4 +1,4 @@
-// Package apptest has what tests of commands share.
+// Package apptest provides helpers for testing ops commands.
 package apptest
 
 import (
@@ -16,13 +16,14 @@ import (
 	"weir/testenv/child"
 )
 
-// Asked returns an app whose user gives these answers; without answers it has no terminal.
+// WithInput returns an App that reads the given input at its prompts, and a buffer that captures its stderr. If
+// input is empty, the App is non-interactive.
 func WithInput(input string) (*app.App, *strings.Builder) {
 	var stderr strings.Builder
 	return &app.App{Console: &ui.Console{In: strings.NewReader(input), Interactive: input != "", Out: io.Discard, Err: &stderr, Now: time.Now}}, &stderr
 }
 
-// EngineProject returns a project with Pulumi's own CLI.
+// EngineProject returns a project that has the real Pulumi CLI installed.
 func EngineProject(t *testing.T) drive.Project {
 	t.Helper()
 	cli, root := child.Program(t, "pulumi"), t.TempDir()

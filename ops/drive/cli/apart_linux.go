@@ -5,9 +5,9 @@ import (
 	"syscall"
 )
 
-// apart gives the CLI a process group of its own, so that Ctrl-C reaches it
-// once, through us: a second signal makes it drop what it is doing. Where we
-// are killed, it is asked to stop too, instead of running on unseen.
+// setProcessGroup runs the CLI in a separate process group, so that Ctrl-C reaches it only once, forwarded by
+// ops. A second signal would make it abort immediately. If ops is killed, the CLI gets SIGINT instead of
+// continuing in the background.
 func setProcessGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGINT}
 }

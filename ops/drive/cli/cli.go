@@ -1,5 +1,5 @@
-// Package cli runs Pulumi's CLI, for stacks whose state or secrets only that can open: those in S3, GCS, Azure or
-// Pulumi Cloud, and those encrypted with a key of somebody's cloud. It is installed at its first use.
+// Package cli runs the Pulumi CLI for stacks that the in-process engine cannot handle: stacks stored in S3,
+// GCS, Azure or Pulumi Cloud, and stacks encrypted with a cloud KMS key. The CLI is installed on first use.
 package cli
 
 import (
@@ -25,39 +25,39 @@ import (
 // Variable is an environment variable.
 type Variable struct{ Name, Value string }
 
-// CLI runs the CLI in a project. The SDK's own runner kills the engine after ten seconds, asks for its
-// version at each start, which costs 0.4 s, and hands the user's own PULUMI_ variables on.
+// CLI runs the Pulumi CLI in a project. It replaces the SDK's runner, which kills the engine ten seconds after
+// an interrupt, spends 0.4 s checking the version at every start, and passes on the user's PULUMI_ variables.
 type CLI struct {
-	// Dir is the project's directory, and Bin one in which the CLI is looked for before PATH.
+	// Dir is the project directory. Bin is a directory that is searched for the CLI before PATH.
 	Dir, Bin string
-	// Grace is the time that the CLI has to end after an interruption.
+	// Grace is how long the CLI gets to exit after an interrupt.
 	Grace time.Duration
-	// Variables are its environment's, beside the user's that are not Pulumi's.
+	// Variables are added to the user's environment, from which all Pulumi variables are removed first.
 	Variables []Variable
-	// Say reports that it is being installed.
+	// Say receives progress messages while the CLI is being installed.
 	Say func(string)
 
 	path string
-	// killed says that a signal ended the last command.
+	// killed is true if the last command was terminated by a signal.
 	killed bool
 }
 
-// ErrKilled says that a signal ended the CLI; on Linux that is mostly the kernel's, out of memory.
+// ErrKilled indicates that the CLI was terminated by a signal. On Linux, the usual cause is the OOM killer.
 var ErrKilled = errors.New("the engine, process pulumi, was killed, perhaps as this computer ran out of memory (dmesg tells); what was done is kept, and the next run continues from there")
 
-// With returns the CLI with more variables.
+// With returns a copy of the CLI with additional environment variables.
 func (c *CLI) With(more ...Variable) *CLI {
 	with := *c
 	with.Variables = slices.Concat(c.Variables, more)
 	return &with
 }
 
-// Ask runs a command and returns what it printed.
+// Output runs a command and returns its standard output.
 func (c *CLI) Output(ctx context.Context, args ...string) (string, error) {
 	return c.OutputWithStdin(ctx, "", args...)
 }
 
-// Tell is like Ask, with an input, which no other user of this computer can read.
+// OutputWithStdin is like Output, but passes input on stdin, which other local users cannot read.
 func (c *CLI) OutputWithStdin(ctx context.Context, input string, args ...string) (string, error) {
 	stdout, stderr, _, err := c.run(ctx, strings.NewReader(input), nil, nil, nil, args...)
 	if err != nil {
@@ -66,9 +66,9 @@ func (c *CLI) OutputWithStdin(ctx context.Context, input string, args ...string)
 	return stdout, nil
 }
 
-// Error is the failure of a command.
+// Error describes a failed CLI command.
 type Error struct {
-	// Command is its beginning, and Said what it wrote.
+	// Command holds the first words of the command, and Said its error output.
 	Command, Said string
 	Err           error
 }
@@ -77,20 +77,21 @@ func (e *Error) Error() string { return fmt.Sprintf("pulumi %s: %v: %s", e.Comma
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// Lock is the lock of a run that changes a stack, as Pulumi's file backend writes it.
+// Lock is a stack lock in the format of Pulumi's file backend.
 type Lock struct {
 	PID   int       `json:"pid"`
 	Who   string    `json:"username"`
 	On    string    `json:"hostname"`
 	Since time.Time `json:"timestamp"`
-	// Space names the processes among which PID is one. The CLI writes none.
+	// Space identifies the boot and PID namespace that PID belongs to. The Pulumi CLI does not set it.
 	Space string `json:"weirSpace,omitempty"`
 }
 
-// heldBy matches what the CLI says of each lock (pkg/v3/backend/diy/lock.go).
+// heldBy matches the description of a lock in the CLI's error message (see pkg/v3/backend/diy/lock.go).
 var heldBy = regexp.MustCompile(`: created by (.*)@(\S+) \(pid (\d+)\) at (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:Z|[+-]\d\d:\d\d))`)
 
-// Locks returns the locks for which the CLI refused a command. Pulumi Cloud names none.
+// Locks reports whether the CLI refused a command because the stack is locked, and returns the locks. Pulumi
+// Cloud does not list them.
 func Locks(err error) (all []Lock, refused bool) {
 	e, ours := errors.AsType[*Error](err)
 	if !ours {
@@ -104,24 +105,24 @@ func Locks(err error) (all []Lock, refused bool) {
 		l := Lock{Who: m[1], On: m[2]}
 		l.PID, _ = strconv.Atoi(m[3])
 		l.Since, _ = time.Parse(time.RFC3339, m[4])
-		if !slices.Contains(all, l) { // it may be said twice
+		if !slices.Contains(all, l) { // a lock may be listed twice
 			all = append(all, l)
 		}
 	}
 	return all, true
 }
 
-// Version returns the version of the SDK, which decides what the CLI is asked to do. A CLI that
-// is too old fails with an unknown flag, and that is shown.
+// Version returns the SDK's version, which determines the flags that the Automation API passes. A CLI that is
+// too old fails with an unknown flag error, which is shown to the user.
 func (c *CLI) Version() semver.Version { return sdk.Version }
 
-// Run runs one command for the Automation API. The parameters are auto.PulumiCommand's.
+// Run implements auto.PulumiCommand for the Automation API.
 func (c *CLI) Run(ctx context.Context, _ string, stdin io.Reader, stdouts, stderrs []io.Writer,
 	env []string, args ...string,
 ) (string, string, int, error) {
 	if len(args) > 1 && args[0] == "stack" && args[1] == "history" {
-		// The Automation API ends each operation by asking for a summary that is not used here.
-		// The events have reported it already, 0.4 s earlier.
+		// The Automation API fetches a summary after each operation. Skip that to save 0.4 s, because the
+		// events already contain the same information.
 		return "[]", "", 0, nil
 	}
 	return c.run(ctx, stdin, stdouts, stderrs, env, args...)
@@ -145,7 +146,7 @@ func (c *CLI) run(ctx context.Context, stdin io.Reader, stdouts, stderrs []io.Wr
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = c.Grace
 	setProcessGroup(cmd)
-	// The signal of apart comes when the thread ends that started the CLI.
+	// Pdeathsig fires when the thread that started the CLI exits, so pin this goroutine to its thread.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	err := cmd.Run()
@@ -154,15 +155,15 @@ func (c *CLI) run(ctx context.Context, stdin io.Reader, stdouts, stderrs []io.Wr
 	return stdout.String(), stderr.String(), cmd.ProcessState.ExitCode(), err
 }
 
-// without returns the user's environment without settings of Pulumi, which belong to other projects: a passphrase
-// of theirs would even take precedence over our file.
+// withoutPulumiVars removes the user's Pulumi variables, which may be meant for other projects.
+// PULUMI_CONFIG_PASSPHRASE would even override the project's passphrase file.
 func withoutPulumiVars(environ []string) []string {
 	return slices.DeleteFunc(environ, func(v string) bool { return strings.HasPrefix(v, "PULUMI_") })
 }
 
-// offline makes the CLI fail instead of asking a question that would not be shown. It also
-// replaces the name localhost by its address: for a name, gRPC asks a name server for a load
-// balancer, and waits if none answers.
+// offline adds --non-interactive, so that the CLI fails instead of waiting at a hidden prompt. It also replaces
+// localhost with 127.0.0.1, because for a hostname gRPC looks up a load balancer in DNS, and hangs if no name
+// server responds.
 func offline(args []string) []string {
 	out := []string{"--non-interactive"}
 	for _, arg := range args {
@@ -174,7 +175,7 @@ func offline(args []string) []string {
 	return out
 }
 
-// find sets the CLI's path, and installs it where it is neither in Bin nor on PATH.
+// find locates the CLI, and installs it if it is neither in Bin nor on PATH.
 func (c *CLI) find(ctx context.Context) (err error) {
 	if c.path != "" {
 		return nil

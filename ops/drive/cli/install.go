@@ -12,16 +12,16 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/auto"
 )
 
-// installTimeout bounds the download of about 100 MB.
+// installTimeout limits the download, which is about 100 MB.
 const installTimeout = 10 * time.Minute
 
-// installDir returns the directory in which the CLI is installed for this user. Each version has its own.
+// installDir returns the per-user, per-version directory that the CLI is installed in.
 func installDir() (string, error) {
 	cache, err := os.UserCacheDir()
 	return filepath.Join(cache, "weir", "pulumi-"+sdk.Version.String()), err
 }
 
-// install fetches the CLI from Pulumi's site, as its SDK does, and returns its path.
+// install downloads the CLI from Pulumi's website using the SDK's installer, and returns its path.
 func install(ctx context.Context, dir string, notify func(string)) (string, error) {
 	path := filepath.Join(dir, "bin", "pulumi")
 	notify(fmt.Sprintf("this stack needs the Pulumi CLI, which is not on PATH: installing version %s in %s, once", sdk.Version, dir))
@@ -34,7 +34,7 @@ func install(ctx context.Context, dir string, notify func(string)) (string, erro
 	return path, nil
 }
 
-// build builds the CLI from its Go module, for computers that do not reach Pulumi's site.
+// build compiles the CLI from its Go module, for hosts that cannot reach Pulumi's website.
 func build(ctx context.Context, path string, notify func(string)) error {
 	if _, err := exec.LookPath("go"); err != nil {
 		return err
@@ -44,7 +44,7 @@ func build(ctx context.Context, path string, notify func(string)) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // a few kilobytes may stay
+	defer os.RemoveAll(dir) //nolint:errcheck // best effort; the directory is only a few kilobytes
 	const program = "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi"
 	version := "v" + sdk.Version.String()
 	for _, args := range [][]string{

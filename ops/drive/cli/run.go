@@ -15,8 +15,8 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 )
 
-// Operate has the engine carry an operation out on a stack that exists; a dry one changes nothing. watch receives its
-// events, from one goroutine.
+// Operate runs an operation on an existing stack. A dry run changes nothing. watch receives the engine's events
+// from a single goroutine.
 func (c *CLI) Operate(ctx context.Context, stack string, program pulumi.RunFunc, kind apitype.UpdateKind, dry bool, watch func(events.EngineEvent)) error {
 	local, err := auto.NewLocalWorkspace(ctx, auto.WorkDir(c.Dir), auto.Program(program), auto.Pulumi(c))
 	if err != nil {
@@ -62,8 +62,8 @@ func (c *CLI) Operate(ctx context.Context, stack string, program pulumi.RunFunc,
 	return &Error{Command: string(kind), Said: stderr.String(), Err: err}
 }
 
-// listen takes events until the stream is closed, or the operation has ended: one that fails before its first event
-// leaves the stream open.
+// listen forwards events until the stream is closed or the operation finishes. An operation that fails before
+// its first event never closes the stream.
 func listen(stream <-chan events.EngineEvent, finished <-chan struct{}, watch func(events.EngineEvent)) {
 	for {
 		select {
@@ -78,13 +78,14 @@ func listen(stream <-chan events.EngineEvent, finished <-chan struct{}, watch fu
 	}
 }
 
-// unasked is a workspace that asks the CLI nothing that is not needed: each question takes 0.4 s.
+// minimalWorkspace is a workspace that skips unnecessary CLI calls, each of which takes 0.4 s.
 type minimalWorkspace struct{ auto.Workspace }
 
-// SelectStack does not select, for that is shared with a person at a terminal: every command names its stack.
+// SelectStack does nothing, because the selection is shared with the user's terminal. Every command names its
+// stack explicitly.
 func (*minimalWorkspace) SelectStack(context.Context, string) error { return nil }
 
-// StackOutputs answers nothing: what is needed of them is read when it is needed.
+// StackOutputs returns no outputs. They are read separately when they are needed.
 func (*minimalWorkspace) StackOutputs(context.Context, string) (auto.OutputMap, error) {
 	return nil, nil
 }

@@ -1,6 +1,6 @@
-// Package engine runs Pulumi's engine in this process, on a stack whose state is a file. It leaves the
-// file, its backup and its history as Pulumi's CLI does, so that both can work on a stack in turn. The
-// caller has the stack's lock.
+// Package engine runs the Pulumi engine in-process on a stack with a file backend. It writes the state file,
+// backups and history in the same format as the Pulumi CLI, so that the two can be used interchangeably. The
+// caller must hold the stack's lock.
 package engine
 
 import (
@@ -38,46 +38,46 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
 )
 
-// organization is that of all stacks whose states are files.
+// organization is the fixed organization name that file backends use.
 const organization = "organization"
 
-// Stack is a stack, with what it takes to work on it.
+// Stack holds everything that the engine needs to operate on a stack.
 type Stack struct {
 	Name string
-	// Project is the project's file, File that of the stack, and State that with its state. History is the
-	// directory for what was done, and Backups that for copies of the state.
+	// Project, File and State are the paths of the project file, the stack file and the state file. History and
+	// Backups are the directories for the operation history and the state backups.
 	Project, File, State, History, Backups string
-	// Keys open the secrets, and Salt names the key for new ones.
+	// Keys decrypts the secrets, and Salt selects the key for new ones.
 	Keys Keys
 	Salt string
 	// Program declares the resources.
 	Program pulumi.RunFunc
-	// Grace is the time in which a step under way has to end after an interruption. If it were cut off, its outcome
-	// would be unknown.
+	// Grace is how long a running step gets to finish after an interrupt. Aborting the step would leave its
+	// outcome unknown.
 	Grace time.Duration
 }
 
-// operation is one of the engine's.
+// operation is the signature of the engine's Update, Refresh and Destroy functions.
 type operation func(engine.UpdateInfo, *engine.Context, engine.UpdateOptions, bool) (*deploy.Plan, display.ResourceChanges, error)
 
-// operations maps each kind to the engine's function.
+// operations maps each update kind to its engine function.
 var operations = map[apitype.UpdateKind]operation{
 	apitype.UpdateUpdate: engine.Update, apitype.RefreshUpdate: engine.Refresh, apitype.DestroyUpdate: engine.Destroy,
 }
 
 func init() {
-	version.Version = "v" + sdk.Version.String() // states name it; a linker sets it for the CLI
+	version.Version = "v" + sdk.Version.String() // recorded in the state; the CLI sets it at link time
 }
 
-// Run carries an operation out; a dry one changes nothing. watch receives the engine's events, from one
-// goroutine. The end of ctx interrupts it: the steps under way end, and are saved.
+// Run executes an operation. A dry run changes nothing. watch receives the engine's events from a single
+// goroutine. Canceling ctx interrupts the operation: running steps finish, and their results are saved.
 func (s Stack) Run(ctx context.Context, kind apitype.UpdateKind, dry bool, watch func(events.EngineEvent)) error {
 	at, err := s.target(ctx)
 	if err != nil {
 		return err
 	}
 	running, source := cancel.NewContext(context.WithoutCancel(ctx))
-	defer source.Terminate() // ends what the engine has started
+	defer source.Terminate() // stops anything that the engine has started
 	defer context.AfterFunc(ctx, func() {
 		source.Cancel()
 		time.AfterFunc(s.Grace, source.Terminate)
@@ -85,7 +85,7 @@ func (s Stack) Run(ctx context.Context, kind apitype.UpdateKind, dry bool, watch
 	stream, drained := make(chan engine.Event), make(chan struct{})
 	go func() {
 		defer close(drained)
-		for e := <-stream; e.Type != engine.CancelEvent; e = <-stream { // which is always the last one
+		for e := <-stream; e.Type != engine.CancelEvent; e = <-stream { // CancelEvent is always the last event
 			if out, ok := convert(e); ok {
 				watch(events.EngineEvent{EngineEvent: out})
 			}
@@ -99,7 +99,7 @@ func (s Stack) Run(ctx context.Context, kind apitype.UpdateKind, dry bool, watch
 	}
 	start := time.Now()
 	_, changes, err := operations[kind](at, with, engine.UpdateOptions{
-		Parallel: int32(4 * runtime.GOMAXPROCS(0)), // as the CLI's
+		Parallel: int32(4 * runtime.GOMAXPROCS(0)), // same as the CLI's default
 		Refresh:  true, SkipPluginPreInstall: true, HostFactory: s.host,
 	}, dry)
 	<-drained
@@ -109,14 +109,14 @@ func (s Stack) Run(ctx context.Context, kind apitype.UpdateKind, dry bool, watch
 	return errors.Join(err, k.Close(), s.record(at, kind, start, changes, err))
 }
 
-// target reads the files of the project, the stack and its state.
+// target loads the project file, the stack file and the state.
 func (s Stack) target(ctx context.Context) (engine.UpdateInfo, error) {
 	zero := engine.UpdateInfo{}
 	project, err := workspace.LoadProject(s.Project)
 	if err != nil {
 		return zero, err
 	}
-	project.Main = "" // it is in this process, as is weir's provider
+	project.Main = "" // the program runs in-process, as does weir's provider
 	if project.Plugins != nil {
 		project.Plugins.Providers = slices.DeleteFunc(project.Plugins.Providers, func(p workspace.PluginOptions) bool { return p.Name == "weir" })
 	}
@@ -145,13 +145,14 @@ func (s Stack) fullName(project *workspace.Project) tokens.QName {
 	return tokens.QName(organization + "/" + string(project.Name) + "/" + s.Name)
 }
 
-// host returns Pulumi's own host of plugins, which runs the program in this process.
+// host returns Pulumi's standard plugin host, wrapped to run the program in-process.
 func (s Stack) host(ctx context.Context, messages, status diag.Sink, debug plugin.DebugContext) (plugin.Host, error) {
 	inner, err := host.New(ctx, messages, status, debug, nil, nil, nil, nil)
 	return programHost{inner, s.Program}, err
 }
 
-// convert returns an event in the form in which the CLI tells it, without what ops does not read.
+// convert converts an engine event to the API form that the CLI emits, omitting the parts that ops does not
+// use.
 func convert(e engine.Event) (out apitype.EngineEvent, ok bool) {
 	switch p := e.Payload().(type) {
 	case engine.DiagEventPayload:
@@ -180,17 +181,17 @@ func convert(e engine.Event) (out apitype.EngineEvent, ok bool) {
 func metadata(m engine.StepEventMetadata) apitype.StepEventMetadata {
 	out := apitype.StepEventMetadata{Op: apitype.OpType(m.Op), URN: string(m.URN), Type: string(m.Type)}
 	if m.New != nil {
-		outputs, _ := stack.SerializeProperties(context.Background(), m.New.Outputs, config.BlindingCrypter, false) // which hides secrets, and does not fail
+		outputs, _ := stack.SerializeProperties(context.Background(), m.New.Outputs, config.BlindingCrypter, false) // BlindingCrypter masks secrets and never fails
 		out.New = &apitype.StepEventStateMetadata{URN: out.URN, Type: out.Type, Outputs: outputs}
 	}
 	return out
 }
 
-// Keys has the file with a passphrase, which opens secrets.
+// Keys derives encryption keys from the passphrase in File.
 type Keys struct{ File string }
 
-// Of returns the key for a salt, as stack files and states have it. Deriving it takes a second, once in the
-// life of a process.
+// Of returns the secrets manager for a salt from a stack file or state. Deriving the key takes a second, but
+// happens only once per process.
 func (k Keys) Of(salt string) (secrets.Manager, error) {
 	text, err := os.ReadFile(k.File)
 	if err != nil {
@@ -200,10 +201,10 @@ func (k Keys) Of(salt string) (secrets.Manager, error) {
 	if err != nil {
 		return nil, err
 	}
-	return stack.NewBatchingCachingSecretsManager(key), nil // what does not change keeps its ciphertext
+	return stack.NewBatchingCachingSecretsManager(key), nil // unchanged secrets keep their ciphertext
 }
 
-// New returns a new salt.
+// New generates a new salt.
 func (k Keys) New() (salt string, err error) {
 	text, err := os.ReadFile(k.File)
 	if err != nil {
@@ -213,7 +214,7 @@ func (k Keys) New() (salt string, err error) {
 	return salt, err
 }
 
-// OfType returns the key of a state.
+// OfType returns the secrets manager described in a state.
 func (k Keys) OfType(_ context.Context, kind string, state json.RawMessage) (secrets.Manager, error) {
 	var s struct{ Salt string }
 	if kind != passphrase.Type {
@@ -225,36 +226,38 @@ func (k Keys) OfType(_ context.Context, kind string, state json.RawMessage) (sec
 	return k.Of(s.Salt)
 }
 
-// programHost runs a program in the place of a language's runtime. Providers are another's.
+// programHost is a plugin host that runs the program in-process instead of starting a language runtime. It
+// delegates everything else to the embedded host.
 type programHost struct {
 	plugin.Host
 	program pulumi.RunFunc
 }
 
-// LanguageRuntime is called for the program.
+// LanguageRuntime returns the in-process runtime for the program.
 func (h programHost) LanguageRuntime(*plugin.Context, string) (plugin.LanguageRuntime, error) {
 	return language{program: h.program, engine: h.ServerAddr()}, nil
 }
 
-// language runs the program. The engine calls none of the methods that are missing.
+// language is a LanguageRuntime that runs the program in-process. The engine never calls the methods that it
+// does not implement.
 type language struct {
 	plugin.LanguageRuntime
 	program pulumi.RunFunc
 	engine  string
 }
 
-// Close does nothing, as the program has ended.
+// Close does nothing, because the program has already returned.
 func (language) Close() error { return nil }
 
-// Cancel does nothing: the engine answers a program no more once it is interrupted.
+// Cancel does nothing, because an interrupted engine stops serving the program anyway.
 func (language) Cancel(context.Context) error { return nil }
 
-// GetRequiredPackages names none: the engine attaches to the provider that runs.
+// GetRequiredPackages returns no packages, because the engine attaches to the running provider.
 func (language) GetRequiredPackages(context.Context, plugin.ProgramInfo) ([]workspace.PackageDescriptor, []workspace.PackageSpec, error) {
 	return nil, nil, nil
 }
 
-// Run runs the program, and returns its failure.
+// Run runs the program and returns its error message, if any.
 func (l language) Run(ctx context.Context, info plugin.RunInfo) (failure string, bail bool, err error) {
 	defer func() {
 		if r := recover(); r != nil {

@@ -29,7 +29,7 @@ import (
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 )
 
-// checkpoint reads the state's file.
+// checkpoint reads the state file.
 func (s Stack) checkpoint() (*apitype.CheckpointV3, error) {
 	text, err := os.ReadFile(s.State)
 	if err != nil {
@@ -39,7 +39,7 @@ func (s Stack) checkpoint() (*apitype.CheckpointV3, error) {
 	return saved, err
 }
 
-// snapshot returns the state. Its secrets are opened, and new ones get the key.
+// snapshot loads and decrypts the state. An empty state uses key for its secrets.
 func (s Stack) snapshot(ctx context.Context, key secrets.Manager) (*deploy.Snapshot, error) {
 	saved, err := s.checkpoint()
 	if err != nil {
@@ -49,13 +49,13 @@ func (s Stack) snapshot(ctx context.Context, key secrets.Manager) (*deploy.Snaps
 	if err != nil {
 		return nil, err
 	}
-	if base == nil { // nothing was done yet
+	if base == nil { // no operation has run yet
 		return &deploy.Snapshot{SecretsManager: key}, nil
 	}
 	return base, base.VerifyIntegrity()
 }
 
-// Outputs returns what the program exported last, secrets in plain text.
+// Outputs returns the stack's latest outputs with secrets decrypted.
 func (s Stack) Outputs(ctx context.Context) (map[string]any, error) {
 	saved, err := s.checkpoint()
 	if err != nil || saved.Latest == nil {
@@ -65,10 +65,11 @@ func (s Stack) Outputs(ctx context.Context) (map[string]any, error) {
 	return outputs.MapRepl(nil, unwrapSecret), err
 }
 
-// neighbours reads the outputs of other stacks at the same place, to which a user's program may refer.
+// siblingStacks resolves a custom program's references to other stacks in the same backend.
 type siblingStacks struct{ Stack }
 
-// GetStackOutputs takes the name of a stack of this project, or organization/PROJECT/STACK.
+// GetStackOutputs returns the outputs of a stack. name is either a stack in this project or
+// organization/PROJECT/STACK.
 func (n siblingStacks) GetStackOutputs(ctx context.Context, name string, _ func(error) error) (property.Map, error) {
 	parts := strings.Split(name, "/")
 	dir := filepath.Dir(n.State)
@@ -84,12 +85,12 @@ func (n siblingStacks) GetStackOutputs(ctx context.Context, name string, _ func(
 	return resource.FromResourcePropertyMap(outputs), err
 }
 
-// GetStackResourceOutputs always fails: Pulumi's SDKs no longer ask for it.
+// GetStackResourceOutputs always fails. Current Pulumi SDKs no longer call it.
 func (siblingStacks) GetStackResourceOutputs(context.Context, string) (property.Map, error) {
 	return property.Map{}, errors.New("only Pulumi's CLI tells the resources of another stack")
 }
 
-// open returns what a secret hides.
+// unwrapSecret returns the plaintext of a secret property value.
 func unwrapSecret(value resource.PropertyValue) (any, bool) {
 	if !value.IsSecret() {
 		return nil, false
@@ -97,18 +98,18 @@ func unwrapSecret(value resource.PropertyValue) (any, bool) {
 	return value.SecretValue().Element.MapRepl(nil, unwrapSecret), true
 }
 
-// keeper saves the state before and after each step that changes something.
+// snapshotManager saves the state before and after each mutating step.
 type snapshotManager struct {
 	stack Stack
 	name  tokens.QName
-	base  *deploy.Snapshot // the engine changes it in place
+	base  *deploy.Snapshot // modified in place by the engine
 
 	mu    sync.Mutex
 	steps engine.JournalEntries
 	saved bool
 }
 
-// add notes what a step has come to.
+// add appends a journal entry for a step, and saves the state if save is true.
 func (k *snapshotManager) add(kind engine.TestJournalEntryKind, step deploy.Step, save bool) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -119,17 +120,17 @@ func (k *snapshotManager) add(kind engine.TestJournalEntryKind, step deploy.Step
 	return k.save()
 }
 
-// changes says that a step does more than look.
+// mutates reports whether a step changes anything.
 func mutates(step deploy.Step) bool {
 	return step.Op() != deploy.OpSame && step.Op() != deploy.OpRefresh
 }
 
-// BeginMutation notes that a step begins: if this process is killed, the state tells.
+// BeginMutation records the start of a step, so that it shows up as pending if this process is killed.
 func (k *snapshotManager) BeginMutation(step deploy.Step) (engine.SnapshotMutation, error) {
 	return k, k.add(engine.TestJournalEntryBegin, step, mutates(step))
 }
 
-// End notes that a step has ended.
+// End records the result of a step.
 func (k *snapshotManager) End(step deploy.Step, done bool) error {
 	kind := engine.TestJournalEntryFailure
 	if done {
@@ -138,25 +139,26 @@ func (k *snapshotManager) End(step deploy.Step, done bool) error {
 	return k.add(kind, step, mutates(step))
 }
 
-// RegisterResourceOutputs notes the outputs of the program or of a component.
+// RegisterResourceOutputs records the outputs of the stack or of a component resource.
 func (k *snapshotManager) RegisterResourceOutputs(step deploy.Step) error {
 	was, is := step.Old(), step.New()
 	return k.add(engine.TestJournalEntryOutputs, step, was == nil || is == nil || !was.Outputs.DeepEquals(is.Outputs))
 }
 
-// Write, RebuiltBaseState and SetSnippets do nothing: the engine changes the base in place, and no program has snippets.
+// Write, RebuiltBaseState and SetSnippets are no-ops, because the engine modifies the base snapshot in place
+// and no program uses snippets.
 func (*snapshotManager) Write(*deploy.Snapshot) error         { return nil }
 func (*snapshotManager) RebuiltBaseState() error              { return nil }
 func (*snapshotManager) SetSnippets([]resource.Snippet) error { return nil }
 
-// Close saves what was only looked at.
+// Close saves the state, including the results of read-only steps.
 func (k *snapshotManager) Close() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.save()
 }
 
-// save writes the state: where it does not add up, too, as it tells what was done.
+// save writes the state even if it fails its integrity check, because it is the only record of the steps taken.
 func (k *snapshotManager) save() error {
 	now, broken := k.steps.Snap(k.base)
 	now.Manifest = deploy.Manifest{Time: time.Now(), Version: version.Version}
@@ -170,7 +172,7 @@ func (k *snapshotManager) save() error {
 		return err
 	}
 	file := k.stack.State
-	if !k.saved { // what was there before this run
+	if !k.saved { // back up the state from before this run
 		k.saved = true
 		if err := preserve(file, file+".bak"); err != nil {
 			return err
@@ -179,8 +181,8 @@ func (k *snapshotManager) save() error {
 	return errors.Join(broken, write(file, text))
 }
 
-// preserve keeps the content of a file under another name. The file is only ever replaced, so that a link is enough
-// where the file system has them.
+// preserve copies file to name. It uses a hard link if the file system supports it, which is safe because the
+// file is only ever replaced, never modified.
 func preserve(file, name string) error {
 	if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -195,12 +197,12 @@ func preserve(file, name string) error {
 	return write(name, text)
 }
 
-// write replaces a file whole. A new one is for its owner alone.
+// write replaces a file atomically. A new file gets mode 0600.
 func write(file string, text []byte) error {
 	return renameio.WriteFile(file, text, 0o600, renameio.WithExistingPermissions(), renameio.WithTempDir(filepath.Dir(file)))
 }
 
-// compact returns JSON as the CLI writes it.
+// compact encodes value as JSON in the same format as the CLI.
 func compact(value any) ([]byte, error) {
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
@@ -209,7 +211,7 @@ func compact(value any) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// Done is one operation in the history of a stack, as the CLI writes and shows it.
+// HistoryEntry is one operation in a stack's history, in the CLI's format.
 type HistoryEntry struct {
 	Kind            apitype.UpdateKind      `json:"kind"`
 	StartTime       int64                   `json:"startTime"`
@@ -222,7 +224,7 @@ type HistoryEntry struct {
 	ResourceChanges display.ResourceChanges `json:"resourceChanges,omitempty"`
 }
 
-// record adds an operation to the stack's history, with the state that it left.
+// record adds an operation to the stack's history, together with a copy of the resulting state.
 func (s Stack) record(at engine.UpdateInfo, kind apitype.UpdateKind, start time.Time, changed display.ResourceChanges, failed error) error {
 	done := HistoryEntry{Kind: kind, StartTime: start.Unix(), EndTime: time.Now().Unix(), Config: at.Target.Config, Result: "succeeded", ResourceChanges: changed}
 	if failed != nil {
@@ -243,7 +245,7 @@ func (s Stack) record(at engine.UpdateInfo, kind apitype.UpdateKind, start time.
 		os.MkdirAll(s.Backups, 0o700), os.WriteFile(filepath.Join(s.Backups, fmt.Sprintf("%s.%d.json", s.Name, now)), saved, 0o600))
 }
 
-// commit describes the commit that is checked out, if there is any.
+// commit returns the message and metadata of the checked-out Git commit, if any.
 func commit(dir string) (message string, about map[string]string) {
 	about = map[string]string{}
 	git := exec.Command("git", "log", "-1", "--format=%H%n%an%n%ae%n%s")

@@ -1,4 +1,4 @@
-// Package newfile writes files that must not replace another one.
+// Package newfile creates files atomically without overwriting existing ones.
 package newfile
 
 import (
@@ -9,8 +9,8 @@ import (
 	"github.com/google/renameio/v2"
 )
 
-// Write writes a file whole or not at all. One that is there is left alone, which
-// is an error that wraps fs.ErrExist.
+// Write creates a file atomically. If the file already exists, it is left unchanged and the error wraps
+// fs.ErrExist.
 func Write(file string, text []byte, mode fs.FileMode) error {
 	if _, err := os.Lstat(file); err == nil {
 		return &fs.PathError{Op: "make", Path: file, Err: fs.ErrExist}
@@ -19,7 +19,7 @@ func Write(file string, text []byte, mode fs.FileMode) error {
 	if err != nil {
 		return err
 	}
-	defer pending.Cleanup() //nolint:errcheck // it has its name
+	defer pending.Cleanup() //nolint:errcheck // best effort; only removes the temporary name
 	if _, err := pending.Write(text); err != nil {
 		return err
 	}

@@ -18,10 +18,10 @@ import (
 	"weir/provision/timeout"
 )
 
-// cloud is a place that only Pulumi's CLI reads: S3, GCS, Azure, Pulumi Cloud.
+// cloud is a remote backend that is accessed through the Pulumi CLI: S3, GCS, Azure or Pulumi Cloud.
 type cloud struct{ Stack }
 
-// fetchTimeout limits the question for a state that is kept elsewhere.
+// fetchTimeout limits the download of a remote state.
 const fetchTimeout = 30 * time.Second
 
 func (c cloud) Fetch(ctx context.Context) error {
@@ -69,7 +69,7 @@ func (c cloud) export(ctx context.Context) ([]byte, error) {
 
 func (c cloud) Edit(ctx context.Context, change func(state.Object) bool) (changed bool, err error) {
 	err = c.WhenFree(ctx, func() error {
-		if err := c.probeLock(ctx); err != nil { // operations are pending while a run lives, too
+		if err := c.probeLock(ctx); err != nil { // a live run also has pending operations
 			return err
 		}
 		text, err := c.exported(ctx)
@@ -85,7 +85,8 @@ func (c cloud) Edit(ctx context.Context, change func(state.Object) bool) (change
 	return changed && err == nil, err
 }
 
-// MovedOutput is the output of a stack whose state was moved out of a place that only Pulumi reads. It names the new place.
+// MovedOutput is the stack output that marks a state as moved out of a remote backend. Its value is the new
+// backend's URL.
 const MovedOutput = "weir:moved"
 
 func (c cloud) Leave(ctx context.Context, to string) error {
@@ -129,8 +130,8 @@ func (c cloud) Stacks(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// free fails with the CLI's error where another run has the stack's lock: a stack that is renamed to its own name is
-// locked first, and refused then.
+// probeLock returns the CLI's error if another run holds the stack's lock. It probes by renaming the stack to
+// its current name, which takes the lock before it is rejected.
 func (c cloud) probeLock(ctx context.Context) error {
 	err := c.runCLI(ctx, "stack", "rename", c.Name)
 	if _, refused := cli.Locks(err); refused {

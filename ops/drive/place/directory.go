@@ -23,18 +23,18 @@ import (
 	"weir/provision/timeout"
 )
 
-// directory is a place in the layout of Pulumi's file backend that has a directory for each project.
+// directory is a Pulumi file backend that uses the project-scoped layout.
 type directory struct{ Stack }
 
-func (directory) Fetch(context.Context) error { return nil } // there is no copy
+func (directory) Fetch(context.Context) error { return nil } // the state is already local
 
 func (d directory) Saved(context.Context) error {
 	d.share()
 	return nil
 }
 
-// Begin does what `pulumi stack init` does: the file backend takes it from there, and the first operation makes the salt of
-// the stack's secrets.
+// Begin is the equivalent of `pulumi stack init`. It writes an empty checkpoint; the first operation generates
+// the salt for the stack's secrets.
 func (d directory) Begin(context.Context) error {
 	text := fmt.Sprintf(`{"version":3,"checkpoint":{"stack":"organization/%s/%s"}}`, d.Project, d.Name)
 	if err := d.write([]byte(text + "\n")); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -44,7 +44,7 @@ func (d directory) Begin(context.Context) error {
 	return nil
 }
 
-// write writes the state of a stack that the directory does not have yet.
+// write creates the state file of a stack that does not exist in the directory yet.
 func (d directory) write(text []byte) error {
 	file, layout := d.StateFile(), filepath.Join(d.Dir, ".pulumi", "meta.yaml")
 	if _, err := os.Stat(layout); errors.Is(err, fs.ErrNotExist) {
@@ -90,7 +90,7 @@ func (d directory) Leave(context.Context, string) error {
 }
 
 func (d directory) Remove(ctx context.Context) error {
-	if _, err := os.Stat(d.StateFile()); err == nil { // another run may have begun
+	if _, err := os.Stat(d.StateFile()); err == nil { // lock first, because another run may have started
 		release, err := d.Lock(ctx)
 		if err != nil {
 			return err
@@ -102,8 +102,8 @@ func (d directory) Remove(ctx context.Context) error {
 
 func (d directory) Stacks(context.Context) ([]string, error) { return Names(d.Dir, d.Project), nil }
 
-// Lock takes the lock of Pulumi's file backend, after other runs have ended. A run that finds another lock beside its own
-// gives way, as Pulumi does, and tries again.
+// Lock waits for other runs to finish and takes the file backend's lock. If another run takes a lock at the
+// same time, it backs off, as Pulumi does, and retries.
 func (d directory) Lock(ctx context.Context) (release func(), err error) {
 	file := filepath.Join(d.lockDir(), uuid.NewString()+".json")
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
@@ -135,7 +135,8 @@ func (d directory) Lock(ctx context.Context) (release func(), err error) {
 	}
 }
 
-// tryLock writes a lock once no other run has one, and returns the lock of a run that did so at the same time.
+// tryLock waits until the stack is unlocked and writes a lock file. It returns the lock of any run that did the
+// same concurrently.
 func (d directory) tryLock(ctx context.Context, file string) (held *lock, err error) {
 	if err := d.Wait(ctx); err != nil {
 		return nil, err
@@ -145,16 +146,17 @@ func (d directory) tryLock(ctx context.Context, file string) (held *lock, err er
 	if err != nil {
 		return nil, err
 	}
-	// Pulumi takes every file beside a lock for one, and half a one for a damaged one.
+	// Write the temporary file elsewhere. Pulumi treats every file in the lock directory as a lock, and a
+	// partial file as a corrupt one.
 	if err := renameio.WriteFile(file, text, 0o600, renameio.WithTempDir(filepath.Join(d.Dir, ".pulumi"))); err != nil {
 		return nil, d.explainAccess(err)
 	}
-	d.shareUp(file) // others must read who has the lock
+	d.shareUp(file) // other users must be able to read the lock
 	return d.liveLock(file)
 }
 
-// nameProcess gives this process a name by which earlier versions recognise the holder of a lock: they remove locks of
-// processes whose name does not begin with pulumi. It does nothing without /proc.
+// nameProcess renames this process so that earlier versions of weir respect its lock. They remove any lock
+// whose holder's name does not start with "pulumi". It does nothing if /proc is unavailable.
 func nameProcess() (restore func()) {
 	const name = "/proc/self/comm"
 	was, err := os.ReadFile(name)
@@ -170,7 +172,7 @@ func (d directory) Wait(ctx context.Context) error {
 }
 
 func (d directory) Busy() bool {
-	held, _ := d.liveLock("") // what is wrong with a lock, Wait tells
+	held, _ := d.liveLock("") // Wait reports unreadable locks
 	return held != nil
 }
 
@@ -184,7 +186,8 @@ func (d directory) Holder(context.Context) (*LockedError, error) {
 
 func (d directory) Unlock(context.Context) error { return os.RemoveAll(d.lockDir()) }
 
-// liveLock returns a lock, other than our own, whose holder lives, or may live; nil where none is.
+// liveLock returns a lock other than own whose holder is, or may be, alive. It removes stale locks, and returns
+// nil if no lock remains.
 func (d directory) liveLock(own string) (*lock, error) {
 	files, err := filepath.Glob(filepath.Join(d.lockDir(), "*.json"))
 	if err != nil {
@@ -206,17 +209,17 @@ func (d directory) liveLock(own string) (*lock, error) {
 		if err := os.Remove(file); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return nil, fmt.Errorf("clear the lock of a dead run: %w", err)
 		}
-		_ = os.Remove(file + ".attrs") // what the backend keeps beside each of its files
+		_ = os.Remove(file + ".attrs") // the backend's sidecar metadata file
 		d.Say("cleared the lock of a run that was killed" + l.when())
 	}
 	return nil, nil
 }
 
-// lockWrite is more than enough for a run to write its lock.
+// lockWrite is a generous upper bound on the time it takes to write a lock file.
 const lockWrite = time.Second
 
-// readLock fails on a file that a crash cut short while it was written: no run holds such a
-// lock. One that is just being written is soon complete.
+// readLock reads a lock file, retrying briefly in case it is still being written. It fails if the file was
+// truncated by a crash; no run holds such a lock.
 func readLock(file string) (*lock, error) {
 	var l cli.Lock
 	for end := time.Now().Add(lockWrite); ; time.Sleep(lockWrite / 20) {
@@ -237,29 +240,30 @@ func (l *lock) when() string {
 	return fmt.Sprintf(" (process %d, started %s)", l.PID, l.Since.Local().Format("Jan 2 15:04:05"))
 }
 
-// share gives the group of a shared directory the same access to what this account created below it as to the directory
-// itself, whatever the umask is. It ignores errors: explainAccess tells an account that lacks access what to do.
+// share gives a shared directory's group the same access to this user's files as it has to the directory
+// itself, regardless of the umask. Errors are ignored; explainAccess advises users who are denied access.
 func (s Stack) share() {
 	if !s.Shared {
 		return
 	}
 	_ = filepath.WalkDir(filepath.Join(s.Dir, ".pulumi"), func(path string, _ fs.DirEntry, err error) error {
 		if err != nil {
-			return fs.SkipDir // another account's, or gone
+			return fs.SkipDir // owned by another user, or already removed
 		}
 		shareOne(s.Dir, path)
 		return nil
 	})
 }
 
-// shareUp does so for a file and the directories above it alone.
+// shareUp is like share, but only for one file and its parent directories.
 func (s Stack) shareUp(file string) {
 	for path := file; s.Shared && len(path) > len(s.Dir); path = filepath.Dir(path) {
 		shareOne(s.Dir, path)
 	}
 }
 
-// shareOne gives a file the group of the shared directory, and the rights that it has there. Only its owner can.
+// shareOne gives path the group and group permissions of the shared directory. Only the file's owner can do
+// this.
 func shareOne(dir, path string) {
 	root, err1 := os.Stat(dir)
 	is, err2 := os.Lstat(path)
@@ -272,7 +276,7 @@ func shareOne(dir, path string) {
 		return
 	}
 	if of.Gid != owner.Gid && os.Lchown(path, -1, int(owner.Gid)) != nil {
-		return // this account is not in the group
+		return // this user is not a member of the group
 	}
 	more := root.Mode() & 0o060
 	if is.IsDir() {
@@ -283,7 +287,7 @@ func shareOne(dir, path string) {
 	}
 }
 
-// explainAccess says how several accounts share a directory, where this one lacks the right to.
+// explainAccess adds advice on sharing a directory between users to a permission error.
 func (s Stack) explainAccess(err error) error {
 	if !errors.Is(err, fs.ErrPermission) || !s.Shared {
 		return err

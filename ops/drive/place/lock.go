@@ -16,18 +16,19 @@ import (
 )
 
 const (
-	// lockWait limits the wait for another run to end, such as one whose engine was told to
-	// stop a moment ago and is saving its state.
+	// lockWait limits the wait for another run to finish, such as one that was just interrupted and is saving
+	// its state.
 	lockWait = 30 * time.Second
-	// lockPoll is short beside a person's patience and long beside a look.
+	// lockPoll is the polling interval. It is short enough to feel responsive, and long compared with the cost
+	// of a check.
 	lockPoll = 250 * time.Millisecond
 )
 
-// lock is the lock of a run, with what this computer knows of that.
+// lock is a stack lock, together with what this host knows about its holder.
 type lock struct {
 	cli.Lock
-	// here says that the run is, or was, one of this computer, and alive that it still runs. sure says that no other
-	// computer of the same name can be meant.
+	// here is true if the holder ran on this host, and alive if it is still running. sure is true if it cannot
+	// have been another host with the same hostname.
 	here, alive, sure bool
 }
 
@@ -35,13 +36,13 @@ func newLock(l cli.Lock) *lock {
 	name, err := os.Hostname()
 	here, own := err == nil && name == l.On, pidSpace()
 	if boot, _, ok := strings.Cut(l.Space, " "); ok && l.Space != own && strings.HasPrefix(own, boot+" ") {
-		here = false // a container's, whose processes have other numbers here
+		here = false // the holder is in another PID namespace, such as a container
 	}
 	return &lock{l, here, here && alive(l.PID), l.Space != "" && l.Space == own}
 }
 
-// space names the processes that this one sees: those of a computer since it started, or those of a container there. It
-// is empty without /proc.
+// pidSpace identifies the current boot and PID namespace, within which PIDs are meaningful. It returns "" if
+// /proc is unavailable.
 func pidSpace() string {
 	boot, err1 := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	processes, err2 := os.Readlink("/proc/self/ns/pid")
@@ -51,14 +52,14 @@ func pidSpace() string {
 	return strings.TrimSpace(string(boot)) + " " + processes
 }
 
-// LockedError says that another run works on the stack.
+// LockedError indicates that another run holds the stack's lock.
 type LockedError struct {
 	Stack string
-	// Holder names the other run.
+	// Holder describes the other run.
 	Holder string
-	// Next says what to do.
+	// Next is the suggested next step.
 	Next string
-	// Lives says that the other run is a process of this computer.
+	// Lives is true if the other run is a live process on this host.
 	Lives bool
 }
 
@@ -66,37 +67,37 @@ func (e *LockedError) Error() string {
 	return fmt.Sprintf("stack %s is being changed by %s; %s", e.Stack, e.Holder, e.Next)
 }
 
-// alive says whether the process that took a lock still runs. Another program may have got its
-// number since: where /proc tells names, only a pulumi counts.
+// alive reports whether the process that took a lock is still running. The PID may have been reused, so if
+// /proc is available, the process name must contain "pulumi".
 func alive(pid int) bool {
 	if pid <= 0 || errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) {
 		return false
 	}
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // PID (NAME) STATE ...
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // the format is: PID (NAME) STATE ...
 	if err != nil {
 		return true
 	}
 	_, rest, _ := strings.Cut(string(stat), "(")
 	end := strings.LastIndex(rest, ") ")
-	// In a container without an init, nobody takes notice of the end of a process that was killed.
+	// In a container without an init process, a killed process remains a zombie.
 	ended := end >= 0 && strings.HasPrefix(rest[end+2:], "Z")
 	return end >= 0 && strings.Contains(rest[:end], "pulumi") && !ended
 }
 
-// driver returns the process to stop so that the holder of a lock ends, and its command. That
-// is ops, if ops drives the engine: it would report an engine that was stopped alone as failed.
+// driver returns the PID and command of the process to stop in order to release a lock. If ops is driving the
+// engine, that is ops, because it would report a failure if only the engine were stopped.
 func (s Stack) driver(l *lock) (pid int, command string) {
-	all, _ := s.Runs.Runs() // where they cannot be read, the engine is all that is known
+	all, _ := s.Runs.Runs() // if the logs are unreadable, fall back to the engine's PID
 	for _, r := range all {
 		runs := r.Outcome == runlog.Running && r.Command != runlog.PulumiCommand && r.On == l.On
-		if runs && r.PID != os.Getpid() && r.Started.Before(l.Since) { // others wait, as this one does
+		if runs && r.PID != os.Getpid() && r.Started.Before(l.Since) { // runs that started later are waiting, like this one
 			return r.PID, " (ops " + r.Command + ")"
 		}
 	}
 	return l.PID, ""
 }
 
-// asError names the process to stop.
+// asError returns a LockedError that names the process to stop.
 func (l *lock) asError(stack string, pid int, command string) *LockedError {
 	e := &LockedError{Stack: stack, Holder: fmt.Sprintf("process %d%s of %s on %s", pid, command, l.Who, l.On)}
 	if !l.Since.IsZero() {
@@ -113,10 +114,10 @@ func (l *lock) asError(stack string, pid int, command string) *LockedError {
 	return e
 }
 
-// unlockIt says what to do about a run of which this computer does not know whether it lives.
+// unlockHint is the advice for a lock whose holder may or may not be alive.
 const unlockHint = "wait for it to end; if it is dead: bin/ops state unlock --stack "
 
-// InterruptedError says that a run was stopped on request while it waited for another one.
+// InterruptedError indicates that a run was interrupted while waiting for a lock.
 type InterruptedError struct {
 	Stack string
 	Err   error
@@ -128,8 +129,8 @@ func (e *InterruptedError) Error() string {
 
 func (e *InterruptedError) Unwrap() error { return e.Err }
 
-// wait asks for the run that has the stack until there is none, up to lockWait. It gives up at once where it is not known
-// whether that run lives.
+// wait polls holder until the stack is unlocked, for up to lockWait. It fails immediately if it cannot confirm
+// that the holder is alive.
 func (s Stack) wait(ctx context.Context, holder func() (*lock, error)) error {
 	deadline := time.Now().Add(lockWait)
 	for waiting := false; ; waiting = true {
@@ -163,7 +164,7 @@ func (s Stack) WhenFree(ctx context.Context, do func() error) error {
 			if held := s.firstLive(locks); held != nil {
 				return held, nil
 			}
-			if len(locks) == 0 { // Pulumi Cloud does not say whose it is
+			if len(locks) == 0 { // Pulumi Cloud does not identify the holder
 				return nil, &LockedError{Stack: s.Name, Holder: "another run", Next: unlockHint + s.Name}
 			}
 			if err := s.runCLI(ctx, "cancel", "--yes"); err != nil {
@@ -174,7 +175,7 @@ func (s Stack) WhenFree(ctx context.Context, do func() error) error {
 	})
 }
 
-// living returns the first lock whose holder lives, or may live.
+// firstLive returns the first lock whose holder is, or may be, alive.
 func (s Stack) firstLive(locks []cli.Lock) *lock {
 	for _, l := range locks {
 		if held := newLock(l); !held.here || held.alive || !s.diedHere(l) {
@@ -184,10 +185,10 @@ func (s Stack) firstLive(locks []cli.Lock) *lock {
 	return nil
 }
 
-// diedHere says that the holder of a lock was a run of this computer, by its log, and was killed. Two computers that share
-// a bucket may have one name, as containers of pipelines do.
+// diedHere reports whether the local run logs show that the lock's holder ran on this host and was killed. The
+// hostname is not enough, because hosts that share a bucket, such as CI containers, may have the same name.
 func (s Stack) diedHere(l cli.Lock) bool {
-	all, _ := s.Runs.Runs() // without logs, nothing is known
+	all, _ := s.Runs.Runs() // unreadable logs prove nothing
 	return slices.ContainsFunc(all, func(r runlog.Run) bool {
 		ended := r.Started.Add(time.Duration(r.Seconds)*time.Second + time.Minute)
 		return r.Outcome == runlog.CutOff && r.On == l.On && !r.Started.After(l.Since.Add(time.Second)) && l.Since.Before(ended)

@@ -16,8 +16,8 @@ import (
 	"weir/provision/runlog"
 )
 
-// A lock names the engine's process. The process to stop is ops: if the engine is stopped, the
-// run counts as failed.
+// A lock contains the engine's PID, but the process to stop is ops. Stopping only the engine would make the run
+// fail.
 func TestDriver_ReturnsProcessToStop(t *testing.T) {
 	const engine = 4710
 	for _, c := range []struct {
@@ -75,7 +75,7 @@ func TestWait_CancellationReportsNoChanges(t *testing.T) {
 	}
 }
 
-// startPulumi starts a program of that name, which waits until the test ends.
+// startPulumi starts a process named pulumi that runs until the test ends.
 func startPulumi(t *testing.T) int {
 	t.Helper()
 	sleep, err := exec.LookPath("sleep")
@@ -94,8 +94,8 @@ func startPulumi(t *testing.T) int {
 	return cmd.Process.Pid
 }
 
-// Computers that share a directory may have one name, and a container that of its host: processes of the one are not
-// those of the other.
+// Hosts that share a directory may have the same hostname, as may a container and its host. A PID from one
+// means nothing on the other.
 func TestLock_ClearedOnlyIfHolderIsCertainlyDead(t *testing.T) {
 	host, err := os.Hostname()
 	if err != nil {
@@ -119,7 +119,7 @@ func TestLock_ClearedOnlyIfHolderIsCertainlyDead(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := Stack{Name: "prod", Project: "weir", Dir: t.TempDir(), Shared: c.shared, Runs: runlog.In(t.TempDir(), "prod"), Say: func(string) {}}
-			text, err := json.Marshal(cli.Lock{PID: 1 << 30, On: host, Space: c.space}) // no process has that number
+			text, err := json.Marshal(cli.Lock{PID: 1 << 30, On: host, Space: c.space}) // no process has this PID
 			if err == nil {
 				err = errors.Join(os.MkdirAll(s.lockDir(), 0o700), os.WriteFile(filepath.Join(s.lockDir(), "it.json"), text, 0o600))
 			}
@@ -133,7 +133,7 @@ func TestLock_ClearedOnlyIfHolderIsCertainlyDead(t *testing.T) {
 	}
 }
 
-// Where Pulumi finds the file of the newer layout, it finds no stack of the older one.
+// Once the marker file of the new layout exists, Pulumi no longer finds stacks in the old layout.
 func TestBegin_RejectsLegacyLayout(t *testing.T) {
 	s := Stack{Name: "prod", Project: "weir", Dir: t.TempDir(), Say: func(string) {}}
 	older := filepath.Join(s.Dir, ".pulumi", "stacks", "theirs.json")

@@ -1,5 +1,5 @@
-// Package place keeps the state of a stack where its project says: in a directory, as Pulumi's file backend does, or
-// where only Pulumi's CLI reads it.
+// Package place stores a stack's state in the project's backend: either a directory in the layout of Pulumi's
+// file backend, or a remote backend that is accessed through the Pulumi CLI.
 package place
 
 import (
@@ -16,74 +16,78 @@ import (
 	"weir/provision/runlog"
 )
 
-// Place keeps the state of a stack.
+// Place is a backend that stores one stack's state.
 type Place interface {
-	// StateFile returns the file with the state, or with a copy of it, and HistoryDir the directory with what was done
-	// to the stack where Pulumi keeps that in files.
+	// StateFile returns the path of the state or its local copy. HistoryDir returns the directory in which a
+	// file backend stores the stack's history.
 	StateFile() string
 	HistoryDir() string
-	// BackupDir is the directory in which Pulumi keeps a copy of the state after each operation.
+	// BackupDir returns the directory in which Pulumi backs up the state after each operation.
 	BackupDir() string
-	// OnlyCLI says that only Pulumi's CLI reads and changes the state. It takes the lock itself.
+	// OnlyCLI reports whether the state can only be accessed through the Pulumi CLI, which does its own
+	// locking.
 	OnlyCLI() bool
 
-	// Fetch makes the copy of a state that only the CLI reads. Without an answer, an earlier copy is used, and its age
-	// is told.
+	// Fetch downloads a local copy of a remote state. If the backend is unreachable, it keeps the previous copy
+	// and reports its age.
 	Fetch(ctx context.Context) error
-	// Saved is called after a run that changed the state: it makes a copy again, or gives those who share the directory
-	// access to what is new.
+	// Saved must be called after a run has changed the state. It refreshes the local copy, or makes new files
+	// in a shared directory accessible to the group.
 	Saved(ctx context.Context) error
-	// Begin makes a stack that has nothing yet. One that somebody else made meanwhile is left alone.
+	// Begin initializes an empty stack. It does nothing if the stack was created concurrently.
 	Begin(ctx context.Context) error
-	// Edit has a function change the latest resources and operations, unless it returns false.
+	// Edit applies change to the latest deployment, and saves the result unless change returns false.
 	Edit(ctx context.Context, change func(latest state.Object) bool) (changed bool, err error)
-	// Leave makes a state that was copied elsewhere refuse to be used. In a directory it is renamed, and not removed.
+	// Leave marks a state that was copied to another backend as unusable. In a directory, the state is renamed
+	// rather than deleted.
 	Leave(ctx context.Context, to string) error
-	// Remove removes the state, with its history, backups and locks. It needs no sound state.
+	// Remove deletes the state, history, backups and locks, even if the state is corrupt.
 	Remove(ctx context.Context) error
 
-	// Busy says at once whether another run changes the stack, or may do so.
+	// Busy reports, without waiting, whether another run is or may be changing the stack.
 	Busy() bool
-	// Wait clears the locks of runs that are dead, and waits for live ones to end, up to lockWait. It says what it
+	// Wait clears stale locks and waits up to lockWait for live runs to finish. It reports each lock that it
 	// clears or waits for.
 	Wait(ctx context.Context) error
-	// Lock also keeps other runs from the stack until the release, if the state is in a directory.
+	// Lock is like Wait. In a directory backend, it also locks out other runs until release is called.
 	Lock(ctx context.Context) (release func(), err error)
-	// WhenFree is Wait for something for which the CLI takes the lock, and which it refuses while another run has that.
+	// WhenFree calls do, a CLI command that takes the lock itself, and retries like Wait while another run
+	// holds the lock.
 	WhenFree(ctx context.Context, do func() error) error
-	// Holder returns the run that has the stack, which may be dead if it is another computer's; nil if none has it.
+	// Holder returns the run that holds the lock, or nil. A holder on another host may be dead.
 	Holder(ctx context.Context) (*LockedError, error)
-	// Unlock removes all locks. A run that lives would go on without one.
+	// Unlock removes all locks. A live run would continue without its lock.
 	Unlock(ctx context.Context) error
 
 	// History returns the latest entries of the stack's history, newest first.
 	History(ctx context.Context, limit int) ([]Change, error)
-	// Stacks returns the names of the project's stacks that have a state at this place.
+	// Stacks returns the names of the project's stacks that have a state in this backend.
 	Stacks(ctx context.Context) ([]string, error)
 
-	// export returns the state as a directory has it, or errNone.
+	// export returns the state in the file backend's format, or errNoState.
 	export(ctx context.Context) ([]byte, error)
 	stack() Stack
 }
 
-// Stack is a stack whose state is kept, with what its place needs.
+// Stack identifies a stack and holds the settings that its backend needs.
 type Stack struct {
 	Name, Project string
-	// URL is the place's. Dir is the directory that it means; for others, that with copies of their states.
+	// URL is the backend's URL. Dir is the directory of a file backend, or the directory for local copies of a
+	// remote backend's states.
 	URL, Dir string
-	// Copied says that only Pulumi's CLI reads the state.
+	// Copied is true for a remote backend, whose state is copied through the Pulumi CLI.
 	Copied bool
-	// Shared says that other accounts may use the directory.
+	// Shared is true if other users may access the directory.
 	Shared bool
-	// CLI is Pulumi's, for the stacks at this URL.
+	// CLI is the Pulumi CLI, configured for this backend.
 	CLI *cli.CLI
-	// Runs has the logs of this computer's runs.
+	// Runs is the directory of the local run logs.
 	Runs runlog.Dir
-	// Say is called with messages for a person, a line each.
+	// Say receives single-line messages for the user.
 	Say func(string)
 }
 
-// At returns the place where the stack's state is kept.
+// At returns the backend that stores the stack's state.
 func At(s Stack) Place {
 	if s.Copied {
 		return cloud{s}
@@ -91,17 +95,17 @@ func At(s Stack) Place {
 	return directory{s}
 }
 
-// errNone says that a place has no state of the stack.
+// errNoState indicates that the backend has no state for the stack.
 var errNoState = errors.New("the stack has no state")
 
-// StateFile returns the file in which Pulumi's file backend keeps a stack's state.
+// StateFile returns the path at which Pulumi's file backend stores a stack's state.
 func StateFile(dir, project, stack string) string {
 	return filepath.Join(dir, ".pulumi", "stacks", project, stack+".json")
 }
 
-// Names returns the names of a project's stacks that have a state in a directory.
+// Names returns the names of a project's stacks that have a state in dir.
 func Names(dir, project string) (names []string) {
-	files, _ := filepath.Glob(StateFile(dir, project, "*")) // the pattern is sound but for a strange directory
+	files, _ := filepath.Glob(StateFile(dir, project, "*")) // fails only if dir contains glob metacharacters
 	for _, file := range files {
 		names = append(names, strings.TrimSuffix(filepath.Base(file), ".json"))
 	}
@@ -126,10 +130,10 @@ func (s Stack) lockDir() string {
 	return filepath.Join(s.Dir, ".pulumi", "locks", "organization", s.Project, s.Name)
 }
 
-// MovedSuffix is that of the files of states that are kept elsewhere now.
+// MovedSuffix is appended to the name of a state file that was moved to another backend.
 const MovedSuffix = ".moved"
 
-// removeFiles removes all that the file backend keeps of the stack.
+// removeFiles deletes all of the stack's files from the file backend.
 func (s Stack) removeFiles() error {
 	var errs []error
 	file := s.StateFile()
@@ -142,8 +146,8 @@ func (s Stack) removeFiles() error {
 	return errors.Join(errs...)
 }
 
-// edited returns a state after a change of its latest resources and operations, to which a path leads in it. It returns
-// nothing where they stay as they are.
+// editState applies change to the deployment found at path in a JSON state, and returns the new state. It
+// returns nil if nothing changed.
 func editState(text []byte, change func(state.Object) bool, path ...string) ([]byte, error) {
 	var saved state.Object
 	if err := json.Unmarshal(text, &saved); err != nil {
@@ -159,13 +163,14 @@ func editState(text []byte, change func(state.Object) bool, path ...string) ([]b
 	return json.Marshal(saved)
 }
 
-// ask runs a command of the CLI on the stack.
+// runCLI runs a CLI command on the stack.
 func (s Stack) runCLI(ctx context.Context, args ...string) error {
 	_, err := s.CLI.Output(ctx, append(args, "--stack", s.Name)...)
 	return err
 }
 
-// Copy copies a state to another place, and compares the two. What an interrupted copy left there is replaced.
+// Copy copies a state to another backend and verifies the copy. It overwrites the leftovers of an interrupted
+// copy.
 func Copy(ctx context.Context, from, to Place) error {
 	src, dst := from.stack(), to.stack()
 	defer dst.share()
@@ -200,15 +205,15 @@ func Copy(ctx context.Context, from, to Place) error {
 	return nil
 }
 
-// interrupted reports whether a state at another place is what an interrupted copy left: an empty one, or
-// a copy of the state here.
+// interrupted reports whether a state in the destination backend was left by an interrupted copy, that is,
+// whether it is empty or identical to this one.
 func (s Stack) interrupted(left []byte) bool {
 	dst, err1 := state.Parse(left)
 	src, err2 := state.Read(s.StateFile())
 	return err1 == nil && err2 == nil && (len(dst.Resources) == 0 || dst.Manifest == src.Manifest)
 }
 
-// copyFile copies the state from one directory to another.
+// copyFile copies the state file to another directory backend.
 func (s Stack) copyFile(to directory) error {
 	text, err := os.ReadFile(s.StateFile())
 	if err == nil {
@@ -220,19 +225,19 @@ func (s Stack) copyFile(to directory) error {
 	return to.write(text)
 }
 
-// exported returns the state as the CLI exports it.
+// exported returns the output of `pulumi stack export`.
 func (s Stack) exported(ctx context.Context) ([]byte, error) {
 	text, err := s.CLI.Output(ctx, "stack", "export", "--stack", s.Name)
 	return []byte(text), err
 }
 
-// replace has the CLI import an exported state.
+// replace imports an exported state with `pulumi stack import`.
 func (s Stack) replace(ctx context.Context, exported []byte) error {
 	_, err := s.CLI.OutputWithStdin(ctx, string(exported), "stack", "import", "--stack", s.Name)
 	return err
 }
 
-// counted returns the number of resources of an exported state.
+// countResources returns the number of resources in an exported state, or -1 if it is invalid.
 func countResources(text []byte) int {
 	var exported struct {
 		Deployment struct{ Resources []json.RawMessage }

@@ -12,27 +12,27 @@ import (
 	"weir/provision/layout"
 )
 
-// inputs holds the parts of a component's declaration that say what it has on its machines, and whether its data is
+// inputs holds the parts of a component's inputs that describe its machines and data, and whether the data is
 // deleted with it.
 type inputs struct {
 	DeleteData bool `json:"deleteData"`
 	server
 	Brokers []server `json:"brokers"`
 	Members []server `json:"members"`
-	// NameNode and DataNodes are those of HDFS.
+	// NameNode and DataNodes are the HDFS servers.
 	NameNode  server   `json:"nameNode"`
 	DataNodes []server `json:"dataNodes"`
 	// Controllers lists Kafka's dedicated controllers.
 	Controllers []server `json:"controllers"`
-	// Nodes are watched machines, Home the one with Prometheus.
+	// Nodes lists the monitored machines, and Home is the one that runs Prometheus.
 	Nodes []server `json:"nodes"`
 	Home  string   `json:"home"`
 
 	Name    string `json:"name"`
 	DataDir string `json:"dataDir"`
-	// MoreDataDirs are a broker's further ones.
+	// MoreDataDirs lists a broker's additional log directories.
 	MoreDataDirs []string `json:"moreDataDirs"`
-	// DataDirs lists those of HDFS.
+	// DataDirs lists the HDFS data directories.
 	DataDirs []string `json:"dataDirs"`
 	// ControllerDataDir is the metadata directory of dedicated controllers.
 	ControllerDataDir string `json:"controllerDataDir"`
@@ -41,7 +41,8 @@ type inputs struct {
 	} `json:"machines"`
 }
 
-// server is a machine of a component. That it is a container is no secret.
+// server is one of a component's machines. Its container flag is never encrypted, so it can be read from the
+// state.
 type server struct {
 	Machine    string `json:"machine"`
 	Connection struct {
@@ -49,7 +50,7 @@ type server struct {
 	} `json:"connection"`
 }
 
-// inputs returns what the resource declares, as far as it can be read.
+// inputs decodes as much of the resource's inputs as possible.
 func (r Resource) inputs() (in inputs, err error) {
 	if r.Inputs != nil {
 		err = json.Unmarshal(r.Inputs, &in)
@@ -57,14 +58,14 @@ func (r Resource) inputs() (in inputs, err error) {
 	return in, err
 }
 
-// machines returns the component's machines, containers left out.
+// machines returns the component's machines, excluding containers.
 func (in inputs) machines() []string {
 	all := nonContainers(slices.Concat(in.withData(), in.Controllers, in.Nodes))
 	slices.Sort(all)
 	return slices.Compact(all)
 }
 
-// withData returns the machines with the component's data, dedicated controllers left out.
+// withData returns the machines that hold the component's data, excluding dedicated controllers.
 func (in inputs) withData() []server {
 	all := slices.Concat([]server{in.server, in.NameNode}, in.Brokers, in.Members, in.DataNodes)
 	for _, n := range in.Nodes {
@@ -75,7 +76,7 @@ func (in inputs) withData() []server {
 	return all
 }
 
-// own returns the machines of servers that are not containers.
+// nonContainers returns the names of the servers' machines that are not containers.
 func nonContainers(servers []server) []string {
 	var all []string
 	for _, m := range servers {
@@ -86,8 +87,8 @@ func nonContainers(servers []server) []string {
 	return all
 }
 
-// DataGoes names the machines, containers left out, whose data a removal of the stack deletes once that was confirmed:
-// those of components to which deleteData was applied.
+// MachinesLosingData returns the machines, excluding containers, whose data a confirmed removal of the stack
+// would delete. These are the machines of components with deleteData applied.
 func (s State) MachinesLosingData() []string {
 	machines := map[string]bool{}
 	for _, r := range s.Resources {
@@ -96,7 +97,7 @@ func (s State) MachinesLosingData() []string {
 		}
 		in, err := r.inputs()
 		if err != nil {
-			machines[r.Type+" (its state cannot be read)"] = true // to be asked for nothing is the lesser harm
+			machines[r.Type+" (its state cannot be read)"] = true // an unnecessary prompt is better than deleting data silently
 		}
 		if !in.DeleteData || r.Kind() == "Topic" {
 			continue
@@ -128,8 +129,9 @@ func (r Resource) dataDirs(in inputs) []string {
 // controllerDir is the default metadata directory of a dedicated controller.
 var controllerDir = layout.Default("kafka-controller").DataDir
 
-// Remains says what a removal of the stack leaves on each machine, containers left out: data directories, and "user NAME"
-// for each user. deleteData says that it was confirmed that data may go, where deleteData was applied.
+// Remains returns the items that removing the stack leaves on each machine, excluding containers: data
+// directories, and "user NAME" for each system user. deleteData is true if the user confirmed deleting the data
+// of components with deleteData applied.
 func (s State) Remains(deleteData bool) map[string][]string {
 	left := map[string][]string{}
 	for _, r := range s.Resources {

@@ -7,18 +7,20 @@ import (
 	"strings"
 )
 
-// Object is a part of a state, of which most is only passed on.
+// Object is a JSON object in a state. Most of its content is passed through unchanged.
 type Object = map[string]any
 
-// EndPending ends the operations that a killed run left as pending, of which the engine would warn at every later run.
-// The provider's creations adopt what they find, so it is right to repeat them, which the engine cannot know. Those on
-// components end as changes that failed half-way: part of the change is on machines, and would be forgotten
-// once the component is taken out of the stack file. The others are done again, or a look finds
-// their result. Those of other providers stay, for Pulumi's own advice. It reports whether there were any of weir's.
+// EndPending resolves the pending operations left by a killed run, which the engine would otherwise warn about
+// on every later run. It reports whether any belonged to weir.
+//
+// Retrying a creation is safe because the provider adopts existing objects, but the engine cannot know that.
+// Operations on components are recorded as partial failures: some machines have already changed, and would be
+// forgotten if the component were later removed from the stack file. Other weir operations are dropped, to be
+// retried or picked up by a refresh. Operations of other providers are kept, so that Pulumi can advise on them.
 func EndPending(d Object) bool {
 	operations, _ := d["pending_operations"].([]any)
 	if len(operations) == 0 {
-		return false // that run has ended meanwhile
+		return false // the run has finished in the meantime
 	}
 	resources, _ := d["resources"].([]any)
 	var others []any
@@ -46,11 +48,11 @@ func EndPending(d Object) bool {
 	return true
 }
 
-// components are the resources whose state says what was before a change that failed.
+// components lists the resource types whose state records the arguments from before a failed change.
 var components = []any{"weir:index:Host", "weir:index:ZooKeeper", "weir:index:Kafka", "weir:index:Hdfs", "weir:index:Job"}
 
-// halfway puts into the resources what the provider answers of a change that failed
-// half way, which a killed one could not.
+// recordPartialFailure updates resources with the state that the provider would have returned for a partially
+// failed change, had it not been killed.
 func recordPartialFailure(resources []any, operation any, desired Object) []any {
 	i := slices.IndexFunc(resources, func(r any) bool { o, _ := r.(Object); return o["urn"] == desired["urn"] })
 	inputs, _ := desired["inputs"].(Object)
@@ -64,7 +66,7 @@ func recordPartialFailure(resources []any, operation any, desired Object) []any 
 		urn, _ := desired["urn"].(string)
 		created := maps.Clone(desired)
 		maps.Copy(now, placeholderOutputs[desired["type"]])
-		delete(now, "deleteData") // no up has applied it
+		delete(now, "deleteData") // no update has applied it yet
 		created["id"], created["outputs"] = urn[strings.LastIndex(urn, "::")+len("::"):], now
 		return append(resources, created)
 	case operation == "updating" && i >= 0:
@@ -73,7 +75,7 @@ func recordPartialFailure(resources []any, operation any, desired Object) []any 
 		for computed := range placeholderOutputs[desired["type"]] {
 			now[computed] = was[computed]
 		}
-		if lost, ok := was["lost"]; ok { // else nobody would know of them once they boot
+		if lost, ok := was["lost"]; ok { // keep tracking lost machines, so that they are cleaned up when they return
 			now["lost"] = lost
 		}
 		earlier, _ := was["before"].([]any)
@@ -85,11 +87,12 @@ func recordPartialFailure(resources []any, operation any, desired Object) []any 
 	return resources
 }
 
-// none are outputs that a component always has, and which the next change works out.
+// placeholderOutputs holds empty values for each component's required outputs. The next update computes the
+// real ones.
 var placeholderOutputs = map[any]Object{
 	"weir:index:Kafka": {"bootstrap": []any{}}, "weir:index:ZooKeeper": {"connect": []any{}}, "weir:index:Job": {"unit": ""},
 	"weir:index:Hdfs": {"uri": ""},
 }
 
-// seen names the outputs that are not declared.
+// observedKeys lists the outputs that are observed rather than declared.
 var observedKeys = []string{"machines", "drift", "unfinished", "before", "waiting", "lost"}

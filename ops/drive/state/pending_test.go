@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The engine writes down what it begins, and a kill leaves it there.
+// The engine records each operation before starting it, so a killed run leaves it pending.
 const killedState = `{"manifest": {"time": "2026-01-01T00:00:00Z"}, "resources": [
   {"urn": "urn:pulumi:s::weir::weir:index:Kafka::kafka", "type": "weir:index:Kafka", "id": "kafka", "inputs": {"brokers": [1]},
    "outputs": {"brokers": [1], "heap": "1g", "bootstrap": ["a:9092"], "machines": {"a": {}}, "lost": [{"machine": "b"}], "before": [{"brokers": [0]}]}}],

@@ -1,5 +1,5 @@
-// Package state reads what Pulumi has saved of a stack: its resources, what a removal would leave of them, machines that
-// wait for a change, and what a killed run had begun.
+// Package state reads a stack's saved Pulumi state: its resources, the data that a removal would leave behind,
+// machines with deferred changes, and the pending operations of a killed run.
 package state
 
 import (
@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// State holds the parts of the file backend's checkpoint that are read.
+// State holds the parts of a file backend checkpoint that ops reads.
 type State struct {
 	Manifest struct {
-		Time string `json:"time"` // of the last change
+		Time string `json:"time"` // time of the last change
 	} `json:"manifest"`
 	Secrets struct {
 		Type  string `json:"type"`
@@ -27,7 +27,7 @@ type State struct {
 	Resources []Resource        `json:"resources"`
 }
 
-// Resource is a resource as it was applied last.
+// Resource is a resource as it was last applied.
 type Resource struct {
 	Type       string                     `json:"type"`
 	URN        string                     `json:"urn"`
@@ -38,7 +38,7 @@ type Resource struct {
 	} `json:"stackTrace"`
 }
 
-// Read reads the file of a state.
+// Read reads a state file.
 func Read(file string) (State, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -47,7 +47,7 @@ func Read(file string) (State, error) {
 	return Parse(text)
 }
 
-// Parse reads the content of such a file.
+// Parse parses the contents of a state file.
 func Parse(text []byte) (State, error) {
 	var saved struct {
 		Checkpoint struct {
@@ -58,13 +58,14 @@ func Parse(text []byte) (State, error) {
 	return saved.Checkpoint.Latest, err
 }
 
-// Changed returns when the state was last changed; zero where that is not known.
+// Changed returns the time of the last change to the state, or the zero time if it is unknown.
 func (s State) Changed() time.Time {
 	at, _ := time.Parse(time.RFC3339Nano, s.Manifest.Time)
 	return at
 }
 
-// Empty says that no run has come to a resource, an output or a change: one that failed before that leaves the stack alone.
+// Empty reports whether the state has no resources, outputs or pending operations. A run that fails early
+// leaves only the stack resource itself.
 func (s State) Empty() bool {
 	for _, r := range s.Resources {
 		if len(r.Outputs) > 0 || !strings.HasPrefix(r.Type, "pulumi:") {
@@ -74,7 +75,7 @@ func (s State) Empty() bool {
 	return len(s.Pending) == 0
 }
 
-// Output returns an output of the program; nil where there is none.
+// Output returns the named stack output, or nil.
 func (s State) Output(name string) json.RawMessage {
 	for _, r := range s.Resources {
 		if r.Type == StackType {
@@ -84,7 +85,7 @@ func (s State) Output(name string) json.RawMessage {
 	return nil
 }
 
-// Machines returns the machines that have a resource of a kind, such as "Host".
+// Machines returns the machines that have a resource of the given kind, such as "Host".
 func (s State) Machines(kind string) map[string]bool {
 	machines := map[string]bool{}
 	for _, r := range s.Resources {
@@ -95,23 +96,23 @@ func (s State) Machines(kind string) map[string]bool {
 	return machines
 }
 
-// StackType is the type of the resource that has the program's outputs.
+// StackType is the type of the root resource, which holds the stack's outputs.
 const StackType = "pulumi:pulumi:Stack"
 
-// Kind returns the last part of the type: "Kafka".
+// Kind returns the last component of the resource's type, such as "Kafka".
 func (r Resource) Kind() string { return afterColon(r.Type) }
 
-// Name returns the resource's own name.
+// Name returns the resource's name.
 func (r Resource) Name() string { return afterColon(r.URN) }
 
 func (r Resource) String() string { return r.Kind() + " " + r.Name() }
 
 func afterColon(text string) string { return text[strings.LastIndexByte(text, ':')+1:] }
 
-// Waiting is a machine that lacks a part of what the last ups have changed elsewhere.
+// Waiting is a machine that missed changes which were applied to the other machines.
 type Waiting struct {
 	Machine string `json:"machine"`
-	// Resources names the resources of the stack that have yet to change there: "Kafka kafka".
+	// Resources lists the resources that still have to be updated on the machine, such as "Kafka kafka".
 	Resources []string `json:"resources"`
 	Why       string   `json:"why"`
 }
@@ -120,15 +121,15 @@ func (w Waiting) String() string {
 	return fmt.Sprintf("%s lacks its part of a change of %s, and gets it from the first ops up that can make it: %s", w.Machine, strings.Join(w.Resources, ", "), w.Why)
 }
 
-// Waiting returns the machines that lack a part of what was changed, by name.
+// Waiting returns the machines with deferred changes, sorted by name.
 func (s State) Waiting() (all []Waiting) {
 	found := map[string]Waiting{}
 	for _, r := range s.Resources {
 		var waiting map[string]string
-		_ = json.Unmarshal(r.Outputs["waiting"], &waiting) // most have none
+		_ = json.Unmarshal(r.Outputs["waiting"], &waiting) // absent from most resources
 		for machine, why := range waiting {
 			w := found[machine]
-			// Of several reasons, it is always the same one.
+			// If there are several reasons, pick one deterministically.
 			found[machine] = Waiting{machine, append(w.Resources, r.String()), max(w.Why, why)}
 		}
 	}
@@ -139,25 +140,26 @@ func (s State) Waiting() (all []Waiting) {
 	return all
 }
 
-// Lost is a machine that left while it was off. What it has of the cluster starts again when it boots.
+// Lost is a machine that was removed from the cluster while it was down. Its cluster services start again when
+// it boots.
 type Lost struct {
 	Machine  string   `json:"machine"`
 	Services []string `json:"services"`
-	// Connection says where sshd is.
+	// Connection holds the machine's SSH address.
 	Connection struct {
 		Address string `json:"address"`
 		Port    int    `json:"port"`
-		// Jump is set where this computer does not reach the machine itself.
+		// Jump is set if the machine is reached through a jump host.
 		Jump json.RawMessage `json:"jump"`
 	} `json:"connection"`
 }
 
-// Lost returns these machines with the services that are left there, in the order of their names.
+// Lost returns the lost machines and their leftover services, sorted by name.
 func (s State) Lost() (all []Lost) {
 	found := map[string]Lost{}
 	for _, r := range s.Resources {
 		var lost []Lost
-		_ = json.Unmarshal(r.Outputs["lost"], &lost) // most have none
+		_ = json.Unmarshal(r.Outputs["lost"], &lost) // absent from most resources
 		for _, m := range lost {
 			m.Services = append(found[m.Machine].Services, m.Services...)
 			found[m.Machine] = m

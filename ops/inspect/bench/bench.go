@@ -1,9 +1,9 @@
-// Package bench measures a cluster from the operator's place: what a producer, a
-// consumer, and both together see of it.
+// Package bench measures producer, consumer and end-to-end performance of a cluster from the operator's
+// workstation.
 //
-// It uses one topic of its own, which is removed at the end, whatever the end
-// is. Records are acknowledged by all in-sync replicas and sent once
-// (idempotence). The figures include the way from here: run it near the cluster.
+// It uses a temporary topic, which it deletes even if the run fails or is interrupted. The producer is
+// idempotent and uses acks=all. The results include the network path to the cluster, so run the benchmark close
+// to it.
 package bench
 
 import (
@@ -27,45 +27,45 @@ import (
 	"weir/provision/timeout"
 )
 
-// What is measured.
+// Benchmark modes.
 const (
 	Producer = "producer"
 	Consumer = "consumer"
 	EndToEnd = "end-to-end"
 )
 
-// The bounds of what may be asked for: an operator's look at a cluster that also
-// has other work to do, not a load test.
+// Limits on Options. The benchmark is a spot check of a cluster that is serving other traffic, not a load test.
 const (
 	MaxRecords = 10_000_000
 	MaxSize    = 512 << 10
 	MaxRate    = 1_000_000
-	// MaxBytes bounds what the topic takes on each replica.
+	// MaxBytes limits the size of the topic per replica.
 	MaxBytes = 2 << 30
-	// minSize holds the time of sending.
+	// minSize leaves room for the send timestamp.
 	minSize = 8
 
-	// topicTimeout bounds making and removing the topic: a controller that died is
-	// missed after its session of 18 s, and the next one takes seconds.
+	// topicTimeout bounds creating and deleting the topic. A dead controller is detected when its 18 s session
+	// expires, and failover takes a few more seconds.
 	topicTimeout = 30 * time.Second
-	// stoppedTimeout bounds removing it when somebody has interrupted the measurement, and waits.
+	// interruptedTimeout bounds deleting the topic after an interrupt, when the user is waiting for the command
+	// to exit.
 	interruptedTimeout = 5 * time.Second
-	// silence is the time without a record after which the rest counts as lost: a leader that
-	// dies is missed after its session of 18 s at the latest.
+	// idleTimeout is how long to wait for another record before counting the rest as lost. A dead leader is
+	// detected within its 18 s session timeout.
 	idleTimeout = 25 * time.Second
-	// slowest is the highest latency that is recorded; longer ones count as this.
+	// maxLatency is the highest latency recorded. Higher values are clamped to it.
 	maxLatency = 10 * time.Minute
 )
 
-// Options say how much to send.
+// Options configure the load.
 type Options struct {
 	Records, Size int
-	// Rate is records a second; 0 is as fast as it goes.
+	// Rate is the number of records per second, or 0 for no limit.
 	Rate       int
 	Partitions int
 }
 
-// Validate says what is not within bounds.
+// Validate returns an error if an option is out of range.
 func (o Options) Validate() error {
 	for _, b := range []struct {
 		name             string
@@ -84,7 +84,7 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// Result holds what was measured. Its JSON form is stable: fields are only ever added.
+// Result holds the results of a benchmark. Its JSON form is stable: fields are only ever added.
 type Result struct {
 	What       string  `json:"what"`
 	Topic      string  `json:"topic"`
@@ -95,19 +95,21 @@ type Result struct {
 	Seconds    float64 `json:"seconds"`
 	PerSecond  float64 `json:"recordsPerSecond"`
 	MBytes     float64 `json:"megabytesPerSecond"`
-	// Latency is from sending to the acknowledgement; end to end, to reading. A
-	// consumer alone has none.
+	// Latency is the time from sending a record to its acknowledgement or, in end-to-end mode, until it is
+	// consumed. It is omitted in consumer mode.
 	Latency *Latency `json:"latencyMilliseconds,omitempty"`
-	// FetchLatency is a consumer's: from a fetch request to its records, decoded.
+	// FetchLatency is the time from sending a fetch request until its records are decoded. It is set in
+	// consumer mode.
 	FetchLatency *Latency `json:"fetchMilliseconds,omitempty"`
-	// Fetches are the requests that brought records.
+	// Fetches is the number of fetch requests that returned records.
 	Fetches int `json:"fetches,omitempty"`
-	// Failed were not acknowledged; Lost were, and were not read.
+	// Failed is the number of records that were not acknowledged. Lost is the number that were acknowledged but
+	// never consumed.
 	Failed int `json:"failed"`
 	Lost   int `json:"lost"`
 }
 
-// Latency has percentiles in milliseconds.
+// Latency holds latency percentiles in milliseconds.
 type Latency struct {
 	P50  float64 `json:"p50"`
 	P95  float64 `json:"p95"`
@@ -116,41 +118,40 @@ type Latency struct {
 	Max  float64 `json:"max"`
 }
 
-// latencyOf reads a histogram of microseconds.
+// latencyOf converts a histogram of microseconds to percentiles.
 func latencyOf(h *hdrhistogram.Histogram) *Latency {
 	at := func(q float64) float64 { return float64(h.ValueAtQuantile(q)) / 1000 }
 	return &Latency{P50: at(50), P95: at(95), P99: at(99), P999: at(99.9), Max: float64(h.Max()) / 1000}
 }
 
-// newHistogram keeps three digits of microseconds up to slowest.
+// newHistogram returns a histogram of microseconds up to maxLatency, with three significant digits.
 func newHistogram() *hdrhistogram.Histogram {
 	return hdrhistogram.New(1, maxLatency.Microseconds(), 3)
 }
 
 func recordLatency(h *hdrhistogram.Histogram, d time.Duration) {
-	_ = h.RecordValue(min(max(d.Microseconds(), 1), maxLatency.Microseconds())) // it is within its range
+	_ = h.RecordValue(min(max(d.Microseconds(), 1), maxLatency.Microseconds())) // cannot fail: the value is clamped to the histogram's range
 }
 
-// run is one measurement under way.
+// run is a benchmark in progress.
 type run struct {
 	Options
 	session  *connect.Session
 	client   sarama.Client
 	topic    string
 	replicas int
-	// begins and ends hold, by partition, the offset of the first measured record and the
-	// offset after the last acknowledged one.
+	// begins and ends hold, for each partition, the offset of the first measured record and the offset after
+	// the last acknowledged record.
 	begins, ends []int64
 }
 
-// Run measures. The topic is gone when it returns, unless the error says that
-// it could not be removed.
+// Run runs a benchmark. It deletes the topic before returning, and returns an error if that fails.
 func Run(ctx context.Context, s *connect.Session, mode string, o Options) (result Result, err error) {
 	admin, err := s.Admin(ctx)
 	if err != nil {
 		return Result{}, err
 	}
-	defer admin.Close() //nolint:errcheck // all is said
+	defer admin.Close() //nolint:errcheck // best-effort cleanup
 	r := &run{Options: o, session: s, topic: "weir-bench-" + strings.ToLower(rand.Text()[:8]), ends: make([]int64, o.Partitions)}
 	defer func() { err = errors.Join(err, r.remove(ctx, admin)) }()
 	if err := r.create(ctx, admin); err != nil {
@@ -164,7 +165,7 @@ func Run(ctx context.Context, s *connect.Session, mode string, o Options) (resul
 	if r.client, err = r.open(ctx, config); err != nil {
 		return Result{}, err
 	}
-	defer r.client.Close() //nolint:errcheck // all is measured
+	defer r.client.Close() //nolint:errcheck // a close error does not affect the results
 	if err := r.warm(ctx); err != nil {
 		return Result{}, err
 	}
@@ -190,12 +191,11 @@ func (r *run) open(ctx context.Context, config *sarama.Config) (sarama.Client, e
 	return timeout.Bounded(ctx, func() (sarama.Client, error) { return sarama.NewClient(r.session.Cluster.Bootstrap(), config) })
 }
 
-// warm sends a record to each partition, which is not measured: replicas of a new
-// partition begin to follow its leader a second or two after it was made, and the
-// figures are to be those of a topic that is there.
+// warm sends one unmeasured record to each partition. Followers of a new partition take a second or two to
+// start fetching, and the results should reflect an established topic.
 func (r *run) warm(ctx context.Context) error {
 	first := *r
-	first.Records = r.Partitions // the partitioner takes one after the other
+	first.Records = r.Partitions // the round-robin partitioner sends one record to each partition
 	if _, err := first.send(ctx, time.Now(), 0); err != nil {
 		return fmt.Errorf("topic %s takes no records: %w", r.topic, err)
 	}
@@ -203,8 +203,8 @@ func (r *run) warm(ctx context.Context) error {
 	return nil
 }
 
-// create makes the topic with as many replicas as there are brokers now, up to
-// three. It tries again while a controller is being elected.
+// create creates the topic with one replica per live broker, up to three. It retries during a controller
+// election.
 func (r *run) create(ctx context.Context, admin *cluster.Admin) error {
 	return rollout.Wait(ctx, timeout.Of(ctx, topicTimeout), func(ctx context.Context) error {
 		v, err := admin.View(ctx)
@@ -216,14 +216,14 @@ func (r *run) create(ctx context.Context, admin *cluster.Admin) error {
 			Name: r.topic, Partitions: int32(r.Partitions), ReplicationFactor: int16(r.replicas),
 			Config: map[string]string{"min.insync.replicas": strconv.Itoa(max(1, r.replicas-1))},
 		})
-		if errors.Is(err, sarama.ErrTopicAlreadyExists) { // an answer was lost: the name is ours alone
+		if errors.Is(err, sarama.ErrTopicAlreadyExists) { // the name is random, so an earlier attempt succeeded and its response was lost
 			return nil
 		}
 		return err
 	}, nil)
 }
 
-// remove also works for who was interrupted.
+// remove deletes the topic, even if ctx has been canceled.
 func (r *run) remove(ctx context.Context, admin *cluster.Admin) error {
 	limit := timeout.Of(ctx, topicTimeout)
 	if ctx.Err() != nil {
@@ -231,7 +231,7 @@ func (r *run) remove(ctx context.Context, admin *cluster.Admin) error {
 	}
 	err := rollout.Wait(context.WithoutCancel(ctx), limit, func(ctx context.Context) error {
 		err := admin.Delete(ctx, r.topic)
-		if errors.Is(err, sarama.ErrUnknownTopicOrPartition) { // it is gone, or never was
+		if errors.Is(err, sarama.ErrUnknownTopicOrPartition) { // already deleted or never created
 			return nil
 		}
 		return err
@@ -242,8 +242,8 @@ func (r *run) remove(ctx context.Context, admin *cluster.Admin) error {
 	return nil
 }
 
-// value returns the value of a record: the time of sending since the beginning, and filler
-// bytes that differ from their neighbours.
+// value returns a record value: the send time relative to the start of the run, followed by varying filler
+// bytes.
 func (r *run) value(since time.Duration) []byte {
 	v := make([]byte, r.Size)
 	for i := range v {
@@ -253,11 +253,11 @@ func (r *run) value(since time.Duration) []byte {
 	return v
 }
 
-// pace waits until the n-th record is due, and says whether it is to be sent.
+// pace waits until the nth record is due and reports whether it should still be sent.
 func (r *run) pace(ctx context.Context, began time.Time, n, rate int) bool {
 	if rate > 0 {
 		due := began.Add(time.Duration(float64(n) / float64(rate) * float64(time.Second)))
-		if wait := time.Until(due); wait > time.Millisecond { // timers are no finer
+		if wait := time.Until(due); wait > time.Millisecond { // timers are not accurate below a millisecond
 			select {
 			case <-time.After(wait):
 			case <-ctx.Done():

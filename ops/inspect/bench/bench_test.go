@@ -33,7 +33,7 @@ func TestPercentiles(t *testing.T) {
 	for ms := range 1000 {
 		recordLatency(h, time.Duration(ms+1)*time.Millisecond)
 	}
-	recordLatency(h, time.Hour) // is cut to what a histogram holds
+	recordLatency(h, time.Hour) // clamped to the histogram's maximum
 	l := latencyOf(h)
 	for name, c := range map[string]struct{ got, want float64 }{"p50": {l.P50, 500}, "p95": {l.P95, 950}, "p99": {l.P99, 990}, "p99.9": {l.P999, 1000}} {
 		if c.got < c.want*0.99 || c.got > c.want*1.01 {

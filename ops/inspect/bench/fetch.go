@@ -14,30 +14,29 @@ import (
 	"weir/provision/timeout"
 )
 
-// What a request asks for: Kafka's own defaults for a consumer.
+// Fetch request parameters. They match the defaults of Kafka's own consumer.
 const (
 	fetchBytes = 1 << 20
 	fetchWait  = 500 * time.Millisecond
-	// fetchVersion is the first with record batches, and the oldest that Kafka 4
-	// still answers.
+	// fetchVersion is the first version with record batches and the oldest that Kafka 4 still supports.
 	fetchVersion = 4
 )
 
-// fetchPause is between two attempts at a partition that has no leader.
+// fetchPause is the backoff between attempts to fetch from a leaderless partition.
 const fetchPause = 100 * time.Millisecond
 
 // fetched holds the result for one partition.
 type fetched struct {
 	records int
 	next    int64
-	// took holds the latencies of requests that brought records. A request that finds none
-	// takes as long as it was told to wait.
+	// took holds the latencies of requests that returned records. Empty fetches are excluded because they
+	// always take the full fetchWait.
 	took *hdrhistogram.Histogram
 	err  error
 }
 
-// consume reads all that was sent, a request at a time from each partition. It asks
-// for itself, as the client's consumer does not tell how long its requests take.
+// consume reads all records that were sent, with one request in flight per partition. It issues its own fetch
+// requests because sarama's consumer does not expose request latencies.
 func (r *run) consume(ctx context.Context, sent Result) (Result, error) {
 	began := time.Now()
 	partitions := make([]fetched, r.Partitions)
@@ -54,15 +53,14 @@ func (r *run) consume(ctx context.Context, sent Result) (Result, error) {
 		took.Merge(f.took)
 		errs = append(errs, f.err)
 	}
-	result.Lost = max(0, sent.Records-result.Records) // one that failed may be there nevertheless
+	result.Lost = max(0, sent.Records-result.Records) // a record may have been written even though its send failed
 	if result.Fetches = int(took.TotalCount()); result.Fetches > 0 {
 		result.FetchLatency = latencyOf(took)
 	}
 	return result, errors.Join(errs...)
 }
 
-// fetchAll reads a partition to the last offset that was acknowledged, whoever leads
-// it meanwhile.
+// fetchAll reads a partition up to the last acknowledged offset, following leader changes.
 func (r *run) fetchAll(ctx context.Context, p int32) fetched {
 	f := fetched{took: newHistogram(), next: r.begins[p]}
 	for last := time.Now(); ; {
@@ -81,13 +79,13 @@ func (r *run) fetchAll(ctx context.Context, p int32) fetched {
 			f.err = fmt.Errorf("partition %d was read up to offset %d of %d, then nothing came for %v: %w", p, f.next, r.ends[p], idleTimeout, err)
 			return f
 		}
-		_ = timeout.Pause(ctx, fetchPause)    // the next round looks at ctx
-		_ = r.client.RefreshMetadata(r.topic) // where it fails, so does the next attempt, which is told
+		_ = timeout.Pause(ctx, fetchPause)    // the next iteration checks ctx
+		_ = r.client.RefreshMetadata(r.topic) // if this fails, the next fetch fails too and reports the error
 	}
 }
 
-// fetchFrom goes on reading, on a connection of its own: on the client's, a request
-// waits for those of other partitions.
+// fetchFrom continues reading from the partition's current leader. It uses a dedicated connection because, on
+// the client's connection, requests would queue behind those for other partitions.
 func (r *run) fetchFrom(ctx context.Context, p int32, f *fetched) error {
 	leader, err := r.client.Leader(r.topic, p)
 	if err != nil {
@@ -97,7 +95,7 @@ func (r *run) fetchFrom(ctx context.Context, p int32, f *fetched) error {
 	if err != nil {
 		return err
 	}
-	defer b.Close() //nolint:errcheck // all is read
+	defer b.Close() //nolint:errcheck // read-only; a close error is harmless
 	for f.next < r.ends[p] && ctx.Err() == nil {
 		request := &sarama.FetchRequest{Version: fetchVersion, MinBytes: 1, MaxBytes: fetchBytes, MaxWaitTime: int32(fetchWait.Milliseconds())}
 		request.AddBlock(r.topic, p, f.next, fetchBytes, -1)
@@ -121,8 +119,8 @@ func (r *run) fetchFrom(ctx context.Context, p int32, f *fetched) error {
 	return nil
 }
 
-// take counts a block's records, and says whether there were any. The first batch
-// may begin before what was asked for.
+// take counts the new records in block and reports whether there were any. The first batch may start before the
+// requested offset.
 func (f *fetched) take(block *sarama.FetchResponseBlock) bool {
 	before := f.records
 	for _, set := range block.RecordsSet {

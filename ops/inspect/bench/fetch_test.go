@@ -7,7 +7,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// answer returns a broker's response to a fetch of partition 0, with records of these offsets.
+// fetchResponse returns a fetch response for partition 0 with records at the given offsets.
 func fetchResponse(kerr sarama.KError, offsets ...int64) *sarama.FetchResponse {
 	r := &sarama.FetchResponse{Version: fetchVersion}
 	r.AddError("t", 0, kerr)
@@ -27,10 +27,10 @@ func TestConsume_TimesOnlyNonEmptyFetches(t *testing.T) {
 	broker.SetHandlerByMap(map[string]sarama.MockResponse{
 		"MetadataRequest": sarama.NewMockMetadataResponse(t).SetBroker(broker.Addr(), 1).SetLeader("t", 0, 1),
 		"FetchRequest": sarama.NewMockSequence(
-			fetchResponse(sarama.ErrNoError, 0, 1, 2),      // from behind what warmed the topic
-			fetchResponse(sarama.ErrNotLeaderForPartition), // elsewhere for a moment: it is looked up anew
-			fetchResponse(sarama.ErrNoError),               // nothing yet
-			fetchResponse(sarama.ErrNoError, 2, 3, 4),      // a batch that begins before
+			fetchResponse(sarama.ErrNoError, 0, 1, 2),      // offset 0 is the warm-up record and is skipped
+			fetchResponse(sarama.ErrNotLeaderForPartition), // the leader moved briefly, forcing a metadata refresh
+			fetchResponse(sarama.ErrNoError),               // no new records yet
+			fetchResponse(sarama.ErrNoError, 2, 3, 4),      // this batch starts before the requested offset
 		),
 	})
 	config := sarama.NewConfig()

@@ -13,16 +13,15 @@ import (
 	"weir/provision/timeout"
 )
 
-// send sends all records and waits for their acknowledgements. Latencies are from
-// what a record says, its time since began.
+// send sends all records and waits for their acknowledgements. Each record carries its send time as an offset
+// from began, which is used to measure its latency.
 func (r *run) send(ctx context.Context, began time.Time, rate int) (Result, error) {
 	producer, err := sarama.NewAsyncProducerFromClient(r.client)
 	if err != nil {
 		return Result{}, err
 	}
-	// The producer is closed once all records are acknowledged, not right after the last one
-	// was sent: it would then refuse records that sarama sends again. If ctx ends, nothing
-	// waits for records under way.
+	// Close the producer only after all records are acknowledged. If it were closed right after the last send,
+	// it would reject the records that sarama retries. If ctx is canceled, in-flight records are abandoned.
 	defer producer.AsyncClose()
 	fed := make(chan int, 1)
 	go func() {
@@ -62,7 +61,7 @@ func (r *run) send(ctx context.Context, began time.Time, rate int) (Result, erro
 	return result, errors.Join(failed, ctx.Err())
 }
 
-// endToEnd reads while it sends.
+// endToEnd produces and consumes concurrently, measuring the time from send to receipt.
 func (r *run) endToEnd(ctx context.Context) (Result, error) {
 	messages, stop, err := r.subscribe(ctx)
 	if err != nil {
@@ -83,16 +82,16 @@ func (r *run) endToEnd(ctx context.Context) (Result, error) {
 	})
 	sent, err := r.send(ctx, began, r.Rate)
 	wg.Wait()
-	if ctx.Err() != nil { // half of the records would seem to be lost
+	if ctx.Err() != nil { // an interrupted run would wrongly report records as lost
 		return Result{}, context.Cause(ctx)
 	}
 	result := Result{Records: read, Seconds: time.Since(began).Seconds(), Latency: latencyOf(histogram), Failed: sent.Failed, Lost: sent.Records - read}
 	return result, errors.Join(err, readErr)
 }
 
-// subscribe reads the measured records of all partitions until stop is called. It has
-// connections of its own: the producer's take one request at a time, so that records would wait
-// for fetches that wait for these records.
+// subscribe consumes the measured records from all partitions until stop is called. It uses its own client
+// because the producer's connections allow only one request in flight, so produce requests would queue behind
+// the fetches that are waiting for them.
 func (r *run) subscribe(ctx context.Context) (_ <-chan *sarama.ConsumerMessage, stop func(), _ error) {
 	config := r.session.Config()
 	config.Consumer.Return.Errors = false
@@ -112,7 +111,7 @@ func (r *run) subscribe(ctx context.Context) (_ <-chan *sarama.ConsumerMessage, 
 		for _, p := range partitions {
 			p.AsyncClose()
 		}
-		_ = client.Close() // all is read
+		_ = client.Close() // read-only; a close error is harmless
 	}
 	for p, from := range r.begins {
 		partition, err := timeout.Bounded(ctx, func() (sarama.PartitionConsumer, error) {
@@ -136,7 +135,7 @@ func (r *run) subscribe(ctx context.Context) (_ <-chan *sarama.ConsumerMessage, 
 	return messages, stop, nil
 }
 
-// take takes count records, or until nothing arrives any more.
+// take calls do for each of count records. It gives up if none arrives within idleTimeout.
 func take(ctx context.Context, messages <-chan *sarama.ConsumerMessage, count int, do func(value []byte)) (int, error) {
 	idle := time.NewTimer(idleTimeout)
 	defer idle.Stop()

@@ -12,7 +12,7 @@ import (
 // WriteJSON writes a result as one indented JSON object.
 func WriteJSON(w io.Writer, r Result) error { return indent.JSON(w, r) }
 
-// Write writes a result for people.
+// Write writes a result as human-readable text.
 func Write(w io.Writer, r Result) error {
 	var out strings.Builder
 	fmt.Fprintf(&out, "%s: %d records of %d bytes in %.2f s, %d partitions, %d replicas, acknowledged by all in sync\n",

@@ -1,5 +1,5 @@
-// Package describe puts on one page what there is to know of one thing: a
-// broker, a controller, a topic, a group or a job, with what belongs to it.
+// Package describe builds a one-page description of a broker, controller, topic, consumer group or job,
+// together with its related resources.
 package describe
 
 import (
@@ -24,31 +24,31 @@ import (
 	"weir/provision/phrase"
 )
 
-// Broker is the page of one broker. Fields are only ever added.
+// Broker describes one broker. Its JSON form is stable: fields are only ever added.
 type Broker struct {
 	ID      int32  `json:"id"`
 	Machine string `json:"machine"`
-	// Registered says that the cluster has it, at Address.
+	// Registered is true if the broker is registered with the cluster. Address is its registered address.
 	Registered bool           `json:"registered"`
 	Address    string         `json:"address,omitempty"`
 	Controller bool           `json:"controller"`
 	Service    status.Service `json:"service"`
 	Leads      int            `json:"leads"`
 	Follows    int            `json:"follows"`
-	// Behind are the partitions that it should keep and is not in sync with.
+	// Behind lists the partitions for which the broker is a replica but is not in the ISR.
 	Behind []string `json:"behind"`
-	// Unpreferred are the partitions that it should lead and another leads.
+	// Unpreferred lists the partitions for which the broker is the preferred leader but not the current leader.
 	Unpreferred []string    `json:"unpreferred"`
 	Dirs        []topic.Dir `json:"dirs"`
 	Bytes       int64       `json:"bytes"`
-	// Settings lists those that were made while it ran.
+	// Settings lists the broker's dynamic configs.
 	Settings []config.Setting `json:"settings"`
-	// Groups lists the consumer groups that it coordinates.
+	// Groups lists the consumer groups that the broker coordinates.
 	Groups   []string `json:"groups"`
 	Problems []string `json:"problems,omitempty"`
 }
 
-// FindBroker returns the id of a broker that is named by its id or its machine.
+// FindBroker resolves a broker ID or machine name to a declared broker.
 func FindBroker(s *connect.Session, name string) (id int32, machine string, err error) {
 	if s.Cluster.Kafka == nil {
 		return 0, "", connect.ErrNoKafka
@@ -71,7 +71,7 @@ func FindBroker(s *connect.Session, name string) (id int32, machine string, err 
 	return 0, "", fmt.Errorf("the stack has no broker %q; it has %s", name, strings.Join(known, ", "))
 }
 
-// LookAtBroker asks for all at once; what does not answer is in Problems.
+// InspectBroker collects a broker's details concurrently. Failed queries are recorded in Problems.
 func InspectBroker(ctx context.Context, s *connect.Session, id int32, machine string) (Broker, error) {
 	view, err := s.View(ctx)
 	if err != nil {
@@ -125,7 +125,7 @@ func (b *Broker) count(view cluster.View) {
 	}
 }
 
-// ask asks the broker itself.
+// query fetches the broker's log directories and dynamic configs from the broker itself.
 func (b *Broker) query(ctx context.Context, s *connect.Session) {
 	disks, failed := topic.Sizes(ctx, s, map[int32]string{b.ID: b.Address})
 	if err := failed[b.ID]; err != nil {
@@ -164,7 +164,7 @@ func (b *Broker) service(machines []status.Machine) {
 	}
 }
 
-// WriteBroker writes the page for people.
+// WriteBroker writes b as human-readable text.
 func WriteBroker(w io.Writer, b Broker, style table.Style) error {
 	t := fields(style)
 	role := "serving"
@@ -195,10 +195,10 @@ func WriteBroker(w io.Writer, b Broker, style table.Style) error {
 	return err
 }
 
-// fields returns a page of names and values.
+// fields returns an empty table for name-value rows.
 func fields(style table.Style) *table.Table { return &table.Table{Style: style} }
 
-// listed names a few things and counts the rest.
+// listed joins the first few names and counts the rest.
 func listed(names []string) string { return cmp.Or(phrase.Few(names, 8), "none") }
 
 func service(s status.Service) string {

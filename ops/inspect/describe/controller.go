@@ -17,21 +17,21 @@ import (
 	"weir/provision/address"
 )
 
-// Controller is the page of one dedicated controller. Fields are only ever added.
+// Controller describes one dedicated controller. Its JSON form is stable: fields are only ever added.
 type Controller struct {
 	status.Controller
-	// Address is the address for brokers and the other controllers, host:port.
+	// Address is the host:port that brokers and other controllers connect to.
 	Address string `json:"address"`
-	// Leader is the id of the controller that leads; -1 where that is not known.
+	// Leader is the ID of the active controller, or -1 if it is unknown.
 	Leader  int32          `json:"leader"`
 	Service status.Service `json:"service"`
-	// KafkaVersion is that of its software; empty where it is not told.
+	// KafkaVersion is the installed Kafka version. It is empty if unknown.
 	KafkaVersion string        `json:"kafkaVersion,omitempty"`
 	Disks        []status.Disk `json:"disks"`
 	Problems     []string      `json:"problems,omitempty"`
 }
 
-// FindController returns the machine of a controller that is named by its id or its machine.
+// FindController resolves a controller ID or machine name to the machine of a dedicated controller.
 func FindController(s *connect.Session, name string) (machine string, err error) {
 	if s.Cluster.Kafka == nil {
 		return "", connect.ErrNoKafka
@@ -54,7 +54,7 @@ func FindController(s *connect.Session, name string) (machine string, err error)
 	return "", fmt.Errorf("the stack has no controller %q; it has %s", name, strings.Join(known, ", "))
 }
 
-// LookAtController describes the controller of a machine that has one.
+// InspectController describes the dedicated controller on machine, which must have one.
 func InspectController(ctx context.Context, s *connect.Session, machine string) Controller {
 	return controllerOf(status.Collect(ctx, s), machine, s.Cluster.Kafka.Controllers.Port, s.Cluster.Kafka.Controllers.DataDir)
 }
@@ -94,7 +94,7 @@ func controllerOf(found status.Status, machine string, port int, dir string) Con
 	return c
 }
 
-// WriteController writes the page for people.
+// WriteController writes c as human-readable text.
 func WriteController(w io.Writer, c Controller, style table.Style) error {
 	t := fields(style)
 	role, behind := c.State, "not known"

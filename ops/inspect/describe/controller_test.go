@@ -12,8 +12,8 @@ import (
 	"weir/testenv/golden"
 )
 
-// threeControllers returns a status with three controllers: one leads, one follows, and the
-// machine of the third does not answer.
+// threeControllers returns a status with three controllers: a leader, a follower, and one on an unreachable
+// machine.
 func threeControllers() status.Status {
 	none, some := 0.0, 0.4
 	runs := status.Service{Component: "controller", Unit: "weir-kafka-controller.service", Known: true, Load: "loaded", Active: "active", Sub: "running", PID: 7, SinceSeconds: 90}

@@ -15,7 +15,7 @@ import (
 	"weir/provision/inventory"
 )
 
-// Job is the page of one job. Fields are only ever added.
+// Job describes one job. Its JSON form is stable: fields are only ever added.
 type Job struct {
 	status.Job
 	Topics   []JobTopic `json:"topics"`
@@ -26,12 +26,13 @@ type Job struct {
 type JobTopic struct {
 	Topic string `json:"topic"`
 	As    string `json:"as"`
-	// Offsets is the number of offsets that the topic keeps, as far as it is known.
+	// Offsets is the number of offsets that the topic retains, summed over the partitions for which it is
+	// known.
 	Offsets    int64 `json:"offsets"`
 	Partitions int   `json:"partitions"`
 }
 
-// LookAtJob describes a job with the topics that it uses.
+// InspectJob describes a job and the topics it uses.
 func InspectJob(ctx context.Context, s *connect.Session, name string) (Job, error) {
 	i := slices.IndexFunc(s.Cluster.Jobs, func(j inventory.Job) bool { return j.Name == name })
 	if i < 0 {
@@ -68,7 +69,7 @@ func InspectJob(ctx context.Context, s *connect.Session, name string) (Job, erro
 	return job, nil
 }
 
-// WriteJob writes the page for people.
+// WriteJob writes j as human-readable text.
 func WriteJob(w io.Writer, j Job, style table.Style) error {
 	t := fields(style)
 	t.Row("job", fmt.Sprintf("%s, of kind %s, on %s", j.Name, j.Kind, j.Machine))

@@ -16,14 +16,14 @@ import (
 	"weir/provision/inventory"
 )
 
-// Topic is the page of one topic. Fields are only ever added.
+// Topic describes one topic. Its JSON form is stable: fields are only ever added.
 type Topic struct {
 	topic.Description
 	Jobs   []Use   `json:"jobs"`
 	Groups []Reads `json:"groups"`
 }
 
-// Use says how a job uses a topic.
+// Use describes how a job uses a topic.
 type Use struct {
 	Job     string `json:"job"`
 	Machine string `json:"machine"`
@@ -31,14 +31,14 @@ type Use struct {
 	As string `json:"as"`
 }
 
-// Reads is a group that has read a topic.
+// Reads describes a consumer group that has consumed the topic.
 type Reads struct {
 	Group string `json:"group"`
 	State string `json:"state"`
 	Lag   int64  `json:"lag"`
 }
 
-// LookAtTopic describes a topic with the jobs and groups that use it.
+// InspectTopic describes a topic and the jobs and consumer groups that use it.
 func InspectTopic(ctx context.Context, s *connect.Session, name string) (Topic, error) {
 	t := Topic{Jobs: uses(s.Cluster.Jobs, name), Groups: []Reads{}}
 	var groups []group.Description
@@ -91,10 +91,10 @@ func uses(jobs []inventory.Job, name string) []Use {
 	return all
 }
 
-// producer is the kind of job that writes its topic.
+// producer is the kind of job that writes to its topic rather than reading from it.
 const producer = "producer"
 
-// WriteTopic writes the page for people.
+// WriteTopic writes t as human-readable text.
 func WriteTopic(w io.Writer, t Topic, style table.Style) error {
 	if err := topic.Write(w, t.Description, style); err != nil {
 		return err
@@ -114,7 +114,7 @@ func WriteTopic(w io.Writer, t Topic, style table.Style) error {
 	return err
 }
 
-// errNoJob says that the stack declares no job of that name.
+// errNoJob returns the error for a job name that the stack does not declare.
 func errNoJob(name string, jobs []inventory.Job) error {
 	var names []string
 	for _, j := range jobs {

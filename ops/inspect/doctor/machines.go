@@ -22,14 +22,14 @@ import (
 )
 
 const (
-	// machineTimeout bounds reaching one machine and becoming root there.
+	// machineTimeout bounds connecting to one machine and running a script as root.
 	machineTimeout = 12 * time.Second
-	// clusterTimeout bounds the question to all brokers at once.
+	// clusterTimeout bounds the concurrent metadata requests to all brokers.
 	clusterTimeout = 8 * time.Second
 )
 
-// Files checks what this computer needs to log in to the machines. made is what
-// to do about files that are made with the machines; empty where they are not.
+// Files checks the local files that are needed to connect to the machines over SSH. If the files are generated
+// along with the machines, generatedHint is the fix to suggest; otherwise it is empty.
 func (r *Report) Files(c inventory.Cluster, generatedHint string) {
 	seen := map[string]bool{}
 	for _, m := range c.Machines {
@@ -62,8 +62,8 @@ func (r *Report) readable(what, path, fix string) {
 	r.Check("computer", what, err, path, fix)
 }
 
-// Machines reaches each machine, in the order of the inventory, all at once.
-// explain, which may be nil, says more of one that cannot be reached.
+// Machines checks all machines concurrently and records the findings in inventory order. If explain is not nil,
+// it supplies the hint for an unreachable machine.
 func (r *Report) Machines(ctx context.Context, s *connect.Session, explain func(ctx context.Context, machine string) string) {
 	found := parallel.Map(s.Cluster.Machines, func(m inventory.Machine) (found Report) {
 		ctx, cancel := timeout.Limit(ctx, machineTimeout)
@@ -76,7 +76,7 @@ func (r *Report) Machines(ctx context.Context, s *connect.Session, explain func(
 	}
 }
 
-// rootText tells who runs it, and what the machine was booted with.
+// rootText prints the effective user ID and the name of the init process.
 const rootText = "id -u\ncat /proc/1/comm\n"
 
 func (r *Report) machine(ctx context.Context, s *connect.Session, name string, explain func(context.Context, string) string) {
@@ -113,7 +113,7 @@ func (r *Report) machine(ctx context.Context, s *connect.Session, name string, e
 	}
 }
 
-// Cluster asks the brokers.
+// Cluster checks that the brokers respond, have the expected cluster ID and have an active controller.
 func (r *Report) Cluster(ctx context.Context, s *connect.Session) {
 	if s.Cluster.Kafka == nil {
 		r.add("cluster", "brokers", Skipped, "none are declared", "")
@@ -130,7 +130,7 @@ func (r *Report) Cluster(ctx context.Context, s *connect.Session) {
 		r.add("cluster", "brokers", Bad, err.Error(), "bin/ops status shows which services run, bin/ops logs why they do not")
 	default:
 		found := "answer"
-		if id != "" { // brokers before 0.10.1 tell none
+		if id != "" { // brokers before 0.10.1 have no cluster ID
 			found += "; cluster id " + id
 		}
 		r.add("cluster", "brokers", OK, found, "")
@@ -159,7 +159,8 @@ func (r *Report) controllers(ctx context.Context, s *connect.Session) {
 	r.add("cluster", "controllers", Bad, q.Problem(), q.Details()+"; "+fix)
 }
 
-// Disks tells of data directories that are full, and of those that soon will be, by machine.
+// Disks records a problem for each full data directory and advice for each nearly full one. Both maps are keyed
+// by machine.
 func (r *Report) Disks(full, tight map[string][]status.Disk) {
 	for _, name := range slices.Sorted(maps.Keys(tight)) {
 		for _, d := range tight[name] {
@@ -174,7 +175,7 @@ func (r *Report) Disks(full, tight map[string][]status.Disk) {
 	}
 }
 
-// Falling tells why services end that systemd starts again and again.
+// CrashLoops records a problem, with its cause, for each service that is in a crash loop.
 func (r *Report) CrashLoops(ctx context.Context, s *connect.Session, machines []status.Machine) {
 	for _, m := range machines {
 		for _, v := range m.Services {

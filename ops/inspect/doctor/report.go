@@ -1,8 +1,8 @@
-// Package doctor says what keeps an operator from working on a cluster, from
-// this computer to the brokers, in the order in which it is to be mended.
+// Package doctor diagnoses problems that prevent an operator from managing a cluster. It checks everything from
+// the workstation to the brokers and lists the problems in the order in which they should be fixed.
 //
-// It needs nothing: where a part is missing, what depends on it is passed over
-// with the reason, and the rest is looked at.
+// It has no prerequisites. If something is missing, the checks that depend on it are skipped with a reason and
+// the remaining checks still run.
 package doctor
 
 import (
@@ -16,8 +16,8 @@ import (
 // State is the result of a check.
 type State string
 
-// The states. Advice recommends a change, and fails nothing. Skipped marks what could not be
-// checked because an earlier check failed.
+// Check states. Advice recommends a change but is not a failure. Skipped means that the check could not run
+// because an earlier one failed.
 const (
 	OK      State = "ok"
 	Bad     State = "bad"
@@ -25,21 +25,21 @@ const (
 	Skipped State = "skipped"
 )
 
-// Finding is one thing that was looked at.
+// Finding is the result of one check.
 type Finding struct {
-	// Part is "computer", "stack", "machine" or "cluster"; Subject is what of it.
+	// Part is "computer", "stack", "machine" or "cluster". Subject names what was checked within that part.
 	Part    string `json:"part"`
 	Subject string `json:"subject"`
 	State   State  `json:"state"`
 	Found   string `json:"found"`
-	// Fix says what to do; empty if there is nothing to do.
+	// Fix is the suggested next step. It is empty if no action is needed.
 	Fix string `json:"fix,omitempty"`
 }
 
 // Report holds all findings, in the order in which to fix them. Its JSON form is stable: fields
 // are only ever added.
 type Report struct {
-	// Well says that nothing is bad.
+	// Well is true if no finding has the state "bad".
 	Well     bool      `json:"well"`
 	Findings []Finding `json:"findings"`
 }
@@ -48,7 +48,7 @@ func (r *Report) add(part, subject string, state State, found, fix string) {
 	r.Findings = append(r.Findings, Finding{part, subject, state, found, fix})
 }
 
-// Check adds a finding for an error, or that all is well, and says whether it is.
+// Check adds a Bad finding if err is not nil and an OK finding otherwise. It reports whether the check passed.
 func (r *Report) Check(part, subject string, err error, okText, fix string) bool {
 	if err != nil {
 		r.add(part, subject, Bad, err.Error(), fix)
@@ -58,13 +58,13 @@ func (r *Report) Check(part, subject string, err error, okText, fix string) bool
 	return true
 }
 
-// Skip says of something why it was not looked at.
+// Skip records that a check was skipped, and why.
 func (r *Report) Skip(part, subject, why string) { r.add(part, subject, Skipped, why, "") }
 
-// Advise adds what had better be otherwise.
+// Advise records a recommendation.
 func (r *Report) Advise(part, subject, found, fix string) { r.add(part, subject, Advice, found, fix) }
 
-// Conclude says whether all is well.
+// Conclude sets Well from the findings and returns the report.
 func (r *Report) Conclude() Report {
 	r.Well = true
 	for _, f := range r.Findings {
@@ -75,8 +75,8 @@ func (r *Report) Conclude() Report {
 	return *r
 }
 
-// Write writes a report for people. The first thing that is bad comes first, as
-// what follows may be bad because of it.
+// Write writes a report as human-readable text. Findings keep their order, because later failures may be caused
+// by earlier ones.
 func Write(w io.Writer, r Report, style table.Style) error {
 	var out strings.Builder
 	t := table.Table{Style: style}

@@ -102,7 +102,7 @@ func TestServices_AdvisesWaitingDuringStartup(t *testing.T) {
 	}
 }
 
-// A broker answers without a majority of the controllers, too.
+// A broker still serves metadata after the controllers have lost their quorum.
 func TestCluster_ReportsLeaderlessQuorum(t *testing.T) {
 	for name, leader := range map[string]int32{"one leads": 0, "none leads": -1} {
 		host, port := kafkatest.BrokerWithQuorumLeader(t, leader)

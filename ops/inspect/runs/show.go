@@ -12,8 +12,8 @@ import (
 	"weir/provision/runlog"
 )
 
-// Write writes one run: what it was, then each thing that it did, with the time
-// since it began. With lines, files are shown as differences of their lines.
+// Write writes a run's summary, followed by its entries with their time since the start of the run. If lines is
+// true, it includes the diffs of changed files.
 func Write(to io.Writer, d Detail, lines bool, zone *time.Location, style table.Style) error {
 	var out strings.Builder
 	fmt.Fprintf(&out, "run %s of stack %s: %s\n", d.ID, table.Clean(d.Stack), table.Clean(d.Command))
@@ -41,7 +41,8 @@ type printer struct {
 	style table.Style
 }
 
-// widths fit a time of hours and "ZooKeeper zookeeper", as in the progress of an up.
+// line writes one entry. The columns are wide enough for a run of several hours and for "ZooKeeper zookeeper",
+// as in the progress output of ops up.
 func (s printer) line(at time.Time, who, what string) {
 	fmt.Fprintf(s.out, "%s %-20s %s\n", s.style.Faint(fmt.Sprintf("%8.1fs", at.Sub(s.began).Seconds())), table.Clean(who), what)
 }
@@ -68,7 +69,7 @@ func (s printer) entry(e runlog.Entry) {
 	}
 }
 
-// cluster does what no machine does by itself.
+// cluster is the label for steps that do not belong to a particular machine.
 const cluster = "cluster"
 
 func (s printer) took(seconds float64) string {
@@ -87,7 +88,7 @@ func (s printer) gate(e runlog.Entry) {
 	s.line(e.At, cmp.Or(g.Machine, cluster), text+s.took(g.Seconds))
 }
 
-// trial is the step that tries new files before a service stops.
+// trial is the name of the step that validates new files before a service is stopped.
 const trial = "try"
 
 func (s printer) failure(e runlog.Entry) {

@@ -1,4 +1,4 @@
-// Package runs shows the logs of runs to people and to programs.
+// Package runs formats run logs as text and JSON.
 package runs
 
 import (
@@ -12,10 +12,10 @@ import (
 	"weir/provision/runlog"
 )
 
-// timeForm is local time to the second: what a person compares with a clock.
+// timeLayout formats local time to the second, so that it is easy to compare with a clock.
 const timeLayout = "2006-01-02 15:04:05"
 
-// WriteTable writes a list of runs, a line each.
+// WriteTable writes a list of runs, one per line.
 func WriteTable(w io.Writer, list []runlog.Run, zone *time.Location, style table.Style) error {
 	if len(list) == 0 {
 		_, err := fmt.Fprintln(w, "no run is kept")
@@ -34,7 +34,7 @@ func WriteTable(w io.Writer, list []runlog.Run, zone *time.Location, style table
 	return err
 }
 
-// commandShown limits the characters of a command in the list; one run's page has all.
+// maxCommandLen is the maximum length of a command in the list. The detail view shows the full command.
 const maxCommandLen = 60
 
 func shortened(command string) string {
@@ -44,10 +44,10 @@ func shortened(command string) string {
 	return command
 }
 
-// Ill says that a run did not end as it should.
+// Unsuccessful reports whether a run has ended without succeeding.
 func Unsuccessful(o runlog.Outcome) bool { return o != runlog.Done && o != runlog.Running }
 
-// Changed counts in words: "2 created, 1 removed; 12 steps on 3 machines".
+// Changed summarizes a run's changes, for example "2 created, 1 removed; 12 steps on 3 machines".
 func Changed(c runlog.Changed) string {
 	var parts []string
 	for _, p := range []struct {
@@ -71,13 +71,13 @@ func Changed(c runlog.Changed) string {
 	return strings.TrimPrefix(text, "; ")
 }
 
-// Detail is one run with all that is kept of it. Fields are only ever added.
+// Detail is a run with all of its log entries. Its JSON form is stable: fields are only ever added.
 type Detail struct {
 	runlog.Run
 	Entries []runlog.Entry `json:"entries"`
 }
 
-// WriteJSON writes a list of runs, or a Detail, indented.
+// WriteJSON writes a list of runs or a Detail as indented JSON.
 func WriteJSON(w io.Writer, v any) error {
 	return indent.JSON(w, v)
 }

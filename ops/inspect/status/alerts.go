@@ -10,11 +10,11 @@ import (
 	"weir/provision/monitoring"
 )
 
-// Monitoring describes the alerts that fire.
+// Monitoring describes the firing alerts.
 type Monitoring struct {
-	// Prometheus is its address, host:port.
+	// Prometheus is the address of the Prometheus server, as host:port.
 	Prometheus string `json:"prometheus"`
-	// Error says why it did not answer; the other fields are empty then.
+	// Error explains why the query to Prometheus failed. If it is set, there is no alert data.
 	Error string `json:"error,omitempty"`
 	// ExporterDown is true if the exporter is stopped or crash-looping. Most alerts depend on its
 	// metrics and cannot fire then.
@@ -22,7 +22,7 @@ type Monitoring struct {
 	monitoring.Report
 }
 
-// Alerts asks the cluster's Prometheus. It returns nil where there is none.
+// Alerts queries the cluster's Prometheus server for alerts. It returns nil if the cluster has no monitoring.
 func Alerts(ctx context.Context, s *connect.Session) *Monitoring {
 	m := queryAlerts(ctx, s)
 	if m != nil && m.Error == "" {

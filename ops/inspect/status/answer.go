@@ -11,9 +11,8 @@ import (
 	"weir/provision/unit"
 )
 
-// read puts a machine's answer into m. It takes only units and paths that were asked for, and
-// only numbers where numbers belong. An answer without its last line is incomplete, which is an
-// error.
+// parse parses the probe script's output into m. It ignores units and paths that were not requested, as well as
+// malformed numbers. Output without the final "end" line is truncated and causes an error.
 func (q probe) parse(out []byte, m *Machine) error {
 	lines, err := reply.Lines(out, "end")
 	if err != nil {
@@ -66,10 +65,10 @@ func (q probe) parse(out []byte, m *Machine) error {
 	return nil
 }
 
-// release is the directory of Kafka's software, with its version.
+// release matches a Kafka installation directory and captures its version.
 var release = regexp.MustCompile(`/kafka-([0-9][0-9.]{0,16})-[0-9a-f]+$`)
 
-// disk reads "index blocksize blocks available".
+// disk parses a line of the form "index blocksize blocks available".
 func (q probe) disk(text string) (Disk, bool) {
 	f := strings.Fields(text)
 	if len(f) != 4 {
@@ -103,7 +102,7 @@ func (s *Service) fill(properties map[string]string, uptime float64) {
 	}
 }
 
-// number returns a finite number that is not negative, or 0.
+// number parses a finite, non-negative number. It returns 0 for any other input.
 func number(s string) float64 {
 	v, err := strconv.ParseFloat(s, 64)
 	if err != nil || math.IsNaN(v) || math.IsInf(v, 0) || v < 0 {
@@ -112,7 +111,8 @@ func number(s string) float64 {
 	return v
 }
 
-// count returns a whole number that fits 32 bits or, for times, 53; else 0.
+// count parses a non-negative integer. Counts fit in 32 bits and timestamps in 53. It returns 0 for larger or
+// invalid input.
 func count(s string) int64 {
 	v, err := strconv.ParseInt(s, 10, 64)
 	if err != nil || v < 0 || v > 1<<53 {
@@ -121,10 +121,10 @@ func count(s string) int64 {
 	return v
 }
 
-// plainLimit is longer than every word that systemd has.
+// plainLimit is longer than any systemd state name.
 const plainLimit = 32
 
-// plain returns a word that may be shown on a terminal: letters, digits and hyphens.
+// plain makes s safe to print by keeping only letters, digits and hyphens, up to plainLimit bytes.
 func plain(s string) string {
 	clean := strings.Map(func(r rune) rune {
 		if r == '-' || r >= '0' && r <= '9' || r >= 'A' && r <= 'Z' || r >= 'a' && r <= 'z' {

@@ -62,7 +62,7 @@ func TestProbeParse_HandlesMalformedOutput(t *testing.T) {
 	tests := []struct {
 		name   string
 		change func(string) string
-		want   string // part of the error; empty where the answer is taken
+		want   string // substring of the error; empty if parsing should succeed
 		check  func(m Machine) bool
 	}{
 		{"cut off", func(s string) string { return strings.TrimSuffix(s, "end\n") }, "cut off", nil},

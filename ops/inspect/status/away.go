@@ -9,16 +9,16 @@ import (
 	"weir/provision/unit"
 )
 
-// away lists the machines that do not answer, the units that do not run, and the members,
-// brokers, topics and jobs that do not answer or do not exist. It does not judge how well the
-// others work, which verify does: replicas out of sync are not away.
+// unavailable lists unreachable machines, units that are not running, and ZooKeeper members, brokers, topics
+// and jobs that are unresponsive or missing. It does not assess the health of the rest, which is verify's job.
+// For example, out-of-sync replicas are not listed.
 func (s Status) unavailable() []string {
 	away := []string{}
 	add := func(format string, args ...any) { away = append(away, fmt.Sprintf(format, args...)) }
 	for _, m := range s.Machines {
 		if !m.Reachable {
 			add("machine %s", m.Name)
-			continue // of its units nothing is known
+			continue // the state of its units is unknown
 		}
 		for _, v := range m.Services {
 			switch {
@@ -79,12 +79,12 @@ func (s Status) unavailable() []string {
 	return away
 }
 
-// startLimit bounds the time of a server from its start, or its machine's, until it answers: a
-// broker that was not stopped properly reads its logs first.
+// startLimit is how long a server may take to respond after it or its machine has started. A broker must
+// recover its logs first after an unclean shutdown.
 const startLimit = 2 * time.Minute
 
-// Starting lists the servers that started a moment ago, and the machines that did. It lists none where
-// something was stopped, or ends again and again: to wait does not help then.
+// Starting lists the servers and machines that started recently. It returns nil if a service is stopped or in a
+// crash loop, because waiting would not help.
 func (s Status) Starting() (starting []string) {
 	add := func(who string, seconds float64) bool {
 		recent := seconds > 0 && seconds < startLimit.Seconds()
@@ -120,7 +120,8 @@ func (s Status) Repairable() bool {
 	return slices.ContainsFunc(s.Machines, stopped) || slices.ContainsFunc(s.Topics, missing)
 }
 
-// unasked says that no broker answered: of topics nothing is known.
+// noBrokerResponded reports whether all brokers failed to respond, in which case the state of the topics is
+// unknown.
 func (s Status) noBrokerResponded() bool {
 	return s.Kafka != nil && s.Kafka.Err() != nil
 }

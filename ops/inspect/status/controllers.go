@@ -12,15 +12,16 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Controller is one declared dedicated controller.
+// Controller is the status of one declared dedicated controller.
 type Controller struct {
 	ID      int32  `json:"id"`
 	Machine string `json:"machine"`
-	// State is "leader" or "follower" of those that vote, else what is wrong.
+	// State is "leader" or "follower" for a healthy voter. Otherwise it describes the problem.
 	State string `json:"state"`
-	// Works says that it votes, and that the leader hears of it.
+	// Works is true if the controller is a voter and is in contact with the leader.
 	Works bool `json:"works"`
-	// BehindSeconds is for how long it has not had all of the metadata; nil where that is not known.
+	// BehindSeconds is the time since the controller was last caught up with the metadata log. It is omitted if
+	// unknown.
 	BehindSeconds *float64 `json:"behindSeconds,omitempty"`
 }
 
@@ -62,8 +63,7 @@ func roleOf(quorum *broker.Quorum, id int32) (state string, works bool) {
 	return "follower", true
 }
 
-// behind returns how long a controller has lagged, as the leader reports it, whether it votes
-// or not.
+// lagSeconds returns a controller's lag as reported by the leader, for both voters and observers.
 func lagSeconds(quorum *broker.Quorum, id int32) *float64 {
 	if quorum == nil {
 		return nil
@@ -77,8 +77,8 @@ func lagSeconds(quorum *broker.Quorum, id int32) *float64 {
 	return nil
 }
 
-// seeControllers takes it from the machines where a controller does not run: the leader remembers
-// it for seconds.
+// markStoppedControllers overrides the state of controllers that are down according to their machines, because
+// the leader keeps reporting them as healthy for several seconds.
 func (s *Status) markStoppedControllers() {
 	if s.Kafka == nil {
 		return

@@ -8,29 +8,28 @@ import (
 )
 
 const (
-	// leastFree is one segment of the default size: with less a broker stops at the next roll of a busy
-	// partition. ZooKeeper and controllers allocate 64 MiB at a time.
+	// minFree is the default segment size. With less free space, a broker fails the next time a busy partition
+	// rolls its segment. ZooKeeper and controllers need less, because they allocate 64 MiB at a time.
 	minFree         = 1 << 30
 	minFreeMetadata = 512 << 20
-	// freeShare is the part of a file system, in percent, that should be free, up to enoughFree: a tenth
-	// of a large disk is no shortage.
+	// minFreePercent is the percentage of a file system that should be free. The requirement is capped at
+	// enoughFree, because 10% of a large disk is more than is needed.
 	minFreePercent = 10
 	enoughFree     = 50 << 30
-	// leastRoom is the free space, in bytes, that a broker needs to write anything at all.
+	// minWritable is the free space, in bytes, that a broker needs to write at all.
 	minWritable = 16 << 20
 )
 
-// Disk is the space of the file system that holds a data directory.
+// Disk describes the capacity of the file system that holds a data directory.
 type Disk struct {
 	Path       string `json:"path"`
 	TotalBytes int64  `json:"totalBytes"`
 	FreeBytes  int64  `json:"freeBytes"`
 
-	component string // whose data it is
+	component string // the component that owns the directory
 }
 
-// LeastFree returns the bytes that should be free where a component has its data, on a file system of
-// that size.
+// MinFree returns how many bytes should be free on a file system of size total that holds the component's data.
 func MinFree(component string, total int64) int64 {
 	floor := int64(minFree)
 	if component == inventory.ZooKeeperService || component == inventory.ControllerService {
@@ -39,13 +38,12 @@ func MinFree(component string, total int64) int64 {
 	return max(floor, min(total/100*minFreePercent, enoughFree))
 }
 
-// Full returns the data directories without room, by machine.
+// Full returns the data directories that are out of space, by machine.
 func (s Status) Full() map[string][]Disk {
 	return s.disks(func(d Disk) bool { return d.FreeBytes < minWritable })
 }
 
-// Tight returns the data directories with less room than there should be, which are not full yet, by
-// machine.
+// Tight returns the data directories that are low on space but not yet full, by machine.
 func (s Status) Tight() map[string][]Disk {
 	return s.disks(func(d Disk) bool { return d.FreeBytes >= minWritable && d.short() })
 }
@@ -64,7 +62,7 @@ func (s Status) disks(match func(Disk) bool) map[string][]Disk {
 	return found
 }
 
-// littleSpace describes the data directories with less room than there should be.
+// lowSpace describes each data directory that is low on space.
 func (s Status) lowSpace() (all []string) {
 	for _, m := range s.Machines {
 		for _, d := range m.Disks {

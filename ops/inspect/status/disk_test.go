@@ -24,7 +24,7 @@ func TestLowSpace_ReportedButNotAsOutage(t *testing.T) {
 	if want := "\n\nlittle space: /k on a has 8 MiB free of 200 MiB\nlittle space: /k on b has 9.0 GiB free of 100.0 GiB\n"; !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%s\nwant at its end\n%s", out.String(), want)
 	}
-	if len(s.Away) > 0 { // which decides the exit code
+	if len(s.Away) > 0 { // Away determines the exit code
 		t.Errorf("got %q as what does not run", s.Away)
 	}
 	if full, tight := s.Full(), s.Tight(); len(full["a"]) != 1 || len(full["b"]) != 0 || len(tight["a"]) != 0 || len(tight["b"]) != 1 {

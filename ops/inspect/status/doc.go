@@ -1,8 +1,7 @@
-// Package status shows a cluster as it is now: machines, services, roles,
-// brokers, topics, jobs. It judges nothing; package verify judges, on what is
-// collected here.
+// Package status collects the current state of a cluster: machines, services, roles, brokers, topics and jobs.
+// It does not evaluate health; package verify does that with the data collected here.
 //
-// Collecting is read-only: one script a machine, one question a ZooKeeper
-// member and a broker, one page a job, all at once. What does not answer is
-// reported with its error in its place, within seconds, and hides nothing else.
+// Collection is read-only and concurrent, with one script per machine, one query per ZooKeeper member and
+// broker, and one metrics scrape per job. Anything that does not respond within seconds is reported with its
+// error and does not affect the other results.
 package status

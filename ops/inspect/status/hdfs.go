@@ -14,22 +14,23 @@ import (
 type HDFS struct {
 	URI string `json:"uri"`
 	hdfs.View
-	// Error says why the NameNode did not answer; the other fields are empty then.
+	// Error explains why the query to the NameNode failed. If it is set, the other fields hold no data from the
+	// NameNode.
 	Error     string     `json:"error,omitempty"`
 	DataNodes []DataNode `json:"dataNodes"`
 }
 
-// DataNode is one declared DataNode.
+// DataNode is the status of one declared DataNode.
 type DataNode struct {
 	Machine string `json:"machine"`
-	// Live says that it reports to the NameNode, and holds blocks for clients.
+	// Live is true if the DataNode reports to the NameNode and serves blocks to clients.
 	Live       bool  `json:"live"`
 	Blocks     int64 `json:"blocks"`
 	FreeBytes  int64 `json:"freeBytes"`
 	TotalBytes int64 `json:"totalBytes"`
 }
 
-// fileSystem asks the NameNode. It returns nil if the cluster has no HDFS.
+// fileSystem queries the NameNode. It returns nil if the cluster has no HDFS.
 func fileSystem(ctx context.Context, s *connect.Session) *HDFS {
 	if s.Cluster.HDFS == nil {
 		return nil

@@ -10,18 +10,18 @@ import (
 	"weir/provision/parallel"
 )
 
-// counterPrefix begins the names of the jobs' own metrics; Go's are left out.
+// counterPrefix selects the jobs' own metrics and excludes Go runtime metrics.
 const counterPrefix = "weir_"
 
-// Job is a declared job.
+// Job is the status of a declared job.
 type Job struct {
 	Name    string  `json:"name"`
 	Kind    string  `json:"kind"`
 	Machine string  `json:"machine"`
 	Service Service `json:"service"`
-	// Metrics are the job's own, by name, each summed over its labels.
+	// Metrics holds the job's own metrics by name, each summed over its labels.
 	Metrics connect.Metrics `json:"metrics,omitempty"`
-	// Page is the URL of a calculator's page for other machines.
+	// Page is the URL at which other hosts can reach a calculator's web page.
 	Page  string `json:"page,omitempty"`
 	Error string `json:"error,omitempty"`
 }
@@ -53,7 +53,7 @@ func collectJob(ctx context.Context, s *connect.Session, declared inventory.Job)
 	return job
 }
 
-// findPage asks for the page from the job's own machine: a firewall may refuse all others.
+// findPage probes the web page from the job's own machine, because a firewall may block all other hosts.
 func (j *Job) findPage(ctx context.Context, s *connect.Session, declared *inventory.Page) {
 	if declared == nil {
 		return
@@ -64,7 +64,7 @@ func (j *Job) findPage(ctx context.Context, s *connect.Session, declared *invent
 	}
 }
 
-// fillService copies what the job's machine said of its unit.
+// fillService copies the state of the job's unit from its machine's status.
 func (j *Job) fillService(machines []Machine) {
 	for _, m := range machines {
 		if m.Name != j.Machine {

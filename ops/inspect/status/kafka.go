@@ -19,31 +19,31 @@ import (
 	"weir/provision/timeout"
 )
 
-// brokerTimeout bounds asking one broker: connecting, agreeing on versions, and
-// one question, each of which a broker that serves answers within milliseconds.
+// brokerTimeout bounds a query to one broker: connecting, API version negotiation and one request. A healthy
+// broker completes each of these within milliseconds.
 const brokerTimeout = 6 * time.Second
 
-// Kafka is the brokers as they see each other.
+// Kafka is the state of the cluster as reported by its brokers.
 type Kafka struct {
-	// Version is the declared one.
+	// Version is the declared Kafka version.
 	Version string `json:"version"`
 	// ClusterID and Controller are what the first broker that answered said;
 	// Controller is -1 if no active controller was found.
 	ClusterID  string `json:"clusterId"`
 	Controller int32  `json:"controller"`
-	// Leaderless says that brokers answer, and that the controllers have no leader.
+	// Leaderless is true if brokers respond but the controller quorum has no leader.
 	Leaderless bool `json:"leaderless,omitempty"`
 	// LeaderUnknown is true if brokers respond and no active controller was found, but it may be among
 	// the controllers that did not respond.
 	LeaderUnknown bool `json:"leaderUnknown,omitempty"`
-	// Brokers are the declared ones, by id; Undeclared are registered ones that are not
+	// Brokers lists the declared brokers, sorted by ID. Undeclared lists brokers that are registered but not
 	// declared.
 	Brokers    []Broker     `json:"brokers"`
 	Undeclared []Registered `json:"strangers,omitempty"`
-	// Controllers lists dedicated controllers, by id.
+	// Controllers lists the dedicated controllers, sorted by ID.
 	Controllers []Controller `json:"controllers,omitempty"`
-	// Behind are feature levels below those of the software, as between an upgrade and its
-	// end.
+	// Behind lists the feature levels that are lower than the installed version supports, as happens until an
+	// upgrade is finalized.
 	Behind []kafka.Level `json:"behind,omitempty"`
 
 	quorum connect.QuorumStatus
@@ -52,37 +52,40 @@ type Kafka struct {
 // Quorum returns the result of the search for the active controller. It is empty in ZooKeeper mode.
 func (k Kafka) Quorum() connect.QuorumStatus { return k.quorum }
 
-// Broker is one declared broker.
+// Broker is the status of one declared broker.
 type Broker struct {
 	ID      int32  `json:"id"`
 	Machine string `json:"machine"`
 	Address string `json:"address"`
-	// Answers says that it answered at its declared address; Error says why not.
+	// Answers is true if the broker responded at its declared address. Otherwise, Error gives the reason.
 	Answers bool   `json:"answers"`
 	Error   string `json:"error,omitempty"`
-	// Registered says that the cluster lists it, at Advertised.
+	// Registered is true if the broker is registered with the cluster. Advertised is its advertised address.
 	Registered bool   `json:"registered"`
 	Advertised string `json:"advertised,omitempty"`
-	// Rack names the unit that fails as a whole with it; empty if it has none.
+	// Rack is the broker's rack (failure domain). It is empty if none is set.
 	Rack string `json:"rack,omitempty"`
-	// Its own view, where it answered.
+	// ClusterID and Controller are the values that this broker reported, if it responded.
 	ClusterID  string `json:"clusterId,omitempty"`
 	Controller int32  `json:"controller"`
-	// Leads and Follows count partitions; InSync those of both that are in sync.
+	// Leads and Follows count the partitions for which the broker is the leader or a follower. InSync counts
+	// the partitions for which it is in the ISR.
 	Leads   int `json:"leads"`
 	Follows int `json:"follows"`
 	InSync  int `json:"inSync"`
-	// DataBytes is the size of its replicas, and DiskBytes that of its disks; 0 where it does not tell.
+	// DataBytes is the total size of the broker's replicas, and DiskBytes is the capacity of its disks. Each is
+	// 0 if the broker does not report it.
 	DataBytes int64 `json:"dataBytes,omitempty"`
 	DiskBytes int64 `json:"diskBytes,omitempty"`
-	// FullInDays says when its first disk will be full, at the rate of the last day; 365 where that is later, or never. It is
-	// missing where monitoring has not watched it for hours.
+	// FullInDays is the number of days until the broker's first disk fills up at the last day's growth rate. It
+	// is 365 if that takes longer or never happens. It is omitted until monitoring has collected several hours
+	// of data.
 	FullInDays *float64 `json:"fullInDays,omitempty"`
 
 	err error
 }
 
-// Err returns the error that Error describes, or nil if the broker answered.
+// Err returns the error that Error describes, or nil if the broker responded.
 func (b Broker) Err() error { return b.err }
 
 // Registered is a registered broker that is not declared.
@@ -91,13 +94,14 @@ type Registered struct {
 	Address string `json:"address"`
 }
 
-// Silent says that a broker is declared and did not answer.
+// Unresponsive reports whether the broker with the given ID is declared and failed to respond.
 func (k Kafka) Unresponsive(id int32) bool {
 	return slices.ContainsFunc(k.Brokers, func(b Broker) bool { return b.ID == id && !b.Answers })
 }
 
-// Brokers asks all declared brokers at once; it returns nil if none is declared. The topics are
-// those that the controller reported, or else the first broker that answered.
+// Brokers queries all declared brokers concurrently. It returns a nil *Kafka if no Kafka is declared. The
+// topics come from the controller's response if there is one, and otherwise from the first broker that
+// responded.
 func Brokers(ctx context.Context, s *connect.Session) (*Kafka, []Topic) {
 	if s.Cluster.Kafka == nil {
 		return nil, []Topic{}
@@ -142,7 +146,7 @@ func Brokers(ctx context.Context, s *connect.Session) (*Kafka, []Topic) {
 		k.Brokers[i].Advertised = s.Cluster.Kafka.ForClients(b.Advertised)
 	}
 	k.Controllers = controllers(s.Cluster.Kafka.Controllers, quorum)
-	if !slices.Contains(responses, nil) { // one that is away may be able to less
+	if !slices.Contains(responses, nil) { // an unreachable broker may support lower feature levels
 		k.Behind, _ = s.UpgradableFeatures(ctx)
 	}
 	topics := topicsOf(s.Cluster.Topics, freshest(brokers, responses, quorum))
@@ -150,8 +154,8 @@ func Brokers(ctx context.Context, s *connect.Session) (*Kafka, []Topic) {
 	return k, markNeedsAllReplicas(s.Cluster, topics)
 }
 
-// askElectable fills in the brokers that can lead the partitions without a leader. If no broker
-// reports them, they stay unknown.
+// fillElectable sets the eligible leaders of each leaderless partition. It leaves them unset if no broker
+// reports them.
 func fillElectable(ctx context.Context, s *connect.Session, topics []Topic) {
 	if !slices.ContainsFunc(topics, func(t Topic) bool { return t.Leaderless > 0 }) {
 		return
@@ -173,8 +177,9 @@ func fillElectable(ctx context.Context, s *connect.Session, topics []Topic) {
 	}
 }
 
-// succeed corrects the controller if brokers name different ones, as in an interrupted
-// migration: once a KRaft controller leads, brokers in ZooKeeper mode name any broker.
+// resolveController corrects the controller ID if the brokers disagree, as they do after an interrupted
+// migration: once a KRaft controller is active, brokers in ZooKeeper mode report an arbitrary broker as the
+// controller.
 func (k *Kafka) resolveController(ctx context.Context, s *connect.Session) {
 	differ := func(b Broker) bool { return b.Answers && b.Controller != k.Controller }
 	if s.Cluster.ZooKeeper == nil || s.IsKRaft() || !slices.ContainsFunc(k.Brokers, differ) {
@@ -193,7 +198,7 @@ func (k *Kafka) resolveController(ctx context.Context, s *connect.Session) {
 	}
 }
 
-// best returns the freshest metadata: from the controller, otherwise from a broker that is in contact
+// freshest returns the freshest metadata: from the controller, otherwise from a broker that is in contact
 // with the controller, otherwise from the first broker.
 func freshest(brokers []Broker, responses []*sarama.MetadataResponse, quorum connect.QuorumStatus) *sarama.MetadataResponse {
 	var first, current *sarama.MetadataResponse
@@ -266,7 +271,7 @@ func clusterID(a *sarama.MetadataResponse) string {
 	return *a.ClusterID
 }
 
-// Machine names the machine of a broker id, or "" where it is not declared.
+// Machine returns the machine of the broker with the given ID, or "" if the broker is not declared.
 func (k *Kafka) Machine(id int32) string {
 	for _, b := range k.Brokers {
 		if b.ID == id {
@@ -276,7 +281,7 @@ func (k *Kafka) Machine(id int32) string {
 	return ""
 }
 
-// Err returns the reasons why no broker answered, or nil if one did.
+// Err returns nil if any broker responded, and otherwise an error that lists each failure.
 func (k *Kafka) Err() error {
 	var why []string
 	for _, b := range k.Brokers {

@@ -15,69 +15,70 @@ import (
 )
 
 const (
-	// machineTimeout bounds reaching and asking one machine.
+	// machineTimeout bounds connecting to and probing one machine.
 	machineTimeout = 6 * time.Second
-	// answerLimit bounds a machine's answer in bytes; it sends some 200 a unit.
+	// maxOutputBytes limits the output of the probe script, which prints about 200 bytes per unit.
 	maxOutputBytes = 256 << 10
 )
 
-// Machine is one machine and the services declared on it.
+// Machine is the status of one machine and the services declared on it.
 type Machine struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
-	// Reachable says that SSH works and the machine answered; Error says why not.
+	// Reachable is true if the machine responded over SSH. Otherwise, Error gives the reason.
 	Reachable bool   `json:"reachable"`
 	Error     string `json:"error,omitempty"`
-	// UptimeSeconds is since its boot; Load is the mean over one minute.
+	// UptimeSeconds is the time since the machine booted. Load is its one-minute load average.
 	UptimeSeconds float64   `json:"uptimeSeconds,omitempty"`
 	Load          float64   `json:"load"`
 	Disks         []Disk    `json:"disks,omitempty"`
 	Services      []Service `json:"services"`
-	// MyID is the content of ZooKeeper's file myid; empty without one.
+	// MyID is the content of ZooKeeper's myid file. It is empty if there is no such file.
 	MyID string `json:"myid,omitempty"`
-	// KafkaVersion is that of the software of its broker and controller; empty where it is not told.
+	// KafkaVersion is the Kafka version installed for the machine's broker and controller. It is empty if
+	// unknown.
 	KafkaVersion string `json:"kafkaVersion,omitempty"`
 }
 
 // Service is a systemd unit.
 type Service struct {
-	// Component is the service's name, "zookeeper", or the job's.
+	// Component is the name of the service, such as "zookeeper", or the name of the job.
 	Component string `json:"component"`
 	Unit      string `json:"unit"`
-	// Known says that the machine answered for this unit at all.
+	// Known is true if the machine reported a state for this unit.
 	Known bool `json:"known"`
-	// Load, Active and Sub are systemd's words: "loaded", "active", "running".
+	// Load, Active and Sub are systemd's unit states, such as "loaded", "active" and "running".
 	Load   string `json:"load,omitempty"`
 	Active string `json:"active,omitempty"`
 	Sub    string `json:"sub,omitempty"`
 	PID    int    `json:"pid,omitempty"`
-	// Restarts counts systemd's own restarts of it, not those by hand.
+	// Restarts counts automatic restarts by systemd. It does not include manual restarts.
 	Restarts int `json:"restarts"`
-	// SinceSeconds is the time for which it has been active.
+	// SinceSeconds is how long the unit has been active.
 	SinceSeconds float64 `json:"sinceSeconds,omitempty"`
 
 	optional bool
 }
 
-// Running says that the unit is active and has a process.
+// Running reports whether the unit is active and has a process.
 func (s Service) Running() bool { return s.Active == "active" && s.Sub == "running" && s.PID > 0 }
 
-// Restarting says that it runs, and may soon end again, as it did before.
+// Restarting reports whether the unit is running now but crashed recently and may crash again.
 func (s Service) Restarting() bool {
 	return s.Running() && s.SinceSeconds > 0 && !unit.Steady(s.Restarts, s.since())
 }
 
-// Falls says that systemd starts it again and again, as it ends by itself.
+// CrashLooping reports whether the unit keeps exiting and being restarted by systemd.
 func (s Service) CrashLooping() bool {
 	return s.Restarts > 0 && (s.Active == "activating" || s.Active == "failed" || s.Restarting())
 }
 
 func (s Service) since() time.Duration { return time.Duration(s.SinceSeconds * float64(time.Second)) }
 
-// Down says that it should run and does not.
+// Down reports whether the unit should be running but is not.
 func (s Service) Down() bool { return !s.Running() && !(s.optional && s.Active == "inactive") }
 
-// State returns the unit's state in a word or three.
+// State returns a short description of the unit's state.
 func (s Service) State() string {
 	switch {
 	case !s.Known:
@@ -90,7 +91,7 @@ func (s Service) State() string {
 	return s.Active + " (" + s.Sub + ")"
 }
 
-// Machines asks all machines at once; the result is in the inventory's order.
+// Machines probes all machines concurrently and returns their status in inventory order.
 func Machines(ctx context.Context, s *connect.Session) []Machine {
 	return parallel.Map(s.Cluster.Machines, func(m inventory.Machine) Machine { return probeMachine(ctx, s, m) })
 }
@@ -114,12 +115,12 @@ func probeMachine(ctx context.Context, s *connect.Session, m inventory.Machine) 
 	return found
 }
 
-// question names what one machine is asked for.
+// probe lists what to collect from one machine.
 type probe struct {
 	services []Service
-	disks    []Disk // of data directories
-	myid     string // path of the file; empty without a member
-	home     string // of Kafka's software; empty without a broker or controller
+	disks    []Disk // data directories
+	myid     string // path of the myid file; empty if there is no ZooKeeper member
+	home     string // Kafka installation directory; empty if there is no broker or controller
 }
 
 func probeFor(c inventory.Cluster, machine string) probe {
@@ -141,14 +142,14 @@ func probeFor(c inventory.Cluster, machine string) probe {
 	return q
 }
 
-// script asks everything in one go and changes nothing. Each part's lines begin
-// with its own word, except systemd's, which come as "Key=value".
+// script returns a read-only script that collects everything in one round trip. Each output line starts with a
+// keyword, except for systemd's "Key=value" lines.
 func (q probe) script() string {
 	var b strings.Builder
 	b.WriteString("export LC_ALL=C\n" +
 		"read -r up idle </proc/uptime && echo \"uptime $up\"\n" +
 		"read -r load rest </proc/loadavg && echo \"load $load\"\n" +
-		// A container has its host's uptime, and a start of its own.
+		// A container reports its host's uptime, so also fetch the time at which its systemd started.
 		"echo \"booted $(systemctl show --value -p UserspaceTimestampMonotonic)\"\n")
 	for i, d := range q.disks {
 		fmt.Fprintf(&b, "echo \"disk %d $(stat -f -c '%%S %%b %%a' %s 2>/dev/null)\"\n", i, remote.Quote(d.Path))

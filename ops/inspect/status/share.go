@@ -11,13 +11,13 @@ import (
 	"weir/provision/timeout"
 )
 
-// shares has what each broker keeps, by id, and in how many days its disks are full, by machine.
+// diskUsage holds each broker's log directory usage by ID, and the days until its disks are full by machine.
 type diskUsage struct {
 	disks map[int32]topic.Disk
 	days  map[string]float64
 }
 
-// askShares leaves out what is not told.
+// queryDiskUsage collects disk usage and omits whatever cannot be queried.
 func queryDiskUsage(ctx context.Context, s *connect.Session) (all diskUsage) {
 	if s.Cluster.Kafka == nil {
 		return all
@@ -30,9 +30,9 @@ func queryDiskUsage(ctx context.Context, s *connect.Session) (all diskUsage) {
 			addresses[id] = address
 		}
 	}
-	all.disks, _ = topic.Sizes(ctx, s, addresses) // who does not answer is told elsewhere
+	all.disks, _ = topic.Sizes(ctx, s, addresses) // unresponsive brokers are reported elsewhere
 	if m := s.Cluster.Monitoring; m != nil {
-		all.days, _ = monitoring.UntilFull(ctx, s, m.Address) // as here
+		all.days, _ = monitoring.UntilFull(ctx, s, m.Address) // an unreachable Prometheus is reported elsewhere
 	}
 	return all
 }
@@ -49,11 +49,11 @@ func (b *Broker) fillDiskUsage(from diskUsage) {
 	}
 }
 
-// data says how much the broker keeps, and which part of its disks that is.
+// data formats the size of the broker's data and the percentage of its disks that the data occupies.
 func (b Broker) data() string {
 	switch {
 	case b.DiskBytes > 0:
-	case b.DataBytes > 0: // as before Kafka 3.3
+	case b.DataBytes > 0: // brokers before Kafka 3.3 do not report disk capacity
 		return table.Bytes(b.DataBytes)
 	default:
 		return "-"
@@ -61,7 +61,7 @@ func (b Broker) data() string {
 	return fmt.Sprintf("%s, %.0f %%", table.Bytes(b.DataBytes), 100*float64(b.DataBytes)/float64(b.DiskBytes))
 }
 
-// fullIn says when the broker's disks are full.
+// fullIn formats the time until the broker's disks are full.
 func (b Broker) fullIn() string {
 	switch {
 	case b.FullInDays == nil:

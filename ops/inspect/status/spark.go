@@ -13,16 +13,17 @@ import (
 // Spark describes the master and its workers, as reported by the master.
 type Spark struct {
 	URL string `json:"url"`
-	// Error says why the master did not answer; the other fields are empty then.
+	// Error explains why the query to the master failed. If it is set, the other fields hold no data from the
+	// master.
 	Error string `json:"error,omitempty"`
-	// Unregistered lists machines whose worker the master does not know.
+	// Unregistered lists the machines whose worker is not registered with the master.
 	Unregistered []string `json:"unregistered"`
-	// Processors counts those of the workers, Used those that jobs have.
+	// Processors is the total number of cores on live workers. Used is the number allocated to jobs.
 	Processors int `json:"processors"`
 	Used       int `json:"used"`
 }
 
-// workers asks the master. It returns nil if the cluster has no Spark.
+// workers queries the Spark master. It returns nil if the cluster has no Spark.
 func workers(ctx context.Context, s *connect.Session) *Spark {
 	if s.Cluster.Spark == nil {
 		return nil

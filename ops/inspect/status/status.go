@@ -11,15 +11,14 @@ import (
 	"weir/provision/timeout"
 )
 
-// collectTimeout bounds the whole: a machine that drops packets is found out in
-// half of it, and a person waits in front of a screen.
+// collectTimeout bounds Collect. It is short because a user is waiting, yet twice as long as it takes to detect
+// a machine that drops packets.
 const collectTimeout = 8 * time.Second
 
-// Status is a cluster at one moment. Its JSON form is stable: fields are only
-// ever added.
+// Status is a snapshot of a cluster. Its JSON form is stable: fields are only ever added.
 type Status struct {
 	Cluster string `json:"cluster"`
-	// Taken is when collecting began; Seconds is how long it took.
+	// Taken is the time at which collection started. Seconds is how long it took.
 	Taken     time.Time  `json:"taken"`
 	Seconds   float64    `json:"seconds"`
 	Machines  []Machine  `json:"machines"`
@@ -27,7 +26,7 @@ type Status struct {
 	Kafka     *Kafka     `json:"kafka,omitempty"`
 	HDFS      *HDFS      `json:"hdfs,omitempty"`
 	Spark     *Spark     `json:"spark,omitempty"`
-	// Monitoring has the alerts that fire; nil where the cluster has no Prometheus.
+	// Monitoring holds the firing alerts. It is omitted if the cluster has no Prometheus server.
 	Monitoring *Monitoring `json:"monitoring,omitempty"`
 	Topics     []Topic     `json:"topics"`
 	Jobs       []Job       `json:"jobs"`
@@ -35,20 +34,22 @@ type Status struct {
 	Reassignments []Reassignment `json:"reassignments,omitempty"`
 	// RaftCertificates has the restart deadline of each running node whose controller listener uses TLS.
 	RaftCertificates []RaftCertificate `json:"raftCertificates,omitempty"`
-	// Away describes what is declared and was not found at work.
+	// Away lists everything that is declared but is missing, unreachable or not running.
 	Away []string `json:"away"`
-	// Back describes machines that left while they were off, and answer again.
+	// Back lists the machines that were removed from the stack while they were down and are now reachable
+	// again.
 	Back []string `json:"back,omitempty"`
-	// LittleSpace describes data directories with less room than there should be.
+	// LittleSpace lists the data directories that are low on space.
 	LittleSpace []string `json:"littleSpace,omitempty"`
-	// Waiting lists the machines that lack a part of what the last ups changed elsewhere.
+	// Waiting lists the machines that have not yet received changes that ops up has applied to the other
+	// machines.
 	Waiting []state.Waiting `json:"waiting,omitempty"`
 	// CARotation is the CA rotation that is in progress, if any.
 	CARotation *state.CARotation `json:"caRotation,omitempty"`
 }
 
-// Collect looks at everything at once. It returns within eight seconds, or when
-// ctx ends, whatever does not answer.
+// Collect queries all components concurrently. It returns within eight seconds or when ctx is done, even if
+// some components do not respond.
 func Collect(ctx context.Context, s *connect.Session) Status {
 	ctx, cancel := timeout.Limit(ctx, collectTimeout)
 	defer cancel()

@@ -89,7 +89,7 @@ func TestMachines_ToleratesUnreachableMachines(t *testing.T) {
 	}
 }
 
-// metadata returns a broker's answer about the article's cluster when broker 2 is gone.
+// metadata returns a metadata response for the article's cluster with broker 2 down.
 func metadata() *sarama.MetadataResponse {
 	id := "T4nY9d0sQZ2"
 	m := &sarama.MetadataResponse{ClusterID: &id, ControllerID: 1}
@@ -174,7 +174,7 @@ func TestEnsembleOf_RequiresExactlyOneLeader(t *testing.T) {
 	}
 }
 
-// sample has something of everything, good and bad.
+// sample returns a status with both healthy and unhealthy entries of each kind.
 func sample() Status {
 	s := Status{
 		Cluster: "article", Taken: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Seconds: 0.61,
@@ -193,7 +193,7 @@ func sample() Status {
 	gib := int64(1 << 30)
 	usage := diskUsage{disks: map[int32]topic.Disk{
 		0: {Partitions: map[topic.Partition]topic.Replica{{Topic: "t"}: {Bytes: 2 * gib}, {Topic: "t", ID: 1}: {Bytes: gib}}, Dirs: []topic.Dir{{TotalBytes: 4 * gib}, {TotalBytes: 8 * gib}}},
-		1: {Partitions: map[topic.Partition]topic.Replica{{Topic: "t"}: {Bytes: 2 * gib}}, Dirs: []topic.Dir{{TotalBytes: -1}}}, // as before Kafka 3.3
+		1: {Partitions: map[topic.Partition]topic.Replica{{Topic: "t"}: {Bytes: 2 * gib}}, Dirs: []topic.Dir{{TotalBytes: -1}}}, // brokers before Kafka 3.3 do not report capacity
 	}, days: map[string]float64{"node1": 11.7, "node2": 365}}
 	for i := range s.Kafka.Brokers {
 		s.Kafka.Brokers[i].fillDiskUsage(usage)

@@ -14,33 +14,33 @@ import (
 // Topic is a topic that exists or is declared.
 type Topic struct {
 	Name string `json:"name"`
-	// Declared says that the inventory lists it; Exists that the cluster does.
+	// Declared is true if the topic is in the inventory. Exists is true if it exists in the cluster.
 	Declared bool `json:"declared"`
 	Exists   bool `json:"exists"`
-	// Internal says that Kafka made it for itself.
+	// Internal is true for Kafka's internal topics.
 	Internal bool   `json:"internal"`
 	Error    string `json:"error,omitempty"`
-	// ReplicationFactor is the smallest of its partitions.
+	// ReplicationFactor is the smallest number of replicas of any of the topic's partitions.
 	ReplicationFactor int         `json:"replicationFactor"`
 	UnderReplicated   int         `json:"underReplicated"`
 	Leaderless        int         `json:"leaderless"`
 	Partitions        []Partition `json:"partitions"`
-	// NeedsAllReplicas says that the topic as it is declared refuses writes with acks=all
-	// while one of its brokers is away, and that the stack file does not want it so.
+	// NeedsAllReplicas is true if, as declared, the topic rejects acks=all writes whenever one of its brokers
+	// is down, and the stack file does not ask for that behavior.
 	NeedsAllReplicas bool `json:"needsAllReplicas,omitempty"`
 }
 
-// Partition is one partition and who keeps it.
+// Partition describes one partition and its replicas.
 type Partition struct {
 	ID int32 `json:"id"`
-	// Leader is -1 where there is none.
+	// Leader is the ID of the leader, or -1 if there is none.
 	Leader   int32   `json:"leader"`
 	Replicas []int32 `json:"replicas"`
 	ISR      []int32 `json:"isr"`
-	// Electable are the brokers of which one must run, with its data, before a partition without
-	// a leader has one again.
+	// Electable lists the brokers that are eligible to lead a leaderless partition. One of them must be
+	// running, with its data intact, before the partition can have a leader again.
 	Electable []int32 `json:"electable,omitempty"`
-	// Offline are replicas whose broker, or whose disk, is gone.
+	// Offline lists the replicas whose broker or log directory is offline.
 	Offline []int32 `json:"offline,omitempty"`
 }
 
@@ -55,8 +55,8 @@ func (p Partition) Missing() []int32 {
 	return missing
 }
 
-// judgeNeedsAll marks the declared topics, and the one of offsets, which refuse writes while one
-// of their brokers is away. What was set by hand is not asked for: see package verify.
+// markNeedsAllReplicas marks the declared topics, and __consumer_offsets, if they reject writes whenever one of
+// their brokers is down. It does not fetch configs that were set manually; package verify does.
 func markNeedsAllReplicas(c inventory.Cluster, topics []Topic) []Topic {
 	declared := map[string]map[string]string{"__consumer_offsets": nil}
 	for _, t := range c.Topics {
@@ -70,8 +70,8 @@ func markNeedsAllReplicas(c inventory.Cluster, topics []Topic) []Topic {
 	return topics
 }
 
-// topicsOf joins what is declared with what a broker said, by name; a nil view
-// knows no topic.
+// topicsOf merges the declared topics with those in a metadata response and sorts them by name. A nil view
+// contains no topics.
 func topicsOf(declared []inventory.Topic, view *sarama.MetadataResponse) []Topic {
 	byName := map[string]Topic{}
 	if view != nil {

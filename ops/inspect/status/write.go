@@ -13,9 +13,8 @@ import (
 	"weir/provision/phrase"
 )
 
-// WriteTable writes the status for people, one block a subject, and last
-// what was not found at work. Rows that need a look stand out in colour and say so
-// in words.
+// WriteTable writes the status as human-readable text, with one table per subject followed by a list of what is
+// unavailable. Rows that need attention are colored, and also state the problem in words.
 func WriteTable(w io.Writer, s Status, style table.Style) error {
 	var out strings.Builder
 	fmt.Fprintf(&out, "cluster %s, looked at in %s\n", table.Clean(s.Cluster), table.Seconds(s.Seconds))
@@ -87,8 +86,8 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	return err
 }
 
-// versions returns the version of the brokers' and controllers' software, or during an upgrade
-// each version with its machines.
+// versions returns the Kafka version of the brokers and controllers. During an upgrade, it lists each version
+// with its machines.
 func (s Status) versions() string {
 	on := map[string][]string{}
 	for _, m := range s.Machines {
@@ -190,7 +189,8 @@ func brokerBlock(k Kafka, style table.Style) *table.Table {
 	return t
 }
 
-// topicsNamed is the number of topics up to which each has a line; of more, those in the same state share one.
+// maxTopicLines is the largest number of topics that are listed individually. With more, topics in the same
+// state share a line.
 const maxTopicLines = 20
 
 func topicBlock(s Status, style table.Style) *table.Table {
@@ -213,7 +213,7 @@ func topicBlock(s Status, style table.Style) *table.Table {
 	return t
 }
 
-// topicLine is the line of a topic.
+// topicLine is a row of the topic table.
 type topicLine struct {
 	name, partitions, replicas, leaders, state string
 	bad                                        bool
@@ -240,7 +240,8 @@ func (s Status) lineOf(topic Topic) topicLine {
 	return topicLine{topic.Name, strconv.Itoa(len(topic.Partitions)), strconv.Itoa(topic.ReplicationFactor), topic.leaders(), state, bad}
 }
 
-// gathered counts the topics that are well, and names some of those that have the same fault.
+// collapse merges lines that have the same state. It counts healthy topics and names the first few topics with
+// each problem.
 func collapse(lines []topicLine) (all []topicLine) {
 	const named = 3
 	for _, same := range table.Group(lines, func(l topicLine) string { return l.state }) {
@@ -251,7 +252,7 @@ func collapse(lines []topicLine) (all []topicLine) {
 		var names []string
 		partitions := 0
 		for _, l := range same {
-			n, _ := strconv.Atoi(l.partitions) // a topic that is missing has none
+			n, _ := strconv.Atoi(l.partitions) // a missing topic has "-", which counts as 0
 			names, partitions = append(names, l.name), partitions+n
 		}
 		one := topicLine{table.Count(len(same), "topic"), strconv.Itoa(partitions), "-", "-", same[0].state, same[0].bad}
@@ -260,7 +261,7 @@ func collapse(lines []topicLine) (all []topicLine) {
 		}
 		all = append(all, one)
 	}
-	slices.SortStableFunc(all, func(a, b topicLine) int { // what is well comes last
+	slices.SortStableFunc(all, func(a, b topicLine) int { // healthy topics sort last
 		switch {
 		case a.bad == b.bad:
 			return 0
@@ -272,8 +273,8 @@ func collapse(lines []topicLine) (all []topicLine) {
 	return all
 }
 
-// ledByNobodyHeard says that partitions have leaders that do not answer. Without a
-// controller the other brokers go on telling what was so before.
+// unresponsiveLeaders describes how many of t's partitions have an unresponsive leader. Without a controller,
+// the other brokers keep serving stale metadata.
 func (s Status) unresponsiveLeaders(t Topic) string {
 	n := 0
 	for _, p := range t.Partitions {
@@ -291,7 +292,7 @@ func joined(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), ", ")
 }
 
-// state describes what is wrong, or returns "".
+// state describes the topic's problems, or returns "" if it has none.
 func (t Topic) state() string {
 	var problems []string
 	if t.Error != "" {
@@ -306,7 +307,7 @@ func (t Topic) state() string {
 	return strings.Join(problems, ", ")
 }
 
-// leaders counts the partitions that each broker leads: "1:1 2:1 3:1".
+// leaders formats the number of partitions that each broker leads, for example "1:1 2:1 3:1".
 func (t Topic) leaders() string {
 	counts := map[int32]int{}
 	for _, p := range t.Partitions {
@@ -327,7 +328,7 @@ func jobBlock(s Status, style table.Style) *table.Table {
 	for _, j := range s.Jobs {
 		var counters []string
 		for _, name := range slices.Sorted(maps.Keys(j.Metrics)) {
-			// Times and sizes are for dashboards; a person looks for counts.
+			// Show only counters; times and sizes belong on dashboards.
 			if short, ok := strings.CutSuffix(name, "_total"); ok {
 				short = strings.TrimPrefix(short, counterPrefix+j.Kind+"_")
 				counters = append(counters, short+"="+strconv.FormatFloat(j.Metrics[name], 'f', -1, 64))

@@ -8,21 +8,21 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// ZooKeeper is the ensemble as its members see themselves.
+// ZooKeeper is the state of the ensemble as reported by its members.
 type ZooKeeper struct {
-	// Leader is the machine of the one leader; empty where there is none or two.
+	// Leader is the machine of the leader. It is empty unless there is exactly one leader.
 	Leader  string   `json:"leader"`
 	Members []Member `json:"members"`
 }
 
-// Member is one declared member.
+// Member is the status of one declared ZooKeeper member.
 type Member struct {
 	Machine string `json:"machine"`
-	// ID is the declared myid, RunningID what the member says; 0 where it says none.
+	// ID is the declared myid. RunningID is the ID that the member reports, or 0 if it reports none.
 	ID        int `json:"id"`
 	RunningID int `json:"runningId"`
-	// Mode is "leader", "follower", "observer" or "standalone"; empty where the
-	// member does not serve, and Error says why.
+	// Mode is "leader", "follower", "observer" or "standalone". It is empty if the member is not serving
+	// requests, in which case Error gives the reason.
 	Mode        string `json:"mode"`
 	Version     string `json:"version,omitempty"`
 	Connections int    `json:"connections"`
@@ -31,7 +31,7 @@ type Member struct {
 	response zookeeper.ProbeResult
 }
 
-// Answers returns the members' answers as package zookeeper judges them.
+// Responses returns the members' raw responses, for evaluation by package zookeeper.
 func (z ZooKeeper) Responses() []zookeeper.ProbeResult {
 	responses := make([]zookeeper.ProbeResult, len(z.Members))
 	for i, m := range z.Members {
@@ -40,7 +40,7 @@ func (z ZooKeeper) Responses() []zookeeper.ProbeResult {
 	return responses
 }
 
-// Ensemble asks all declared members at once; nil where none is declared.
+// Ensemble queries all declared members concurrently. It returns nil if no ensemble is declared.
 func Ensemble(ctx context.Context, s *connect.Session) *ZooKeeper {
 	declared := s.Cluster.ZooKeeper
 	if declared == nil {
@@ -59,7 +59,7 @@ func Ensemble(ctx context.Context, s *connect.Session) *ZooKeeper {
 	return &z
 }
 
-// EnsembleOf returns the ensemble that gave these answers.
+// EnsembleOf builds the ensemble's status from its members' responses.
 func EnsembleOf(responses []zookeeper.ProbeResult) ZooKeeper {
 	z := ZooKeeper{Members: []Member{}}
 	leaders := 0

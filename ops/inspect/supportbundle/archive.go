@@ -1,11 +1,9 @@
-// Package supportbundle gathers what helps others to find a cluster's fault, in one archive
-// without secrets.
+// Package supportbundle collects a cluster's diagnostic data into one archive, with secrets redacted.
 //
-// Two filters remove secrets, independently of each other. One replaces the secrets of the
-// stack and the inventory wherever they occur, in the forms in which texts hold them. The other
-// replaces the values of settings and options whose names say that they are secret. A secret
-// that a person wrote into a message under another name stays: read a bundle before you send it
-// to strangers.
+// Two independent filters redact secrets. The first replaces the known secrets of the stack and the inventory
+// wherever they occur, including in common encodings. The second replaces the values of settings and flags
+// whose names suggest a secret. An unknown secret that appears under any other name is not detected, so review
+// a bundle before sharing it.
 package supportbundle
 
 import (
@@ -27,12 +25,12 @@ import (
 	"weir/provision/runlog"
 )
 
-// fileLimit bounds one file of a bundle, in bytes; of a longer one the end is kept.
+// fileLimit is the maximum size of a file in the bundle, in bytes. Only the end of a longer file is kept.
 const fileLimit = 8 << 20
 
-// Archive is a bundle in the making.
+// Archive is a support bundle that is being written.
 type Archive struct {
-	dir    string // all files are below it
+	dir    string // top-level directory inside the archive
 	taken  time.Time
 	path   string
 	file   *os.File
@@ -43,8 +41,8 @@ type Archive struct {
 	missing []string
 }
 
-// Create makes the archive's file, readable by its owner alone. One that is
-// there is not written over. taken is the time that its files have.
+// Create creates an archive that only its owner can read. It fails if path already exists. All files in the
+// archive get taken as their modification time.
 func Create(path string, taken time.Time, secrets []string) (*Archive, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -59,7 +57,8 @@ func Create(path string, taken time.Time, secrets []string) (*Archive, error) {
 	return a, nil
 }
 
-// forms returns the ways in which a text may hold a secret.
+// encodings returns the forms in which a secret may appear in text: plain, URL-encoded, base64 and
+// JSON-escaped.
 func encodings(secret string) []string {
 	all := []string{secret, url.QueryEscape(secret), base64.StdEncoding.EncodeToString([]byte(secret))}
 	if text, err := json.Marshal(secret); err == nil {
@@ -68,25 +67,25 @@ func encodings(secret string) []string {
 	return all
 }
 
-// quoted is a value in quotes.
+// quoted matches a single- or double-quoted value.
 const quoted = `"(?:[^"\\\n]|\\.)*"|'[^'\n]*'`
 
 var (
-	// named finds settings and options of such names with their values: key=value, key: value,
-	// "key": "value". A value without quotes ends at the next comma or the end of the line; an
-	// option's value is one word.
+	// named matches flags and settings with a sensitive name, along with their values: key=value, key: value
+	// and "key": "value". An unquoted value ends at the next comma or the end of the line. A flag's value is a
+	// single word.
 	named = regexp.MustCompile(`(?i)((?:^|\s)-[\w.-]*(?:` + properties.SecretKeywords + `)[\w.-]*(?:\s*[=:]\s*|\s+))(` + quoted + `|\S+)|` +
 		`((?:` + properties.SecretKeywords + `)(?:[_-][\w.-]*)?["']?\s*[=:]\s*)(` + quoted + `|[^,;"'\s][^,;"'\n]*)`)
-	// setting is a line that is nothing but such a setting: a value has commas, too.
+	// setting matches a line that consists only of a sensitive setting, whose value may then contain commas.
 	setting = regexp.MustCompile(`(?i)^(\s*[\w.-]*(?:` + properties.SecretKeywords + `)s?\s*[=:]\s*)\S[^\n]*`)
-	// suspicious are lines in which to look for them: it is found faster.
+	// suspicious lists the substrings that mark a line for the slower regular expressions.
 	suspicious = []string{"passw", "passphrase", "secret", "credential", "key", "token", "encryptionsalt"}
 )
 
-// keyBlock is a private key, whatever stands around it.
+// keyBlock matches a PEM private key in any context.
 var keyBlock = regexp.MustCompile(`(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?(?:-----END [A-Z0-9 ]*PRIVATE KEY-----|$)`)
 
-// Masked returns a text without secrets.
+// Masked returns text with all secrets redacted.
 func (a *Archive) Masked(text string) string {
 	text = keyBlock.ReplaceAllString(a.masker.Text(text), hidden)
 	var out strings.Builder
@@ -102,7 +101,7 @@ func (a *Archive) Masked(text string) string {
 
 const hidden = "[secret]"
 
-// Add adds a file, masked.
+// Add adds a file, with secrets redacted.
 func (a *Archive) Add(name, text string) error {
 	text = a.Masked(text)
 	if cut := len(text) - fileLimit; cut > 0 {
@@ -121,7 +120,7 @@ func (a *Archive) Add(name, text string) error {
 	return nil
 }
 
-// AddJSON adds a value as indented JSON, masked.
+// AddJSON adds v as indented JSON, with secrets redacted.
 func (a *Archive) AddJSON(name string, v any) error {
 	text, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
@@ -130,19 +129,19 @@ func (a *Archive) AddJSON(name string, v any) error {
 	return a.Add(name, string(a.masker.JSON(text))+"\n")
 }
 
-// Miss notes what could not be had.
+// RecordMissing records that an item could not be collected.
 func (a *Archive) RecordMissing(what string, err error) {
 	a.missing = append(a.missing, what+": "+err.Error())
 }
 
-// Close writes what is missing, and ends the archive.
+// Close writes missing.txt and closes the archive. It returns the items that could not be collected.
 func (a *Archive) Close() (missing []string, err error) {
 	slices.Sort(a.missing)
 	err = a.Add("missing.txt", strings.Join(append(slices.Clone(a.missing), ""), "\n"))
 	return a.missing, errors.Join(err, a.tar.Close(), a.zip.Close(), a.file.Close())
 }
 
-// Abandon removes an archive that was not ended.
+// Abandon closes and deletes an unfinished archive.
 func (a *Archive) Abandon() {
 	_ = a.file.Close()
 	_ = os.Remove(a.path)

@@ -23,14 +23,13 @@ import (
 	"weir/provision/runlog"
 )
 
-// secrets are a stack's: one of each kind that a config may hold, and some that
-// texts hold otherwise than they are.
+// secrets holds one secret of each kind that a stack config may contain, plus some that change when encoded.
 var secrets = []string{
 	"correct horse battery", `p"w\d<&`, "-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEAAAAABG5v\nAAAAMwAAAAtzc2gtZWQyNTUx\n-----END OPENSSH PRIVATE KEY-----\n",
 	"grüße & küsse", "a+b/c=d%e",
 }
 
-// told returns a text that holds a secret in the forms in which logs and configs hold it.
+// encodedText returns text that contains secret in the encodings found in logs and configs.
 func encodedText(secret string) string {
 	quoted, _ := json.Marshal(map[string]string{"note": secret})
 	return "plain " + secret + " end\n" + string(quoted) + "\nbase64 " + base64.StdEncoding.EncodeToString([]byte(secret)) + "\n"
@@ -42,7 +41,7 @@ func (fakeMachine) DialContext(context.Context, string, string) (net.Conn, error
 	return nil, errors.New("nowhere")
 }
 
-// leaky returns a session whose machines repeat every secret in configs and logs.
+// leaky returns a session whose machines leak every secret in their configs and logs.
 func leaky(t *testing.T) *connect.Session {
 	t.Helper()
 	var files, journal strings.Builder

@@ -23,31 +23,32 @@ import (
 )
 
 const (
-	// machineTimeout bounds what one machine tells of itself and its files.
+	// machineTimeout bounds collecting system information and config files from one machine.
 	machineTimeout = 20 * time.Second
-	// machineLimit bounds that, in bytes: configurations and a list of processes.
+	// machineLimit is the maximum size of one machine's output in bytes, which is mostly config files and a
+	// process list.
 	machineLimit = 8 << 20
-	// logLines are the newest lines of each machine's services: hours of a calm
-	// cluster, minutes of one that is ill.
+	// logLines is the number of recent log lines collected per machine. That covers hours on a healthy cluster
+	// and minutes on a failing one.
 	logLines = 5000
-	// runsKept are the newest runs.
+	// runsKept is the number of recent run logs to include.
 	runsKept = 10
 )
 
-// Source says where the content of a bundle comes from.
+// Source specifies where the contents of a bundle come from.
 type Source struct {
 	Session *connect.Session
-	// Version is that of ops.
+	// Version is the version of ops.
 	Version string
-	// StackFile is the stack's config; empty where there is none.
+	// StackFile is the path of the stack file, or empty if there is none.
 	StackFile string
 	Runs      runlog.Dir
-	// Verify says that the cluster is to be verified, which sends messages.
+	// Verify includes a verify report, which produces messages to the cluster.
 	Verify bool
 }
 
-// Collect adds all that can be had. Only the archive's own errors are returned:
-// what a machine does not tell is missing.
+// Collect adds everything that it can collect to the archive. It returns only errors from writing the archive;
+// collection failures are recorded as missing.
 func Collect(ctx context.Context, a *Archive, s Source) error {
 	c := s.Session.Cluster
 	public, _ := c.WithoutSecrets()
@@ -118,8 +119,7 @@ func (s Source) stackFile(a *Archive) error {
 	return a.Add("stack.yaml", withoutSecure(string(text)))
 }
 
-// withoutSecure takes out what is encrypted in a stack's config: it belongs to a
-// passphrase, but to guess that is a matter of patience.
+// withoutSecure removes the encrypted values from a stack file, because their passphrase could be brute-forced.
 func withoutSecure(text string) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {
@@ -149,7 +149,7 @@ func (s Source) runs(a *Archive) error {
 	return errors.Join(errs...)
 }
 
-// journals adds a file for each service of each machine.
+// journals adds one log file per service and machine.
 func (a *Archive) journals(c inventory.Cluster, entries []logs.Entry, failures []logs.Failure) error {
 	texts := map[string]*strings.Builder{}
 	for _, e := range entries {
@@ -174,7 +174,7 @@ func (a *Archive) journals(c inventory.Cluster, entries []logs.Entry, failures [
 	return errors.Join(errs...)
 }
 
-// metrics adds the pages of the jobs, as name and value.
+// metrics adds each job's metrics as name-value pairs.
 func (s Source) metrics(ctx context.Context, a *Archive) error {
 	var errs []error
 	for _, j := range s.Session.Cluster.Jobs {
@@ -191,7 +191,7 @@ func (s Source) metrics(ctx context.Context, a *Archive) error {
 	return errors.Join(errs...)
 }
 
-// ask has one machine tell of itself and of the files that weir wrote there.
+// collectMachine returns a machine's system information and the config files that weir wrote there.
 func collectMachine(ctx context.Context, s *connect.Session, c inventory.Cluster, name string) (string, error) {
 	ctx, cancel := timeout.Limit(ctx, machineTimeout)
 	defer cancel()
@@ -208,7 +208,7 @@ func collectMachine(ctx context.Context, s *connect.Session, c inventory.Cluster
 	return string(out.Stdout), err
 }
 
-// configDirs returns the directories of configuration files; none holds a private key.
+// configDirs returns the config directories and files to collect. None of them contains a private key.
 func configDirs(c inventory.Cluster) []string {
 	dirs := []string{"/etc/weir"}
 	if c.Kafka != nil && c.Kafka.ConfigFile != "" && !strings.HasPrefix(c.Kafka.ConfigFile, "/etc/weir/") {

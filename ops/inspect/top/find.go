@@ -9,7 +9,7 @@ import (
 	"weir/provision/inventory"
 )
 
-// Views returns the names of the ways to rank pages, the article's first.
+// Views returns the names of the available rankings, starting with the default one from the article.
 func Views() (names []string) {
 	for _, v := range view.All(view.Settings{Zone: time.UTC, HalfLife: time.Hour}) {
 		names = append(names, v.Name)
@@ -17,8 +17,8 @@ func Views() (names []string) {
 	return names
 }
 
-// Find returns a cluster's calculator of a name, or its first where name is empty. Calculators are
-// jobs of that kind, and others that publish what one does.
+// Find returns the calculator with the given name, or the first calculator if name is empty. A calculator is a
+// job of the given kind, or any other job that publishes snapshots.
 func Find(c inventory.Cluster, kind, name string) (inventory.Job, error) {
 	var names []string
 	for _, j := range c.Jobs {

@@ -12,10 +12,11 @@ import (
 	"weir/provision/timeout"
 )
 
-// reachLimit is the time after which a page that does not answer counts as out of reach.
+// reachableTimeout is how long Reachable waits for a response.
 const reachableTimeout = 3 * time.Second
 
-// Reachable says whether a page answers at its own address, host:port, from here.
+// Reachable reports whether the web page at address (host:port) passes its health check when dialed with
+// dialer.
 func Reachable(ctx context.Context, dialer remote.Dialer, address string) bool {
 	ctx, cancel := timeout.Limit(ctx, reachableTimeout)
 	defer cancel()
@@ -32,8 +33,7 @@ func Reachable(ctx context.Context, dialer remote.Dialer, address string) bool {
 	return response.StatusCode == http.StatusOK
 }
 
-// Forward brings connections to a listener to the calculator's page on its machine's own
-// address, until ctx ends.
+// Forward proxies connections from listener to the calculator's local address on its machine until ctx is done.
 func (c Calculator) Forward(ctx context.Context, listener net.Listener) error {
 	stop := context.AfterFunc(ctx, func() { _ = listener.Close() })
 	defer stop()
@@ -49,14 +49,14 @@ func (c Calculator) Forward(ctx context.Context, listener net.Listener) error {
 	}
 }
 
-// carry copies both directions until one ends.
+// proxyConn copies data in both directions until either side closes.
 func (c Calculator) proxyConn(ctx context.Context, near net.Conn) {
 	defer near.Close()
 	dialCtx, cancel := timeout.Limit(ctx, requestTimeout)
 	defer cancel()
 	far, err := c.Machine.DialContext(dialCtx, "tcp", c.Job.MetricsAddress)
 	if err != nil {
-		return // the browser says that the connection ended, and tries again
+		return // the browser sees a closed connection and retries
 	}
 	defer far.Close()
 	ended := make(chan struct{}, 2)

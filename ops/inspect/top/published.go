@@ -14,17 +14,18 @@ import (
 	"weir/provision/timeout"
 )
 
-// recent limits the first search for a ranking: one is published every interval.
+// recent is the window that is searched first for a ranking. A running calculator publishes one every interval.
 const recent = time.Minute
 
-// Published is a calculator that answers no questions, as one on Spark. What it publishes is read.
+// Published reads rankings from a calculator's snapshot topic. It is used for calculators without an HTTP API,
+// such as those on Spark.
 type Published struct {
 	Job    inventory.Job
 	Client sarama.Client
 }
 
-// Ask returns the n most popular pages, but no more than are published, which are those of all
-// time.
+// Query returns up to n of the most popular pages from the latest published ranking. Only the all-time view is
+// published.
 func (p Published) Query(ctx context.Context, view string, n int) (web.Top, error) {
 	if all := Views()[0]; view != "" && view != all {
 		return web.Top{}, fmt.Errorf("job %s publishes the view %s alone", p.Job.Name, all)
@@ -56,12 +57,12 @@ func (p Published) Query(ctx context.Context, view string, n int) (web.Top, erro
 	return top, nil
 }
 
-// last returns the last ranking that was published since a time; nil where there is none. All
-// rankings are in partition 0.
+// last returns the latest ranking published since the given time, or nil if there is none. All rankings are in
+// partition 0.
 func (p Published) last(ctx context.Context, since int64) (top *snapshot.Top, err error) {
 	topic := p.Job.SnapshotTopic
 	from, err := p.offset(ctx, topic, 0, since)
-	if err != nil || from < 0 { // nothing is as young
+	if err != nil || from < 0 { // no record is that recent
 		return nil, err
 	}
 	end, err := p.offset(ctx, topic, 0, sarama.OffsetNewest)

@@ -14,7 +14,7 @@ import (
 	"weir/provision/inventory"
 )
 
-// published returns a calculator whose topic of results holds some values under the key of rankings.
+// published returns a calculator whose snapshot topic contains the given values under the ranking key.
 func published(t *testing.T, values ...string) Published {
 	t.Helper()
 	batch := fetchtest.Values(0, 1, values...)

@@ -1,5 +1,5 @@
-// Package top asks a calculator which pages are popular, by way of its machine, and shows it
-// to people and programs as the calculator's own page does.
+// Package top queries a calculator, through its machine, for the most popular pages. It formats the ranking
+// that the calculator's web page shows as a table or CSV.
 package top
 
 import (
@@ -20,22 +20,22 @@ import (
 )
 
 const (
-	// answerLimit bounds one answer: a calculator with a million pages takes a second.
+	// requestTimeout bounds one request. A calculator with a million pages responds in about a second.
 	requestTimeout = 15 * time.Second
-	// mostBytes bounds its length; a hundred pages with the longest ids take 700 KB.
+	// maxResponseBytes limits the size of a response. A hundred pages with maximum-length IDs take 700 KB.
 	maxResponseBytes = 4 << 20
 )
 
-// Calculator is one on a machine, reached from there.
+// Calculator is a client for a calculator job. It dials the job from the job's machine.
 type Calculator struct {
 	Job     inventory.Job
 	Machine remote.Dialer
 }
 
-// ErrOld says that the calculator has no page: it is older than this program.
+// ErrOld is returned when the calculator has no ranking API because it is older than this program.
 var ErrOld = errors.New("the calculator does not tell which pages are popular: it is older than this program; ops up brings it up to date")
 
-// Ask returns the n most popular pages of a view; an empty one is the article's.
+// Query returns the n most popular pages in a view. An empty view selects the default one from the article.
 func (c Calculator) Query(ctx context.Context, view string, n int) (top web.Top, err error) {
 	query := url.Values{"n": {strconv.Itoa(n)}}
 	if view != "" {
@@ -44,12 +44,13 @@ func (c Calculator) Query(ctx context.Context, view string, n int) (top web.Top,
 	return top, c.do(ctx, http.MethodGet, "/v1/top?"+query.Encode(), &top)
 }
 
-// Invite makes a link that lets one browser in: a path on the calculator's page.
+// Invite creates a single-use login link for a browser, as a path on the calculator's web page.
 func (c Calculator) Invite(ctx context.Context) (link web.Invitation, err error) {
 	return link, c.do(ctx, http.MethodPost, "/v1/links", &link)
 }
 
-// do asks the calculator on its machine's own address, which needs no token.
+// do sends a request to the calculator's local address, which requires no token, and decodes the response into
+// out.
 func (c Calculator) do(ctx context.Context, method, path string, out any) error {
 	ctx, cancel := timeout.Limit(ctx, requestTimeout)
 	defer cancel()

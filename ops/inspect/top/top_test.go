@@ -20,7 +20,7 @@ import (
 	"weir/provision/inventory"
 )
 
-// calculator returns a calculator with two pages, which asks for a token.
+// calculator returns a calculator that ranks two pages and requires a token on its public endpoint.
 func calculator(t *testing.T) (Calculator, *web.Server) {
 	t.Helper()
 	popularity := behavior.Article().Popularity(behavior.Sums{N: 1, Clicks: 5, Like: 1})

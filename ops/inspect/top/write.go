@@ -12,7 +12,7 @@ import (
 	"weir/ops/ui/table"
 )
 
-// Write shows a ranking to a person.
+// Write writes a ranking as a table.
 func Write(w io.Writer, top web.Top, style table.Style) error {
 	t := table.Table{Style: style}
 	t.Head("RANK", "PAGE", "POPULARITY", "", "CLICKS", "STAY", "LIKES")
@@ -33,7 +33,7 @@ func Write(w io.Writer, top web.Top, style table.Style) error {
 	return err
 }
 
-// WriteCSV writes a ranking for a spreadsheet, with exact numbers.
+// WriteCSV writes a ranking as CSV, with unrounded numbers.
 func WriteCSV(w io.Writer, top web.Top) error {
 	c := csv.NewWriter(w)
 	if err := c.Write([]string{"rank", "page", "popularity", "clicks", "stay", "likes"}); err != nil {
@@ -48,7 +48,7 @@ func WriteCSV(w io.Writer, top web.Top) error {
 	return c.Error()
 }
 
-// longest limits the characters of a page's id that are shown.
+// maxPageIDLen is the number of characters at which a page ID is truncated.
 const maxPageIDLen = 40
 
 func truncate(page string) string {
@@ -58,7 +58,7 @@ func truncate(page string) string {
 	return page
 }
 
-// rounded returns a decimal with two digits, for people.
+// rounded rounds a decimal string to two decimal places for display.
 func rounded(decimal string) string {
 	n, ok := new(big.Rat).SetString(decimal)
 	if !ok {
@@ -70,7 +70,7 @@ func rounded(decimal string) string {
 // width is the length of the most popular page's bar.
 const width = 20
 
-// bar returns a bar whose length compares a popularity with the highest.
+// bar returns a bar whose length is proportional to popularity relative to highest.
 func bar(popularity, highest string, style table.Style) string {
 	n, ok1 := new(big.Rat).SetString(popularity)
 	m, ok2 := new(big.Rat).SetString(highest)

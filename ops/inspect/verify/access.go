@@ -18,18 +18,18 @@ import (
 	"weir/provision/certificate"
 )
 
-// accessLimit is for several connections to each broker at once, through SSH where needed.
+// accessLimit allows for several concurrent connections to each broker, tunneled through SSH if needed.
 const accessLimit = 16 * time.Second
 
-// attempt is a way in that a closed cluster must not have.
+// attempt is an unauthenticated connection that a secured cluster must reject.
 type attempt struct {
 	who  string
 	port int
 	as   connect.ExternalClient
 }
 
-// checkAccess passes if each broker of a closed cluster refuses who has no certificate, no password, or
-// the certificate of another authority, and lets users in with their passwords.
+// checkAccess passes if every broker of a secured cluster rejects clients that have no certificate, no password
+// or a certificate from another CA, and accepts users with their passwords.
 func checkAccess(ctx context.Context, c *checker, r *recorder) {
 	t := c.cluster.Kafka.TLS
 	if t.Open {
@@ -82,7 +82,8 @@ func checkAccess(ctx context.Context, c *checker, r *recorder) {
 	r.summarize("%d attempts without a key refused%s", refused.Load(), c.checkPasswords(ctx, r))
 }
 
-// checkPasswords tries the passwords of users, and says how many it tried.
+// checkPasswords authenticates with each known user password. It returns a suffix for the summary with the
+// number tried.
 func (c *checker) checkPasswords(ctx context.Context, r *recorder) string {
 	r.setActivity("waiting for brokers to let users in")
 	refused, tried, err := c.TryPasswords(ctx)
@@ -99,13 +100,13 @@ func (c *checker) checkPasswords(ctx context.Context, r *recorder) string {
 	return ", " + table.Count(tried, "password") + " tried"
 }
 
-// unanswered says that an attempt failed, and no broker refused it.
+// inconclusive reports whether an attempt failed for a reason other than rejection by a broker.
 func inconclusive(ctx context.Context, err error) bool {
 	var netErr net.Error
 	return ctx.Err() != nil || errors.Is(err, connect.ErrNotReached) || errors.As(err, &netErr) && netErr.Timeout()
 }
 
-// strange returns a certificate that no cluster of weir's knows.
+// untrustedCertificate returns a client certificate signed by a throwaway CA that no cluster trusts.
 func untrustedCertificate() (*tls.Certificate, error) {
 	now := time.Now()
 	ca, err := certificate.NewCA("nobody", now)

@@ -12,23 +12,23 @@ import (
 	"weir/ops/topics/records"
 )
 
-// compareEngines compares what jobs on Spark and calculators in Go have published of one topic.
-// watches holds the observed results of each job, or nil for a job without any.
+// compareEngines compares the results that Spark jobs and Go calculators have published for the same topic.
+// watches holds each job's observed results, or nil if a job has none.
 func (c *checker) compareEngines(ctx context.Context, watches []*recount.Watch, r *recorder) {
 	for _, onSpark := range watches {
 		for _, inGo := range watches {
 			if onSpark == nil || inGo == nil || onSpark.Job.Kind != kindSpark || inGo.Job.Kind != kindCalculator || onSpark.Job.Topic != inGo.Job.Topic {
 				continue
 			}
-			if client, err := c.Client(ctx); err == nil { // checkCalculator has said what is wrong
+			if client, err := c.Client(ctx); err == nil { // checkCalculator has already reported any error
 				c.compareTotals(ctx, client, onSpark, inGo, r)
 			}
 		}
 	}
 }
 
-// sumsAgree looks at the sums of two calculators at equal offsets. Where one has counted further, the
-// records in between are added to the sums of the other.
+// compareTotals compares the totals of two calculators at equal offsets. If one is ahead, the records in
+// between are added to the totals of the other.
 func (c *checker) compareTotals(ctx context.Context, client sarama.Client, a, b *recount.Watch, r *recorder) {
 	pages, partitions, failed, why := 0, 0, false, "one of them has published no sums yet"
 	for _, p := range slices.Sorted(maps.Keys(a.Spans.Of)) {

@@ -35,7 +35,7 @@ func article() inventory.Cluster {
 	return c
 }
 
-// listenOn returns the address of a listener on this computer.
+// listenOn starts a loopback listener and returns its address.
 func listenOn(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -13,20 +13,20 @@ import (
 	"weir/provision/remote"
 )
 
-// What findings follow from, of which the check of the machines says why.
+// Root causes to which other findings can be attributed. The machines check reports the details.
 const (
 	causeUnreachableMachines = "unreachable machines"
 	causeBrokersDown         = "brokers that do not serve"
 )
 
-// trace marks what follows from machines that are away: they could not be reached, and
-// nothing on them answered anything; and from brokers that do not run, or do not listen.
+// attributeCauses marks findings that are consequences of a root cause: a machine that is unreachable and on
+// which nothing responded, or a broker that is not running or not listening.
 func (c *checker) attributeCauses(results []report.Result) {
 	at := slices.IndexFunc(results, func(r report.Result) bool { return r.Name == checks()[0].name })
 	if at < 0 || results[at].Outcome != report.Failed {
 		return
 	}
-	states, err := c.states(c.ctx, time.Time{}) // as they were seen last
+	states, err := c.states(c.ctx, time.Time{}) // reuse the last observation
 	if err != nil {
 		return
 	}
@@ -49,7 +49,8 @@ func (c *checker) attributeCauses(results []report.Result) {
 	}
 }
 
-// serves says that the machine's broker runs and listens, where it is to have one.
+// brokerServing reports whether the machine's broker is running and listening. It returns true if the machine
+// has no broker.
 func brokerServing(c inventory.Cluster, s observe.State) bool {
 	return !slices.ContainsFunc(s.Units, func(u observe.Unit) bool {
 		hangs := u.Process != nil && u.Process.State == stoppedState
@@ -57,8 +58,9 @@ func brokerServing(c inventory.Cluster, s observe.State) bool {
 	})
 }
 
-// follow marks findings that are about machines that are away alone, and those for which
-// all brokers are needed: what one writes, the others must have, until they are given up.
+// markConsequences attributes findings to cause if they involve only machines that are down. It also attributes
+// findings that depend on all brokers, because a write must reach every replica until the failed ones drop out
+// of the ISR.
 func markConsequences(findings []report.Finding, cause string, down map[string]bool, brokers []string) {
 	isUp := func(m string) bool { return !down[m] }
 	for i, f := range findings {
@@ -72,7 +74,7 @@ func markConsequences(findings []report.Finding, cause string, down map[string]b
 	}
 }
 
-// heard says that a machine, or its broker, answered anything.
+// responded reports whether the machine or its broker responded at all during this run.
 func (w *responders) responded(machine string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"weir/ops/ui/table"
 )
 
-// The cause is said once, and stays: the disk of a broker that does not serve.
+// The root cause, here a full disk on the failed broker, is kept while its consequences are collapsed.
 func TestMarkConsequences_BrokerDown(t *testing.T) {
 	findings := []report.Finding{{Machine: "node1, node2", Found: "no probe topic", All: true}, {Machine: "node2", Found: "not in sync"}}
 	markConsequences(findings, causeBrokersDown, map[string]bool{"node2": true}, []string{"node1", "node2"})

@@ -18,20 +18,19 @@ import (
 )
 
 const (
-	// brokersLimit is above two rounds of brokers that do not answer (6 s each).
+	// brokersLimit allows for two rounds of queries to unresponsive brokers (6 s each).
 	brokersLimit = 16 * time.Second
-	// brokersSettle limits the time in which a registration or an election of the controller
-	// may be under way.
+	// brokersSettle is the grace period for a broker registration or controller election in progress.
 	brokersSettle = 4 * time.Second
 )
 
-// answers holds the answers of all brokers about themselves and the topics.
+// clusterMetadata holds the broker and topic metadata reported by the brokers.
 type clusterMetadata struct {
 	kafka  *status.Kafka
 	topics []status.Topic
 }
 
-// ask asks every broker itself; a look that began after from will do.
+// queryBrokers queries every broker directly. It reuses a query that started at or after from.
 func (c *checker) queryBrokers(ctx context.Context, from time.Time) (clusterMetadata, error) {
 	return c.brokers.since(ctx, from, func() clusterMetadata {
 		k, topics := status.Brokers(c.ctx, c.Session)
@@ -45,7 +44,7 @@ func (c *checker) queryBrokers(ctx context.Context, from time.Time) (clusterMeta
 	})
 }
 
-// heard is like ask, for checks that need the answer of one broker.
+// requireMetadata is like queryBrokers, but returns an error if no broker responded.
 func (c *checker) requireMetadata(ctx context.Context, from time.Time) (clusterMetadata, error) {
 	a, err := c.queryBrokers(ctx, from)
 	if err == nil {
@@ -54,10 +53,10 @@ func (c *checker) requireMetadata(ctx context.Context, from time.Time) (clusterM
 	return a, err
 }
 
-// checkBrokers passes if the brokers are exactly the declared ones, and each answers and is
-// registered. There must be one cluster id, in meta.properties too, one controller, and one
-// version, which is that of the jar that the process has open. Without ZooKeeper every declared
-// controller votes and follows the leader, and no other node votes.
+// checkBrokers passes if the registered brokers are exactly the declared ones and each of them responds. All
+// brokers must agree on the cluster ID (also in meta.properties) and the controller, and run the same version,
+// as determined from the jar that the process has open. In KRaft mode, every declared controller must be a
+// voter that follows the leader, and there must be no other voters.
 func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for every broker to answer")
 	var k *status.Kafka
@@ -92,7 +91,7 @@ func checkBrokers(ctx context.Context, c *checker, r *recorder) {
 	r.summarize("%d of %d, controller %d, Kafka %s", responding, len(k.Brokers), k.Controller, cmp.Or(runningVersions(states), "of an unknown version"))
 }
 
-// runningVersions returns the versions that brokers run, by the files that they have open.
+// runningVersions returns the Kafka versions that the brokers are running, based on the jars they have open.
 func runningVersions(states []observe.State) string {
 	var all []string
 	for _, s := range states {
@@ -117,7 +116,7 @@ func evalBrokers(c inventory.Cluster, k status.Kafka) []report.Finding {
 			Expected: "only the declared brokers", Next: "ops preview",
 		})
 	}
-	if k.Leaderless || k.LeaderUnknown { // reported by judgeControllers
+	if k.Leaderless || k.LeaderUnknown { // reported by evalControllers
 		return f
 	}
 	if registered(k, k.Controller) || isSeparateController(c, k.Controller) || k.Err() != nil {
@@ -137,15 +136,15 @@ func evalBroker(c inventory.Cluster, k status.Kafka, b status.Broker) (found, ex
 		return fmt.Sprintf("broker %d answers but is not registered in the cluster", b.ID), "registered"
 	case b.ClusterID != k.ClusterID:
 		return fmt.Sprintf("broker %d belongs to cluster %q", b.ID, b.ClusterID), fmt.Sprintf("cluster %q, as the other brokers", k.ClusterID)
-	// An inventory that names neither ensemble nor mode is of brokers that name any.
+	// If the inventory specifies neither ZooKeeper nor a mode, brokers may report any broker as the controller.
 	case (c.ZooKeeper != nil || c.Kafka.Mode != "") && b.Controller != k.Controller:
 		return fmt.Sprintf("broker %d takes broker %d for the controller", b.ID, b.Controller), fmt.Sprintf("broker %d, as the other brokers", k.Controller)
 	}
 	return "", ""
 }
 
-// judgeIdentity looks at whose each data directory says it is: a broker refuses to
-// start on another's, and says so in its log alone.
+// evalIdentity checks the cluster and broker IDs in each data directory. A broker refuses to start on another
+// broker's data, and reports that only in its log.
 func evalIdentity(c inventory.Cluster, k status.Kafka, states []observe.State) (f []report.Finding) {
 	for _, s := range states {
 		id, ok := c.Kafka.Brokers[s.Machine]
@@ -168,8 +167,8 @@ func evalIdentity(c inventory.Cluster, k status.Kafka, states []observe.State) (
 	return f
 }
 
-// judgeVersions takes the version from the jar that a broker's or controller's process has open:
-// what runs is not always what is installed.
+// evalVersions checks the version of the jar that each broker or controller process has open, because the
+// running version may differ from the installed one.
 func evalVersions(c inventory.Cluster, states []observe.State) (f []report.Finding) {
 	for _, s := range states {
 		for _, component := range []string{inventory.KafkaService, inventory.ControllerService} {
@@ -190,8 +189,8 @@ func registered(k status.Kafka, id int32) bool {
 		slices.ContainsFunc(k.Undeclared, func(s status.Registered) bool { return s.ID == id })
 }
 
-// beside says that a controller is none of the brokers: one of its own, or one of those beside
-// the brokers while a cluster is between ZooKeeper and KRaft.
+// isSeparateController reports whether the controller is not a broker: either a dedicated controller, or one
+// that runs alongside a broker during a migration from ZooKeeper to KRaft.
 func isSeparateController(c inventory.Cluster, controller int32) bool {
 	if q := c.Kafka.Controllers; q != nil && slices.Contains(slices.Collect(maps.Values(q.Members)), controller) {
 		return true
@@ -204,7 +203,7 @@ func isSeparateController(c inventory.Cluster, controller int32) bool {
 	return false
 }
 
-// brokerMachines returns the machines of the brokers, in the inventory's order.
+// brokerMachines returns the machines that run a broker, in inventory order.
 func brokerMachines(c inventory.Cluster) []string {
 	var names []string
 	for _, m := range c.Machines {

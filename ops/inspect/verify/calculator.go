@@ -17,20 +17,21 @@ import (
 )
 
 const (
-	// calculatorInterval is the article's pause between two results.
+	// calculatorInterval is the default interval between results, taken from the article.
 	calculatorInterval = 2 * time.Second
-	// calculatorMargin is for a commit, its publication, and messages that are
-	// still to come: the article's producer sends some every 5 s.
+	// calculatorMargin allows for a commit, its publication and the arrival of new messages, which the
+	// article's producer sends every 5 s.
 	calculatorMargin = 8 * time.Second
-	// sparkMargin is the same for a job on Spark, whose batches take seconds each.
+	// sparkMargin replaces calculatorMargin for Spark jobs, whose batches take several seconds each.
 	sparkMargin = 16 * time.Second
-	// recountLimit is the most records of a partition that are recounted: a few
-	// seconds' work, and no load to speak of.
+	// recountLimit is the maximum number of records recounted per partition. That takes a few seconds and puts
+	// negligible load on the cluster.
 	recountLimit = 100_000
 )
 
-// checkCalculator takes what a calculator published and counts the records that
-// it says it added again. Equality is exact, per partition and page. It returns what it saw, or nil.
+// checkCalculator reads a calculator's snapshots and recounts the records that they claim to cover. The totals
+// must match exactly for each partition and page. It returns the observed snapshots, or nil if it could not
+// read any.
 func checkCalculator(ctx context.Context, c *checker, job inventory.Job, r *recorder) *recount.Watch {
 	if job.SnapshotTopic == "" {
 		r.note("job %s publishes no snapshots: only its unit was looked at", job.Name)
@@ -62,15 +63,15 @@ func checkCalculator(ctx context.Context, c *checker, job inventory.Job, r *reco
 	return w
 }
 
-// isFed says whether a producer is declared for the topic: then silence is not
-// a proof of anything.
+// hasProducer reports whether a producer job is declared for the topic. If so, the check expects new messages
+// and does not pass without them.
 func (c *checker) hasProducer(topic string) bool {
 	return slices.ContainsFunc(c.cluster.Jobs, func(j inventory.Job) bool {
 		return j.Kind == kindProducer && j.Topic == topic
 	})
 }
 
-// judgeWatch returns a finding for each reason why the snapshots prove nothing.
+// evalWatch returns a finding for each reason why the snapshots are inconclusive.
 func (c *checker) evalWatch(w recount.Watch, limit time.Duration) (f []report.Finding) {
 	for _, reason := range w.Unproven(limit) {
 		f = append(f, c.jobFinding(w.Job, fmt.Sprintf("snapshots that follow topic %s", w.Job.Topic), "%s", reason))
@@ -78,8 +79,8 @@ func (c *checker) evalWatch(w recount.Watch, limit time.Duration) (f []report.Fi
 	return f
 }
 
-// recountAll counts every stretch once more and compares; where all of it is still
-// there and not too much, from where counting began.
+// recountAll recounts each span and compares the result with the published totals. It recounts from the
+// calculator's first offset if those records are still retained and within recountLimit.
 func (c *checker) recountAll(ctx context.Context, client sarama.Client, w recount.Watch, r *recorder) {
 	good, bad, pages, whole := 0, 0, 0, 0
 	for _, p := range slices.Sorted(maps.Keys(w.Spans.Of)) {

@@ -20,7 +20,7 @@ func overdue(c *x509.Certificate) bool {
 	return certificate.ValidityOf(c).Reached(certificate.OverdueThreshold(), time.Now())
 }
 
-// certificates connects to each registered broker as clients with TLS do.
+// certificates connects to each registered broker as a TLS client and checks its certificate.
 func (c *checker) certificates(ctx context.Context, registered map[string]status.Broker, r *recorder) {
 	if len(c.cluster.Kafka.Listeners) > 0 {
 		c.customCertificates(ctx, r)
@@ -49,8 +49,8 @@ func (c *checker) certificates(ctx context.Context, registered map[string]status
 	wg.Wait()
 }
 
-// ownCertificates looks at the certificates that the listeners of somebody's own show. They are replaced by others, often a
-// third of their life before they end.
+// customCertificates checks the certificates of user-defined listeners. These are renewed by external tools,
+// often when a third of their validity period remains.
 func (c *checker) customCertificates(ctx context.Context, r *recorder) {
 	ctx, cancel := timeout.Limit(ctx, connectLimit)
 	defer cancel()

@@ -12,28 +12,26 @@ import (
 )
 
 const (
-	// clockLimit is above a look at machines that do not answer (7 s), followed by the probe's
-	// stamps.
+	// clockLimit allows for probing unresponsive machines (7 s) and then collecting timestamps from the probe
+	// messages.
 	clockLimit = 16 * time.Second
-	// stampTimeout limits the wait for brokers' stamps; without them the machines' clocks
-	// alone are compared.
+	// stampTimeout bounds the wait for broker timestamps. Without them, only the machines' clocks are compared.
 	stampTimeout = 14 * time.Second
-	// skewLimit is the most that clocks may differ: beyond it logs and records of
-	// different machines can no longer be put into order by their times. Machines
-	// that keep time with others are within some 10 ms.
+	// skewLimit is the maximum allowed clock skew. Beyond it, logs and records from different machines can no
+	// longer be ordered by timestamp. Synchronized clocks are within about 10 ms of each other.
 	skewLimit = 500 * time.Millisecond
 )
 
-// timepiece is a clock that is compared: a machine's, or a broker's, which is its
-// machine's unless somebody arranged otherwise.
+// clockSample is the measured offset of a machine's or broker's clock. A broker normally uses its machine's
+// clock, but can be set up differently.
 type clockSample struct {
 	machine, name string
 	offset        observe.Offset
 }
 
-// checkClock passes if machines and brokers are within 0.5 s of each other. Brokers stamp their
-// time on the probe's messages. The median counts as correct, so that one wrong clock is named
-// and not all others.
+// checkClock passes if the clocks of all machines and brokers are within 0.5 s of each other. Broker clocks are
+// read from the timestamps of the probe messages. The median is the reference, so that a single wrong clock is
+// reported instead of all the others.
 func checkClock(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("asking the machines for their time")
 	states, err := c.states(ctx, time.Time{})
@@ -65,8 +63,8 @@ func checkClock(ctx context.Context, c *checker, r *recorder) {
 	}
 }
 
-// stamps returns the brokers' clocks, taken from the time stamps of the probe's records; for
-// each broker the most exact one.
+// stamps returns the most precise sample of each broker's clock, taken from the timestamps of the probe
+// records.
 func (c *checker) stamps(ctx context.Context) (all []clockSample) {
 	results, err := c.probePartitions(ctx)
 	if err != nil {
@@ -80,8 +78,8 @@ func (c *checker) stamps(ctx context.Context) (all []clockSample) {
 	return all
 }
 
-// judgeClocks takes the clock in the middle of all, this computer's among them,
-// to be right: a single wrong one is named, and not all the others.
+// evalClocks compares each clock with the median of all clocks, including this host's, so that only the
+// outliers are reported.
 func (c *checker) evalClocks(all []clockSample) (f []report.Finding, widest time.Duration) {
 	reference := medianOffset(all)
 	for _, t := range all {
@@ -114,7 +112,7 @@ func skewOf(d time.Duration) string {
 	return roundSkew(d) + " ahead"
 }
 
-// roundSkew returns a duration without its sign, rounded for people.
+// roundSkew formats the absolute value of d, rounded for display.
 func roundSkew(d time.Duration) string {
 	d = d.Abs()
 	if d < time.Second {

@@ -20,23 +20,21 @@ import (
 )
 
 const (
-	// consoleLimit is for two Java virtual machines that start on machines at
-	// work: 2 to 4 s each where nothing else runs.
+	// consoleLimit allows for starting two JVMs on busy machines. Each takes 2 to 4 s on an idle machine.
 	consoleLimit = 25 * time.Second
-	// toolLimit ends a tool on its machine whatever becomes of us.
+	// toolLimit is enforced on the machine, so that a tool exits even if this process dies.
 	toolLimit = 22 * time.Second
-	// countLimit bounds reading them back from the topic.
+	// countLimit bounds reading the messages back from the topic.
 	countLimit = 4 * time.Second
-	// consoleMessages go from one machine to the other.
+	// consoleMessages is the number of messages sent from one machine to the other.
 	consoleMessages = 30
-	// consoleOutput bounds what a tool may print, in bytes: its lines are short,
-	// and a stack trace is a few KiB.
+	// consoleOutput limits a tool's output in bytes. Its lines are short, and a stack trace takes a few KiB.
 	consoleOutput = 256 << 10
 )
 
-// checkConsole passes if 30 messages of Kafka's console producer on one machine come out of the
-// console consumer on another, each once: the article's own test. Both tools exit 0 when they
-// fail, so messages are counted, at the consumer and again on the partition.
+// checkConsole passes if 30 messages from Kafka's console producer on one machine each reach the console
+// consumer on another machine exactly once. This is the test that the article uses. Both tools exit 0 even when
+// they fail, so the messages are counted at the consumer and again in the partition.
 func checkConsole(ctx context.Context, c *checker, r *recorder) {
 	topic, ok := c.probeTopicFor(ctx, r)
 	if !ok {
@@ -62,25 +60,24 @@ func checkConsole(ctx context.Context, c *checker, r *recorder) {
 		producer, consumer, ProbeTopic, trip.partition, trip.from, trip.received.received(), consoleMessages, trip.stored)
 }
 
-// trip is one run of both tools.
+// trip is one round trip from the console producer to the console consumer.
 type trip struct {
 	producer, consumer string
-	// prefix begins each of this run's messages; key sends them all to one
-	// partition, which the consumer reads from the offset where they begin: no
-	// group is made, and none is left behind.
+	// prefix starts each of this run's messages, and key sends them all to one partition. The consumer reads
+	// that partition from an explicit offset, so it neither creates nor leaves behind a consumer group.
 	prefix, key string
 	partition   int32
 	from        int64
 
 	received               *tally
 	produceErr, consumeErr error
-	// stored is the number of this run's messages that the topic holds.
+	// stored is the number of this run's messages found in the topic.
 	stored    int
 	storedErr error
 }
 
-// pair chooses the first two machines with a broker that answer over SSH, or
-// the same one twice where there is but one; failed is why others did not.
+// pair picks the first two broker machines that are reachable over SSH, or the same machine twice if there is
+// only one. failed holds each machine's connection error.
 func (c *checker) pair(ctx context.Context) (producer, consumer string, failed []error) {
 	names := brokerMachines(c.cluster)
 	errs := parallel.Map(names, func(name string) error { _, err := c.Machine(ctx, name); return err })
@@ -98,8 +95,7 @@ func (c *checker) pair(ctx context.Context) (producer, consumer string, failed [
 	return producer, consumer, errs
 }
 
-// noConsole returns a finding for each machine that failed; failed is in the order of the
-// inventory.
+// noConsole returns a finding for each unreachable machine. failed must be in inventory order.
 func (c *checker) noConsole(failed []error) (f []report.Finding) {
 	for i, name := range brokerMachines(c.cluster) {
 		f = append(f, report.Finding{
@@ -123,15 +119,15 @@ func (c *checker) newTrip(ctx context.Context, producer, consumer string, partit
 	return t, err
 }
 
-// run starts both tools at once: each takes seconds to start, and the consumer
-// needs no message to be there yet.
+// run starts both tools concurrently, because each takes seconds to start and the consumer can wait for the
+// messages.
 func (t *trip) run(ctx context.Context, c *checker) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		if t.produceErr = t.produce(ctx, c); t.produceErr != nil {
-			cancel() // nothing will come
+			cancel() // no messages will arrive, so stop the consumer
 		}
 	})
 	wg.Go(func() { t.consumeErr = t.consume(ctx, c) })
@@ -167,9 +163,9 @@ func (t *trip) consume(ctx context.Context, c *checker) error {
 	return err
 }
 
-// toolSettings keep a tool small and its start short, and its log files out of
-// the release's directory. Java compiles less of what runs for a second, and starts no server for JMX,
-// as Apache's scripts have it do where nothing else is said.
+// toolSettings reduces a tool's memory use and startup time, and keeps its log files out of the release
+// directory. It limits JIT compilation, since the tool runs for only a second, and disables the JMX server that
+// Kafka's scripts start by default.
 const toolSettings = `set -u
 export LC_ALL=C
 dir=$(mktemp -d) || exit 1
@@ -189,12 +185,12 @@ func (c *checker) toolTimeout() string {
 	return fmt.Sprintf("timeout -k 2 %.0f ", c.scaled(toolLimit).Seconds())
 }
 
-// consumerScript ends the consumer as soon as all messages came: grep stops
-// after that many lines. Waiting for its own idle timeout would cost seconds.
+// consumerScript returns a script that stops the consumer as soon as grep has seen all messages. Waiting for
+// the consumer's idle timeout would take several more seconds.
 func (t *trip) consumerScript(c *checker) string {
 	args := []string{"--topic", ProbeTopic, "--partition", strconv.Itoa(int(t.partition)), "--offset", strconv.FormatInt(t.from, 10)}
 	if !has(c.cluster, kafka.BrokerClients) {
-		args = []string{"--topic", ProbeTopic, "--from-beginning"} // as the article does; it knows no other way
+		args = []string{"--topic", ProbeTopic, "--from-beginning"} // the old consumer cannot seek to an offset; the article does the same
 	}
 	return toolSettings + connect.ToolArchive(c.cluster, connect.ConsoleConsumer, c.archives) + `mkfifo "$dir/out" || exit 1
 ` + c.toolTimeout() +
@@ -214,8 +210,7 @@ exit 0
 `
 }
 
-// count reads the partition itself: the number that went in, whatever the
-// consumer showed.
+// count reads the partition directly and counts this run's messages, regardless of what the consumer printed.
 func (t *trip) count(ctx context.Context, c *checker) (int, error) {
 	ctx, cancel := c.bounded(ctx, countLimit, "not done after")
 	defer cancel()
@@ -263,13 +258,13 @@ func (c *checker) evalTrip(t *trip) []report.Finding {
 	return finding(t.consumer, "console consumer: "+t.received.mismatch(), nil)
 }
 
-// endedByTimeout says that the tool ran out of toolLimit: timeout(1) exits with 124.
+// timedOut reports whether the tool exceeded toolLimit, in which case timeout(1) exits with 124.
 func timedOut(err error) bool {
 	var failed *remote.CommandError
 	return errors.As(err, &failed) && failed.ExitCode == 124
 }
 
-// spoken describes a tool's failure without the command that started it.
+// describeToolError describes a tool's failure without the command line that started it.
 func (c *checker) describeToolError(err error) string {
 	if timedOut(err) {
 		return fmt.Sprintf("not done after %.0f s", c.scaled(toolLimit).Seconds())

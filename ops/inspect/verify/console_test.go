@@ -23,7 +23,7 @@ func TestConsoleScripts_Golden(t *testing.T) {
 	golden.Compare(t, "consumer.sh", trip.consumerScript(c))
 }
 
-// tools makes a release whose console tools are the given scripts.
+// tools creates a fake Kafka installation whose console tools are the given scripts.
 func tools(t *testing.T, producer, consumer string) *checker {
 	t.Helper()
 	c := &checker{cluster: article()}
@@ -53,7 +53,7 @@ func sh(t *testing.T, script, stdin string) (stdout, stderr string, err error) {
 }
 
 func TestConsumerScript_StopsAfterLastMessage(t *testing.T) {
-	// It prints what is asked for among other things, then stays, as Kafka's does.
+	// The fake consumer mixes in unrelated lines and then keeps running, like the real one.
 	c := tools(t, "", `i=0; while [ $i -lt 30 ]; do echo "another run"; echo "console me $i"; i=$((i+1)); done; exec sleep 60`)
 	trip := &trip{prefix: "console me ", received: newTally(consoleMessages)}
 	started := time.Now()
@@ -77,7 +77,7 @@ func TestConsumerScript_ForwardsStderrOnFailure(t *testing.T) {
 	}
 }
 
-// timeout(1) exits with 124, and so does what stands in for it here.
+// The fake consumer exits with 124 to simulate timeout(1).
 func TestConsumerScript_TimeoutIsNotMessageLoss(t *testing.T) {
 	c := tools(t, "", `echo "console me 0"; exit 124`)
 	out, _, err := sh(t, (&trip{prefix: "console me "}).consumerScript(c), "")
@@ -100,8 +100,8 @@ func TestProducerScript_PropagatesFailure(t *testing.T) {
 	}
 }
 
-// java stands for a Java that makes an archive as it ends, or crashes with a bad one. The
-// directory of archives, and how busy the machine is, are of the test's making.
+// The fake tool acts like a JVM: it writes a class archive on exit and crashes on a corrupt one. The test
+// controls the archive directory and the load average.
 func TestProducerScript_CreatesAndReusesClassArchive(t *testing.T) {
 	dir := t.TempDir()
 	home := filepath.Join(dir, "java")

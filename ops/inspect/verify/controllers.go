@@ -10,7 +10,7 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// judgeControllers checks that there is an active controller and that exactly the declared controllers
+// evalControllers checks that there is an active controller and that exactly the declared controllers
 // vote and follow it. It finds nothing in ZooKeeper mode, or if no broker responded.
 func (c *checker) evalControllers(k status.Kafka) []report.Finding {
 	if !c.IsKRaft() || k.Err() != nil {
@@ -47,7 +47,7 @@ func (c *checker) evalControllers(k status.Kafka) []report.Finding {
 		if id, ok := voters[machine]; ok && view.Votes(id) { // it lags, and may be running but cut off
 			f.Next = "ops doctor"
 		}
-		if c.cluster.Kafka.Controllers == nil { // it falls with its broker
+		if c.cluster.Kafka.Controllers == nil { // in combined mode, a controller goes down with its broker
 			f.To = machine
 		}
 		all = append(all, f)

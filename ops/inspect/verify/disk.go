@@ -19,11 +19,11 @@ import (
 	"weir/provision/remote"
 )
 
-// freeInodes is the share of what files are counted by, in percent, that should be free.
+// freeInodes is the percentage of inodes that must be free.
 const freeInodes = 5
 
-// checkDisk passes if data directories have 10 % free (50 GiB are enough on a large disk), at
-// least 1 GiB (ZooKeeper 512 MiB), and 5 % of the inodes. They must be writable and belong to the
+// checkDisk passes if each data directory has 10% of its space free (capped at 50 GiB), at least 1 GiB free
+// (512 MiB for ZooKeeper), and 5% of its inodes free. The directories must be writable and owned by the
 // service's user, and every broker must report its log directories as online.
 func checkDisk(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("asking the machines for their disks, and the brokers for their log directories")
@@ -91,18 +91,18 @@ func (c *checker) evalDisk(machine string, d observe.Disk) (f []report.Finding) 
 	return f
 }
 
-// logDirs asks every broker for its log directories: a broker with several goes on
-// without one that failed.
+// logDirs checks each broker's log directories, because a broker with several of them keeps running when one
+// fails.
 func (c *checker) logDirs(ctx context.Context) (f []report.Finding) {
 	if c.Registry() != nil {
-		return nil // brokers before 1.0 do not tell (KIP-113)
+		return nil // brokers before 1.0 do not support DescribeLogDirs (KIP-113)
 	}
 	return slices.Concat(parallel.Map(brokerMachines(c.cluster), func(name string) []report.Finding { return c.logDirsOf(ctx, name) })...)
 }
 
 func (c *checker) logDirsOf(ctx context.Context, name string) (f []report.Finding) {
 	dirs, err := connect.WithBroker(ctx, c.Session, name, func(b *sarama.Broker) ([]sarama.DescribeLogDirsResponseDirMetadata, error) {
-		// Of one topic, as an answer about all may be large.
+		// Request a single topic, because the response for all topics can be large.
 		return broker.LogDirs(b, sarama.DescribeLogDirsRequestTopic{Topic: ProbeTopic, PartitionIDs: []int32{0}})
 	})
 	add := func(found string, args ...any) {

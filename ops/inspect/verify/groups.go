@@ -23,26 +23,25 @@ import (
 )
 
 const (
-	// groupsLimit is above the wait for the topic (15 s) and the commits after it.
+	// groupsLimit allows for waiting for the probe topic (15 s) and then committing offsets.
 	groupsLimit = 24 * time.Second
-	// groupTimeout bounds one group's questions: a coordinator that was just
-	// elected loads its offsets first.
+	// groupTimeout bounds the requests for one group. A newly elected coordinator must load its offsets first.
 	groupTimeout = 6 * time.Second
-	// groupPoll is the interval at which a coordinator that is not ready is asked again.
+	// groupPoll is the retry interval while a coordinator is not ready.
 	groupPoll = 200 * time.Millisecond
-	// offsetsTopic holds the offsets of groups. The leader of a group's partition coordinates
-	// the group.
+	// offsetsTopic stores the offsets of consumer groups. The leader of a group's partition is that group's
+	// coordinator.
 	offsetsTopic = "__consumer_offsets"
-	// leftoverAge is more than a run takes: an older group was left by an interrupted run, or
-	// made by a paused broker that answered after the run's end.
+	// leftoverAge is longer than any run. An older group was left by an interrupted run, or created by a paused
+	// broker that processed the request after the run had ended.
 	leftoverAge = 10 * time.Minute
-	// groupTries bounds the search for a name that a broker coordinates: with 50
-	// partitions of which it leads one, 500 fail once in 20,000 runs.
+	// groupTries bounds the search for a group name that maps to a given coordinator. If a broker leads one of
+	// 50 partitions, 500 attempts fail once in 20,000 runs.
 	groupTries = 500
 )
 
-// checkGroups passes if each broker coordinates a group: it takes an offset, returns it, and
-// removes the group. Groups that a killed run left more than 10 minutes ago are removed too.
+// checkGroups passes if every broker works as a group coordinator: it commits an offset, returns it and deletes
+// the group. The check also deletes groups that a killed run left behind more than 10 minutes ago.
 func checkGroups(ctx context.Context, c *checker, r *recorder) {
 	if _, ok := c.probeTopicFor(ctx, r); !ok {
 		return
@@ -67,8 +66,8 @@ func checkGroups(ctx context.Context, c *checker, r *recorder) {
 	r.summarize("%s, offset committed and fetched again by each within %s", table.Count(len(names), "coordinator"), commits.percentile(100).Round(time.Millisecond))
 }
 
-// groupNames returns names of groups, one for each broker that can coordinate groups; a single
-// name if the topic of offsets does not exist yet.
+// groupNames returns one group name for each broker that can coordinate groups, or a single name if the offsets
+// topic does not exist yet.
 func (c *checker) groupNames(topics []status.Topic) []string {
 	prefix := ProbeTopic + "-" + c.run + "-"
 	i := slices.IndexFunc(topics, func(t status.Topic) bool { return t.Name == offsetsTopic && len(t.Partitions) > 0 })
@@ -92,9 +91,9 @@ func (c *checker) groupNames(topics []status.Topic) []string {
 	return slices.Sorted(maps.Values(chosen))
 }
 
-// groupPartition returns the partition that holds a group's offsets: Java's hash of its name,
-// without its sign, modulo the partitions (org.apache.kafka.common.utils.Utils.abs, which gives
-// 0 for the smallest number).
+// groupPartition returns the partition that stores a group's offsets: the absolute value of the name's Java
+// hash code, modulo the partition count. Like org.apache.kafka.common.utils.Utils.abs, it maps the minimum
+// int32 to 0.
 func groupPartition(group string, partitions int) int {
 	var hash int32
 	for _, u := range utf16.Encode([]rune(group)) {
@@ -106,10 +105,10 @@ func groupPartition(group string, partitions int) int {
 	return int(max(hash, 0)) % partitions
 }
 
-// turn is one group's commit and what came back.
+// commitResult is the result of committing and fetching an offset for one group.
 type commitResult struct {
 	group              string
-	coordinator        int32 // -1 until it is known
+	coordinator        int32 // -1 until the coordinator is found
 	committed, fetched int64
 	end                int64
 	took               time.Duration
@@ -132,7 +131,7 @@ func (c *checker) commitWithRetry(ctx context.Context, group string) commitResul
 	}
 }
 
-// transient says that a coordinator is being elected, or loads.
+// transient reports whether err means that the coordinator is still being elected or loading its offsets.
 func transient(err error) bool {
 	for _, code := range []sarama.KError{
 		sarama.ErrConsumerCoordinatorNotAvailable, sarama.ErrNotCoordinatorForConsumer, sarama.ErrOffsetsLoadInProgress,
@@ -145,7 +144,7 @@ func transient(err error) bool {
 	return false
 }
 
-// take finds the group's coordinator and asks it directly.
+// commitOnce finds the group's coordinator and sends it the commit, fetch and delete requests.
 func (c *checker) commitOnce(ctx context.Context, t *commitResult) error {
 	client, err := c.Client(ctx)
 	if err != nil {
@@ -174,7 +173,7 @@ func (c *checker) commitOnce(ctx context.Context, t *commitResult) error {
 		return fmt.Errorf("its coordinator is broker %d, which is not declared", found)
 	}
 	_, err = connect.WithBroker(ctx, c.Session, machine, func(b *sarama.Broker) (struct{}, error) {
-		if c.Registry() != nil { // such brokers forget groups by themselves
+		if c.Registry() != nil { // old brokers cannot delete groups, but expire them automatically
 			return struct{}{}, t.commit(b, 1)
 		}
 		return struct{}{}, errors.Join(t.commit(b, 2), t.remove(b))
@@ -182,7 +181,7 @@ func (c *checker) commitOnce(ctx context.Context, t *commitResult) error {
 	return err
 }
 
-// commit commits and fetches, each as a client outside of any generation.
+// commit commits an offset and fetches it again, without joining the group.
 func (t *commitResult) commit(b *sarama.Broker, version int16) error {
 	started := time.Now()
 	request := &sarama.OffsetCommitRequest{
@@ -213,8 +212,8 @@ func (t *commitResult) commit(b *sarama.Broker, version int16) error {
 	return nil
 }
 
-// remove deletes the group of this run and those that earlier runs left. What cannot be removed
-// now is left to the next run.
+// remove deletes this run's group and any groups left by earlier runs. Leftovers that cannot be deleted now are
+// retried by the next run.
 func (t *commitResult) remove(b *sarama.Broker) error {
 	groups := []string{t.group}
 	listed, err := b.ListGroups(&sarama.ListGroupsRequest{})
@@ -236,7 +235,7 @@ func (t *commitResult) remove(b *sarama.Broker) error {
 	return nil
 }
 
-// leftover says that a group was made by a run that cannot be under way any more.
+// leftover reports whether group was created by a run that must have ended by now.
 func leftover(group string, now time.Time) bool {
 	run, ours := strings.CutPrefix(group, ProbeTopic+"-")
 	began, _, _ := strings.Cut(run, "-")

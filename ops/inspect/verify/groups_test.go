@@ -11,7 +11,7 @@ func TestLeftover_MatchesOnlyOldProbeGroups(t *testing.T) {
 		ProbeTopic + "-" + newRunID(now.Add(-leftoverAge-time.Second)) + "-0": true,
 		ProbeTopic + "-" + newRunID(now.Add(-leftoverAge)) + "-0":             false,
 		ProbeTopic + "-" + newRunID(now) + "-2":                               false,
-		ProbeTopic + "-" + newRunID(now.Add(time.Hour)) + "-0":                false, // another computer's clock
+		ProbeTopic + "-" + newRunID(now.Add(time.Hour)) + "-0":                false, // created by a host whose clock is ahead
 		ProbeTopic + "-of-mine":                                               false,
 		ProbeTopic:                                                            false,
 		"clicks-1-2":                                                          false,

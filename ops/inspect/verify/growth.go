@@ -12,9 +12,9 @@ import (
 	"weir/provision/remote"
 )
 
-// yetToCarry names the brokers that have no replica of a declared topic, although it has enough
-// replicas for all brokers, and the command that gives them their part. That is no fault:
-// existing replicas do not move to a new broker.
+// rebalanceHint lists the brokers that hold no replica of a declared topic that has enough replicas for every
+// broker, followed by the command to rebalance it. This is not a failure, because existing replicas do not move
+// to a new broker automatically.
 func rebalanceHint(c inventory.Cluster, topics []status.Topic) string {
 	var idle []int32
 	var affected []string
@@ -55,8 +55,8 @@ func commas(ids []int32) string {
 	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ",")
 }
 
-// spreadOver returns the command that spreads topics over all declared brokers. Brokers that
-// take no such request are served by Kafka's own tools: there, it is what shows a topic.
+// reassignCommand returns the command that reassigns topics across all declared brokers. Brokers without the
+// admin protocol need Kafka's own tools, so for them it returns the command that describes the first topic.
 func reassignCommand(c inventory.Cluster, topics ...string) string {
 	if !kafka.Assume(c.Kafka.Version).Features.Has(kafka.AdminProtocol) {
 		return describe(c, topics[0])

@@ -10,8 +10,7 @@ import (
 	"weir/provision/inventory"
 )
 
-// grown returns the article's cluster with a fourth broker, and a topic that has a partition
-// for each.
+// grown returns the article's cluster with a fourth broker, and a topic with as many partitions as brokers.
 func grown() (inventory.Cluster, []status.Topic) {
 	c := article()
 	c.Machines = append(c.Machines, inventory.Machine{Name: "node4", Address: "192.168.1.4"})
@@ -37,8 +36,8 @@ func TestRebalanceHint_ListsNewBroker(t *testing.T) {
 	wantFinding(t, evalTopics(c, topics, none), "node4", "broker 3 is meant to lead no partition")
 }
 
-// The partition of a broker that was emptied went to another: it gets a new one when it
-// is there again, however many the probe topic has.
+// A drained broker loses its probe partition to another broker. When it returns, it gets a new partition
+// regardless of how many the probe topic already has.
 func TestMissingAssignments_CoversEveryBroker(t *testing.T) {
 	c, _ := grown()
 	found := &sarama.TopicMetadata{Name: ProbeTopic}
@@ -54,7 +53,7 @@ func TestMissingAssignments_CoversEveryBroker(t *testing.T) {
 	}
 }
 
-// After a broker left, those that stay lead its partitions of the probe topic too.
+// After a broker is removed, the remaining brokers also lead its probe partitions.
 func TestLeading_CountsDistinctBrokers(t *testing.T) {
 	if got := leading([]partitionProbe{{partition: 0, leader: 0}, {partition: 1, leader: 1}, {partition: 2, leader: 2}, {partition: 3, leader: 0}}); got != 3 {
 		t.Errorf("got %d leaders, want 3", got)

@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// hdfsLimit is above a NameNode that does not answer (5 s) asked twice.
+	// hdfsLimit allows for two queries to an unresponsive NameNode (5 s each).
 	hdfsLimit = 14 * time.Second
-	// hdfsSettle limits the wait for blocks that are being copied.
+	// hdfsSettle is the grace period for blocks that are being replicated.
 	hdfsSettle = 4 * time.Second
-	// clientsReplication is the number of copies that clients ask for by default.
+	// clientsReplication is the default replication factor of HDFS clients.
 	clientsReplication = 3
 )
 
-// checkHDFS passes if the file system can be written, all DataNodes are live, and every block has
-// the copies that its file asks for, or one on each DataNode.
+// checkHDFS passes if the file system is writable, all DataNodes are live, and every block has as many replicas
+// as its file requires, or one on each DataNode.
 func checkHDFS(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for the NameNode to answer")
 	spec := hdfs.Of(c.cluster)
@@ -76,8 +76,8 @@ func evalHDFS(c inventory.Cluster, spec hdfs.Spec, v hdfs.View) (f []report.Find
 	return f
 }
 
-// tooManyCopies warns of files that ask for more copies than there are DataNodes. Each DataNode has
-// one already: [hdfs.Spec.Judge] finds those that lack more.
+// replicationWarning warns about files whose replication factor exceeds the number of DataNodes. Their blocks
+// already have a replica on every DataNode; package hdfs reports blocks that have fewer.
 func replicationWarning(c inventory.Cluster, spec hdfs.Spec, v hdfs.View) string {
 	n := len(spec.DataNodes)
 	if v.UnderReplicated == 0 || n >= clientsReplication {

@@ -14,20 +14,20 @@ import (
 	"weir/provision/inventory"
 )
 
-// jobsLimit is above the longest wait of a look at the machines, and of a job's check and the recount after it.
+// jobsLimit allows for probing the machines, then checking a job and recounting its results.
 const jobsLimit = stateTimeout + 25*time.Second
 
-// The kinds of jobs that verify knows how to check beyond their units.
+// Job kinds for which verify checks more than the systemd unit.
 const (
 	kindProducer   = "producer"
 	kindCalculator = "popularity"
 )
 
-// checkJobs passes if the jobs' units run, producers get acknowledgements, calculators' pages
-// answer, and published sums equal a recount by separate code. The recount is exact, by partition
-// and page: of what the last publications added, and of everything since counting began if that
-// is at most 100,000 records a partition. Jobs on Spark and in Go that count one topic have equal
-// sums at equal offsets.
+// checkJobs passes if all job units are running, producers receive acknowledgements, calculators serve their
+// web pages, and the published totals match an independent recount. The recount is exact for each partition and
+// page. It covers the records added by the latest publications, and all records since counting began if there
+// are at most 100,000 per partition. Spark and Go jobs that count the same topic must have equal totals at
+// equal offsets.
 func checkJobs(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for the jobs to be seen at work")
 	states, err := c.states(ctx, time.Time{})
@@ -38,7 +38,7 @@ func checkJobs(ctx context.Context, c *checker, r *recorder) {
 			r.fail(evalJob(c.cluster, job, states)...)
 		}
 		if isStopped(job, states) {
-			continue // all else would only repeat it
+			continue // further checks would only report the same failure
 		}
 		r.addMachines(job.Machine)
 		switch job.Kind {
@@ -48,7 +48,7 @@ func checkJobs(ctx context.Context, c *checker, r *recorder) {
 			wg.Go(func() { watches[i] = checkCalculator(ctx, c, job, r) })
 			wg.Go(func() { checkPage(ctx, c, job, r) })
 		case kindSpark:
-			if job.SnapshotTopic != "" { // one of ours
+			if job.SnapshotTopic != "" { // weir's own calculator rather than a user's program
 				wg.Go(func() { watches[i] = checkCalculator(ctx, c, job, r) })
 			}
 		}
@@ -58,7 +58,7 @@ func checkJobs(ctx context.Context, c *checker, r *recorder) {
 	r.summarize("%s at work", table.Count(len(c.cluster.Jobs), "job"))
 }
 
-// judgeJob looks at the job's unit on its machine.
+// evalJob checks the job's systemd unit.
 func evalJob(c inventory.Cluster, job inventory.Job, states []observe.State) []report.Finding {
 	declared, _ := c.Machine(job.Machine)
 	for _, s := range states {
@@ -73,7 +73,7 @@ func evalJob(c inventory.Cluster, job inventory.Job, states []observe.State) []r
 		}
 		if u, ok := s.Unit(job.Name); ok && stopped(u) {
 			found := fmt.Sprintf("job %s is stopped", job.Name)
-			if job.Kind == kindSpark { // the programs of others may end
+			if job.Kind == kindSpark { // a user's Spark program may exit on its own
 				found += ", or has ended by itself"
 			}
 			return []report.Finding{{Machine: s.Machine, Found: found, Expected: "a job at work", Next: "ops job start " + job.Name}}
@@ -88,7 +88,7 @@ func evalJob(c inventory.Cluster, job inventory.Job, states []observe.State) []r
 	return nil
 }
 
-// isStopped says that somebody has stopped a job.
+// isStopped reports whether the job's unit was stopped cleanly.
 func isStopped(job inventory.Job, states []observe.State) bool {
 	return slices.ContainsFunc(states, func(s observe.State) bool {
 		u, ok := s.Unit(job.Name)
@@ -104,7 +104,7 @@ func (c *checker) jobFinding(job inventory.Job, expected, found string, args ...
 	}
 }
 
-// seconds returns a declared interval, or a default where none is declared.
+// seconds converts a declared interval to a duration, or returns fallback if none is declared.
 func seconds(declared float64, fallback time.Duration) time.Duration {
 	if declared <= 0 {
 		return fallback

@@ -18,7 +18,7 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// seen holds what the article's cluster reports about itself.
+// observed holds the observed state of the article's cluster.
 type observed struct {
 	states []observe.State
 	zk     *status.ZooKeeper
@@ -53,7 +53,7 @@ func healthy() observed {
 	return o
 }
 
-// judge returns the findings of the checks that only look.
+// evaluate returns the findings of the read-only checks.
 func (o observed) eval(c inventory.Cluster) (f []report.Finding) {
 	for _, s := range o.states {
 		f = append(f, evalMachine(c, s)...)
@@ -98,7 +98,7 @@ func TestEval_HealthyCluster(t *testing.T) {
 	}
 }
 
-// Each way to break the cluster must be found on the machine where it broke.
+// Each fault must be attributed to the machine on which it occurs.
 func TestEval_BlamesCorrectMachine(t *testing.T) {
 	setDisk := func(o *observed, d observe.Disk) {
 		d.Path, d.Component, d.Writable, d.User, d.Owner, d.Mode = "/home/fams/kafka-logs", inventory.KafkaService, true, 999, 999, 0o755
@@ -307,7 +307,7 @@ func TestEvalPartitions(t *testing.T) {
 	}
 }
 
-// Without a majority of the controllers, brokers go on naming leaders that are off.
+// If the controllers have lost their quorum, brokers keep reporting leaders that are down.
 func TestEvalUnresponsiveLeaders(t *testing.T) {
 	k := status.Kafka{Brokers: []status.Broker{{ID: 0, Machine: "node1", Answers: true}, {ID: 2, Machine: "node3"}}}
 	wantFinding(t, evalUnresponsiveLeaders(article(), k, []status.Topic{topicOf("clicks")}), "node3", "broker 2 leads partition clicks-2, and does not answer")
@@ -340,8 +340,8 @@ func TestEvalMinISR_BlamesMissingReplicas(t *testing.T) {
 	wantFinding(t, evalMinISR(article(), topics, s), "node1, node3", "partition user-behavior-topic-1 refuse writes")
 }
 
-// What min.insync.replicas asks for beyond the replicas is refused by old Kafka, and
-// not asked for by today's.
+// If min.insync.replicas exceeds the replication factor, old Kafka versions reject writes, while current
+// versions cap it at the replication factor.
 func TestEvalMinISR_AboveReplicationFactor(t *testing.T) {
 	topics := []status.Topic{topicOf("user-behavior-topic")}
 	s := settings{topics: map[string]topicSettings{"user-behavior-topic": {effective: map[string]string{minISRSetting: "4"}}}}
@@ -376,7 +376,7 @@ func TestNeedsAllWarnings(t *testing.T) {
 	}
 }
 
-// wantFinding wants one finding, or none where found is empty.
+// wantFinding asserts that there is exactly one matching finding, or none if found is empty.
 func wantFinding(t *testing.T, got []report.Finding, machine, found string) {
 	t.Helper()
 	switch {
@@ -521,7 +521,7 @@ func TestGroupNames_OnePerCoordinator(t *testing.T) {
 	}
 }
 
-// The hashes are Java's; "polygenelubricants" has the smallest number there is.
+// The expected hashes come from Java. "polygenelubricants" hashes to the minimum int32.
 func TestGroupPartition_MatchesKafka(t *testing.T) {
 	for group, want := range map[string]int{"": 0, "a": 97 % 50, "hello": 99162322 % 50, "polygenelubricants": 0} {
 		if got := groupPartition(group, 50); got != want {

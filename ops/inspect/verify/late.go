@@ -9,14 +9,14 @@ import (
 	"weir/ops/inspect/verify/report"
 )
 
-// witnesses are the machines and brokers that answered anything in a run.
+// responders records which machines and brokers responded at least once during a run.
 type responders struct {
 	mu       sync.Mutex
 	machines map[string]bool
-	brokers  map[string]bool // by their machines
+	brokers  map[string]bool // keyed by machine name
 }
 
-// machine notes that a machine answered, and broker that its broker did.
+// machine records that a machine responded. The broker method does the same for its broker.
 func (w *responders) machine(name string) { w.note(&w.machines, name) }
 
 func (w *responders) broker(machine string) {
@@ -33,7 +33,8 @@ func (w *responders) note(in *map[string]bool, name string) {
 	(*in)[name] = true
 }
 
-// slow says that a finding is about nothing but time, of somebody who answers.
+// merelySlow reports whether f is only a timeout on machines or brokers that did respond at some point in the
+// run.
 func (c *checker) merelySlow(f report.Finding) bool {
 	c.responders.mu.Lock()
 	defer c.responders.mu.Unlock()
@@ -51,17 +52,17 @@ func (c *checker) merelySlow(f report.Finding) bool {
 	return false
 }
 
-// callBrokers asks every broker once if a check ran out of time while it waited for one: with
-// --only, no other check may have asked them.
+// pingBrokers queries every broker once if a check timed out waiting for one. With --only, no other check may
+// have contacted them.
 func (c *checker) pingBrokers(results []report.Result) {
 	waited := func(f report.Finding) bool { return f.Late == report.AllBrokers }
 	if slices.ContainsFunc(results, func(r report.Result) bool { return slices.ContainsFunc(r.Findings, waited) }) {
-		_, _ = c.queryBrokers(c.ctx, time.Time{}) // who answers is noted
+		_, _ = c.queryBrokers(c.ctx, time.Time{}) // called only to record which brokers respond
 	}
 }
 
-// doubt marks the checks that failed for want of time alone. It is known at the end of a
-// run who answered.
+// markUnknown marks the checks that failed only because of timeouts. It must be called at the end of a run,
+// when all responders are known.
 func (c *checker) markUnknown(results []report.Result) {
 	for i := range results {
 		r := &results[i]

@@ -20,7 +20,7 @@ import (
 	"weir/provision/remote"
 )
 
-// busy is a machine that begins to answer and does not get done, or says nothing.
+// busy is a fake machine that never finishes a script. It prints one line first, unless silent is set.
 type busy struct{ silent bool }
 
 func (b busy) Machine() string { return "busy" }
@@ -123,7 +123,7 @@ func TestMarkUnknown_DependsOnResponders(t *testing.T) {
 	}
 }
 
-// A check that runs alone knows of no broker that it lives.
+// When a check runs on its own, no other check has confirmed that the brokers are alive.
 func TestPingBrokers_AvoidsBlamingLiveBroker(t *testing.T) {
 	cluster := inventory.Cluster{
 		Name: "c", Machines: []inventory.Machine{{Name: "m", Address: "127.0.0.1"}},

@@ -14,19 +14,19 @@ import (
 )
 
 const (
-	// lookLimit is for checks that are content with one look at the machines.
+	// singleProbeLimit is the timeout for checks that probe the machines only once.
 	singleProbeLimit = 10 * time.Second
-	// roomOfLimit is the share of a limit, in percent, beyond which a service is
-	// close to it: what it opens at once, as at an election, is the rest.
+	// maxUsagePercent is the percentage of a resource limit that a service may use. The rest is headroom for
+	// bursts, such as during an election.
 	maxUsagePercent = 80
 )
 
-// openFiles holds the limit of open files that each component's unit should have.
+// openFiles holds the open file limit that each component's unit should have.
 var openFiles = map[string]int64{inventory.ZooKeeperService: zookeeper.OpenFiles, inventory.KafkaService: kafka.OpenFiles, inventory.ControllerService: kafka.OpenFiles}
 
-// checkLimits passes if the running processes may open as many files as they should (100,000;
-// ZooKeeper 16,384; less if a container's engine allows less), and use at most 80 % of that and
-// of vm.max_map_count.
+// checkLimits passes if each running process has a sufficient open file limit (100,000, or 16,384 for
+// ZooKeeper, or less if the container engine enforces a lower limit) and uses at most 80% of that limit and of
+// vm.max_map_count.
 func checkLimits(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("asking the machines for the limits of their processes")
 	states, err := c.states(ctx, time.Time{})
@@ -54,7 +54,7 @@ func (c *checker) evalLimits(s observe.State, u observe.Unit) (f []report.Findin
 	add := func(found, expected, command string) {
 		f = append(f, report.Finding{Machine: s.Machine, Found: u.Unit + found, Expected: expected, Next: command})
 	}
-	// A container's engine may allow less than a unit asks for.
+	// A container engine may enforce a lower limit than the unit requests.
 	want := observe.MinKnown(openFiles[u.Component], s.Files)
 	p := u.Process
 	switch {
@@ -73,8 +73,8 @@ func (c *checker) evalLimits(s observe.State, u observe.Unit) (f []report.Findin
 	return f
 }
 
-// unseen returns findings for the machines that could not be looked at: a check must not pass
-// without them.
+// unprobedMachines returns a finding for each machine that could not be probed, so that a check cannot pass by
+// skipping it.
 func (c *checker) unprobedMachines(states []observe.State) (f []report.Finding) {
 	for _, s := range states {
 		if s.Err != nil {

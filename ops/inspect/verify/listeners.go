@@ -18,13 +18,12 @@ import (
 )
 
 const (
-	// listenersLimit is above the wait for brokers that do not answer (6 s) and the connections
-	// after it.
+	// listenersLimit allows for waiting on unresponsive brokers (6 s) and then testing the connections.
 	listenersLimit = 16 * time.Second
-	// connectLimit bounds one attempt to connect: a way that is open answers in
-	// milliseconds, and a lost packet is sent again after 1 s.
+	// connectLimit bounds one connection attempt. A working route connects in milliseconds, and a lost packet
+	// is retransmitted after 1 s.
 	connectLimit = 3 * time.Second
-	// reachBound bounds asking a machine to connect, reaching it included.
+	// remoteConnectLimit bounds a connectivity test from a machine, including the SSH connection to it.
 	remoteConnectLimit = 8 * time.Second
 )
 
@@ -50,7 +49,7 @@ func checkListeners(ctx context.Context, c *checker, r *recorder) {
 	var wg sync.WaitGroup
 	wg.Go(func() { c.dialFromHere(ctx, advertised, r) })
 	reachable := make([]int, len(brokerMachines(c.cluster)))
-	interBroker := map[string]status.Broker{} // by which brokers reach each other
+	interBroker := map[string]status.Broker{} // keyed by inter-broker address
 	for address, b := range advertised {
 		interBroker[c.cluster.Kafka.AmongBrokers(address)] = b
 	}
@@ -78,8 +77,8 @@ func (c *checker) evalAdvertised(k status.Kafka) (f []report.Finding) {
 	return f
 }
 
-// fromHere connects to each listener without SSH. Where none is reached this
-// computer is outside of the cluster's network, which is no fault.
+// dialFromHere connects to each listener without SSH. If none is reachable, this host is outside the cluster's
+// network, which is not a failure.
 func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status.Broker, r *recorder) {
 	ctx, cancel := timeout.Limit(ctx, connectLimit)
 	defer cancel()
@@ -106,7 +105,7 @@ func (c *checker) dialFromHere(ctx context.Context, advertised map[string]status
 	}
 }
 
-// from has a machine connect to each listener, and returns how many it reached.
+// dialFrom connects from the named machine to each listener and returns how many were reachable.
 func (c *checker) dialFrom(ctx context.Context, name string, advertised map[string]status.Broker, r *recorder) int {
 	ctx, cancel := c.bounded(ctx, remoteConnectLimit, "no answer within")
 	defer cancel()
@@ -137,8 +136,8 @@ func (c *checker) dialFrom(ctx context.Context, name string, advertised map[stri
 	return open
 }
 
-// connectScript tries all addresses at once, and prints those that it connects to.
-// bash is asked for its /dev/tcp: nothing else that connects is on every machine.
+// connectScript returns a script that tries all addresses concurrently and prints the reachable ones. It uses
+// bash's /dev/tcp because no other network client is installed on every machine.
 func connectScript(addresses []string, limit time.Duration) string {
 	return "export LC_ALL=C\ncommand -v bash >/dev/null || exit 0\necho tried\n" +
 		fmt.Sprintf("timeout %.0f", limit.Seconds()) + ` bash -c '

@@ -6,23 +6,22 @@ import (
 	"time"
 )
 
-// looks has checks share what takes a round trip: those that ask at the same time
-// get the same answer, and whoever wants to look again does.
+// sharedQuery lets checks share the result of a remote query. Concurrent callers get the same result, and any
+// caller can request a fresh one.
 type sharedQuery[T any] struct {
 	mu   sync.Mutex
 	last *queryCall[T]
 }
 
-// look is one, begun at a time; its value is there when done closes.
+// queryCall is one execution of a query. Its value is valid once done is closed.
 type queryCall[T any] struct {
 	begun time.Time
 	done  chan struct{}
 	value T
 }
 
-// since returns what a look found that began at from or later, and takes one where
-// there was none. The error is ctx's: the look goes on for whoever waits longer,
-// within limits of its own.
+// since returns the result of a query that started at or after from, and starts a new one if there is none. It
+// fails only if ctx is done. The query then keeps running for other callers, under its own timeout.
 func (l *sharedQuery[T]) since(ctx context.Context, from time.Time, query func() T) (T, error) {
 	l.mu.Lock()
 	call := l.last

@@ -14,18 +14,17 @@ import (
 )
 
 const (
-	// machinesLimit is above two looks at machines that do not answer (7 s each).
+	// machinesLimit allows for probing unresponsive machines twice (7 s each).
 	machinesLimit = 16 * time.Second
-	// machinesSettle limits the time after its start in which a unit must begin to listen.
+	// machinesSettle is the grace period for a newly started unit to begin listening.
 	machinesSettle = 5 * time.Second
 )
 
-// stoppedState is the kernel's letter for a process that a signal stopped.
+// stoppedState is the state in /proc/PID/stat of a process that was stopped by a signal.
 const stoppedState = "T"
 
-// checkMachines passes if every machine answers over SSH, the units of all servers run, are
-// enabled and listen on their ports, no process is stopped by a signal, and no service ends
-// again and again.
+// checkMachines passes if every machine is reachable over SSH, all server units are running, enabled and
+// listening on their ports, no process has been stopped by a signal, and no service is in a crash loop.
 func checkMachines(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for machines to answer")
 	var states []observe.State
@@ -47,7 +46,7 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for services that have just started to go on")
 	wait := unit.SteadyAfter
 	if len(failures) > 0 {
-		wait = 0 // the cluster is not healthy anyway
+		wait = 0 // don't wait, because the check has already failed
 	}
 	for _, f := range settle(ctx, wait, poll(evalRestarts, true)) {
 		name, _, _ := strings.Cut(f.Found, " ")
@@ -77,8 +76,8 @@ func checkMachines(ctx context.Context, c *checker, r *recorder) {
 	r.summarize("%d machines, %d units running", len(states), running)
 }
 
-// server returns a declared service, unless it is a job, which have a check of their own, or one that a
-// machine may lack.
+// server returns the declared service for a component. It excludes optional services, and jobs, which have
+// their own check.
 func server(c inventory.Cluster, machine, component string) (inventory.Service, bool) {
 	for _, s := range c.Services(machine) {
 		if s.Name == component && !s.Job && !s.Optional {
@@ -112,8 +111,8 @@ func evalMachine(c inventory.Cluster, s observe.State) (f []report.Finding) {
 	return f
 }
 
-// judgeRestarts names the services, jobs too, that end again and again. For one that has just started it
-// returns a finding that says nothing: to look again may show more.
+// evalRestarts reports services and jobs that are in a crash loop. For a unit that has only just started, it
+// returns an empty finding so that the caller polls again.
 func evalRestarts(c inventory.Cluster, s observe.State) (f []report.Finding) {
 	m, _ := c.Machine(s.Machine)
 	for _, u := range s.Units {
@@ -129,8 +128,8 @@ func evalRestarts(c inventory.Cluster, s observe.State) (f []report.Finding) {
 	return f
 }
 
-// judgeUnit says what is wrong with a unit: it does not run, its process was
-// stopped, or the next boot would not start it.
+// evalUnit reports a unit that is not running, whose process was stopped by a signal, or that is not enabled at
+// boot.
 func evalUnit(m inventory.Machine, u observe.Unit) (f []report.Finding) {
 	switch {
 	case !u.Running():
@@ -153,13 +152,13 @@ func evalUnit(m inventory.Machine, u observe.Unit) (f []report.Finding) {
 	return f
 }
 
-// stopped says that somebody has stopped a unit.
+// stopped reports whether a unit was stopped cleanly rather than having failed.
 func stopped(u observe.Unit) bool {
 	return u.Load == "loaded" && u.Active == "inactive" && u.Result == "success"
 }
 
-// judgePort looks at the machine itself whether the service listens: what is
-// between it and others is another question.
+// evalPort checks on the machine itself that the service is listening. Network reachability is checked
+// separately.
 func evalPort(c inventory.Cluster, s observe.State, u observe.Unit, port int) []report.Finding {
 	if !u.Running() || port == 0 || s.Ports[port] {
 		return nil

@@ -5,8 +5,8 @@ import (
 	"weir/provision/remote"
 )
 
-// sshTo returns the command line that runs a command on a machine as root, or that logs in
-// where the command is empty, as an operator types it.
+// sshTo returns the command line that an operator would type to run command on a machine as root. If command is
+// empty, it returns the ssh command to log in.
 func sshTo(m inventory.Machine, command string) string {
 	if command == "" {
 		return m.Host.SSHCommand("")
@@ -14,14 +14,14 @@ func sshTo(m inventory.Machine, command string) string {
 	return "ops exec --machine " + remote.Quote(m.Name) + " --root -- " + remote.Quote(command)
 }
 
-// logOf returns the command that shows why a unit is in its state: a server that systemd has
-// restarted writes hundreds of lines as it starts, its settings among them.
+// logOf returns a command that shows the relevant part of a unit's log. It filters out the hundreds of INFO and
+// config lines that a server prints on every restart.
 func logOf(m inventory.Machine, unit string) string {
 	return sshTo(m, "journalctl -u "+remote.Quote(unit)+" -n 1000 --no-pager | grep -vE ' INFO |[[:space:]][[:alnum:]._-]+ =( |$)' | tail -n 50")
 }
 
-// machine returns the declared machine of that name; the zero Machine with the name
-// where there is none, so that a message is never lost.
+// machine returns the named machine. If it is not declared, it returns a Machine with only the name set, so
+// that the finding can still be reported.
 func (c *checker) machine(name string) inventory.Machine {
 	m, err := c.cluster.Machine(name)
 	if err != nil {
@@ -30,7 +30,7 @@ func (c *checker) machine(name string) inventory.Machine {
 	return m
 }
 
-// brokerMachine names the machine of a broker id, or "" where it is not declared.
+// brokerMachine returns the machine of the broker with the given ID, or "" if the broker is not declared.
 func brokerMachine(c inventory.Cluster, id int32) string {
 	if c.Kafka != nil {
 		for name, declared := range c.Kafka.Brokers {

@@ -7,15 +7,15 @@ import (
 	"weir/provision/inventory"
 )
 
-// checkPage checks that a calculator's page answers on its address for other machines. It asks
-// from the job's own machine, as a firewall may refuse all others on purpose.
+// checkPage checks that a calculator's web page responds on its external address. It probes from the job's own
+// machine, because a firewall may intentionally block all other hosts.
 func checkPage(ctx context.Context, c *checker, job inventory.Job, r *recorder) {
 	if job.Page == nil {
 		return
 	}
 	conn, err := c.Machine(ctx, job.Machine)
 	if err != nil {
-		return // said of the machine
+		return // the unreachable machine is reported elsewhere
 	}
 	if !top.Reachable(ctx, conn, job.Page.Address) {
 		r.fail(c.jobFinding(job, "a page with the most popular pages", "http://%s/healthz does not answer", job.Page.Address))

@@ -14,7 +14,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// The reference is generated from the comments of the checks, so that it stays up to date.
+// The reference page is generated from the checks' doc comments so that it stays up to date.
 func TestChecksReference_IsUpToDate(t *testing.T) {
 	comments := comments(t)
 	var page strings.Builder
@@ -33,7 +33,7 @@ func TestChecksReference_IsUpToDate(t *testing.T) {
 	golden.File(t, "../../../docs/reference/verify.md", page.String())
 }
 
-// comments returns the comment of each function of the package, on one line.
+// comments returns the doc comment of each function in the package, joined into one line.
 func comments(t *testing.T) map[string]string {
 	t.Helper()
 	files, err := filepath.Glob("*.go")

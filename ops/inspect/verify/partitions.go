@@ -17,22 +17,23 @@ import (
 )
 
 const (
-	// partitionsLimit is above two rounds of brokers that do not answer (6 s each).
+	// partitionsLimit allows for two rounds of queries to unresponsive brokers (6 s each).
 	partitionsLimit = 18 * time.Second
-	// partitionsSettle limits the time in which a replica of a new topic, the probe's included,
-	// must come into sync.
+	// partitionsSettle is the grace period for the replicas of a new topic, including the probe topic, to join
+	// the ISR.
 	partitionsSettle = 5 * time.Second
-	// named limits the partitions that a message names; a lost broker makes hundreds.
+	// maxNamedPartitions limits how many partitions a message lists, because one lost broker can affect
+	// hundreds.
 	maxNamedPartitions = 5
-	// internalReplicas is the replication factor of Kafka's own topics, where there
-	// are as many brokers.
+	// internalReplicas is the expected replication factor of Kafka's internal topics if there are enough
+	// brokers.
 	internalReplicas = 3
 )
 
-// checkPartitions passes if every partition, of internal topics too, has a leader and all
-// replicas in sync, and no fewer than min.insync.replicas. Kafka's own topics must have three
-// replicas. If brokers have racks, no partition may have all replicas in one. It warns of topics
-// that need all of their replicas for a write.
+// checkPartitions passes if every partition, including those of internal topics, has a leader, has all replicas
+// in sync and satisfies min.insync.replicas. Internal topics must have three replicas. If the brokers have
+// racks, no partition may have all of its replicas in one rack. The check warns about topics that need every
+// replica to accept a write.
 func checkPartitions(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for a broker to describe the partitions")
 	var topics []status.Topic
@@ -71,8 +72,8 @@ func names(topics []status.Topic) (all []string) {
 	return all
 }
 
-// judgeSilentLeaders finds partitions whose leader does not answer. Another broker soon leads them, unless the controllers
-// have no majority.
+// evalUnresponsiveLeaders reports partitions whose leader does not respond. Another broker normally takes over
+// soon, unless the controllers have lost their quorum.
 func evalUnresponsiveLeaders(c inventory.Cluster, k status.Kafka, topics []status.Topic) (f []report.Finding) {
 	led := map[int32][]string{}
 	for _, t := range topics {
@@ -91,10 +92,10 @@ func evalUnresponsiveLeaders(c inventory.Cluster, k status.Kafka, topics []statu
 	return f
 }
 
-// judgeReplicas groups by broker: that is where something is to be done. moving has the partitions whose replicas are being
-// moved, by topic.
+// evalReplicas reports leaderless partitions and out-of-sync replicas. It groups the replicas by broker,
+// because the fix is applied to the broker. moving holds the partitions that are being reassigned, by topic.
 func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string][]int32) []report.Finding {
-	missing, offline := map[int32][]string{}, map[int32][]string{} // broker to partitions
+	missing, offline := map[int32][]string{}, map[int32][]string{} // partitions by broker ID
 	var reassigning []string
 	var f []report.Finding
 	for _, t := range topics {
@@ -126,7 +127,7 @@ func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string]
 	if len(reassigning) > 0 {
 		f = append(f, report.Finding{
 			Found: "replicas of " + summarizePartitions(reassigning) + " are being moved, and not in sync yet", Expected: "all replicas in sync",
-			Next: "ops balance", // which waits for a run of this computer that was killed, and removes its throttles
+			Next: "ops balance", // ops balance waits for a killed run's reassignment from this host and removes its throttles
 		})
 	}
 	for _, of := range []struct {
@@ -143,8 +144,8 @@ func evalReplicas(c inventory.Cluster, topics []status.Topic, moving map[string]
 	return f
 }
 
-// judgeMinISR finds partitions that refuse acknowledged writes, on the machines of
-// the replicas that are missing.
+// evalMinISR reports partitions that reject acks=all writes, and attributes them to the machines of the missing
+// replicas.
 func evalMinISR(c inventory.Cluster, topics []status.Topic, s settings) (f []report.Finding) {
 	version := kafka.Assume(c.Kafka.Version)
 	for _, t := range topics {
@@ -173,7 +174,7 @@ func evalMinISR(c inventory.Cluster, topics []status.Topic, s settings) (f []rep
 	return f
 }
 
-// needingAll warns of topics that will refuse writes when any one of their brokers is away.
+// needsAllWarnings warns about topics that will reject writes if any one of their brokers goes down.
 func needsAllWarnings(c inventory.Cluster, topics []status.Topic, s settings) (names, warnings []string) {
 	version := kafka.Assume(c.Kafka.Version)
 	for _, t := range topics {
@@ -187,8 +188,8 @@ func needsAllWarnings(c inventory.Cluster, topics []status.Topic, s settings) (n
 	return names, warnings
 }
 
-// judgeInternal: offsets and transactions are lost with the one broker that keeps
-// them, where Kafka made its topics while there was but one.
+// evalInternal reports internal topics with too few replicas. If Kafka created them while there was only one
+// broker, losing that broker loses the committed offsets and transaction state.
 func evalInternal(c inventory.Cluster, topics []status.Topic) (f []report.Finding) {
 	want := min(internalReplicas, len(c.Kafka.Brokers))
 	for _, t := range topics {
@@ -202,8 +203,7 @@ func evalInternal(c inventory.Cluster, topics []status.Topic) (f []report.Findin
 	return f
 }
 
-// judgeRacks finds partitions whose replicas would all go with one rack, where there are
-// several.
+// evalRacks reports partitions that have all replicas in one rack, if the cluster has several racks.
 func evalRacks(c inventory.Cluster, k status.Kafka, topics []status.Topic) (f []report.Finding) {
 	racks, of, ids := map[string]bool{}, map[int32]string{}, []string{}
 	for _, b := range k.Brokers {
@@ -231,7 +231,7 @@ func evalRacks(c inventory.Cluster, k status.Kafka, topics []status.Topic) (f []
 	return f
 }
 
-// few counts partitions and names the first ones.
+// summarizePartitions returns the number of partitions and the names of the first few.
 func summarizePartitions(names []string) string {
 	if len(names) == 1 {
 		return "partition " + names[0]
@@ -243,7 +243,7 @@ func summarizePartitions(names []string) string {
 	return fmt.Sprintf("%d partitions (%s%s)", len(names), strings.Join(names[:min(maxNamedPartitions, len(names))], ", "), more)
 }
 
-// machinesOf names the machines of brokers; one that is not declared goes by its id.
+// machinesOf returns the machines of the given brokers. An undeclared broker is listed by its ID.
 func machinesOf(c inventory.Cluster, ids []int32) string {
 	var names []string
 	for _, id := range ids {
@@ -256,12 +256,12 @@ func machinesOf(c inventory.Cluster, ids []int32) string {
 	return strings.Join(names, ", ")
 }
 
-// describe returns the command that shows a topic, on the first broker's machine.
+// describe returns a command that describes a topic from the first broker's machine.
 func describe(c inventory.Cluster, topic string) string {
 	return onBroker(c, connect.Tool(c, "kafka-topics.sh", "--describe", "--topic", topic))
 }
 
-// onBroker returns a command on the first broker's machine.
+// onBroker wraps command so that it runs on the first broker's machine.
 func onBroker(c inventory.Cluster, command string) string {
 	m, err := c.Machine(brokerMachines(c)[0])
 	if err != nil {

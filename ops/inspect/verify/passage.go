@@ -18,29 +18,28 @@ import (
 )
 
 const (
-	// passLimit bounds the messages of all leaders together: a leader that answers
-	// nothing (3 s) is tried three times.
+	// probeIOLimit bounds producing and consuming through all leaders. It allows three attempts against an
+	// unresponsive leader (3 s each).
 	probeIOLimit = 12 * time.Second
-	// sendLimit ends sending where a cluster under load is slow: what was sent by
-	// then is judged.
+	// sendLimit stops sending if the cluster is slow under load. The messages sent by then are evaluated.
 	sendLimit = 6 * time.Second
-	// probeMessages limits the messages through each leader, which are sent within sendTime. A
-	// slower cluster gets fewestMessages: each costs it a write and a read of every replica.
+	// Each leader gets up to probeMessages messages within sendTime. A slower cluster gets only
+	// minProbeMessages, because each message costs a write and a read on every replica.
 	probeMessages    = 100
 	minProbeMessages = 10
 	sendTime         = 500 * time.Millisecond
 )
 
-// passage holds the results of one partition's messages.
+// partitionProbe holds the result of probing one partition.
 type partitionProbe struct {
 	partition, leader int32
-	// from is the end offset before the first message, to the offset after the last.
+	// from is the end offset before the first message, and to is the offset after the last message.
 	from, to int64
 	acked    latencies
 	tally    *tally
-	// records holds what the leader then returned from this range.
+	// records holds the records that the leader returned for that range.
 	records []storedRecord
-	// stamp is the leader's clock.
+	// stamp is the offset of the leader's clock.
 	stamp observe.Offset
 	err   error
 }
@@ -50,8 +49,8 @@ type probeResult struct {
 	err        error
 }
 
-// passages sends messages through every leader of the probe topic and reads them
-// back. All checks share them.
+// probePartitions produces messages through every leader of the probe topic and reads them back. The result is
+// shared by all checks.
 func (c *checker) probePartitions(ctx context.Context) ([]partitionProbe, error) {
 	topic := c.probeTopicReady(ctx)
 	if topic.err != nil {
@@ -72,11 +71,11 @@ func (c *checker) probePartitions(ctx context.Context) ([]partitionProbe, error)
 	return p.partitions, err
 }
 
-// mendProbe sees to the topic's settings. A broker that does not tell them is found
-// wanting by what is sent through it.
+// repairProbeTopic restores the probe topic's config. It ignores a broker that fails to return the config,
+// because the probe messages will expose that broker.
 func (c *checker) repairProbeTopic(ctx context.Context, topic probeTopic) error {
 	if c.Registry() != nil {
-		return nil // such a broker tells no settings
+		return nil // old brokers do not support DescribeConfigs
 	}
 	machine := brokerMachine(c.cluster, topic.leaders[0])
 	found, err := c.queryBrokerSettings(machine, []string{ProbeTopic})
@@ -97,7 +96,7 @@ func (c *checker) probeLeaders(ctx context.Context, leaders map[int32]int32) ([]
 	if err != nil {
 		return nil, err
 	}
-	// Closing waits for what is under way, which limits of its own end.
+	// Close in the background, because Close waits for in-flight requests to complete or time out.
 	defer func() { go producer.Close() }()
 	return parallel.Map(slices.Sorted(maps.Keys(leaders)), func(partition int32) partitionProbe {
 		p := partitionProbe{partition: partition, leader: leaders[partition]}
@@ -108,18 +107,18 @@ func (c *checker) probeLeaders(ctx context.Context, leaders map[int32]int32) ([]
 	}), nil
 }
 
-// probeConfig makes the producer idempotent, where brokers know of that: a duplicate
-// is then the cluster's.
+// probeConfig makes the producer idempotent if the brokers support it, so that any duplicate is the cluster's
+// fault.
 func probeConfig(config *sarama.Config) *sarama.Config {
 	config.Producer.Partitioner = sarama.NewManualPartitioner
 	config.Producer.Idempotent = config.Version.IsAtLeast(sarama.V0_11_0_0)
-	// 3 s: as long as leaders may take to learn that they were elected.
+	// Retry for 3 s, which is how long a new leader may take to learn of its election.
 	config.Producer.Retry.Max, config.Producer.Retry.Backoff = 30, 100*time.Millisecond
 	config.Net.MaxOpenRequests = 1
 	return config
 }
 
-// run sends one message after the other, then reads from where it began.
+// run sends the messages one at a time and then reads them back.
 func (p *partitionProbe) run(ctx context.Context, run string, client sarama.Client, producer sarama.SyncProducer) error {
 	prefix := "probe " + run + " "
 	from, err := records.End(ctx, client, ProbeTopic, p.partition)
@@ -170,8 +169,8 @@ func (p *partitionProbe) send(ctx context.Context, prefix string, producer saram
 	return nil
 }
 
-// take keeps the most exact look at the leader's clock. Sarama tells a time where
-// the broker stamped it, which has milliseconds and no more.
+// sampleClock keeps the most precise sample of the leader's clock. sarama sets the timestamp only if the broker
+// assigned one, and it has millisecond resolution.
 func (p *partitionProbe) sampleClock(stamped, sent, ackedAt time.Time) {
 	if stamped.IsZero() {
 		return
@@ -183,7 +182,7 @@ func (p *partitionProbe) sampleClock(stamped, sent, ackedAt time.Time) {
 	}
 }
 
-// held is a record as a replica holds it.
+// storedRecord is a record as stored by a replica.
 type storedRecord struct {
 	offset int64
 	value  string

@@ -10,12 +10,11 @@ import (
 	"weir/ops/inspect/verify/report"
 )
 
-// probeLimit is above the wait for the topic (15 s) and the messages after it.
+// probeLimit allows for waiting for the probe topic (15 s) and then sending the messages.
 const probeLimit = 25 * time.Second
 
-// checkProbe passes if up to 100 messages through the leader of every partition of the topic
-// weir-verify, acknowledged by all in-sync replicas, come back once and in order. Every declared
-// broker must lead one partition.
+// checkProbe passes if up to 100 messages, produced with acks=all through the leader of each partition of the
+// topic weir-verify, are read back exactly once and in order. Every declared broker must lead a partition.
 func checkProbe(ctx context.Context, c *checker, r *recorder) {
 	topic, ok := c.probeTopicFor(ctx, r)
 	if !ok {
@@ -44,8 +43,8 @@ func checkProbe(ctx context.Context, c *checker, r *recorder) {
 	r.summarize("%d messages through %d leaders, %s", len(all), leading(results), all)
 }
 
-// leading returns the number of brokers that the messages went through: if a broker has left,
-// others lead several partitions.
+// leading returns the number of distinct leaders that were probed. After a broker is removed, other brokers
+// lead more than one partition.
 func leading(results []partitionProbe) int {
 	leaders := map[int32]bool{}
 	for _, p := range results {
@@ -54,7 +53,7 @@ func leading(results []partitionProbe) int {
 	return len(leaders)
 }
 
-// leaderless finds declared brokers that lead no partition.
+// idleBrokers reports the declared brokers that lead no partition of the probe topic.
 func (c *checker) idleBrokers(leaders map[int32]int32) []report.Finding {
 	leading := slices.Collect(maps.Values(leaders))
 	var f []report.Finding

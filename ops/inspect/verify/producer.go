@@ -13,22 +13,23 @@ import (
 )
 
 const (
-	// acknowledgedMetric is the producer's own count of what the cluster has
-	// taken; see package producer.
+	// acknowledgedMetric counts the messages that the cluster has acknowledged to the producer; see package
+	// producer.
 	acknowledgedMetric = "weir_producer_messages_acknowledged_total"
-	// lastMetric is when it last took one, and waitingMetric how long the oldest has waited for that.
+	// lastMetric is the time of the last acknowledgement, and waitingMetric is the age of the oldest
+	// unacknowledged message.
 	lastMetric    = "weir_producer_last_acknowledgement_timestamp_seconds"
 	waitingMetric = "weir_producer_oldest_unacknowledged_seconds"
-	// producerRound is the article's pause between two rounds of messages.
+	// producerRound is the default interval between rounds of messages, taken from the article.
 	producerRound = 5 * time.Second
-	// producerMargin is for an acknowledgement under load, and a leader that moves.
+	// producerMargin allows for slow acknowledgements under load and for a leader change.
 	producerMargin = 5 * time.Second
-	// producerPoll is the interval at which the counter is read during the wait.
+	// producerPoll is the interval at which the counter is polled.
 	producerPoll = 250 * time.Millisecond
 )
 
-// checkProducer waits until the number of acknowledged messages rises, unless all of the producer's
-// last round are acknowledged and the next one is not due yet.
+// checkProducer waits for the count of acknowledged messages to increase. It passes immediately if the
+// producer's last round is fully acknowledged and the next one is not yet due.
 func checkProducer(ctx context.Context, c *checker, job inventory.Job, r *recorder) {
 	if job.MetricsAddress == "" {
 		r.note("job %s serves no metrics: only its unit was looked at", job.Name)
@@ -66,8 +67,8 @@ func checkProducer(ctx context.Context, c *checker, job inventory.Job, r *record
 	}
 }
 
-// betweenRounds returns the time since the last acknowledgement if no message waits and the
-// next round is not due yet; else 0. It is also 0 if the machine's clock is ahead by more.
+// betweenRounds returns the time since the last acknowledgement if no message is pending and the next round is
+// not yet due. It returns 0 otherwise, or if clock skew puts the acknowledgement in the future.
 func betweenRounds(metrics connect.Metrics, interval time.Duration, now time.Time) time.Duration {
 	last, waiting := metrics[lastMetric], metrics[waitingMetric]
 	ago := now.Sub(time.UnixMilli(int64(last * 1e3)))
@@ -77,8 +78,8 @@ func betweenRounds(metrics connect.Metrics, interval time.Duration, now time.Tim
 	return max(ago, 0)
 }
 
-// waitForRise reads a counter until it is above its first value. If the counter goes down, its
-// program has restarted, and the wait continues from the lower value.
+// waitForRise polls a counter until it exceeds its initial value. If the counter decreases, the process has
+// restarted, and the lower value becomes the new baseline.
 func waitForRise(ctx context.Context, limit time.Duration, read func() (float64, error)) (before, after float64, waited time.Duration, err error) {
 	started := time.Now()
 	if before, err = read(); err != nil {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// newRunID names a run: the time, so that leftovers can be told by age, and
-// randomness, so that two runs in one second do not meet.
+// newRunID returns a unique run ID. It contains the time, so that the age of leftovers is known, and a random
+// part, so that runs in the same second do not collide.
 func newRunID(now time.Time) string {
 	return strconv.FormatInt(now.Unix(), 10) + "-" + strconv.FormatUint(rand.Uint64(), 36)
 }

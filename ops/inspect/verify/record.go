@@ -9,12 +9,11 @@ import (
 	"weir/ops/inspect/verify/report"
 )
 
-// maxFindings limits the findings that one check reports, for people to read them; the others
-// are only counted.
+// maxFindings limits the findings per check to keep the report readable. Further findings are only counted.
 const maxFindings = 20
 
-// record collects the findings of a check while it runs. If the check runs out of time, the
-// record keeps what it has and drops what is added later.
+// recorder collects the findings of a running check. If the check times out, the recorder keeps the existing
+// findings and ignores later ones.
 type recorder struct {
 	mu       sync.Mutex
 	sealed   bool
@@ -26,11 +25,12 @@ type recorder struct {
 	summary  string
 	machines []string
 	waiting  string
-	// stopped says that the run was ended from outside.
+	// stopped reports whether the run was canceled.
 	stopped func() bool
 }
 
-// fail adds findings. What is found once the run was stopped follows from that.
+// fail adds findings. It ignores them after the run is canceled, because they would be caused by the
+// cancellation.
 func (r *recorder) fail(findings ...report.Finding) {
 	if r.stopped == nil || !r.stopped() {
 		r.keep(findings...)
@@ -46,39 +46,39 @@ func (r *recorder) keep(findings ...report.Finding) {
 	})
 }
 
-// note adds evidence: what was seen, also where all is well.
+// note records an observation as evidence, whether or not the check passes.
 func (r *recorder) note(format string, args ...any) {
 	r.add(func() { r.evidence = append(r.evidence, fmt.Sprintf(format, args...)) })
 }
 
-// warn adds what is to be known although nothing is wrong now.
+// warn adds warnings, which do not fail the check.
 func (r *recorder) warn(warnings ...string) {
 	r.add(func() { r.warnings = append(r.warnings, warnings...) })
 }
 
-// warnOf is like warn, for a warning about each of some topics.
+// warnTopics is like warn, but also records the topics that the warnings refer to.
 func (r *recorder) warnTopics(topics, warnings []string) {
 	r.add(func() { r.warnedOf, r.warnings = append(r.warnedOf, topics...), append(r.warnings, warnings...) })
 }
 
-// sum says in a few words what was seen where all is well.
+// summarize sets the short summary that is shown if the check passes.
 func (r *recorder) summarize(format string, args ...any) {
 	r.add(func() { r.summary = fmt.Sprintf(format, args...) })
 }
 
-// failed says that something was found.
+// failed reports whether there are any findings.
 func (r *recorder) failed() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.findings) > 0
 }
 
-// on names machines that take part.
+// addMachines records the machines that the check involves.
 func (r *recorder) addMachines(machines ...string) {
 	r.add(func() { r.machines = append(r.machines, machines...) })
 }
 
-// doing says what the check waits for from now on, should its time run out.
+// setActivity records what the check is waiting for, which is reported if it times out.
 func (r *recorder) setActivity(format string, args ...any) {
 	r.add(func() { r.waiting = fmt.Sprintf(format, args...) })
 }
@@ -91,7 +91,7 @@ func (r *recorder) add(change func()) {
 	}
 }
 
-// seal ends the record and returns its result, without name and time.
+// seal stops recording and returns the result, without its name and duration.
 func (r *recorder) seal() report.Result {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -118,7 +118,7 @@ func (r *recorder) seal() report.Result {
 	return out
 }
 
-// orEmpty keeps lists of the JSON form lists, never null.
+// orEmpty replaces a nil slice with an empty one, so that it is encoded as [] rather than null in JSON.
 func orEmpty[T any](list []T) []T {
 	if list == nil {
 		return []T{}

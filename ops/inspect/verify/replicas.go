@@ -17,23 +17,21 @@ import (
 )
 
 const (
-	// replicasLimit is above the longest wait for the probe that leaves time to read.
+	// replicasLimit allows for waiting for the probe and then reading the replicas.
 	replicasLimit = 25 * time.Second
-	// replicaTimeout limits the time in which a follower must learn that all in-sync replicas
-	// have a record: its next fetch tells it, half a second later.
+	// replicaTimeout bounds the wait for a follower's high watermark to advance. The follower learns it from
+	// its next fetch, half a second later.
 	replicaTimeout = 5 * time.Second
-	// replicaPoll is the interval at which it is asked until then.
+	// replicaPoll is the interval at which the follower is polled in the meantime.
 	replicaPoll = 100 * time.Millisecond
-	// replicaBytes bounds one answer; the probe's messages have some 10 KiB.
+	// replicaBytes limits the size of a fetch response. The probe messages take about 10 KiB.
 	replicaBytes = 1 << 20
-	// followerFetch is the first version of a fetch that followers answer too
-	// (KIP-392, Kafka 2.4).
+	// followerFetch is the first fetch version that followers can serve (KIP-392, Kafka 2.4).
 	followerFetch = 11
 )
 
-// checkReplicas passes if each offset in the part of weir-verify that the probe wrote holds one
-// record and each replica holds the same ones. Followers are read themselves, with Kafka 2.4 and
-// later.
+// checkReplicas passes if every offset that the probe wrote to weir-verify holds exactly one record, and all
+// replicas hold the same records. With Kafka 2.4 and later, the followers are read directly.
 func checkReplicas(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for the probe's messages")
 	topic := c.probeTopicReady(ctx)
@@ -68,13 +66,13 @@ func checkReplicas(ctx context.Context, c *checker, r *recorder) {
 	r.summarize("%d records between end offsets as sent, %d replicas equal to their leaders", records, followers)
 }
 
-// replicasAnswer says that brokers of this version let followers be read.
+// canFetchFromFollowers reports whether this Kafka version supports fetching from followers.
 func (c *checker) canFetchFromFollowers() bool {
 	return kafka.Assume(c.cluster.Kafka.Version).Protocol.IsAtLeast(sarama.V2_4_0_0)
 }
 
-// judgeEnd: between the end before and the last acknowledged message each offset
-// holds one record; other runs may have written some of them.
+// evalOffsets checks that every offset from the previous end offset to the last acknowledged message holds
+// exactly one record. Concurrent runs may have written some of them.
 func (c *checker) evalOffsets(p partitionProbe) []report.Finding {
 	found := ""
 	switch {
@@ -99,7 +97,7 @@ func (c *checker) evalOffsets(p partitionProbe) []report.Finding {
 	}.WithCause(p.err, report.AllBrokers)}
 }
 
-// compare reads the same offsets from a follower.
+// compare reads the probed offsets from a follower and compares the records with the leader's.
 func (c *checker) compare(ctx context.Context, p partitionProbe, id int32) []report.Finding {
 	machine := brokerMachine(c.cluster, id)
 	f := report.Finding{
@@ -131,15 +129,14 @@ func difference(got, want []storedRecord) string {
 	return fmt.Sprintf("%d records of %d", len(got), len(want))
 }
 
-// readReplica reads what a broker itself holds of the passage's offsets, and waits
-// until it has all of them.
+// readReplica reads the probed offsets from the replica on machine, polling until it has all of them.
 func (c *checker) readReplica(ctx context.Context, machine string, p partitionProbe) ([]storedRecord, error) {
 	ctx, cancel := c.bounded(ctx, replicaTimeout, "not all there after")
 	defer cancel()
 	return connect.WithBroker(ctx, c.Session, machine, func(b *sarama.Broker) (all []storedRecord, err error) {
 		for next := p.from; next < p.to; {
 			records, err := fetchStored(b, p.partition, next)
-			if err != nil && !errors.Is(err, sarama.ErrOffsetOutOfRange) { // beyond its own end, for a moment
+			if err != nil && !errors.Is(err, sarama.ErrOffsetOutOfRange) { // a follower can briefly lag behind the requested offset
 				return all, err
 			}
 			for _, r := range records {

@@ -46,11 +46,11 @@ func TestOptions_InvalidReturnUsageError(t *testing.T) {
 	}
 }
 
-// dead returns a session to a cluster of which nothing answers.
+// dead returns a session for a cluster in which nothing is reachable.
 func dead(t *testing.T) *connect.Session {
 	t.Helper()
 	c := article()
-	for i := range c.Machines { // nobody listens on these loopback addresses
+	for i := range c.Machines { // nothing listens on these loopback addresses
 		c.Machines[i].Address = fmt.Sprintf("127.0.9.%d", i+1)
 	}
 	c.Kafka.Port, c.ZooKeeper.ClientPort = 1, 1

@@ -18,40 +18,40 @@ import (
 	"weir/provision/kafka"
 )
 
-// The settings that checks look at.
+// Topic configs that the checks inspect.
 const (
 	minISRSetting  = "min.insync.replicas"
 	uncleanSetting = "unclean.leader.election.enable"
 )
 
-// adminLimit bounds what the controller is asked for, which may be the one that does
-// not answer; what it would say is not worth a check's whole time.
+// adminLimit bounds requests to the controller. The controller may be the unresponsive node, and its response
+// is not worth a check's entire timeout.
 const adminLimit = 4 * time.Second
 
-// settings holds the settings in force, and the moves of replicas under way.
+// settings holds the effective configs and the reassignments in progress.
 type settings struct {
-	// topics are each topic's settings; of declared ones all, of others what
-	// writing needs.
+	// topics holds each topic's configs: all of them for declared topics, and only those that affect writes for
+	// other topics.
 	topics map[string]topicSettings
-	// throttled are the brokers' own throttles, by machine.
+	// throttled holds the broker-level throttles, by machine.
 	throttled map[string][]string
-	// moving are the partitions whose replicas move, by topic; nil where the controller does not tell.
+	// moving holds the partitions that are being reassigned, by topic. It is nil if the controller did not
+	// report them.
 	moving map[string][]int32
 	err    error
 }
 
-// topicSettings are in force, and those of them that were made for the topic.
+// topicSettings holds a topic's effective configs and the subset that is overridden at the topic level.
 type topicSettings struct{ effective, overrides map[string]string }
 
-// minISR returns the number of replicas that must be in sync for a write, or 0 if it is not
-// known.
+// minISR returns the topic's min.insync.replicas, or 0 if it is unknown.
 func (t topicSettings) minISR() int {
 	n, _ := strconv.Atoi(t.effective[minISRSetting])
 	return n
 }
 
-// settings asks the brokers that answered for the settings of the topics that they
-// told of; a look that began after from will do.
+// settings fetches the configs of the topics in a from the responsive brokers. It reuses a query that started
+// at or after from.
 func (c *checker) settings(ctx context.Context, from time.Time, a clusterMetadata) (settings, error) {
 	return c.configs.since(ctx, from, func() settings { return c.querySettings(a) })
 }
@@ -60,7 +60,7 @@ func (c *checker) querySettings(a clusterMetadata) settings {
 	s := settings{topics: map[string]topicSettings{}, throttled: map[string][]string{}, moving: map[string][]int32{}}
 	if !has(c.cluster, kafka.IncrementalConfig) {
 		s.queryRegistry(c, names(a.topics))
-		return s // such a broker tells no settings, or not where they come from
+		return s // old brokers do not report configs, or omit their source
 	}
 	var mu sync.Mutex
 	var failed []error
@@ -93,8 +93,7 @@ func (c *checker) querySettings(a clusterMetadata) settings {
 	return s
 }
 
-// askRegistry knows what topics were set to; what is in force by default is what was
-// declared.
+// queryRegistry reads the topic overrides from ZooKeeper. It assumes that the broker defaults are as declared.
 func (s *settings) queryRegistry(c *checker, topics []string) {
 	r := c.Registry()
 	if r == nil {
@@ -117,7 +116,7 @@ type brokerSettings struct {
 	throttled []string
 }
 
-// askBroker asks one broker for its own throttles and for the topics' settings.
+// queryBrokerSettings fetches one broker's throttles and the configs of the given topics.
 func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSettings, error) {
 	self := broker.One(c.cluster.Kafka.Brokers[machine])
 	queries := []broker.ConfigQuery{{Subject: self, Names: broker.BrokerThrottles}}
@@ -137,7 +136,7 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 	}
 	for _, a := range responses {
 		switch {
-		case a.Err != nil: // a topic that went meanwhile
+		case a.Err != nil: // the topic was deleted in the meantime
 		case a.Subject == self:
 			for _, e := range a.Settings {
 				if e.Value != "" && e.Source != sarama.SourceDefault && slices.Contains(broker.BrokerThrottles, e.Name) {
@@ -158,7 +157,7 @@ func (c *checker) queryBrokerSettings(machine string, topics []string) (brokerSe
 	return out, nil
 }
 
-// declares says that the inventory lists a topic.
+// declares reports whether the inventory lists the topic.
 func (c *checker) declares(topic string) bool {
 	for _, t := range c.cluster.Topics {
 		if t.Name == topic {

@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// sparkLimit is for a master and a driver that collect garbage.
+	// sparkLimit allows for GC pauses in the master and a driver.
 	sparkLimit = 15 * time.Second
-	// kindSpark are the jobs whose drivers have a console.
+	// kindSpark is the kind of job that runs on Spark, whose driver has a web UI.
 	kindSpark = "spark"
 )
 
-// checkSpark passes if the master hears from all workers, and each job is registered and has
-// executors. What a job publishes is recounted with the other jobs.
+// checkSpark passes if all workers are registered with the master, and every job is registered and has
+// executors. The jobs check recounts the results that Spark jobs publish.
 func checkSpark(ctx context.Context, c *checker, r *recorder) {
 	s := c.cluster.Spark
 	r.setActivity("waiting for Spark's master")
@@ -41,7 +41,7 @@ func checkSpark(ctx context.Context, c *checker, r *recorder) {
 	}
 	r.fail(c.evalWorkers(view)...)
 	jobs := 0
-	states, _ := c.states(ctx, time.Time{}) // without them, each job is asked
+	states, _ := c.states(ctx, time.Time{}) // on error, check every job instead of skipping stopped ones
 	for _, job := range c.cluster.Jobs {
 		switch {
 		case job.Kind != kindSpark:
@@ -78,8 +78,8 @@ func (c *checker) evalWorkers(v spark.View) (f []report.Finding) {
 	return f
 }
 
-// checkDriver asks a job's driver, and looks for it among those that the master knows. It notes how
-// long the last batch took; a program without a query has none.
+// checkDriver queries a job's driver and checks that it is registered with the master. It records the duration
+// of the last batch if the job has a streaming query.
 func (c *checker) checkDriver(ctx context.Context, v spark.View, job inventory.Job, r *recorder) {
 	r.addMachines(job.Machine)
 	r.setActivity("waiting for the driver of job %s", job.Name)
@@ -102,7 +102,7 @@ func (c *checker) checkDriver(ctx context.Context, v spark.View, job inventory.J
 		Gauges map[string]struct{ Value any }
 	}
 	if err := spark.Get(ctx, conn, "http://"+job.Console+"/metrics/json/", &metrics); err != nil {
-		return // it answered before
+		return // the driver responded above, so this is not a failure
 	}
 	last := map[string]time.Duration{}
 	for name, gauge := range metrics.Gauges {
@@ -122,15 +122,16 @@ func (c *checker) checkDriver(ctx context.Context, v spark.View, job inventory.J
 }
 
 const (
-	// batchTimeout limits the time of a batch: the first takes a minute on a busy machine, and one with a
-	// backlog some more.
+	// batchTimeout is the time after which a running batch counts as stuck. The first batch takes a minute on a
+	// busy machine, and a batch with a backlog takes longer.
 	batchTimeout = 5 * time.Minute
-	// batchGrowth limits it too, as a multiple of the longest last one.
+	// batchGrowth raises that limit to a multiple of the longest recent batch.
 	batchGrowth = 10
 )
 
-// judgeQueries looks at the streaming queries of a job: last holds how long the last batch of each took, by name,
-// and is 0 before the first has ended; running is when the oldest part of a batch that runs began, or zero.
+// evalQueries checks a job's streaming queries. last holds the duration of each query's last batch by name, or
+// 0 if no batch has finished. running is the start time of the oldest running part of a batch, or zero if no
+// batch is running.
 func (c *checker) evalQueries(job inventory.Job, last map[string]time.Duration, running, now time.Time, r *recorder) {
 	unnamed, longest := 0, time.Duration(0)
 	for _, query := range slices.Sorted(maps.Keys(last)) {
@@ -139,7 +140,7 @@ func (c *checker) evalQueries(job inventory.Job, last map[string]time.Duration, 
 		if took > 0 {
 			r.note("job %s on %s: its last batch took %.1f s", job.Name, job.Machine, took.Seconds())
 		}
-		if unnamedQuery.MatchString(query) && job.SnapshotTopic == "" { // weir's own program says where its checkpoint is
+		if unnamedQuery.MatchString(query) && job.SnapshotTopic == "" { // weir's own program sets its checkpoint location explicitly
 			unnamed++
 		}
 	}
@@ -152,7 +153,7 @@ func (c *checker) evalQueries(job inventory.Job, last map[string]time.Duration, 
 	}
 }
 
-// free says what the workers have left for executors.
+// free describes the worker resources that are still available for executors.
 func free(v spark.View) string {
 	var all []string
 	for _, w := range v.Workers {
@@ -163,8 +164,8 @@ func free(v spark.View) string {
 	return cmp.Or(strings.Join(all, ", "), "no workers")
 }
 
-// latency matches the metric with the duration of the last batch of a query, in ms. It has the query's name, or its
-// id, as unnamedQuery matches it.
+// latency matches the metric for the duration of a query's last batch, in milliseconds. The metric name
+// contains the query's name or, for an unnamed query, an ID that matches unnamedQuery.
 var (
 	latency      = regexp.MustCompile(`\.driver\.spark\.streaming\.(.+)\.latency$`)
 	unnamedQuery = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)

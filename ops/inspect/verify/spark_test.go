@@ -14,10 +14,10 @@ func TestEvalQueries_StuckBatchesAndUnnamedQueries(t *testing.T) {
 	for _, w := range []struct {
 		name string
 		last map[string]time.Duration
-		// since says how long a batch has been running; 0 where none is.
+		// since is how long the current batch has been running, or 0 if there is none.
 		since            time.Duration
 		own              bool
-		finding, warning string // empty where there is none
+		finding, warning string // empty if none is expected
 	}{
 		{name: "batches end", last: map[string]time.Duration{"visits": time.Second}, since: time.Second},
 		{name: "nothing has come yet", last: map[string]time.Duration{"visits": 0}},

@@ -11,12 +11,12 @@ import (
 	"weir/provision/reply"
 )
 
-// sightLimit bounds reaching and asking one machine: longer than SSH's own
-// limits (3 s to connect) where it answers at all.
+// stateTimeout bounds connecting to and probing one machine. It is longer than SSH's own connect timeout of 3
+// s.
 const stateTimeout = 7 * time.Second
 
-// sights looks at all machines at once; a look that began after from will do. The
-// result is in the inventory's order.
+// states probes all machines concurrently and returns their states in inventory order. It reuses a probe that
+// started at or after from.
 func (c *checker) states(ctx context.Context, from time.Time) ([]observe.State, error) {
 	return c.machines.since(ctx, from, func() []observe.State {
 		return parallel.Map(c.cluster.Machines, func(m inventory.Machine) observe.State { return c.state(m.Name) })
@@ -26,7 +26,7 @@ func (c *checker) states(ctx context.Context, from time.Time) ([]observe.State, 
 func (c *checker) state(name string) observe.State {
 	ctx, cancel := c.bounded(c.ctx, stateTimeout, "no answer within")
 	defer cancel()
-	conn, err := c.Machine(ctx, name) // before the clock is asked for
+	conn, err := c.Machine(ctx, name) // connect first, so that the handshake does not distort the clock measurement
 	if err != nil {
 		return observe.State{Machine: name, Err: err}
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// tally compares what was sent with what came back, by sequence numbers from 0.
-// A reader that was told to stop may still add to it: it is safe for that.
+// tally compares sent and received messages by sequence number, starting at 0. It is safe for a reader that is
+// shutting down to call add concurrently.
 type tally struct {
 	mu        sync.Mutex
 	sent      int
@@ -19,8 +19,8 @@ type tally struct {
 
 func newTally(sent int) *tally { return &tally{sent: sent, seen: map[int]int{}, last: -1} }
 
-// add counts one number, in the order of arrival. One that comes again is a
-// duplicate and never also out of order.
+// add records a sequence number in arrival order. A repeated number counts as a duplicate, never as out of
+// order.
 func (t *tally) add(seq int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -33,14 +33,14 @@ func (t *tally) add(seq int) {
 	t.last = max(t.last, seq)
 }
 
-// received counts the different numbers that came.
+// received returns the number of distinct sequence numbers received.
 func (t *tally) received() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return len(t.seen)
 }
 
-// lost counts the numbers that never came.
+// lost returns the number of sequence numbers that never arrived.
 func (t *tally) lost() (n int) {
 	for seq := range t.sent {
 		if t.seen[seq] == 0 {
@@ -50,8 +50,7 @@ func (t *tally) lost() (n int) {
 	return n
 }
 
-// duplicates counts arrivals beyond the first of each number; strangers counts
-// numbers that were not sent.
+// duplicates returns the number of repeated arrivals.
 func (t *tally) duplicates() (n int) {
 	for _, times := range t.seen {
 		n += times - 1
@@ -68,8 +67,7 @@ func (t *tally) unexpected() (n int) {
 	return n
 }
 
-// wrong says in words what differs, or "" where everything came back once and
-// in order.
+// mismatch describes any discrepancies. It returns "" if every message arrived exactly once and in order.
 func (t *tally) mismatch() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -81,11 +79,11 @@ func (t *tally) mismatch() string {
 		t.sent, lost, duplicates, t.reordered, unexpected)
 }
 
-// latencies are durations of one kind.
+// latencies is a set of latency samples.
 type latencies []time.Duration
 
-// percentile returns the nearest-rank percentile, p from 0 to 100: the smallest
-// value that at least p percent of all are not above. 0 where there are none.
+// percentile returns the nearest-rank percentile for p from 0 to 100: the smallest sample that is at least as
+// large as p percent of the samples. It returns 0 if there are no samples.
 func (l latencies) percentile(p int) time.Duration {
 	if len(l) == 0 {
 		return 0
@@ -95,7 +93,7 @@ func (l latencies) percentile(p int) time.Duration {
 	return sorted[max(rank, 1)-1]
 }
 
-// String gives p50, p95, p99 and max in milliseconds.
+// String formats p50, p95, p99 and the maximum in milliseconds.
 func (l latencies) String() string {
 	ms := func(p int) float64 { return float64(l.percentile(p).Microseconds()) / 1000 }
 	return fmt.Sprintf("p50 %.1f ms, p95 %.1f ms, p99 %.1f ms, max %.1f ms", ms(50), ms(95), ms(99), ms(100))

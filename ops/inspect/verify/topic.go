@@ -24,30 +24,29 @@ import (
 )
 
 const (
-	// ProbeTopic is verify's own topic. It is made by the first run and kept: a
-	// topic that comes and goes is work for the controller each time.
+	// ProbeTopic is the topic that verify writes to. The first run creates it, and it is then kept, because
+	// creating and deleting it on every run would load the controller.
 	ProbeTopic = jobs.CheckTopic
-	// probeRetention is the retention of its messages, and the time after which a segment is
-	// closed: only closed segments are removed.
+	// probeRetention is used for both retention.ms and segment.ms, because only closed segments are deleted.
 	probeRetention = 10 * time.Minute
-	// probeReplicas is the replication factor, where there are as many brokers.
+	// probeReplicas is the replication factor if there are enough brokers.
 	probeReplicas = 3
-	// topicReady bounds the wait until every partition of it has a leader: a
-	// cluster that was just started on busy machines took 5 s.
+	// topicReady bounds the wait for every partition to have a leader. That took 5 s on a freshly started
+	// cluster on busy machines.
 	topicReady = 15 * time.Second
-	// topicPoll is the interval of the looks until then.
+	// topicPoll is the polling interval during that wait.
 	topicPoll = 100 * time.Millisecond
 )
 
-// probeTopic is the probe topic as this run found or made it.
+// probeTopic describes the probe topic as this run found or created it.
 type probeTopic struct {
-	// leaders are the leaders' broker ids by partition; replicas are all that keep it.
+	// leaders and replicas hold the broker IDs of each partition's leader and replicas.
 	leaders  map[int32]int32
 	replicas map[int32][]int32
 	err      error
 }
 
-// probeTopicFor has a check wait for the topic, and fail where it does not come.
+// probeTopicFor waits for the probe topic and fails the check if it does not become ready.
 func (c *checker) probeTopicFor(ctx context.Context, r *recorder) (topic probeTopic, ok bool) {
 	r.setActivity("waiting for the probe topic")
 	if topic = c.probeTopicReady(ctx); topic.err != nil {
@@ -57,8 +56,8 @@ func (c *checker) probeTopicFor(ctx context.Context, r *recorder) (topic probeTo
 	return topic, true
 }
 
-// probeTopicReady makes sure that the topic exists, that it has a partition for
-// each broker, and that every broker that can leads one. All checks share it.
+// probeTopicReady ensures that the topic exists, has a partition for each broker, and that every eligible
+// broker leads one. The result is shared by all checks.
 func (c *checker) probeTopicReady(ctx context.Context) probeTopic {
 	topic, err := c.probe.since(ctx, time.Time{}, func() (t probeTopic) {
 		if t.leaders, t.replicas, t.err = c.prepareTopic(c.ctx); t.err == nil {
@@ -75,7 +74,7 @@ func (c *checker) probeTopicReady(ctx context.Context) probeTopic {
 func (c *checker) prepareTopic(ctx context.Context) (leaders map[int32]int32, replicas map[int32][]int32, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.scaled(topicReady))
 	defer cancel()
-	changed := false // one change a run: what it does not bring about is found
+	changed := false // change the topic at most once per run; remaining problems become findings
 	want := len(c.cluster.Kafka.Brokers)
 	for {
 		found, err := c.describeTopic(ctx)
@@ -95,12 +94,12 @@ func (c *checker) prepareTopic(ctx context.Context) (leaders map[int32]int32, re
 			had := len(found.Partitions)
 			if err = c.createOrExtendTopic(ctx, found, missing); err == nil {
 				want = had + len(missing)
-			} else if had >= want { // who leads nothing then is found
+			} else if had >= want { // the topic is usable, and brokers that lead nothing are reported later
 				err = nil
 			}
 			changed = true
 		case len(moved) > 0:
-			// Where it fails, a broker is left that leads nothing: that is found.
+			// If the election fails, the broker that leads nothing is reported later.
 			_ = c.elect(ctx, moved)
 			changed = true
 		}
@@ -122,13 +121,13 @@ func replicasOf(t *sarama.TopicMetadata) map[int32][]int32 {
 	return all
 }
 
-// spread says whether every leader knows by itself that it leads: the controller
-// tells one broker after the other.
+// leadershipPropagated reports whether every leader knows that it leads its partition. The controller notifies
+// the brokers one at a time.
 func (c *checker) leadershipPropagated(ctx context.Context, leaders map[int32]int32) bool {
 	for partition, leader := range leaders {
 		resp, err := c.Metadata(ctx, brokerMachine(c.cluster, leader))
 		if err != nil {
-			continue // it is found wanting by what is sent through it
+			continue // the probe messages will expose this broker
 		}
 		knows := slices.ContainsFunc(resp.Topics, func(t *sarama.TopicMetadata) bool {
 			return t.Name == ProbeTopic && slices.ContainsFunc(t.Partitions, func(p *sarama.PartitionMetadata) bool {
@@ -142,7 +141,7 @@ func (c *checker) leadershipPropagated(ctx context.Context, leaders map[int32]in
 	return true
 }
 
-// describeTopic returns the topic without partitions where it does not exist.
+// describeTopic returns the probe topic's metadata, which has no partitions if the topic does not exist.
 func (c *checker) describeTopic(ctx context.Context) (*sarama.TopicMetadata, error) {
 	resp, err := c.AnyMetadata(ctx)
 	if err != nil {
@@ -156,8 +155,8 @@ func (c *checker) describeTopic(ctx context.Context) (*sarama.TopicMetadata, err
 	return &sarama.TopicMetadata{Name: ProbeTopic}, nil
 }
 
-// leadersOf returns who leads, and the partitions that another broker than the
-// preferred one leads although that one is in sync.
+// leadersOf returns each partition's leader, and the partitions that are not led by their preferred leader even
+// though it is in sync.
 func leadersOf(t *sarama.TopicMetadata) (leaders map[int32]int32, moved []int32) {
 	leaders = map[int32]int32{}
 	for _, p := range t.Partitions {
@@ -173,9 +172,9 @@ func leadersOf(t *sarama.TopicMetadata) (leaders map[int32]int32, moved []int32)
 	return leaders, moved
 }
 
-// unled returns replicas for a new partition for each broker that is the preferred leader of
-// none: a broker that was added later, or whose partition went to others when it was emptied
-// before.
+// missingAssignments returns the replica assignment of a new partition for each broker that is not the
+// preferred leader of any partition. This happens if a broker was added later, or was drained and lost its
+// partition.
 func (c *checker) missingAssignments(found *sarama.TopicMetadata) [][]int32 {
 	return slices.DeleteFunc(assign(slices.Sorted(maps.Values(c.cluster.Kafka.Brokers))), func(wanted []int32) bool {
 		return slices.ContainsFunc(found.Partitions, func(p *sarama.PartitionMetadata) bool {
@@ -184,7 +183,7 @@ func (c *checker) missingAssignments(found *sarama.TopicMetadata) [][]int32 {
 	})
 }
 
-// makeTopic creates the topic with these partitions, or adds them.
+// createOrExtendTopic creates the topic with the given assignment, or adds those partitions if it exists.
 func (c *checker) createOrExtendTopic(ctx context.Context, found *sarama.TopicMetadata, assignment [][]int32) error {
 	if r := c.Registry(); r != nil {
 		return c.createOrExtendLegacyTopic(ctx, r, found, assignment)
@@ -193,14 +192,13 @@ func (c *checker) createOrExtendTopic(ctx context.Context, found *sarama.TopicMe
 	if err != nil {
 		return err
 	}
-	defer admin.Close() //nolint:errcheck // it was asked
+	defer admin.Close() //nolint:errcheck // best-effort cleanup
 	if had := len(found.Partitions); had > 0 {
 		err = admin.Extend(ctx, ProbeTopic, had, assignment)
 	} else {
 		err = admin.CreateAssigned(ctx, ProbeTopic, assignment, probeSettings(len(assignment[0]), true))
 	}
-	// A controller that is slow to answer goes on all the same; whether it did
-	// is what the caller looks at next.
+	// A controller may complete the request even after a timeout. The caller checks the result next.
 	var netErr net.Error
 	if err == nil || errors.Is(err, sarama.ErrTopicAlreadyExists) || cluster.Unfinished(err) || errors.As(err, &netErr) && netErr.Timeout() {
 		return nil
@@ -208,7 +206,8 @@ func (c *checker) createOrExtendTopic(ctx context.Context, found *sarama.TopicMe
 	return fmt.Errorf("create topic %s with replicas %v: %w", ProbeTopic, assignment, err)
 }
 
-// assign gives each broker one partition to lead, followed by the next ones.
+// assign returns one partition per broker, with that broker as the preferred leader and the next brokers as
+// followers.
 func assign(brokers []int32) [][]int32 {
 	replicas := min(probeReplicas, len(brokers))
 	assignment := make([][]int32, len(brokers))
@@ -220,10 +219,10 @@ func assign(brokers []int32) [][]int32 {
 	return assignment
 }
 
-// makeOldTopic does so with Kafka's own tool on a machine.
+// createOrExtendLegacyTopic is like createOrExtendTopic, but runs Kafka's own tool on a machine.
 func (c *checker) createOrExtendLegacyTopic(ctx context.Context, r *registry.Registry, found *sarama.TopicMetadata, assignment [][]int32) (err error) {
 	if had := len(found.Partitions); had > 0 {
-		all := make([][]int32, had) // the tool passes over those that are there
+		all := make([][]int32, had) // the tool expects entries for existing partitions but ignores them
 		for _, p := range found.Partitions {
 			if int(p.ID) < had {
 				all[p.ID] = p.Replicas
@@ -239,25 +238,25 @@ func (c *checker) createOrExtendLegacyTopic(ctx context.Context, r *registry.Reg
 	return err
 }
 
-// probeSettings returns the probe topic's settings for a number of replicas; stamped says that
-// records have a time.
+// probeSettings returns the probe topic's configs for the given replication factor. stamped is true if the
+// brokers support record timestamps.
 func probeSettings(replicas int, stamped bool) map[string]string {
 	milliseconds := strconv.FormatInt(probeRetention.Milliseconds(), 10)
 	settings := map[string]string{
 		"cleanup.policy": "delete",
 		"retention.ms":   milliseconds,
 		"segment.ms":     milliseconds,
-		// One replica may be away, as in the topics that matter.
+		// Tolerate one replica being down, as production topics do.
 		minISRSetting: strconv.Itoa(max(1, replicas-1)),
 	}
-	if stamped { // by the leader: that is how its clock is seen
+	if stamped { // broker-assigned timestamps expose the leader's clock
 		settings["message.timestamp.type"] = "LogAppendTime"
 	}
 	return settings
 }
 
-// mendTopic makes the settings that differ what they should be: those of a topic
-// that somebody changed, or that an older weir made.
+// repairTopicConfig resets any configs that differ from probeSettings, because they were changed manually or
+// set by an older version of weir.
 func (c *checker) repairTopicConfig(ctx context.Context, current topicSettings, replicas int) error {
 	change := broker.Change{Set: probeSettings(replicas, true)}
 	maps.DeleteFunc(change.Set, func(k, v string) bool { now, known := current.effective[k]; return !known || now == v })
@@ -274,8 +273,8 @@ func (c *checker) repairTopicConfig(ctx context.Context, current topicSettings, 
 	return err
 }
 
-// elect gives partitions of our own topic back to their preferred leaders:
-// after a restart the brokers do so by themselves only minutes later.
+// elect runs a preferred leader election for partitions of the probe topic. After a restart, Kafka does so
+// automatically only minutes later.
 func (c *checker) elect(ctx context.Context, partitions []int32) error {
 	if r := c.Registry(); r != nil {
 		return r.Elect(ctx, map[string][]int32{ProbeTopic: partitions})
@@ -292,7 +291,7 @@ func (c *checker) elect(ctx context.Context, partitions []int32) error {
 	return err
 }
 
-// unprobed says that there is no usable probe topic.
+// noProbeTopic returns the finding for a missing or unusable probe topic.
 func (c *checker) noProbeTopic(err error) report.Finding {
 	return report.Finding{
 		Machine: strings.Join(brokerMachines(c.cluster), ", "), Found: err.Error(),
@@ -301,8 +300,8 @@ func (c *checker) noProbeTopic(err error) report.Finding {
 	}.WithCause(err, report.AllBrokers)
 }
 
-// has says that brokers of the declared version have a feature; one that weir does
-// not know has all.
+// has reports whether the declared Kafka version has a feature. An unknown version is assumed to have all
+// features.
 func has(c inventory.Cluster, f kafka.Feature) bool {
 	return kafka.Assume(c.Kafka.Version).Features.Has(f)
 }

@@ -19,16 +19,16 @@ import (
 )
 
 const (
-	// topicsLimit is above two rounds of brokers that do not answer (6 s each).
+	// topicsLimit allows for two rounds of queries to unresponsive brokers (6 s each).
 	topicsLimit = 18 * time.Second
-	// topicsSettle limits the time in which an election of leaders may be under way.
+	// topicsSettle is the grace period for a leader election in progress.
 	topicsSettle = 4 * time.Second
 )
 
-// checkTopics passes if each declared topic has the declared partitions, replicas and settings,
-// and no others. The first replica of each partition must lead it, and every broker with replicas
-// must lead some partitions. A new broker without replicas is named with the command that gives
-// it its share, and so is a throttle that was left behind.
+// checkTopics passes if every declared topic has exactly the declared partitions, replication factor and
+// configs. Each partition must be led by its preferred replica, and every broker that holds replicas must lead
+// at least one partition. The check also reports leftover throttles and new brokers without replicas, each with
+// the command that fixes it.
 func checkTopics(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for a broker to describe the topics")
 	var topics []status.Topic
@@ -119,11 +119,11 @@ func evalDeclared(t status.Topic, want inventory.Topic, machines string) (f []re
 	return f
 }
 
-// judgeConfig compares the topic's own settings with those declared; one that
-// nobody declared counts as much as one that differs.
+// evalConfig compares the topic's config overrides with the declared ones. An undeclared override is as much a
+// failure as a wrong value.
 func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings) (f []report.Finding) {
 	if len(actual.effective) == 0 {
-		return nil // a version that does not tell
+		return nil // this Kafka version does not report configs
 	}
 	everywhere := strings.Join(brokerMachines(c), ", ")
 	add := func(expected, found string) {
@@ -147,8 +147,8 @@ func evalConfig(c inventory.Cluster, want inventory.Topic, actual topicSettings)
 	return f
 }
 
-// judgeLeaders: partitions are led by the first of their replicas, so that the
-// work is spread as the assignment meant, and no broker that keeps some is without any.
+// evalLeaders checks that each partition is led by its preferred replica, so that load is spread as assigned,
+// and that every broker with replicas is the preferred leader of some partition.
 func evalLeaders(c inventory.Cluster, t status.Topic) (f []report.Finding) {
 	displaced := map[int32][]string{}
 	for _, p := range unpreferred(t) {
@@ -183,7 +183,8 @@ func evalLeaders(c inventory.Cluster, t status.Topic) (f []report.Finding) {
 	return f
 }
 
-// unpreferred returns the partitions that have a leader, but not the preferred one, although that is in sync.
+// unpreferred returns the partitions that are led by another broker even though the preferred leader is in
+// sync.
 func unpreferred(t status.Topic) (all []status.Partition) {
 	for _, p := range t.Partitions {
 		if p.Leader >= 0 && len(p.Replicas) > 0 && p.Leader != p.Replicas[0] && slices.Contains(p.ISR, p.Replicas[0]) {
@@ -193,10 +194,10 @@ func unpreferred(t status.Topic) (all []status.Partition) {
 	return all
 }
 
-// judgeThrottles finds throttles where nothing moves.
+// evalThrottles reports throttles that are set while no reassignment is in progress.
 func evalThrottles(c inventory.Cluster, s settings) (f []report.Finding) {
 	if s.moving == nil || len(s.moving) > 0 {
-		return nil // they belong to that, or may
+		return nil // the throttles may belong to a running reassignment
 	}
 	add := func(machines, of, setting string) {
 		expected := "none, as no replica moves"

@@ -17,31 +17,31 @@ import (
 	"weir/provision/timeout"
 )
 
-// RunLimit bounds a whole run: an operator waits for it, and a server that does not answer in
-// half a minute does not serve its users either. The rest of the half minute is for checking
-// the cluster's id before the run, and for closing connections after it.
+// RunLimit bounds a whole run, so that the command finishes within 30 s. An operator is waiting, and a server
+// that takes longer to respond is too slow for its clients as well. The remaining seconds are for checking the
+// cluster ID before the run and closing connections afterwards.
 const RunLimit = 26 * time.Second
 
-// Options choose what to check. The zero value checks everything.
+// Options select what to check. The zero value checks everything.
 type Options struct {
-	// Only and Skip name checks; see Names. Empty Only is all.
+	// Only and Skip list check names; see Names. An empty Only selects all checks.
 	Only, Skip []string
-	// Timeout bounds the whole run; 0 means RunLimit. A longer one gives each check,
-	// and each answer that it waits for, as many times longer.
+	// Timeout bounds the whole run. Zero means RunLimit. A longer timeout scales the timeout of every check and
+	// request by the same factor.
 	Timeout time.Duration
-	// Archives lets Kafka's tools take two or three seconds longer to end, once, and start
-	// in half the time from then on: see connect.ToolArchive.
+	// Archives lets Kafka's tools write a class archive. This delays their exit by two or three seconds once,
+	// and halves their startup time afterwards. See connect.ToolArchive.
 	Archives bool
 	// Crashes must be shared by the runs of a retry loop. If it is nil, the run keeps a separate history.
 	Crashes *CrashHistory
 }
 
-// UsageError says that the options name a check that does not exist, or leave none.
+// UsageError is returned when the options name an unknown check or exclude all checks.
 type UsageError struct{ Problem string }
 
 func (e *UsageError) Error() string { return e.Problem }
 
-// Validate returns a *UsageError where the options make no sense.
+// Validate returns a *UsageError if the options are invalid.
 func (o Options) Validate() error {
 	for _, name := range slices.Concat(o.Only, o.Skip) {
 		if !slices.Contains(Names(), name) {
@@ -63,17 +63,16 @@ func (o Options) chosen(name string) bool {
 	return (len(o.Only) == 0 || slices.Contains(o.Only, name)) && !slices.Contains(o.Skip, name)
 }
 
-// check is one question with its time limit.
+// check is a named health check with a timeout.
 type check struct {
 	name, title string
 	limit       time.Duration
-	// of names the part of the cluster that it checks: if none is declared, the check is
-	// skipped.
+	// of is the part of the cluster that the check covers. The check is skipped if that part is not declared.
 	of  declared
 	run func(ctx context.Context, c *checker, r *recorder)
 }
 
-// declared is a part that a cluster need not have.
+// declared identifies an optional part of a cluster.
 type declared string
 
 const (
@@ -104,17 +103,17 @@ func (d declared) in(c inventory.Cluster) bool {
 	case ofJobs:
 		return len(c.Jobs) > 0
 	}
-	return true // there is no cluster without machines
+	return true // every cluster has machines
 }
 
-// Topics is the check that finds leaders that are not where they should be, which
-// whoever changes a cluster can mend.
+// Topics is the name of the check that reports non-preferred leaders. Callers that change a cluster can fix
+// those with a leader election.
 const Topics = "topics"
 
 // Machines is the check that detects crash loops.
 const Machines = "machines"
 
-// checks returns all checks, in the order of the report: causes before their consequences.
+// checks returns all checks in report order, which puts causes before their consequences.
 func checks() []check {
 	return []check{
 		{Machines, "machines answer, units run and listen", machinesLimit, ofMachines, checkMachines},
@@ -138,7 +137,7 @@ func checks() []check {
 	}
 }
 
-// Names returns the checks' names, in the order of the report.
+// Names returns the names of all checks in report order.
 func Names() []string {
 	var names []string
 	for _, c := range checks() {
@@ -147,24 +146,24 @@ func Names() []string {
 	return names
 }
 
-// subject holds the cluster that is checked, and what the checks share.
+// checker holds the cluster under test and the state that the checks share.
 type checker struct {
 	*connect.Session
 	cluster inventory.Cluster
-	// ctx is the run's: it bounds what several checks wait for.
+	// ctx is the context of the whole run. It bounds the queries that checks share.
 	ctx context.Context
-	// run tells this run's messages from those of others.
+	// run is the run ID, which distinguishes this run's messages from those of other runs.
 	run string
-	// stretch is the factor by which all limits are longer than usual; below 1 it counts as 1.
+	// timeoutFactor multiplies all timeouts. Values below 1 are treated as 1.
 	timeoutFactor float64
-	// answered is set when anything at all has answered, and witnesses keeps who did.
+	// anyResponded is set once anything has responded, and responders records what did.
 	anyResponded atomic.Bool
 	responders   responders
-	// archives is that of Options.
+	// archives is Options.Archives.
 	archives bool
 	// crashes is the history of Options.
 	crashes *CrashHistory
-	// stopped says that the run was ended from outside; nil is never.
+	// stopped reports whether the run was canceled. It may be nil.
 	stopped func() bool
 
 	machines     sharedQuery[[]observe.State]
@@ -174,8 +173,8 @@ type checker struct {
 	probeResults sharedQuery[probeResult]
 }
 
-// Run checks a cluster. It returns within Options.Timeout, or when ctx ends,
-// with all that was found until then.
+// Run checks a cluster. If Options.Timeout elapses or ctx is done first, it returns the findings collected so
+// far.
 func Run(ctx context.Context, s *connect.Session, o Options) report.Report {
 	started := time.Now()
 	found := report.Report{Cluster: s.Cluster.Name, Started: started.UTC(), Checks: []report.Result{}}
@@ -205,8 +204,8 @@ func Run(ctx context.Context, s *connect.Session, o Options) report.Report {
 	return found
 }
 
-// within returns a limit for this run. A person who gives a run more time than usual says that
-// the machines are slow, and then each answer takes longer.
+// scaled multiplies a timeout by this run's factor. A user who asks for a longer run has slow machines, so
+// every request needs more time.
 func (c *checker) scaled(limit time.Duration) time.Duration {
 	if c.timeoutFactor <= 1 {
 		return limit
@@ -214,8 +213,8 @@ func (c *checker) scaled(limit time.Duration) time.Duration {
 	return time.Duration(float64(limit) * c.timeoutFactor).Round(100 * time.Millisecond)
 }
 
-// bounded ends ctx after a limit as this run has it, and says so: "no answer within",
-// for example, and how long that was.
+// bounded returns a context that expires after the scaled limit. Its error message is the given prefix followed
+// by the duration.
 func (c *checker) bounded(ctx context.Context, limit time.Duration, prefix string) (context.Context, context.CancelFunc) {
 	return timeout.LimitTo(timeout.With(ctx, max(1, c.timeoutFactor)), limit, prefix)
 }
@@ -244,7 +243,7 @@ func (one check) skipped(why string) report.Result {
 	}
 }
 
-// do runs one check within its limit.
+// do runs the check with its timeout.
 func (one check) do(ctx context.Context, c *checker) report.Result {
 	started := time.Now()
 	limit := c.scaled(one.limit)
@@ -259,13 +258,13 @@ func (one check) do(ctx context.Context, c *checker) report.Result {
 	select {
 	case <-done:
 	case <-ctx.Done():
-		// A check that listens to ctx says better than this what was missing.
+		// Give the check a moment to report a more specific error than a generic timeout.
 		select {
 		case <-done:
 		case <-time.After(reportGrace):
 		}
 	}
-	if ctx.Err() != nil && !r.failed() { // what was not seen is not good
+	if ctx.Err() != nil && !r.failed() { // an incomplete check must not pass
 		r.keep(one.timeoutFinding(c, limit, r.waitingFor(), time.Since(started)))
 	}
 	result := r.seal()
@@ -274,7 +273,7 @@ func (one check) do(ctx context.Context, c *checker) report.Result {
 	return result
 }
 
-// lastWords is the time that a check gets to report after its limit has passed.
+// reportGrace is how long a check has to report its findings after it times out.
 const reportGrace = 300 * time.Millisecond
 
 func (one check) timeoutFinding(c *checker, limit time.Duration, waiting string, after time.Duration) report.Finding {
@@ -298,10 +297,9 @@ func (one check) timeoutFinding(c *checker, limit time.Duration, waiting string,
 	return f
 }
 
-// settle looks again, twice a second, while a look finds something wrong and
-// the limit is not over: a leader that moves, or a replica that catches up,
-// right now is not a fault. A look may be one that others began, from a time on.
-// It returns what the last look found.
+// settle calls poll twice a second until it returns no findings or limit elapses, because a leader change or a
+// replica that is catching up is not a failure. poll may reuse any shared query that started at or after from.
+// settle returns the findings of the last poll.
 func settle(ctx context.Context, limit time.Duration, poll func(from time.Time) []report.Finding) []report.Finding {
 	const pause = 500 * time.Millisecond
 	deadline := time.Now().Add(limit)
@@ -309,7 +307,7 @@ func settle(ctx context.Context, limit time.Duration, poll func(from time.Time) 
 	for from := (time.Time{}); ; from = time.Now() {
 		now := poll(from)
 		if ctx.Err() != nil && len(findings) > 0 {
-			return findings // what was seen, and not that the time was over then
+			return findings // keep the real findings instead of the timeout
 		}
 		findings = now
 		if len(findings) == 0 || time.Now().Add(pause).After(deadline) {

@@ -20,15 +20,14 @@ import (
 )
 
 const (
-	// zookeeperLimit is above members that do not answer (5 s) asked twice.
+	// zookeeperLimit allows for two queries to unresponsive members (5 s each).
 	zookeeperLimit = 14 * time.Second
-	// zookeeperSettle limits the time in which an election may be under way: it takes a second
-	// on idle machines.
+	// zookeeperSettle is the grace period for a leader election, which takes a second on idle machines.
 	zookeeperSettle = 4 * time.Second
 )
 
-// checkZooKeeper passes if one member leads and all others follow, each has its own id, in memory
-// and in myid, and each runs with the declared ensemble.
+// checkZooKeeper passes if one member is the leader and all others are followers, each member has its own ID
+// both in memory and in its myid file, and each runs with the declared ensemble.
 func checkZooKeeper(ctx context.Context, c *checker, r *recorder) {
 	r.setActivity("waiting for ZooKeeper's members to answer")
 	var z *status.ZooKeeper
@@ -58,9 +57,9 @@ func checkZooKeeper(ctx context.Context, c *checker, r *recorder) {
 	r.summarize("leader %s, %d of %d follow", cmp.Or(z.Leader, "none"), modes[zookeeper.Follower], len(z.Members)-1)
 }
 
-// judgeEnsemble takes package zookeeper's judgement of roles and ids, the one that
-// gates changes. Memberships are compared with what is declared, so that the
-// member that differs is named and not its neighbours.
+// evalEnsemble checks roles and IDs with the same logic that package zookeeper uses to gate changes. It
+// compares each member's server list with the declared one, so that the member that differs is reported rather
+// than its peers.
 func evalEnsemble(c inventory.Cluster, z status.ZooKeeper) (f []report.Finding) {
 	responses := z.Responses()
 	var all []string
@@ -84,10 +83,10 @@ func evalEnsemble(c inventory.Cluster, z status.ZooKeeper) (f []report.Finding) 
 	return f
 }
 
-// judgeMembership compares the members that one runs with, by id and address: one
-// that started from another list can find a majority of its own.
+// evalMembership compares a member's server list with the declared ensemble, by ID and address. A member that
+// started with a different list could form a separate quorum.
 func evalMembership(c inventory.Cluster, a zookeeper.ProbeResult) []report.Finding {
-	if len(a.Status.Membership) == 0 { // it does not say, before 3.5; nor does a single member
+	if len(a.Status.Membership) == 0 { // not reported before ZooKeeper 3.5 or by a standalone server
 		return nil
 	}
 	runs := map[string]string{}
@@ -109,7 +108,7 @@ func evalMembership(c inventory.Cluster, a zookeeper.ProbeResult) []report.Findi
 	}}
 }
 
-// hostOf returns the address in "address:peerPort:electionPort" and what may follow.
+// hostOf extracts the address from "address:peerPort:electionPort", ignoring any suffix.
 func hostOf(peer string) string {
 	if rest, ok := strings.CutPrefix(peer, "["); ok {
 		address, _, _ := strings.Cut(rest, "]")
@@ -130,7 +129,7 @@ func ensembleText(members map[string]string) string {
 	return strings.Join(all, " ")
 }
 
-// judgeMyIDs looks at the file that the next start would take the id from.
+// evalMyIDs checks each myid file, which determines the member's ID at its next start.
 func evalMyIDs(c inventory.Cluster, states []observe.State) (f []report.Finding) {
 	for _, s := range states {
 		id, ok := c.ZooKeeper.Members[s.Machine]

@@ -1,4 +1,4 @@
-// Package indent writes the output of commands for programs, in one form.
+// Package indent writes the JSON and YAML output of commands in a consistent format.
 package indent
 
 import (
@@ -12,8 +12,8 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// JSON writes v as one JSON value over several lines, its texts as they are: no
-// browser reads them, and "<" is easier on people than its code.
+// JSON writes v as indented JSON. It does not escape HTML, because the output is not meant for browsers and "<"
+// is more readable than its escape sequence.
 func JSON(w io.Writer, v any) error {
 	e := json.NewEncoder(w)
 	e.SetIndent("", "  ")
@@ -21,10 +21,10 @@ func JSON(w io.Writer, v any) error {
 	return e.Encode(v)
 }
 
-// text matches a text in JSON.
+// jsonString matches a JSON string literal.
 var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 
-// Texts returns JSON with each of its texts changed.
+// MapStrings returns a copy of a JSON document with change applied to every string.
 func MapStrings(of []byte, change func(string) string) []byte {
 	return jsonString.ReplaceAllFunc(of, func(quoted []byte) []byte {
 		var was string
@@ -45,14 +45,14 @@ func MapStrings(of []byte, change func(string) string) []byte {
 	})
 }
 
-// YAML writes v with the fields that JSON would have, in their order.
+// YAML writes v as YAML, with the same fields in the same order as its JSON encoding.
 func YAML(w io.Writer, v any) error {
 	var jsonString bytes.Buffer
 	if err := JSON(&jsonString, v); err != nil {
 		return err
 	}
 	json := control.ReplaceAllFunc(jsonString.Bytes(), func(c []byte) []byte { return fmt.Appendf(nil, `\u%04x`, []rune(string(c))[0]) })
-	var node yaml.Node // JSON is YAML: read so, fields keep their order
+	var node yaml.Node // JSON is valid YAML, and parsing it into a node preserves field order
 	if err := yaml.Unmarshal(json, &node); err != nil {
 		return err
 	}
@@ -65,24 +65,24 @@ func YAML(w io.Writer, v any) error {
 	return e.Close()
 }
 
-// control matches characters that JSON allows in a text, and YAML only as their numbers.
+// control matches characters that JSON allows in strings but YAML requires to be escaped.
 var control = regexp.MustCompile("[\u007f-\u009f\ufeff\ufffe\uffff]")
 
-// special matches texts that the encoder writes without quotes, and that readers of YAML 1.1 refuse or
-// read as something else: the keys for a merge and for a default, and dates and numbers in other
-// spellings. It also matches texts that begin with a line break, whose next line would lose its indentation.
+// special matches strings that the encoder leaves unquoted but YAML 1.1 parsers reject or misread: the merge
+// and default value keys, and unusual spellings of dates and numbers. It also matches strings with a leading
+// newline, whose next line would lose its indentation.
 var special = regexp.MustCompile(`^(<<$|=$|\d{4}-\d|\.\d|0x|\n)`)
 
-// block takes braces and quotes away where no version of YAML needs them.
+// block converts a node to block style, and removes quotes that no YAML version needs.
 func block(n *yaml.Node) {
 	n.Style = 0
 	switch {
 	case n.Tag == "!!str" && special.MatchString(n.Value):
 		n.Style = yaml.DoubleQuotedStyle
 	case n.Tag == "!!str":
-		_ = n.Encode(n.Value) // in quotes where the text is "no" or "0123"; texts always encode
+		_ = n.Encode(n.Value) // quotes strings such as "no" and "0123"; encoding a string cannot fail
 	case n.Tag == "!!float" && !strings.Contains(n.Value, "."):
-		n.Value = strings.Replace(n.Value, "e", ".0e", 1) // without a point, 1e-7 is a text to YAML 1.1
+		n.Value = strings.Replace(n.Value, "e", ".0e", 1) // YAML 1.1 parses 1e-7 as a string unless it has a decimal point
 	}
 	for _, c := range n.Content {
 		block(c)

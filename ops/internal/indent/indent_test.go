@@ -22,7 +22,7 @@ func TestYAML_PreservesJSONFieldOrder(t *testing.T) {
 	}
 }
 
-// Readers of YAML 1.1, as Python's, take no for false, 12:30 for 750, and stop at a sole =.
+// YAML 1.1 parsers, such as Python's, read no as false and 12:30 as 750, and fail on a bare =.
 func TestYAML_QuotesAmbiguousStrings(t *testing.T) {
 	for text, want := range map[string]string{
 		"no": `"no"`, "Y": `"Y"`, "off": `"off"`, "True": `"True"`, "~": `"~"`, "null": `"null"`, "": `""`,

@@ -1,11 +1,11 @@
-// Package murmur chooses partitions as Kafka's Java producer does.
+// Package murmur implements the default partitioner of Kafka's Java producer.
 package murmur
 
 import "encoding/binary"
 
-// Partition returns the partition that Kafka's Java producer gives a key: the
-// 32-bit murmur2 of it, without its sign, modulo the number of partitions
-// (org.apache.kafka.common.utils.Utils.murmur2 and toPositive).
+// Partition returns the partition that Kafka's Java producer assigns to a key: its 32-bit murmur2 hash with the
+// sign bit cleared, modulo the number of partitions. See murmur2 and toPositive in
+// org.apache.kafka.common.utils.Utils.
 func Partition(key []byte, partitions int) int32 {
 	return int32(int(murmur2(key)&0x7fffffff) % partitions)
 }

@@ -2,7 +2,7 @@ package murmur
 
 import "testing"
 
-// The hashes are those of Kafka's own UtilsTest.testMurmur2.
+// The expected hashes come from Kafka's UtilsTest.testMurmur2.
 func TestMurmur2_MatchesJavaClient(t *testing.T) {
 	for key, want := range map[string]int32{
 		"21": -973932308, "foobar": -790332482, "a-little-bit-long-string": -985981536,

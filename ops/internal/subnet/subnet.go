@@ -1,4 +1,4 @@
-// Package subnet chooses networks for containers that hide no network that this computer reaches.
+// Package subnet picks container subnets that do not shadow any network reachable from the local host.
 package subnet
 
 import (
@@ -15,21 +15,21 @@ import (
 	"weir/provision/remote"
 )
 
-// Routing has the networks that this computer reaches.
+// Routing describes the networks that the local host can reach.
 type Routing struct {
-	// Own are this computer's addresses, each with its network.
+	// Own lists the host's interface addresses with their subnets.
 	Own []net.Addr
-	// Routes are the networks that it has a route to; the default one is none.
+	// Routes lists the destinations of the host's routes, excluding the default route.
 	Routes []netip.Prefix
-	// Declared are the networks of other stacks, whose containers may not be there yet.
+	// Declared lists the subnets of other stacks, whose containers may not exist yet.
 	Declared []netip.Prefix
 }
 
-// alternatives are networks for containers where the first choice is taken. The third number stays,
-// so that two stacks do not meet.
+// alternatives are the first two octets to try if the preferred subnet is taken. The third octet is kept, so
+// that different stacks do not collide.
 var alternatives = []string{"172.30", "172.22", "10.230", "10.77", "192.168"}
 
-// Choices returns the networks that a stack of containers can get, best first.
+// Choices returns the candidate subnets for a container stack, in order of preference.
 func Choices(first netip.Prefix) []netip.Prefix {
 	all := []netip.Prefix{first}
 	for _, begin := range alternatives {
@@ -41,7 +41,7 @@ func Choices(first netip.Prefix) []netip.Prefix {
 	return all
 }
 
-// Free returns the best choice that hides no network from this computer.
+// Free returns the first candidate subnet that does not shadow another network.
 func (r Routing) Free(first netip.Prefix) (netip.Prefix, error) {
 	all := Choices(first)
 	if i := slices.IndexFunc(all, func(p netip.Prefix) bool { return !r.covers(p) }); i >= 0 {
@@ -51,8 +51,8 @@ func (r Routing) Free(first netip.Prefix) (netip.Prefix, error) {
 		"write containers.subnet and the machines' addresses yourself", all[0], all[len(all)-1]))
 }
 
-// covers reports whether another stack has a network, or a route leads to it. One of a container engine
-// on this computer does not count: it may be this stack's own.
+// covers reports whether p overlaps another stack's subnet or an existing route. A local container network is
+// ignored, because it may belong to this stack.
 func (r Routing) covers(p netip.Prefix) bool {
 	made := slices.ContainsFunc(r.Own, func(a net.Addr) bool {
 		own, err := netip.ParsePrefix(a.String())
@@ -61,10 +61,10 @@ func (r Routing) covers(p netip.Prefix) bool {
 	return slices.ContainsFunc(r.Declared, p.Overlaps) || !made && slices.ContainsFunc(r.Routes, p.Overlaps)
 }
 
-// routeTable is the kernel's table of routes on Linux. Other systems do not have it.
+// routeTable is the path of the kernel's routing table. It exists only on Linux.
 const routeTable = "/proc/net/route"
 
-// Here returns the routes of this computer.
+// Local returns the local host's routing information.
 func Local() (Routing, error) {
 	own, err := net.InterfaceAddrs()
 	if err != nil {
@@ -84,8 +84,8 @@ func Local() (Routing, error) {
 	return r, nil
 }
 
-// parseRoutes reads the kernel's table. Its second column is the destination and the eighth the
-// mask, as numbers in the byte order of the machine.
+// parseRoutes parses /proc/net/route. The second column is the destination and the eighth is the mask, both
+// printed as hex numbers in host byte order.
 func parseRoutes(table string) []netip.Prefix {
 	var all []netip.Prefix
 	for line := range strings.Lines(table) {
@@ -96,7 +96,7 @@ func parseRoutes(table string) []netip.Prefix {
 		to, err1 := hex.DecodeString(columns[1])
 		mask, err2 := hex.DecodeString(columns[7])
 		if err1 != nil || err2 != nil || len(to) != 4 || len(mask) != 4 {
-			continue // the heading
+			continue // header line
 		}
 		ones, _ := net.IPMask(inMemory(mask)).Size()
 		if ones > 0 {
@@ -106,7 +106,7 @@ func parseRoutes(table string) []netip.Prefix {
 	return all
 }
 
-// inMemory returns the bytes of a printed number in the order of the machine's memory.
+// inMemory converts a big-endian 32-bit number to host byte order.
 func inMemory(number []byte) []byte {
 	return binary.NativeEndian.AppendUint32(nil, binary.BigEndian.Uint32(number))
 }

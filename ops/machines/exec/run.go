@@ -1,4 +1,4 @@
-// Package exec runs one command on several machines at once.
+// Package exec runs a command on several machines concurrently.
 package exec
 
 import (
@@ -16,38 +16,38 @@ import (
 )
 
 const (
-	// kept bounds what is shown of one machine's output, in bytes: more is for a
-	// file there.
+	// maxKeptBytes limits the output that is kept per machine. Larger output should be redirected to a file on
+	// the machine.
 	maxKeptBytes = 1 << 20
-	// endless bounds the output that is read and discarded after that: a command that writes
-	// for ever is stopped.
+	// maxReadBytes limits the total output that is read, including what is discarded, so that a command that
+	// writes forever is stopped.
 	maxReadBytes = 1 << 30
 )
 
 // Outcome is the result of a command on one machine.
 type Outcome struct {
 	Machine string `json:"machine"`
-	// Output holds what it wrote, including standard error.
+	// Output is the command's combined standard output and standard error.
 	Output string `json:"output"`
-	// Dropped are lines that were too many to keep.
+	// Dropped is the number of lines that were discarded because the output was too long.
 	Dropped int `json:"droppedLines,omitempty"`
-	// ExitCode is -1 where it did not end by itself, or did not begin.
+	// ExitCode is the command's exit code, or -1 if it did not start or did not exit on its own.
 	ExitCode int     `json:"exitCode"`
 	Error    string  `json:"error,omitempty"`
 	Seconds  float64 `json:"seconds"`
 }
 
-// Options say how to run it.
+// Options configure how the command is run.
 type Options struct {
 	// Line is the command line for the machine's shell.
 	Line string
-	// Root runs it as root, else as the user who logs in.
+	// Root runs the command as root instead of as the SSH user.
 	Root bool
-	// Timeout bounds it on each machine.
+	// Timeout bounds the command on each machine.
 	Timeout time.Duration
 }
 
-// Run runs a command on all machines at once. The outcomes are in their order.
+// Run runs a command on all given machines concurrently and returns the outcomes in the same order.
 func Run(ctx context.Context, s *connect.Session, machines []string, o Options) []Outcome {
 	return parallel.Map(machines, func(m string) Outcome { return runOne(ctx, s, m, o) })
 }
@@ -81,7 +81,7 @@ func runOne(ctx context.Context, s *connect.Session, machine string, o Options) 
 	return out
 }
 
-// Failed counts the machines on which it did not exit 0.
+// Failed returns the number of machines on which the command did not exit with 0.
 func Failed(outcomes []Outcome) int {
 	n := 0
 	for _, o := range outcomes {
@@ -92,7 +92,7 @@ func Failed(outcomes []Outcome) int {
 	return n
 }
 
-// Write writes the output of each machine below its name.
+// Write writes each machine's output under a header with its name.
 func Write(w io.Writer, outcomes []Outcome, style table.Style) error {
 	var out strings.Builder
 	for _, o := range outcomes {

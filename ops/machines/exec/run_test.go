@@ -15,8 +15,8 @@ import (
 	"weir/testenv/golden"
 )
 
-// onThree returns a session of three machines: two with a real shell and sshd, and one that
-// does not answer.
+// threeMachines returns a session with three machines: two with a real shell and SSH server, and one that is
+// unreachable.
 func threeMachines(t *testing.T) *connect.Session {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -1,8 +1,6 @@
-// Package logs reads the journals of several machines as one, in the order of
-// time.
+// Package logs reads the journals of several machines and merges them in timestamp order.
 //
-// The order is that of the machines' clocks: preflight and verify tell where
-// those differ.
+// The timestamps come from each machine's own clock. Preflight and verify report clock skew.
 package logs
 
 import (
@@ -22,13 +20,13 @@ type Entry struct {
 	Message string    `json:"message"`
 }
 
-// parse reads a line of journalctl's JSON form (systemd.journal-fields(7)).
-// What is no entry is passed over.
+// parse parses one line of journalctl's JSON output (see systemd.journal-fields(7)). It returns false if the
+// line is not a journal entry.
 func parse(machine, line string) (Entry, bool) {
 	var fields struct {
 		Time    string          `json:"__REALTIME_TIMESTAMP"`
 		Unit    string          `json:"_SYSTEMD_UNIT"`
-		About   string          `json:"UNIT"` // of what systemd says of a unit
+		About   string          `json:"UNIT"` // set on systemd's own messages about a unit
 		Message json.RawMessage `json:"MESSAGE"`
 	}
 	if json.Unmarshal([]byte(line), &fields) != nil {
@@ -45,7 +43,7 @@ func parse(machine, line string) (Entry, bool) {
 	return Entry{At: time.UnixMicro(micros).UTC(), Machine: machine, Unit: strings.TrimSuffix(unit, ".service"), Message: text(fields.Message)}, true
 }
 
-// text returns a message: a string, or the bytes of one that is not plain text.
+// text decodes a MESSAGE field, which is a string or, for binary data, an array of bytes.
 func text(raw json.RawMessage) string {
 	var s string
 	if json.Unmarshal(raw, &s) == nil {
@@ -53,7 +51,7 @@ func text(raw json.RawMessage) string {
 	}
 	var bytes []int
 	if json.Unmarshal(raw, &bytes) != nil {
-		return "" // null: too long for journalctl to show
+		return "" // journalctl emits null for oversized fields
 	}
 	b := make([]byte, len(bytes))
 	for i, n := range bytes {
@@ -62,7 +60,7 @@ func text(raw json.RawMessage) string {
 	return strings.ToValidUTF8(string(b), "?")
 }
 
-// sortByTime leaves entries of the same moment as they came.
+// sortByTime sorts entries by time and then by machine, keeping the order of equal entries.
 func sortByTime(entries []Entry) {
 	slices.SortStableFunc(entries, func(a, b Entry) int {
 		return cmp.Or(a.At.Compare(b.At), strings.Compare(a.Machine, b.Machine))

@@ -8,17 +8,16 @@ import (
 	"weir/ops/connect"
 )
 
-// window is the time for which an entry is kept back so that an older one of another machine
-// can still come before it. journald and the network take some tens of milliseconds, and a
-// person does not notice the delay.
+// window is how long entries are buffered so that older entries from other machines can be sorted in. journald
+// and the network add tens of milliseconds, and a user does not notice a delay this short.
 const window = 400 * time.Millisecond
 
-// ErrSilent says that no machine is left to follow.
+// ErrNoMachinesLeft is returned by Follow when the journals of all machines have ended.
 var ErrNoMachinesLeft = errors.New("no machine is left to follow")
 
-// Follow calls show with entries as they are written, in the order of time as far as they
-// arrive within a window, until ctx ends. If a machine's journal ends, it calls lost and
-// continues with the others. If none is left, it returns ErrSilent.
+// Follow calls show for each new entry until ctx is done. Entries that arrive within the same short window are
+// sorted by time. If a machine's journal ends, Follow calls lost and continues with the others. If none remain,
+// it returns ErrNoMachinesLeft.
 func Follow(ctx context.Context, s *connect.Session, q Query, show func(Entry), lost func(Failure)) error {
 	entries := make(chan Entry)
 	ends := make(chan Failure)
@@ -49,7 +48,7 @@ func Follow(ctx context.Context, s *connect.Session, q Query, show func(Entry), 
 
 func merge(ctx context.Context, active int, entries <-chan Entry, ends <-chan Failure, show func(Entry), lost func(Failure)) error {
 	var buffered []Entry
-	var due <-chan time.Time // when what is held is shown
+	var due <-chan time.Time // fires when the buffer should be flushed
 	flush := func() {
 		sortByTime(buffered)
 		for _, e := range buffered {
@@ -71,7 +70,7 @@ func merge(ctx context.Context, active int, entries <-chan Entry, ends <-chan Fa
 		case f := <-ends:
 			active--
 			flush()
-			if ctx.Err() != nil { // it ended because we were asked to
+			if ctx.Err() != nil { // the journal ended because ctx was canceled
 				return nil
 			}
 			lost(f)

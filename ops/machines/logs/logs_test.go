@@ -52,7 +52,7 @@ func FuzzParse(f *testing.F) {
 }
 
 func TestSince(t *testing.T) {
-	now := time.Date(1970, 1, 2, 12, 0, 0, 0, time.FixedZone("", 3600)) // machines can be in another zone
+	now := time.Date(1970, 1, 2, 12, 0, 0, 0, time.FixedZone("", 3600)) // the machines may be in a different time zone
 	for text, want := range map[string]string{
 		"": "", "15m": "-900s", "7d": "-7d", "-1week": "-1week", "1 hour ago": "1 hour ago",
 		"today": "@82800", "yesterday": "@-3600", "1970-01-01 01:01": "@60", "1970-01-01T00:01:00Z": "@60",
@@ -68,7 +68,7 @@ func TestSince(t *testing.T) {
 	}
 }
 
-// connection answers scripts, and dials nowhere.
+// connection is a fake machine that runs scripts but fails every dial.
 type connection struct{ *remotetest.Runner }
 
 func (connection) DialContext(context.Context, string, string) (net.Conn, error) {
@@ -139,7 +139,7 @@ func TestMerge_SortsByTime(t *testing.T) {
 	for _, at := range []int64{2, 1} {
 		entries <- Entry{At: time.Unix(at, 0), Message: time.Unix(at, 0).UTC().Format("05")}
 	}
-	ends <- Failure{"a", errors.New("gone")} // also shows what was held back
+	ends <- Failure{"a", errors.New("gone")} // also flushes the buffered entries
 	entries <- Entry{At: time.Unix(3, 0), Message: "03"}
 	ends <- Failure{"b", errors.New("gone")}
 	if err := <-done; !errors.Is(err, ErrNoMachinesLeft) {
@@ -150,11 +150,11 @@ func TestMerge_SortsByTime(t *testing.T) {
 	}
 }
 
-// A journal that ends as the reader was interrupted is no machine that was lost.
+// A journal that ends because of an interrupt must not be reported as a lost machine.
 func TestMerge_CancellationIsNotFailure(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	for range 100 { // both are there to be taken, and either is
+	for range 100 { // both select cases are ready, so repeat to hit each of them
 		ends := make(chan Failure, 1)
 		ends <- Failure{"a", context.Canceled}
 		lost := func(f Failure) { t.Errorf("lost machine %s", f.Machine) }

@@ -18,35 +18,37 @@ import (
 )
 
 const (
-	// readTimeout bounds reaching one machine and reading its journal: some ten
-	// thousand lines take it a second or two.
+	// readTimeout bounds connecting to one machine and reading its journal. Tens of thousands of lines take a
+	// second or two.
 	readTimeout = 20 * time.Second
-	// sizeLimit bounds what one machine may send, in bytes.
+	// sizeLimit is the maximum number of bytes read from one machine.
 	sizeLimit = 64 << 20
-	// MaxLines bounds the lines of one machine.
+	// MaxLines is the maximum number of lines read from one machine.
 	MaxLines = 50_000
 )
 
-// Query says what to read.
+// Query selects the log entries to read.
 type Query struct {
-	// Machines lists the machines to ask, in any order.
+	// Machines lists the machines to read from, in any order.
 	Machines []string
-	// Units returns the units to read on a machine; a machine without any is not asked.
+	// Units returns the units to read on a machine. Machines without units are skipped.
 	Units func(machine string) []string
-	// Since has the form that journalctl takes: "1 hour ago", "@1767323040"; empty is any time.
+	// Since is a start time in journalctl's format, such as "1 hour ago" or "@1767323040". If empty, there is
+	// no lower bound.
 	Since string
-	// Lines bounds what is read of each machine, the newest; what is followed is not
-	// bounded, and 0 leaves out what was before.
+	// Lines is the number of most recent lines to read per machine. It does not limit new lines when following,
+	// where 0 means to show only new lines.
 	Lines int
 }
 
-// Failure is a machine that did not tell.
+// Failure records a machine whose journal could not be read.
 type Failure struct {
 	Machine string `json:"machine"`
 	Err     error  `json:"-"`
 }
 
-// Declared returns the units of a machine's services, or only that of the named service.
+// Declared returns the units of a machine's services. If service is not empty, it returns only that service's
+// unit.
 func Declared(c inventory.Cluster, machine, service string) []string {
 	var units []string
 	for _, s := range c.Services(machine) {
@@ -57,7 +59,7 @@ func Declared(c inventory.Cluster, machine, service string) []string {
 	return units
 }
 
-// Services returns the names of the services that some of the machines have.
+// Services returns the names of the services that are declared on any of the machines.
 func Services(c inventory.Cluster, machines []string) []string {
 	var names []string
 	for _, m := range machines {
@@ -70,8 +72,8 @@ func Services(c inventory.Cluster, machines []string) []string {
 	return names
 }
 
-// Read reads all machines at once. It returns what there is, in the order of
-// time, the machines that have more than Lines, and those that did not tell.
+// Read reads from all machines concurrently. It returns the entries in time order, the machines whose output
+// was truncated to Lines, and the machines that failed.
 func Read(ctx context.Context, s *connect.Session, q Query) (all []Entry, truncated []string, failed []Failure) {
 	type result struct {
 		entries []Entry
@@ -87,7 +89,7 @@ func Read(ctx context.Context, s *connect.Session, q Query) (all []Entry, trunca
 		if a.err != nil {
 			failed = append(failed, Failure{q.Machines[i], a.err})
 		}
-		if len(a.entries) > q.Lines { // one more was asked for
+		if len(a.entries) > q.Lines { // the script requests one extra line to detect truncation
 			a.entries = a.entries[1:]
 			truncated = append(truncated, q.Machines[i])
 		}
@@ -97,7 +99,7 @@ func Read(ctx context.Context, s *connect.Session, q Query) (all []Entry, trunca
 	return all, truncated, failed
 }
 
-// read gives each entry of one machine to take.
+// read calls fn for each journal entry of one machine.
 func (q Query) read(ctx context.Context, s *connect.Session, machine string, follow bool, fn func(Entry)) error {
 	units := q.Units(machine)
 	if len(units) == 0 {
@@ -105,7 +107,7 @@ func (q Query) read(ctx context.Context, s *connect.Session, machine string, fol
 	}
 	limit := int64(sizeLimit)
 	if follow {
-		limit = 1 << 62 // it has no end
+		limit = 1 << 62 // effectively unlimited
 	}
 	_, err := s.Run(ctx, machine, remote.Script{
 		Step: "read the journal", Root: true, Text: q.script(units, follow), Limit: limit,
@@ -118,10 +120,11 @@ func (q Query) read(ctx context.Context, s *connect.Session, machine string, fol
 	return err
 }
 
-// script prints the newest lines as JSON, one more than asked for if it does not follow.
+// script returns a script that prints the most recent lines as JSON. When not following, it prints one extra
+// line.
 //
-// Following is a second call, from the machine's own time on: journalctl --follow --lines goes
-// back from the end. If a unit has written nothing yet, it misses the unit's first line
+// Following uses a second journalctl call that starts at the machine's current time. journalctl --follow
+// --lines seeks backward from the end, so it misses the first line of a unit that has not logged anything yet
 // (systemd 252).
 func (q Query) script(units []string, follow bool) string {
 	words := []string{"journalctl", "--no-pager", "--quiet", "--output", "json",
@@ -137,19 +140,19 @@ func (q Query) script(units []string, follow bool) string {
 	if !follow {
 		return fmt.Sprintf("export LC_ALL=C\nexec %s --lines %d\n", before, q.Lines+1)
 	}
-	text := "export LC_ALL=C\nnow=$(date +%s%6N)\n" // in microseconds, as the journal's own times
+	text := "export LC_ALL=C\nnow=$(date +%s%6N)\n" // in microseconds, like journal timestamps
 	if q.Lines > 0 {
 		text += fmt.Sprintf("%s --until \"@${now}us\" --lines %d || exit\n", before, q.Lines)
 	}
 	return text + "exec " + read + " --follow --since \"@$((now + 1))us\"\n"
 }
 
-// timeSpan is a number with a unit that journalctl knows and Go does not: days, weeks.
+// timeSpan matches a number with a unit that journalctl supports but Go does not, such as days or weeks.
 var timeSpan = regexp.MustCompile(`^[0-9]+ ?[a-zA-Z]+$`)
 
-// Since returns a time in the form that journalctl takes. A duration ("15m", "2h") means that
-// long ago. A date or a time of day is one of now's time zone: that of a machine may be another.
-// journalctl reads anything else itself.
+// Since converts text to a time in journalctl's format. A duration such as "15m" or "2h" means that long ago. A
+// date or time of day is interpreted in the time zone of now, which may differ from the machine's. Anything
+// else is passed to journalctl unchanged.
 func Since(text string, now time.Time) (string, error) {
 	if d, err := time.ParseDuration(text); err == nil {
 		if d <= 0 {

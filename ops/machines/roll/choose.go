@@ -74,9 +74,9 @@ func choose(s *connect.Session, o Options) (map[string][]string, error) {
 	return chosen, nil
 }
 
-// named returns the servers that a word of Options.Only stands for. A machine, or the id of its
-// broker, stands for all of the machine's servers. The id of a dedicated controller, or its
-// machine if that has no broker, stands for the controller alone.
+// resolveTarget returns the servers that an entry of Options.Only selects. A machine name or broker ID selects
+// all servers on that machine. A dedicated controller's ID, or its machine if that has no broker, selects only
+// the controller.
 func resolveTarget(s *connect.Session, all map[string][]string, word string) (machine string, components []string, err error) {
 	machine, controllerOnly, err := find(s, word)
 	if err != nil || controllerOnly {
@@ -98,7 +98,8 @@ func resolveTarget(s *connect.Session, all map[string][]string, word string) (ma
 		map[bool]string{true: " and no member of the ensemble"}[all[ZooKeeper] != nil], map[bool]string{true: " and no controller"}[controllers != nil])
 }
 
-// find returns the machine that a word names; controller says that it is a controller's id.
+// find resolves a machine name or node ID to a machine. controller is true if word is a dedicated controller's
+// ID.
 func find(s *connect.Session, word string) (machine string, controller bool, err error) {
 	names, orController := machines(s), ""
 	if slices.Contains(names, word) {
@@ -116,7 +117,7 @@ func find(s *connect.Session, word string) (machine string, controller bool, err
 	return "", false, fmt.Errorf("%q is neither a machine nor the id of a broker%s; the machines are %s", word, orController, strings.Join(names, ", "))
 }
 
-// withID returns the machine whose server has an id.
+// withID returns the machine of the server with the given ID.
 func withID(servers map[string]int32, id string) (machine string, ok bool) {
 	for m, serverID := range servers {
 		if strconv.Itoa(int(serverID)) == id {

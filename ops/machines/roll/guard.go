@@ -18,15 +18,14 @@ import (
 	"weir/provision/zookeeper"
 )
 
-// Brokers are the gates of a cluster's brokers, as every change of them has them,
-// and those that only a roll needs. Close ends their connections.
+// Brokers provides the broker gates that every change uses, plus those specific to a rolling restart. The
+// caller must call Close.
 type Brokers struct {
 	rolling.Roll
 	session *connect.Session
 }
 
-// NewBrokers returns the gates of the session's brokers. Connections go as the
-// session's do.
+// NewBrokers returns the gates for the session's brokers. They dial through the session.
 func NewBrokers(s *connect.Session, allowUnderReplicated bool, warn func(machine string, f health.Findings)) (*Brokers, error) {
 	k := s.Cluster.Kafka
 	version, ok := kafka.LookUp(k.Version)
@@ -44,18 +43,18 @@ func NewBrokers(s *connect.Session, allowUnderReplicated bool, warn func(machine
 	return &Brokers{gates, s}, nil
 }
 
-// Guard is that of every change, with what only a roll needs.
+// Guard returns the standard broker guard, extended with the gates for a rolling restart.
 func (b *Brokers) Guard() fleet.Guard {
 	g := b.Roll.Guard()
 	g.Before, g.Healthy = b.Before, b.Healthy
 	return g
 }
 
-// Close ends the connections.
+// Close closes the admin connections.
 func (b *Brokers) Close() error { return b.Admin.Close() }
 
-// Before also waits for reassignments to end, which copy from the brokers, and
-// for a broker that loads its logs: a restart would have it begin again.
+// Before extends the standard gate. It also waits for reassignments to finish, because they copy data from the
+// brokers, and for the broker to finish log recovery, which a restart would begin again.
 func (b *Brokers) Before(ctx context.Context, machine string) error {
 	if err := b.Settled(ctx); err != nil {
 		return err
@@ -73,7 +72,7 @@ func (b *Brokers) Before(ctx context.Context, machine string) error {
 	return b.Roll.CanStop(ctx, machine)
 }
 
-// Settled fails while replicas are being moved, and while the controllers change.
+// Settled returns an error while a reassignment or controller election is in progress.
 func (b *Brokers) Settled(ctx context.Context) error {
 	moving, err := b.Admin.Reassigning(ctx)
 	if err == nil && len(moving) > 0 {
@@ -85,8 +84,7 @@ func (b *Brokers) Settled(ctx context.Context) error {
 	return b.CheckVoterSet(ctx)
 }
 
-// Healthy gives partitions back to their preferred leaders, and holds once each
-// has its own.
+// Healthy runs a preferred leader election and returns nil once every partition is led by its preferred leader.
 func (b *Brokers) Healthy(ctx context.Context) error {
 	if err := b.Finish(ctx); err != nil {
 		return err
@@ -102,7 +100,7 @@ func (b *Brokers) Healthy(ctx context.Context) error {
 	return f.Err()
 }
 
-// Members returns the gates of the session's ensemble, each member asked from its
+// Members returns the session's ZooKeeper ensemble, which provides its gates. Each member is queried from its
 // own machine.
 func Members(s *connect.Session) zookeeper.Ensemble {
 	e := zookeeper.Ensemble{ClientPort: s.Cluster.ZooKeeper.ClientPort, Dialer: func(machine string) remote.Dialer { return s.On(machine) }}
@@ -114,8 +112,8 @@ func Members(s *connect.Session) zookeeper.Ensemble {
 	return e
 }
 
-// watched returns a guard that ends the wait for a server that does not come back: the gate would only say what the
-// cluster misses, until the timeout.
+// failFast returns a guard that stops waiting as soon as a restarted server has failed for good. Otherwise, the
+// gate would report only that the server is missing until it timed out.
 func failFast(g fleet.Guard, s *connect.Session, unit string) fleet.Guard {
 	after := g.IsBack
 	g.Admit = nil
@@ -134,8 +132,8 @@ func failFast(g fleet.Guard, s *connect.Session, unit string) fleet.Guard {
 	return g
 }
 
-// order returns the guard's current order. If the cluster does not report it, the machines are
-// in the order of their names, with the reason.
+// order returns the guard's current restart order. If that cannot be determined, it returns the machines in
+// name order along with the error.
 func order(ctx context.Context, g fleet.Guard, pending []string) ([]rollout.Turn, error) {
 	turns, err := g.Order(ctx, pending)
 	if err != nil {

@@ -1,9 +1,9 @@
-// Package roll restarts the servers of a cluster one after the other. The same gates as for
-// other changes must open before and after each restart.
+// Package roll performs rolling restarts of a cluster's servers. Each restart must pass the same gates, before
+// and after, as any other change.
 //
-// A roll that was stopped can be resumed. A unit counts as restarted if it runs under another
-// invocation than when the roll began. systemd gives each start an id of its own: no clocks of
-// different machines are compared, and a restart by hand in between counts too.
+// An interrupted rolling restart can be resumed. A unit counts as restarted if its systemd invocation ID has
+// changed since the rolling restart began. systemd assigns a new ID on every start, so no clocks are compared
+// across machines, and a manual restart in the meantime also counts.
 package roll
 
 import (
@@ -17,15 +17,15 @@ import (
 	"weir/provision/unit"
 )
 
-// Process is a unit as it runs on a machine.
+// Process is the runtime state of a unit on a machine.
 type Process = unit.Process
 
-// Look asks one machine for its unit.
+// Inspect returns the state of the named unit on a machine.
 func Inspect(ctx context.Context, s *connect.Session, machine, name string) (Process, error) {
 	return unit.Inspect(ctx, runner{s, machine}, name)
 }
 
-// runner is a machine that is connected when it is asked.
+// runner is a remote.Runner that connects to its machine on first use.
 type runner struct {
 	session *connect.Session
 	machine string
@@ -39,15 +39,15 @@ func (r runner) Run(ctx context.Context, script remote.Script) (remote.Result, e
 	return r.session.Run(ctx, r.machine, script)
 }
 
-// sight holds what was seen of one machine.
+// observation is the observed state of one machine.
 type observation struct {
 	Process
-	// required is [machine.Boot]'s; only a roll that reboots asks.
+	// required is [machine.Boot]'s Required field. It is set only for rolling reboots.
 	required string
 	err      error
 }
 
-// lookAll asks several machines at once.
+// inspectAll inspects a unit on several machines concurrently.
 func inspectAll(ctx context.Context, s *connect.Session, unit string, machines []string) map[string]observation {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -64,9 +64,9 @@ func inspectAll(ctx context.Context, s *connect.Session, unit string, machines [
 	return seen
 }
 
-// split tells the machines that are still to be restarted from those that were,
-// both sorted: under another invocation than at the roll's beginning, and up. A
-// server that was restarted and did not come back is still to be.
+// split partitions the machines into pending and done, both sorted. A machine is done if its unit is running
+// under a different invocation ID than when the rolling restart began. A server that was restarted but did not
+// come back is still pending.
 func split(began map[string]string, now map[string]observation) (pending, done []string) {
 	for _, m := range slices.Sorted(maps.Keys(now)) {
 		if was, known := began[m]; known && now[m].Runs() && now[m].Invocation != was {

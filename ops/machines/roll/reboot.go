@@ -21,7 +21,7 @@ import (
 	"weir/provision/unit"
 )
 
-// Machines is the component of a roll that reboots whole machines.
+// Machines is the component name for a rolling reboot of whole machines.
 const Machines = "machines"
 
 // chooseMachines returns the machines to reboot.
@@ -46,7 +46,7 @@ func chooseMachines(s *connect.Session, only []string) (map[string][]string, err
 	return map[string][]string{Machines: slices.Compact(chosen)}, nil
 }
 
-// lookAtBoots asks several machines at once for their last start.
+// inspectBoots fetches the current boot ID of several machines concurrently.
 func inspectBoots(ctx context.Context, s *connect.Session, names []string) map[string]observation {
 	seen := map[string]observation{}
 	for i, obs := range parallel.Map(names, func(name string) observation {
@@ -61,7 +61,7 @@ func inspectBoots(ctx context.Context, s *connect.Session, names []string) map[s
 	return seen
 }
 
-// starter starts containers that their reboots have stopped.
+// starter returns a function that starts a container machine again if rebooting it has stopped the container.
 func starter(s *connect.Session) func(ctx context.Context, name string) error {
 	return func(ctx context.Context, name string) error {
 		m, err := s.Cluster.Machine(name)
@@ -72,15 +72,15 @@ func starter(s *connect.Session) func(ctx context.Context, name string) error {
 	}
 }
 
-// reboots guards machines that reboot: the gates of all servers on a machine hold for it.
+// reboots is the guard for a rolling reboot. It applies the gates of every server on the machine.
 type reboots struct {
 	session *connect.Session
 	chosen  []string
-	// servers has the gates by component, brokers last.
+	// servers holds the gates of each component, with the brokers last.
 	servers []componentGuard
 }
 
-// served is a component and the machines with its servers.
+// componentGuard is a component's guard and the machines that run its servers.
 type componentGuard struct {
 	fleet.Guard
 	component string
@@ -116,17 +116,17 @@ func guardReboots(s *connect.Session, brokers *Brokers, chosen []string) reboots
 	return r
 }
 
-// on returns the components with a server on a machine.
+// on returns the components that have a server on the machine.
 func (r reboots) on(machine string) []componentGuard {
 	return slices.DeleteFunc(slices.Clone(r.servers), func(s componentGuard) bool { return !slices.Contains(s.machines, machine) })
 }
 
-// Guard asks the gates of all servers on a machine.
+// Guard returns a guard that combines the gates of all servers on a machine.
 func (r reboots) Guard() fleet.Guard {
 	return fleet.Guard{Order: r.Order, Before: r.Before, After: r.After, Healthy: r.Healthy, Conditions: r.conditions()}
 }
 
-// conditions joins those of all servers.
+// conditions combines the gate descriptions of all components.
 func (r reboots) conditions() rollout.Conditions {
 	var before, after, healthy []string
 	for _, s := range r.servers {
@@ -141,8 +141,9 @@ func (r reboots) conditions() rollout.Conditions {
 	}
 }
 
-// Order is that of the brokers, as their controller matters most. Machines without a broker go
-// before them, and any machine first whose servers do not work, as others wait for it.
+// Order follows the brokers' order, because the position of the controller matters most. Machines without a
+// broker come earlier. Machines with a failed server come first of all, because the gates of the others wait
+// for them.
 func (r reboots) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	var first, turns []rollout.Turn
 	left := slices.Sorted(slices.Values(pending))
@@ -155,7 +156,7 @@ func (r reboots) Order(ctx context.Context, pending []string) ([]rollout.Turn, e
 		if err != nil && s.component == Kafka {
 			return nil, err
 		}
-		if err != nil { // its gate says what is wrong
+		if err != nil { // the component's gate reports the problem later
 			continue
 		}
 		turns = append(ordered, turns...)
@@ -173,7 +174,7 @@ func (r reboots) Order(ctx context.Context, pending []string) ([]rollout.Turn, e
 	return append(first, turns...), nil
 }
 
-// Before returns nil once the cluster does without all servers of a machine.
+// Before returns nil once the cluster can tolerate stopping all servers on the machine.
 func (r reboots) Before(ctx context.Context, machine string) error {
 	for _, s := range r.on(machine) {
 		if err := s.MayStop(ctx, machine); err != nil {
@@ -183,7 +184,7 @@ func (r reboots) Before(ctx context.Context, machine string) error {
 	return nil
 }
 
-// After holds once all services of a machine run, and the cluster has its servers back.
+// After returns nil once all services on the machine are running and its servers have rejoined the cluster.
 func (r reboots) After(ctx context.Context, machine string) error {
 	if err := r.servicesRunning(ctx, machine); err != nil {
 		return err
@@ -196,7 +197,7 @@ func (r reboots) After(ctx context.Context, machine string) error {
 	return nil
 }
 
-// run returns nil if all services of weir run that start with a machine.
+// servicesRunning returns nil if all weir services that start at boot are running on the machine.
 func (r reboots) servicesRunning(ctx context.Context, machine string) error {
 	on := runner{r.session, machine}
 	down, err := unit.Down(ctx, on)
@@ -213,7 +214,7 @@ func (r reboots) servicesRunning(ctx context.Context, machine string) error {
 	return found.Err()
 }
 
-// Healthy holds where all components are, and all services run on the machines of the roll.
+// Healthy returns nil if all components are healthy and all services are running on the selected machines.
 func (r reboots) Healthy(ctx context.Context) error {
 	for _, s := range r.servers {
 		if err := s.Healthy(ctx); err != nil {
@@ -223,7 +224,7 @@ func (r reboots) Healthy(ctx context.Context) error {
 	return parallel.Each(r.chosen, func(machine string) error { return r.servicesRunning(ctx, machine) })
 }
 
-// spare leaves out machines whose updates need no reboot.
+// skipUnneeded returns the pending machines whose updates require a reboot, and records the others in Spared.
 func (p *Part) skipUnneeded(pending []string, seen map[string]observation) (left []string, err error) {
 	for _, m := range pending {
 		switch {

@@ -18,65 +18,64 @@ import (
 	"weir/provision/runlog"
 )
 
-// resumable is the time for which a stopped roll can be resumed. A person who types roll today
-// hardly means to leave out what was restarted a day ago.
+// resumable is how long an interrupted rolling restart can be resumed. A user who runs ops roll is unlikely to
+// want to skip servers that were restarted more than a day ago.
 const resumable = 24 * time.Hour
 
-// The components that are rolled, in this order: a broker that starts needs who keeps the
-// metadata.
+// Components, in restart order. The metadata store comes first because a broker needs it to start.
 const (
 	ZooKeeper   = "zookeeper"
 	Controllers = "controllers"
 	Kafka       = "kafka"
 )
 
-// Options say what to roll.
+// Options select what to restart.
 type Options struct {
-	// ZooKeeper rolls the ensemble too, before the brokers.
+	// ZooKeeper also restarts the ensemble, before the brokers.
 	ZooKeeper bool
-	// Controllers also rolls dedicated controllers, before the brokers.
+	// Controllers also restarts dedicated controllers, before the brokers.
 	Controllers bool
-	// HDFS rolls the servers of the file system, and no others.
+	// HDFS restarts only the HDFS servers.
 	HDFS bool
-	// Spark rolls its master and workers, and no others.
+	// Spark restarts only the Spark master and workers.
 	Spark bool
 	// Reboot reboots whole machines, with all of their servers.
 	Reboot bool
-	// IfRequired leaves out machines whose updates need no reboot.
+	// IfRequired skips machines whose updates do not require a reboot.
 	IfRequired bool
-	// Only are machines, or ids of brokers or controllers; empty is all.
+	// Only lists machine names, broker IDs or controller IDs. If empty, all are selected.
 	Only []string
-	// Anew restarts all, whatever an earlier roll has done.
+	// Anew restarts everything instead of resuming an earlier rolling restart.
 	Anew bool
-	// Reason is kept in the log of the run.
+	// Reason is recorded in the run log.
 	Reason string
-	// Timeout bounds the wait for each gate; 0 is rollout.DefaultTimeout.
+	// Timeout bounds the wait for each gate. Zero means rollout.DefaultTimeout.
 	Timeout time.Duration
 }
 
-// Part is a roll of one component.
+// Part is the rolling restart of one component.
 type Part struct {
 	Component string `json:"component"`
-	Unit      string `json:"unit"` // empty where machines reboot
-	// Order is that of the moment: it is asked again before each restart.
+	Unit      string `json:"unit"` // Unit is the systemd unit to restart. It is empty for a rolling reboot.
+	// Order is the current restart order. It is recomputed before each restart.
 	Order []rollout.Turn `json:"order"`
-	// Done lists the machines that were restarted by the roll that this one resumes.
+	// Done lists the machines that were already restarted by the run that is being resumed.
 	Done []string `json:"done,omitempty"`
-	// Spared lists the machines whose updates need no reboot.
+	// Spared lists the machines that are skipped because their updates do not require a reboot.
 	Spared []string           `json:"spared,omitempty"`
 	Gates  rollout.Conditions `json:"gates"`
-	// Hindrance says why it would not begin now.
+	// Hindrance explains why the rolling restart cannot start now.
 	Hindrance string `json:"hindrance,omitempty"`
 
 	guard fleet.Guard
 	began runlog.Roll
-	// locked are the machines that no other run may change meanwhile.
+	// locked lists the machines to lock against other runs for the duration.
 	locked []string
-	// away are machines that an interrupted roll may have left booting.
+	// unreachable lists the machines that an interrupted run may have left booting.
 	unreachable []string
 }
 
-// pending returns the machines that are to be restarted.
+// pending returns the machines that still need a restart.
 func (p Part) pending() []string {
 	var all []string
 	for _, t := range p.Order {
@@ -85,17 +84,17 @@ func (p Part) pending() []string {
 	return all
 }
 
-// Plan describes what a roll would do. Its JSON form is stable: fields are only ever added.
+// Plan describes what a rolling restart would do. Its JSON form is stable: fields are only ever added.
 type Plan struct {
 	Cluster string `json:"cluster"`
-	// Resumes names the run that it resumes; empty for a new roll.
+	// Resumes is the ID of the run that is being resumed. It is empty for a new rolling restart.
 	Resumes string `json:"resumes,omitempty"`
 	Parts   []Part `json:"parts"`
-	// Warnings lists other things that a person should know.
+	// Warnings lists problems that do not prevent the rolling restart.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// Restarts counts the servers that are to be restarted.
+// Restarts returns the number of servers to restart.
 func (p Plan) Restarts() int {
 	n := 0
 	for _, part := range p.Parts {
@@ -104,12 +103,12 @@ func (p Plan) Restarts() int {
 	return n
 }
 
-// Reboots says that whole machines reboot.
+// Reboots reports whether the plan reboots whole machines.
 func (p Plan) Reboots() bool {
 	return slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Component == Machines })
 }
 
-// Outcome describes the cluster after a complete roll.
+// Outcome describes the state of the cluster after the plan has completed.
 func (p Plan) Outcome() string {
 	has := func(component string) bool {
 		return slices.ContainsFunc(p.Parts, func(part Part) bool { return part.Component == component })
@@ -129,7 +128,7 @@ func (p Plan) Outcome() string {
 	return "every member serves"
 }
 
-// Hindrance says why the roll would not begin now, or returns "".
+// Hindrance explains why the rolling restart cannot start now, or returns "" if it can.
 func (p Plan) Hindrance() string {
 	var all []string
 	for _, part := range p.Parts {
@@ -140,11 +139,11 @@ func (p Plan) Hindrance() string {
 	return strings.Join(all, "; ")
 }
 
-// Rejected is a mistake in what was asked for: nothing was done.
+// Rejected wraps an error caused by invalid options. Nothing was changed.
 type Rejected struct{ error }
 
-// Prepare looks at the machines and says what a roll would do. earlier are the
-// runs that were logged, the newest first; now is the time.
+// Prepare inspects the machines and returns the plan for a rolling restart. earlier holds the logged runs,
+// newest first, and now is the current time.
 func Prepare(ctx context.Context, s *connect.Session, brokers *Brokers, o Options, earlier []runlog.Run, now time.Time) (Plan, error) {
 	wanted, err := choose(s, o)
 	if err != nil {
@@ -188,7 +187,7 @@ func Prepare(ctx context.Context, s *connect.Session, brokers *Brokers, o Option
 	return p, nil
 }
 
-// look fills in what the machines say.
+// inspect fills in part from the current state of the machines.
 func (p *Plan) inspect(ctx context.Context, s *connect.Session, part *Part, all []string, o Options, earlier []runlog.Run, now time.Time) error {
 	var seen map[string]observation
 	if o.Reboot {
@@ -244,16 +243,16 @@ func (p *Plan) inspect(ctx context.Context, s *connect.Session, part *Part, all 
 		return nil
 	}
 	turns, err := order(ctx, part.guard, pending)
-	if err != nil && len(part.unreachable) == 0 { // which are waited for
+	if err != nil && len(part.unreachable) == 0 { // with unreachable machines, the run waits for them instead
 		part.Hindrance = err.Error()
 	}
 	part.Order = turns
 	return nil
 }
 
-// unfinished returns the newest roll of the same machines, if it did not finish and began not
-// long ago. over says that an up has finished since: if that left nothing to restart, the
-// person wants a new roll.
+// unfinished returns the latest rolling restart of the same machines if it is recent and did not finish.
+// superseded is true if an up has completed since then; if that left nothing to restart, the user wants a new
+// rolling restart.
 func unfinished(earlier []runlog.Run, want runlog.Roll, now time.Time) (run string, roll runlog.Roll, superseded bool) {
 	for _, r := range earlier {
 		superseded = superseded || r.Outcome == runlog.Done && strings.HasPrefix(r.Command, "up")
@@ -271,22 +270,21 @@ func unfinished(earlier []runlog.Run, want runlog.Roll, now time.Time) (run stri
 	return "", runlog.Roll{}, false
 }
 
-// Observers receive what happens; none may be nil.
+// Observers receive progress events. None of them may be nil.
 type Observers struct {
 	Began func(runlog.Roll)
 	Step  func(machine.Event)
 	Gate  func(rollout.Event)
-	// Witness uses the cluster meanwhile.
+	// Witness sends canary traffic to the cluster during the run.
 	Witness fleet.Witness
 }
 
-// Run carries out a plan. It stops at the first server that does not come back,
-// and before the next one.
+// Run executes a plan. If a server does not come back, it stops before restarting the next one.
 func Run(ctx context.Context, f *fleet.Fleet, s *connect.Session, p Plan, o Options, observers Observers) error {
 	if err := checkKeyStores(ctx, s, p); err != nil {
 		return err
 	}
-	for _, part := range p.Parts { // before the first restart: a kill may come any time
+	for _, part := range p.Parts { // log all parts before the first restart, because the run may be killed at any time
 		observers.Began(part.began)
 	}
 	for _, part := range p.Parts {

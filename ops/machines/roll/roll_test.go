@@ -70,8 +70,8 @@ func TestSplit_PendingAndDone(t *testing.T) {
 		"a": up(second),
 		"b": up(first),
 		"c": {Process: Process{Invocation: second, Active: "activating", Sub: "auto-restart"}},
-		"d": up(second), // it was down, and is up since
-		"e": up(second), // it is not known what it ran when the roll began
+		"d": up(second), // was down at the start and has come up since
+		"e": up(second), // its invocation ID at the start is unknown
 	})
 	if !slices.Equal(pending, []string{"b", "c", "e"}) || !slices.Equal(done, []string{"a", "d"}) {
 		t.Errorf("pending %v, done %v", pending, done)
@@ -268,7 +268,7 @@ func TestChoose_Reboot(t *testing.T) {
 	}
 }
 
-// inOrder returns a guard that has machines change in an order; down go first.
+// inOrder returns a guard with a fixed restart order. The machines in down are marked to go first.
 func inOrder(order []string, down ...string) fleet.Guard {
 	return fleet.Guard{Order: func(_ context.Context, pending []string) (turns []rollout.Turn, err error) {
 		for _, m := range order {

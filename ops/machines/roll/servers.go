@@ -12,7 +12,7 @@ import (
 	"weir/provision/spark"
 )
 
-// chooseServers returns the machines with servers of a system other than Kafka, by component.
+// chooseServers returns the selected machines of a system other than Kafka, by component.
 func chooseServers(s *connect.Session, only []string, system string, components ...string) (map[string][]string, error) {
 	all, known := map[string][]string{}, []string(nil)
 	for _, component := range components {
@@ -32,7 +32,7 @@ func chooseServers(s *connect.Session, only []string, system string, components 
 	return all, nil
 }
 
-// servers returns the machines with a server of HDFS or Spark, sorted, and its unit.
+// servers returns the sorted machines that run an HDFS or Spark component, and the component's unit.
 func servers(s *connect.Session, component string) (machines []string, unit string) {
 	for _, m := range s.Cluster.Machines {
 		for _, service := range s.Cluster.Services(m.Name) {
@@ -45,7 +45,7 @@ func servers(s *connect.Session, component string) (machines []string, unit stri
 	return machines, unit
 }
 
-// gates returns the gates of a component of HDFS or Spark.
+// gates returns the guard for an HDFS or Spark component.
 func gates(s *connect.Session, component string) fleet.Guard {
 	switch component {
 	case inventory.SparkMaster, inventory.SparkWorker:

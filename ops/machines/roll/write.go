@@ -8,7 +8,7 @@ import (
 	"weir/ops/ui/table"
 )
 
-// Write writes a plan for people: the order of the moment, and the gates.
+// Write writes a plan as human-readable text, showing the current restart order and the gates.
 func Write(w io.Writer, p Plan, style table.Style) error {
 	var out strings.Builder
 	fmt.Fprintf(&out, "rolling restart of cluster %s\n", table.Clean(p.Cluster))

@@ -1,4 +1,4 @@
-// Package client writes what a client needs to use a closed cluster as one of its users.
+// Package client writes the configuration files that a Kafka client needs to authenticate to a secured cluster.
 package client
 
 import (
@@ -14,30 +14,31 @@ import (
 	"github.com/google/renameio/v2"
 )
 
-// Client has what the files for clients of a user are made from.
+// Client holds the values from which a user's client files are generated.
 type Client struct {
 	User, Password, Mechanism string
-	// Bootstrap are the brokers' addresses for clients with a password, host:port.
+	// Bootstrap lists the host:port addresses of the brokers' SASL/SCRAM listener.
 	Bootstrap []string
-	// Authority is the certificate by which the brokers are known, in PEM.
+	// Authority is the PEM-encoded CA certificate that signed the brokers' certificates.
 	Authority string
 	// Topic is a topic that the user may read, or write if Writes is set. Group is a consumer group that
 	// the user may join.
 	Topic, Group string
 	Writes       bool
-	// Dir is the directory of the files, an absolute path.
+	// Dir is the absolute path of the output directory.
 	Dir string
 }
 
-// Brokers returns the addresses, apart by commas.
+// Brokers returns the bootstrap addresses as a comma-separated list.
 func (c Client) Brokers() string { return strings.Join(c.Bootstrap, ",") }
 
 //go:embed files
 var files embed.FS
 
-// templates writes texts of a person in the way of each language.
+// templates holds the client file templates, with functions that quote user-supplied strings for each format.
 var templates = template.Must(template.New("").Funcs(template.FuncMap{
-	// jaas is a value in double quotes within a properties file, where each backslash stands for two.
+	// jaas double-quotes a value for a JAAS config inside a properties file, which requires doubling each
+	// backslash again.
 	"jaas": func(text string) string {
 		quoted := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text)
 		return `"` + strings.ReplaceAll(quoted, `\`, `\\`) + `"`
@@ -50,10 +51,10 @@ func (c Client) Write() ([]string, error) {
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, err
 	}
-	if err := os.Chmod(c.Dir, 0o700); err != nil { // it may have been there
+	if err := os.Chmod(c.Dir, 0o700); err != nil { // the directory may already exist with another mode
 		return nil, err
 	}
-	// Git passes over the whole directory: somebody may make it in a project.
+	// Make Git ignore the whole directory, in case it is created inside a repository.
 	contents := map[string]string{".gitignore": "*\n"}
 	for _, t := range templates.Templates() {
 		var text strings.Builder

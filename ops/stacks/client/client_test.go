@@ -45,10 +45,10 @@ func TestWrite_Golden(t *testing.T) {
 	}
 }
 
-// exampleTimeout is for a program to be compiled and to start on a busy computer.
+// exampleTimeout allows for compiling and starting a program on a busy host.
 const exampleTimeout = 5 * time.Minute
 
-// The examples are for people to copy: they must work as they are.
+// Users copy the examples, so they must work unmodified.
 func TestExamples_RunAgainstSecuredBroker(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a broker")

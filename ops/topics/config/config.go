@@ -1,5 +1,5 @@
-// Package config reads and changes the settings of running brokers and of
-// topics, and says which of them a running broker takes.
+// Package config reads and changes the configs of running brokers and topics, and reports which of them can be
+// changed without a restart.
 package config
 
 import (
@@ -21,24 +21,23 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Setting is one setting. Fields are only ever added.
+// Setting is one config entry. Its JSON form is stable: fields are only ever added.
 type Setting struct {
 	Name string `json:"name"`
-	// Value is empty where Kafka keeps it to itself.
+	// Value is the config's value. It is empty for sensitive configs, which Kafka does not reveal.
 	Value  string `json:"value"`
 	Secret bool   `json:"secret,omitempty"`
-	// Source says where the value comes from: "topic", "broker", "all brokers",
-	// "file" or "default".
+	// Source is the origin of the value: "topic", "broker", "all brokers", "file" or "default".
 	Source string `json:"source"`
-	// ReadOnly says that a running broker does not take it: the stack file and a
-	// restart do.
+	// ReadOnly is true if the config cannot be changed on a running broker. Changing it requires editing the
+	// stack file and a restart.
 	ReadOnly bool `json:"readOnly"`
-	// File is the value in server.properties, if that differs.
+	// File is the value in server.properties, if it differs from the effective value.
 	File string `json:"file,omitempty"`
 }
 
-// Subject names a topic or a broker that has settings. An empty broker name means the defaults
-// for all brokers.
+// Subject identifies the topic or broker that a config belongs to. An empty broker name selects the
+// cluster-wide defaults.
 type Subject struct {
 	Topic  bool
 	Name   string
@@ -57,7 +56,8 @@ func (s Subject) resource() broker.Subject {
 	return broker.One(s.Broker)
 }
 
-// ask asks the broker that knows: the one that it is about, or any.
+// query sends a request to the broker that the subject names, or to any broker for topics and cluster-wide
+// defaults.
 func query[T any](ctx context.Context, s *connect.Session, view cluster.View, subject Subject, f func(*sarama.Broker) (T, error)) (T, error) {
 	if subject.Topic || subject.Name == "" {
 		return connect.QueryAny(ctx, s, view.Brokers, f)
@@ -70,10 +70,11 @@ func query[T any](ctx context.Context, s *connect.Session, view cluster.View, su
 	return connect.Query(ctx, s, address, f)
 }
 
-// ErrNoSetting says that a name is misspelt, or of another version.
+// ErrNoSetting is returned for a config name that is misspelled or belongs to another Kafka version.
 var ErrNoSetting = errors.New("has no setting")
 
-// Get returns the settings of a subject, by name; those of names, or all. The error of an unknown name is ErrNoSetting.
+// Get returns the named configs of a subject, or all configs if no names are given, sorted by name. It returns
+// ErrNoSetting for an unknown name.
 func Get(ctx context.Context, s *connect.Session, subject Subject, names ...string) ([]Setting, error) {
 	view, err := s.View(ctx)
 	if err != nil {
@@ -106,11 +107,11 @@ func Get(ctx context.Context, s *connect.Session, subject Subject, names ...stri
 	return all, nil
 }
 
-// silent are settings of brokers that Kafka tells only where they were made, and
-// then calls read only, which they are not (DynamicConfig.Broker).
+// dynamicOnly lists the broker configs that Kafka reports only when they are set, and then wrongly marks as
+// read-only (see DynamicConfig.Broker).
 var dynamicOnly = append(slices.Clone(broker.BrokerThrottles), broker.Cordoned)
 
-// sources in our words.
+// sources maps Kafka's config sources to the names used in output.
 var sources = map[sarama.ConfigSource]string{
 	sarama.SourceTopic: "topic", sarama.SourceDynamicBroker: "broker", sarama.SourceDynamicDefaultBroker: "all brokers",
 	sarama.SourceStaticBroker: "file", sarama.SourceDefault: "default",
@@ -125,7 +126,7 @@ func settingOf(e *sarama.ConfigEntry) Setting {
 	for _, one := range e.Synonyms {
 		if one.Source == sarama.SourceStaticBroker && one.ConfigValue != e.Value && e.Source != sarama.SourceTopic {
 			s.File = one.ConfigValue
-			if one.ConfigName != e.Name { // log.retention.hours, for log.retention.ms
+			if one.ConfigName != e.Name { // a synonym, such as log.retention.hours for log.retention.ms
 				s.File = one.ConfigName + "=" + one.ConfigValue
 			}
 		}
@@ -133,15 +134,15 @@ func settingOf(e *sarama.ConfigEntry) Setting {
 	return s
 }
 
-// Told is a dynamic setting, and whose it is.
+// DynamicSetting is a dynamic config and the subject that it belongs to.
 type DynamicSetting struct {
 	Of Subject
 	Setting
 }
 
-// ByHand lists the dynamic settings of running brokers that nobody declared. declared has those of server.properties, by
-// broker id; see [kafka.Dynamic]. What weir and Kafka itself give brokers is not listed: throttles of moves, and the
-// cluster's min.insync.replicas.
+// Undeclared lists the dynamic broker configs that are not declared in the stack file. declared holds each
+// broker's server.properties by broker ID; see [kafka.Dynamic]. It omits the configs that weir and Kafka set
+// themselves: reassignment throttles and the cluster-wide min.insync.replicas.
 func Undeclared(ctx context.Context, s *connect.Session, declared map[int32]map[string]string) (all []DynamicSetting, err error) {
 	view, err := s.View(ctx)
 	if err != nil {
@@ -160,8 +161,8 @@ func Undeclared(ctx context.Context, s *connect.Session, declared map[int32]map[
 	return all, errors.Join(slices.Collect(maps.Values(failed))...)
 }
 
-// byHand returns those of one broker. A running broker knows its server.properties as it was when it started: what was
-// declared since then is only in declared.
+// undeclaredOf returns the undeclared dynamic configs of one broker. A broker knows only the server.properties
+// it started with, so configs declared since then appear only in declared.
 func undeclaredOf(id int32, settings []*sarama.ConfigEntry, declared map[string]string) (all []DynamicSetting) {
 	for _, e := range settings {
 		dynamic := e.Source == sarama.SourceDynamicBroker || e.Source == sarama.SourceDynamicDefaultBroker
@@ -182,7 +183,7 @@ func undeclaredOf(id int32, settings []*sarama.ConfigEntry, declared map[string]
 	return all
 }
 
-// Made keeps those that somebody made: in a file, or while the broker ran.
+// NonDefault returns the configs that were set explicitly, either in a file or dynamically.
 func NonDefault(all []Setting) []Setting {
 	return slices.DeleteFunc(slices.Clone(all), func(s Setting) bool { return s.Source == "default" })
 }
@@ -193,12 +194,12 @@ type Change struct {
 	Unset []string
 }
 
-// Names returns all settings that it is about, sorted.
+// Names returns the sorted names of all configs in the change.
 func (c Change) Names() []string {
 	return slices.Sorted(slices.Values(append(slices.Collect(maps.Keys(c.Set)), c.Unset...)))
 }
 
-// Refuse says why a running broker cannot make the change.
+// CheckReadOnly returns an error if the change includes a config that cannot be changed on a running broker.
 func (c Change) CheckReadOnly(now []Setting) error {
 	var errs []error
 	for _, s := range now {
@@ -209,8 +210,8 @@ func (c Change) CheckReadOnly(now []Setting) error {
 	return errors.Join(errs...)
 }
 
-// Told says whether a broker tells its settings as they are after the change, and no
-// longer as before. It writes some values in its own way.
+// Applied reports whether the configs in now reflect the change. A value that merely differs from before counts
+// as applied, because the broker normalizes some values.
 func (c Change) DynamicSetting(before, now []Setting) bool {
 	value := map[string]string{}
 	for _, s := range before {
@@ -222,7 +223,7 @@ func (c Change) DynamicSetting(before, now []Setting) bool {
 	})
 }
 
-// Alter makes the change; with try it only has the broker judge it.
+// Alter applies the change. If validateOnly is true, the broker only validates it.
 func Alter(ctx context.Context, s *connect.Session, subject Subject, c Change, validateOnly bool) error {
 	view, err := s.View(ctx)
 	if err != nil {
@@ -245,7 +246,7 @@ func Alter(ctx context.Context, s *connect.Session, subject Subject, c Change, v
 	return err
 }
 
-// Write writes settings for people.
+// Write writes configs as a table.
 func Write(w io.Writer, all []Setting, style table.Style) error {
 	if len(all) == 0 {
 		_, err := fmt.Fprintln(w, "every setting has its default")

@@ -18,40 +18,40 @@ import (
 )
 
 const (
-	// endTimeout limits the time without a message from a partition, for a reader that goes to
-	// the end. A leader that died is replaced sooner, and most transactions end sooner.
+	// endTimeout is how long a partition may stay idle when reading to the end. Leader failover and most
+	// transactions take less time.
 	endTimeout = 30 * time.Second
-	// tick is the interval at which that is checked.
+	// tick is the interval at which timeouts are checked.
 	tick = 200 * time.Millisecond
 )
 
-// Start says where reading begins: exactly one of its fields counts, in this order; the zero
-// value means the end.
+// Start specifies where to start consuming. The first field that is set takes effect. The zero value starts at
+// the end.
 type Start struct {
 	Beginning bool
-	// Offset is an offset; negative, so many records before the end.
+	// Offset is an absolute offset or, if negative, an offset relative to the end.
 	Offset *int64
 	Time   *time.Time
 }
 
-// Reading says what to read.
+// ConsumeOptions specifies what to consume.
 type ConsumeOptions struct {
 	Topic string
-	// Partitions to read; none means all.
+	// Partitions lists the partitions to consume. If empty, all are consumed.
 	Partitions []int32
 	Start      Start
-	// Count ends after so many records; 0 is no limit.
+	// Count stops after this many records. Zero means no limit.
 	Count int
-	// ToEnd ends where the partitions ended when reading began.
+	// ToEnd stops at the end offsets that the partitions had when consuming started.
 	ToEnd bool
-	// Timeout gives up when nothing came for so long; 0 is never.
+	// Timeout fails if no record arrives for this long. Zero means no timeout.
 	Timeout time.Duration
 	Format  Format
-	// Warn is called with each problem while reading goes on.
+	// Warn is called for each problem that does not stop consuming.
 	Warn func(string)
 }
 
-// reader is one run.
+// reader holds the state of one Consume call.
 type reader struct {
 	ConsumeOptions
 	out        io.Writer
@@ -60,9 +60,8 @@ type reader struct {
 	lastAny    time.Time
 }
 
-// Consume writes records as lines until it has what it was to read. An error says
-// what it did not get. Without Count and ToEnd it goes on until ctx ends, which
-// is no error.
+// Consume writes records to out as lines until it has read the requested records. If it cannot, the error
+// describes the missing ones. Without Count or ToEnd, it continues until ctx is done, which is not an error.
 func Consume(ctx context.Context, s *connect.Session, r ConsumeOptions, out io.Writer) (read int, err error) {
 	client, err := s.Client(ctx)
 	if err != nil {
@@ -104,7 +103,7 @@ func (r *reader) open(ctx context.Context, client sarama.Client, consumer sarama
 	for _, p := range partitions {
 		one, err := timeout.Bounded(ctx, func() (*partitionState, error) { return r.begin(client, p) })
 		if err != nil {
-			// The others are read nevertheless; how it ends tells of this one.
+			// Keep reading the other partitions. The final error reports this one.
 			r.partitions[p] = &partitionState{end: noEnd, last: time.Now(), stopped: true}
 			r.fail(p, err)
 			continue
@@ -115,7 +114,7 @@ func (r *reader) open(ctx context.Context, client sarama.Client, consumer sarama
 	return events, nil
 }
 
-// begin finds where a partition is read from and to.
+// begin determines the start and end offsets for a partition.
 func (r *reader) begin(client sarama.Client, p int32) (*partitionState, error) {
 	first, err := client.GetOffset(r.Topic, p, sarama.OffsetOldest)
 	if err != nil {
@@ -138,8 +137,8 @@ func (r *reader) begin(client sarama.Client, p int32) (*partitionState, error) {
 	return &partitionState{next: from, end: end, last: time.Now()}, nil
 }
 
-// offset returns the first offset to read in a partition that has the offsets from first to
-// end. at is the offset for Time, or -1 if no record is that late.
+// offset returns the start offset for a partition with the offset range [first, end). at is the offset for
+// Time, or -1 if there is no record at or after that time.
 func (s Start) offset(first, end, at int64) (int64, error) {
 	switch {
 	case s.Beginning:
@@ -179,7 +178,7 @@ func (r *reader) take(one *partitionState, m *sarama.ConsumerMessage) error {
 	one.next, one.last, one.failing = m.Offset+1, time.Now(), nil
 	defer r.markActive(one.last)
 	if r.ToEnd && m.Offset >= one.end {
-		return nil // came after reading began
+		return nil // produced after consuming started
 	}
 	text, err := r.Format.Line(m)
 	if err == nil {
@@ -191,8 +190,8 @@ func (r *reader) take(one *partitionState, m *sarama.ConsumerMessage) error {
 	return err
 }
 
-// listen notes that a record came. If writing its line took long, because the reader of our
-// output was slow, that time does not count as silence of any partition.
+// markActive records that a record arrived. Time spent blocked on a slow output does not count toward any
+// partition's idle time.
 func (r *reader) markActive(since time.Time) {
 	r.lastAny = time.Now()
 	if busy := r.lastAny.Sub(since); busy > tick {
@@ -202,7 +201,7 @@ func (r *reader) markActive(since time.Time) {
 	}
 }
 
-// done says whether all was read that was to be, or will never be.
+// done reports whether consuming should stop, because it has either finished or cannot finish.
 func (r *reader) done(now time.Time) (bool, error) {
 	if r.Count > 0 && r.read >= r.Count {
 		return true, nil
@@ -228,7 +227,7 @@ func (r *reader) done(now time.Time) (bool, error) {
 	return ended, nil
 }
 
-// otherwiseEnded says that all partitions that can be read were.
+// readablePartitionsEnded reports whether every partition that has not failed has been read to its end.
 func (r *reader) readablePartitionsEnded() bool {
 	for _, one := range r.partitions {
 		if !one.stopped && !one.ended() {
@@ -238,8 +237,7 @@ func (r *reader) readablePartitionsEnded() bool {
 	return true
 }
 
-// interrupted returns the error for a run that was ended from outside, or nil if it had nothing
-// left to read.
+// interrupted returns the error for a canceled run, or nil if no records were outstanding.
 func (r *reader) interrupted() error {
 	if r.Count > 0 || r.ToEnd || r.missing() != "" {
 		return r.incomplete("interrupted")
@@ -247,8 +245,7 @@ func (r *reader) interrupted() error {
 	return nil
 }
 
-// missing names the partitions that give nothing now, or that were to be read to their
-// ends and were not.
+// missing lists the partitions that are currently failing or, with ToEnd, were not read to the end.
 func (r *reader) missing() string {
 	var names []string
 	for _, p := range slices.Sorted(maps.Keys(r.partitions)) {
@@ -259,7 +256,7 @@ func (r *reader) missing() string {
 	return strings.Join(names, ", ")
 }
 
-// short returns the error of a run that did not read everything that it should.
+// incomplete returns the error for a run that did not read all requested records.
 func (r *reader) incomplete(why string) error {
 	text := fmt.Sprintf("%s: %d records read", why, r.read)
 	if r.Count > 0 {

@@ -6,8 +6,8 @@ import (
 	"encoding/csv"
 )
 
-// csv says that keys and values are separated as in CSV, where they can be in quotes. Text with another
-// separator has none.
+// csv reports whether keys and values follow CSV quoting rules. Quotes have no special meaning with other
+// separators.
 func (f Format) csv() bool { return f.Key && (f.Separator == "," || f.Separator == ";") }
 
 func (f Format) reader(text []byte) *csv.Reader {
@@ -16,8 +16,8 @@ func (f Format) reader(text []byte) *csv.Reader {
 	return r
 }
 
-// cut returns the key and the value of a line. What is no cell of CSV is taken as it is written, as the
-// value in 42,{"status":"paid"}.
+// cut splits a line into key and value. Text that is not a valid CSV field is taken literally, like the value
+// in 42,{"status":"paid"}.
 func (f Format) cut(text []byte) (key, value []byte, found bool) {
 	key, value, found = bytes.Cut(text, []byte(f.Separator))
 	if !f.csv() {
@@ -25,7 +25,7 @@ func (f Format) cut(text []byte) (key, value []byte, found bool) {
 	}
 	if startsWithQuote(text) {
 		r := f.reader(text)
-		r.LazyQuotes = true // in the value
+		r.LazyQuotes = true // allow bare quotes in the value
 		if cells, err := r.Read(); err == nil && len(cells) > 1 {
 			line, column := r.FieldPos(1)
 			at := column - 1
@@ -39,7 +39,7 @@ func (f Format) cut(text []byte) (key, value []byte, found bool) {
 	return f.unquoted(key), f.unquoted(value), found
 }
 
-// unquoted returns what a cell in quotes holds, and any other text as it is.
+// unquoted returns the content of a quoted CSV field. Any other text is returned unchanged.
 func (f Format) unquoted(text []byte) []byte {
 	if !startsWithQuote(text) {
 		return text
@@ -50,29 +50,30 @@ func (f Format) unquoted(text []byte) []byte {
 	return text
 }
 
-// quotes says that a record needs quotes in CSV, to be read back as it is.
+// needsQuotes reports whether a record must be quoted to round-trip through CSV.
 func (f Format) needsQuotes(key, value []byte) bool {
 	return f.csv() && (bytes.Contains(key, []byte(f.Separator)) || startsWithQuote(key) || startsWithQuote(value) || bytes.ContainsAny(key, "\r\n") || bytes.ContainsAny(value, "\r\n"))
 }
 
-// opens says that a cell begins with a quote.
+// startsWithQuote reports whether a field starts with a double quote.
 func startsWithQuote(cell []byte) bool { return bytes.HasPrefix(cell, []byte(`"`)) }
 
-// row returns a record as a line of CSV.
+// row formats a record as a CSV row.
 func (f Format) row(key, value []byte) []byte {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out)
 	w.Comma = rune(f.Separator[0])
-	_ = w.Write([]string{string(key), string(value)}) // a buffer takes everything
+	_ = w.Write([]string{string(key), string(value)}) // writing to a buffer cannot fail
 	w.Flush()
 	return out.Bytes()
 }
 
-// rowLimit bounds a record of several lines, in bytes. Beyond it, the first line is taken alone.
+// rowLimit is the maximum size of a multi-line record in bytes. Beyond it, the first line is treated as a
+// record on its own.
 const rowLimit = 1 << 20
 
-// split cuts input into records, for a bufio.Scanner: a line each, or several lines for an object as rpk
-// and jq print it, and for a row of CSV with a line break in a cell.
+// split is a bufio.SplitFunc that yields one record at a time. A record is normally one line, but spans several
+// for a JSON object that rpk or jq pretty-printed, or for a CSV row with a newline in a field.
 func (f Format) split(data []byte, atEOF bool) (int, []byte, error) {
 	first, line, err := bufio.ScanLines(data, atEOF)
 	if first == 0 || err != nil || !f.startsMultiline(line) {
@@ -103,7 +104,7 @@ func (f Format) split(data []byte, atEOF bool) (int, []byte, error) {
 	return first, line, nil
 }
 
-// begins says that a line can be the first of a record with several.
+// startsMultiline reports whether line may be the first line of a multi-line record.
 func (f Format) startsMultiline(line []byte) bool {
 	if f.JSON {
 		return string(bytes.TrimSpace(line)) == "{"

@@ -1,7 +1,7 @@
-// Package console reads and writes a topic's records on a terminal or in a pipe.
+// Package console consumes and produces a topic's records on a terminal or in a pipe.
 //
-// What it guarantees: a record that it counts as written was acknowledged by all
-// replicas in sync; a reader that was to read so many, or to the end, says so
-// where it did not. Text is for people and simple pipes; JSON lines keep all of
-// a record, and what the reader writes the producer takes.
+// A record counts as written only once all in-sync replicas have acknowledged it. A consumer that is asked to
+// read a number of records, or to the end, returns an error if it falls short. The text format is meant for
+// humans and simple pipes. The JSON format preserves the entire record, and the producer accepts the consumer's
+// output.
 package console

@@ -21,35 +21,36 @@ import (
 	"weir/provision/problem"
 )
 
-// written is a record in JSON to write: as line has it, or as kcat -J and rpk topic consume print it.
+// inputRecord is a JSON record to produce. It accepts the format of line and the output of kcat -J and rpk
+// topic consume.
 type inputRecord struct {
 	Partition *int32     `json:"partition"`
 	Time      *timestamp `json:"time"`
 	Timestamp *timestamp `json:"timestamp"`
-	TS        *timestamp `json:"ts"` // kcat
+	TS        *timestamp `json:"ts"` // used by kcat
 	Key       content    `json:"key"`
 	KeyBytes  []byte     `json:"keyBase64"`
 	Value     content    `json:"value"`
 	ValBytes  []byte     `json:"valueBase64"`
-	Payload   content    `json:"payload"` // kcat
+	Payload   content    `json:"payload"` // used by kcat
 	Headers   headers    `json:"headers"`
-	// What a new record gets from its topic.
+	// These fields are accepted but ignored, because a new record gets them from the target topic.
 	Topic  json.RawMessage `json:"topic"`
 	Offset json.RawMessage `json:"offset"`
 	TSType json.RawMessage `json:"tstype"`
 	Broker json.RawMessage `json:"broker"`
 }
 
-// fields lists the fields of a record that messages name.
+// fields lists the record fields that error messages suggest.
 var fields = []string{"key", "value", "headers", "partition", "time", "keyBase64", "valueBase64"}
 
-// content is a key or a value: a text, or any other JSON as it is written.
+// content is a key or value. A JSON string is decoded, and any other JSON value is kept as compact JSON.
 type content struct {
-	present bool // also where it is null, which has no bytes
+	present bool // true even for an explicit null, which has no bytes
 	bytes   []byte
 }
 
-// UnmarshalJSON takes any JSON.
+// UnmarshalJSON accepts any JSON value.
 func (c *content) UnmarshalJSON(text []byte) error {
 	c.present = true
 	var plain *string
@@ -65,7 +66,7 @@ func (c *content) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// or returns the content, or other bytes if it has none.
+// or returns the content's bytes, or other if they are nil.
 func (c content) or(other []byte) []byte {
 	if c.bytes != nil {
 		return c.bytes
@@ -73,10 +74,10 @@ func (c content) or(other []byte) []byte {
 	return other
 }
 
-// moment is an ISO 8601 time with its UTC offset, or milliseconds since 1970.
+// timestamp is an ISO 8601 time with its UTC offset, or milliseconds since 1970.
 type timestamp struct{ time.Time }
 
-// UnmarshalJSON takes both.
+// UnmarshalJSON accepts either format.
 func (m *timestamp) UnmarshalJSON(text []byte) error {
 	if n, err := strconv.ParseInt(strings.Trim(string(text), `"`), 10, 64); err == nil {
 		m.Time = time.UnixMilli(n)
@@ -91,10 +92,10 @@ func (m *timestamp) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// headers are a list of objects, or of names and values by turns, as kcat prints them.
+// headers is a list of header objects, or a flat list of alternating names and values as printed by kcat.
 type headers []sarama.RecordHeader
 
-// UnmarshalJSON takes both.
+// UnmarshalJSON accepts either format.
 func (h *headers) UnmarshalJSON(text []byte) error {
 	var pairs []*string
 	if json.Unmarshal(text, &pairs) == nil && len(pairs)%2 == 0 {
@@ -124,7 +125,7 @@ func (h *headers) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// strictly reads one JSON value, and refuses unknown fields.
+// decodeStrict decodes exactly one JSON value and rejects unknown fields.
 func decodeStrict(text []byte, into any) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
@@ -139,11 +140,11 @@ func decodeStrict(text []byte, into any) error {
 
 var errSeveral = errors.New("there is more than one value on the line")
 
-// latest is the last time that the Kafka client can write: it counts nanoseconds.
+// latest is the latest timestamp that sarama can write, because it converts times to int64 nanoseconds.
 var latest = time.Unix(0, math.MaxInt64)
 
 func parseJSON(text []byte, m *sarama.ProducerMessage) error {
-	if !utf8.Valid(text) { // the decoder would put other characters in their place
+	if !utf8.Valid(text) { // the decoder would silently replace invalid bytes
 		return fmt.Errorf("%q is not JSON, which is in UTF-8; keyBase64 and valueBase64 take any bytes", short(text))
 	}
 	var l inputRecord
@@ -174,7 +175,7 @@ func parseJSON(text []byte, m *sarama.ProducerMessage) error {
 	return nil
 }
 
-// noRecord says what is wrong with a line that is no record, and what to write instead.
+// invalidRecord returns an error that explains why a line is not a valid record and how to fix it.
 func invalidRecord(text []byte, err error) error {
 	var (
 		kind   *json.UnmarshalTypeError

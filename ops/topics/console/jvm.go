@@ -17,8 +17,8 @@ import (
 	"weir/provision/timeout"
 )
 
-// toolSettings keep a tool small, its start short, and its log files out of the
-// release's directory.
+// toolSettings reduces a tool's memory use and startup time, and keeps its log files out of the release
+// directory.
 const toolSettings = `set -u
 export LC_ALL=C
 dir=$(mktemp -d) || exit 1
@@ -28,12 +28,12 @@ export LOG_DIR="$dir" KAFKA_HEAP_OPTS=-Xmx256m
 export KAFKA_JVM_PERFORMANCE_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
 `
 
-// outputLimit bounds what a tool may print, in bytes: a topic's worth.
+// outputLimit limits a tool's output in bytes. It is large enough for an entire topic.
 const outputLimit = 1 << 40
 
-// consumerArgs returns the options of kafka-console-consumer.sh for this reading. The tool has
-// none for JSON, for several partitions or for a time. In versions whose tool does not ask the
-// brokers, it has none for most of this.
+// consumerArgs returns the kafka-console-consumer.sh flags for r. The tool does not support JSON output, a
+// subset of several partitions, or a start time. Old versions that go through ZooKeeper support even fewer
+// options.
 func (r ConsumeOptions) consumerArgs(version kafka.Version) ([]string, error) {
 	args := []string{"--topic", r.Topic}
 	if version.Features.Has(kafka.Transactions) {
@@ -77,8 +77,8 @@ func (r ConsumeOptions) consumerArgs(version kafka.Version) ([]string, error) {
 	return args, nil
 }
 
-// ConsumeJVM has the console consumer of a machine do the reading. It exits with
-// 0 whatever it got: its lines are counted.
+// ConsumeJVM consumes with Kafka's console consumer on a machine. The tool exits 0 regardless of how much it
+// read, so ConsumeJVM counts the output lines.
 func ConsumeJVM(ctx context.Context, s *connect.Session, machine string, r ConsumeOptions, out io.Writer) (read int, err error) {
 	args, err := r.consumerArgs(kafka.Assume(s.Cluster.Kafka.Version))
 	if err != nil {
@@ -104,15 +104,15 @@ func ConsumeJVM(ctx context.Context, s *connect.Session, machine string, r Consu
 		return read, err
 	case read < r.Count:
 		return read, fmt.Errorf("the console consumer ended after %d of %d records", read, r.Count)
-	case r.Count == 0 && r.Timeout > 0: // silence does not tell that this was all
+	case r.Count == 0 && r.Timeout > 0: // a timeout does not prove that all records were read
 		return read, fmt.Errorf("no record came for %s: %d records read", r.Timeout, read)
 	}
 	return read, nil
 }
 
-// ProduceJVM has the console producer of a machine write the lines. It exits with
-// 0 whatever became of them: how far the topic's ends moved is looked at, which
-// tells only "at least" where others write too.
+// ProduceJVM produces the lines with Kafka's console producer on a machine. The tool exits 0 even if writes
+// fail, so ProduceJVM checks how far the topic's end offsets advanced. Concurrent producers can inflate that
+// count.
 func ProduceJVM(ctx context.Context, s *connect.Session, machine string, w ProduceOptions, in io.Reader) (Written, error) {
 	switch {
 	case w.Format.JSON:
@@ -134,7 +134,7 @@ func ProduceJVM(ctx context.Context, s *connect.Session, machine string, w Produ
 		Line: func(string) {},
 	})
 	afterwards := context.WithoutCancel(ctx)
-	if ctx.Err() != nil { // a person waits for the end
+	if ctx.Err() != nil { // after an interrupt, the user is waiting for the command to exit
 		var cancel context.CancelFunc
 		afterwards, cancel = timeout.Limit(afterwards, stoppedTimeout)
 		defer cancel()
@@ -152,7 +152,7 @@ func ProduceJVM(ctx context.Context, s *connect.Session, machine string, w Produ
 	return done, err
 }
 
-// ends returns the sum of a topic's end offsets.
+// sumEndOffsets returns the sum of a topic's end offsets.
 func sumEndOffsets(ctx context.Context, s *connect.Session, name string) (int64, error) {
 	ctx, cancel := timeout.Limit(ctx, endsTimeout)
 	defer cancel()
@@ -175,10 +175,10 @@ func sumEndOffsets(ctx context.Context, s *connect.Session, name string) (int64,
 	return sum, nil
 }
 
-// endsTimeout bounds the question for a topic's ends.
+// endsTimeout bounds fetching a topic's end offsets.
 const endsTimeout = 15 * time.Second
 
-// counter counts the lines that go through it; a last one without a newline too.
+// counter is a reader that counts lines, including a final line without a newline.
 type counter struct {
 	in    io.Reader
 	lines int

@@ -13,14 +13,14 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// fakeMachine runs Kafka's tools as it was told.
+// fakeMachine returns scripted results for Kafka's tools.
 type fakeMachine struct {
 	*remotetest.Runner
 	remote.Dialer
 }
 
-// toolSession returns a session to a broker that serves a log, on a machine whose tools
-// answer.
+// toolSession returns a session with a fake broker that serves l, on a machine where every tool responds with
+// tool.
 func toolSession(t *testing.T, l recordstest.Log, tool remotetest.Answer) *connect.Session {
 	t.Helper()
 	s, err := connect.Open(t.Context(), inventory.Cluster{
@@ -36,7 +36,7 @@ func toolSession(t *testing.T, l recordstest.Log, tool remotetest.Answer) *conne
 	return s
 }
 
-// Kafka's console consumer exits 0 when nothing came for a while, whatever is left.
+// Kafka's console consumer exits 0 on an idle timeout, even if records remain.
 func TestConsumeJVM_ReportsIncompleteRead(t *testing.T) {
 	s := toolSession(t, recordstest.Log{}, remotetest.Stdout("a\nb\n"))
 	for _, c := range []struct {

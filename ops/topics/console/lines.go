@@ -10,13 +10,13 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// input is one record as text, mostly a line, or how reading ended.
+// input is the text of one record, usually a single line, or the error that ended reading.
 type input struct {
 	text []byte
 	err  error
 }
 
-// lines reads in a goroutine of its own: a terminal cannot be interrupted.
+// lines reads records in a separate goroutine, because a read from a terminal cannot be interrupted.
 func (f Format) lines(ctx context.Context, in io.Reader) <-chan input {
 	out := make(chan input)
 	go func() {
@@ -44,12 +44,11 @@ func (f Format) lines(ctx context.Context, in io.Reader) <-chan input {
 	return out
 }
 
-// unmarked is a text without the byte-order mark that Windows' programs begin it with,
-// and in UTF-8 where the mark says that it is in UTF-16. Without a mark each byte is
-// left as it is.
+// bomReader strips the byte order mark that Windows programs write, and converts the input to UTF-8 if the mark
+// indicates UTF-16. Input without a mark passes through unchanged.
 type bomReader struct {
 	in      *bufio.Reader
-	decoded io.Reader // nil until the beginning was looked at
+	decoded io.Reader // nil until the first Read
 }
 
 func (u *bomReader) Read(p []byte) (int, error) {
@@ -62,15 +61,15 @@ func (u *bomReader) Read(p []byte) (int, error) {
 func (u *bomReader) begin() io.Reader {
 	switch {
 	case u.hasPrefix("\xef\xbb\xbf"):
-		_, _ = u.in.Discard(3) // they are there
+		_, _ = u.in.Discard(3) // cannot fail: the bytes were just peeked
 	case u.hasPrefix("\xff\xfe"), u.hasPrefix("\xfe\xff"):
 		return transform.NewReader(u.in, unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder())
 	}
 	return u.in
 }
 
-// begins looks no further than it must: whoever types a short line waits for what
-// becomes of it.
+// hasPrefix reports whether the input starts with mark. It peeks one byte at a time, so that it does not block
+// on a short line typed at a terminal.
 func (u *bomReader) hasPrefix(mark string) bool {
 	for n := 1; n <= len(mark); n++ {
 		if got, _ := u.in.Peek(n); !bytes.Equal(got, []byte(mark[:n])) {

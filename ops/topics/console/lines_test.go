@@ -13,7 +13,7 @@ import (
 	"weir/provision/remote"
 )
 
-// wide returns a text in UTF-16 with its mark, as PowerShell writes it.
+// wide encodes text as UTF-16 with a byte order mark, like PowerShell does.
 func wide(text string, big bool) string {
 	var b strings.Builder
 	for _, u := range utf16.Encode([]rune("\ufeff" + text)) {
@@ -54,7 +54,7 @@ func TestLines_StripsByteOrderMark(t *testing.T) {
 			t.Errorf("%s: got %q", c.name, all)
 		}
 	}
-	for _, in := range []string{"\xef", "\xff\xfb\n", "\xef\xbb", "", "\n"} { // bytes that only begin like a mark
+	for _, in := range []string{"\xef", "\xff\xfb\n", "\xef\xbb", "", "\n"} { // partial byte order marks must pass through
 		got := ""
 		for one := range (Format{}).lines(t.Context(), strings.NewReader(in)) {
 			got += string(one.text)
@@ -72,7 +72,7 @@ func TestWriter_SkipsBlankLines(t *testing.T) {
 		records int
 	}{
 		{Format{JSON: true}, "{\"value\":\"1\"}\n\n  \r\n{\"value\":\"2\"}\n\n", 2},
-		{Format{Key: true, Separator: "\t"}, "a\t1\r\n\t\r\n\r\n", 2}, // the second has an empty key and value
+		{Format{Key: true, Separator: "\t"}, "a\t1\r\n\t\r\n\r\n", 2}, // the second record has an empty key and value
 		{Format{}, "1\n\n2\n", 3},
 	} {
 		config := mocks.NewTestConfig()

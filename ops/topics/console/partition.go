@@ -12,26 +12,25 @@ import (
 	"weir/ops/topics/records"
 )
 
-// reading is one partition.
+// partitionState tracks the progress of consuming one partition.
 type partitionState struct {
-	// next is the first offset not yet read, end where reading may end.
+	// next is the next offset to read, and end is the end offset when consuming started.
 	next, end int64
 	last      time.Time
-	// complete says that nothing is left to read before end, over that the partition
-	// is not read further.
+	// complete is true if nothing is left to read before end. stopped is true if the partition is no longer
+	// being consumed.
 	complete, stopped bool
-	// failing is the reason why the partition returns nothing now.
+	// failing is the error that currently prevents reading the partition.
 	failing error
 }
 
-// noEnd is the end of a partition whose end is unknown.
+// noEnd is used as the end offset when the real one is unknown.
 const noEnd = math.MaxInt64
 
-// ended says that a partition is read to its end.
+// ended reports whether the partition has been read to its end.
 func (one *partitionState) ended() bool { return one.complete || one.next >= one.end }
 
-// missing describes the offsets of a partition that were not read, and why, as far as that is
-// known.
+// missing describes the unread offsets of the partition and, if known, the reason.
 func (one *partitionState) missing(toEnd bool) string {
 	text := ""
 	if toEnd && !one.ended() && one.end != noEnd {
@@ -43,7 +42,8 @@ func (one *partitionState) missing(toEnd bool) string {
 	return text
 }
 
-// event reports one change of a partition: one of its fields, or over with an error.
+// event reports progress on a partition. Either one of message, complete and err is set, or stopped is set
+// together with err.
 type event struct {
 	partition int32
 	message   *sarama.ConsumerMessage
@@ -52,7 +52,7 @@ type event struct {
 	stopped   bool
 }
 
-// follow takes what is new of a partition to the reader, until ctx ends.
+// follow sends a partition's events to the reader until ctx is done.
 func follow(ctx context.Context, client sarama.Client, consumer sarama.Consumer, s records.Range, events chan<- event) {
 	emit := func(e event) {
 		e.partition = s.Partition
@@ -70,7 +70,7 @@ func follow(ctx context.Context, client sarama.Client, consumer sarama.Consumer,
 	emit(event{err: err, stopped: true})
 }
 
-// hear takes in what is new.
+// handle processes one event.
 func (r *reader) handle(e event) error {
 	one := r.partitions[e.partition]
 	switch {
@@ -85,7 +85,7 @@ func (r *reader) handle(e event) error {
 	return nil
 }
 
-// fail notes what is in the way, and warns of it where it is new.
+// fail records a partition's error and warns about it unless the partition was already failing.
 func (r *reader) fail(p int32, trouble error) {
 	one := r.partitions[p]
 	var open *records.OpenError

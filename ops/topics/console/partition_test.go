@@ -10,7 +10,7 @@ import (
 	"weir/ops/topics/records/recordstest"
 )
 
-// slowly is an output whose reader is slow once.
+// slowWriter blocks on its first write, simulating a slow reader of the output.
 type slowWriter struct {
 	bytes.Buffer
 	wait time.Duration

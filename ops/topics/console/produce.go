@@ -21,68 +21,67 @@ import (
 )
 
 const (
-	// ackTimeout limits the time until a record is acknowledged: a broker that died is missed after its
-	// session of 18 s.
+	// ackTimeout bounds the wait for a record's acknowledgement. It exceeds the 18 s session timeout after
+	// which a dead broker is detected.
 	ackTimeout = 30 * time.Second
-	// stoppedTimeout limits it for records under way when the run is interrupted: a person waits. A
-	// broker that lives answers within that.
+	// stoppedTimeout replaces ackTimeout for in-flight records after an interrupt, when the user is waiting. A
+	// live broker responds within that time.
 	stoppedTimeout = 2 * time.Second
-	// closeTimeout limits the end of a producer that has nothing left to send.
+	// closeTimeout bounds closing a producer that has nothing left to send.
 	closeTimeout = 2 * time.Second
-	// retryPause is between the tries of one record, retries how many there are: the last one fails
-	// with a broker's reason, if ackTimeout does not end them.
+	// retryPause is the backoff between attempts to send a record, and retries is the number of attempts. The
+	// last attempt fails with the broker's error unless ackTimeout expires first.
 	retryPause = 250 * time.Millisecond
 	retries    = int(ackTimeout / retryPause)
-	// window bounds the records under way, in bytes: a slow connection can send them within ackTimeout,
-	// and one to the other side of the world is kept busy.
+	// window limits the bytes in flight. It is small enough for a slow connection to send within ackTimeout,
+	// and large enough to keep a high-latency connection busy.
 	window = 8 << 20
-	// lineLimit bounds a line, in bytes: more than a broker takes by default.
+	// lineLimit is the maximum length of a line in bytes. It exceeds a broker's default message size limit.
 	lineLimit = 16 << 20
 )
 
-// Writing says what to write.
+// ProduceOptions specifies where and how to produce records.
 type ProduceOptions struct {
 	Topic string
-	// Partition takes all records; nil leaves it to their keys.
+	// Partition receives all records. If it is nil, records are partitioned by key.
 	Partition *int32
-	// Key is the key of records that bring none, Headers go to all.
+	// Key is the default for records without a key. Headers are added to every record.
 	Key     *string
 	Headers []sarama.RecordHeader
 	Format  Format
 }
 
-// Written counts what became of the records.
+// Written counts the acknowledged and failed records.
 type Written struct {
 	Acknowledged int
 	Failed       int
 }
 
-// writer is one run.
+// writer holds the state of one Produce call.
 type writer struct {
 	ProduceOptions
 	producer sarama.AsyncProducer
-	// limit is the most bytes of a record that the topic takes; declared says that
-	// the stack file is where that is changed.
+	// limit is the topic's maximum record size in bytes. declared is true if the topic, and therefore the
+	// limit, is managed in the stack file.
 	limit    int
 	declared bool
 	inFlight flight
 	Written
-	// err is the first reason to stop.
+	// err is the first error, which stops the run.
 	err error
 }
 
-// noTopic names the topic that was meant, where one is close.
+// noTopic returns the error for an unknown topic, suggesting a similar name if there is one.
 func noTopic(client sarama.Client, name string) error {
-	topics, _ := client.Topics() // it has just answered
+	topics, _ := client.Topics() // the metadata was just fetched, so an error is unlikely
 	if near := problem.Nearest(name, topics); near != "" {
 		return fmt.Errorf("there is no topic %s; did you mean %s?", name, near)
 	}
 	return fmt.Errorf("there is no topic %s; to make it: ops topic create %[1]s", name)
 }
 
-// Produce writes the lines of in as records, each acknowledged by all replicas
-// in sync before it counts. At the first one that fails, or is no record, it
-// stops reading; those before are waited for.
+// Produce writes each line of in as a record with acks=all. At the first record that fails or cannot be parsed,
+// it stops reading and waits for the earlier records.
 func Produce(ctx context.Context, s *connect.Session, w ProduceOptions, in io.Reader) (Written, error) {
 	config := s.Config()
 	config.Producer.Idempotent = s.RequireFeature(kafka.Transactions) == nil
@@ -118,15 +117,14 @@ func Produce(ctx context.Context, s *connect.Session, w ProduceOptions, in io.Re
 	return run.Written, run.err
 }
 
-// batchLimit returns the largest batch, and so the largest record, that the topic takes. It can
-// be above a broker's default if the topic or the broker says so. Sarama fills batches up to
-// it.
+// batchLimit returns the topic's maximum batch size, which is also its maximum record size. The topic or broker
+// config may raise it above the default. sarama fills batches up to this size.
 func batchLimit(ctx context.Context, s *connect.Session, name string) int {
 	const key = "max.message.bytes"
 	fallback := sarama.NewConfig().Producer.MaxMessageBytes
 	found, err := config.Get(ctx, s, config.Subject{Topic: true, Name: name}, key)
 	if err != nil {
-		return fallback // what is too large is refused then, and said so
+		return fallback // the broker then rejects oversized records, which is reported
 	}
 	n, err := strconv.Atoi(found[0].Value)
 	if err != nil || n < 1 {
@@ -135,8 +133,9 @@ func batchLimit(ctx context.Context, s *connect.Session, name string) int {
 	return min(n, lineLimit)
 }
 
-// loop sends lines and counts what is acknowledged, until both are at an end, or the oldest record under
-// way has waited for too long. Others may be acknowledged meanwhile: each partition has its own leader.
+// loop sends records and counts acknowledgements until the input is exhausted and nothing is in flight, or
+// until the oldest in-flight record times out. Newer records may still be acknowledged in the meantime, because
+// each partition has its own leader.
 func (w *writer) loop(ctx context.Context, in <-chan input) {
 	limit := timeout.Of(ctx, ackTimeout)
 	var waiting *sarama.ProducerMessage
@@ -153,7 +152,7 @@ func (w *writer) loop(ctx context.Context, in <-chan input) {
 		}
 		select {
 		case one, open := <-from:
-			n += 1 + further // the record's first line
+			n += 1 + further // n is the number of the record's first line
 			further = bytes.Count(one.text, []byte("\n"))
 			if open && w.Format.blank(one.text) && one.err == nil {
 				continue
@@ -186,14 +185,14 @@ func (w *writer) loop(ctx context.Context, in <-chan input) {
 					w.err = fmt.Errorf("%w; %s", w.err, unknownOutcome)
 				}
 				w.stop(&lateError{line: oldest.line, after: limit})
-				return // closing would go on trying
+				return // skip close, which would keep retrying
 			}
 		}
 	}
 	w.close()
 }
 
-// close ends the producer, which has nothing left to send, within its own limits.
+// close closes the idle producer, waiting at most closeTimeout.
 func (w *writer) close() {
 	w.producer.AsyncClose()
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
@@ -220,7 +219,7 @@ func (w *writer) stop(why error) {
 	}
 }
 
-// next returns the record of a line; nil ends the run.
+// next converts one input to a record. It returns nil if the run should stop.
 func (w *writer) next(one input, open bool, n int) *sarama.ProducerMessage {
 	if !open {
 		return nil
@@ -253,8 +252,8 @@ func (w *writer) next(one input, open bool, n int) *sarama.ProducerMessage {
 	return m
 }
 
-// partitioner chooses as Kafka's own producer does: the record's partition, or
-// its key's, or one after the other.
+// partitioner returns a partitioner that behaves like the Java producer's. It uses the record's explicit
+// partition, then the hash of its key, and round-robin for records without a key.
 func (w ProduceOptions) partitioner(topic string) sarama.Partitioner {
 	return &partitioner{roundRobin: sarama.NewRoundRobinPartitioner(topic)}
 }
@@ -277,5 +276,5 @@ func (p *partitioner) Partition(m *sarama.ProducerMessage, count int32) (int32, 
 	return murmur.Partition(key, int(count)), nil
 }
 
-// RequiresConsistency says that a record goes to its partition or nowhere.
+// RequiresConsistency returns true, so that a record is never redirected to another partition.
 func (p *partitioner) RequiresConsistency() bool { return true }

@@ -10,26 +10,25 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Format says how records are written as lines.
+// Format specifies how records are represented as lines.
 type Format struct {
-	// JSON writes and reads one JSON object a line, with all of a record; what is
-	// below is for text.
+	// JSON uses one JSON object per line, containing the entire record. The other fields apply only to the text
+	// format.
 	JSON bool
-	// Key has the key before the value, with Separator between; Headers the
-	// headers before both.
+	// Key puts the key and Separator before the value. Headers puts the headers before both.
 	Key, Headers bool
 	Separator    string
 }
 
-// line is a record as a line of JSON. A null key or value is null; one that is
-// no UTF-8 is in the field of base64. Fields are only ever added, to written too.
+// line is the JSON form of a record. A null key or value is encoded as null, and one that is not valid UTF-8
+// goes in the base64 field. Fields are only ever added, and must be added to inputRecord as well.
 type line struct {
 	Topic     string     `json:"topic,omitempty"`
 	Partition *int32     `json:"partition,omitempty"`
 	Offset    *int64     `json:"offset,omitempty"`
 	Time      *time.Time `json:"time,omitempty"`
-	// Timestamp is in milliseconds since 1970, where the year has no four digits: some producers
-	// write microseconds.
+	// Timestamp is the time in Unix milliseconds. It replaces Time if the year does not fit in four digits,
+	// which happens when a producer writes microseconds.
 	Timestamp *int64   `json:"timestamp,omitempty"`
 	Key       *string  `json:"key"`
 	KeyBytes  []byte   `json:"keyBase64,omitempty"`
@@ -44,7 +43,8 @@ type header struct {
 	ValBytes []byte  `json:"valueBase64,omitempty"`
 }
 
-// split returns bytes as text, or as base64 if they are no text; for null it returns neither.
+// textOrBytes returns b as a string if it is valid UTF-8, and otherwise as bytes to be base64-encoded. For nil,
+// it returns neither.
 func textOrBytes(b []byte) (*string, []byte) {
 	switch {
 	case b == nil:
@@ -56,13 +56,13 @@ func textOrBytes(b []byte) (*string, []byte) {
 	return nil, b
 }
 
-// Line writes a record as a line, with its newline.
+// Line formats a record as a line, including the trailing newline.
 func (f Format) Line(m *sarama.ConsumerMessage) ([]byte, error) {
 	if !f.JSON {
 		return f.text(m), nil
 	}
 	l := line{Topic: m.Topic, Partition: &m.Partition, Offset: &m.Offset}
-	if at := m.Timestamp.UTC(); at.Year() >= 0 && at.Year() <= 9999 { // else RFC 3339 has no form for it
+	if at := m.Timestamp.UTC(); at.Year() >= 0 && at.Year() <= 9999 { // RFC 3339 supports only four-digit years
 		l.Time = &at
 	} else {
 		l.Timestamp = new(at.UnixMilli())
@@ -81,7 +81,7 @@ func (f Format) Line(m *sarama.ConsumerMessage) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// null stands for a missing key or value, as in Kafka's own console consumer.
+// null represents a missing key or value, as in Kafka's console consumer.
 const null = "null"
 
 func (f Format) text(m *sarama.ConsumerMessage) []byte {
@@ -114,11 +114,11 @@ func orNull(b []byte) []byte {
 	return b
 }
 
-// anyPartition leaves the choice to the key.
+// anyPartition lets the partitioner choose the partition.
 const anyPartition = -1
 
-// blank says that a line holds no record and is no mistake: an empty one, as editors
-// leave them at the end. Text without keys has records without characters.
+// blank reports whether a line is empty and should be skipped, like the trailing lines that editors leave. In
+// the text format without keys, an empty line is a valid record with an empty value.
 func (f Format) blank(text []byte) bool {
 	if f.JSON {
 		text = bytes.TrimSpace(text)
@@ -126,7 +126,7 @@ func (f Format) blank(text []byte) bool {
 	return len(text) == 0 && (f.JSON || f.Key)
 }
 
-// Parse reads a line, without its newline, as a record to write.
+// Parse parses a line, without its newline, into a record to produce.
 func (f Format) Parse(text []byte) (*sarama.ProducerMessage, error) {
 	m := &sarama.ProducerMessage{Partition: anyPartition}
 	if f.JSON {
@@ -143,7 +143,7 @@ func (f Format) Parse(text []byte) (*sarama.ProducerMessage, error) {
 	return m, nil
 }
 
-// short returns the beginning of a text, for a message.
+// short truncates text for use in an error message.
 func short(text []byte) string {
 	const maxLen = 60
 	if len(text) > maxLen {

@@ -38,7 +38,7 @@ func TestFormat_Line(t *testing.T) {
 	}
 }
 
-// A producer that writes microseconds for milliseconds is in the year 58000.
+// A producer that writes microseconds instead of milliseconds creates timestamps in the year 58000.
 func TestFormat_OutOfRangeTimestamp(t *testing.T) {
 	f, odd := Format{JSON: true}, &sarama.ConsumerMessage{Topic: "t", Timestamp: time.UnixMilli(1795498246123000)}
 	text, err := f.Line(odd)
@@ -94,7 +94,7 @@ func TestParse_RejectsInvalidRecords(t *testing.T) {
 	}
 }
 
-// read returns the records of an input as the producer would write them.
+// read parses the input like the producer does and returns the records as strings.
 func read(t *testing.T, f Format, in string) (all []string) {
 	t.Helper()
 	for one := range f.lines(t.Context(), strings.NewReader(in)) {
@@ -155,7 +155,7 @@ func TestParse_CSVQuoting(t *testing.T) {
 		{"a line break in a cell", comma, "\"a\nb\",\"c\n\nd,e\"\n7,8\n", []string{"a\nb=c\n\nd,e", "7=8"}},
 		{"more cells", comma, `"Smith, Ann",5,"x"`, []string{`Smith, Ann=5,"x"`}},
 		{"a key in quotes before JSON", comma, `"Smith, Ann",{"a":"b","c":"d"}`, []string{`Smith, Ann={"a":"b","c":"d"}`}},
-		// What follows is no CSV, and taken as it is written.
+		// The remaining cases are not valid CSV and are taken literally.
 		{"JSON", comma, `42,{"a":"b","c":"d"}`, []string{`42={"a":"b","c":"d"}`}},
 		{"quotes in the middle", comma, `7,5" pipe, 3"`, []string{`7=5" pipe, 3"`}},
 		{"a quote without its end", comma, "7,\"a\n8,b\n", []string{`7="a`, "8=b"}},
@@ -169,7 +169,7 @@ func TestParse_CSVQuoting(t *testing.T) {
 	}
 }
 
-// What the consumer prints is written again as it was.
+// The consumer's output must round-trip through the producer unchanged.
 func TestFormat_RoundTripsSpecialCharacters(t *testing.T) {
 	texts := []string{"", "42", "Smith, Ann", `"42"`, `{"a":"b","c":"d"}`, `"`, `a"b`, `"a"b`, " x ", "a\nb", "a;b", "null", "<&>", "\u2028ü", "1.10"}
 	for name, f := range map[string]Format{

@@ -11,16 +11,16 @@ import (
 	"weir/provision/inventory"
 )
 
-// batches is the record format for which sizes are reported: that of Kafka 0.11 and later,
-// which needs a little more than the one before.
+// recordFormatVersion is the record format used to compute sizes. Version 2, used since Kafka 0.11, has
+// slightly more overhead than its predecessor.
 const recordFormatVersion = 2
 
-// declares says that the stack declares a topic.
+// declares reports whether the stack declares the topic.
 func declares(s *connect.Session, topic string) bool {
 	return slices.ContainsFunc(s.Cluster.Topics, func(t inventory.Topic) bool { return t.Name == topic })
 }
 
-// refused returns the reason why a record was not written, with its line.
+// refused returns the error for a record that was not written, including its line number.
 func (w *writer) refused(failed *sarama.ProducerError) error {
 	line := failed.Msg.Metadata.(*delivery).line
 	if errors.Is(failed.Err, sarama.ErrMessageSizeTooLarge) {
@@ -29,7 +29,7 @@ func (w *writer) refused(failed *sarama.ProducerError) error {
 	return fmt.Errorf("line %d: %w", line, failed.Err)
 }
 
-// tooLarge says what lets a topic take a record of so many bytes.
+// tooLarge returns the error for an oversized record, with a hint on raising the topic's limit.
 func (w *writer) tooLarge(line, size int) error {
 	const step = 1 << 20
 	need := (size/step + 1) * step

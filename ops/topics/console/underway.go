@@ -11,18 +11,17 @@ import (
 	"weir/provision/timeout"
 )
 
-// delivery is a record from the moment when the producer has it until a broker has acknowledged or
-// refused it.
+// delivery tracks a record from when it is handed to the producer until a broker acknowledges or rejects it.
 type delivery struct {
 	line, bytes int
 	since       time.Time
 	done        bool
 }
 
-// flight has the records under way. The zero value has none.
+// flight tracks the in-flight records. The zero value is empty and ready to use.
 type flight struct {
 	records, bytes int
-	order          []*delivery // the oldest first; those done are taken off when they are the oldest
+	order          []*delivery // oldest first; completed records are removed once they reach the front
 }
 
 func (f *flight) add(d *delivery, now time.Time) {
@@ -38,7 +37,7 @@ func (f *flight) end(d *delivery) {
 	}
 }
 
-// oldest returns the record that has waited longest, or nil.
+// oldest returns the oldest in-flight record, or nil.
 func (f *flight) oldest() *delivery {
 	if len(f.order) == 0 {
 		return nil
@@ -46,21 +45,21 @@ func (f *flight) oldest() *delivery {
 	return f.order[0]
 }
 
-// restart has all of them wait from now on.
+// restart resets the wait time of all in-flight records.
 func (f *flight) restart(now time.Time) {
 	for _, d := range f.order {
 		d.since = now
 	}
 }
 
-// unsure tells what became of records that were under way at the end.
+// unknownOutcome is appended to errors if records were still in flight at the end.
 const unknownOutcome = "records that were not acknowledged may or may not have been written"
 
-// lateError says that a record was not acknowledged in time.
+// lateError is returned when a record is not acknowledged in time.
 type lateError struct {
 	line  int
 	after time.Duration
-	// why has the cluster's own reason, where it told one.
+	// why is the cause, if the cluster metadata reveals one.
 	why string
 }
 
@@ -72,10 +71,10 @@ func (e *lateError) Error() string {
 	return text + "; " + unknownOutcome
 }
 
-// whyTimeout bounds the question why a topic takes no records.
+// diagnoseTimeout bounds the metadata request that looks for the cause of a timeout.
 const diagnoseTimeout = 5 * time.Second
 
-// whyLate returns why a topic may take no records.
+// diagnoseTopic returns a likely reason why a topic is not accepting records, or "" if it finds no cause.
 func diagnoseTopic(ctx context.Context, s *connect.Session, topic string) string {
 	ctx, cancel := timeout.Limit(ctx, diagnoseTimeout)
 	defer cancel()

@@ -10,8 +10,8 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// halfDead is a producer for two partitions, of which only one has a leader: every second record is
-// acknowledged.
+// halfDead simulates a producer for two partitions, only one of which has a leader. It acknowledges every other
+// record.
 type halfDead struct {
 	sarama.AsyncProducer
 	input  chan *sarama.ProducerMessage
@@ -82,7 +82,7 @@ func TestWriter_LimitsBytesInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, end := context.WithCancel(t.Context())
 		defer end()
-		p := &halfDead{input: make(chan *sarama.ProducerMessage, 1000)} // which takes all, and answers nothing
+		p := &halfDead{input: make(chan *sarama.ProducerMessage, 1000)} // accepts every record and acknowledges none
 		w := writer{ProduceOptions: ProduceOptions{Topic: "t"}, producer: p, limit: lineLimit}
 		w.loop(ctx, (Format{}).lines(ctx, strings.NewReader(strings.Repeat(strings.Repeat("x", 1<<20)+"\n", 100))))
 		if got := len(p.input); got != window>>20 {

@@ -11,20 +11,21 @@ import (
 	"weir/ops/topics/topic"
 )
 
-// told is a group as its coordinator describes it.
+// groupInfo is a group as described by its coordinator.
 type groupInfo struct {
 	state, protocol string
 	members         []reader
 }
 
-// reader is a member, and what it reads.
+// reader is a group member and its assigned partitions.
 type reader struct {
 	Member
 	reads []topic.Partition
 }
 
-// describe asks a coordinator for a group. Where its consumers follow the protocol of Kafka 4
-// (KIP-848), the old question is answered as for a group that does not exist.
+// describe fetches a group's description from its coordinator. For groups that use the Kafka 4 consumer
+// protocol (KIP-848), the classic DescribeGroups request responds as if the group did not exist, so describe
+// then falls back to ConsumerGroupDescribe.
 func describe(b *sarama.Broker, group string, version sarama.KafkaVersion) (groupInfo, error) {
 	info, err := describeClassic(b, group)
 	if err != nil || info.state != "Dead" || !version.IsAtLeast(sarama.V4_0_0_0) {

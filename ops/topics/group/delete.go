@@ -9,7 +9,8 @@ import (
 	"weir/ops/connect"
 )
 
-// Delete deletes the group with its offsets. Kafka itself refuses where a consumer has joined meanwhile.
+// Delete deletes the group and its committed offsets. Kafka rejects the request if a consumer has joined in the
+// meantime.
 func (d Description) Delete(ctx context.Context, s *connect.Session) error {
 	resp, err := connect.Query(ctx, s, d.coordinatorAddr, func(b *sarama.Broker) (*sarama.DeleteGroupsResponse, error) {
 		return b.DeleteGroups(&sarama.DeleteGroupsRequest{Groups: []string{d.Name}})

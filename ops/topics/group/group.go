@@ -1,8 +1,8 @@
-// Package group looks at consumer groups for an operator: their members, how far they have
-// read, and what a reset would change.
+// Package group inspects consumer groups: their members, their committed offsets and lag, and the effect of an
+// offset reset.
 //
-// It asks each group's coordinator, and the leader of each partition that the group reads. It
-// names brokers that do not answer, and returns the answers of the others.
+// It queries each group's coordinator and the leader of each partition that the group consumes. If some brokers
+// do not respond, it reports them and still returns the results from the others.
 package group
 
 import (
@@ -21,29 +21,29 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// ErrNoGroup says that no broker knows the group.
+// ErrNoGroup is returned when the group does not exist.
 var ErrNoGroup = errors.New("there is no such group")
 
-// List is a cluster's groups. Fields are only ever added.
+// List holds a cluster's groups. Its JSON form is stable: fields are only ever added.
 type List struct {
 	Groups   []Summary `json:"groups"`
 	Problems []string  `json:"problems,omitempty"`
 }
 
-// Summary is one group.
+// Summary is the list entry for one group.
 type Summary struct {
 	Name string `json:"name"`
-	// State is Kafka's word: Empty, Stable, PreparingRebalance and so on.
+	// State is the group state as reported by Kafka, such as Empty, Stable or PreparingRebalance.
 	State string `json:"state"`
-	// Type is Kafka's word: "classic", "consumer", "share" or "streams".
+	// Type is the group type as reported by Kafka: "classic", "consumer", "share" or "streams".
 	Type        string `json:"type,omitempty"`
 	Coordinator int32  `json:"coordinator"`
 }
 
-// listVersion tells the states of groups too (KIP-518), and their types (KIP-848, 3.8).
+// listVersion is the ListGroups version that includes group states (KIP-518) and types (KIP-848, Kafka 3.8).
 const listVersion = 5
 
-// Look lists the groups of all brokers, sorted.
+// ListAll lists the groups of all brokers, sorted by name.
 func ListAll(ctx context.Context, s *connect.Session) (List, error) {
 	view, err := s.View(ctx)
 	if err != nil {
@@ -69,22 +69,22 @@ func ListAll(ctx context.Context, s *connect.Session) (List, error) {
 	return list, nil
 }
 
-// Description is all about one group. Fields are only ever added.
+// Description describes one group in detail. Its JSON form is stable: fields are only ever added.
 type Description struct {
 	Name  string `json:"name"`
 	State string `json:"state"`
-	// Type is "share" or "streams" where it is no consumer group.
+	// Type is "share" or "streams". It is omitted for consumer groups.
 	Type        string `json:"type,omitempty"`
 	Protocol    string `json:"protocol,omitempty"`
 	Coordinator int32  `json:"coordinator"`
-	// Lag is that of all partitions together, as far as it is known.
+	// Lag is the total lag over all partitions whose lag is known.
 	Lag        int64       `json:"lag"`
 	Members    []Member    `json:"members"`
 	Partitions []Partition `json:"partitions"`
 	Problems   []string    `json:"problems,omitempty"`
 
 	view            cluster.View
-	coordinatorAddr string // the coordinator's address
+	coordinatorAddr string // address of the coordinator
 }
 
 // Member is one consumer of a group.
@@ -95,24 +95,24 @@ type Member struct {
 	Assigned int    `json:"assigned"`
 }
 
-// Partition says how far a group has read one partition. Unknown numbers are -1.
+// Partition holds a group's offset and lag for one partition. Unknown values are -1.
 type Partition struct {
 	Topic     string `json:"topic"`
 	ID        int32  `json:"id"`
 	Committed int64  `json:"committed"`
 	Latest    int64  `json:"latest"`
 	Lag       int64  `json:"lag"`
-	// Member is the client that reads it.
+	// Member is the client ID of the consumer to which the partition is assigned.
 	Member string `json:"member,omitempty"`
 	Error  string `json:"error,omitempty"`
 }
 
-// Live says that consumers are in the group, or about to be.
+// Live reports whether the group has members or is about to get some.
 func (d Description) Live() bool {
 	return len(d.Members) > 0 || d.State != "Empty" && d.State != "Dead"
 }
 
-// Describe looks at one group; where there is none the error is ErrNoGroup.
+// Describe describes one group. It returns ErrNoGroup if the group does not exist.
 func Describe(ctx context.Context, s *connect.Session, name string) (Description, error) {
 	view, err := s.View(ctx)
 	if err != nil {
@@ -140,14 +140,15 @@ func Describe(ctx context.Context, s *connect.Session, name string) (Description
 	return d, nil
 }
 
-// answer holds what a coordinator says of a group; kind is its type unless it is a consumer group.
+// response holds a group's description and offsets, as returned by its coordinator. kind is the group type, or
+// empty for a consumer group.
 type response struct {
 	groupInfo
 	kind    string
 	offsets map[topic.Partition]position
 }
 
-// ask asks a coordinator for a group of any type.
+// queryCoordinator fetches a group of any type from its coordinator.
 func queryCoordinator(ctx context.Context, s *connect.Session, address, name string) (response, error) {
 	a, err := connect.Query(ctx, s, address, func(b *sarama.Broker) (a response, err error) {
 		if a.groupInfo, err = describe(b, name, s.Config().Version); err != nil {
@@ -191,7 +192,7 @@ func findCoordinator(b *sarama.Broker, group string) (*sarama.Broker, error) {
 }
 
 func committedOf(b *sarama.Broker, group string) (map[topic.Partition]position, error) {
-	// The request of that version asks for one group, and all of its partitions.
+	// This request version fetches the offsets of all partitions for a single group.
 	response, err := b.FetchOffset(sarama.NewOffsetFetchRequest(sarama.V2_5_0_0, group, nil))
 	if err == nil && response.Err != sarama.ErrNoError {
 		err = response.Err
@@ -211,7 +212,7 @@ func committedOf(b *sarama.Broker, group string) (map[topic.Partition]position, 
 	return all, nil
 }
 
-// addMembers returns the client that reads each partition.
+// addMembers adds the members to d and returns the client ID assigned to each partition.
 func (d *Description) addMembers(members []reader) map[topic.Partition]string {
 	readers := map[topic.Partition]string{}
 	for _, m := range members {
@@ -223,8 +224,8 @@ func (d *Description) addMembers(members []reader) map[topic.Partition]string {
 	return readers
 }
 
-// lag counts the records that a group has yet to read, of those that are there; -1 where it has
-// committed nothing. An offset beyond the end is told, as consumers do not go on from there.
+// lag returns the number of retained records that a group has yet to consume, or -1 if it has no committed
+// offset. It reports an offset beyond the end as a problem, because consumers cannot resume from it.
 func lag(of position, earliest, end int64) (n int64, problem string) {
 	switch {
 	case of.start < 0:
@@ -248,7 +249,7 @@ func (d *Description) addPartitions(ctx context.Context, s *connect.Session, off
 		return ok
 	})
 	latest, failed := topic.Offsets(ctx, s, d.view, read, topic.Latest)
-	earliest, _ := topic.Offsets(ctx, s, d.view, read, topic.Earliest) // where it is not known, all count
+	earliest, _ := topic.Offsets(ctx, s, d.view, read, topic.Earliest) // an unknown start offset is treated as 0
 	d.Partitions = []Partition{}
 	for at, offset := range offsets {
 		p := Partition{Topic: at.Topic, ID: at.ID, Committed: offset.start, Latest: -1, Lag: -1, Member: readers[at]}

@@ -7,8 +7,8 @@ import (
 	"weir/ops/connect"
 )
 
-// LookAtLag describes groups, all where none is named. Problems are what could
-// not be told of them; a group that is named and not there is an error.
+// DescribeLag describes the named groups, or all groups if names is empty. problems lists the details that
+// could not be fetched. It returns an error if a named group does not exist.
 func DescribeLag(ctx context.Context, s *connect.Session, names []string) (all []Description, problems []string, err error) {
 	named := len(names) > 0
 	if !named {
@@ -52,6 +52,6 @@ func DescribeLag(ctx context.Context, s *connect.Session, names []string) (all [
 	return all, problems, nil
 }
 
-// atOnce limits the groups that are asked about at the same time: each takes a connection to
-// several brokers.
+// maxConcurrent limits how many groups are described concurrently, because each needs connections to several
+// brokers.
 const maxConcurrent = 8

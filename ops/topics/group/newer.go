@@ -12,15 +12,15 @@ import (
 	"weir/ops/topics/topic"
 )
 
-// The types of groups that are no consumer groups, as Kafka names them.
+// Kafka's names for the group types other than consumer groups.
 const (
-	// Share groups have several consumers read one partition (KIP-932).
+	// Share groups let several consumers read the same partition (KIP-932).
 	Share = "share"
-	// Streams groups are those of Kafka Streams since its own protocol (KIP-1071).
+	// Streams groups use the dedicated Kafka Streams rebalance protocol (KIP-1071).
 	Streams = "streams"
 )
 
-// typeOf returns the type of a group, as its coordinator lists it; empty where there is no such group.
+// typeOf returns a group's type as listed by its coordinator, or "" if the group does not exist.
 func typeOf(b *sarama.Broker, name string) (string, error) {
 	resp, err := b.ListGroups(&sarama.ListGroupsRequest{Version: listVersion})
 	if err == nil && resp.Err != sarama.ErrNoError {
@@ -32,7 +32,7 @@ func typeOf(b *sarama.Broker, name string) (string, error) {
 	return strings.ToLower(resp.GroupsData[name].GroupType), nil
 }
 
-// describeShare asks a coordinator for a share group, and returns its offsets by partition.
+// describeShare fetches a share group's description and per-partition offsets from its coordinator.
 func describeShare(ctx context.Context, s *connect.Session, address, name string) (groupInfo, map[topic.Partition]position, error) {
 	request := kmsg.NewPtrShareGroupDescribeRequest()
 	request.Version, request.GroupIDs = 1, []string{name}
@@ -59,14 +59,14 @@ func describeShare(ctx context.Context, s *connect.Session, address, name string
 	return info, offsets, err
 }
 
-// shared holds the progress of a group in one partition: it has read all records before start. lag is -1
-// where the broker does not count it.
+// position is a group's progress in one partition. All records before start have been consumed. lag is -1 if
+// the broker does not compute it.
 type position struct{ start, lag int64 }
 
 func shareOffsets(ctx context.Context, s *connect.Session, address, name string) (map[topic.Partition]position, error) {
 	request := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
 	request.Groups = []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: name}}
-	request.Version = 1 // which counts the lag (KIP-1226)
+	request.Version = 1 // version 1 includes the lag (KIP-1226)
 	resp, err := s.Exchange(ctx, address, request)
 	if err != nil {
 		request.Version = 0
@@ -96,8 +96,8 @@ func shareOffsets(ctx context.Context, s *connect.Session, address, name string)
 	return all, nil
 }
 
-// describeStreams asks a coordinator for a streams group. Its offsets are committed like those of
-// consumers; which tasks read a partition is not told by partition.
+// describeStreams fetches a streams group's description from its coordinator. Streams groups commit offsets
+// like consumer groups, but the response does not map tasks to individual partitions.
 func describeStreams(ctx context.Context, s *connect.Session, address, name string) (groupInfo, error) {
 	request := kmsg.NewPtrStreamsGroupDescribeRequest()
 	request.Version, request.Groups = 0, []string{name}

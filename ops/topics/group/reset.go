@@ -14,17 +14,17 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Target says where a group continues to read: exactly one field is set.
+// Target specifies the position to reset a group to. Exactly one field must be set.
 type Target struct {
 	Earliest, Latest bool
-	// Offset is one offset for all partitions; Shift moves each by so many.
+	// Offset sets all partitions to the same offset. Shift moves each partition's offset by the given amount.
 	Offset *int64
 	Shift  *int64
-	// Time goes to the first record of that time or later.
+	// Time selects the first record at or after the given time.
 	Time *time.Time
 }
 
-// Validate says what is wrong with a target.
+// Validate returns an error if the target is invalid.
 func (t Target) Validate() error {
 	n := 0
 	for _, set := range []bool{t.Earliest, t.Latest, t.Offset != nil, t.Shift != nil, t.Time != nil} {
@@ -41,22 +41,21 @@ func (t Target) Validate() error {
 	return nil
 }
 
-// Move says how a reset changes one partition.
+// Move describes how a reset changes the offset of one partition.
 type Move struct {
 	Topic string `json:"topic"`
 	ID    int32  `json:"id"`
-	// Old is -1 where nothing was committed.
+	// Old is the previously committed offset, or -1 if the group had not committed one.
 	Old int64 `json:"old"`
 	New int64 `json:"new"`
-	// Note says why the new offset is not the one that was asked for.
+	// Note explains why the new offset differs from the requested one.
 	Note string `json:"note,omitempty"`
 }
 
-// bounds holds the range of offsets that can be read of a partition; at is the offset for a
-// time, or -1.
+// bounds holds a partition's readable offset range. at is the offset for the target time, or -1.
 type bounds struct{ earliest, latest, at int64 }
 
-// to says where to a partition goes; old is -1 where nothing was committed.
+// to returns the new offset for a partition. old is the committed offset, or -1 if nothing was committed.
 func (t Target) to(old int64, b bounds) (offset int64, note string, err error) {
 	switch {
 	case t.Earliest:
@@ -80,8 +79,8 @@ func (t Target) to(old int64, b bounds) (offset int64, note string, err error) {
 	return offset, "", nil
 }
 
-// Plan says what a reset would do, to all that the group has committed, or to
-// topics. It fails as a whole where one partition does not tell its offsets.
+// Plan returns the moves that a reset would make, for the given topics or, by default, for every partition with
+// a committed offset. It fails if the offsets of any partition cannot be fetched.
 func (d Description) Plan(ctx context.Context, s *connect.Session, t Target, topics []string) ([]Move, error) {
 	old := map[topic.Partition]int64{}
 	for _, p := range d.Partitions {
@@ -127,8 +126,7 @@ func (d Description) Plan(ctx context.Context, s *connect.Session, t Target, top
 	return moves, nil
 }
 
-// Reset commits the moves. Kafka itself refuses where a consumer has joined
-// meanwhile.
+// Reset commits the new offsets. Kafka rejects the commit if a consumer has joined in the meantime.
 func (d Description) Reset(ctx context.Context, s *connect.Session, moves []Move) error {
 	request := sarama.NewOffsetCommitRequest(s.Config(), d.Name)
 	for _, m := range moves {
@@ -155,5 +153,5 @@ func (d Description) Reset(ctx context.Context, s *connect.Session, moves []Move
 	return errors.Join(errs...)
 }
 
-// noEpoch says that the epoch of the record before is not known.
+// noEpoch means that the leader epoch of the preceding record is unknown.
 const noEpoch = -1

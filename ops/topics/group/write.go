@@ -11,7 +11,7 @@ import (
 	"weir/ops/ui/table"
 )
 
-// WriteList writes groups for people.
+// WriteList writes groups as a table.
 func WriteList(w io.Writer, list List, style table.Style) error {
 	if len(list.Groups) == 0 {
 		_, err := fmt.Fprintln(w, "no group")
@@ -26,7 +26,7 @@ func WriteList(w io.Writer, list List, style table.Style) error {
 	return err
 }
 
-// Write writes one group for people: its members, then how far it has read.
+// Write writes a group's members, followed by its offsets and lag, as human-readable text.
 func Write(w io.Writer, d Description, style table.Style) error {
 	fmt.Fprintf(w, "%s %s: %s, %s, coordinator broker %d, lag %d\n", strings.TrimSpace(d.Type+" group"), table.Clean(d.Name), table.Clean(d.State),
 		table.Count(len(d.Members), "member"), d.Coordinator, d.Lag)
@@ -48,8 +48,8 @@ func Write(w io.Writer, d Description, style table.Style) error {
 	return WriteLag(w, []Description{d}, style)
 }
 
-// WriteLag writes how far groups have read, those with the largest lag first. A group that
-// reads several partitions has their sum above them.
+// WriteLag writes the offsets and lag of groups, with the largest lag first. A group with several partitions
+// also gets a row with its total.
 func WriteLag(w io.Writer, all []Description, style table.Style) error {
 	t := table.Table{Style: style}
 	t.Head("GROUP", "PARTITION", "COMMITTED", "END", "LAG", "READ BY")
@@ -76,7 +76,7 @@ func WriteLag(w io.Writer, all []Description, style table.Style) error {
 	return err
 }
 
-// furthest sorts partitions with unknown lag first, then those with the largest lag.
+// byLag orders partitions with unknown lag first, and the rest by descending lag.
 func byLag(a, b Partition) int {
 	if (a.Error == "") != (b.Error == "") {
 		return cmp.Compare(b.Error, a.Error)
@@ -84,7 +84,7 @@ func byLag(a, b Partition) int {
 	return cmp.Compare(b.Lag, a.Lag)
 }
 
-// WriteMoves writes what a reset changes.
+// WriteMoves writes the offset changes of a reset as a table.
 func WriteMoves(w io.Writer, moves []Move, style table.Style) error {
 	t := table.Table{Style: style}
 	t.Head("PARTITION", "OLD", "NEW", "READS AGAIN", "SKIPS")
@@ -106,7 +106,7 @@ func WriteMoves(w io.Writer, moves []Move, style table.Style) error {
 	return err
 }
 
-// end returns the end offset of a partition with an error, where it is known.
+// end formats the end offset of a partition that has an error, or returns "-" if it is unknown.
 func end(p Partition) string {
 	if p.Latest <= 0 {
 		return "-"

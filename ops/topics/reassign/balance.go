@@ -13,7 +13,7 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// DiskMove takes a replica to another disk of its broker.
+// DiskMove moves a replica to another log directory on the same broker.
 type DiskMove struct {
 	Broker int32  `json:"broker"`
 	Topic  string `json:"topic"`
@@ -27,11 +27,11 @@ func (m DiskMove) String() string { return fmt.Sprintf("%s-%d of broker %d", m.T
 
 func (m DiskMove) partition() topic.Partition { return topic.Partition{Topic: m.Topic, ID: m.ID} }
 
-// tolerance is the part of a disk's mean share by which two disks may differ: to move more
-// would copy much for little.
+// tolerance allows two disks to differ by up to 1/tolerance of the mean usage. Balancing further would copy a
+// lot of data for little gain.
 const tolerance = 10
 
-// Balance plans moves after which the disks of each broker hold about as much.
+// Balance plans the moves that even out the usage of each broker's log directories.
 func Balance(disks map[int32]topic.Disk) []DiskMove {
 	var all []DiskMove
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
@@ -40,8 +40,8 @@ func Balance(disks map[int32]topic.Disk) []DiskMove {
 	return all
 }
 
-// Empty plans moves that take all replicas from disks, each to the disk of its broker that holds
-// the least.
+// Empty plans the moves that drain the given log directories. Each replica goes to the least used remaining
+// directory on its broker.
 func Empty(disks map[int32]topic.Disk, paths []string) ([]DiskMove, error) {
 	var all []DiskMove
 	known := map[string]bool{}
@@ -81,12 +81,11 @@ func empty(id int32, d topic.Disk, draining []string) (moves []DiskMove, err err
 	return s.moves(id, d), nil
 }
 
-// shares tracks what the disks of a broker would hold while a plan is made.
+// diskPlan tracks the usage of a broker's log directories during planning.
 type diskPlan struct {
 	// dirs are the log directories that accept replicas.
 	dirs []string
-	// held and room are the bytes in use and free by disk; -1 if the broker does not report
-	// them.
+	// used and free hold the bytes per log directory. free is -1 if the broker does not report it.
 	used, free map[string]int64
 	total      int64
 	replicas   []topic.Partition
@@ -108,7 +107,7 @@ func newDiskPlan(d topic.Disk) diskPlan {
 	for _, p := range s.replicas {
 		r := d.Partitions[p]
 		if strings.HasPrefix(p.Topic, cluster.ReceiptPrefix) {
-			continue // it goes with the change that made it
+			continue // a temporary canary topic, which is deleted after its change
 		}
 		if _, usable := s.used[r.Dir]; usable {
 			s.used[r.Dir] += r.Bytes
@@ -132,7 +131,7 @@ func (s diskPlan) move(p topic.Partition, bytes int64, to string) {
 	s.at[p] = to
 }
 
-// moves returns the replicas that the plan puts on another disk.
+// moves returns a move for each replica whose planned directory differs from its current one.
 func (s diskPlan) moves(id int32, d topic.Disk) (moves []DiskMove) {
 	for _, p := range s.replicas {
 		if r := d.Partitions[p]; s.at[p] != "" && s.at[p] != r.Dir {
@@ -142,8 +141,8 @@ func (s diskPlan) moves(id int32, d topic.Disk) (moves []DiskMove) {
 	return moves
 }
 
-// balance takes from the fullest disk to the emptiest what brings them nearest to each other,
-// until they are near enough. Each step makes the largest difference smaller, so it ends.
+// balance repeatedly moves the replica that best closes the gap between the fullest and the emptiest disk,
+// until the gap is within tolerance. It terminates because every step reduces the largest gap.
 func balance(id int32, d topic.Disk) []DiskMove {
 	s := newDiskPlan(d)
 	for len(s.dirs) > 1 {

@@ -10,7 +10,7 @@ import (
 	"weir/ops/topics/topic"
 )
 
-// keeping returns a broker with these disks, each with replicas of that many bytes.
+// brokerWithDisks returns a broker with one disk per argument, each holding replicas of the given sizes.
 func brokerWithDisks(disks ...[]int64) topic.Disk {
 	d := topic.Disk{Partitions: map[topic.Partition]topic.Replica{}}
 	for i, sizes := range disks {
@@ -83,7 +83,7 @@ func TestEmpty_DrainsDisk(t *testing.T) {
 	}
 }
 
-// Whatever brokers keep, nothing is lost or moved twice, and no disk gets more than the fullest had.
+// For any input, no replica is lost or moved twice, and no disk ends up fuller than the fullest one was.
 func TestBalance_NeverIncreasesImbalance(t *testing.T) {
 	for seed := range uint64(300) {
 		r := rand.New(rand.NewPCG(seed, 0))

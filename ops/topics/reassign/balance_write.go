@@ -11,15 +11,16 @@ import (
 	"weir/ops/ui/table"
 )
 
-// DiskDocument is a plan for disks as programs get it. Fields are only ever added.
+// DiskDocument is the structured output of a disk balancing plan. Its JSON form is stable: fields are only ever
+// added.
 type DiskDocument struct {
 	Moves []DiskMove `json:"moves"`
 	Disks []DiskLoad `json:"disks"`
-	// Bytes are to be copied.
+	// Bytes is the total number of bytes to copy.
 	Bytes int64 `json:"bytes"`
 }
 
-// DiskLoad is the number of bytes on a disk before and after.
+// DiskLoad holds the usage of a log directory in bytes, before and after the moves.
 type DiskLoad struct {
 	Broker int32  `json:"broker"`
 	Path   string `json:"path"`
@@ -27,7 +28,7 @@ type DiskLoad struct {
 	After  int64  `json:"after"`
 }
 
-// ShowDisks returns a plan with its result for each disk.
+// ShowDisks returns the document for a plan, including the resulting usage of each disk.
 func ShowDisks(disks map[int32]topic.Disk, moves []DiskMove) DiskDocument {
 	d := DiskDocument{Moves: append([]DiskMove{}, moves...), Disks: []DiskLoad{}}
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
@@ -56,7 +57,7 @@ func ShowDisks(disks map[int32]topic.Disk, moves []DiskMove) DiskDocument {
 	return d
 }
 
-// WriteDisks writes a plan for disks for people.
+// WriteDisks writes a disk balancing plan as tables.
 func WriteDisks(w io.Writer, d DiskDocument, style table.Style) error {
 	t := table.Table{Style: style}
 	t.Head("BROKER", "PARTITION", "SIZE", "DISK", "WILL BE")

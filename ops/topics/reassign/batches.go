@@ -7,15 +7,16 @@ import (
 )
 
 const (
-	// SmallBatch limits the bytes that a batch may copy and still get more partitions: a few seconds'
-	// work, as long as a batch takes that copies nothing.
+	// SmallBatch is the number of bytes up to which a batch may grow beyond its normal partition count. Copying
+	// that much takes a few seconds, about the same as the fixed overhead of a batch.
 	SmallBatch = 256 << 20
-	// mostAtOnce bounds a batch of small partitions: each of them costs the controller some writes.
+	// maxBatchSize caps a batch of small partitions, because each partition costs the controller several
+	// writes.
 	maxBatchSize = 100
 )
 
-// batches divides moves into batches of least moves each, and of more while those copy no more than
-// small bytes; 0 allows no more.
+// batches splits moves into batches of minSize moves. A batch grows beyond that as long as it copies at most
+// small bytes. If small is 0, batches do not grow.
 func batches[M any](moves []M, minSize int, small int64, size func(M) int64) (all [][]M) {
 	var bytes int64
 	for _, m := range moves {
@@ -30,7 +31,8 @@ func batches[M any](moves []M, minSize int, small int64, size func(M) int64) (al
 	return all
 }
 
-// sizes returns how many bytes each move copies. What no broker tells counts as a batch of its own.
+// sizes returns a function that estimates the bytes that a move copies. A move of unknown size counts as a full
+// batch.
 func (r Run) sizes(ctx context.Context) func(Move) int64 {
 	unknown := func(Move) int64 { return r.Small }
 	if r.Small == 0 {
@@ -55,7 +57,7 @@ func (r Run) sizes(ctx context.Context) func(Move) int64 {
 	}
 }
 
-// diskSizes is like sizes, for moves between the disks of a broker.
+// diskSizes is like sizes, but for moves between the log directories of a broker.
 func (r Run) diskSizes(ctx context.Context) func(DiskMove) int64 {
 	disks, err := Disks(ctx, r.Session)
 	return func(m DiskMove) int64 {

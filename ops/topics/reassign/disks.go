@@ -18,8 +18,8 @@ import (
 	"weir/provision/timeout"
 )
 
-// DoDisks moves replicas between the disks of their brokers, batch by batch. Where ctx ends,
-// what is being copied stays where it is; what was moved stays, too.
+// DoDisks moves replicas between log directories, one batch at a time. If ctx is canceled, replicas that are
+// still being copied stay in their old directories, and completed moves are kept.
 func (r Run) DoDisks(ctx context.Context, moves []DiskMove) error {
 	began := time.Now()
 	batches, done := batches(moves, r.Batch, r.Small, r.diskSizes(ctx)), 0
@@ -37,7 +37,8 @@ func (r Run) DoDisks(ctx context.Context, moves []DiskMove) error {
 	return nil
 }
 
-// disks throttles, copies, waits, and takes the throttles away however that ends.
+// moveDiskBatch sets the throttles, starts the moves and waits for them. It removes the throttles regardless of
+// the outcome.
 func (r Run) moveDiskBatch(ctx context.Context, name string, moves []DiskMove) error {
 	var record Record
 	for _, m := range moves {
@@ -65,7 +66,7 @@ func (r Run) moveDiskBatch(ctx context.Context, name string, moves []DiskMove) e
 	}, func() error { return r.stopCopying(ctx, moves) })
 }
 
-// stopCopying leaves the replicas that are still being copied where they are.
+// stopCopying cancels the moves that are still in progress, leaving those replicas in their old directories.
 func (r Run) stopCopying(ctx context.Context, moves []DiskMove) error {
 	return rollout.Wait(context.WithoutCancel(ctx), timeout.Of(ctx, settleTimeout), func(ctx context.Context) error {
 		disks, err := Disks(ctx, r.Session)
@@ -86,8 +87,8 @@ func (r Run) stopCopying(ctx context.Context, moves []DiskMove) error {
 	}, nil)
 }
 
-// Disks returns the replicas and log directories of all brokers. It is an error if one does not
-// answer.
+// Disks returns the replicas and log directories of all brokers. It returns an error if any broker does not
+// respond.
 func Disks(ctx context.Context, s *connect.Session) (map[int32]topic.Disk, error) {
 	view, err := s.View(ctx)
 	if err != nil {
@@ -97,7 +98,7 @@ func Disks(ctx context.Context, s *connect.Session) (map[int32]topic.Disk, error
 	return disks, errors.Join(slices.Collect(maps.Values(failed))...)
 }
 
-// send tells each broker where its replicas are to be.
+// send tells each broker which log directory to move its replicas to.
 func (r Run) send(ctx context.Context, moves []DiskMove, dir func(DiskMove) string) error {
 	places := map[int32][]broker.Place{}
 	for _, m := range moves {

@@ -14,13 +14,13 @@ import (
 	"weir/provision/remote"
 )
 
-// oneBroker returns a session with a broker that gives these answers, and what it was asked.
+// oneBroker returns a session and the mock broker behind it, which serves the given responses.
 func oneBroker(t *testing.T, responses map[string]sarama.MockResponse) (*connect.Session, *sarama.MockBroker) {
 	t.Helper()
 	server := sarama.NewMockBroker(t, 1)
 	t.Cleanup(server.Close)
 	var keys []sarama.ApiVersionsResponseKey
-	for key, newest := range map[int16]int16{3: 7, 32: 2, 35: 1, 44: 0, 45: 0, 46: 0} { // metadata, settings, moves
+	for key, newest := range map[int16]int16{3: 7, 32: 2, 35: 1, 44: 0, 45: 0, 46: 0} { // Metadata, config and reassignment APIs
 		keys = append(keys, sarama.ApiVersionsResponseKey{ApiKey: key, MaxVersion: newest})
 	}
 	responses["ApiVersionsRequest"] = sarama.NewMockApiVersionsResponse(t).SetApiKeys(keys)
@@ -43,7 +43,7 @@ func oneBroker(t *testing.T, responses map[string]sarama.MockResponse) (*connect
 	return s, server
 }
 
-// asked counts the requests of one type.
+// countRequests returns the number of requests of type T that the broker received.
 func countRequests[T any](b *sarama.MockBroker) int {
 	return len(slices.DeleteFunc(b.History(), func(r sarama.RequestResponse) bool {
 		_, is := any(r.Request).(T)
@@ -51,8 +51,8 @@ func countRequests[T any](b *sarama.MockBroker) int {
 	}))
 }
 
-// A broker that learns of its settings late neither keeps a run's throttle nor has the
-// next batch take it for another's.
+// If a broker reports config changes late, the throttle must still be removed, and the next batch must not
+// mistake it for another tool's.
 func TestThrottles_ToleratePropagationDelay(t *testing.T) {
 	throttle := Throttle{Broker: 1, Name: broker.LeaderRate, Value: "1000"}
 	none := &sarama.DescribeConfigsResponse{Version: 2, Resources: []*sarama.ResourceResponse{{Type: sarama.BrokerResource, Name: "1"}}}
@@ -61,7 +61,8 @@ func TestThrottles_ToleratePropagationDelay(t *testing.T) {
 		Configs: []*sarama.ConfigEntry{{Name: throttle.Name, Value: throttle.Value, Source: sarama.SourceDynamicBroker}},
 	}}}
 	s, server := oneBroker(t, map[string]sarama.MockResponse{
-		// As it was before it was set, twice; as it is; as before it was removed, twice.
+		// Two stale responses after the throttle is set, then current ones, then two stale ones after it is
+		// removed.
 		"DescribeConfigsRequest":         sarama.NewMockSequence(none, none, made, made, made, made, none),
 		"IncrementalAlterConfigsRequest": sarama.NewMockIncrementalAlterConfigsResponse(t),
 	})
@@ -80,12 +81,12 @@ func TestThrottles_ToleratePropagationDelay(t *testing.T) {
 	}
 }
 
-// What a busy cluster does not answer at once is asked again before the next batch.
+// If a busy cluster fails a metadata request before a batch, the request is retried.
 func TestView_RetriesFailedRequests(t *testing.T) {
 	responses := map[string]sarama.MockResponse{}
 	s, server := oneBroker(t, responses)
 	valid := responses["MetadataRequest"]
-	malformed := sarama.NewMockWrapper(&sarama.HeartbeatResponse{}) // too short for an answer
+	malformed := sarama.NewMockWrapper(&sarama.HeartbeatResponse{}) // too short to decode as a metadata response
 	responses["MetadataRequest"] = sarama.NewMockSequence(malformed, malformed, valid)
 	server.SetHandlerByMap(responses)
 	view, err := (Run{Session: s}).view(t.Context())
@@ -94,7 +95,7 @@ func TestView_RetriesFailedRequests(t *testing.T) {
 	}
 }
 
-// A controller that needs longer for a batch than a request waits has begun it.
+// A controller may start a batch even though the request timed out.
 func TestBegin_DoesNotResubmitAfterTimeout(t *testing.T) {
 	under := &sarama.ListPartitionReassignmentsResponse{}
 	under.AddBlock("t", 0, []int32{1, 2}, []int32{2}, []int32{1})

@@ -7,37 +7,38 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// layout holds the placement of replicas while a plan is made.
+// layout holds the replica placement during planning.
 type layout struct {
 	targets         []int32
-	racks           map[int32]string // none where brokers have none
+	racks           map[int32]string // empty if the brokers have no racks
 	parts           []*part
-	topics          []*topicLayout // the same parts
+	topics          []*topicLayout // the same partitions, grouped by topic
 	of              map[string]*topicLayout
 	replicas, leads tally
 }
 
-// ofTopic has the partitions of one topic.
+// topicLayout holds the partitions of one topic.
 type topicLayout struct {
 	name  string
 	parts []*part
-	// stuck has the brokers between which none of them can move a replica: looking again takes most of a plan's time.
+	// stuck caches the broker pairs between which no replica of this topic can move. Rechecking them would
+	// dominate the planning time.
 	stuck map[pair]bool
 }
 
-// pair has two brokers.
+// pair is a source and a target broker.
 type pair struct{ from, to int32 }
 
-// part is one partition.
+// part is a partition with its current and planned replicas.
 type part struct {
 	cluster.Partition
 	from, to []int32
-	// want is the number of replicas that it is to have.
+	// want is the target replication factor.
 	want int
 }
 
-// tally counts by broker: of each topic, and of all together. What one topic takes of
-// its brokers should be even, whatever others take.
+// tally holds per-broker counts, both by topic and in total. Each topic should be spread evenly on its own,
+// regardless of other topics.
 type tally struct {
 	all map[int32]int
 	of  map[string]map[int32]int
@@ -53,7 +54,7 @@ func (t tally) add(topic string, id int32, n int) {
 	t.all[id] += n
 }
 
-// compare puts the broker that has less of a topic first, then the one that has less.
+// compare orders brokers by their count for the topic, and then by their total count.
 func (t tally) compare(topic string, a, b int32) int {
 	return cmp.Or(cmp.Compare(t.of[topic][a], t.of[topic][b]), cmp.Compare(t.all[a], t.all[b]))
 }
@@ -87,7 +88,7 @@ func (l *layout) moves() (moves []Move) {
 	return moves
 }
 
-// place brings a partition to its number of replicas.
+// place adds or removes replicas until a partition has its target replication factor.
 func (l *layout) place(p *part) {
 	for len(p.to) > p.want {
 		l.drop(p)
@@ -100,7 +101,7 @@ func (l *layout) place(p *part) {
 	if p.to[0] == p.from[0] {
 		return
 	}
-	// The preferred leader goes: another takes its place, one in sync where there is.
+	// The preferred leader is being removed. Choose a new one, from the ISR if possible.
 	inSync := func(id int32) bool { return slices.Contains(p.to, id) && slices.Contains(p.ISR, id) }
 	if !slices.ContainsFunc(p.to, inSync) {
 		inSync = func(id int32) bool { return slices.Contains(p.to, id) }
@@ -108,8 +109,8 @@ func (l *layout) place(p *part) {
 	l.lead(p, l.leastLoaded(l.leads, p.Topic, inSync))
 }
 
-// fresh returns the broker for one more replica: one in the rack with the fewest replicas of
-// the partition.
+// nextBroker returns the broker for an additional replica, from a rack that has the fewest replicas of the
+// partition.
 func (l *layout) nextBroker(p *part) int32 {
 	crowd := len(p.to)
 	free := func(id int32) bool { return !slices.Contains(p.to, id) }
@@ -121,7 +122,7 @@ func (l *layout) nextBroker(p *part) int32 {
 	return l.leastLoaded(l.replicas, p.Topic, func(id int32) bool { return free(id) && l.rackPeers(p, id) == crowd })
 }
 
-// crowd returns the number of a partition's other replicas in the same rack as a broker.
+// rackPeers returns how many of a partition's other replicas are in the same rack as broker id.
 func (l *layout) rackPeers(p *part, id int32) (n int) {
 	for _, other := range p.to {
 		if other != id && l.racks[id] != "" && l.racks[other] == l.racks[id] {
@@ -131,8 +132,8 @@ func (l *layout) rackPeers(p *part, id int32) (n int) {
 	return n
 }
 
-// drop takes away a replica that is not the preferred leader: one that is not in
-// sync first, then one that shares its rack, then that of the fullest broker.
+// drop removes one replica other than the preferred leader. It prefers an out-of-sync replica, then one that
+// shares a rack with another, then the one on the most loaded broker.
 func (l *layout) drop(p *part) {
 	worst := slices.MaxFunc(p.to[1:], func(a, b int32) int {
 		return cmp.Or(cmp.Compare(missing(p, a), missing(p, b)), cmp.Compare(l.rackPeers(p, a), l.rackPeers(p, b)), l.replicas.compare(p.Topic, a, b), cmp.Compare(a, b))
@@ -148,14 +149,14 @@ func missing(p *part, id int32) int {
 	return 1
 }
 
-// lead puts a replica first.
+// lead makes a replica the preferred leader.
 func (l *layout) lead(p *part, id int32) {
 	rest := slices.DeleteFunc(slices.Clone(p.to), func(other int32) bool { return other == id })
 	p.to = append([]int32{id}, rest...)
 	l.leads.add(p.Topic, id, 1)
 }
 
-// least returns the target with the lowest count, of those for which the condition holds.
+// leastLoaded returns the target broker with the lowest count among those that satisfy condition.
 func (l *layout) leastLoaded(t tally, topic string, condition func(int32) bool) int32 {
 	fit := slices.DeleteFunc(slices.Clone(l.targets), func(id int32) bool { return !condition(id) })
 	return slices.MinFunc(fit, func(a, b int32) int { return cmp.Or(t.compare(topic, a, b), cmp.Compare(a, b)) })

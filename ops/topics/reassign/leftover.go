@@ -38,7 +38,7 @@ func Leftover(ctx context.Context, s *connect.Session) ([]Throttle, error) {
 	return append(all, slices.DeleteFunc(ofTopics, func(t Throttle) bool { return declared(s.Cluster, t) })...), err
 }
 
-// topicThrottles asks for those of all topics at once.
+// topicThrottles fetches the throttles of all topics in one request.
 func topicThrottles(b *sarama.Broker, view cluster.View) (all []Throttle, err error) {
 	var queries []broker.ConfigQuery
 	for _, p := range view.Partitions {
@@ -57,7 +57,7 @@ func topicThrottles(b *sarama.Broker, view cluster.View) (all []Throttle, err er
 	return all, err
 }
 
-// Remove takes throttles away that are still as they were seen.
+// Remove removes the given throttles, unless their values have changed since they were read.
 func Remove(ctx context.Context, s *connect.Session, all []Throttle) error {
 	_, err := remove(ctx, s, all)
 	return err

@@ -12,32 +12,35 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Leveling says how brokers share the data.
+// RebalanceOptions selects what a rebalance may move.
 type RebalanceOptions struct {
-	// Topics may move; none means all, Kafka's own included.
+	// Topics lists the topics that may move. If empty, all may, including internal topics.
 	Topics []string
-	// To are the only brokers that get replicas, such as those that have joined; none means all.
+	// To restricts the brokers that receive replicas, for example to newly joined ones. If empty, any broker
+	// may.
 	To []int32
-	// Remove are brokers to empty. Then nothing else moves.
+	// Remove lists brokers to drain. If it is set, only their replicas move.
 	Remove []int32
-	// Declared are the brokers that the cluster should have.
+	// Declared lists the brokers that the cluster should have.
 	Declared []int32
 }
 
 const (
-	// near is the part of the mean share by which brokers may differ: to move more would copy much for little.
+	// balanceTolerance is the allowed difference between brokers, as a fraction of the mean disk usage.
+	// Balancing further would copy a lot of data for little gain.
 	balanceTolerance = 0.1
-	// fullest is the part of a disk above which it gets no more replicas.
+	// maxDiskUsage is the usage above which a disk receives no more replicas.
 	maxDiskUsage = 0.85
-	// slight is the part of the mean share below which a replica moves for the number of replicas alone.
+	// negligibleSize is the size, as a fraction of the mean usage, below which a replica is moved only to
+	// balance replica counts.
 	negligibleSize = 0.001
-	// rounds are more than it takes until nothing is left to move.
+	// maxRounds is more rounds than balancing needs to converge.
 	maxRounds = 20
 )
 
-// Level plans the moves after which brokers use about the same part of their disks, by the fewest bytes. It puts no more
-// replicas of a partition into a rack, and spreads no topic over fewer brokers. Then it evens out the preferred leaders, for
-// which no data moves. Partitions that are not in sync stay where they are.
+// Rebalance plans the moves that even out disk usage across brokers while copying as few bytes as possible. It
+// never puts more replicas of a partition into one rack or spreads a topic over fewer brokers. It then balances
+// the preferred leaders, which moves no data. Under-replicated partitions are not moved.
 func Rebalance(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) ([]Move, error) {
 	draining := func(id int32) bool { return slices.Contains(w.Remove, id) }
 	lost := slices.DeleteFunc(slices.Clone(w.Declared), func(id int32) bool { _, registered := v.Brokers[id]; return registered || draining(id) })
@@ -63,7 +66,7 @@ func Rebalance(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) (
 	}
 	for _, p := range v.Partitions {
 		if strings.HasPrefix(p.Topic, cluster.ReceiptPrefix) {
-			continue // it goes with the change that made it
+			continue // a temporary canary topic, which is deleted after its change
 		}
 		if pinned(v, p, slices.ContainsFunc(p.Replicas, draining)) {
 			for _, id := range p.Replicas {
@@ -86,19 +89,20 @@ func Rebalance(v cluster.View, disks map[int32]topic.Disk, w RebalanceOptions) (
 	return l.moves(), nil
 }
 
-// load counts the bytes that a broker holds, and those that it has room for.
+// load tracks a broker's used and available bytes.
 type load struct {
 	used, free float64
 	// dirs are the log directories that accept new replicas; none if the broker does not report their sizes.
 	dirs []logDir
-	// gets says that it may get replicas.
+	// eligible is true if the broker may receive replicas.
 	eligible bool
 	parts    []*part
-	// version counts the changes.
+	// version is incremented on every change.
 	version int
 }
 
-// loadOf adds up the disks of a broker. Other programs' files leave less room, and are no data of Kafka's.
+// loadOf sums up a broker's disks. Files of other programs reduce the available space but do not count as
+// Kafka's data.
 func loadOf(d topic.Disk) *load {
 	l := &load{}
 	for _, r := range d.Partitions {
@@ -134,15 +138,15 @@ func (b *load) nextDir() (next *logDir) {
 	return next
 }
 
-// size holds the bytes of a partition's replicas, by broker.
+// size holds the size of each replica of a partition, by broker.
 type size struct {
 	of map[int32]float64
-	// made counts the bytes of a new replica, which copies the leader.
+	// newReplica is the size of a new replica, which is a copy of the leader.
 	replicaBytes float64
 	movable      bool
 }
 
-// leveler is a layout that knows sizes.
+// balancer is a layout that also tracks replica sizes and disk usage.
 type balancer struct {
 	layout
 	loads map[int32]*load
@@ -166,16 +170,17 @@ func (l *balancer) addSized(p cluster.Partition, disks map[int32]topic.Disk, cho
 	l.sized[one] = s
 }
 
-// takes reports whether a new replica fits in the log directory that Kafka would choose for it.
+// fits reports whether a new replica fits in the log directory that Kafka would choose for it.
 func (b *load) fits(bytes float64) bool {
 	dir := b.nextDir()
 	return bytes <= b.free && (dir == nil || bytes <= dir.room)
 }
 
-// capacity returns the bytes that the broker can hold, with those that it holds.
+// capacity returns the total number of bytes that the broker can hold, including its current data.
 func (b *load) capacity() float64 { return b.used + b.free }
 
-// measure fails where no broker has room. Brokers before 3.3 do not tell how large their disks are: all count as equal then.
+// measure returns an error if no broker has space left. Brokers before Kafka 3.3 do not report disk sizes, in
+// which case all are assumed to have equal capacity.
 func (l *balancer) measure(disks map[int32]topic.Disk) error {
 	total, room, known := 0.0, 0.0, false
 	for _, id := range l.targets {
@@ -193,7 +198,7 @@ func (l *balancer) measure(disks map[int32]topic.Disk) error {
 	return nil
 }
 
-// level moves replicas until no move is worth its bytes. Each round looks again at all pairs of brokers.
+// balance moves replicas until no further move is worth its cost. Each round reconsiders all pairs of brokers.
 func (l *balancer) balance() {
 	total, capacity := 0.0, 0.0
 	for _, b := range l.loads {
@@ -217,8 +222,9 @@ func (l *balancer) balance() {
 	}
 }
 
-// refill makes the replicas anew that were on brokers to empty, the largest first: in the rack with the fewest of the partition,
-// on the broker with the fewest of the topic, on the emptiest disk.
+// replaceDrained places new replicas for the ones on drained brokers, largest first. It prefers the rack with
+// the fewest replicas of the partition, then the broker with the fewest replicas of the topic, then the lowest
+// disk usage.
 func (l *balancer) replaceDrained() error {
 	bySize := slices.SortedStableFunc(slices.Values(l.parts), func(a, b *part) int { return cmp.Compare(l.sized[b].replicaBytes, l.sized[a].replicaBytes) })
 	for _, p := range bySize {
@@ -236,12 +242,12 @@ func (l *balancer) replaceDrained() error {
 			l.replicas.add(p.Topic, to, 1)
 			l.loads[to].add(replicaBytes)
 		}
-		l.place(p) // another leader, where that one leaves
+		l.place(p) // picks a new preferred leader if the old one is drained
 	}
 	return nil
 }
 
-// add notes a replica that the broker gets.
+// add accounts for a new replica on the broker.
 func (b *load) add(replicaBytes float64) {
 	b.used, b.free = b.used+replicaBytes, b.free-replicaBytes
 	if dir := b.nextDir(); dir != nil {
@@ -249,7 +255,7 @@ func (b *load) add(replicaBytes float64) {
 	}
 }
 
-// share is the part of its disks that a broker uses, compared with the mean.
+// relativeUsage returns a broker's disk usage as a multiple of the mean.
 func (l *balancer) relativeUsage(id int32, mean float64) float64 {
 	if mean == 0 {
 		return 0
@@ -257,7 +263,8 @@ func (l *balancer) relativeUsage(id int32, mean float64) float64 {
 	return l.loads[id].used / l.loads[id].capacity() / mean
 }
 
-// once makes one move, from a full broker to an empty one. tried has the pairs without a move, with the versions of the two.
+// moveOne makes one move, preferring the fullest source and the emptiest target. tried caches the pairs for
+// which no move was found, with the versions of both brokers at that time.
 func (l *balancer) moveOne(choose func(pair) *part, mean float64, tried map[pair][2]int) bool {
 	byShare := slices.SortedFunc(slices.Values(l.targets), func(a, b int32) int {
 		return cmp.Or(cmp.Compare(l.relativeUsage(b, mean), l.relativeUsage(a, mean)), cmp.Compare(l.replicas.all[b], l.replicas.all[a]), cmp.Compare(a, b))
@@ -278,20 +285,21 @@ func (l *balancer) moveOne(choose func(pair) *part, mean float64, tried map[pair
 	return false
 }
 
-// may says that a replica can change its broker: its topic is spread as evenly then, and no rack has more of the partition.
+// canMove reports whether a replica may move between the two brokers. It must fit on the target, and the move
+// must not worsen the topic's distribution or put more of the partition's replicas into one rack.
 func (l *balancer) canMove(p *part, route pair) bool {
 	return l.sized[p].movable && l.replicas.of[p.Topic][route.from] > l.replicas.of[p.Topic][route.to] && l.canSwap(p, route) && l.loads[route.to].fits(l.sized[p].replicaBytes)
 }
 
-// worth returns the replica whose move brings two brokers nearest to each other; nil if they are near enough, or if none
-// halves what they differ by.
+// bestBySize returns the partition whose move best closes the usage gap between two brokers. It returns nil if
+// the gap is within tolerance or no replica would halve it.
 func (l *balancer) bestBySize(route pair, mean float64) (best *part) {
 	from, to := l.loads[route.from], l.loads[route.to]
 	gap := l.relativeUsage(route.from, mean) - l.relativeUsage(route.to, mean)
 	if gap <= balanceTolerance {
 		return nil
 	}
-	ideal := gap * mean / (1/from.capacity() + 1/to.capacity()) // after which they have the same share
+	ideal := gap * mean / (1/from.capacity() + 1/to.capacity()) // the number of bytes that would equalize their usage
 	for _, p := range from.parts {
 		replicaBytes := l.sized[p].replicaBytes
 		nearer := best == nil || math.Abs(replicaBytes-ideal) < math.Abs(l.sized[best].replicaBytes-ideal)
@@ -302,7 +310,8 @@ func (l *balancer) bestBySize(route pair, mean float64) (best *part) {
 	return best
 }
 
-// slightest returns the smallest replica where a broker has clearly more of them than another, if the shares stay near.
+// bestByCount returns the partition with the smallest negligible replica if the source has clearly more
+// replicas than the target and their usage stays within tolerance.
 func (l *balancer) bestByCount(route pair, mean float64) (best *part) {
 	from, to := l.replicas.all[route.from], l.replicas.all[route.to]
 	if from-to <= 1 || float64(from-to) <= balanceTolerance*float64(from) || l.relativeUsage(route.to, mean) > l.relativeUsage(route.from, mean)+balanceTolerance/2 {
@@ -317,7 +326,7 @@ func (l *balancer) bestByCount(route pair, mean float64) (best *part) {
 	return best
 }
 
-// give moves a replica.
+// moveReplica moves a replica and updates the load of both brokers.
 func (l *balancer) moveReplica(p *part, route pair) {
 	s, from, to := l.sized[p], l.loads[route.from], l.loads[route.to]
 	l.swap(p, route.from, route.to)
@@ -330,7 +339,8 @@ func (l *balancer) moveReplica(p *part, route pair) {
 	to.version++
 }
 
-// keepChosen leaves out the partitions that stay as they are: their leaders do, too.
+// dropUnmovable removes the partitions that must not move from the layout, so that their leaders are not
+// changed either.
 func (l *balancer) dropUnmovable() {
 	stays := func(p *part) bool { return !l.sized[p].movable }
 	l.parts = slices.DeleteFunc(l.parts, stays)

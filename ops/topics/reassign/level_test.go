@@ -13,13 +13,13 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// stored is a cluster with what is on its disks.
+// sizedCluster is a cluster together with the contents of its disks.
 type sizedCluster struct {
 	cluster.View
 	disks map[int32]topic.Disk
 }
 
-// newStored returns brokers with disks of these sizes in bytes, and nothing on them.
+// newSizedCluster returns a cluster of empty brokers with the given disk sizes in bytes.
 func newSizedCluster(sizes ...int64) sizedCluster {
 	s := sizedCluster{cluster.View{Brokers: map[int32]string{}, Racks: map[int32]string{}}, map[int32]topic.Disk{}}
 	for id, size := range sizes {
@@ -38,7 +38,7 @@ func (s sizedCluster) add(name string, id int32, bytes int64, replicas ...int32)
 	return s
 }
 
-// after returns the cluster after some moves, with their bytes.
+// after returns the cluster that results from the moves, and the number of bytes copied.
 func (s sizedCluster) after(moves []Move) (now sizedCluster, copied int64) {
 	var sizes []int64
 	for _, id := range slices.Sorted(maps.Keys(s.Brokers)) {
@@ -60,7 +60,7 @@ func (s sizedCluster) after(moves []Move) (now sizedCluster, copied int64) {
 	return now, copied
 }
 
-// shares returns the part of each broker's disk that is used, in percent.
+// usage returns each broker's disk usage in percent.
 func (s sizedCluster) usage() (all []float64) {
 	for _, id := range slices.Sorted(maps.Keys(s.Brokers)) {
 		dir := s.disks[id].Dirs[0]
@@ -84,7 +84,7 @@ func TestRebalance_FillsNewBrokers(t *testing.T) {
 	}
 	now, copied := s.after(moves)
 	for id, share := range now.usage() {
-		if math.Abs(share-18) > 2 { // 90 GB on 500
+		if math.Abs(share-18) > 2 { // 90 GB of data on 500 GB of disks
 			t.Errorf("broker %d uses %.0f %% of its disk, want 18", id, share)
 		}
 	}
@@ -100,7 +100,7 @@ func TestRebalance_FillsNewBrokers(t *testing.T) {
 	}
 }
 
-// Whatever the cluster, nothing gets worse, and a second run has nothing to move.
+// For any cluster, rebalancing makes nothing worse, and a second run has nothing to move.
 func TestRebalance_PreservesInvariants(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -141,7 +141,7 @@ func TestRebalance_DrainsBroker(t *testing.T) {
 		s := randomSizedCluster(rand.New(rand.NewPCG(seed, 2)))
 		drained := int32(len(s.Brokers) - 1)
 		if slices.ContainsFunc(s.Partitions, func(p cluster.Partition) bool { return len(p.Replicas) == len(s.Brokers) }) {
-			continue // it cannot
+			continue // too few brokers would remain
 		}
 		moves, err := Rebalance(s.View, s.disks, RebalanceOptions{Remove: []int32{drained}, Declared: []int32{0, drained}})
 		if err != nil {
@@ -186,7 +186,7 @@ func randomSizedCluster(random *rand.Rand) sizedCluster {
 	return s
 }
 
-// crowded returns the most replicas of a partition that share a rack.
+// crowded returns the largest number of a partition's replicas in one rack.
 func crowded(v cluster.View, p cluster.Partition) (largest int) {
 	count := map[string]int{}
 	for _, id := range p.Replicas {
@@ -198,7 +198,7 @@ func crowded(v cluster.View, p cluster.Partition) (largest int) {
 	return largest
 }
 
-// unevenTopics returns the largest difference between two brokers in the replicas of one topic.
+// unevenTopics returns the largest difference in replica count between two brokers for any topic.
 func unevenTopics(s sizedCluster) (largest int) {
 	counts := map[string]map[int32]int{}
 	for _, p := range s.Partitions {
@@ -237,7 +237,7 @@ func TestRebalance_SkipsUnderReplicatedPartitions(t *testing.T) {
 	}
 }
 
-// Of 10,000 partitions on 45 brokers, five more get their part.
+// Five brokers join a cluster with 10,000 partitions on 45 brokers.
 func TestRebalance_LargeCluster(t *testing.T) {
 	var sizes []int64
 	for range 50 {

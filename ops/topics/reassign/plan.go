@@ -20,34 +20,34 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Wish describes the placement that a person asks for.
+// Request describes the requested replica placement.
 type Request struct {
-	// Topics to move; none means all, Kafka's own included.
+	// Topics lists the topics to move. If empty, all topics are moved, including internal ones.
 	Topics []string
-	// To are the brokers that should keep the replicas, evenly; none leaves them
-	// where they are, as far as Remove allows.
+	// To lists the brokers to spread the replicas over evenly. If empty, replicas stay in place unless Remove
+	// forces a move.
 	To []int32
-	// Remove are brokers to empty.
+	// Remove lists brokers to drain.
 	Remove []int32
-	// Replicas is the replication factor; 0 keeps each partition's.
+	// Replicas is the new replication factor. Zero keeps each partition's current one.
 	Replicas int
-	// Declared are the brokers that the cluster should have.
+	// Declared lists the brokers that the cluster should have.
 	Declared []int32
-	// Kafka is the brokers' version: since 3.7 no partition needs more replicas in
-	// sync than it has.
+	// Kafka is the brokers' version. Since 3.7, min.insync.replicas is capped at the replication factor.
 	Kafka kafka.Version
 }
 
-// Unready is an error that the cluster is the reason for, and not the wish: the same wish may do later.
+// Unready wraps an error that is caused by the cluster's current state rather than by the request, so that the
+// same request may succeed later.
 type Unready struct{ error }
 
 func (e Unready) Unwrap() error { return e.error }
 
-// Move is the change of one partition's replicas.
+// Move is a change to one partition's replica assignment.
 type Move struct {
 	Topic string `json:"topic"`
 	ID    int32  `json:"id"`
-	// From and To are all of its replicas, the preferred leader first.
+	// From and To are the full replica lists before and after the move, with the preferred leader first.
 	From []int32 `json:"from"`
 	To   []int32 `json:"to"`
 	// topicID tells the planned topic from a later one with the same name. It is zero if unknown.
@@ -114,8 +114,8 @@ func (w Request) Drained(v cluster.View) bool {
 	})
 }
 
-// Plan says which partitions move where, by topic and id: as few as the wish
-// needs. Brokers that gain are those that have the fewest replicas.
+// Plan returns the fewest moves that satisfy the request, sorted by topic and partition. New replicas go to the
+// brokers that have the fewest.
 func Plan(v cluster.View, w Request) ([]Move, error) {
 	chosen := v.With(func(p cluster.Partition) bool { return w.selects(p) && !pinned(v, p, w.violatedBy(p)) })
 	targets, err := w.check(v, chosen)
@@ -139,7 +139,7 @@ func Plan(v cluster.View, w Request) ([]Move, error) {
 	return l.moves(), nil
 }
 
-// check returns the brokers that may keep replicas.
+// check validates the request and returns the brokers that may hold replicas.
 func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, error) {
 	targets := w.To
 	if len(targets) == 0 {
@@ -156,7 +156,7 @@ func (w Request) check(v cluster.View, chosen []cluster.Partition) ([]int32, err
 			return nil, fmt.Errorf("broker %d is not in the cluster; there are %v", id, slices.Sorted(maps.Keys(v.Brokers)))
 		}
 	}
-	for _, id := range w.Remove { // one that is lost may still have replicas to its name
+	for _, id := range w.Remove { // a lost broker may still have replicas assigned to it
 		_, registered := v.Brokers[id]
 		if !registered && !slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool { return slices.Contains(p.Replicas, id) }) {
 			err := fmt.Errorf("broker %d is not in the cluster, and no replica is assigned to it; there are %v", id, slices.Sorted(maps.Keys(v.Brokers)))

@@ -12,7 +12,7 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// view returns a cluster of brokers 0 to n-1 with these partitions of topic t.
+// view returns a cluster of brokers 0 to n-1 in which topic "t" has the given replica assignments.
 func view(n int, replicas ...[]int32) cluster.View {
 	v := cluster.View{Brokers: map[int32]string{}}
 	for id := range int32(n) {
@@ -24,7 +24,7 @@ func view(n int, replicas ...[]int32) cluster.View {
 	return v
 }
 
-// racked returns a view whose brokers are in these racks.
+// racked is like view, with one broker per character of racks, which names that broker's rack.
 func racked(racks string, replicas ...[]int32) cluster.View {
 	v := view(len(racks), replicas...)
 	v.Racks = map[int32]string{}
@@ -83,7 +83,7 @@ func TestPlan_RejectsImpossibleRequests(t *testing.T) {
 		view cluster.View
 		req  Request
 		want string
-		// unready says that the cluster is the reason, and not who typed the command.
+		// unready is true if the error is caused by the cluster's state rather than by the request.
 		unready bool
 	}{
 		{"no broker has that number", view(3, []int32{0, 1, 2}), Request{Remove: []int32{7}}, "broker 7 is not in the cluster, and no replica is assigned to it; there are [0 1 2]", false},
@@ -111,7 +111,7 @@ func TestPlan_AllowsReplicasBelowMinISRSinceKafka37(t *testing.T) {
 	}
 }
 
-// Whatever is wished for, the outcome is what was asked, and a second plan is empty.
+// For any request, the plan produces the requested placement, and planning again yields no moves.
 func TestPlan_IsCorrectAndIdempotent(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 300 {

@@ -13,17 +13,17 @@ import (
 	"github.com/google/renameio/v2"
 )
 
-// Record lists the moves and throttles of a run. It is on disk before they are in the cluster:
-// so the next run knows what a killed one left.
+// Record lists a run's moves and throttles. It is written to disk before they are applied to the cluster, so
+// that the next run can clean up after a killed one.
 type Record struct {
 	Moves     []Move     `json:"moves"`
 	Throttles []Throttle `json:"throttles"`
 }
 
-// empty says that nothing was left.
+// empty reports whether the record has no moves or throttles.
 func (r Record) empty() bool { return len(r.Moves)+len(r.Throttles) == 0 }
 
-// Log is the file of the record, held by one run at a time.
+// Log is the file that stores the record. Only one run can hold it at a time.
 type Log struct {
 	file *os.File
 	path string
@@ -33,7 +33,7 @@ type Log struct {
 	held []Throttle
 }
 
-// BusyError says that another run on this computer holds the record.
+// BusyError is returned when another run on this host holds the record.
 type BusyError struct{ Path string }
 
 func (e *BusyError) Error() string {
@@ -42,14 +42,14 @@ func (e *BusyError) Error() string {
 
 const recordName = "reassign.json"
 
-// HasRecord says that a run is under way, or left something.
+// HasRecord reports whether a run is in progress or has left a record behind.
 func HasRecord(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, recordName))
 	return err == nil
 }
 
-// OpenLog takes the record in a directory, which is made, and reads it. The kernel holds the
-// lock, so that a killed run leaves none.
+// OpenLog locks and reads the record in dir, creating dir if needed. It uses flock, so the kernel releases the
+// lock if the process is killed.
 func OpenLog(dir string) (*Log, Record, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, Record{}, err
@@ -104,11 +104,11 @@ func (l *Log) Write(r Record) error {
 	if err != nil {
 		return err
 	}
-	return renameio.WriteFile(l.path, text, 0o600, renameio.IgnoreUmask(), renameio.WithTempDir(filepath.Dir(l.path))) // a kill leaves the old one or the new one
+	return renameio.WriteFile(l.path, text, 0o600, renameio.IgnoreUmask(), renameio.WithTempDir(filepath.Dir(l.path))) // atomic, so a kill leaves either the old or the new record
 }
 
-// Close gives the record to the next run.
+// Close releases the lock.
 func (l *Log) Close() error {
-	// The lock's file stays: removed, it could be locked by two.
+	// Keep the lock file. If it were removed, two runs could lock different files with the same name.
 	return l.file.Close()
 }

@@ -27,28 +27,29 @@ const (
 	// brokerDownTimeout is how long a target broker may be down before the moves to it are cancelled. It allows for a
 	// restart, because a cancelled move loses its progress.
 	brokerDownTimeout = time.Minute
-	// settleTimeout bounds the wait until the controller has taken a request.
+	// settleTimeout bounds the wait for the controller to accept a request.
 	settleTimeout = 30 * time.Second
-	// beginTimeout bounds the wait until it has begun a batch: hundreds of partitions
-	// cost it a minute, as it writes several times to ZooKeeper for each.
+	// beginTimeout bounds the wait for the controller to start a batch. Hundreds of partitions can take a
+	// minute, because each one needs several ZooKeeper writes.
 	beginTimeout = 3 * time.Minute
 )
 
-// Run carries a plan out.
+// Run executes a plan.
 type Run struct {
 	Session *connect.Session
 	Log     *Log
-	// Rate is each broker's bytes a second for the moves; 0 sets no throttle.
+	// Rate is the per-broker throttle in bytes per second. Zero disables throttling.
 	Rate int64
-	// Batch limits the partitions that move at a time; more, while a batch copies no more than Small
-	// bytes, where that is not 0.
+	// Batch is the number of partitions that move at a time. If Small is not 0, a batch may hold more
+	// partitions as long as it copies at most Small bytes.
 	Batch int
 	Small int64
 	// Drain lists the brokers that the run drains.
 	Drain []int32
-	// Witness uses the cluster meanwhile: the next batch waits for it.
+	// Witness sends canary traffic during the run. Each batch waits for it to succeed before the next one
+	// starts.
 	Witness fleet.Witness
-	// Step is called after each batch that was moved.
+	// Step is called after each completed batch.
 	Step func(machine.Event)
 	// Told is called with results, Live with the progress of a batch, and Warn if a batch stalls.
 	Told, Live, Warn func(string)
@@ -100,7 +101,7 @@ func batchError(name string, err error) error {
 	return hintedError{err, "completed moves are kept; run the same command to continue"}
 }
 
-// stepOf returns a batch as a step for the log of a run.
+// stepOf describes a batch as a step in the run log.
 func stepOf[M fmt.Stringer](moves []M) machine.Step {
 	return machine.Step{Phase: machine.Finish, Action: machine.Change, Kind: machine.Replicas, Target: strings.Join(names(moves), ", ")}
 }

@@ -7,21 +7,20 @@ import (
 	"slices"
 )
 
-// allowed says whether a topic may give something of one broker's to another.
+// allowed reports whether a replica or leadership of topic may move from one broker to another.
 type allowed func(topic string, from, to int32) bool
 
-// step gives something of these topics on where two brokers differ by more than one, as far as it may.
+// step makes one allowed move among the given topics, between two brokers whose counts differ by more than one.
+// It reports whether it found such a move.
 type step func(among []*topicLayout, count map[int32]int, may allowed) bool
 
-// evenOf has a step made until no two brokers differ by more than one in what they have
-// of a topic.
+// evenTopic repeats a step until the brokers' counts for a topic differ by at most one.
 func evenTopic(one *topicLayout, t tally, more step) {
 	for more([]*topicLayout{one}, t.of[one.name], func(string, int32, int32) bool { return true }) {
 	}
 }
 
-// even does so for all topics; then for what brokers have in all, as far as every topic
-// stays even.
+// even balances each topic. It then balances the total counts as far as possible without unbalancing any topic.
 func (l *layout) even(t tally, more step) {
 	for _, one := range l.topics {
 		evenTopic(one, t, more)
@@ -30,10 +29,10 @@ func (l *layout) even(t tally, more step) {
 	}
 }
 
-// spread moves replicas from full brokers to empty ones.
+// spread balances the replica counts across brokers.
 func (l *layout) spread() { l.even(l.replicas, l.replicaStep) }
 
-// spreadRacks moves replicas that share a rack to racks that have fewer of the partition.
+// spreadRacks moves replicas that share a rack to racks with fewer replicas of the same partition.
 func (l *layout) spreadRacks() {
 	for _, p := range l.parts {
 		for l.moveToBetterRack(p) {
@@ -41,8 +40,8 @@ func (l *layout) spreadRacks() {
 	}
 }
 
-// parted moves one such replica, the preferred leader last; false where none is better
-// off elsewhere.
+// moveToBetterRack moves one replica to a less crowded rack, trying the preferred leader last. It returns false
+// if no replica can be improved.
 func (l *layout) moveToBetterRack(p *part) bool {
 	for _, out := range slices.Backward(p.to) {
 		rest := &part{Partition: p.Partition, to: slices.DeleteFunc(slices.Clone(p.to), func(id int32) bool { return id == out })}
@@ -57,19 +56,19 @@ func (l *layout) moveToBetterRack(p *part) bool {
 	return false
 }
 
-// crowds says that a swap would put more replicas of the partition into one rack.
+// crowds reports whether swapping out for in would put more of the partition's replicas into one rack.
 func (l *layout) crowds(p *part, out, in int32) bool {
 	shared := l.rackPeers(p, in)
 	if l.racks[in] != "" && l.racks[in] == l.racks[out] {
-		shared-- // which goes
+		shared-- // don't count the replica that is being replaced
 	}
 	return shared > l.rackPeers(p, out)
 }
 
-// spreadLeads makes others the first replica. No data moves for it.
+// spreadLeads balances the preferred leaders by reordering replicas, which moves no data.
 func (l *layout) spreadLeads() { l.even(l.leads, l.leaderStep) }
 
-// spreadLost does so for the topics that lose a preferred leader with a broker.
+// spreadLost balances the preferred leaders of the topics that lose one to a removed broker.
 func (l *layout) spreadLost() {
 	for _, p := range l.parts {
 		if !slices.Contains(l.targets, p.from[0]) {
@@ -78,14 +77,14 @@ func (l *layout) spreadLost() {
 	}
 }
 
-// fullest returns the targets, those with the highest count first.
+// fullest returns the target brokers in descending order of count.
 func (l *layout) fullest(count map[int32]int) []int32 {
 	return slices.SortedFunc(slices.Values(l.targets), func(a, b int32) int {
 		return cmp.Or(cmp.Compare(count[b], count[a]), cmp.Compare(a, b))
 	})
 }
 
-// pass moves one replica to a broker that has at least two fewer.
+// replicaStep moves one replica to a broker that has at least two fewer.
 func (l *layout) replicaStep(among []*topicLayout, count map[int32]int, may allowed) bool {
 	byCount := l.fullest(count)
 	for _, full := range byCount {
@@ -103,7 +102,7 @@ func (l *layout) replicaStep(among []*topicLayout, count map[int32]int, may allo
 	return false
 }
 
-// passOf moves one replica of a topic.
+// moveTopicReplica moves one replica of t between the given brokers, and reports whether that was possible.
 func (l *layout) moveTopicReplica(t *topicLayout, route pair) bool {
 	if t.stuck[route] {
 		return false
@@ -118,7 +117,8 @@ func (l *layout) moveTopicReplica(t *topicLayout, route pair) bool {
 	return false
 }
 
-// passes says that a partition can move a replica, and crowds no rack by that.
+// canSwap reports whether the partition can move a replica between the given brokers without worsening its rack
+// distribution.
 func (l *layout) canSwap(p *part, route pair) bool {
 	return slices.Contains(p.to, route.from) && !slices.Contains(p.to, route.to) && !l.crowds(p, route.from, route.to)
 }
@@ -136,15 +136,15 @@ func (l *layout) swap(p *part, out, in int32) {
 	}
 }
 
-// hand gives one lead to a broker that has at least two fewer. Where the two share no
-// partition, others between them give one on for each that they get.
+// leaderStep transfers one preferred leadership to a broker that has at least two fewer. If the two brokers
+// share no partition, it searches for a chain of brokers that each gain one leadership and pass on another.
 func (l *layout) leaderStep(among []*topicLayout, count map[int32]int, may allowed) bool {
 	byCount := l.fullest(count)
 	for _, first := range byCount {
 		if count[first]-count[byCount[len(byCount)-1]] <= 1 {
 			return false
 		}
-		by := map[int32]*part{first: nil} // the partition by which a broker gets one
+		by := map[int32]*part{first: nil} // the partition through which each broker was reached
 		for reached := []int32{first}; len(reached) > 0; reached = reached[1:] {
 			at := reached[0]
 			for p := range led(among, at) {
@@ -165,7 +165,7 @@ func (l *layout) leaderStep(among []*topicLayout, count map[int32]int, may allow
 	return false
 }
 
-// led yields the partitions whose first replica a broker has.
+// led yields the partitions whose preferred leader is the given broker.
 func led(among []*topicLayout, by int32) iter.Seq[*part] {
 	return func(yield func(*part) bool) {
 		for _, t := range among {
@@ -178,8 +178,8 @@ func led(among []*topicLayout, by int32) iter.Seq[*part] {
 	}
 }
 
-// giveOn makes each broker on the way from most to last the leader of the partition by
-// which it was reached.
+// shiftLeaders walks the chain from last back to first, making each broker the preferred leader of the
+// partition through which it was reached.
 func (l *layout) shiftLeaders(by map[int32]*part, last, first int32) {
 	for last != first {
 		p := by[last]

@@ -9,8 +9,8 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// What --to evens out is what verify looks at: each topic by itself, so that every broker
-// leads some of each that has enough partitions. All topics together are as even as that
+// The --to flag must produce the distribution that verify checks for. Each topic is balanced on its own, so
+// that every broker leads some partitions of each topic that has enough of them. The totals are as even as that
 // allows.
 func TestPlan_BalancesEachTopic(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))

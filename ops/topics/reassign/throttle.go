@@ -17,10 +17,10 @@ import (
 	"weir/provision/timeout"
 )
 
-// Throttle is one setting that a run made to slow its moves down, or to keep new partitions off a broker: it is removed where it still has that
-// value, and left alone where somebody changed it since.
+// Throttle is a config that a run has set to slow down its moves or to cordon a broker. It is removed only if
+// it still has the same value, so later changes by others are preserved.
 type Throttle struct {
-	// Topic, or Broker where that is empty.
+	// Topic is the topic that the config applies to. If it is empty, the config applies to Broker.
 	Topic  string `json:"topic,omitempty"`
 	Broker int32  `json:"broker"`
 	Name   string `json:"name"`
@@ -36,14 +36,14 @@ func (t Throttle) subject() config.Subject {
 
 func (t Throttle) String() string { return fmt.Sprintf("%s of %s", t.Name, t.subject()) }
 
-// throttles of some moves: leaders are all replicas that there are now, as any of
-// them may lead; followers those that are made. Brokers that are gone take none.
+// throttles returns the throttles for a set of moves. All current replicas are throttled as leaders, because
+// any of them may lead, and the new replicas are throttled as followers. Unregistered brokers are skipped.
 func throttles(moves []Move, rate int64, registered map[int32]string) []Throttle {
 	leaders, followers := map[string][]string{}, map[string][]string{}
 	brokers := map[int32]bool{}
 	for _, m := range moves {
 		if len(m.Added()) == 0 {
-			continue // no data moves
+			continue // no data is copied, so no throttle is needed
 		}
 		for _, id := range m.From {
 			leaders[m.Topic] = append(leaders[m.Topic], fmt.Sprintf("%d:%d", m.ID, id))
@@ -69,7 +69,8 @@ func throttles(moves []Move, rate int64, registered map[int32]string) []Throttle
 	return all
 }
 
-// now returns a subject's own throttles, by name, as far as group has them.
+// currentValues returns the values that are set directly on the group's topic or broker, by name, for the
+// throttles in group.
 func currentValues(ctx context.Context, s *connect.Session, group []Throttle) (map[string]string, error) {
 	own, names := "broker", make([]string, len(group))
 	if group[0].Topic != "" {
@@ -138,9 +139,8 @@ func declared(c inventory.Cluster, t Throttle) bool {
 	return slices.ContainsFunc(c.Topics, func(d inventory.Topic) bool { return d.Name == t.Topic && d.Config[t.Name] != "" })
 }
 
-// bySubject returns the throttles of each topic and broker, in their order. Those of one
-// subject are changed in one request: Kafka reads, changes and writes a subject's settings as a
-// whole, so that one of two concurrent requests would be lost.
+// bySubject groups throttles by topic or broker, preserving their order. Each group must be changed in one
+// request: Kafka does a read-modify-write of the whole config, so one of two concurrent requests would be lost.
 func bySubject(all []Throttle) [][]Throttle {
 	var groups [][]Throttle
 	for _, t := range all {

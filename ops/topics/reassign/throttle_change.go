@@ -17,8 +17,8 @@ import (
 	"weir/provision/timeout"
 )
 
-// each does something for the throttles of each subject, all at the same time; left
-// are those of which it failed.
+// each calls do concurrently for the throttles of each topic or broker. It returns the throttles for which do
+// failed.
 func each(all []Throttle, do func(group []Throttle) error) (left []Throttle, err error) {
 	groups := bySubject(all)
 	errs := parallel.Map(groups, do)
@@ -30,13 +30,12 @@ func each(all []Throttle, do func(group []Throttle) error) (left []Throttle, err
 	return left, errors.Join(errs...)
 }
 
-// toldTimeout bounds the wait until a broker tells its settings as they were changed:
-// it learns of a change from ZooKeeper, or from the controller, a moment later.
+// propagationTimeout bounds the wait for a broker to report a changed config. It learns of the change from
+// ZooKeeper or the controller after a short delay.
 const propagationTimeout = 15 * time.Second
 
-// told waits until brokers report throttles as they were set, or as removed. A run that asked
-// sooner would leave a throttle that it had just set, or mistake one that it had just removed
-// for another tool's.
+// awaitPropagation waits until the brokers report the throttles as set or as removed. Without it, a run could
+// leave behind a throttle that it had just set, or mistake one that it had just removed for another tool's.
 func awaitPropagation(ctx context.Context, s *connect.Session, group []Throttle, set bool) error {
 	return rollout.Wait(ctx, timeout.Of(ctx, propagationTimeout), func(ctx context.Context) error {
 		values, err := currentValues(ctx, s, group)
@@ -55,8 +54,8 @@ func awaitPropagation(ctx context.Context, s *connect.Session, group []Throttle,
 	}, nil)
 }
 
-// set makes the throttles. An interrupt waits for it: what is sent is carried out, and
-// must be seen to be removed.
+// set applies the throttles. It ignores cancellation, because a request that was sent takes effect and must be
+// visible before it can be removed.
 func set(ctx context.Context, s *connect.Session, all []Throttle) error {
 	ctx = context.WithoutCancel(ctx)
 	_, err := each(all, func(group []Throttle) error {
@@ -113,17 +112,17 @@ func (r Run) release(ctx context.Context, all []Throttle) error {
 	return errors.Join(err, r.Log.hold(all, append(left, deferred...)))
 }
 
-// removeTimeout bounds the removal of a run's throttles, also after an interrupt.
+// removeTimeout bounds removing a run's throttles, even after an interrupt.
 const removeTimeout = 30 * time.Second
 
-// remove removes the throttles that are still as they were set, and waits until the brokers
-// report that. It continues if one cannot be removed, and returns those that are left.
+// remove removes the throttles that still have the values that were set, and waits until the brokers report the
+// removal. It continues after errors and returns the throttles that remain.
 func remove(ctx context.Context, s *connect.Session, all []Throttle) (left []Throttle, err error) {
 	ctx, cancel := timeout.Limit(context.WithoutCancel(ctx), removeTimeout)
 	defer cancel()
 	return each(all, func(group []Throttle) error {
 		err := removeOf(ctx, s, group)
-		if topicDeleted(err) { // deleted meanwhile, with its settings
+		if topicDeleted(err) { // the topic was deleted along with its configs
 			return nil
 		}
 		if err != nil {
@@ -133,7 +132,7 @@ func remove(ctx context.Context, s *connect.Session, all []Throttle) (left []Thr
 	})
 }
 
-// removeOf takes away those of one subject that are still as they were set.
+// removeOf removes the throttles of one topic or broker that still have the values that were set.
 func removeOf(ctx context.Context, s *connect.Session, group []Throttle) error {
 	values, err := currentValues(ctx, s, group)
 	if err != nil {

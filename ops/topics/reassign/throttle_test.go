@@ -10,8 +10,8 @@ import (
 	"weir/provision/broker"
 )
 
-// Leaders are throttled for all replicas there are, followers for the new ones
-// alone; brokers that are gone are not told; what moves no data is not throttled.
+// All existing replicas are throttled as leaders, and only new replicas as followers. Unregistered brokers and
+// moves that copy no data get no throttle.
 func TestThrottles_CoverOnlyMovingReplicas(t *testing.T) {
 	moves := []Move{
 		{Topic: "t", ID: 0, From: []int32{0, 1}, To: []int32{1, 2}},
@@ -45,7 +45,7 @@ func TestLog_PersistsAndIsExclusive(t *testing.T) {
 	if _, _, err := OpenLog(dir); !errors.As(err, &busy) {
 		t.Errorf("a second run beside it: got %v, want a BusyError", err)
 	}
-	if err := first.Close(); err != nil { // as a kill does
+	if err := first.Close(); err != nil { // simulate a kill, which releases the lock but keeps the record
 		t.Fatal(err)
 	}
 	second, left, err := OpenLog(dir)
@@ -61,8 +61,7 @@ func TestLog_PersistsAndIsExclusive(t *testing.T) {
 	}
 }
 
-// Kafka writes a subject's settings as a whole: two requests at a time, and one is
-// lost.
+// Kafka rewrites the whole config of a topic or broker, so one of two concurrent requests would be lost.
 func TestBySubject_GroupsThrottles(t *testing.T) {
 	all := throttles([]Move{{Topic: "t", From: []int32{0}, To: []int32{0, 1}}}, 5, map[int32]string{0: "", 1: ""})
 	groups := bySubject(all)

@@ -12,34 +12,36 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Document is a plan as programs get it. Fields are only ever added.
+// Document is the structured output of a reassignment plan. Its JSON form is stable: fields are only ever
+// added.
 type Document struct {
 	Moves   []Move `json:"moves"`
 	Brokers []Load `json:"brokers"`
-	// Bytes are to be copied, as far as the brokers tell.
+	// Bytes is the total number of bytes to copy, based on the sizes that the brokers report.
 	Bytes int64 `json:"bytes"`
 	// Warnings describe side effects of the plan, such as a worse rack spread.
 	Warnings []string `json:"warnings,omitempty"`
-	// busiest has the most bytes that one broker sends or receives.
+	// busiest is the largest number of bytes that any one broker sends or receives.
 	busiest int64
 }
 
-// Load is the number of a broker's replicas before, during and after the moves.
+// Load holds a broker's replica count before, during and after the moves.
 type Load struct {
 	Broker int32 `json:"broker"`
 	Before int   `json:"before"`
 	During int   `json:"during"`
 	After  int   `json:"after"`
-	// Leads are partitions whose preferred leader it is.
+	// LeadsBefore and LeadsAfter count the partitions for which the broker is the preferred leader.
 	LeadsBefore int `json:"leadsBefore"`
 	LeadsAfter  int `json:"leadsAfter"`
-	// BytesBefore and BytesAfter are those of its replicas, DiskBytes the size of its disks; 0 where it does not tell.
+	// BytesBefore and BytesAfter are the total size of the broker's replicas, and DiskBytes is the capacity of
+	// its disks. Each is 0 if the broker does not report it.
 	BytesBefore int64 `json:"bytesBefore"`
 	BytesAfter  int64 `json:"bytesAfter"`
 	DiskBytes   int64 `json:"diskBytes,omitempty"`
 }
 
-// Show returns a plan with its result for each broker.
+// Show returns the document for a plan, including the resulting load of each broker.
 func Show(v cluster.View, moves []Move, sizes map[int32]topic.Disk) Document {
 	d := Document{Moves: append([]Move{}, moves...), Warnings: rackWarnings(v.Racks, moves)}
 	loads := map[int32]*Load{}
@@ -123,7 +125,7 @@ func Write(w io.Writer, d Document, style table.Style) error {
 	return writeBoth(w, movesTable(d, style), b, d.Bytes)
 }
 
-// writeBoth writes the moves, what they come to, and the bytes to copy.
+// writeBoth writes the table of moves, the table of resulting loads, and the total bytes to copy.
 func writeBoth(w io.Writer, moves, loads table.Table, bytes int64) error {
 	if _, err := moves.WriteTo(w); err != nil {
 		return err
@@ -136,7 +138,8 @@ func writeBoth(w io.Writer, moves, loads table.Table, bytes int64) error {
 	return err
 }
 
-// WriteLevel writes what brokers have before and after the moves, and how long those take at a rate of bytes a second.
+// WriteRebalance writes each broker's load before and after the moves, and the estimated duration at rate bytes
+// per second.
 func WriteRebalance(w io.Writer, d Document, rate int64, style table.Style) error {
 	t := table.Table{Style: style}
 	t.Head("BROKER", "DATA", "AFTER", "DISK", "USED", "AFTER", "REPLICAS", "AFTER", "SHOULD LEAD", "AFTER")
@@ -158,7 +161,8 @@ func percent(part, of int64) string {
 	return fmt.Sprintf("%.0f %%", 100*float64(part)/float64(of))
 }
 
-// Summary says how much is copied, and how long that takes at a rate of bytes a second; 0 is none.
+// Summary describes how much data is copied and how long that takes at rate bytes per second. A rate of 0 means
+// unthrottled.
 func (d Document) Summary(rate int64) string {
 	copied := 0
 	for _, m := range d.Moves {

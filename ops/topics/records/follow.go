@@ -1,8 +1,8 @@
-// Package records reads partitions, and knows when it has all of a stretch.
+// Package records reads offset ranges of a partition and reliably detects when a range is complete.
 //
-// What it guarantees: a stretch is complete once its last offset came, or once the
-// partition's leader has answered that nothing which a reader may see is left of it.
-// That nothing comes for a while proves nothing: a broker may be paused, slow or dead.
+// A range is complete once its last offset has arrived, or once the partition's leader confirms that no visible
+// records remain in it. An idle period never counts as completion, because the broker may be paused, slow or
+// dead.
 package records
 
 import (
@@ -17,21 +17,21 @@ import (
 	"weir/provision/timeout"
 )
 
-// silence is the time without a record after which the leader is asked for the last offset: a
-// fetch that finds records takes milliseconds.
+// idleInterval is how long to wait for a record before asking the leader whether any remain. A fetch that finds
+// records takes only milliseconds.
 const idleInterval = 250 * time.Millisecond
 
-// Stretch is a partition's records from one offset up to, not including, another.
+// Range is the half-open offset range [From, To) of a partition.
 type Range struct {
 	Topic     string
 	Partition int32
 	From, To  int64
 }
 
-// OpenError says that the rest of a stretch cannot be read before a transaction ends.
+// OpenError reports that an open transaction prevents reading the rest of a range.
 type OpenError struct {
-	// Offset is the first offset of the transaction, Hidden the number of offsets from there to
-	// the end of the stretch.
+	// Offset is the first offset of the transaction, and Hidden is the number of offsets from there to the end
+	// of the range.
 	Offset, Hidden int64
 }
 
@@ -39,24 +39,23 @@ func (e *OpenError) Error() string {
 	return fmt.Sprintf("a transaction is open at offset %d: the %d offsets from there on cannot be read before it ends", e.Offset, e.Hidden)
 }
 
-// Follower reads on from the beginning of a stretch, beyond its end too. Its functions
-// are called by one goroutine.
+// Follower consumes a partition from the start of a range and continues past its end. Its callbacks are all
+// called from the same goroutine.
 type Follower struct {
 	Range
-	// Each is given the committed records in order.
+	// Each is called for each committed record, in order.
 	Each func(*sarama.ConsumerMessage)
-	// Complete is called once all of the stretch was given.
+	// Complete is called once the entire range has been delivered.
 	Complete func()
-	// Trouble is called with the reason why no records come at the moment, such as an
-	// *OpenError.
+	// Trouble is called with any error that currently prevents progress, such as an *OpenError.
 	Trouble func(error)
 }
 
-// following is a run of a Follower.
+// followerRun holds the state of one Follower.Run call.
 type followerRun struct {
 	Follower
 	client   sarama.Client
-	next     int64 // the offset after the last record
+	next     int64 // offset after the last delivered record
 	complete bool
 	checking bool
 	results  chan checkResult
@@ -67,8 +66,8 @@ type checkResult struct {
 	err   error
 }
 
-// Run reads until ctx ends, which is its error then, or until the partition cannot be
-// read further: its records were deleted meanwhile, for one.
+// Run consumes until ctx is done, in which case it returns the context's cause, or until the partition can no
+// longer be read, for example because its records were deleted.
 func (f Follower) Run(ctx context.Context, client sarama.Client, consumer sarama.Consumer) error {
 	pc, err := timeout.Bounded(ctx, func() (sarama.PartitionConsumer, error) {
 		return consumer.ConsumePartition(f.Topic, f.Partition, f.From)
@@ -76,7 +75,7 @@ func (f Follower) Run(ctx context.Context, client sarama.Client, consumer sarama
 	if err != nil {
 		return err
 	}
-	defer pc.AsyncClose() // one whose broker is dead would take its time
+	defer pc.AsyncClose() // Close would block if the broker is dead
 	run := &followerRun{Follower: f, client: client, next: f.From, results: make(chan checkResult, 1)}
 	run.reached(f.From)
 	return run.loop(ctx, pc)
@@ -113,7 +112,7 @@ func (f *followerRun) loop(ctx context.Context, pc sarama.PartitionConsumer) err
 	}
 }
 
-// ended returns the reason why a partition is not read further.
+// finalError returns the error that stopped a partition consumer.
 func finalError(pc sarama.PartitionConsumer) error {
 	last := errors.New("the reader stopped")
 	for err := range pc.Errors() {
@@ -122,7 +121,7 @@ func finalError(pc sarama.PartitionConsumer) error {
 	return last
 }
 
-// reached notes that all before an offset was given.
+// reached records that all offsets before next have been delivered.
 func (f *followerRun) reached(next int64) {
 	f.next = max(f.next, next)
 	if !f.complete && f.next >= f.To {
@@ -131,7 +130,8 @@ func (f *followerRun) reached(next int64) {
 	}
 }
 
-// ask asks the leader, and looks up the leader again if it does not answer.
+// checkRemaining asks the leader whether any records remain in the range. It refreshes the metadata if the
+// request fails.
 func (f *followerRun) checkRemaining(ctx context.Context, from int64) {
 	ahead, err := timeout.Bounded(ctx, func() (fetch.Ahead, error) {
 		return fetch.Peek(ctx, f.client, f.Topic, f.Partition, from, f.To)
@@ -142,8 +142,8 @@ func (f *followerRun) checkRemaining(ctx context.Context, from int64) {
 	f.results <- checkResult{ahead, err}
 }
 
-// hear takes an answer. An error is no trouble by itself: the reader has its own where
-// it is in any.
+// handleResult processes the result of checkRemaining. It ignores errors, because the consumer reports its own
+// errors if there is a real problem.
 func (f *followerRun) handleResult(a checkResult) {
 	switch {
 	case a.err != nil:

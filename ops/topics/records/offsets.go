@@ -9,12 +9,12 @@ import (
 	"weir/provision/timeout"
 )
 
-// End returns the offset that the next record of a partition will get.
+// End returns a partition's end offset, which is the offset of the next record to be written.
 func End(ctx context.Context, client sarama.Client, topic string, partition int32) (int64, error) {
 	return offset(ctx, client, topic, partition, sarama.OffsetNewest)
 }
 
-// Start returns the first offset of a partition that retention has left.
+// Start returns a partition's log start offset.
 func Start(ctx context.Context, client sarama.Client, topic string, partition int32) (int64, error) {
 	return offset(ctx, client, topic, partition, sarama.OffsetOldest)
 }
@@ -23,5 +23,5 @@ func offset(ctx context.Context, client sarama.Client, topic string, partition i
 	return timeout.Bounded(ctx, func() (int64, error) { return client.GetOffset(topic, partition, at) })
 }
 
-// Gone reports whether an error means that retention has removed the requested offset.
+// Gone reports whether err means that retention has deleted the requested offset.
 func Gone(err error) bool { return errors.Is(err, sarama.ErrOffsetOutOfRange) }

@@ -8,12 +8,11 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// errComplete ends a Follower that has what it was to read.
+// errComplete stops the Follower once the range has been read.
 var errComplete = errors.New("complete")
 
-// Read gives the committed records of a stretch in order, and returns once none is
-// left. It waits as long as ctx lasts; the error of a stretch that is not complete says
-// how far it was read, and what was in the way.
+// Read calls each for every committed record in the range, in order, and returns when the range is complete or
+// ctx is done. If the range is incomplete, the error states how far it was read and what blocked it.
 func (s Range) Read(ctx context.Context, client sarama.Client, each func(*sarama.ConsumerMessage)) error {
 	if s.From >= s.To {
 		return nil

@@ -26,7 +26,7 @@ func clientOf(t *testing.T, l recordstest.Log) sarama.Client {
 	return client
 }
 
-// marker ends a transaction of producer 5: kind 0 aborts it, 1 commits it.
+// marker returns a control batch that ends a transaction of producer 5. Kind 0 aborts it and kind 1 commits it.
 func marker(offset int64, kind byte) fetchtest.Batch {
 	b := fetchtest.Values(offset, 1, "")
 	b.Attributes, b.Producer, b.Records[0].Key = fetchtest.Control|fetchtest.Transactional, 5, []byte{0, 0, 0, kind}

@@ -20,37 +20,37 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Description is all about one topic. Fields are only ever added.
+// Description describes one topic in detail. Its JSON form is stable: fields are only ever added.
 type Description struct {
 	Name              string `json:"name"`
 	Internal          bool   `json:"internal"`
 	Declared          bool   `json:"declared"`
 	ReplicationFactor int    `json:"replicationFactor"`
-	// Drift lists the differences from what the stack declares.
+	// Drift lists the differences from the topic's declaration in the stack file.
 	Drift      []string `json:"drift,omitempty"`
 	Partitions []State  `json:"partitions"`
-	// Config are the settings made for this topic, by name.
+	// Config holds the topic's config overrides by name.
 	Config   map[string]string `json:"config"`
 	Problems []string          `json:"problems,omitempty"`
 }
 
-// State is one partition of a topic.
+// State is the state of one partition.
 type State struct {
 	ID       int32   `json:"id"`
 	Leader   int32   `json:"leader"`
 	Replicas []int32 `json:"replicas"`
 	ISR      []int32 `json:"isr"`
-	// Electable are the brokers of which one must run, with its data, before a partition without
-	// a leader has one again.
+	// Electable lists the brokers that are eligible to lead a leaderless partition. One of them must be
+	// running, with its data intact, before the partition can have a leader again.
 	Electable []int32 `json:"electable,omitempty"`
-	// Earliest and Latest are -1 where no leader tells them.
+	// Earliest and Latest are the start and end offsets. They are -1 if the leader did not report them.
 	Earliest int64 `json:"earliest"`
 	Latest   int64 `json:"latest"`
-	// Bytes is the size of all replicas, on the brokers that answered.
+	// Bytes is the total size of the replicas on the brokers that responded.
 	Bytes int64 `json:"bytes"`
 }
 
-// Describe looks at one topic; where there is none, the error is kafka.ErrNoTopic.
+// Describe describes one topic. It returns kafka.ErrNoTopic if the topic does not exist.
 func Describe(ctx context.Context, s *connect.Session, name string) (Description, error) {
 	view, err := s.View(ctx)
 	if err != nil {
@@ -94,7 +94,7 @@ func offsetOrUnknown(offsets map[Partition]int64, at Partition) int64 {
 	return -1
 }
 
-// compare fills in what the stack says of the topic.
+// compare compares the topic with its declaration and fills in Declared and Drift.
 func (d *Description) compare(declared []inventory.Topic) {
 	d.ReplicationFactor = len(d.Partitions[0].Replicas)
 	for _, p := range d.Partitions {
@@ -108,15 +108,14 @@ func (d *Description) compare(declared []inventory.Topic) {
 	want := kafka.Topic{Name: declared[i].Name, Partitions: declared[i].Partitions, ReplicationFactor: declared[i].ReplicationFactor, Config: declared[i].Config}
 	actual := kafka.Topic{Name: d.Name, Partitions: int32(len(d.Partitions)), ReplicationFactor: int16(d.ReplicationFactor), Config: d.Config}
 	if d.Config == nil {
-		actual.Config = want.Config // not told, which is said elsewhere
+		actual.Config = want.Config // the config could not be fetched, which Problems already reports
 	}
 	for _, one := range kafka.Drift(want, actual) {
 		d.Drift = append(d.Drift, fmt.Sprintf("%s; declared: %s", one.Found, one.Expected))
 	}
 }
 
-// Config returns the settings that were made for a topic; defaults are not among
-// them.
+// Config returns a topic's config overrides, without defaults.
 func Config(ctx context.Context, s *connect.Session, view cluster.View, name string) (map[string]string, error) {
 	return connect.QueryAny(ctx, s, view.Brokers, func(b *sarama.Broker) (map[string]string, error) {
 		overrides, err := broker.TopicOverrides(b, name)
@@ -127,7 +126,7 @@ func Config(ctx context.Context, s *connect.Session, view cluster.View, name str
 	})
 }
 
-// Write writes a topic for people.
+// Write writes a topic as human-readable text.
 func Write(w io.Writer, d Description, style table.Style) error {
 	var out strings.Builder
 	fmt.Fprintf(&out, "topic %s: %s, %s", d.Name, table.Count(len(d.Partitions), "partition"), table.Count(d.ReplicationFactor, "replica"))
@@ -179,5 +178,5 @@ func states(partitions []State, style table.Style) *table.Table {
 	return t
 }
 
-// IDs writes broker ids in their order: "1 2 3".
+// IDs formats broker IDs in the given order, for example "1 2 3".
 func IDs(list []int32) string { return strings.Trim(fmt.Sprint(list), "[]") }

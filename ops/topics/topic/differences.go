@@ -8,8 +8,7 @@ import (
 	"weir/provision/kafka"
 )
 
-// Differences says what a change makes of a topic, a line each: what it is, and
-// what it will be.
+// Differences describes how a topic would change, with one "old -> new" line per difference.
 func Differences(want, current kafka.Topic) []string {
 	var lines []string
 	if want.Partitions != current.Partitions {
@@ -35,8 +34,8 @@ func Differences(want, current kafka.Topic) []string {
 	return lines
 }
 
-// Total returns the number of offsets that are kept, as far as they are known, and the bytes on
-// all disks.
+// Total returns the number of retained offsets, summed over the partitions for which it is known, and the size
+// of all replicas in bytes.
 func (d Description) Total() (offsets, bytes int64) {
 	for _, p := range d.Partitions {
 		if p.Earliest >= 0 && p.Latest >= 0 {

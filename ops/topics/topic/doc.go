@@ -1,6 +1,5 @@
-// Package topic looks at a cluster's topics for an operator: their partitions,
-// replicas, sizes and settings.
+// Package topic inspects a cluster's topics: their partitions, replicas, sizes and configs.
 //
-// Every broker is asked itself, all at the same time. One that does not answer
-// is named, and what the others said is returned.
+// It queries all brokers directly and concurrently. If some brokers do not respond, it reports them and still
+// returns the results from the others.
 package topic

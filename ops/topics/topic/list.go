@@ -19,27 +19,27 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// List is the topics of a cluster. Fields are only ever added.
+// List holds the topics of a cluster. Its JSON form is stable: fields are only ever added.
 type List struct {
 	Topics []Summary `json:"topics"`
-	// Problems name what could not be looked at.
+	// Problems lists the brokers that could not be queried.
 	Problems []string `json:"problems,omitempty"`
 }
 
-// Summary is one topic.
+// Summary is the list entry for one topic.
 type Summary struct {
 	Name              string `json:"name"`
 	Partitions        int    `json:"partitions"`
 	ReplicationFactor int    `json:"replicationFactor"`
 	UnderReplicated   int    `json:"underReplicated"`
 	Leaderless        int    `json:"leaderless"`
-	// Bytes is the size of all replicas, on the brokers that answered.
+	// Bytes is the total size of the replicas on the brokers that responded.
 	Bytes    int64 `json:"bytes"`
 	Internal bool  `json:"internal"`
 	Declared bool  `json:"declared"`
 }
 
-// Look lists the topics, sorted; those of Kafka itself only where internal is set.
+// ListAll lists the topics, sorted by name. It includes Kafka's internal topics only if internal is true.
 func ListAll(ctx context.Context, s *connect.Session, internal bool) (List, error) {
 	view, err := s.View(ctx)
 	if err != nil {
@@ -53,7 +53,7 @@ func ListAll(ctx context.Context, s *connect.Session, internal bool) (List, erro
 	return list, nil
 }
 
-// Internal says that Kafka made a topic for itself.
+// Internal reports whether name is one of Kafka's internal topics.
 func Internal(name string) bool { return strings.HasPrefix(name, "__") }
 
 func summaries(view cluster.View, sizes map[int32]Disk, declared []inventory.Topic) []Summary {
@@ -89,8 +89,8 @@ func summaries(view cluster.View, sizes map[int32]Disk, declared []inventory.Top
 	return all
 }
 
-// problems names the brokers that did not answer, and those that are declared
-// and not registered: they have no address to ask.
+// problems describes the brokers that did not respond, and the declared brokers that could not be queried
+// because they are not registered.
 func problems(c inventory.Cluster, view cluster.View, failed map[int32]error) []string {
 	var all []string
 	for _, id := range slices.Sorted(maps.Keys(failed)) {
@@ -105,7 +105,7 @@ func problems(c inventory.Cluster, view cluster.View, failed map[int32]error) []
 	return all
 }
 
-// Partition names a partition.
+// Partition identifies a partition.
 type Partition struct {
 	Topic string
 	ID    int32
@@ -113,23 +113,23 @@ type Partition struct {
 
 // Disk holds the replicas and log directories of one broker.
 type Disk struct {
-	// Partitions are its replicas; Copies are made of some on another of its disks, to take their place.
+	// Partitions holds the broker's current replicas. Copies holds the future replicas that are being created
+	// in another log directory to replace them.
 	Partitions, Copies map[Partition]Replica
-	// Dirs are its log directories.
+	// Dirs lists the broker's log directories.
 	Dirs []Dir
 }
 
 // Replica is one broker's copy of a partition.
 type Replica struct {
-	// Dir is the log directory that has it.
+	// Dir is the log directory that holds the replica.
 	Dir   string
 	Bytes int64
-	// Lag is the number of records by which it lags the high watermark.
+	// Lag is the number of records by which the replica lags behind the high watermark.
 	Lag int64
 }
 
-// Dir is a log directory. Its sizes are -1 where the broker does not tell them
-// (before 3.3).
+// Dir is a log directory. Its sizes are -1 for brokers before Kafka 3.3, which do not report them.
 type Dir struct {
 	Path        string `json:"path"`
 	TotalBytes  int64  `json:"totalBytes"`
@@ -139,7 +139,7 @@ type Dir struct {
 	Cordoned bool `json:"-"`
 }
 
-// Sizes asks each broker what it keeps.
+// Sizes fetches the log directories and replica sizes of each broker.
 func Sizes(ctx context.Context, s *connect.Session, brokers map[int32]string) (map[int32]Disk, map[int32]error) {
 	return connect.QueryAll(ctx, s, brokers, func(_ int32, b *sarama.Broker) (Disk, error) {
 		dirs, err := broker.LogDirs(b)
@@ -169,7 +169,7 @@ func diskOf(dirs []sarama.DescribeLogDirsResponseDirMetadata) Disk {
 	return disk
 }
 
-// WriteList writes the topics for people.
+// WriteList writes topics as a table.
 func WriteList(w io.Writer, list List, style table.Style) error {
 	if len(list.Topics) == 0 {
 		_, err := fmt.Fprintln(w, "no topic")

@@ -10,14 +10,14 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// The times that Offsets takes besides milliseconds since 1970.
+// Special timestamps that Offsets accepts in addition to Unix milliseconds.
 const (
 	Latest   = sarama.OffsetNewest
 	Earliest = sarama.OffsetOldest
 )
 
-// Offsets asks the partitions' leaders, all at once, for the first offset at or
-// after a time: -1 where there is none. What could not be told is in failed.
+// Offsets queries the partitions' leaders concurrently for the first offset at or after the timestamp when. The
+// offset is -1 if there is no such record. The second map holds the errors by partition.
 func Offsets(ctx context.Context, s *connect.Session, view cluster.View, partitions []cluster.Partition, when int64) (map[Partition]int64, map[Partition]error) {
 	offsets, failed := map[Partition]int64{}, map[Partition]error{}
 	leaders, byLeader := map[int32]string{}, map[int32][]cluster.Partition{}
@@ -50,7 +50,7 @@ func Offsets(ctx context.Context, s *connect.Session, view cluster.View, partiti
 				failed[at] = sarama.ErrIncompleteResponse
 			case block.Err != sarama.ErrNoError:
 				failed[at] = block.Err
-			case len(block.Offsets) == 0: // so says Kafka before 0.10.1 that there is none
+			case len(block.Offsets) == 0: // Kafka before 0.10.1 returns an empty list if there is no such offset
 				offsets[at] = -1
 			default:
 				offsets[at] = block.Offsets[0]

@@ -13,7 +13,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// ill returns a cluster whose broker 3 is gone, and where one partition has no leader.
+// degradedCluster returns a cluster in which broker 3 is down and one partition has no leader.
 func degradedCluster() (cluster.View, inventory.Cluster) {
 	view := cluster.View{
 		Brokers: map[int32]string{1: "a:9092", 2: "b:9092"},

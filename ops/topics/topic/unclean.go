@@ -12,12 +12,13 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// UncleanLeader is the replica with the most records of a partition without a leader.
+// UncleanLeader is the candidate for an unclean election: the replica of a leaderless partition that has the
+// most records.
 type UncleanLeader struct {
-	// Partition has that replica's broker as its Leader.
+	// Partition has its Leader field set to the candidate's broker.
 	cluster.Partition
 	Copy cluster.Copy
-	// Lost says which records it lacks, as far as that is known.
+	// Lost describes the records that would be lost, to the extent known.
 	Lost string
 }
 
@@ -25,8 +26,8 @@ func (l UncleanLeader) String() string {
 	return fmt.Sprintf("%s: broker %d would lead, with %s; %s", l.Partition, l.Leader, table.Count(int(l.Copy.Records()), "record"), l.Lost)
 }
 
-// UncleanLeaders finds a leader for each partition that has none. The error names the partitions
-// of which no running broker has a copy, and those for which Kafka would elect another one.
+// UncleanLeaders finds a candidate for each leaderless partition. The error lists the partitions that have no
+// replica on a running broker, and the partitions for which Kafka would elect a different replica.
 func UncleanLeaders(ctx context.Context, s *connect.Session, admin *cluster.Admin, view cluster.View) ([]UncleanLeader, error) {
 	offline := view.With(cluster.Partition.Offline)
 	if len(offline) == 0 {
@@ -52,8 +53,8 @@ func UncleanLeaders(ctx context.Context, s *connect.Session, admin *cluster.Admi
 	return leaders, errors.Join(errs...)
 }
 
-// marksOf reads the high watermarks that electable brokers noted on their machines, by broker.
-// There are none where the data, or the machine, is gone.
+// highWatermarks reads the checkpointed high watermarks from the machines of the eligible brokers, by broker
+// ID. It omits brokers whose data or machine is gone.
 func highWatermarks(ctx context.Context, s *connect.Session, offline []cluster.Partition) map[int32]map[string]int64 {
 	all := map[int32]map[string]int64{}
 	for machine, disk := range s.BrokerDisks() {
@@ -68,7 +69,7 @@ func highWatermarks(ctx context.Context, s *connect.Session, offline []cluster.P
 	return all
 }
 
-// lost says which records the new leader lacks that a broker which does not run may have.
+// lost describes the records that a stopped broker may have and that the new leader does not.
 func lost(p cluster.Partition, copies map[int32]cluster.Copy, marks map[int32]map[string]int64) string {
 	var all []string
 	for _, id := range p.Electable() {

@@ -7,8 +7,8 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Kafka 4 has no replica in sync for a partition without a leader: who may have more records is
-// among its eligible leader replicas.
+// In Kafka 4, a leaderless partition has an empty ISR. The brokers that may have more records are in its
+// eligible leader replicas (ELR).
 func TestLost_ReportsRecordsOnStoppedBroker(t *testing.T) {
 	p := cluster.Partition{Topic: "clicks", Leader: 2, Replicas: []int32{1, 2, 3}, ELR: []int32{1}}
 	copies := map[int32]cluster.Copy{2: {End: 1000}, 3: {End: 900}}

@@ -1,7 +1,7 @@
 package table
 
-// Group puts together what is the same, in the order in which each was met first: what
-// holds for several machines is then said once, with all of them named.
+// Group groups the elements of all by key, in order of first appearance. Callers use it to print a message once
+// for several machines.
 func Group[T any](all []T, keyOf func(T) string) [][]T {
 	var groups [][]T
 	at := map[string]int{}

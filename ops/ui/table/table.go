@@ -1,5 +1,5 @@
-// Package table writes aligned text for people: plain in a pipe, with colour
-// and signs on a terminal that can show them.
+// Package table writes aligned text tables. The output is plain in a pipe, and uses color and Unicode symbols
+// on terminals that support them.
 package table
 
 import (
@@ -13,21 +13,21 @@ import (
 	"golang.org/x/term"
 )
 
-// Style describes what a reader's screen can show. The zero value is plain ASCII.
+// Style describes the display capabilities of an output. The zero value is plain ASCII.
 type Style struct {
 	Color   bool
 	Unicode bool
 }
 
-// StyleOf returns what fits w: colour on a terminal that is not dumb, unless
-// NO_COLOR is set; signs beyond ASCII on a terminal whose locale is UTF-8.
+// StyleOf returns the style for w. It enables color on any terminal except a dumb one, unless NO_COLOR is set,
+// and Unicode on a terminal with a UTF-8 locale.
 func StyleOf(w io.Writer, getenv func(string) string) Style {
 	f, ok := w.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) || getenv("TERM") == "dumb" {
 		return Style{}
 	}
 	locale := ""
-	for _, name := range []string{"LC_ALL", "LC_CTYPE", "LANG"} { // as setlocale(3) reads them
+	for _, name := range []string{"LC_ALL", "LC_CTYPE", "LANG"} { // same precedence as setlocale(3)
 		if locale = getenv(name); locale != "" {
 			break
 		}
@@ -39,13 +39,13 @@ func StyleOf(w io.Writer, getenv func(string) string) Style {
 	}
 }
 
-// Good, Bad and Faint put a colour on text where the style has colours.
+// Good colors text green if the style supports color.
 func (s Style) Good(text string) string { return s.paint("32", text) }
 
-// Bad marks what is wrong.
+// Bad colors text bold red if the style supports color.
 func (s Style) Bad(text string) string { return s.paint("31;1", text) }
 
-// Faint marks what may be overlooked.
+// Faint dims text if the style supports color.
 func (s Style) Faint(text string) string { return s.paint("2", text) }
 
 func (s Style) paint(code, text string) string {
@@ -55,8 +55,8 @@ func (s Style) paint(code, text string) string {
 	return "\x1b[" + code + "m" + text + "\x1b[0m"
 }
 
-// Clean makes one printable line of text from elsewhere: a machine must not be able to move the
-// cursor of a person who reads its error.
+// Clean converts untrusted text to a single printable line, so that output from a machine cannot inject
+// terminal escape sequences.
 func Clean(text string) string {
 	space := false
 	return strings.TrimSpace(strings.Map(func(r rune) rune {
@@ -76,8 +76,8 @@ func Clean(text string) string {
 	}, text))
 }
 
-// Printable returns a line of a file without its end and without characters that move the
-// cursor; it keeps the spaces.
+// Printable strips the line ending and replaces control characters in line. Unlike Clean, it preserves
+// whitespace.
 func Printable(line string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -90,8 +90,7 @@ func Printable(line string) string {
 	}, line)
 }
 
-// Count returns a number with its noun: "1 step", "3 steps". many is the plural if that is not
-// the noun with an s.
+// Count formats a number with its noun, such as "1 step" or "3 steps". Pass many if the plural is irregular.
 func Count(n int, noun string, many ...string) string {
 	if n != 1 {
 		noun = strings.Join(append(many, noun+"s")[:1], "")
@@ -99,7 +98,7 @@ func Count(n int, noun string, many ...string) string {
 	return fmt.Sprintf("%d %s", n, noun)
 }
 
-// Table is rows of cells, aligned when written.
+// Table holds rows of cells that are aligned in columns when written.
 type Table struct {
 	Style  Style
 	Indent string
@@ -114,10 +113,10 @@ type row struct {
 // Head adds a row of column names.
 func (t *Table) Head(cells ...string) { t.add(t.Style.Faint, cells) }
 
-// Row adds a row. Cells are cleaned.
+// Row adds a row. Each cell is sanitized with Clean.
 func (t *Table) Row(cells ...string) { t.add(nil, cells) }
 
-// BadRow adds a row that stands out.
+// BadRow adds a row that is highlighted as a problem.
 func (t *Table) BadRow(cells ...string) { t.add(t.Style.Bad, cells) }
 
 func (t *Table) add(paint func(string) string, cells []string) {
@@ -128,7 +127,7 @@ func (t *Table) add(paint func(string) string, cells []string) {
 	t.rows = append(t.rows, row{clean, paint})
 }
 
-// WriteTo writes the rows, columns two spaces apart, without trailing spaces.
+// WriteTo writes the rows with two spaces between columns and no trailing spaces.
 func (t *Table) WriteTo(w io.Writer) (int64, error) {
 	widths := t.widths()
 	var out strings.Builder
@@ -150,8 +149,8 @@ func (t *Table) WriteTo(w io.Writer) (int64, error) {
 	return int64(n), err
 }
 
-// widths returns the widths of the columns. The last cell of a short row extends over the
-// columns that the row does not have.
+// widths returns the width of each column. The last cell of a short row is ignored, because it spans the
+// remaining columns.
 func (t *Table) widths() []int {
 	var widths []int
 	columns := 0
@@ -172,7 +171,7 @@ func (t *Table) widths() []int {
 	return widths
 }
 
-// Seconds writes a duration as people read it: "0.4 s", "12 min", "3 h", "5 d".
+// Seconds formats a duration in seconds for display, such as "0.4 s", "12 min", "3 h" or "5 d".
 func Seconds(s float64) string {
 	switch {
 	case s < 60:
@@ -185,7 +184,7 @@ func Seconds(s float64) string {
 	return fmt.Sprintf("%.0f d", s/86400)
 }
 
-// Bytes writes a size in binary units: "512 MiB", "3.2 GiB".
+// Bytes formats a size in binary units, such as "512 MiB" or "3.2 GiB".
 func Bytes(n int64) string {
 	const kib = 1024
 	size, units := float64(n), []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"}

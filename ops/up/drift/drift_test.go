@@ -15,7 +15,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// resource returns a resource with the outputs that the engine reports, decoded from JSON.
+// resource returns a resource with outputs decoded from JSON, in the form that the engine reports.
 func resource(t *testing.T, kind, name, outputs string) drive.Resource {
 	t.Helper()
 	r := drive.Resource{Type: kind, Name: name}

@@ -1,7 +1,7 @@
-// Package drift says how machines differ from what was last applied to them.
+// Package drift reports how machines differ from their last applied state.
 //
-// What it reads comes from the provider, by way of the engine: it looks at
-// machines and compares; nothing here asks anybody.
+// It only formats the results of a refresh. The provider inspects the machines and computes the differences;
+// this package makes no requests.
 package drift
 
 import (
@@ -15,42 +15,41 @@ import (
 	"weir/provision/kafka"
 )
 
-// Report holds what a look at a stack found. Fields are only ever added.
+// Report describes the drift found in a stack. Later versions only add fields.
 type Report struct {
 	Stack string `json:"stack"`
-	// Drifted says that something differs, or could not be looked at.
+	// Drifted is true if anything differs or could not be inspected.
 	Drifted bool `json:"drifted"`
-	// Machines has every machine that was looked at, in the order of their names.
+	// Machines lists every inspected machine, sorted by name.
 	Machines []Machine `json:"machines"`
-	// Cluster lists differences that are on no machine: those of topics.
+	// Cluster lists the differences that are not specific to a machine, such as those in topics.
 	Cluster []Difference `json:"cluster"`
 }
 
-// Machine is one machine and how it differs.
+// Machine lists the differences found on one machine.
 type Machine struct {
 	Name string `json:"name"`
-	// Unreachable says why the machine could not be looked at: it is then unknown whether it
-	// differs.
+	// Unreachable is the reason that the machine could not be inspected. If it is set, the machine's drift is
+	// unknown.
 	Unreachable string       `json:"unreachable,omitempty"`
 	Differences []Difference `json:"differences"`
 }
 
-// Difference is one thing that is not as it was last applied.
+// Difference is one deviation from the last applied state.
 type Difference struct {
-	// Component names the component that differs: "host", "kafka", "zookeeper", or a job's
-	// name.
+	// Component is the component that differs, such as "host", "kafka", "zookeeper", or "job-NAME" for a job.
 	Component string `json:"component"`
-	// Kind and Target say which thing: "file" and its path, "service" and its unit.
+	// Kind and Target identify the object, such as "file" and its path, or "service" and its unit.
 	Kind   string `json:"kind"`
 	Target string `json:"target"`
-	// Found describes what exists, Expected what was applied.
+	// Found is the observed value, and Expected is the applied value.
 	Found    string `json:"found"`
 	Expected string `json:"expected"`
-	// Diff shows how a text differs, as lines of diff -u.
+	// Diff is a unified diff of the text, as printed by diff -u.
 	Diff string `json:"diff,omitempty"`
 }
 
-// outputs holds the parts of a resource's outputs that are read, for all types.
+// outputs holds the resource outputs that this package reads, across all resource types.
 type outputs struct {
 	Machine  string `json:"machine"`
 	Name     string `json:"name"`
@@ -62,8 +61,8 @@ type outputs struct {
 	Drift       map[string][]Difference `json:"drift"`
 }
 
-// Right is the kind of a difference in the rights of a user, User that of a user, and so on. The others are
-// expected where nobody declared what there is.
+// Right, User, Quota and Setting are the kinds of unmanaged objects in a cluster. The other constants are the
+// matching Expected values.
 const (
 	Right        = "right"
 	User         = "user"
@@ -75,7 +74,7 @@ const (
 	NotInTheFile = "no such setting, as nobody declared it"
 )
 
-// Quotas returns the quotas that were applied, by user.
+// Quotas returns the last applied quotas, keyed by username.
 func Quotas(resources []drive.Resource) map[string]map[string]float64 {
 	all := map[string]map[string]float64{}
 	for _, r := range resources {
@@ -89,7 +88,7 @@ func Quotas(resources []drive.Resource) map[string]map[string]float64 {
 	return all
 }
 
-// Settings returns the settings that an up gives running brokers, as they were last applied, by broker id.
+// Settings returns the dynamic configs that ops up last applied to running brokers, keyed by broker ID.
 func Settings(resources []drive.Resource, k inventory.Kafka) map[int32]map[string]string {
 	spec := kafka.Spec{Version: k.Version, Mode: kafka.Mode(k.Mode)}
 	for _, id := range k.Brokers {
@@ -107,7 +106,7 @@ func Settings(resources []drive.Resource, k inventory.Kafka) map[int32]map[strin
 	return kafka.Dynamic(spec)
 }
 
-// New makes the report of a stack from what a look found, and from what else is known of its cluster.
+// New builds a stack's drift report from its refreshed resources and any additional cluster-level differences.
 func New(stack string, resources []drive.Resource, others ...Difference) (Report, error) {
 	b := builder{machines: map[string]*Machine{}, cluster: append([]Difference{}, others...)}
 	for _, r := range resources {
@@ -150,7 +149,7 @@ func (b *builder) add(r drive.Resource) error {
 	return nil
 }
 
-// container adds a machine that weir made.
+// container adds a container machine.
 func (b *builder) container(r drive.Resource, out outputs) {
 	m, found := b.machine(r.Name), out.Power
 	if r.Gone {
@@ -161,7 +160,7 @@ func (b *builder) container(r drive.Resource, out outputs) {
 	}
 }
 
-// ofCluster adds a topic or a user, which are on no machine.
+// addClusterResource adds a topic or a user, which does not belong to any machine.
 func (b *builder) addClusterResource(r drive.Resource, out outputs) {
 	kind := strings.ToLower(r.Type)
 	add := func(found, expected string) {
@@ -210,7 +209,7 @@ func (b *builder) report(stack string) Report {
 	return r
 }
 
-// Count returns the number of differences, on machines and in the cluster.
+// Count returns the total number of differences on the machines and in the cluster.
 func (r Report) Count() int {
 	n := len(r.Cluster)
 	for _, m := range r.Machines {

@@ -11,8 +11,8 @@ import (
 	"weir/provision/machine"
 )
 
-// WriteText writes the report for people: a line a difference, under it the
-// lines in which a text differs, and last what it comes to.
+// WriteText writes the report in human-readable form: one line per difference, followed by its diff if there is
+// one, and a summary at the end.
 func WriteText(w io.Writer, r Report, style table.Style) error {
 	var out strings.Builder
 	for _, m := range r.Machines {
@@ -42,8 +42,8 @@ func write(out *strings.Builder, name string, d Difference, style table.Style) {
 	}
 }
 
-// diffLine paints what was added and what is missing. What came from a machine
-// is cleaned, its indentation kept.
+// diffLine colors added and removed lines. It sanitizes the text, which comes from a machine, but preserves its
+// indentation.
 func diffLine(line string, style table.Style) string {
 	if line == "" {
 		return ""
@@ -60,7 +60,7 @@ func diffLine(line string, style table.Style) string {
 	return style.Faint(text)
 }
 
-// verdict returns the last line, which sums up the report.
+// summaryLine returns the last line of the report.
 func summaryLine(r Report, style table.Style) string {
 	unreachable := 0
 	for _, m := range r.Machines {
@@ -104,7 +104,8 @@ func summaryLine(r Report, style table.Style) string {
 	}
 }
 
-// more says that a number is above another one.
+// greater reports whether the first number is greater than the second. It returns false if either is not an
+// integer.
 func greater(text, than string) bool {
 	n, err := strconv.Atoi(text)
 	least, err2 := strconv.Atoi(than)

@@ -11,20 +11,19 @@ import (
 	"weir/provision/runlog"
 )
 
-// Collector hears the engine's events of a preview. Event is a drive.Observer.
+// Collector collects the engine's events during a preview. Its Event method is a drive.Observer.
 type Collector struct {
 	operations []Operation
 	warnings   []string
 }
 
-// actions maps the engine's operations to the actions shown here. Reading a resource, or
-// leaving it as it is, is not shown.
+// actions maps engine operations to plan actions. Reads and unchanged resources are not shown.
 var actions = map[apitype.OpType]Action{
 	apitype.OpCreate: Create, apitype.OpUpdate: Change, apitype.OpDelete: Remove,
 	apitype.OpReplace: Replace, apitype.OpCreateReplacement: Replace, apitype.OpDeleteReplaced: Replace,
 }
 
-// Event takes one event.
+// Event processes one engine event.
 func (c *Collector) Event(e events.EngineEvent) {
 	switch {
 	case e.ResourcePreEvent != nil:
@@ -38,26 +37,27 @@ func (c *Collector) Event(e events.EngineEvent) {
 
 func (c *Collector) operation(m apitype.StepEventMetadata) {
 	action, shown := actions[m.Op]
-	if !shown || strings.HasPrefix(m.Type, "pulumi:") { // the engine's own: the stack, the provider
+	if !shown || strings.HasPrefix(m.Type, "pulumi:") { // skip Pulumi's built-in stack and provider resources
 		return
 	}
 	o := Operation{Type: afterColon(m.Type), Name: afterColon(m.URN), Action: action}
-	if !slices.Contains(c.operations, o) { // a replacement is announced in parts
+	if !slices.Contains(c.operations, o) { // a replacement is announced as several operations
 		c.operations = append(c.operations, o)
 	}
 }
 
-// after returns the last part of a type, or of a URN.
+// afterColon returns the last component of a type token or URN.
 func afterColon(text string) string { return text[strings.LastIndexByte(text, ':')+1:] }
 
-// Document returns the document that Compose makes of the collected events.
+// Document composes a plan document from the collected events and the provider's plans.
 func (c *Collector) Document(stack string, plans []runlog.Entry) Document {
 	d := Compose(stack, c.operations, plans)
 	d.Warnings = slices.Sorted(slices.Values(c.warnings))
 	return d
 }
 
-// Complete completes the commands in what the document says, for example why a machine waits. It leaves the lines of files alone.
+// Complete expands the ops commands in the document's messages, such as the reason that a machine is deferred.
+// File contents are not modified.
 func (d Document) Complete(expand func(string) string) {
 	for i := range d.Resources {
 		r := &d.Resources[i]

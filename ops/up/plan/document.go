@@ -1,9 +1,9 @@
-// Package plan shows what an up would do, before it does it: as a document for
-// programs, and as text for people.
+// Package plan presents the changes that ops up would make, both as a machine-readable document and as
+// human-readable text.
 //
-// The engine says which resources change; the provider, which has looked at the
-// machines, says what that is step by step. The steps are those that the up
-// carries out: where it finds machines as the plan did, it does the same.
+// The engine determines which resources change, and the provider, which has inspected the machines, breaks each
+// change into steps. ops up executes exactly these steps, provided that the machines have not changed since the
+// plan.
 package plan
 
 import (
@@ -17,27 +17,26 @@ import (
 	"weir/provision/runlog"
 )
 
-// Document describes what an up would do. Fields are only ever added.
+// Document describes the changes that ops up would make. Later versions only add fields.
 type Document struct {
 	Stack string `json:"stack"`
-	// Changes says whether anything would be done.
+	// Changes is true if there is anything to change.
 	Changes bool `json:"changes"`
-	// Resources lists those that would change. Kinds change one after the other, in the order
-	// of this list; resources of one kind change at the same time.
+	// Resources lists the resources that would change. Resource types are changed one after another, in the
+	// order of this list. Resources of the same type are changed concurrently.
 	Resources []Resource `json:"resources"`
 	// Drain is set if up first moves the replicas off brokers that leave.
 	Drain *Drain `json:"drain,omitempty"`
-	// Away names the machines of the cluster that did not answer: whether something is to change there is not
-	// known.
+	// Away lists the cluster's unreachable machines. It is unknown whether they need changes.
 	Away []string `json:"away,omitempty"`
-	// Warnings are of what was met on the way: a machine that does not answer.
+	// Warnings lists non-fatal problems found during planning, such as an unreachable machine.
 	Warnings []string `json:"warnings,omitempty"`
-	// Error says why the up would stop before it changes anything. The document then still
-	// holds what is known.
+	// Error is the reason that ops up would stop before changing anything. The rest of the document still
+	// contains as much of the plan as is known.
 	Error string `json:"error,omitempty"`
 }
 
-// Final returns the first step that cannot be undone, or "".
+// Final returns a description of the first irreversible step, or "".
 func (d Document) Final() string {
 	for _, r := range d.Resources {
 		if r.Order.Final != "" {
@@ -47,7 +46,7 @@ func (d Document) Final() string {
 	return ""
 }
 
-// Installs says that a machine gets a release of some software.
+// Installs reports whether the plan installs a release of the named software on any machine.
 func (d Document) Installs(software string) bool {
 	for _, r := range d.Resources {
 		for _, m := range r.Machines {
@@ -61,24 +60,24 @@ func (d Document) Installs(software string) bool {
 	return false
 }
 
-// Resource describes what would be done to one resource.
+// Resource describes the planned change to one resource.
 type Resource struct {
 	// Type is "Machine", "Host", "ZooKeeper", "Kafka", "Hdfs", "Topic" or "Job".
 	Type   string `json:"type"`
 	Name   string `json:"name"`
-	Action Action `json:"action"` // create, change, replace or remove
-	// Unknown says why there is no plan yet.
+	Action Action `json:"action"` // Action is create, change, replace or remove.
+	// Unknown is the reason that the resource cannot be planned yet.
 	Unknown string `json:"unknown,omitempty"`
-	// Note holds other things that a person should know.
+	// Note holds additional information for the user.
 	Note string `json:"note,omitempty"`
-	// Plan has the machines with their steps, and their order.
+	// Plan holds the steps for each machine and the order in which the machines change.
 	fleet.Plan
 }
 
-// Action names what the engine does to a resource.
+// Action is the operation that the engine performs on a resource.
 type Action string
 
-// The actions.
+// Values of Action.
 const (
 	Create  Action = "create"
 	Change  Action = "change"
@@ -86,7 +85,7 @@ const (
 	Remove  Action = "remove"
 )
 
-// Operation is an action on a resource, as the engine announced it.
+// Operation is an action on a resource, as announced by the engine.
 type Operation struct {
 	Type, Name string
 	Action     Action
@@ -94,10 +93,9 @@ type Operation struct {
 
 func (o Operation) String() string { return o.Type + " " + o.Name }
 
-// Compose makes the document of what the engine announced and of the plans that
-// the provider wrote.
+// Compose builds a document from the engine's operations and the provider's plans.
 func Compose(stack string, operations []Operation, entries []runlog.Entry) Document {
-	plans := map[string]runlog.Plan{} // by resource, and whether it is a removal
+	plans := map[string]runlog.Plan{} // keyed by planKey
 	for _, e := range entries {
 		if e.Plan != nil {
 			plans[planKey(e.Resource, e.Plan.Removal)] = *e.Plan
@@ -124,8 +122,9 @@ func Compose(stack string, operations []Operation, entries []runlog.Entry) Docum
 	return d
 }
 
-// away returns the machines whose host did not answer, without those that leave and containers that are started.
-// The last entry counts: a machine may answer by a new address, or with a new password.
+// unreachableHosts returns the unreachable machines, excluding machines that are being removed and containers
+// that are being started. The last entry for a machine wins, because it may be reachable with a new address or
+// password.
 func unreachableHosts(operations []Operation, entries []runlog.Entry) (names []string) {
 	unreachable := map[string]bool{}
 	for _, e := range entries {
@@ -153,8 +152,8 @@ func planKey(resource string, removal bool) string {
 	return resource
 }
 
-// dropUnchanged removes users whose rights and passwords stay: the engine announces a change of each
-// because the brokers change, which it does not make.
+// dropUnchanged removes users whose ACLs and passwords do not change. The engine announces an update of every
+// user when the brokers change, but then does not perform it.
 func (d *Document) dropUnchanged() {
 	stays := func(r Resource) bool {
 		return r.Type == "User" && r.Action == Change && r.Unknown+r.Note == "" && r.Plan.Empty() && !stepsUnknown(r.Machines)
@@ -164,8 +163,7 @@ func (d *Document) dropUnchanged() {
 	}
 }
 
-// dropGone removes steps that are not carried out because their machine is a container that is
-// removed as a whole.
+// dropGone removes the steps that are skipped because their machine is a container that is being destroyed.
 func (d *Document) dropGone() {
 	gone := map[string]bool{}
 	for _, r := range d.Resources {
@@ -184,11 +182,11 @@ func (d *Document) dropGone() {
 	}
 }
 
-// dropRenamed removes steps that are not carried out because their machine only got a new name:
-// its contents belong to the new name by then. Only hosts are named after their machine; other
-// resources keep their names.
+// dropRenamed removes the steps that are skipped because their machine was only renamed, and its contents now
+// belong to the new name. This only affects Host resources, because no other resource is named after its
+// machine.
 func (d *Document) dropRenamed() {
-	renamed := map[string]string{} // the new name by the old one
+	renamed := map[string]string{} // maps old names to new names
 	for _, r := range d.Resources {
 		for _, m := range r.Machines {
 			if r.Type == "Host" && m.Was != "" {
@@ -197,15 +195,15 @@ func (d *Document) dropRenamed() {
 		}
 	}
 	for i, r := range d.Resources {
-		if now, ok := renamed[r.Name]; ok && r.Type == "Host" && r.Action == Remove && r.Note == "" { // it does not go with its container
+		if now, ok := renamed[r.Name]; ok && r.Type == "Host" && r.Action == Remove && r.Note == "" { // a note means that dropGone has already handled it
 			d.Resources[i].Note, d.Resources[i].Machines = "nothing is removed: the machine is "+now+" now", []fleet.MachinePlan{}
 			d.Resources[i].Order = fleet.Order{}
 		}
 	}
 }
 
-// kinds are in the order in which an up takes them; removals come last, and the
-// other way round.
+// kinds lists the resource types in the order in which ops up changes them. Removals come last, in reverse
+// order.
 var kinds = []string{"Machine", "Host", "ZooKeeper", "Kafka", "Hdfs", "Topic", "Job"}
 
 func rank(r Resource) int {

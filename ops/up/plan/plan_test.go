@@ -22,7 +22,7 @@ import (
 
 const properties = "/etc/weir/kafka/server.properties"
 
-// changed returns the steps of a broker whose file changes.
+// changed returns the plan for a broker whose config file changes.
 func changed(unitOn string) fleet.MachinePlan {
 	diff := "--- " + properties + "\n+++ " + properties + "\n@@ -1,2 +1,2 @@\n a  =  1\n-b=\x1b[2J\n+b=2\n"
 	return fleet.MachinePlan{
@@ -46,7 +46,7 @@ func cluster(a machine.Action, detail string) fleet.MachinePlan {
 	return fleet.MachinePlan{Plan: machine.Plan{Steps: []machine.Step{{Phase: machine.Switch, Action: a, Kind: "topic", Target: "t", Detail: detail}}}}
 }
 
-// document returns a document with something of everything.
+// document returns a document that exercises every kind of entry.
 func document() Document {
 	kafka := entry("Kafka kafka", false, changed("m1"), changed("m2"), fleet.MachinePlan{Plan: machine.Plan{Machine: "m3"}, Unreachable: "machine m3 (10.0.0.3:22): unreachable: no route to host"})
 	kafka.Plan.Order = fleet.Order{
@@ -209,7 +209,7 @@ func TestWriteSummary_ShowsControllerMove(t *testing.T) {
 	}
 }
 
-// The state may know a cluster of which the machines have nothing any more.
+// The state may describe a cluster that has since been wiped from its machines.
 func TestWriteSummary_NotesFullReinstall(t *testing.T) {
 	machines := func(installed int) (all []fleet.MachinePlan) {
 		for i := range 2 {
@@ -233,7 +233,7 @@ func TestWriteSummary_NotesFullReinstall(t *testing.T) {
 	}
 }
 
-// Why a machine waits can name a command. A file may have the same words.
+// The reason for deferring a machine can mention a command, and a file may contain the same text.
 func TestComplete_SkipsFileContents(t *testing.T) {
 	m := fleet.MachinePlan{Plan: machine.Plan{Steps: []machine.Step{{Diff: "ops up"}}}, Later: "ops up"}
 	d := Document{Resources: []Resource{{Plan: fleet.Plan{Machines: []fleet.MachinePlan{m}}}}}
@@ -260,7 +260,7 @@ func TestWriteSummary_DescribesUnmanagedProcesses(t *testing.T) {
 	}
 }
 
-// A change in steps says at its head what restarts, and how often.
+// The summary of a multi-step change lists its stages instead of individual restarts.
 func TestWriteSummary_ListsStagesOfMultiStepChange(t *testing.T) {
 	steps := entry("Kafka kafka", false, changed("m1"))
 	steps.Plan.Order = fleet.Order{OneByOne: []rollout.Turn{{Machine: "m1"}}, Steps: []string{"restart the brokers", "restart them again"}}
@@ -275,8 +275,8 @@ func TestWriteSummary_ListsStagesOfMultiStepChange(t *testing.T) {
 	}
 }
 
-// Who agrees to a change reads what users may do afterwards. The engine announces a change of users who stay as
-// they are, too.
+// The summary must show permission changes, so that they are reviewed before confirmation. It must omit
+// unchanged users, for which the engine also announces an update.
 func TestWriteSummary_ListsACLChanges(t *testing.T) {
 	right := func(target string) fleet.MachinePlan {
 		return fleet.MachinePlan{Plan: machine.Plan{Steps: []machine.Step{{Phase: machine.Switch, Action: machine.Create, Kind: "right", Target: target, Detail: "Write on topic orders"}}}}
@@ -300,7 +300,8 @@ func TestWriteSummary_ListsACLChanges(t *testing.T) {
 	}
 }
 
-// What is posted on a change says all that is on the terminal, and no text ends the block that it is in.
+// The Markdown comment must contain everything that the terminal output does, and no content may close its code
+// block.
 func TestWriteMarkdown_EscapesAndTruncates(t *testing.T) {
 	topic := entry("Topic ```", false, fleet.MachinePlan{Plan: machine.Plan{Steps: []machine.Step{{Action: machine.Create, Kind: "topic", Target: strings.Repeat("x", markdownLimit)}}}})
 	d := Compose("demo", []Operation{{"Topic", "```", Create}}, []runlog.Entry{topic})

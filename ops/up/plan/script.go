@@ -8,8 +8,8 @@ import (
 	"weir/ops/ui/table"
 )
 
-// WriteScripts writes what each machine would be sent, one script after the
-// other, each under a comment that says for whom it is and what goes with it.
+// WriteScripts writes the scripts that would be sent to each machine. Each script is preceded by a comment that
+// names its machine and its payloads.
 func WriteScripts(to io.Writer, d Document) error {
 	var out strings.Builder
 	for _, r := range d.Resources {

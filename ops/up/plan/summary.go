@@ -11,8 +11,8 @@ import (
 	"weir/provision/machine"
 )
 
-// WriteSummary writes the document in short: the counts, what is interrupted where and
-// in which order, and a line for each resource.
+// WriteSummary writes a short form of the document: the change counts, the service interruptions in order, and
+// one line per resource.
 func WriteSummary(to io.Writer, d Document, style table.Style) error {
 	w := writer{style: style, seen: map[string]string{}}
 	w.summary(d)
@@ -53,14 +53,14 @@ func WriteSummary(to io.Writer, d Document, style table.Style) error {
 	return err
 }
 
-// summary writes the beginning of a document: the number of changes, and what they interrupt.
+// summary writes the document's header: the number of changes and the services that they interrupt.
 func (w *writer) summary(d Document) {
 	if !d.Changes {
 		w.line(0, "stack "+d.Stack+": nothing to change")
 		return
 	}
 	counts := map[Action]int{}
-	unknown := false // whether something is to change on the cluster
+	unknown := false // true if the cluster-level changes could not be determined
 	for _, r := range d.Resources {
 		if r.Action == Change && r.clusterUnreachable() {
 			unknown = true
@@ -98,12 +98,13 @@ func (w *writer) summary(d Document) {
 	}
 }
 
-// untold reports whether the resource is on the cluster, as a topic is, and the cluster did not answer.
+// clusterUnreachable reports whether r is a cluster-level resource, such as a topic, and the cluster did not
+// respond.
 func (r Resource) clusterUnreachable() bool {
 	return len(r.Machines) == 1 && r.Machines[0].Machine == "" && r.Machines[0].Unreachable != "" && len(r.Machines[0].Steps) == 0
 }
 
-// steps writes the parts of a change that is made in several.
+// steps writes the numbered stages of a multi-step change.
 func (w *writer) steps(depth int, r Resource) {
 	if len(r.Order.Steps) == 0 {
 		return
@@ -114,27 +115,26 @@ func (w *writer) steps(depth int, r Resource) {
 	}
 }
 
-// Tally counts what a document holds.
+// Tally holds the totals of a document.
 type Tally struct {
 	Steps int
-	// Machines names the machines that change, sorted.
+	// Machines lists the machines that change, sorted by name.
 	Machines []string
-	// Interrupted lists services that are restarted or stopped, in the order of the resources,
-	// except in changes that take several steps. If a service moves, its start on the new
-	// machine follows its stop on the old one.
+	// Interrupted lists the services that are restarted or stopped, in resource order, excluding multi-step
+	// changes. If a service moves, its start on the new machine follows its stop on the old one.
 	Interrupted []Interruption
 }
 
-// Interruption is a service that is restarted or stopped, or started in the place of one.
+// Interruption is a service that is restarted, stopped, or started to replace a stopped one.
 type Interruption struct {
 	Action  machine.Action
 	Service string
-	// Machines are in the order in which they are taken: "m2, then m1 (its broker is
-	// the controller)", where they go one by one.
+	// Machines lists the affected machines in order. In a rolling restart, the entries read like "m2, then m1
+	// (its broker is the controller)".
 	Machines []string
 }
 
-// Tally counts.
+// Tally computes the document's totals.
 func (d Document) Tally() Tally {
 	var t Tally
 	for _, r := range d.Resources {
@@ -144,7 +144,7 @@ func (d Document) Tally() Tally {
 				t.Machines = append(t.Machines, m.Machine)
 			}
 		}
-		if len(r.Order.Steps) == 0 { // else they say what restarts, and how often
+		if len(r.Order.Steps) == 0 { // a multi-step change describes its restarts in its steps
 			t.Interrupted = append(t.Interrupted, interruptions(r)...)
 		}
 	}
@@ -153,8 +153,8 @@ func (d Document) Tally() Tally {
 	return t
 }
 
-// interruptions returns the services that a resource's plan restarts or stops, each once, and
-// those that it starts after a stop elsewhere.
+// interruptions returns the distinct services that a resource's plan restarts or stops, and those that it
+// starts after stopping them elsewhere.
 func interruptions(r Resource) (all []Interruption) {
 	for _, i := range touched(r, machine.Restart, machine.Stop) {
 		all = append(all, i)
@@ -170,8 +170,7 @@ func interruptions(r Resource) (all []Interruption) {
 	return all
 }
 
-// touched returns the services that a resource's plan changes by one of these actions, each
-// once.
+// touched returns the distinct services to which a resource's plan applies one of the given actions.
 func touched(r Resource, actions ...machine.Action) (all []Interruption) {
 	for _, m := range ordered(r.Plan) {
 		unmanaged := false
@@ -180,7 +179,7 @@ func touched(r Resource, actions ...machine.Action) (all []Interruption) {
 				continue
 			}
 			what := s.Target
-			if s.Kind == "process" { // whose number says nothing to people; a machine may have two
+			if s.Kind == "process" { // a PID means nothing to the user, and a machine may have two such processes
 				what, unmanaged = "what was started by hand", true
 			}
 			i := slices.IndexFunc(all, func(i Interruption) bool { return i.Action == s.Action && i.Service == what })
@@ -193,8 +192,8 @@ func touched(r Resource, actions ...machine.Action) (all []Interruption) {
 	return all
 }
 
-// ordered returns the machines in the order in which they change: first those that change at
-// once.
+// ordered returns the machines in the order in which they change, starting with the ones that change
+// concurrently.
 func ordered(p fleet.Plan) []fleet.MachinePlan {
 	at := func(m fleet.MachinePlan) int { return rollIndex(p.Order, m.Machine) }
 	all := slices.Clone(p.Machines)
@@ -202,7 +201,7 @@ func ordered(p fleet.Plan) []fleet.MachinePlan {
 	return all
 }
 
-// place returns a machine's index in the order of a roll, or -1 if it has none.
+// rollIndex returns a machine's position in a rolling restart, or -1 if it is not part of it.
 func rollIndex(o fleet.Order, name string) int {
 	for i, t := range o.OneByOne {
 		if t.Machine == name {
@@ -212,7 +211,7 @@ func rollIndex(o fleet.Order, name string) int {
 	return -1
 }
 
-// turn returns a machine's name as an entry in the list of an order.
+// turn formats a machine's name as an entry in the restart order.
 func turn(o fleet.Order, name string, notFirst bool) string {
 	i := rollIndex(o, name)
 	if i < 0 {

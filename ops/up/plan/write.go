@@ -12,10 +12,9 @@ import (
 	"weir/provision/machine"
 )
 
-// Write writes the document for people: what it comes to, then resource by resource in
-// the order of an up, each machine with its steps, files as differences of their lines.
-// Of files that are new with their component it says how long they are, unless all is
-// asked for: those of a first install are some 800 lines.
+// Write writes the document in human-readable form: a summary, followed by each resource in execution order
+// with its machines, steps and file diffs. For a newly installed component, it only shows the length of each
+// file unless all is true, because a first installation has about 800 lines.
 func Write(to io.Writer, d Document, style table.Style, all bool) error {
 	w := writer{style: style, seen: map[string]string{}, all: all}
 	w.out.WriteString(d.Drain.text(style))
@@ -32,10 +31,11 @@ func Write(to io.Writer, d Document, style table.Style, all bool) error {
 	return err
 }
 
-// markdownLimit limits the characters of a plan in a comment: GitHub takes 65,536 for all of it.
+// markdownLimit limits the number of characters in a Markdown plan. GitHub allows 65,536 per comment.
 const markdownLimit = 60_000
 
-// WriteMarkdown writes the document as a comment on a change: in short, why an up would stop, and the whole plan, folded.
+// WriteMarkdown writes the document as a pull request comment, with any error, the summary, and the full plan
+// in a collapsed section.
 func WriteMarkdown(to io.Writer, d Document, all bool) error {
 	var short, long strings.Builder
 	if err := errors.Join(WriteSummary(&short, d, table.Style{}), Write(&long, d, table.Style{}, all)); err != nil {
@@ -63,7 +63,7 @@ func WriteMarkdown(to io.Writer, d Document, all bool) error {
 	return err
 }
 
-// fenced returns a text as a block of code, whatever it contains.
+// fenced wraps text in a code block, using a fence that is longer than any in the text.
 func fenced(text string) string {
 	fence := "```"
 	for strings.Contains(text, fence) {
@@ -75,10 +75,9 @@ func fenced(text string) string {
 type writer struct {
 	out   strings.Builder
 	style table.Style
-	// seen are differences, and reasons, that were shown, with the machine that
-	// they were shown for.
+	// seen maps each diff and error that has been shown to the machine that it was shown for.
 	seen map[string]string
-	// all shows the lines of every file; short says that those of one were left out.
+	// all shows the contents of every file. short is set once any file's contents have been omitted.
 	all, short bool
 }
 
@@ -86,7 +85,7 @@ func (w *writer) line(depth int, text string) {
 	fmt.Fprintf(&w.out, "%s%s\n", strings.Repeat("  ", depth), text)
 }
 
-// words that stand out in front of a step or a resource.
+// action colors the verb at the start of a step or resource line.
 func (w *writer) action(word string) string {
 	switch word {
 	case "create", "start", "enable":
@@ -113,7 +112,7 @@ func (w *writer) resource(r Resource) {
 	w.order(r.Order)
 }
 
-// hidden says that a machine's steps are not known.
+// stepsUnknown reports whether the steps of any machine could not be determined.
 func stepsUnknown(machines []fleet.MachinePlan) bool {
 	for _, m := range machines {
 		if m.Unreachable+m.Refused+m.Later != "" {
@@ -154,7 +153,8 @@ func (w *writer) machine(m fleet.MachinePlan) {
 	}
 }
 
-// installs says that the machine has nothing of the component yet: a manifest is made.
+// installs reports whether the component is new on the machine, as indicated by a step that creates its
+// manifest.
 func installs(m fleet.MachinePlan) bool {
 	return slices.ContainsFunc(m.Steps, func(s machine.Step) bool { return s.Kind == "manifest" && s.Action == machine.Create })
 }
@@ -167,7 +167,7 @@ func (w *writer) step(depth int, on string, s machine.Step) {
 	if s.Secret {
 		text += ", a secret: its content is not shown"
 	}
-	if s.Kind == "mark" || s.Kind == "manifest" { // notes to the next run
+	if s.Kind == "mark" || s.Kind == "manifest" { // bookkeeping for later runs
 		w.line(depth, w.style.Faint(table.Clean(s.String())))
 		return
 	}
@@ -175,8 +175,8 @@ func (w *writer) step(depth int, on string, s machine.Step) {
 	w.difference(depth+1, on, s)
 }
 
-// difference shows how a file changes; one that was shown for another machine
-// is not shown again.
+// difference writes a file's diff. A diff that was already shown for another machine is referenced instead of
+// repeated.
 func (w *writer) difference(depth int, on string, s machine.Step) {
 	if s.Diff == "" {
 		return

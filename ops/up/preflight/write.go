@@ -1,4 +1,4 @@
-// Package preflight writes what a preflight found, for people and for programs.
+// Package preflight formats the results of the preflight checks.
 package preflight
 
 import (
@@ -10,8 +10,8 @@ import (
 	"weir/provision/preflight"
 )
 
-// WriteTable writes the report for people: a line a check, under it what is not
-// as it should be, what was expected and what to type next, then what was seen.
+// WriteTable writes the report in human-readable form. Each check gets one line, followed by its findings, with
+// the expected value and a suggested fix, and then its evidence.
 func WriteTable(w io.Writer, r preflight.Report, style table.Style) error {
 	var out strings.Builder
 	for _, c := range r.Checks {
@@ -28,7 +28,7 @@ func WriteTable(w io.Writer, r preflight.Report, style table.Style) error {
 	return err
 }
 
-// grouped returns the notes, with equal notes about several machines in one line.
+// grouped formats the notes, combining identical notes from several machines into one line.
 func grouped(notes []preflight.Note) []string {
 	var lines []string
 	for _, same := range table.Group(notes, func(n preflight.Note) string { return n.Text }) {
@@ -49,8 +49,7 @@ func machines[T any](of []T, name func(T) string) string {
 	return strings.Join(names, ", ")
 }
 
-// together returns the findings, with equal findings about several machines as one that names
-// them all.
+// mergeFindings combines identical findings from several machines into one finding that names all of them.
 func mergeFindings(findings []preflight.Finding) []preflight.Finding {
 	var all []preflight.Finding
 	for _, same := range table.Group(findings, func(f preflight.Finding) string {
@@ -63,7 +62,7 @@ func mergeFindings(findings []preflight.Finding) []preflight.Finding {
 	return all
 }
 
-// Advice returns each piece of advice in a line: where, what was found, and what to do.
+// Advice returns one line per recommendation, with the machines, the finding and the suggested fix.
 func Advice(r preflight.Report) []string {
 	var lines []string
 	for _, f := range mergeFindings(r.Findings(preflight.Advise)) {
@@ -103,7 +102,7 @@ func sign(o preflight.Outcome, style table.Style) string {
 	return style.Faint(plain)
 }
 
-// verdict returns the last line, which sums up the report.
+// summaryLine returns the last line of the report.
 func summaryLine(r preflight.Report, style table.Style) string {
 	refused, advised := len(mergeFindings(r.Findings(preflight.Refuse))), len(mergeFindings(r.Findings(preflight.Advise)))
 	counts := fmt.Sprintf("%s, %s, %d checks in %s", table.Count(refused, "refusal"), table.Count(advised, "piece of advice", "pieces of advice"), len(r.Checks), table.Seconds(r.Seconds))

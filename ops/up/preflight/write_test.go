@@ -14,7 +14,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// found returns a report with one check of each outcome.
+// sampleReport returns a report with one check for each outcome.
 func sampleReport() preflight.Report {
 	return preflight.Report{
 		Cluster: "prod", Started: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Seconds: 0.42,

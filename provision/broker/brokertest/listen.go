@@ -1,4 +1,4 @@
-// Package brokertest has brokers for tests, which answer as a test says.
+// Package brokertest provides fake brokers with scripted responses for tests.
 package brokertest
 
 import (
@@ -11,11 +11,12 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// Listen is a broker that answers the first request of each connection, and its address. reply
-// gets a request without its size and returns the answer in the same way; nil hangs up.
+// Listen starts a fake broker that handles the first request on each connection, and returns its address. reply
+// receives the request and returns the response, both without the size prefix. If it returns nil, the
+// connection is closed.
 func Listen(t *testing.T, reply func(request []byte) []byte) (address string) {
 	t.Helper()
-	var mu sync.Mutex // reply is called once at a time
+	var mu sync.Mutex // serializes calls to reply
 	return remotetest.Serve(t, func(conn net.Conn) {
 		mu.Lock()
 		defer mu.Unlock()

@@ -10,24 +10,25 @@ import (
 	"weir/provision/remote"
 )
 
-// Changing connects to the brokers of a cluster that is being closed or opened. Brokers tell only of
-// those that have the listener by which they are asked. So all are asked by one that all have.
+// TransitionDialer connects to the brokers of a cluster while authentication is being enabled or disabled. A
+// metadata response lists only the brokers that have the listener it was requested on, so the dialer uses a
+// listener that all brokers have.
 type TransitionDialer struct {
 	Dialer
-	// Brokers are the hosts of all brokers.
+	// Brokers lists the hosts of all brokers.
 	Brokers []string
-	// Open is the port without TLS, Secured that at which the operator logs in.
+	// Open is the plaintext port, and Secured is the port on which the operator authenticates.
 	Open, Secured string
-	// Controllers are the two ports of controllers, without TLS and with it.
+	// Controllers holds the controllers' plaintext and TLS ports.
 	Controllers [2]string
 
 	mu     sync.Mutex
-	chosen string // the port in use; empty before the first connection
+	chosen string // the port in use, or "" before the first connection
 	plain  map[net.Conn]bool
 }
 
-// Choose looks for the listener that all running brokers have. Connections by another one end: what
-// uses them connects again.
+// Choose selects the listener that all running brokers have. When it switches to the secured listener, it
+// closes the plaintext connections so that their users reconnect.
 func (c *TransitionDialer) Choose(ctx context.Context) {
 	missing := parallel.Map(c.Brokers, func(host string) bool { return !c.listens(ctx, host, c.Secured) && c.listens(ctx, host, c.Open) })
 	c.mu.Lock()
@@ -52,8 +53,8 @@ func (c *TransitionDialer) listens(ctx context.Context, host, port string) bool 
 	return true
 }
 
-// DialContext connects to a broker by the chosen listener, whichever its address names. Other
-// addresses are those of controllers, which have one of two ports as well.
+// DialContext connects to a broker on the chosen listener, whichever of the two broker ports the address has.
+// Any other address is treated as a controller's.
 func (c *TransitionDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -89,7 +90,7 @@ func (c *TransitionDialer) port(ctx context.Context) string {
 	return chosen
 }
 
-// controller connects to a controller at its address, or else by its other listener.
+// controller connects to a controller, and tries its other listener if the connection is refused.
 func (c *TransitionDialer) controller(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := c.Dialer.DialContext(ctx, network, address)
 	host, port, _ := net.SplitHostPort(address)
@@ -99,8 +100,8 @@ func (c *TransitionDialer) controller(ctx context.Context, network, address stri
 	return conn, err
 }
 
-// Unsecured returns the dialer below one of this package, which logs in nowhere; any other is
-// returned as it is.
+// Unsecured returns the plain dialer that underlies one of this package's dialers. Any other dialer is returned
+// unchanged.
 func Unsecured(d remote.Dialer) remote.Dialer {
 	switch d := d.(type) {
 	case Dialer:

@@ -9,7 +9,7 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// Brokers tell only of those that have the listener by which they are asked.
+// A metadata response lists only the brokers that have the listener it was requested on.
 func TestTransitionDialer_UsesListenerCommonToAllBrokers(t *testing.T) {
 	secured, properties := securedServer(t)
 	open := remotetest.Serve(t, func(c net.Conn) { _, _ = io.WriteString(c, "open") })
@@ -30,7 +30,7 @@ func TestTransitionDialer_UsesListenerCommonToAllBrokers(t *testing.T) {
 		d := &login.TransitionDialer{
 			Dialer: login.Dialer{Dialer: &net.Dialer{}, Operator: operator, Ports: []string{c.secured}}, Brokers: []string{"127.0.0.1"}, Open: c.open, Secured: c.secured,
 		}
-		for _, port := range []string{c.open, c.secured} { // whichever the cluster tells
+		for _, port := range []string{c.open, c.secured} { // the cluster may advertise either port
 			conn, err := d.DialContext(t.Context(), "tcp", "127.0.0.1:"+port)
 			if err != nil {
 				t.Errorf("%s: %v", c.name, err)

@@ -17,18 +17,20 @@ import (
 	"weir/provision/remote"
 )
 
-// Dialer connects to brokers and controllers of a closed cluster.
+// Dialer connects and authenticates to the brokers and controllers of a secured cluster.
 type Dialer struct {
 	remote.Dialer
 	Operator *Operator
-	// Ports are those at which the operator logs in; others are connected to as they are.
+	// Ports lists the ports on which Operator authenticates.
 	Ports []string
-	// Controllers, where it is set, logs in at the other ports, which are those of controllers.
+	// Controllers, if set, authenticates on all other ports, which belong to controllers. If it is nil, those
+	// connections are not authenticated.
 	Controllers *Operator
 }
 
-// Own returns a dialer for a cluster with listeners of somebody's own: to the brokers at a port, and to the controllers at any
-// other. Config of each machine is the file that [kafka.Spec.LoginFrom] names.
+// NewCustomDialer returns a dialer for a cluster with custom listeners. port is the brokers' port, and any
+// other port is treated as a controller's. Each machine's Config must be the file named by
+// [kafka.Spec.LoginFrom].
 func NewCustomDialer(d remote.Dialer, port string, machines ...Machine) Dialer {
 	controllers := slices.Clone(machines)
 	for i := range controllers {
@@ -37,8 +39,8 @@ func NewCustomDialer(d remote.Dialer, port string, machines ...Machine) Dialer {
 	return Dialer{Dialer: d, Operator: NewOperator(machines...), Ports: []string{port}, Controllers: NewOperator(controllers...)}
 }
 
-// DialContext connects to host:port and logs in. The certificate is asked for once something
-// listens there: before, the machines may have none.
+// DialContext connects to a host:port address and authenticates. It reads the credentials only after the
+// connection succeeds, because the machines may not have them until a server is running.
 func (d Dialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -64,7 +66,8 @@ func (d Dialer) DialContext(ctx context.Context, network, address string) (net.C
 	return ready, err
 }
 
-// LogIn encrypts a connection to a host's broker, and logs in.
+// LogIn performs the TLS handshake and SASL authentication on a connection to the given host, as far as the
+// identity requires them.
 func (id Identity) LogIn(ctx context.Context, conn net.Conn, host string) (_ net.Conn, err error) {
 	if !id.Plain {
 		if conn, err = Secure(ctx, conn, host, id.TLS(host)); err != nil {
@@ -87,13 +90,13 @@ func (id Identity) LogIn(ctx context.Context, conn net.Conn, host string) (_ net
 	return conn, nil
 }
 
-// TLS returns the settings with which the client knows the broker of a host, and the broker knows it.
+// TLS returns the configuration that verifies the given host's certificate and presents the client certificate.
 func (id Identity) TLS(host string) *tls.Config {
 	c := &tls.Config{RootCAs: id.Authority, MinVersion: tls.VersionTLS12}
 	if len(id.Own.Certificate) > 0 {
-		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &id.Own, nil } // whatever authorities the broker names
+		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &id.Own, nil } // send the certificate regardless of the CAs that the broker lists
 	}
-	c.InsecureSkipVerify = true //nolint:gosec // VerifyConnection does it, as Java does: a name may be in the subject alone
+	c.InsecureSkipVerify = true //nolint:gosec // VerifyConnection verifies it instead and, like Java, accepts a hostname in the CN
 	if id.AnyName {
 		host = ""
 	}
@@ -101,7 +104,7 @@ func (id Identity) TLS(host string) *tls.Config {
 	return c
 }
 
-// Secure has a connection encrypted, and fails where the server is not the one of that host.
+// Secure performs a TLS handshake on conn, and fails if the server's certificate is not valid for host.
 func Secure(ctx context.Context, conn net.Conn, host string, config *tls.Config) (net.Conn, error) {
 	config = config.Clone()
 	config.ServerName = host
@@ -113,22 +116,22 @@ func Secure(ctx context.Context, conn net.Conn, host string, config *tls.Config)
 	return secured, nil
 }
 
-// Shown returns the certificate that a server shows at an address, whoever has signed it.
+// PeerCertificate returns the certificate that the server at address presents, without verifying it.
 func PeerCertificate(ctx context.Context, d remote.Dialer, address string) (cert *x509.Certificate, err error) {
 	conn, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close() //nolint:errcheck // it was only looked at
+	defer conn.Close() //nolint:errcheck // a close error does not affect the result
 	err = tls.Client(conn, &tls.Config{
-		InsecureSkipVerify: true, //nolint:gosec // nothing is sent or believed
+		InsecureSkipVerify: true, //nolint:gosec // no data is sent, and the certificate is not trusted
 		MinVersion:         tls.VersionTLS12,
 		VerifyConnection: func(s tls.ConnectionState) error {
 			cert = s.PeerCertificates[0]
 			return nil
 		},
 	}).HandshakeContext(ctx)
-	if cert != nil { // a server that asks for a certificate may refuse after it has shown its own
+	if cert != nil { // a server that requires a client certificate may abort after presenting its own
 		return cert, nil
 	}
 	return nil, err

@@ -15,23 +15,23 @@ import (
 	"weir/provision/properties"
 )
 
-// Identity holds the certificate and the password of a client of brokers.
+// Identity holds the TLS and SASL credentials of a Kafka client.
 type Identity struct {
-	// Plain says that connections are not encrypted.
+	// Plain is true if connections are not encrypted.
 	Plain bool
-	// Own is the client's certificate, if it has one. Authority are those that it trusts; nil are the system's.
+	// Own is the client certificate, if any. Authority holds the trusted CAs; nil means the system roots.
 	Own       tls.Certificate
 	Authority *x509.CertPool
 	trusted   []*x509.Certificate
 	keyFile   string
-	// AnyName accepts the certificate of another host that the authority has signed.
+	// AnyName disables hostname verification. The certificate must still be signed by a trusted CA.
 	AnyName bool
-	// Password holds its user and password for SASL; the mechanism is empty where it has none.
+	// Password holds the SASL credentials. Its mechanism is empty if SASL is not used.
 	Password broker.Login
 }
 
-// newIdentity reads the settings of a Java client. files has the files that they name, by path. Errors do not repeat the
-// texts: they have keys.
+// newIdentity builds an Identity from Java client settings. files holds the contents of the files that they
+// reference, by path. Errors never include file contents, which may hold private keys.
 func newIdentity(settings, files map[string]string) (id Identity, err error) {
 	for key, value := range settings {
 		if reference := kafka.SecretReference.FindStringSubmatch(value); reference != nil {
@@ -42,7 +42,7 @@ func newIdentity(settings, files map[string]string) (id Identity, err error) {
 			settings[key] = secrets[reference[2]]
 		}
 	}
-	protocol := settings["security.protocol"] // a broker's own file has none, and its listener is weir's
+	protocol := settings["security.protocol"] // unset in a broker's server.properties, which implies weir's mTLS listener
 	id.Plain = protocol != "" && !strings.HasSuffix(protocol, kafka.SSL)
 	if strings.HasPrefix(protocol, "SASL_") {
 		id.Password.Mechanism = settings["sasl.mechanism"]
@@ -87,7 +87,7 @@ func newIdentity(settings, files map[string]string) (id Identity, err error) {
 // no certificate, in JSON. host is the address of the broker that it was read from.
 func (id Identity) PEM(host string) (string, error) {
 	var text strings.Builder
-	block := func(kind string, content []byte) { _ = pem.Encode(&text, &pem.Block{Type: kind, Bytes: content}) } // which never fails
+	block := func(kind string, content []byte) { _ = pem.Encode(&text, &pem.Block{Type: kind, Bytes: content}) } // writing to a strings.Builder cannot fail
 	if id.Own.PrivateKey != nil {
 		key, err := x509.MarshalPKCS8PrivateKey(id.Own.PrivateKey)
 		if err != nil {
@@ -106,10 +106,10 @@ func (id Identity) PEM(host string) (string, error) {
 	return text.String(), err
 }
 
-// loginBlock is the type of the block with what is no certificate.
+// loginBlock is the type of the PEM block that holds the non-certificate settings.
 const loginBlock = "LOGIN"
 
-// rest holds the settings in that block.
+// extra holds the non-certificate settings that are stored as JSON in the LOGIN block.
 type extra struct {
 	AnyName   bool   `json:"anyName"`
 	Mechanism string `json:"mechanism"`
@@ -118,13 +118,13 @@ type extra struct {
 	User      string `json:"user"`
 }
 
-// unnamed reports whether jobs cannot verify host names, because the brokers' certificates match theirs only by Java's rules.
+// missingSANs reports whether jobs cannot verify host names, because the brokers' certificates match theirs only by Java's rules.
 func (id Identity) missingSANs(host string) bool {
 	c := id.Own.Leaf
 	return c != nil && (len(c.DNSNames)+len(c.IPAddresses) == 0 || c.VerifyHostname(host) != nil && certificate.MatchHost(c, host) == nil)
 }
 
-// JavaSettings returns an identity, as [Identity.PEM] writes it, as the settings of a Java client.
+// JavaSettings converts the output of [Identity.PEM] to Java client settings.
 func JavaSettings(text string) (properties.File, error) {
 	var more extra
 	var key, chain, trusted strings.Builder

@@ -19,7 +19,7 @@ import (
 	"weir/provision/certificate"
 )
 
-// Key stores are read in each form in which a company leaves them, whatever the file is called.
+// Every common keystore format must be detected, regardless of the file name.
 func TestNewIdentity_ReadsAllKeystoreFormats(t *testing.T) {
 	const password = "changeit"
 	ca, err := certificate.NewCA("test", time.Now())

@@ -1,5 +1,6 @@
-// Package login connects to the brokers of a cluster that asks for a certificate or a password, as its brokers do among
-// themselves: by files on a broker's machine. Who is root there may operate the cluster.
+// Package login connects to the brokers of a cluster that requires authentication. It reuses the inter-broker
+// credentials, which it reads from a broker's machine. Anyone with root access there can therefore operate the
+// cluster.
 package login
 
 import (
@@ -18,16 +19,17 @@ import (
 	"weir/provision/reply"
 )
 
-// Machine is the machine of a broker. Config is a properties file that says how the broker logs in to the others: its own, or
-// one for Java clients. Where it is missing, the broker that runs there is asked, which somebody else may have started.
+// Machine is a broker's machine. Config is the path of a properties file with the inter-broker credentials:
+// either server.properties or a Java client configuration. If that file is missing, the credentials are read
+// from the running broker's configuration, which weir may not manage.
 type Machine struct {
 	remote.Runner
 	Config string
-	// toControllers says that Config is for logins at controllers.
+	// toControllers is true if Config holds the credentials for the controller listener.
 	toControllers bool
 }
 
-// Operator knows how brokers log in. It is safe for concurrent use.
+// Operator fetches and caches the inter-broker credentials. It is safe for concurrent use.
 type Operator struct {
 	machines []Machine
 
@@ -35,10 +37,10 @@ type Operator struct {
 	found *Identity
 }
 
-// NewOperator returns an Operator of the cluster with these machines.
+// NewOperator returns an Operator that reads credentials from the given machines.
 func NewOperator(machines ...Machine) *Operator { return &Operator{machines: machines} }
 
-// Identity returns the identity of the brokers, by the first machine that answers. It reads it once.
+// Identity returns the brokers' credentials from the first machine that responds, and caches them.
 func (o *Operator) Identity(ctx context.Context) (Identity, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -70,22 +72,23 @@ func (o *Operator) Identity(ctx context.Context) (Identity, error) {
 	return Identity{}, fmt.Errorf("the brokers ask for a certificate or a password, which no machine gave: %w", errors.Join(errs...))
 }
 
-// forget has the identity read again, as after the cluster was given another authority.
+// forget clears the cached identity, for example after the cluster's CA has changed.
 func (o *Operator) forget() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.found = nil
 }
 
-// Files are texts in PEM that a machine has; they are empty where it has none.
+// Files holds a machine's PEM files. A field is empty if its file is missing.
 type Files struct {
-	// Own is the server's key with its certificate. Authority is the certificate by which it knows the
-	// others, and AuthorityKey the key of that.
+	// Own is the server's private key and certificate. Authority is the CA certificate that it trusts, and
+	// AuthorityKey is that CA's private key.
 	Own, Authority, AuthorityKey string
 }
 
-// readScript prints files by path: a properties file, the key stores and secrets that it names, and the authority's key, which
-// is beside its certificate. What else is to be printed follows.
+// readScript prints the path and base64 content of a properties file, of the keystores and secrets files that
+// it references, and of the CA key next to the CA certificate. Its last placeholder takes commands that print
+// further files.
 const readScript = `set -eu
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 file() { if [ -f "$1" ]; then printf '%%s\t' "$1"; base64 -w0 <"$1"; echo; fi; }
@@ -100,10 +103,10 @@ fi
 %secho end
 `
 
-// mostFiles bounds what a machine may say, in bytes: the authorities that Java brings are some 200 KB.
+// maxOutputBytes limits the script's output. Java's default truststore alone is about 200 KB.
 const maxOutputBytes = 8 << 20
 
-// read returns files of the machine, by path: those that Config names, and more ones.
+// read returns the contents of Config, the files that it references and the additional files in more, by path.
 func (m Machine) read(ctx context.Context, more ...string) (map[string]string, error) {
 	var others strings.Builder
 	for _, f := range more {
@@ -128,7 +131,7 @@ func (m Machine) read(ctx context.Context, more ...string) (map[string]string, e
 	return files, nil
 }
 
-// Files reads the files in PEM that Config names.
+// Files reads the PEM files that Config references.
 func (m Machine) Files(ctx context.Context) (f Files, err error) {
 	files, err := m.read(ctx)
 	if err != nil {
@@ -146,7 +149,7 @@ func (m Machine) Files(ctx context.Context) (f Files, err error) {
 	return Files{Own: own, Authority: files[authority], AuthorityKey: files[strings.TrimSuffix(authority, ".pem")+".key"]}, nil
 }
 
-// The settings that name a client's own certificate, and those that it trusts.
+// The settings for a client's keystore and truststore.
 const (
 	keyStore   = "ssl.keystore.location"
 	trustStore = "ssl.truststore.location"
@@ -172,7 +175,7 @@ func (m Machine) identity(ctx context.Context) (id Identity, err error) {
 	return id, err
 }
 
-// running returns how the broker that runs on the machine logs in to the others.
+// running derives the client settings from the configuration of the broker that is running on the machine.
 func (m Machine) running(ctx context.Context) (map[string]string, error) {
 	result, err := m.Run(ctx, remote.Script{
 		Step: "look for the broker", Text: "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n" + process.Script(kafka.Main) + "echo end\n", Root: true, Limit: maxOutputBytes,
@@ -190,7 +193,7 @@ func (m Machine) running(ctx context.Context) (map[string]string, error) {
 	}
 	for _, s := range servers {
 		settings, err := s.Settings()
-		if err != nil || s.Elsewhere || settings["process.roles"] == "controller" { // a container's is another cluster's
+		if err != nil || s.Elsewhere || settings["process.roles"] == "controller" { // a broker in a container belongs to another cluster
 			continue
 		}
 		if settings, err = kafka.WithJAAS(settings, s.JAAS, s.Properties()); err != nil {

@@ -22,8 +22,8 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// closed serves as a broker of a closed cluster does, and returns its address and the files that its
-// machine has.
+// securedServer starts a server that requires a client certificate, like a broker of a secured cluster. It
+// returns the server's address and the path of its server.properties.
 func securedServer(t *testing.T) (address, properties string) {
 	t.Helper()
 	ca, err := certificate.NewCA("test", time.Now())
@@ -56,7 +56,7 @@ func securedServer(t *testing.T) (address, properties string) {
 	return address, properties
 }
 
-// shell is a machine that runs scripts here. It has no broker, whatever this computer runs meanwhile.
+// shell returns a machine that runs scripts on this host. It reports no broker, even if one is running here.
 func shell(name string) *remotetest.Runner {
 	return remotetest.New(name).On(remotetest.Any(), func(s remote.Script, _ []byte) (remote.Result, error) {
 		if s.Step == "look for the broker" {

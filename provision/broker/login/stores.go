@@ -15,8 +15,8 @@ import (
 	"weir/provision/remote"
 )
 
-// CheckStores returns an error where a server with these settings would not start, as the password of a key store on its machine is
-// wrong. Files that are missing are found elsewhere.
+// CheckStores returns an error if a server with these settings would fail to start because a keystore password
+// is wrong. Missing files are reported elsewhere.
 func CheckStores(ctx context.Context, r remote.Runner, settings map[string]string, listeners []kafka.Listener) error {
 	var paths []string
 	for _, l := range listeners {
@@ -32,11 +32,11 @@ func CheckStores(ctx context.Context, r remote.Runner, settings map[string]strin
 	}
 	files, err := Machine{Runner: r}.read(ctx, paths...)
 	if err != nil {
-		return nil //nolint:nilerr // whatever needs the machine next says so
+		return nil //nolint:nilerr // the next step that needs the machine reports the error
 	}
 	for _, l := range listeners {
 		client, complete := kafka.ClientSettings(settings, l), l.Encrypted()
-		client["security.protocol"] = kafka.SSL // for the password of its clients, another server is asked
+		client["security.protocol"] = kafka.SSL // check only the stores; SASL credentials are verified by the peer
 		for _, store := range []string{keyStore, trustStore} {
 			text := ""
 			for file := range strings.SplitSeq(client[store], ",") {

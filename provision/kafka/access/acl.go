@@ -1,4 +1,4 @@
-// Package access plans who may do what in a Kafka cluster: the rights, quotas and passwords of users.
+// Package access plans changes to the ACLs, quotas and SCRAM passwords of Kafka users.
 package access
 
 import (
@@ -9,30 +9,31 @@ import (
 	"strings"
 )
 
-// ACL is one rule of Kafka's authorizer: it allows a user an operation, or denies it.
+// ACL is a Kafka access control entry without its principal. It allows or denies one operation on a resource.
 type ACL struct {
-	// Resource is a name among Resources, such as Topic.
+	// Resource is the resource type, such as topic.
 	Resource string `json:"resource"`
 	Name     string `json:"name"`
-	// Prefix has the rule count for all names that begin with Name.
+	// Prefix makes the ACL apply to every resource whose name starts with Name.
 	Prefix bool `json:"prefix,omitempty"`
-	// Operation is a name among Operations, such as Write.
+	// Operation is the name of the Kafka operation, such as Write.
 	Operation string `json:"operation"`
 	Deny      bool   `json:"deny,omitempty"`
-	// Host is the address or network from which the rule counts, in the form of [Host]; Anywhere for all.
+	// Host is the client address or network that the ACL applies to, normalized by [Host]. The value * matches
+	// all hosts.
 	Host string `json:"host"`
 }
 
-// Rule is an ACL with the principal that it is about, such as User:shop.
+// Rule is an ACL together with its principal, such as User:shop.
 type Rule struct {
 	Principal string `json:"principal"`
 	ACL
 }
 
-// Anywhere is the host of rules that count for all addresses.
+// Anywhere is the wildcard host, which matches all addresses.
 const Anywhere = "*"
 
-// Resources, as rules name them.
+// ACL resource types.
 const (
 	Topic           = "topic"
 	Group           = "group"
@@ -40,18 +41,18 @@ const (
 	TransactionalID = "transactionalId"
 )
 
-// ClusterName is the name of the only resource of the type Cluster.
+// ClusterName is the name of the only resource of type Cluster.
 const ClusterName = "kafka-cluster"
 
-// Operations that weir itself grants.
+// Commonly granted operations.
 const (
 	Read     = "Read"
 	Write    = "Write"
 	Describe = "Describe"
 )
 
-// Kafka's codes of resources and operations are the places in these lists
-// (ResourceType.java and AclOperation.java in 4.4).
+// The index of each name in these lists is its Kafka protocol code (ResourceType.java and AclOperation.java in
+// 4.4).
 var (
 	resources  = []string{"", "", Topic, Group, Cluster, TransactionalID, "delegationToken", "user"}
 	operations = []string{
@@ -63,9 +64,9 @@ var (
 // Operations returns the names of all operations.
 func Operations() []string { return slices.Clone(operations[2:]) }
 
-// ResourceCode and OperationCode return Kafka's codes; ResourceOf and OperationOf the names of them.
-// A code that is not known here has its number for a name, so that newer rules are shown and can be
-// deleted.
+// ResourceCode returns the Kafka protocol code of a resource type. OperationCode does the same for an
+// operation, and ResourceOf and OperationOf are their inverses. An unknown code is named by its number, so that
+// ACLs from newer Kafka versions can still be listed and deleted.
 func ResourceCode(name string) int  { return code(resources, name) }
 func OperationCode(name string) int { return code(operations, name) } // See ResourceCode.
 func ResourceOf(code int) string    { return nameOf(resources, code) }
@@ -76,7 +77,7 @@ func code(names []string, name string) int {
 		return i
 	}
 	var n int
-	_, _ = fmt.Sscanf(name, "#%d", &n) // 0 is Kafka's code for what is not known
+	_, _ = fmt.Sscanf(name, "#%d", &n) // on failure n stays 0, Kafka's code for UNKNOWN
 	return n
 }
 
@@ -87,7 +88,7 @@ func nameOf(names []string, code int) string {
 	return fmt.Sprintf("#%d", code)
 }
 
-// Pattern returns the names that the rule counts for, as people write them: a last * is a prefix.
+// Pattern returns the resource name as users write it, with a trailing * for a prefixed ACL.
 func (a ACL) Pattern() string {
 	if a.Prefix {
 		return a.Name + "*"
@@ -95,7 +96,7 @@ func (a ACL) Pattern() string {
 	return a.Name
 }
 
-// String says what the rule does: "Write on topic orders", "no Read on topic prices.*".
+// String describes the ACL, for example "Write on topic orders" or "no Read on topic prices.*".
 func (a ACL) String() string {
 	var text strings.Builder
 	if a.Deny {
@@ -111,7 +112,7 @@ func (a ACL) String() string {
 	return text.String()
 }
 
-// Compare orders rules by what they are about.
+// Compare orders ACLs by resource, then by operation, permission and host.
 func Compare(a, b ACL) int {
 	return cmp.Or(
 		cmp.Compare(a.Resource, b.Resource), cmp.Compare(a.Name, b.Name), cmp.Compare(flag(a.Prefix), flag(b.Prefix)),
@@ -126,18 +127,18 @@ func flag(b bool) int {
 	return 0
 }
 
-// Principal returns the principal of a user, which rules name.
+// Principal returns the Kafka principal for a username.
 func Principal(user string) string { return principal + user }
 
-// UserIn returns the user whom a principal names.
+// ParsePrincipal returns the username in a principal, and whether it is a User principal.
 func ParsePrincipal(text string) (user string, ok bool) { return strings.CutPrefix(text, principal) }
 
 const principal = "User:"
 
-// Host returns an address or a network as rules must name it, and anything else as it is. Brokers compare a
-// client's address letter by letter, as Java writes it (InetAddress.getHostAddress): fd00:63:0:0:0:0:0:1, and
-// 10.0.0.7 also for ::ffff:10.0.0.7. A network may have any form (KIP-1276), and gets the one of Kafka's documents:
-// 2001:db8::/32.
+// Host normalizes an IP address or CIDR range for use in an ACL, and returns any other string unchanged.
+// Brokers compare client addresses as strings in Java's format (InetAddress.getHostAddress), such as
+// fd00:63:0:0:0:0:0:1, and 10.0.0.7 for ::ffff:10.0.0.7. A CIDR range may have any form (KIP-1276) and is
+// normalized to the one in the Kafka documentation, such as 2001:db8::/32.
 func Host(text string) string {
 	if network, err := netip.ParsePrefix(text); err == nil {
 		if address := network.Addr(); address.Is4In6() && network.Bits() >= 96 {
@@ -163,11 +164,11 @@ func Host(text string) string {
 	return text
 }
 
-// IsNetwork says that the rule counts for the addresses of a network.
+// IsNetwork reports whether the ACL's host is a CIDR range.
 func (a ACL) IsNetwork() bool { return strings.Contains(a.Host, "/") }
 
-// ValidateHost says what is wrong with a host that somebody declares. networks says that the version of Kafka
-// compares networks.
+// ValidateHost returns an error if a declared host is invalid. networks is true if the Kafka version supports
+// CIDR ranges.
 func ValidateHost(host string, networks bool) error {
 	if _, err := netip.ParseAddr(host); err == nil {
 		return nil

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The right column is what Java 17 answers: InetAddress.getByName(text).getHostAddress().
+// The expected values are the output of InetAddress.getByName(text).getHostAddress() on Java 17.
 func TestHost_MatchesJavaFormat(t *testing.T) {
 	for text, want := range map[string]string{
 		"10.0.0.7": "10.0.0.7", "fd00:63::1": "fd00:63:0:0:0:0:0:1", "fd00:63:0:0:0:0:0:1": "fd00:63:0:0:0:0:0:1", "2001:DB8::AB": "2001:db8:0:0:0:0:0:ab",
@@ -31,7 +31,7 @@ func TestHost_NormalizesCIDR(t *testing.T) {
 	}
 }
 
-// Earlier versions of weir gave clusters the text of the stack file.
+// Earlier versions of weir created ACLs with the host exactly as written in the stack file.
 func TestPlan_ReplacesACLWithUnnormalizedHost(t *testing.T) {
 	deny := func(host string) []ACL {
 		return []ACL{{Resource: Topic, Name: "orders", Operation: Read, Deny: true, Host: host}}

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// allows judges as Kafka's StandardAuthorizer: a rule that denies wins, and without one that allows
-// nothing is allowed.
+// allows mimics Kafka's StandardAuthorizer: a matching deny ACL wins, and the default is to deny.
 func allows(acls []ACL, operation, resource, name, host string) bool {
 	allowed := false
 	for _, a := range acls {
@@ -25,7 +24,7 @@ func allows(acls []ACL, operation, resource, name, host string) bool {
 	return allowed
 }
 
-// apply returns the rules after a batch.
+// apply returns the ACLs that result from applying a batch.
 func apply(current []ACL, b Batch) []ACL {
 	if !b.Delete {
 		return append(slices.Clone(current), b.ACLs...)
@@ -33,7 +32,7 @@ func apply(current []ACL, b Batch) []ACL {
 	return slices.DeleteFunc(slices.Clone(current), func(a ACL) bool { return slices.Contains(b.ACLs, a) })
 }
 
-// some returns a random choice of rules that often overlap.
+// randomACLs returns a random set of ACLs that often overlap.
 func randomACLs(random *rand.Rand) []ACL {
 	var all []ACL
 	for range random.IntN(7) {
@@ -46,7 +45,7 @@ func randomACLs(random *rand.Rand) []ACL {
 	return slices.Compact(all)
 }
 
-// questions has something to ask about each rule that some returns.
+// forEachRequest calls check with requests that cover every ACL that randomACLs can return.
 func forEachRequest(check func(operation, resource, name, host string)) {
 	for _, resource := range []string{Topic, Group} {
 		for _, operation := range []string{Read, Write} {
@@ -63,7 +62,7 @@ func TestPlan_AppliesDeclaredAndKeepsUnmanagedACLs(t *testing.T) {
 	for seed := range uint64(2000) {
 		random := rand.New(rand.NewPCG(seed, 41))
 		current, before, declared := randomACLs(random), randomACLs(random), randomACLs(random)
-		if random.IntN(2) == 0 { // as after an up that came to its end
+		if random.IntN(2) == 0 { // simulate a previous up that completed
 			current = append(current, before...)
 		}
 		actual := current

@@ -5,26 +5,28 @@ import (
 	"strings"
 )
 
-// Rights say what a user may do, as people declare it: a last * in a name is a prefix.
+// Rights holds a user's permissions as declared in the stack file. A trailing * in a name makes it a prefix.
 type Rights struct {
-	// Write, Read and Groups have the topics to write and read, and the consumer groups to read in.
+	// Write and Read list the topics that the user can produce to and consume from. Groups lists the consumer
+	// groups that the user can join.
 	Write, Read, Groups []string
-	// Transactions has the transactional ids to write with.
+	// Transactions lists the transactional IDs that the user can produce with.
 	Transactions []string
 	Rules        []Rules
 }
 
-// Rules allow or deny operations on resources; for what [Rights] have no word for.
+// Rules allows or denies arbitrary operations on resources, for cases that the shorthand fields of [Rights] do
+// not cover.
 type Rules struct {
 	Allow, Deny                      []string
 	Topics, Groups, TransactionalIDs []string
-	// Cluster has the rules count for the cluster itself.
+	// Cluster applies the rules to the cluster resource.
 	Cluster bool
-	// Hosts are the addresses or networks from which they count; all where there are none.
+	// Hosts restricts the rules to these addresses or networks. If it is empty, they apply to all hosts.
 	Hosts []string
 }
 
-// ACLs returns the rules that give a user these rights, in order.
+// ACLs returns the sorted ACLs that grant these permissions.
 func (r Rights) ACLs() []ACL {
 	var all []ACL
 	for _, granted := range []struct {
@@ -69,7 +71,7 @@ func (r Rules) acls() (all []ACL) {
 	return all
 }
 
-// on returns a rule for the names of a pattern. Kafka takes the literal name * for all names.
+// newACL returns an ACL for a name pattern. Kafka treats the literal name * as a wildcard.
 func newACL(resource, pattern, operation string, deny bool, host string) ACL {
 	name, prefix := strings.CutSuffix(pattern, "*")
 	if name == "" {
@@ -78,7 +80,7 @@ func newACL(resource, pattern, operation string, deny bool, host string) ACL {
 	return ACL{Resource: resource, Name: name, Prefix: prefix, Operation: operation, Deny: deny, Host: host}
 }
 
-// RightsOf returns the rights that give a user these rules, as a person would declare them.
+// RightsOf converts ACLs back to the permissions that a user would declare for them.
 func RightsOf(acls []ACL) Rights {
 	var r Rights
 	for _, a := range acls {
@@ -115,17 +117,17 @@ func rulesOf(a ACL) Rules {
 	return r
 }
 
-// Batch is a change of rules that the cluster makes by one request.
+// Batch is a set of ACLs that are created or deleted in one request.
 type Batch struct {
 	Delete bool
 	ACLs   []ACL
 }
 
-// Plan returns the batches that give a user the declared rules in place of those declared before.
-// there are the user's rules in the cluster. Undeclared ones stay.
+// Plan returns the batches that replace a user's previously declared ACLs with the currently declared ones.
+// current holds the user's ACLs in the cluster; any that were never declared are kept.
 //
-// Between batches, the user has no right that is neither an old nor a new one, and keeps all rights that are
-// both: rules that deny are made first and deleted last.
+// Deny ACLs are created first and deleted last. As a result, between batches the user keeps every permission
+// that is in both the old and new sets, and gains none that is in neither.
 func Plan(current, before, declared []ACL) []Batch {
 	missing := func(a ACL) bool { return slices.Contains(declared, a) && !slices.Contains(current, a) }
 	dropped := func(a ACL) bool {
@@ -139,11 +141,11 @@ func Plan(current, before, declared []ACL) []Batch {
 	}, func(b Batch) bool { return len(b.ACLs) == 0 })
 }
 
-// Removal returns the batches that take all rules from a user, also those that nobody declared: with
-// them, an open connection would go on.
+// Removal returns the batches that delete all of a user's ACLs. That includes undeclared ACLs, which would let
+// an open connection keep working.
 func Removal(current []ACL) []Batch { return Plan(current, current, nil) }
 
-// those returns the rules that are chosen and deny, or that are chosen and allow, each once and in order.
+// selectACLs returns the sorted, deduplicated ACLs that satisfy match and whose Deny field equals deny.
 func selectACLs(all []ACL, match func(ACL) bool, deny bool) []ACL {
 	var found []ACL
 	for _, a := range all {
@@ -155,7 +157,8 @@ func selectACLs(all []ACL, match func(ACL) bool, deny bool) []ACL {
 	return slices.Compact(found)
 }
 
-// Undeclared returns the rules that nobody declared, in order. declared has the rules of each principal.
+// Undeclared returns the rules that are not declared, preserving their order. declared holds the ACLs of each
+// principal.
 func Undeclared(current []Rule, declared map[string][]ACL) []Rule {
 	return slices.DeleteFunc(slices.Clone(current), func(r Rule) bool { return slices.Contains(declared[r.Principal], r.ACL) })
 }

@@ -30,7 +30,6 @@ func TestRights_ACLs(t *testing.T) {
 	}
 }
 
-// A prefix's neighbour is another topic.
 func TestRights_PrefixDoesNotMatchSimilarNames(t *testing.T) {
 	acls := Rights{Read: []string{"prices.*"}}.ACLs()
 	for name, want := range map[string]bool{"prices.eu": true, "prices.": true, "prices": false, "price": false, "pricesheet": false} {
@@ -93,7 +92,7 @@ func TestValidatePassword_RequiresPrintableASCII(t *testing.T) {
 	}
 }
 
-// Rules of a later Kafka are shown, and can be deleted.
+// ACLs from newer Kafka versions must remain listable and deletable.
 func TestCodes_UnknownCodesRoundTrip(t *testing.T) {
 	for code := range 40 {
 		if name := OperationOf(code); code > 1 && OperationCode(name) != code {
@@ -108,11 +107,11 @@ func TestCodes_UnknownCodesRoundTrip(t *testing.T) {
 	}
 }
 
-// So a lost stack file is written anew.
+// This round trip is used to regenerate a lost stack file.
 func TestRightsOf_RoundTrip(t *testing.T) {
 	for seed := range uint64(500) {
 		acls := randomACLs(rand.New(rand.NewPCG(seed, 44)))
-		acls = slices.DeleteFunc(acls, func(a ACL) bool { return a.Name == "*" && a.Prefix }) // which nobody declares
+		acls = slices.DeleteFunc(acls, func(a ACL) bool { return a.Name == "*" && a.Prefix }) // a prefixed * cannot be declared
 		acls = append(acls, ACL{Resource: TransactionalID, Name: "t", Prefix: true, Operation: Write, Host: Anywhere}, ACL{Resource: Cluster, Name: ClusterName, Operation: Describe, Host: Anywhere})
 		slices.SortFunc(acls, Compare)
 		if got := RightsOf(acls).ACLs(); !slices.Equal(got, acls) {

@@ -12,15 +12,16 @@ import (
 	"weir/provision/machine"
 )
 
-// User holds the rights, quotas and passwords of a user, as they are or should be.
+// User holds the actual or desired ACLs, quotas and passwords of a user.
 type User struct {
 	ACLs   []ACL
 	Quotas map[string]float64
-	// Passwords are the mechanisms for which the user has a password.
+	// Passwords lists the SCRAM mechanisms for which the user has a password.
 	Passwords []string
 }
 
-// Missing lists the applied rights and quotas that are gone or changed. Others are not listed.
+// Missing lists the applied ACLs and quotas that have since been removed or changed. Additional ones are not
+// listed.
 func Missing(name string, applied, actual User) []machine.Difference {
 	var all []machine.Difference
 	add := func(kind, found, expected string) {
@@ -43,37 +44,38 @@ func Missing(name string, applied, actual User) []machine.Difference {
 	return all
 }
 
-// QuotaText returns a limit as Kafka's tools write it.
+// QuotaText formats a quota the way Kafka's tools do.
 func QuotaText(name string, limit float64) string {
 	return fmt.Sprintf("%s=%s", name, strconv.FormatFloat(limit, 'f', -1, 64))
 }
 
-// Quotas returns the names of the limits that Kafka has for users: bytes a second that they write and
-// read, their percentage of a broker's threads, and changes of partitions a second.
+// Quotas returns the names of Kafka's user quotas: produce and consume bytes per second, percentage of broker
+// thread time, and partition mutations per second.
 func Quotas() []string {
 	return []string{"producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate"}
 }
 
-// Limits are the quotas of one entity in a cluster.
+// Limits holds the quotas of one quota entity.
 type Limits struct {
-	// Entity says whom they are for: "shop", "default user", "client-id etl", "shop, client-id etl".
+	// Entity describes the entity, for example "shop", "default user", "client-id etl" or "shop, client-id
+	// etl".
 	Entity string
-	// User is the name where they are for this user, with any client id; else empty.
+	// User is the username if the entity is a single user with no client ID. Otherwise it is empty.
 	User   string
 	Quotas map[string]float64
 }
 
-// QuotaChange has the limits of a user to set, and those to remove.
+// QuotaChange holds the quotas to set and remove for a user.
 type QuotaChange struct {
 	Set    map[string]float64
 	Remove []string
 }
 
-// Empty says that nothing is to be changed.
+// Empty reports whether there is nothing to change.
 func (c QuotaChange) Empty() bool { return len(c.Set)+len(c.Remove) == 0 }
 
-// PlanQuotas returns the change that gives a user the declared limits in place of those declared before.
-// Limits that nobody declared stay.
+// PlanQuotas returns the change that replaces a user's previously declared quotas with the currently declared
+// ones. Quotas that were never declared are kept.
 func PlanQuotas(current, before, declared map[string]float64) QuotaChange {
 	c := QuotaChange{Set: map[string]float64{}}
 	for name, limit := range declared {
@@ -90,17 +92,17 @@ func PlanQuotas(current, before, declared map[string]float64) QuotaChange {
 	return c
 }
 
-// The mechanisms by which users log in with a password. A user can have another password for each, so
-// that a new one can work beside the old one.
+// The supported SCRAM mechanisms. A user can have a different password for each, so the old and new passwords
+// both work during a rotation.
 const (
 	SCRAM512 = "SCRAM-SHA-512"
 	SCRAM256 = "SCRAM-SHA-256"
 )
 
-// Mechanisms returns the mechanisms in the order in which users get them.
+// Mechanisms returns the SCRAM mechanisms in the order in which they are assigned to users.
 func Mechanisms() []string { return []string{SCRAM512, SCRAM256} }
 
-// Other returns the mechanism that is not this one.
+// Other returns the SCRAM mechanism other than the given one.
 func Other(mechanism string) string {
 	if mechanism == SCRAM512 {
 		return SCRAM256
@@ -111,17 +113,17 @@ func Other(mechanism string) string {
 // Password is a user's password for one mechanism.
 type Password struct{ Mechanism, Text string }
 
-// ErrTwoPasswords says that a user has no mechanism left for a new password.
+// ErrTwoPasswords is returned when a user has no free mechanism for a new password.
 var ErrTwoPasswords = errors.New("two passwords work already")
 
-// EndUnused says how a user with two passwords, neither of which is known, gets a new one. Brokers do not tell which
-// password clients use; the clients' settings do.
+// RevokeUnusedHint returns instructions for issuing a new password to a user who already has two unknown ones.
+// Brokers do not report which password clients use, so the operator must check the client configuration.
 func RevokeUnusedHint(name string) string {
 	return fmt.Sprintf("end the one that no client uses (sasl.mechanism in their settings says which they use): ops user password %s --end-old=%s, or =%s; then run ops up",
 		name, SCRAM256, SCRAM512)
 }
 
-// Free returns the mechanism for a new password of a user who has passwords for others.
+// FreeMechanism returns the first SCRAM mechanism that is not in taken.
 func FreeMechanism(taken []string) (string, error) {
 	for _, m := range Mechanisms() {
 		if !slices.Contains(taken, m) {
@@ -131,8 +133,8 @@ func FreeMechanism(taken []string) (string, error) {
 	return "", ErrTwoPasswords
 }
 
-// ValidatePassword says why a password that somebody chose cannot be used. Beyond ASCII, clients do not agree on
-// the bytes of a text.
+// ValidatePassword returns an error if a user-chosen password cannot be used. Only printable ASCII is allowed,
+// because clients encode other characters inconsistently.
 func ValidatePassword(text string) error {
 	if text == "" || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
 		return errors.New("a password has letters, digits and other signs of ASCII, without line breaks")
@@ -140,6 +142,6 @@ func ValidatePassword(text string) error {
 	return nil
 }
 
-// NewPassword returns a password of 26 letters and digits, 128 random bits: they need no quotes in any
+// NewPassword returns a password of 26 letters and digits with 128 bits of randomness. It needs no quoting in a
 // properties file.
 func NewPassword() string { return rand.Text() }

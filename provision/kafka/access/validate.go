@@ -9,17 +9,17 @@ import (
 	"weir/provision/problem"
 )
 
-// userPattern matches the names that a certificate's CN can have, too. None is the whole subject of a
-// certificate, such as CN=broker.
+// userPattern matches usernames that are also valid as a certificate's CN. It never matches a full subject such
+// as CN=broker.
 var userPattern = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 
-// reserved names look like those of weir and of Kafka itself.
+// reserved lists usernames that could be mistaken for weir's or Kafka's internal principals.
 var reserved = []string{"anonymous", "broker", "controller", "weir"}
 
-// jobPrefix begins the names of the users that jobs log in as.
+// jobPrefix is the prefix of the usernames that jobs authenticate as.
 const jobPrefix = "job-"
 
-// ValidateName says what is wrong with the name of a user that somebody declares.
+// ValidateName returns an error if a declared username is invalid.
 func ValidateName(name string) error {
 	switch {
 	case !userPattern.MatchString(name):
@@ -32,8 +32,8 @@ func ValidateName(name string) error {
 	return nil
 }
 
-// Validate returns everything that is wrong with declared rights and quotas. Paths are those of the stack
-// file: write[0], acls[1].topics[0]. networks is as for [ValidateHost].
+// Validate returns all problems with a user's declared permissions and quotas. Problem paths follow the stack
+// file, such as write[0] or acls[1].topics[0]. networks has the same meaning as in [ValidateHost].
 func Validate(r Rights, quotas map[string]float64, networks bool) problem.List {
 	var p problem.List
 	validateTopicPatterns("write", r.Write, &p)
@@ -78,10 +78,10 @@ func (r Rules) validate(path string, networks bool, p *problem.List) {
 	}
 }
 
-// inTopics matches the characters that the names of topics can have.
+// topicChars matches strings that contain only characters allowed in topic names.
 var topicChars = regexp.MustCompile(`^[A-Za-z0-9._-]*$`)
 
-// topics checks names of topics that may end with *.
+// validateTopicPatterns checks topic names, which may end with *.
 func validateTopicPatterns(path string, names []string, p *problem.List) {
 	validatePatterns(path, names, p)
 	for i, name := range names {
@@ -91,7 +91,7 @@ func validateTopicPatterns(path string, names []string, p *problem.List) {
 	}
 }
 
-// patterns checks names that may end with *.
+// validatePatterns checks resource names, which may end with *.
 func validatePatterns(path string, names []string, p *problem.List) {
 	for i, name := range names {
 		at := fmt.Sprintf("%s[%d]", path, i)

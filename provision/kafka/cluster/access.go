@@ -14,10 +14,11 @@ import (
 	"weir/provision/kafka/access"
 )
 
-// ErrOpenCluster says that a cluster has no authorizer: it has no rules, and everybody may do everything.
+// ErrOpenCluster is returned when the cluster has no authorizer, so that it has no ACLs and allows every
+// request.
 var ErrOpenCluster = errors.New("the cluster is open: everybody may do everything; write kafka.security in the stack file to close it")
 
-// Rules returns the authorizer's rules about a principal, or about all where that is "".
+// Rules returns the ACLs of a principal, or of all principals if principal is "".
 func (a *Admin) Rules(ctx context.Context, principal string) (rules []access.Rule, err error) {
 	err = a.do(ctx, "asking for the rights of users", func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		b, err := client.Controller()
@@ -30,7 +31,7 @@ func (a *Admin) Rules(ctx context.Context, principal string) (rules []access.Rul
 	return rules, err
 }
 
-// Asked of a broker, the rules are those by which it judges now.
+// describeACLs returns the ACLs that broker b is currently enforcing.
 func describeACLs(b *sarama.Broker, principal string) ([]access.Rule, error) {
 	filter := sarama.AclFilter{
 		ResourceType: sarama.AclResourceAny, ResourcePatternTypeFilter: sarama.AclPatternAny,
@@ -61,10 +62,10 @@ func describeACLs(b *sarama.Broker, principal string) ([]access.Rule, error) {
 	return rules, nil
 }
 
-// aclVersion is the version of requests about rules that clusters without ZooKeeper take.
+// aclVersion is the ACL request version, chosen because KRaft clusters support it.
 const aclVersion = 2
 
-// refused returns the error of an answer; nil where it has none.
+// responseError converts a response's error code and message to an error. It returns nil on success.
 func responseError(code sarama.KError, message *string) error {
 	switch {
 	case code == sarama.ErrNoError:
@@ -77,7 +78,7 @@ func responseError(code sarama.KError, message *string) error {
 	return code
 }
 
-// ChangeRules makes or deletes rules of a principal. Rules that are there, or gone, are no error.
+// ChangeRules creates or deletes ACLs of a principal. It is idempotent.
 func (a *Admin) ChangeRules(ctx context.Context, principal string, batch access.Batch) error {
 	return a.change(ctx, "changing the rights of "+principal, func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		b, err := client.Controller()
@@ -151,8 +152,8 @@ func permission(acl access.ACL) sarama.AclPermissionType {
 	return sarama.AclPermissionAllow
 }
 
-// EachJudgesBy asks every broker for its rules about a principal, and returns an error where one does not
-// know all of these yet: brokers learn of a change one after the other.
+// CheckACLsPropagated queries every broker for the principal's ACLs, and returns an error if any broker is
+// still missing one of want. Brokers apply ACL changes asynchronously.
 func (a *Admin) CheckACLsPropagated(ctx context.Context, principal string, want []access.ACL) error {
 	view, err := a.View(ctx)
 	if err != nil {

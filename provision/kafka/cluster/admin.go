@@ -1,7 +1,7 @@
-// Package cluster asks a running Kafka cluster, and changes its topics, settings and voters.
+// Package cluster queries a running Kafka cluster and changes its topics, settings and voters.
 //
-// [Admin] speaks Kafka's protocol through any dialer. What it saw is a [View], a plain value, and
-// every judgement is made on that.
+// [Admin] speaks the Kafka protocol over any dialer. It returns the cluster's state as a [View], a plain value
+// on which all checks operate.
 package cluster
 
 import (
@@ -22,23 +22,22 @@ import (
 	"weir/provision/remote"
 )
 
-// requestTimeout bounds one request; a controller that creates a topic of many
-// partitions needs seconds.
+// requestTimeout is the timeout for one request. Creating a topic with many partitions can take several
+// seconds.
 const requestTimeout = 20 * time.Second
 
-// Admin asks a cluster and changes its topics. It is safe for concurrent use;
-// calls go one after another. A connection that broke, as each restart of a
-// broker breaks some, is made anew by the next call.
+// Admin is an admin client for a cluster. It is safe for concurrent use, and serializes calls. If a connection
+// breaks, as happens when a broker restarts, the next call reconnects.
 type Admin struct {
 	bootstrap []string
 	version   kafka.Version
 	access    broker.Access
-	registry  Registry // nil where the brokers take all requests
-	ensemble  Registry // asked where no broker answers; it may be nil
-	// controllers has the addresses that are asked in place of brokers: see OfControllers.
+	registry  Registry // nil if the brokers support the admin protocol
+	ensemble  Registry // fallback when no broker responds; may be nil
+	// controllers, if set, lists controller addresses to query instead of the brokers; see OfControllers.
 	controllers []string
 
-	// views, descriptions and creations join what callers ask at the same time.
+	// views, descriptions and creations coalesce concurrent calls into one request.
 	views        batch[struct{}, View]
 	descriptions batch[string, kafka.Topic]
 	creations    batch[kafka.Topic, struct{}]
@@ -46,16 +45,16 @@ type Admin struct {
 	mu     sync.Mutex
 	client sarama.Client
 	admin  sarama.ClusterAdmin
-	// failed is when, and why, no broker could be connected to.
+	// failed and reason record when and why connecting to the cluster last failed.
 	failed time.Time
 	reason error
 }
 
-// NewAdmin returns an Admin for the cluster behind bootstrap (host:port). It
-// connects on first use, through dialer, or directly where that is nil.
+// NewAdmin returns an Admin for the cluster at the given host:port bootstrap addresses. It connects on first
+// use through dialer, or directly if dialer is nil.
 //
-// Versions without the admin protocol need a registry; for the others, which ask it
-// only while no broker answers, it may be nil.
+// Versions without the admin protocol require a registry. For other versions it is optional, and used only when
+// no broker responds.
 func NewAdmin(bootstrap []string, version kafka.Version, dialer remote.Dialer, registry Registry) (*Admin, error) {
 	a := &Admin{bootstrap: bootstrap, version: version, ensemble: registry}
 	if !version.Features.Has(kafka.AdminProtocol) {
@@ -71,28 +70,27 @@ func NewAdmin(bootstrap []string, version kafka.Version, dialer remote.Dialer, r
 	return a, nil
 }
 
-// Access returns how single brokers are asked.
+// Access returns the settings for connecting to individual brokers.
 func (a *Admin) Access() broker.Access { return a.access }
 
-// Version returns what the cluster's version can do in its mode.
+// Version returns the cluster's Kafka version, restricted to its mode.
 func (a *Admin) Version() kafka.Version { return a.version }
 
-// Controllers returns the addresses of the controllers that are asked in place of brokers; see
+// Controllers returns the controller addresses that are queried instead of the brokers; see
 // [Admin.OfControllers].
 func (a *Admin) Controllers() []string { return slices.Clone(a.controllers) }
 
-// config is for connections that outlive the call that needs them first.
+// config returns the sarama configuration for connections that outlive the call that opens them.
 func (a *Admin) config(ctx context.Context) *sarama.Config {
 	c := a.access.Config(context.WithoutCancel(ctx))
-	// Callers wait by their own condition and deadline; retries below them only
-	// hide what they should see.
+	// Callers poll with their own condition and deadline. Retrying here would only hide errors from them.
 	c.Admin.Retry.Max, c.Admin.Retry.Backoff = 2, 200*time.Millisecond
 	c.Metadata.Retry.Max = 0
 	c.Metadata.RefreshFrequency = 0
 	return c
 }
 
-// Close ends all connections. The Admin connects again where it is used again.
+// Close closes all connections. The Admin reconnects if it is used again.
 func (a *Admin) Close() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -103,16 +101,16 @@ func (a *Admin) drop() error {
 	if a.admin == nil {
 		return nil
 	}
-	err := a.admin.Close() // closes the client too
+	err := a.admin.Close() // also closes the client
 	a.admin, a.client = nil, nil
 	return err
 }
 
-// do runs one operation with a connected client. One that fails on a broken
-// connection is repeated once on new ones: the broker may have restarted since.
+// do runs op with a connected client. If op fails because a reused connection is broken, it is retried once on
+// a new connection, since the broker may have restarted.
 //
-// Who waited while a connection failed shares that failure: ten callers of a
-// cluster that is down wait as long as one.
+// Callers that were queued while a connection attempt failed receive the same error, so ten calls to an
+// unreachable cluster take no longer than one.
 func (a *Admin) do(ctx context.Context, what string, op func(sarama.Client, sarama.ClusterAdmin) error) error {
 	started := time.Now()
 	a.mu.Lock()
@@ -134,8 +132,8 @@ func (a *Admin) do(ctx context.Context, what string, op func(sarama.Client, sara
 	return nil
 }
 
-// try runs op in a goroutine, as sarama knows no contexts: a cancelled call
-// returns at once, and closing the connections ends what it left behind.
+// try runs op in a goroutine, because sarama does not support contexts. A canceled call returns immediately,
+// and its connections are closed once op finishes.
 func (a *Admin) try(ctx context.Context, op func(sarama.Client, sarama.ClusterAdmin) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -156,7 +154,7 @@ func (a *Admin) try(ctx context.Context, op func(sarama.Client, sarama.ClusterAd
 	case err := <-done:
 		a.client, a.admin = client, admin
 		if isConnectionError(err) {
-			_ = a.drop() // what broke cannot be closed any better
+			_ = a.drop() // best effort; the connection is already broken
 		}
 		return err
 	case <-ctx.Done():
@@ -191,8 +189,8 @@ func (a *Admin) connect(ctx context.Context) (sarama.Client, sarama.ClusterAdmin
 	return client, admin, nil
 }
 
-// answering returns the address of the broker that answers first. Sarama asks one after the other, and waits
-// for each whose machine is off.
+// firstResponsive probes all bootstrap brokers in parallel and returns the address of the first to respond.
+// Sarama would try them in sequence, and wait for a timeout on each machine that is down.
 func (a *Admin) firstResponsive(ctx context.Context) (string, error) {
 	type response struct {
 		address string
@@ -218,8 +216,8 @@ func (a *Admin) firstResponsive(ctx context.Context) (string, error) {
 	return "", &UnreachableError{Asked: a.bootstrap, Err: sarama.Wrap(sarama.ErrOutOfBrokers, errs...)}
 }
 
-// broken says that an error came from a connection and not from the cluster's
-// answer. Sarama hands back a broker with a dead connection until it is closed.
+// isConnectionError reports whether err comes from the connection rather than from a broker's response. Sarama
+// keeps returning a broker with a dead connection until it is closed.
 func isConnectionError(err error) bool {
 	var network net.Error
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, net.ErrClosed) ||
@@ -229,18 +227,18 @@ func isConnectionError(err error) bool {
 		errors.As(err, &network)
 }
 
-// Client returns a separate client for writing and reading: it waits for each answer for
-// the given time. It refreshes metadata only on request. Close it.
+// Client returns a separate client for producing and consuming, with the given response timeout. It refreshes
+// metadata only on request. The caller must close it.
 func (a *Admin) Client(ctx context.Context, response time.Duration) (sarama.Client, error) {
 	own := &Admin{bootstrap: a.bootstrap, version: a.version, access: a.access}
 	own.access.Answer = response
 	return sarama.NewClient(own.bootstrap, own.config(ctx))
 }
 
-// CreateAssigned makes a topic whose replicas are where the assignment says, a list of
-// brokers for each partition, the preferred leader first.
+// CreateAssigned creates a topic with an explicit replica assignment: a list of broker IDs for each partition,
+// starting with the preferred leader.
 func (a *Admin) CreateAssigned(ctx context.Context, name string, assignment [][]int32, config map[string]string) error {
-	detail := &sarama.TopicDetail{ // the counts follow from the assignment, and must not be said twice
+	detail := &sarama.TopicDetail{ // the counts must be -1 when an assignment is given
 		NumPartitions: -1, ReplicationFactor: -1, ReplicaAssignment: map[int32][]int32{}, ConfigEntries: map[string]*string{},
 	}
 	for i, replicas := range assignment {
@@ -254,38 +252,38 @@ func (a *Admin) CreateAssigned(ctx context.Context, name string, assignment [][]
 	})
 }
 
-// Extend adds partitions to a topic that has some, with replicas where the assignment says.
+// Extend adds partitions with the given replica assignment to a topic whose partition count is current.
 func (a *Admin) Extend(ctx context.Context, name string, current int, assignment [][]int32) error {
 	return a.do(ctx, "adding partitions to topic "+name, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 		return admin.CreatePartitions(name, int32(current+len(assignment)), assignment, false)
 	})
 }
 
-// Watched has the features with which a cluster can be used while it changes: topics by request, and
-// records of the current format. 0.8.2.1 has neither.
+// Watched is the set of features that the canary needs during a change: topic management through the admin API
+// and the current record format. Kafka 0.8.2.1 has neither.
 const Watched = kafka.AdminProtocol | kafka.Transactions
 
-// CanBeWatched says that the cluster's version has that.
+// CanBeWatched reports whether the cluster's version has the [Watched] features.
 func (a *Admin) CanBeWatched() bool { return a.version.Features.Has(Watched) }
 
-// Registry does what brokers take no request for before Kafka 0.10.1: an [Admin] of such a cluster
-// leaves these calls to it. Package registry implements it.
+// Registry performs the admin operations that brokers before Kafka 0.10.1 have no API for. An [Admin] for such
+// a cluster delegates to it. Package registry implements it.
 type Registry interface {
-	// ChangesTopics reports whether it can do more than read.
+	// ChangesTopics reports whether the registry can modify topics, rather than only read them.
 	ChangesTopics() bool
 	View(ctx context.Context) (View, error)
 	Describe(ctx context.Context, name string) (kafka.Topic, error)
 	Create(ctx context.Context, t kafka.Topic) error
 	Change(ctx context.Context, name string, c kafka.TopicChange) error
 	Delete(ctx context.Context, name string) error
-	// DeletionMark returns where a deletion is noted that may not have been carried out.
+	// DeletionMark returns the znode that marks the topic for deletion, if there is one.
 	DeletionMark(ctx context.Context, name string) (string, error)
 	Elect(ctx context.Context, partitions map[string][]int32) error
 }
 
-// Mark is the path in ZooKeeper of a deletion that was asked for and that the brokers may
-// not have carried out, empty where there is none: a topic that is there goes with its
-// messages once they delete topics. Only versions without the admin protocol have it.
+// Mark returns the ZooKeeper path of a pending deletion of the topic, or "" if there is none. A marked topic is
+// deleted with all of its messages as soon as the brokers have topic deletion enabled. Only versions without
+// the admin protocol have such marks.
 func (a *Admin) Mark(ctx context.Context, name string) (string, error) {
 	if a.registry == nil {
 		return "", nil
@@ -293,7 +291,8 @@ func (a *Admin) Mark(ctx context.Context, name string) (string, error) {
 	return a.registry.DeletionMark(ctx, name)
 }
 
-// answersOld asks a broker itself. It knows the others only once there is a topic.
+// pingLegacy sends a metadata request directly to a pre-0.10.1 broker. It ignores the broker list in the
+// response, which stays empty until a topic exists.
 func (a *Admin) pingLegacy(ctx context.Context, id int32) error {
 	v, err := a.registry.View(ctx)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"weir/provision/kafka"
 )
 
-// View asks for everything: the controller, whose metadata is the freshest, or
-// another broker where that one does not answer.
+// View returns the state of the whole cluster. It queries the controller, which has the freshest metadata, and
+// falls back to another broker if the controller does not respond.
 func (a *Admin) View(ctx context.Context) (View, error) {
 	if a.registry != nil {
 		return a.registry.View(ctx)
@@ -35,7 +35,7 @@ func (a *Admin) View(ctx context.Context) (View, error) {
 	})
 }
 
-// view is View for one caller.
+// view fetches a View without coalescing concurrent calls.
 func (a *Admin) view(ctx context.Context) (View, error) {
 	var v View
 	err := a.do(ctx, "asking for the cluster's state", func(client sarama.Client, admin sarama.ClusterAdmin) error {
@@ -54,14 +54,14 @@ func (a *Admin) view(ctx context.Context) (View, error) {
 		}
 		return a.fetchEligible(ctx, broker.Addr(), &v)
 	})
-	if err != nil { // an answer that comes too late may still be written to v
+	if err != nil { // do not return v, which a late response may still write to
 		return View{}, err
 	}
 	return v, nil
 }
 
-// metadata returns the answer of the first broker that has one, and that broker. A broker
-// that is starting and does not know the cluster's metadata yet does not count.
+// metadata returns the first usable metadata response and the broker that sent it. It skips brokers that are
+// still starting and have no metadata yet.
 func (a *Admin) metadata(client sarama.Client, admin sarama.ClusterAdmin) (*sarama.Broker, *sarama.MetadataResponse, error) {
 	if err := refresh(client); err != nil {
 		return nil, nil, err
@@ -72,7 +72,7 @@ func (a *Admin) metadata(client sarama.Client, admin sarama.ClusterAdmin) (*sara
 	}
 	errs := []error{sarama.ErrOutOfBrokers}
 	for _, b := range brokers {
-		_ = b.Open(client.Config()) // one that is open stays so; what fails shows below
+		_ = b.Open(client.Config()) // no-op if already open; a failure surfaces in the next request
 		resp, err := b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
 		if err == nil {
 			err = checkMetadataLoaded(b, admin, resp)
@@ -89,22 +89,21 @@ func (a *Admin) metadata(client sarama.Client, admin sarama.ClusterAdmin) (*sara
 	return nil, nil, &UnreachableError{Asked: queried, Err: errors.Join(errs...)}
 }
 
-// errNoBrokersKnown is a broker's state while it starts (KAFKA-7924).
+// errNoBrokersKnown is returned for a starting broker that has no broker list yet (KAFKA-7924).
 var errNoBrokersKnown = errors.New("it knows no brokers yet")
 
-// errNoTopicsKnown is the state after that: a new controller tells brokers of each other
-// before it tells them of topics (KafkaController.onControllerFailover).
+// errNoTopicsKnown is returned for a starting broker that has the broker list but no topics yet. A new
+// controller sends the brokers before the topics (KafkaController.onControllerFailover).
 var errNoTopicsKnown = errors.New("it knows no topics yet")
 
-// behindTheLook are the errors that say that a topic does not exist, or that the caller
-// lacks a permission. Other errors can come before Kafka looks for the topic: a controller
-// that has just started knows of no brokers, and refuses even a single replica
-// (ZkAdminManager.createTopics).
+// conclusiveCreateErrors lists the CreateTopics errors which imply that the topic does not exist or that the
+// caller lacks permission. Other errors can occur before Kafka checks for the topic. For example, a controller
+// that just started has no live brokers and rejects even one replica (ZkAdminManager.createTopics).
 var conclusiveCreateErrors = []error{sarama.ErrPolicyViolation, sarama.ErrTopicAuthorizationFailed, sarama.ErrClusterAuthorizationFailed}
 
-// told returns an error where a broker that has just started does not have the metadata
-// yet. Where it reports no topics and has logs of some, the controller is asked whether
-// these could be created.
+// checkMetadataLoaded returns an error if a broker that just started does not have the cluster metadata yet. If
+// the broker reports no topics but has logs on disk, a validate-only CreateTopics request checks whether those
+// topics exist.
 func checkMetadataLoaded(b *sarama.Broker, admin sarama.ClusterAdmin, resp *sarama.MetadataResponse) error {
 	switch {
 	case len(resp.Brokers) == 0:
@@ -131,8 +130,8 @@ func checkMetadataLoaded(b *sarama.Broker, admin sarama.ClusterAdmin, resp *sara
 	return nil
 }
 
-// refresh makes the client learn brokers and controller. That some partitions
-// have no leader, which sarama reports as a failure, is what a view is to show.
+// refresh updates the client's list of brokers and its controller. It ignores the errors that sarama returns
+// for leaderless partitions, because a View is meant to show those.
 func refresh(client sarama.Client) error {
 	err := client.RefreshMetadata()
 	if errors.Is(err, sarama.ErrLeaderNotAvailable) || errors.Is(err, sarama.ErrReplicaNotAvailable) {
@@ -141,9 +140,8 @@ func refresh(client sarama.Client) error {
 	return err
 }
 
-// ViewOf takes a View from a broker's metadata. It does not tell
-// min.insync.replicas, which is taken to be 1: ask [Admin.View] where that
-// matters. The error is one of a topic.
+// ViewOf builds a View from a metadata response. The response does not include min.insync.replicas, so it is
+// assumed to be 1; use [Admin.View] if it matters. ViewOf fails if the response has a topic-level error.
 func ViewOf(m *sarama.MetadataResponse) (View, error) {
 	v := View{Controller: m.ControllerID, Brokers: map[int32]string{}}
 	if m.ClusterID != nil {
@@ -158,7 +156,7 @@ func ViewOf(m *sarama.MetadataResponse) (View, error) {
 			return View{}, fmt.Errorf("topic %s: %w", t.Name, t.Err)
 		}
 		for _, p := range t.Partitions {
-			// A partition's own error repeats what leader and ISR say.
+			// Ignore the partition's error code, which only repeats what the leader and ISR show.
 			v.Partitions = append(v.Partitions, Partition{
 				Topic: t.Name, ID: p.ID, TopicID: t.Uuid, Leader: p.Leader, Replicas: p.Replicas, ISR: p.Isr, MinISR: 1,
 			})
@@ -168,7 +166,7 @@ func ViewOf(m *sarama.MetadataResponse) (View, error) {
 	return v, nil
 }
 
-// readMinISR asks for the setting of all topics in one request.
+// readMinISR fetches min.insync.replicas for all topics in one request.
 func (v *View) readMinISR(b *sarama.Broker, version kafka.Version) error {
 	var queried []broker.ConfigQuery
 	for _, p := range v.Partitions {
@@ -201,14 +199,14 @@ func (v *View) readMinISR(b *sarama.Broker, version kafka.Version) error {
 	return nil
 }
 
-// Answers asks one broker itself, by its advertised listener, and returns the
-// error where it does not answer or does not know its cluster.
+// Answers sends a metadata request directly to a broker's advertised listener. It returns an error if the
+// broker does not respond or does not have the cluster metadata yet.
 func (a *Admin) Answers(ctx context.Context, id int32) error {
 	if a.registry != nil {
 		return a.pingLegacy(ctx, id)
 	}
 	return a.do(ctx, fmt.Sprintf("asking broker %d itself", id), func(client sarama.Client, admin sarama.ClusterAdmin) error {
-		// A connection from before a restart is of no worth.
+		// Discard connections that may predate a restart.
 		if err := client.RefreshBrokers(a.bootstrap); err != nil {
 			return err
 		}
@@ -227,8 +225,8 @@ func (a *Admin) Answers(ctx context.Context, id int32) error {
 	})
 }
 
-// ElectPreferred gives the partitions back to their preferred leaders where
-// those are in sync. Nothing to move is no error.
+// ElectPreferred moves leadership back to the preferred replica of every partition where that replica is in
+// sync. It succeeds if there is nothing to move.
 func (a *Admin) ElectPreferred(ctx context.Context) error {
 	v, err := a.View(ctx)
 	if err != nil {
@@ -237,7 +235,7 @@ func (a *Admin) ElectPreferred(ctx context.Context) error {
 	return a.Elect(ctx, v.Unpreferred())
 }
 
-// Elect has the preferred leaders of these partitions, by topic, lead them again.
+// Elect triggers a preferred leader election for the given partitions, keyed by topic.
 func (a *Admin) Elect(ctx context.Context, partitions map[string][]int32) error {
 	if len(partitions) == 0 {
 		return nil
@@ -250,17 +248,17 @@ func (a *Admin) Elect(ctx context.Context, partitions map[string][]int32) error 
 	})
 }
 
-// batch joins the questions that callers ask at the same time into one request: a stack may have
-// hundreds of topics, and a cluster answers for all as quickly as for one. The zero value is ready.
+// batch coalesces concurrent calls into one request. A stack can have hundreds of topics, and the cluster
+// handles a request for all of them as quickly as for one. The zero value is ready to use.
 type batch[Q, A any] struct {
-	// turn belongs to the caller whose request is under way.
+	// turn is held by the caller whose request is in flight.
 	turn sync.Mutex
 
 	mu    sync.Mutex
 	queue []*pending[Q, A]
 }
 
-// pending is the question of one caller, and the answer once there is one.
+// pending holds one caller's query and, once available, its result.
 type pending[Q, A any] struct {
 	query  Q
 	result A
@@ -268,8 +266,8 @@ type pending[Q, A any] struct {
 	done   bool
 }
 
-// ask returns the answer to a question. request answers several, in their order; it runs with the
-// context of one of the callers, and the others ask again if that ends.
+// do returns the result for query. request handles several queries at once and returns their results in order.
+// It runs with the context of one caller; if that context is canceled, the other callers retry.
 func (b *batch[Q, A]) do(ctx context.Context, query Q, request func(context.Context, []Q) ([]A, []error)) (A, error) {
 	own := &pending[Q, A]{query: query}
 	b.mu.Lock()
@@ -302,8 +300,8 @@ func (b *batch[Q, A]) do(ctx context.Context, query Q, request func(context.Cont
 	return own.result, own.err
 }
 
-// Reassigning are the partitions whose replicas are being moved, "topic-0",
-// sorted. Versions that do not tell (before 2.4) have none.
+// Reassigning returns the sorted names, such as "topic-0", of the partitions that are being reassigned. It
+// returns nil for versions before 2.4, which do not report reassignments.
 func (a *Admin) Reassigning(ctx context.Context) ([]string, error) {
 	if !a.version.Protocol.IsAtLeast(sarama.V2_4_0_0) {
 		return nil, nil

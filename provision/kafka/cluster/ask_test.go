@@ -9,7 +9,7 @@ import (
 	"weir/provision/kafka"
 )
 
-// A broker that starts knows of no topic at first. Its logs tell that there are some, or were.
+// A starting broker reports no topics at first, but its log directories show which topics exist or used to.
 func TestDescribe_ConfirmsMissingTopicWithController(t *testing.T) {
 	for _, c := range []struct {
 		name   string

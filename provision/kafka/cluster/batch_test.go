@@ -24,7 +24,7 @@ func TestBatch_CoalescesConcurrentCalls(t *testing.T) {
 	}
 	const callers = 50
 	var wg sync.WaitGroup
-	b.turn.Lock() // as while a request is under way
+	b.turn.Lock() // simulate a request in flight
 	for q := range callers {
 		wg.Go(func() {
 			result, err := b.do(t.Context(), q, request)
@@ -41,7 +41,7 @@ func TestBatch_CoalescesConcurrentCalls(t *testing.T) {
 	}
 }
 
-// waitFor waits until so many callers wait for their turn.
+// waitFor waits until the given number of callers are queued.
 func waitFor[Q, A any](t *testing.T, b *batch[Q, A], callers int) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
@@ -57,7 +57,6 @@ func waitFor[Q, A any](t *testing.T, b *batch[Q, A], callers int) {
 	}
 }
 
-// A caller that gives up must not take the others' answers along.
 func TestBatch_CanceledCallerDoesNotFailOthers(t *testing.T) {
 	var b batch[string, string]
 	ctx, cancel := context.WithCancel(t.Context())
@@ -69,7 +68,7 @@ func TestBatch_CanceledCallerDoesNotFailOthers(t *testing.T) {
 		}
 		return all, errs
 	}
-	b.turn.Lock() // both wait for the same turn
+	b.turn.Lock() // queue both callers in the same batch
 	go func() {
 		_, _ = b.do(ctx, "first", request)
 	}()

@@ -13,13 +13,13 @@ import (
 	"weir/provision/broker"
 )
 
-// debuggingReplica has a broker tell the offsets of its own log, although it does
-// not lead the partition (ListOffsetsRequest.DEBUGGING_REPLICA_ID; so since 0.8).
+// debuggingReplica is the replica ID that makes a broker return the offsets of its local log even if it is not
+// the leader (ListOffsetsRequest.DEBUGGING_REPLICA_ID, since 0.8).
 const debuggingReplica = -2
 
-// LastKnown is View, and where no broker answers, or none knows a topic, what the
-// ensemble has kept of the cluster: brokers that have just started know none until
-// there is a controller. A cluster that was never there has no partitions.
+// LastKnown is like [Admin.View], but falls back to the state stored in ZooKeeper if no broker responds or none
+// reports a topic. Brokers that just started have no topics until a controller is elected. A cluster that never
+// ran has no partitions.
 func (a *Admin) LastKnown(ctx context.Context) (View, error) {
 	v, err := a.View(ctx)
 	_, unreachable := errors.AsType[*UnreachableError](err)
@@ -29,14 +29,14 @@ func (a *Admin) LastKnown(ctx context.Context) (View, error) {
 	return a.ensemble.View(ctx)
 }
 
-// Copy has the offsets of one replica of a partition, from First until before End.
+// Copy holds the offset range [First, End) of one replica of a partition.
 type Copy struct{ First, End int64 }
 
-// Records returns the greatest possible number of records: compaction removes some.
+// Records returns an upper bound on the number of records, since compaction may have removed some.
 func (c Copy) Records() int64 { return c.End - c.First }
 
-// Copies asks each broker that is to have one of the partitions what it holds of it, in
-// sync or not: by partition and broker. Silent are those that do not tell.
+// ReplicaLogs returns the offset range of every replica of the given partitions, whether in sync or not, by
+// partition and broker ID. unreachable holds the error for each broker that did not respond.
 func (a *Admin) ReplicaLogs(ctx context.Context, partitions []Partition) (held map[string]map[int32]Copy, unreachable map[int32]error) {
 	held, unreachable = map[string]map[int32]Copy{}, map[int32]error{}
 	byBroker := map[int32][]Partition{}
@@ -71,7 +71,7 @@ func (a *Admin) ReplicaLogs(ctx context.Context, partitions []Partition) (held m
 	return held, unreachable
 }
 
-// copies asks one broker over a connection of its own, as those of others are busy.
+// brokerLogs queries one broker over a dedicated connection, because the shared connections are busy.
 func (a *Admin) brokerLogs(ctx context.Context, address string, partitions []Partition) (map[string]Copy, error) {
 	return broker.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (map[string]Copy, error) {
 		first, err := a.offsets(b, partitions, sarama.OffsetOldest)
@@ -84,8 +84,8 @@ func (a *Admin) brokerLogs(ctx context.Context, address string, partitions []Par
 	})
 }
 
-// Leading says of each broker that leads something whether it answers itself: one that
-// died leads on, by the cluster's word, until its session ends.
+// ProbeLeaders reports, for each broker that leads a partition, whether it responds to a direct request. The
+// metadata keeps listing a dead broker as leader until its session expires.
 func (a *Admin) ProbeLeaders(ctx context.Context, v View) map[int32]bool {
 	all := map[int32]bool{}
 	for _, p := range v.Partitions {
@@ -131,8 +131,8 @@ func (a *Admin) offsets(broker *sarama.Broker, partitions []Partition, when int6
 	return all, err
 }
 
-// askEligible fills in the eligible leader replicas. Only partitions with fewer replicas in sync
-// than min.insync.replicas have any (KIP-966), so a healthy cluster is not asked.
+// fetchEligible fills in the eligible leader replicas. Only partitions below min.insync.replicas have any
+// (KIP-966), so no request is sent to a healthy cluster.
 func (a *Admin) fetchEligible(ctx context.Context, address string, v *View) error {
 	if !a.version.UsesKRaft() {
 		return nil
@@ -140,8 +140,8 @@ func (a *Admin) fetchEligible(ctx context.Context, address string, v *View) erro
 	return v.AskEligible(ctx, a.access, address)
 }
 
-// AskEligible asks the broker at an address, host:port, which replicas may lead although they are
-// not in sync, for all partitions that lack replicas in sync. The cluster must be in KRaft mode.
+// AskEligible queries the broker at address (host:port) for the eligible leader replicas of every partition
+// below min.insync.replicas. The cluster must be in KRaft mode.
 func (v *View) AskEligible(ctx context.Context, access broker.Access, address string) error {
 	var topics []string
 	for _, p := range v.With(Partition.UnderMinISR) {
@@ -161,17 +161,17 @@ func (v *View) AskEligible(ctx context.Context, access broker.Access, address st
 	return nil
 }
 
-// ElectUnclean has each partition led by the replica that its Leader names, in sync or not:
-// records that this replica does not have are lost. It is for partitions without a leader;
-// others are left as they are. Replicas must have the order that the cluster has.
+// ElectUnclean makes the replica in each partition's Leader field the leader, even if it is out of sync.
+// Records that this replica lacks are lost. Only offline partitions are affected. Replicas must be in the order
+// that the cluster reports.
 func (a *Admin) ElectUnclean(ctx context.Context, partitions []Partition) error {
 	elect := map[string][]int32{}
 	var first, restore []Partition
 	for _, p := range partitions {
 		elect[p.Topic] = append(elect[p.Topic], p.ID)
 		if p.Leader != p.Replicas[0] {
-			// Of the replicas that are alive the controller takes the first
-			// (offlinePartitionLeaderElection), however little it has.
+			// The controller elects the first live replica, however far behind it is
+			// (offlinePartitionLeaderElection).
 			restore = append(restore, p)
 			p.Replicas = slices.Insert(slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return id == p.Leader }), 0, p.Leader)
 			first = append(first, p)
@@ -186,8 +186,8 @@ func (a *Admin) ElectUnclean(ctx context.Context, partitions []Partition) error 
 	return errors.Join(err, a.reorderReplicas(ctx, restore))
 }
 
-// arrange has the replicas of partitions in another order. That moves no data, and
-// the controller does it at once.
+// reorderReplicas changes the order of the partitions' replicas. No data moves, so the controller applies it
+// immediately.
 func (a *Admin) reorderReplicas(ctx context.Context, partitions []Partition) error {
 	if len(partitions) == 0 {
 		return nil

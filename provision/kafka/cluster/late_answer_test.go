@@ -12,8 +12,8 @@ import (
 	"weir/provision/kafka"
 )
 
-// A topic of thousands of partitions takes a controller longer than an answer may. Who asks again learns that the
-// topic exists, as it does by then.
+// Creating a topic with thousands of partitions can outlast the request timeout. The retry then fails with
+// "already exists", which must count as success.
 func TestCreate_SucceedsAfterTimedOutAttempt(t *testing.T) {
 	b := sarama.NewMockBroker(t, 1)
 	defer b.Close()
@@ -21,7 +21,7 @@ func TestCreate_SucceedsAfterTimedOutAttempt(t *testing.T) {
 	b.SetHandlerByMap(map[string]sarama.MockResponse{
 		"ApiVersionsRequest":  sarama.NewMockApiVersionsResponse(t).SetApiKeys([]sarama.ApiVersionsResponseKey{{ApiKey: 3, MaxVersion: 7}, {ApiKey: 19, MaxVersion: 3}}),
 		"MetadataRequest":     sarama.NewMockMetadataResponse(t).SetBroker(b.Addr(), 1).SetController(1),
-		"CreateTopicsRequest": sarama.NewMockSequence(exists), // the first answer is not read any more
+		"CreateTopicsRequest": sarama.NewMockSequence(exists), // the client times out before it reads the first response
 	})
 	version, _ := kafka.LookUp(kafka.DefaultVersion)
 	admin, err := NewAdmin([]string{b.Addr()}, version.In(kafka.ZooKeeper), &net.Dialer{}, nil)
@@ -41,7 +41,8 @@ func TestCreate_SucceedsAfterTimedOutAttempt(t *testing.T) {
 	}
 }
 
-// What is written to errors that were returned could say that there is no such topic, or that all is well.
+// A late response must not overwrite errors that were already returned, or the caller could see success or
+// ErrNoTopic.
 func TestDescribe_IgnoresLateResponse(t *testing.T) {
 	b := sarama.NewMockBroker(t, 1)
 	defer b.Close()
@@ -64,7 +65,7 @@ func TestDescribe_IgnoresLateResponse(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), latency/2)
 	defer cancel()
 	_, errs := admin.describe(ctx, "describing a topic", "clicks", "none")
-	for asked := false; !asked; { // by then, the topics have been found
+	for asked := false; !asked; { // DescribeConfigs is sent only after the topics have been looked up
 		time.Sleep(latency)
 		for _, r := range b.History() {
 			_, is := r.Request.(*sarama.DescribeConfigsRequest)

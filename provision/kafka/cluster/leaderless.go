@@ -9,12 +9,12 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// NoLeader says of a cluster what every command says that finds it so.
+// NoLeader is the message that every command prints when the controller quorum has no leader.
 const NoLeader = "the controllers have no leader: until a majority of them runs, nothing in the cluster can be changed"
 
-// LeaderlessError says that a cluster cannot be changed, as none of its controllers leads.
+// LeaderlessError is returned when a change fails because the controller quorum has no leader.
 type LeaderlessError struct {
-	// Err is the error of the change.
+	// Err is the error that the change returned.
 	Err error
 }
 
@@ -24,18 +24,18 @@ func (e *LeaderlessError) Error() string {
 
 func (e *LeaderlessError) Unwrap() error { return e.Err }
 
-// Unfinished says that a controller goes on with a change, although the time for its answer was over.
+// Unfinished reports whether a request timed out while the controller continues to process it.
 func Unfinished(err error) bool {
 	var none *LeaderlessError
 	return errors.Is(err, sarama.ErrRequestTimedOut) && !errors.As(err, &none)
 }
 
-// leaderTimeout bounds the question for the leader. A broker passes it on, and answers in
-// milliseconds where there is one; else it keeps the question, as it does a change.
+// leaderTimeout is the timeout for looking up the quorum leader. A broker forwards the request and responds
+// within milliseconds if there is a leader. Otherwise it holds the request, as it does for a change.
 const leaderTimeout = 3 * time.Second
 
-// change is do for operations that only the controllers' leader carries out: where it fails
-// for lack of a leader, the error says so, instead of a timeout.
+// change is like do, for operations that require the active controller. If op fails because the quorum has no
+// leader, it returns a LeaderlessError instead of a timeout.
 func (a *Admin) change(ctx context.Context, what string, op func(sarama.Client, sarama.ClusterAdmin) error) error {
 	err := a.do(ctx, what, op)
 	if !a.version.UsesKRaft() || !controllerUnresponsive(err) || a.hasLeader(ctx) {
@@ -44,14 +44,15 @@ func (a *Admin) change(ctx context.Context, what string, op func(sarama.Client, 
 	return fmt.Errorf("kafka: %s: %w", what, &LeaderlessError{err})
 }
 
-// unanswered says that some broker was there, and that no controller has answered it.
+// controllerUnresponsive reports whether err indicates that a broker was reached but no controller responded.
 func controllerUnresponsive(err error) bool {
 	var unreachable *UnreachableError
 	return !errors.As(err, &unreachable) &&
 		(isConnectionError(err) || errors.Is(err, sarama.ErrRequestTimedOut) || errors.Is(err, sarama.ErrNotController))
 }
 
-// led says that a controller leads, or that there was no time to ask.
+// hasLeader reports whether the quorum has a leader. It also returns true if ctx ended before that could be
+// determined.
 func (a *Admin) hasLeader(ctx context.Context) bool {
 	access := a.access
 	access.Answer = leaderTimeout

@@ -15,8 +15,8 @@ import (
 	"weir/provision/kafka"
 )
 
-// leaderless dials brokers that keep the question for the controllers' leader, as there is
-// none; all else reaches them.
+// leaderless is a dialer that simulates a quorum without a leader: DescribeQuorum requests time out, and all
+// other requests reach the broker.
 type leaderless struct{ net.Dialer }
 
 func (d *leaderless) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
@@ -30,7 +30,7 @@ type stallingConn struct {
 }
 
 func (c *stallingConn) Write(p []byte) (int, error) {
-	const key = 4 // after the size
+	const key = 4 // offset of the API key, after the size field
 	if c.stalled = len(p) > key+2 && int16(binary.BigEndian.Uint16(p[key:])) == (&kmsg.DescribeQuorumRequest{}).Key(); c.stalled {
 		return len(p), nil
 	}

@@ -7,7 +7,8 @@ import (
 	"weir/provision/kafka"
 )
 
-// A broker reads its file when it restarts: a lower value counts before, a higher one afterwards.
+// A broker rereads its file on restart. A lower value must apply before the rolling restart, and a higher one
+// only after it.
 func TestMinISRToHold(t *testing.T) {
 	for _, c := range []struct {
 		name  string

@@ -18,13 +18,12 @@ import (
 	"weir/provision/problem"
 )
 
-// followed is the longest lag of a controller that counts as one of the majority. It fetches from
-// the leader every 0.5 s, and the leader gives it up after 2 s
-// (controller.quorum.fetch.timeout.ms).
+// maxVoterLag is the maximum lag at which a voter still counts toward the majority. Voters fetch from the
+// leader every 0.5 s, and the leader considers one lost after 2 s (controller.quorum.fetch.timeout.ms).
 const maxVoterLag = 3 * time.Second
 
-// askQuorum fills in the controllers' leader: brokers that keep the metadata name any of
-// the controllers where clients ask for it.
+// fetchQuorum fills in the quorum and its leader. In KRaft mode, the controller ID in a metadata response is an
+// arbitrary node.
 func (a *Admin) fetchQuorum(ctx context.Context, address string, v *View) error {
 	if !a.version.UsesKRaft() {
 		return nil
@@ -37,7 +36,7 @@ func (a *Admin) fetchQuorum(ctx context.Context, address string, v *View) error 
 	return nil
 }
 
-// Follows says that a controller votes and has nearly all of the metadata.
+// CaughtUp reports whether a voter is fetching from the leader and has nearly all of the metadata.
 func CaughtUp(v broker.QuorumReplica) bool { return v.Behind >= 0 && v.Behind <= maxVoterLag }
 
 // Votes reports whether a node is a voter of the metadata quorum.
@@ -45,8 +44,9 @@ func (v View) Votes(id int32) bool {
 	return v.Quorum != nil && slices.ContainsFunc(v.Quorum.Voters, func(r broker.QuorumReplica) bool { return r.ID == id })
 }
 
-// CanStopController returns the findings against stopping a controller: a majority of the voters must
-// follow without it. With one or two voters that cannot be, which is a warning and does not block.
+// CanStopController checks whether a controller can be stopped, which requires the other caught-up voters to
+// form a majority. That is impossible with one or two voters, so that case returns a warning instead of
+// blocking.
 func (v View) CanStopController(id int32) (warn, block health.Findings) {
 	if !v.Votes(id) {
 		return nil, nil
@@ -66,8 +66,8 @@ func (v View) CanStopController(id int32) (warn, block health.Findings) {
 	return warn, block
 }
 
-// CheckQuorum compares the controllers that vote with those that should, id to machine
-// name. It finds nothing where the cluster has none of its own.
+// CheckQuorum compares the actual voters with want, which maps node IDs to machine names. It returns no
+// findings if the cluster has no KRaft quorum.
 func (v View) CheckQuorum(want map[int32]string) health.Findings {
 	var f health.Findings
 	if v.Quorum == nil {
@@ -105,8 +105,8 @@ func dedicated(q broker.Quorum, brokers map[int32]string) bool {
 	})
 }
 
-// ExpectedVoters returns the expected voters for these brokers, by id: the brokers themselves, or the
-// controllers beside them.
+// ExpectedVoters returns the expected voters for the given brokers, by node ID: the brokers themselves in
+// combined mode, and otherwise their co-located controllers.
 func ExpectedVoters(q broker.Quorum, brokers map[int32]string) map[int32]string {
 	if !dedicated(q, brokers) {
 		return brokers
@@ -118,7 +118,7 @@ func ExpectedVoters(q broker.Quorum, brokers map[int32]string) map[int32]string 
 	return colocated
 }
 
-// RemoveVoter takes a controller out of the quorum.
+// RemoveVoter removes a controller from the quorum.
 func (a *Admin) RemoveVoter(ctx context.Context, v View, voter broker.QuorumReplica) error {
 	err := a.access.RemoveVoter(ctx, v.AnyBroker(voter.ID), broker.Voter{Cluster: v.ClusterID, ID: voter.ID, Directory: voter.Directory})
 	if err != nil {
@@ -127,7 +127,7 @@ func (a *Admin) RemoveVoter(ctx context.Context, v View, voter broker.QuorumRepl
 	return nil
 }
 
-// AddVoter adds an observer to the quorum, which listens at host and port by a listener.
+// AddVoter promotes an observer to a voter. listener, host and port identify its controller endpoint.
 func (a *Admin) AddVoter(ctx context.Context, v View, observer broker.QuorumReplica, listener, host string, port uint16) error {
 	err := a.access.AddVoter(ctx, v.AnyBroker(observer.ID), broker.Voter{
 		Cluster: v.ClusterID, ID: observer.ID, Directory: observer.Directory, Listener: listener, Host: host, Port: port,
@@ -138,8 +138,8 @@ func (a *Admin) AddVoter(ctx context.Context, v View, observer broker.QuorumRepl
 	return nil
 }
 
-// AnyBroker returns the address of a registered broker, of another one than id where there is
-// one; each passes the request on to the controllers' leader.
+// AnyBroker returns the address of a registered broker, preferring one other than id. Any broker forwards
+// requests to the active controller.
 func (v View) AnyBroker(id int32) string {
 	for _, other := range slices.Sorted(maps.Keys(v.Brokers)) {
 		if other != id {
@@ -149,20 +149,19 @@ func (v View) AnyBroker(id int32) string {
 	return v.Brokers[id]
 }
 
-// HasDirectoryIDs reports whether voters are known by the ids of their directories. A static quorum
-// has none.
+// HasDirectoryIDs reports whether the voters have directory IDs. Voters in a static quorum do not.
 func (v View) HasDirectoryIDs() bool {
 	return slices.ContainsFunc(v.Quorum.Voters, func(r broker.QuorumReplica) bool { return r.Directory != broker.DirectoryID{} })
 }
 
-// OfControllers returns an Admin of the controllers that run beside the brokers, at these
-// addresses, host:port: its views have their leader in place of the brokers. Brokers of
-// ZooKeeper pass no question on to controllers.
+// OfControllers returns an Admin that talks directly to the dedicated controllers at the given host:port
+// addresses, because ZooKeeper-mode brokers do not forward requests to them. Its views list the quorum leader
+// as the only broker.
 func (a *Admin) OfControllers(controllers []string) *Admin {
 	return &Admin{version: a.version, access: a.access, controllers: controllers}
 }
 
-// viewControllers asks all controllers, as only their leader answers.
+// viewControllers queries all controllers in parallel, because only the leader responds successfully.
 func (a *Admin) viewControllers(ctx context.Context) (View, error) {
 	type response struct {
 		at   int
@@ -182,7 +181,7 @@ func (a *Admin) viewControllers(ctx context.Context) (View, error) {
 			results <- response{view: View{Controller: q.Leader, Quorum: &q, Brokers: map[int32]string{q.Leader: at}}}
 		}()
 	}
-	errs := make([]error, len(a.controllers)) // in one order, as the same reason is told once
+	errs := make([]error, len(a.controllers)) // keep a stable order, so that a repeated error is reported once
 	for range a.controllers {
 		res := <-results
 		if res.err == nil {
@@ -193,8 +192,8 @@ func (a *Admin) viewControllers(ctx context.Context) (View, error) {
 	return View{}, fmt.Errorf("none of the controllers at %s leads: %w", strings.Join(a.controllers, ", "), errors.Join(errs...))
 }
 
-// Behind returns the features that could have a higher level; none where the cluster has
-// ZooKeeper, whose brokers use inter.broker.protocol.version instead.
+// UpgradableLevels returns the features whose level can be raised. It returns nil for a ZooKeeper cluster,
+// which uses inter.broker.protocol.version instead.
 func (a *Admin) UpgradableLevels(ctx context.Context) (behind []kafka.Level, err error) {
 	if !a.version.UsesKRaft() {
 		return nil, nil
@@ -217,7 +216,7 @@ func (a *Admin) UpgradableLevels(ctx context.Context) (behind []kafka.Level, err
 	return behind, err
 }
 
-// Finalised returns the cluster's feature levels in force. One that is missing is 0.
+// Finalised returns the cluster's finalized feature levels. A missing feature has level 0.
 func (a *Admin) Finalised(ctx context.Context) (levels map[string]int16, err error) {
 	if len(a.controllers) > 0 {
 		v, err := a.viewControllers(ctx)
@@ -239,9 +238,9 @@ func (a *Admin) Finalised(ctx context.Context) (levels map[string]int16, err err
 	return levels, err
 }
 
-// CheckUpgrade says why brokers of the declared version would not work with what the cluster
-// has. Where no broker answers there is nothing to ask, and no harm: a broker that does not
-// know the levels ends before it changes anything.
+// CheckUpgrade returns an error if brokers of the declared version cannot run with the cluster's feature levels
+// or topic settings. It returns nil if no broker responds. That is safe, because a broker exits before changing
+// anything if it does not support the levels.
 func (a *Admin) CheckUpgrade(ctx context.Context) error {
 	var levels, topics problem.List
 	err := a.do(ctx, "asking what the cluster needs of its brokers", func(client sarama.Client, admin sarama.ClusterAdmin) error {

@@ -17,7 +17,7 @@ import (
 	"weir/provision/kafka"
 )
 
-// RefusedSettingError says that a running broker does not take a setting.
+// RefusedSettingError is returned when a running broker rejects a dynamic setting.
 type RefusedSettingError struct {
 	Broker   int32
 	Settings map[string]string
@@ -39,9 +39,8 @@ func assignments(settings map[string]string) string {
 	return strings.Join(parts, ", ")
 }
 
-// Reconfigure makes a running broker's settings those of want and returns the
-// ones that it changed. A value that the broker refuses is a
-// *RefusedSettingError, which no waiting makes go away.
+// Reconfigure applies want to a running broker and returns the settings that changed. If the broker rejects a
+// value, it returns a *RefusedSettingError, which is permanent.
 func (a *Admin) Reconfigure(ctx context.Context, id int32, want map[string]string) (map[string]string, error) {
 	changed := map[string]string{}
 	err := a.do(ctx, fmt.Sprintf("changing the settings of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
@@ -68,8 +67,8 @@ func (a *Admin) Reconfigure(ctx context.Context, id int32, want map[string]strin
 	return changed, nil
 }
 
-// Reread has a running broker read files again that its settings name, although their names stay. Nothing of
-// that outlives the call.
+// Reread makes a running broker reload the files named by the given settings, even though their paths are
+// unchanged. It leaves no dynamic settings behind.
 func (a *Admin) Reread(ctx context.Context, id int32, files map[string]string) error {
 	return a.change(ctx, fmt.Sprintf("having broker %d read its certificate again", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		b, err := find(client, id)
@@ -83,8 +82,8 @@ func (a *Admin) Reread(ctx context.Context, id int32, files map[string]string) e
 	})
 }
 
-// tell changes settings of a running broker. A setting that all brokers must have alike is
-// changed for the whole cluster: a single broker refuses it.
+// alter sets dynamic settings on a running broker. A setting that must be the same on all brokers is set
+// cluster-wide, because an individual broker rejects it.
 func (a *Admin) alter(client sarama.Client, id int32, settings map[string]string) error {
 	perBroker := maps.Clone(settings)
 	if value, set := perBroker[kafka.MinISRKey]; set && a.version.Features.Has(kafka.ClusterMinISR) {
@@ -100,8 +99,8 @@ func (a *Admin) alter(client sarama.Client, id int32, settings map[string]string
 	return broker.Alter(b, broker.One(id), broker.Change{Set: perBroker}, false)
 }
 
-// Told returns the settings that were changed on a running broker and that outlive
-// restarts, whatever its file says, sorted.
+// DynamicOverrides returns the sorted subset of names that are set dynamically for a running broker. Such
+// values survive restarts and override server.properties.
 func (a *Admin) DynamicOverrides(ctx context.Context, id int32, names []string) (found []string, err error) {
 	err = a.do(ctx, fmt.Sprintf("asking broker %d for its dynamic settings", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		current, err := brokerSettings(client, id, names)
@@ -116,8 +115,8 @@ func (a *Admin) DynamicOverrides(ctx context.Context, id int32, names []string) 
 	return found, err
 }
 
-// TakeBack deletes the dynamic values of these settings of a running broker: its file, or the
-// default, is in force again. It returns those that had one.
+// DeleteOverrides deletes a running broker's dynamic values for the given settings, so that server.properties
+// or the default applies again. It returns the settings that had a dynamic value.
 func (a *Admin) DeleteOverrides(ctx context.Context, id int32, names []string) ([]string, error) {
 	found, err := a.DynamicOverrides(ctx, id, names)
 	if err != nil || len(found) == 0 {
@@ -150,8 +149,8 @@ func (a *Admin) DeleteOverrides(ctx context.Context, id int32, names []string) (
 	})
 }
 
-// Settings returns the values in effect on a running broker, its own dynamic
-// ones included, for those of the names that it knows.
+// Settings returns the effective values of the named settings on a running broker, including dynamic ones.
+// Names that the broker does not recognize are omitted.
 func (a *Admin) Settings(ctx context.Context, id int32, names ...string) (map[string]string, error) {
 	values := map[string]string{}
 	err := a.do(ctx, fmt.Sprintf("asking broker %d for its settings", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
@@ -164,8 +163,8 @@ func (a *Admin) Settings(ctx context.Context, id int32, names ...string) (map[st
 	return values, err
 }
 
-// Outdated says what Reconfigure would change, without changing it; restarts
-// says that the broker will have read its server.properties anew by then.
+// Outdated returns the settings that Reconfigure would change, without changing them. restarts is true if the
+// broker will be restarted first, and so reread server.properties.
 func (a *Admin) Outdated(ctx context.Context, id int32, want map[string]string, restarts bool) (map[string]string, error) {
 	var changed map[string]string
 	err := a.do(ctx, fmt.Sprintf("asking for the settings of broker %d", id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
@@ -176,19 +175,19 @@ func (a *Admin) Outdated(ctx context.Context, id int32, want map[string]string, 
 	return changed, err
 }
 
-// inEffect is a setting of a running broker.
+// effectiveSetting is the value of a setting on a running broker, and its origin.
 type effectiveSetting struct {
 	value string
-	// taken says that the value was set while the broker ran, outlives that it stays in
-	// force after a restart. Both also hold for cluster-wide values.
+	// overridden is true if the value was set dynamically, and persistent is true if it survives a restart.
+	// Both can also be true for a cluster-wide value.
 	overridden, persistent bool
-	// beneath is the value that is in force once the broker forgets its own.
+	// fallback is the value that applies once the per-broker override is deleted.
 	fallback string
 }
 
-// outdated returns the settings of want whose reported values differ. With restarts, those
-// that come from a file or a default are right after the restart, except
-// min.insync.replicas: a roll holds it until the last restart.
+// outdated returns the settings in want whose reported values differ. If restarts is true, it skips values that
+// come from the file or a default, because the restart corrects them. The exception is min.insync.replicas,
+// which a rolling restart pins until the last broker has restarted.
 func outdated(want map[string]string, current map[string]effectiveSetting, restarts bool) map[string]string {
 	changed, known := map[string]string{}, configdef.Of(kafka.DefaultVersion)
 	for k, v := range want {
@@ -199,10 +198,10 @@ func outdated(want map[string]string, current map[string]effectiveSetting, resta
 	return changed
 }
 
-// find returns a broker with its connection.
+// find returns the broker with the given ID and opens its connection.
 func find(client sarama.Client, id int32) (*sarama.Broker, error) {
 	b, err := client.Broker(id)
-	if errors.Is(err, sarama.ErrBrokerNotFound) { // it may have registered since the client looked
+	if errors.Is(err, sarama.ErrBrokerNotFound) { // the broker may have registered since the last metadata refresh
 		if err = refresh(client); err == nil {
 			b, err = client.Broker(id)
 		}
@@ -213,18 +212,18 @@ func find(client sarama.Client, id int32) (*sarama.Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = b.Open(client.Config()) // one that is open stays so; what fails shows when it is asked
+	_ = b.Open(client.Config()) // no-op if already open; a failure surfaces in the next request
 	return b, nil
 }
 
-// unregistered is sarama.ErrBrokerNotFound with a message that says what is wrong.
+// unregistered wraps sarama.ErrBrokerNotFound with a clearer message.
 type unregistered struct{}
 
 func (unregistered) Error() string { return "it is not registered in the cluster" }
 
 func (unregistered) Unwrap() error { return sarama.ErrBrokerNotFound }
 
-// brokerSettings returns the values in effect on a running broker, as it reports them.
+// brokerSettings returns the effective values that a running broker reports for the named settings.
 func brokerSettings(client sarama.Client, id int32, names []string) (map[string]effectiveSetting, error) {
 	b, err := find(client, id)
 	if err != nil {
@@ -233,11 +232,11 @@ func brokerSettings(client sarama.Client, id int32, names []string) (map[string]
 	settings, err := broker.SettingsOf(b, broker.One(id), names...)
 	current := map[string]effectiveSetting{}
 	for _, c := range settings {
-		// A cluster-wide value gives way to the broker's own, except where its file sets
-		// the same by another name: weir gives the broker none then.
+		// A per-broker value normally overrides a cluster-wide one. But weir sets no per-broker value if
+		// server.properties has a synonym, so a cluster-wide value counts as an override then.
 		overridden := c.Source == sarama.SourceDynamicBroker || c.Source == sarama.SourceDynamicDefaultBroker && kafka.HasSynonyms(c.Name)
 		one := effectiveSetting{value: c.Value, overridden: overridden, persistent: c.Source == sarama.SourceDynamicBroker || c.Source == sarama.SourceDynamicDefaultBroker}
-		for _, s := range c.Synonyms { // the one in force first
+		for _, s := range c.Synonyms { // synonyms are in order of precedence
 			if one.fallback == "" && s.Source != sarama.SourceDynamicBroker {
 				one.fallback = s.ConfigValue
 			}
@@ -247,15 +246,15 @@ func brokerSettings(client sarama.Client, id int32, names []string) (map[string]
 	return current, err
 }
 
-// threadSettings can at most be halved or doubled on a running broker (DynamicThreadPool.validateReconfiguration, and LogCleaner's).
+// threadSettings lists the settings that can at most be halved or doubled in one dynamic update
+// (DynamicThreadPool.validateReconfiguration, and its LogCleaner equivalent).
 var threadSettings = []string{
 	"background.threads", "log.cleaner.threads", "num.io.threads", "num.network.threads",
 	"num.recovery.threads.per.data.dir", "num.replica.fetchers",
 }
 
-// approach brings a running broker's numbers of threads to those that it is to have. It fails
-// while they are on their way, and is called again then: a broker that still makes threads
-// refuses more.
+// stepThreadCounts moves a running broker's thread counts one step toward want. It returns an error while steps
+// remain, so that the caller retries. A broker rejects the next step while it is still creating threads.
 func (a *Admin) stepThreadCounts(client sarama.Client, id int32, current map[string]effectiveSetting, want map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		steps := threadSteps(current[name].value, want[name])
@@ -273,13 +272,13 @@ func (a *Admin) stepThreadCounts(client sarama.Client, id int32, current map[str
 	return nil
 }
 
-// between returns the numbers from one to another, the last included. Each is at least half
-// and at most twice the one before.
+// threadSteps returns the values to step through from one thread count to another, including the target. Each
+// step at most halves or doubles the previous value.
 func threadSteps(from, to string) (steps []string) {
 	now, err := strconv.Atoi(from)
 	end, err2 := strconv.Atoi(to)
 	if err != nil || err2 != nil || now <= 0 || end <= 0 {
-		return nil // the broker says what is wrong with it
+		return nil // let the broker report the invalid value
 	}
 	for now != end {
 		if end > now {

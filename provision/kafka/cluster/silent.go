@@ -18,7 +18,7 @@ import (
 	"weir/provision/timeout"
 )
 
-// ControllerBy returns the controller's id according to the broker at an address, host:port.
+// ControllerBy returns the controller ID as reported by the broker at address (host:port).
 func (a *Admin) ControllerBy(ctx context.Context, address string) (int32, error) {
 	resp, err := broker.WithConn(ctx, a.config(ctx), address, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
 		return b.GetMetadata(sarama.NewMetadataRequest(a.access.Version, nil))
@@ -29,9 +29,9 @@ func (a *Admin) ControllerBy(ctx context.Context, address string) (int32, error)
 	return resp.ControllerID, nil
 }
 
-// ExcludeSilent returns the view without the brokers that do not answer among the replicas in sync;
-// the broker id, which is to stop, is not asked. Kafka counts a broker that was killed as registered and
-// in sync until its session ends, 18 s by default. The error says which do not answer.
+// ExcludeUnreachable returns a copy of the view with unresponsive brokers removed from every ISR, and an error
+// that names them. It does not probe broker id, which is about to stop. Kafka reports a killed broker as
+// registered and in sync until its session expires, after 18 s by default.
 func (a *Admin) ExcludeUnreachable(ctx context.Context, v View, id int32) (View, error) {
 	ctx, cancel := timeout.Limit(ctx, ProbeTimeout)
 	defer cancel()
@@ -64,16 +64,16 @@ func (a *Admin) ExcludeUnreachable(ctx context.Context, v View, id int32) (View,
 	return v, err
 }
 
-// SilentError says that no broker answers. It wraps sarama.ErrOutOfBrokers.
+// UnreachableError is returned when no broker responds. It wraps sarama.ErrOutOfBrokers.
 type UnreachableError struct {
-	// Asked are the addresses that were tried, host:port.
+	// Asked lists the host:port addresses that were tried.
 	Asked []string
-	// Err has the reason for each of them.
+	// Err holds the error for each address.
 	Err error
 }
 
-// Error has each reason once: sarama's own text repeats it for each broker, and
-// within that for each way to it.
+// Error lists each distinct cause once. Sarama's message repeats it for every broker and every route to that
+// broker.
 func (e *UnreachableError) Error() string {
 	sample := slices.Compact(slices.Sorted(slices.Values(e.Asked)))
 	s := "no broker answers at " + strings.Join(sample, ", ")
@@ -85,12 +85,12 @@ func (e *UnreachableError) Error() string {
 
 func (e *UnreachableError) Unwrap() error { return e.Err }
 
-// Starting says that all addresses refuse connections, as while brokers start.
+// Starting reports whether every address refused the connection, as happens while brokers are starting.
 func (e *UnreachableError) Starting() bool {
 	return remote.AllRefused(e.without(sarama.ErrOutOfBrokers))
 }
 
-// without leaves out the sentinel, which says what this error says already.
+// without returns e.Err without the sentinel, which would only repeat this error's message.
 func (e *UnreachableError) without(sentinel error) error {
 	joined, ok := e.Err.(interface{ Unwrap() []error })
 	if !ok {
@@ -99,27 +99,27 @@ func (e *UnreachableError) without(sentinel error) error {
 	return errors.Join(slices.DeleteFunc(slices.Clone(joined.Unwrap()), func(err error) bool { return err == sentinel })...)
 }
 
-// AskLimit bounds what brokers are asked before a change: one that runs answers in milliseconds.
+// ProbeTimeout is the timeout for probing brokers before a change. A running broker responds within
+// milliseconds.
 const ProbeTimeout = 3 * time.Second
 
-// How long a replica may take to fetch what its leader has, and a leader to have one that
-// is level with it taken in sync: healthy brokers need less than a second for either, and are
-// not waited for longer.
+// fetchPause is how long a replica may take to catch up with its leader, and joinPause is how long the leader
+// may then take to add it to the ISR. Healthy brokers need less than a second for each, and the wait ends as
+// soon as they are done.
 const (
 	fetchPause = time.Second
 	joinPause  = 5 * time.Second
 )
 
-// StalledLeaders returns the brokers, by id, that keep replicas out of sync although these have all
-// records.
+// StalledLeaders returns the IDs of the leaders that keep fully caught-up replicas out of the ISR.
 //
-// Brokers of ZooKeeper's mode ask the controller to take a replica in sync. What one has asked
-// when KRaft's controllers take over is lost with its connection, and it asks for nothing more
-// until it restarts (NodeToControllerRequestThread.maybeResetNetworkClient and
-// DefaultAlterPartitionManager of 3.9). It happens where a broker comes back just then: the
-// controllers wait for all brokers, and take over at that moment.
+// In ZooKeeper mode, a leader asks the controller to expand the ISR. If that request is in flight when the
+// KRaft controllers take over, it is lost with the connection, and the broker sends no more until it restarts
+// (NodeToControllerRequestThread.maybeResetNetworkClient and DefaultAlterPartitionManager in 3.9). This happens
+// when a broker rejoins at that moment, because the controllers take over as soon as all brokers have
+// registered.
 func (a *Admin) StalledLeaders(ctx context.Context, v View) (map[int32]bool, error) {
-	var sample []Partition // one of each leader
+	var sample []Partition // one partition per leader
 	for _, p := range v.Partitions {
 		sameLeader := func(other Partition) bool { return other.Leader == p.Leader }
 		if len(v.Lagging(p)) > 0 && !slices.ContainsFunc(sample, sameLeader) {
@@ -129,7 +129,7 @@ func (a *Admin) StalledLeaders(ctx context.Context, v View) (map[int32]bool, err
 	if len(sample) == 0 {
 		return nil, nil
 	}
-	before, _ := a.ReplicaLogs(ctx, sample) // who does not answer has nothing here
+	before, _ := a.ReplicaLogs(ctx, sample) // unreachable brokers are absent from the result
 	if joined, err := a.waitForISR(ctx, v, sample, fetchPause); err != nil || joined {
 		return nil, err
 	}
@@ -154,11 +154,11 @@ func (a *Admin) StalledLeaders(ctx context.Context, v View) (map[int32]bool, err
 	return all, nil
 }
 
-// join waits until no leader keeps a replica of these partitions out of sync that was late in
-// the view, for so long at most, and says whether that is so.
+// waitForISR waits up to the given duration until none of the replicas that were lagging in view was is still
+// kept out of the ISR by the same leader. It reports whether that happened in time.
 func (a *Admin) waitForISR(ctx context.Context, was View, sample []Partition, within time.Duration) (bool, error) {
 	err := rollout.Wait(ctx, within, func(context.Context) error {
-		now, err := a.View(ctx) // a slow answer is waited for: it would be asked again at once
+		now, err := a.View(ctx) // use the outer context, because canceling a slow request would only repeat it
 		if err != nil {
 			return err
 		}
@@ -175,7 +175,7 @@ func (a *Admin) waitForISR(ctx context.Context, was View, sample []Partition, wi
 	return err == nil, err
 }
 
-// Lagging returns the replicas of a partition whose brokers are registered, and that are not in sync.
+// Lagging returns the replicas of a partition that are on registered brokers but not in the ISR.
 func (v View) Lagging(p Partition) (all []int32) {
 	for _, id := range p.Replicas {
 		if _, registered := v.Brokers[id]; registered && !p.Offline() && !slices.Contains(p.ISR, id) {
@@ -185,14 +185,15 @@ func (v View) Lagging(p Partition) (all []int32) {
 	return all
 }
 
-// keepsOut says that a replica is still out of sync, and the leader the same.
+// stillLagging reports whether replica id is still out of the ISR under the same leader.
 func (v View) stillLagging(was Partition, id int32) bool {
 	return slices.ContainsFunc(v.Partitions, func(p Partition) bool {
 		return p.String() == was.String() && p.Leader == was.Leader && slices.Contains(v.Lagging(p), id)
 	})
 }
 
-// IgnoreStalled returns the view with all replicas in sync for the partitions of these leaders.
+// IgnoreStalled returns a copy of the view in which all replicas are in sync for the partitions of the given
+// leaders.
 func (v View) IgnoreStalled(leaders map[int32]bool) View {
 	if len(leaders) == 0 {
 		return v

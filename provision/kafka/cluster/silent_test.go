@@ -16,7 +16,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// At a first installation, all connections are refused until the brokers have started.
+// During a first installation, all connections are refused until the brokers have started.
 func TestUnreachableError_ReportsStartingBrokers(t *testing.T) {
 	here := fmt.Errorf("broker 1: %w", syscall.ECONNREFUSED)
 	there := &ssh.OpenChannelError{Reason: ssh.ConnectionFailed, Message: "Connection refused"}
@@ -44,7 +44,8 @@ func TestUnreachableError_ReportsStartingBrokers(t *testing.T) {
 	}
 }
 
-// onlyAt reaches one address: the machines of all others are off, where nothing refuses a connection.
+// onlyAt is a dialer that can reach a single address. Other dials hang, as they do when a machine is powered
+// off.
 type onlyAt string
 
 func (at onlyAt) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
@@ -70,7 +71,7 @@ func TestConnect_DoesNotWaitForOfflineMachines(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer admin.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second) // a connection to one that is off takes 10 s
+	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second) // shorter than the 10 s dial timeout
 	defer cancel()
 	if err := admin.do(ctx, "connecting", func(sarama.Client, sarama.ClusterAdmin) error { return nil }); err != nil {
 		t.Error(err)

@@ -16,7 +16,7 @@ func TestThreadSteps(t *testing.T) {
 		{"8", "100", []string{"16", "32", "64", "100"}},
 		{"18", "9", []string{"9"}},
 		{"18", "8", []string{"9", "8"}},
-		{"19", "9", []string{"9"}}, // Kafka halves in whole numbers
+		{"19", "9", []string{"9"}}, // Kafka halves with integer division
 		{"100", "1", []string{"50", "25", "12", "6", "3", "1"}},
 		{"1", "3", []string{"2", "3"}},
 		{"8", "0", nil},

@@ -15,7 +15,7 @@ import (
 	"weir/provision/kafka"
 )
 
-// Describe returns a topic as it is; where there is none the error is ErrNoTopic.
+// Describe returns the current state of a topic, or ErrNoTopic if it does not exist.
 func (a *Admin) Describe(ctx context.Context, name string) (kafka.Topic, error) {
 	if a.registry != nil {
 		return a.registry.Describe(ctx, name)
@@ -26,9 +26,8 @@ func (a *Admin) Describe(ctx context.Context, name string) (kafka.Topic, error) 
 	})
 }
 
-// Topics returns topics as they are, in the order of their names as given, with two
-// questions to the cluster for all of them; before 0.10.1 it is asked for each. One that
-// is not there is ErrNoTopic.
+// Topics returns the current state of the named topics, in the given order. It needs two requests in total, or
+// one lookup per topic before Kafka 0.10.1. A missing topic results in ErrNoTopic.
 func (a *Admin) Topics(ctx context.Context, names ...string) ([]kafka.Topic, error) {
 	if a.registry == nil {
 		all, errs := a.describe(ctx, "describing the topics", names...)
@@ -45,7 +44,7 @@ func (a *Admin) Topics(ctx context.Context, names ...string) ([]kafka.Topic, err
 	return all, nil
 }
 
-// describe returns the topics, each with its own error, in the order of their names.
+// describe returns a topic and an error for each name, in the same order.
 func (a *Admin) describe(ctx context.Context, what string, names ...string) ([]kafka.Topic, []error) {
 	all, errs := make([]kafka.Topic, len(names)), make([]error, len(names))
 	err := a.do(ctx, what, func(client sarama.Client, admin sarama.ClusterAdmin) error {
@@ -73,13 +72,13 @@ func (a *Admin) describe(ctx context.Context, what string, names ...string) ([]k
 		}
 		return err
 	})
-	if err != nil { // an answer that comes too late may still be written to the others
+	if err != nil { // do not return all or errs, which a late response may still write to
 		return make([]kafka.Topic, len(names)), slices.Repeat([]error{err}, len(names))
 	}
 	return all, errs
 }
 
-// countPartitions fills in how many partitions a topic has, and how many replicas.
+// countPartitions sets the topic's partition count and replication factor.
 func countPartitions(t *kafka.Topic, partitions []*sarama.PartitionMetadata) {
 	t.Partitions = int32(len(partitions))
 	for i, p := range partitions {
@@ -89,8 +88,8 @@ func countPartitions(t *kafka.Topic, partitions []*sarama.PartitionMetadata) {
 	}
 }
 
-// Create makes a topic. One that exists is sarama.ErrTopicAlreadyExists: the
-// caller decides whether to adopt it.
+// Create creates a topic. If it already exists, Create returns sarama.ErrTopicAlreadyExists, and the caller
+// decides whether to adopt it.
 func (a *Admin) Create(ctx context.Context, t kafka.Topic) error {
 	if a.registry != nil {
 		return a.registry.Create(ctx, t)
@@ -99,7 +98,7 @@ func (a *Admin) Create(ctx context.Context, t kafka.Topic) error {
 	return err
 }
 
-// create makes several topics with one request.
+// create creates several topics in one request.
 func (a *Admin) create(ctx context.Context, topics []kafka.Topic) ([]struct{}, []error) {
 	details := map[string]*sarama.TopicDetail{}
 	for _, t := range topics {
@@ -115,14 +114,14 @@ func (a *Admin) create(ctx context.Context, topics []kafka.Topic) ([]struct{}, [
 		results, err := broker.CreateTopics(client, details)
 		for i, t := range topics {
 			errs[i] = results[t.Name]
-			if retried && errors.Is(errs[i], sarama.ErrTopicAlreadyExists) { // it was made, and the answer came too late
+			if retried && errors.Is(errs[i], sarama.ErrTopicAlreadyExists) { // the first attempt succeeded but timed out
 				errs[i] = nil
 			}
 		}
 		retried = true
 		return err
 	})
-	if err != nil { // as in describe
+	if err != nil { // do not return errs, which a late response may still write to
 		return make([]struct{}, len(topics)), slices.Repeat([]error{err}, len(topics))
 	}
 	for i, t := range topics {
@@ -133,8 +132,8 @@ func (a *Admin) create(ctx context.Context, topics []kafka.Topic) ([]struct{}, [
 	return make([]struct{}, len(topics)), errs
 }
 
-// Change carries out what Compare found: first the settings, then the partitions. Partitions that
-// cannot be added are refused before anything is changed.
+// Change applies the result of [kafka.Compare]: first the settings, then the new partitions. It validates the
+// partition increase before changing anything.
 func (a *Admin) Change(ctx context.Context, name string, c kafka.TopicChange) error {
 	if a.registry != nil {
 		return a.registry.Change(ctx, name, c)
@@ -169,7 +168,7 @@ func (a *Admin) Change(ctx context.Context, name string, c kafka.TopicChange) er
 	return add(false)
 }
 
-// Delete removes a topic and all of its messages. One that is not there is no error.
+// Delete deletes a topic and all of its messages. It succeeds if the topic does not exist.
 func (a *Admin) Delete(ctx context.Context, name string) error {
 	if a.registry != nil {
 		return a.registry.Delete(ctx, name)
@@ -182,8 +181,8 @@ func (a *Admin) Delete(ctx context.Context, name string) error {
 	})
 }
 
-// TopicReady is the gate after a change of a topic: it has the partitions that it should, and
-// replicas are in sync on all brokers that serve. One that is off copies them when it is back.
+// TopicReady is the health gate after a topic change. It checks that the topic has the desired partition count
+// and that its replicas on live brokers are in sync. A broker that is down catches up when it returns.
 func (a *Admin) TopicReady(ctx context.Context, t kafka.Topic) error {
 	v, err := a.View(ctx)
 	if err != nil {
@@ -202,8 +201,8 @@ func (a *Admin) TopicReady(ctx context.Context, t kafka.Topic) error {
 	return v.CheckPartitions().Err()
 }
 
-// SpreadLeaders makes each broker that is off the preferred leader of one of a new topic's partitions,
-// where others are that of several: Kafka names brokers that are off last among the replicas.
+// SpreadLeaders makes each offline broker the preferred leader of one partition of a new topic, if another
+// broker is the preferred leader of several. Kafka always puts offline brokers last in the replica list.
 func (a *Admin) SpreadLeaders(ctx context.Context, topic string) error {
 	v, err := a.View(ctx)
 	if err != nil {
@@ -212,8 +211,8 @@ func (a *Admin) SpreadLeaders(ctx context.Context, topic string) error {
 	return a.reorderReplicas(ctx, v.Unled(topic))
 }
 
-// Unled returns a partition of the topic for each broker that is off and the preferred leader of none, with that
-// broker as the first of its replicas.
+// Unled picks one partition of the topic for each offline broker that is not a preferred leader,
+// and returns it with that broker as the first replica.
 func (v View) Unled(topic string) (changed []Partition) {
 	partitions, leads, offline := v.Of(topic), map[int32]int{}, map[int32]bool{}
 	for _, p := range partitions {
@@ -239,7 +238,7 @@ func (v View) Unled(topic string) (changed []Partition) {
 	return changed
 }
 
-// TopicIDs returns the ids of the cluster's topics, by name.
+// TopicIDs returns the IDs of the cluster's topics, by name.
 func (a *Admin) TopicIDs(ctx context.Context) (map[string]string, error) {
 	ids := map[string]string{}
 	err := a.do(ctx, "asking for the topics' ids", func(client sarama.Client, admin sarama.ClusterAdmin) error {
@@ -257,10 +256,10 @@ func (a *Admin) TopicIDs(ctx context.Context) (map[string]string, error) {
 	return ids, err
 }
 
-// more says where further partitions of a topic go, the preferred leader first: to the brokers
-// that have fewest of it, and to racks apart. Kafka itself goes on from the topic's first
-// partition, which can leave a broker without any. It is nil where too few brokers run: Kafka
-// refuses that with its own words.
+// assignNewPartitions returns the replica assignment for new partitions of a topic, with the preferred leader
+// first. It favors distinct racks and the brokers with the fewest replicas of the topic. Kafka's default
+// assignment continues from the first partition, which can leave a broker with none. The result is nil if too
+// few brokers are running, so that Kafka reports the error itself.
 func (v View) assignNewPartitions(topic string, partitions int) [][]int32 {
 	leads, replicas, all := map[int32]int{}, map[int32]int{}, map[int32]int{}
 	factor := 0
@@ -302,7 +301,7 @@ func (v View) assignNewPartitions(topic string, partitions int) [][]int32 {
 	return added
 }
 
-// neighbours counts those of these brokers that share a rack with another one.
+// sameRackCount returns how many of brokers are in the same rack as the given broker.
 func (v View) sameRackCount(of int32, brokers []int32) (n int) {
 	for _, id := range brokers {
 		if v.Racks[of] != "" && v.Racks[id] == v.Racks[of] {
@@ -312,8 +311,8 @@ func (v View) sameRackCount(of int32, brokers []int32) (n int) {
 	return n
 }
 
-// HoldMinISR has a running broker take a lower min.insync.replicas, or keep the one that it has
-// where want is higher.
+// HoldMinISR lowers a running broker's min.insync.replicas to want, or pins its current value if want is
+// higher.
 func (a *Admin) HoldMinISR(ctx context.Context, id int32, want int) (lowered bool, err error) {
 	err = a.do(ctx, fmt.Sprintf("changing %s of broker %d", kafka.MinISRKey, id), func(client sarama.Client, _ sarama.ClusterAdmin) error {
 		current, err := brokerSettings(client, id, []string{kafka.MinISRKey})
@@ -332,7 +331,8 @@ func (a *Admin) HoldMinISR(ctx context.Context, id int32, want int) (lowered boo
 	return lowered, err
 }
 
-// held returns the value that a broker gets before restarts: 0 leaves it.
+// minISRToHold returns the min.insync.replicas value to set before a rolling restart, or 0 to leave it
+// unchanged.
 func minISRToHold(current effectiveSetting, want int) (value int, lower bool) {
 	now, err := strconv.Atoi(current.value)
 	switch {

@@ -7,8 +7,8 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-// upgraded asks a cluster with these levels and settings whether brokers of a version may
-// start.
+// checkUpgrade runs CheckUpgrade for a version against a mock cluster with the given metadata.version and topic
+// settings.
 func checkUpgrade(t *testing.T, version string, metadata int16, topic map[string]string) error {
 	t.Helper()
 	return kafkatest.WithMetadataVersion(t, version, metadata, topic).CheckUpgrade(t.Context())

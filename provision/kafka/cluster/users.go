@@ -15,19 +15,19 @@ import (
 	"weir/provision/kafka/access"
 )
 
-// Kafka's codes of mechanisms (ScramMechanism.java), and of errors that sarama does not know.
+// mechanisms maps SCRAM mechanism names to their protocol codes (ScramMechanism.java).
 var mechanisms = map[string]sarama.ScramMechanismType{access.SCRAM256: sarama.SCRAM_MECHANISM_SHA_256, access.SCRAM512: sarama.SCRAM_MECHANISM_SHA_512}
 
 const (
-	errNoSuchUser    = sarama.KError(91) // RESOURCE_NOT_FOUND
+	errNoSuchUser    = sarama.KError(91) // RESOURCE_NOT_FOUND, which sarama does not define
 	scramIterations  = 8192
 	scramSaltInBytes = 24
-	// endedIterations marks a password that has ended: nobody else takes this number.
+	// revokedIterations is an unusual iteration count that marks a credential as revoked.
 	revokedIterations = 8191
 )
 
-// Passwords returns the mechanisms for which users have passwords, by user. Without names it returns all
-// users with one.
+// Passwords returns, by username, the SCRAM mechanisms for which each named user has a password. If no names
+// are given, it covers all users.
 func (a *Admin) Passwords(ctx context.Context, names ...string) (map[string][]string, error) {
 	found := map[string][]string{}
 	err := a.do(ctx, "asking which users have passwords", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
@@ -54,15 +54,16 @@ func (a *Admin) Passwords(ctx context.Context, names ...string) (map[string][]st
 	return found, err
 }
 
-// SetPassword gives a user a password for a mechanism. What works for the other one stays.
+// SetPassword sets a user's password for one SCRAM mechanism. A password for the other mechanism remains valid.
 func (a *Admin) SetPassword(ctx context.Context, user string, p access.Password) error {
 	return a.changePassword(ctx, user, p, scramIterations)
 }
 
-// EndPassword has a user's password for a mechanism refused, by putting a random one in its place.
+// RevokePassword revokes a user's password for one mechanism by replacing it with a random one.
 //
-// It deletes nothing. A broker that reads the record of a deletion when it starts can forget the passwords of
-// other users: ScramDelta.apply in Kafka 3.5 to 4.4 puts users into a map that the deletion has dropped.
+// It deliberately does not delete the credential. A broker that replays a deletion record at startup can lose
+// the credentials of other users, because ScramDelta.apply in Kafka 3.5 to 4.4 adds users to a map that the
+// deletion has already discarded.
 func (a *Admin) RevokePassword(ctx context.Context, user, mechanism string) error {
 	return a.changePassword(ctx, user, access.Password{Mechanism: mechanism, Text: access.NewPassword()}, revokedIterations)
 }
@@ -83,7 +84,7 @@ func (a *Admin) changePassword(ctx context.Context, user string, p access.Passwo
 	})
 }
 
-// UserQuotas returns the limits of a user; defaults are not among them.
+// UserQuotas returns the quotas that are set for a user, excluding defaults.
 func (a *Admin) UserQuotas(ctx context.Context, user string) (quotas map[string]float64, err error) {
 	err = a.do(ctx, "asking for the quotas of user "+user, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 		entries, err := admin.DescribeClientQuotas([]sarama.QuotaFilterComponent{{EntityType: sarama.QuotaEntityUser, MatchType: sarama.QuotaMatchExact, Match: user}}, true)
@@ -95,7 +96,7 @@ func (a *Admin) UserQuotas(ctx context.Context, user string) (quotas map[string]
 	return quotas, err
 }
 
-// Quotas returns all limits that somebody set, in the order of their entities.
+// Quotas returns all quotas that are set in the cluster, sorted by entity.
 func (a *Admin) Quotas(ctx context.Context) (all []access.Limits, err error) {
 	err = a.do(ctx, "asking for quotas", func(_ sarama.Client, admin sarama.ClusterAdmin) error {
 		entries, err := admin.DescribeClientQuotas(nil, false)
@@ -129,7 +130,7 @@ func limitsOf(e sarama.DescribeClientQuotasEntry) access.Limits {
 	return l
 }
 
-// ChangeQuotas changes the limits of a user.
+// ChangeQuotas sets and removes a user's quotas.
 func (a *Admin) ChangeQuotas(ctx context.Context, user string, c access.QuotaChange) error {
 	entity := []sarama.QuotaEntityComponent{{EntityType: sarama.QuotaEntityUser, MatchType: sarama.QuotaMatchExact, Name: user}}
 	return a.change(ctx, "changing the quotas of user "+user, func(_ sarama.Client, admin sarama.ClusterAdmin) error {
@@ -147,7 +148,8 @@ func (a *Admin) ChangeQuotas(ctx context.Context, user string, c access.QuotaCha
 	})
 }
 
-// User returns what the cluster has of a user; with [ErrOpenCluster], all but the rights.
+// User returns a user's ACLs, quotas and password mechanisms. If the error is [ErrOpenCluster], everything but
+// the ACLs is still filled in.
 func (a *Admin) User(ctx context.Context, name string) (u access.User, err error) {
 	if u.Quotas, err = a.UserQuotas(ctx, name); err != nil {
 		return u, err

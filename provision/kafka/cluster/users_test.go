@@ -18,7 +18,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// closed is a running broker with a user, who has all rights of a plan.
+// securedFixture wraps a running secured broker with test helpers.
 type securedFixture struct {
 	kafkatest.SecuredBroker
 	t *testing.T
@@ -35,7 +35,7 @@ func (c securedFixture) login(user string, p access.Password) broker.Login {
 	return broker.Login{User: user, Password: p.Text, Mechanism: p.Mechanism, Authority: c.Authority}
 }
 
-// user makes a user, and waits until the broker knows the password and all rights.
+// user creates a user and waits until the broker has applied the password and all ACLs.
 func (c securedFixture) user(name string, r access.Rights) kafkatest.User {
 	c.t.Helper()
 	p := access.Password{Mechanism: access.SCRAM512, Text: access.NewPassword()}
@@ -84,7 +84,8 @@ func (c securedFixture) refusals(t *testing.T) {
 	}
 }
 
-// through has clients connect to an address of this computer, and so from it.
+// viaAddress is a dialer that connects to the given loopback address, which thereby also becomes the client's
+// source address.
 type viaAddress string
 
 func (at viaAddress) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
@@ -133,7 +134,7 @@ func (c securedFixture) rotation(t *testing.T) {
 		t.Errorf("got %v, %v", is, err)
 	}
 	c.must(c.Admin.RevokePassword(t.Context(), "rotating", old.Mechanism))
-	c.must(c.Admin.RevokePassword(t.Context(), "rotating", old.Mechanism)) // which is gone
+	c.must(c.Admin.RevokePassword(t.Context(), "rotating", old.Mechanism)) // revoking twice must succeed
 	c.eventually(func(context.Context) error {
 		if err := authenticate(old); !errors.Is(err, broker.ErrWrongPassword) {
 			return errors.New("the old password still works")
@@ -146,7 +147,7 @@ func (c securedFixture) removal(t *testing.T) {
 	leaving := c.user("leaving", access.Rights{Write: []string{"orders"}})
 	c.must(leaving.Write("orders"))
 	by := access.Rule{Principal: access.Principal("leaving"), ACL: access.Rights{Read: []string{"orders"}}.ACLs()[0]}
-	c.must(c.Admin.ChangeRules(t.Context(), by.Principal, access.Batch{ACLs: []access.ACL{by.ACL}})) // by hand
+	c.must(c.Admin.ChangeRules(t.Context(), by.Principal, access.Batch{ACLs: []access.ACL{by.ACL}})) // simulate a manually added ACL
 	var current []access.Rule
 	c.eventually(func(ctx context.Context) (err error) {
 		if current, err = c.Admin.Rules(ctx, by.Principal); err == nil && len(current) != 2 {
@@ -186,7 +187,8 @@ func (c securedFixture) quotas(t *testing.T) {
 	}
 }
 
-// Kafka drops users who follow a deleted one in its map, which has no order: with many who left, some do.
+// When replaying a deletion, Kafka drops the users that follow it in an unordered map. With many removed users,
+// that would almost certainly hit this one.
 func (c securedFixture) restart(t *testing.T) {
 	stays := access.Password{Mechanism: access.SCRAM512, Text: "stays"}
 	c.must(c.Admin.SetPassword(t.Context(), "stays", stays))

@@ -13,27 +13,26 @@ import (
 	"weir/provision/problem"
 )
 
-// View has the cluster's metadata of one moment. Every judgement is made on this plain value.
+// View is a snapshot of a cluster's metadata. All health and safety checks operate on it.
 type View struct {
-	// ClusterID is Kafka's own; empty before 0.10.1.
+	// ClusterID is the Kafka cluster ID. It is empty before Kafka 0.10.1.
 	ClusterID string `json:"clusterId,omitempty"`
-	// Controller is the active controller's broker id, -1 where there is none. Where
-	// Quorum is not known and brokers keep the metadata, it is just some broker.
+	// Controller is the node ID of the active controller, or -1 if there is none. In KRaft mode it is an
+	// arbitrary broker unless Quorum is set.
 	Controller int32 `json:"controller"`
-	// Quorum are the controllers, where they keep the metadata and were asked.
+	// Quorum describes the KRaft controller quorum, if there is one and it was queried.
 	Quorum *broker.Quorum `json:"quorum,omitempty"`
-	// Brokers are the registered brokers' addresses, host:port, by id.
+	// Brokers holds the host:port addresses of the registered brokers, by ID.
 	Brokers map[int32]string `json:"brokers"`
-	// Racks has the racks of the brokers that have one, by id.
+	// Racks holds the rack of each broker that has one, by ID.
 	Racks map[int32]string `json:"racks,omitempty"`
 	// Cordons has the cordon of each broker, after [Admin.ReadCordons].
 	Cordons map[int32]broker.Cordon `json:"-"`
-	// Partitions has the partitions of all topics, internal ones included, by topic and id.
+	// Partitions lists the partitions of all topics, including internal ones, sorted by topic and ID.
 	Partitions []Partition `json:"partitions"`
 }
 
-// With returns the partitions for which the condition holds, in order:
-// v.With(Partition.UnderReplicated).
+// With returns the partitions that satisfy condition, in order, as in v.With(Partition.UnderReplicated).
 func (v View) With(condition func(Partition) bool) []Partition {
 	var out []Partition
 	for _, p := range v.Partitions {
@@ -49,8 +48,7 @@ func (v View) Of(topic string) []Partition {
 	return v.With(func(p Partition) bool { return p.Topic == topic })
 }
 
-// CheckBrokers compares the registered brokers with those that should be,
-// id to machine name.
+// CheckBrokers compares the registered brokers with want, which maps broker IDs to machine names.
 func (v View) CheckBrokers(want map[int32]string) health.Findings {
 	var f health.Findings
 	for _, id := range slices.Sorted(maps.Keys(want)) {
@@ -69,8 +67,8 @@ func (v View) CheckBrokers(want map[int32]string) health.Findings {
 	return f
 }
 
-// CheckPartitions finds partitions that are offline, under their minimum of
-// in-sync replicas or under-replicated: each is named once, by the worst.
+// CheckPartitions reports partitions that are offline, below min.insync.replicas or under-replicated. Each
+// partition is reported once, with its most severe condition.
 func (v View) CheckPartitions() health.Findings {
 	var f health.Findings
 	for _, p := range v.Partitions {
@@ -86,7 +84,7 @@ func (v View) CheckPartitions() health.Findings {
 	return f
 }
 
-// CheckReplicas finds in how many of its partitions a broker is not in sync.
+// CheckReplicas reports how many of a broker's replicas are out of sync.
 func (v View) CheckReplicas(broker int32, subject string) health.Findings {
 	all, behind := 0, []string(nil)
 	for _, p := range v.Partitions {
@@ -104,10 +102,9 @@ func (v View) CheckReplicas(broker int32, subject string) health.Findings {
 	return f
 }
 
-// CanStop says whether broker may be stopped without refusing an acknowledged
-// write (Strimzi's canRoll): block is what speaks against it. A partition that
-// has no more replicas than it needs in sync cannot be spared: it is warned of
-// and does not block, else it would for ever.
+// CanStop checks whether a broker can be stopped without causing acks=all writes to be rejected, like Strimzi's
+// canRoll. block lists the reasons against stopping it. A partition that needs all of its replicas in sync
+// produces only a warning, because it would otherwise block forever.
 func (v View) CanStop(broker int32) (warn, block health.Findings) {
 	for _, p := range v.Partitions {
 		if !slices.Contains(p.Replicas, broker) {
@@ -142,8 +139,8 @@ func (v View) NoTopic(name string) error {
 	return fmt.Errorf("topic %s: %w; ops topic list shows which there are", name, kafka.ErrNoTopic)
 }
 
-// Unpreferred returns the partitions that another broker than the preferred
-// one leads although that one is in sync: what an election would move.
+// Unpreferred returns the partitions whose preferred replica is in sync but is not the leader. These are the
+// ones that a preferred leader election would move.
 func (v View) Unpreferred() map[string][]int32 {
 	out := map[string][]int32{}
 	for _, p := range v.Partitions {
@@ -154,21 +151,21 @@ func (v View) Unpreferred() map[string][]int32 {
 	return out
 }
 
-// Sort orders the partitions by topic and id.
+// Sort sorts the partitions by topic and ID.
 func (v *View) Sort() {
 	slices.SortFunc(v.Partitions, func(a, b Partition) int {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 	})
 }
 
-// IDs formats broker ids, sorted: "[1 2 3]".
+// IDs formats broker IDs in ascending order, such as "[1 2 3]".
 func IDs(list []int32) string {
 	list = slices.Clone(list)
 	slices.Sort(list)
 	return fmt.Sprint(list)
 }
 
-// SetRack notes a broker's rack, where it has one.
+// SetRack records a broker's rack. It ignores an empty rack.
 func (v *View) SetRack(id int32, rack string) {
 	if rack == "" {
 		return
@@ -179,7 +176,7 @@ func (v *View) SetRack(id int32, rack string) {
 	v.Racks[id] = rack
 }
 
-// Follows says that a controller votes and has nearly all of the metadata.
+// Follows reports whether node id is a voter that has nearly all of the metadata.
 func (v View) Follows(id int32) bool {
 	for _, r := range v.Quorum.Voters {
 		if r.ID == id {
@@ -189,12 +186,12 @@ func (v View) Follows(id int32) bool {
 	return false
 }
 
-// Electable returns the replicas from which the controller chooses a leader by itself. The other
-// replicas are then cut to what the leader has: one that comes back without its data must not be
-// the only one among them.
+// Electable returns the replicas that the controller may elect as leader without an unclean election. The other
+// replicas are truncated to the new leader's log, so a broker that lost its data must not be the only electable
+// one.
 //
-// They are the replicas in sync and the eligible leader replicas; where there are none, the last
-// known leader; and any replica where the cluster names nobody.
+// The result is the ISR plus the eligible leader replicas. If both are empty, it is the last known leader, and
+// if there is none, all replicas.
 func (p Partition) Electable() []int32 {
 	synced := slices.Clone(p.ISR)
 	for _, id := range p.ELR {
@@ -211,54 +208,55 @@ func (p Partition) Electable() []int32 {
 	return p.Replicas
 }
 
-// ReceiptPrefix begins the names of topics that weir makes for the time of a change. What a killed
-// run left of them must not stand in the way of the next.
+// ReceiptPrefix is the name prefix of the temporary canary topics that weir creates during a change. Topics
+// left behind by a killed run must not block the next run.
 const ReceiptPrefix = "__weir-receipt-"
 
-// OfReceipt reports whether the partition is of such a topic.
+// OfReceipt reports whether the partition belongs to one of weir's temporary canary topics.
 func (p Partition) OfReceipt() bool { return strings.HasPrefix(p.Topic, ReceiptPrefix) }
 
-// Expendable reports whether the partition's only replica holds records that are no longer needed.
+// Expendable reports whether the partition is a single-replica canary partition, whose records can be lost
+// without harm.
 func (p Partition) Expendable() bool { return p.OfReceipt() && len(p.Replicas) == 1 }
 
-// Partition is one partition and who keeps it.
+// Partition describes one partition and its replicas.
 type Partition struct {
 	Topic string `json:"topic"`
 	ID    int32  `json:"id"`
 	// TopicID changes when the topic is recreated. It is zero before Kafka 2.8.
 	TopicID [16]byte `json:"-"`
-	// Leader is -1 where there is none.
+	// Leader is the broker ID of the leader, or -1 if there is none.
 	Leader int32 `json:"leader"`
-	// Replicas has all assigned brokers, the preferred leader first.
+	// Replicas lists the assigned brokers, starting with the preferred leader.
 	Replicas []int32 `json:"replicas"`
-	// ISR are the replicas in sync.
+	// ISR lists the in-sync replicas.
 	ISR []int32 `json:"isr"`
-	// ELR are the eligible leader replicas, and LastKnownELR who led last, of a partition with
-	// fewer than MinISR in sync: see [Partition.Electable]. Only KRaft has them.
+	// ELR lists the eligible leader replicas, and LastKnownELR lists the last known leaders. They are set only
+	// in KRaft mode, for a partition with fewer than MinISR in-sync replicas; see [Partition.Electable].
 	ELR          []int32 `json:"elr,omitempty"`
 	LastKnownELR []int32 `json:"lastKnownElr,omitempty"`
-	// MinISR is the number of replicas that must be in sync for an acks=all write: see [kafka.Version.InSync].
+	// MinISR is the number of in-sync replicas that an acks=all write requires; see [kafka.Version.InSync].
 	MinISR int `json:"minIsr"`
 }
 
 func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.ID) }
 
-// Offline says that the partition has no leader: it can neither be read nor written.
+// Offline reports whether the partition has no leader, and so cannot be read or written.
 func (p Partition) Offline() bool { return p.Leader < 0 }
 
-// UnderReplicated says that a replica is missing or lags.
+// UnderReplicated reports whether any replica is out of sync.
 func (p Partition) UnderReplicated() bool { return len(p.ISR) < len(p.Replicas) }
 
-// UnderMinISR says that an acks=all write is refused.
+// UnderMinISR reports whether the ISR is too small to accept acks=all writes.
 func (p Partition) UnderMinISR() bool { return len(p.ISR) < p.MinISR }
 
-// Preferred says that the leader is the one that the assignment meant.
+// Preferred reports whether the partition is led by its preferred replica.
 func (p Partition) Preferred() bool {
 	return len(p.Replicas) > 0 && p.Leader == p.Replicas[0]
 }
 
-// LastKnownLeader returns the replica that the controller elects before any other one as soon
-// as its broker runs, even in an unclean election; known is false where there is none.
+// LastKnownLeader returns the replica that the controller elects ahead of all others as soon as its broker is
+// running, even in an unclean election. known is false if there is none.
 func (p Partition) LastKnownLeader() (id int32, known bool) {
 	if !p.Offline() || len(p.ISR)+len(p.ELR) > 0 || len(p.LastKnownELR) != 1 {
 		return -1, false
@@ -266,8 +264,8 @@ func (p Partition) LastKnownLeader() (id int32, known bool) {
 	return p.LastKnownELR[0], true
 }
 
-// Fullest returns the broker whose copy of the partition has the highest end offset, the first
-// of the replicas among equals; -1 where there is no copy.
+// Fullest returns the broker whose replica has the highest log end offset, or -1 if copies has no replica. Ties
+// go to the broker that comes first in the assignment.
 func (p Partition) Fullest(copies map[int32]Copy) int32 {
 	best := int32(-1)
 	for _, id := range p.Replicas {
@@ -278,14 +276,14 @@ func (p Partition) Fullest(copies map[int32]Copy) int32 {
 	return best
 }
 
-// IncompleteLeaderError says that the controller will elect a broker that lacks records which
-// another broker has. The other copies are then cut to what that one has.
+// IncompleteLeaderError is returned when the controller is about to elect a leader that lacks records held by
+// another replica. The other replicas would be truncated to match it.
 type IncompleteLeaderError struct {
 	Partition Partition
-	// Elected is the last known leader, and Fullest has the most records.
+	// Elected is the last known leader, and Fullest is the broker with the most records.
 	Elected, Fullest int32
 	Copies           map[int32]Copy
-	// Stop is the command that stops the broker of Elected, and Option names the stack.
+	// Stop is the command that stops the Elected broker. Option is the --stack flag for suggested commands.
 	Stop, Option string
 }
 
@@ -295,9 +293,9 @@ func (e *IncompleteLeaderError) Error() string {
 		e.Partition, e.Elected, kafka.Count(e.Copies[e.Elected].Records(), "record"), e.Fullest, kafka.Count(e.Copies[e.Fullest].Records(), "record"), e.Stop, e.Partition.Topic, e.Option)
 }
 
-// CheckLastLeader returns an [IncompleteLeaderError] where the last known leader of the partition
-// runs, and lacks records that another replica has. brokers are the ids by machine, and option is
-// what the advised commands need to name the stack.
+// CheckLastLeader returns an [IncompleteLeaderError] if the partition's last known leader is running but lacks
+// records that another replica has. brokers maps machine names to broker IDs, and option is the --stack flag
+// for the suggested commands.
 func (p Partition) CheckLastLeader(copies map[int32]Copy, brokers map[string]int32, option string) error {
 	last, known := p.LastKnownLeader()
 	fullest := p.Fullest(copies)

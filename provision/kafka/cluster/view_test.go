@@ -135,7 +135,7 @@ func TestCheckReplicas_ReportsLaggingBrokerOnce(t *testing.T) {
 	}
 }
 
-// Kafka names a broker that is off last among the replicas of new partitions.
+// Kafka puts an offline broker last in the replica list of new partitions.
 func TestLeaderReorderings_IncludesOfflineBroker(t *testing.T) {
 	of := func(id int32, replicas ...int32) cluster.Partition {
 		return kafkatest.Partition(func(p *cluster.Partition) { p.ID, p.Replicas = id, replicas })

@@ -15,7 +15,7 @@ import (
 	"weir/provision/remote"
 )
 
-// Client is a computer that is connected to brokers at a port.
+// Client identifies a host that is connected to the brokers, and the broker port that it uses.
 type Client struct {
 	Address netip.Addr
 	Port    int
@@ -23,12 +23,13 @@ type Client struct {
 
 func (c Client) String() string { return fmt.Sprintf("%s at port %d", c.Address, c.Port) }
 
-// connectedScript prints both ends of the open connections. The state 01 is ESTABLISHED.
+// connectedScript prints the local and remote address of every TCP connection in state 01 (ESTABLISHED).
 const connectedScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 awk '$4 == "01" { print $2, $3 }' /proc/net/tcp /proc/net/tcp6 2>/dev/null || [ -r /proc/net/tcp ]
 `
 
-// Connected returns who is connected to the brokers at one of the ports, each once and sorted.
+// Connected returns the sorted, deduplicated clients that are connected to any broker on one of the given
+// ports.
 func Connected(ctx context.Context, disks map[string]storage.Disk, ports ...int) ([]Client, error) {
 	names := slices.Sorted(maps.Keys(disks))
 	found := make([][]Client, len(names))
@@ -49,7 +50,7 @@ func Connected(ctx context.Context, disks map[string]storage.Disk, ports ...int)
 	return slices.Compact(all), err
 }
 
-// clients reads connections as the kernel prints them.
+// parseClients parses the output of connectedScript and keeps the connections to the given ports.
 func parseClients(text string, ports []int) (all []Client) {
 	for line := range strings.Lines(text) {
 		localAddr, remoteAddr, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -62,8 +63,8 @@ func parseClients(text string, ports []int) (all []Client) {
 	return all
 }
 
-// endpoint reads an address as the kernel prints it: words of four bytes, in the order of the
-// machine, and the port. All machines that run Kafka here have the least byte first.
+// endpoint parses an address from /proc/net/tcp: hex-encoded 32-bit words in host byte order, followed by the
+// port. It assumes a little-endian machine, which all supported ones are.
 func endpoint(text string) (netip.Addr, int, error) {
 	address, port, _ := strings.Cut(text, ":")
 	n, err := strconv.ParseUint(port, 16, 16)

@@ -16,8 +16,8 @@ import (
 	"weir/provision/timeout"
 )
 
-// The stages of a running cluster from an open one to a closed one: neighbours understand each
-// other. What a person reads of the roll to each is in toClosed and toOpen.
+// order lists the stages from an unauthenticated cluster to a secured one. Nodes in adjacent stages can talk to
+// each other. toSecured and toUnsecured describe the rolling restart into each stage, in either direction.
 var (
 	order     = []kafka.Stage{kafka.Opened, kafka.Moved, kafka.Closed}
 	toSecured = []string{
@@ -34,7 +34,7 @@ var (
 
 const textAwaitVoterListeners = "wait until the controllers know each other's new addresses"
 
-// closed says how far a broker is closed: from 0, open, to 3.
+// securityLevel returns a broker's position in order, from 0 (unauthenticated) to 3 (fully secured).
 func securityLevel(s *kafka.Security) int {
 	if s == nil {
 		return 0
@@ -42,8 +42,8 @@ func securityLevel(s *kafka.Security) int {
 	return slices.Index(order, s.Stage) + 1
 }
 
-// closing returns the rolls that are left to the declared stage; none where the running brokers
-// have reached it.
+// securitySteps returns the remaining rolling restarts to reach the declared security stage, or nil if the
+// running brokers have reached it.
 func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Login, unreachable error) ([]fleet.Step, error) {
 	steps, err := e.planStages(now)
 	if len(steps) == 0 || err != nil {
@@ -63,7 +63,7 @@ func (e Encryption) securitySteps(ctx context.Context, now map[string]kafka.Logi
 	return steps, nil
 }
 
-// passed returns the stage that all brokers have reached, of the way that they are on.
+// completedLevel returns the security level that all brokers have reached in the current direction of change.
 func (e Encryption) completedLevel(now map[string]kafka.Login) int {
 	low, high := levelRange(now)
 	if high > securityLevel(e.Spec.Security) {
@@ -72,7 +72,7 @@ func (e Encryption) completedLevel(now map[string]kafka.Login) int {
 	return low
 }
 
-// span returns how far the most open of the brokers is closed, and the most closed one.
+// levelRange returns the lowest and highest security level among the brokers.
 func levelRange(now map[string]kafka.Login) (low, high int) {
 	low = len(order)
 	for _, l := range now {
@@ -81,7 +81,8 @@ func levelRange(now map[string]kafka.Login) (low, high int) {
 	return low, high
 }
 
-// way returns the rolls from the stage of the running brokers to the declared one.
+// planStages returns the rolling restarts that lead from the running brokers' security stage to the declared
+// one.
 func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error) {
 	if e.skipsRotationPhase(now) {
 		return nil, backoff.Permanent(errPhaseUnfinished)
@@ -98,7 +99,7 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 		return nil, backoff.Permanent(fmt.Errorf("a running cluster of Kafka %s can be neither closed nor opened, as its controllers do not learn each other's new ports: "+
 			"set kafka.security back, go to Kafka %s (docs/upgrades.md), and change it then", e.Spec.Version, kafka.Newest))
 	}
-	// A broker that is down starts with the first roll, as if that restarted it.
+	// A broker that is down starts during the first rolling restart, as if it had been restarted.
 	joins := slices.ContainsFunc(e.Spec.Brokers, func(b kafka.Broker) bool { _, runs := now[b.Machine]; return !runs && !e.mayHaveBroker(b.Machine) })
 	if joins || len(e.Roll.Leaving) > 0 {
 		return nil, backoff.Permanent(errors.New("machines join or leave the cluster while kafka.security changes: set it back, run ops up, and change it then"))
@@ -125,11 +126,12 @@ func (e Encryption) planStages(now map[string]kafka.Login) ([]fleet.Step, error)
 	return append(steps, fleet.Step{Text: textRenew}, fleet.Step{Text: textTLS}), nil
 }
 
-// errOtherAuthority: brokers that ask for certificates would not know each other meanwhile.
+// errUnknownCA prevents a switch to an unrelated CA, during which brokers that require client certificates
+// would reject each other.
 var errUnknownCA = errors.New("the brokers have certificates that the stack's state does not know, as when it was restored from an old copy\n" +
 	"hint: restore the latest state; if there is none, run ops down --forget, which touches no machine, and ops up rebuilds it")
 
-// strange reports whether running brokers have certificates of another authority than the declared one.
+// usesOtherCA reports whether any running broker uses a CA that the declared one does not trust.
 func (e Encryption) usesOtherCA(now map[string]kafka.Login) bool {
 	for _, l := range now {
 		if l.TLS != nil && e.Spec.TLS != nil && !e.canFollow(l.TLS) {
@@ -139,11 +141,12 @@ func (e Encryption) usesOtherCA(now map[string]kafka.Login) bool {
 	return false
 }
 
-// recordTimeout bounds the wait for controllers to tell their leader where they listen. They do so
-// some seconds after they have started.
+// recordTimeout is how long to wait for the controllers to report their listeners to the quorum leader. They do
+// so a few seconds after starting.
 const recordTimeout = time.Minute
 
-// recorded fails until the cluster's metadata has the controllers' listeners of a stage (KIP-853).
+// checkVoterListeners returns an error unless the cluster metadata lists the stage's listeners for every voter
+// (KIP-853).
 func (e Encryption) checkVoterListeners(ctx context.Context, stage kafka.Stage) error {
 	v, err := e.Roll.Admin.View(ctx)
 	if err != nil || v.Quorum == nil {
@@ -160,7 +163,8 @@ func (e Encryption) checkVoterListeners(ctx context.Context, stage kafka.Stage) 
 	return nil
 }
 
-// logins says how each machine's servers let others in at a stage, with the certificates in use.
+// logins returns each machine's encryption and authentication configuration for a stage, keeping the
+// certificates that are in use.
 func (e Encryption) logins(now map[string]kafka.Login, stage kafka.Stage) map[string]kafka.Login {
 	common, plain := kafka.Login{TLS: e.Spec.TLS, Security: e.Spec.Security}, false
 	for _, l := range now {
@@ -184,7 +188,7 @@ func (e Encryption) logins(now map[string]kafka.Login, stage kafka.Stage) map[st
 	return all
 }
 
-// unused fails while clients are connected to the ports that close.
+// checkPortsUnused returns an error if clients are connected to the ports that are about to close.
 func (e Encryption) checkPortsUnused(ctx context.Context) error {
 	left, err := e.UnauthenticatedClients(ctx)
 	if err != nil || len(left) == 0 {
@@ -193,8 +197,8 @@ func (e Encryption) checkPortsUnused(ctx context.Context) error {
 	return backoff.Permanent(&InUseError{left})
 }
 
-// Left returns the clients at the ports that are open to everybody, other than the cluster's own
-// servers.
+// UnauthenticatedClients returns the clients, other than the cluster's own servers, that are connected to ports
+// which do not require authentication.
 func (e Encryption) UnauthenticatedClients(ctx context.Context) ([]string, error) {
 	s, own := e.Spec.WithDefaults(), map[string]bool{}
 	for _, b := range s.Brokers {
@@ -206,14 +210,14 @@ func (e Encryption) UnauthenticatedClients(ctx context.Context) ([]string, error
 		switch {
 		case c.Port == s.Listeners[0].Port:
 			left = append(left, c.String())
-		case !own[c.Address.String()]: // jobs of the cluster have certificates
+		case !own[c.Address.String()]: // the cluster's own jobs have client certificates
 			left = append(left, c.String()+" (perhaps with a certificate)")
 		}
 	}
 	return left, err
 }
 
-// InUseError says who would lose the connection to a cluster that closes.
+// InUseError lists the clients that would be disconnected by requiring authentication.
 type InUseError struct{ Clients []string }
 
 func (e *InUseError) Error() string {

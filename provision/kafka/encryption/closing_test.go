@@ -24,7 +24,7 @@ func newCA(t *testing.T) certificate.Pair {
 	return made
 }
 
-// Each node must have the listeners of a stage before another uses them.
+// Every node must have the listeners of a stage before any node uses them.
 func TestPlanStages_EnablesAndDisablesAuthentication(t *testing.T) {
 	first, second := newCA(t), newCA(t)
 	secured, next := kafkatest.Secured(first.Certificate), kafkatest.Secured(second.Certificate+first.Certificate)
@@ -84,7 +84,7 @@ func TestPlanStages_EnablesAndDisablesAuthentication(t *testing.T) {
 	}
 }
 
-// Nodes of a closed cluster that do not trust each other are none.
+// Nodes of a secured cluster cannot work together unless they trust each other.
 func TestPlanStages_RejectsUntrustedCA(t *testing.T) {
 	old, other := newCA(t), newCA(t)
 	is := kafkatest.Secured(old.Certificate)
@@ -109,7 +109,8 @@ func TestPlanStages_RejectsStageChangeOnKafka3(t *testing.T) {
 }
 
 func TestConnected_ParsesProcNetTCP(t *testing.T) {
-	// 10.0.0.9 and ::ffff:10.0.0.9 at 9092, 10.0.0.8 at 9094, a listener, and a connection from here.
+	// The lines are: 10.0.0.9 and ::ffff:10.0.0.9 on port 9092, 10.0.0.8 on port 9094, an outgoing connection,
+	// and an unparsable line.
 	const output = `0B00000A:2384 0900000A:D431
 0000000000000000FFFF00000B00000A:2384 0000000000000000FFFF00000900000A:D432
 0B00000A:2386 0800000A:D433
@@ -124,7 +125,7 @@ garbage
 	}
 }
 
-// An open cluster has no certificates for its controllers.
+// The controllers of an unauthenticated cluster have no certificates yet.
 func TestPlanStages_InstallsControllerCertificatesFirst(t *testing.T) {
 	secured, open := kafkatest.SecuredDedicated("first"), kafkatest.Encrypted("first")
 	open.Controllers = secured.Controllers

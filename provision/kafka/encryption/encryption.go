@@ -1,4 +1,4 @@
-// Package encryption gives running brokers listeners with TLS, or takes them away.
+// Package encryption enables and disables TLS and authentication on a running cluster.
 package encryption
 
 import (
@@ -23,24 +23,24 @@ import (
 	"weir/provision/timeout"
 )
 
-// Encryption moves running brokers to an inter-broker listener with TLS, back to one without, and to
-// another certificate authority. Each broker must have that listener, and trust the others, before the first
-// uses it. So they reach each other without TLS meanwhile.
+// Encryption plans the rolling restarts that move inter-broker traffic to TLS, back to plaintext, or to a
+// different CA. Every broker must have the new listener and trust its peers before any broker uses it, so
+// inter-broker traffic stays on plaintext in the meantime.
 type Encryption struct {
-	// Spec is the declared one.
+	// Spec is the desired spec.
 	Spec kafka.Spec
-	// Was has the specs declared before, the latest first; their certificates may be in use.
+	// Was lists the previously declared specs, newest first. Their certificates may still be in use.
 	Was  []kafka.Spec
 	Roll rolling.Roll
-	// Part are the gates of each step but the last, Whole those of that one.
+	// Part holds the health gates for the intermediate steps, and Whole those for the final step.
 	Part, Whole fleet.Guard
-	// Choose, when set, looks for the listener by which all brokers can be asked.
+	// Choose, if set, selects a listener on which all brokers can be reached.
 	Choose func(ctx context.Context)
-	// CloseAnyway closes the open ports although clients use them.
+	// CloseAnyway closes the unauthenticated ports even if clients are connected to them.
 	CloseAnyway bool
 }
 
-// What a person reads of the steps.
+// Step descriptions shown to the user.
 const (
 	textPlaintext = "restart the brokers one by one: they reach each other without TLS"
 	textOpen      = "restart the brokers one by one: they open the listeners with TLS"
@@ -49,10 +49,10 @@ const (
 	textClose     = "restart the brokers one by one: they close the listeners with TLS"
 )
 
-// Steps returns the rolls that are left; there are none where a single one is enough.
+// Steps returns the remaining rolling restarts, or nil if one ordinary rolling restart is enough.
 func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 	e.Spec = e.Spec.WithDefaults()
-	if e.Spec.Phase() < kafka.Severed || e.Spec.OwnListeners() { // TLS is not for these, or is their owner's
+	if e.Spec.Phase() < kafka.Severed || e.Spec.OwnListeners() { // TLS is unsupported with ZooKeeper, and user-managed with custom listeners
 		return nil, nil
 	}
 	if e.Choose != nil {
@@ -73,7 +73,7 @@ func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 	if err != nil || len(steps) == 0 && !e.interBrokerChanges(now) {
 		return steps, err
 	}
-	if unreachable != nil { // it may need a listener that the others are about to give up
+	if unreachable != nil { // an unreachable broker may depend on the listener that is being removed
 		return nil, fmt.Errorf("the inter-broker listener changes, and some brokers did not answer; stop them, or wait until they answer: %w", unreachable)
 	}
 	if e.Spec.TLS == nil {
@@ -83,7 +83,8 @@ func (e Encryption) Steps(ctx context.Context) ([]fleet.Step, error) {
 	return steps, e.Roll.CheckReach(ctx, s.InterBrokerAddresses(), "by which brokers are to reach each other")
 }
 
-// free fails where another program listens at a port that a running broker is to open.
+// checkPortsFree returns an error if another program is listening on a port that a running broker is about to
+// open.
 func (e Encryption) checkPortsFree(ctx context.Context, now map[string]kafka.Login) error {
 	ctx, cancel := timeout.Limit(ctx, cluster.ProbeTimeout)
 	defer cancel()
@@ -110,11 +111,11 @@ func (e Encryption) checkPortsFree(ctx context.Context, now map[string]kafka.Log
 	return errors.Join(errs...)
 }
 
-// from returns the steps that lead from the listeners of the running brokers, by machine,
-// to the declared ones.
+// tlsSteps returns the steps that lead from the running brokers' TLS configuration, keyed by machine, to the
+// declared one.
 func (e Encryption) tlsSteps(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 	s := e.Spec.WithDefaults()
-	var used *kafka.TLS // what some brokers are to give up
+	var used *kafka.TLS // the TLS configuration that some brokers must stop using
 	opens := false
 	for _, t := range now {
 		differs := s.TLS != nil && (t == nil || !e.canFollow(t))
@@ -164,8 +165,8 @@ func (e Encryption) tlsSteps(now map[string]*kafka.TLS) ([]fleet.Step, error) {
 	return append(steps, fleet.Step{Text: last, Guard: e.Whole}), nil
 }
 
-// moves says that the inter-broker listener changes, or its port. Where no broker has answered, it
-// is what was declared that tells.
+// interBrokerChanges reports whether the inter-broker listener or its port changes. If no broker responded, it
+// compares the previous specs with the current one.
 func (e Encryption) interBrokerChanges(now map[string]*kafka.TLS) bool {
 	for _, t := range now {
 		if t != nil && (t.PlainInterBroker || e.Spec.TLS == nil || t.BrokersPort != e.Spec.TLS.BrokersPort) {
@@ -175,16 +176,16 @@ func (e Encryption) interBrokerChanges(now map[string]*kafka.TLS) bool {
 	return len(now) == 0 && slices.ContainsFunc(e.Was, func(was kafka.Spec) bool { return (was.TLS == nil) != (e.Spec.TLS == nil) })
 }
 
-// had says that a machine may have a broker: an earlier spec names one, or there is no
-// earlier spec.
+// mayHaveBroker reports whether a machine may already have a broker, because a previous spec lists it or there
+// is no previous spec.
 func (e Encryption) mayHaveBroker(name string) bool {
 	return len(e.Was) == 0 || slices.ContainsFunc(e.Was, func(was kafka.Spec) bool {
 		return slices.ContainsFunc(was.Brokers, func(b kafka.Broker) bool { return b.Machine == name })
 	})
 }
 
-// known returns the TLS of a broker, with the declared certificate where there is one: a machine may
-// have lost its own.
+// withKnownCertificates returns the previously declared TLS configuration for a broker's CA, if there is one,
+// because the machine may have lost its certificate files. Otherwise it returns current.
 func (e Encryption) withKnownCertificates(current *kafka.TLS) *kafka.TLS {
 	for _, s := range e.Was {
 		if s.TLS != nil && s.TLS.AuthorityMark == current.AuthorityMark {
@@ -199,8 +200,8 @@ func (e Encryption) canFollow(running *kafka.TLS) bool {
 	return e.Spec.TLS.CanFollow(running.AuthorityMark, certificate.Bundle(e.withKnownCertificates(running).Authority))
 }
 
-// running says how the brokers that run let others in, by machine.
-// The error is of those that did not answer, and may run.
+// running returns the encryption and authentication configuration of each running broker, by machine. The error
+// covers brokers that did not respond but may be running.
 func (e Encryption) running(ctx context.Context) (map[string]kafka.Login, error) {
 	ctx, cancel := timeout.Limit(ctx, cluster.ProbeTimeout)
 	defer cancel()

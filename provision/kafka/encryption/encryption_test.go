@@ -12,8 +12,8 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-// Each broker must reach all others at any time: by a listener that all of them have, and with
-// an authority that all of them trust.
+// Brokers must be able to reach each other at every step, over a listener that all of them have and with a CA
+// that all of them trust.
 func TestTLSSteps(t *testing.T) {
 	plain, first, second := kafkatest.Combined("4.4.0").WithDefaults(), kafkatest.Encrypted("first"), kafkatest.Encrypted("second")
 	old := newCA(t)
@@ -90,7 +90,7 @@ func TestInterBrokerChanges(t *testing.T) {
 	}
 }
 
-// A stack's state may be lost, and with it the certificates: machines have them.
+// If the stack's state is lost, the only copies of the certificates are on the machines.
 func TestTLSSteps_KeepsCertificatesMissingFromState(t *testing.T) {
 	first := kafkatest.Encrypted("first")
 	is := &kafka.TLS{AuthorityMark: first.TLS.AuthorityMark, Port: 9094, BrokersPort: 9091}

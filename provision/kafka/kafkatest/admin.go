@@ -13,7 +13,7 @@ import (
 	"weir/provision/kafka/registry"
 )
 
-// Silent is a cluster of KRaft of which no broker answers.
+// RefusingAdmin returns an Admin for a KRaft cluster whose brokers all refuse connections.
 func RefusingAdmin(t *testing.T, version string) *cluster.Admin {
 	t.Helper()
 	a, err := cluster.NewAdmin([]string{"broker.invalid:9092"}, kafka.Assume(version).In(kafka.KRaft), refusing{}, nil)
@@ -24,21 +24,21 @@ func RefusingAdmin(t *testing.T, version string) *cluster.Admin {
 	return a
 }
 
-// refusing is a network that refuses all connections.
+// refusing is a dialer that refuses all connections.
 type refusing struct{}
 
 func (refusing) DialContext(context.Context, string, string) (net.Conn, error) {
 	return nil, syscall.ECONNREFUSED
 }
 
-// Broker is an Admin of a cluster with one broker, the id 1, that leads t-0 and is to
-// share it with these.
+// Broker returns an Admin for a mock cluster with only broker 1 running. Partition t-0 has the given replicas
+// and ISR.
 func Broker(t *testing.T, replicas, insync []int32, records int64) *cluster.Admin {
 	t.Helper()
 	return Brokers(t, []int32{1}, replicas, insync, records)
 }
 
-// Brokers is answering with these brokers; each has all records.
+// Brokers is like [Broker], with the given brokers running. Each has all of the records.
 func Brokers(t *testing.T, ids, replicas, insync []int32, records int64) *cluster.Admin {
 	t.Helper()
 	version := kafka.Assume(kafka.DefaultVersion)
@@ -69,7 +69,7 @@ func Brokers(t *testing.T, ids, replicas, insync []int32, records int64) *cluste
 	return a
 }
 
-// Unreachable is a cluster of which no address is known.
+// Unreachable returns an Admin that has no bootstrap addresses.
 func Unreachable(t *testing.T, version string) *cluster.Admin {
 	t.Helper()
 	a, err := cluster.NewAdmin(nil, kafka.Assume(version), nil, registry.Registry{ZooKeeper: []string{"ensemble.invalid:2181"}, Tool: registry.ToolOn()})
@@ -79,7 +79,8 @@ func Unreachable(t *testing.T, version string) *cluster.Admin {
 	return a.OfControllers(nil)
 }
 
-// Levelled is a cluster with that metadata.version in force, and a topic with these settings.
+// WithMetadataVersion returns an Admin for a mock cluster with the given finalized metadata.version and one
+// topic with the given settings.
 func WithMetadataVersion(t *testing.T, version string, metadata int16, topic map[string]string) *cluster.Admin {
 	t.Helper()
 	mock := sarama.NewMockBroker(t, 1)
@@ -92,7 +93,7 @@ func WithMetadataVersion(t *testing.T, version string, metadata int16, topic map
 	for name, value := range topic {
 		settings.Configs = append(settings.Configs, &sarama.ConfigEntry{Name: name, Value: value, Source: sarama.SourceTopic})
 	}
-	// What a broker has no row for here, it is asked in the oldest version that it may be.
+	// For any API that is not listed here, the client uses the oldest version it can.
 	keys := []sarama.ApiVersionsResponseKey{{ApiKey: 3, MaxVersion: 5}, {ApiKey: 18, MaxVersion: 3}, {ApiKey: 32, MaxVersion: 2}}
 	mock.SetHandlerByMap(map[string]sarama.MockResponse{
 		"ApiVersionsRequest": sarama.NewMockWrapper(&sarama.ApiVersionsResponse{

@@ -19,28 +19,29 @@ import (
 	"weir/testenv/child"
 )
 
-// ClosedBroker is a running broker of Kafka 4.4.0 that asks who connects.
+// SecuredBroker is a running Kafka 4.4.0 broker with authentication and ACLs enabled.
 type SecuredBroker struct {
-	// Admin may do everything.
+	// Admin is connected as a super user.
 	Admin *cluster.Admin
-	// Open is the address by which the test itself may do everything, Passwords that of clients with a
-	// password.
+	// Open is the address of the plaintext listener, which grants super user access. Passwords is the address
+	// of the SASL/SCRAM listener.
 	Open, Passwords string
-	// Authority is the certificate by which clients know the broker.
+	// Authority is the CA certificate that clients use to verify the broker.
 	Authority string
-	// Issuer signs the broker's certificate, which is in KeyFile after its key.
+	// Issuer is the CA that signed the broker's certificate. KeyFile holds the broker's key, followed by that
+	// certificate.
 	Issuer  certificate.Pair
 	KeyFile string
-	// Software is a directory with Kafka's files.
+	// Software is the directory of the Kafka installation.
 	Software string
 	// Restart kills the broker and starts it again.
 	Restart func()
 }
 
-// startLimit is for a Java program to start on a busy computer.
+// startTimeout allows for a slow JVM startup on a busy host.
 const startTimeout = 2 * time.Minute
 
-// StartClosed starts a broker that ends with the test. Go and Java must be installed.
+// StartSecured starts a secured broker that is stopped when the test ends. Go and Java must be installed.
 func StartSecured(t *testing.T) SecuredBroker {
 	t.Helper()
 	dir, ports, software := t.TempDir(), freePorts(t), Software(t, "4.4.0")
@@ -98,7 +99,7 @@ listener.name.passwords.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.s
 	return c
 }
 
-// answers waits until the broker does.
+// waitReady waits until the broker responds to requests.
 func (c SecuredBroker) waitReady(t *testing.T, log string) {
 	t.Helper()
 	for deadline := time.Now().Add(startTimeout); ; time.Sleep(200 * time.Millisecond) {
@@ -132,7 +133,7 @@ func freePorts(t *testing.T) (ports [3]int) {
 	for i := range ports {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		must(t, err)
-		defer l.Close() //nolint:errcheck // the next one needs another port
+		defer l.Close() //nolint:errcheck // hold each port until all are chosen, so that they differ
 		ports[i] = l.Addr().(*net.TCPAddr).Port
 	}
 	return ports
@@ -150,7 +151,7 @@ func run(t *testing.T, name string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// start starts a program that ends with the test, or by end.
+// start starts a process that is killed when the test ends or stop is called.
 func start(t *testing.T, log string, c *exec.Cmd) (stop func()) {
 	t.Helper()
 	out, err := os.Create(log)
@@ -158,7 +159,7 @@ func start(t *testing.T, log string, c *exec.Cmd) (stop func()) {
 	c.Stdout, c.Stderr, c.SysProcAttr = out, out, child.Bound(syscall.SysProcAttr{})
 	must(t, c.Start())
 	stop = sync.OnceFunc(func() {
-		_ = c.Process.Kill() // it may have ended
+		_ = c.Process.Kill() // the process may already have exited
 		_ = c.Wait()
 		_ = out.Close()
 	})

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Use makes a directory what a broker leaves that ran until then.
+// Use makes dir look like the log directory of a broker that last ran at the given time.
 func Use(t *testing.T, dir string, until time.Time) {
 	t.Helper()
 	file := filepath.Join(dir, "replication-offset-checkpoint")
@@ -23,7 +23,7 @@ func Use(t *testing.T, dir string, until time.Time) {
 	}
 }
 
-// Write makes files with their directories; each entry is "PATH" or "PATH CONTENT".
+// Write creates files under dir, along with their parent directories. Each entry is "PATH" or "PATH CONTENT".
 func Write(t *testing.T, dir string, files ...string) {
 	t.Helper()
 	for _, f := range files {

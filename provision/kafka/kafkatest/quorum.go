@@ -18,14 +18,14 @@ import (
 	"weir/provision/remote/remotetest"
 )
 
-// Quorum is a cluster of KRaft with the brokers 1 and 2, and with these voters, of which all but lost follow. It notes
-// whose votes were taken.
+// Quorum returns an Admin for a mock KRaft cluster with brokers 1 and 2 and the given voters. All voters except
+// lost are caught up. removed records the voters that get removed.
 func Quorum(t *testing.T, lost int32, voters ...int32) (a *cluster.Admin, removed *[]int32) {
 	t.Helper()
 	removed = &[]int32{}
 	controller := brokertest.Listen(t, func(request []byte) []byte {
 		client := int(binary.BigEndian.Uint16(request[8:]))
-		body, header := request[2+2+4+2+client+1:], []byte{0, 0, 0, 1, 0} // after key, version, correlation id, client id and tags
+		body, header := request[2+2+4+2+client+1:], []byte{0, 0, 0, 1, 0} // skip the API key, version, correlation ID, client ID and tags
 		req := &kmsg.RemoveRaftVoterRequest{}
 		if int16(binary.BigEndian.Uint16(request)) == req.Key() {
 			if req.ReadFrom(body) != nil {
@@ -68,10 +68,11 @@ func Quorum(t *testing.T, lost int32, voters ...int32) (a *cluster.Admin, remove
 	return a, removed
 }
 
-// route passes a connection on to the controller where its first request is for one, which sarama's mock does not know.
+// route proxies a connection to the broker, or to the controller if its first request is a quorum request,
+// which sarama's mock does not support.
 func route(conn net.Conn, broker, controller string) {
 	from, to := bufio.NewReader(conn), broker
-	first, err := from.Peek(4 + 2) // size and key
+	first, err := from.Peek(4 + 2) // the size and API key fields
 	if err != nil {
 		return
 	}
@@ -82,13 +83,13 @@ func route(conn net.Conn, broker, controller string) {
 	if err != nil {
 		return
 	}
-	defer upstream.Close() //nolint:errcheck // the test looks at the other end
+	defer upstream.Close() //nolint:errcheck // the test checks only the client side
 	go func() { _, _ = io.Copy(upstream, from) }()
 	_, _ = io.Copy(conn, upstream)
 }
 
-// Controlled starts a broker, 0, whose controllers have this leader, or none where it is negative, and returns the
-// address.
+// BrokerWithQuorumLeader starts mock broker 0, which reports the given quorum leader, and returns its address.
+// A negative leader means that there is none.
 func BrokerWithQuorumLeader(t *testing.T, leader int32) (host string, port int) {
 	t.Helper()
 	controller := brokertest.Listen(t, func([]byte) []byte {

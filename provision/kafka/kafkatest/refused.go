@@ -9,10 +9,10 @@ import (
 	"weir/provision/kafka/access"
 )
 
-// ShopTopics are the topics of [User.OnlyMay], and ShopRights the rights.
+// ShopTopics lists the topics that [User.AssertShopPermissions] uses.
 var ShopTopics = []string{"orders", "orders.old", "prices", "prices.eu", "prices.secret"}
 
-// ShopRights returns the rights that [User.OnlyMay] expects.
+// ShopRights returns the permissions that [User.AssertShopPermissions] expects.
 func ShopRights() access.Rights {
 	return access.Rights{
 		Write: []string{"orders"}, Read: []string{"prices.*"}, Groups: []string{"shop.*"},
@@ -20,7 +20,8 @@ func ShopRights() access.Rights {
 	}
 }
 
-// OnlyMay tries what a user with [ShopRights] may do, and much that is next to it.
+// AssertShopPermissions checks that a user with [ShopRights] can perform the allowed operations and is denied
+// similar ones.
 func (u User) AssertShopPermissions(t *testing.T) {
 	t.Helper()
 	for _, try := range []struct {

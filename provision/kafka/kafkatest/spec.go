@@ -1,4 +1,4 @@
-// Package kafkatest has specs, views and brokers for the tests of Kafka's packages.
+// Package kafkatest provides specs, views and brokers for testing the Kafka packages.
 package kafkatest
 
 import (
@@ -10,7 +10,7 @@ import (
 	"weir/provision/machine"
 )
 
-// Spec is the article's cluster, with ids of its own choosing.
+// Spec returns the article's cluster, with non-consecutive broker IDs.
 func Spec() kafka.Spec {
 	zk := []string{"weir-zookeeper.service"}
 	return kafka.Spec{
@@ -39,7 +39,7 @@ func File(t *testing.T, s machine.State, suffix string) machine.File {
 	return machine.File{}
 }
 
-// Combined is the article's cluster without ZooKeeper.
+// Combined returns the article's cluster in KRaft combined mode.
 func Combined(version string) kafka.Spec {
 	s := Spec()
 	s.Mode, s.Version, s.Release.Version, s.ZooKeeper = kafka.KRaft, version, version, nil
@@ -49,14 +49,14 @@ func Combined(version string) kafka.Spec {
 	return s
 }
 
-// StaticQuorum is a cluster whose files name its controllers.
+// StaticQuorum returns a combined-mode cluster with the given controller.quorum.voters.
 func StaticQuorum(voters string) kafka.Spec {
 	s := Combined("3.9.2")
 	s.Config = map[string]string{kafka.VotersKey: voters}
 	return s
 }
 
-// InPhase is the article's cluster in a phase that can be declared.
+// InPhase returns the article's cluster in phase p, which must be a phase that users can declare.
 func InPhase(t *testing.T, p kafka.Phase) kafka.Spec {
 	t.Helper()
 	s := Spec()
@@ -74,7 +74,8 @@ func InPhase(t *testing.T, p kafka.Phase) kafka.Spec {
 	return s
 }
 
-// Dedicated is the article's cluster with controllers on one of its machines and on two more.
+// Dedicated returns the article's cluster with three dedicated controllers, one of which shares a machine with
+// a broker.
 func Dedicated() kafka.Spec {
 	s := Combined("4.4.0")
 	s.Controllers = []kafka.Controller{
@@ -83,7 +84,7 @@ func Dedicated() kafka.Spec {
 	return s
 }
 
-// Encrypted is the article's cluster without ZooKeeper, with TLS.
+// Encrypted returns the article's cluster in combined mode with TLS enabled.
 func Encrypted(caCert string) kafka.Spec {
 	s := Combined("4.4.0")
 	s.TLS = &kafka.TLS{Authority: caCert, Certificates: map[string]string{}}
@@ -93,14 +94,14 @@ func Encrypted(caCert string) kafka.Spec {
 	return s.WithDefaults()
 }
 
-// Closed is the article's cluster without ZooKeeper, where everybody needs a key.
+// Secured returns the article's cluster in combined mode with authentication required.
 func Secured(caCert string) kafka.Spec {
 	s := Encrypted(caCert)
 	s.ControllerPort, s.Security = 0, &kafka.Security{}
 	return s.WithDefaults()
 }
 
-// ClosedDedicated is such a cluster with dedicated controllers.
+// SecuredDedicated is like [Secured], with dedicated controllers.
 func SecuredDedicated(caCert string) kafka.Spec {
 	s := Secured(caCert)
 	s.Controllers = Dedicated().Controllers

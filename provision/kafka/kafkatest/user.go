@@ -12,13 +12,12 @@ import (
 	"weir/provision/remote"
 )
 
-// User is a client that logs in to a cluster. Each of its methods tries one thing once, and returns why
-// the cluster refuses it.
+// User is an authenticated client. Each method attempts one operation and returns the cluster's error, if any.
 type User struct {
 	client sarama.Client
 }
 
-// Connect logs in to the brokers at addresses, through dialer.
+// Connect authenticates to the brokers at the given addresses through dialer.
 func Connect(t *testing.T, dialer remote.Dialer, l broker.Login, addresses ...string) (User, error) {
 	t.Helper()
 	const response = 20 * time.Second
@@ -73,7 +72,7 @@ func (u User) Read(topic string) error {
 	return code(block.Err)
 }
 
-// Join commits an offset of a topic as a consumer group.
+// Join commits an offset for a topic on behalf of a consumer group.
 func (u User) Join(group, topic string) error {
 	return retryCoordinator(func() error { return u.join(group, topic) })
 }
@@ -92,7 +91,7 @@ func (u User) join(group, topic string) error {
 	return code(response.Errors[topic][0])
 }
 
-// Transact begins to use a transactional id.
+// Transact initializes a producer with the given transactional ID.
 func (u User) Transact(id string) error {
 	return retryCoordinator(func() error { return u.transact(id) })
 }
@@ -102,7 +101,7 @@ func (u User) transact(id string) error {
 	if err != nil {
 		return err
 	}
-	_ = coordinator.Open(u.client.Config()) // it may be open; if it cannot be, the request fails
+	_ = coordinator.Open(u.client.Config()) // no-op if already open; a failure surfaces in the next request
 	response, err := coordinator.InitProducerID(&sarama.InitProducerIDRequest{Version: 1, TransactionalID: &id, TransactionTimeout: time.Minute})
 	if err != nil {
 		return err
@@ -110,10 +109,10 @@ func (u User) transact(id string) error {
 	return code(response.Err)
 }
 
-// coordinatorLimit is for the first coordinator of a cluster, whose topic is made then.
+// coordinatorTimeout allows for creating the internal topic on a cluster's first coordinator lookup.
 const coordinatorTimeout = 30 * time.Second
 
-// coordinated repeats what a coordinator cannot answer yet.
+// retryCoordinator retries op while the coordinator is unavailable or still loading.
 func retryCoordinator(op func() error) error {
 	for deadline := time.Now().Add(coordinatorTimeout); ; time.Sleep(200 * time.Millisecond) {
 		err := op()
@@ -130,7 +129,7 @@ func (u User) leader(topic string) (*sarama.Broker, error) {
 	}
 	leader, err := u.client.Leader(topic, 0)
 	if err == nil {
-		_ = leader.Open(u.client.Config()) // as above
+		_ = leader.Open(u.client.Config()) // no-op if already open; a failure surfaces in the next request
 	}
 	return leader, err
 }

@@ -7,8 +7,8 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Led returns a view with these voters, the first of which leads; behind is their lag by
-// id.
+// QuorumView returns a view with the given voters, of which the first is the leader. behind holds their lag by
+// ID.
 func QuorumView(behind map[int32]time.Duration, voters ...int32) cluster.View {
 	v := View()
 	v.Quorum, v.Controller = &broker.Quorum{Leader: voters[0]}, voters[0]
@@ -18,26 +18,27 @@ func QuorumView(behind map[int32]time.Duration, voters ...int32) cluster.View {
 	return v
 }
 
-// Copied is the partition t-0 with these replicas, of which some are in sync.
+// Replicated returns partition t-0 with the given replicas and ISR.
 func Replicated(replicas, insync []int32) cluster.Partition {
 	return Partition(func(p *cluster.Partition) { p.Replicas, p.ISR, p.MinISR = replicas, insync, 1 })
 }
 
-// Offline is the partition t-0 as KRaft's controllers describe it where no replica is in sync.
+// Offline returns partition t-0 as a KRaft controller describes it when its ISR is empty.
 func Offline(replicas, elr, lastKnown []int32) cluster.Partition {
 	p := Replicated(replicas, nil)
 	p.Leader, p.ELR, p.LastKnownELR = -1, elr, lastKnown
 	return p
 }
 
-// OfReceipt is a partition of a topic that a killed run left on one broker.
+// CanaryPartition returns a single-replica canary partition, as left behind by a killed run.
 func CanaryPartition(broker int32) cluster.Partition {
 	p := Replicated([]int32{broker}, []int32{broker})
 	p.Topic = cluster.ReceiptPrefix + "x"
 	return p
 }
 
-// Partition is a partition t-0 of replicas 1, 2, 3 that needs two in sync.
+// Partition returns partition t-0 with replicas 1, 2 and 3 and min.insync.replicas=2, modified by change if it
+// is not nil.
 func Partition(change func(*cluster.Partition)) cluster.Partition {
 	p := cluster.Partition{Topic: "t", Leader: 1, Replicas: []int32{1, 2, 3}, ISR: []int32{1, 2, 3}, MinISR: 2}
 	if change != nil {

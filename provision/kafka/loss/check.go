@@ -1,4 +1,5 @@
-// Package loss finds records that would be lost if brokers started with the data on their machines.
+// Package loss detects records that would be lost if brokers started with the data that is currently on their
+// disks.
 package loss
 
 import (
@@ -18,26 +19,26 @@ import (
 	"weir/provision/rollout"
 )
 
-// Check compares the data of brokers with what the cluster counts on.
+// Check compares the data on the brokers' disks with the replicas that the cluster relies on.
 type Check struct {
 	Admin *cluster.Admin
-	// Brokers has the ids of the declared brokers, and Disks their data directories, by machine.
+	// Brokers holds the IDs of the declared brokers, and Disks their log directories, by machine.
 	Brokers map[string]int32
 	Disks   map[string]storage.Disk
-	// Replaced has the ids, by the machine that leaves, of brokers that move to another machine.
+	// Replaced holds the IDs of brokers that move to another machine, keyed by the old machine.
 	Replaced map[string]int32
-	// Elect says that the brokers are the controllers, of which a majority must start.
+	// Elect is true in combined mode, in which a majority of the brokers must start to form a quorum.
 	Elect bool
-	// GivenUp has the topics whose only copies may be lost, as confirmed by the user.
+	// GivenUp lists the topics for which the user has accepted losing the only replica.
 	GivenUp []string
-	// Stack is the stack's name for the commands in messages, where it is known.
+	// Stack is the stack name to use in suggested commands, if known.
 	Stack string
-	// Warn, when set, is called with partitions that start empty.
+	// Warn, if set, is called for partitions that will start empty.
 	Warn func(machine string, findings health.Findings)
 }
 
-// MayStart returns an error that names the records which would be lost if the brokers started. Those
-// in later may start once the others serve.
+// MayStart returns an error that names the partitions that would lose records if the brokers started. later
+// lists the machines whose brokers may start only after the others are serving.
 func (c Check) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
 	f, err := c.assess(ctx, starts)
 	if err != nil {
@@ -50,7 +51,8 @@ func (c Check) MayStart(ctx context.Context, starts []rollout.Start) (later []st
 	return f.later, c.warnEmptyDirs(ctx, starts, f.missing)
 }
 
-// tellMissing warns of brokers that start without partitions, as their directories are empty: a disk may not be mounted.
+// warnEmptyDirs warns about brokers that will start without their partitions because their log directories are
+// empty, which may mean that a disk is not mounted.
 func (c Check) warnEmptyDirs(ctx context.Context, starts []rollout.Start, missing map[int32]int) error {
 	for _, s := range starts {
 		id := c.Brokers[s.Machine]
@@ -72,7 +74,7 @@ func (c Check) warnEmptyDirs(ctx context.Context, starts []rollout.Start, missin
 	return nil
 }
 
-// tellGivenUp warns of the partitions that start empty because the user confirmed it.
+// warnDiscarded warns about the partitions that will start empty because the user accepted their loss.
 func (c Check) warnDiscarded(given []loss) {
 	for _, l := range given {
 		if c.Warn != nil {
@@ -81,7 +83,7 @@ func (c Check) warnDiscarded(given []loss) {
 	}
 }
 
-// MayRestart is MayStart for one broker that runs, right before it is stopped.
+// MayRestart is like MayStart for a single running broker, and is called right before stopping it.
 func (c Check) MayRestart(ctx context.Context, machine string) error {
 	f, err := c.assess(ctx, []rollout.Start{{Machine: machine, Runs: true}})
 	if err != nil || len(f.lost) > 0 {
@@ -93,9 +95,9 @@ func (c Check) MayRestart(ctx context.Context, machine string) error {
 	return f.lag.Err()
 }
 
-// bare returns the starts whose broker will not find its data: nothing is there, or it has had
-// another directory, or another machine, since. In partly are those with several disks, of which
-// some may be empty.
+// findEmpty returns the starts whose broker will not find its data, because the directories are empty or the
+// broker has since used another directory or machine. partly holds the JBOD brokers for which only some
+// directories may be empty.
 func (c Check) findEmpty(ctx context.Context, starts []rollout.Start) (dataless, partly map[int32]rollout.Start, err error) {
 	empty, listPartitions, errs := make([]bool, len(starts)), make([]bool, len(starts)), make([]error, len(starts))
 	var wg sync.WaitGroup
@@ -104,7 +106,7 @@ func (c Check) findEmpty(ctx context.Context, starts []rollout.Start) (dataless,
 	}
 	wg.Wait()
 	dataless, partly = map[int32]rollout.Start{}, map[int32]rollout.Start{}
-	var others []string // which start on other data than they run with
+	var others []string // machines whose broker is stopped or switches to different data
 	for i, s := range starts {
 		if !s.New && (empty[i] || !s.Runs) {
 			others = append(others, s.Machine)
@@ -138,7 +140,7 @@ func (c Check) startsEmpty(ctx context.Context, s rollout.Start) (dataless, part
 		}
 		previousUsed, _, _, err := before.LastUsed(ctx)
 		if _, lost := errors.AsType[*remote.ConnectError](err); lost {
-			continue // its data is what its heir has, or nothing
+			continue // the old machine is unreachable, so only the replacement's data counts
 		}
 		if err != nil || nextUsed < previousUsed {
 			return true, false, err
@@ -147,7 +149,7 @@ func (c Check) startsEmpty(ctx context.Context, s rollout.Start) (dataless, part
 	return false, partly, nil
 }
 
-// holdings returns the partitions on the disks of these brokers.
+// partitionsOnDisk returns the partitions that are stored on the disks of the given brokers.
 func (c Check) partitionsOnDisk(ctx context.Context, partly map[int32]rollout.Start) (map[int32]storage.Partitions, error) {
 	all := map[int32]storage.Partitions{}
 	for _, id := range slices.Sorted(maps.Keys(partly)) {
@@ -160,8 +162,8 @@ func (c Check) partitionsOnDisk(ctx context.Context, partly map[int32]rollout.St
 	return all, nil
 }
 
-// taken refuses to take some of their disks from brokers while replicas lie on them that the
-// cluster counts on. The topic of a change's own receipt does not count: others have its records.
+// checkRemovedDirs returns an error if a log directory is being removed while it still holds replicas that the
+// cluster relies on. Canary topics are ignored, because other brokers have their records.
 func (c Check) checkRemovedDirs(v cluster.View, partly map[int32]rollout.Start, held map[int32]storage.Partitions) error {
 	var errs []error
 	for _, id := range slices.Sorted(maps.Keys(held)) {
@@ -184,7 +186,7 @@ func (c Check) checkRemovedDirs(v cluster.View, partly map[int32]rollout.Start, 
 	return errors.Join(errs...)
 }
 
-// some names the first of many partitions.
+// listPartitions formats a truncated list of partition names.
 func listPartitions(partitions []cluster.Partition) string {
 	var names []string
 	for _, p := range partitions {

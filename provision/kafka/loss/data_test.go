@@ -21,8 +21,8 @@ func TestFindEmpty_ComparesLastUsedTimes(t *testing.T) {
 	now := time.Now()
 	for _, c := range []struct {
 		name string
-		// will, is and heirs are when the directory to be, the one in use, and that of
-		// the machine before were used last; zero where they never were.
+		// next, current and before are the last-used times of the new directory, the current directory and the
+		// previous machine's directory. Zero means never used.
 		next, current, before time.Time
 		dataless              bool
 	}{
@@ -63,7 +63,8 @@ func TestFindEmpty_ComparesLastUsedTimes(t *testing.T) {
 	}
 }
 
-// An interrupted run may leave a replaced disk formatted: its broker must not start as if it had data.
+// An interrupted run may leave a replacement disk formatted but empty. Its broker must not be treated as having
+// data.
 func TestFindEmpty_FormattedDirectoryHasNoData(t *testing.T) {
 	machine, dir := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"})), t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "meta.properties"), []byte("node.id=0\n"), 0o600); err != nil {
@@ -75,7 +76,7 @@ func TestFindEmpty_FormattedDirectoryHasNoData(t *testing.T) {
 	}
 }
 
-// Broker 1 of three has the partitions t-0 and t-1, each on a disk of its own.
+// Broker 1 of three holds partitions t-0 and t-1, each on a separate disk.
 func TestCheck_JBODChanges(t *testing.T) {
 	machine := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"}))
 	one := func(p *cluster.Partition) { p.ID = 1 }
@@ -85,7 +86,7 @@ func TestCheck_JBODChanges(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		view cluster.View
-		// now and then are the disks in use, and to be; empty is one that was replaced.
+		// now and then list the current and desired disks. empty names a disk that was replaced.
 		now, then, empty string
 		refused          string
 		lacks            bool
@@ -118,7 +119,7 @@ func TestCheck_JBODChanges(t *testing.T) {
 					}
 				}
 			}
-			for _, name := range []string{"c/t-0", "c/t-1", "c/" + cluster.ReceiptPrefix + "x-0", "c/" + cluster.ReceiptPrefix + "x-1", "d/t-0"} { // copied later
+			for _, name := range []string{"c/t-0", "c/t-1", "c/" + cluster.ReceiptPrefix + "x-0", "c/" + cluster.ReceiptPrefix + "x-1", "d/t-0"} { // copies that were made later
 				if err := os.MkdirAll(filepath.Join(root, name), 0o700); err != nil {
 					t.Fatal(err)
 				}
@@ -153,7 +154,7 @@ func TestCheck_JBODChanges(t *testing.T) {
 	}
 }
 
-// A disk that is not mounted looks like one that was replaced.
+// An unmounted disk is indistinguishable from a replaced one.
 func TestWarnEmptyDirs(t *testing.T) {
 	machine := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"}))
 	for _, c := range []struct {

@@ -12,25 +12,26 @@ import (
 	"weir/provision/rollout"
 )
 
-// foresight has the partitions that are in danger when brokers start without their data.
+// assessment describes the partitions that are at risk if brokers start without their data.
 type assessment struct {
 	lost  []loss
 	later []string
-	// given are partitions that start empty, as their topics are given up.
+	// discarded lists the partitions that start empty because the user accepted the loss of their topics.
 	discarded []loss
-	// lag are partitions for which a broker has to wait that still has its data.
+	// lag lists the partitions whose other replicas must catch up before a broker that still has its data can
+	// restart.
 	lag health.Findings
-	// missing counts the partitions of each broker that it will not find.
+	// missing counts, for each broker, the assigned partitions that it will not find on disk.
 	missing map[int32]int
 }
 
-// loss is a partition that no broker in sync would hold any more.
+// loss is a partition that no in-sync broker would hold anymore.
 type loss struct {
 	cluster.Partition
 	broker int32
 	start  rollout.Start
-	// serves says that the broker still has its data, and is at work; alone that no
-	// other has a copy, be it in sync or not.
+	// serves is true if the broker is running and still has its data. onlyReplica is true if no other broker
+	// has a replica, in sync or not.
 	serves, onlyReplica bool
 }
 
@@ -71,17 +72,17 @@ func (c Check) assess(ctx context.Context, starts []rollout.Start) (assessment, 
 	return c.assessView(v, c.Admin.ProbeLeaders(ctx, v), starts, dataless, held), nil
 }
 
-// help tells whether a broker serves the partitions for which it is in sync.
+// availability describes whether a broker can serve the partitions for which it is in sync.
 type availability int
 
 const (
-	unavailable availability = iota // it is not declared and away, or will not have its data
-	starting                        // it starts with its data, or has just been started
+	unavailable availability = iota // undeclared and down, or about to start without its data
+	starting                        // about to start with its data, or just started
 	serves
 )
 
-// helpers says what each broker does for those that start bare. That one is registered
-// says little: it may have died, and is so until its session ends.
+// availabilities returns each broker's availability as a source for the brokers that start without data. Being
+// registered is not enough, because a dead broker stays registered until its session expires.
 func (c Check) availabilities(v cluster.View, leading map[int32]bool, starts []rollout.Start, dataless map[int32]rollout.Start) map[int32]availability {
 	all := map[int32]availability{}
 	for _, id := range c.Brokers {
@@ -106,12 +107,12 @@ func (c Check) availabilities(v cluster.View, leading map[int32]bool, starts []r
 	return all
 }
 
-// inherits says that another machine has had the id until now.
+// inherits reports whether the broker ID is moving over from another machine.
 func (c Check) inherits(id int32) bool {
 	return slices.Contains(slices.Collect(maps.Values(c.Replaced)), id)
 }
 
-// best returns the most that any of these brokers does, without the broker id.
+// best returns the highest availability among the given brokers, excluding broker id.
 func best(avail map[int32]availability, id int32, among []int32) (highest availability) {
 	for _, other := range among {
 		if other != id {
@@ -121,8 +122,8 @@ func best(avail map[int32]availability, id int32, among []int32) (highest availa
 	return highest
 }
 
-// weigh is foresee on a given view; held are the partitions that brokers in bare have
-// nevertheless.
+// assessView is the part of assess that works on a given view. held lists the partitions that the brokers in
+// dataless still have on disk.
 func (c Check) assessView(v cluster.View, leading map[int32]bool, starts []rollout.Start, dataless map[int32]rollout.Start, held map[int32]storage.Partitions) (f assessment) {
 	avail := c.availabilities(v, leading, starts, dataless)
 	f.missing = map[int32]int{}
@@ -141,7 +142,7 @@ func (c Check) assessView(v cluster.View, leading map[int32]bool, starts []rollo
 			case onlyReplica && slices.Contains(c.GivenUp, p.Topic):
 				f.discarded = append(f.discarded, loss{Partition: p, broker: id, start: start, onlyReplica: true})
 			case synced == serves && (avail[id] == serves || p.Leader != id && avail[p.Leader] == serves):
-			case synced != unavailable: // and is to lead before this one comes
+			case synced != unavailable: // another replica must become leader before this broker starts
 				waits = true
 			case avail[id] == serves && best(avail, id, p.Replicas) == serves:
 				f.lag.Add("partition "+p.String(), fmt.Sprintf("another in sync than broker %d, which starts without its data", id), "in sync %s of %s", cluster.IDs(electable), cluster.IDs(p.Replicas))

@@ -18,13 +18,13 @@ import (
 	"weir/provision/rollout"
 )
 
-// oldData separates old data from that of brokers which failed together: a broker writes
-// its high watermarks every 5 s, so that those differ by less.
+// staleThreshold is the age difference, in seconds, that distinguishes stale data from the data of brokers that
+// failed together. Brokers checkpoint their high watermarks every 5 s, so the latter differ by much less.
 const staleThreshold storage.Used = 60
 
-// AfterOthers adds to later the brokers whose data is older than that of others, as after a power
-// cut where one machine came back with an old copy of its disk. Kafka may still count such a broker
-// as in sync, and would truncate the others to what it has if it led.
+// AfterOthers adds to later the brokers whose data is older than their peers', for example after a power outage
+// from which one machine came back with an old copy of its disk. Kafka may still consider such a broker in
+// sync, and would truncate the other replicas if it became leader.
 func (c Check) AfterOthers(ctx context.Context, starts []rollout.Start, later []string) ([]string, error) {
 	old := c.outdatedStarts(ctx, starts)
 	if len(old) == 0 {
@@ -34,7 +34,7 @@ func (c Check) AfterOthers(ctx context.Context, starts []rollout.Start, later []
 	if ctx.Err() != nil {
 		return nil, &rollout.UnansweredError{Err: err}
 	}
-	viewFailed := err != nil // nobody answers, or a majority of the controllers is missing
+	viewFailed := err != nil // no broker responded, or the controllers have no quorum
 	if err := c.checkStaleLeaders(ctx, v, old); err != nil {
 		return nil, backoff.Permanent(err)
 	}
@@ -52,9 +52,9 @@ func (c Check) AfterOthers(ctx context.Context, starts []rollout.Start, later []
 	return waiting, nil
 }
 
-// leadsWithLess returns an error where an old broker is the only one that may be elected for a
-// partition, and another one has more records than it had acknowledged: Kafka stops counting brokers
-// as in sync one by one when all fail, and the last one may be that with the old disk.
+// checkStaleLeaders returns an error if a broker with stale data is the only electable replica of a partition,
+// while another replica extends beyond its high watermark. When all brokers fail, Kafka removes them from the
+// ISR one at a time, and the last one left may be the broker with the stale disk.
 func (c Check) checkStaleLeaders(ctx context.Context, v cluster.View, old map[int32]rollout.Start) error {
 	var errs []error
 	for _, id := range slices.Sorted(maps.Keys(old)) {
@@ -75,7 +75,8 @@ func (c Check) checkStaleLeaders(ctx context.Context, v cluster.View, old map[in
 	return errors.Join(errs...)
 }
 
-// refuseOld names the partitions of which others have more records than the old broker's marks.
+// staleLeaderError returns an error that names the partitions for which another replica extends beyond the
+// stale broker's high watermark, or nil if there are none.
 func (c Check) staleLeaderError(id int32, machine string, soleCandidate []cluster.Partition, marks map[string]int64, held map[string]map[int32]cluster.Copy) error {
 	var more, topics []string
 	for _, p := range soleCandidate {
@@ -94,7 +95,7 @@ func (c Check) staleLeaderError(id int32, machine string, soleCandidate []cluste
 		id, machine, kafka.List(more), strings.Join(unique(topics), " "), c.Option())
 }
 
-// outdatedStarts returns the starts of brokers whose data was used last long before that of others.
+// outdatedStarts returns the starts of brokers whose data was last used long before their peers' data.
 func (c Check) outdatedStarts(ctx context.Context, starts []rollout.Start) map[int32]rollout.Start {
 	stopped := slices.DeleteFunc(slices.Clone(starts), func(s rollout.Start) bool { return s.Runs || s.New })
 	if len(stopped) == 0 {
@@ -110,7 +111,7 @@ func (c Check) outdatedStarts(ctx context.Context, starts []rollout.Start) map[i
 	return old
 }
 
-// lastUsed says when the data of each declared broker was used last, where its machine answers.
+// lastUsed returns when each declared broker's data was last used. Unreachable machines are omitted.
 func (c Check) lastUsed(ctx context.Context) map[string]storage.Used {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -132,8 +133,8 @@ func (c Check) lastUsed(ctx context.Context) map[string]storage.Used {
 	return all
 }
 
-// notLed returns the machines of old brokers that may be elected for a partition which another
-// replica could lead, and does not lead yet.
+// mustWaitForLeader returns the machines of stale brokers that are electable for a partition which another
+// replica could lead but does not lead yet.
 func (c Check) mustWaitForLeader(v cluster.View, leading map[int32]bool, starts []rollout.Start, old map[int32]rollout.Start) (machines []string) {
 	avail := c.availabilities(v, leading, starts, old)
 	for id, start := range old {
@@ -147,9 +148,9 @@ func (c Check) mustWaitForLeader(v cluster.View, leading map[int32]bool, starts 
 	return machines
 }
 
-// madeAnew refuses brokers on these machines that have, or would start with, copies of topics
-// which were deleted since and made anew under the same name. Brokers of ZooKeeper never get such
-// a partition in sync; those of KRaft move the copy away themselves.
+// checkRecreatedTopics returns an error if a broker on these machines has, or would start with, replicas of a
+// topic that was since deleted and recreated under the same name. A ZooKeeper-mode broker never gets such a
+// replica in sync. A KRaft broker moves it aside by itself.
 func (c Check) checkRecreatedTopics(ctx context.Context, machines []string) error {
 	if len(machines) == 0 || c.Admin.Version().UsesKRaft() || !c.Admin.Version().Features.Has(kafka.AdminProtocol) {
 		return nil
@@ -178,8 +179,8 @@ func (c Check) checkRecreatedTopics(ctx context.Context, machines []string) erro
 	return backoff.Permanent(errors.Join(errs...))
 }
 
-// Explain returns the reason for which a gate is shut, with that for which it would stay so: some broker
-// has old copies that never get in sync.
+// Explain adds context to a failing health gate's error if the gate can never pass, because a lagging broker
+// has replicas of a deleted and recreated topic.
 func (c Check) Explain(ctx context.Context, v cluster.View, gateErr error) error {
 	if gateErr == nil {
 		return nil
@@ -199,8 +200,8 @@ func (c Check) Explain(ctx context.Context, v cluster.View, gateErr error) error
 	return errors.Join(c.checkRecreatedTopics(ctx, behind), gateErr)
 }
 
-// otherTopics names the partition directories on a machine that are of other topics than the
-// cluster has by that name now.
+// recreatedTopicsError returns an error that names the partition directories on a machine whose topic ID
+// differs from that of the current topic with the same name.
 func recreatedTopicsError(machine string, id int32, held, now map[string]string) error {
 	var dirs []string
 	for dir, topic := range held {

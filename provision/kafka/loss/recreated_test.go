@@ -18,7 +18,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// known is a cluster of ZooKeeper with a topic t of this id.
+// adminWithTopicID returns an Admin for a mock ZooKeeper-mode cluster whose topic t has the given ID.
 func adminWithTopicID(t *testing.T, id broker.DirectoryID) *cluster.Admin {
 	t.Helper()
 	mock := sarama.NewMockBroker(t, 1)
@@ -40,7 +40,7 @@ func adminWithTopicID(t *testing.T, id broker.DirectoryID) *cluster.Admin {
 }
 
 func TestFindEmpty_RejectsReplicasOfRecreatedTopic(t *testing.T) {
-	const held = "xx6YmiIOSxyS-2tvKXYYYA" // as Kafka 3.9.2 wrote it
+	const held = "xx6YmiIOSxyS-2tvKXYYYA" // a topic ID written by Kafka 3.9.2
 	same, err := broker.ParseDirectoryID(held)
 	if err != nil {
 		t.Fatal(err)

@@ -13,19 +13,19 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// refuse returns an error that names the partitions that would be lost, what the other copies hold,
-// and what to do; nil where there are none. No waiting changes it.
+// refuse returns a permanent error that names the partitions that would be lost, what their other replicas
+// hold, and how to proceed. It returns nil if lost is empty.
 func (c Check) refuse(ctx context.Context, lost []loss) error {
 	lost = slices.Clone(lost)
 	isOnlyReplica := func(l loss) bool { return l.onlyReplica }
 	copied := slices.DeleteFunc(slices.Clone(lost), isOnlyReplica)
-	lost = append(copied, slices.DeleteFunc(lost, func(l loss) bool { return !l.onlyReplica })...) // an election comes before --give-up
-	for _, l := range lost {                                                                       // one command gives up all
+	lost = append(copied, slices.DeleteFunc(lost, func(l loss) bool { return !l.onlyReplica })...) // suggest an election before --give-up
+	for _, l := range lost {                                                                       // suggest a single --give-up command for all topics
 		if l.onlyReplica && !l.serves {
 			c.GivenUp = append(slices.Clip(c.GivenUp), l.Topic)
 		}
 	}
-	var steps []string // in one line, as they have an order
+	var steps []string // joined into one message, because their order matters
 	for len(lost) > 0 {
 		first := lost[0]
 		like := func(l loss) bool { return l.broker == first.broker && l.onlyReplica == first.onlyReplica }
@@ -39,7 +39,7 @@ func (c Check) refuse(ctx context.Context, lost []loss) error {
 	return backoff.Permanent(errors.New(strings.Join(steps, ". After that: ")))
 }
 
-// refusal returns the error for one broker, for partitions with the same remedy.
+// refusal returns the error for one broker and a group of partitions that share the same remedy.
 func (c Check) refusal(ctx context.Context, lost []loss) error {
 	first, held, start := lost[0], map[string]string{}, ""
 	if !first.onlyReplica {
@@ -63,7 +63,7 @@ func (c Check) refusal(ctx context.Context, lost []loss) error {
 	return fmt.Errorf("broker %d would start on %s without its data, and %s %s; %s", first.broker, first.start.Machine, why, text, start+c.remedy(lost))
 }
 
-// startFirst advises to start declared brokers that did not tell what they hold.
+// startFirst returns a hint to start the declared brokers that did not report their replicas.
 func (c Check) startFirst(unreachable []int32) string {
 	text := ""
 	for _, id := range unreachable {
@@ -84,7 +84,8 @@ func (c Check) machineOf(id int32) (machine string, declared bool) {
 	return "", false
 }
 
-// copies says, by partition, what the other replicas hold; silent are the brokers that do not tell.
+// describeReplicas describes what the other replicas of each partition hold. unreachable lists the brokers that
+// did not respond.
 func (c Check) describeReplicas(ctx context.Context, lost []loss) (texts map[string]string, unreachable []int32) {
 	var partitions []cluster.Partition
 	for _, l := range lost {
@@ -110,7 +111,7 @@ func (c Check) describeReplicas(ctx context.Context, lost []loss) (texts map[str
 	return texts, slices.Compact(unreachable)
 }
 
-// Option has a command be about the stack.
+// Option returns the --stack flag for suggested commands, or "" if the stack is unknown.
 func (c Check) Option() string {
 	if c.Stack == "" {
 		return ""
@@ -118,7 +119,7 @@ func (c Check) Option() string {
 	return " --stack " + c.Stack
 }
 
-// wayOut returns the advice for partitions that only one broker has.
+// remedy returns the hint for partitions whose records only one broker has.
 func (c Check) remedy(lost []loss) string {
 	var names []string
 	for _, l := range lost {
@@ -146,7 +147,7 @@ func (c Check) remedy(lost []loss) string {
 	return fmt.Sprintf("%s, or let another copy lead, and lose the records that it does not have: bin/ops topic elect --unclean %s%s; then run this again", put, topics, stack)
 }
 
-// byHand returns the advice for moving data that has no second copy.
+// manualMoveHint returns instructions for manually moving data that has no second replica.
 func (c Check) manualMoveHint(machine string) string {
 	d := c.Disks[machine]
 	switch {
@@ -160,7 +161,7 @@ func (c Check) manualMoveHint(machine string) string {
 		d.Dir, machine, kafka.Unit, d.Dir, d.Was[0], d.Dir)
 }
 
-// unique are the names, sorted, each once.
+// unique returns the names sorted and without duplicates.
 func unique(names []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(names)))
 }

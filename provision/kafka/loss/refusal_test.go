@@ -17,7 +17,7 @@ import (
 
 var roll = Check{Brokers: map[string]int32{"m1": 1, "m2": 2, "m3": 3}}
 
-// without is a cluster of three of which only these are registered.
+// without returns the view with the given brokers unregistered.
 func without(v cluster.View, ids ...int32) cluster.View {
 	for _, id := range ids {
 		delete(v.Brokers, id)
@@ -25,7 +25,7 @@ func without(v cluster.View, ids ...int32) cluster.View {
 	return v
 }
 
-// ledBy is a view in which this broker leads all.
+// ledBy returns the view with the given broker leading all partitions.
 func ledBy(id int32, v cluster.View) cluster.View {
 	for i := range v.Partitions {
 		v.Partitions[i].Leader = id
@@ -46,7 +46,7 @@ func TestAssessView_DetectsDataLoss(t *testing.T) {
 		roll             Check
 		view             cluster.View
 		starts, dataless []rollout.Start
-		dead             []int32 // registered, and no more than that
+		dead             []int32 // dead but still registered
 		lost, lags       bool
 		later            []string
 	}{
@@ -103,7 +103,7 @@ func TestAssessView_DetectsDataLoss(t *testing.T) {
 	}
 }
 
-// An election is possible while a broker is missing; an up that gives up a topic is not before it.
+// An election works while a broker is down, but an up that discards a topic fails until the election is done.
 func TestRefuse_SuggestsElectionBeforeDiscardingTopics(t *testing.T) {
 	r := Check{Admin: kafkatest.Unreachable(t, kafka.DefaultVersion), Brokers: map[string]int32{"m1": 1, "m2": 2}, Stack: "s"}
 	start := rollout.Start{Machine: "m1"}

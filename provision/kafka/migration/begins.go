@@ -12,14 +12,15 @@ import (
 	"weir/provision/timeout"
 )
 
-// startGates has the gates while the controllers start.
+// startGates holds the health gates for starting the migration controllers.
 type startGates struct {
 	combinedGates
-	// held is when the last of them began to wait for the first.
+	// held is when the remaining controllers started waiting for the first group to elect a leader.
 	held *time.Time
 }
 
-// Guard is that of the brokers, as no controller may lead yet, but for the start of the controllers.
+// Guard returns the brokers' guard, because there may be no quorum leader yet, with its own hooks for starting
+// the controllers.
 func (b startGates) Guard() fleet.Guard {
 	g := b.Roll.Guard()
 	g.MayStart, g.Order, g.Prepare, g.Healthy = b.MayStart, b.Order, b.Prepare, b.Healthy
@@ -36,13 +37,13 @@ func (m Migration) newStartGates(done func(context.Context) error) startGates {
 	return startGates{m.newCombinedGates(nil, done), &time.Time{}}
 }
 
-// leads limits the time in which the first controllers elect a leader before the others start.
+// firstElectionTimeout is how long the first controllers have to elect a leader before the others start anyway.
 const firstElectionTimeout = 30 * time.Second
 
-// MayStart starts a majority of the controllers first, and the others once one leads. Where all
-// start at once, one that lost the first election may win the next, and a broker that has heard
-// of the first leader by then registers with none: see [Migration.takeOver]. Where the first do
-// not elect one in time, as one of them cannot start, the others may.
+// MayStart starts a majority of the controllers first, and the rest once there is a leader. If all start at
+// once, the loser of the first election may win the next, and a broker that has already seen the first leader
+// never registers; see [Migration.awaitTakeover]. If the first group elects no leader in time, for example
+// because one member cannot start, the rest start anyway.
 func (b startGates) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
 	later, err = b.combinedGates.MayStart(ctx, starts)
 	if err != nil {
@@ -67,8 +68,8 @@ func (b startGates) MayStart(ctx context.Context, starts []rollout.Start) (later
 	return later, nil
 }
 
-// needed returns how many of the controllers that are away a majority needs; all of them where
-// enough run, and yet none leads.
+// needed returns how many of the stopped controllers must start to form a majority. If a majority is already
+// running without a leader, it returns all of them.
 func (b startGates) needed(stopped int) int {
 	all := len(b.controllers.Brokers)
 	if missing := all/2 + 1 - (all - stopped); missing > 0 {
@@ -77,13 +78,13 @@ func (b startGates) needed(stopped int) int {
 	return stopped
 }
 
-// Prepare formats the directories of all controllers: one that is formatted after the first election
-// would not be a voter.
+// Prepare formats the directories of all controllers, because a controller that is formatted after the first
+// election would not be a voter.
 func (b startGates) Prepare(ctx context.Context, _ []string) error {
 	return b.combinedGates.Prepare(ctx, slices.Sorted(maps.Keys(b.controllers.Brokers)))
 }
 
-// Order returns the brokers' order. Where some controllers run already, machines without a
+// Order returns the restart order of the brokers. If some controllers are already running, machines without a
 // running controller go first.
 func (b startGates) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	q, err := b.controllers.Admin.View(ctx)
@@ -97,7 +98,7 @@ func (b startGates) Order(ctx context.Context, pending []string) ([]rollout.Turn
 	return b.OrderBy(v, pending, "its broker is the controller", b.caughtUp(q))
 }
 
-// Healthy holds once all controllers vote, and what else is to be done is.
+// Healthy returns nil once all controllers are voters and the done check passes.
 func (b startGates) Healthy(ctx context.Context) error {
 	if err := b.controllers.CheckVoters(ctx); err != nil || b.done == nil {
 		return err
@@ -105,9 +106,10 @@ func (b startGates) Healthy(ctx context.Context) error {
 	return b.done(ctx)
 }
 
-// returned returns the guard while brokers go back to ZooKeeper alone. Some may have stalled when the controllers ended,
-// as they do when those take over. It ends with what KRaft left on the brokers' disks: with that, another migration would
-// have them look for controllers that are no more.
+// rollbackGuard returns the guard for the last rollback step, in which the brokers restart as plain ZooKeeper
+// brokers. Some may have stalled when the controllers stopped, just as when the controllers take over. It
+// finishes by deleting the KRaft metadata from the brokers' disks, because a later migration would otherwise
+// make them look for controllers that no longer exist.
 func (m Migration) rollbackGuard() fleet.Guard {
 	g := toleratingStalled(m.Roll, rolling.Roll.Guard)
 	g.Healthy = func(ctx context.Context) error {

@@ -16,33 +16,33 @@ import (
 	"weir/provision/timeout"
 )
 
-// ensemble is the ZooKeeper of a cluster that is migrated.
+// ensemble is the ZooKeeper ensemble of the cluster being migrated.
 type ensemble struct{ registry.Registry }
 
-// holder is the active controller according to ZooKeeper. The znode of a KRaft controller stays when
-// that ends, and brokers in ZooKeeper mode elect none while it is there.
+// controllerZnode is the content of /controller, which names the active controller. A KRaft controller's znode
+// remains after the controller stops, and ZooKeeper-mode brokers do not elect a new one while it exists.
 type controllerZnode struct {
 	Broker int32 `json:"brokerid"`
-	// Epoch is that of KRaft's controller; -1, or missing, where a broker of ZooKeeper is it.
+	// Epoch is the KRaft controller epoch. It is -1 or absent if a ZooKeeper-mode broker is the controller.
 	Epoch *int64 `json:"kraftControllerEpoch"`
 }
 
 func (h controllerZnode) kraft() bool { return h.Epoch != nil && *h.Epoch >= 0 }
 
-// progress is the znode in which KRaft's controllers record the position up to which they
-// have copied.
+// progress is the content of /migration, in which the KRaft controllers record the metadata offset they have
+// synchronized.
 type progress struct {
 	Offset int64 `json:"kraft_metadata_offset"`
 }
 
-// holder reads who is the controller.
+// readController reads the /controller znode.
 func (e ensemble) readController(conn *zk.Conn) (h controllerZnode, err error) {
 	err = e.Read(conn, &h, "controller")
 	return h, err
 }
 
-// Successor returns the controller of KRaft that has taken over from the brokers of ZooKeeper; known is
-// false where none has.
+// Successor returns the ID of the KRaft controller that has taken over from the ZooKeeper-mode controller.
+// known is false if none has.
 func Successor(ctx context.Context, r registry.Registry) (id int32, known bool) {
 	e := ensemble{r}
 	err := e.WithSession(ctx, func(conn *zk.Conn) error {
@@ -53,10 +53,11 @@ func Successor(ctx context.Context, r registry.Registry) (id int32, known bool) 
 	return id, known && err == nil
 }
 
-// errNotTakenOver says that KRaft's controllers have not begun: they wait for all brokers first.
+// errNotTakenOver means that the KRaft controllers have not started the migration, because they wait for all
+// brokers to register first.
 var errNotTakenOver = errors.New("the metadata is not copied yet")
 
-// copied fails until KRaft's controllers have all metadata and are the ones that change it.
+// checkCopied returns an error until the KRaft controllers are active and have copied all metadata.
 func (e ensemble) checkCopied(ctx context.Context) error {
 	return e.WithSession(ctx, func(conn *zk.Conn) error {
 		h, err := e.readController(conn)
@@ -77,7 +78,7 @@ func (e ensemble) checkCopied(ctx context.Context) error {
 	})
 }
 
-// clusterID is Kafka's id of the cluster.
+// clusterID returns the Kafka cluster ID.
 func (e ensemble) clusterID(ctx context.Context) (string, error) {
 	var is struct {
 		ID string `json:"id"`
@@ -89,8 +90,7 @@ func (e ensemble) clusterID(ctx context.Context) (string, error) {
 	return is.ID, err
 }
 
-// registered returns the brokers that are registered in ZooKeeper: those in KRaft mode are
-// not among them.
+// registered returns the brokers that are registered in ZooKeeper, which excludes brokers in KRaft mode.
 func (e ensemble) registered(ctx context.Context) (all map[int32]bool, err error) {
 	v := cluster.View{Brokers: map[int32]string{}}
 	err = e.WithSession(ctx, func(conn *zk.Conn) error { return e.Brokers(conn, &v) })
@@ -101,15 +101,15 @@ func (e ensemble) registered(ctx context.Context) (all map[int32]bool, err error
 	return all, err
 }
 
-// electionTimeout bounds the wait for a broker to become the controller: each tries at
-// once when the one before is gone.
+// electionTimeout is how long to wait for a broker to become the controller. Every broker attempts to as soon
+// as the /controller znode is deleted.
 const electionTimeout = time.Minute
 
-// release gives the cluster back to ZooKeeper's brokers once KRaft's controllers have
-// stopped: one of the brokers becomes the controller. It can be repeated.
+// release hands the cluster back to the ZooKeeper-mode brokers after the KRaft controllers have stopped, and
+// returns the broker that becomes the controller. It is idempotent.
 //
-// What is left of a migration goes first. With it, other controllers would take their
-// empty metadata for the cluster's, and delete its topics (KAFKA-17146).
+// It deletes the /migration znode first. Otherwise, new controllers would treat their empty metadata as
+// authoritative and delete the cluster's topics (KAFKA-17146).
 func (e ensemble) release(ctx context.Context) (controller int32, err error) {
 	err = e.WithSession(ctx, func(conn *zk.Conn) error {
 		h, err := e.readController(conn)
@@ -142,8 +142,8 @@ func (e ensemble) release(ctx context.Context) (controller int32, err error) {
 	return controller, err
 }
 
-// outrank has the next controller's epoch be above that of KRaft's: else it may not choose
-// leaders where that one did (KAFKA-20488).
+// bumpEpoch raises the controller epoch in ZooKeeper above the KRaft controller's. Otherwise the next
+// controller could not elect leaders for the partitions that the KRaft controller changed (KAFKA-20488).
 func (e ensemble) bumpEpoch(conn *zk.Conn, epoch int64) error {
 	at := e.Path("controller_epoch")
 	text, stat, err := conn.Get(at)
@@ -163,7 +163,7 @@ func (e ensemble) bumpEpoch(conn *zk.Conn, epoch int64) error {
 	return nil
 }
 
-// drop removes a node, where there is one.
+// drop deletes a znode if it exists.
 func (e ensemble) drop(conn *zk.Conn, path ...string) error {
 	const anyVersion = -1
 	err := conn.Delete(e.Path(path...), anyVersion)

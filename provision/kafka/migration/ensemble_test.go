@@ -13,7 +13,7 @@ import (
 	"weir/provision/kafka/rolling"
 )
 
-// of is a migration of a cluster whose metadata this ensemble has, below /kafka.
+// migrationFor returns a Migration for a cluster whose metadata is under /kafka in the given ensemble.
 func migrationFor(t *testing.T, e *registrytest.Ensemble) Migration {
 	t.Helper()
 	admin, err := cluster.NewAdmin(nil, kafka.Assume(kafka.DefaultVersion).In(kafka.ZooKeeper), e, nil)
@@ -52,7 +52,8 @@ func TestEnsemble_ReportsMigrationProgress(t *testing.T) {
 	}
 }
 
-// A broker becomes the controller once nothing of KRaft's is left, with an epoch above theirs.
+// After the KRaft znodes are deleted, a broker becomes the controller with an epoch above the KRaft
+// controller's.
 func TestEnsemble_ReleaseRestoresZooKeeperController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := &registrytest.Ensemble{}

@@ -20,20 +20,21 @@ import (
 	"weir/provision/rollout"
 )
 
-// combinedGates guard changes of machines that run both a broker and a controller beside it.
+// combinedGates holds the health gates for machines that run both a broker and a co-located migration
+// controller.
 type combinedGates struct {
 	rolling.Roll
 	controllers rolling.Roll
 	restarts    rolling.Restarts
-	// last says that the change ends here: brokers are told then what they take while they run.
+	// last is true for the final step of a change, which also applies the brokers' dynamic settings.
 	last bool
-	// ready must hold before anything is done to a machine, done at the end; either may be nil.
+	// ready must pass before any machine is changed, and done must pass at the end. Either may be nil.
 	ready, done func(context.Context) error
-	// format makes a broker's empty directory one of KRaft; nil where brokers are ZooKeeper's.
+	// format formats a broker's empty log directory for KRaft. It is nil if the brokers are in ZooKeeper mode.
 	format func(ctx context.Context, machine string) error
 }
 
-// Guard is that of the brokers, and asks the controllers, too.
+// Guard returns the brokers' guard, extended to check the controllers as well.
 func (c combinedGates) Guard() fleet.Guard {
 	g := c.Roll.Guard()
 	g.Order, g.Mend, g.Before, g.Release, g.After, g.Admit = c.Order, c.RepairQuorum, c.CanStop, c.Release, c.CheckRejoined, c.Admit
@@ -41,8 +42,8 @@ func (c combinedGates) Guard() fleet.Guard {
 	return g
 }
 
-// quorum returns a view of the controllers: from the brokers, or from the controllers where
-// a broker may run in ZooKeeper mode.
+// quorum returns a view of the controller quorum. It queries the controllers directly if a broker may be in
+// ZooKeeper mode, and the brokers otherwise.
 func (c combinedGates) quorum(ctx context.Context) (cluster.View, error) {
 	if c.Admin.Version().Features.Has(kafka.ZooKeeperMode) {
 		return c.controllers.Admin.View(ctx)
@@ -50,7 +51,7 @@ func (c combinedGates) quorum(ctx context.Context) (cluster.View, error) {
 	return c.Admin.View(ctx)
 }
 
-// Order returns the brokers' order, with the machine last whose controller leads.
+// Order returns the restart order of the brokers, with the quorum leader's machine last.
 func (c combinedGates) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	v, err := c.Admin.View(ctx)
 	if err != nil {
@@ -64,7 +65,8 @@ func (c combinedGates) Order(ctx context.Context, pending []string) ([]rollout.T
 	return c.OrderBy(v, pending, "its controller leads", c.caughtUp(q))
 }
 
-// following says whose controllers do: while one does not, no other can be missed.
+// caughtUp returns a function that reports whether a machine's controller is caught up. While one is lagging,
+// no other can be stopped.
 func (c combinedGates) caughtUp(q cluster.View) func(machine string) bool {
 	if q.Quorum == nil {
 		return nil
@@ -75,7 +77,7 @@ func (c combinedGates) caughtUp(q cluster.View) func(machine string) bool {
 	}
 }
 
-// beside returns the broker on whose machine a controller runs.
+// colocatedBroker returns the ID of the broker that shares a machine with the given controller.
 func (c combinedGates) colocatedBroker(controller int32) int32 {
 	for machine, id := range c.controllers.Brokers {
 		if id == controller {
@@ -85,7 +87,8 @@ func (c combinedGates) colocatedBroker(controller int32) int32 {
 	return controller
 }
 
-// Mend takes the votes of lost controllers that leave, too.
+// RepairQuorum repairs the brokers' quorum, and then removes unresponsive migration controllers that are
+// leaving.
 func (c combinedGates) RepairQuorum(ctx context.Context) error {
 	if c.ready != nil {
 		if err := c.ready(ctx); err != nil {
@@ -102,7 +105,7 @@ func (c combinedGates) RepairQuorum(ctx context.Context) error {
 	return c.controllers.RemoveLost(ctx, v)
 }
 
-// Before looks whether the others' controllers are enough, too.
+// CanStop extends the brokers' check by also requiring a quorum among the other migration controllers.
 func (c combinedGates) CanStop(ctx context.Context, machine string) error {
 	if err := c.Roll.CanStop(ctx, machine); err != nil {
 		return err
@@ -116,14 +119,14 @@ func (c combinedGates) CanStop(ctx context.Context, machine string) error {
 	return block.Err()
 }
 
-// Release takes the vote of a controller that leaves, too.
+// Release extends the brokers' step by also removing a departing machine's controller from the quorum.
 func (c combinedGates) Release(ctx context.Context, machine string) error {
 	delete(c.restarts, machine)
 	if err := c.Roll.Release(ctx, machine); err != nil {
 		return err
 	}
 	if c.Declares(machine) {
-		return c.Prepare(ctx, []string{machine}) // it may be given another disk
+		return c.Prepare(ctx, []string{machine}) // the machine may restart with a different disk
 	}
 	v, err := c.quorum(ctx)
 	if err != nil {
@@ -133,13 +136,14 @@ func (c combinedGates) Release(ctx context.Context, machine string) error {
 	return c.controllers.RemoveVote(ctx, v, kafka.ControllerID(id))
 }
 
-// After is that of the broker. Controllers count by what they ask from now on.
+// CheckRejoined checks the broker. From the first call on, only new fetches from the machine's controller
+// count.
 func (c combinedGates) CheckRejoined(ctx context.Context, machine string) error {
 	c.restarts.MaxFetchAge(machine)
 	return c.Roll.CheckRejoined(ctx, machine)
 }
 
-// Admit waits until the machine's controller follows again, too.
+// Admit extends the brokers' step by also waiting until the machine's controller has caught up.
 func (c combinedGates) Admit(ctx context.Context, machine string) error {
 	if err := c.Roll.Admit(ctx, machine); err != nil || !c.Declares(machine) {
 		return err
@@ -151,7 +155,7 @@ func (c combinedGates) Admit(ctx context.Context, machine string) error {
 	return c.controllers.EnsureVoter(ctx, v, machine, c.restarts.MaxFetchAge(machine))
 }
 
-// Healthy returns nil once the brokers are healthy, all controllers vote, and done agrees.
+// Healthy returns nil once the brokers are healthy, all controllers are voters and the done check passes.
 func (c combinedGates) Healthy(ctx context.Context) error {
 	whole := c.Roll.Healthy
 	if c.last {
@@ -169,7 +173,7 @@ func (c combinedGates) Healthy(ctx context.Context) error {
 	return c.done(ctx)
 }
 
-// Prepare formats what controllers, and new brokers of KRaft, begin with.
+// Prepare formats the empty directories of the controllers and of new KRaft-mode brokers.
 func (c combinedGates) Prepare(ctx context.Context, machines []string) error {
 	if err := c.controllers.Prepare(ctx, machines); err != nil || c.format == nil {
 		return err
@@ -182,8 +186,9 @@ func (c combinedGates) Prepare(ctx context.Context, machines []string) error {
 	return nil
 }
 
-// awaiting returns the guard while brokers are told where controllers are to be. Partitions go back to their preferred
-// leaders before those start: Kafka would move them while the machines are busy with that, and writes would wait longer.
+// awaitingGuard returns the guard for the restart that gives the brokers the controllers' addresses. It
+// restores the preferred leaders before the controllers start. Otherwise Kafka would move the leaders while the
+// machines are busy starting controllers, and writes would stall for longer.
 func (m Migration) awaitingGuard() fleet.Guard {
 	g := m.Roll.Guard()
 	g.Healthy = func(ctx context.Context) error {
@@ -195,10 +200,10 @@ func (m Migration) awaitingGuard() fleet.Guard {
 	return g
 }
 
-// copied returns nil once the controllers have the metadata, and the brokers are healthy with them.
+// checkCopied returns nil once the controllers have copied the metadata and the brokers are healthy.
 func (m Migration) checkCopied(ctx context.Context) error {
 	if err := m.ensemble().checkCopied(ctx); err != nil {
-		if missing := m.allRegistered(ctx); missing != nil { // the controllers wait for all brokers
+		if missing := m.allRegistered(ctx); missing != nil { // the controllers wait for all brokers to register
 			return missing
 		}
 		return err
@@ -211,15 +216,15 @@ func (m Migration) checkCopied(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return m.Roll.CheckView(v.IgnoreStalled(stalled)) // they are restarted next
+	return m.Roll.CheckView(v.IgnoreStalled(stalled)) // stalled leaders are restarted in the next step
 }
 
-// beside returns the gates for the time in which brokers know the controllers.
+// newCombinedGates returns the gates for the phases in which the brokers are connected to the controllers.
 func (m Migration) newCombinedGates(ready, done func(context.Context) error) combinedGates {
 	return combinedGates{Roll: m.Roll, controllers: m.controllers, restarts: rolling.Restarts{}, last: done == nil, ready: ready, done: done}
 }
 
-// migrating returns the guard of the brokers' change to KRaft.
+// kraftGuard returns the guard for restarting the brokers in KRaft mode.
 func (m Migration) kraftGuard() fleet.Guard {
 	c := m.newCombinedGates(m.ensemble().checkCopied, nil)
 	c.format = m.format
@@ -230,8 +235,9 @@ func (m Migration) kraftGuard() fleet.Guard {
 	})
 }
 
-// excusing returns a guard that takes stalled brokers first, although they lack replicas, and does not wait for replicas
-// that another one keeps out of sync. of has the guard for a roll that ignores these.
+// toleratingStalled returns a guard that restarts stalled leaders first, even though their partitions are
+// under-replicated, and does not wait for replicas that a stalled leader keeps out of the ISR. guardFor builds
+// the underlying guard for a Roll that ignores those replicas.
 func toleratingStalled(r rolling.Roll, guardFor func(rolling.Roll) fleet.Guard) fleet.Guard {
 	g := guardFor(r)
 	g.Order = func(ctx context.Context, pending []string) ([]rollout.Turn, error) {
@@ -256,7 +262,7 @@ func toleratingStalled(r rolling.Roll, guardFor func(rolling.Roll) fleet.Guard) 
 	return g
 }
 
-// format makes the empty directory of a new broker one of the cluster.
+// format formats a new broker's empty log directory with the cluster's ID.
 func (m Migration) format(ctx context.Context, name string) error {
 	disk := m.Roll.Disks[name]
 	for _, b := range m.Spec.Brokers {
@@ -276,7 +282,7 @@ func (m Migration) format(ctx context.Context, name string) error {
 	return nil
 }
 
-// allInKRaft fails while some broker does not have its metadata from the controllers.
+// allInKRaft returns an error unless every broker gets its metadata from the KRaft controllers.
 func (m Migration) allInKRaft(ctx context.Context) error {
 	for i, address := range m.Spec.Bootstrap() {
 		_, err := m.Roll.Admin.Access().DescribeQuorum(ctx, address)
@@ -292,14 +298,14 @@ func (m Migration) allInKRaft(ctx context.Context) error {
 	return nil
 }
 
-// answered says that a broker was there, although it has not said what it was asked: one that
-// does not know the request hangs up.
+// brokerReached reports whether err shows that the broker is up even though the request failed. A broker closes
+// the connection on a request that it does not support.
 func brokerReached(err error) bool {
 	var code sarama.KError
 	return errors.As(err, &code) || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
 }
 
-// awayError says that a broker is missing where all are needed.
+// brokerDownError is returned when a broker is unreachable in a step that requires all brokers.
 type brokerDownError struct {
 	broker kafka.Broker
 	err    error
@@ -311,15 +317,14 @@ func (e *brokerDownError) Error() string {
 
 func (e *brokerDownError) Unwrap() error { return e.err }
 
-// doubling returns the guard while brokers become controllers: each becomes a voter after its restart, as a node does
-// that lost its disk.
+// combinedModeGuard returns the guard for restarting the brokers in combined mode. Each becomes a voter after
+// its restart, in the same way as a node whose disk was replaced.
 //
-// It begins once all brokers have their metadata from the controllers. One that has it
-// from ZooKeeper would be lost as soon as a broker leads the controllers: Kafka itself does not
-// refuse that (KAFKA-20960).
+// It waits until all brokers are in KRaft mode. A broker still in ZooKeeper mode would be stranded as soon as a
+// combined-mode broker became the quorum leader, and Kafka does not guard against that (KAFKA-20960).
 func (m Migration) combinedModeGuard(all machineStatuses) fleet.Guard {
 	ready := m.allInKRaft
-	if all.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }) { // a broker that is down may be the next
+	if all.any(func(p machineStatus) bool { return p.phase() > kafka.Migrated }) { // finalization has started, and a stopped broker may be the next to restart
 		ready = nil
 	}
 	g := m.newCombinedGates(ready, nil).Guard()
@@ -328,7 +333,7 @@ func (m Migration) combinedModeGuard(all machineStatuses) fleet.Guard {
 	return g
 }
 
-// doubled returns nil once all brokers vote, beside the dedicated controllers.
+// checkAllVoters returns nil once all brokers are voters alongside the migration controllers.
 func (m Migration) checkAllVoters(ctx context.Context) error {
 	v, err := m.Roll.Admin.View(ctx)
 	if err != nil {
@@ -340,7 +345,7 @@ func (m Migration) checkAllVoters(ctx context.Context) error {
 	return m.Roll.EnsureVoters(ctx, v)
 }
 
-// unreached reports whether nothing failed but connections to machines.
+// onlyUnreachable reports whether err consists only of failures to connect to machines.
 func onlyUnreachable(err error) bool {
 	all, joined := err.(interface{ Unwrap() []error })
 	return joined && !slices.ContainsFunc(all.Unwrap(), func(err error) bool {
@@ -349,8 +354,9 @@ func onlyUnreachable(err error) bool {
 	})
 }
 
-// Agreed fails where the migration is to be finished without a confirmation, as that cannot be undone,
-// and where another version is to run before it is finished. It is judged by the machines that answer.
+// CheckConfirmed returns an error if the run would finalize the migration without confirmation, because that
+// cannot be undone. It also rejects upgrading to a version without ZooKeeper support before the migration is
+// finalized. It ignores unreachable machines.
 func (m Migration) CheckConfirmed(ctx context.Context) error {
 	if m.Spec.Phase() != kafka.InKRaft {
 		return nil

@@ -1,4 +1,5 @@
-// Package migration moves a cluster from ZooKeeper to KRaft, and back while that is possible.
+// Package migration migrates a cluster from ZooKeeper to KRaft, and rolls the migration back until it is
+// finalized.
 package migration
 
 import (
@@ -17,24 +18,25 @@ import (
 	"weir/provision/rollout"
 )
 
-// Migration moves a cluster from ZooKeeper to KRaft, phase by phase, and rolls that back while it is
-// possible. Each run asks the machines and the cluster for the phase: it resumes one that was cut off.
+// Migration migrates a cluster from ZooKeeper to KRaft phase by phase, or rolls the migration back. Every run
+// determines the current phase from the machines and the cluster, so an interrupted migration resumes where it
+// stopped.
 type Migration struct {
-	// Spec is the declared one.
+	// Spec is the desired spec.
 	Spec kafka.Spec
-	// Roll are the gates of the brokers, by an Admin of ZooKeeper's mode up to Migrated.
+	// Roll holds the brokers' health gates. Up to the Migrated phase, its Admin is in ZooKeeper mode.
 	Roll rolling.Roll
-	// Finish confirms the steps that cannot be undone.
+	// Finish confirms the irreversible steps.
 	Finish bool
-	// Tell, when set, is called for each action that is not in a machine's plan.
+	// Tell, if set, is called for each action that is not part of a machine's plan.
 	Tell func(machine.Event)
 
-	// controllers are the gates of those beside the brokers.
+	// controllers holds the health gates of the migration controllers.
 	controllers rolling.Roll
 }
 
-// NewMigration returns the migration of a cluster, whose brokers have these gates, to the declared
-// phase. The spec must be valid.
+// NewMigration returns a migration to the phase that s declares, using r as the brokers' health gates. The spec
+// must be valid.
 func NewMigration(s kafka.Spec, r rolling.Roll) Migration {
 	m := Migration{Spec: s.WithDefaults(), Roll: r}
 	m.controllers = rolling.OfControllers(m.Spec, r)
@@ -46,12 +48,12 @@ func NewMigration(s kafka.Spec, r rolling.Roll) Migration {
 	return m
 }
 
-// ensemble returns the ensemble that keeps the metadata, or did.
+// ensemble returns the ZooKeeper ensemble that stores, or used to store, the metadata.
 func (m Migration) ensemble() ensemble {
 	return ensemble{registry.Registry{ZooKeeper: m.Spec.ZooKeeper, Chroot: m.Spec.Chroot, Dialer: m.Roll.Admin.Access().Dialer}}
 }
 
-// What a person reads of the steps.
+// Step descriptions shown to the user.
 const (
 	textAwait    = "restart the brokers one by one, so that they know where controllers are to be"
 	textCopy     = "start a controller beside each broker: they copy the metadata, and take over; a broker is restarted only where they wait for it in vain"
@@ -64,11 +66,11 @@ const (
 	textKRaft    = "take off the controllers beside the brokers: each loses its vote before they stop"
 )
 
-// ErrNotAgreed says that a step cannot be undone, and was not confirmed.
+// ErrNotConfirmed is returned when an irreversible step has not been confirmed.
 var ErrNotConfirmed = errors.New("from here there is no way back to ZooKeeper, and nobody agreed to that: ops up asks, and ops up --yes-finish does not")
 
-// Steps returns the steps that are left. There are none where the cluster is in the declared phase
-// and nothing is left of others.
+// Steps returns the remaining steps. It returns nil if the cluster is in the declared phase and has no
+// leftovers from other phases.
 func (m Migration) Steps(ctx context.Context) ([]fleet.Step, error) {
 	if !m.Spec.CanMigrate() {
 		return nil, nil
@@ -99,36 +101,37 @@ func (m Migration) stepsFrom(ctx context.Context, all machineStatuses) ([]fleet.
 	return m.finalizeSteps(all)
 }
 
-// Order returns the brokers' order. Where controllers beside them lead, the machine with
-// the leader of these is the last: brokers name any of themselves as the controller then.
+// Order returns the restart order of the brokers. If the migration controllers are active, the quorum leader's
+// machine goes last. That requires querying the controllers, because the brokers report an arbitrary broker as
+// the controller.
 func (m Migration) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	if m.Spec.Phase() == kafka.Migrated {
 		if turns, err := m.newCombinedGates(nil, nil).Order(ctx, pending); err == nil {
 			return turns, nil
 		}
 	}
-	return m.Roll.Order(ctx, pending) // no controller beside them runs
+	return m.Roll.Order(ctx, pending) // no migration controller is running
 }
 
-// sight has the facts from which the next steps follow.
+// observation holds the observed state that determines the next steps.
 type observation struct {
 	machineStatuses
-	// leads says that one of the controllers beside the brokers leads the others, and
-	// inKRaft that some broker has its metadata from them.
+	// hasLeader is true if the migration controllers have a leader. inKRaft is true if any broker gets its
+	// metadata from them.
 	hasLeader, inKRaft bool
-	// lacks is the reason for which they do not have the cluster's metadata; nil where they do.
+	// copyErr explains why the controllers do not have the cluster's metadata yet. It is nil if they do.
 	copyErr error
 }
 
-// MayBegin fails where there is no cluster that could be migrated, where a migration is to be
-// finished before all brokers have gone over, and where it is to be taken back too late.
+// MayBegin returns an error if there is no cluster to migrate, if the migration would be finalized before all
+// brokers are in KRaft mode, or if it is too late to roll back.
 func (m Migration) MayBegin(ctx context.Context, starts []rollout.Start) error {
 	if m.Spec.Phase() == kafka.InZooKeeper && !m.Spec.CanMigrate() {
 		return nil
 	}
 	m.Roll.Brokers = maps.Clone(m.Roll.Brokers)
 	for _, s := range starts {
-		if s.New { // there is nobody to ask yet
+		if s.New { // a new machine has nothing to inspect yet
 			delete(m.Roll.Brokers, s.Machine)
 		}
 	}
@@ -151,8 +154,8 @@ func (m Migration) MayBegin(ctx context.Context, starts []rollout.Start) error {
 	return nil
 }
 
-// mayFinish fails where the controllers still write to ZooKeeper, and some broker needs that,
-// or could not become a controller.
+// mayFinish returns an error if the controllers are still in dual-write mode and a broker still depends on
+// ZooKeeper or could not become a controller.
 func (m Migration) mayFinish(ctx context.Context, all machineStatuses) error {
 	var err error
 	switch {
@@ -172,7 +175,7 @@ func (m Migration) mayFinish(ctx context.Context, all machineStatuses) error {
 	return m.Roll.CheckReach(ctx, m.Spec.ControllerAddresses(), controllerPortsPurpose)
 }
 
-// MayBeNew fails where the cluster is to come from ZooKeeper: a new one cannot.
+// MayBeNew returns an error if the spec declares a migration, which is impossible for a new cluster.
 func (m Migration) MayBeNew() error {
 	if m.Spec.Phase() == kafka.Migrated {
 		return errNothingToMigrate
@@ -182,7 +185,7 @@ func (m Migration) MayBeNew() error {
 
 const controllerPortsPurpose = "where controllers are to listen"
 
-// states returns the state of each machine in its phase.
+// states returns the desired state of each machine, in the phase that the phase function selects for it.
 func (m Migration) states(phase func(machineStatus) kafka.Phase, all machineStatuses) map[string]machine.State {
 	states := map[string]machine.State{}
 	for _, b := range m.Spec.Brokers {
@@ -195,9 +198,8 @@ func fixedPhase(p kafka.Phase) func(machineStatus) kafka.Phase {
 	return func(machineStatus) kafka.Phase { return p }
 }
 
-// alongside returns the machine's own phase, but at least the one with a controller beside
-// the broker; awaiting at least the one in which the broker knows the controllers'
-// addresses.
+// atLeastCopying returns the machine's current phase, or Copying if that is later, so that the machine runs a
+// controller.
 func atLeastCopying(p machineStatus) kafka.Phase { return max(p.phase(), kafka.Copying) }
 
 func atLeastAwaiting(p machineStatus) kafka.Phase { return max(p.phase(), kafka.Awaiting) }
@@ -212,7 +214,7 @@ func (m Migration) forwardSteps(obs observation) ([]fleet.Step, error) {
 		return nil, fmt.Errorf("brokers have their metadata from the controllers already, and ZooKeeper does not tell that it was copied: %w", obs.copyErr)
 	}
 	last := fleet.Step{Text: textMigrated, Guard: m.kraftGuard()}
-	// A run may have been cut off before it had started all controllers.
+	// A previous run may have been interrupted before it started all controllers.
 	missing := obs.any(func(p machineStatus) bool { return p.installed && p.phase() < kafka.Copying })
 	if obs.copyErr == nil && obs.hasLeader && !missing {
 		return []fleet.Step{last}, nil
@@ -247,8 +249,8 @@ func (m Migration) rollbackSteps(obs observation) ([]fleet.Step, error) {
 	return append(steps, fleet.Step{Text: textRelease, Do: m.release}, last), nil
 }
 
-// inKRaft says that some broker has its metadata from the controllers: by its file, or, where
-// that was written and the broker not restarted, by what it answers.
+// inKRaft reports whether any broker gets its metadata from the controllers. It checks the brokers' files, and
+// then the brokers themselves in case a file was rewritten without a restart.
 func (m Migration) inKRaft(ctx context.Context, all machineStatuses) bool {
 	if all.any(func(p machineStatus) bool { return p.phase() == kafka.Migrated }) {
 		return true
@@ -261,7 +263,7 @@ func (m Migration) inKRaft(ctx context.Context, all machineStatuses) bool {
 	return false
 }
 
-// allRegistered fails until ZooKeeper knows all brokers again.
+// allRegistered returns an error unless all brokers are registered in ZooKeeper.
 func (m Migration) allRegistered(ctx context.Context) error {
 	known, err := m.ensemble().registered(ctx)
 	if err != nil {

@@ -21,7 +21,8 @@ import (
 	"weir/provision/rollout"
 )
 
-// wayTo is the way of the article's cluster to a phase that can be declared.
+// migrationTo returns a Migration of the article's cluster to phase p, which must be a phase that users can
+// declare.
 func migrationTo(t *testing.T, p kafka.Phase) Migration {
 	t.Helper()
 	s := kafkatest.InPhase(t, p)
@@ -36,12 +37,12 @@ func migrationTo(t *testing.T, p kafka.Phase) Migration {
 	return NewMigration(s, rolling.Roll{Admin: admin, Brokers: brokers})
 }
 
-// Controllers that no majority needs start after the first leader.
+// Controllers that are not needed for a majority start after the first leader is elected.
 func TestStartGates_Needed(t *testing.T) {
 	for _, c := range []struct{ all, away, first int }{
 		{1, 1, 1}, {2, 2, 2}, {3, 3, 2}, {5, 5, 3},
 		{3, 2, 1}, {5, 3, 1},
-		{3, 1, 1}, {5, 2, 2}, // enough run, and none leads: all may be needed
+		{3, 1, 1}, {5, 2, 2}, // a majority is running without a leader, so start all the others
 	} {
 		b := startGates{combinedGates: combinedGates{controllers: rolling.Roll{Brokers: map[string]int32{}}}}
 		for i := range c.all {
@@ -53,7 +54,7 @@ func TestStartGates_Needed(t *testing.T) {
 	}
 }
 
-// The others start, too, where the first do not elect a leader.
+// The remaining controllers start anyway if the first group elects no leader in time.
 func TestStartGates_WaitForFirstElectionTimesOut(t *testing.T) {
 	b := migrationTo(t, kafka.Migrated).newStartGates(nil)
 	closed, err := cluster.NewAdmin([]string{"127.0.0.1:1"}, kafka.Assume("3.9.2").In(kafka.KRaft), nil, nil)
@@ -134,7 +135,7 @@ func TestSteps_ResumeFromCurrentPhase(t *testing.T) {
 	}
 }
 
-// Brokers on the way have no common listener with TLS.
+// During a migration, the brokers have no TLS listener in common.
 func TestFinalize_RejectsTLSDuringMigration(t *testing.T) {
 	m := migrationTo(t, kafka.InKRaft)
 	m.Spec.TLS = &kafka.TLS{}
@@ -146,7 +147,7 @@ func TestFinalize_RejectsTLSDuringMigration(t *testing.T) {
 	}
 }
 
-// A machine that has no broker yet would get one that nobody can lead to KRaft any more.
+// A machine that has no broker yet would get one that can no longer be migrated to KRaft.
 func TestFinalize_RequiresAllBrokersInstalled(t *testing.T) {
 	m := migrationTo(t, kafka.InKRaft)
 	migrated := machineStatus{installed: true, controller: true, writes: true, holds: true, roles: "broker"}
@@ -166,8 +167,8 @@ func TestFinalize_RequiresAllBrokersInstalled(t *testing.T) {
 	}
 }
 
-// The cluster has gone over, and what is missing is a broker: to put the section zookeeper back
-// would not help.
+// The cluster is already in KRaft mode and only a broker is down, so the error must not suggest restoring the
+// zookeeper section.
 func TestFinalize_FailsWhileBrokerIsDown(t *testing.T) {
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

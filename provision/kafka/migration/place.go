@@ -14,21 +14,21 @@ import (
 	"weir/provision/remote"
 )
 
-// place describes the phase of one machine, as its files show it.
+// machineStatus is the migration state of one machine, as read from its files.
 type machineStatus struct {
 	machine string
-	// roles are process.roles of the broker, copying its setting for a migration.
+	// roles and copying are the broker's process.roles and zookeeper.metadata.migration.enable values.
 	roles, copying string
-	// installed says that there is a broker, controller that there is one beside it, and
-	// writes that this one writes to ZooKeeper.
+	// installed is true if the machine has a broker, controller if it has a migration controller, and writes if
+	// that controller writes to ZooKeeper.
 	installed, controller, writes bool
-	// holds says that a controller runs, or has metadata, stale that the broker has a copy
-	// of it that is of no use to a broker of ZooKeeper, and pending that it runs by files
-	// from before a change.
+	// holds is true if a controller is running or has metadata on disk. stale is true if the broker has a copy
+	// of the KRaft metadata log, which is useless in ZooKeeper mode. pending is true if the broker has not been
+	// restarted since its files changed.
 	holds, stale, pending bool
 }
 
-// phase returns the phase that the machine's files belong to.
+// phase returns the phase that the machine's files correspond to.
 func (p machineStatus) phase() kafka.Phase {
 	switch {
 	case p.roles == "" && p.copying == "true" && p.controller:
@@ -47,10 +47,11 @@ func (p machineStatus) phase() kafka.Phase {
 	return kafka.InKRaft
 }
 
-// mayReturn says that the machine can still go back to ZooKeeper.
+// canRollBack reports whether the machine can still be rolled back to ZooKeeper.
 func (p machineStatus) canRollBack() bool { return p.writes && p.phase() <= kafka.Migrated }
 
-// placeScript prints a word for each thing that is so, and what it is.
+// statusScript prints one keyword per line for each condition that holds, followed by a tab and a value if
+// there is one.
 const statusScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 value() { sed -n "s/^$1=//p" "$2" 2>/dev/null | head -n 1; }
 broker=%s controller=%s holds=%s
@@ -67,8 +68,7 @@ for d in "$@"; do
 done
 `
 
-// placeBytes limits the script's output, in bytes: a machine with a dozen disks prints
-// less.
+// maxStatusBytes limits the script's output. It is ample even for a machine with a dozen disks.
 const maxStatusBytes = 4 << 10
 
 func (m Migration) status(ctx context.Context, name string) (machineStatus, error) {
@@ -104,7 +104,7 @@ func (m Migration) status(ctx context.Context, name string) (machineStatus, erro
 	return p, nil
 }
 
-// places has the places of all declared machines, by name.
+// machineStatuses holds the status of each declared machine, by name.
 type machineStatuses map[string]machineStatus
 
 func (m Migration) statuses(ctx context.Context) (machineStatuses, error) {
@@ -124,8 +124,8 @@ func (m Migration) statuses(ctx context.Context) (machineStatuses, error) {
 	return found, errors.Join(errs...)
 }
 
-// Phases says how far each declared machine is that answers, by its files. It needs no more than
-// the spec, the ids of the brokers and their disks.
+// Phases returns the migration phase of each reachable declared machine, based on its files. It requires only
+// the spec, the broker IDs and their disks.
 func (m Migration) Phases(ctx context.Context) (map[string]kafka.Phase, error) {
 	all, err := m.statuses(ctx)
 	phases := map[string]kafka.Phase{}
@@ -135,14 +135,14 @@ func (m Migration) Phases(ctx context.Context) (map[string]kafka.Phase, error) {
 	return phases, err
 }
 
-// settled says that nothing of a migration is on any machine.
+// settled reports whether no machine has any trace of a migration.
 func (ps machineStatuses) settled() bool {
 	return !ps.any(func(p machineStatus) bool {
 		return p.phase() != kafka.InZooKeeper || p.controller || p.holds || p.stale
 	})
 }
 
-// any says that the condition holds for one of them at least.
+// any reports whether condition holds for at least one machine.
 func (ps machineStatuses) any(condition func(machineStatus) bool) bool {
 	for _, p := range ps {
 		if condition(p) {

@@ -18,12 +18,13 @@ import (
 	"weir/provision/timeout"
 )
 
-// stopScript ends a machine's controller. It is not to come back with the machine.
+// stopScript stops a machine's controller and disables it, so that it does not start after a reboot.
 const stopScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 systemctl disable --now ` + kafka.ControllerUnit + ` 2>&1 || [ ! -e ` + machine.UnitDir + `/` + kafka.ControllerUnit + ` ]
 `
 
-// clearScript removes what a controller kept, and the file that says that it kept some.
+// clearScript deletes a controller's data, and then the properties file that marks the machine as having a
+// controller.
 const clearScript = `set -eu
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 if systemctl is-active --quiet ` + kafka.ControllerUnit + `; then echo "the controller runs" >&2; exit 1; fi
@@ -31,15 +32,15 @@ if systemctl is-active --quiet ` + kafka.ControllerUnit + `; then echo "the cont
 rm -f -- %s
 `
 
-// forgetScript removes a broker's copy of the controllers' metadata, unless it is in use.
+// forgetScript deletes a broker's copy of the KRaft metadata log, unless the broker is configured to use it.
 const forgetScript = `set -eu
 export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 if grep -qE '^(process\.roles|zookeeper\.metadata\.migration\.enable)=' %s; then exit 0; fi
 for d in %s; do rm -rf -- "$d/__cluster_metadata-0"; done
 `
 
-// release gives the cluster back to ZooKeeper's brokers. The controllers end together:
-// while none leads, no partition is given another leader.
+// release hands the cluster back to the ZooKeeper-mode brokers. It stops all controllers in parallel to keep
+// the gap short, because no partition leader can be elected without an active controller.
 func (m Migration) release(ctx context.Context) error {
 	if err := m.stop(ctx); err != nil {
 		return err
@@ -54,7 +55,7 @@ func (m Migration) release(ctx context.Context) error {
 	return m.onAll(ctx, "remove the controller's metadata", m.clearScriptFor)
 }
 
-// stop ends the controllers beside the brokers, all at once.
+// stop stops all migration controllers in parallel.
 func (m Migration) stop(ctx context.Context) error {
 	if err := m.onAll(ctx, "stop the controller", func(string) string { return stopScript }); err != nil {
 		return err
@@ -65,7 +66,8 @@ func (m Migration) stop(ctx context.Context) error {
 	return nil
 }
 
-// part leaves the metadata to the brokers: the controllers beside them lose their votes, and end.
+// retireControllers removes the migration controllers from the quorum and stops them, leaving the combined-mode
+// brokers as the only voters.
 func (m Migration) retireControllers(ctx context.Context) error {
 	if err := rollout.Wait(ctx, timeout.Of(ctx, rollout.DefaultTimeout), m.transferVotes, nil); err != nil {
 		return err
@@ -76,8 +78,8 @@ func (m Migration) retireControllers(ctx context.Context) error {
 	return m.onAll(ctx, "remove the controller's metadata", m.clearScriptFor)
 }
 
-// takeVotes holds once all brokers vote and follow, and no controller beside them votes. The one that
-// leads is the last.
+// transferVotes returns nil once all brokers are caught-up voters and no migration controller is a voter. It
+// removes the quorum leader last.
 func (m Migration) transferVotes(ctx context.Context) error {
 	v, err := m.Roll.Admin.View(ctx)
 	if err != nil {
@@ -102,14 +104,16 @@ func (m Migration) transferVotes(ctx context.Context) error {
 	}
 }
 
-// agreeing is the number of times in a row that all brokers must name the same controller: a broker that still takes one of KRaft for it names any broker.
+// agreementRounds is how many consecutive times all brokers must report the same controller. A broker that
+// still believes in a KRaft controller reports a random broker instead.
 const (
 	agreementRounds   = 3
 	agreementInterval = time.Second
 )
 
-// known fails until all brokers know who is the controller: one that is stopped before
-// waits for minutes for leave to stop, and then stops without it.
+// brokersAgreeOn returns a check that fails until all brokers report the given controller. A broker that is
+// stopped earlier waits minutes for its controlled shutdown to be approved, and then shuts down without
+// approval.
 func (m Migration) brokersAgreeOn(controller int32) func(context.Context) error {
 	return func(ctx context.Context) error {
 		for range agreementRounds {
@@ -137,8 +141,8 @@ func (m Migration) clearScriptFor(string) string {
 	return fmt.Sprintf(clearScript, remote.QuoteAll(l.DataDir, l.LogDir, l.TempDir), remote.Quote(m.Spec.ControllerFile()))
 }
 
-// Tidy removes what is left of the controllers that were taken off the brokers' machines at
-// the end of a migration; elsewhere it does nothing.
+// Tidy deletes the data left by the migration controllers after a migration is finalized. In any other phase it
+// does nothing.
 func (m Migration) Tidy(ctx context.Context) error {
 	if m.Spec.Phase() != kafka.InKRaft || !m.Spec.CanMigrate() {
 		return nil
@@ -158,7 +162,7 @@ func (m Migration) Tidy(ctx context.Context) error {
 	return nil
 }
 
-// forget removes the brokers' copies of metadata that no longer has a leader.
+// forget deletes the brokers' copies of the abandoned KRaft metadata log.
 func (m Migration) forget(ctx context.Context) error {
 	return m.onAll(ctx, "remove the copy of the controllers' metadata", func(name string) string {
 		d := m.Roll.Disks[name]
@@ -171,7 +175,7 @@ func (m Migration) run(ctx context.Context, name, step, text string) error {
 	return err
 }
 
-// onAll runs a script on all machines at once.
+// onAll runs a script on all machines in parallel.
 func (m Migration) onAll(ctx context.Context, step string, text func(machine string) string) error {
 	names := slices.Sorted(maps.Keys(m.Roll.Brokers))
 	errs := make([]error, len(names))
@@ -189,8 +193,8 @@ func (m Migration) emit(name string, s machine.Step) {
 	}
 }
 
-// origin returns the id of the cluster that new controllers are to copy, after it has
-// removed the remains of earlier ones: see [ensemble.release].
+// prepareClusterID deletes the leftovers of earlier controllers (see [ensemble.release]) and returns the ID of
+// the cluster that the new controllers will migrate.
 func (m Migration) prepareClusterID(ctx context.Context) (string, error) {
 	all, err := m.statuses(ctx)
 	if err != nil {
@@ -209,21 +213,19 @@ func (m Migration) prepareClusterID(ctx context.Context) (string, error) {
 }
 
 const (
-	// registers limits the time in which brokers register with the new controllers: each tries
-	// again within 10 s.
+	// registerTimeout is how long the brokers have to register with the new controllers. Each retries within 10
+	// s.
 	registerTimeout = time.Minute
-	// registersAgain is the same for a broker that has just restarted.
+	// reregisterTimeout replaces registerTimeout after a broker has been restarted.
 	reregisterTimeout = 10 * time.Second
 )
 
-// takeOver is [Migration.copied], and restarts the brokers one by one where the controllers
-// wait for one in vain.
+// awaitTakeover returns a check like [Migration.checkCopied] that also restarts the brokers one at a time if
+// the controllers keep waiting for one to register.
 //
-// A broker drops the records that it has copied from a controller that led without a
-// majority. If these held the controllers' addresses, it does not read them again until it
-// restarts, and registers with no controller
-// (KRaftControlRecordStateMachine.truncateNewEntries, of 4.4 too). No request tells which
-// broker it is.
+// A broker truncates the records that it fetched from a leader that never had a majority. If those records held
+// the controllers' addresses, the broker does not read them again until it restarts, and so never registers
+// (KRaftControlRecordStateMachine.truncateNewEntries, still in 4.4). No API reveals which broker is affected.
 func (m Migration) awaitTakeover() func(context.Context) error {
 	left, wait, since := slices.Sorted(maps.Keys(m.Roll.Brokers)), registerTimeout, time.Time{}
 	return func(ctx context.Context) error {
@@ -247,7 +249,7 @@ func (m Migration) awaitTakeover() func(context.Context) error {
 	}
 }
 
-// restart restarts a broker between its gates.
+// restart restarts a broker, waiting for its health gates before and after.
 func (m Migration) restart(ctx context.Context, name string) error {
 	gate := func(holds func(context.Context, string) error) error {
 		return rollout.Wait(ctx, rollout.DefaultTimeout, func(ctx context.Context) error { return holds(ctx, name) }, nil)
@@ -260,7 +262,7 @@ func (m Migration) restart(ctx context.Context, name string) error {
 	}
 	m.emit(name, machine.Step{Phase: machine.Switch, Action: machine.Restart, Kind: "service", Target: kafka.Unit, Detail: "the controllers wait for a broker that does not find them"})
 	return gate(func(ctx context.Context, name string) error {
-		if m.checkCopied(ctx) == nil { // its leaders may have forgotten to take it in sync: see [cluster.Admin.StalledLeaders]
+		if m.checkCopied(ctx) == nil { // the ISR check could hang on a stalled leader; see [cluster.Admin.StalledLeaders]
 			return nil
 		}
 		return m.Roll.Guard().IsBack(ctx, name)

@@ -13,41 +13,42 @@ import (
 	"weir/provision/timeout"
 )
 
-// Before the admin protocol, a topic is deleted by a mark in the ensemble. The
-// controller heeds it only where delete.topic.enable is true. Else the mark stays, and
-// the first controller that may delete takes the topic away with all that it holds by
-// then (Kafka 0.8.2.1, TopicDeletionManager and KafkaController.initializeTopicDeletion).
+// Before the admin protocol, a topic is deleted by creating a marker znode. The controller acts on it only if
+// delete.topic.enable is true. Otherwise the marker remains, and the first controller that has deletion enabled
+// deletes the topic with everything written since (Kafka 0.8.2.1, TopicDeletionManager and
+// KafkaController.initializeTopicDeletion).
 
 const (
-	// removalTimeout bounds the wait for a topic that is being deleted: the controller
-	// asks every broker to remove its files.
+	// removalTimeout is how long to wait for a topic deletion, for which every broker must delete its files.
 	removalTimeout = 2 * time.Minute
-	// unheeded is the age of a mark beside a sound topic after which the controller evidently
-	// ignores it: one that does takes the leaders away at once.
+	// markIgnoredAfter is how long a healthy topic can stay marked before the controller is assumed to ignore
+	// the marker. A controller that honors it takes the partitions offline immediately.
 	markIgnoredAfter = 10 * time.Second
 )
 
-// KeptError says that a topic is still there with its messages, as the brokers delete none.
+// KeptError is returned when a topic and its messages still exist because topic deletion is disabled on the
+// brokers.
 type KeptError struct{ Topic string }
 
 func (e *KeptError) Error() string {
 	return fmt.Sprintf("topic %s is still there with its messages: these brokers delete topics only where delete.topic.enable is true, which it is not before Kafka 1.0 unless it is set; write delete.topic.enable: true under kafka.config in the stack file, and run ops up again", e.Topic)
 }
 
-// mark returns the path of the znode that asks for the deletion of a topic.
+// mark returns the path of the znode that marks a topic for deletion.
 func (r Registry) mark(name string) string { return r.Path("admin", "delete_topics", name) }
 
 // removal is the state of a topic's deletion.
 type removal struct {
-	// topic is the transaction that made the topic, 0 where there is none: one that is
-	// made anew under the same name has another.
+	// topic is the zxid that created the topic, or 0 if it does not exist. A recreated topic has a different
+	// zxid.
 	topic  int64
 	marked bool
-	// held is the reason for which the controller may not have begun, or not have finished.
+	// held explains why the controller may not have started or finished the deletion.
 	held error
 }
 
-// removal looks at the mark first: what goes after it was read is seen as going.
+// removal reads the state of a topic's deletion. It reads the marker first, so that a deletion that completes
+// between the reads appears to be in progress.
 func (r Registry) removal(ctx context.Context, name string) (state removal, err error) {
 	err = r.WithSession(ctx, func(conn *zk.Conn) error {
 		state = removal{}
@@ -65,8 +66,8 @@ func (r Registry) removal(ctx context.Context, name string) (state removal, err 
 	return state, err
 }
 
-// held says what keeps a controller from deleting a topic, or that it has begun:
-// replicas that are away, moved or given other leaders, and no controller.
+// held returns a reason why the deletion may be blocked or in progress: unavailable replicas, a reassignment or
+// leader election, or a missing controller.
 func (r Registry) held(conn *zk.Conn, name string) (held, err error) {
 	var v cluster.View
 	if err := r.partitions(conn, name, &v); err != nil {
@@ -86,8 +87,7 @@ func (r Registry) held(conn *zk.Conn, name string) (held, err error) {
 	return nil, nil
 }
 
-// DeletionMark returns the path in ZooKeeper of a deletion that was asked for and that the brokers
-// may not have carried out; "" where there is none.
+// DeletionMark returns the ZooKeeper path of the topic's pending deletion marker, or "" if there is none.
 func (r Registry) DeletionMark(ctx context.Context, name string) (string, error) {
 	state, err := r.removal(ctx, name)
 	if err != nil || !state.marked {
@@ -96,8 +96,8 @@ func (r Registry) DeletionMark(ctx context.Context, name string) (string, error)
 	return r.mark(name), nil
 }
 
-// Delete removes a topic and waits until it is gone. Where the brokers delete none, the
-// error is a *KeptError, and the mark for deletion is removed.
+// Delete deletes a topic and waits until it is gone. If topic deletion is disabled on the brokers, it removes
+// the deletion marker and returns a *KeptError.
 func (r Registry) Delete(ctx context.Context, name string) error {
 	was, err := r.removal(ctx, name)
 	if err != nil || was.topic == 0 {
@@ -123,11 +123,11 @@ func (r Registry) Delete(ctx context.Context, name string) error {
 	return err
 }
 
-// unmarked waits until a topic has no deletion mark: the controller removes it last of
-// all. One that it evidently does not heed is taken away, so that it does not delete
-// what is written to the topic from now on.
+// waitUnmarked waits until a topic has no deletion marker, which the controller removes as its last step. If
+// the controller evidently ignores the marker, waitUnmarked removes it, so that data written from now on is not
+// deleted later.
 func (r Registry) waitUnmarked(ctx context.Context, name string) error {
-	var since time.Time // when nothing kept the controller from it first
+	var since time.Time // when the deletion was first seen to be unblocked
 	return rollout.Wait(ctx, timeout.Of(ctx, removalTimeout), func(ctx context.Context) error {
 		state, err := r.removal(ctx, name)
 		switch {
@@ -149,7 +149,7 @@ func (r Registry) unmark(ctx context.Context, name string) error {
 	err := r.WithSession(ctx, func(conn *zk.Conn) error {
 		return conn.Delete(r.mark(name), -1)
 	})
-	if errors.Is(err, zk.ErrNoNode) { // the controller was there first
+	if errors.Is(err, zk.ErrNoNode) { // the controller removed it first
 		return nil
 	}
 	return err

@@ -19,7 +19,7 @@ const (
 	markNode  = "/admin/delete_topics/clicks"
 )
 
-// withClicks is an ensemble of one broker with the topic clicks.
+// withClicks returns an ensemble for a single-broker cluster with the topic clicks.
 func withClicks() *registrytest.Ensemble {
 	e := &registrytest.Ensemble{}
 	e.Put("/controller", `{"brokerid":0}`)
@@ -28,8 +28,8 @@ func withClicks() *registrytest.Ensemble {
 	return e
 }
 
-// deletes has a controller delete marked topics, as with delete.topic.enable=true: the
-// leader goes, the files, the topic, the mark.
+// simulateDeletion simulates a controller with delete.topic.enable=true. It removes the leader, the partition
+// state, the topic and finally the marker.
 func simulateDeletion(e *registrytest.Ensemble) {
 	e.Created = func(path string) {
 		if path != markNode {
@@ -76,7 +76,7 @@ func TestDelete_FailsWhenDeletionIsDisabled(t *testing.T) {
 
 func TestCreate_ClearsStaleDeletionMarker(t *testing.T) {
 	for name, c := range map[string]struct {
-		exists           bool // the topic, which the tool finds
+		exists           bool // whether the topic exists
 		simulateDeletion bool
 	}{
 		"brokers that delete none": {exists: true},
@@ -122,8 +122,8 @@ func TestDeletionMark(t *testing.T) {
 	})
 }
 
-// A mark that a controller has begun to heed is its own: without it, a controller that
-// takes over would keep a topic of which half is gone.
+// Once the controller has started a deletion, the marker must stay. Without it, the next controller would keep
+// a half-deleted topic.
 func TestDelete_KeepsMarkerWhileBrokerIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := withClicks()
@@ -135,8 +135,8 @@ func TestDelete_KeepsMarkerWhileBrokerIsDown(t *testing.T) {
 	})
 }
 
-// kafka-topics.sh takes the name of a topic that is there for a pattern, and would
-// change a-b for a.b too.
+// kafka-topics.sh treats the name of an existing topic as a regular expression, so altering a.b would also
+// alter a-b.
 func TestChange_EscapesTopicName(t *testing.T) {
 	var ran []string
 	r := registryOf(t, &registrytest.Ensemble{}, func(args []string) string { ran = args; return "" })
@@ -149,7 +149,7 @@ func TestChange_EscapesTopicName(t *testing.T) {
 	}
 }
 
-// registryOf asks the ensemble, and fails a test that runs an unexpected tool.
+// registryOf returns a Registry for the ensemble. If tool is nil, running a tool fails the test.
 func registryOf(t *testing.T, e *registrytest.Ensemble, tool func(args []string) string) Registry {
 	return Registry{ZooKeeper: []string{"192.0.2.1:2181"}, Dialer: e, Tool: func(_ context.Context, program string, args ...string) (string, error) {
 		if tool == nil {

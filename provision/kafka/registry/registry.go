@@ -1,5 +1,5 @@
-// Package registry does by ZooKeeper and by Kafka's own tools what brokers take no request for before
-// Kafka 0.10.1.
+// Package registry uses ZooKeeper and Kafka's command-line tools for the admin operations that brokers before
+// Kafka 0.10.1 have no API for.
 package registry
 
 import (
@@ -16,33 +16,31 @@ import (
 	"weir/provision/timeout"
 )
 
-// Registry reads and changes a cluster through ZooKeeper, which knows the controller and
-// the settings of topics; a machine's kafka-topics.sh makes topics. It is a
-// [cluster.Registry].
+// Registry implements [cluster.Registry]. It reads the controller, brokers and topic settings from ZooKeeper,
+// and changes topics by running kafka-topics.sh on one of the machines.
 type Registry struct {
-	// ZooKeeper are the ensemble's client addresses, host:port; Chroot is the
-	// path below which the cluster keeps everything, empty for none.
+	// ZooKeeper lists the ensemble's client addresses as host:port. Chroot is the optional znode path under
+	// which the cluster stores its data.
 	ZooKeeper []string
 	Chroot    string
-	// Dialer leads to the ensemble.
+	// Dialer connects to the ensemble.
 	Dialer remote.Dialer
-	// Tool runs a program of the release's bin directory on one of the machines,
-	// and returns what it said.
+	// Tool runs a program from the release's bin directory on one of the machines and returns its output.
 	Tool func(ctx context.Context, program string, args ...string) (string, error)
 }
 
 const (
-	// registrySession is the session timeout: no session is used for a second question.
+	// registrySession is the ZooKeeper session timeout. Sessions are never reused.
 	registrySession = 10 * time.Second
-	// registryLimit bounds one question: members that serve answer within
-	// milliseconds, and the library would try to connect for ever.
+	// registryTimeout is the timeout for one operation. A healthy ensemble responds within milliseconds, but
+	// the library would retry connecting forever.
 	registryTimeout = 8 * time.Second
 )
 
-// ChangesTopics reports whether the ensemble, and a machine that has Kafka's tools, are known.
+// ChangesTopics reports whether the registry has both an ensemble and a machine with Kafka's tools.
 func (r Registry) ChangesTopics() bool { return len(r.ZooKeeper) > 0 && r.Tool != nil }
 
-// Ask runs one question with a session of its own.
+// WithSession runs op in a new ZooKeeper session.
 func (r Registry) WithSession(ctx context.Context, op func(*zk.Conn) error) error {
 	ctx, cancel := timeout.LimitTo(ctx, registryTimeout, "no member of the ensemble answered within")
 	defer cancel()
@@ -61,7 +59,7 @@ func (r Registry) WithSession(ctx context.Context, op func(*zk.Conn) error) erro
 	select {
 	case err = <-done:
 	case <-ctx.Done():
-		conn.Close() // which ends the question: it writes to what its caller returns
+		conn.Close() // unblock op and wait for it, because it writes to the caller's results
 		<-done
 		err = context.Cause(ctx)
 	}
@@ -71,17 +69,16 @@ func (r Registry) WithSession(ctx context.Context, op func(*zk.Conn) error) erro
 	return nil
 }
 
-// silentLog leaves out what the library says of its own attempts: what came of
-// them is in the error.
+// silentLog discards the library's log of connection attempts. The outcome is in the returned error.
 type silentLog struct{}
 
 // Printf implements zk.Logger.
 func (silentLog) Printf(string, ...any) {}
 
-// Path returns a path of the cluster in ZooKeeper.
+// Path returns a znode path under the cluster's chroot.
 func (r Registry) Path(path ...string) string { return r.Chroot + "/" + strings.Join(path, "/") }
 
-// Read decodes the JSON that a node holds.
+// Read decodes the JSON content of a znode.
 func (r Registry) Read(conn *zk.Conn, into any, path ...string) error {
 	text, _, err := conn.Get(r.Path(path...))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// silentEnsemble accepts connections, and answers nothing.
+// unresponsiveEnsemble accepts connections but never responds.
 type unresponsiveEnsemble struct{}
 
 func (unresponsiveEnsemble) DialContext(context.Context, string, string) (net.Conn, error) {
@@ -20,15 +20,15 @@ func (unresponsiveEnsemble) DialContext(context.Context, string, string) (net.Co
 	return theirs, nil
 }
 
-// asking has a test ask an ensemble that does not answer.
+// withUnresponsiveEnsemble runs test against an ensemble that never responds.
 func withUnresponsiveEnsemble(t *testing.T, test func(t *testing.T, r Registry)) {
 	synctest.Test(t, func(t *testing.T) {
 		test(t, Registry{ZooKeeper: []string{"192.0.2.1:2181"}, Dialer: unresponsiveEnsemble{}})
-		time.Sleep(time.Hour) // until the library has closed its connection
+		time.Sleep(time.Hour) // let the library close its connection
 	})
 }
 
-// A question that went on would write to what its caller has returned, and could take the error away.
+// An operation that kept running would write to its caller's results, and could overwrite the error.
 func TestWithSession_WaitsForOperationAfterTimeout(t *testing.T) {
 	withUnresponsiveEnsemble(t, func(t *testing.T, r Registry) {
 		ended := false
@@ -44,7 +44,7 @@ func TestWithSession_WaitsForOperationAfterTimeout(t *testing.T) {
 	})
 }
 
-// With -race, this finds a view that is written while it is returned.
+// With -race, this detects writes to a view that has already been returned.
 func TestView_FailsOnUnresponsiveEnsemble(t *testing.T) {
 	withUnresponsiveEnsemble(t, func(t *testing.T, r Registry) {
 		if v, err := r.View(t.Context()); err == nil {

@@ -15,22 +15,21 @@ import (
 	"weir/provision/remote"
 )
 
-// ToolDir has the programs of the release in use.
+// ToolDir is the bin directory of the active Kafka release.
 const ToolDir = "/opt/weir/kafka/current/bin"
 
-// toolLimit bounds what a program may say: a description of ten thousand
-// partitions fits.
+// maxToolOutput limits a tool's output. It is enough to describe ten thousand partitions.
 const maxToolOutput = 4 << 20
 
-// RunTool runs a program of Kafka's on a machine of the cluster and returns what
-// it said, errors among it: the old ones exit with 0 when they failed.
+// RunTool runs a Kafka tool on a machine and returns its combined stdout and stderr. Callers must check the
+// output, because old tools exit with status 0 on failure.
 func RunTool(ctx context.Context, m remote.Runner, program string, args ...string) (string, error) {
 	command := remote.QuoteAll(append([]string{ToolDir + "/" + program}, args...)...)
 	result, err := m.Run(ctx, remote.Script{Step: program, Text: "exec 2>&1\nexec " + command + "\n", Limit: maxToolOutput})
 	return string(result.Stdout), err
 }
 
-// ToolOn runs programs of Kafka's on the first of the machines that can be reached.
+// ToolOn returns a function that runs Kafka tools on the first reachable machine.
 func ToolOn(machines ...remote.Runner) func(ctx context.Context, program string, args ...string) (string, error) {
 	return func(ctx context.Context, program string, args ...string) (string, error) {
 		var connectErr *remote.ConnectError
@@ -46,12 +45,11 @@ func ToolOn(machines ...remote.Runner) func(ctx context.Context, program string,
 	}
 }
 
-// topicTool is the program that makes and changes topics where brokers take no
-// such requests.
+// topicTool creates and alters topics on brokers without the admin protocol.
 const topicTool = "kafka-topics.sh"
 
-// topics runs kafka-topics.sh on a machine. It exits with 0 when it failed
-// (KAFKA-1737, fixed in 0.9), and says "Error while executing topic command".
+// topics runs kafka-topics.sh on a machine. On failure, the tool prints "Error while executing topic command"
+// but exits with status 0 (KAFKA-1737, fixed in 0.9).
 func (r Registry) topics(ctx context.Context, args ...string) error {
 	output, err := r.Tool(ctx, topicTool, append([]string{"--zookeeper", strings.Join(r.ZooKeeper, ",") + r.Chroot}, args...)...)
 	if err != nil {
@@ -68,14 +66,14 @@ func (r Registry) topics(ctx context.Context, args ...string) error {
 	return fmt.Errorf("%s: %s", topicTool, line)
 }
 
-// CreateAssigned makes a topic whose replicas are where the assignment says, a list
-// of brokers for each partition, the preferred leader first. One that exists is
-// sarama.ErrTopicAlreadyExists.
+// CreateAssigned creates a topic with an explicit replica assignment: a list of broker IDs for each partition,
+// starting with the preferred leader. If the topic exists, it returns sarama.ErrTopicAlreadyExists.
 func (r Registry) CreateAssigned(ctx context.Context, name string, assignment [][]int32, config map[string]string) error {
 	return r.createUnmarked(ctx, name, append([]string{"--replica-assignment", formatAssignment(assignment)}, settingArgs(config)...))
 }
 
-// made creates a topic that no deletion mark of an earlier one hangs over.
+// createUnmarked creates a topic after making sure that no deletion marker is left from an earlier topic with
+// the same name.
 func (r Registry) createUnmarked(ctx context.Context, name string, args []string) error {
 	if err := r.waitUnmarked(ctx, name); err != nil {
 		return err
@@ -83,17 +81,17 @@ func (r Registry) createUnmarked(ctx context.Context, name string, args []string
 	return r.topics(ctx, append([]string{"--create", "--topic", name}, args...)...)
 }
 
-// only returns a pattern that matches one name, as the tool takes a pattern for existing
-// topics (0.8.2.1, TopicCommand.getTopics): of all characters in names, only a dot has a
-// special meaning.
+// exactPattern returns a regular expression that matches only name, because the tool treats the name of an
+// existing topic as a pattern (TopicCommand.getTopics in 0.8.2.1). The dot is the only special character
+// allowed in topic names.
 func exactPattern(name string) string { return strings.ReplaceAll(name, ".", `\.`) }
 
-// Extend gives a topic further partitions; the assignment is that of all.
+// Extend adds partitions to a topic. assignment must cover both the existing and the new partitions.
 func (r Registry) Extend(ctx context.Context, name string, assignment [][]int32) error {
 	return r.topics(ctx, "--alter", "--topic", exactPattern(name), "--partitions", strconv.Itoa(len(assignment)), "--replica-assignment", formatAssignment(assignment))
 }
 
-// assigned is an assignment as the tool takes it, "0:1,1:2".
+// formatAssignment formats a replica assignment for the tool, such as "0:1,1:2".
 func formatAssignment(assignment [][]int32) string {
 	partitions := make([]string, len(assignment))
 	for i, replicas := range assignment {
@@ -102,13 +100,13 @@ func formatAssignment(assignment [][]int32) string {
 	return strings.Join(partitions, ",")
 }
 
-// Create makes a topic.
+// Create creates a topic.
 func (r Registry) Create(ctx context.Context, t kafka.Topic) error {
 	args := []string{"--partitions", strconv.Itoa(int(t.Partitions)), "--replication-factor", strconv.Itoa(int(t.ReplicationFactor))}
 	return r.createUnmarked(ctx, t.Name, append(args, settingArgs(t.Config)...))
 }
 
-// Change carries out a change of a topic.
+// Change applies a change to a topic.
 func (r Registry) Change(ctx context.Context, name string, c kafka.TopicChange) error {
 	args := settingArgs(c.Set)
 	for _, key := range c.Unset {
@@ -120,7 +118,7 @@ func (r Registry) Change(ctx context.Context, name string, c kafka.TopicChange) 
 	return r.topics(ctx, append([]string{"--alter", "--topic", exactPattern(name)}, args...)...)
 }
 
-// settingArgs are a topic's settings as the tool takes them, by key.
+// settingArgs returns the --config arguments for a topic's settings, sorted by key.
 func settingArgs(settings map[string]string) []string {
 	var args []string
 	for _, key := range slices.Sorted(maps.Keys(settings)) {

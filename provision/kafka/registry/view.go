@@ -16,9 +16,9 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// View reads what the controller and the leaders keep in the ensemble ("Kafka
-// data structures in Zookeeper", Kafka's wiki). Brokers themselves know of each
-// other only once there is a topic.
+// View reads the cluster state that the controller and partition leaders store in ZooKeeper (see "Kafka data
+// structures in Zookeeper" in the Kafka wiki). The brokers cannot be used, because they do not report each
+// other until a topic exists.
 func (r Registry) View(ctx context.Context) (v cluster.View, err error) {
 	err = r.WithSession(ctx, func(conn *zk.Conn) error {
 		v = cluster.View{Brokers: map[int32]string{}}
@@ -43,7 +43,7 @@ func (r Registry) View(ctx context.Context) (v cluster.View, err error) {
 	return v, err
 }
 
-// controller is the active controller's id, -1 where there is none.
+// controller returns the ID of the active controller, or -1 if there is none.
 func (r Registry) controller(conn *zk.Conn) (int32, error) {
 	var data struct {
 		Broker int32 `json:"brokerid"`
@@ -72,7 +72,7 @@ func (r Registry) Brokers(conn *zk.Conn, v *cluster.View) error {
 			Rack string `json:"rack"`
 		}
 		switch err := r.Read(conn, &data, "brokers", "ids", name); {
-		case errors.Is(err, zk.ErrNoNode): // it went meanwhile
+		case errors.Is(err, zk.ErrNoNode): // the broker was unregistered since the listing
 		case err != nil:
 			return err
 		default:
@@ -83,14 +83,14 @@ func (r Registry) Brokers(conn *zk.Conn, v *cluster.View) error {
 	return nil
 }
 
-// partitions adds the partitions of a topic. One that has never had a leader has no state
+// partitions adds a topic's partitions to the view. A partition that has never had a leader has no state znode
 // yet.
 func (r Registry) partitions(conn *zk.Conn, topic string, v *cluster.View) error {
 	var assigned struct {
 		Partitions map[string][]int32 `json:"partitions"`
 	}
 	err := r.Read(conn, &assigned, "brokers", "topics", topic)
-	if errors.Is(err, zk.ErrNoNode) { // it went meanwhile
+	if errors.Is(err, zk.ErrNoNode) { // the topic does not exist, or was deleted since the listing
 		return nil
 	}
 	if err != nil {
@@ -100,7 +100,7 @@ func (r Registry) partitions(conn *zk.Conn, topic string, v *cluster.View) error
 	if err != nil {
 		return err
 	}
-	minISR, _ := strconv.Atoi(config[kafka.MinISRKey]) // 0 where it is not set
+	minISR, _ := strconv.Atoi(config[kafka.MinISRKey]) // 0 if unset
 	for name, replicas := range assigned.Partitions {
 		id, err := strconv.ParseInt(name, 10, 32)
 		if err != nil {
@@ -121,7 +121,7 @@ func (r Registry) partitions(conn *zk.Conn, topic string, v *cluster.View) error
 	return nil
 }
 
-// topicConfig are the settings made for a topic; an unknown topic has none.
+// topicConfig returns a topic's config overrides, or nil for an unknown topic.
 func (r Registry) topicConfig(conn *zk.Conn, topic string) (map[string]string, error) {
 	var data struct {
 		Config map[string]string `json:"config"`
@@ -133,7 +133,7 @@ func (r Registry) topicConfig(conn *zk.Conn, topic string) (map[string]string, e
 	return data.Config, err
 }
 
-// Describe is a topic as it is; where there is none the error is ErrNoTopic.
+// Describe returns the current state of a topic, or ErrNoTopic if it does not exist.
 func (r Registry) Describe(ctx context.Context, name string) (t kafka.Topic, err error) {
 	err = r.WithSession(ctx, func(conn *zk.Conn) error {
 		var v cluster.View
@@ -155,9 +155,8 @@ func (r Registry) Describe(ctx context.Context, name string) (t kafka.Topic, err
 	return t, err
 }
 
-// Elect asks the controller to give partitions back to their preferred leaders,
-// as kafka-preferred-replica-election.sh does. One that is under way already is
-// left to its work.
+// Elect triggers a preferred leader election, as kafka-preferred-replica-election.sh does. It does nothing if
+// an election is already in progress.
 func (r Registry) Elect(ctx context.Context, partitions map[string][]int32) error {
 	type partition struct {
 		Topic     string `json:"topic"`
@@ -185,7 +184,7 @@ func (r Registry) Elect(ctx context.Context, partitions map[string][]int32) erro
 	})
 }
 
-// children returns the names below a path; none where the path does not exist yet.
+// children returns the sorted child names of a znode, or nil if the znode does not exist.
 func (r Registry) children(conn *zk.Conn, path ...string) ([]string, error) {
 	names, _, err := conn.Children(r.Path(path...))
 	if errors.Is(err, zk.ErrNoNode) {

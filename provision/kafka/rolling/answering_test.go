@@ -8,7 +8,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-// A broker that was killed is registered, and counted in sync, until its session ends.
+// A killed broker stays registered and in the ISR until its session expires.
 func TestCanStop_BlockedWhileAnotherBrokerIsUnreachable(t *testing.T) {
 	all := []int32{1, 2, 3}
 	a := kafkatest.Brokers(t, all, all, all, 7)

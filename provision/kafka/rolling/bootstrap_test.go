@@ -12,7 +12,7 @@ import (
 	"weir/testenv/golden"
 )
 
-// bootstrapOf returns bootstrap metadata as this version of Kafka writes it, encoded as a machine answers.
+// bootstrapOf returns the script output for bootstrap metadata written by the given Kafka version.
 func bootstrapOf(t *testing.T, version string) string {
 	t.Helper()
 	file, err := os.ReadFile("testdata/bootstrap/" + version + ".checkpoint")
@@ -61,7 +61,7 @@ func TestPrepare_ReplacesBootstrapMetadataOnDowngrade(t *testing.T) {
 			for _, m := range machines {
 				m.On(remotetest.Step("replace the bootstrap metadata"), remotetest.Stdout(""))
 			}
-			err := r.Prepare(t.Context(), []string{"m1"}) // the first to stop
+			err := r.Prepare(t.Context(), []string{"m1"}) // m1 is the first machine to stop
 			var replaced []string
 			for name, m := range machines {
 				for _, s := range m.Scripts() {

@@ -14,18 +14,19 @@ import (
 	"weir/provision/rollout"
 )
 
-// Controllers has the gates for restarting dedicated controllers one at a time: Brokers and Leaving of
-// the Roll are controllers here.
+// Controllers holds the health gates for a rolling restart of dedicated controllers. The Brokers and Leaving
+// fields of the embedded Roll refer to controllers here.
 type Controllers struct {
 	Roll
 	restarts Restarts
 }
 
-// Restarts has the time of the first question after the restart of each machine's controller. The
-// leader still counts fetches from before the restart: only later ones matter.
+// Restarts records when each machine's controller was first checked after its restart. The leader still reports
+// fetches from before the restart, but only later ones count.
 type Restarts map[string]time.Time
 
-// HeardWithin returns the greatest age of a fetch by the machine's controller that counts.
+// MaxFetchAge returns how old the last fetch by the machine's controller may be and still show that it has
+// rejoined.
 func (r Restarts) MaxFetchAge(machine string) time.Duration {
 	now := time.Now()
 	if _, seen := r[machine]; !seen {
@@ -34,10 +35,10 @@ func (r Restarts) MaxFetchAge(machine string) time.Duration {
 	return min(maxRejoinLag, now.Sub(r[machine]))
 }
 
-// NewControllers returns the gates of these controllers.
+// NewControllers returns the health gates for the controllers in r.
 func NewControllers(r Roll) Controllers { return Controllers{r, Restarts{}} }
 
-// Guard lists what is asked of the controllers when some of them change, and what is done.
+// Guard returns the checks and actions for a change to the controllers.
 func (c Controllers) Guard() fleet.Guard {
 	return fleet.Guard{
 		Order: c.Order, Mend: c.RepairQuorum, Before: c.CanStop, Release: c.Release, Admit: c.Admit, Prepare: c.Prepare, Healthy: c.Healthy,
@@ -49,8 +50,7 @@ func (c Controllers) Guard() fleet.Guard {
 	}
 }
 
-// Order has the controllers' leader last, as fewer elections follow, and those that do not
-// follow first.
+// Order restarts lagging controllers first and the quorum leader last, which minimizes elections.
 func (c Controllers) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	v, err := c.Admin.View(ctx)
 	if err != nil {
@@ -73,7 +73,7 @@ func (c Controllers) arrange(v cluster.View, pending []string) []rollout.Turn {
 	})
 }
 
-// Mend takes the votes of lost controllers that leave.
+// RepairQuorum removes unresponsive controllers that are leaving from the quorum.
 func (c Controllers) RepairQuorum(ctx context.Context) error {
 	v, err := c.Admin.View(ctx)
 	if err != nil {
@@ -82,7 +82,7 @@ func (c Controllers) RepairQuorum(ctx context.Context) error {
 	return c.RemoveLost(ctx, v)
 }
 
-// Before looks whether a majority goes on without the machine's controller.
+// CanStop returns an error unless the quorum keeps a majority without the machine's controller.
 func (c Controllers) CanStop(ctx context.Context, machine string) error {
 	v, err := c.Admin.View(ctx)
 	if err != nil {
@@ -96,7 +96,7 @@ func (c Controllers) CanStop(ctx context.Context, machine string) error {
 	return block.Err()
 }
 
-// Release takes the vote of a controller that leaves.
+// Release removes a departing controller from the quorum.
 func (c Controllers) Release(ctx context.Context, machine string) error {
 	delete(c.restarts, machine)
 	if c.Declares(machine) {
@@ -109,7 +109,8 @@ func (c Controllers) Release(ctx context.Context, machine string) error {
 	return c.resign(ctx, v, machine)
 }
 
-// Admit returns nil once the machine's controller votes and follows. It gives it its vote, where it has none.
+// Admit returns nil once the machine's controller is a caught-up voter. It adds the controller to the quorum if
+// necessary.
 func (c Controllers) Admit(ctx context.Context, machine string) error {
 	maxAge := c.restarts.MaxFetchAge(machine)
 	v, err := c.Admin.View(ctx)
@@ -119,7 +120,7 @@ func (c Controllers) Admit(ctx context.Context, machine string) error {
 	return c.EnsureVoter(ctx, v, machine, maxAge)
 }
 
-// Healthy holds once the declared controllers vote, and no others do.
+// Healthy returns nil once the voters are exactly the declared controllers.
 func (c Controllers) Healthy(ctx context.Context) error {
 	if err := c.SetVoters(ctx); err != nil {
 		return err
@@ -127,14 +128,14 @@ func (c Controllers) Healthy(ctx context.Context) error {
 	return c.CheckVoters(ctx)
 }
 
-// has says that the machine has one of the controllers, or had.
+// has reports whether the machine has a declared or departing controller.
 func (c Controllers) has(machine string) bool {
 	_, has := c.ID(machine)
 	return has
 }
 
-// OfControllers returns the gates of the dedicated controllers of a spec. brokers are the gates of the
-// brokers, by which the machines are reached.
+// OfControllers returns the health gates for a spec's dedicated controllers. It reuses the machine connections
+// in brokers.
 func OfControllers(s kafka.Spec, brokers Roll) Roll {
 	if !s.HasDedicated() {
 		s = s.At(max(s.Phase(), kafka.Copying))
@@ -146,7 +147,7 @@ func OfControllers(s kafka.Spec, brokers Roll) Roll {
 	for _, c := range all {
 		at := address.WithPort(c.Address, port)
 		reached, r.Brokers[c.Machine] = append(reached, at), c.ID
-		if s.Release.Digest != "" { // else the release is not known, and nothing is to be changed
+		if s.Release.Digest != "" { // an unknown release means that this run changes nothing
 			f := storage.NewFormat(s, s.ControllerProperties(c).String())
 			f.Voter, f.TempDir, f.StaticQuorum = fmt.Sprintf("%d@%s", c.ID, at), s.ControllerLayout().TempDir, s.StaticQuorum()
 			r.Formats[c.Machine] = f

@@ -17,18 +17,18 @@ import (
 	"weir/provision/rollout"
 )
 
-// Dedicated has the gates of a cluster with dedicated controllers. A machine has a broker, a
-// controller, or both.
+// Dedicated holds the health gates for a cluster with dedicated controllers, in which a machine runs a broker,
+// a controller or both.
 type Dedicated struct {
 	Roll
 	Quorum Controllers
-	// formats has the formats of the brokers' directories.
+	// formats holds the storage format parameters of each broker, by machine.
 	formats map[string]storage.Format
-	// stay are the addresses of the declared controllers, host:port.
+	// stay lists the host:port addresses of the declared controllers.
 	stay []string
 }
 
-// NewDedicated returns the gates of a cluster whose brokers have these; leaving are the
+// NewDedicated returns the health gates for a cluster, given the brokers' gates r. leaving holds the
 // controllers that are no longer declared, by machine. The spec must be valid.
 func NewDedicated(s kafka.Spec, r Roll, leaving map[string]Leaver) Dedicated {
 	s = s.WithDefaults()
@@ -50,14 +50,14 @@ func NewDedicated(s kafka.Spec, r Roll, leaving map[string]Leaver) Dedicated {
 	return Dedicated{Roll: r, Quorum: NewControllers(quorum), formats: formats, stay: s.ControllerAddresses()}
 }
 
-// Guard lists what is asked of brokers and controllers when they change, and what is done.
+// Guard returns the checks and actions for a change to the brokers and controllers.
 func (s Dedicated) Guard() fleet.Guard {
 	b, c := s.Roll.Guard(), s.Quorum.Guard()
 	g := b
 	g.MayStart, g.Order, g.Prepare, g.Joined, g.Healthy = s.MayStart, s.Order, s.Prepare, s.Joined, s.Healthy
 	g.Mend = func(ctx context.Context) error { return errors.Join(b.Mend(ctx), c.Mend(ctx)) }
 	g.Before, g.Release = s.CanStop, s.Release
-	// A controller that a broker needs is back before it.
+	// Wait for the controller first, because the broker may depend on it.
 	g.After = func(ctx context.Context, machine string) error {
 		if s.Quorum.has(machine) {
 			if err := c.IsBack(ctx, machine); err != nil {
@@ -78,8 +78,8 @@ func (s Dedicated) Guard() fleet.Guard {
 	return g
 }
 
-// Order has the machines first that have a controller alone, their leader last among them,
-// and then the brokers.
+// Order restarts the controller-only machines first, with the quorum leader last among them, and then the
+// brokers.
 func (s Dedicated) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	v, err := s.Quorum.Admin.View(ctx)
 	if err != nil {
@@ -105,7 +105,7 @@ func (s Dedicated) Order(ctx context.Context, pending []string) ([]rollout.Turn,
 	return append(turns, more...), err
 }
 
-// Before looks whether the servers of a machine may stop: a broker, a controller, or both.
+// CanStop returns an error unless the machine's broker, controller or both can be stopped safely.
 func (s Dedicated) CanStop(ctx context.Context, machine string) error {
 	if _, hasBroker := s.ID(machine); hasBroker {
 		if err := s.Roll.CanStop(ctx, machine); err != nil {
@@ -129,7 +129,7 @@ func (s Dedicated) CanStop(ctx context.Context, machine string) error {
 	return s.Quorum.CanStop(ctx, machine)
 }
 
-// Release has the cluster do without the servers of a machine.
+// Release prepares the cluster for the machine's servers to stop.
 func (s Dedicated) Release(ctx context.Context, machine string) error {
 	v, err := s.Admin.View(ctx)
 	if err == nil {
@@ -141,10 +141,10 @@ func (s Dedicated) Release(ctx context.Context, machine string) error {
 	if err != nil {
 		return err
 	}
-	return s.Prepare(ctx, []string{machine}) // it may be given another disk
+	return s.Prepare(ctx, []string{machine}) // the machine may restart with a different disk
 }
 
-// Joined has new controllers vote before others leave.
+// Joined adds new controllers to the quorum before others leave it.
 func (s Dedicated) Joined(ctx context.Context) error {
 	v, err := s.Quorum.Admin.View(ctx)
 	if err != nil {
@@ -156,7 +156,7 @@ func (s Dedicated) Joined(ctx context.Context) error {
 	return s.Roll.Joined(ctx)
 }
 
-// Healthy ends a change of both.
+// Healthy checks the quorum and then finishes the change to the brokers.
 func (s Dedicated) Healthy(ctx context.Context) error {
 	if err := s.Quorum.Healthy(ctx); err != nil {
 		return err
@@ -164,12 +164,12 @@ func (s Dedicated) Healthy(ctx context.Context) error {
 	return s.Finish(ctx)
 }
 
-// serving returns the starts of machines with a broker.
+// brokerStarts returns the starts of the machines that run a broker.
 func (s Dedicated) brokerStarts(starts []rollout.Start) []rollout.Start {
 	return slices.DeleteFunc(slices.Clone(starts), func(start rollout.Start) bool { return !s.Declares(start.Machine) })
 }
 
-// MayStart says why servers must not be started with what their machines hold.
+// MayStart returns an error if the servers cannot start safely with the data on their machines.
 func (s Dedicated) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
 	all, brokers, controllers, err := s.inspectStorage(ctx, starts...)
 	if err != nil || !all.Begun {
@@ -209,7 +209,7 @@ func (s Dedicated) stoppedBrokers(starts []rollout.Start) (machines []string) {
 	return machines
 }
 
-// held judges what the machines hold.
+// inspectStorage reads and validates the metadata directories of all brokers and controllers.
 func (s Dedicated) inspectStorage(ctx context.Context, starts ...rollout.Start) (f storage.Formation, brokers, controllers []storage.MetadataDir, err error) {
 	if controllers, err = s.Quorum.nodes().Dirs(ctx, starts...); err != nil {
 		return f, nil, nil, &rollout.UnansweredError{Err: err}
@@ -226,8 +226,7 @@ func (s Dedicated) inspectStorage(ctx context.Context, starts ...rollout.Start) 
 	return f, brokers, controllers, f.CheckBrokers(brokers)
 }
 
-// Prepare formats empty directories: those of controllers first, as a new cluster has its id
-// from them.
+// Prepare formats empty directories. The controllers go first, because they determine a new cluster's ID.
 func (s Dedicated) Prepare(ctx context.Context, machines []string) error {
 	f, brokers, controllers, err := s.inspectStorage(ctx)
 	if err != nil {
@@ -259,12 +258,13 @@ func (s Dedicated) Prepare(ctx context.Context, machines []string) error {
 	return nodes.Format(ctx, unformatted, f.Cluster, options...)
 }
 
-// KnownControllers is the least number of controllers in a running broker's list, as one may be away.
+// KnownControllers is the minimum number of current controllers in a running broker's bootstrap list, so that
+// one can be down.
 const KnownControllers = 2
 
-// mayLose refuses to let a controller go while some broker would look for the others in vain. A
-// broker that misses the leader asks the controllers that its file named when it started, and no
-// others (KafkaRaftClient.pollFollowerAsObserver).
+// canRemoveController returns an error if removing a controller could leave a broker unable to find the quorum.
+// A broker that loses the leader contacts only the bootstrap controllers that were configured when it started
+// (KafkaRaftClient.pollFollowerAsObserver).
 func (s Dedicated) canRemoveController(ctx context.Context) error {
 	declared := s.Machines()
 	for _, id := range slices.Sorted(maps.Keys(declared)) {
@@ -279,7 +279,7 @@ func (s Dedicated) canRemoveController(ctx context.Context) error {
 	return nil
 }
 
-// common counts the addresses that a list has of others.
+// common returns how many of the addresses in others appear in the comma-separated list.
 func common(list string, others []string) (n int) {
 	for _, at := range others {
 		if slices.Contains(strings.Split(strings.ReplaceAll(list, " ", ""), ","), at) {

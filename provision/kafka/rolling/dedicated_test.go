@@ -41,7 +41,7 @@ func TestControllers_LeaderRestartsLast(t *testing.T) {
 	}
 }
 
-// holdingOf is a machine's answer of a directory that belongs to a cluster.
+// formattedOutput returns the script output for a directory that is formatted for a cluster.
 func formattedOutput(dir, cluster string, id int32, more string) string {
 	return fmt.Sprintf("formatted\t%s\t%s\t%d\tKf4SX7j9T7GjiYcytOI2sA\n%s", dir, cluster, id, more)
 }
@@ -53,9 +53,9 @@ func TestDedicated_PrepareFormatsControllersFirst(t *testing.T) {
 	dir, own := s.Layout.DataDir, storage.ControllerDisk(s, nil).Dir
 	for _, c := range []struct {
 		name string
-		// controllers and brokers are what each machine holds; %d is its node's id.
+		// controllers and brokers hold each machine's script output. %d stands for the node ID.
 		controllers, brokers map[string]string
-		formatted            string // machine and, for a controller, how
+		formatted            string // the formatted machine and, for a controller, its flag
 		refused              string
 	}{
 		{"a cluster that is there, with a new controller",

@@ -12,8 +12,8 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// A replica that comes in sync while a roll ends is not passed over, whenever that is: broker 1
-// is to lead the partition, and joins after so many looks at the cluster.
+// Finish must restore the preferred leader no matter when it rejoins the ISR. Here, broker 1 rejoins after a
+// varying number of metadata requests.
 func TestFinish_ElectsPreferredLeaderThatRejoinsLate(t *testing.T) {
 	for polls := range 12 {
 		t.Run(fmt.Sprint(polls), func(t *testing.T) {
@@ -51,7 +51,7 @@ func TestFinish_ElectsPreferredLeaderThatRejoinsLate(t *testing.T) {
 			defer admin.Close()
 			roll := Roll{Admin: admin, Brokers: map[string]int32{"a": 1, "b": 2}}
 			for err = roll.Finish(t.Context()); err != nil; err = roll.Finish(t.Context()) {
-				if polls--; polls < 0 { // each try looks at least once
+				if polls--; polls < 0 { // every attempt sends at least one metadata request
 					t.Fatal(err)
 				}
 			}

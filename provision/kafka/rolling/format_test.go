@@ -22,8 +22,8 @@ const (
 	holdsMetadata = "formatted\t/var/lib/weir/kafka\tIXGgHbwnR6K2_FnNpOhgJA\t%d\tKf4SX7j9T7GjiYcytOI2sA\nrecords\t/var/lib/weir/kafka\ninstalled\n"
 )
 
-// preparing is the roll of a cluster of three whose machines hold what is given, and the
-// machines by name.
+// newFakeRoll returns a Roll for three fake machines that report the given metadata directory contents, along
+// with the machines by name.
 func newFakeRoll(t *testing.T, holds ...string) (Roll, map[string]*remotetest.Runner) {
 	t.Helper()
 	spec := kafkatest.Combined("4.4.0").WithDefaults()
@@ -49,7 +49,7 @@ func newFakeRoll(t *testing.T, holds ...string) (Roll, map[string]*remotetest.Ru
 	return r, machines
 }
 
-// formats are the scripts that formatted directories, by machine.
+// formats returns the format scripts that ran, by machine.
 func formats(machines map[string]*remotetest.Runner) map[string]string {
 	all := map[string]string{}
 	for name, m := range machines {
@@ -68,7 +68,7 @@ func TestPrepare_FormatsOnlyEmptyDirectories(t *testing.T) {
 		name      string
 		holds     []string
 		formatted []string
-		with      string // a part of each script
+		with      string // substring expected in each script
 	}{
 		{"a new cluster", []string{holdsNothing, holdsNothing, holdsNothing}, all, "--initial-controllers"},
 		{"a cluster that is there", []string{holdsMetadata, holdsMetadata, holdsMetadata}, nil, ""},
@@ -116,7 +116,7 @@ func TestPrepare_FormatScriptMatchesGolden(t *testing.T) {
 	golden.Compare(t, "kraft/format.sh", formats(machines)["m2"])
 }
 
-// No broker answers here: what may start follows from the machines alone.
+// No broker responds in this test, so the start order depends only on what is on the machines.
 func TestMayStart_BrokersWithMetadataStartFirst(t *testing.T) {
 	starts := []rollout.Start{{Machine: "m1"}, {Machine: "m2"}, {Machine: "m3"}}
 	for _, c := range []struct {

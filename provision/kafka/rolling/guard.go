@@ -18,8 +18,8 @@ import (
 	"weir/provision/rollout"
 )
 
-// Guard lists what is asked of the cluster when brokers change, and what is done. A change that ends there has Finish in
-// place of Healthy.
+// Guard returns the checks and actions for a change to the brokers. The final step of a change replaces Healthy
+// with Finish.
 func (r Roll) Guard() fleet.Guard {
 	g := fleet.Guard{
 		MayLeave: r.MayLeave, MayStart: r.MayStart, BeforeFirst: r.HoldMinISR,
@@ -37,21 +37,20 @@ func (r Roll) Guard() fleet.Guard {
 	return g
 }
 
-// HoldMinISR lets clients write while brokers restart in a run that changes min.insync.replicas
-// too. The running brokers take a lower value before the first restart. A higher one is set by
-// Finish, after the last: until then each broker is told to keep its own, as it would read the
-// new one from its file when it starts. A broker that does not answer holds nothing up: the change
-// may be its cure.
+// HoldMinISR keeps topics writable during a rolling restart that also changes min.insync.replicas. A lower
+// value is applied to the running brokers before the first restart. A higher value is applied by Finish after
+// the last restart; until then, each broker's current value is pinned, because it would otherwise read the new
+// one at startup. An unresponsive broker does not block the change, which may be what repairs it.
 func (r Roll) HoldMinISR(ctx context.Context) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
 		id := r.Brokers[machine]
 		want, err := strconv.Atoi(r.Dynamic[id][kafka.MinISRKey])
 		if err != nil {
-			continue // the version, or the file, has none
+			continue // the setting is not dynamic in this version, or not in the file
 		}
 		lowered, err := r.Admin.HoldMinISR(ctx, id, want)
 		if errors.Is(err, sarama.ErrBrokerNotFound) {
-			continue // it is down, and reads its file when it starts
+			continue // the broker is down, and reads its file at startup
 		}
 		if err != nil && ctx.Err() == nil && r.Warn != nil {
 			var f health.Findings
@@ -65,22 +64,23 @@ func (r Roll) HoldMinISR(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// Mend gives controllers the votes that they lost with their disks, also those that were down when the change began, and
-// takes the votes of lost ones that leave: they count for the majority, without which no broker may stop.
+// RepairQuorum adds controllers back to the quorum after their disks were replaced, including those that were
+// down when the change began. It also removes unresponsive controllers that are leaving, because they count
+// toward the majority that every broker restart requires.
 func (r Roll) RepairQuorum(ctx context.Context) error {
 	v, err := r.viewAndElect(ctx)
 	if err != nil {
 		return err
 	}
 	if r.combined() && len(v.CheckQuorum(r.voters())) > 0 {
-		_ = r.EnsureVoters(ctx, v) // Before judges who cannot have one yet
+		_ = r.EnsureVoters(ctx, v) // best effort; CanStop deals with controllers that cannot be added yet
 	}
 	return r.RemoveLost(ctx, v)
 }
 
-// Before looks whether the broker of a machine may stop. One that is not registered may at any time: the change may be
-// its cure. Where no broker answers at all, none can be endangered either, but that is not for one machine to decide: the
-// error stands.
+// CanStop returns an error unless the machine's broker can be stopped safely. An unregistered broker can always
+// be stopped, because the change may be what repairs it. If no broker responds at all, stopping one is also
+// harmless, but that cannot be decided for a single machine, so the error is returned.
 func (r Roll) CanStop(ctx context.Context, machine string) error {
 	v, err := r.Admin.View(ctx)
 	if err != nil {
@@ -104,7 +104,7 @@ func (r Roll) CanStop(ctx context.Context, machine string) error {
 	return r.losses().MayRestart(ctx, machine)
 }
 
-// judge is Before on a given view.
+// evaluateStop is the part of CanStop that works on a given view.
 func (r Roll) evaluateStop(v cluster.View, machine string) (warn health.Findings, err error) {
 	v = v.IgnoreStalled(r.stalled)
 	id, ok := r.ID(machine)
@@ -112,7 +112,7 @@ func (r Roll) evaluateStop(v cluster.View, machine string) (warn health.Findings
 		return nil, errNoBroker(machine)
 	}
 	if l := r.Leaving[machine]; !r.Declares(machine) && !l.Replaced {
-		if err := r.checkDrained(v, nil); err != nil { // moved there since the change began
+		if err := r.checkDrained(v, nil); err != nil { // replicas may have been assigned to it since the change began
 			return nil, backoff.Permanent(err)
 		}
 	}
@@ -128,8 +128,8 @@ func (r Roll) evaluateStop(v cluster.View, machine string) (warn health.Findings
 	return warn, block.Err()
 }
 
-// CanStopController is [cluster.View.CanStopController]. Where more controllers are declared than vote, as one has yet to
-// get its vote back, two are no reason to go on without a leader.
+// CanStopController is like [cluster.View.CanStopController], but stricter if some declared controllers are not
+// voters yet. Having only two voters then blocks the restart instead of producing a warning.
 func (r Roll) CanStopController(v cluster.View, id int32) (warn, block health.Findings) {
 	warn, block = v.CanStopController(id)
 	if len(warn) > 0 && len(cluster.ExpectedVoters(*v.Quorum, r.voters())) > len(v.Quorum.Voters) {
@@ -138,8 +138,8 @@ func (r Roll) CanStopController(v cluster.View, id int32) (warn, block health.Fi
 	return warn, block
 }
 
-// Release has the cluster do without the broker of a machine: one that leaves gives up its vote. One that stays may
-// find another disk when it starts, which is formatted.
+// Release prepares the cluster for the machine's broker to stop. A departing broker is removed from the quorum.
+// For any other broker, it formats the new disk that the broker may restart with.
 func (r Roll) Release(ctx context.Context, machine string) error {
 	v, err := r.Admin.View(ctx)
 	if err != nil {
@@ -154,9 +154,9 @@ func (r Roll) Release(ctx context.Context, machine string) error {
 	return r.Prepare(ctx, []string{machine})
 }
 
-// After looks whether the broker of a machine is back: it is registered, in sync wherever it has a replica, and answers
-// by its own listener. Being registered is not enough: a broker may be so and still load its logs. One that leaves must
-// be gone.
+// CheckRejoined returns nil once the machine's broker is registered, is in sync for all of its partitions, and
+// responds on its own listener. Registration is not enough, because a registered broker may still be loading
+// its logs. For a departing broker, it checks that the broker is gone.
 func (r Roll) CheckRejoined(ctx context.Context, machine string) error {
 	id, ok := r.ID(machine)
 	if !ok {
@@ -182,7 +182,7 @@ func (r Roll) CheckRejoined(ctx context.Context, machine string) error {
 	return r.Admin.Answers(ctx, id)
 }
 
-// Admit gives the controller of a machine its vote, where it has none with its present disk.
+// Admit adds the machine's controller to the quorum if it is not a voter with its current disk.
 func (r Roll) Admit(ctx context.Context, machine string) error {
 	if !r.Declares(machine) {
 		return nil
@@ -194,13 +194,13 @@ func (r Roll) Admit(ctx context.Context, machine string) error {
 	return r.EnsureVoter(ctx, v, machine, maxRejoinLag)
 }
 
-// Prepare formats the empty directories of machines, where brokers keep the cluster's metadata.
+// Prepare formats the machines' empty log directories in KRaft mode.
 func (r Roll) Prepare(ctx context.Context, machines []string) error {
 	return r.nodes().Prepare(ctx, machines)
 }
 
-// Joined is the gate after the start of new brokers, while others are still to change or to
-// leave: the declared ones are there and all replicas are in sync.
+// Joined is the health gate after new brokers have started, while others have yet to change or leave. It checks
+// that the declared brokers are registered and all replicas are in sync.
 func (r Roll) Joined(ctx context.Context) error {
 	v, err := r.viewAndElect(ctx)
 	if err != nil {
@@ -215,8 +215,8 @@ func (r Roll) Joined(ctx context.Context) error {
 	return append(v.CheckBrokers(want), v.CheckPartitions()...).Err()
 }
 
-// Healthy is the gate of the whole cluster: the declared brokers and no other,
-// a controller, every partition with all its replicas in sync.
+// Healthy is the cluster-wide health gate. It checks that exactly the declared brokers are registered, that
+// there is a controller, and that all replicas are in sync.
 func (r Roll) Healthy(ctx context.Context) error {
 	v, err := r.viewAndElect(ctx)
 	if err != nil {
@@ -225,16 +225,15 @@ func (r Roll) Healthy(ctx context.Context) error {
 	return r.losses().Explain(ctx, v, r.CheckView(v))
 }
 
-// CheckView is Healthy on a given view.
+// CheckView is the part of Healthy that works on a given view.
 func (r Roll) CheckView(v cluster.View) error {
 	return slices.Concat(v.CheckBrokers(r.Machines()), v.CheckQuorum(r.voters()), v.CheckPartitions()).Err()
 }
 
-// Finish gives the controllers their votes, tells the brokers what they take without
-// a restart, gives the partitions back to their preferred leaders, and says whether the
-// cluster is healthy. With Finalise, it raises the feature levels of one that is, unless Upgraded.
+// Finish reconciles the voters, applies the dynamic settings, restores the preferred leaders and checks that
+// the cluster is healthy. If Finalise is set and Upgraded is not, it then raises the feature levels.
 func (r Roll) Finish(ctx context.Context) error {
-	if err := r.SetVoters(ctx); err != nil { // some settings are told to a healthy cluster alone
+	if err := r.SetVoters(ctx); err != nil { // first, because some settings can be applied only to a healthy cluster
 		return err
 	}
 	if err := r.applyDynamic(ctx); err != nil {
@@ -249,7 +248,7 @@ func (r Roll) Finish(ctx context.Context) error {
 	if err := r.unregisterLeft(ctx); err != nil {
 		return err
 	}
-	// What came in sync since the election may lead only now.
+	// Elect again for the replicas that have rejoined the ISR since the first election.
 	if err := r.Admin.ElectPreferred(ctx); err != nil || !r.raises() {
 		return err
 	}

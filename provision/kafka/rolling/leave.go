@@ -21,24 +21,23 @@ import (
 // Leaver is a broker whose machine is no longer declared.
 type Leaver struct {
 	ID int32
-	// Address is its client address, host:port.
+	// Address is the broker's client address, as host:port.
 	Address string
-	// Replaced says that another machine takes its place, with its id: its
-	// replicas are rebuilt there.
+	// Replaced is true if another machine takes over the broker's ID and rebuilds its replicas.
 	Replaced bool
 	// DrainedFirst is true in a preview if the broker will be drained before the change.
 	DrainedFirst bool
 }
 
 const (
-	// sessionTimeout is the longest time for which a dead broker stays registered: its
-	// session with ZooKeeper lasts 18 s where nothing else is said, since 2.5.
+	// sessionTimeout is an upper bound on how long a dead broker stays registered. Since Kafka 2.5, the default
+	// ZooKeeper session timeout is 18 s.
 	sessionTimeout = 30 * time.Second
 )
 
-// MayLeave says why the brokers that leave cannot be spared: one still holds
-// replicas, or serves on a machine that cannot be reached while another takes
-// its id, or several are replaced at once.
+// MayLeave returns an error if the departing brokers cannot be removed: one still holds replicas, one is still
+// running on an unreachable machine while another machine takes over its ID, or several are being replaced at
+// once.
 func (r Roll) MayLeave(ctx context.Context, unreachable, interrupted []string) error {
 	if len(r.Leaving) == 0 {
 		return nil
@@ -58,7 +57,8 @@ func (r Roll) MayLeave(ctx context.Context, unreachable, interrupted []string) e
 	}, nil)
 }
 
-// replaced returns the machines whose brokers move to others; those of interrupted run.
+// replaced returns the machines whose brokers move to other machines. Those listed in interrupted count as
+// running.
 func (r Roll) replaced(v cluster.View, interrupted []string) (all []rollout.Replaced) {
 	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
 		if l := r.Leaving[machine]; l.Replaced {
@@ -69,7 +69,7 @@ func (r Roll) replaced(v cluster.View, interrupted []string) (all []rollout.Repl
 	return all
 }
 
-// holding names the replicas that brokers would take away.
+// checkDrained returns an error that names the replicas a departing broker still holds.
 func (r Roll) checkDrained(v cluster.View, unreachable []string) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
 		l := r.Leaving[machine]
@@ -90,8 +90,8 @@ func (r Roll) checkDrained(v cluster.View, unreachable []string) error {
 	return nil
 }
 
-// serving finds brokers that still run on machines that cannot be reached, while another
-// machine is to have their id.
+// checkReplacedStopped returns an error if a broker is still running on an unreachable machine while another
+// machine is about to take over its ID.
 func (r Roll) checkReplacedStopped(v cluster.View, unreachable []string) error {
 	var f health.Findings
 	for _, machine := range unreachable {
@@ -104,7 +104,7 @@ func (r Roll) checkReplacedStopped(v cluster.View, unreachable []string) error {
 	return f.Err()
 }
 
-// gone is the gate after a broker was removed from its machine.
+// checkGone is the health gate after a broker has been removed from its machine.
 func (r Roll) checkGone(v cluster.View, machine string) error {
 	l := r.Leaving[machine]
 	var f health.Findings
@@ -114,10 +114,10 @@ func (r Roll) checkGone(v cluster.View, machine string) error {
 	return f.Err()
 }
 
-// Controllers keep the registration of a broker that has left, with the feature levels that it
-// knew, and raise no level above those. See KIP-584 and ClusterControlManager.
+// The controllers keep the registration of a removed broker, including the feature levels it supported, and
+// refuse to raise any level beyond those. See KIP-584 and ClusterControlManager.
 
-// unregisterLeft has the cluster forget the brokers that leave in this change, once they have.
+// unregisterLeft unregisters the brokers that this change removes, once they have stopped.
 func (r Roll) unregisterLeft(ctx context.Context) error {
 	if len(r.Leaving) == 0 || !r.Admin.Version().UsesKRaft() {
 		return nil
@@ -133,7 +133,7 @@ func (r Roll) unregisterLeft(ctx context.Context) error {
 	return r.unregister(ctx, v, left)
 }
 
-// unregisterFenced has the cluster forget brokers that left it in earlier changes.
+// unregisterFenced unregisters brokers that were removed by earlier changes.
 func (r Roll) unregisterFenced(ctx context.Context, v cluster.View) error {
 	const noBroker = -1
 	fenced, err := r.Admin.Access().Fenced(ctx, v.AnyBroker(noBroker))
@@ -146,8 +146,7 @@ func (r Roll) unregisterFenced(ctx context.Context, v cluster.View) error {
 	return r.unregister(ctx, v, fenced)
 }
 
-// unregister has the cluster forget those of the brokers that are neither declared nor at work,
-// and hold no replica.
+// unregister unregisters each of the given brokers that is undeclared, is not running and holds no replicas.
 func (r Roll) unregister(ctx context.Context, v cluster.View, ids []int32) error {
 	declared := r.Machines()
 	for _, id := range ids {

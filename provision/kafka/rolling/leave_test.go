@@ -8,7 +8,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-// shrunk is roll without m3, which leaves.
+// shrunk returns a Roll in which m1 and m2 stay and m3 leaves.
 func shrunk(l Leaver) Roll {
 	return Roll{Brokers: map[string]int32{"m1": 1, "m2": 2}, Leaving: map[string]Leaver{"m3": l}}
 }
@@ -24,7 +24,7 @@ func TestCheckDrained_RejectsBrokerWithReplicas(t *testing.T) {
 		leaver      Leaver
 		view        cluster.View
 		unreachable []string
-		wantErr     []string // nothing where it may
+		wantErr     []string // substrings of the expected error; empty if the broker may leave
 	}{
 		{"it holds none", leaver, kafkatest.View(kafkatest.Partition(func(p *cluster.Partition) { p.Replicas = []int32{1, 2} })), nil, nil},
 		{"it holds one", leaver, kafkatest.View(kafkatest.Partition(nil)), nil, []string{"broker 3 on m3", "t-0;", "ops topic reassign --remove-broker 3"}},
@@ -81,7 +81,8 @@ func TestRoll_BrokerThatLeavesStopsFirst(t *testing.T) {
 	}
 }
 
-// The first one that stops is missing until the machine in its place starts, which waits for the second one to stop.
+// Replacing two at once would deadlock: the first broker is missing until its replacement starts, which waits
+// for the second broker to stop.
 func TestMayLeave_ReplacesRunningBrokersOneAtATime(t *testing.T) {
 	all := []int32{1, 2, 3}
 	for _, c := range []struct {

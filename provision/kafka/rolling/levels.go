@@ -13,21 +13,21 @@ import (
 	"weir/provision/kafka/cluster"
 )
 
-// Levels says whether the feature levels of the cluster are raised.
+// Levels controls whether the cluster's feature levels are raised.
 type Levels struct {
-	// Upgraded says that brokers may have run another version until now.
+	// Upgraded is true if the brokers may have been running a different version before this change.
 	Upgraded bool
-	// Finalise has Finish raise the levels to those of the software, unless Upgraded. That cannot
-	// be undone.
+	// Finalise makes Finish raise the feature levels to the highest that the software supports, unless Upgraded
+	// is set. This cannot be undone.
 	Finalise bool
-	// Raised, when set, is called with the raised levels.
+	// Raised, if set, is called with the levels that were raised.
 	Raised func([]kafka.Level)
 }
 
-// overlook keeps removed controllers from blocking the feature levels. Kafka
-// before 4.4 forgets none of them, and raises no level that one of them did not know
-// (KAFKA-20395): those of a migration from ZooKeeper, and of machines that were removed. It
-// takes them for controllers of the declared version from then on.
+// updateStaleControllers keeps removed controllers from blocking a feature level upgrade. Kafka before 4.4
+// never unregisters a controller, such as a migration controller or one on a removed machine, and refuses any
+// level that it did not support (KAFKA-20395). The workaround re-registers each one with the levels of the
+// declared version.
 func (r Roll) updateStaleControllers(ctx context.Context, v cluster.View) error {
 	leader, listener, err := r.leaderEndpoint(v)
 	if err != nil {
@@ -35,7 +35,7 @@ func (r Roll) updateStaleControllers(ctx context.Context, v cluster.View) error 
 	}
 	all, err := r.Admin.Access().Controllers(ctx, leader)
 	if errors.Is(err, sarama.ErrUnsupportedVersion) {
-		return nil // by the level in force, from before 3.7, controllers do not register at all (KIP-919)
+		return nil // below the 3.7 metadata version, controllers do not register (KIP-919)
 	}
 	if err != nil {
 		return fmt.Errorf("asking controller %d for the others: %w", v.Quorum.Leader, err)
@@ -52,8 +52,7 @@ func (r Roll) updateStaleControllers(ctx context.Context, v cluster.View) error 
 	return nil
 }
 
-// leads returns the address of the leader among the controllers, host:port, and the name of its
-// listener.
+// leaderEndpoint returns the quorum leader's host:port address and listener name.
 func (r Roll) leaderEndpoint(v cluster.View) (at, listener string, err error) {
 	formats := r.Formats
 	if r.controllerFormats != nil {
@@ -67,11 +66,11 @@ func (r Roll) leaderEndpoint(v cluster.View) (at, listener string, err error) {
 	return net.JoinHostPort(host, strconv.Itoa(int(port))), leader.Listener, nil
 }
 
-// raises says that Finish raises the feature levels. The change that upgrades the software does
-// not: people can go back after it, and may want to.
+// raises reports whether Finish raises the feature levels. It never does in the run that upgrades the software,
+// so that users can still downgrade afterward.
 func (r Roll) raises() bool { return r.Finalise && !r.Upgraded && r.Admin.Version().UsesKRaft() }
 
-// Raises says which levels Finish would raise.
+// Raises returns the feature levels that Finish would raise.
 func (r Roll) Raises(ctx context.Context) ([]kafka.Level, error) {
 	if !r.raises() {
 		return nil, nil
@@ -91,7 +90,7 @@ func (r Roll) Raises(ctx context.Context) ([]kafka.Level, error) {
 	return behind, nil
 }
 
-// raise finalises the levels that all brokers can work with. That cannot be undone: Kafka
+// raise finalizes the highest feature levels that all brokers support. This cannot be undone, because Kafka
 // refuses to lower them.
 func (r Roll) raise(ctx context.Context) error {
 	behind, err := r.Admin.UpgradableLevels(ctx)
@@ -116,12 +115,12 @@ func (r Roll) raise(ctx context.Context) error {
 	if r.Raised != nil {
 		r.Raised(behind)
 	}
-	// Levels decide which settings a broker has of its own: a min.insync.replicas is the
-	// whole cluster's from then on (KIP-966).
+	// Reapply the dynamic settings, because the new levels can make min.insync.replicas a cluster-wide setting
+	// (KIP-966).
 	return r.applyDynamic(ctx)
 }
 
-// mayUpgrade is [cluster.Admin.CheckUpgrade] where the brokers' version may have changed.
+// mayUpgrade runs [cluster.Admin.CheckUpgrade] if the brokers' version may have changed.
 func (r Roll) mayUpgrade(ctx context.Context) error {
 	if !r.Upgraded {
 		return nil

@@ -15,7 +15,7 @@ import (
 	"weir/provision/kafka/storage"
 )
 
-// controller knows others by their ids, and records registrations.
+// controller is a fake controller that reports the known controller IDs and records registration requests.
 type controller struct {
 	known      []int32
 	registered map[int32]map[string]int16
@@ -25,7 +25,7 @@ func (c *controller) listen(t *testing.T) (address string) { return brokertest.L
 
 func (c *controller) handle(request []byte) []byte {
 	client := int(binary.BigEndian.Uint16(request[8:]))
-	body := request[2+2+4+2+client+1:] // behind key, version, correlation id, client id and tags
+	body := request[2+2+4+2+client+1:] // skip the API key, version, correlation ID, client ID and tags
 	var resp kmsg.Response
 	switch req := (&kmsg.ControllerRegistrationRequest{}); int16(binary.BigEndian.Uint16(request)) {
 	case req.Key():
@@ -50,7 +50,7 @@ func (c *controller) handle(request []byte) []byte {
 func TestUpdateStaleControllers_ReregistersRemovedControllers(t *testing.T) {
 	c := &controller{known: []int32{0, 1, 7, 3000}, registered: map[int32]map[string]int16{}}
 	version := kafka.Assume("4.4.0").In(kafka.KRaft)
-	admin, err := cluster.NewAdmin([]string{"127.0.0.1:1"}, version, nil, nil) // which is not asked
+	admin, err := cluster.NewAdmin([]string{"127.0.0.1:1"}, version, nil, nil) // this address is never dialed
 	if err != nil {
 		t.Fatal(err)
 	}

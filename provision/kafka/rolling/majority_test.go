@@ -18,7 +18,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// begun returns the id of a new cluster with these machines as its controllers.
+// newClusterID formats a new cluster with the given machines as its controllers and returns its ID.
 func newClusterID(t *testing.T, names ...string) (id string) {
 	t.Helper()
 	r, _ := newFakeRoll(t, holdsNothing, holdsNothing, holdsNothing)
@@ -39,10 +39,10 @@ func newClusterID(t *testing.T, names ...string) (id string) {
 	return id
 }
 
-// A server was off while its cluster was deleted, and is now to be in a new one. Nobody answers.
+// A machine was down while its cluster was deleted, and now joins a new cluster. No broker responds.
 func TestMayStart_ReportsDataFromDeletedCluster(t *testing.T) {
 	began, single := newClusterID(t, "m1", "m2", "m3"), newClusterID(t, "m3")
-	const other = "IXGgHbwnR6K2_FnNpOhgJA" // began with other machines
+	const other = "IXGgHbwnR6K2_FnNpOhgJA" // the ID of a cluster with different initial voters
 	holds := func(cluster string) string { return strings.ReplaceAll(holdsMetadata, other, cluster) }
 	all := []rollout.Start{{Machine: "m1"}, {Machine: "m2"}, {Machine: "m3"}}
 	for _, c := range []struct {

@@ -15,7 +15,7 @@ import (
 	"weir/provision/kafka/storage"
 )
 
-// RemoveVote takes a controller out of the quorum, where it is a voter.
+// RemoveVote removes a controller from the quorum if it is a voter.
 func (r Roll) RemoveVote(ctx context.Context, v cluster.View, id int32) error {
 	if v.Quorum == nil {
 		return nil
@@ -28,8 +28,9 @@ func (r Roll) RemoveVote(ctx context.Context, v cluster.View, id int32) error {
 	return nil
 }
 
-// RemoveLost takes the votes of controllers that leave and do not follow. A lost one would count for the majority, for
-// which the restart of each other one waits. New ones get their votes before.
+// RemoveLost removes departing controllers that are not caught up from the quorum. They would otherwise count
+// toward the majority that every other restart waits for. It does nothing until all new controllers have become
+// voters.
 func (r Roll) RemoveLost(ctx context.Context, v cluster.View) error {
 	joins := func(id int32) bool { return !v.Votes(id) }
 	if v.Quorum == nil || !v.HasDirectoryIDs() || slices.ContainsFunc(slices.Collect(maps.Keys(r.voters())), joins) {
@@ -46,7 +47,7 @@ func (r Roll) RemoveLost(ctx context.Context, v cluster.View) error {
 	return nil
 }
 
-// parts says that a node leaves, and that none takes its place.
+// leavesForGood reports whether a node is leaving without a replacement.
 func (r Roll) leavesForGood(id int32) bool {
 	for _, l := range r.Leaving {
 		if l.ID == id && !l.Replaced {
@@ -56,7 +57,7 @@ func (r Roll) leavesForGood(id int32) bool {
 	return false
 }
 
-// CheckVoters fails until the declared controllers, and no others, are voters and follow the leader.
+// CheckVoters returns an error unless the voters are exactly the declared controllers and all are caught up.
 func (r Roll) CheckVoters(ctx context.Context) error {
 	v, err := r.Admin.View(ctx)
 	if err != nil {
@@ -65,7 +66,7 @@ func (r Roll) CheckVoters(ctx context.Context) error {
 	return v.CheckQuorum(r.Machines()).Err()
 }
 
-// GiveVotes makes the declared controllers voters.
+// EnsureVoters makes all declared controllers voters.
 func (r Roll) EnsureVoters(ctx context.Context, v cluster.View) error {
 	var errs []error
 	declared := r.Machines()
@@ -75,12 +76,12 @@ func (r Roll) EnsureVoters(ctx context.Context, v cluster.View) error {
 	return errors.Join(errs...)
 }
 
-// returned is the longest lag at which a controller counts as returned from a restart. A
-// restart takes longer, so only fetches after it count.
+// maxRejoinLag is the maximum lag at which a controller counts as having rejoined after a restart. A restart
+// takes longer than this, so fetches from before it do not count.
 const maxRejoinLag = 900 * time.Millisecond
 
-// Elected fails where others vote than the declared controllers, as in the middle of the end
-// of a migration.
+// CheckVoterSet returns an error if the voters differ from the declared controllers, as they do while a
+// migration is being finalized.
 func (r Roll) CheckVoterSet(ctx context.Context) error {
 	v, err := r.Admin.View(ctx)
 	if err != nil || v.Quorum == nil {
@@ -104,10 +105,10 @@ func errNoVote(id int32, machine string) error {
 	return fmt.Errorf("node %d on %s has no vote: run ops up, which gives it one", id, machine)
 }
 
-// GiveVote makes a machine's controller a voter, where it is none with its present directory: a lost
-// disk had the directory id by which it was one. The machine is asked for the one
-// that it has, as the leader counts a controller that is gone for seconds more. It must have
-// asked the leader for more within the time that is given.
+// EnsureVoter makes a machine's controller a voter if it is not one with its current directory ID, which
+// changes when a disk is replaced. It reads the directory ID from the machine, because the leader keeps
+// reporting a stopped controller for a few seconds. The controller must have fetched from the leader within the
+// given duration.
 func (r Roll) EnsureVoter(ctx context.Context, v cluster.View, machine string, within time.Duration) error {
 	disk, known := r.Disks[machine]
 	if v.Quorum == nil || !known || r.Formats == nil && v.HasDedicated() {
@@ -139,14 +140,15 @@ func (r Roll) EnsureVoter(ctx context.Context, v cluster.View, machine string, w
 	return r.Admin.AddVoter(ctx, v, *promote, r.Formats[machine].Listener, host, port)
 }
 
-// votesOf says which votes under a node's id are no longer its own, and who is to vote in
-// their place; comes is nil where it votes already. The error is what is waited for.
+// voterChanges returns the stale voters that have the node's ID but an old directory ID, and the observer to
+// promote in their place. promote is nil if the node is already a voter. An error means that the caller must
+// wait and retry.
 func voterChanges(q broker.Quorum, n storage.MetadataDir, within time.Duration) (stale []broker.QuorumReplica, promote *broker.QuorumReplica, err error) {
 	votes := false
 	for _, voter := range q.Voters {
 		switch {
 		case voter.ID != n.ID:
-		case voter.Directory != (broker.DirectoryID{}) && voter.Directory.String() != n.Directory: // one of a fixed list has none
+		case voter.Directory != (broker.DirectoryID{}) && voter.Directory.String() != n.Directory: // voters in a static quorum have no directory ID
 			stale = append(stale, voter)
 		case voter.Behind < 0 || voter.Behind > within:
 			return nil, nil, fmt.Errorf("node %d on %s does not follow the controllers' leader yet", n.ID, n.Machine)
@@ -165,9 +167,9 @@ func voterChanges(q broker.Quorum, n storage.MetadataDir, within time.Duration) 
 	return nil, nil, fmt.Errorf("node %d on %s does not follow the controllers' leader yet", n.ID, n.Machine)
 }
 
-// resign takes the vote of a controller that leaves, right before it is stopped: it would
-// count for the majority for ever. One that is replaced keeps it for the machine in its place,
-// unless there are two: the other one alone would have no majority to give it on.
+// resign removes a departing controller from the quorum just before it is stopped, because it would otherwise
+// count toward the majority forever. A controller that is being replaced stays a voter until its replacement
+// takes over, unless there are only two voters: the remaining one would have no majority to make the swap.
 func (r Roll) resign(ctx context.Context, v cluster.View, machine string) error {
 	two := v.Quorum != nil && len(v.Quorum.Voters) <= 2 && v.HasDirectoryIDs()
 	if r.Leaving[machine].Replaced && !two {
@@ -176,7 +178,7 @@ func (r Roll) resign(ctx context.Context, v cluster.View, machine string) error 
 	return r.RemoveVote(ctx, v, r.Leaving[machine].ID)
 }
 
-// SetVoters makes the declared controllers the voters, and no others.
+// SetVoters makes the voters exactly the declared controllers.
 func (r Roll) SetVoters(ctx context.Context) error {
 	if r.Formats == nil {
 		return nil

@@ -35,7 +35,7 @@ func TestVoterChanges_UsesCurrentDirectoryID(t *testing.T) {
 	}
 }
 
-// It does not give up its vote itself, and the others have to restart without it.
+// A lost controller cannot leave the quorum by itself, and the others must be able to restart without it.
 func TestGuard_LostControllerThatLeavesDoesNotBlockRestart(t *testing.T) {
 	for name, gate := range map[string]func(Roll) error{
 		"brokers":               func(r Roll) error { return r.Guard().MayStop(t.Context(), "m1") },
@@ -60,7 +60,7 @@ func TestGuard_LostControllerThatLeavesDoesNotBlockRestart(t *testing.T) {
 	}
 }
 
-// The other one alone would have no majority, and the machine in its place would get no vote.
+// Otherwise the remaining voter would have no majority, and the replacement could never be added.
 func TestGuard_RemovesOneOfTwoVotersBeforeReplacement(t *testing.T) {
 	const none = -1
 	for _, c := range []struct{ voters, removed []int32 }{{[]int32{1, 2}, []int32{1}}, {[]int32{1, 2, 3}, nil}} {
@@ -72,7 +72,8 @@ func TestGuard_RemovesOneOfTwoVotersBeforeReplacement(t *testing.T) {
 	}
 }
 
-// A controller that lost its disk loses its vote before it gets another: the two others are no majority without each other.
+// A controller with a replaced disk is removed from the quorum before it is added back. In between, a majority
+// requires both remaining voters.
 func TestCanStop_BlockedWhileDeclaredControllerIsNotVoter(t *testing.T) {
 	const none = -1
 	for name, c := range map[string]struct {

@@ -13,7 +13,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// diskOf is a machine whose broker is to find its data in dir, and has it in was.
+// diskOf returns a Disk for a broker whose log directory changes from was to dir.
 func diskOf(t *testing.T, dir, was string) storage.Disk {
 	t.Helper()
 	config := filepath.Join(t.TempDir(), "server.properties")

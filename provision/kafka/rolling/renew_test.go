@@ -35,7 +35,7 @@ func TestRenew_ReloadsCertificateWithoutRestart(t *testing.T) {
 	if err := os.WriteFile(b.KeyFile, []byte(issued.Key+issued.Certificate), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // the second finds nothing to do
+	for range 2 { // the second call must be a no-op
 		if err := r.renew(t.Context(), "m1"); err != nil {
 			t.Fatal(err)
 		}

@@ -1,4 +1,5 @@
-// Package rolling holds the gates and the order for restarting brokers and controllers one by one.
+// Package rolling provides the health gates and the restart order for rolling restarts of brokers and
+// controllers.
 package rolling
 
 import (
@@ -21,48 +22,48 @@ import (
 	"weir/provision/rollout"
 )
 
-// Roll holds the gates and the order for changing brokers one at a time.
+// Roll provides the health gates and the restart order for changing brokers one at a time.
 type Roll struct {
 	Admin *cluster.Admin
-	// Brokers maps machine names to broker ids: all that the cluster should have.
+	// Brokers maps the machine names of all declared brokers to their IDs.
 	Brokers map[string]int32
-	// Controllers has the ids of dedicated controllers, by machine; nil where brokers are the
-	// controllers, or ZooKeeper has the metadata.
+	// Controllers holds the IDs of the dedicated controllers, by machine. It is nil in combined mode and in
+	// ZooKeeper mode.
 	Controllers map[string]int32
-	// Leaving has the brokers that leave the cluster, by machine.
+	// Leaving holds the brokers that are being removed from the cluster, by machine.
 	Leaving map[string]Leaver
-	// AllowUnderReplicated lets a change go on while partitions that the broker
-	// does not endanger lack replicas.
+	// AllowUnderReplicated lets a change proceed despite under-replicated partitions, as long as stopping the
+	// broker does not put them at risk.
 	AllowUnderReplicated bool
-	// Disks has the data directories of the brokers, by machine, of those that leave too. A
-	// broker without an entry is expected to find its data.
+	// Disks holds the log directories of all brokers, including departing ones, by machine. A broker without an
+	// entry is assumed to have its data.
 	Disks map[string]storage.Disk
-	// Formatting is for directories of nodes that keep the cluster's metadata: brokers where they
-	// are controllers too.
+	// Formatting configures how the log directories of combined-mode brokers are formatted.
 	storage.Formatting
 	Settings
 	Levels
-	// GivenUp are the topics whose only copies may be lost, as confirmed by the user.
+	// GivenUp lists the topics for which the user has accepted losing the only replica.
 	GivenUp []string
-	// Stack is the stack's name for the commands in messages, where it is known.
+	// Stack is the stack name to use in suggested commands, if known.
 	Stack string
-	// Warn, when set, is called with what a change will disturb although it is allowed.
+	// Warn, if set, is called with disruptions that do not block the change.
 	Warn func(machine string, findings health.Findings)
 
-	// naming has the formats of dedicated controllers, which tell whether the quorum is static.
+	// controllerFormats holds the format parameters of the dedicated controllers, which show whether the quorum
+	// is static.
 	controllerFormats map[string]storage.Format
-	// stalled are brokers that have to restart before replicas get in sync with them.
+	// stalled holds the leaders that must restart before their followers can rejoin the ISR.
 	stalled map[int32]bool
-	// spares says that machines are left alone, which may be off.
+	// partial is true if the change skips some machines, which may be down.
 	partial bool
 }
 
-// nodes returns the brokers as the nodes that keep the cluster's metadata.
+// nodes returns the brokers as storage nodes, for inspecting and formatting their metadata directories.
 func (r Roll) nodes() storage.Nodes {
 	return storage.Nodes{Admin: r.Admin, IDs: r.Brokers, Disks: r.Disks, Formatting: r.Formatting}
 }
 
-// ID returns the broker id of a machine, of one that leaves too.
+// ID returns the broker ID of a declared or departing machine.
 func (r Roll) ID(machine string) (int32, bool) {
 	if id, ok := r.Brokers[machine]; ok {
 		return id, true
@@ -71,16 +72,16 @@ func (r Roll) ID(machine string) (int32, bool) {
 	return l.ID, ok
 }
 
-// Declares reports whether the machine stays in the cluster.
+// Declares reports whether the machine has a declared broker, and so stays in the cluster.
 func (r Roll) Declares(machine string) bool {
 	_, ok := r.Brokers[machine]
 	return ok
 }
 
-// Machines returns the machine names of the declared brokers, by id.
+// Machines returns the machine names of the declared brokers, by ID.
 func (r Roll) Machines() map[int32]string { return ByID(r.Brokers) }
 
-// voters returns the machines of the declared voters, by id.
+// voters returns the machine names of the declared voters, by ID.
 func (r Roll) voters() map[int32]string {
 	if r.Controllers != nil {
 		return ByID(r.Controllers)
@@ -88,7 +89,7 @@ func (r Roll) voters() map[int32]string {
 	return r.Machines()
 }
 
-// ByID returns machine names by id.
+// ByID inverts a map from machine names to node IDs.
 func ByID(machines map[string]int32) map[int32]string {
 	all := make(map[int32]string, len(machines))
 	for machine, id := range machines {
@@ -97,18 +98,18 @@ func ByID(machines map[string]int32) map[int32]string {
 	return all
 }
 
-// errNoBroker is the caller's mistake: no waiting makes it go away.
+// errNoBroker returns a permanent error, because an unknown machine is a mistake by the caller.
 func errNoBroker(machine string) error {
 	return backoff.Permanent(fmt.Errorf("machine %s has no broker", machine))
 }
 
-// combined says that the brokers are the controllers, too.
+// combined reports whether the brokers run in combined mode.
 func (r Roll) combined() bool { return r.Formats != nil }
 
-// viewLed returns the cluster's state, and has the last known leaders of partitions without a leader
-// elected. The controller elects them by itself, but up to five minutes later
-// (leader.imbalance.check.interval.seconds), and whatever they have on their disks: no waiting
-// helps where that is less than others have.
+// viewAndElect returns the cluster's state, and triggers an election for each offline partition whose last
+// known leader is back. The controller would do so itself, but up to five minutes later
+// (leader.imbalance.check.interval.seconds) and regardless of what that broker has on disk. If the broker has
+// fewer records than another replica, the error is permanent.
 func (r Roll) viewAndElect(ctx context.Context) (cluster.View, error) {
 	v, err := r.Admin.View(ctx)
 	if err != nil {
@@ -133,12 +134,12 @@ func (r Roll) viewAndElect(ctx context.Context) (cluster.View, error) {
 			elect[p.Topic] = append(elect[p.Topic], p.ID)
 		}
 	}
-	// A preferred election chooses no replica that is out of sync but the last known leader.
+	// A preferred election never chooses an out-of-sync replica, except for the last known leader.
 	return v, r.Admin.Elect(ctx, elect)
 }
 
-// CheckReach fails where some machine gets no answer from these addresses, host:port, at
-// which its servers are to reach others; what describes the addresses in the error.
+// CheckReach returns an error if any machine cannot reach one of the given host:port addresses. what describes
+// the addresses in the error message.
 func (r Roll) CheckReach(ctx context.Context, addresses []string, what string) error {
 	names := slices.Sorted(maps.Keys(r.Brokers))
 	errs := make([]error, len(names))
@@ -156,8 +157,8 @@ func (r Roll) CheckReach(ctx context.Context, addresses []string, what string) e
 	return errors.Join(errs...)
 }
 
-// IgnoreStalled returns the gates without the findings that stalled brokers cause. They are
-// for changes that restart all brokers: only a restart helps these.
+// IgnoreStalled returns a copy of the gates that ignores problems caused by stalled leaders. Use it only for
+// changes that restart all brokers, because only a restart fixes a stalled leader.
 func (r Roll) IgnoreStalled(ctx context.Context) (Roll, error) {
 	v, err := r.Admin.View(ctx)
 	if err == nil {
@@ -166,11 +167,10 @@ func (r Roll) IgnoreStalled(ctx context.Context) (Roll, error) {
 	return r, err
 }
 
-// Order returns pending as it should change: brokers that are not registered
-// first, as changing a sound one before would make things worse; the active
-// controller last, as fewer elections follow. It is asked again before each
-// change, because the controller moves. Between these, one rack follows another: a change
-// that stops half way has disturbed as few as can be.
+// Order returns the pending machines in restart order. Unregistered brokers go first, because stopping a
+// healthy one would make matters worse. The active controller goes last, to minimize elections. The rest go
+// rack by rack, so that an interrupted change affects as few racks as possible. Order is called again before
+// each restart, because the controller can move.
 func (r Roll) Order(ctx context.Context, pending []string) ([]rollout.Turn, error) {
 	v, err := r.Admin.View(ctx)
 	if err != nil {
@@ -179,8 +179,8 @@ func (r Roll) Order(ctx context.Context, pending []string) ([]rollout.Turn, erro
 	return r.OrderBy(v, pending, "its broker is the controller", nil)
 }
 
-// OrderBy is Order by a view. The machine with the view's controller is the last, for the reason
-// given. Where controllers run beside the brokers, those for which follows is false go first.
+// OrderBy is like Order, but works on a given view. The machine of the view's controller goes last, with last
+// as the reason. If follows is not nil, machines whose co-located controller is not caught up go first.
 func (r Roll) OrderBy(v cluster.View, pending []string, last string, follows func(machine string) bool) ([]rollout.Turn, error) {
 	known := slices.DeleteFunc(slices.Sorted(slices.Values(pending)), func(m string) bool {
 		_, ok := r.ID(m)
@@ -193,13 +193,13 @@ func (r Roll) OrderBy(v cluster.View, pending []string, last string, follows fun
 		id, _ := r.ID(machine)
 		return v.Racks[id]
 	}
-	lastRack := func(machine string) int { // the rack of the controller, which is the last
+	lastRack := func(machine string) int { // the controller's rack goes last
 		if rack(machine) == v.Racks[v.Controller] {
 			return 1
 		}
 		return 0
 	}
-	up := func(machine string) int { // no other can be missed while a broker is away
+	up := func(machine string) int { // no other broker can be stopped while one is down
 		id, _ := r.ID(machine)
 		if _, registered := v.Brokers[id]; registered {
 			return 1
@@ -225,7 +225,7 @@ func (r Roll) OrderBy(v cluster.View, pending []string, last string, follows fun
 	}), nil
 }
 
-// StalledFirst puts a stalled broker before the others.
+// StalledFirst moves a stalled leader to the front of the restart order.
 func (r Roll) StalledFirst(turns []rollout.Turn) []rollout.Turn {
 	for i, t := range turns {
 		if id, ok := r.Brokers[t.Machine]; ok && r.stalled[id] {

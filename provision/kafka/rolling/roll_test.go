@@ -49,7 +49,7 @@ func TestOrderBy_UnregisteredFirstAndControllerLast(t *testing.T) {
 	}
 }
 
-// While a broker is away, no other may stop: not even one whose controller has to be started.
+// While a broker is down, no other may stop, even one whose controller needs to be started.
 func TestOrderBy_UnregisteredBrokerBeforeLaggingController(t *testing.T) {
 	r := Roll{Brokers: map[string]int32{"m1": 1, "m2": 2, "m3": 3}}
 	follows := func(machine string) bool { return machine != "m1" }

@@ -22,21 +22,22 @@ import (
 	"weir/provision/timeout"
 )
 
-// Settings has the settings that running brokers take without a restart.
+// Settings holds the changes that are applied to running brokers without a restart.
 type Settings struct {
-	// Dynamic are the declared ones, by broker; see [kafka.Dynamic].
+	// Dynamic holds the declared dynamic settings, by broker ID; see [kafka.Dynamic].
 	Dynamic map[int32]map[string]string
-	// Withdrawn are the names, by broker, of settings that no file has any more. A running broker
-	// keeps a dynamic value through restarts until it is deleted.
+	// Withdrawn holds, by broker ID, the names of settings that were removed from server.properties. A dynamic
+	// value survives restarts until it is deleted.
 	Withdrawn map[int32][]string
-	// Renewals are the certificates that running brokers should show; see [kafka.Renewals].
+	// Renewals holds the certificates that the running brokers should present; see [kafka.Renewals].
 	Renewals map[int32]kafka.Renewal
-	// Reconfigured and TakenBack, when set, are called with what a running broker has changed.
+	// Reconfigured and TakenBack, if set, are called with the settings that were changed or deleted on a
+	// running broker.
 	Reconfigured func(machine string, settings map[string]string)
 	TakenBack    func(machine string, settings []string)
 }
 
-// settle tells the brokers what they take without a restart.
+// applyDynamic applies the dynamic settings and renewed certificates to the running brokers.
 func (r Roll) applyDynamic(ctx context.Context) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
 		if err := r.renew(ctx, machine); err != nil {
@@ -64,7 +65,7 @@ func (r Roll) applyDynamic(ctx context.Context) error {
 	return nil
 }
 
-// tellLater warns of settings for which the cluster must be healthy.
+// warnDeferred warns that the log cleaner settings are deferred until all brokers are running.
 func (r Roll) warnDeferred(machine string) {
 	if r.Warn != nil {
 		var f health.Findings
@@ -73,8 +74,8 @@ func (r Roll) warnDeferred(machine string) {
 	}
 }
 
-// cleansAnew says that a broker is yet to take, or to forget, settings of what compacts topics:
-// it makes buffers of 128 MB anew then, of which one with a small heap has died.
+// restartsLogCleaner reports whether a broker has a pending change to its log cleaner settings. Such a change
+// reallocates the cleaner's 128 MB buffer, which has crashed brokers with a small heap.
 func (r Roll) restartsLogCleaner(ctx context.Context, id int32) (bool, error) {
 	other := func(name string) bool { return !strings.HasPrefix(name, "log.cleaner.") }
 	toSet := maps.Clone(r.Dynamic[id])
@@ -92,8 +93,8 @@ func (r Roll) restartsLogCleaner(ctx context.Context, id int32) (bool, error) {
 	return len(overrides) > 0, err
 }
 
-// allServe holds while all brokers answer themselves: one that has died is registered for
-// seconds more.
+// checkAllResponsive returns nil if every broker responds directly and the cluster is healthy. A crashed broker
+// stays registered for several seconds.
 func (r Roll) checkAllResponsive(ctx context.Context) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
 		if err := r.Admin.Answers(ctx, r.Brokers[machine]); err != nil {
@@ -103,10 +104,10 @@ func (r Roll) checkAllResponsive(ctx context.Context) error {
 	return r.Healthy(ctx)
 }
 
-// remade is the time in which a broker makes its buffers, or fails for lack of memory.
+// cleanerRestartDelay is how long a broker takes to reallocate the log cleaner's buffer or run out of memory.
 const cleanerRestartDelay = time.Second
 
-// endures holds if a broker answers a moment after it has taken other settings.
+// checkSurvived returns nil if a broker still responds shortly after a settings change.
 func (r Roll) checkSurvived(ctx context.Context, id int32) error {
 	select {
 	case <-ctx.Done():
@@ -116,7 +117,7 @@ func (r Roll) checkSurvived(ctx context.Context, id int32) error {
 	}
 }
 
-// reconfigure tells one broker what it is to have, and what no longer.
+// reconfigure sets one broker's declared dynamic settings and deletes the withdrawn ones.
 func (r Roll) reconfigure(ctx context.Context, machine string) (changed bool, err error) {
 	id := r.Brokers[machine]
 	if len(r.Dynamic[id]) > 0 {
@@ -139,7 +140,7 @@ func (r Roll) reconfigure(ctx context.Context, machine string) (changed bool, er
 	return changed || len(deleted) > 0, err
 }
 
-// Outlived says what Finish would have the running brokers forget, by machine.
+// StaleOverrides returns the dynamic settings that Finish would delete from the running brokers, by machine.
 func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
 	all := map[string][]string{}
 	for machine, id := range r.Brokers {
@@ -148,7 +149,7 @@ func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
 		}
 		overrides, err := r.Admin.DynamicOverrides(ctx, id, r.Withdrawn[id])
 		if errors.Is(err, sarama.ErrBrokerNotFound) {
-			continue // what it was told is found at the end of the change
+			continue // the broker is down; Finish checks it at the end of the change
 		}
 		if err != nil {
 			return nil, err
@@ -160,8 +161,8 @@ func (r Roll) StaleOverrides(ctx context.Context) (map[string][]string, error) {
 	return all, nil
 }
 
-// Outdated says what Finish would have the running brokers take, by machine;
-// restarted are the machines whose broker will have been restarted by then.
+// Outdated returns the dynamic settings that Finish would change on the running brokers, by machine. restarted
+// lists the machines whose brokers will have been restarted by then.
 func (r Roll) Outdated(ctx context.Context, restarted []string) (map[string]map[string]string, error) {
 	all := map[string]map[string]string{}
 	for machine, id := range r.Brokers {
@@ -170,7 +171,7 @@ func (r Roll) Outdated(ctx context.Context, restarted []string) (map[string]map[
 		}
 		changed, err := r.Admin.Outdated(ctx, id, r.Dynamic[id], slices.Contains(restarted, machine))
 		if errors.Is(err, sarama.ErrBrokerNotFound) {
-			continue // it is down, and reads its file when it starts
+			continue // the broker is down, and reads its file at startup
 		}
 		if err != nil {
 			return nil, err
@@ -182,9 +183,8 @@ func (r Roll) Outdated(ctx context.Context, restarted []string) (map[string]map[
 	return all, nil
 }
 
-// Drift lists, by machine, the settings of running brokers that differ from their
-// server.properties: Finish sets them back. Settings that are not in the file are left to
-// those who set them.
+// Drift lists, by machine, the settings of running brokers that differ from server.properties and that Finish
+// would revert. Settings that are not in the file are unmanaged and ignored.
 func (r Roll) Drift(ctx context.Context, s kafka.Spec) (map[string][]machine.Difference, error) {
 	outdated, err := r.Outdated(ctx, nil)
 	if err != nil {
@@ -215,15 +215,16 @@ func (r Roll) Drift(ctx context.Context, s kafka.Spec) (map[string][]machine.Dif
 	return all, nil
 }
 
-// rereadTimeout is for a busy broker to show the certificate that it was told to read: it takes up to
-// three seconds. Each of its network threads does so by itself, and connections go round them.
+// rereadTimeout is how long a broker has to present a reloaded certificate; a busy one takes up to three
+// seconds. Each network thread reloads independently and connections are assigned round-robin, so the check
+// makes networkThreads connections.
 const (
 	rereadTimeout  = 15 * time.Second
 	networkThreads = 16
 )
 
-// renew has a running broker read its certificate again where it shows an older one. Kafka says yes
-// whatever the file holds, so that each listener is looked at afterwards.
+// renew makes a running broker reload its certificate if it still presents an older one. Kafka reports success
+// regardless of the file's content, so renew verifies each listener afterward.
 func (r Roll) renew(ctx context.Context, machine string) error {
 	id := r.Brokers[machine]
 	want, has := r.Renewals[id]
@@ -255,13 +256,14 @@ func (r Roll) renew(ctx context.Context, machine string) error {
 	if ctx.Err() != nil || err == nil || r.Warn == nil {
 		return ctx.Err()
 	}
-	var f health.Findings // the old one is good for months: any restart until then is enough
+	var f health.Findings // only warn, because the old certificate stays valid for months and any restart replaces it
 	f.Add(fmt.Sprintf("broker %d", id), "the new one, which it shows once it has restarted: bin/ops roll", "it still shows its old certificate at %s", strings.Join(old, ", "))
 	r.Warn(machine, f)
 	return nil
 }
 
-// showOther returns the addresses at which a broker shows another certificate of weir's than the declared one.
+// staleCertAddresses returns the addresses at which a broker presents an older weir-issued certificate instead
+// of the declared one.
 func (r Roll) staleCertAddresses(ctx context.Context, want kafka.Renewal) []string {
 	var addresses []string
 	for address := range want.Settings {
@@ -281,10 +283,10 @@ func (r Roll) staleCertAddresses(ctx context.Context, want kafka.Renewal) []stri
 	return old
 }
 
-// shownTimeout is for one connection to a busy broker.
+// handshakeTimeout is the timeout for one TLS connection to a busy broker.
 const handshakeTimeout = 5 * time.Second
 
-// shown returns the certificate that a server shows, in DER; nil if none does.
+// presentedCert returns the DER-encoded certificate that a server presents, or nil if the handshake fails.
 func (r Roll) presentedCert(ctx context.Context, address string) []byte {
 	ctx, cancel := timeout.Limit(ctx, handshakeTimeout)
 	defer cancel()

@@ -8,7 +8,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// The broker that is stalled restarts although it lacks a replica; any other one waits.
+// A stalled leader may restart even though its partition is under-replicated. Any other broker must wait.
 func TestEvaluateStop_AllowsOnlyStalledLeaderWhileUnderReplicated(t *testing.T) {
 	v := cluster.View{Controller: 3, Brokers: map[int32]string{1: "a:1", 2: "b:1", 3: "c:1"}, Partitions: []cluster.Partition{
 		{Topic: "t", ID: 0, Leader: 2, Replicas: []int32{1, 2, 3}, ISR: []int32{2, 3}, MinISR: 2},

@@ -16,12 +16,12 @@ import (
 	"weir/provision/unit"
 )
 
-// MayStart says why brokers must not be started with what their machines hold.
-// Whoever is in sync by the cluster's word may lead, and the other copies are then
-// cut to what it has: a broker that comes back empty would make them empty.
+// MayStart returns an error if the brokers cannot start safely with the data on their machines. Any replica
+// that the cluster considers in sync can become leader, and the others are then truncated to match it. A broker
+// that comes back empty could therefore erase the partition.
 //
-// Those in later may start once the others serve. The cluster is asked only where a
-// broker will not find its data.
+// later lists the machines that may start only after the others are serving. The cluster is queried only if a
+// broker will start without its data.
 func (r Roll) MayStart(ctx context.Context, starts []rollout.Start) (later []string, err error) {
 	if r.combined() {
 		later, err = r.mayForm(ctx, starts)
@@ -34,9 +34,8 @@ func (r Roll) MayStart(ctx context.Context, starts []rollout.Start) (later []str
 	return r.losses().AfterOthers(ctx, starts, later)
 }
 
-// mayForm is MayStart where the brokers keep the metadata. While none has any, there is no
-// topic of which something could be lost. Where none answers, those that have their data
-// start first: the others are judged by what these say then.
+// mayForm is MayStart for combined mode. If no node has metadata yet, no topic can be lost. If no broker
+// responds, the brokers that have their data start first, and the rest are evaluated afterward.
 func (r Roll) mayForm(ctx context.Context, starts []rollout.Start) (later []string, err error) {
 	nodes, err := r.nodes().Dirs(ctx, starts...)
 	if err != nil {
@@ -55,8 +54,8 @@ func (r Roll) mayForm(ctx context.Context, starts []rollout.Start) (later []stri
 	return r.mayReturn(ctx, starts, f.Unformatted, func() (bool, error) { return r.nodes().CheckMajority(nodes) })
 }
 
-// mayBegin refuses to begin a new cluster where the one that is there would leave with all
-// its metadata.
+// mayBegin returns an error if a new cluster would be formed because the only machines with the existing
+// metadata are leaving.
 func (r Roll) mayBegin(ctx context.Context) error {
 	for _, machine := range slices.Sorted(maps.Keys(r.Leaving)) {
 		disk, known := r.Disks[machine]
@@ -71,9 +70,9 @@ func (r Roll) mayBegin(ctx context.Context) error {
 	return nil
 }
 
-// mayReturn is [loss.Check.MayStart] where the cluster has metadata. Where the cluster does not tell its state,
-// brokers without their data may start later, once the others report it; unless majority, which is
-// [storage.Nodes.CheckMajority] for the controllers, is sure that they never will.
+// mayReturn is [loss.Check.MayStart] for a cluster that has metadata. If the cluster's state is unavailable,
+// brokers without their data are deferred until the others can report it. It fails instead if majority, which
+// is [storage.Nodes.CheckMajority] for the controllers, is certain that no quorum can form.
 func (r Roll) mayReturn(ctx context.Context, starts []rollout.Start, unformatted []string, majority func() (certain bool, err error)) (later []string, err error) {
 	later, err = r.losses().MayStart(ctx, starts)
 	if _, noResponse := errors.AsType[*rollout.UnansweredError](err); !noResponse {
@@ -97,8 +96,9 @@ func (r Roll) checkMajority(starts []rollout.Start, majority func() (certain boo
 	return nil
 }
 
-// postponed returns the brokers that wait, as they lack their data, for others that start with theirs, or are about to
-// answer. Brokers that answer and have no controller need a majority of them, which those that wait cannot give.
+// postponed returns the brokers without data that must wait for other brokers that are starting with theirs or
+// are about to respond. It fails if brokers respond but have no quorum, because the waiting brokers cannot
+// provide the missing majority.
 func postponed(noResponse error, starts []rollout.Start, unformatted []string, othersRun func() bool) (later []string, err error) {
 	for _, s := range starts {
 		if s.New || slices.Contains(unformatted, s.Machine) {
@@ -117,8 +117,8 @@ func postponed(noResponse error, starts []rollout.Start, unformatted []string, o
 	return nil, noResponse
 }
 
-// othersRun says that the service of some other broker runs, which may be about to answer: after a
-// crash, brokers recover their logs before they do.
+// othersRun reports whether another broker's service is running, and so may respond soon. After a crash, a
+// broker recovers its logs before it responds.
 func (r Roll) othersRun(ctx context.Context, starts []rollout.Start) bool {
 	for _, machine := range slices.Sorted(maps.Keys(r.Brokers)) {
 		disk, known := r.Disks[machine]
@@ -132,7 +132,7 @@ func (r Roll) othersRun(ctx context.Context, starts []rollout.Start) bool {
 	return false
 }
 
-// losses finds what would be lost when brokers start.
+// losses returns the data loss check for these brokers.
 func (r Roll) losses() loss.Check {
 	replaced := map[string]int32{}
 	for machine, l := range r.Leaving {
@@ -146,16 +146,16 @@ func (r Roll) losses() loss.Check {
 	}
 }
 
-// Spare returns the gates of a change that leaves these machines alone, which may be off. Before a restart, the cluster
-// is judged as ever: with all of its replicas and controllers.
+// Excluding returns the gates for a change that skips the given machines, which may be down. The check before
+// each restart still considers all replicas and controllers.
 func (r Roll) Excluding(machines []string) Roll {
 	r.Brokers, r.partial, r.Finalise = maps.Clone(r.Brokers), true, false
 	maps.DeleteFunc(r.Brokers, func(name string, _ int32) bool { return slices.Contains(machines, name) })
 	return r
 }
 
-// MayStop is Before, without waiting for anything or changing it. A broker that does not run may have older
-// data than those that are off.
+// MayStop is like CanStop, but never waits or changes anything. It fails for a broker that is not running,
+// whose data may be older than that of the skipped machines.
 func (r Roll) MayStop(ctx context.Context, machine string, runs bool) error {
 	if !runs {
 		return fmt.Errorf("its broker does not run, and the others tell whether its data is the latest; unless its disk was lost, this starts it: bin/ops exec %s --root -- systemctl start %s", machine, kafka.Unit)
@@ -172,10 +172,11 @@ func (r Roll) MayStop(ctx context.Context, machine string, runs bool) error {
 	return nil
 }
 
-// errNoMetadata keeps a cluster from being begun anew while the machines with its metadata may be off.
+// errNoMetadata prevents forming a new cluster while the machines that have the metadata may be down.
 var errNoMetadata = errors.New("no reachable machine has the cluster's metadata: nothing was formatted\nhint: start the machines that are off; if they are lost for good, see " + storage.RecoveryManual)
 
-// mayStartSparing fails, too, where the machines that are left alone may be the only ones with the metadata.
+// mayStartPartial is like MayStart, but also fails if the skipped machines may be the only ones with the
+// metadata.
 func (r Roll) mayStartPartial(ctx context.Context, starts []rollout.Start) ([]string, error) {
 	if r.combined() {
 		dirs, err := r.nodes().Dirs(ctx)
@@ -189,7 +190,7 @@ func (r Roll) mayStartPartial(ctx context.Context, starts []rollout.Start) ([]st
 	return r.MayStart(ctx, starts)
 }
 
-// finishSparing ends the change. That replicas on the other machines are not in sync is not its matter.
+// finishPartial finishes a change that skips machines. It does not wait for their replicas to be in sync.
 func (r Roll) finishPartial(ctx context.Context) error {
 	if err := r.applyDynamic(ctx); err != nil {
 		return err

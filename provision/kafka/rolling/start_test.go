@@ -11,7 +11,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// Nothing could be lost of a new cluster: the loss check would not be made.
+// The remaining machines would look like a new cluster, for which the data loss check is skipped.
 func TestMayStart_RejectsRemovingLastMachineWithMetadata(t *testing.T) {
 	for _, c := range []struct {
 		name, stays, leaves string
@@ -36,7 +36,7 @@ func TestMayStart_RejectsRemovingLastMachineWithMetadata(t *testing.T) {
 	}
 }
 
-// A broker that runs without a majority of the controllers answers, and does not know the cluster's state.
+// A broker that is running without a controller quorum responds, but cannot report the cluster's state.
 func TestPostponed_BrokersWithDataStartFirst(t *testing.T) {
 	unreachable, leaderless := &cluster.UnreachableError{Err: errors.New("refused")}, errors.New("no controller answers as leader")
 	starts := []rollout.Start{{Machine: "m2"}, {Machine: "m4", New: true}}

@@ -13,14 +13,14 @@ import (
 	"weir/provision/kafka/kafkatest"
 )
 
-// registrations is a cluster of KRaft that has these brokers registered and fenced, and the
-// address of one that is at work. It notes whom it was asked to forget.
+// registrations starts a fake KRaft broker that reports the given brokers as fenced. It returns its address and
+// a record of the brokers that get unregistered.
 func registrations(t *testing.T, fenced ...int32) (address string, unregistered *[]int32) {
 	t.Helper()
 	unregistered = &[]int32{}
 	return brokertest.Listen(t, func(request []byte) []byte {
 		client := int(binary.BigEndian.Uint16(request[8:]))
-		body := request[2+2+4+2+client+1:] // behind key, version, correlation id, client id and tags
+		body := request[2+2+4+2+client+1:] // skip the API key, version, correlation ID, client ID and tags
 		header := []byte{0, 0, 0, 1, 0}
 		req := &kmsg.UnregisterBrokerRequest{}
 		if int16(binary.BigEndian.Uint16(request)) == req.Key() {

@@ -14,7 +14,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// inFiles says that a cluster has the list of its controllers in its files alone.
+// clusterIsStatic reports whether the running cluster has a static quorum.
 func (r Roll) clusterIsStatic(ctx context.Context, v cluster.View) (bool, error) {
 	if v.Quorum == nil || len(v.Brokers) == 0 || v.HasDirectoryIDs() {
 		return false, nil
@@ -27,7 +27,7 @@ func (r Roll) clusterIsStatic(ctx context.Context, v cluster.View) (bool, error)
 	return f.Finalised[kafka.KRaftVersion] == 0, nil
 }
 
-// moves says that a change takes the list out of the files.
+// convertsQuorum reports whether the change converts a static quorum to a dynamic one.
 func (r Roll) convertsQuorum(ctx context.Context, v cluster.View) (bool, error) {
 	if r.Formats == nil && r.controllerFormats == nil || r.declaresStatic() {
 		return false, nil
@@ -35,11 +35,12 @@ func (r Roll) convertsQuorum(ctx context.Context, v cluster.View) (bool, error) 
 	return r.clusterIsStatic(ctx, v)
 }
 
-// listMoved is the feature level that moves the list into the metadata. It cannot be
+// dynamicQuorumLevel is the feature level that converts a static quorum to a dynamic one. Raising it cannot be
 // undone.
 var dynamicQuorumLevel = kafka.Level{Feature: kafka.KRaftVersion, Is: 0, Can: 1}
 
-// mayMove says whether a change moves the list to the metadata, and why it must not.
+// checkConversion reports whether the change converts the quorum, and returns an error if that is unsupported
+// or unconfirmed.
 func (r Roll) checkConversion(ctx context.Context, v cluster.View) (moves bool, err error) {
 	if moves, err = r.convertsQuorum(ctx, v); err != nil || !moves {
 		return false, err
@@ -53,7 +54,8 @@ func (r Roll) checkConversion(ctx context.Context, v cluster.View) (moves bool, 
 	return true, nil
 }
 
-// MayMoveList says beforehand why restarts would stop at the list of controllers.
+// CheckQuorumConversion returns, before any restart, the error that a disallowed quorum conversion would cause
+// later.
 func (r Roll) CheckQuorumConversion(ctx context.Context) error {
 	if r.Formats == nil && r.controllerFormats == nil || r.declaresStatic() {
 		return nil
@@ -65,8 +67,8 @@ func (r Roll) CheckQuorumConversion(ctx context.Context) error {
 	return err
 }
 
-// mayList refuses to give a server a list that it did not have, where the metadata has it: for
-// weir, no controller could come or leave then.
+// checkStaticAllowed returns an error if a static voter list would be added to a node of a dynamic quorum,
+// because weir could then no longer add or remove controllers.
 func (r Roll) checkStaticAllowed(ctx context.Context, v cluster.View, machine string) error {
 	disk, known := r.Disks[machine]
 	if !known || v.Quorum == nil || !r.declaresStatic() || !v.HasDirectoryIDs() {
@@ -79,8 +81,8 @@ func (r Roll) checkStaticAllowed(ctx context.Context, v cluster.View, machine st
 	return backoff.Permanent(fmt.Errorf("the controllers are a list in the cluster's metadata, for good: take %s out of kafka.config", kafka.VotersKey))
 }
 
-// moveList sees to it that a broker which is about to restart finds the controllers: where its
-// file is not to name them any more, the metadata must.
+// convertQuorum makes the quorum dynamic before a broker restarts without the static voter list, so that the
+// broker can still find the controllers.
 func (r Roll) convertQuorum(ctx context.Context, v cluster.View) error {
 	moves, err := r.checkConversion(ctx, v)
 	if err != nil || !moves {
@@ -98,9 +100,9 @@ func (r Roll) convertQuorum(ctx context.Context, v cluster.View) error {
 
 var errStaticQuorum = fmt.Errorf("the controllers are a list in the brokers' files: put %s back under kafka.config", kafka.VotersKey)
 
-// mayForget refuses to start brokers without the list that their machines' files have, unless
-// the cluster says that it is in the metadata: they would find no controller. Those that run are
-// judged before they are restarted.
+// checkStaticRemoval returns an error if stopped brokers would start without their static voter list, unless
+// the cluster reports a dynamic quorum. They would find no controller. Running brokers are checked right before
+// their restart.
 func (r Roll) checkStaticRemoval(ctx context.Context, nodes []storage.MetadataDir, starts []rollout.Start) error {
 	dropsVoterList := func(s rollout.Start) bool {
 		return !s.Runs && slices.ContainsFunc(nodes, func(n storage.MetadataDir) bool { return n.Machine == s.Machine && n.StaticQuorum })
@@ -118,7 +120,7 @@ func (r Roll) checkStaticRemoval(ctx context.Context, nodes []storage.MetadataDi
 	return nil
 }
 
-// listed reports whether the files name the controllers.
+// declaresStatic reports whether the desired configuration has a static voter list.
 func (r Roll) declaresStatic() bool {
 	return r.StaticQuorum() || storage.Formatting{Formats: r.controllerFormats}.StaticQuorum()
 }

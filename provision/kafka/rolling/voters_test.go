@@ -9,7 +9,7 @@ import (
 	"weir/provision/rollout"
 )
 
-// Whoever starts without the list that the others go by finds no controller.
+// A broker that starts without the static voter list that the others use cannot find a controller.
 func TestMayStart_RejectsDroppingStaticVoterList(t *testing.T) {
 	r, machines := newFakeRoll(t, holdsMetadata+"listed\n", holdsMetadata+"listed\n", holdsMetadata+"listed\n")
 	r.Admin = kafkatest.RefusingAdmin(t, kafka.DefaultVersion)

@@ -1,4 +1,4 @@
-// Package storage finds and formats the data directories of brokers and controllers.
+// Package storage inspects and formats the data directories of brokers and controllers.
 package storage
 
 import (
@@ -12,40 +12,39 @@ import (
 	"weir/provision/remote"
 )
 
-// Disk has the data directories of a broker for its next start.
+// Disk describes the log directories that a broker will use at its next start.
 type Disk struct {
 	Machine remote.Runner
-	// Dir is log.dirs as it will be. Config is the server.properties that is on the
-	// machine: what it names is where the data is now.
+	// Dir is the first directory of the desired log.dirs. Config is the path of the server.properties on the
+	// machine, which shows where the data is now.
 	Dir, Config string
-	// Unit is the service that uses them; empty is [kafka.Unit].
+	// Unit is the systemd unit that uses the directories. The default is [kafka.Unit].
 	Unit string
-	// More are further directories of log.dirs, as on other disks.
+	// More lists the remaining directories of log.dirs, as with JBOD.
 	More []string
-	// Was is log.dirs as it was, for messages; empty where they are not known.
+	// Was is the previous log.dirs, for use in messages. It is empty if unknown.
 	Was []string
-	// Loses says that it had a directory that it will not have.
+	// Loses is true if one of the previous directories is being removed.
 	Loses bool
 }
 
-// Dirs are all of its directories.
+// Dirs returns all of the desired log directories.
 func (d Disk) Dirs() []string { return append([]string{d.Dir}, d.More...) }
 
-// Used is the last time that a running broker used a directory, in seconds since 1970; 0
-// where none has ever used it.
+// Used is the Unix time in seconds at which a broker last used a directory, or 0 if none ever has.
 type Used int64
 
-// dirsInUse reads the directories of a server.properties. Those of a file made by hand may have
-// spaces between them, which Kafka leaves out.
+// dirsInUse is a shell snippet that reads log.dirs from a server.properties into $now. Like Kafka, it ignores
+// the spaces that a handwritten file may have between entries.
 const dirsInUse = `now=$(sed -n 's/[[:space:]]*,[[:space:]]*/,/g; s/[[:space:]]*$//; s/^log\.dirs=[[:space:]]*//p' %s 2>/dev/null | head -n 1)`
 
-// lookScript prints that time, of the directories to be and of others in use; and 1 where
-// some of the data may be missing: one of several directories was in the file and never used,
-// or one in use is to be no more, even if data was copied from there: it may be a part. What is
-// new in the file holds nothing that could be missing.
-// A broker writes its replicas' high watermarks every 5 s
-// (replica.high.watermark.checkpoint.interval.ms), and makes the file when it
-// starts. A directory that was only formatted has none.
+// lastUsedScript prints three lines: the last-used time of the desired directories, the last-used time of the
+// directories they replace, and 1 if some data may be missing. Data may be missing if one of several configured
+// directories was never used, or if a directory in use is being removed, since any copy of it may be
+// incomplete. A newly added directory cannot be missing data.
+//
+// The time is the mtime of the high watermark checkpoint, which a broker creates at startup and rewrites every
+// 5 s (replica.high.watermark.checkpoint.interval.ms). A directory that was only formatted has none.
 const lastUsedScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 kept() {
   f=$1/replication-offset-checkpoint
@@ -74,8 +73,8 @@ echo "$is"
 echo "$partly"
 `
 
-// LastUsed returns when the broker's directories to be, and others in use, were used last,
-// and whether some of the data may be missing.
+// LastUsed returns the last-used times of the broker's desired directories and of the directories they replace,
+// and whether some data may be missing.
 func (d Disk) LastUsed(ctx context.Context) (desired, current Used, partly bool, err error) {
 	text := fmt.Sprintf(lastUsedScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "look for the broker's data", Text: text, Root: true, Limit: 256})
@@ -91,7 +90,7 @@ func (d Disk) LastUsed(ctx context.Context) (desired, current Used, partly bool,
 	return Used(a), Used(b), fields[2] != "0", errors.Join(err, parseErr)
 }
 
-// emptyScript prints the directories to be that are in use, and hold nothing.
+// emptyScript prints the desired directories that are already configured but hold no data.
 const emptyScript = `set -f -- %s
 ` + dirsInUse + `
 for d in "$@"; do
@@ -99,8 +98,8 @@ for d in "$@"; do
 done
 `
 
-// Empty returns those of the broker's directories that it has used until now, and in which there is no data: they were
-// replaced, or are not mounted.
+// Empty returns the directories that the broker already uses but that hold no data, because a disk was replaced
+// or is not mounted.
 func (d Disk) Empty(ctx context.Context) ([]string, error) {
 	text := fmt.Sprintf(emptyScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "look for empty data directories", Text: text, Root: true, Limit: maxListingBytes})
@@ -110,22 +109,22 @@ func (d Disk) Empty(ctx context.Context) ([]string, error) {
 	return strings.FieldsFunc(string(res.Stdout), func(r rune) bool { return r == '\n' }), nil
 }
 
-// markScript prints up to where each partition was acknowledged.
+// watermarkScript prints the high watermark checkpoint of each directory.
 const watermarkScript = `for d in %s; do
   f=$d/replication-offset-checkpoint
   if [ -f "$f" ]; then cat -- "$f"; fi
 done
 `
 
-// Marks returns the high watermarks that the broker saved last, by partition; none where
-// its data is gone. It saves them every 5 s, and at a clean shutdown.
+// HighWatermarks returns the broker's last checkpointed high watermarks by partition, or an empty map if its
+// data is gone. The broker checkpoints them every 5 s and on a clean shutdown.
 func (d Disk) HighWatermarks(ctx context.Context) (map[string]int64, error) {
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "read the high watermarks", Text: fmt.Sprintf(watermarkScript, remote.QuoteAll(d.Dirs()...)), Root: true})
 	if err != nil {
 		return nil, err
 	}
 	marks := map[string]int64{}
-	for line := range strings.Lines(string(res.Stdout)) { // "TOPIC PARTITION OFFSET", after a version and their number
+	for line := range strings.Lines(string(res.Stdout)) { // the version and entry count are followed by "TOPIC PARTITION OFFSET" lines
 		f := strings.Fields(line)
 		if len(f) != 3 {
 			continue
@@ -137,7 +136,7 @@ func (d Disk) HighWatermarks(ctx context.Context) (map[string]int64, error) {
 	return marks, nil
 }
 
-// ControllerDisk returns where the controller of a machine finds its data.
+// ControllerDisk returns the Disk of a machine's dedicated controller.
 func ControllerDisk(s kafka.Spec, m remote.Runner) Disk {
 	return Disk{Machine: m, Dir: s.ControllerLayout().DataDir, Config: s.ControllerFile(), Unit: kafka.ControllerUnit}
 }

@@ -24,7 +24,8 @@ func TestDisk_HighWatermarks(t *testing.T) {
 	}
 }
 
-// While all brokers are down, no broker can tell whether others have the missing data.
+// A false positive would block the start while all brokers are down, because none could confirm that it has the
+// data.
 func TestLastUsed_NewDirectoryIsNotMissingData(t *testing.T) {
 	machine := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "m1"}))
 	for _, c := range []struct {

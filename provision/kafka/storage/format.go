@@ -15,28 +15,29 @@ import (
 	"weir/provision/remote"
 )
 
-// Format has what kafka-storage.sh needs to format a machine's empty directories. In KRaft mode, Kafka
-// starts only on formatted ones.
+// Format holds the parameters that kafka-storage.sh needs to format a machine's empty directories. In KRaft
+// mode, Kafka starts only on formatted directories.
 type Format struct {
-	// User owns the files, Tool is the kafka-storage.sh of the declared release, and TempDir the
-	// directory in which it unpacks libraries.
+	// User is the owner of the files. Tool is the path of kafka-storage.sh in the declared release, and TempDir
+	// is where it unpacks native libraries.
 	User, Tool, TempDir string
-	// InUse is the same program of the release that the machine runs until then.
+	// InUse is the path of kafka-storage.sh in the release that the machine currently runs.
 	InUse string
-	// Java are options with which the tool starts quickly.
+	// Java holds JVM options that speed up the tool's startup.
 	Java string
-	// Properties is server.properties as it will be.
+	// Properties is the desired content of server.properties.
 	Properties string
-	// Voter has the address of its controller: "ID@HOST:PORT". Listener is the name of the
-	// listener there.
+	// Voter identifies the node's controller as "ID@HOST:PORT". Listener is the name of the controller
+	// listener.
 	Voter, Listener string
-	// StaticQuorum says that the properties name all voters: see [kafka.VotersKey].
+	// StaticQuorum is true if the properties list all voters; see [kafka.VotersKey].
 	StaticQuorum bool
-	// FirstUser is the user with whom a cluster begins: see [kafka.Spec.FirstUser].
+	// FirstUser is the SCRAM credential that a new cluster is formatted with; see [kafka.Spec.FirstUser].
 	FirstUser string
 }
 
-// Formats returns the format of each broker's machine, by name; nil where a cluster has ZooKeeper. The spec must be valid.
+// Formats returns the format parameters of each broker, by machine name. It returns nil unless the cluster runs
+// in combined mode. The spec must be valid.
 func Formats(s kafka.Spec) map[string]Format {
 	s = s.WithDefaults()
 	if s.Phase() != kafka.InKRaft {
@@ -53,7 +54,7 @@ func Formats(s kafka.Spec) map[string]Format {
 
 const storageTool = "/bin/kafka-storage.sh"
 
-// NewFormat returns the format of the directories in these properties.
+// NewFormat returns the parameters for formatting the directories named in the given properties.
 func NewFormat(s kafka.Spec, properties string) Format {
 	return Format{
 		User: s.Layout.User, Tool: s.Release.Dir() + storageTool, InUse: s.Release.Link() + storageTool, TempDir: s.Layout.TempDir,
@@ -62,7 +63,7 @@ func NewFormat(s kafka.Spec, properties string) Format {
 	}
 }
 
-// Endpoint returns the address of its controller.
+// Endpoint returns the host and port of the node's controller.
 func (f Format) Endpoint() (host string, port uint16, err error) {
 	_, at, _ := strings.Cut(f.Voter, "@")
 	host, text, err := net.SplitHostPort(at)
@@ -73,11 +74,11 @@ func (f Format) Endpoint() (host string, port uint16, err error) {
 	return host, uint16(n), err
 }
 
-// formatScript formats only what is not: --ignore-formatted passes over directories of the
-// same cluster, and those of another one end it. What the tool says is shown where it fails.
+// formatScript formats only unformatted directories: --ignore-formatted skips those of the same cluster, and
+// one from another cluster is an error. The tool's output is printed only on failure.
 //
-// It works on directories of its own, from which the files are copied: those for the data may
-// lie in a home that only its owner may enter. The unit is shown them all the same.
+// The tool runs on scratch directories whose files are then copied into place, because the real ones may be
+// inside a home directory that only its owner can enter. The systemd unit still has access to them.
 const formatScript = scratchScript + `dirs=
 n=0
 for d in %[3]s; do
@@ -99,7 +100,7 @@ done
 `
 
 const (
-	// scratchScript makes a directory for the tool to work in, own.
+	// scratchScript creates the tool's scratch directory, $own.
 	scratchScript = `set -euf
 export LC_ALL=C PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 user=%[1]s
@@ -107,7 +108,7 @@ export WEIR_TMPDIR=%[2]s KAFKA_JVM_PERFORMANCE_OPTS=%[7]s
 own=$(mktemp -d "$WEIR_TMPDIR/format.XXXXXX")
 trap 'rm -rf -- "$own"' EXIT
 `
-	// storageScript formats the directories in dirs.
+	// storageScript formats the directories in $dirs.
 	storageScript = `printf '%%s\nlog.dirs=%%s\n' %[4]s "$dirs" >"$own/properties"
 chown -R "$user:" "$own"
 cd /
@@ -115,8 +116,8 @@ said=$(setpriv --reuid="$user" --regid="$user" --init-groups -- %[5]s format --i
 `
 )
 
-// Format makes an empty directory a node's; how says what it begins with. An id that Kafka
-// gave to a cluster of ZooKeeper may begin with a dash.
+// Format formats the empty directories for the given cluster, passing options to kafka-storage.sh. The cluster
+// ID is joined to its flag with "=", because an ID generated in ZooKeeper mode may start with a dash.
 func (d Disk) Format(ctx context.Context, f Format, cluster string, options ...string) error {
 	text := fmt.Sprintf(formatScript, remote.Quote(f.User), remote.Quote(f.TempDir), remote.QuoteAll(d.Dirs()...), remote.Quote(f.Properties),
 		remote.Quote(f.Tool), remote.QuoteAll(append([]string{"--cluster-id=" + cluster}, options...)...), remote.Quote(f.Java))
@@ -124,15 +125,15 @@ func (d Disk) Format(ctx context.Context, f Format, cluster string, options ...s
 	return err
 }
 
-// A formatted directory has bootstrap metadata: the feature levels of a cluster that begins with
-// it. A node that joins a cluster has no use for them, but Kafka reads them at each start, and
-// ends where it does not know the metadata.version.
+// A formatted directory contains bootstrap metadata: the initial feature levels of a new cluster. A node that
+// joins an existing cluster does not need them, but Kafka reads them on every start and exits if it does not
+// recognize the metadata.version.
 
-// bootstrapFiles names the files with bootstrap metadata: before Kafka 4.4, and since.
+// bootstrapFiles lists the bootstrap metadata file before Kafka 4.4, and the one since.
 const bootstrapFiles = "bootstrap.checkpoint __cluster_metadata-0/00000000000000000000-0000000000.checkpoint"
 
-// bootstrapLevel returns the metadata.version in a file of bootstrap metadata, given as base64;
-// 0 where it has none. The record of a level has it right after the feature's name.
+// bootstrapLevel returns the metadata.version in a base64-encoded bootstrap metadata file, or 0 if there is
+// none. In a feature level record, the level directly follows the feature name.
 func bootstrapLevel(file string) int16 {
 	content, err := base64.StdEncoding.DecodeString(file)
 	_, level, found := bytes.Cut(content, []byte(kafka.MetadataVersion))
@@ -142,9 +143,9 @@ func bootstrapLevel(file string) int16 {
 	return int16(binary.BigEndian.Uint16(level))
 }
 
-// bootstrapScript replaces a directory's bootstrap metadata by that of another one, which the
-// release in use formats: the server may run meanwhile. A file that this release does not write
-// is from a later one, and its server does not start with it.
+// bootstrapScript replaces a directory's bootstrap metadata with that of a scratch directory formatted by the
+// active release. It is safe while the server is running. It deletes any bootstrap file that this release does
+// not write, because that file comes from a later release and would prevent startup.
 const bootstrapScript = scratchScript + `dirs=$own/0
 mkdir "$dirs"
 ` + storageScript + `for f in ` + bootstrapFiles + `; do
@@ -158,7 +159,7 @@ done
 
 // replaceBootstrap replaces the directory's bootstrap metadata.
 func (d Disk) replaceBootstrap(ctx context.Context, f Format, cluster string, options ...string) error {
-	inUse := `"$(cat -- ` + remote.Quote(d.Config) + `)"` // the declared settings may not be those of the release in use
+	inUse := `"$(cat -- ` + remote.Quote(d.Config) + `)"` // use the current file, because the active release may reject the desired settings
 	text := fmt.Sprintf(bootstrapScript, remote.Quote(f.User), remote.Quote(f.TempDir), remote.Quote(d.Dir), inUse,
 		remote.Quote(f.InUse), remote.QuoteAll(append([]string{"--cluster-id=" + cluster}, options...)...), remote.Quote(f.Java))
 	_, err := d.Machine.Run(ctx, remote.Script{Step: "replace the bootstrap metadata", Text: text, Root: true})

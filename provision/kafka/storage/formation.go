@@ -12,30 +12,30 @@ import (
 	"weir/provision/broker"
 )
 
-// Formation tells how nodes get their metadata: those of a new cluster begin with the same list of
-// voters, and those that join an existing one copy from it.
+// Formation describes how the nodes get their metadata. The nodes of a new cluster are formatted with the same
+// initial voters, and nodes that join an existing cluster replicate its metadata.
 type Formation struct {
-	// Cluster is Kafka's id of it; "" where no machine has any yet.
+	// Cluster is the Kafka cluster ID, or "" if no machine has one yet.
 	Cluster string
-	// Begun says that some node has metadata: a node without any must copy it. A node that
-	// voted before and begins anew under its old identity could have the others forget what
-	// they agreed on.
+	// Begun is true if any node has metadata, in which case empty nodes must replicate it. A former voter that
+	// started over under its old identity could make the quorum lose committed records.
 	Begun bool
-	// Unformatted has the machines to format.
+	// Unformatted lists the machines that need to be formatted.
 	Unformatted []string
 }
 
-// form judges what the machines hold; voters are all that a new cluster begins with.
+// form evaluates the machines' metadata directories. voters lists the initial voters of a new cluster.
 func form(nodes []MetadataDir, voters string) (Formation, error) {
 	return formWith(nodes, func(cluster string) bool { return beganWith(cluster, voters) })
 }
 
-// formed is form where began says whether an unfinished cluster began with these voters.
+// formWith is like form, but calls began to check whether a partially formatted cluster has the same initial
+// voters.
 func formWith(nodes []MetadataDir, began func(cluster string) bool) (Formation, error) {
 	var f Formation
 	var errs []error
 	var lost []string
-	holders := map[string][]MetadataDir{} // by cluster
+	holders := map[string][]MetadataDir{} // keyed by cluster ID
 	for _, n := range nodes {
 		errs = append(errs, n.Check(), n.checkNoRecovery())
 		f.Begun = f.Begun || n.Records
@@ -63,8 +63,8 @@ func formWith(nodes []MetadataDir, began func(cluster string) bool) (Formation, 
 	return f, errors.Join(errs...)
 }
 
-// differ returns the error for machines with data of different clusters, as where a server
-// was used before.
+// clusterMismatchError returns the error for machines that hold data from different clusters, as when a server
+// is reused.
 func clusterMismatchError(holders map[string][]MetadataDir) error {
 	var all []string
 	for id, nodes := range holders {
@@ -78,9 +78,9 @@ func clusterMismatchError(holders map[string][]MetadataDir) error {
 	return fmt.Errorf("the machines hold data of different clusters (%s); nothing was formatted\nhint: check the addresses and the mounted disks; %s", strings.Join(all, ", "), foreignDataHint)
 }
 
-// newCluster chooses the id of a cluster that begins with these voters. Its last bytes
-// follow from them: a run that goes on with an interrupted one, by another list, would
-// have two majorities that do not meet, and sees by the id alone that the list is another.
+// newCluster generates the ID of a cluster with the given initial voters. Its last bytes are a hash of the
+// voters, so that a resumed run can detect that the list has changed. Formatting the remaining nodes with a
+// different list could create two disjoint majorities.
 func newCluster(random io.Reader, voters string) (string, error) {
 	for {
 		var id broker.DirectoryID
@@ -88,13 +88,13 @@ func newCluster(random io.Reader, voters string) (string, error) {
 			return "", err
 		}
 		copy(id[len(id)-signatureLen:], signature(voters))
-		if text := asUUID(id); text[0] != '-' { // which tools would take for a flag
+		if text := asUUID(id); text[0] != '-' { // tools would parse a leading dash as a flag
 			return text, nil
 		}
 	}
 }
 
-// signed is the number of bytes of a cluster's id that are derived from its first voters.
+// signatureLen is the number of bytes in a cluster ID that are derived from its initial voters.
 const signatureLen = 4
 
 func signature(voters string) []byte {
@@ -107,14 +107,14 @@ func beganWith(cluster, voters string) bool {
 	return err == nil && slices.Equal(id[len(id)-signatureLen:], signature(voters))
 }
 
-// asUUID is an id as Kafka writes a random one (RFC 9562, version 4).
+// asUUID formats an ID as Kafka formats a random UUID (RFC 9562, version 4).
 func asUUID(id broker.DirectoryID) string {
 	id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
 	return id.String()
 }
 
-// firstDirectory returns the id of a node's directory in a new cluster. Every node needs
-// the ids of the others before their directories exist, in one run or in two.
+// firstDirectory returns the directory ID of a node in a new cluster. It is deterministic, because every node
+// needs the others' IDs before their directories exist, possibly in a later run.
 func firstDirectory(cluster, id string) string {
 	for n := 0; ; n++ {
 		var directory broker.DirectoryID
@@ -126,7 +126,7 @@ func firstDirectory(cluster, id string) string {
 	}
 }
 
-// Unformatted are the nodes that have a directory to format, be it that of a further disk.
+// Unformatted returns the machines that have at least one unformatted directory, including an added JBOD disk.
 func Unformatted(nodes []MetadataDir) (machines []string) {
 	for _, n := range nodes {
 		if !n.Formatted || n.needsFormat {
@@ -136,8 +136,8 @@ func Unformatted(nodes []MetadataDir) (machines []string) {
 	return machines
 }
 
-// CheckBrokers refuses brokers with another cluster's data than the controllers': with new
-// controllers, which know of no topic, theirs would be lost.
+// CheckBrokers returns an error if a broker's data belongs to a different cluster than the controllers'. New
+// controllers know no topics, so that data would be lost.
 func (f Formation) CheckBrokers(brokers []MetadataDir) error {
 	var errs []error
 	for _, b := range brokers {

@@ -55,7 +55,7 @@ func TestForm(t *testing.T) {
 	}
 }
 
-// Kafka's tools take an id that begins with a hyphen for a flag.
+// Kafka's tools would parse an ID with a leading hyphen as a flag.
 func TestNewCluster_GeneratesValidKafkaIDs(t *testing.T) {
 	hyphen, fine := bytes.Repeat([]byte{0xf8}, 16), bytes.Repeat([]byte{1}, 16)
 	id, err := newCluster(bytes.NewReader(append(hyphen, fine...)), voters)

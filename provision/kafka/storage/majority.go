@@ -9,12 +9,12 @@ import (
 	"weir/provision/phrase"
 )
 
-// CheckMajority returns an error where so few machines have data of the cluster that its controllers lack a majority, as
-// where a server comes back whose cluster was deleted meanwhile. It matters where no cluster answers. Sure says that
-// waiting cannot help: the cluster began with the declared controllers.
+// CheckMajority returns an error if too few machines have the cluster's data to form a controller majority, as
+// when a machine comes back after its cluster was deleted. It is relevant when no broker responds. certain is
+// true if waiting cannot help, because the cluster was formed with the declared controllers.
 func (n Nodes) CheckMajority(dirs []MetadataDir) (certain bool, err error) {
 	if len(dirs) < len(n.Formats) {
-		return false, nil // those that were not looked at may have the rest
+		return false, nil // the machines that were not inspected may have the rest
 	}
 	var has, lack, places, voters []string
 	cluster := ""
@@ -32,15 +32,15 @@ func (n Nodes) CheckMajority(dirs []MetadataDir) (certain bool, err error) {
 		voters = append(voters, n.Formats[d.Machine].Voter)
 	}
 	slices.Sort(voters)
-	if len(has) == 0 || len(has) > len(lack) || beganWith(cluster, strings.Join(voters, ",")) { // they are all that it had
+	if len(has) == 0 || len(has) > len(lack) || beganWith(cluster, strings.Join(voters, ",")) { // these machines were all of the initial voters
 		return false, nil
 	}
 	return beganWith(cluster, strings.Join(n.voters(), ",")), fmt.Errorf("the controllers have no majority: the metadata of cluster %s is only on %s, in %s\nhint: %s",
 		cluster, phrase.Few(has, maxNamedMachines), strings.Join(unique(places), " or "), LostQuorumHint(lack))
 }
 
-// named is the number of machines that a message names.
+// maxNamedMachines is the maximum number of machines listed in a message.
 const maxNamedMachines = 5
 
-// unique are the texts, sorted, each once.
+// unique returns the strings sorted and without duplicates.
 func unique(texts []string) []string { return slices.Compact(slices.Sorted(slices.Values(texts))) }

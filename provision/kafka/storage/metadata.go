@@ -14,43 +14,41 @@ import (
 type MetadataDir struct {
 	Machine string
 	ID      int32
-	// data lists the directories that hold data of a cluster, or strange files, as log.dirs does.
+	// data is a comma-separated list of the directories that hold cluster data or unexpected files.
 	data string
-	// Formatted says that the first of its directories belongs to a cluster: to which,
-	// as whose, and by which id of its own.
+	// Formatted is true if the first directory belongs to a cluster. Cluster, nodeID and Directory are then the
+	// cluster, node and directory IDs from its meta.properties.
 	Formatted bool
 	Cluster   string
 	nodeID    string
 	Directory string
-	// lacks says that another of its directories is not formatted: it was given a further
-	// disk.
+	// needsFormat is true if one of the other directories is unformatted, as after adding a disk.
 	needsFormat bool
-	// leaves is the cluster of a directory in use that it is to have no more; "" where it
-	// has the same as before.
+	// removedDirCluster is the cluster ID of a directory that is in use but is being removed from log.dirs, or
+	// "" if there is none.
 	removedDirCluster string
-	// Records says that it has metadata, installed that it was formatted once: its
-	// server.properties is written after that.
+	// Records is true if the node has metadata records. Installed is true if it has a KRaft server.properties,
+	// which is written only after formatting.
 	Records, Installed bool
 	// Recovering lists the lost machines, separated by spaces, while the directory has a [RecoveryFile].
 	Recovering string
 	// Restored is true if a quorum recovery copied the metadata log here, and Kafka is not installed yet.
 	Restored bool
-	// StaticQuorum says that its server.properties names all controllers.
+	// StaticQuorum is true if its server.properties lists all voters.
 	StaticQuorum bool
-	// behind is a directory that has the metadata and is not the first of several, where
-	// Kafka looks for it.
+	// misplaced is a directory that holds the metadata log but is not the first in log.dirs, where Kafka
+	// expects it.
 	misplaced string
-	// strange are the files in its first directory that belong to no cluster.
+	// unexpected describes the files in the first directory that belong to no cluster.
 	unexpected string
-	// Bootstrap is the metadata.version of the first directory's bootstrap metadata; 0 where
-	// it has none.
+	// bootstrap is the metadata.version in the first directory's bootstrap metadata, or 0 if there is none.
 	bootstrap int16
 }
 
-// lost says that it had metadata and has none now.
+// lost reports whether the node was installed but has lost its metadata.
 func (n MetadataDir) lost() bool { return n.Installed && !n.Formatted && n.removedDirCluster == "" }
 
-// keeperScript prints a line for each directory, and what else it says.
+// metadataScript prints one tab-separated line for each fact about the node's directories and configuration.
 const metadataScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 value() { sed -n "s/^$1=//p" "$2" 2>/dev/null | head -n 1; }
 records() {
@@ -88,8 +86,8 @@ for d in $now; do
 done
 `
 
-// Metadata looks at what a machine holds. Files beside those of a cluster matter only where
-// there is none.
+// Metadata inspects a machine's metadata directory. Unexpected files are reported only if the directory is not
+// formatted.
 func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 	n := MetadataDir{Machine: d.Machine.Machine(), ID: id}
 	text := fmt.Sprintf(metadataScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
@@ -137,8 +135,7 @@ func (d Disk) Metadata(ctx context.Context, id int32) (MetadataDir, error) {
 	return n, nil
 }
 
-// keeperBytes limits the script's output, in bytes: a machine with a dozen disks prints
-// less.
+// maxMetadataOutput limits the script's output, in bytes. It is ample even for a machine with a dozen disks.
 const maxMetadataOutput = 64 << 10
 
 // Check returns an error if the directory holds anything that this node must not use.
@@ -146,7 +143,7 @@ func (n MetadataDir) Check() error {
 	switch {
 	case n.misplaced != "":
 		return fmt.Errorf("machine %s: its cluster metadata is in %s, which has to be the first of kafka.dataDirs: mount its disks in the order of the other machines', or, where all have it there, write it first", n.Machine, n.misplaced)
-	case !n.Formatted && n.Records && n.removedDirCluster == "": // with data of topics beside it
+	case !n.Formatted && n.Records && n.removedDirCluster == "": // topic data may be next to the metadata log
 		return fmt.Errorf("machine %s: it has cluster metadata, but no meta.properties that says which cluster it belongs to: nothing was formatted; put that file back", n.Machine)
 	case n.unexpected != "":
 		return fmt.Errorf("machine %s: %s, and no cluster's data: nothing was formatted\nhint: check that the right disk is mounted; %s", n.Machine, n.unexpected, foreignDataHint)

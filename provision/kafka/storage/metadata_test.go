@@ -16,7 +16,7 @@ func TestDisk_Metadata(t *testing.T) {
 		name  string
 		files []string
 		want  MetadataDir
-		// refused is a part of why the directory cannot be used; "" where it can.
+		// refused is a substring of the expected error, or "" if the directory is usable.
 		refused string
 	}{
 		{"nothing", nil, MetadataDir{}, ""},

@@ -18,29 +18,28 @@ import (
 	"weir/provision/rollout"
 )
 
-// Nodes formats the directories of the brokers, or of the dedicated controllers, of a cluster
-// without ZooKeeper.
+// Nodes formats the directories of either the brokers or the dedicated controllers of a KRaft cluster.
 type Nodes struct {
 	Admin *cluster.Admin
-	// IDs are the ids of the nodes, and Disks their data directories, by machine.
+	// IDs holds the node IDs, and Disks the data directories, by machine.
 	IDs   map[string]int32
 	Disks map[string]Disk
 	Formatting
 }
 
-// Formatting says how nodes are formatted.
+// Formatting configures how nodes are formatted.
 type Formatting struct {
-	// Formats has an entry for each machine; nil formats none.
+	// Formats holds the format parameters of each machine. If it is nil, nothing is formatted.
 	Formats map[string]Format
-	// Random is the source of a new cluster's id.
+	// Random is the source of randomness for a new cluster's ID.
 	Random io.Reader
-	// ClusterID, when set, returns the id of a cluster that is older than its controllers.
+	// ClusterID, if set, returns the ID of a cluster that predates its controllers, as in a migration.
 	ClusterID func(ctx context.Context) (string, error)
-	// Formatted, when set, is called for each formatted directory.
+	// Formatted, if set, is called for each directory that is formatted.
 	Formatted func(machine, dir, cluster string)
 }
 
-// StaticQuorum reports whether the properties name all controllers: see [kafka.VotersKey].
+// StaticQuorum reports whether the properties list all voters; see [kafka.VotersKey].
 func (f Formatting) StaticQuorum() bool {
 	for _, format := range f.Formats {
 		return format.StaticQuorum
@@ -48,7 +47,7 @@ func (f Formatting) StaticQuorum() bool {
 	return false
 }
 
-// Dirs returns the metadata directories of all nodes but those that are new among starts.
+// Dirs returns the metadata directories of all nodes, skipping machines that are marked as new in starts.
 func (n Nodes) Dirs(ctx context.Context, starts ...rollout.Start) ([]MetadataDir, error) {
 	var names []string
 	for machine := range n.IDs {
@@ -76,8 +75,8 @@ func (n Nodes) voters() []string {
 	return all
 }
 
-// Prepare formats the machines' directories that are empty, once all is staged. It asks
-// all machines what there is: a plan would not know of an earlier run's cluster.
+// Prepare formats the machines' empty directories after everything has been staged. It inspects all machines
+// again, because the plan may not know about a cluster formed by an earlier run.
 func (n Nodes) Prepare(ctx context.Context, machines []string) error {
 	if n.Formats == nil || len(machines) == 0 {
 		return nil
@@ -111,7 +110,7 @@ func (n Nodes) Prepare(ctx context.Context, machines []string) error {
 	return n.Format(ctx, unformatted, f.Cluster, options...)
 }
 
-// Format makes the empty directories of machines nodes' of a cluster, all at once.
+// Format formats the machines' empty directories for the given cluster, in parallel.
 func (n Nodes) Format(ctx context.Context, machines []string, cluster string, options ...string) error {
 	errs := make([]error, len(machines))
 	var wg sync.WaitGroup
@@ -127,7 +126,8 @@ func (n Nodes) Format(ctx context.Context, machines []string, cluster string, op
 	return errors.Join(errs...)
 }
 
-// newID returns the id for a cluster that begins: a new one, or the existing one.
+// newID returns the ID to format new controllers with: the existing cluster's ID if there is one, and otherwise
+// a new one.
 func (n Nodes) newID(ctx context.Context) (string, error) {
 	if n.ClusterID != nil {
 		return n.ClusterID(ctx)
@@ -135,8 +135,8 @@ func (n Nodes) newID(ctx context.Context) (string, error) {
 	return newCluster(n.Random, strings.Join(n.voters(), ","))
 }
 
-// Form judges what the machines hold. The id of a cluster that was there before its
-// controllers does not tell with which of them it began: their directories' ids do.
+// Form evaluates the machines' metadata directories. If the cluster predates its controllers, its ID does not
+// encode the initial voters, so the directory IDs are checked instead.
 func (n Nodes) Form(dirs []MetadataDir) (Formation, error) {
 	voters := strings.Join(n.voters(), ",")
 	if n.ClusterID == nil {
@@ -152,7 +152,7 @@ func (n Nodes) Form(dirs []MetadataDir) (Formation, error) {
 	})
 }
 
-// seed returns the text from which the ids of the first directories are made.
+// seed returns the string from which the initial directory IDs are derived.
 func (n Nodes) seed(cluster string) string {
 	if n.ClusterID == nil {
 		return cluster
@@ -160,8 +160,8 @@ func (n Nodes) seed(cluster string) string {
 	return cluster + " " + strings.Join(n.voters(), ",")
 }
 
-// beginning returns the options by which a node begins with the voters of a new cluster, or without
-// any, so that it copies the metadata.
+// initialOptions returns the kafka-storage.sh options that format a node either with the initial voters of a
+// new cluster, or with none so that it replicates the metadata.
 func (n Nodes) initialOptions(f Formation) (options []string) {
 	if first := n.firstUser(); first != "" && !f.Begun {
 		options = []string{"--add-scram", first}
@@ -187,8 +187,8 @@ func (n Nodes) firstUser() string {
 	return ""
 }
 
-// joining returns the levels in force as options of kafka-storage.sh, for nodes that join the
-// cluster; none where no broker answers.
+// featureOptions returns the finalized feature levels as kafka-storage.sh options for joining nodes. It returns
+// nil if no broker responds.
 func (n Nodes) featureOptions(ctx context.Context) ([]string, error) {
 	levels, err := n.Admin.Finalised(ctx)
 	if _, unreachable := errors.AsType[*cluster.UnreachableError](err); unreachable {
@@ -206,16 +206,16 @@ func (n Nodes) featureOptions(ctx context.Context) ([]string, error) {
 	return options, nil
 }
 
-// Unreadable says that brokers of the declared version do not start with the node's bootstrap
-// metadata.
+// Unreadable reports whether the node's bootstrap metadata would prevent the declared Kafka version from
+// starting.
 func (n Nodes) Unreadable(d MetadataDir) bool {
 	can := n.Admin.Version().Levels[kafka.MetadataVersion]
 	return d.bootstrap > 0 && can.Max > 0 && !can.Has(d.bootstrap)
 }
 
-// Join returns the options with which nodes are formatted that join the cluster: those given, and
-// the feature levels in force. Nodes that joined with a later Kafka are given bootstrap metadata
-// that the declared version can read: all of them, before the first one stops.
+// Join returns the options for formatting nodes that join the cluster: the given options plus the finalized
+// feature levels. Before the first node stops for a downgrade, it also replaces all bootstrap metadata that the
+// declared version cannot read.
 func (n Nodes) Join(ctx context.Context, dirs []MetadataDir, options ...string) ([]string, error) {
 	if !slices.ContainsFunc(dirs, func(d MetadataDir) bool { return !d.Formatted || n.Unreadable(d) }) {
 		return options, nil
@@ -228,7 +228,7 @@ func (n Nodes) Join(ctx context.Context, dirs []MetadataDir, options ...string) 
 	for _, d := range dirs {
 		switch {
 		case !n.Unreadable(d):
-		case len(levels) == 0: // it may be the level in force, and the file the only one that says so
+		case len(levels) == 0: // the file may be the only record of the finalized level
 			return nil, backoff.Permanent(fmt.Errorf("machine %s was formatted with metadata.version %d, which Kafka %s does not know, and no broker says whether that is in force: "+
 				"set kafka.version back, run ops up, and change it while the cluster runs", d.Machine, d.bootstrap, n.Admin.Version().Name))
 		default:

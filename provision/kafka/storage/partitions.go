@@ -12,17 +12,17 @@ import (
 	"weir/provision/remote"
 )
 
-// Partitions has the partitions on the disks of a broker with several.
+// Partitions lists the partitions on the disks of a JBOD broker.
 type Partitions struct {
-	// Stays are the partitions on disks that it keeps, left those on each that is to be
-	// its no more.
+	// Stays holds the partitions on the disks that the broker keeps. Left holds the partitions on each disk
+	// that is being removed.
 	Stays map[string]bool
 	Left  map[string][]string
-	// Same says that it keeps a disk that is in use.
+	// Same is true if the broker keeps at least one disk that is in use.
 	Same bool
 }
 
-// Copied says that it gets other disks, which have all that is on those of before.
+// Copied reports whether the broker switches to entirely new disks that hold every partition from the old ones.
 func (h Partitions) Copied() bool {
 	for _, partitions := range h.Left {
 		if slices.ContainsFunc(partitions, func(p string) bool { return !h.Stays[p] }) {
@@ -33,9 +33,10 @@ func (h Partitions) Copied() bool {
 }
 
 const (
-	// holdingBytes is above what a broker holds: 4,000 partitions are many.
+	// maxListingBytes limits the script's output. It is far more than the 4,000 partitions of a large broker
+	// need.
 	maxListingBytes = 8 << 20
-	// holdingScript prints a line for each directory that may be a partition's.
+	// listPartitionsScript prints a line for each directory that may belong to a partition.
 	listPartitionsScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 list() { # WORD DIR
   set +f
@@ -55,12 +56,11 @@ done
 `
 )
 
-// partitionDir is the name of a partition's directory; those that are deleted, or copied
-// from another disk, have a longer name.
+// partitionDir matches the name of a partition directory. Directories that are being deleted or moved between
+// disks have a suffix and do not match.
 var partitionDir = regexp.MustCompile(`^.+-[0-9]+$`)
 
-// Partitions lists the partitions on the disks that the broker keeps, and on those in use that
-// it does not.
+// Partitions lists the partitions on the disks that the broker keeps and on those that are being removed.
 func (d Disk) Partitions(ctx context.Context) (Partitions, error) {
 	h := Partitions{Stays: map[string]bool{}, Left: map[string][]string{}}
 	text := fmt.Sprintf(listPartitionsScript, remote.QuoteAll(d.Dirs()...), remote.Quote(d.Config))
@@ -83,21 +83,20 @@ func (d Disk) Partitions(ctx context.Context) (Partitions, error) {
 	return h, nil
 }
 
-// Lacks says that a broker may be elected for a partition that is on none of its disks, as
-// where one broke and was replaced by an empty one.
+// Lacks reports whether the broker is electable for a partition that is on none of its disks, as after a failed
+// disk was replaced with an empty one.
 func (h Partitions) Lacks(v cluster.View, id int32) bool {
 	return slices.ContainsFunc(v.Partitions, func(p cluster.Partition) bool {
 		return slices.Contains(p.Electable(), id) && !h.Stays[p.String()]
 	})
 }
 
-// topicIDScript prints the id that each partition's directory has of its topic (KIP-516, 2.8).
+// topicIDScript prints the topic ID stored in each partition directory (KIP-516, 2.8).
 const topicIDScript = `export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
 find -H %s -mindepth 2 -maxdepth 2 -name partition.metadata -exec grep -H '^topic_id: ' {} + 2>/dev/null || true
 `
 
-// TopicIDs returns the ids of the topics of which the directories hold partitions, by partition
-// directory.
+// TopicIDs returns the topic ID of each partition on disk, by partition directory.
 func (d Disk) TopicIDs(ctx context.Context) (map[string]string, error) {
 	text := fmt.Sprintf(topicIDScript, remote.QuoteAll(d.Dirs()...))
 	res, err := d.Machine.Run(ctx, remote.Script{Step: "read the ids of topics", Text: text, Root: true, Limit: maxListingBytes})

@@ -11,17 +11,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// keeper is a broker that keeps one partition, on a port of this computer. It speaks
-// Kafka's protocol, as far as a probe needs it.
+// fakeBroker is a single-partition broker on a local port. It implements only the requests that a probe sends.
 type fakeBroker struct {
 	t             *testing.T
 	host          string
 	port          int32
 	mu            sync.Mutex
-	log           [][]byte // batches of one record, by offset
+	log           [][]byte // single-record batches, indexed by offset
 	start         int64
-	produceErr    error // what sends are answered with; nil takes them
-	dropResponses int   // how many answers to sends are lost
+	produceErr    error // the error returned to produce requests; nil accepts them
+	dropResponses int   // the number of produce responses to drop
 	sessions      []net.Conn
 }
 
@@ -61,7 +60,7 @@ func startFakeBroker(t *testing.T) *fakeBroker {
 	return k
 }
 
-// client is a client of the broker.
+// client returns a sarama client connected to the broker.
 func (k *fakeBroker) client() sarama.Client {
 	c := sarama.NewConfig()
 	c.Version, c.ApiVersionsRequest, c.Metadata.Retry.Max = sarama.V2_1_0_0, false, 0
@@ -72,7 +71,7 @@ func (k *fakeBroker) client() sarama.Client {
 	return client
 }
 
-// serve answers one request, of which none has tagged fields.
+// serve handles one request. It supports only versions without tagged fields.
 func (k *fakeBroker) serve(conn net.Conn) error {
 	var size int32
 	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
@@ -84,7 +83,7 @@ func (k *fakeBroker) serve(conn net.Conn) error {
 	}
 	request := kmsg.RequestForKey(int16(binary.BigEndian.Uint16(text)))
 	request.SetVersion(int16(binary.BigEndian.Uint16(text[2:])))
-	const fixed = 10 // key, version, correlation id and the length of the client's name
+	const fixed = 10 // API key, version, correlation ID and client ID length
 	if err := request.ReadFrom(text[fixed+binary.BigEndian.Uint16(text[8:]):]); err != nil {
 		k.t.Errorf("a request cannot be read: %v", err)
 		return err
@@ -99,7 +98,7 @@ func (k *fakeBroker) serve(conn net.Conn) error {
 	return err
 }
 
-// answer is nil where the connection ends instead.
+// handle returns the response to a request, or nil to close the connection.
 func (k *fakeBroker) handle(request kmsg.Request) kmsg.Response {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -152,7 +151,7 @@ func (k *fakeBroker) fetch(r *kmsg.FetchRequest) kmsg.Response {
 	if from < k.start || from > int64(len(k.log)) {
 		partition.ErrorCode = int16(sarama.ErrOffsetOutOfRange)
 	} else {
-		for _, batch := range k.log[from:min(from+7, int64(len(k.log)))] { // in several answers
+		for _, batch := range k.log[from:min(from+7, int64(len(k.log)))] { // return at most 7 records, to force several fetches
 			partition.RecordBatches = append(partition.RecordBatches, batch...)
 		}
 	}

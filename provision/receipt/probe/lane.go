@@ -16,27 +16,28 @@ import (
 	"weir/provision/timeout"
 )
 
-// retryPause is the time that clients wait before they ask again (retry.backoff.ms).
+// retryPause is the delay before a retry. It matches the clients' default retry.backoff.ms.
 const retryPause = 100 * time.Millisecond
 
-// lane is one partition: one record is under way at a time.
+// lane produces to one partition, with one record in flight at a time.
 type lane struct {
 	client sarama.Client
 	topic  string
 	id     int32
 	doing  func() receipt.Pause
-	// asks are gates that wait for a new record; each is closed with it.
+	// waiters receives a channel from each health gate that wants a new record. The channel is closed once that
+	// record is acknowledged.
 	waiters chan chan struct{}
 
 	mu      sync.Mutex
 	ledger  receipt.Ledger
 	longest receipt.Pause
-	// since is when the record under way was sent first, failed why it is sent again.
+	// since is when the in-flight record was first sent, and failed is the error of its last attempt.
 	since  time.Time
 	failed error
 }
 
-// write sends records until ctx ends.
+// write sends records until ctx is done.
 func (l *lane) write(ctx context.Context, pace time.Duration) {
 	next := time.NewTicker(pace)
 	defer next.Stop()
@@ -54,7 +55,7 @@ func (l *lane) write(ctx context.Context, pace time.Duration) {
 	}
 }
 
-// send sends the next record until it is acknowledged; false says that ctx ended before.
+// send retries the next record until it is acknowledged. It returns false if ctx is done first.
 func (l *lane) send(ctx context.Context) bool {
 	began, doing := time.Now(), l.doing()
 	l.set(began, nil)
@@ -81,7 +82,7 @@ func (l *lane) send(ctx context.Context) bool {
 		if timeout.Pause(ctx, retryPause) != nil {
 			return false
 		}
-		_ = l.client.RefreshMetadata(l.topic) // what fails shows with the next send
+		_ = l.client.RefreshMetadata(l.topic) // a failure surfaces in the next send
 	}
 }
 
@@ -94,7 +95,7 @@ func (l *lane) set(since time.Time, failed error) {
 	}
 }
 
-// begin waits for the first record, which is no pause of the change.
+// begin waits for the first record, whose latency does not count as a pause.
 func (l *lane) begin(ctx context.Context) error {
 	if err := l.awaitAck(ctx); err != nil {
 		return err
@@ -105,7 +106,7 @@ func (l *lane) begin(ctx context.Context) error {
 	return nil
 }
 
-// takes waits until the partition takes a record that is sent from now on.
+// awaitAck waits until the partition acknowledges a record that is sent after the call.
 func (l *lane) awaitAck(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout.Of(ctx, ackTimeout))
 	defer cancel()
@@ -123,7 +124,7 @@ func (l *lane) awaitAck(ctx context.Context) error {
 	}
 }
 
-// still says that writes stand still.
+// stalledError returns an error that describes the stalled writes.
 func (l *lane) stalledError() error {
 	l.mu.Lock()
 	why, since := l.failed, l.since
@@ -134,7 +135,8 @@ func (l *lane) stalledError() error {
 	return fmt.Errorf("%s has taken no record for %s: %w%s", l, time.Since(since).Round(time.Second), why, l.outOfSyncHint(why))
 }
 
-// lacks says which brokers a partition waits for that refuses records for want of replicas.
+// outOfSyncHint names the out-of-sync brokers if the send failed because the partition has too few in-sync
+// replicas.
 func (l *lane) outOfSyncHint(why error) string {
 	if !errors.Is(why, sarama.ErrNotEnoughReplicas) && !errors.Is(why, sarama.ErrNotEnoughReplicasAfterAppend) {
 		return ""
@@ -153,7 +155,7 @@ func (l *lane) outOfSyncHint(why error) string {
 
 func (l *lane) String() string { return fmt.Sprintf("partition %s-%d", l.topic, l.id) }
 
-// judge reads what was not read yet, and fails where acknowledged records are missing.
+// verify reads the remaining records and returns an error if any acknowledged record is missing.
 func (l *lane) verify(ctx context.Context) error {
 	for {
 		l.mu.Lock()
@@ -172,7 +174,7 @@ func (l *lane) verify(ctx context.Context) error {
 	}
 }
 
-// verdict ends all waits where something is missing: it will not come back.
+// checkTally returns a permanent error if records are missing or out of order, because waiting cannot fix that.
 func (l *lane) checkTally(t receipt.Tally) error {
 	if len(t.Lost) == 0 && t.Ordered {
 		return nil
@@ -180,15 +182,14 @@ func (l *lane) checkTally(t receipt.Tally) error {
 	return backoff.Permanent(&LostError{Topic: l.topic, Partition: l.id, Tally: t})
 }
 
-// LostError says that records which the cluster had acknowledged are missing, or not in
-// order.
+// LostError is returned when acknowledged records are missing or out of order.
 type LostError struct {
 	Topic     string
 	Partition int32
 	receipt.Tally
 }
 
-// mostNamed bounds how many gaps a message names.
+// maxGapsShown is the maximum number of gaps listed in a message.
 const maxGapsShown = 5
 
 func (e *LostError) Error() string {

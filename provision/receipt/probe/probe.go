@@ -1,5 +1,5 @@
-// Package probe uses a cluster while it is changed, as its clients do: it writes numbered
-// records through every broker and reads them back. What it finds is a receipt.
+// Package probe runs a canary client during a change. It produces numbered records through every broker, reads
+// them back, and reports the result as a receipt.
 package probe
 
 import (
@@ -21,38 +21,37 @@ import (
 )
 
 const (
-	// often is the number of records a second that are written to a partition, and most the
-	// number for all of them: a large cluster has fewer for each.
+	// ratePerPartition is the number of records per second written to each partition. maxRate caps the total,
+	// so a large cluster gets fewer per partition.
 	ratePerPartition = 5
 	maxRate          = 100
-	// answerTimeout bounds an answer: a client that waits longer sees a longer pause.
+	// responseTimeout is the timeout for one response. A longer timeout would inflate the measured pauses.
 	responseTimeout = 5 * time.Second
-	// takeTimeout limits how long one look of a gate waits for a new record. Gates look
-	// again.
+	// ackTimeout is how long one health gate check waits for a new record. The gate retries afterward.
 	ackTimeout = 5 * time.Second
-	// beginTimeout and endTimeout bound what a change waits for at its ends.
+	// beginTimeout and endTimeout limit how long the probe can delay the start and the end of a change.
 	beginTimeout = 20 * time.Second
 	endTimeout   = 30 * time.Second
 )
 
-// restart is the name, in receipts, of the step that changes a machine.
+// restart is the name that receipts use for the step that changes a machine.
 const restart = "restart"
 
-// Probe writes to a cluster and reads from it while it is changed. It is a fleet.Witness.
+// Probe produces to and consumes from a cluster during a change. It implements fleet.Witness.
 type Probe struct {
 	Admin *cluster.Admin
-	// Spare are brokers that must get no replica, as they leave; Bare are those that must
-	// get no only one, as they will start without their data.
+	// Spare lists the brokers that must get no replica, because they are leaving. Bare lists the brokers that
+	// must not hold a partition's only replica, because they will start without their data.
 	Spare, Bare []int32
-	// Brokers maps machines to the ids of their brokers.
+	// Brokers maps machine names to broker IDs.
 	Brokers map[string]int32
-	// Off writes nothing: only what killed runs left is removed.
+	// Off disables the canary. The probe then only deletes topics left behind by killed runs.
 	Off bool
-	// Warn is called with the reason why there is no receipt; the change goes on.
+	// Warn is called with the reason if there will be no receipt. The change continues.
 	Warn func(string)
 
 	begun  bool
-	client sarama.Client // nil where nothing was begun
+	client sarama.Client // nil if the probe is not running
 	stop   context.CancelFunc
 	ended  sync.WaitGroup
 	lanes  []*lane
@@ -61,12 +60,12 @@ type Probe struct {
 	partitions int
 
 	mu    sync.Mutex
-	doing receipt.Pause // without a length
+	doing receipt.Pause // the current step; Seconds is unset
 }
 
-// Begin makes the topic and begins to write, at the first call. Where the broker of the machine
-// that changes next is away, it is too early: the topic would do without it for good, and refuse
-// writes while the others restart.
+// Begin creates the canary topic and starts producing, unless it has already done so. It returns false if the
+// broker of the machine that changes next is down. The topic would then get no replica on that broker, and
+// reject writes while the others restart.
 func (p *Probe) Begin(ctx context.Context, machine string) bool {
 	if p.begun || !p.Admin.CanBeWatched() {
 		return true
@@ -85,7 +84,7 @@ var errBrokerDown = errors.New("its broker is away")
 func (p *Probe) begin(ctx context.Context, machine string) error {
 	v, err := p.Clear(ctx)
 	_, unreachable := errors.AsType[*cluster.UnreachableError](err)
-	if p.Off || unreachable { // nobody is served
+	if p.Off || unreachable { // no broker is serving clients, so there is nothing to measure
 		return nil
 	}
 	if err != nil {
@@ -103,25 +102,25 @@ func (p *Probe) begin(ctx context.Context, machine string) error {
 		return errors.Join(err, p.remove(ctx, p.topic))
 	}
 	p.start(context.WithoutCancel(ctx), client)
-	// The first record takes longer, as all is new to it. Where there is none, the change
-	// may be the cure.
+	// Wait for the first record, which is slower because of connection setup. Ignore failures, because the
+	// change may be what repairs the cluster.
 	_ = parallel.Each(p.lanes, func(l *lane) error { return l.begin(ctx) })
 	return nil
 }
 
-// early says that the broker of a machine is not part of the cluster.
+// brokerDown reports whether the machine's broker is not registered in the cluster.
 func (p *Probe) brokerDown(v cluster.View, machine string) bool {
 	id, has := p.Brokers[machine]
 	return has && v.Brokers[id] == ""
 }
 
-// Begins reports whether a change that disturbs these machines one after the other will be watched: the
-// cluster is as in v, and the broker of one of them at least is part of it.
+// Begins reports whether the probe will run during a rolling change of the given machines. It does if at least
+// one of their brokers is registered in v.
 func (p *Probe) Begins(v cluster.View, machines []string) bool {
 	return !p.Off && slices.ContainsFunc(machines, func(m string) bool { return !p.brokerDown(v, m) })
 }
 
-// start begins to write to all partitions.
+// start starts producing to all partitions.
 func (p *Probe) start(ctx context.Context, client sarama.Client) {
 	ctx, p.stop = context.WithCancel(ctx)
 	p.client = client
@@ -132,26 +131,27 @@ func (p *Probe) start(ctx context.Context, client sarama.Client) {
 	}
 }
 
-// rate returns the number of records a second that are written to so many partitions.
+// rate returns the total number of records per second written to the given number of partitions.
 func rate(partitions int) int { return min(ratePerPartition*partitions, maxRate) }
 
-// Foretell says what a change of a cluster of so many brokers will write to it.
+// Describe returns the plan line that tells the user about the canary traffic for a cluster with the given
+// number of brokers.
 func Describe(brokers int) string {
 	return fmt.Sprintf("meanwhile, %d numbered records a second are written to a topic made for that, and read back (kafka.receipt)", rate(brokers))
 }
 
-// pace is the time from one record of a partition to the next.
+// pace returns the interval between the records of one partition.
 func pace(partitions int) time.Duration {
 	return time.Duration(partitions) * time.Second / time.Duration(rate(partitions))
 }
 
-// Mark notes what goes on, so that a pause is named after it.
+// Mark records the current step, so that a pause can be attributed to it.
 func (p *Probe) Mark(e rollout.Event) {
 	if e.Phase != rollout.Started {
 		return
 	}
 	step := string(e.Step)
-	if e.Step == rollout.Switch { // which restarts what runs
+	if e.Step == rollout.Switch { // the switch step restarts running services
 		step = restart
 	}
 	p.mu.Lock()
@@ -165,8 +165,8 @@ func (p *Probe) now() receipt.Pause {
 	return p.doing
 }
 
-// Holds is the gate after each machine: every partition takes a new record, and all
-// acknowledged records are there, in order. Missing records end the wait.
+// Holds is the health gate after each machine. It checks that every partition accepts a new record, and that
+// all acknowledged records are present and in order. Missing records are a permanent error.
 func (p *Probe) Holds(ctx context.Context) error {
 	if p.client == nil {
 		return nil
@@ -179,8 +179,8 @@ func (p *Probe) Holds(ctx context.Context) error {
 	})
 }
 
-// End stops to write, reads all once more, and removes the topic. There is no receipt where
-// nothing was begun. The error is a *LostError where records are missing.
+// End stops producing, rereads all records and deletes the topic. The receipt is nil if the probe never
+// started. If records are missing, the error is a *LostError.
 func (p *Probe) End(ctx context.Context) (*receipt.Receipt, error) {
 	if p.client == nil {
 		return nil, nil
@@ -188,7 +188,7 @@ func (p *Probe) End(ctx context.Context) (*receipt.Receipt, error) {
 	ctx, cancel := timeout.LimitTo(ctx, endTimeout, "not read after")
 	defer cancel()
 	r, err := p.finish(ctx)
-	if err != nil { // the topic stays: somebody will look
+	if err != nil { // keep the topic for investigation
 		return r, err
 	}
 	if err := p.remove(ctx, p.topic); err != nil && p.Warn != nil {
@@ -197,17 +197,17 @@ func (p *Probe) End(ctx context.Context) (*receipt.Receipt, error) {
 	return r, nil
 }
 
-// finish stops to write, and reads all once more.
+// finish stops producing and rereads all records.
 func (p *Probe) finish(ctx context.Context) (*receipt.Receipt, error) {
 	p.stop()
 	p.ended.Wait()
 	err := parallel.Each(p.lanes, func(l *lane) error {
 		l.ledger.Reread()
 		return rollout.Wait(ctx, timeout.Of(ctx, endTimeout), l.verify, func(error) {
-			_ = l.client.RefreshMetadata(l.topic) // leaders are given back at the end of a change
+			_ = l.client.RefreshMetadata(l.topic) // leadership moves back to the preferred replicas at the end of a change
 		})
 	})
-	_ = p.client.Close() // it has said all
+	_ = p.client.Close() // all reads are done, so a close error is harmless
 	p.client = nil
 	var r receipt.Receipt
 	for _, l := range p.lanes {

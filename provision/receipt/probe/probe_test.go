@@ -18,7 +18,7 @@ import (
 
 func itoa(n int32) string { return strconv.Itoa(int(n)) }
 
-// watch begins to write to a broker.
+// watch starts a probe that produces to the fake broker.
 func watch(t *testing.T, k *fakeBroker) *Probe {
 	p := &Probe{topic: "kept", partitions: 1}
 	p.start(t.Context(), k.client())
@@ -29,7 +29,7 @@ func watch(t *testing.T, k *fakeBroker) *Probe {
 			p.client.Close()
 		}
 	})
-	for range 20 { // each is a new record
+	for range 20 { // each call produces a new record
 		if err := p.Holds(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -41,7 +41,7 @@ func TestHolds_DetectsLostRecords(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		happens func(*fakeBroker)
-		lost    string // nothing where the gate opens
+		lost    string // substring of the expected error; empty if the gate passes
 	}{
 		{"nothing is", func(*fakeBroker) {}, ""},
 		{"an answer is lost", func(k *fakeBroker) { k.dropResponses = 2 }, ""},

@@ -17,31 +17,31 @@ import (
 )
 
 const (
-	// quiet is for how long nothing is written to a topic that a killed run left. A run
-	// that goes on writes to each partition every second at least.
+	// quiet is how long a canary topic must go without writes to count as abandoned. An active run writes to
+	// every partition at least once a second.
 	quiet = 3 * time.Second
-	// topicTimeout bounds the wait until a topic exists, or is gone: brokers learn of it
+	// topicTimeout is how long to wait for a topic to be created or deleted. Brokers normally see the change
 	// within a second.
 	topicTimeout = 15 * time.Second
 )
 
-// settings are the topic's: nothing of it may go before its run ends, whatever the brokers'
-// own retention is.
+// settings returns the canary topic's configuration. It overrides the brokers' retention, so that no record is
+// deleted before the run ends.
 func settings(minISR int) map[string]string {
 	return map[string]string{
 		"cleanup.policy":      "delete",
 		"retention.ms":        strconv.FormatInt((7 * 24 * time.Hour).Milliseconds(), 10),
 		"retention.bytes":     "-1",
-		"segment.bytes":       strconv.Itoa(1 << 20), // Kafka 4 takes no less
+		"segment.bytes":       strconv.Itoa(1 << 20), // the minimum that Kafka 4 accepts
 		"min.insync.replicas": strconv.Itoa(minISR),
 	}
 }
 
-// shape holds a topic's number of replicas, and how many of them must have a write.
+// shape holds a topic's replication factor and min.insync.replicas.
 type shape struct{ replicas, minISR int }
 
-// usual is the shape of most of the cluster's own topics, so that writes stand still when
-// theirs do. Where there are none, it is that of a topic which can spare a broker.
+// commonShape returns the most common shape among the cluster's user topics, so that the canary stalls whenever
+// they do. Without any, it returns a shape that tolerates one broker being down.
 func commonShape(v cluster.View) shape {
 	topics := map[shape]int{}
 	for i, p := range v.Partitions {
@@ -57,7 +57,8 @@ func commonShape(v cluster.View) shape {
 	})
 }
 
-// assign gives each broker one partition to lead, followed by the next ones.
+// assign returns a replica assignment in which each broker leads one partition, with the next brokers as its
+// followers.
 func assign(brokers []int32, replicas int) [][]int32 {
 	all := make([][]int32, len(brokers))
 	for i := range brokers {
@@ -68,7 +69,7 @@ func assign(brokers []int32, replicas int) [][]int32 {
 	return all
 }
 
-// create makes the topic and waits until each partition has a leader.
+// create creates the canary topic and waits until every partition has a leader.
 func (p *Probe) create(ctx context.Context, v cluster.View) error {
 	like := commonShape(v)
 	without := func(brokers, others []int32) []int32 {
@@ -99,9 +100,8 @@ func (p *Probe) create(ctx context.Context, v cluster.View) error {
 	}, nil)
 }
 
-// remove deletes topics and waits until they are gone: partitions that are still being
-// deleted would be mistaken for partitions without a leader. While a broker is down,
-// ZooKeeper's clusters keep them.
+// remove deletes topics and waits until they are gone, because partitions that are still being deleted would
+// look offline. A ZooKeeper-mode cluster cannot finish a deletion while a broker is down.
 func (p *Probe) remove(ctx context.Context, names ...string) error {
 	for _, name := range names {
 		if err := p.Admin.Delete(ctx, name); err != nil {
@@ -122,8 +122,8 @@ func (p *Probe) remove(ctx context.Context, names ...string) error {
 	}, nil)
 }
 
-// Clear removes the topics of killed runs, and returns the state of the cluster. Topics
-// that are still written to belong to a run that goes on.
+// Clear deletes the canary topics of killed runs and returns the cluster's state. It keeps topics that are
+// still being written to, which belong to an active run.
 func (p *Probe) Clear(ctx context.Context) (cluster.View, error) {
 	v, err := p.Admin.View(ctx)
 	if err != nil {

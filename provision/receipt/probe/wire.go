@@ -9,28 +9,27 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// The requests that Kafka 3 and 4 both understand, and that tell a log's first offset
-// (KIP-107).
+// Request versions that both Kafka 3 and 4 support, and that report the log start offset (KIP-107).
 const (
 	produceVersion = 3
 	fetchVersion   = 5
-	// mostFetched bounds an answer, in bytes: some ten thousand records.
+	// maxFetchBytes limits a fetch response to about ten thousand records.
 	maxFetchBytes = 1 << 20
-	// fetchWait is the time that a broker waits for records that are not readable yet.
+	// fetchWait is how long the broker may wait for records to become available.
 	fetchWait = 100 * time.Millisecond
-	// ackWait is the time that a broker waits for the other replicas. It is shorter than
-	// answerTimeout, so that the broker can report in time that they did not answer.
+	// ackWait is how long the leader waits for its followers. It is shorter than responseTimeout, so that the
+	// broker can report a replication timeout before the client gives up.
 	ackWait = responseTimeout * 4 / 5
 )
 
-// produce writes a record, acknowledged by all replicas in sync, and returns its offset.
+// produce writes a record with acks=all and returns its offset.
 func (l *lane) produce(number int64) (int64, error) {
 	b, err := l.client.Leader(l.topic, l.id)
 	if err != nil {
 		return 0, err
 	}
 	now := time.Now()
-	const noProducerID = -1 // no producer id: a send that is repeated is to be seen
+	const noProducerID = -1 // no producer ID, so that retries show up as duplicates
 	request := &sarama.ProduceRequest{Version: produceVersion, RequiredAcks: sarama.WaitForAll, Timeout: int32(ackWait.Milliseconds())}
 	request.AddBatch(l.topic, l.id, &sarama.RecordBatch{
 		Version: 2, ProducerID: noProducerID, ProducerEpoch: noProducerID, FirstSequence: noProducerID, FirstTimestamp: now, MaxTimestamp: now,
@@ -50,10 +49,10 @@ func (l *lane) produce(number int64) (int64, error) {
 	return block.Offset, nil
 }
 
-// errNotYet is the state of a new leader until the others have what it has.
+// errNotYet is returned while a new leader's high watermark has not reached the last acknowledged record.
 var errNotYet = errors.New("its leader does not give the last records out yet")
 
-// read notes records from the first offset until before the end, as many as one answer has.
+// read fetches records in the range [first, end) with one request and registers them in the ledger.
 func (l *lane) read(ctx context.Context, first, end int64) error {
 	b, err := l.client.Leader(l.topic, l.id)
 	if err != nil {
@@ -76,7 +75,7 @@ func (l *lane) read(ctx context.Context, first, end int64) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if at, _ := l.ledger.Unread(); at != first { // all is to be read again, as a send has failed
+	if at, _ := l.ledger.Unread(); at != first { // a failed send has reset the ledger in the meantime
 		return nil
 	}
 	l.ledger.Starts(block.LogStartOffset)
@@ -86,7 +85,7 @@ func (l *lane) read(ctx context.Context, first, end int64) error {
 		}
 		for _, r := range set.RecordBatch.Records {
 			if at := set.RecordBatch.FirstOffset + r.OffsetDelta; first <= at && at < end {
-				number, _ := strconv.ParseInt(string(r.Value), 10, 64) // 0 is nobody's
+				number, _ := strconv.ParseInt(string(r.Value), 10, 64) // an unparsable value becomes 0, which the ledger ignores
 				l.ledger.Read(at, number)
 			}
 		}
@@ -97,7 +96,7 @@ func (l *lane) read(ctx context.Context, first, end int64) error {
 	return nil
 }
 
-// begins notes the log's first offset, where it is higher than the next one to be read.
+// updateLogStart records the log start offset if it is past the next offset to read.
 func (l *lane) updateLogStart(first int64) error {
 	oldest, err := l.client.GetOffset(l.topic, l.id, sarama.OffsetOldest)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Linked fetches a release by its committed lock file and prints a directory with its
-// files, for programs on this computer, such as a compiler:
+// Linked fetches a release by its built-in lock file and prints the path of a directory that contains its
+// files, for use by local tools such as a compiler:
 //
 //	linked spark 4.3.0
 package main

@@ -1,10 +1,10 @@
-// Lockgen writes a lock file: it resolves the dependency tree of Maven
-// coordinates and locks every jar of it.
+// Lockgen generates a lock file by resolving the transitive dependencies of Maven coordinates and locking every
+// JAR.
 //
 //	lockgen -name kafka -version 3.9.2 -o kafka-3.9.2.yaml org.apache.kafka:kafka_2.13:3.9.2 ...
 //
-// Run it by `go generate ./provision/release`, then read the difference: a
-// lock file is what all later fetches are held to.
+// Run it with `go generate ./provision/release` and review the diff, because all later downloads are verified
+// against the lock file.
 package main
 
 import (

@@ -1,8 +1,7 @@
-// Package remotetest has machines for tests of what runs over package remote.
+// Package remotetest provides test doubles for code that uses package remote.
 //
-// Runner is a fake: it answers scripts as it was told and runs nothing.
-// Server is real: an SSH server in this process that runs commands with /bin/sh
-// as the current user, forwards connections, and misbehaves on demand. It is
-// for tests and benchmarks on one computer and must never be reachable by others:
-// it listens on the loopback address unless it is told another.
+// Runner is a fake that returns canned results without running anything. Server is a real in-process SSH server
+// that runs commands with /bin/sh as the current user, forwards connections and can inject faults. It is meant
+// for local tests and benchmarks and must never be exposed to other hosts, so it listens on the loopback
+// address by default.
 package remotetest

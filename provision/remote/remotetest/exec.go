@@ -14,15 +14,15 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// session is one command: RFC 4254, section 6, without terminals.
+// session serves a session channel that runs one command (RFC 4254, section 6). Terminals are not supported.
 func (s *Server) session(offer ssh.NewChannel, sessions *atomic.Int64) {
 	channel, requests, err := offer.Accept()
 	if err != nil {
 		sessions.Add(-1)
 		return
 	}
-	defer channel.Close()  //nolint:errcheck // the client may be gone
-	defer sessions.Add(-1) // before the client learns that it may open another
+	defer channel.Close()  //nolint:errcheck // the client may have disconnected
+	defer sessions.Add(-1) // free the slot before the client sees the channel close
 	for r := range requests {
 		if r.Type != "exec" {
 			_ = r.Reply(false, nil)
@@ -39,8 +39,8 @@ func (s *Server) session(offer ssh.NewChannel, sessions *atomic.Int64) {
 	}
 }
 
-// scriptTag is the last word of a command that runs a script. It is printed before
-// the script's own output: what a trick says counts as that.
+// scriptTag matches the tag at the end of a command that runs a script. The server prints it before running a
+// Trick, so that the client treats the Trick's output as script output.
 var scriptTag = regexp.MustCompile(`weir-[a-z0-9]{16}$`)
 
 func (s *Server) exec(command string, channel ssh.Channel, requests <-chan *ssh.Request) {
@@ -64,8 +64,8 @@ func (s *Server) exec(command string, channel ssh.Channel, requests <-chan *ssh.
 	s.shell(command, channel, requests)
 }
 
-// shell runs a command as sshd does: a session of its own, pipes, and, when the
-// client closes the channel, closed pipes but no signal.
+// shell runs a command the way sshd does: in a new session, connected through pipes. If the client closes the
+// channel, the pipes are closed but no signal is sent.
 func (s *Server) shell(command string, channel ssh.Channel, requests <-chan *ssh.Request) {
 	cmd := exec.Command("/bin/sh", "-c", s.config.Startup+"\n"+command)
 	cmd.Env = append(os.Environ(), s.config.Env...)
@@ -102,7 +102,7 @@ func (s *Server) shell(command string, channel ssh.Channel, requests <-chan *ssh
 		pipes.closeOurs()
 		select {
 		case <-ended:
-		case <-s.closing: // a test must leave no process behind
+		case <-s.closing: // do not leave processes behind after the test
 			_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 			<-ended
 		}
@@ -137,8 +137,8 @@ func sendSignalled(channel ssh.Channel, signal syscall.Signal) {
 	}{names[signal], false, "", ""}))
 }
 
-// pipes are a command's three streams: real pipes, whose two ends are closed
-// apart, and not exec's, which would end only with the client's input.
+// pipes holds a command's stdin, stdout and stderr. They are OS pipes whose ends can be closed independently.
+// With the pipes managed by os/exec, Wait would block until the client closed its input.
 type pipes struct {
 	stdin          *os.File
 	stdout, stderr *os.File

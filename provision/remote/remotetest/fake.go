@@ -10,8 +10,8 @@ import (
 	"weir/provision/remote"
 )
 
-// Runner is a machine that runs nothing: it answers scripts as configured and records them.
-// It is safe for concurrent use.
+// Runner is a fake remote.Runner that records scripts and returns canned results. It is safe for concurrent
+// use.
 type Runner struct {
 	name string
 
@@ -22,13 +22,13 @@ type Runner struct {
 
 var _ remote.Runner = (*Runner)(nil)
 
-// Matcher says whether a rule is about a script.
+// Matcher reports whether a rule applies to a script.
 type Matcher func(s remote.Script) bool
 
-// Answer returns the machine's reply to a script; stdin is all the input that it was sent.
+// Answer produces the result of a script. stdin is the script's complete input.
 type Answer func(s remote.Script, stdin []byte) (remote.Result, error)
 
-// Recorded is a script that the machine was asked to run, and its input.
+// Recorded is a script that was passed to Run, together with its input.
 type Recorded struct {
 	Step  string
 	Text  string
@@ -41,10 +41,10 @@ type rule struct {
 	answer Answer
 }
 
-// New returns a machine of that name that fails every script without a configured answer.
+// New returns a fake machine with the given name. Any script that matches no rule fails.
 func New(name string) *Runner { return &Runner{name: name} }
 
-// On adds a rule and returns the Runner. The first rule that matches answers.
+// On adds a rule and returns r. The first matching rule wins.
 func (r *Runner) On(match Matcher, answer Answer) *Runner {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -52,12 +52,11 @@ func (r *Runner) On(match Matcher, answer Answer) *Runner {
 	return r
 }
 
-// Machine is the name given to New.
+// Machine returns the name passed to New.
 func (r *Runner) Machine() string { return r.name }
 
-// Run records the script, reads all of its input and gives the first matching
-// rule's answer. It keeps the contract of remote.Runner: the context, the
-// limit, and Line.
+// Run reads all of the script's input, records the script and returns the result of the first matching rule.
+// Like a real remote.Runner, it honors ctx, s.Limit and s.Line.
 func (r *Runner) Run(ctx context.Context, s remote.Script) (remote.Result, error) {
 	if err := ctx.Err(); err != nil {
 		return remote.Result{}, r.failed(s, err)
@@ -77,7 +76,7 @@ func (r *Runner) Run(ctx context.Context, s remote.Script) (remote.Result, error
 	return r.deliver(s, result)
 }
 
-// Scripts returns what the machine was asked so far, oldest first.
+// Scripts returns the scripts run so far, oldest first.
 func (r *Runner) Scripts() []Recorded {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -96,7 +95,7 @@ func (r *Runner) record(s remote.Script, stdin []byte) Answer {
 	return nil
 }
 
-// deliver hands standard output over in the way the script asked for.
+// deliver applies s.Limit and s.Line to the result's stdout.
 func (r *Runner) deliver(s remote.Script, result remote.Result) (remote.Result, error) {
 	limit := s.Limit
 	if limit == 0 {
@@ -115,7 +114,7 @@ func (r *Runner) deliver(s remote.Script, result remote.Result) (remote.Result, 
 	return result, nil
 }
 
-// own puts the machine's name and the step on an answer's error.
+// annotate fills in the machine name and the step on an error returned by an Answer.
 func (r *Runner) annotate(s remote.Script, err error) error {
 	switch e := err.(type) {
 	case *remote.CommandError:

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// AuthorizedKeys is the public halves of keys, one authorized_keys line each.
+// AuthorizedKeys returns the public keys of keys in authorized_keys format, one per line.
 func AuthorizedKeys(keys ...ssh.Signer) string {
 	var b strings.Builder
 	for _, key := range keys {
@@ -22,8 +22,8 @@ func AuthorizedKeys(keys ...ssh.Signer) string {
 	return b.String()
 }
 
-// NewKey makes an ed25519 key: one to sign with, and the same in PEM form,
-// encrypted where passphrase is not empty.
+// NewKey generates an ed25519 key and returns it as a signer and in PEM format. The PEM is encrypted if
+// passphrase is not empty.
 func NewKey(passphrase string) (ssh.Signer, string, error) {
 	_, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -43,7 +43,7 @@ func NewKey(passphrase string) (ssh.Signer, string, error) {
 	return signer, string(pem.EncodeToMemory(block)), nil
 }
 
-// complete fills in what is not set, and makes the key of the client.
+// complete fills in the defaults and generates the client key.
 func (c Config) complete() (Config, string, error) {
 	if c.Name == "" {
 		c.Name = "machine"
@@ -74,7 +74,7 @@ func (c Config) complete() (Config, string, error) {
 
 var errRejected = errors.New("not accepted")
 
-// server is the library's form of the configuration.
+// server converts c to an ssh.ServerConfig.
 func (c Config) server() *ssh.ServerConfig {
 	s := new(ssh.ServerConfig)
 	for _, key := range c.HostKeys {

@@ -8,10 +8,11 @@ import (
 	"testing"
 )
 
-// Here connects to this computer alone: machines that tests only name have addresses of somebody else's.
+// LoopbackDialer dials only loopback addresses. The made-up machine addresses in tests could belong to real
+// hosts, which must not be contacted.
 type LoopbackDialer struct{}
 
-// DialContext connects to a loopback address, and refuses any other.
+// DialContext connects to address if it is a loopback address, and fails otherwise.
 func (LoopbackDialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	if to, err := netip.ParseAddrPort(address); err != nil || !to.Addr().IsLoopback() {
 		return nil, fmt.Errorf("%s is not on this computer", address)
@@ -19,7 +20,8 @@ func (LoopbackDialer) DialContext(ctx context.Context, network, address string) 
 	return (&net.Dialer{}).DialContext(ctx, network, address)
 }
 
-// Serve serves each connection with handle until the test ends, and returns its address.
+// Serve listens on a loopback port until the test ends and calls handle for each connection. It returns the
+// listener's address.
 func Serve(t testing.TB, handle func(net.Conn)) (address string) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -34,7 +36,7 @@ func Serve(t testing.TB, handle func(net.Conn)) (address string) {
 				return
 			}
 			go func() {
-				defer conn.Close() //nolint:errcheck // the test looks at the other end
+				defer conn.Close() //nolint:errcheck // the test checks the client side
 				handle(conn)
 			}()
 		}

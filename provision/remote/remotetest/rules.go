@@ -9,12 +9,12 @@ import (
 // Any matches every script.
 func Any() Matcher { return func(remote.Script) bool { return true } }
 
-// Step matches scripts of that step.
+// Step matches scripts with the given step name.
 func Step(name string) Matcher {
 	return func(s remote.Script) bool { return s.Step == name }
 }
 
-// Contains matches scripts whose text holds all the parts.
+// Contains matches scripts whose text contains all of parts.
 func Contains(parts ...string) Matcher {
 	return func(s remote.Script) bool {
 		for _, part := range parts {
@@ -26,29 +26,28 @@ func Contains(parts ...string) Matcher {
 	}
 }
 
-// Stdout answers that the script exited 0 and said text.
+// Stdout returns an Answer that prints text and exits with status 0.
 func Stdout(text string) Answer {
 	return func(remote.Script, []byte) (remote.Result, error) {
 		return remote.Result{Stdout: []byte(text)}, nil
 	}
 }
 
-// Exit answers that the script exited with a code other than 0 and said text
-// on standard error.
+// Exit returns an Answer that prints stderr and exits with the given nonzero code.
 func Exit(code int, stderr string) Answer {
 	return func(remote.Script, []byte) (remote.Result, error) {
 		return remote.Result{}, &remote.CommandError{ExitCode: code, Stderr: stderr}
 	}
 }
 
-// Unreachable answers that the machine could not be asked, because of err.
+// Unreachable returns an Answer that fails with a connection error caused by err.
 func Unreachable(err error) Answer {
 	return func(remote.Script, []byte) (remote.Result, error) {
 		return remote.Result{}, &remote.ConnectError{Address: "192.0.2.1:22", Err: &remote.UnreachableError{Err: err}}
 	}
 }
 
-// Then gives each answer once, in order, and repeats the last.
+// Then returns an Answer that uses each of answers in turn and then repeats the last one.
 func Then(answers ...Answer) Answer {
 	turn := make(chan int, 1)
 	turn <- 0

@@ -36,7 +36,7 @@ func (s *Server) forget(conn *gatedConn) {
 	delete(s.conns, conn)
 }
 
-// serve is one connection, until all of its channels have ended.
+// serve handles one connection until all of its channels are closed.
 func (s *Server) serve(conn net.Conn) {
 	if s.config.Mute {
 		_, _ = io.Copy(io.Discard, conn)
@@ -60,7 +60,7 @@ func (s *Server) serve(conn net.Conn) {
 	open.Wait()
 }
 
-// answerAll answers keepalives as sshd does: with a failure.
+// rejectRequests replies to every request with a failure, which is how sshd responds to keepalives.
 func rejectRequests(requests <-chan *ssh.Request) {
 	for r := range requests {
 		if r.WantReply {
@@ -85,7 +85,7 @@ func (s *Server) channel(offer ssh.NewChannel, sessions *atomic.Int64) {
 	}
 }
 
-// forward connects a channel to the address that it asks for (RFC 4254, 7.2).
+// forward connects a direct-tcpip channel to the requested address (RFC 4254, section 7.2).
 func (s *Server) forward(offer ssh.NewChannel) {
 	var to struct {
 		Host       string
@@ -119,14 +119,14 @@ func copyAndClose(to io.WriteCloser, from io.Reader) {
 	_ = to.Close()
 }
 
-// gatedConn is a connection that can be made silent.
+// gatedConn is a connection whose traffic can be paused.
 type gatedConn struct {
 	net.Conn
 	closed chan struct{}
 	once   sync.Once
 
 	mu   sync.Mutex
-	gate chan struct{} // closed lets everything through
+	gate chan struct{} // traffic flows when this channel is closed
 }
 
 func newGatedConn(conn net.Conn) *gatedConn {
@@ -143,7 +143,7 @@ func (c *gatedConn) pause() (resume func()) {
 	return sync.OnceFunc(func() { close(shut) })
 }
 
-// pass waits until the gate is open or the connection closed.
+// pass blocks until the connection is resumed or closed.
 func (c *gatedConn) pass() {
 	c.mu.Lock()
 	gate := c.gate
@@ -154,7 +154,7 @@ func (c *gatedConn) pass() {
 	}
 }
 
-// Read holds back what arrived while the connection was paused.
+// Read withholds received data while the connection is paused.
 func (c *gatedConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	c.pass()

@@ -11,38 +11,36 @@ import (
 	"weir/provision/remote"
 )
 
-// Config configures a Server. Its zero value is a well-behaved machine that lets root log
-// in with a generated key.
+// Config configures a Server. The zero value is a well-behaved server that accepts root with a generated key.
 type Config struct {
-	// Name is the machine's; empty means "machine".
+	// Name is the machine name. It defaults to "machine".
 	Name string
-	// Address is the address to listen on; empty means 127.0.0.1. Another one admits
-	// everybody who reaches it and has a key.
+	// Address is the address to listen on. It defaults to 127.0.0.1. Any other address gives access to everyone
+	// who can reach it and has a key.
 	Address string
-	// User may log in; empty means root. Commands run as the current user.
+	// User is the user that may log in. It defaults to root. Commands always run as the current user.
 	User string
-	// HostKeys are the machine's; empty generates one ed25519 key.
+	// HostKeys are the server's host keys. If empty, an ed25519 key is generated.
 	HostKeys []ssh.Signer
-	// AuthorizedKeys may log in besides the generated key.
+	// AuthorizedKeys are accepted in addition to the generated client key.
 	AuthorizedKeys []ssh.PublicKey
-	// Password logs in by the methods "password" and, where Interactive is set,
-	// "keyboard-interactive"; then no key is accepted.
+	// Password enables "password" authentication, or "keyboard-interactive" if Interactive is set. It disables
+	// public key authentication.
 	Password    string
 	Interactive bool
-	// Env is added to the environment of commands: "PATH=..." for a sudo of the test's.
+	// Env is added to the environment of commands, for example "PATH=..." to select a fake sudo.
 	Env []string
-	// Startup is run by the login shell before each command, as ~/.bashrc is.
+	// Startup is shell code that runs before each command, like ~/.bashrc.
 	Startup string
-	// Silence passes before a connection hears the first word.
+	// Silence is the delay before the server starts the SSH handshake.
 	Silence time.Duration
-	// Delay passes before each command starts.
+	// Delay is the delay before each command starts.
 	Delay time.Duration
-	// MaxSessions refuses more sessions at a time on one connection; 0 means 10,
-	// as sshd does.
+	// MaxSessions limits the concurrent sessions per connection. It defaults to 10, as in sshd.
 	MaxSessions int
-	// NoForwarding refuses to forward connections.
+	// NoForwarding disables TCP forwarding.
 	NoForwarding bool
-	// Mute accepts connections and never says a word.
+	// Mute makes the server accept connections but never respond.
 	Mute bool
 }
 
@@ -51,7 +49,7 @@ type Server struct {
 	config   Config
 	listener net.Listener
 	ssh      *ssh.ServerConfig
-	key      string        // the generated client key, PEM
+	key      string        // generated client key in PEM format
 	closing  chan struct{} // closed by Close
 
 	mu      sync.Mutex
@@ -62,7 +60,7 @@ type Server struct {
 	serving sync.WaitGroup
 }
 
-// Start runs a Server for the time of a test.
+// Start starts a Server that is closed when the test ends.
 func Start(t testing.TB, config Config) *Server {
 	t.Helper()
 	s, err := Listen(config)
@@ -73,7 +71,7 @@ func Start(t testing.TB, config Config) *Server {
 	return s
 }
 
-// Dial connects to a Server for the time of a test.
+// Dial returns a client for s that is closed when the test ends.
 func Dial(t testing.TB, s *Server, opts ...remote.Option) *remote.Client {
 	t.Helper()
 	client, err := remote.Dial(t.Context(), s.Host(), opts...)
@@ -84,7 +82,7 @@ func Dial(t testing.TB, s *Server, opts ...remote.Option) *remote.Client {
 	return client
 }
 
-// Listen runs a Server on a free port of its address until Close.
+// Listen starts a Server on a free port. The caller must close it.
 func Listen(config Config) (*Server, error) {
 	config, key, err := config.complete()
 	if err != nil {
@@ -98,7 +96,7 @@ func Listen(config Config) (*Server, error) {
 	return s, nil
 }
 
-// Host returns the server's address, with all that is needed to log in.
+// Host returns a remote.Host with the server's address, host keys and credentials.
 func (s *Server) Host() remote.Host {
 	addr := s.listener.Addr().(*net.TCPAddr)
 	h := remote.Host{
@@ -113,8 +111,8 @@ func (s *Server) Host() remote.Host {
 	return h
 }
 
-// Close stops the server, its connections and their commands, and waits for
-// them. Call it once.
+// Close stops the server, its connections and their commands, and waits for them to finish. It must be called
+// only once.
 func (s *Server) Close() {
 	close(s.closing)
 	_ = s.listener.Close()
@@ -122,8 +120,7 @@ func (s *Server) Close() {
 	s.serving.Wait()
 }
 
-// Cut breaks all open connections, as a machine that loses its power and is
-// back at once.
+// Cut drops all open connections, simulating a machine that loses power and comes back immediately.
 func (s *Server) Cut() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -132,8 +129,8 @@ func (s *Server) Cut() {
 	}
 }
 
-// Pause makes all open connections silent in both directions without closing
-// them, as a machine that hangs; the returned function wakes them.
+// Pause blocks traffic in both directions on all open connections without closing them, simulating a hung
+// machine. The returned function resumes them.
 func (s *Server) Pause() (resume func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -148,7 +145,7 @@ func (s *Server) Pause() (resume func()) {
 	}
 }
 
-// Play makes the next sessions misbehave; nil ends that.
+// Play makes new sessions run trick instead of their command. Passing nil restores normal behavior.
 func (s *Server) Play(trick Trick) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -162,7 +159,7 @@ func (s *Server) Commands() []string {
 	return append([]string(nil), s.log...)
 }
 
-// Dialled returns the number of TCP connections that were accepted so far.
+// Dialled returns the number of TCP connections accepted so far.
 func (s *Server) Dialled() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()

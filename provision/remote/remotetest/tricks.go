@@ -8,11 +8,11 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// Trick is a session that misbehaves instead of running its command. It must
-// end when gone is closed: the client has closed the session.
+// Trick simulates a misbehaving session and runs in place of the command. It must return when gone is closed,
+// which happens when the client closes the session.
 type Trick func(channel ssh.Channel, gone <-chan struct{})
 
-// EndlessStdout writes to standard output as long as it is let.
+// EndlessStdout writes lines to stdout until a write fails.
 func EndlessStdout(channel ssh.Channel, _ <-chan struct{}) {
 	chunk := bytes.Repeat([]byte("y\n"), 16<<10)
 	for {
@@ -22,7 +22,7 @@ func EndlessStdout(channel ssh.Channel, _ <-chan struct{}) {
 	}
 }
 
-// EndlessLine writes to standard output without ever ending the line.
+// EndlessLine writes a single unterminated line to stdout until a write fails.
 func EndlessLine(channel ssh.Channel, _ <-chan struct{}) {
 	chunk := bytes.Repeat([]byte("y"), 32<<10)
 	for {
@@ -32,7 +32,7 @@ func EndlessLine(channel ssh.Channel, _ <-chan struct{}) {
 	}
 }
 
-// HugeStderr writes size bytes, then "the end", to standard error and exits 1.
+// HugeStderr writes size bytes followed by "the end" to stderr and exits with status 1.
 func HugeStderr(size int) Trick {
 	return func(channel ssh.Channel, _ <-chan struct{}) {
 		_, _ = channel.Stderr().Write(bytes.Repeat([]byte("x"), size))
@@ -41,21 +41,20 @@ func HugeStderr(size int) Trick {
 	}
 }
 
-// NoStatus closes the session without saying how the command ended.
+// NoStatus closes the session without sending an exit status.
 func NoStatus(ssh.Channel, <-chan struct{}) {}
 
-// GarbageStatus sends an exit status that is not one.
+// GarbageStatus sends a malformed exit status.
 func GarbageStatus(channel ssh.Channel, _ <-chan struct{}) {
 	_, _ = channel.SendRequest("exit-status", false, []byte("?"))
 }
 
-// ExitStatus exits with that code at once; codes above 255 are for the client to survive.
+// ExitStatus exits immediately with code. Values above 255 test the client's robustness.
 func ExitStatus(code uint32) Trick {
 	return func(channel ssh.Channel, _ <-chan struct{}) { sendExit(channel, code) }
 }
 
-// Swallow takes all that the client sends, keeps none of it, adds its bytes to
-// count, and exits 0.
+// Swallow discards all input, adds the number of bytes to count and exits with status 0.
 func Swallow(count *atomic.Int64) Trick {
 	return func(channel ssh.Channel, _ <-chan struct{}) {
 		n, _ := io.Copy(io.Discard, channel)

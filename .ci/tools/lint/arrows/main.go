@@ -1,6 +1,6 @@
-// Arrows runs depguard by the rules of .depguard.yaml in the working directory. depguard
-// compares whole paths, and a checkout may itself be below a directory named ops or jobs:
-// "**/" at the start of a pattern means the working directory here.
+// Arrows runs depguard with the rules from .depguard.yaml in the working directory. depguard matches absolute
+// paths, and the checkout may itself be under a directory named ops or jobs, so a leading "**/" in a pattern is
+// replaced with the working directory.
 package main
 
 import (
@@ -51,7 +51,7 @@ func read() (*depguard.LinterSettings, error) {
 	return &rules, nil
 }
 
-// quote has the characters of a pattern stand for themselves.
+// quote escapes the glob metacharacters in path.
 func quote(path string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "]", `\]`, "{", `\{`, "}", `\}`).Replace(path)
 }

@@ -1,5 +1,5 @@
-// Package fetchtest makes record batches for tests, byte by byte as the Kafka
-// documentation describes them under "Record Batch".
+// Package fetchtest encodes record batches for tests, following "Record Batch" in the Kafka documentation byte
+// for byte.
 package fetchtest
 
 import (
@@ -14,7 +14,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Attributes of a batch, and its codecs.
+// Compression codecs and attribute bits of a batch.
 const (
 	Gzip, Snappy, LZ4, Zstd = 1, 2, 3, 4
 
@@ -23,9 +23,9 @@ const (
 	Control       = 0x20
 )
 
-// Batch is a record batch of format 2.
+// Batch is a v2 record batch.
 type Batch struct {
-	// First and Last are offsets; compaction leaves them when it takes records.
+	// First and Last are the batch's offset range, which compaction preserves when it removes records.
 	First, Last int64
 	LeaderEpoch int32
 	Attributes  int16
@@ -33,21 +33,22 @@ type Batch struct {
 	FirstTime, LatestTime int64
 	Producer              int64
 	Records               []Record
-	// Xerial frames snappy as the Java library does.
+	// Xerial selects the snappy-java framing for Snappy batches.
 	Xerial bool
 }
 
-// Record is a record of a batch.
+// Record is a record in a Batch.
 type Record struct {
 	Offset, Time int64
 	Key, Value   []byte
 	Headers      []Header
 }
 
-// Header is a record's header.
+// Header is a record header.
 type Header struct{ Key, Value string }
 
-// Values returns a batch of records with values, from an offset on, all with one timestamp.
+// Values returns a batch with one record per value, starting at offset first. All records have the same
+// timestamp.
 func Values(first, time int64, values ...string) Batch {
 	b := Batch{First: first, Last: first + int64(len(values)) - 1, FirstTime: time, LatestTime: time, Producer: -1}
 	for i, value := range values {
@@ -56,7 +57,7 @@ func Values(first, time int64, values ...string) Batch {
 	return b
 }
 
-// Bytes returns the batch as brokers store and send it.
+// Bytes returns the batch in its wire and on-disk format.
 func (b Batch) Bytes() []byte {
 	var records []byte
 	for _, r := range b.Records {
@@ -70,15 +71,15 @@ func (b Batch) Bytes() []byte {
 	data = be.AppendUint64(data, uint64(b.FirstTime))
 	data = be.AppendUint64(data, uint64(b.LatestTime))
 	data = be.AppendUint64(data, uint64(b.Producer))
-	data = be.AppendUint16(data, 0) // the producer's epoch
-	data = be.AppendUint32(data, 0) // the first sequence
+	data = be.AppendUint16(data, 0) // producer epoch
+	data = be.AppendUint32(data, 0) // base sequence
 	data = be.AppendUint32(data, uint32(len(b.Records)))
 	data = append(data, records...)
 
 	out := be.AppendUint64(nil, uint64(b.First))
 	out = be.AppendUint32(out, uint32(4+1+4+len(data)))
 	out = be.AppendUint32(out, uint32(b.LeaderEpoch))
-	out = append(out, 2) // the format
+	out = append(out, 2) // magic byte
 	out = be.AppendUint32(out, crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)))
 	return append(out, data...)
 }
@@ -111,18 +112,18 @@ func (b Batch) compress(records []byte) []byte {
 	case LZ4:
 		w = lz4.NewWriter(&out)
 	case Zstd:
-		w, _ = zstd.NewWriter(&out) // its options are right
+		w, _ = zstd.NewWriter(&out) // cannot fail with default options
 	case Snappy:
 		return b.compressSnappy(records)
 	default:
 		return records
 	}
-	_, _ = w.Write(records) // memory takes all
+	_, _ = w.Write(records) // writes to a bytes.Buffer cannot fail
 	_ = w.Close()
 	return out.Bytes()
 }
 
-// snap compresses in blocks where they are framed.
+// compressSnappy compresses records as one raw block, or as several framed blocks if b.Xerial is set.
 func (b Batch) compressSnappy(records []byte) []byte {
 	if !b.Xerial {
 		return snappy.Encode(nil, records)

@@ -15,16 +15,16 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// A block of pages has two values: its sums, which are written with each commit
-// that changes one, and its page ids, which are written when there is a new one.
-// Both begin with the number of pages and end with a checksum over key and value.
+// A block of pages is stored as two values. The totals are rewritten by every commit that changes one of them,
+// and the page IDs only when a page is added. Both values start with the page count and end with a checksum of
+// the key and value.
 //
-// Sums are columns: n, clicks, likes, the low and the high half of the stay, and
-// the offset after the last change, relative to the lowest one of the block. A column is
-// the number of bytes of its largest number, and the numbers in as many bytes each.
-// A page of some visits takes 13 bytes of the 48 that its integers have.
+// Totals are stored in columns: n, clicks, likes, the low and high halves of the stay, and the end offset of
+// the last change relative to the lowest such offset in the block. A column consists of the byte width of its
+// largest number, followed by all numbers in that width. A page with a few visits takes 13 bytes instead of the
+// 48 that its integers occupy in memory.
 
-// columns of sums.
+// Column indexes of the totals value.
 const (
 	columnN = iota
 	columnClicks
@@ -37,30 +37,30 @@ const (
 
 const (
 	countSize    = 1
-	changedSize  = 8 // the lowest offset after a last change
+	changedSize  = 8 // the base for the relative offsets in columnChanged
 	checksumSize = 4
 	wordSize     = 8
 )
 
-// castagnoli is the polynomial that processors have an instruction for.
+// castagnoli is the table for CRC-32C, which CPUs accelerate in hardware.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// errBlock is returned for a damaged value.
+// errBlock is returned for a corrupt block.
 var errBlock = errors.New("the stored block is damaged")
 
-// encoder has room for one block, so that encoding allocates nothing.
+// encoder holds scratch space for one block, so that encoding does not allocate.
 type encoder struct {
 	key, value []byte
 	numbers    [columns][store.BlockPages]uint64
 }
 
-// sums encodes a block's sums under e.key.
+// sums encodes a block's totals for the key e.key.
 func (e *encoder) sums(b *store.Block) []byte {
 	lowest := b.Changed[0]
 	for _, changed := range b.Changed {
 		lowest = min(lowest, changed)
 	}
-	var all [columns]uint64 // the bits that are set anywhere
+	var all [columns]uint64 // bitwise OR of each column, which determines its width
 	for i := range b.Sums {
 		s := &b.Sums[i]
 		for column, number := range [columns]uint64{
@@ -79,7 +79,7 @@ func (e *encoder) sums(b *store.Block) []byte {
 	return e.seal()
 }
 
-// names encodes a block's page ids under e.key.
+// names encodes a block's page IDs for the key e.key.
 func (e *encoder) names(b *store.Block) []byte {
 	e.value = append(e.value[:0], byte(len(b.Sums)))
 	for i := range b.Sums {
@@ -89,7 +89,7 @@ func (e *encoder) names(b *store.Block) []byte {
 	return e.seal()
 }
 
-// sealed returns the value with its checksum.
+// seal appends the checksum and returns the finished value.
 func (e *encoder) seal() []byte {
 	e.value = binary.BigEndian.AppendUint32(e.value, checksum(e.key, e.value))
 	return e.value
@@ -99,20 +99,20 @@ func checksum(key, value []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, value)
 }
 
-// appendColumn appends numbers of which the largest has as many bits as `all`.
+// appendColumn appends a column of numbers. all is their bitwise OR and determines the width.
 func appendColumn(dst []byte, numbers []uint64, all uint64) []byte {
 	width := (bits.Len64(all) + 7) / 8
 	dst = append(dst, byte(width))
 	at := len(dst)
 	dst = append(dst, make([]byte, width*len(numbers)+wordSize)...)
-	for _, number := range numbers { // each whole word, of which the next one takes back the rest
+	for _, number := range numbers { // write a full word; the next number overwrites the excess bytes
 		binary.LittleEndian.PutUint64(dst[at:], number)
 		at += width
 	}
 	return dst[:at]
 }
 
-// decoder holds the block that was read last.
+// decoder holds the most recently decoded block.
 type decoder struct {
 	sums    [store.BlockPages]behavior.Sums
 	changed [store.BlockPages]int64
@@ -120,7 +120,7 @@ type decoder struct {
 	numbers [columns][store.BlockPages]uint64
 }
 
-// unsealed checks a value and returns the number of pages and what follows.
+// unseal verifies the checksum of a value and returns its page count and payload.
 func unseal(key, value []byte) (count int, rest []byte, err error) {
 	end := len(value) - checksumSize
 	if end < countSize || checksum(key, value[:end]) != binary.BigEndian.Uint32(value[end:]) {
@@ -133,8 +133,8 @@ func unseal(key, value []byte) (count int, rest []byte, err error) {
 	return count, value[countSize:end], nil
 }
 
-// read reads the block that begins at a slot: its sums, and its page ids, at which
-// another iterator is. It returns the number of its pages.
+// read decodes the block that starts at slot first and returns its page count. key and value hold the totals,
+// and names must be positioned at the block's page IDs.
 func (d *decoder) read(partition int32, first uint32, key, value []byte, names *pebble.Iterator) (int, error) {
 	if !bytes.Equal(key, appendBlockKey(nil, sumsTag, partition, first)) {
 		return 0, fmt.Errorf("%w: the next one is %x", errBlock, key)
@@ -152,7 +152,7 @@ func (d *decoder) read(partition int32, first uint32, key, value []byte, names *
 	return count, nil
 }
 
-// readSums reads a block's sums and returns the number of its pages.
+// readSums decodes a block's totals and returns its page count.
 func (d *decoder) readSums(key, value []byte) (int, error) {
 	count, rest, err := unseal(key, value)
 	if err != nil {
@@ -194,8 +194,7 @@ func readColumn(numbers []uint64, data []byte) (rest []byte, err error) {
 	return data[width*len(numbers):], nil
 }
 
-// readNames reads a block's page ids, which are parts of the value, and returns
-// how many there are.
+// readNames decodes a block's page IDs, which alias value, and returns their count.
 func (d *decoder) readNames(key, value []byte) (int, error) {
 	count, rest, err := unseal(key, value)
 	if err != nil {
@@ -214,7 +213,7 @@ func (d *decoder) readNames(key, value []byte) (int, error) {
 	return count, nil
 }
 
-// zigzag makes small numbers of either sign small.
+// zigzag maps signed integers of small magnitude to small unsigned integers.
 func zigzag(n int64) uint64 { return uint64(n)<<1 ^ uint64(n>>63) }
 
 func unzigzag(u uint64) int64 { return int64(u>>1) ^ -int64(u&1) }

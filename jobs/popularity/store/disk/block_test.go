@@ -15,10 +15,10 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// anyBits returns a number of any size, small ones as often as large ones.
+// anyBits returns a random number whose bit length is about uniformly distributed.
 func anyBits(rng *rand.Rand) uint64 { return rng.Uint64() >> rng.IntN(65) }
 
-// somePages draws pages: each column is of one size, or of any.
+// randomPages returns n random pages whose numbers have either one common magnitude or mixed magnitudes.
 func randomPages(rng *rand.Rand, n int) []store.Page {
 	pages := make([]store.Page, n)
 	shift, from := rng.IntN(65), int64(anyBits(rng)>>1)
@@ -54,7 +54,7 @@ func encoded(partition int32, b store.Block) (keys, values [2][]byte) {
 	return keys, values
 }
 
-// decoded returns the pages of a block.
+// decoded decodes the output of encoded into pages.
 func decoded(keys, values [2][]byte) ([]store.Page, error) {
 	var d decoder
 	count, err := d.readSums(keys[0], values[0])
@@ -159,7 +159,7 @@ func TestBlock_DetectsCorruption(t *testing.T) {
 	}
 }
 
-// FuzzDecode decodes whatever comes, under a checksum that is right.
+// FuzzDecode decodes arbitrary data with a valid checksum.
 func FuzzDecode(f *testing.F) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	for range 8 {
@@ -207,7 +207,7 @@ func TestPages_KeepOrderAcrossCommitsAndReopen(t *testing.T) {
 				}
 				continue
 			}
-			for i := range b.Sums { // this one is not stored: it stays as it was
+			for i := range b.Sums { // the block is not written, so expect its previous contents
 				want[int(b.First)+i] = last[int(b.First)+i]
 			}
 		}
@@ -226,7 +226,7 @@ func TestPages_KeepOrderAcrossCommitsAndReopen(t *testing.T) {
 	}
 }
 
-// stored returns all pages of partition 0, in the order of the visits.
+// stored returns all pages of partition 0 in visiting order.
 func stored(t *testing.T, s *Store) (all []store.Page) {
 	t.Helper()
 	if err := s.Pages(t.Context(), 0, func(page []byte, sums behavior.Sums, changed int64) error {

@@ -11,7 +11,7 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// Commit collects one atomic change of the state.
+// Commit implements store.Commit with a Pebble batch.
 type Commit struct {
 	batch   *pebble.Batch
 	encoder encoder // reused for every block and bucket
@@ -69,7 +69,7 @@ func (c *Commit) Apply(context.Context) error {
 // Discard implements store.Commit.
 func (c *Commit) Discard() {
 	if c.batch != nil {
-		_ = c.batch.Close() // it only returns memory
+		_ = c.batch.Close() // only frees memory
 		c.batch = nil
 	}
 }
@@ -116,8 +116,7 @@ func (s *Store) Waiting(context.Context) (letters, bytes int64, err error) {
 	return letters, bytes, err
 }
 
-// Delivered implements store.Store. It is not synced: after a crash of the machine
-// a letter may be there again.
+// Delivered implements store.Store. The write is not synced, so a dead letter may reappear after a host crash.
 func (s *Store) Delivered(_ context.Context, letters []store.DeadLetter) error {
 	s.closing.RLock()
 	defer s.closing.RUnlock()

@@ -9,22 +9,21 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// The key space: one letter, then big-endian numbers, so that the order of keys
-// is the order of partitions and offsets.
+// Keys consist of a one-byte tag followed by big-endian integers, so they sort by partition and offset.
 const (
 	identityKey = "i"
 	positionTag = 'o' // o<partition>           -> store.Position as JSON
-	sumsTag     = 'p' // p<partition><block>    -> the sums of up to store.BlockPages pages: block.go
-	namesTag    = 'n' // n<partition><block>    -> their page ids
+	sumsTag     = 'p' // p<partition><block> -> totals of up to store.BlockPages pages; see block.go
+	namesTag    = 'n' // n<partition><block> -> page IDs of the block
 	letterTag   = 'd' // d<partition><offset>   -> store.DeadLetter as JSON
-	// m<partition><bucket><page id> and h<...>, by store.Width -> behavior.Sums, five varints
+	// m, q or h (store.Width) <partition><bucket><page ID> -> behavior.Sums as five varints
 )
 
 func partitionKey(tag byte, partition int32) []byte {
 	return binary.BigEndian.AppendUint32([]byte{tag}, uint32(partition))
 }
 
-// appendBlockKey appends the key of the block that begins at a slot.
+// appendBlockKey appends the key of the block that starts at slot first.
 func appendBlockKey(dst []byte, tag byte, partition int32, first uint32) []byte {
 	dst = binary.BigEndian.AppendUint32(append(dst, tag), uint32(partition))
 	return binary.BigEndian.AppendUint32(dst, first/store.BlockPages)
@@ -34,7 +33,7 @@ func letterKey(partition int32, offset int64) []byte {
 	return binary.BigEndian.AppendUint64(partitionKey(letterTag, partition), uint64(offset))
 }
 
-// headerSize is a key's tag and partition.
+// headerSize is the size of a key's tag and partition.
 const headerSize = 5
 
 func splitKey(key []byte) (partition int32, rest []byte, err error) {
@@ -47,19 +46,18 @@ func splitKey(key []byte) (partition int32, rest []byte, err error) {
 func encode(v any) []byte {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // the three types above always encode
+		panic(err) // Identity, Position and DeadLetter always marshal
 	}
 	return b
 }
 
-// appendBucketKey appends the beginning of a bucket's keys; buckets are not
-// negative.
+// appendBucketKey appends the common prefix of a bucket's keys. bucket must not be negative.
 func appendBucketKey(dst []byte, w store.Width, partition, bucket int32) []byte {
 	dst = binary.BigEndian.AppendUint32(append(dst, byte(w)), uint32(partition))
 	return binary.BigEndian.AppendUint32(dst, uint32(bucket))
 }
 
-// appendSums appends a bucket's sums: mostly a dozen bytes.
+// appendSums encodes the totals of a bucket entry, typically in about 12 bytes.
 func appendSums(dst []byte, s behavior.Sums) []byte {
 	for _, number := range [...]uint64{uint64(s.N), uint64(s.Clicks), zigzag(s.Like), s.StayNano.Hi, s.StayNano.Lo} {
 		dst = binary.AppendUvarint(dst, number)
@@ -67,7 +65,7 @@ func appendSums(dst []byte, s behavior.Sums) []byte {
 	return dst
 }
 
-// readSums parses a value from appendSums.
+// readSums decodes a value written by appendSums.
 func readSums(value []byte) (behavior.Sums, error) {
 	var numbers [5]uint64
 	rest := value

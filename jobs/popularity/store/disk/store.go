@@ -1,14 +1,13 @@
-// Package disk keeps the calculator's state in a directory (--state-dir).
+// Package disk stores the calculator's state in a local directory (--state-dir).
 //
-// What Commit is given becomes durable completely or not at all, in one synced batch. A process
-// killed at any moment finds the state of its last commit that returned, or of the one that was
-// being written. A lock keeps a second process out.
+// Each commit is written atomically in one synced batch. If the process is killed, it restarts from the last
+// completed commit or from the one that was being written. A lock file prevents a second process from using the
+// directory.
 //
-// Pages are stored 64 together, each block with a checksum. A commit writes whole blocks, about 15
-// bytes a page.
+// Pages are stored in checksummed blocks of 64. A commit writes whole blocks, at about 15 bytes per page.
 //
-// Layout of the directory: LOCK, and db with Pebble's files; db.replaced is the state that a rebuild
-// put aside.
+// The directory contains the LOCK file, the Pebble database in db and, after a rebuild, the previous database
+// in db.replaced.
 package disk
 
 import (
@@ -31,32 +30,30 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// ErrLocked says that another process holds the state.
+// ErrLocked is returned if another process has locked the state directory.
 var ErrLocked = errors.New("another process uses this state directory")
 
-// Sizes of Pebble's memory: enough for millions of pages, small beside the sums
-// themselves, which the calculator holds in memory too.
+// Pebble's memtable and cache sizes. They are enough for millions of pages, and small compared with the totals
+// that the calculator keeps in memory.
 const (
 	memTableBytes = 16 << 20
 	cacheBytes    = 32 << 20
 )
 
-// Store is an open state. Its methods may be called concurrently.
+// Store implements store.Store on Pebble. It is safe for concurrent use.
 type Store struct {
 	dir  string
 	lock io.Closer
 	db   *pebble.DB
-	// closing keeps the outbox, which is emptied beside the counting, from
-	// using a database that is closed.
+	// closing prevents the outbox methods, which run concurrently with counting, from using a closed database.
 	closing sync.RWMutex
 	closed  bool
 	// owned holds the partitions that Share has returned.
 	owned map[int32]bool
 }
 
-// Open opens the state in dir, which is created where it is missing. The error
-// is ErrLocked where another process has it open. With replace a state that is
-// there is put aside, and the state is new.
+// Open opens the state in dir, creating the directory if necessary. It returns ErrLocked if another process has
+// the state open. If replace is true, an existing state is moved aside and a new one is created.
 func Open(dir string, replace bool, log *slog.Logger) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("create the state directory: %w", err)
@@ -72,8 +69,8 @@ func Open(dir string, replace bool, log *slog.Logger) (*Store, error) {
 	return s, nil
 }
 
-// open opens the database, or with replace a new one. A database without an identity is new
-// already: it must not replace the one that an earlier attempt has put aside.
+// open opens the database, or creates a new one if replace is true. A database without an identity is already
+// new and is kept, so that it does not overwrite the backup made by an earlier attempt.
 func (s *Store) open(replace bool, log *slog.Logger) error {
 	path := filepath.Join(s.dir, "db")
 	err := s.openDatabase(path, log)
@@ -97,7 +94,7 @@ func (s *Store) open(replace bool, log *slog.Logger) error {
 
 func (s *Store) openDatabase(path string, log *slog.Logger) error {
 	cache := pebble.NewCache(cacheBytes)
-	defer cache.Unref() // the database holds a reference of its own
+	defer cache.Unref() // the database holds its own reference
 	options := &pebble.Options{
 		Cache:              cache,
 		MemTableSize:       memTableBytes,
@@ -105,16 +102,16 @@ func (s *Store) openDatabase(path string, log *slog.Logger) error {
 		Logger:             logger{log},
 		EventListener:      &pebble.EventListener{BackgroundError: logger{log}.fail},
 	}
-	// Blocks and buckets are narrow already: compressing took a sixth of a commit's
-	// time, and a hundredth off its size.
+	// Blocks and buckets are already compact. Compression accounted for a sixth of the commit time and saved
+	// only 1% of the size.
 	options.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	db, err := pebble.Open(path, options)
 	s.db = db
 	return err
 }
 
-// putAside keeps the last state that a rebuild replaced, for a person who did
-// not mean it.
+// moveAside renames the database at path, so that an accidental rebuild can be undone. Only the most recently
+// replaced state is kept.
 func moveAside(path string) error {
 	aside := path + ".replaced"
 	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
@@ -126,22 +123,21 @@ func moveAside(path string) error {
 	return os.Rename(path, aside)
 }
 
-// logger passes on the important messages of Pebble.
+// logger forwards Pebble's errors to slog and drops its informational messages.
 type logger struct{ *slog.Logger }
 
 func (l logger) Infof(string, ...any)              {}
 func (l logger) Errorf(format string, args ...any) { l.Error("state: " + fmt.Sprintf(format, args...)) }
 func (l logger) Fatalf(format string, args ...any) {
-	// Pebble cannot go on, for example because the disk is full, and must not
+	// Pebble calls Fatalf when it cannot continue, for example because the disk is full, and expects it not to
 	// return.
 	l.fail(fmt.Errorf(format, args...))
 }
 
-// fail ends the process: the state on disk is that of the last commit. Pebble
-// would try a write in the background again at once, and for ever, with a line in
-// the log each time, and commits would wait for it.
+// fail exits the process, leaving the last commit on disk. Otherwise Pebble would retry a failed background
+// write forever without backoff, logging every attempt, and commits would block on it.
 func (l logger) fail(err error) {
-	// As a text: as a value it would be printed with its stack.
+	// Log the error as a string; as a value it would be printed with its stack trace.
 	l.Error("state failed, stopping", "error", err.Error(), "next", "make room, or fix the disk, and start again")
 	os.Exit(1)
 }
@@ -193,7 +189,7 @@ func (s *Store) write(batch *pebble.Batch, positions map[int32]store.Position) e
 	return batch.Commit(pebble.Sync)
 }
 
-// Share implements store.Store: who holds the directory counts all partitions.
+// Share implements store.Store. The process that has locked the directory owns all partitions.
 func (s *Store) Share(ctx context.Context, partitions []int32) (map[int32]store.Position, []int32, error) {
 	fresh := slices.DeleteFunc(slices.Clone(partitions), func(p int32) bool { return s.owned[p] })
 	if len(fresh) == 0 {
@@ -220,7 +216,7 @@ func (s *Store) Share(ctx context.Context, partitions []int32) (map[int32]store.
 	return taken, nil, nil
 }
 
-// Release implements store.Store. There is nothing to do: no other process shares the state.
+// Release implements store.Store. It is a no-op, because the state is not shared.
 func (s *Store) Release(context.Context, int32) error { return nil }
 
 // Positions implements store.Store.
@@ -241,7 +237,7 @@ func (s *Store) Positions(context.Context) (map[int32]store.Position, error) {
 	return positions, err
 }
 
-// Pages implements store.Store, in the order of slots.
+// Pages implements store.Store. Pages are visited in slot order.
 func (s *Store) Pages(_ context.Context, partition int32, visit func(page []byte, sums behavior.Sums, changed int64) error) (err error) {
 	names, err := s.db.NewIter(&pebble.IterOptions{
 		LowerBound: partitionKey(namesTag, partition), UpperBound: partitionKey(namesTag, partition+1),
@@ -292,7 +288,7 @@ func (s *Store) Buckets(_ context.Context, w store.Width, partition int32, visit
 	})
 }
 
-// scan visits the keys from low up to, not including, high.
+// scan calls visit for each key in the range [low, high).
 func (s *Store) scan(low, high []byte, visit func(key, value []byte) error) (err error) {
 	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: low, UpperBound: high})
 	if err != nil {

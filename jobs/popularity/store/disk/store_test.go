@@ -177,7 +177,7 @@ func TestOpen_FailsWhileLocked(t *testing.T) {
 
 func TestOpen_ReplaceKeepsBackup(t *testing.T) {
 	dir := t.TempDir()
-	for range 3 { // a second replacement must get rid of the first one's
+	for range 3 { // later rounds must overwrite the existing db.replaced
 		s, err := Open(dir, true, discardLogger())
 		if err != nil {
 			t.Fatal(err)
@@ -200,7 +200,7 @@ func TestOpen_RetriedReplaceKeepsOriginalBackup(t *testing.T) {
 	if err := errors.Join(s.Begin(t.Context(), identity, nil), s.Close(context.Background())); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // the first ends before counting begins
+	for range 2 { // the first attempt exits before it writes an identity
 		s := open(t, dir, true)
 		if _, found, err := s.Identity(t.Context()); found || err != nil {
 			t.Fatalf("a replaced state has an identity, or %v", err)

@@ -12,7 +12,7 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// Commit collects one atomic change of the state, column by column.
+// Commit implements store.Commit. It buffers changes in columnar form and applies them in one transaction.
 type Commit struct {
 	store     *Store
 	positions map[int32]store.Position
@@ -25,7 +25,7 @@ type Commit struct {
 	letters   []store.DeadLetter
 }
 
-// rows holds sums of pages, by column.
+// rows holds page totals in columnar form.
 type rows struct {
 	partitions       []int32
 	pages            []string
@@ -40,7 +40,7 @@ func (r *rows) add(partition int32, page []byte, s behavior.Sums) {
 	r.stays = append(r.stays, s.StayNano.String())
 }
 
-// part returns the columns of some rows.
+// part returns the columns for the rows in the range [from, until).
 func (r *rows) part(from, until int) []any {
 	return []any{
 		r.partitions[from:until], r.pages[from:until],
@@ -67,7 +67,7 @@ func (c *Commit) Position(partition int32, p store.Position) error {
 	return nil
 }
 
-// Block implements store.Commit: a row is a page, so slots do not matter.
+// Block implements store.Commit. Each page is stored as its own row, so slots are not persisted.
 func (c *Commit) Block(partition int32, b store.Block) error {
 	for dirty := b.Dirty; dirty != 0; dirty &= dirty - 1 {
 		i := bits.TrailingZeros64(dirty)
@@ -77,8 +77,8 @@ func (c *Commit) Block(partition int32, b store.Block) error {
 	return nil
 }
 
-// Bucket implements store.Commit. Of several sums of one bucket the last counts,
-// and PostgreSQL takes but one.
+// Bucket implements store.Commit. PostgreSQL rejects duplicate keys within one upsert, so putBuckets keeps only
+// the last totals of each entry.
 func (c *Commit) Bucket(w store.Width, partition, bucket int32, page []byte, sums behavior.Sums) error {
 	c.buckets.add(partition, page, sums)
 	c.widths, c.numbers = append(c.widths, w.String()), append(c.numbers, bucket)
@@ -118,9 +118,8 @@ func (c *Commit) Apply(ctx context.Context) error {
 	}))
 }
 
-// swap stores a partition's new position, if the partition is still owned under the
-// same epoch. The row stays locked until the transaction ends, so that no other
-// instance takes it in between.
+// swap updates a partition's position if this instance still owns it under the same epoch. The row stays locked
+// until the transaction ends, so no other instance can acquire the partition in the meantime.
 func (c *Commit) swap(ctx context.Context, tx pgx.Tx, partition int32, position store.Position) error {
 	epoch, _ := c.store.epoch(partition)
 	position.Epoch = epoch
@@ -132,11 +131,11 @@ func (c *Commit) swap(ctx context.Context, tx pgx.Tx, partition int32, position 
 	return err
 }
 
-// CommitSums implements store.Bounded. Each is up to three rows, which take a busy
-// server 0.1 ms each: some seconds for each partition.
+// CommitSums implements store.Bounded. Each total needs up to three rows at about 0.1 ms each on a busy server,
+// so a full commit takes several seconds per partition.
 func (s *Store) CommitSums() int { return 1 << 16 }
 
-// batch is the number of rows in one statement: some megabytes.
+// batchRows is the number of rows per statement, which amounts to a few megabytes.
 const batchRows = 20_000
 
 func (c *Commit) putPages(ctx context.Context, tx pgx.Tx) error {
@@ -165,8 +164,8 @@ func (c *Commit) putBuckets(ctx context.Context, tx pgx.Tx) error {
 	}
 	for from := 0; from < len(c.widths); from += batchRows {
 		until := min(from+batchRows, len(c.widths))
-		// A bucket that was added to twice is there twice: the later row, with more
-		// messages, has all of them.
+		// A bucket entry that was updated twice appears twice. Keep the row with the higher message count,
+		// which is the later one and includes the earlier.
 		_, err := tx.Exec(ctx, `INSERT INTO weir_bucket (partition, page, n, clicks, stay_nano, likes, width, bucket)
 			SELECT DISTINCT ON (width, partition, bucket, page) partition, page, n, clicks, stay::numeric, likes, width, bucket
 			FROM unnest($1::int[], $2::text[], $3::bigint[], $4::bigint[], $5::text[], $6::bigint[], $7::text[], $8::int[])
@@ -195,7 +194,7 @@ func (c *Commit) putLetters(ctx context.Context, tx pgx.Tx) error {
 	return nil
 }
 
-// Outbox implements store.Store: the letters of the partitions that are owned.
+// Outbox implements store.Store. It only returns dead letters of the partitions that this instance owns.
 func (s *Store) Outbox(ctx context.Context, limit int) (letters []store.DeadLetter, err error) {
 	rows, err := s.pool.Query(ctx, `SELECT letter FROM weir_letter WHERE partition = ANY($1::int[])
 		ORDER BY partition, record_offset LIMIT $2`, s.partitions(), limit)

@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// DeniedError means that the database refuses a request because of its settings:
-// waiting does not help, and a person can.
+// DeniedError means that the database rejected a request because of its configuration. Retrying does not help;
+// an operator has to fix it.
 type DeniedError struct {
 	What   string
 	Err    error
@@ -24,18 +24,19 @@ func (e *DeniedError) Error() string {
 
 func (e *DeniedError) Unwrap() error { return e.Err }
 
-// Codes of refusals (PostgreSQL's documentation, appendix A).
+// SQLSTATE codes that are not retried (PostgreSQL documentation, appendix A).
 const (
 	codeInsufficientPrivilege = "42501"
 	codeInvalidCatalogName    = "3D000"
 	codeInvalidSchemaName     = "3F000"
-	classInvalidAuthorization = "28" // the class
+	classInvalidAuthorization = "28" // class prefix: invalid authorization specification
 )
 
-// place names the state's database and schema and the role that uses them, quoted for SQL.
+// location holds the database, schema and role of a state as quoted SQL identifiers.
 type location struct{ database, schema, role string }
 
-// placeOf reads them off the URL. Tables are made in the first schema of the path.
+// locationOf extracts the location from the connection settings. Tables are created in the first schema of the
+// search path.
 func locationOf(config *pgxpool.Config) location {
 	c := config.ConnConfig
 	first, _, _ := strings.Cut(c.RuntimeParams["search_path"], ",")
@@ -47,7 +48,7 @@ func locationOf(config *pgxpool.Config) location {
 	return location{quote(c.Database), quote(schema), quote(c.User)}
 }
 
-// denied returns a refusal with advice; nil if the error may be temporary.
+// denied returns a *DeniedError with advice for err, or nil if err may be transient.
 func (s *Store) denied(what string, err error) error {
 	var pgErr *pgconn.PgError
 	if !errors.As(err, &pgErr) {
@@ -57,7 +58,7 @@ func (s *Store) denied(what string, err error) error {
 	switch code := pgErr.Code; {
 	case code == codeInvalidCatalogName:
 		advice = fmt.Sprintf("create it, as an administrator: CREATE DATABASE %s OWNER %s", p.database, p.role)
-	case code == codeInvalidSchemaName: // or one that the role must not use
+	case code == codeInvalidSchemaName: // also reported if the role lacks USAGE on the schema
 		advice = fmt.Sprintf("create or grant it, as an administrator in database %s: CREATE SCHEMA IF NOT EXISTS %s; GRANT USAGE, CREATE ON SCHEMA %s TO %s",
 			p.database, p.schema, p.schema, p.role)
 	case code == codeInsufficientPrivilege && s.tablesExist:
@@ -73,7 +74,7 @@ func (s *Store) denied(what string, err error) error {
 	return &DeniedError{what, pgErr, advice}
 }
 
-// tables returns the tables of a state, for a statement.
+// tables returns a comma-separated list of the state's schema-qualified table names.
 func tables(schema string) string {
 	names := []string{"weir_state", "weir_member", "weir_partition", "weir_page", "weir_bucket", "weir_letter"}
 	return schema + "." + strings.Join(names, ", "+schema+".")

@@ -11,7 +11,8 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// at returns a URL with another user, database or schema; "" keeps the present one.
+// overrideURL returns address with its user, database or schema replaced. Empty arguments leave that part
+// unchanged.
 func overrideURL(t *testing.T, address, user, database, schema string) string {
 	t.Helper()
 	u, err := url.Parse(address)
@@ -32,7 +33,7 @@ func overrideURL(t *testing.T, address, user, database, schema string) string {
 	return u.String()
 }
 
-// Refusals end the calculator, and the statements that it advises help.
+// Configuration errors must be fatal rather than retried, and running the suggested statements must fix them.
 func TestDeniedError_AdviceFixesConfiguration(t *testing.T) {
 	address := server.URL(t)
 	admin := func(t *testing.T, address, statements string) {

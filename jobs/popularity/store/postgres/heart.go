@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// heart renews this instance's lease while it loads or commits, which may take
-// longer than the lease. Other instances would otherwise take its partitions, load
-// for as long, and lose them in turn.
+// heartbeat renews this instance's lease in the background, because loading or committing can take longer than
+// the lease. Without it, other instances would take over the partitions, take just as long to load them, and
+// lose them in turn.
 type heartbeat struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -36,8 +36,8 @@ func (h *heartbeat) stop() {
 	h.done.Wait()
 }
 
-// beat renews this member. A member whose lease has ended joins again by Share.
-// Errors are ignored here: Share and the next commit report them.
+// beat renews this instance's lease. It does not revive an expired lease; the instance rejoins through Share.
+// Errors are ignored, because Share and the next commit report them.
 func (s *Store) beat(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lease)
 	defer cancel()

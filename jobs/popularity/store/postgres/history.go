@@ -10,7 +10,7 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// History implements store.Ranker. It looks up as many rows as there are partitions and buckets.
+// History implements store.Ranker. It looks up one row per partition and bucket.
 func (s *Store) History(ctx context.Context, page string, weights behavior.Weights, plan store.Plan) (h store.History, err error) {
 	var planErr error
 	options := pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}
@@ -31,9 +31,9 @@ func (s *Store) History(ctx context.Context, page string, weights behavior.Weigh
 	return h, s.wrapErr("read a page's history", err)
 }
 
-// ofOnePage adds up a page's buckets by the span that they are in, in units of 1e-18: no bigint has
-// room for the clicks of a busy minute in those. A subquery looks each up by its key; a join may
-// read the whole table instead, as the planner takes a thousand look-ups for dearer.
+// historyQuery sums one page's buckets per span, in units of 1e-18. It uses numeric because a busy minute's
+// clicks overflow bigint in these units. The subquery forces a primary key lookup per bucket. With a join, the
+// planner may choose a sequential scan because it estimates a thousand index lookups to be more expensive.
 const historyQuery = `SELECT place, coalesce(sum(factor * (
 		SELECT clicks::numeric * 1000000000 * $2::bigint + stay_nano * $3::bigint + likes::numeric * 1000000000 * $4::bigint
 		FROM weir_bucket b WHERE (b.width, b.partition, b.bucket, b.page) = (asked.width, asked.partition, asked.bucket, $1))), 0)::text

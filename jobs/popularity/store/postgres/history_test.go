@@ -33,7 +33,7 @@ func TestHistory_LargeTotalsDoNotOverflow(t *testing.T) {
 	}
 }
 
-// The planner decides by statistics, which a new table does not have.
+// The query plan depends on table statistics, so check it both before and after ANALYZE.
 func TestHistory_UsesIndexLookup(t *testing.T) {
 	s, _ := newStore(t, "a")
 	exec := func(sql string) {

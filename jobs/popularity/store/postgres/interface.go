@@ -8,9 +8,10 @@ import (
 	"weir/jobs/behavior"
 )
 
-// forQueries creates the tables and views for people and other programs: the popularity of every page
-// over all partitions, exact, by the weights in force. Multiplying keeps all digits of a numeric;
-// dividing would not. An existing view stays, as only its owner may replace it.
+// publicSchema creates the weir_weight table and the weir_popularity view for users and other programs. The
+// view has the exact popularity of every page across all partitions, using the current weights. It multiplies
+// by 1e-9 because numeric multiplication is exact and division is not. An existing view is left in place,
+// because only its owner may replace it.
 const publicSchema = `
 CREATE TABLE IF NOT EXISTS weir_weight (
 	one    boolean PRIMARY KEY DEFAULT true CHECK (one),
@@ -28,8 +29,7 @@ DO $$ BEGIN
 	END IF;
 END $$`
 
-// Weigh makes weir_popularity weigh as this instance does. Nothing that is counted depends
-// on it.
+// SetWeights sets the weights used by the weir_popularity view. It does not affect the stored totals.
 func (s *Store) SetWeights(ctx context.Context, weights behavior.Weights) error {
 	click, minute, like := weights.Nano()
 	return s.wrapErr("make the view weir_popularity", s.transaction(ctx, func(tx pgx.Tx) error {

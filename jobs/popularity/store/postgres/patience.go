@@ -9,18 +9,18 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// answerLimit limits how long the database may be silent while an answer is expected: it then counts
-// as lost. A machine that loses power closes no connection, and TCP waits for a quarter of an hour.
-// Each statement has the limit to itself, as a large commit may take longer on a busy server.
+// readTimeout is how long to wait for data from the database before the connection is considered lost. A host
+// that loses power does not close its connections, and TCP takes about 15 minutes to time out. The timeout
+// applies per statement, because a whole commit can take longer on a busy server.
 const readTimeout = 2 * time.Minute
 
-// attentive is a connection that is closed when its server is silent for too long.
+// timeoutConn is a connection that closes itself when a read blocks for too long.
 type timeoutConn struct {
 	net.Conn
 	limit time.Duration
 }
 
-// attentively returns a dialer of attentive connections.
+// withReadTimeout wraps dial so that it returns timeoutConns.
 func withReadTimeout(dial pgconn.DialFunc, limit time.Duration) pgconn.DialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := dial(ctx, network, address)
@@ -31,7 +31,7 @@ func withReadTimeout(dial pgconn.DialFunc, limit time.Duration) pgconn.DialFunc 
 	}
 }
 
-// Read waits for an answer: nothing is read from an idle connection.
+// Read reads with a timeout. Idle connections are unaffected, because they are not read from.
 func (c timeoutConn) Read(b []byte) (int, error) {
 	timer := time.AfterFunc(c.limit, func() { _ = c.Close() })
 	n, err := c.Conn.Read(b)

@@ -42,7 +42,7 @@ func TestTimeoutConn_TimesOutOnlyWhenNoDataArrives(t *testing.T) {
 	})
 }
 
-// wire carries what is written for as long as there is power.
+// stallableConn blocks writes while power is write-locked.
 type stallableConn struct {
 	net.Conn
 	power *sync.RWMutex
@@ -54,8 +54,8 @@ func (w stallableConn) Write(b []byte) (int, error) {
 	return w.Conn.Write(b)
 }
 
-// throughProxy returns the address of a database by way of a proxy, and a function after which the
-// proxy forwards nothing and closes nothing, as a machine that has lost power.
+// throughProxy returns a URL that reaches the database through a proxy. After cut is called, the proxy stops
+// forwarding without closing any connections, like a host that has lost power.
 func throughProxy(t *testing.T, address string) (proxied string, cut func()) {
 	t.Helper()
 	u, err := url.Parse(address)
@@ -106,7 +106,7 @@ func throughProxy(t *testing.T, address string) (proxied string, cut func()) {
 func TestStore_UnresponsiveDatabaseReturnsLostError(t *testing.T) {
 	_, address := newStore(t, "other")
 	proxied, cut := throughProxy(t, address)
-	const limit = 2 * time.Second // no answer of an idle server takes as long
+	const limit = 2 * time.Second // longer than any response from an idle server
 	s, err := open(t.Context(), proxied, "a", false, limit)
 	if err != nil {
 		t.Fatal(err)

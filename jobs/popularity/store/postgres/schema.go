@@ -6,8 +6,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// schema creates the tables of a state. The texts of pages and buckets sort by
-// their bytes, so that ties break as they do in the calculator.
+// schema creates the tables of a state. Text columns of pages and buckets use the C collation, so that ties are
+// broken in the same byte order as in the calculator.
 const schema = `
 CREATE TABLE IF NOT EXISTS weir_state (
 	one      boolean PRIMARY KEY DEFAULT true CHECK (one),
@@ -52,11 +52,11 @@ CREATE TABLE IF NOT EXISTS weir_letter (
 	PRIMARY KEY (partition, record_offset)
 );`
 
-// everything empties a state.
+// truncateAll deletes all data of a state.
 const truncateAll = `TRUNCATE weir_state, weir_member, weir_partition, weir_page, weir_bucket, weir_letter`
 
-// lockKey is the advisory lock under which instances make the tables and share
-// partitions, one after the other: "weir".
+// lockKey is the advisory lock that serializes table creation and partition rebalancing between instances. Its
+// value is "weir" in ASCII.
 const lockKey = 0x77656972
 
 func lock(ctx context.Context, tx pgx.Tx) error {

@@ -14,17 +14,16 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// lease limits how long an instance keeps its partitions without renewing them. It
-// is above the pauses of a busy machine, and below the time that people wait for
-// results. Exactness does not depend on it: the epochs ensure that.
+// lease is how long an instance keeps its partitions without renewing. It is longer than the pauses of a busy
+// machine and shorter than users are willing to wait for results. Correctness relies on epochs, not on the
+// lease.
 const lease = 10 * time.Second
 
-// blockedLimit limits how long another session may keep an instance from taking free
-// partitions: it belongs to their last owner, which has not renewed its lease.
+// blockedTimeout is how long another session may block the acquisition of free partitions before it is
+// terminated. That session belongs to the previous owner, whose lease has expired.
 const blockedTimeout = lease / 2
 
-// ownership holds the partitions that this instance owns, and the epochs under
-// which it took them.
+// ownership tracks the partitions that this instance owns and the epoch at which it acquired each.
 type ownership struct {
 	mu    sync.Mutex
 	owned map[int32]int64
@@ -32,8 +31,8 @@ type ownership struct {
 
 func newOwnership() ownership { return ownership{owned: map[int32]int64{}} }
 
-// partitions returns the owned partitions in ascending order; never nil, which
-// would be NULL in a query.
+// partitions returns the owned partitions in ascending order. The result is never nil, which would be encoded
+// as SQL NULL.
 func (o *ownership) partitions() []int32 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -42,7 +41,7 @@ func (o *ownership) partitions() []int32 {
 	return owned
 }
 
-// epoch returns the epoch under which a partition is owned; false if it is not.
+// epoch returns the ownership epoch of a partition, or false if this instance does not own it.
 func (o *ownership) epoch(partition int32) (int64, bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -50,9 +49,9 @@ func (o *ownership) epoch(partition int32) (int64, bool) {
 	return epoch, ok
 }
 
-// Share implements store.Store. It renews this instance's lease, makes rows for new
-// partitions, and takes free ones up to its part: with seven partitions and three
-// members 3, 2 and 2, in the order of the members' names.
+// Share implements store.Store. It renews this instance's lease, inserts rows for new partitions, and acquires
+// free partitions up to its quota. Quotas are assigned in order of member name: seven partitions and three
+// members give 3, 2 and 2.
 func (s *Store) Share(ctx context.Context, partitions []int32) (taken map[int32]store.Position, surplus []int32, err error) {
 	taken = map[int32]store.Position{}
 	err = s.transaction(ctx, func(tx pgx.Tx) error {
@@ -85,7 +84,7 @@ func (s *Store) Share(ctx context.Context, partitions []int32) (taken map[int32]
 	return taken, surplus, nil
 }
 
-// join renews this member and returns its part of the partitions.
+// join renews this instance's membership and returns the number of partitions that it should own.
 func (s *Store) join(ctx context.Context, tx pgx.Tx, partitions []int32) (int, error) {
 	var state string
 	if err := tx.QueryRow(ctx, `SELECT identity->>'state' FROM weir_state`).Scan(&state); err != nil {
@@ -115,7 +114,7 @@ func (s *Store) join(ctx context.Context, tx pgx.Tx, partitions []int32) (int, e
 	return (all + members - 1 - rank) / members, nil
 }
 
-// stillOwned returns an error if another instance took a partition of ours.
+// stillOwned returns a *store.LostError if another instance has taken over one of our partitions.
 func (s *Store) stillOwned(ctx context.Context, tx pgx.Tx) error {
 	rows, err := tx.Query(ctx, `SELECT partition, epoch FROM weir_partition WHERE owner = $1`, s.instance)
 	if err != nil {
@@ -151,8 +150,8 @@ func (s *Store) Owns(ctx context.Context, partition int32) error {
 	return s.wrapErr("ask whose a partition is", err)
 }
 
-// take takes up to so many free partitions: those of members whose lease has ended,
-// and those of an earlier process of this name.
+// take acquires up to limit free partitions. These include partitions whose owner's lease has expired and
+// partitions held by an earlier process with the same instance name.
 func (s *Store) take(ctx context.Context, tx pgx.Tx, limit int, taken map[int32]store.Position) error {
 	if limit <= 0 {
 		return nil
@@ -181,17 +180,17 @@ func (s *Store) take(ctx context.Context, tx pgx.Tx, limit int, taken map[int32]
 	return err
 }
 
-// unblock ends the sessions that a session waits for. An instance that was suspended in
-// the middle of a commit holds the rows of partitions that are not its own any more; the
-// server waits for the rest of a statement for as long as that takes.
+// unblock terminates the sessions that are blocking the backend pid. An instance that was suspended in the
+// middle of a commit holds row locks on partitions that it no longer owns, and the server waits indefinitely
+// for the rest of a statement.
 func (s *Store) unblock(ctx context.Context, pid uint32) {
 	ctx, cancel := context.WithTimeout(ctx, lease)
 	defer cancel()
 	_, _ = s.pool.Exec(ctx, `SELECT pg_terminate_backend(blocking) FROM unnest(pg_blocking_pids($1)) AS blocking`, int32(pid))
 }
 
-// disown frees partitions of an earlier process of this name that are beyond our
-// part: to others it looks as if we counted them.
+// disown frees partitions that an earlier process with the same instance name held beyond our quota. Other
+// instances would otherwise assume that we are counting them.
 func (s *Store) disown(ctx context.Context, tx pgx.Tx, taken map[int32]store.Position) error {
 	ours := slices.AppendSeq(s.partitions(), maps.Keys(taken))
 	_, err := tx.Exec(ctx, `UPDATE weir_partition SET owner = NULL WHERE owner = $1 AND partition <> ALL($2::int[])`, s.instance, ours)
@@ -212,7 +211,7 @@ func (s *Store) Release(ctx context.Context, partition int32) error {
 	return s.wrapErr("release a partition", err)
 }
 
-// leave gives everything back.
+// leave releases all partitions and removes this instance from the members.
 func (s *Store) leave(ctx context.Context) error {
 	for _, partition := range s.partitions() {
 		if err := s.Release(ctx, partition); err != nil {

@@ -1,26 +1,26 @@
-// Package postgres keeps the calculator's state in PostgreSQL (--store
-// postgres://user@host/database), where several instances share the input's partitions.
+// Package postgres stores the calculator's state in PostgreSQL (--store postgres://user@host/database), which
+// lets several instances share the input partitions.
 //
-// What a commit is given becomes durable completely or not at all, in one transaction, and only
-// while this instance owns all partitions it is about. Ownership is an epoch in the partition's row:
-// an instance that takes a partition raises it, and each commit names the epoch it was made under.
-// An instance that was suspended, and whose partitions others took, finds another epoch and can
-// commit nothing. It notices that and starts over from what is stored.
+// Each commit is one transaction, and it succeeds only if this instance still owns every partition in it.
+// Ownership is tracked by an epoch in the partition's row: an instance increments the epoch when it acquires
+// the partition, and every commit checks it. A suspended instance whose partitions were taken over is therefore
+// fenced. It detects this and starts over from the stored state.
 //
-// Each instance takes its share of the partitions, and takes over those of an instance that was not
-// heard of for 10 s, by the database's clock. That only decides who counts what. --instance names an
-// instance, which then gets its partitions back at once after a crash. If the database, the schema or
-// a right is missing, the calculator ends and prints the statements that help.
+// Each instance acquires an equal share of the partitions, and takes over from any instance that has not
+// renewed its lease for 10 s, measured by the database's clock. The lease only affects partition assignment,
+// not correctness. An instance that is named with --instance gets its partitions back immediately after a
+// crash. If the database, the schema or a privilege is missing, the calculator exits and prints the SQL
+// statements that fix the problem.
 //
-// One schema holds one state: choose it with search_path in the URL. A rebuild deletes the state, so
-// back the database up first. These can be queried, and keep their columns:
+// Each schema holds one state; select it with search_path in the URL. A rebuild deletes the state, so back up
+// the database first. The following relations can be queried and have stable columns:
 //
-//   - weir_popularity, a view: page, its exact popularity by the weights of the instance that was
-//     started last, and what clicks, stay and likes add to it;
-//   - weir_page: by partition and page, n messages, clicks, stay_nano in 1e-9 minutes, and likes
-//     minus dislikes;
-//   - weir_bucket: the same by width (minute, quarter of an hour, or hour) and bucket, how many of
-//     them since 1970.
+//   - weir_popularity is a view with each page, its exact popularity, and the contributions of clicks, stay and
+//     likes. It uses the weights of the most recently started instance.
+//   - weir_page has one row per partition and page, with n (messages), clicks, stay_nano (in units of 1e-9
+//     minutes) and likes (likes minus dislikes).
+//   - weir_bucket has the same totals by width (minute, quarter or hour) and bucket, numbered from the Unix
+//     epoch.
 //
 // For example:
 //
@@ -42,28 +42,28 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// maxConnections is enough for commits, the outbox and the heartbeat beside them, and
-// a restore of two partitions at a time.
+// maxConnections allows for commits, the outbox and the heartbeat to run concurrently with the loading of two
+// partitions.
 const maxConnections = 5
 
-// maxViewers is the number of connections for the web page, whose questions wait for each other.
+// maxViewers is the number of connections for web page queries. Additional queries wait for a free connection.
 const maxViewers = 2
 
-// Store is an open state. Its methods may be called concurrently.
+// Store implements store.Store on PostgreSQL. It is safe for concurrent use.
 type Store struct {
 	pool *pgxpool.Pool
-	// viewers has connections of its own, so that no commit and no heartbeat waits for the web page.
+	// viewers is a separate pool, so that web page queries never delay commits or heartbeats.
 	viewers *pgxpool.Pool
-	// instance is this process's name among the members.
+	// instance is this process's name in the weir_member table.
 	instance    string
 	location    location
-	tablesExist bool // the tables are there
+	tablesExist bool // whether the schema statements succeeded
 	ownership
 	heartbeat heartbeat
 }
 
-// Open connects to a postgres:// URL and creates missing tables. With replace it
-// deletes an existing state, which only PostgreSQL's own backups can restore.
+// Open connects to a postgres:// URL and creates any missing tables. If replace is true, it deletes the
+// existing state, which can then only be recovered from a PostgreSQL backup.
 func Open(ctx context.Context, url, instance string, replace bool) (*Store, error) {
 	return open(ctx, url, instance, replace, readTimeout)
 }
@@ -75,7 +75,7 @@ func open(ctx context.Context, url, instance string, replace bool, limit time.Du
 	}
 	config.AfterConnect = setIdleTimeout
 	config.ConnConfig.DialFunc = withReadTimeout(config.ConnConfig.DialFunc, limit)
-	config.PingTimeout = lease // else each idle connection would have the whole limit, one after the other
+	config.PingTimeout = lease // otherwise each dead idle connection would take the full read timeout in turn
 	s := &Store{instance: instance, location: locationOf(config), ownership: newOwnership()}
 	if s.pool, err = connect(ctx, config, maxConnections); err != nil {
 		return nil, err
@@ -104,7 +104,7 @@ func open(ctx context.Context, url, instance string, replace bool, limit time.Du
 	return s, nil
 }
 
-// connect returns a pool that makes up to so many connections, each when it is first needed.
+// connect returns a pool that lazily opens up to maxConns connections.
 func connect(ctx context.Context, config *pgxpool.Config, maxConns int32) (*pgxpool.Pool, error) {
 	config = config.Copy()
 	config.MaxConns = maxConns
@@ -116,15 +116,15 @@ func (s *Store) disconnect() {
 	s.pool.Close()
 }
 
-// letGo makes the server end a transaction that is idle for as long as the lease: an
-// instance that is suspended while it shares partitions would otherwise block all others.
-// It is no parameter of the URL, as poolers refuse parameters that they do not know.
+// setIdleTimeout makes the server abort transactions that stay idle for a whole lease. Otherwise an instance
+// that is suspended during a rebalance would block all others. The setting is not passed as a startup
+// parameter, because connection poolers reject unknown parameters.
 func setIdleTimeout(ctx context.Context, c *pgx.Conn) error {
 	_, err := c.Exec(ctx, fmt.Sprintf(`SET idle_in_transaction_session_timeout = %d`, lease.Milliseconds()))
 	return err
 }
 
-// Close gives the partitions back, so that others need not wait for the lease.
+// Close releases all partitions, so that other instances do not have to wait for the lease to expire.
 func (s *Store) Close(ctx context.Context) error {
 	s.heartbeat.stop()
 	err := s.leave(ctx)
@@ -132,13 +132,13 @@ func (s *Store) Close(ctx context.Context) error {
 	return err
 }
 
-// transaction runs f in a transaction that is committed where f returns nil.
+// transaction runs f in a transaction and commits if f returns nil.
 func (s *Store) transaction(ctx context.Context, f func(pgx.Tx) error) error {
 	return pgx.BeginFunc(ctx, s.pool, f)
 }
 
-// lost returns an error after which the sums in memory may differ from the stored
-// ones, or a *DeniedError.
+// wrapErr wraps a database error in a *DeniedError if an operator must fix it, and otherwise in a
+// *store.LostError, because the in-memory totals may now differ from the stored ones.
 func (s *Store) wrapErr(what string, err error) error {
 	if err == nil {
 		return nil
@@ -162,11 +162,12 @@ func (s *Store) Identity(ctx context.Context) (id store.Identity, found bool, er
 	return id, err == nil, s.wrapErr("read the identity", err)
 }
 
-// Begin implements store.Store. If several instances begin at the same time the first
-// one wins; the others get a *store.LostError and find its state when they start over.
-// For existing partitions, nothing counts as published any more. Their owners lose
-// them and start over, as they have the old values in memory. The positions of these
-// partitions stay: only their owners may change them.
+// Begin implements store.Store. If several instances create a state concurrently, the first one wins; the
+// others get a *store.LostError and load its state when they start over.
+//
+// Existing partitions in positions are marked as unpublished. Their owners are fenced and start over, because
+// they hold the old values in memory. The counted offsets are not modified, because only a partition's owner
+// may change them.
 func (s *Store) Begin(ctx context.Context, id store.Identity, positions map[int32]store.Position) error {
 	return s.wrapErr("begin the state", s.transaction(ctx, func(tx pgx.Tx) error {
 		if err := lock(ctx, tx); err != nil {
@@ -209,7 +210,7 @@ func (s *Store) Positions(ctx context.Context) (map[int32]store.Position, error)
 	return positions, s.wrapErr("read the positions", err)
 }
 
-// sums holds the sums of a row, as they are read.
+// sums is the scan target for the totals in a row.
 type sums struct {
 	behavior.Sums
 	stay string
@@ -228,7 +229,7 @@ func (s *Store) Pages(ctx context.Context, partition int32, visit func(page []by
 	var page string
 	var changed int64
 	var row sums
-	var visitErr error // what is stored is there, and cannot be counted on
+	var visitErr error // a decoding or callback error, which starting over would not fix
 	_, err = pgx.ForEachRow(rows, append([]any{&page, &changed}, row.columns()...), func() error {
 		if visitErr = row.finish(); visitErr == nil {
 			visitErr = visit([]byte(page), row.Sums, changed)

@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// join opens the state at a URL as an instance.
+// join opens the state at url as the named instance.
 func join(t *testing.T, url, instance string) *Store {
 	t.Helper()
 	s, err := Open(t.Context(), url, instance, false)
@@ -37,13 +37,13 @@ func join(t *testing.T, url, instance string) *Store {
 	return s
 }
 
-// kill ends an instance as the end of its process does.
+// kill simulates a process crash by disconnecting without releasing any partitions.
 func kill(s *Store) {
 	s.heartbeat.stop()
 	s.disconnect()
 }
 
-// begun returns a state with an identity.
+// newStore returns a store with an initialized state, and its URL.
 func newStore(t *testing.T, instance string) (*Store, string) {
 	t.Helper()
 	url := server.URL(t)
@@ -54,7 +54,7 @@ func newStore(t *testing.T, instance string) (*Store, string) {
 	return s, url
 }
 
-// share shares partitions and returns what the instance owns then.
+// share runs one rebalance and returns the partitions that the instance owns afterward.
 func share(t *testing.T, s *Store, partitions ...int32) string {
 	t.Helper()
 	_, surplus, err := s.Share(t.Context(), partitions)
@@ -89,7 +89,7 @@ func TestCommit_VisibleToNextOwner(t *testing.T) {
 		t.Fatalf("alone it owns %s", got)
 	}
 	at := store.Position{Epoch: 1, First: 2, Next: 9, LeaderEpoch: 3, Published: 4, Pages: 2, Latest: 5, MinutesFrom: 6, HoursFrom: 7}
-	for range 2 { // the second commit updates what the first wrote
+	for range 2 { // the second commit updates the rows of the first
 		c := s.NewCommit()
 		err := errors.Join(c.Position(1, at), put(c, 1, store.Page{ID: "p", Sums: all, Changed: 9}, store.Page{ID: "größe", Sums: all, Changed: 8}), c.DropBuckets(store.Minute, 1, 3),
 			c.Bucket(store.Minute, 1, 2, []byte("p"), behavior.Sums{N: 1}), c.Bucket(store.Minute, 1, 3, []byte("p"), behavior.Sums{N: 1}),
@@ -154,7 +154,7 @@ func TestShare_BalancesPartitions(t *testing.T) {
 	}
 	share(t, b, seven...)
 	share(t, c, seven...)
-	for range 3 { // a releases, b and c take
+	for range 3 { // a releases its surplus, which b and c acquire
 		share(t, a, seven...)
 		share(t, b, seven...)
 		share(t, c, seven...)
@@ -172,7 +172,7 @@ func TestShare_BalancesPartitions(t *testing.T) {
 	}
 }
 
-// expire makes an instance look as if its lease had ended.
+// expire backdates an instance's heartbeat so that its lease has expired.
 func expire(t *testing.T, s *Store, instance string) {
 	t.Helper()
 	if _, err := s.pool.Exec(t.Context(), `UPDATE weir_member SET seen = seen - 2 * $2::interval WHERE name = $1`, instance, lease); err != nil {
@@ -215,7 +215,7 @@ func TestCommit_FencesZombie(t *testing.T) {
 	}
 }
 
-// Loading and committing may take longer than the lease.
+// Loading and committing can take longer than the lease.
 func TestHeartbeat_RenewsLeaseWhileLoading(t *testing.T) {
 	loading, url := newStore(t, "a")
 	share(t, loading, 0, 1)
@@ -238,7 +238,7 @@ func TestHeartbeat_RenewsLeaseWhileLoading(t *testing.T) {
 	if got := share(t, other, 0, 1); got != "[]" {
 		t.Errorf("another took %s of one that is at work", got)
 	}
-	expire(t, other, "a") // as when its process was suspended
+	expire(t, other, "a") // simulate a suspended process
 	if got := share(t, other, 0, 1); got != "[0 1]" {
 		t.Errorf("the heir owns %s", got)
 	}
@@ -291,8 +291,8 @@ func TestBegin_OnlyFirstInstanceCreatesState(t *testing.T) {
 	}
 }
 
-// If the snapshot topic was replaced, an instance that starts has everything published again:
-// also by the other instances, and without a change to their counts.
+// If the snapshot topic was recreated, a starting instance makes all instances republish everything, without
+// changing their totals.
 func TestBegin_ResetsOnlyPublishedOffsets(t *testing.T) {
 	counting, url := newStore(t, "a")
 	share(t, counting, 0)
@@ -306,7 +306,7 @@ func TestBegin_ResetsOnlyPublishedOffsets(t *testing.T) {
 	other := join(t, url, "b")
 	read, err := other.Positions(t.Context())
 	if err == nil {
-		err = commit(12) // between reading and writing
+		err = commit(12) // the owner commits between the other instance's read and write
 	}
 	if err == nil {
 		err = other.Begin(t.Context(), identity, read)
@@ -406,7 +406,7 @@ func TestTop_IsExactAcrossPartitions(t *testing.T) {
 	}
 }
 
-// A process that is suspended leaves its transaction open, and its connection as well.
+// A suspended process leaves both its transaction and its connection open.
 func TestShare_NotBlockedBySuspendedTransaction(t *testing.T) {
 	for _, c := range []struct{ name, holds string }{
 		{"in a commit", `SELECT FROM weir_partition FOR UPDATE`},

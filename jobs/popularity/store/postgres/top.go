@@ -10,8 +10,8 @@ import (
 	"weir/jobs/popularity/store"
 )
 
-// ranked adds up a source by page. Weights are in 1e-9 and a stay in 1e-9 minutes,
-// so that counts are multiplied by 1e9 to have the same unit; numeric is exact.
+// ranked returns a query that sums source by page and selects the most popular pages. Weights are in units of
+// 1e-9 and stays in 1e-9 minutes, so counts are multiplied by 1e9 to match. The numeric arithmetic is exact.
 func ranked(source string) string {
 	return `SELECT page, sum(n)::bigint, sum(clicks)::bigint, sum(stay_nano)::text, sum(likes)::bigint
 		FROM (` + source + `) s GROUP BY page
@@ -19,10 +19,10 @@ func ranked(source string) string {
 		LIMIT $1`
 }
 
-// Top implements store.Ranker. It reads all sums: some seconds for millions.
+// Top implements store.Ranker. It scans all totals, which takes a few seconds for millions of pages.
 func (s *Store) Top(ctx context.Context, k int, weights behavior.Weights, w store.Width, buckets int32) (pages []store.PageSums, offsets map[int32]int64, err error) {
 	offsets = map[int32]int64{}
-	options := pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly} // sums and offsets of one moment
+	options := pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly} // read totals and offsets from one snapshot
 	err = pgx.BeginTxFunc(ctx, s.pool, options, func(tx pgx.Tx) error {
 		rows, err := tx.Query(ctx, `SELECT partition, (position->>'next')::bigint, (position->>'latest')::bigint FROM weir_partition`)
 		if err != nil {
@@ -64,22 +64,22 @@ func collect(ctx context.Context, tx pgx.Tx, query string, arguments []any) (pag
 	return pages, err
 }
 
-// rankBy returns a query that adds up a source whose rows have a factor each. Its results
-// are in units of 1e-18, like those of a behavior.Popularity.
+// rankBy returns a ranking query over a source whose rows each have a factor f. The results are in units of
+// 1e-18, like behavior.Popularity.
 func rankBy(source string) string {
 	const clicks, stay, likes = "sum(clicks * f) * 1000000000 * $2::bigint", "sum(stay_nano * f) * $3::bigint", "sum(likes * f) * 1000000000 * $4::bigint"
 	return `SELECT page, (` + clicks + `)::text, (` + stay + `)::text, (` + likes + `)::text FROM (` + source + `) s
 		GROUP BY page ORDER BY ` + clicks + ` + ` + stay + ` + ` + likes + ` DESC, page LIMIT $1`
 }
 
-// asked is a table of single buckets, of which bucketsOf returns the columns.
+// requestedBuckets is a table expression that lists individual buckets. bucketsOf returns its arguments.
 const requestedBuckets = `unnest($5::text[], $6::int[], $7::int[], $8::bigint[], $9::int[]) AS asked(width, partition, bucket, factor, place)`
 
 const ofBuckets = `weir_bucket JOIN ` + requestedBuckets + ` USING (width, partition, bucket)`
 
-// bucketsOf returns each bucket of some spans in each partition, with its span's factor and place.
-// PostgreSQL finds these by their key; for a range of buckets, or one in any partition, it reads the
-// whole table.
+// bucketsOf expands spans into one row per bucket and partition, with the span's factor and index, and returns
+// the columns. PostgreSQL can look up these rows by primary key, whereas a bucket range or an unspecified
+// partition causes a sequential scan.
 func bucketsOf(spans []store.Span, partitions map[int32]int64) []any {
 	var widths []string
 	var in, numbers, places []int32
@@ -95,9 +95,10 @@ func bucketsOf(spans []store.Span, partitions map[int32]int64) []any {
 	return []any{widths, in, numbers, factors, places}
 }
 
-// Rank implements store.Ranker. It reads all sums that the plan adds up: some seconds for millions.
+// Rank implements store.Ranker. It scans all totals that the plan covers, which takes a few seconds for
+// millions of pages.
 func (s *Store) Rank(ctx context.Context, k int, weights behavior.Weights, plan store.Plan) (r store.Ranking, err error) {
-	var planErr error // what is stored is there, and the plan wants more
+	var planErr error // the plan needs buckets that are not retained; not a database error
 	options := pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}
 	err = pgx.BeginTxFunc(ctx, s.viewers, options, func(tx pgx.Tx) error {
 		if r.Offsets, r.Kept, err = kept(ctx, tx); err != nil {
@@ -122,7 +123,7 @@ func (s *Store) Rank(ctx context.Context, k int, weights behavior.Weights, plan 
 	return r, s.wrapErr("rank the pages", err)
 }
 
-// kept returns how far each partition is counted, and which sums by time exist for all of them.
+// kept returns the next offset of each partition and the time buckets that are available in all of them.
 func kept(ctx context.Context, tx pgx.Tx) (offsets map[int32]int64, k store.Kept, err error) {
 	offsets = map[int32]int64{}
 	rows, err := tx.Query(ctx, `SELECT partition, position FROM weir_partition`)
@@ -134,7 +135,7 @@ func kept(ctx context.Context, tx pgx.Tx) (offsets map[int32]int64, k store.Kept
 	_, err = pgx.ForEachRow(rows, []any{&partition, &p}, func() error {
 		offsets[partition] = p.Next
 		k.Add(p)
-		p = store.Position{} // what the next row leaves out is zero
+		p = store.Position{} // fields omitted from the next row's JSON must be zero
 		return nil
 	})
 	return offsets, k, err

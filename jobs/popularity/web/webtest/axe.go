@@ -10,16 +10,15 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// axe is the file of axe-core, which finds faults that keep people from using a page.
+// axe is the path of axe-core, the accessibility checker.
 const axe = ".ci/tools/axe/node_modules/axe-core/axe.min.js"
 
-// findings is a script that returns axe-core's serious and critical violations: a rule
-// and a place a line.
+// findings is a script that returns axe-core's serious and critical violations, one rule and element per line.
 const findings = `axe.run(document, {resultTypes: ['violations']}).then((r) => r.violations
 	.filter((v) => ['serious', 'critical'].includes(v.impact))
 	.flatMap((v) => v.nodes.map((n) => v.id + ': ' + v.help + ': ' + n.html + ' ' + n.failureSummary)).join('\n'))`
 
-// Accessible fails the test where the page keeps some people from using it.
+// CheckAccessibility fails the test if the page has accessibility violations.
 func (b *Browser) CheckAccessibility() {
 	b.t.Helper()
 	if found := b.Violations(); found != "" {
@@ -27,18 +26,17 @@ func (b *Browser) CheckAccessibility() {
 	}
 }
 
-// Barriers returns the faults that keep some people from using the page, one a line.
+// Violations returns the page's serious and critical accessibility violations, one per line.
 func (b *Browser) Violations() string {
 	b.t.Helper()
-	// Wait for the bars' animations to end: axe-core would check a state that nobody
-	// notices.
+	// Wait for the bar animations to finish, so that axe-core does not check a transient state.
 	b.Value("Promise.all(document.getAnimations().map((a) => a.finished.catch(() => 0)))")
 	_, err := chromedp.Run(b.ctx, chromedp.Evaluate[any](read(b.t, axe)+";0"))
 	b.must("load axe-core", err)
 	return b.Value("await " + findings)
 }
 
-// read reads a file of the module.
+// read returns the contents of a file relative to the module root.
 func read(t testing.TB, name string) string {
 	t.Helper()
 	dir, err := os.Getwd()

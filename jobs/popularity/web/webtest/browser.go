@@ -1,5 +1,5 @@
-// Package webtest looks at the calculator's page as people do: in a headless Chromium of a
-// test's own, which can reach one host.
+// Package webtest tests the calculator's web page in a headless Chromium. Each test gets its own browser, which
+// can reach only one host.
 package webtest
 
 import (
@@ -16,24 +16,24 @@ import (
 )
 
 const (
-	// startLimit limits the start of a browser on a busy computer.
+	// startTimeout is how long to wait for the browser to start on a busy machine.
 	startTimeout = time.Minute
-	// stepLimit bounds one command, such as loading the page or a key.
+	// stepTimeout limits a single action, such as loading the page or pressing a key.
 	stepTimeout = 30 * time.Second
-	// look is the interval at which a condition is checked.
+	// pollInterval is how often Await checks its condition.
 	pollInterval = 50 * time.Millisecond
 )
 
-// Browser is one window with one page.
+// Browser is a browser window with a single tab.
 type Browser struct {
 	t   testing.TB
 	ctx context.Context
-	// asked receives the addresses that the page requests.
+	// requests receives the URLs that the page requests.
 	requests chan string
 }
 
-// Open starts a browser whose window is so many pixels wide, and that can reach one host, an
-// address. It ends with the test, which fails if there is no browser.
+// Open starts a browser with a viewport of the given width in pixels that can reach only the given host
+// address. The browser is closed when the test ends. The test fails if Chromium is not installed.
 func Open(t testing.TB, width int, host string) *Browser {
 	t.Helper()
 	path, err := exec.LookPath("chromium")
@@ -44,11 +44,11 @@ func Open(t testing.TB, width int, host string) *Browser {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = os.RemoveAll(scratch) }) // a process of the browser's may still end
+	t.Cleanup(func() { _ = os.RemoveAll(scratch) }) // best effort; a browser process may still be exiting
 	options := append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath(path), chromedp.Env("TMPDIR="+scratch), chromedp.WindowSize(width, 900), chromedp.Flag("lang", "en-US"),
 		chromedp.Flag("no-proxy-server", true), chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE "+host))
-	if os.Getuid() == 0 { // it refuses root its sandbox
+	if os.Getuid() == 0 { // Chromium's sandbox does not work as root
 		options = append(options, chromedp.NoSandbox)
 	}
 	allocated, end := chromedp.NewExecAllocator(context.Background(), options...)
@@ -71,12 +71,12 @@ func (b *Browser) onEvent(event any) {
 	if request, ok := event.(*network.EventRequestWillBeSent); ok {
 		select {
 		case b.requests <- request.Request.URL:
-		default: // nobody looks at so many
+		default: // the buffer is full; no test inspects this many requests
 		}
 	}
 }
 
-// Asked returns the addresses that the page has asked for since the last call.
+// Requests returns the URLs that the page has requested since the last call.
 func (b *Browser) Requests() (all []string) {
 	for {
 		select {
@@ -102,19 +102,19 @@ func (b *Browser) call(steps ...chromedp.Action[chromedp.Void]) {
 	b.must("ask the browser", chromedp.Do(ctx, steps...))
 }
 
-// Go opens an address.
+// Go navigates to a URL.
 func (b *Browser) Go(address string) {
 	b.t.Helper()
 	b.call(chromedp.Navigate(address))
 }
 
-// Press presses keys, as kb of chromedp names them.
+// Press sends key presses, using the key names from chromedp's kb package.
 func (b *Browser) Press(keys string) {
 	b.t.Helper()
 	b.call(chromedp.KeyEvent(keys))
 }
 
-// Dark makes the page see a preference for dark colours, or for light ones.
+// Dark emulates a preference for the dark or light color scheme.
 func (b *Browser) Dark(dark bool) {
 	b.t.Helper()
 	value := map[bool]string{false: "light", true: "dark"}[dark]
@@ -124,7 +124,7 @@ func (b *Browser) Dark(dark bool) {
 	b.must("choose colours", err)
 }
 
-// Picture returns a picture of the window, as PNG.
+// Screenshot returns a PNG screenshot of the viewport.
 func (b *Browser) Screenshot() []byte {
 	b.t.Helper()
 	picture, err := chromedp.Run(b.ctx, chromedp.CaptureScreenshot())
@@ -132,7 +132,7 @@ func (b *Browser) Screenshot() []byte {
 	return picture
 }
 
-// Value returns the value of a JavaScript expression as text. It waits for promises.
+// Value evaluates a JavaScript expression and returns the result as a string. The expression may use await.
 func (b *Browser) Value(expression string) string {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, stepTimeout)
@@ -142,8 +142,7 @@ func (b *Browser) Value(expression string) string {
 	return value
 }
 
-// Await waits until a JavaScript expression is true. After the limit it fails the test,
-// and shows the page's contents.
+// Await waits until a JavaScript expression is true. On timeout it fails the test and prints the page's text.
 func (b *Browser) Await(limit time.Duration, expression string) {
 	b.t.Helper()
 	for deadline := time.Now().Add(limit); b.Value("Boolean("+expression+")") != "true"; time.Sleep(pollInterval) {

@@ -6,26 +6,26 @@ import (
 	"weir/provision/reply"
 )
 
-// Offset is a range for the time by which a clock is ahead of this computer's: the true value
-// is somewhere between asking and hearing.
+// Offset bounds how far a remote clock is ahead of this host's clock. It is a range because the remote clock
+// was read at some point between the request and the response.
 type Offset struct {
 	Least, Most time.Duration
 	Known       bool
 }
 
-// Middle returns the most probable offset.
+// Middle returns the midpoint of the range, which is the best estimate of the offset.
 func (o Offset) Middle() time.Duration { return (o.Least + o.Most) / 2 }
 
-// Doubt returns the largest possible error of Middle.
+// Uncertainty returns the maximum error of Middle.
 func (o Offset) Uncertainty() time.Duration { return (o.Most - o.Least) / 2 }
 
-// clockOf returns the offset of a machine's clock, unknown where the text is no time.
+// clockOf returns the offset of a machine's clock. The offset is unknown if text is not a valid timestamp.
 func clockOf(h *reply.Recorder, text string) Offset {
 	lo, hi, err := h.Offset(text)
 	return Offset{lo, hi, err == nil}
 }
 
-// OffsetBetween returns the offset of a clock that was read between two times of this computer.
+// OffsetBetween returns the offset of a remote clock that was read between the local times sent and received.
 func OffsetBetween(clock, sent, received time.Time) Offset {
 	return Offset{clock.Sub(received), clock.Sub(sent), true}
 }

@@ -9,18 +9,17 @@ import (
 	"weir/provision/remote"
 )
 
-// Question is the question for one machine: one read-only script.
+// Probe describes what to collect from one machine with a single read-only script.
 type Probe struct {
 	machine string
 	units   []Service
-	// Disks are the directories that hold data, each with the index of the unit
-	// whose they are.
+	// Disks lists the data directories, each with the index of the unit that owns it.
 	Disks []dataDir
-	// myid and meta are ZooKeeper's and Kafka's own files of who they are.
+	// myid and meta are the paths of ZooKeeper's myid file and Kafka's meta.properties.
 	myid, meta string
 }
 
-// Service is a component of an inventory with its systemd unit.
+// Service pairs an inventory component with its systemd unit.
 type Service struct{ Component, Unit string }
 
 type dataDir struct {
@@ -28,7 +27,7 @@ type dataDir struct {
 	unit int
 }
 
-// About returns the question for one machine of a cluster.
+// NewProbe returns the probe for one machine of a cluster.
 func NewProbe(c inventory.Cluster, machine string) Probe {
 	q := Probe{machine: machine}
 	for _, service := range c.Services(machine) {
@@ -51,9 +50,9 @@ func NewProbe(c inventory.Cluster, machine string) Probe {
 	return q
 }
 
-// prelude prints what does not depend on the machine's components. The clock comes first, as
-// the time of its arrival is part of the answer. A unit's files are looked at in the unit's own
-// mount namespace.
+// prelude is the part of the script that does not depend on the machine's components. It prints the clock
+// first, because the arrival time of that line is used to measure skew. A unit's files are inspected in the
+// unit's own mount namespace.
 const prelude = `export LC_ALL=C PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 row() { printf '%s' "$1"; shift; if [ $# -gt 0 ]; then printf '\t%s' "$@"; fi; printf '\n'; }
 row clock "$(date +%s.%N)"
@@ -83,8 +82,8 @@ disk() {
 }
 `
 
-// Script asks everything in one go and changes nothing: a line each, its kind and
-// then fields apart by tabs.
+// Script returns a read-only script that collects everything in one round trip. Each output line consists of a
+// kind followed by tab-separated fields.
 func (q Probe) Script() string {
 	var b strings.Builder
 	b.WriteString(prelude)

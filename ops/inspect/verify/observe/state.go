@@ -1,5 +1,5 @@
-// Package observe asks a machine for the state of its services, processes and disks, in one script
-// that changes nothing.
+// Package observe collects the state of a machine's services, processes and disks with a single read-only
+// script.
 package observe
 
 import (
@@ -15,32 +15,31 @@ import (
 )
 
 const (
-	// AnswerLimit bounds a machine's answer in bytes; it sends some 300 a unit.
+	// MaxOutputBytes limits the output of the probe script, which prints about 300 bytes per unit.
 	MaxOutputBytes = 256 << 10
-	// wordLimit bounds one word of it: longer than any that systemd has, and than
-	// a cluster's id.
+	// wordLimit is the maximum length of one field. It is longer than any systemd state name or cluster ID.
 	wordLimit = 64
 )
 
-// State is the answer of one machine. It is distrusted: what was not asked for is left out, and
-// every number is checked.
+// State is the observed state of one machine. The machine's output is untrusted, so unrequested items are
+// ignored and every number is validated.
 type State struct {
 	Machine string
-	// Err says why the machine did not answer; nothing else is set then.
+	// Err is set if the machine could not be probed, in which case there is no other data.
 	Err error
-	// Clock is the time by which its clock is ahead of this computer's.
+	// Clock is the offset of the machine's clock from this host's clock.
 	Clock Offset
-	// Files is the highest limit of open files that a service can have, and Maps the limit of
-	// memory maps of a process. 0 is unknown.
+	// Files is the highest open file limit that a service can have, and Maps is the per-process limit on memory
+	// maps. Zero means unknown.
 	Files, Maps int64
 	Units       []Unit
 	Disks       []Disk
 	Ports       map[int]bool
-	// Jobs are the units of all jobs that weir has set up there.
+	// Jobs lists the units of all jobs that weir has installed on the machine.
 	Jobs []string
-	// MyID is the content of ZooKeeper's file myid.
+	// MyID is the content of ZooKeeper's myid file.
 	MyID string
-	// ClusterID and BrokerID are those in Kafka's meta.properties.
+	// ClusterID and BrokerID come from Kafka's meta.properties.
 	ClusterID, BrokerID string
 }
 
@@ -49,31 +48,31 @@ type Unit struct {
 	Service
 	Load, Active, Sub, Result, Enabled string
 	PID, Restarts                      int64
-	// Since is the time for which it has been active; 0 where that is not known.
+	// Since is how long the unit has been active, or 0 if unknown.
 	Since   time.Duration
 	Process *Process
 }
 
-// Process is the main process of a unit, by /proc.
+// Process describes a unit's main process, as read from /proc.
 type Process struct {
-	// State is the letter in /proc/PID/stat; "T" is a process stopped by a signal.
+	// State is the state letter in /proc/PID/stat. "T" means that the process was stopped by a signal.
 	State              string
 	User               int64
 	Limit, Files, Maps int64
-	// Version is that of the Kafka jar that the process has open, or empty.
+	// Version is the version of the Kafka jar that the process has open, if any.
 	Version string
 }
 
-// Disk is the file system of a data directory, as its unit sees it.
+// Disk describes the file system of a data directory, as seen by its unit.
 type Disk struct {
 	Path               string
 	Component          string
-	Total, Free        int64 // bytes
+	Total, Free        int64 // in bytes
 	Inodes, FreeInodes int64
 	Owner              int64
 	Mode               int64
 	Writable           bool
-	User               int64 // of the unit's process; -1 where there is none
+	User               int64 // UID of the unit's process, or -1 if there is none
 }
 
 // Running reports whether the unit is active and has a process.
@@ -91,7 +90,7 @@ func (u Unit) Restarting() bool {
 	return u.Running() && u.Since > 0 && !unit.Steady(int(u.Restarts), u.Since)
 }
 
-// State returns the unit's state in a few words.
+// State returns a short description of the unit's state.
 func (u Unit) State() string {
 	switch {
 	case u.Active == "":
@@ -116,7 +115,7 @@ func (s State) Unit(component string) (Unit, bool) {
 	return Unit{}, false
 }
 
-// Parse reads the answer to a question.
+// Parse parses the output of a probe's script.
 func Parse(h *reply.Recorder, q Probe) (State, error) {
 	s := State{Machine: q.machine, Ports: map[int]bool{}}
 	lines, err := h.Lines("end")
@@ -135,7 +134,7 @@ func Parse(h *reply.Recorder, q Probe) (State, error) {
 		case kind == "clock":
 			s.Clock = clockOf(h, rest)
 		case kind == "uptime":
-			uptime, _ = strconv.ParseFloat(rest, 64) // 0 where it is no number
+			uptime, _ = strconv.ParseFloat(rest, 64) // 0 on a parse error
 		case kind == "most" && len(f) == 3:
 			s.Files, s.Maps = MinKnown(number(f[0]), number(f[1])), number(f[2])
 		case kind == "listens":
@@ -167,7 +166,7 @@ func Parse(h *reply.Recorder, q Probe) (State, error) {
 	return s, s.complete(q, processes)
 }
 
-// takeUnit keeps what systemd says of a unit that was asked for.
+// parseUnit stores the systemd properties of a unit, if the probe requested that unit.
 func (s *State) parseUnit(props map[string]string, uptime float64) {
 	for i := range s.Units {
 		if u := &s.Units[i]; u.Unit == props["Id"] {
@@ -179,7 +178,7 @@ func (s *State) parseUnit(props map[string]string, uptime float64) {
 	}
 }
 
-// takeDisk reads "index blocksize blocks available inodes free owner mode rw".
+// parseDisk parses the fields "index blocksize blocks available inodes free owner mode rw".
 func (s *State) parseDisk(q Probe, f []string) {
 	var n [8]int64
 	for i := range n {
@@ -206,8 +205,7 @@ func (s *State) parseDisk(q Probe, f []string) {
 	s.Disks = append(s.Disks, d)
 }
 
-// complete joins processes with units, and refuses an answer that says nothing of
-// what was asked.
+// complete attaches processes to their units. It returns an error if the output omits a requested unit.
 func (s *State) complete(q Probe, processes map[int64]*Process) error {
 	for i := range s.Units {
 		u := &s.Units[i]
@@ -226,8 +224,8 @@ func (s *State) complete(q Probe, processes map[int64]*Process) error {
 	return nil
 }
 
-// number returns a whole number of at most 53 bits, 0 where it is none; "unlimited" is
-// the largest.
+// number parses a non-negative integer of at most 53 bits. It returns 0 for invalid input and the maximum for
+// "unlimited".
 func number(text string) int64 {
 	v, err := strconv.ParseInt(text, 10, 64)
 	switch {
@@ -239,7 +237,7 @@ func number(text string) int64 {
 	return v
 }
 
-// Least returns the smaller of two numbers; 0 means unknown, and does not count.
+// MinKnown returns the smaller of a and b, ignoring a value of 0, which means unknown.
 func MinKnown(a, b int64) int64 {
 	if a == 0 || b > 0 && b < a {
 		return b
@@ -247,7 +245,7 @@ func MinKnown(a, b int64) int64 {
 	return a
 }
 
-// Word returns a machine's text in a form that is safe to show.
+// Word sanitizes and truncates text from a machine so that it is safe to print.
 func Word(text string) string {
 	text = machine.Printable(text)
 	return text[:min(len(text), wordLimit)]

@@ -12,7 +12,7 @@ import (
 	"weir/provision/reply"
 )
 
-// asked returns a question whose directories are there, on any computer.
+// localProbe returns a probe for temporary directories, so that it works on any host.
 func localProbe(t *testing.T) Probe {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "a dir")

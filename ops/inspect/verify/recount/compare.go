@@ -9,8 +9,9 @@ import (
 	"weir/jobs/popularity/snapshot"
 )
 
-// Agrees says how the sums of a calculator that is ahead differ from these with the records in
-// between, or "", and how many pages were compared: those that changed lately in both.
+// Compare adds the records in between to s and compares the totals with those of a calculator that is further
+// ahead. It compares the pages that changed recently in both, and returns their number and a description of any
+// difference.
 func (s *span) Compare(ahead *span, between *recount) (pages int, diff string) {
 	published, expected := map[string]*totals{}, map[string]*totals{}
 	for page, sums := range ahead.sums {
@@ -33,8 +34,8 @@ func (s *span) Compare(ahead *span, between *recount) (pages int, diff string) {
 	return len(published), diff
 }
 
-// Disagreement says how claimed sums differ from recounted ones, naming the
-// first pages in the order of their ids, or "" where they are equal.
+// Disagreement describes how the claimed totals differ from the recounted ones, listing the first pages in ID
+// order. It returns "" if they are equal.
 func Disagreement(claimed, counted map[string]*totals) string {
 	all := maps.Clone(claimed)
 	maps.Copy(all, counted)
@@ -66,12 +67,12 @@ func orZero(t *totals) *totals {
 	return t
 }
 
-// String describes the totals in findings.
+// String formats the totals for use in findings.
 func (t *totals) String() string {
 	return fmt.Sprintf("n=%d clicks=%d stay=%se-9 like=%d", t.n, t.clicks, t.stayNano, t.like)
 }
 
-// clip keeps a page id of up to a kilobyte out of a table's way.
+// clip truncates a page ID, which can be a kilobyte long, to fit in a table.
 func clip(page string) string {
 	const long = 40
 	if len(page) > long {
@@ -80,30 +81,30 @@ func clip(page string) string {
 	return page
 }
 
-// span is a stretch of one input partition that publications cover without a gap:
-// what is recounted.
+// span is an offset range of one input partition that publications cover without gaps. It is the unit of
+// recounting.
 type span struct {
 	state       string
-	First       int64 // where counting began
+	First       int64 // offset at which the calculator started counting
 	From, Until int64
-	// Claimed holds the calculator's own counts of the stretch, by page.
+	// Claimed holds the calculator's own totals for the range, by page.
 	Claimed map[string]*totals
-	// sums are the pages' last sums, as far as they were seen.
+	// sums holds the latest published totals of each page seen so far.
 	sums map[string]behavior.Sums
-	// Jump is the first contradiction between a page's sums and what was added.
+	// Jump describes the first case in which a page's totals did not match its published increment.
 	Jump string
-	// marker is the last publication's.
+	// marker is the marker of the latest publication.
 	marker snapshot.Marker
 }
 
-// Whole says that all that was ever counted can be counted again: retention left
-// it, and it is no more than limit.
+// Whole reports whether every record that the calculator has counted can be recounted, meaning that all are
+// still retained and there are at most limit of them.
 func (s *span) Whole(start, limit int64) bool {
 	return s.First >= start && s.Until-s.First <= limit
 }
 
-// Contradiction says how the last sums differ from a recount of all, or "": those of
-// pages that were seen, the sum of all pages, and how many there are.
+// Contradiction describes how the latest totals differ from a full recount, or returns "" if they match. It
+// compares the pages that were seen, the grand total and the number of pages.
 func (s *span) Contradiction(all *recount) string {
 	known := map[string]*totals{}
 	counted := map[string]*totals{}
@@ -126,26 +127,25 @@ func (s *span) Contradiction(all *recount) string {
 	return ""
 }
 
-// Records returns the number of offsets in the stretch.
+// Records returns the number of offsets in the span.
 func (s *span) Records() int64 { return s.Until - s.From }
 
-// spans follow the publications of each input partition and keep, of each, the
-// latest stretch that may be recounted.
+// spans tracks the publications of each input partition and keeps the latest span that can be recounted.
 type spans struct {
-	// start are the first offsets that retention has left.
+	// start holds the log start offset of each partition.
 	start map[int32]int64
-	// limit is the most records of one stretch.
+	// limit is the maximum number of records in a span.
 	limit int64
 	Of    map[int32]*span
 }
 
-// NewSpans returns no spans yet. start has the first offsets that retention has left, and limit is
-// the most records of a span.
+// NewSpans returns an empty set of spans. start holds the log start offset of each partition, and limit is the
+// maximum number of records in a span.
 func NewSpans(start map[int32]int64, limit int64) *spans {
 	return &spans{start: start, limit: limit, Of: map[int32]*span{}}
 }
 
-// add takes the next publication of a partition.
+// add applies the next publication of a partition.
 func (s *spans) add(p snapshot.Publication) {
 	one := s.Of[p.Partition]
 	if one == nil || one.state != p.State || one.First != p.FirstOffset {
@@ -154,7 +154,7 @@ func (s *spans) add(p snapshot.Publication) {
 	}
 	follows := p.From >= 0 && p.From == one.Until
 	if !follows {
-		clear(one.sums) // others may have changed in between
+		clear(one.sums) // other pages may have changed during the gap
 	}
 	if !follows || one.From < s.start[p.Partition] || p.NextOffset-one.From > s.limit {
 		one.From, one.Claimed = max(p.From, 0), map[string]*totals{}
@@ -163,14 +163,14 @@ func (s *spans) add(p snapshot.Publication) {
 		one.applyUpdate(page, update)
 	}
 	one.Until, one.marker = p.NextOffset, p.Marker
-	if p.From < s.start[p.Partition] || one.Records() > s.limit { // cannot be recounted
+	if p.From < s.start[p.Partition] || one.Records() > s.limit { // the publication is too old or too large to recount
 		one.From = p.NextOffset
 		clear(one.Claimed)
 	}
 }
 
-// take adds a page's news. What it had before, as far as that is known, and what
-// is said to be added must make its sums.
+// applyUpdate applies a page's update. If the page's previous totals are known, they must add up to the new
+// totals together with the published increment.
 func (s *span) applyUpdate(page string, update snapshot.Page) {
 	if update.Added != nil {
 		before, seen := s.sums[page]
@@ -185,12 +185,12 @@ func (s *span) applyUpdate(page string, update snapshot.Page) {
 	s.sums[page] = update.Sums
 }
 
-// TotalsOf converts sums to the plain arithmetic of the recount.
+// TotalsOf converts the calculator's sums to the representation that the recount uses.
 func TotalsOf(s behavior.Sums) *totals {
 	return &totals{n: s.N, clicks: s.Clicks, like: s.Like, stayNano: s.StayNano.Big()}
 }
 
-// Records returns the number of offsets in all stretches together.
+// Records returns the total number of offsets in all spans.
 func (s *spans) Records() (n int64) {
 	for _, one := range s.Of {
 		n += one.Records()

@@ -12,13 +12,13 @@ func sums(n, clicks, stay, like int64) behavior.Sums {
 	return behavior.Sums{N: n, Clicks: clicks, StayNano: behavior.Uint128{Lo: uint64(stay)}, Like: like}
 }
 
-// news returns the entry of a page in a publication.
+// pageUpdate returns a page's entry in a publication.
 func pageUpdate(all, added behavior.Sums) snapshot.Page {
 	return snapshot.Page{Sums: all, Added: &added}
 }
 
-// at returns a publication of partition 0, which was counted from offset 100, with one
-// message of page a for each of its offsets.
+// at returns a publication for partition 0, counted from offset 100, with one message for page "a" at each
+// offset.
 func at(state string, from, next int64) snapshot.Publication {
 	p := snapshot.Publication{
 		Marker: snapshot.Marker{
@@ -101,7 +101,7 @@ func TestDisagreement_TruncatesLongList(t *testing.T) {
 func TestSpans_KeepsLatestRecountableRange(t *testing.T) {
 	tests := []struct {
 		name         string
-		start        int64 // what retention has left
+		start        int64 // log start offset
 		publications []snapshot.Publication
 		from, until  int64
 	}{
@@ -174,7 +174,7 @@ func TestContradiction_ComparesWithFullRecount(t *testing.T) {
 	}
 }
 
-// A calculator that has counted 20 records of page a is compared with one that has counted 10 more.
+// A calculator that has counted 20 records of page "a" is compared with one that has counted 10 more.
 func TestCompare_TwoCalculators(t *testing.T) {
 	counted := func(page behavior.Sums, next int64, pages int) *span {
 		s := NewSpans(map[int32]int64{0: 0}, 1000)

@@ -1,4 +1,4 @@
-// Package recount counts messages again, and compares the sums with those that calculators publish.
+// Package recount independently recounts messages and compares the totals with those that calculators publish.
 package recount
 
 import (
@@ -8,13 +8,13 @@ import (
 	"unicode/utf8"
 )
 
-// This file counts by the description of the message format, with big integers, and shares no code
-// with the calculator: a mistake would have to be made twice to go unnoticed.
+// This file implements the documented message format with big integers and shares no code with the calculator,
+// so a bug would have to be made twice to go unnoticed.
 
-// totals are the exact sums of one page.
+// totals holds the exact totals of one page.
 type totals struct {
 	n, clicks, like int64
-	stayNano        *big.Int // minutes in 1e-9
+	stayNano        *big.Int // in units of 1e-9 minutes
 }
 
 func newTotals() *totals { return &totals{stayNano: new(big.Int)} }
@@ -30,14 +30,14 @@ func (t *totals) add(u *totals) {
 	t.stayNano.Add(t.stayNano, u.stayNano)
 }
 
-// recount holds the sums of a range of records.
+// recount holds the totals of a range of records.
 type recount struct {
 	Pages map[string]*totals
-	// Good and bad count records; bad ones count nowhere else.
+	// Good and Bad count valid and malformed records. Malformed records are excluded from the totals.
 	Good, Bad int
 }
 
-// NewRecount returns a recount without records.
+// NewRecount returns an empty recount.
 func NewRecount() *recount { return &recount{Pages: map[string]*totals{}} }
 
 var (
@@ -48,7 +48,7 @@ var (
 	stayLimit   = new(big.Int).Mul(big.NewInt(1_000_000), big.NewInt(1_000_000_000))
 )
 
-// Add counts one record, "page|clicks|minutes|like".
+// Add counts one record of the form "page|clicks|minutes|like".
 func (r *recount) Add(record string) {
 	page, visit, ok := parseReference(record)
 	if !ok {
@@ -91,8 +91,7 @@ func referenceClicks(s string) (int64, bool) {
 	return n.Int64(), n.Sign() >= 0 && n.Cmp(clicksLimit) <= 0
 }
 
-// referenceStay returns a decimal number of minutes in units of 1e-9, rounded half
-// to even.
+// referenceStay parses a decimal number of minutes into units of 1e-9, rounding half to even.
 func referenceStay(s string) (*big.Int, bool) {
 	m := stayForm.FindStringSubmatch(s)
 	if m == nil || m[2]+m[3] == "" {
@@ -110,13 +109,13 @@ func referenceStay(s string) (*big.Int, bool) {
 	exponent.Add(exponent, big.NewInt(int64(9-len(m[3]))))
 	size := new(big.Int).Add(exponent, big.NewInt(int64(len(digits))))
 	switch {
-	case size.Cmp(big.NewInt(17)) > 0: // at least 10^17 units, the limit is 10^15
+	case size.Cmp(big.NewInt(17)) > 0: // at least 10^17 units, while the limit is 10^15
 		return nil, false
-	case size.Sign() < 0: // below a tenth of a unit
+	case size.Sign() < 0: // less than a tenth of a unit
 		return new(big.Int), true
 	}
 	units, _ := new(big.Int).SetString(digits, 10)
-	shift := exponent.Int64() // not further from 0 than the record is long
+	shift := exponent.Int64() // fits in an int64 because it is bounded by the record's length
 	if shift >= 0 {
 		units.Mul(units, power(shift))
 	} else {

@@ -58,8 +58,7 @@ func TestParseReference(t *testing.T) {
 	}
 }
 
-// FuzzReference holds the two independent readers of the format against each
-// other: where they differ, one of them is wrong.
+// FuzzReference checks that the two independent parsers of the format agree.
 func FuzzReference(f *testing.F) {
 	for _, record := range []string{
 		"page37|5|1.5119122|-1", "p|0|.5e-9|0", "p|-0|+1.e3|1", "p|1|1000000.00000000049|1", "ü|07|0e99999999999|0", "p|1|15e-10|1", "a|b|c|d",

@@ -16,15 +16,15 @@ import (
 	"weir/provision/timeout"
 )
 
-// snapshotTail is the number of messages that are read from the end of the snapshot topic: some
-// minutes of the article's few pages. With many pages it is less than one publication, and the
-// next ones are waited for.
+// snapshotTail is the number of messages read from the end of the snapshot topic. With the article's few pages,
+// that covers several minutes. With many pages it is less than one publication, and the watch waits for the
+// next ones.
 const snapshotTail = 2000
 
-// bounds are the first and the next offset of each partition of a topic.
+// bounds holds the start and end offset of each partition of a topic.
 type bounds struct{ Start, End map[int32]int64 }
 
-// ReadBounds asks for the offsets of a topic.
+// ReadBounds fetches the start and end offsets of a topic.
 func ReadBounds(ctx context.Context, client sarama.Client, topic string) (bounds, error) {
 	b := bounds{map[int32]int64{}, map[int32]int64{}}
 	partitions, err := timeout.Bounded(ctx, func() ([]int32, error) { return client.Partitions(topic) })
@@ -42,20 +42,20 @@ func ReadBounds(ctx context.Context, client sarama.Client, topic string) (bounds
 	return b, nil
 }
 
-// Watch is the wait for snapshots that prove something.
+// Watch observes a calculator's snapshots until they are conclusive.
 type Watch struct {
 	Job   inventory.Job
 	Input bounds
 	Spans *spans
 	Fed   bool
-	// first holds, by partition, the input offset up to which the snapshots had counted when
-	// the newest one that existed at the beginning was read.
+	// first holds, for each partition, the input offset covered by the latest snapshot that existed when the
+	// watch started.
 	first map[int32]int64
 }
 
-// Follow reads the snapshot topic's end and then what is published, until the
-// snapshots have caught up with the topic and there is something to recount, or
-// the limit is over. What is missing then is for judgeWatch to say.
+// Follow reads the tail of the snapshot topic and then follows new publications. It stops when the snapshots
+// have caught up with the input topic and there is something to recount, or when limit elapses. Use Unproven to
+// find out what is still missing.
 func (w *Watch) Follow(ctx context.Context, client sarama.Client, limit time.Duration) error {
 	topic, err := ReadBounds(ctx, client, w.Job.SnapshotTopic)
 	if err != nil {
@@ -84,8 +84,8 @@ func (w *Watch) Follow(ctx context.Context, client sarama.Client, limit time.Dur
 	return w.fold(ctx, len(topic.End), messages, complete, failures)
 }
 
-// fold takes in what is published; behind is how many partitions have an old end that
-// is not yet read.
+// fold processes snapshot messages. behind is the number of partitions whose existing tail has not yet been
+// read.
 func (w *Watch) fold(ctx context.Context, behind int, messages <-chan *sarama.ConsumerMessage, complete <-chan int32, failures <-chan error) error {
 	var assembler snapshot.Assembler
 	for {
@@ -114,8 +114,7 @@ func (w *Watch) fold(ctx context.Context, behind int, messages <-chan *sarama.Co
 	}
 }
 
-// take adds a message's publication, where it completes one of this job's topic.
-// Deletions, of a compacted topic, have no value.
+// take adds a publication if m completes one for the job's input topic. It ignores tombstones.
 func (w *Watch) take(a *snapshot.Assembler, m *sarama.ConsumerMessage) error {
 	if m.Value == nil {
 		return nil
@@ -140,8 +139,8 @@ func (w *Watch) markFirst() {
 	}
 }
 
-// proven says that every partition's snapshots have caught up or move, and that
-// there is something to recount where there should be.
+// proven reports whether the snapshots of every partition have caught up or are advancing, and there are
+// records to recount if any are expected.
 func (w *Watch) proven() bool {
 	for p := range w.Input.End {
 		if w.stalled(p) {
@@ -151,8 +150,7 @@ func (w *Watch) proven() bool {
 	return !w.Fed || w.Spans.Records() > 0
 }
 
-// stalled says that a partition has records that its snapshots have not
-// counted, and that they did not move while we watched.
+// stalled reports whether a partition has uncounted records and its snapshots did not advance during the watch.
 func (w *Watch) stalled(p int32) bool {
 	one := w.Spans.Of[p]
 	if one == nil {
@@ -162,14 +160,14 @@ func (w *Watch) stalled(p int32) bool {
 	return one.Until < w.Input.End[p] && seen && one.Until <= first
 }
 
-// tail sends a partition's messages, from the beginning of its old end on, until ctx
-// ends, and its number once the old end was sent.
+// tail sends a partition's messages to messages, starting at the beginning of old, until ctx is done. After the
+// last message in old, it sends the partition number to complete.
 func tail(ctx context.Context, client sarama.Client, consumer sarama.Consumer, old records.Range, messages chan<- *sarama.ConsumerMessage, complete chan<- int32) error {
 	err := records.Follower{
 		Range:    old,
 		Each:     func(m *sarama.ConsumerMessage) { send(ctx, messages, m) },
 		Complete: func() { send(ctx, complete, old.Partition) },
-		Trouble:  func(error) {}, // it may pass; what did not come in time is judged
+		Trouble:  func(error) {}, // errors may be transient; missing snapshots are reported later
 	}.Run(ctx, client, consumer)
 	if ctx.Err() != nil {
 		return nil
@@ -184,7 +182,7 @@ func send[T any](ctx context.Context, to chan<- T, v T) {
 	}
 }
 
-// Unproven lists why the snapshots that were seen within a limit prove nothing.
+// Unproven lists the reasons why the snapshots seen within limit are inconclusive.
 func (w *Watch) Unproven(limit time.Duration) (reasons []string) {
 	for _, p := range slices.Sorted(maps.Keys(w.Input.End)) {
 		switch one := w.Spans.Of[p]; {

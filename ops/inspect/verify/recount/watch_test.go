@@ -14,7 +14,7 @@ import (
 	"weir/provision/inventory"
 )
 
-// messages returns a publication as records of the snapshot topic, from an offset on.
+// messages encodes a publication as snapshot topic records, starting at offset.
 func messages(t *testing.T, offset int64, p snapshot.Publication) (all []*sarama.ConsumerMessage) {
 	t.Helper()
 	add := func(key string, value []byte, err error) {
@@ -40,7 +40,7 @@ func watchOf(fed bool, end int64) *Watch {
 	return &Watch{Job: inventory.Job{Topic: "user-behavior-topic", SnapshotTopic: "popularity-snapshots"}, Input: input, Spans: NewSpans(input.Start, 1000), Fed: fed}
 }
 
-// foldAll gives the messages to a watch, old ones first, and returns what it said.
+// foldAll feeds messages to w and returns the result of fold. The first old messages form the existing tail.
 func foldAll(t *testing.T, w *Watch, old int, messages ...*sarama.ConsumerMessage) error {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
@@ -70,7 +70,7 @@ func TestWatch_WaitsForConclusiveSnapshots(t *testing.T) {
 		end  int64
 		old  publications
 		new  publications
-		want string // part of the finding; empty where there is none
+		want string // substring of the finding; empty if none is expected
 	}{
 		{"caught up at once", true, 150, publications{at("s1", 100, 120), at("s1", 120, 150)}, nil, ""},
 		{"caught up while it was watched", true, 150, publications{at("s1", 100, 120)}, publications{at("s1", 120, 150)}, ""},
@@ -106,7 +106,7 @@ func TestWatch_WaitsForConclusiveSnapshots(t *testing.T) {
 	}
 }
 
-// A topic whose old end is still on its way says nothing of the calculator.
+// If the existing tail was not read in time, nothing can be concluded about the calculator.
 func TestWatch_TimesOutReadingTail(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()

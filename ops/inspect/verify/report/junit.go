@@ -10,8 +10,8 @@ import (
 	"weir/ops/ui/table"
 )
 
-// The form for continuous integration: a test case for each check, with a failure where the check
-// failed, and an error where it did not finish.
+// suite is the JUnit form of a report, for use in CI. Each check is a test case, with a failure if the check
+// failed and an error if it did not finish.
 type suite struct {
 	XMLName   xml.Name   `xml:"testsuite"`
 	Name      string     `xml:"name,attr"`
@@ -22,7 +22,7 @@ type suite struct {
 	Time      string     `xml:"time,attr"`
 	Timestamp string     `xml:"timestamp,attr"`
 	Cases     []testCase `xml:"testcase"`
-	// SystemErr says why the cluster could not be checked.
+	// SystemErr explains why the cluster could not be checked.
 	SystemErr string `xml:"system-err,omitempty"`
 }
 
@@ -45,7 +45,7 @@ type skipping struct {
 	Message string `xml:"message,attr"`
 }
 
-// WriteJUnit writes the report as JUnit's XML.
+// WriteJUnit writes the report as JUnit XML.
 func WriteJUnit(w io.Writer, r Report) error {
 	s := suite{
 		Name: "weir." + table.Clean(r.Cluster), Tests: len(r.Checks), Time: junitTime(r.Seconds),

@@ -12,20 +12,21 @@ import (
 	"weir/provision/remote"
 )
 
-// Party says who did not answer a check in time. That is no fault where the same machine or broker
-// answered another check: it is slow, or this computer is.
+// Party identifies what a check timed out waiting for. A timeout is not a failure if the same machine or broker
+// responded to another check, because then either it or this host is just slow.
 type Party string
 
 const (
-	// SomeMachine is the machine of the finding, over SSH.
+	// SomeMachine means that SSH to the finding's machine timed out.
 	SomeMachine Party = "machine"
-	// AllBrokers stands for any broker: an answer of one can depend on all others.
+	// AllBrokers means that a broker request timed out. Any broker may be the cause, because one broker's
+	// response can depend on all the others.
 	AllBrokers Party = "brokers"
-	// Nobody is for a run that was stopped.
+	// Nobody means that the run was canceled.
 	Nobody Party = "nobody"
 )
 
-// RanOut reports whether an error is a timeout after a connection was made.
+// IsTimeout reports whether err is a timeout that occurred after connecting.
 func IsTimeout(err error) bool {
 	var kafkaErr sarama.KError
 	var opErr *net.OpError
@@ -36,8 +37,8 @@ func IsTimeout(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.As(err, &netErr) && netErr.Timeout()
 }
 
-// After adds to a finding what its error means: a timeout, or a container that does not exist. No
-// login is advised for the latter, as its address may belong to another machine.
+// WithCause annotates the finding based on err, which may be a timeout or a missing container. For a missing
+// container it replaces the SSH hint, because the address may now belong to another machine.
 func (f Finding) WithCause(err error, waiting Party) Finding {
 	gone, ok := errors.AsType[*remote.NoContainerError](err)
 	switch {
@@ -52,7 +53,7 @@ func (f Finding) WithCause(err error, waiting Party) Finding {
 	return f
 }
 
-// tooSlow returns the error of a report whose checks ran out of time.
+// tooSlow returns the error message for a report whose checks timed out.
 func tooSlow(checks []string) string {
 	return fmt.Sprintf("time ran out for %s, although the machines answer; ops verify --slow 3 waits longer", strings.Join(checks, ", "))
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Problems returns a line for each finding, for the log of a run. It leaves out findings that
-// follow from machines that are away.
+// Problems returns one line per finding for the run log. It omits findings that are caused by unreachable
+// machines.
 func (r Report) Problems() []string {
 	var all []string
 	if r.Error != "" {

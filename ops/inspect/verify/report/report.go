@@ -1,4 +1,4 @@
-// Package report holds the results of checks, and writes them for people and programs.
+// Package report defines the results of health checks and formats them as text and JUnit XML.
 package report
 
 import (
@@ -9,20 +9,20 @@ import (
 	"weir/ops/exit"
 )
 
-// Outcome is the end of a check: "ok", "failed" or "skipped".
+// Outcome is the result of a check: "ok", "failed" or "skipped".
 type Outcome string
 
-// The outcomes there are.
+// Check outcomes.
 const (
 	OK      Outcome = "ok"
 	Failed  Outcome = "failed"
 	Skipped Outcome = "skipped"
 )
 
-// unknown is shown for a check that did not finish.
+// unknown is the outcome displayed for a check that did not finish.
 const unknown Outcome = "unknown"
 
-// shown returns the outcome for people and test reports.
+// displayOutcome returns the outcome to show in tables and JUnit reports.
 func (r Result) displayOutcome() Outcome {
 	if r.Unknown {
 		return unknown
@@ -30,87 +30,90 @@ func (r Result) displayOutcome() Outcome {
 	return r.Outcome
 }
 
-// Report has the results of a run. Its JSON form is stable: fields are only added.
+// Report holds the results of a verify run. Its JSON form is stable: fields are only ever added.
 type Report struct {
 	// Cluster is the name of the cluster in the stack.
 	Cluster string `json:"cluster"`
-	// Healthy means that at least one check ran and none failed.
+	// Healthy is true if at least one check ran and none failed.
 	Healthy bool `json:"healthy"`
-	// Error says why the cluster could not be checked, or not all of it. It is empty where
-	// everything was checked, or something is wrong.
+	// Error explains why the cluster could not be checked, or could be checked only in part. It is empty if
+	// every check completed or a failure was found.
 	Error string `json:"error,omitempty"`
-	// Started is the begin of the run, and Seconds its duration.
+	// Started is the start time of the run, and Seconds is its duration.
 	Started time.Time `json:"started"`
 	Seconds float64   `json:"seconds"`
-	// Checks has all checks in a fixed order, also those that were skipped.
+	// Checks lists all checks in a fixed order, including those that were skipped.
 	Checks []Result `json:"checks"`
 
-	// Usage means that Error is a mistake in the options.
+	// Usage is true if Error was caused by invalid options.
 	Usage bool `json:"-"`
-	// late means that Error names checks that ran out of time.
+	// late is true if Error lists checks that timed out.
 	late bool
 }
 
 // Result is the result of one check.
 type Result struct {
-	// Name is the name of the check, as for --only.
+	// Name is the name of the check, as accepted by --only.
 	Name string `json:"name"`
-	// Title says in a few words what is checked.
+	// Title is a short description of the check.
 	Title string `json:"title"`
 	// Outcome is "ok", "failed" or "skipped".
 	Outcome Outcome `json:"outcome"`
-	// Unknown means that the check did not finish: it was interrupted, or time ran out although
-	// the machines answer. Nothing is known to be wrong then. Outcome is "failed", as nothing is
-	// known to be right either.
+	// Unknown is true if the check did not finish, because it was interrupted or timed out even though the
+	// machines responded. No problem was found, but Outcome is "failed" because the check could not confirm
+	// that the cluster is healthy.
 	Unknown bool `json:"unknown,omitempty"`
-	// Summary says in a few words what was found.
+	// Summary is a short description of the result.
 	Summary string `json:"summary,omitempty"`
-	// Reason says why the check was skipped.
+	// Reason explains why the check was skipped.
 	Reason string `json:"reason,omitempty"`
-	// Machines lists the machines of the findings, or those that took part.
+	// Machines lists the machines that have findings or, if there are no findings, the machines that were
+	// checked.
 	Machines []string `json:"machines"`
-	// Findings lists what is wrong. It is empty where the outcome is ok.
+	// Findings lists the problems that were found. It is empty if the outcome is "ok".
 	Findings []Finding `json:"findings"`
-	// Warnings lists what works now and will fail in a foreseeable case. The outcome can still be ok.
+	// Warnings lists things that work now but will fail under foreseeable conditions. Warnings do not affect
+	// the outcome.
 	Warnings []string `json:"warnings,omitempty"`
-	// WarnedOf names the topic of each of the first warnings, so that people read the same only once.
+	// WarnedOf holds the topic that each of the leading warnings refers to, so that warnings that differ only
+	// by topic can be merged for display.
 	WarnedOf []string `json:"-"`
-	// Evidence lists the observations, also where nothing is wrong.
+	// Evidence lists what the check observed, even if it found no problems.
 	Evidence []string `json:"evidence"`
 	// Seconds is the duration of the check.
 	Seconds float64 `json:"seconds"`
 }
 
-// Finding is one thing that is wrong.
+// Finding describes one problem.
 type Finding struct {
-	// Machine names the machine; several are joined by commas. It is empty only where the
-	// cluster as a whole is meant.
+	// Machine is the affected machine, or a comma-separated list of machines. It is empty only if the finding
+	// applies to the cluster as a whole.
 	Machine string `json:"machine,omitempty"`
-	// Found is the actual state, and Expected the correct one.
+	// Found is the actual state, and Expected is the desired state.
 	Found    string `json:"found"`
 	Expected string `json:"expected"`
-	// Next is a command that helps to find the cause, or removes it.
+	// Next is a command that helps to diagnose or fix the problem.
 	Next string `json:"next"`
 
-	// Topic is the one that the finding is about, if it is about one.
+	// Topic is the affected topic, if any.
 	Topic string `json:"-"`
-	// Late names who did not answer in time, where nothing else is wrong.
+	// Late identifies what timed out, if the finding is only a timeout.
 	Late Party `json:"-"`
-	// To is the target of a connection, where that is another machine than Machine.
+	// To is the target machine of a failed connection, if it differs from Machine.
 	To string `json:"-"`
-	// All means that the check needs all brokers; Asked, that it asked the broker of Machine.
+	// All is true if the check needs all brokers. Asked is true if the check queried the broker on Machine.
 	All   bool `json:"-"`
 	Asked bool `json:"-"`
-	// Cause means that the finding explains others, and is explained by none.
+	// Cause is true if the finding is a root cause, which is never attributed to another finding.
 	Cause bool `json:"-"`
-	// Follows names the machines, joined by commas, whose failure explains this finding, and From
-	// is what is wrong with them.
+	// Follows is a comma-separated list of the machines whose failure caused this finding, and From describes
+	// that failure.
 	Follows string `json:"-"`
 	From    string `json:"-"`
 }
 
-// ExitCode returns 0 if the cluster is healthy, 10 if it is not, 1 if it could not be checked
-// at all, and 2 if the options made no sense.
+// ExitCode returns 0 if the cluster is healthy, 10 if it is unhealthy, 1 if it could not be checked, and 2 if
+// the options were invalid.
 func (r Report) ExitCode() exit.Code {
 	switch {
 	case r.Usage:
@@ -123,7 +126,7 @@ func (r Report) ExitCode() exit.Code {
 	return exit.Unhealthy
 }
 
-// Late reports whether time ran out for some checks and nothing is known to be wrong.
+// TimedOut reports whether some checks timed out and no other problem was found.
 func (r Report) TimedOut() bool { return r.late }
 
 // Unhealthy returns the names of the checks that failed or did not finish in time.
@@ -137,7 +140,7 @@ func (r Report) Unhealthy() []string {
 	return names
 }
 
-// Reasons names the failed checks, each with the first thing that is wrong and what helps.
+// Reasons lists the failed checks, each with its first finding and the suggested next step.
 func (r Report) Reasons() string {
 	var all []string
 	for _, c := range r.Checks {
@@ -153,17 +156,17 @@ func (r Report) Reasons() string {
 	return strings.Join(all, ", ")
 }
 
-// lasting lists checks whose findings do not go away by waiting.
+// persistentChecks lists the checks whose failures do not resolve over time.
 var persistentChecks = []string{"disk", "clock", "limits"}
 
-// Settles reports whether a finding may go away by itself.
+// MayRecover reports whether any failure may resolve without intervention.
 func (r Report) MayRecover() bool {
 	return slices.ContainsFunc(r.Checks, func(c Result) bool {
 		return c.Outcome == Failed && (!slices.Contains(persistentChecks, c.Name) || slices.ContainsFunc(c.Findings, func(f Finding) bool { return f.Asked }))
 	})
 }
 
-// With returns the report with the newest results of checks that ran again.
+// With returns a copy of the report in which the checks that were run again have their new results.
 func (r Report) With(rerun Report) Report {
 	merged := r
 	merged.Checks = slices.Clone(r.Checks)
@@ -174,13 +177,13 @@ func (r Report) With(rerun Report) Report {
 	}
 	merged.Healthy, merged.Error, merged.Seconds, merged.late = false, rerun.Error, r.Seconds+rerun.Seconds, false
 	if rerun.late || (r.Error == "" || r.late) && rerun.Error == NothingResponded {
-		merged.Error = "" // something answered before
+		merged.Error = "" // the cluster responded during the earlier run
 	}
 	merged.Conclude()
 	return merged
 }
 
-// Judge sets Healthy from the results, and Error where some checks are unknown and none failed.
+// Conclude sets Healthy from the results. It also sets Error if some checks are unknown and none failed.
 func (r *Report) Conclude() {
 	ran, unknown := false, []string(nil)
 	for _, c := range r.Checks {
@@ -198,5 +201,5 @@ func (r *Report) Conclude() {
 	r.Healthy = ran && r.Error == ""
 }
 
-// NobodyAnswered is the error of a report on a cluster in which nothing answered.
+// NothingResponded is the Error of a report on a cluster in which no machine or broker responded.
 const NothingResponded = "no machine and no broker answered, so nothing could be checked"

@@ -23,7 +23,7 @@ func TestWith_ReplacesRerunChecks(t *testing.T) {
 	}
 }
 
-// A second look that gets no answer does not change the verdict of a first one that did.
+// A rerun in which nothing responds must not override the result of a first run that got responses.
 func TestWith_UnreachableRerunKeepsResult(t *testing.T) {
 	first := Report{Checks: []Result{{Name: "probe", Outcome: OK}, {Name: "jobs", Outcome: Failed}}}
 	again := Report{Error: NothingResponded, Checks: []Result{{Name: "probe", Outcome: Skipped}, {Name: "jobs", Outcome: Failed}}}

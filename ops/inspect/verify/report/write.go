@@ -11,11 +11,11 @@ import (
 	"weir/provision/phrase"
 )
 
-// WriteTable writes the report for people: a line for each check, and below a failed one its
-// findings and evidence.
+// WriteTable writes the report as human-readable text: one line per check, followed by the findings and
+// evidence of each failed check.
 func WriteTable(w io.Writer, r Report, style table.Style) error { return write(w, r, style, false) }
 
-// WriteWide writes the table with the evidence of every check.
+// WriteWide is like WriteTable, but includes the evidence of every check.
 func WriteWide(w io.Writer, r Report, style table.Style) error { return write(w, r, style, true) }
 
 func write(w io.Writer, r Report, style table.Style, wide bool) error {
@@ -66,8 +66,8 @@ func writeCheck(out *strings.Builder, c Result, style table.Style, wide bool) {
 	}
 }
 
-// WithoutConsequences leaves out findings that follow from machines or brokers that are away, and
-// names these causes.
+// WithoutConsequences removes the findings that are caused by failed machines or brokers. It returns the
+// remaining findings and a description of the causes.
 func WithoutConsequences(findings []Finding) (rest []Finding, causedBy string) {
 	machines := map[string][]string{}
 	for _, f := range findings {
@@ -85,7 +85,7 @@ func WithoutConsequences(findings []Finding) (rest []Finding, causedBy string) {
 	return rest, strings.Join(causes, "; ")
 }
 
-// together joins equal findings of several machines, or topics, into one that names them all.
+// mergeFindings merges findings that differ only by machine or topic into one finding that lists them all.
 func mergeFindings(findings []Finding) []Finding {
 	var all []Finding
 	for _, same := range table.Group(findings, func(f Finding) string { return f.Machine + "\n" + f.withoutTopic() }) {
@@ -110,7 +110,7 @@ func mergeFindings(findings []Finding) []Finding {
 
 func (f Finding) withoutTopic() string { return without(f.Topic, f.Found+"\n"+f.Expected+"\n"+f.Next) }
 
-// without returns what a text says of any topic.
+// without masks the topic name in text, so that texts about different topics can be compared.
 func without(topic, text string) string {
 	if topic == "" {
 		return text
@@ -118,10 +118,10 @@ func without(topic, text string) string {
 	return strings.ReplaceAll(text, topic, "\x00")
 }
 
-// alsoNamed limits the topics that are named after the first one.
+// maxExtraTopics limits how many topics are listed after the first one.
 const maxExtraTopics = 3
 
-// alsoOf names the topics but the first.
+// extraTopics returns a suffix that lists all topics except the first.
 func extraTopics(topics []string) string {
 	topics = slices.Compact(topics)
 	if len(topics) < 2 {
@@ -130,7 +130,7 @@ func extraTopics(topics []string) string {
 	return " (the same holds for " + phrase.Few(topics[1:], maxExtraTopics) + ")"
 }
 
-// warnings returns each warning once, with the topics that it is about.
+// warnings returns each distinct warning once, with the topics it applies to.
 func (c Result) warnings() (all []string) {
 	type warning struct{ text, topic string }
 	var each []warning
@@ -175,7 +175,7 @@ func sign(o Outcome, style table.Style) string {
 	return style.Faint(plain)
 }
 
-// verdict returns the last line: the state of the cluster.
+// summaryLine returns the last line of the report, which states the cluster's overall health.
 func summaryLine(r Report, style table.Style) string {
 	counts := map[Outcome]int{}
 	for _, c := range r.Checks {

@@ -34,7 +34,7 @@ func TestExitCode(t *testing.T) {
 	}
 }
 
-// sample returns a report with something of everything.
+// sample returns a report with a failed, a passed and a skipped check.
 func sample() Report {
 	return Report{
 		Cluster: "article", Started: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Seconds: 7.31,

@@ -1,5 +1,5 @@
-// Package recordstest serves a partition to tests, over Kafka's protocol and by Kafka's
-// rules for transactions. Its broker can be paused, as a process that is stopped.
+// Package recordstest provides a fake broker that serves one partition over the Kafka protocol, with Kafka's
+// transaction semantics. The broker can be paused to simulate a stopped process.
 package recordstest
 
 import (
@@ -12,25 +12,25 @@ import (
 	"weir/jobs/popularity/fetch/fetchtest"
 )
 
-// Topic names the topic whose partition 0 is served.
+// Topic is the name of the topic whose partition 0 is served.
 const Topic = "t"
 
 // Log holds the content of a partition.
 type Log struct {
 	Batches []fetchtest.Batch
-	// End is the high watermark. Stable is the last stable offset, where a transaction
-	// is open; 0 is End.
+	// End is the high watermark. Stable is the last stable offset if a transaction is open, and defaults to
+	// End.
 	End, Stable int64
-	// Aborted are transactions that were given up, the first offset by producer.
+	// Aborted maps producer IDs to the first offset of their aborted transactions.
 	Aborted map[int64]int64
-	// Pause is the time for which the broker answers nobody once it is asked for offset
-	// PauseAt; 0 is no pause.
+	// Pause is how long the broker stops responding to all clients once offset PauseAt is fetched. Zero
+	// disables the pause.
 	Pause   time.Duration
 	PauseAt int64
 }
 
-// Values returns batches with so many records each, from offset 0 on. The value of each record
-// is its offset.
+// Values returns the given number of batches, each with the given number of records, starting at offset 0. Each
+// record's value is its offset.
 func Values(batches, records int) (all []fetchtest.Batch) {
 	for b := range batches {
 		values := make([]string, records)
@@ -42,11 +42,11 @@ func Values(batches, records int) (all []fetchtest.Batch) {
 	return all
 }
 
-// broker is a broker that leads the partition.
+// broker is a fake broker that leads the partition.
 type broker struct {
 	Log
 	port  int
-	pause sync.Mutex // held while the broker is stopped
+	pause sync.Mutex // held while the broker is paused
 }
 
 // Serve serves the log on 127.0.0.1 until the test ends, and returns the port.
@@ -80,7 +80,7 @@ func Serve(t *testing.T, l Log) (port int) {
 	return b.port
 }
 
-// stop makes the pause, which all connections share.
+// maybePause pauses the broker once offset reaches PauseAt. All connections block during the pause.
 func (b *broker) maybePause(offset int64) {
 	b.pause.Lock()
 	defer b.pause.Unlock()

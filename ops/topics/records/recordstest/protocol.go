@@ -7,19 +7,17 @@ import (
 	"time"
 )
 
-// The requests that are answered, each in the version up to which it is offered
-// (Kafka protocol guide).
+// The supported API keys and the version offered for each. See the Kafka protocol guide.
 const (
 	fetchKey, fetchVersion       = 1, 4
 	offsetsKey, offsetsVersion   = 2, 1
 	metadataKey, metadataVersion = 3, 1
 	versionsKey                  = 18
-	// flexible is the first version of the question for versions in compact encoding.
+	// flexible is the first ApiVersions version that uses the compact encoding.
 	flexible = 3
 )
 
-// idle is the time after which a fetch that finds no records is answered, as the request
-// allows.
+// idle is how long the broker waits before it responds to a fetch that finds no records.
 const idle = 20 * time.Millisecond
 
 var be = binary.BigEndian
@@ -36,7 +34,7 @@ func (b *broker) serve(c net.Conn) {
 			return
 		}
 		key, version, correlation := r.int16(), r.int16(), r.int32()
-		r.text() // who asks
+		r.text() // client ID
 		resp := be.AppendUint32(nil, uint32(correlation))
 		switch key {
 		case versionsKey:
@@ -74,7 +72,7 @@ func versions(a []byte, version int16) []byte {
 		}
 	}
 	if version > 0 {
-		a = be.AppendUint32(a, 0) // no throttle
+		a = be.AppendUint32(a, 0) // throttle time
 	}
 	if version >= flexible {
 		a = append(a, 0)
@@ -83,16 +81,16 @@ func versions(a []byte, version int16) []byte {
 }
 
 func (b *broker) metadata(a []byte) []byte {
-	a = text(be.AppendUint32(be.AppendUint32(a, 1), 1), "127.0.0.1") // one broker, 1
+	a = text(be.AppendUint32(be.AppendUint32(a, 1), 1), "127.0.0.1") // one broker, with ID 1
 	a = be.AppendUint32(a, uint32(b.port))
-	a = be.AppendUint16(a, 0xffff)                   // no rack
-	a = be.AppendUint32(a, 1)                        // the controller
+	a = be.AppendUint16(a, 0xffff)                   // null rack
+	a = be.AppendUint32(a, 1)                        // controller ID
 	a = be.AppendUint16(be.AppendUint32(a, 1), 0)    // one topic, no error
 	a = append(text(a, Topic), 0)                    // not internal
 	a = be.AppendUint16(be.AppendUint32(a, 1), 0)    // one partition, no error
-	a = be.AppendUint32(be.AppendUint32(a, 0), 1)    // 0, led by 1
-	a = be.AppendUint32(be.AppendUint32(a, 1), 1)    // its replicas
-	return be.AppendUint32(be.AppendUint32(a, 1), 1) // those in sync
+	a = be.AppendUint32(be.AppendUint32(a, 0), 1)    // partition 0, leader 1
+	a = be.AppendUint32(be.AppendUint32(a, 1), 1)    // replicas: [1]
+	return be.AppendUint32(be.AppendUint32(a, 1), 1) // ISR: [1]
 }
 
 func (b *broker) offsets(a []byte, r request) []byte {
@@ -107,11 +105,12 @@ func (b *broker) offsets(a []byte, r request) []byte {
 		offset = b.End
 	}
 	a = partition(a)
-	a = be.AppendUint64(be.AppendUint16(a, 0), 0) // no error, no time
+	a = be.AppendUint64(be.AppendUint16(a, 0), 0) // no error, no timestamp
 	return be.AppendUint64(a, uint64(offset))
 }
 
-// fetch answers with one batch below the last stable offset, or after a while without.
+// fetch responds with one batch, limited to the last stable offset for read_committed. If there is no such
+// batch, it waits briefly and responds without records.
 func (b *broker) fetch(a []byte, r request) []byte {
 	r.int32()
 	r.int32()
@@ -139,7 +138,7 @@ func (b *broker) fetch(a []byte, r request) []byte {
 	if records == nil {
 		time.Sleep(idle)
 	}
-	a = partition(be.AppendUint32(a, 0)) // no throttle
+	a = partition(be.AppendUint32(a, 0)) // throttle time
 	a = be.AppendUint64(be.AppendUint16(a, 0), uint64(b.End))
 	a = be.AppendUint64(a, uint64(b.Stable))
 	a = be.AppendUint32(a, uint32(len(b.Aborted)))
@@ -149,7 +148,7 @@ func (b *broker) fetch(a []byte, r request) []byte {
 	return append(be.AppendUint32(a, uint32(len(records))), records...)
 }
 
-// partition begins an answer about one partition of one topic.
+// partition appends the header of a response for one partition of one topic.
 func partition(a []byte) []byte {
 	a = text(be.AppendUint32(a, 1), Topic)
 	return be.AppendUint32(be.AppendUint32(a, 1), 0)

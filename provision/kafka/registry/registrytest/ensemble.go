@@ -1,4 +1,4 @@
-// Package registrytest has a ZooKeeper in memory.
+// Package registrytest provides an in-memory ZooKeeper server for tests.
 package registrytest
 
 import (
@@ -11,13 +11,13 @@ import (
 	"sync"
 )
 
-// Ensemble is a ZooKeeper of one member that knows the requests of this module. It is reached over
-// net.Pipe, so that a test's clock is that of its bubble. The zero value has no znodes.
+// Ensemble is a single-server fake ZooKeeper that supports the requests this module sends. It communicates over
+// net.Pipe, so that it works with the fake clock of testing/synctest. The zero value has no znodes.
 type Ensemble struct {
 	mu    sync.Mutex
 	nodes map[string]node
 	zxid  int64
-	// Created, when set, is called with the path of each znode that a client made.
+	// Created, if set, is called with the path of each znode that a client creates.
 	Created func(path string)
 }
 
@@ -26,7 +26,7 @@ type node struct {
 	data  string
 }
 
-// ZooKeeper's codes of requests and errors (ZooDefs.OpCode, KeeperException.Code).
+// ZooKeeper request and error codes (ZooDefs.OpCode, KeeperException.Code).
 const (
 	opCreate, opDelete, opExists, opGet, opSet, opPing, opChildren, opClose = 1, 2, 3, 4, 5, 11, 12, -11
 	noNode, nodeExists                                                      = -101, -110
@@ -39,7 +39,7 @@ func (e *Ensemble) DialContext(context.Context, string, string) (net.Conn, error
 	return theirs, nil
 }
 
-// Put makes or changes a znode.
+// Put creates or replaces a znode.
 func (e *Ensemble) Put(path, data string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -64,7 +64,7 @@ func (e *Ensemble) Get(path string) string {
 	return e.nodes[path].data
 }
 
-// Has reports whether there is a znode.
+// Has reports whether a znode exists.
 func (e *Ensemble) Has(path string) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -78,7 +78,7 @@ func (e *Ensemble) serve(conn net.Conn) {
 	if _, err := hello.read(conn); err != nil {
 		return
 	}
-	welcome := message{} // protocol, time-out, session, password
+	welcome := message{} // protocol version, timeout, session ID and password
 	welcome.int(0).int(10_000).long(1).text("0123456789abcdef")
 	for err := welcome.write(conn); err == nil; {
 		var in message
@@ -142,8 +142,7 @@ func (e *Ensemble) children(at string) (names []string) {
 	return names
 }
 
-// message is the body of a message in ZooKeeper's protocol, in big endian; it is sent after
-// its length.
+// message is the big-endian body of a ZooKeeper protocol message. On the wire it is prefixed with its length.
 type message []byte
 
 func (m *message) int(n int32) *message {
@@ -169,7 +168,7 @@ func (m *message) texts(all []string) {
 	}
 }
 
-// stat is org.apache.zookeeper.data.Stat, of which only czxid is filled in.
+// stat appends an org.apache.zookeeper.data.Stat with only czxid set.
 func (m *message) stat(n node) *message {
 	m.long(n.czxid).long(0).long(0).long(0).int(0).int(0).int(0).long(0).int(0).int(0)
 	return m.long(0)
@@ -182,7 +181,7 @@ func (m *message) takeInt() int32 {
 }
 
 func (m *message) takeText() string {
-	n := max(0, m.takeInt()) // -1 is none
+	n := max(0, m.takeInt()) // a length of -1 means null
 	s := string((*m)[:n])
 	*m = (*m)[n:]
 	return s

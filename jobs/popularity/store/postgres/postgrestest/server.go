@@ -1,6 +1,5 @@
-// Package postgrestest runs a PostgreSQL server of its own for tests, in a
-// temporary directory and reached by a socket in it: nothing of the computer's own
-// servers is touched.
+// Package postgrestest runs a private PostgreSQL server for tests. The server lives in a temporary directory
+// and listens on a Unix socket there, so it does not affect other servers on the host.
 package postgrestest
 
 import (
@@ -25,16 +24,16 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// startLimit limits making a database and starting the server, on a busy computer.
+// startTimeout is how long to wait for the server to start on a busy machine.
 const startTimeout = 2 * time.Minute
 
-// Password is the password of the user weir on a server with a port.
+// Password is the password of the user weir for TCP connections.
 const Password = "for tests"
 
-// Server is a PostgreSQL server that is started when it is first needed.
+// Server is a PostgreSQL server that starts on first use.
 type Server struct {
-	// Port is a TCP port of 127.0.0.1 for clients that cannot use the socket, such as
-	// those in Java. They need Password. With 0 there is only the socket.
+	// Port is an optional TCP port on 127.0.0.1 for clients that cannot use the Unix socket, such as Java
+	// clients. They must authenticate with Password. If Port is 0, the server only listens on the socket.
 	Port int
 
 	once    sync.Once
@@ -46,8 +45,8 @@ type Server struct {
 	mu      sync.Mutex
 }
 
-// URL returns the address of a schema of the test's own. Where there is no
-// PostgreSQL the test fails, or is left out with -short.
+// URL creates a new schema for the test and returns its connection URL. If PostgreSQL is not installed, the
+// test fails, or is skipped with -short.
 func (s *Server) URL(t testing.TB) string {
 	t.Helper()
 	initdb := child.Program(t, "initdb")
@@ -78,14 +77,14 @@ func (s *Server) address(schema string) string {
 	return "postgres://weir@/postgres?" + query.Encode()
 }
 
-// port returns the port in the socket's name, which is needed even if no port is open.
+// port returns the port number, which is part of the socket's name even if TCP is disabled.
 func (s *Server) port() int { return cmp.Or(s.Port, 5432) }
 
-// Stop ends the server and removes all that it wrote.
+// Stop shuts down the server and removes its files.
 func (s *Server) Stop() {
 	if s.process != nil {
-		_ = s.process.Process.Signal(syscall.SIGQUIT) // at once: nothing is to be kept
-		_ = s.process.Wait()                          // it was told to
+		_ = s.process.Process.Signal(syscall.SIGQUIT) // immediate shutdown; the data is disposable
+		_ = s.process.Wait()                          // the exit status is irrelevant after SIGQUIT
 	}
 	if s.dir != "" {
 		_ = os.RemoveAll(s.dir)
@@ -125,7 +124,7 @@ func (s *Server) start(initdb string) (err error) {
 	return s.await()
 }
 
-// await waits until the server answers.
+// await waits until the server accepts connections.
 func (s *Server) await() error {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
@@ -142,8 +141,8 @@ func (s *Server) await() error {
 	}
 }
 
-// unprivileged returns the user that the server runs as, and gives the directory to
-// that user: PostgreSQL refuses to run as root.
+// unprivileged returns the credentials to run the server with, and makes that user the owner of dir. PostgreSQL
+// refuses to run as root.
 func unprivileged(dir string) (*syscall.Credential, error) {
 	if os.Getuid() != 0 {
 		return nil, nil
