@@ -1,4 +1,4 @@
-# Three machines of one's own, each a broker and a controller of Kafka 4: no ZooKeeper.
+# Kafka 4 in KRaft combined mode on three machines, one per rack. Add security: {} to require authentication.
 config:
   weir:cluster:
     machines:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the ten most popular pages that a snapshot topic holds, from lines of KEY, tab, VALUE."""
+"""Prints the top ten pages of a snapshot topic, read from stdin as tab-separated keys and values."""
 import json
 import sys
 from collections import Counter
@@ -8,10 +8,10 @@ from decimal import Decimal
 pages = {}  # by input partition and page id
 for line in sys.stdin:
     key, _, value = line.rstrip("\n").partition("\t")
-    if "/" in key:  # other keys are markers, and the top
+    if "/" in key:  # other keys hold markers and the ranking
         pages[key] = json.loads(value)  # None deletes a page
 
-state = max((p["state"] for p in pages.values() if p), default=None)  # a new one begins anew
+state = max((p["state"] for p in pages.values() if p), default=None)  # only the newest state counts
 popularity = Counter()
 for key, p in pages.items():
     if p and p["state"] == state:

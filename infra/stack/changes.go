@@ -101,7 +101,7 @@ func Changes() map[string]Change {
 		"Listener.protocol":       {Refused, "it is another listener"},
 		"Kafka.controllerConfig":  {Rolls, "the controllers alone"},
 		"Kafka.tls":               {Steps, "two rolling restarts: the first opens the listeners, the second has the brokers use them; taking it out takes two as well"},
-		"Kafka.security":          {Steps, "two rolling restarts open the new ports; once no client uses the open ones, the next `up` closes them by a third; taking it out takes three ([how](../clients.md#close-a-running-cluster))"},
+		"Kafka.security":          {Steps, "two rolling restarts open the new ports; once no client uses the open ones, the next `up` closes them by a third; taking it out takes three ([how](../clients.md#secure-a-running-cluster))"},
 		"TLS.authority":           {Steps, "starts a [CA rotation](../clients.md#rotate-the-ca): three rolling restarts, of which you confirm the second and the third"},
 		"TLS.sign":                {Live, ""},
 		"Kafka.chroot":            {Refused, "a cluster at another path is one of its own, to which the topics are copied"},

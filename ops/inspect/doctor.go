@@ -195,7 +195,7 @@ func (a commands) stateOf(ctx context.Context, r *doctor.Report, s *drive.Stack)
 		return c, false
 	case !s.Exists():
 		if _, err := s.Cluster(ctx); errors.Is(err, drive.ErrElsewhere) {
-			r.Check("stack", "state", err, "", "see docs/data.md, Your computer is lost")
+			r.Check("stack", "state", err, "", "see docs/data.md#lost-workstation")
 			return c, false
 		}
 		r.Advise("stack", "state", "it was never brought up; the config is taken", up)
