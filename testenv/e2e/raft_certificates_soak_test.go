@@ -195,7 +195,7 @@ func (c *raftCluster) survivesFailovers(t *testing.T, original certificate.Valid
 func TestSoakRaftCertificates_SigningCommand(t *testing.T) {
 	c := newRaftCluster(t)
 	for i, m := range c.machines {
-		c.nodes = append(c.nodes, raftNode{m, i + 1, kafka.Unit, "/var/lib/weir/kafka"})
+		c.nodes = append(c.nodes, raftNode{m, i, kafka.Unit, "/var/lib/weir/kafka"})
 	}
 	signFor := func(v certificate.Validity) {
 		const layout = "20060102150405Z"
