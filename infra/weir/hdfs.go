@@ -12,43 +12,43 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Hdfs is a Hadoop file system. A change restarts one machine's servers at a time, the NameNode last.
+// Hdfs is an HDFS cluster. A change restarts its servers one machine at a time, with the NameNode last.
 type Hdfs struct {
 	pulumi.CustomResourceState
 
-	// What was declared before a change that did not finish: machines may still be in that state.
+	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// IP addresses that may connect; all may where none is given.
+	// The IP addresses that are allowed to connect. If empty, all addresses are allowed.
 	Clients pulumi.StringArrayOutput `pulumi:"clients"`
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
-	// Where data lives on every machine, a directory on each disk; /var/lib/weir/hdfs where not set.
+	// The data directories on every machine, one per disk. Defaults to /var/lib/weir/hdfs.
 	DataDirs pulumi.StringArrayOutput `pulumi:"dataDirs"`
-	// Each DataNode's heap; 128m where not set.
+	// The heap size of each DataNode. Defaults to 128m.
 	DataNodeHeap pulumi.StringPtrOutput `pulumi:"dataNodeHeap"`
-	// The machines that hold the blocks.
+	// The machines that run DataNodes, which store the blocks.
 	DataNodes HdfsServerArrayOutput `pulumi:"dataNodes"`
-	// Lets a delete take the data along.
+	// Whether deleting the resource also deletes its data.
 	DeleteData pulumi.BoolPtrOutput `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrOutput `pulumi:"digest"`
-	// What a refresh found that is not as it was last applied, by machine.
+	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapOutput `pulumi:"machines"`
-	// The machine that knows which blocks a file has.
+	// The machine that runs the NameNode, which holds the file system metadata.
 	NameNode HdfsServerOutput `pulumi:"nameNode"`
-	// The NameNode's heap; 256m where not set.
+	// The NameNode's heap size. Defaults to 256m.
 	NameNodeHeap pulumi.StringPtrOutput `pulumi:"nameNodeHeap"`
-	// How many copies a block has; 3 where not set, or as many as there are DataNodes.
+	// The replication factor of blocks. Defaults to 3, or to the number of DataNodes if there are fewer.
 	Replication pulumi.IntPtrOutput `pulumi:"replication"`
-	// Why the last change did not come to its end; the next up resumes it.
+	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
-	// URI is the file system's address for its clients.
+	// The file system URI for clients.
 	Uri pulumi.StringOutput `pulumi:"uri"`
-	// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
 }
 
@@ -101,53 +101,53 @@ func (HdfsState) ElementType() reflect.Type {
 }
 
 type hdfsArgs struct {
-	// IP addresses that may connect; all may where none is given.
+	// The IP addresses that are allowed to connect. If empty, all addresses are allowed.
 	Clients []string `pulumi:"clients"`
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
-	// Where data lives on every machine, a directory on each disk; /var/lib/weir/hdfs where not set.
+	// The data directories on every machine, one per disk. Defaults to /var/lib/weir/hdfs.
 	DataDirs []string `pulumi:"dataDirs"`
-	// Each DataNode's heap; 128m where not set.
+	// The heap size of each DataNode. Defaults to 128m.
 	DataNodeHeap *string `pulumi:"dataNodeHeap"`
-	// The machines that hold the blocks.
+	// The machines that run DataNodes, which store the blocks.
 	DataNodes []HdfsServer `pulumi:"dataNodes"`
-	// Lets a delete take the data along.
+	// Whether deleting the resource also deletes its data.
 	DeleteData *bool `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines"`
-	// The machine that knows which blocks a file has.
+	// The machine that runs the NameNode, which holds the file system metadata.
 	NameNode HdfsServer `pulumi:"nameNode"`
-	// The NameNode's heap; 256m where not set.
+	// The NameNode's heap size. Defaults to 256m.
 	NameNodeHeap *string `pulumi:"nameNodeHeap"`
-	// How many copies a block has; 3 where not set, or as many as there are DataNodes.
+	// The replication factor of blocks. Defaults to 3, or to the number of DataNodes if there are fewer.
 	Replication *int `pulumi:"replication"`
 }
 
 // The set of arguments for constructing a Hdfs resource.
 type HdfsArgs struct {
-	// IP addresses that may connect; all may where none is given.
+	// The IP addresses that are allowed to connect. If empty, all addresses are allowed.
 	Clients pulumi.StringArrayInput
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringInput
-	// Where data lives on every machine, a directory on each disk; /var/lib/weir/hdfs where not set.
+	// The data directories on every machine, one per disk. Defaults to /var/lib/weir/hdfs.
 	DataDirs pulumi.StringArrayInput
-	// Each DataNode's heap; 128m where not set.
+	// The heap size of each DataNode. Defaults to 128m.
 	DataNodeHeap pulumi.StringPtrInput
-	// The machines that hold the blocks.
+	// The machines that run DataNodes, which store the blocks.
 	DataNodes HdfsServerArrayInput
-	// Lets a delete take the data along.
+	// Whether deleting the resource also deletes its data.
 	DeleteData pulumi.BoolPtrInput
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrInput
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapInput
-	// The machine that knows which blocks a file has.
+	// The machine that runs the NameNode, which holds the file system metadata.
 	NameNode HdfsServerInput
-	// The NameNode's heap; 256m where not set.
+	// The NameNode's heap size. Defaults to 256m.
 	NameNodeHeap pulumi.StringPtrInput
-	// How many copies a block has; 3 where not set, or as many as there are DataNodes.
+	// The replication factor of blocks. Defaults to 3, or to the number of DataNodes if there are fewer.
 	Replication pulumi.IntPtrInput
 }
 
@@ -188,37 +188,37 @@ func (o HdfsOutput) ToHdfsOutputWithContext(ctx context.Context) HdfsOutput {
 	return o
 }
 
-// What was declared before a change that did not finish: machines may still be in that state.
+// The arguments from before an unfinished change, which some machines may still reflect.
 func (o HdfsOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// IP addresses that may connect; all may where none is given.
+// The IP addresses that are allowed to connect. If empty, all addresses are allowed.
 func (o HdfsOutput) Clients() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.StringArrayOutput { return v.Clients }).(pulumi.StringArrayOutput)
 }
 
-// The cluster that owns the machines.
+// The name of the cluster that owns the machines.
 func (o HdfsOutput) Cluster() pulumi.StringOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.StringOutput { return v.Cluster }).(pulumi.StringOutput)
 }
 
-// Where data lives on every machine, a directory on each disk; /var/lib/weir/hdfs where not set.
+// The data directories on every machine, one per disk. Defaults to /var/lib/weir/hdfs.
 func (o HdfsOutput) DataDirs() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.StringArrayOutput { return v.DataDirs }).(pulumi.StringArrayOutput)
 }
 
-// Each DataNode's heap; 128m where not set.
+// The heap size of each DataNode. Defaults to 128m.
 func (o HdfsOutput) DataNodeHeap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.StringPtrOutput { return v.DataNodeHeap }).(pulumi.StringPtrOutput)
 }
 
-// The machines that hold the blocks.
+// The machines that run DataNodes, which store the blocks.
 func (o HdfsOutput) DataNodes() HdfsServerArrayOutput {
 	return o.ApplyT(func(v *Hdfs) HdfsServerArrayOutput { return v.DataNodes }).(HdfsServerArrayOutput)
 }
 
-// Lets a delete take the data along.
+// Whether deleting the resource also deletes its data.
 func (o HdfsOutput) DeleteData() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.BoolPtrOutput { return v.DeleteData }).(pulumi.BoolPtrOutput)
 }
@@ -228,47 +228,47 @@ func (o HdfsOutput) Digest() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.StringPtrOutput { return v.Digest }).(pulumi.StringPtrOutput)
 }
 
-// What a refresh found that is not as it was last applied, by machine.
+// The differences from the last applied state that a refresh found, keyed by machine name.
 func (o HdfsOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *Hdfs) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 func (o HdfsOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *Hdfs) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
 }
 
-// Computed: what each machine should be. A refresh puts here what each machine is.
+// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 func (o HdfsOutput) Machines() ShownMapOutput {
 	return o.ApplyT(func(v *Hdfs) ShownMapOutput { return v.Machines }).(ShownMapOutput)
 }
 
-// The machine that knows which blocks a file has.
+// The machine that runs the NameNode, which holds the file system metadata.
 func (o HdfsOutput) NameNode() HdfsServerOutput {
 	return o.ApplyT(func(v *Hdfs) HdfsServerOutput { return v.NameNode }).(HdfsServerOutput)
 }
 
-// The NameNode's heap; 256m where not set.
+// The NameNode's heap size. Defaults to 256m.
 func (o HdfsOutput) NameNodeHeap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.StringPtrOutput { return v.NameNodeHeap }).(pulumi.StringPtrOutput)
 }
 
-// How many copies a block has; 3 where not set, or as many as there are DataNodes.
+// The replication factor of blocks. Defaults to 3, or to the number of DataNodes if there are fewer.
 func (o HdfsOutput) Replication() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.IntPtrOutput { return v.Replication }).(pulumi.IntPtrOutput)
 }
 
-// Why the last change did not come to its end; the next up resumes it.
+// The reason that the last change did not finish. The next update resumes it.
 func (o HdfsOutput) Unfinished() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.StringPtrOutput { return v.Unfinished }).(pulumi.StringPtrOutput)
 }
 
-// URI is the file system's address for its clients.
+// The file system URI for clients.
 func (o HdfsOutput) Uri() pulumi.StringOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.StringOutput { return v.Uri }).(pulumi.StringOutput)
 }
 
-// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o HdfsOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Hdfs) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
 }

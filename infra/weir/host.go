@@ -12,33 +12,33 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Host is a machine that can be reached by SSH: its Java runtime and the settings of its operating system.
+// Host manages the Java runtime and operating system settings of a machine that is reachable over SSH.
 type Host struct {
 	pulumi.CustomResourceState
 
-	// amd64 or arm64; the machine is refused where it differs.
+	// The expected CPU architecture, amd64 or arm64. A machine with a different architecture is rejected.
 	Architecture pulumi.StringPtrOutput `pulumi:"architecture"`
-	// What was declared before a change that did not finish: machines may still be in that state.
+	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// The cluster that owns the machine; a machine of another is refused.
+	// The name of the cluster that owns the machine. A machine that belongs to another cluster is rejected.
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionOutput `pulumi:"connection"`
-	// What a refresh found that is not as it was last applied, by machine.
+	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// Install a Java runtime where no java is on the PATH; on where not set.
+	// Whether to install a Java runtime if java is not on the PATH. Defaults to true.
 	Java pulumi.BoolPtrOutput `pulumi:"java"`
-	// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine pulumi.StringOutput `pulumi:"machine"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapOutput `pulumi:"machines"`
-	// Settings of its operating system.
+	// The operating system settings.
 	Os HostOSPtrOutput `pulumi:"os"`
-	// Why the last change did not come to its end; the next up resumes it.
+	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
-	// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
 }
 
@@ -91,37 +91,37 @@ func (HostState) ElementType() reflect.Type {
 }
 
 type hostArgs struct {
-	// amd64 or arm64; the machine is refused where it differs.
+	// The expected CPU architecture, amd64 or arm64. A machine with a different architecture is rejected.
 	Architecture *string `pulumi:"architecture"`
-	// The cluster that owns the machine; a machine of another is refused.
+	// The name of the cluster that owns the machine. A machine that belongs to another cluster is rejected.
 	Cluster string `pulumi:"cluster"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// Install a Java runtime where no java is on the PATH; on where not set.
+	// Whether to install a Java runtime if java is not on the PATH. Defaults to true.
 	Java *bool `pulumi:"java"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines"`
-	// Settings of its operating system.
+	// The operating system settings.
 	Os *HostOS `pulumi:"os"`
 }
 
 // The set of arguments for constructing a Host resource.
 type HostArgs struct {
-	// amd64 or arm64; the machine is refused where it differs.
+	// The expected CPU architecture, amd64 or arm64. A machine with a different architecture is rejected.
 	Architecture pulumi.StringPtrInput
-	// The cluster that owns the machine; a machine of another is refused.
+	// The name of the cluster that owns the machine. A machine that belongs to another cluster is rejected.
 	Cluster pulumi.StringInput
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionInput
-	// Install a Java runtime where no java is on the PATH; on where not set.
+	// Whether to install a Java runtime if java is not on the PATH. Defaults to true.
 	Java pulumi.BoolPtrInput
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine pulumi.StringInput
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapInput
-	// Settings of its operating system.
+	// The operating system settings.
 	Os HostOSPtrInput
 }
 
@@ -162,62 +162,62 @@ func (o HostOutput) ToHostOutputWithContext(ctx context.Context) HostOutput {
 	return o
 }
 
-// amd64 or arm64; the machine is refused where it differs.
+// The expected CPU architecture, amd64 or arm64. A machine with a different architecture is rejected.
 func (o HostOutput) Architecture() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Host) pulumi.StringPtrOutput { return v.Architecture }).(pulumi.StringPtrOutput)
 }
 
-// What was declared before a change that did not finish: machines may still be in that state.
+// The arguments from before an unfinished change, which some machines may still reflect.
 func (o HostOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Host) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// The cluster that owns the machine; a machine of another is refused.
+// The name of the cluster that owns the machine. A machine that belongs to another cluster is rejected.
 func (o HostOutput) Cluster() pulumi.StringOutput {
 	return o.ApplyT(func(v *Host) pulumi.StringOutput { return v.Cluster }).(pulumi.StringOutput)
 }
 
-// How to log in to the machine.
+// The SSH connection settings for the machine.
 func (o HostOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v *Host) ConnectionOutput { return v.Connection }).(ConnectionOutput)
 }
 
-// What a refresh found that is not as it was last applied, by machine.
+// The differences from the last applied state that a refresh found, keyed by machine name.
 func (o HostOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *Host) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// Install a Java runtime where no java is on the PATH; on where not set.
+// Whether to install a Java runtime if java is not on the PATH. Defaults to true.
 func (o HostOutput) Java() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Host) pulumi.BoolPtrOutput { return v.Java }).(pulumi.BoolPtrOutput)
 }
 
-// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 func (o HostOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *Host) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
 }
 
-// What messages call the machine.
+// The name of the machine, used in messages.
 func (o HostOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v *Host) pulumi.StringOutput { return v.Machine }).(pulumi.StringOutput)
 }
 
-// Computed: what each machine should be. A refresh puts here what each machine is.
+// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 func (o HostOutput) Machines() ShownMapOutput {
 	return o.ApplyT(func(v *Host) ShownMapOutput { return v.Machines }).(ShownMapOutput)
 }
 
-// Settings of its operating system.
+// The operating system settings.
 func (o HostOutput) Os() HostOSPtrOutput {
 	return o.ApplyT(func(v *Host) HostOSPtrOutput { return v.Os }).(HostOSPtrOutput)
 }
 
-// Why the last change did not come to its end; the next up resumes it.
+// The reason that the last change did not finish. The next update resumes it.
 func (o HostOutput) Unfinished() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Host) pulumi.StringPtrOutput { return v.Unfinished }).(pulumi.StringPtrOutput)
 }
 
-// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o HostOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Host) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
 }

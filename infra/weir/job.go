@@ -16,41 +16,41 @@ import (
 type Job struct {
 	pulumi.CustomResourceState
 
-	// Units of the same machine that start before it.
+	// The systemd units on the same machine that must start before the job.
 	After pulumi.StringArrayOutput `pulumi:"after"`
-	// Handed to the program exactly as they are.
+	// The command-line arguments, passed to the program verbatim.
 	Args pulumi.StringArrayOutput `pulumi:"args"`
-	// What was declared before a change that did not finish: machines may still be in that state.
+	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// A static binary on this computer, for the machine's architecture.
+	// The local path of a static binary built for the machine's architecture.
 	Binary pulumi.StringOutput `pulumi:"binary"`
-	// The cluster that owns the machine.
+	// The name of the cluster that owns the machine.
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionOutput `pulumi:"connection"`
-	// Lets a delete take the job's state directory on its machine along.
+	// Whether deleting the job also deletes its state directory on the machine.
 	DeleteData pulumi.BoolPtrOutput `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrOutput `pulumi:"digest"`
-	// What a refresh found that is not as it was last applied, by machine.
+	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// How it logs in to a closed cluster; none where everybody may connect.
+	// The job's credentials for a secured cluster. Omit them for an unauthenticated cluster.
 	Login JobLoginPtrOutput `pulumi:"login"`
-	// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
-	// The machine that it runs on; of a job on Spark that of its driver, a node of the resource Spark.
+	// The machine that runs the job. For a Spark job, this is the driver's machine, which must be a node of the Spark resource.
 	Machine pulumi.StringOutput `pulumi:"machine"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapOutput `pulumi:"machines"`
-	// The job's name, unique in the cluster. Another name is another job: the old one is removed first, and its data stays, unless deleteData was set before.
+	// The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job is removed first, and its data is kept unless deleteData was already set.
 	Name pulumi.StringOutput `pulumi:"name"`
-	// TCP ports it listens on.
+	// The TCP ports that the job listens on.
 	Ports pulumi.IntArrayOutput `pulumi:"ports"`
-	// Why the last change did not come to its end; the next up resumes it.
+	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
-	// The systemd service.
+	// The name of the systemd service.
 	Unit pulumi.StringOutput `pulumi:"unit"`
-	// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
 }
 
@@ -113,57 +113,57 @@ func (JobState) ElementType() reflect.Type {
 }
 
 type jobArgs struct {
-	// Units of the same machine that start before it.
+	// The systemd units on the same machine that must start before the job.
 	After []string `pulumi:"after"`
-	// Handed to the program exactly as they are.
+	// The command-line arguments, passed to the program verbatim.
 	Args []string `pulumi:"args"`
-	// A static binary on this computer, for the machine's architecture.
+	// The local path of a static binary built for the machine's architecture.
 	Binary string `pulumi:"binary"`
-	// The cluster that owns the machine.
+	// The name of the cluster that owns the machine.
 	Cluster string `pulumi:"cluster"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// Lets a delete take the job's state directory on its machine along.
+	// Whether deleting the job also deletes its state directory on the machine.
 	DeleteData *bool `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest"`
-	// How it logs in to a closed cluster; none where everybody may connect.
+	// The job's credentials for a secured cluster. Omit them for an unauthenticated cluster.
 	Login *JobLogin `pulumi:"login"`
-	// The machine that it runs on; of a job on Spark that of its driver, a node of the resource Spark.
+	// The machine that runs the job. For a Spark job, this is the driver's machine, which must be a node of the Spark resource.
 	Machine string `pulumi:"machine"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines"`
-	// The job's name, unique in the cluster. Another name is another job: the old one is removed first, and its data stays, unless deleteData was set before.
+	// The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job is removed first, and its data is kept unless deleteData was already set.
 	Name string `pulumi:"name"`
-	// TCP ports it listens on.
+	// The TCP ports that the job listens on.
 	Ports []int `pulumi:"ports"`
 }
 
 // The set of arguments for constructing a Job resource.
 type JobArgs struct {
-	// Units of the same machine that start before it.
+	// The systemd units on the same machine that must start before the job.
 	After pulumi.StringArrayInput
-	// Handed to the program exactly as they are.
+	// The command-line arguments, passed to the program verbatim.
 	Args pulumi.StringArrayInput
-	// A static binary on this computer, for the machine's architecture.
+	// The local path of a static binary built for the machine's architecture.
 	Binary pulumi.StringInput
-	// The cluster that owns the machine.
+	// The name of the cluster that owns the machine.
 	Cluster pulumi.StringInput
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionInput
-	// Lets a delete take the job's state directory on its machine along.
+	// Whether deleting the job also deletes its state directory on the machine.
 	DeleteData pulumi.BoolPtrInput
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrInput
-	// How it logs in to a closed cluster; none where everybody may connect.
+	// The job's credentials for a secured cluster. Omit them for an unauthenticated cluster.
 	Login JobLoginPtrInput
-	// The machine that it runs on; of a job on Spark that of its driver, a node of the resource Spark.
+	// The machine that runs the job. For a Spark job, this is the driver's machine, which must be a node of the Spark resource.
 	Machine pulumi.StringInput
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapInput
-	// The job's name, unique in the cluster. Another name is another job: the old one is removed first, and its data stays, unless deleteData was set before.
+	// The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job is removed first, and its data is kept unless deleteData was already set.
 	Name pulumi.StringInput
-	// TCP ports it listens on.
+	// The TCP ports that the job listens on.
 	Ports pulumi.IntArrayInput
 }
 
@@ -204,37 +204,37 @@ func (o JobOutput) ToJobOutputWithContext(ctx context.Context) JobOutput {
 	return o
 }
 
-// Units of the same machine that start before it.
+// The systemd units on the same machine that must start before the job.
 func (o JobOutput) After() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringArrayOutput { return v.After }).(pulumi.StringArrayOutput)
 }
 
-// Handed to the program exactly as they are.
+// The command-line arguments, passed to the program verbatim.
 func (o JobOutput) Args() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringArrayOutput { return v.Args }).(pulumi.StringArrayOutput)
 }
 
-// What was declared before a change that did not finish: machines may still be in that state.
+// The arguments from before an unfinished change, which some machines may still reflect.
 func (o JobOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Job) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// A static binary on this computer, for the machine's architecture.
+// The local path of a static binary built for the machine's architecture.
 func (o JobOutput) Binary() pulumi.StringOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringOutput { return v.Binary }).(pulumi.StringOutput)
 }
 
-// The cluster that owns the machine.
+// The name of the cluster that owns the machine.
 func (o JobOutput) Cluster() pulumi.StringOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringOutput { return v.Cluster }).(pulumi.StringOutput)
 }
 
-// How to log in to the machine.
+// The SSH connection settings for the machine.
 func (o JobOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v *Job) ConnectionOutput { return v.Connection }).(ConnectionOutput)
 }
 
-// Lets a delete take the job's state directory on its machine along.
+// Whether deleting the job also deletes its state directory on the machine.
 func (o JobOutput) DeleteData() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Job) pulumi.BoolPtrOutput { return v.DeleteData }).(pulumi.BoolPtrOutput)
 }
@@ -244,52 +244,52 @@ func (o JobOutput) Digest() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringPtrOutput { return v.Digest }).(pulumi.StringPtrOutput)
 }
 
-// What a refresh found that is not as it was last applied, by machine.
+// The differences from the last applied state that a refresh found, keyed by machine name.
 func (o JobOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *Job) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// How it logs in to a closed cluster; none where everybody may connect.
+// The job's credentials for a secured cluster. Omit them for an unauthenticated cluster.
 func (o JobOutput) Login() JobLoginPtrOutput {
 	return o.ApplyT(func(v *Job) JobLoginPtrOutput { return v.Login }).(JobLoginPtrOutput)
 }
 
-// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 func (o JobOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *Job) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
 }
 
-// The machine that it runs on; of a job on Spark that of its driver, a node of the resource Spark.
+// The machine that runs the job. For a Spark job, this is the driver's machine, which must be a node of the Spark resource.
 func (o JobOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringOutput { return v.Machine }).(pulumi.StringOutput)
 }
 
-// Computed: what each machine should be. A refresh puts here what each machine is.
+// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 func (o JobOutput) Machines() ShownMapOutput {
 	return o.ApplyT(func(v *Job) ShownMapOutput { return v.Machines }).(ShownMapOutput)
 }
 
-// The job's name, unique in the cluster. Another name is another job: the old one is removed first, and its data stays, unless deleteData was set before.
+// The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job is removed first, and its data is kept unless deleteData was already set.
 func (o JobOutput) Name() pulumi.StringOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringOutput { return v.Name }).(pulumi.StringOutput)
 }
 
-// TCP ports it listens on.
+// The TCP ports that the job listens on.
 func (o JobOutput) Ports() pulumi.IntArrayOutput {
 	return o.ApplyT(func(v *Job) pulumi.IntArrayOutput { return v.Ports }).(pulumi.IntArrayOutput)
 }
 
-// Why the last change did not come to its end; the next up resumes it.
+// The reason that the last change did not finish. The next update resumes it.
 func (o JobOutput) Unfinished() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringPtrOutput { return v.Unfinished }).(pulumi.StringPtrOutput)
 }
 
-// The systemd service.
+// The name of the systemd service.
 func (o JobOutput) Unit() pulumi.StringOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringOutput { return v.Unit }).(pulumi.StringOutput)
 }
 
-// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o JobOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Job) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
 }

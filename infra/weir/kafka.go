@@ -12,93 +12,93 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Kafka is the brokers and controllers of a cluster. A change restarts one machine's at a time, that of the active controller last; their order is known only then, so that they are one resource.
+// Kafka manages the brokers and controllers of a cluster. A change restarts them one machine at a time, with the active controller last. They form a single resource because the order is only known at the time of the change.
 type Kafka struct {
 	pulumi.CustomResourceState
 
-	// Lets each server take the place of one that was started by hand on the same data directory.
+	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt pulumi.BoolPtrOutput `pulumi:"adopt"`
-	// Computed: the cluster's authority, which signs the brokers' certificates.
+	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority CertificatePtrOutput `pulumi:"authority"`
-	// What was declared before a change that did not finish: machines may still be in that state.
+	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// 0.0.0.0 or :: to listen on all of a machine's addresses; each broker on its own where not set.
+	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
 	Bind pulumi.StringPtrOutput `pulumi:"bind"`
-	// Bootstrap are the brokers' client addresses.
+	// The brokers' bootstrap addresses.
 	Bootstrap pulumi.StringArrayOutput `pulumi:"bootstrap"`
-	// The brokers, one a machine.
+	// The brokers, one per machine.
 	Brokers KafkaBrokerArrayOutput `pulumi:"brokers"`
-	// Computed: the brokers' certificates, by machine.
+	// Computed: the brokers' certificates, keyed by machine name.
 	Certificates CertificateMapOutput `pulumi:"certificates"`
-	// Computed: the certificates above that of your own authority.
+	// Computed: the issuer chain of your own CA.
 	Chain pulumi.StringPtrOutput `pulumi:"chain"`
-	// The path in ZooKeeper below which the cluster keeps everything; the whole of it where not set.
+	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 	Chroot pulumi.StringPtrOutput `pulumi:"chroot"`
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
-	// Merged into the servers' properties file.
+	// Settings that are merged into the servers' properties file.
 	Config pulumi.StringMapOutput `pulumi:"config"`
-	// Where the files of the configuration are; a directory below /etc/weir where not set.
+	// The directory for configuration files. Defaults to a directory under /etc/weir.
 	ConfigDir pulumi.StringPtrOutput `pulumi:"configDir"`
-	// Settings of dedicated controllers that differ from config.
+	// Settings that override config on dedicated controllers.
 	ControllerConfig pulumi.StringMapOutput `pulumi:"controllerConfig"`
-	// Where dedicated controllers keep the metadata; /var/lib/weir/kafka-controller where not set.
+	// The metadata directory of dedicated controllers. Defaults to /var/lib/weir/kafka-controller.
 	ControllerDataDir pulumi.StringPtrOutput `pulumi:"controllerDataDir"`
-	// The heap of dedicated controllers; 192m where not set.
+	// The heap size of dedicated controllers. Defaults to 192m.
 	ControllerHeap pulumi.StringPtrOutput `pulumi:"controllerHeap"`
-	// The controllers, where they are no brokers; where not set, each broker is one if the mode is kraft.
+	// The dedicated controllers. If unset in kraft mode, every broker is also a controller (combined mode).
 	Controllers KafkaControllerArrayOutput `pulumi:"controllers"`
-	// Where data lives on every machine.
+	// The data directory on every machine.
 	DataDir pulumi.StringPtrOutput `pulumi:"dataDir"`
-	// Lets a delete take the data along.
+	// Whether deleting the resource also deletes its data.
 	DeleteData pulumi.BoolPtrOutput `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrOutput `pulumi:"digest"`
-	// What a refresh found that is not as it was last applied, by machine.
+	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// The JVM's heap, such as 512m; sized from the machine's memory where not set.
+	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap pulumi.StringPtrOutput `pulumi:"heap"`
-	// In place of the start script's choice of collector and compiler.
+	// JVM options that replace the start script's garbage collector and compiler settings.
 	JvmOptions pulumi.StringPtrOutput `pulumi:"jvmOptions"`
-	// Computed: the cluster's feature levels, where a run is to raise them.
+	// Computed: the cluster's current feature levels, set only if this run will raise them.
 	Levels pulumi.IntMapOutput `pulumi:"levels"`
-	// Listeners of your own, in place of port, tls and security: that of the brokers among themselves first, and CONTROLLER for the controllers.
+	// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name the controller listener CONTROLLER.
 	Listeners KafkaListenerArrayOutput `pulumi:"listeners"`
-	// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapOutput `pulumi:"machines"`
-	// Who keeps the cluster's metadata: zookeeper, or kraft, the brokers themselves; zookeeper where not set.
+	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode pulumi.StringPtrOutput `pulumi:"mode"`
-	// Further directories of data, as on other disks, beside dataDir.
+	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs pulumi.StringArrayOutput `pulumi:"moreDataDirs"`
-	// Leaves out of the files what is neither the article's nor in config.
+	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 	Plain pulumi.BoolPtrOutput `pulumi:"plain"`
-	// The listener's port; 9092 where not set.
+	// The port of the plaintext listener. Defaults to 9092.
 	Port pulumi.IntPtrOutput `pulumi:"port"`
-	// RaiseLevels has the feature levels follow the software, which cannot be undone: the up after the one that upgrades it raises them.
+	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
 	RaiseLevels pulumi.BoolPtrOutput `pulumi:"raiseLevels"`
-	// Have each change that restarts brokers write numbered records to a topic of its own meanwhile, and count them at its end; true where not set.
+	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts them at the end. Defaults to true.
 	Receipt pulumi.BoolPtrOutput `pulumi:"receipt"`
-	// The software: a release of Kafka, which holds its ZooKeeper too.
+	// The Kafka release to install, which also includes ZooKeeper.
 	Release ReleasePtrOutput `pulumi:"release"`
-	// Computed: ids that machines had and gave up. Another machine gets one only where it says which machine it replaces.
+	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 	Retired RetiredArrayOutput `pulumi:"retired"`
-	// Settings of the servers whose values are secret, such as ssl.keystore.password.
+	// Server settings with secret values, such as ssl.keystore.password.
 	Secrets pulumi.StringMapOutput `pulumi:"secrets"`
-	// Has every listener ask who connects, and refuse who has no rights; everybody may do everything where not set.
+	// Enables authentication on every listener and enforces ACLs. If unset, any client can perform any operation.
 	Security KafkaSecurityPtrOutput `pulumi:"security"`
-	// Adds a listener with TLS for clients, and one by which the brokers reach each other; none where not set.
+	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls KafkaTLSPtrOutput `pulumi:"tls"`
-	// Trust is the certificate by which clients know brokers with TLS.
+	// The CA certificate that clients use to verify the brokers over TLS.
 	Trust pulumi.StringPtrOutput `pulumi:"trust"`
-	// Why the last change did not come to its end; the next up resumes it.
+	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
-	// Who runs the servers; a user of their own where not set.
+	// The system user that runs the servers. Defaults to a dedicated user.
 	User pulumi.StringPtrOutput `pulumi:"user"`
-	// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
-	// The ensemble's client addresses, host:port; none where the mode is kraft.
+	// The ZooKeeper ensemble's client addresses, as host:port. Omit them in kraft mode.
 	Zookeeper pulumi.StringArrayOutput `pulumi:"zookeeper"`
 }
 
@@ -155,149 +155,149 @@ func (KafkaState) ElementType() reflect.Type {
 }
 
 type kafkaArgs struct {
-	// Lets each server take the place of one that was started by hand on the same data directory.
+	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt *bool `pulumi:"adopt"`
-	// Computed: the cluster's authority, which signs the brokers' certificates.
+	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority *Certificate `pulumi:"authority"`
-	// 0.0.0.0 or :: to listen on all of a machine's addresses; each broker on its own where not set.
+	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
 	Bind *string `pulumi:"bind"`
-	// The brokers, one a machine.
+	// The brokers, one per machine.
 	Brokers []KafkaBroker `pulumi:"brokers"`
-	// Computed: the brokers' certificates, by machine.
+	// Computed: the brokers' certificates, keyed by machine name.
 	Certificates map[string]Certificate `pulumi:"certificates"`
-	// Computed: the certificates above that of your own authority.
+	// Computed: the issuer chain of your own CA.
 	Chain *string `pulumi:"chain"`
-	// The path in ZooKeeper below which the cluster keeps everything; the whole of it where not set.
+	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 	Chroot *string `pulumi:"chroot"`
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
-	// Merged into the servers' properties file.
+	// Settings that are merged into the servers' properties file.
 	Config map[string]string `pulumi:"config"`
-	// Where the files of the configuration are; a directory below /etc/weir where not set.
+	// The directory for configuration files. Defaults to a directory under /etc/weir.
 	ConfigDir *string `pulumi:"configDir"`
-	// Settings of dedicated controllers that differ from config.
+	// Settings that override config on dedicated controllers.
 	ControllerConfig map[string]string `pulumi:"controllerConfig"`
-	// Where dedicated controllers keep the metadata; /var/lib/weir/kafka-controller where not set.
+	// The metadata directory of dedicated controllers. Defaults to /var/lib/weir/kafka-controller.
 	ControllerDataDir *string `pulumi:"controllerDataDir"`
-	// The heap of dedicated controllers; 192m where not set.
+	// The heap size of dedicated controllers. Defaults to 192m.
 	ControllerHeap *string `pulumi:"controllerHeap"`
-	// The controllers, where they are no brokers; where not set, each broker is one if the mode is kraft.
+	// The dedicated controllers. If unset in kraft mode, every broker is also a controller (combined mode).
 	Controllers []KafkaController `pulumi:"controllers"`
-	// Where data lives on every machine.
+	// The data directory on every machine.
 	DataDir *string `pulumi:"dataDir"`
-	// Lets a delete take the data along.
+	// Whether deleting the resource also deletes its data.
 	DeleteData *bool `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest"`
-	// The JVM's heap, such as 512m; sized from the machine's memory where not set.
+	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap *string `pulumi:"heap"`
-	// In place of the start script's choice of collector and compiler.
+	// JVM options that replace the start script's garbage collector and compiler settings.
 	JvmOptions *string `pulumi:"jvmOptions"`
-	// Computed: the cluster's feature levels, where a run is to raise them.
+	// Computed: the cluster's current feature levels, set only if this run will raise them.
 	Levels map[string]int `pulumi:"levels"`
-	// Listeners of your own, in place of port, tls and security: that of the brokers among themselves first, and CONTROLLER for the controllers.
+	// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name the controller listener CONTROLLER.
 	Listeners []KafkaListener `pulumi:"listeners"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines"`
-	// Who keeps the cluster's metadata: zookeeper, or kraft, the brokers themselves; zookeeper where not set.
+	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode *string `pulumi:"mode"`
-	// Further directories of data, as on other disks, beside dataDir.
+	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs []string `pulumi:"moreDataDirs"`
-	// Leaves out of the files what is neither the article's nor in config.
+	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 	Plain *bool `pulumi:"plain"`
-	// The listener's port; 9092 where not set.
+	// The port of the plaintext listener. Defaults to 9092.
 	Port *int `pulumi:"port"`
-	// RaiseLevels has the feature levels follow the software, which cannot be undone: the up after the one that upgrades it raises them.
+	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
 	RaiseLevels *bool `pulumi:"raiseLevels"`
-	// Have each change that restarts brokers write numbered records to a topic of its own meanwhile, and count them at its end; true where not set.
+	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts them at the end. Defaults to true.
 	Receipt *bool `pulumi:"receipt"`
-	// The software: a release of Kafka, which holds its ZooKeeper too.
+	// The Kafka release to install, which also includes ZooKeeper.
 	Release *Release `pulumi:"release"`
-	// Computed: ids that machines had and gave up. Another machine gets one only where it says which machine it replaces.
+	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 	Retired []Retired `pulumi:"retired"`
-	// Settings of the servers whose values are secret, such as ssl.keystore.password.
+	// Server settings with secret values, such as ssl.keystore.password.
 	Secrets map[string]string `pulumi:"secrets"`
-	// Has every listener ask who connects, and refuse who has no rights; everybody may do everything where not set.
+	// Enables authentication on every listener and enforces ACLs. If unset, any client can perform any operation.
 	Security *KafkaSecurity `pulumi:"security"`
-	// Adds a listener with TLS for clients, and one by which the brokers reach each other; none where not set.
+	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls *KafkaTLS `pulumi:"tls"`
-	// Who runs the servers; a user of their own where not set.
+	// The system user that runs the servers. Defaults to a dedicated user.
 	User *string `pulumi:"user"`
-	// The ensemble's client addresses, host:port; none where the mode is kraft.
+	// The ZooKeeper ensemble's client addresses, as host:port. Omit them in kraft mode.
 	Zookeeper []string `pulumi:"zookeeper"`
 }
 
 // The set of arguments for constructing a Kafka resource.
 type KafkaArgs struct {
-	// Lets each server take the place of one that was started by hand on the same data directory.
+	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt pulumi.BoolPtrInput
-	// Computed: the cluster's authority, which signs the brokers' certificates.
+	// Computed: the cluster's CA, which signs the brokers' certificates.
 	Authority CertificatePtrInput
-	// 0.0.0.0 or :: to listen on all of a machine's addresses; each broker on its own where not set.
+	// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
 	Bind pulumi.StringPtrInput
-	// The brokers, one a machine.
+	// The brokers, one per machine.
 	Brokers KafkaBrokerArrayInput
-	// Computed: the brokers' certificates, by machine.
+	// Computed: the brokers' certificates, keyed by machine name.
 	Certificates CertificateMapInput
-	// Computed: the certificates above that of your own authority.
+	// Computed: the issuer chain of your own CA.
 	Chain pulumi.StringPtrInput
-	// The path in ZooKeeper below which the cluster keeps everything; the whole of it where not set.
+	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 	Chroot pulumi.StringPtrInput
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringInput
-	// Merged into the servers' properties file.
+	// Settings that are merged into the servers' properties file.
 	Config pulumi.StringMapInput
-	// Where the files of the configuration are; a directory below /etc/weir where not set.
+	// The directory for configuration files. Defaults to a directory under /etc/weir.
 	ConfigDir pulumi.StringPtrInput
-	// Settings of dedicated controllers that differ from config.
+	// Settings that override config on dedicated controllers.
 	ControllerConfig pulumi.StringMapInput
-	// Where dedicated controllers keep the metadata; /var/lib/weir/kafka-controller where not set.
+	// The metadata directory of dedicated controllers. Defaults to /var/lib/weir/kafka-controller.
 	ControllerDataDir pulumi.StringPtrInput
-	// The heap of dedicated controllers; 192m where not set.
+	// The heap size of dedicated controllers. Defaults to 192m.
 	ControllerHeap pulumi.StringPtrInput
-	// The controllers, where they are no brokers; where not set, each broker is one if the mode is kraft.
+	// The dedicated controllers. If unset in kraft mode, every broker is also a controller (combined mode).
 	Controllers KafkaControllerArrayInput
-	// Where data lives on every machine.
+	// The data directory on every machine.
 	DataDir pulumi.StringPtrInput
-	// Lets a delete take the data along.
+	// Whether deleting the resource also deletes its data.
 	DeleteData pulumi.BoolPtrInput
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrInput
-	// The JVM's heap, such as 512m; sized from the machine's memory where not set.
+	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap pulumi.StringPtrInput
-	// In place of the start script's choice of collector and compiler.
+	// JVM options that replace the start script's garbage collector and compiler settings.
 	JvmOptions pulumi.StringPtrInput
-	// Computed: the cluster's feature levels, where a run is to raise them.
+	// Computed: the cluster's current feature levels, set only if this run will raise them.
 	Levels pulumi.IntMapInput
-	// Listeners of your own, in place of port, tls and security: that of the brokers among themselves first, and CONTROLLER for the controllers.
+	// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name the controller listener CONTROLLER.
 	Listeners KafkaListenerArrayInput
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapInput
-	// Who keeps the cluster's metadata: zookeeper, or kraft, the brokers themselves; zookeeper where not set.
+	// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 	Mode pulumi.StringPtrInput
-	// Further directories of data, as on other disks, beside dataDir.
+	// Additional log directories besides dataDir, typically on other disks (JBOD).
 	MoreDataDirs pulumi.StringArrayInput
-	// Leaves out of the files what is neither the article's nor in config.
+	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 	Plain pulumi.BoolPtrInput
-	// The listener's port; 9092 where not set.
+	// The port of the plaintext listener. Defaults to 9092.
 	Port pulumi.IntPtrInput
-	// RaiseLevels has the feature levels follow the software, which cannot be undone: the up after the one that upgrades it raises them.
+	// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
 	RaiseLevels pulumi.BoolPtrInput
-	// Have each change that restarts brokers write numbered records to a topic of its own meanwhile, and count them at its end; true where not set.
+	// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts them at the end. Defaults to true.
 	Receipt pulumi.BoolPtrInput
-	// The software: a release of Kafka, which holds its ZooKeeper too.
+	// The Kafka release to install, which also includes ZooKeeper.
 	Release ReleasePtrInput
-	// Computed: ids that machines had and gave up. Another machine gets one only where it says which machine it replaces.
+	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 	Retired RetiredArrayInput
-	// Settings of the servers whose values are secret, such as ssl.keystore.password.
+	// Server settings with secret values, such as ssl.keystore.password.
 	Secrets pulumi.StringMapInput
-	// Has every listener ask who connects, and refuse who has no rights; everybody may do everything where not set.
+	// Enables authentication on every listener and enforces ACLs. If unset, any client can perform any operation.
 	Security KafkaSecurityPtrInput
-	// Adds a listener with TLS for clients, and one by which the brokers reach each other; none where not set.
+	// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 	Tls KafkaTLSPtrInput
-	// Who runs the servers; a user of their own where not set.
+	// The system user that runs the servers. Defaults to a dedicated user.
 	User pulumi.StringPtrInput
-	// The ensemble's client addresses, host:port; none where the mode is kraft.
+	// The ZooKeeper ensemble's client addresses, as host:port. Omit them in kraft mode.
 	Zookeeper pulumi.StringArrayInput
 }
 
@@ -338,92 +338,92 @@ func (o KafkaOutput) ToKafkaOutputWithContext(ctx context.Context) KafkaOutput {
 	return o
 }
 
-// Lets each server take the place of one that was started by hand on the same data directory.
+// Whether each server may adopt an existing, manually started server that uses the same data directory.
 func (o KafkaOutput) Adopt() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.Adopt }).(pulumi.BoolPtrOutput)
 }
 
-// Computed: the cluster's authority, which signs the brokers' certificates.
+// Computed: the cluster's CA, which signs the brokers' certificates.
 func (o KafkaOutput) Authority() CertificatePtrOutput {
 	return o.ApplyT(func(v *Kafka) CertificatePtrOutput { return v.Authority }).(CertificatePtrOutput)
 }
 
-// What was declared before a change that did not finish: machines may still be in that state.
+// The arguments from before an unfinished change, which some machines may still reflect.
 func (o KafkaOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// 0.0.0.0 or :: to listen on all of a machine's addresses; each broker on its own where not set.
+// The bind address: 0.0.0.0 or :: to listen on all interfaces. By default, each broker binds to its own address.
 func (o KafkaOutput) Bind() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Bind }).(pulumi.StringPtrOutput)
 }
 
-// Bootstrap are the brokers' client addresses.
+// The brokers' bootstrap addresses.
 func (o KafkaOutput) Bootstrap() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringArrayOutput { return v.Bootstrap }).(pulumi.StringArrayOutput)
 }
 
-// The brokers, one a machine.
+// The brokers, one per machine.
 func (o KafkaOutput) Brokers() KafkaBrokerArrayOutput {
 	return o.ApplyT(func(v *Kafka) KafkaBrokerArrayOutput { return v.Brokers }).(KafkaBrokerArrayOutput)
 }
 
-// Computed: the brokers' certificates, by machine.
+// Computed: the brokers' certificates, keyed by machine name.
 func (o KafkaOutput) Certificates() CertificateMapOutput {
 	return o.ApplyT(func(v *Kafka) CertificateMapOutput { return v.Certificates }).(CertificateMapOutput)
 }
 
-// Computed: the certificates above that of your own authority.
+// Computed: the issuer chain of your own CA.
 func (o KafkaOutput) Chain() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Chain }).(pulumi.StringPtrOutput)
 }
 
-// The path in ZooKeeper below which the cluster keeps everything; the whole of it where not set.
+// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 func (o KafkaOutput) Chroot() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Chroot }).(pulumi.StringPtrOutput)
 }
 
-// The cluster that owns the machines.
+// The name of the cluster that owns the machines.
 func (o KafkaOutput) Cluster() pulumi.StringOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringOutput { return v.Cluster }).(pulumi.StringOutput)
 }
 
-// Merged into the servers' properties file.
+// Settings that are merged into the servers' properties file.
 func (o KafkaOutput) Config() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringMapOutput { return v.Config }).(pulumi.StringMapOutput)
 }
 
-// Where the files of the configuration are; a directory below /etc/weir where not set.
+// The directory for configuration files. Defaults to a directory under /etc/weir.
 func (o KafkaOutput) ConfigDir() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.ConfigDir }).(pulumi.StringPtrOutput)
 }
 
-// Settings of dedicated controllers that differ from config.
+// Settings that override config on dedicated controllers.
 func (o KafkaOutput) ControllerConfig() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringMapOutput { return v.ControllerConfig }).(pulumi.StringMapOutput)
 }
 
-// Where dedicated controllers keep the metadata; /var/lib/weir/kafka-controller where not set.
+// The metadata directory of dedicated controllers. Defaults to /var/lib/weir/kafka-controller.
 func (o KafkaOutput) ControllerDataDir() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.ControllerDataDir }).(pulumi.StringPtrOutput)
 }
 
-// The heap of dedicated controllers; 192m where not set.
+// The heap size of dedicated controllers. Defaults to 192m.
 func (o KafkaOutput) ControllerHeap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.ControllerHeap }).(pulumi.StringPtrOutput)
 }
 
-// The controllers, where they are no brokers; where not set, each broker is one if the mode is kraft.
+// The dedicated controllers. If unset in kraft mode, every broker is also a controller (combined mode).
 func (o KafkaOutput) Controllers() KafkaControllerArrayOutput {
 	return o.ApplyT(func(v *Kafka) KafkaControllerArrayOutput { return v.Controllers }).(KafkaControllerArrayOutput)
 }
 
-// Where data lives on every machine.
+// The data directory on every machine.
 func (o KafkaOutput) DataDir() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.DataDir }).(pulumi.StringPtrOutput)
 }
 
-// Lets a delete take the data along.
+// Whether deleting the resource also deletes its data.
 func (o KafkaOutput) DeleteData() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.DeleteData }).(pulumi.BoolPtrOutput)
 }
@@ -433,117 +433,117 @@ func (o KafkaOutput) Digest() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Digest }).(pulumi.StringPtrOutput)
 }
 
-// What a refresh found that is not as it was last applied, by machine.
+// The differences from the last applied state that a refresh found, keyed by machine name.
 func (o KafkaOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *Kafka) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// The JVM's heap, such as 512m; sized from the machine's memory where not set.
+// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 func (o KafkaOutput) Heap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Heap }).(pulumi.StringPtrOutput)
 }
 
-// In place of the start script's choice of collector and compiler.
+// JVM options that replace the start script's garbage collector and compiler settings.
 func (o KafkaOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.JvmOptions }).(pulumi.StringPtrOutput)
 }
 
-// Computed: the cluster's feature levels, where a run is to raise them.
+// Computed: the cluster's current feature levels, set only if this run will raise them.
 func (o KafkaOutput) Levels() pulumi.IntMapOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntMapOutput { return v.Levels }).(pulumi.IntMapOutput)
 }
 
-// Listeners of your own, in place of port, tls and security: that of the brokers among themselves first, and CONTROLLER for the controllers.
+// Custom listeners, used instead of port, tls and security. List the inter-broker listener first, and name the controller listener CONTROLLER.
 func (o KafkaOutput) Listeners() KafkaListenerArrayOutput {
 	return o.ApplyT(func(v *Kafka) KafkaListenerArrayOutput { return v.Listeners }).(KafkaListenerArrayOutput)
 }
 
-// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 func (o KafkaOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *Kafka) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
 }
 
-// Computed: what each machine should be. A refresh puts here what each machine is.
+// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 func (o KafkaOutput) Machines() ShownMapOutput {
 	return o.ApplyT(func(v *Kafka) ShownMapOutput { return v.Machines }).(ShownMapOutput)
 }
 
-// Who keeps the cluster's metadata: zookeeper, or kraft, the brokers themselves; zookeeper where not set.
+// The metadata mode, zookeeper or kraft. Defaults to zookeeper.
 func (o KafkaOutput) Mode() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Mode }).(pulumi.StringPtrOutput)
 }
 
-// Further directories of data, as on other disks, beside dataDir.
+// Additional log directories besides dataDir, typically on other disks (JBOD).
 func (o KafkaOutput) MoreDataDirs() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringArrayOutput { return v.MoreDataDirs }).(pulumi.StringArrayOutput)
 }
 
-// Leaves out of the files what is neither the article's nor in config.
+// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 func (o KafkaOutput) Plain() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.Plain }).(pulumi.BoolPtrOutput)
 }
 
-// The listener's port; 9092 where not set.
+// The port of the plaintext listener. Defaults to 9092.
 func (o KafkaOutput) Port() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.IntPtrOutput { return v.Port }).(pulumi.IntPtrOutput)
 }
 
-// RaiseLevels has the feature levels follow the software, which cannot be undone: the up after the one that upgrades it raises them.
+// RaiseLevels finalizes upgrades automatically by raising the feature levels to match the installed Kafka version. This happens on the next up after the one that upgrades the software, and cannot be undone.
 func (o KafkaOutput) RaiseLevels() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.RaiseLevels }).(pulumi.BoolPtrOutput)
 }
 
-// Have each change that restarts brokers write numbered records to a topic of its own meanwhile, and count them at its end; true where not set.
+// Whether a change that restarts brokers produces numbered canary records to a dedicated topic and counts them at the end. Defaults to true.
 func (o KafkaOutput) Receipt() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.BoolPtrOutput { return v.Receipt }).(pulumi.BoolPtrOutput)
 }
 
-// The software: a release of Kafka, which holds its ZooKeeper too.
+// The Kafka release to install, which also includes ZooKeeper.
 func (o KafkaOutput) Release() ReleasePtrOutput {
 	return o.ApplyT(func(v *Kafka) ReleasePtrOutput { return v.Release }).(ReleasePtrOutput)
 }
 
-// Computed: ids that machines had and gave up. Another machine gets one only where it says which machine it replaces.
+// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 func (o KafkaOutput) Retired() RetiredArrayOutput {
 	return o.ApplyT(func(v *Kafka) RetiredArrayOutput { return v.Retired }).(RetiredArrayOutput)
 }
 
-// Settings of the servers whose values are secret, such as ssl.keystore.password.
+// Server settings with secret values, such as ssl.keystore.password.
 func (o KafkaOutput) Secrets() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringMapOutput { return v.Secrets }).(pulumi.StringMapOutput)
 }
 
-// Has every listener ask who connects, and refuse who has no rights; everybody may do everything where not set.
+// Enables authentication on every listener and enforces ACLs. If unset, any client can perform any operation.
 func (o KafkaOutput) Security() KafkaSecurityPtrOutput {
 	return o.ApplyT(func(v *Kafka) KafkaSecurityPtrOutput { return v.Security }).(KafkaSecurityPtrOutput)
 }
 
-// Adds a listener with TLS for clients, and one by which the brokers reach each other; none where not set.
+// Adds TLS listeners for clients and for inter-broker traffic. If unset, TLS is disabled.
 func (o KafkaOutput) Tls() KafkaTLSPtrOutput {
 	return o.ApplyT(func(v *Kafka) KafkaTLSPtrOutput { return v.Tls }).(KafkaTLSPtrOutput)
 }
 
-// Trust is the certificate by which clients know brokers with TLS.
+// The CA certificate that clients use to verify the brokers over TLS.
 func (o KafkaOutput) Trust() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Trust }).(pulumi.StringPtrOutput)
 }
 
-// Why the last change did not come to its end; the next up resumes it.
+// The reason that the last change did not finish. The next update resumes it.
 func (o KafkaOutput) Unfinished() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.Unfinished }).(pulumi.StringPtrOutput)
 }
 
-// Who runs the servers; a user of their own where not set.
+// The system user that runs the servers. Defaults to a dedicated user.
 func (o KafkaOutput) User() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringPtrOutput { return v.User }).(pulumi.StringPtrOutput)
 }
 
-// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o KafkaOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
 }
 
-// The ensemble's client addresses, host:port; none where the mode is kraft.
+// The ZooKeeper ensemble's client addresses, as host:port. Omit them in kraft mode.
 func (o KafkaOutput) Zookeeper() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Kafka) pulumi.StringArrayOutput { return v.Zookeeper }).(pulumi.StringArrayOutput)
 }

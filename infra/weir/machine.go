@@ -12,27 +12,27 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Machine is a container that serves as a machine: systemd, sshd and an address of its own.
+// Machine is a container that acts as a machine, with systemd, sshd and a dedicated IP address.
 type Machine struct {
 	pulumi.CustomResourceState
 
-	// The machine's address in that network.
+	// The machine's IP address in that subnet.
 	Address pulumi.StringOutput `pulumi:"address"`
-	// The directory of the stack's SSH keys, made when missing.
+	// The directory that holds the stack's SSH keys. It is created if it does not exist.
 	KeysDir pulumi.StringOutput `pulumi:"keysDir"`
-	// The file with the machine's host key.
+	// The path of the known_hosts file that contains the machine's host key.
 	KnownHosts pulumi.StringPtrOutput `pulumi:"knownHosts"`
-	// The machine's name, unique in its stack.
+	// The name of the machine, which must be unique within the stack.
 	Machine pulumi.StringOutput `pulumi:"machine"`
-	// A limit in MiB; none where it is not set.
+	// The memory limit in MiB. If unset, memory is unlimited.
 	Memory pulumi.IntPtrOutput `pulumi:"memory"`
-	// Computed: running. A refresh puts here what it finds.
+	// Computed: the desired power state, which is always running. A refresh replaces it with the observed state.
 	Power pulumi.StringPtrOutput `pulumi:"power"`
-	// The file with the key that logs in as root, for the connections of other resources.
+	// The path of the private key for logging in as root, for use in the connections of other resources.
 	PrivateKeyFile pulumi.StringPtrOutput `pulumi:"privateKeyFile"`
-	// Machines of one stack share a network and are swept together.
+	// The name of the stack. Machines in the same stack share a network and are cleaned up together.
 	Stack pulumi.StringOutput `pulumi:"stack"`
-	// The stack's network, an IPv4 prefix.
+	// The IPv4 subnet of the stack's network, in CIDR notation.
 	Subnet pulumi.StringOutput `pulumi:"subnet"`
 }
 
@@ -91,37 +91,37 @@ func (MachineState) ElementType() reflect.Type {
 }
 
 type machineArgs struct {
-	// The machine's address in that network.
+	// The machine's IP address in that subnet.
 	Address string `pulumi:"address"`
-	// The directory of the stack's SSH keys, made when missing.
+	// The directory that holds the stack's SSH keys. It is created if it does not exist.
 	KeysDir string `pulumi:"keysDir"`
-	// The machine's name, unique in its stack.
+	// The name of the machine, which must be unique within the stack.
 	Machine string `pulumi:"machine"`
-	// A limit in MiB; none where it is not set.
+	// The memory limit in MiB. If unset, memory is unlimited.
 	Memory *int `pulumi:"memory"`
-	// Computed: running. A refresh puts here what it finds.
+	// Computed: the desired power state, which is always running. A refresh replaces it with the observed state.
 	Power *string `pulumi:"power"`
-	// Machines of one stack share a network and are swept together.
+	// The name of the stack. Machines in the same stack share a network and are cleaned up together.
 	Stack string `pulumi:"stack"`
-	// The stack's network, an IPv4 prefix.
+	// The IPv4 subnet of the stack's network, in CIDR notation.
 	Subnet string `pulumi:"subnet"`
 }
 
 // The set of arguments for constructing a Machine resource.
 type MachineArgs struct {
-	// The machine's address in that network.
+	// The machine's IP address in that subnet.
 	Address pulumi.StringInput
-	// The directory of the stack's SSH keys, made when missing.
+	// The directory that holds the stack's SSH keys. It is created if it does not exist.
 	KeysDir pulumi.StringInput
-	// The machine's name, unique in its stack.
+	// The name of the machine, which must be unique within the stack.
 	Machine pulumi.StringInput
-	// A limit in MiB; none where it is not set.
+	// The memory limit in MiB. If unset, memory is unlimited.
 	Memory pulumi.IntPtrInput
-	// Computed: running. A refresh puts here what it finds.
+	// Computed: the desired power state, which is always running. A refresh replaces it with the observed state.
 	Power pulumi.StringPtrInput
-	// Machines of one stack share a network and are swept together.
+	// The name of the stack. Machines in the same stack share a network and are cleaned up together.
 	Stack pulumi.StringInput
-	// The stack's network, an IPv4 prefix.
+	// The IPv4 subnet of the stack's network, in CIDR notation.
 	Subnet pulumi.StringInput
 }
 
@@ -162,47 +162,47 @@ func (o MachineOutput) ToMachineOutputWithContext(ctx context.Context) MachineOu
 	return o
 }
 
-// The machine's address in that network.
+// The machine's IP address in that subnet.
 func (o MachineOutput) Address() pulumi.StringOutput {
 	return o.ApplyT(func(v *Machine) pulumi.StringOutput { return v.Address }).(pulumi.StringOutput)
 }
 
-// The directory of the stack's SSH keys, made when missing.
+// The directory that holds the stack's SSH keys. It is created if it does not exist.
 func (o MachineOutput) KeysDir() pulumi.StringOutput {
 	return o.ApplyT(func(v *Machine) pulumi.StringOutput { return v.KeysDir }).(pulumi.StringOutput)
 }
 
-// The file with the machine's host key.
+// The path of the known_hosts file that contains the machine's host key.
 func (o MachineOutput) KnownHosts() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Machine) pulumi.StringPtrOutput { return v.KnownHosts }).(pulumi.StringPtrOutput)
 }
 
-// The machine's name, unique in its stack.
+// The name of the machine, which must be unique within the stack.
 func (o MachineOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v *Machine) pulumi.StringOutput { return v.Machine }).(pulumi.StringOutput)
 }
 
-// A limit in MiB; none where it is not set.
+// The memory limit in MiB. If unset, memory is unlimited.
 func (o MachineOutput) Memory() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Machine) pulumi.IntPtrOutput { return v.Memory }).(pulumi.IntPtrOutput)
 }
 
-// Computed: running. A refresh puts here what it finds.
+// Computed: the desired power state, which is always running. A refresh replaces it with the observed state.
 func (o MachineOutput) Power() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Machine) pulumi.StringPtrOutput { return v.Power }).(pulumi.StringPtrOutput)
 }
 
-// The file with the key that logs in as root, for the connections of other resources.
+// The path of the private key for logging in as root, for use in the connections of other resources.
 func (o MachineOutput) PrivateKeyFile() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Machine) pulumi.StringPtrOutput { return v.PrivateKeyFile }).(pulumi.StringPtrOutput)
 }
 
-// Machines of one stack share a network and are swept together.
+// The name of the stack. Machines in the same stack share a network and are cleaned up together.
 func (o MachineOutput) Stack() pulumi.StringOutput {
 	return o.ApplyT(func(v *Machine) pulumi.StringOutput { return v.Stack }).(pulumi.StringOutput)
 }
 
-// The stack's network, an IPv4 prefix.
+// The IPv4 subnet of the stack's network, in CIDR notation.
 func (o MachineOutput) Subnet() pulumi.StringOutput {
 	return o.ApplyT(func(v *Machine) pulumi.StringOutput { return v.Subnet }).(pulumi.StringOutput)
 }

@@ -12,27 +12,27 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Metrics has brokers and controllers show their metrics to Prometheus. No server is restarted for that: they are there once it has started anew.
+// Metrics exposes broker and controller metrics to Prometheus. It never restarts a server, so the metrics appear after the server's next restart.
 type Metrics struct {
 	pulumi.CustomResourceState
 
-	// What was declared before a change that did not finish: machines may still be in that state.
+	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrOutput `pulumi:"digest"`
-	// What a refresh found that is not as it was last applied, by machine.
+	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapOutput `pulumi:"machines"`
-	// The machines with brokers and controllers.
+	// The machines that run brokers or controllers.
 	Nodes MetricsNodeArrayOutput `pulumi:"nodes"`
-	// Why the last change did not come to its end; the next up resumes it.
+	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
-	// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
 }
 
@@ -82,25 +82,25 @@ func (MetricsState) ElementType() reflect.Type {
 }
 
 type metricsArgs struct {
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines"`
-	// The machines with brokers and controllers.
+	// The machines that run brokers or controllers.
 	Nodes []MetricsNode `pulumi:"nodes"`
 }
 
 // The set of arguments for constructing a Metrics resource.
 type MetricsArgs struct {
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringInput
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrInput
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapInput
-	// The machines with brokers and controllers.
+	// The machines that run brokers or controllers.
 	Nodes MetricsNodeArrayInput
 }
 
@@ -141,12 +141,12 @@ func (o MetricsOutput) ToMetricsOutputWithContext(ctx context.Context) MetricsOu
 	return o
 }
 
-// What was declared before a change that did not finish: machines may still be in that state.
+// The arguments from before an unfinished change, which some machines may still reflect.
 func (o MetricsOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Metrics) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// The cluster that owns the machines.
+// The name of the cluster that owns the machines.
 func (o MetricsOutput) Cluster() pulumi.StringOutput {
 	return o.ApplyT(func(v *Metrics) pulumi.StringOutput { return v.Cluster }).(pulumi.StringOutput)
 }
@@ -156,32 +156,32 @@ func (o MetricsOutput) Digest() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Metrics) pulumi.StringPtrOutput { return v.Digest }).(pulumi.StringPtrOutput)
 }
 
-// What a refresh found that is not as it was last applied, by machine.
+// The differences from the last applied state that a refresh found, keyed by machine name.
 func (o MetricsOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *Metrics) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 func (o MetricsOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *Metrics) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
 }
 
-// Computed: what each machine should be. A refresh puts here what each machine is.
+// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 func (o MetricsOutput) Machines() ShownMapOutput {
 	return o.ApplyT(func(v *Metrics) ShownMapOutput { return v.Machines }).(ShownMapOutput)
 }
 
-// The machines with brokers and controllers.
+// The machines that run brokers or controllers.
 func (o MetricsOutput) Nodes() MetricsNodeArrayOutput {
 	return o.ApplyT(func(v *Metrics) MetricsNodeArrayOutput { return v.Nodes }).(MetricsNodeArrayOutput)
 }
 
-// Why the last change did not come to its end; the next up resumes it.
+// The reason that the last change did not finish. The next update resumes it.
 func (o MetricsOutput) Unfinished() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Metrics) pulumi.StringPtrOutput { return v.Unfinished }).(pulumi.StringPtrOutput)
 }
 
-// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o MetricsOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Metrics) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
 }

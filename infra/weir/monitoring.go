@@ -12,43 +12,43 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Monitoring is Prometheus with alerts on one machine, and the metrics of all machines. A machine that cannot get the packages goes without.
+// Monitoring runs Prometheus with alerting rules on one machine and collects metrics from all machines. A machine that cannot install the packages is skipped.
 type Monitoring struct {
 	pulumi.CustomResourceState
 
-	// Takes the alerts, host:port.
+	// The address of the Alertmanager that receives the alerts, as host:port.
 	Alertmanager pulumi.StringPtrOutput `pulumi:"alertmanager"`
-	// How long the condition of an alert must hold, by its name, or off.
+	// Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the alert.
 	Alerts pulumi.StringMapOutput `pulumi:"alerts"`
-	// What was declared before a change that did not finish: machines may still be in that state.
+	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
-	// Lets a delete take the metrics along.
+	// Whether deleting the resource also deletes the stored metrics.
 	DeleteData pulumi.BoolPtrOutput `pulumi:"deleteData"`
-	// What a refresh found that is not as it was last applied, by machine.
+	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// Prometheus runs elsewhere: the machine has just the files for it.
+	// Whether Prometheus runs externally. If true, only its configuration files are written to the machine.
 	Elsewhere pulumi.BoolPtrOutput `pulumi:"elsewhere"`
-	// The machine with Prometheus.
+	// The machine that runs Prometheus.
 	Home pulumi.StringOutput `pulumi:"home"`
-	// How often Prometheus asks; 30 where not set.
+	// The scrape interval in seconds. Defaults to 30.
 	IntervalSeconds pulumi.Float64PtrOutput `pulumi:"intervalSeconds"`
-	// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapOutput `pulumi:"machines"`
-	// The machines that show their metrics.
+	// The machines that export metrics.
 	Nodes WatchedMachineArrayOutput `pulumi:"nodes"`
-	// Parts of the cluster besides Kafka that have alerts: hdfs, spark.
+	// The components other than Kafka to install alerts for: hdfs, spark.
 	Parts pulumi.StringArrayOutput `pulumi:"parts"`
-	// How long metrics are kept; 15d where not set.
+	// How long metrics are retained. Defaults to 15d.
 	Retention pulumi.StringPtrOutput `pulumi:"retention"`
-	// What Prometheus asks besides the machines.
+	// Additional endpoints that Prometheus scrapes.
 	Targets ScrapeTargetArrayOutput `pulumi:"targets"`
-	// Why the last change did not come to its end; the next up resumes it.
+	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
-	// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
 }
 
@@ -101,57 +101,57 @@ func (MonitoringState) ElementType() reflect.Type {
 }
 
 type monitoringArgs struct {
-	// Takes the alerts, host:port.
+	// The address of the Alertmanager that receives the alerts, as host:port.
 	Alertmanager *string `pulumi:"alertmanager"`
-	// How long the condition of an alert must hold, by its name, or off.
+	// Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the alert.
 	Alerts map[string]string `pulumi:"alerts"`
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
-	// Lets a delete take the metrics along.
+	// Whether deleting the resource also deletes the stored metrics.
 	DeleteData *bool `pulumi:"deleteData"`
-	// Prometheus runs elsewhere: the machine has just the files for it.
+	// Whether Prometheus runs externally. If true, only its configuration files are written to the machine.
 	Elsewhere *bool `pulumi:"elsewhere"`
-	// The machine with Prometheus.
+	// The machine that runs Prometheus.
 	Home string `pulumi:"home"`
-	// How often Prometheus asks; 30 where not set.
+	// The scrape interval in seconds. Defaults to 30.
 	IntervalSeconds *float64 `pulumi:"intervalSeconds"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines"`
-	// The machines that show their metrics.
+	// The machines that export metrics.
 	Nodes []WatchedMachine `pulumi:"nodes"`
-	// Parts of the cluster besides Kafka that have alerts: hdfs, spark.
+	// The components other than Kafka to install alerts for: hdfs, spark.
 	Parts []string `pulumi:"parts"`
-	// How long metrics are kept; 15d where not set.
+	// How long metrics are retained. Defaults to 15d.
 	Retention *string `pulumi:"retention"`
-	// What Prometheus asks besides the machines.
+	// Additional endpoints that Prometheus scrapes.
 	Targets []ScrapeTarget `pulumi:"targets"`
 }
 
 // The set of arguments for constructing a Monitoring resource.
 type MonitoringArgs struct {
-	// Takes the alerts, host:port.
+	// The address of the Alertmanager that receives the alerts, as host:port.
 	Alertmanager pulumi.StringPtrInput
-	// How long the condition of an alert must hold, by its name, or off.
+	// Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the alert.
 	Alerts pulumi.StringMapInput
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringInput
-	// Lets a delete take the metrics along.
+	// Whether deleting the resource also deletes the stored metrics.
 	DeleteData pulumi.BoolPtrInput
-	// Prometheus runs elsewhere: the machine has just the files for it.
+	// Whether Prometheus runs externally. If true, only its configuration files are written to the machine.
 	Elsewhere pulumi.BoolPtrInput
-	// The machine with Prometheus.
+	// The machine that runs Prometheus.
 	Home pulumi.StringInput
-	// How often Prometheus asks; 30 where not set.
+	// The scrape interval in seconds. Defaults to 30.
 	IntervalSeconds pulumi.Float64PtrInput
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapInput
-	// The machines that show their metrics.
+	// The machines that export metrics.
 	Nodes WatchedMachineArrayInput
-	// Parts of the cluster besides Kafka that have alerts: hdfs, spark.
+	// The components other than Kafka to install alerts for: hdfs, spark.
 	Parts pulumi.StringArrayInput
-	// How long metrics are kept; 15d where not set.
+	// How long metrics are retained. Defaults to 15d.
 	Retention pulumi.StringPtrInput
-	// What Prometheus asks besides the machines.
+	// Additional endpoints that Prometheus scrapes.
 	Targets ScrapeTargetArrayInput
 }
 
@@ -192,87 +192,87 @@ func (o MonitoringOutput) ToMonitoringOutputWithContext(ctx context.Context) Mon
 	return o
 }
 
-// Takes the alerts, host:port.
+// The address of the Alertmanager that receives the alerts, as host:port.
 func (o MonitoringOutput) Alertmanager() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringPtrOutput { return v.Alertmanager }).(pulumi.StringPtrOutput)
 }
 
-// How long the condition of an alert must hold, by its name, or off.
+// Overrides by alert name: how long the condition must hold before the alert fires, or off to disable the alert.
 func (o MonitoringOutput) Alerts() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringMapOutput { return v.Alerts }).(pulumi.StringMapOutput)
 }
 
-// What was declared before a change that did not finish: machines may still be in that state.
+// The arguments from before an unfinished change, which some machines may still reflect.
 func (o MonitoringOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// The cluster that owns the machines.
+// The name of the cluster that owns the machines.
 func (o MonitoringOutput) Cluster() pulumi.StringOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringOutput { return v.Cluster }).(pulumi.StringOutput)
 }
 
-// Lets a delete take the metrics along.
+// Whether deleting the resource also deletes the stored metrics.
 func (o MonitoringOutput) DeleteData() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.BoolPtrOutput { return v.DeleteData }).(pulumi.BoolPtrOutput)
 }
 
-// What a refresh found that is not as it was last applied, by machine.
+// The differences from the last applied state that a refresh found, keyed by machine name.
 func (o MonitoringOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *Monitoring) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// Prometheus runs elsewhere: the machine has just the files for it.
+// Whether Prometheus runs externally. If true, only its configuration files are written to the machine.
 func (o MonitoringOutput) Elsewhere() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.BoolPtrOutput { return v.Elsewhere }).(pulumi.BoolPtrOutput)
 }
 
-// The machine with Prometheus.
+// The machine that runs Prometheus.
 func (o MonitoringOutput) Home() pulumi.StringOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringOutput { return v.Home }).(pulumi.StringOutput)
 }
 
-// How often Prometheus asks; 30 where not set.
+// The scrape interval in seconds. Defaults to 30.
 func (o MonitoringOutput) IntervalSeconds() pulumi.Float64PtrOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.Float64PtrOutput { return v.IntervalSeconds }).(pulumi.Float64PtrOutput)
 }
 
-// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 func (o MonitoringOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *Monitoring) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
 }
 
-// Computed: what each machine should be. A refresh puts here what each machine is.
+// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 func (o MonitoringOutput) Machines() ShownMapOutput {
 	return o.ApplyT(func(v *Monitoring) ShownMapOutput { return v.Machines }).(ShownMapOutput)
 }
 
-// The machines that show their metrics.
+// The machines that export metrics.
 func (o MonitoringOutput) Nodes() WatchedMachineArrayOutput {
 	return o.ApplyT(func(v *Monitoring) WatchedMachineArrayOutput { return v.Nodes }).(WatchedMachineArrayOutput)
 }
 
-// Parts of the cluster besides Kafka that have alerts: hdfs, spark.
+// The components other than Kafka to install alerts for: hdfs, spark.
 func (o MonitoringOutput) Parts() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringArrayOutput { return v.Parts }).(pulumi.StringArrayOutput)
 }
 
-// How long metrics are kept; 15d where not set.
+// How long metrics are retained. Defaults to 15d.
 func (o MonitoringOutput) Retention() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringPtrOutput { return v.Retention }).(pulumi.StringPtrOutput)
 }
 
-// What Prometheus asks besides the machines.
+// Additional endpoints that Prometheus scrapes.
 func (o MonitoringOutput) Targets() ScrapeTargetArrayOutput {
 	return o.ApplyT(func(v *Monitoring) ScrapeTargetArrayOutput { return v.Targets }).(ScrapeTargetArrayOutput)
 }
 
-// Why the last change did not come to its end; the next up resumes it.
+// The reason that the last change did not finish. The next update resumes it.
 func (o MonitoringOutput) Unfinished() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringPtrOutput { return v.Unfinished }).(pulumi.StringPtrOutput)
 }
 
-// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o MonitoringOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Monitoring) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
 }

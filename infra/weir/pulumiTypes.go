@@ -14,13 +14,13 @@ import (
 var _ = internal.GetEnvOrDefault
 
 type BrokerRef struct {
-	// The broker's client address, host:port; in a closed cluster, that of the brokers' own listener.
+	// The broker's address, as host:port. In a secured cluster, this is the address of the inter-broker listener.
 	Address string `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// Where brokers ask for a certificate or a password, a properties file on the broker's machine that says how they log in to each other: weir does the same.
+	// The path of a properties file on the broker's machine with the inter-broker credentials, if the brokers require a certificate or a password. weir authenticates with the same credentials.
 	Properties *string `pulumi:"properties"`
 }
 
@@ -36,13 +36,13 @@ type BrokerRefInput interface {
 }
 
 type BrokerRefArgs struct {
-	// The broker's client address, host:port; in a closed cluster, that of the brokers' own listener.
+	// The broker's address, as host:port. In a secured cluster, this is the address of the inter-broker listener.
 	Address pulumi.StringInput `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionInput `pulumi:"connection"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine pulumi.StringInput `pulumi:"machine"`
-	// Where brokers ask for a certificate or a password, a properties file on the broker's machine that says how they log in to each other: weir does the same.
+	// The path of a properties file on the broker's machine with the inter-broker credentials, if the brokers require a certificate or a password. weir authenticates with the same credentials.
 	Properties pulumi.StringPtrInput `pulumi:"properties"`
 }
 
@@ -97,22 +97,22 @@ func (o BrokerRefOutput) ToBrokerRefOutputWithContext(ctx context.Context) Broke
 	return o
 }
 
-// The broker's client address, host:port; in a closed cluster, that of the brokers' own listener.
+// The broker's address, as host:port. In a secured cluster, this is the address of the inter-broker listener.
 func (o BrokerRefOutput) Address() pulumi.StringOutput {
 	return o.ApplyT(func(v BrokerRef) string { return v.Address }).(pulumi.StringOutput)
 }
 
-// How to log in to the machine.
+// The SSH connection settings for the machine.
 func (o BrokerRefOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v BrokerRef) Connection { return v.Connection }).(ConnectionOutput)
 }
 
-// What messages call the machine.
+// The name of the machine, used in messages.
 func (o BrokerRefOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v BrokerRef) string { return v.Machine }).(pulumi.StringOutput)
 }
 
-// Where brokers ask for a certificate or a password, a properties file on the broker's machine that says how they log in to each other: weir does the same.
+// The path of a properties file on the broker's machine with the inter-broker credentials, if the brokers require a certificate or a password. weir authenticates with the same credentials.
 func (o BrokerRefOutput) Properties() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v BrokerRef) *string { return v.Properties }).(pulumi.StringPtrOutput)
 }
@@ -138,9 +138,9 @@ func (o BrokerRefArrayOutput) Index(i pulumi.IntInput) BrokerRefOutput {
 }
 
 type Certificate struct {
-	// The certificate, in PEM.
+	// The PEM-encoded certificate.
 	Certificate string `pulumi:"certificate"`
-	// Its private key, in PEM.
+	// The PEM-encoded private key.
 	PrivateKey string `pulumi:"privateKey"`
 }
 
@@ -156,9 +156,9 @@ type CertificateInput interface {
 }
 
 type CertificateArgs struct {
-	// The certificate, in PEM.
+	// The PEM-encoded certificate.
 	Certificate pulumi.StringInput `pulumi:"certificate"`
-	// Its private key, in PEM.
+	// The PEM-encoded private key.
 	PrivateKey pulumi.StringInput `pulumi:"privateKey"`
 }
 
@@ -264,12 +264,12 @@ func (o CertificateOutput) ToCertificatePtrOutputWithContext(ctx context.Context
 	}).(CertificatePtrOutput)
 }
 
-// The certificate, in PEM.
+// The PEM-encoded certificate.
 func (o CertificateOutput) Certificate() pulumi.StringOutput {
 	return o.ApplyT(func(v Certificate) string { return v.Certificate }).(pulumi.StringOutput)
 }
 
-// Its private key, in PEM.
+// The PEM-encoded private key.
 func (o CertificateOutput) PrivateKey() pulumi.StringOutput {
 	return o.ApplyT(func(v Certificate) string { return v.PrivateKey }).(pulumi.StringOutput)
 }
@@ -298,7 +298,7 @@ func (o CertificatePtrOutput) Elem() CertificateOutput {
 	}).(CertificateOutput)
 }
 
-// The certificate, in PEM.
+// The PEM-encoded certificate.
 func (o CertificatePtrOutput) Certificate() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Certificate) *string {
 		if v == nil {
@@ -308,7 +308,7 @@ func (o CertificatePtrOutput) Certificate() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Its private key, in PEM.
+// The PEM-encoded private key.
 func (o CertificatePtrOutput) PrivateKey() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Certificate) *string {
 		if v == nil {
@@ -339,43 +339,43 @@ func (o CertificateMapOutput) MapIndex(k pulumi.StringInput) CertificateOutput {
 }
 
 type Connection struct {
-	// DNS name or IP address, without a port.
+	// The DNS name or IP address, without a port.
 	Address string `pulumi:"address"`
-	// Offer the keys of the agent at agentSocket or $SSH_AUTH_SOCK, that of privateKeyFile first.
+	// Whether to offer the keys of the SSH agent at agentSocket or $SSH_AUTH_SOCK. The key that matches privateKeyFile is offered first.
 	Agent *bool `pulumi:"agent"`
-	// The agent's socket, where $SSH_AUTH_SOCK is not meant.
+	// The path of the SSH agent's socket. Defaults to $SSH_AUTH_SOCK.
 	AgentSocket *string `pulumi:"agentSocket"`
-	// The machine is a resource Machine, which a preview need not find.
+	// Whether the machine is a container managed by a Machine resource, and so may not exist yet during a preview.
 	Container *bool `pulumi:"container"`
-	// The machine's public keys, one authorized_keys line each.
+	// The machine's public host keys in authorized_keys format, one per line.
 	HostKey *string `pulumi:"hostKey"`
-	// The machine's name in the known_hosts file.
+	// The name under which the machine is listed in the known_hosts file.
 	HostKeyAlias *string `pulumi:"hostKeyAlias"`
-	// Of the agent's keys, offer that of privateKeyFile alone.
+	// Whether to offer only the agent key that matches privateKeyFile.
 	IdentitiesOnly *bool `pulumi:"identitiesOnly"`
-	// Accept any host key. Whoever is between you and the machine can then take it over.
+	// Whether to accept any host key. This allows a man-in-the-middle attacker to take over the machine.
 	InsecureIgnoreHostKey *bool `pulumi:"insecureIgnoreHostKey"`
-	// The machine through which this one is reached; it may have one of its own.
+	// The jump host used to reach this machine. It may itself have a jump host.
 	Jump *Connection `pulumi:"jump"`
-	// A known_hosts file; this or hostKey is required.
+	// The path of a known_hosts file. Either this or hostKey is required.
 	KnownHosts *string `pulumi:"knownHosts"`
-	// Opens an encrypted private key.
+	// The passphrase of an encrypted private key.
 	Passphrase *string `pulumi:"passphrase"`
-	// A file whose first line opens an encrypted private key, where passphrase is not set; $WEIR_SSH_PASSPHRASE is asked last.
+	// The path of a file whose first line is the passphrase of an encrypted private key. It is used if passphrase is unset. $WEIR_SSH_PASSPHRASE is the final fallback.
 	PassphraseFile *string `pulumi:"passphraseFile"`
-	// Tried for the methods password and keyboard-interactive.
+	// The password for password and keyboard-interactive authentication.
 	Password *string `pulumi:"password"`
-	// sshd's port; 22 where it is not set.
+	// The SSH port. Defaults to 22.
 	Port *int `pulumi:"port"`
-	// A private key in PEM form.
+	// A PEM-encoded private key.
 	PrivateKey *string `pulumi:"privateKey"`
-	// A file that holds a private key.
+	// The path of a private key file.
 	PrivateKeyFile *string `pulumi:"privateKeyFile"`
-	// A file with public keys, one a line, that no machine may have.
+	// The path of a file that lists revoked host keys, one per line.
 	RevokedHostKeys *string `pulumi:"revokedHostKeys"`
-	// Given to sudo where it asks for a password.
+	// The password for sudo, if it prompts for one.
 	SudoPassword *string `pulumi:"sudoPassword"`
-	// Who logs in; root where it is not set. Any other user needs sudo.
+	// The SSH user. Defaults to root; any other user needs sudo.
 	User *string `pulumi:"user"`
 }
 
@@ -391,43 +391,43 @@ type ConnectionInput interface {
 }
 
 type ConnectionArgs struct {
-	// DNS name or IP address, without a port.
+	// The DNS name or IP address, without a port.
 	Address pulumi.StringInput `pulumi:"address"`
-	// Offer the keys of the agent at agentSocket or $SSH_AUTH_SOCK, that of privateKeyFile first.
+	// Whether to offer the keys of the SSH agent at agentSocket or $SSH_AUTH_SOCK. The key that matches privateKeyFile is offered first.
 	Agent pulumi.BoolPtrInput `pulumi:"agent"`
-	// The agent's socket, where $SSH_AUTH_SOCK is not meant.
+	// The path of the SSH agent's socket. Defaults to $SSH_AUTH_SOCK.
 	AgentSocket pulumi.StringPtrInput `pulumi:"agentSocket"`
-	// The machine is a resource Machine, which a preview need not find.
+	// Whether the machine is a container managed by a Machine resource, and so may not exist yet during a preview.
 	Container pulumi.BoolPtrInput `pulumi:"container"`
-	// The machine's public keys, one authorized_keys line each.
+	// The machine's public host keys in authorized_keys format, one per line.
 	HostKey pulumi.StringPtrInput `pulumi:"hostKey"`
-	// The machine's name in the known_hosts file.
+	// The name under which the machine is listed in the known_hosts file.
 	HostKeyAlias pulumi.StringPtrInput `pulumi:"hostKeyAlias"`
-	// Of the agent's keys, offer that of privateKeyFile alone.
+	// Whether to offer only the agent key that matches privateKeyFile.
 	IdentitiesOnly pulumi.BoolPtrInput `pulumi:"identitiesOnly"`
-	// Accept any host key. Whoever is between you and the machine can then take it over.
+	// Whether to accept any host key. This allows a man-in-the-middle attacker to take over the machine.
 	InsecureIgnoreHostKey pulumi.BoolPtrInput `pulumi:"insecureIgnoreHostKey"`
-	// The machine through which this one is reached; it may have one of its own.
+	// The jump host used to reach this machine. It may itself have a jump host.
 	Jump ConnectionPtrInput `pulumi:"jump"`
-	// A known_hosts file; this or hostKey is required.
+	// The path of a known_hosts file. Either this or hostKey is required.
 	KnownHosts pulumi.StringPtrInput `pulumi:"knownHosts"`
-	// Opens an encrypted private key.
+	// The passphrase of an encrypted private key.
 	Passphrase pulumi.StringPtrInput `pulumi:"passphrase"`
-	// A file whose first line opens an encrypted private key, where passphrase is not set; $WEIR_SSH_PASSPHRASE is asked last.
+	// The path of a file whose first line is the passphrase of an encrypted private key. It is used if passphrase is unset. $WEIR_SSH_PASSPHRASE is the final fallback.
 	PassphraseFile pulumi.StringPtrInput `pulumi:"passphraseFile"`
-	// Tried for the methods password and keyboard-interactive.
+	// The password for password and keyboard-interactive authentication.
 	Password pulumi.StringPtrInput `pulumi:"password"`
-	// sshd's port; 22 where it is not set.
+	// The SSH port. Defaults to 22.
 	Port pulumi.IntPtrInput `pulumi:"port"`
-	// A private key in PEM form.
+	// A PEM-encoded private key.
 	PrivateKey pulumi.StringPtrInput `pulumi:"privateKey"`
-	// A file that holds a private key.
+	// The path of a private key file.
 	PrivateKeyFile pulumi.StringPtrInput `pulumi:"privateKeyFile"`
-	// A file with public keys, one a line, that no machine may have.
+	// The path of a file that lists revoked host keys, one per line.
 	RevokedHostKeys pulumi.StringPtrInput `pulumi:"revokedHostKeys"`
-	// Given to sudo where it asks for a password.
+	// The password for sudo, if it prompts for one.
 	SudoPassword pulumi.StringPtrInput `pulumi:"sudoPassword"`
-	// Who logs in; root where it is not set. Any other user needs sudo.
+	// The SSH user. Defaults to root; any other user needs sudo.
 	User pulumi.StringPtrInput `pulumi:"user"`
 }
 
@@ -508,97 +508,97 @@ func (o ConnectionOutput) ToConnectionPtrOutputWithContext(ctx context.Context) 
 	}).(ConnectionPtrOutput)
 }
 
-// DNS name or IP address, without a port.
+// The DNS name or IP address, without a port.
 func (o ConnectionOutput) Address() pulumi.StringOutput {
 	return o.ApplyT(func(v Connection) string { return v.Address }).(pulumi.StringOutput)
 }
 
-// Offer the keys of the agent at agentSocket or $SSH_AUTH_SOCK, that of privateKeyFile first.
+// Whether to offer the keys of the SSH agent at agentSocket or $SSH_AUTH_SOCK. The key that matches privateKeyFile is offered first.
 func (o ConnectionOutput) Agent() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v Connection) *bool { return v.Agent }).(pulumi.BoolPtrOutput)
 }
 
-// The agent's socket, where $SSH_AUTH_SOCK is not meant.
+// The path of the SSH agent's socket. Defaults to $SSH_AUTH_SOCK.
 func (o ConnectionOutput) AgentSocket() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.AgentSocket }).(pulumi.StringPtrOutput)
 }
 
-// The machine is a resource Machine, which a preview need not find.
+// Whether the machine is a container managed by a Machine resource, and so may not exist yet during a preview.
 func (o ConnectionOutput) Container() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v Connection) *bool { return v.Container }).(pulumi.BoolPtrOutput)
 }
 
-// The machine's public keys, one authorized_keys line each.
+// The machine's public host keys in authorized_keys format, one per line.
 func (o ConnectionOutput) HostKey() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.HostKey }).(pulumi.StringPtrOutput)
 }
 
-// The machine's name in the known_hosts file.
+// The name under which the machine is listed in the known_hosts file.
 func (o ConnectionOutput) HostKeyAlias() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.HostKeyAlias }).(pulumi.StringPtrOutput)
 }
 
-// Of the agent's keys, offer that of privateKeyFile alone.
+// Whether to offer only the agent key that matches privateKeyFile.
 func (o ConnectionOutput) IdentitiesOnly() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v Connection) *bool { return v.IdentitiesOnly }).(pulumi.BoolPtrOutput)
 }
 
-// Accept any host key. Whoever is between you and the machine can then take it over.
+// Whether to accept any host key. This allows a man-in-the-middle attacker to take over the machine.
 func (o ConnectionOutput) InsecureIgnoreHostKey() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v Connection) *bool { return v.InsecureIgnoreHostKey }).(pulumi.BoolPtrOutput)
 }
 
-// The machine through which this one is reached; it may have one of its own.
+// The jump host used to reach this machine. It may itself have a jump host.
 func (o ConnectionOutput) Jump() ConnectionPtrOutput {
 	return o.ApplyT(func(v Connection) *Connection { return v.Jump }).(ConnectionPtrOutput)
 }
 
-// A known_hosts file; this or hostKey is required.
+// The path of a known_hosts file. Either this or hostKey is required.
 func (o ConnectionOutput) KnownHosts() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.KnownHosts }).(pulumi.StringPtrOutput)
 }
 
-// Opens an encrypted private key.
+// The passphrase of an encrypted private key.
 func (o ConnectionOutput) Passphrase() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.Passphrase }).(pulumi.StringPtrOutput)
 }
 
-// A file whose first line opens an encrypted private key, where passphrase is not set; $WEIR_SSH_PASSPHRASE is asked last.
+// The path of a file whose first line is the passphrase of an encrypted private key. It is used if passphrase is unset. $WEIR_SSH_PASSPHRASE is the final fallback.
 func (o ConnectionOutput) PassphraseFile() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.PassphraseFile }).(pulumi.StringPtrOutput)
 }
 
-// Tried for the methods password and keyboard-interactive.
+// The password for password and keyboard-interactive authentication.
 func (o ConnectionOutput) Password() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.Password }).(pulumi.StringPtrOutput)
 }
 
-// sshd's port; 22 where it is not set.
+// The SSH port. Defaults to 22.
 func (o ConnectionOutput) Port() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v Connection) *int { return v.Port }).(pulumi.IntPtrOutput)
 }
 
-// A private key in PEM form.
+// A PEM-encoded private key.
 func (o ConnectionOutput) PrivateKey() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.PrivateKey }).(pulumi.StringPtrOutput)
 }
 
-// A file that holds a private key.
+// The path of a private key file.
 func (o ConnectionOutput) PrivateKeyFile() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.PrivateKeyFile }).(pulumi.StringPtrOutput)
 }
 
-// A file with public keys, one a line, that no machine may have.
+// The path of a file that lists revoked host keys, one per line.
 func (o ConnectionOutput) RevokedHostKeys() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.RevokedHostKeys }).(pulumi.StringPtrOutput)
 }
 
-// Given to sudo where it asks for a password.
+// The password for sudo, if it prompts for one.
 func (o ConnectionOutput) SudoPassword() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.SudoPassword }).(pulumi.StringPtrOutput)
 }
 
-// Who logs in; root where it is not set. Any other user needs sudo.
+// The SSH user. Defaults to root; any other user needs sudo.
 func (o ConnectionOutput) User() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Connection) *string { return v.User }).(pulumi.StringPtrOutput)
 }
@@ -627,7 +627,7 @@ func (o ConnectionPtrOutput) Elem() ConnectionOutput {
 	}).(ConnectionOutput)
 }
 
-// DNS name or IP address, without a port.
+// The DNS name or IP address, without a port.
 func (o ConnectionPtrOutput) Address() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -637,7 +637,7 @@ func (o ConnectionPtrOutput) Address() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Offer the keys of the agent at agentSocket or $SSH_AUTH_SOCK, that of privateKeyFile first.
+// Whether to offer the keys of the SSH agent at agentSocket or $SSH_AUTH_SOCK. The key that matches privateKeyFile is offered first.
 func (o ConnectionPtrOutput) Agent() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Connection) *bool {
 		if v == nil {
@@ -647,7 +647,7 @@ func (o ConnectionPtrOutput) Agent() pulumi.BoolPtrOutput {
 	}).(pulumi.BoolPtrOutput)
 }
 
-// The agent's socket, where $SSH_AUTH_SOCK is not meant.
+// The path of the SSH agent's socket. Defaults to $SSH_AUTH_SOCK.
 func (o ConnectionPtrOutput) AgentSocket() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -657,7 +657,7 @@ func (o ConnectionPtrOutput) AgentSocket() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// The machine is a resource Machine, which a preview need not find.
+// Whether the machine is a container managed by a Machine resource, and so may not exist yet during a preview.
 func (o ConnectionPtrOutput) Container() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Connection) *bool {
 		if v == nil {
@@ -667,7 +667,7 @@ func (o ConnectionPtrOutput) Container() pulumi.BoolPtrOutput {
 	}).(pulumi.BoolPtrOutput)
 }
 
-// The machine's public keys, one authorized_keys line each.
+// The machine's public host keys in authorized_keys format, one per line.
 func (o ConnectionPtrOutput) HostKey() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -677,7 +677,7 @@ func (o ConnectionPtrOutput) HostKey() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// The machine's name in the known_hosts file.
+// The name under which the machine is listed in the known_hosts file.
 func (o ConnectionPtrOutput) HostKeyAlias() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -687,7 +687,7 @@ func (o ConnectionPtrOutput) HostKeyAlias() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Of the agent's keys, offer that of privateKeyFile alone.
+// Whether to offer only the agent key that matches privateKeyFile.
 func (o ConnectionPtrOutput) IdentitiesOnly() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Connection) *bool {
 		if v == nil {
@@ -697,7 +697,7 @@ func (o ConnectionPtrOutput) IdentitiesOnly() pulumi.BoolPtrOutput {
 	}).(pulumi.BoolPtrOutput)
 }
 
-// Accept any host key. Whoever is between you and the machine can then take it over.
+// Whether to accept any host key. This allows a man-in-the-middle attacker to take over the machine.
 func (o ConnectionPtrOutput) InsecureIgnoreHostKey() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Connection) *bool {
 		if v == nil {
@@ -707,7 +707,7 @@ func (o ConnectionPtrOutput) InsecureIgnoreHostKey() pulumi.BoolPtrOutput {
 	}).(pulumi.BoolPtrOutput)
 }
 
-// The machine through which this one is reached; it may have one of its own.
+// The jump host used to reach this machine. It may itself have a jump host.
 func (o ConnectionPtrOutput) Jump() ConnectionPtrOutput {
 	return o.ApplyT(func(v *Connection) *Connection {
 		if v == nil {
@@ -717,7 +717,7 @@ func (o ConnectionPtrOutput) Jump() ConnectionPtrOutput {
 	}).(ConnectionPtrOutput)
 }
 
-// A known_hosts file; this or hostKey is required.
+// The path of a known_hosts file. Either this or hostKey is required.
 func (o ConnectionPtrOutput) KnownHosts() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -727,7 +727,7 @@ func (o ConnectionPtrOutput) KnownHosts() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Opens an encrypted private key.
+// The passphrase of an encrypted private key.
 func (o ConnectionPtrOutput) Passphrase() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -737,7 +737,7 @@ func (o ConnectionPtrOutput) Passphrase() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// A file whose first line opens an encrypted private key, where passphrase is not set; $WEIR_SSH_PASSPHRASE is asked last.
+// The path of a file whose first line is the passphrase of an encrypted private key. It is used if passphrase is unset. $WEIR_SSH_PASSPHRASE is the final fallback.
 func (o ConnectionPtrOutput) PassphraseFile() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -747,7 +747,7 @@ func (o ConnectionPtrOutput) PassphraseFile() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Tried for the methods password and keyboard-interactive.
+// The password for password and keyboard-interactive authentication.
 func (o ConnectionPtrOutput) Password() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -757,7 +757,7 @@ func (o ConnectionPtrOutput) Password() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// sshd's port; 22 where it is not set.
+// The SSH port. Defaults to 22.
 func (o ConnectionPtrOutput) Port() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Connection) *int {
 		if v == nil {
@@ -767,7 +767,7 @@ func (o ConnectionPtrOutput) Port() pulumi.IntPtrOutput {
 	}).(pulumi.IntPtrOutput)
 }
 
-// A private key in PEM form.
+// A PEM-encoded private key.
 func (o ConnectionPtrOutput) PrivateKey() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -777,7 +777,7 @@ func (o ConnectionPtrOutput) PrivateKey() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// A file that holds a private key.
+// The path of a private key file.
 func (o ConnectionPtrOutput) PrivateKeyFile() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -787,7 +787,7 @@ func (o ConnectionPtrOutput) PrivateKeyFile() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// A file with public keys, one a line, that no machine may have.
+// The path of a file that lists revoked host keys, one per line.
 func (o ConnectionPtrOutput) RevokedHostKeys() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -797,7 +797,7 @@ func (o ConnectionPtrOutput) RevokedHostKeys() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Given to sudo where it asks for a password.
+// The password for sudo, if it prompts for one.
 func (o ConnectionPtrOutput) SudoPassword() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -807,7 +807,7 @@ func (o ConnectionPtrOutput) SudoPassword() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Who logs in; root where it is not set. Any other user needs sudo.
+// The SSH user. Defaults to root; any other user needs sudo.
 func (o ConnectionPtrOutput) User() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Connection) *string {
 		if v == nil {
@@ -818,15 +818,15 @@ func (o ConnectionPtrOutput) User() pulumi.StringPtrOutput {
 }
 
 type Difference struct {
-	// The lines of a text in which the two differ.
+	// A line diff between the expected and the observed text.
 	Diff *string `pulumi:"diff"`
-	// What should be there.
+	// The expected value.
 	Expected string `pulumi:"expected"`
-	// What is there.
+	// The observed value.
 	Found string `pulumi:"found"`
-	// What kind of thing it is: file, directory, service, stranger.
+	// The kind of object, such as file, directory, service or stranger (an unmanaged file).
 	Kind string `pulumi:"kind"`
-	// Which one it is: a path, a unit, a name.
+	// The path, unit or name of the object.
 	Target string `pulumi:"target"`
 }
 
@@ -844,27 +844,27 @@ func (o DifferenceOutput) ToDifferenceOutputWithContext(ctx context.Context) Dif
 	return o
 }
 
-// The lines of a text in which the two differ.
+// A line diff between the expected and the observed text.
 func (o DifferenceOutput) Diff() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Difference) *string { return v.Diff }).(pulumi.StringPtrOutput)
 }
 
-// What should be there.
+// The expected value.
 func (o DifferenceOutput) Expected() pulumi.StringOutput {
 	return o.ApplyT(func(v Difference) string { return v.Expected }).(pulumi.StringOutput)
 }
 
-// What is there.
+// The observed value.
 func (o DifferenceOutput) Found() pulumi.StringOutput {
 	return o.ApplyT(func(v Difference) string { return v.Found }).(pulumi.StringOutput)
 }
 
-// What kind of thing it is: file, directory, service, stranger.
+// The kind of object, such as file, directory, service or stranger (an unmanaged file).
 func (o DifferenceOutput) Kind() pulumi.StringOutput {
 	return o.ApplyT(func(v Difference) string { return v.Kind }).(pulumi.StringOutput)
 }
 
-// Which one it is: a path, a unit, a name.
+// The path, unit or name of the object.
 func (o DifferenceOutput) Target() pulumi.StringOutput {
 	return o.ApplyT(func(v Difference) string { return v.Target }).(pulumi.StringOutput)
 }
@@ -890,11 +890,11 @@ func (o DifferenceArrayOutput) Index(i pulumi.IntInput) DifferenceOutput {
 }
 
 type HdfsServer struct {
-	// How the other machines reach it.
+	// The address that other machines use to reach it.
 	Address string `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
 }
 
@@ -910,11 +910,11 @@ type HdfsServerInput interface {
 }
 
 type HdfsServerArgs struct {
-	// How the other machines reach it.
+	// The address that other machines use to reach it.
 	Address pulumi.StringInput `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionInput `pulumi:"connection"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine pulumi.StringInput `pulumi:"machine"`
 }
 
@@ -969,17 +969,17 @@ func (o HdfsServerOutput) ToHdfsServerOutputWithContext(ctx context.Context) Hdf
 	return o
 }
 
-// How the other machines reach it.
+// The address that other machines use to reach it.
 func (o HdfsServerOutput) Address() pulumi.StringOutput {
 	return o.ApplyT(func(v HdfsServer) string { return v.Address }).(pulumi.StringOutput)
 }
 
-// How to log in to the machine.
+// The SSH connection settings for the machine.
 func (o HdfsServerOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v HdfsServer) Connection { return v.Connection }).(ConnectionOutput)
 }
 
-// What messages call the machine.
+// The name of the machine, used in messages.
 func (o HdfsServerOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v HdfsServer) string { return v.Machine }).(pulumi.StringOutput)
 }
@@ -1005,13 +1005,13 @@ func (o HdfsServerArrayOutput) Index(i pulumi.IntInput) HdfsServerOutput {
 }
 
 type HostOS struct {
-	// vm.max_map_count; 262144 where not set, keep leaves the machine's own.
+	// The value of vm.max_map_count. Defaults to 262144; keep leaves the current value unchanged.
 	MaxMapCount *string `pulumi:"maxMapCount"`
-	// Limit of open files for logins as a service's user; 100000 where not set, keep leaves the machine's own.
+	// The open file limit for login sessions of a service user. Defaults to 100000; keep leaves the current value unchanged.
 	OpenFiles *string `pulumi:"openFiles"`
-	// vm.swappiness; 1 where not set, keep leaves the machine's own.
+	// The value of vm.swappiness. Defaults to 1; keep leaves the current value unchanged.
 	Swappiness *string `pulumi:"swappiness"`
-	// always, madvise or never; madvise where not set, keep leaves the machine's own.
+	// The transparent huge pages mode: always, madvise or never. Defaults to madvise; keep leaves the current value unchanged.
 	TransparentHugePages *string `pulumi:"transparentHugePages"`
 }
 
@@ -1027,13 +1027,13 @@ type HostOSInput interface {
 }
 
 type HostOSArgs struct {
-	// vm.max_map_count; 262144 where not set, keep leaves the machine's own.
+	// The value of vm.max_map_count. Defaults to 262144; keep leaves the current value unchanged.
 	MaxMapCount pulumi.StringPtrInput `pulumi:"maxMapCount"`
-	// Limit of open files for logins as a service's user; 100000 where not set, keep leaves the machine's own.
+	// The open file limit for login sessions of a service user. Defaults to 100000; keep leaves the current value unchanged.
 	OpenFiles pulumi.StringPtrInput `pulumi:"openFiles"`
-	// vm.swappiness; 1 where not set, keep leaves the machine's own.
+	// The value of vm.swappiness. Defaults to 1; keep leaves the current value unchanged.
 	Swappiness pulumi.StringPtrInput `pulumi:"swappiness"`
-	// always, madvise or never; madvise where not set, keep leaves the machine's own.
+	// The transparent huge pages mode: always, madvise or never. Defaults to madvise; keep leaves the current value unchanged.
 	TransparentHugePages pulumi.StringPtrInput `pulumi:"transparentHugePages"`
 }
 
@@ -1114,22 +1114,22 @@ func (o HostOSOutput) ToHostOSPtrOutputWithContext(ctx context.Context) HostOSPt
 	}).(HostOSPtrOutput)
 }
 
-// vm.max_map_count; 262144 where not set, keep leaves the machine's own.
+// The value of vm.max_map_count. Defaults to 262144; keep leaves the current value unchanged.
 func (o HostOSOutput) MaxMapCount() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v HostOS) *string { return v.MaxMapCount }).(pulumi.StringPtrOutput)
 }
 
-// Limit of open files for logins as a service's user; 100000 where not set, keep leaves the machine's own.
+// The open file limit for login sessions of a service user. Defaults to 100000; keep leaves the current value unchanged.
 func (o HostOSOutput) OpenFiles() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v HostOS) *string { return v.OpenFiles }).(pulumi.StringPtrOutput)
 }
 
-// vm.swappiness; 1 where not set, keep leaves the machine's own.
+// The value of vm.swappiness. Defaults to 1; keep leaves the current value unchanged.
 func (o HostOSOutput) Swappiness() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v HostOS) *string { return v.Swappiness }).(pulumi.StringPtrOutput)
 }
 
-// always, madvise or never; madvise where not set, keep leaves the machine's own.
+// The transparent huge pages mode: always, madvise or never. Defaults to madvise; keep leaves the current value unchanged.
 func (o HostOSOutput) TransparentHugePages() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v HostOS) *string { return v.TransparentHugePages }).(pulumi.StringPtrOutput)
 }
@@ -1158,7 +1158,7 @@ func (o HostOSPtrOutput) Elem() HostOSOutput {
 	}).(HostOSOutput)
 }
 
-// vm.max_map_count; 262144 where not set, keep leaves the machine's own.
+// The value of vm.max_map_count. Defaults to 262144; keep leaves the current value unchanged.
 func (o HostOSPtrOutput) MaxMapCount() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *HostOS) *string {
 		if v == nil {
@@ -1168,7 +1168,7 @@ func (o HostOSPtrOutput) MaxMapCount() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Limit of open files for logins as a service's user; 100000 where not set, keep leaves the machine's own.
+// The open file limit for login sessions of a service user. Defaults to 100000; keep leaves the current value unchanged.
 func (o HostOSPtrOutput) OpenFiles() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *HostOS) *string {
 		if v == nil {
@@ -1178,7 +1178,7 @@ func (o HostOSPtrOutput) OpenFiles() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// vm.swappiness; 1 where not set, keep leaves the machine's own.
+// The value of vm.swappiness. Defaults to 1; keep leaves the current value unchanged.
 func (o HostOSPtrOutput) Swappiness() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *HostOS) *string {
 		if v == nil {
@@ -1188,7 +1188,7 @@ func (o HostOSPtrOutput) Swappiness() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// always, madvise or never; madvise where not set, keep leaves the machine's own.
+// The transparent huge pages mode: always, madvise or never. Defaults to madvise; keep leaves the current value unchanged.
 func (o HostOSPtrOutput) TransparentHugePages() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *HostOS) *string {
 		if v == nil {
@@ -1199,15 +1199,15 @@ func (o HostOSPtrOutput) TransparentHugePages() pulumi.StringPtrOutput {
 }
 
 type JobLogin struct {
-	// The cluster's authority: the output of its brokers.
+	// The cluster's CA, taken from the outputs of the Kafka resource.
 	Authority Certificate `pulumi:"authority"`
-	// The brokers, where the listeners are your own: the job logs in as the first of them does. Authority and user are empty then.
+	// The brokers, if the cluster uses custom listeners. The job then authenticates with the first broker's credentials, and authority and user are empty.
 	Brokers []BrokerRef `pulumi:"brokers"`
-	// Computed: the user's certificate.
+	// Computed: the user's client certificate.
 	Certificate *Certificate `pulumi:"certificate"`
-	// Computed: what the brokers log in with.
+	// Computed: the credentials that the brokers authenticate with.
 	Identity *string `pulumi:"identity"`
-	// The user that the job is, who has rights of its own.
+	// The Kafka user that the job authenticates as, and whose ACLs apply to it.
 	User string `pulumi:"user"`
 }
 
@@ -1223,15 +1223,15 @@ type JobLoginInput interface {
 }
 
 type JobLoginArgs struct {
-	// The cluster's authority: the output of its brokers.
+	// The cluster's CA, taken from the outputs of the Kafka resource.
 	Authority CertificateInput `pulumi:"authority"`
-	// The brokers, where the listeners are your own: the job logs in as the first of them does. Authority and user are empty then.
+	// The brokers, if the cluster uses custom listeners. The job then authenticates with the first broker's credentials, and authority and user are empty.
 	Brokers BrokerRefArrayInput `pulumi:"brokers"`
-	// Computed: the user's certificate.
+	// Computed: the user's client certificate.
 	Certificate CertificatePtrInput `pulumi:"certificate"`
-	// Computed: what the brokers log in with.
+	// Computed: the credentials that the brokers authenticate with.
 	Identity pulumi.StringPtrInput `pulumi:"identity"`
-	// The user that the job is, who has rights of its own.
+	// The Kafka user that the job authenticates as, and whose ACLs apply to it.
 	User pulumi.StringInput `pulumi:"user"`
 }
 
@@ -1312,27 +1312,27 @@ func (o JobLoginOutput) ToJobLoginPtrOutputWithContext(ctx context.Context) JobL
 	}).(JobLoginPtrOutput)
 }
 
-// The cluster's authority: the output of its brokers.
+// The cluster's CA, taken from the outputs of the Kafka resource.
 func (o JobLoginOutput) Authority() CertificateOutput {
 	return o.ApplyT(func(v JobLogin) Certificate { return v.Authority }).(CertificateOutput)
 }
 
-// The brokers, where the listeners are your own: the job logs in as the first of them does. Authority and user are empty then.
+// The brokers, if the cluster uses custom listeners. The job then authenticates with the first broker's credentials, and authority and user are empty.
 func (o JobLoginOutput) Brokers() BrokerRefArrayOutput {
 	return o.ApplyT(func(v JobLogin) []BrokerRef { return v.Brokers }).(BrokerRefArrayOutput)
 }
 
-// Computed: the user's certificate.
+// Computed: the user's client certificate.
 func (o JobLoginOutput) Certificate() CertificatePtrOutput {
 	return o.ApplyT(func(v JobLogin) *Certificate { return v.Certificate }).(CertificatePtrOutput)
 }
 
-// Computed: what the brokers log in with.
+// Computed: the credentials that the brokers authenticate with.
 func (o JobLoginOutput) Identity() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v JobLogin) *string { return v.Identity }).(pulumi.StringPtrOutput)
 }
 
-// The user that the job is, who has rights of its own.
+// The Kafka user that the job authenticates as, and whose ACLs apply to it.
 func (o JobLoginOutput) User() pulumi.StringOutput {
 	return o.ApplyT(func(v JobLogin) string { return v.User }).(pulumi.StringOutput)
 }
@@ -1361,7 +1361,7 @@ func (o JobLoginPtrOutput) Elem() JobLoginOutput {
 	}).(JobLoginOutput)
 }
 
-// The cluster's authority: the output of its brokers.
+// The cluster's CA, taken from the outputs of the Kafka resource.
 func (o JobLoginPtrOutput) Authority() CertificatePtrOutput {
 	return o.ApplyT(func(v *JobLogin) *Certificate {
 		if v == nil {
@@ -1371,7 +1371,7 @@ func (o JobLoginPtrOutput) Authority() CertificatePtrOutput {
 	}).(CertificatePtrOutput)
 }
 
-// The brokers, where the listeners are your own: the job logs in as the first of them does. Authority and user are empty then.
+// The brokers, if the cluster uses custom listeners. The job then authenticates with the first broker's credentials, and authority and user are empty.
 func (o JobLoginPtrOutput) Brokers() BrokerRefArrayOutput {
 	return o.ApplyT(func(v *JobLogin) []BrokerRef {
 		if v == nil {
@@ -1381,7 +1381,7 @@ func (o JobLoginPtrOutput) Brokers() BrokerRefArrayOutput {
 	}).(BrokerRefArrayOutput)
 }
 
-// Computed: the user's certificate.
+// Computed: the user's client certificate.
 func (o JobLoginPtrOutput) Certificate() CertificatePtrOutput {
 	return o.ApplyT(func(v *JobLogin) *Certificate {
 		if v == nil {
@@ -1391,7 +1391,7 @@ func (o JobLoginPtrOutput) Certificate() CertificatePtrOutput {
 	}).(CertificatePtrOutput)
 }
 
-// Computed: what the brokers log in with.
+// Computed: the credentials that the brokers authenticate with.
 func (o JobLoginPtrOutput) Identity() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *JobLogin) *string {
 		if v == nil {
@@ -1401,7 +1401,7 @@ func (o JobLoginPtrOutput) Identity() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// The user that the job is, who has rights of its own.
+// The Kafka user that the job authenticates as, and whose ACLs apply to it.
 func (o JobLoginPtrOutput) User() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *JobLogin) *string {
 		if v == nil {
@@ -1412,17 +1412,17 @@ func (o JobLoginPtrOutput) User() pulumi.StringPtrOutput {
 }
 
 type KafkaBroker struct {
-	// How the other servers and the clients reach it.
+	// The address that clients and other servers use to reach it.
 	Address string `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// Its id, which no other server of the component ever has: its myid, broker.id or node.id.
+	// The server's myid, broker.id or node.id. It is never reused by another server of the component.
 	Id int `pulumi:"id"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// What fails as a whole with its machine; copies are spread over racks.
+	// The broker's rack, or failure domain. Replicas are spread across racks.
 	Rack *string `pulumi:"rack"`
-	// The machine whose place, id and all, it takes.
+	// The name of the machine that this one replaces, taking over its ID.
 	Replaces *string `pulumi:"replaces"`
 }
 
@@ -1438,17 +1438,17 @@ type KafkaBrokerInput interface {
 }
 
 type KafkaBrokerArgs struct {
-	// How the other servers and the clients reach it.
+	// The address that clients and other servers use to reach it.
 	Address pulumi.StringInput `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionInput `pulumi:"connection"`
-	// Its id, which no other server of the component ever has: its myid, broker.id or node.id.
+	// The server's myid, broker.id or node.id. It is never reused by another server of the component.
 	Id pulumi.IntInput `pulumi:"id"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine pulumi.StringInput `pulumi:"machine"`
-	// What fails as a whole with its machine; copies are spread over racks.
+	// The broker's rack, or failure domain. Replicas are spread across racks.
 	Rack pulumi.StringPtrInput `pulumi:"rack"`
-	// The machine whose place, id and all, it takes.
+	// The name of the machine that this one replaces, taking over its ID.
 	Replaces pulumi.StringPtrInput `pulumi:"replaces"`
 }
 
@@ -1503,32 +1503,32 @@ func (o KafkaBrokerOutput) ToKafkaBrokerOutputWithContext(ctx context.Context) K
 	return o
 }
 
-// How the other servers and the clients reach it.
+// The address that clients and other servers use to reach it.
 func (o KafkaBrokerOutput) Address() pulumi.StringOutput {
 	return o.ApplyT(func(v KafkaBroker) string { return v.Address }).(pulumi.StringOutput)
 }
 
-// How to log in to the machine.
+// The SSH connection settings for the machine.
 func (o KafkaBrokerOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v KafkaBroker) Connection { return v.Connection }).(ConnectionOutput)
 }
 
-// Its id, which no other server of the component ever has: its myid, broker.id or node.id.
+// The server's myid, broker.id or node.id. It is never reused by another server of the component.
 func (o KafkaBrokerOutput) Id() pulumi.IntOutput {
 	return o.ApplyT(func(v KafkaBroker) int { return v.Id }).(pulumi.IntOutput)
 }
 
-// What messages call the machine.
+// The name of the machine, used in messages.
 func (o KafkaBrokerOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v KafkaBroker) string { return v.Machine }).(pulumi.StringOutput)
 }
 
-// What fails as a whole with its machine; copies are spread over racks.
+// The broker's rack, or failure domain. Replicas are spread across racks.
 func (o KafkaBrokerOutput) Rack() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v KafkaBroker) *string { return v.Rack }).(pulumi.StringPtrOutput)
 }
 
-// The machine whose place, id and all, it takes.
+// The name of the machine that this one replaces, taking over its ID.
 func (o KafkaBrokerOutput) Replaces() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v KafkaBroker) *string { return v.Replaces }).(pulumi.StringPtrOutput)
 }
@@ -1554,15 +1554,15 @@ func (o KafkaBrokerArrayOutput) Index(i pulumi.IntInput) KafkaBrokerOutput {
 }
 
 type KafkaController struct {
-	// How the other servers and the clients reach it.
+	// The address that clients and other servers use to reach it.
 	Address string `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// Its id, which no other server of the component ever has: its myid, broker.id or node.id.
+	// The server's myid, broker.id or node.id. It is never reused by another server of the component.
 	Id int `pulumi:"id"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// The machine whose place, id and all, it takes.
+	// The name of the machine that this one replaces, taking over its ID.
 	Replaces *string `pulumi:"replaces"`
 }
 
@@ -1578,15 +1578,15 @@ type KafkaControllerInput interface {
 }
 
 type KafkaControllerArgs struct {
-	// How the other servers and the clients reach it.
+	// The address that clients and other servers use to reach it.
 	Address pulumi.StringInput `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionInput `pulumi:"connection"`
-	// Its id, which no other server of the component ever has: its myid, broker.id or node.id.
+	// The server's myid, broker.id or node.id. It is never reused by another server of the component.
 	Id pulumi.IntInput `pulumi:"id"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine pulumi.StringInput `pulumi:"machine"`
-	// The machine whose place, id and all, it takes.
+	// The name of the machine that this one replaces, taking over its ID.
 	Replaces pulumi.StringPtrInput `pulumi:"replaces"`
 }
 
@@ -1641,27 +1641,27 @@ func (o KafkaControllerOutput) ToKafkaControllerOutputWithContext(ctx context.Co
 	return o
 }
 
-// How the other servers and the clients reach it.
+// The address that clients and other servers use to reach it.
 func (o KafkaControllerOutput) Address() pulumi.StringOutput {
 	return o.ApplyT(func(v KafkaController) string { return v.Address }).(pulumi.StringOutput)
 }
 
-// How to log in to the machine.
+// The SSH connection settings for the machine.
 func (o KafkaControllerOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v KafkaController) Connection { return v.Connection }).(ConnectionOutput)
 }
 
-// Its id, which no other server of the component ever has: its myid, broker.id or node.id.
+// The server's myid, broker.id or node.id. It is never reused by another server of the component.
 func (o KafkaControllerOutput) Id() pulumi.IntOutput {
 	return o.ApplyT(func(v KafkaController) int { return v.Id }).(pulumi.IntOutput)
 }
 
-// What messages call the machine.
+// The name of the machine, used in messages.
 func (o KafkaControllerOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v KafkaController) string { return v.Machine }).(pulumi.StringOutput)
 }
 
-// The machine whose place, id and all, it takes.
+// The name of the machine that this one replaces, taking over its ID.
 func (o KafkaControllerOutput) Replaces() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v KafkaController) *string { return v.Replaces }).(pulumi.StringPtrOutput)
 }
@@ -1687,11 +1687,11 @@ func (o KafkaControllerArrayOutput) Index(i pulumi.IntInput) KafkaControllerOutp
 }
 
 type KafkaListener struct {
-	// Its name in Kafka's settings, in capital letters.
+	// The listener's name in Kafka's configuration, in uppercase.
 	Name string `pulumi:"name"`
-	// The port on every broker.
+	// The listener's port, which is the same on every broker.
 	Port int `pulumi:"port"`
-	// PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
+	// The security protocol: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
 	Protocol string `pulumi:"protocol"`
 }
 
@@ -1707,11 +1707,11 @@ type KafkaListenerInput interface {
 }
 
 type KafkaListenerArgs struct {
-	// Its name in Kafka's settings, in capital letters.
+	// The listener's name in Kafka's configuration, in uppercase.
 	Name pulumi.StringInput `pulumi:"name"`
-	// The port on every broker.
+	// The listener's port, which is the same on every broker.
 	Port pulumi.IntInput `pulumi:"port"`
-	// PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
+	// The security protocol: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
 	Protocol pulumi.StringInput `pulumi:"protocol"`
 }
 
@@ -1766,17 +1766,17 @@ func (o KafkaListenerOutput) ToKafkaListenerOutputWithContext(ctx context.Contex
 	return o
 }
 
-// Its name in Kafka's settings, in capital letters.
+// The listener's name in Kafka's configuration, in uppercase.
 func (o KafkaListenerOutput) Name() pulumi.StringOutput {
 	return o.ApplyT(func(v KafkaListener) string { return v.Name }).(pulumi.StringOutput)
 }
 
-// The port on every broker.
+// The listener's port, which is the same on every broker.
 func (o KafkaListenerOutput) Port() pulumi.IntOutput {
 	return o.ApplyT(func(v KafkaListener) int { return v.Port }).(pulumi.IntOutput)
 }
 
-// PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
+// The security protocol: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
 func (o KafkaListenerOutput) Protocol() pulumi.StringOutput {
 	return o.ApplyT(func(v KafkaListener) string { return v.Protocol }).(pulumi.StringOutput)
 }
@@ -1802,9 +1802,9 @@ func (o KafkaListenerArrayOutput) Index(i pulumi.IntInput) KafkaListenerOutput {
 }
 
 type KafkaSecurity struct {
-	// Computed: the cluster was open, and still serves everybody, as its clients have to move first.
+	// Computed: whether a previously unauthenticated cluster still accepts anonymous clients while they migrate to the secured listeners.
 	Open *bool `pulumi:"open"`
-	// The port of clients with a name and a password; 9096 where not set.
+	// The port for clients that authenticate with a username and password. Defaults to 9096.
 	Port *int `pulumi:"port"`
 }
 
@@ -1820,9 +1820,9 @@ type KafkaSecurityInput interface {
 }
 
 type KafkaSecurityArgs struct {
-	// Computed: the cluster was open, and still serves everybody, as its clients have to move first.
+	// Computed: whether a previously unauthenticated cluster still accepts anonymous clients while they migrate to the secured listeners.
 	Open pulumi.BoolPtrInput `pulumi:"open"`
-	// The port of clients with a name and a password; 9096 where not set.
+	// The port for clients that authenticate with a username and password. Defaults to 9096.
 	Port pulumi.IntPtrInput `pulumi:"port"`
 }
 
@@ -1903,12 +1903,12 @@ func (o KafkaSecurityOutput) ToKafkaSecurityPtrOutputWithContext(ctx context.Con
 	}).(KafkaSecurityPtrOutput)
 }
 
-// Computed: the cluster was open, and still serves everybody, as its clients have to move first.
+// Computed: whether a previously unauthenticated cluster still accepts anonymous clients while they migrate to the secured listeners.
 func (o KafkaSecurityOutput) Open() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v KafkaSecurity) *bool { return v.Open }).(pulumi.BoolPtrOutput)
 }
 
-// The port of clients with a name and a password; 9096 where not set.
+// The port for clients that authenticate with a username and password. Defaults to 9096.
 func (o KafkaSecurityOutput) Port() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v KafkaSecurity) *int { return v.Port }).(pulumi.IntPtrOutput)
 }
@@ -1937,7 +1937,7 @@ func (o KafkaSecurityPtrOutput) Elem() KafkaSecurityOutput {
 	}).(KafkaSecurityOutput)
 }
 
-// Computed: the cluster was open, and still serves everybody, as its clients have to move first.
+// Computed: whether a previously unauthenticated cluster still accepts anonymous clients while they migrate to the secured listeners.
 func (o KafkaSecurityPtrOutput) Open() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *KafkaSecurity) *bool {
 		if v == nil {
@@ -1947,7 +1947,7 @@ func (o KafkaSecurityPtrOutput) Open() pulumi.BoolPtrOutput {
 	}).(pulumi.BoolPtrOutput)
 }
 
-// The port of clients with a name and a password; 9096 where not set.
+// The port for clients that authenticate with a username and password. Defaults to 9096.
 func (o KafkaSecurityPtrOutput) Port() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *KafkaSecurity) *int {
 		if v == nil {
@@ -1958,13 +1958,13 @@ func (o KafkaSecurityPtrOutput) Port() pulumi.IntPtrOutput {
 }
 
 type KafkaTLS struct {
-	// A file on this computer with the certificates of your own authority, in PEM: first the one that signs, with its key unless sign is set. weir makes an authority where not set.
+	// The path of a local PEM file with your own CA's certificate chain. The signing certificate comes first, together with its private key unless sign is set. If unset, weir generates a CA.
 	Authority *string `pulumi:"authority"`
-	// The port by which brokers reach each other, and ops reaches them; 9091 where not set.
+	// The port of the inter-broker listener, which ops also connects to. Defaults to 9091.
 	BrokersPort *int `pulumi:"brokersPort"`
-	// The port of clients with TLS; 9094 where not set.
+	// The port of the TLS listener for clients. Defaults to 9094.
 	Port *int `pulumi:"port"`
-	// A command that signs certificates: it reads a request in PEM, and prints the certificate.
+	// A command that signs certificates. It reads a PEM-encoded certificate signing request and prints the certificate.
 	Sign *string `pulumi:"sign"`
 }
 
@@ -1980,13 +1980,13 @@ type KafkaTLSInput interface {
 }
 
 type KafkaTLSArgs struct {
-	// A file on this computer with the certificates of your own authority, in PEM: first the one that signs, with its key unless sign is set. weir makes an authority where not set.
+	// The path of a local PEM file with your own CA's certificate chain. The signing certificate comes first, together with its private key unless sign is set. If unset, weir generates a CA.
 	Authority pulumi.StringPtrInput `pulumi:"authority"`
-	// The port by which brokers reach each other, and ops reaches them; 9091 where not set.
+	// The port of the inter-broker listener, which ops also connects to. Defaults to 9091.
 	BrokersPort pulumi.IntPtrInput `pulumi:"brokersPort"`
-	// The port of clients with TLS; 9094 where not set.
+	// The port of the TLS listener for clients. Defaults to 9094.
 	Port pulumi.IntPtrInput `pulumi:"port"`
-	// A command that signs certificates: it reads a request in PEM, and prints the certificate.
+	// A command that signs certificates. It reads a PEM-encoded certificate signing request and prints the certificate.
 	Sign pulumi.StringPtrInput `pulumi:"sign"`
 }
 
@@ -2067,22 +2067,22 @@ func (o KafkaTLSOutput) ToKafkaTLSPtrOutputWithContext(ctx context.Context) Kafk
 	}).(KafkaTLSPtrOutput)
 }
 
-// A file on this computer with the certificates of your own authority, in PEM: first the one that signs, with its key unless sign is set. weir makes an authority where not set.
+// The path of a local PEM file with your own CA's certificate chain. The signing certificate comes first, together with its private key unless sign is set. If unset, weir generates a CA.
 func (o KafkaTLSOutput) Authority() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v KafkaTLS) *string { return v.Authority }).(pulumi.StringPtrOutput)
 }
 
-// The port by which brokers reach each other, and ops reaches them; 9091 where not set.
+// The port of the inter-broker listener, which ops also connects to. Defaults to 9091.
 func (o KafkaTLSOutput) BrokersPort() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v KafkaTLS) *int { return v.BrokersPort }).(pulumi.IntPtrOutput)
 }
 
-// The port of clients with TLS; 9094 where not set.
+// The port of the TLS listener for clients. Defaults to 9094.
 func (o KafkaTLSOutput) Port() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v KafkaTLS) *int { return v.Port }).(pulumi.IntPtrOutput)
 }
 
-// A command that signs certificates: it reads a request in PEM, and prints the certificate.
+// A command that signs certificates. It reads a PEM-encoded certificate signing request and prints the certificate.
 func (o KafkaTLSOutput) Sign() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v KafkaTLS) *string { return v.Sign }).(pulumi.StringPtrOutput)
 }
@@ -2111,7 +2111,7 @@ func (o KafkaTLSPtrOutput) Elem() KafkaTLSOutput {
 	}).(KafkaTLSOutput)
 }
 
-// A file on this computer with the certificates of your own authority, in PEM: first the one that signs, with its key unless sign is set. weir makes an authority where not set.
+// The path of a local PEM file with your own CA's certificate chain. The signing certificate comes first, together with its private key unless sign is set. If unset, weir generates a CA.
 func (o KafkaTLSPtrOutput) Authority() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *KafkaTLS) *string {
 		if v == nil {
@@ -2121,7 +2121,7 @@ func (o KafkaTLSPtrOutput) Authority() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// The port by which brokers reach each other, and ops reaches them; 9091 where not set.
+// The port of the inter-broker listener, which ops also connects to. Defaults to 9091.
 func (o KafkaTLSPtrOutput) BrokersPort() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *KafkaTLS) *int {
 		if v == nil {
@@ -2131,7 +2131,7 @@ func (o KafkaTLSPtrOutput) BrokersPort() pulumi.IntPtrOutput {
 	}).(pulumi.IntPtrOutput)
 }
 
-// The port of clients with TLS; 9094 where not set.
+// The port of the TLS listener for clients. Defaults to 9094.
 func (o KafkaTLSPtrOutput) Port() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *KafkaTLS) *int {
 		if v == nil {
@@ -2141,7 +2141,7 @@ func (o KafkaTLSPtrOutput) Port() pulumi.IntPtrOutput {
 	}).(pulumi.IntPtrOutput)
 }
 
-// A command that signs certificates: it reads a request in PEM, and prints the certificate.
+// A command that signs certificates. It reads a PEM-encoded certificate signing request and prints the certificate.
 func (o KafkaTLSPtrOutput) Sign() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *KafkaTLS) *string {
 		if v == nil {
@@ -2152,15 +2152,15 @@ func (o KafkaTLSPtrOutput) Sign() pulumi.StringPtrOutput {
 }
 
 type LostMachine struct {
-	// The cluster that it has a part of.
+	// The name of the cluster that the machine belonged to.
 	Cluster string `pulumi:"cluster"`
-	// What is left there: kafka, zookeeper, monitoring.
+	// The component that is still installed on the machine: kafka, zookeeper or monitoring.
 	Component string `pulumi:"component"`
-	// How to log in to it.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// What it was called.
+	// The name that the machine had.
 	Machine string `pulumi:"machine"`
-	// The units that start there again.
+	// The systemd units that will start again when the machine boots.
 	Services []string `pulumi:"services"`
 }
 
@@ -2178,27 +2178,27 @@ func (o LostMachineOutput) ToLostMachineOutputWithContext(ctx context.Context) L
 	return o
 }
 
-// The cluster that it has a part of.
+// The name of the cluster that the machine belonged to.
 func (o LostMachineOutput) Cluster() pulumi.StringOutput {
 	return o.ApplyT(func(v LostMachine) string { return v.Cluster }).(pulumi.StringOutput)
 }
 
-// What is left there: kafka, zookeeper, monitoring.
+// The component that is still installed on the machine: kafka, zookeeper or monitoring.
 func (o LostMachineOutput) Component() pulumi.StringOutput {
 	return o.ApplyT(func(v LostMachine) string { return v.Component }).(pulumi.StringOutput)
 }
 
-// How to log in to it.
+// The SSH connection settings for the machine.
 func (o LostMachineOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v LostMachine) Connection { return v.Connection }).(ConnectionOutput)
 }
 
-// What it was called.
+// The name that the machine had.
 func (o LostMachineOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v LostMachine) string { return v.Machine }).(pulumi.StringOutput)
 }
 
-// The units that start there again.
+// The systemd units that will start again when the machine boots.
 func (o LostMachineOutput) Services() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v LostMachine) []string { return v.Services }).(pulumi.StringArrayOutput)
 }
@@ -2224,13 +2224,13 @@ func (o LostMachineArrayOutput) Index(i pulumi.IntInput) LostMachineOutput {
 }
 
 type MetricsNode struct {
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// The address of the machine at which the metrics are shown.
+	// The address that the metrics endpoint listens on.
 	Listen string `pulumi:"listen"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// The services of its broker and its controller.
+	// The systemd units of the machine's broker and controller.
 	Units []string `pulumi:"units"`
 }
 
@@ -2246,13 +2246,13 @@ type MetricsNodeInput interface {
 }
 
 type MetricsNodeArgs struct {
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionInput `pulumi:"connection"`
-	// The address of the machine at which the metrics are shown.
+	// The address that the metrics endpoint listens on.
 	Listen pulumi.StringInput `pulumi:"listen"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine pulumi.StringInput `pulumi:"machine"`
-	// The services of its broker and its controller.
+	// The systemd units of the machine's broker and controller.
 	Units pulumi.StringArrayInput `pulumi:"units"`
 }
 
@@ -2307,22 +2307,22 @@ func (o MetricsNodeOutput) ToMetricsNodeOutputWithContext(ctx context.Context) M
 	return o
 }
 
-// How to log in to the machine.
+// The SSH connection settings for the machine.
 func (o MetricsNodeOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v MetricsNode) Connection { return v.Connection }).(ConnectionOutput)
 }
 
-// The address of the machine at which the metrics are shown.
+// The address that the metrics endpoint listens on.
 func (o MetricsNodeOutput) Listen() pulumi.StringOutput {
 	return o.ApplyT(func(v MetricsNode) string { return v.Listen }).(pulumi.StringOutput)
 }
 
-// What messages call the machine.
+// The name of the machine, used in messages.
 func (o MetricsNodeOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v MetricsNode) string { return v.Machine }).(pulumi.StringOutput)
 }
 
-// The services of its broker and its controller.
+// The systemd units of the machine's broker and controller.
 func (o MetricsNodeOutput) Units() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v MetricsNode) []string { return v.Units }).(pulumi.StringArrayOutput)
 }
@@ -2348,11 +2348,11 @@ func (o MetricsNodeArrayOutput) Index(i pulumi.IntInput) MetricsNodeOutput {
 }
 
 type Release struct {
-	// Apache's own distribution instead of the locked jars: an https URL, or a path on this computer.
+	// The HTTPS URL or local path of an Apache Kafka distribution archive, to install instead of the pinned jars.
 	Archive *string `pulumi:"archive"`
-	// The archive's checksum, in hex.
+	// The SHA-256 checksum of the archive, in hex.
 	Sha256 *string `pulumi:"sha256"`
-	// Kafka's version; 3.9.2 where not set.
+	// The Kafka version. Defaults to 3.9.2.
 	Version *string `pulumi:"version"`
 }
 
@@ -2368,11 +2368,11 @@ type ReleaseInput interface {
 }
 
 type ReleaseArgs struct {
-	// Apache's own distribution instead of the locked jars: an https URL, or a path on this computer.
+	// The HTTPS URL or local path of an Apache Kafka distribution archive, to install instead of the pinned jars.
 	Archive pulumi.StringPtrInput `pulumi:"archive"`
-	// The archive's checksum, in hex.
+	// The SHA-256 checksum of the archive, in hex.
 	Sha256 pulumi.StringPtrInput `pulumi:"sha256"`
-	// Kafka's version; 3.9.2 where not set.
+	// The Kafka version. Defaults to 3.9.2.
 	Version pulumi.StringPtrInput `pulumi:"version"`
 }
 
@@ -2453,17 +2453,17 @@ func (o ReleaseOutput) ToReleasePtrOutputWithContext(ctx context.Context) Releas
 	}).(ReleasePtrOutput)
 }
 
-// Apache's own distribution instead of the locked jars: an https URL, or a path on this computer.
+// The HTTPS URL or local path of an Apache Kafka distribution archive, to install instead of the pinned jars.
 func (o ReleaseOutput) Archive() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Release) *string { return v.Archive }).(pulumi.StringPtrOutput)
 }
 
-// The archive's checksum, in hex.
+// The SHA-256 checksum of the archive, in hex.
 func (o ReleaseOutput) Sha256() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Release) *string { return v.Sha256 }).(pulumi.StringPtrOutput)
 }
 
-// Kafka's version; 3.9.2 where not set.
+// The Kafka version. Defaults to 3.9.2.
 func (o ReleaseOutput) Version() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Release) *string { return v.Version }).(pulumi.StringPtrOutput)
 }
@@ -2492,7 +2492,7 @@ func (o ReleasePtrOutput) Elem() ReleaseOutput {
 	}).(ReleaseOutput)
 }
 
-// Apache's own distribution instead of the locked jars: an https URL, or a path on this computer.
+// The HTTPS URL or local path of an Apache Kafka distribution archive, to install instead of the pinned jars.
 func (o ReleasePtrOutput) Archive() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Release) *string {
 		if v == nil {
@@ -2502,7 +2502,7 @@ func (o ReleasePtrOutput) Archive() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// The archive's checksum, in hex.
+// The SHA-256 checksum of the archive, in hex.
 func (o ReleasePtrOutput) Sha256() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Release) *string {
 		if v == nil {
@@ -2512,7 +2512,7 @@ func (o ReleasePtrOutput) Sha256() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// Kafka's version; 3.9.2 where not set.
+// The Kafka version. Defaults to 3.9.2.
 func (o ReleasePtrOutput) Version() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Release) *string {
 		if v == nil {
@@ -2523,9 +2523,9 @@ func (o ReleasePtrOutput) Version() pulumi.StringPtrOutput {
 }
 
 type Retired struct {
-	// The id.
+	// The retired node ID.
 	Id int `pulumi:"id"`
-	// Who had it.
+	// The name of the machine that had the ID.
 	Machine string `pulumi:"machine"`
 }
 
@@ -2541,9 +2541,9 @@ type RetiredInput interface {
 }
 
 type RetiredArgs struct {
-	// The id.
+	// The retired node ID.
 	Id pulumi.IntInput `pulumi:"id"`
-	// Who had it.
+	// The name of the machine that had the ID.
 	Machine pulumi.StringInput `pulumi:"machine"`
 }
 
@@ -2598,12 +2598,12 @@ func (o RetiredOutput) ToRetiredOutputWithContext(ctx context.Context) RetiredOu
 	return o
 }
 
-// The id.
+// The retired node ID.
 func (o RetiredOutput) Id() pulumi.IntOutput {
 	return o.ApplyT(func(v Retired) int { return v.Id }).(pulumi.IntOutput)
 }
 
-// Who had it.
+// The name of the machine that had the ID.
 func (o RetiredOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v Retired) string { return v.Machine }).(pulumi.StringOutput)
 }
@@ -2629,17 +2629,17 @@ func (o RetiredArrayOutput) Index(i pulumi.IntInput) RetiredOutput {
 }
 
 type Right struct {
-	// The operation is denied, whatever else allows it.
+	// Whether the ACL denies the operation. A deny ACL overrides any allow ACL.
 	Deny *bool `pulumi:"deny"`
-	// The IP address from which it counts, or a network from Kafka 4.4 on; all where not set.
+	// The client IP address that the ACL applies to. Kafka 4.4 and later also accept a subnet. Defaults to all hosts.
 	Host *string `pulumi:"host"`
-	// The name of that, * for all, or kafka-cluster.
+	// The resource name. Use * for all resources of the type, and kafka-cluster for the cluster.
 	Name string `pulumi:"name"`
-	// Kafka's name of the operation, such as Read or Write.
+	// The Kafka operation, such as Read or Write.
 	Operation string `pulumi:"operation"`
-	// It counts for all names that begin with this one.
+	// Whether the ACL applies to all resources whose names start with the given name.
 	Prefix *bool `pulumi:"prefix"`
-	// What it is about: topic, group, transactionalId or cluster.
+	// The resource type: topic, group, transactionalId or cluster.
 	Resource string `pulumi:"resource"`
 }
 
@@ -2655,17 +2655,17 @@ type RightInput interface {
 }
 
 type RightArgs struct {
-	// The operation is denied, whatever else allows it.
+	// Whether the ACL denies the operation. A deny ACL overrides any allow ACL.
 	Deny pulumi.BoolPtrInput `pulumi:"deny"`
-	// The IP address from which it counts, or a network from Kafka 4.4 on; all where not set.
+	// The client IP address that the ACL applies to. Kafka 4.4 and later also accept a subnet. Defaults to all hosts.
 	Host pulumi.StringPtrInput `pulumi:"host"`
-	// The name of that, * for all, or kafka-cluster.
+	// The resource name. Use * for all resources of the type, and kafka-cluster for the cluster.
 	Name pulumi.StringInput `pulumi:"name"`
-	// Kafka's name of the operation, such as Read or Write.
+	// The Kafka operation, such as Read or Write.
 	Operation pulumi.StringInput `pulumi:"operation"`
-	// It counts for all names that begin with this one.
+	// Whether the ACL applies to all resources whose names start with the given name.
 	Prefix pulumi.BoolPtrInput `pulumi:"prefix"`
-	// What it is about: topic, group, transactionalId or cluster.
+	// The resource type: topic, group, transactionalId or cluster.
 	Resource pulumi.StringInput `pulumi:"resource"`
 }
 
@@ -2720,32 +2720,32 @@ func (o RightOutput) ToRightOutputWithContext(ctx context.Context) RightOutput {
 	return o
 }
 
-// The operation is denied, whatever else allows it.
+// Whether the ACL denies the operation. A deny ACL overrides any allow ACL.
 func (o RightOutput) Deny() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v Right) *bool { return v.Deny }).(pulumi.BoolPtrOutput)
 }
 
-// The IP address from which it counts, or a network from Kafka 4.4 on; all where not set.
+// The client IP address that the ACL applies to. Kafka 4.4 and later also accept a subnet. Defaults to all hosts.
 func (o RightOutput) Host() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Right) *string { return v.Host }).(pulumi.StringPtrOutput)
 }
 
-// The name of that, * for all, or kafka-cluster.
+// The resource name. Use * for all resources of the type, and kafka-cluster for the cluster.
 func (o RightOutput) Name() pulumi.StringOutput {
 	return o.ApplyT(func(v Right) string { return v.Name }).(pulumi.StringOutput)
 }
 
-// Kafka's name of the operation, such as Read or Write.
+// The Kafka operation, such as Read or Write.
 func (o RightOutput) Operation() pulumi.StringOutput {
 	return o.ApplyT(func(v Right) string { return v.Operation }).(pulumi.StringOutput)
 }
 
-// It counts for all names that begin with this one.
+// Whether the ACL applies to all resources whose names start with the given name.
 func (o RightOutput) Prefix() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v Right) *bool { return v.Prefix }).(pulumi.BoolPtrOutput)
 }
 
-// What it is about: topic, group, transactionalId or cluster.
+// The resource type: topic, group, transactionalId or cluster.
 func (o RightOutput) Resource() pulumi.StringOutput {
 	return o.ApplyT(func(v Right) string { return v.Resource }).(pulumi.StringOutput)
 }
@@ -2771,11 +2771,11 @@ func (o RightArrayOutput) Index(i pulumi.IntInput) RightOutput {
 }
 
 type ScrapeTarget struct {
-	// Its address, host:port.
+	// The address of the endpoint, as host:port.
 	Address string `pulumi:"address"`
-	// What it tells of.
+	// The name of the Prometheus job, which identifies the source of the metrics.
 	Job string `pulumi:"job"`
-	// The machine that it is on.
+	// The machine that serves the endpoint.
 	Machine string `pulumi:"machine"`
 }
 
@@ -2791,11 +2791,11 @@ type ScrapeTargetInput interface {
 }
 
 type ScrapeTargetArgs struct {
-	// Its address, host:port.
+	// The address of the endpoint, as host:port.
 	Address pulumi.StringInput `pulumi:"address"`
-	// What it tells of.
+	// The name of the Prometheus job, which identifies the source of the metrics.
 	Job pulumi.StringInput `pulumi:"job"`
-	// The machine that it is on.
+	// The machine that serves the endpoint.
 	Machine pulumi.StringInput `pulumi:"machine"`
 }
 
@@ -2850,17 +2850,17 @@ func (o ScrapeTargetOutput) ToScrapeTargetOutputWithContext(ctx context.Context)
 	return o
 }
 
-// Its address, host:port.
+// The address of the endpoint, as host:port.
 func (o ScrapeTargetOutput) Address() pulumi.StringOutput {
 	return o.ApplyT(func(v ScrapeTarget) string { return v.Address }).(pulumi.StringOutput)
 }
 
-// What it tells of.
+// The name of the Prometheus job, which identifies the source of the metrics.
 func (o ScrapeTargetOutput) Job() pulumi.StringOutput {
 	return o.ApplyT(func(v ScrapeTarget) string { return v.Job }).(pulumi.StringOutput)
 }
 
-// The machine that it is on.
+// The machine that serves the endpoint.
 func (o ScrapeTargetOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v ScrapeTarget) string { return v.Machine }).(pulumi.StringOutput)
 }
@@ -2886,27 +2886,27 @@ func (o ScrapeTargetArrayOutput) Index(i pulumi.IntInput) ScrapeTargetOutput {
 }
 
 type Shown struct {
-	// Modes and owners by path.
+	// The mode and owner of each directory, keyed by path.
 	Directories map[string]string `pulumi:"directories"`
-	// Files by path.
+	// The managed files, keyed by path.
 	Files map[string]ShownFile `pulumi:"files"`
-	// What is wrong with the list of what weir owns there.
+	// A description of any problem with the manifest, which lists the resources that weir owns on the machine.
 	Manifest *string `pulumi:"manifest"`
-	// Packages of its distribution.
+	// The distribution packages.
 	Packages []string `pulumi:"packages"`
-	// Versions and digests by name.
+	// The version and digest of each release, keyed by name.
 	Releases map[string]string `pulumi:"releases"`
-	// States by unit.
+	// The state of each service, keyed by systemd unit.
 	Services map[string]string `pulumi:"services"`
-	// Dynamic settings of a running broker that differ from server.properties.
+	// The dynamic configs of a running broker that differ from server.properties.
 	Settings map[string]string `pulumi:"settings"`
-	// What is in weir's own directories and was not put there by weir, or is no longer used.
+	// The entries in weir's directories that weir did not create or no longer uses.
 	Strangers []string `pulumi:"strangers"`
-	// Kernel settings by name.
+	// The kernel parameters, keyed by name.
 	Sysctls map[string]string `pulumi:"sysctls"`
-	// Why the machine could not be looked at.
+	// The reason that the machine could not be inspected.
 	Unreachable *string `pulumi:"unreachable"`
-	// Users of its operating system.
+	// The operating system users.
 	Users []string `pulumi:"users"`
 }
 
@@ -2922,27 +2922,27 @@ type ShownInput interface {
 }
 
 type ShownArgs struct {
-	// Modes and owners by path.
+	// The mode and owner of each directory, keyed by path.
 	Directories pulumi.StringMapInput `pulumi:"directories"`
-	// Files by path.
+	// The managed files, keyed by path.
 	Files ShownFileMapInput `pulumi:"files"`
-	// What is wrong with the list of what weir owns there.
+	// A description of any problem with the manifest, which lists the resources that weir owns on the machine.
 	Manifest pulumi.StringPtrInput `pulumi:"manifest"`
-	// Packages of its distribution.
+	// The distribution packages.
 	Packages pulumi.StringArrayInput `pulumi:"packages"`
-	// Versions and digests by name.
+	// The version and digest of each release, keyed by name.
 	Releases pulumi.StringMapInput `pulumi:"releases"`
-	// States by unit.
+	// The state of each service, keyed by systemd unit.
 	Services pulumi.StringMapInput `pulumi:"services"`
-	// Dynamic settings of a running broker that differ from server.properties.
+	// The dynamic configs of a running broker that differ from server.properties.
 	Settings pulumi.StringMapInput `pulumi:"settings"`
-	// What is in weir's own directories and was not put there by weir, or is no longer used.
+	// The entries in weir's directories that weir did not create or no longer uses.
 	Strangers pulumi.StringArrayInput `pulumi:"strangers"`
-	// Kernel settings by name.
+	// The kernel parameters, keyed by name.
 	Sysctls pulumi.StringMapInput `pulumi:"sysctls"`
-	// Why the machine could not be looked at.
+	// The reason that the machine could not be inspected.
 	Unreachable pulumi.StringPtrInput `pulumi:"unreachable"`
-	// Users of its operating system.
+	// The operating system users.
 	Users pulumi.StringArrayInput `pulumi:"users"`
 }
 
@@ -2997,57 +2997,57 @@ func (o ShownOutput) ToShownOutputWithContext(ctx context.Context) ShownOutput {
 	return o
 }
 
-// Modes and owners by path.
+// The mode and owner of each directory, keyed by path.
 func (o ShownOutput) Directories() pulumi.StringMapOutput {
 	return o.ApplyT(func(v Shown) map[string]string { return v.Directories }).(pulumi.StringMapOutput)
 }
 
-// Files by path.
+// The managed files, keyed by path.
 func (o ShownOutput) Files() ShownFileMapOutput {
 	return o.ApplyT(func(v Shown) map[string]ShownFile { return v.Files }).(ShownFileMapOutput)
 }
 
-// What is wrong with the list of what weir owns there.
+// A description of any problem with the manifest, which lists the resources that weir owns on the machine.
 func (o ShownOutput) Manifest() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Shown) *string { return v.Manifest }).(pulumi.StringPtrOutput)
 }
 
-// Packages of its distribution.
+// The distribution packages.
 func (o ShownOutput) Packages() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v Shown) []string { return v.Packages }).(pulumi.StringArrayOutput)
 }
 
-// Versions and digests by name.
+// The version and digest of each release, keyed by name.
 func (o ShownOutput) Releases() pulumi.StringMapOutput {
 	return o.ApplyT(func(v Shown) map[string]string { return v.Releases }).(pulumi.StringMapOutput)
 }
 
-// States by unit.
+// The state of each service, keyed by systemd unit.
 func (o ShownOutput) Services() pulumi.StringMapOutput {
 	return o.ApplyT(func(v Shown) map[string]string { return v.Services }).(pulumi.StringMapOutput)
 }
 
-// Dynamic settings of a running broker that differ from server.properties.
+// The dynamic configs of a running broker that differ from server.properties.
 func (o ShownOutput) Settings() pulumi.StringMapOutput {
 	return o.ApplyT(func(v Shown) map[string]string { return v.Settings }).(pulumi.StringMapOutput)
 }
 
-// What is in weir's own directories and was not put there by weir, or is no longer used.
+// The entries in weir's directories that weir did not create or no longer uses.
 func (o ShownOutput) Strangers() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v Shown) []string { return v.Strangers }).(pulumi.StringArrayOutput)
 }
 
-// Kernel settings by name.
+// The kernel parameters, keyed by name.
 func (o ShownOutput) Sysctls() pulumi.StringMapOutput {
 	return o.ApplyT(func(v Shown) map[string]string { return v.Sysctls }).(pulumi.StringMapOutput)
 }
 
-// Why the machine could not be looked at.
+// The reason that the machine could not be inspected.
 func (o ShownOutput) Unreachable() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v Shown) *string { return v.Unreachable }).(pulumi.StringPtrOutput)
 }
 
-// Users of its operating system.
+// The operating system users.
 func (o ShownOutput) Users() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v Shown) []string { return v.Users }).(pulumi.StringArrayOutput)
 }
@@ -3073,9 +3073,9 @@ func (o ShownMapOutput) MapIndex(k pulumi.StringInput) ShownOutput {
 }
 
 type ShownFile struct {
-	// The file's text; of a secret only its digest.
+	// The content of the file, or its digest if the file is secret.
 	Content string `pulumi:"content"`
-	// Mode, owner and group: 0644 root:root.
+	// The mode, owner and group, such as 0644 root:root.
 	Mode string `pulumi:"mode"`
 }
 
@@ -3091,9 +3091,9 @@ type ShownFileInput interface {
 }
 
 type ShownFileArgs struct {
-	// The file's text; of a secret only its digest.
+	// The content of the file, or its digest if the file is secret.
 	Content pulumi.StringInput `pulumi:"content"`
-	// Mode, owner and group: 0644 root:root.
+	// The mode, owner and group, such as 0644 root:root.
 	Mode pulumi.StringInput `pulumi:"mode"`
 }
 
@@ -3148,12 +3148,12 @@ func (o ShownFileOutput) ToShownFileOutputWithContext(ctx context.Context) Shown
 	return o
 }
 
-// The file's text; of a secret only its digest.
+// The content of the file, or its digest if the file is secret.
 func (o ShownFileOutput) Content() pulumi.StringOutput {
 	return o.ApplyT(func(v ShownFile) string { return v.Content }).(pulumi.StringOutput)
 }
 
-// Mode, owner and group: 0644 root:root.
+// The mode, owner and group, such as 0644 root:root.
 func (o ShownFileOutput) Mode() pulumi.StringOutput {
 	return o.ApplyT(func(v ShownFile) string { return v.Mode }).(pulumi.StringOutput)
 }
@@ -3179,11 +3179,11 @@ func (o ShownFileMapOutput) MapIndex(k pulumi.StringInput) ShownFileOutput {
 }
 
 type SparkNode struct {
-	// How the master, workers and jobs reach it.
+	// The address that the master, workers and jobs use to reach it.
 	Address string `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
 }
 
@@ -3199,11 +3199,11 @@ type SparkNodeInput interface {
 }
 
 type SparkNodeArgs struct {
-	// How the master, workers and jobs reach it.
+	// The address that the master, workers and jobs use to reach it.
 	Address pulumi.StringInput `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionInput `pulumi:"connection"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine pulumi.StringInput `pulumi:"machine"`
 }
 
@@ -3258,17 +3258,17 @@ func (o SparkNodeOutput) ToSparkNodeOutputWithContext(ctx context.Context) Spark
 	return o
 }
 
-// How the master, workers and jobs reach it.
+// The address that the master, workers and jobs use to reach it.
 func (o SparkNodeOutput) Address() pulumi.StringOutput {
 	return o.ApplyT(func(v SparkNode) string { return v.Address }).(pulumi.StringOutput)
 }
 
-// How to log in to the machine.
+// The SSH connection settings for the machine.
 func (o SparkNodeOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v SparkNode) Connection { return v.Connection }).(ConnectionOutput)
 }
 
-// What messages call the machine.
+// The name of the machine, used in messages.
 func (o SparkNodeOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v SparkNode) string { return v.Machine }).(pulumi.StringOutput)
 }
@@ -3294,11 +3294,11 @@ func (o SparkNodeArrayOutput) Index(i pulumi.IntInput) SparkNodeOutput {
 }
 
 type TopicShape struct {
-	// The topic's own settings.
+	// The topic-level config overrides.
 	Config map[string]string `pulumi:"config"`
 	// The number of partitions.
 	Partitions int `pulumi:"partitions"`
-	// The number of copies of each.
+	// The number of replicas of each partition.
 	ReplicationFactor int `pulumi:"replicationFactor"`
 }
 
@@ -3316,7 +3316,7 @@ func (o TopicShapeOutput) ToTopicShapeOutputWithContext(ctx context.Context) Top
 	return o
 }
 
-// The topic's own settings.
+// The topic-level config overrides.
 func (o TopicShapeOutput) Config() pulumi.StringMapOutput {
 	return o.ApplyT(func(v TopicShape) map[string]string { return v.Config }).(pulumi.StringMapOutput)
 }
@@ -3326,7 +3326,7 @@ func (o TopicShapeOutput) Partitions() pulumi.IntOutput {
 	return o.ApplyT(func(v TopicShape) int { return v.Partitions }).(pulumi.IntOutput)
 }
 
-// The number of copies of each.
+// The number of replicas of each partition.
 func (o TopicShapeOutput) ReplicationFactor() pulumi.IntOutput {
 	return o.ApplyT(func(v TopicShape) int { return v.ReplicationFactor }).(pulumi.IntOutput)
 }
@@ -3355,7 +3355,7 @@ func (o TopicShapePtrOutput) Elem() TopicShapeOutput {
 	}).(TopicShapeOutput)
 }
 
-// The topic's own settings.
+// The topic-level config overrides.
 func (o TopicShapePtrOutput) Config() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *TopicShape) map[string]string {
 		if v == nil {
@@ -3375,7 +3375,7 @@ func (o TopicShapePtrOutput) Partitions() pulumi.IntPtrOutput {
 	}).(pulumi.IntPtrOutput)
 }
 
-// The number of copies of each.
+// The number of replicas of each partition.
 func (o TopicShapePtrOutput) ReplicationFactor() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *TopicShape) *int {
 		if v == nil {
@@ -3386,9 +3386,9 @@ func (o TopicShapePtrOutput) ReplicationFactor() pulumi.IntPtrOutput {
 }
 
 type UserGrant struct {
-	// Limits, by Kafka's names.
+	// The user's quotas, keyed by their Kafka names.
 	Quotas map[string]float64 `pulumi:"quotas"`
-	// What the user may do, and may not do.
+	// The ACLs that allow or deny operations to the user.
 	Rights []Right `pulumi:"rights"`
 }
 
@@ -3406,12 +3406,12 @@ func (o UserGrantOutput) ToUserGrantOutputWithContext(ctx context.Context) UserG
 	return o
 }
 
-// Limits, by Kafka's names.
+// The user's quotas, keyed by their Kafka names.
 func (o UserGrantOutput) Quotas() pulumi.Float64MapOutput {
 	return o.ApplyT(func(v UserGrant) map[string]float64 { return v.Quotas }).(pulumi.Float64MapOutput)
 }
 
-// What the user may do, and may not do.
+// The ACLs that allow or deny operations to the user.
 func (o UserGrantOutput) Rights() RightArrayOutput {
 	return o.ApplyT(func(v UserGrant) []Right { return v.Rights }).(RightArrayOutput)
 }
@@ -3440,7 +3440,7 @@ func (o UserGrantPtrOutput) Elem() UserGrantOutput {
 	}).(UserGrantOutput)
 }
 
-// Limits, by Kafka's names.
+// The user's quotas, keyed by their Kafka names.
 func (o UserGrantPtrOutput) Quotas() pulumi.Float64MapOutput {
 	return o.ApplyT(func(v *UserGrant) map[string]float64 {
 		if v == nil {
@@ -3450,7 +3450,7 @@ func (o UserGrantPtrOutput) Quotas() pulumi.Float64MapOutput {
 	}).(pulumi.Float64MapOutput)
 }
 
-// What the user may do, and may not do.
+// The ACLs that allow or deny operations to the user.
 func (o UserGrantPtrOutput) Rights() RightArrayOutput {
 	return o.ApplyT(func(v *UserGrant) []Right {
 		if v == nil {
@@ -3461,11 +3461,11 @@ func (o UserGrantPtrOutput) Rights() RightArrayOutput {
 }
 
 type UserLogin struct {
-	// The mechanism that the password is for.
+	// The SASL mechanism that the password is stored for.
 	Mechanism string `pulumi:"mechanism"`
 	// The password.
 	Password string `pulumi:"password"`
-	// When it was made.
+	// The time at which the password was created.
 	Since string `pulumi:"since"`
 }
 
@@ -3483,7 +3483,7 @@ func (o UserLoginOutput) ToUserLoginOutputWithContext(ctx context.Context) UserL
 	return o
 }
 
-// The mechanism that the password is for.
+// The SASL mechanism that the password is stored for.
 func (o UserLoginOutput) Mechanism() pulumi.StringOutput {
 	return o.ApplyT(func(v UserLogin) string { return v.Mechanism }).(pulumi.StringOutput)
 }
@@ -3493,7 +3493,7 @@ func (o UserLoginOutput) Password() pulumi.StringOutput {
 	return o.ApplyT(func(v UserLogin) string { return v.Password }).(pulumi.StringOutput)
 }
 
-// When it was made.
+// The time at which the password was created.
 func (o UserLoginOutput) Since() pulumi.StringOutput {
 	return o.ApplyT(func(v UserLogin) string { return v.Since }).(pulumi.StringOutput)
 }
@@ -3522,7 +3522,7 @@ func (o UserLoginPtrOutput) Elem() UserLoginOutput {
 	}).(UserLoginOutput)
 }
 
-// The mechanism that the password is for.
+// The SASL mechanism that the password is stored for.
 func (o UserLoginPtrOutput) Mechanism() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *UserLogin) *string {
 		if v == nil {
@@ -3542,7 +3542,7 @@ func (o UserLoginPtrOutput) Password() pulumi.StringPtrOutput {
 	}).(pulumi.StringPtrOutput)
 }
 
-// When it was made.
+// The time at which the password was created.
 func (o UserLoginPtrOutput) Since() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *UserLogin) *string {
 		if v == nil {
@@ -3553,15 +3553,15 @@ func (o UserLoginPtrOutput) Since() pulumi.StringPtrOutput {
 }
 
 type WatchedMachine struct {
-	// How Prometheus reaches it.
+	// The address that Prometheus scrapes.
 	Address string `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// Directories of data on it.
+	// The data directories on the machine.
 	Disks []string `pulumi:"disks"`
-	// The address of the machine at which it shows its metrics.
+	// The address that the machine's metrics exporter listens on.
 	Listen string `pulumi:"listen"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
 }
 
@@ -3577,15 +3577,15 @@ type WatchedMachineInput interface {
 }
 
 type WatchedMachineArgs struct {
-	// How Prometheus reaches it.
+	// The address that Prometheus scrapes.
 	Address pulumi.StringInput `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionInput `pulumi:"connection"`
-	// Directories of data on it.
+	// The data directories on the machine.
 	Disks pulumi.StringArrayInput `pulumi:"disks"`
-	// The address of the machine at which it shows its metrics.
+	// The address that the machine's metrics exporter listens on.
 	Listen pulumi.StringInput `pulumi:"listen"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine pulumi.StringInput `pulumi:"machine"`
 }
 
@@ -3640,27 +3640,27 @@ func (o WatchedMachineOutput) ToWatchedMachineOutputWithContext(ctx context.Cont
 	return o
 }
 
-// How Prometheus reaches it.
+// The address that Prometheus scrapes.
 func (o WatchedMachineOutput) Address() pulumi.StringOutput {
 	return o.ApplyT(func(v WatchedMachine) string { return v.Address }).(pulumi.StringOutput)
 }
 
-// How to log in to the machine.
+// The SSH connection settings for the machine.
 func (o WatchedMachineOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v WatchedMachine) Connection { return v.Connection }).(ConnectionOutput)
 }
 
-// Directories of data on it.
+// The data directories on the machine.
 func (o WatchedMachineOutput) Disks() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v WatchedMachine) []string { return v.Disks }).(pulumi.StringArrayOutput)
 }
 
-// The address of the machine at which it shows its metrics.
+// The address that the machine's metrics exporter listens on.
 func (o WatchedMachineOutput) Listen() pulumi.StringOutput {
 	return o.ApplyT(func(v WatchedMachine) string { return v.Listen }).(pulumi.StringOutput)
 }
 
-// What messages call the machine.
+// The name of the machine, used in messages.
 func (o WatchedMachineOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v WatchedMachine) string { return v.Machine }).(pulumi.StringOutput)
 }
@@ -3686,15 +3686,15 @@ func (o WatchedMachineArrayOutput) Index(i pulumi.IntInput) WatchedMachineOutput
 }
 
 type ZooKeeperMember struct {
-	// How the other servers and the clients reach it.
+	// The address that clients and other servers use to reach it.
 	Address string `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// Its id, which no other server of the component ever has: its myid, broker.id or node.id.
+	// The server's myid, broker.id or node.id. It is never reused by another server of the component.
 	Id int `pulumi:"id"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine string `pulumi:"machine"`
-	// The machine whose place, id and all, it takes.
+	// The name of the machine that this one replaces, taking over its ID.
 	Replaces *string `pulumi:"replaces"`
 }
 
@@ -3710,15 +3710,15 @@ type ZooKeeperMemberInput interface {
 }
 
 type ZooKeeperMemberArgs struct {
-	// How the other servers and the clients reach it.
+	// The address that clients and other servers use to reach it.
 	Address pulumi.StringInput `pulumi:"address"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionInput `pulumi:"connection"`
-	// Its id, which no other server of the component ever has: its myid, broker.id or node.id.
+	// The server's myid, broker.id or node.id. It is never reused by another server of the component.
 	Id pulumi.IntInput `pulumi:"id"`
-	// What messages call the machine.
+	// The name of the machine, used in messages.
 	Machine pulumi.StringInput `pulumi:"machine"`
-	// The machine whose place, id and all, it takes.
+	// The name of the machine that this one replaces, taking over its ID.
 	Replaces pulumi.StringPtrInput `pulumi:"replaces"`
 }
 
@@ -3773,27 +3773,27 @@ func (o ZooKeeperMemberOutput) ToZooKeeperMemberOutputWithContext(ctx context.Co
 	return o
 }
 
-// How the other servers and the clients reach it.
+// The address that clients and other servers use to reach it.
 func (o ZooKeeperMemberOutput) Address() pulumi.StringOutput {
 	return o.ApplyT(func(v ZooKeeperMember) string { return v.Address }).(pulumi.StringOutput)
 }
 
-// How to log in to the machine.
+// The SSH connection settings for the machine.
 func (o ZooKeeperMemberOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v ZooKeeperMember) Connection { return v.Connection }).(ConnectionOutput)
 }
 
-// Its id, which no other server of the component ever has: its myid, broker.id or node.id.
+// The server's myid, broker.id or node.id. It is never reused by another server of the component.
 func (o ZooKeeperMemberOutput) Id() pulumi.IntOutput {
 	return o.ApplyT(func(v ZooKeeperMember) int { return v.Id }).(pulumi.IntOutput)
 }
 
-// What messages call the machine.
+// The name of the machine, used in messages.
 func (o ZooKeeperMemberOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v ZooKeeperMember) string { return v.Machine }).(pulumi.StringOutput)
 }
 
-// The machine whose place, id and all, it takes.
+// The name of the machine that this one replaces, taking over its ID.
 func (o ZooKeeperMemberOutput) Replaces() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v ZooKeeperMember) *string { return v.Replaces }).(pulumi.StringPtrOutput)
 }

@@ -12,43 +12,43 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Spark is a master, and workers that run executors. A change restarts one machine at a time, the master's first.
+// Spark is a Spark master and the workers that run its executors. A change restarts one machine at a time, starting with the master.
 type Spark struct {
 	pulumi.CustomResourceState
 
-	// What was declared before a change that did not finish: machines may still be in that state.
+	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
-	// Merged into spark-defaults.conf.
+	// Settings that are merged into spark-defaults.conf.
 	Config pulumi.StringMapOutput `pulumi:"config"`
-	// Processors that each worker has for executors; all of its machine where not set.
+	// The number of cores that each worker offers to executors. Defaults to all of the machine's cores.
 	Cores pulumi.IntPtrOutput `pulumi:"cores"`
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrOutput `pulumi:"digest"`
-	// What a refresh found that is not as it was last applied, by machine.
+	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// Settings for clients of a Hadoop file system, such as fs.defaultFS.
+	// Hadoop client settings, such as fs.defaultFS.
 	Hadoop pulumi.StringMapOutput `pulumi:"hadoop"`
-	// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapOutput `pulumi:"machines"`
-	// The machine with the master.
+	// The machine that runs the master.
 	Master pulumi.StringOutput `pulumi:"master"`
-	// Memory that each worker has for executors; half of its machine's where not set.
+	// The amount of memory that each worker offers to executors. Defaults to half of the machine's memory.
 	Memory pulumi.StringPtrOutput `pulumi:"memory"`
-	// All machines with Spark's software: those of the master, of workers and of jobs.
+	// All machines to install Spark on, whether they run the master, a worker or a job.
 	Nodes SparkNodeArrayOutput `pulumi:"nodes"`
-	// Computed: what the master, workers and jobs prove that they know.
+	// Computed: the shared secret that the master, workers and jobs authenticate with.
 	Secret pulumi.StringPtrOutput `pulumi:"secret"`
-	// Why the last change did not come to its end; the next up resumes it.
+	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
-	// URL addresses the master for jobs and workers.
+	// The master URL for jobs and workers.
 	Url pulumi.StringOutput `pulumi:"url"`
-	// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
-	// The machines with a worker.
+	// The machines that run a worker.
 	Workers pulumi.StringArrayOutput `pulumi:"workers"`
 }
 
@@ -111,53 +111,53 @@ func (SparkState) ElementType() reflect.Type {
 }
 
 type sparkArgs struct {
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
-	// Merged into spark-defaults.conf.
+	// Settings that are merged into spark-defaults.conf.
 	Config map[string]string `pulumi:"config"`
-	// Processors that each worker has for executors; all of its machine where not set.
+	// The number of cores that each worker offers to executors. Defaults to all of the machine's cores.
 	Cores *int `pulumi:"cores"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest"`
-	// Settings for clients of a Hadoop file system, such as fs.defaultFS.
+	// Hadoop client settings, such as fs.defaultFS.
 	Hadoop map[string]string `pulumi:"hadoop"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines"`
-	// The machine with the master.
+	// The machine that runs the master.
 	Master string `pulumi:"master"`
-	// Memory that each worker has for executors; half of its machine's where not set.
+	// The amount of memory that each worker offers to executors. Defaults to half of the machine's memory.
 	Memory *string `pulumi:"memory"`
-	// All machines with Spark's software: those of the master, of workers and of jobs.
+	// All machines to install Spark on, whether they run the master, a worker or a job.
 	Nodes []SparkNode `pulumi:"nodes"`
-	// Computed: what the master, workers and jobs prove that they know.
+	// Computed: the shared secret that the master, workers and jobs authenticate with.
 	Secret *string `pulumi:"secret"`
-	// The machines with a worker.
+	// The machines that run a worker.
 	Workers []string `pulumi:"workers"`
 }
 
 // The set of arguments for constructing a Spark resource.
 type SparkArgs struct {
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringInput
-	// Merged into spark-defaults.conf.
+	// Settings that are merged into spark-defaults.conf.
 	Config pulumi.StringMapInput
-	// Processors that each worker has for executors; all of its machine where not set.
+	// The number of cores that each worker offers to executors. Defaults to all of the machine's cores.
 	Cores pulumi.IntPtrInput
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrInput
-	// Settings for clients of a Hadoop file system, such as fs.defaultFS.
+	// Hadoop client settings, such as fs.defaultFS.
 	Hadoop pulumi.StringMapInput
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapInput
-	// The machine with the master.
+	// The machine that runs the master.
 	Master pulumi.StringInput
-	// Memory that each worker has for executors; half of its machine's where not set.
+	// The amount of memory that each worker offers to executors. Defaults to half of the machine's memory.
 	Memory pulumi.StringPtrInput
-	// All machines with Spark's software: those of the master, of workers and of jobs.
+	// All machines to install Spark on, whether they run the master, a worker or a job.
 	Nodes SparkNodeArrayInput
-	// Computed: what the master, workers and jobs prove that they know.
+	// Computed: the shared secret that the master, workers and jobs authenticate with.
 	Secret pulumi.StringPtrInput
-	// The machines with a worker.
+	// The machines that run a worker.
 	Workers pulumi.StringArrayInput
 }
 
@@ -198,22 +198,22 @@ func (o SparkOutput) ToSparkOutputWithContext(ctx context.Context) SparkOutput {
 	return o
 }
 
-// What was declared before a change that did not finish: machines may still be in that state.
+// The arguments from before an unfinished change, which some machines may still reflect.
 func (o SparkOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Spark) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// The cluster that owns the machines.
+// The name of the cluster that owns the machines.
 func (o SparkOutput) Cluster() pulumi.StringOutput {
 	return o.ApplyT(func(v *Spark) pulumi.StringOutput { return v.Cluster }).(pulumi.StringOutput)
 }
 
-// Merged into spark-defaults.conf.
+// Settings that are merged into spark-defaults.conf.
 func (o SparkOutput) Config() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Spark) pulumi.StringMapOutput { return v.Config }).(pulumi.StringMapOutput)
 }
 
-// Processors that each worker has for executors; all of its machine where not set.
+// The number of cores that each worker offers to executors. Defaults to all of the machine's cores.
 func (o SparkOutput) Cores() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *Spark) pulumi.IntPtrOutput { return v.Cores }).(pulumi.IntPtrOutput)
 }
@@ -223,62 +223,62 @@ func (o SparkOutput) Digest() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Spark) pulumi.StringPtrOutput { return v.Digest }).(pulumi.StringPtrOutput)
 }
 
-// What a refresh found that is not as it was last applied, by machine.
+// The differences from the last applied state that a refresh found, keyed by machine name.
 func (o SparkOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *Spark) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// Settings for clients of a Hadoop file system, such as fs.defaultFS.
+// Hadoop client settings, such as fs.defaultFS.
 func (o SparkOutput) Hadoop() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Spark) pulumi.StringMapOutput { return v.Hadoop }).(pulumi.StringMapOutput)
 }
 
-// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 func (o SparkOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *Spark) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
 }
 
-// Computed: what each machine should be. A refresh puts here what each machine is.
+// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 func (o SparkOutput) Machines() ShownMapOutput {
 	return o.ApplyT(func(v *Spark) ShownMapOutput { return v.Machines }).(ShownMapOutput)
 }
 
-// The machine with the master.
+// The machine that runs the master.
 func (o SparkOutput) Master() pulumi.StringOutput {
 	return o.ApplyT(func(v *Spark) pulumi.StringOutput { return v.Master }).(pulumi.StringOutput)
 }
 
-// Memory that each worker has for executors; half of its machine's where not set.
+// The amount of memory that each worker offers to executors. Defaults to half of the machine's memory.
 func (o SparkOutput) Memory() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Spark) pulumi.StringPtrOutput { return v.Memory }).(pulumi.StringPtrOutput)
 }
 
-// All machines with Spark's software: those of the master, of workers and of jobs.
+// All machines to install Spark on, whether they run the master, a worker or a job.
 func (o SparkOutput) Nodes() SparkNodeArrayOutput {
 	return o.ApplyT(func(v *Spark) SparkNodeArrayOutput { return v.Nodes }).(SparkNodeArrayOutput)
 }
 
-// Computed: what the master, workers and jobs prove that they know.
+// Computed: the shared secret that the master, workers and jobs authenticate with.
 func (o SparkOutput) Secret() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Spark) pulumi.StringPtrOutput { return v.Secret }).(pulumi.StringPtrOutput)
 }
 
-// Why the last change did not come to its end; the next up resumes it.
+// The reason that the last change did not finish. The next update resumes it.
 func (o SparkOutput) Unfinished() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Spark) pulumi.StringPtrOutput { return v.Unfinished }).(pulumi.StringPtrOutput)
 }
 
-// URL addresses the master for jobs and workers.
+// The master URL for jobs and workers.
 func (o SparkOutput) Url() pulumi.StringOutput {
 	return o.ApplyT(func(v *Spark) pulumi.StringOutput { return v.Url }).(pulumi.StringOutput)
 }
 
-// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o SparkOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Spark) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
 }
 
-// The machines with a worker.
+// The machines that run a worker.
 func (o SparkOutput) Workers() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Spark) pulumi.StringArrayOutput { return v.Workers }).(pulumi.StringArrayOutput)
 }

@@ -12,61 +12,61 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// SparkJob is a program on Spark. Its driver runs on a machine as a systemd service, its executors on the workers.
+// SparkJob is a Spark application. Its driver runs on one machine as a systemd service, and its executors run on the workers.
 type SparkJob struct {
 	pulumi.CustomResourceState
 
-	// How executors reach that machine.
+	// The address that executors use to reach the driver's machine.
 	Address pulumi.StringOutput `pulumi:"address"`
-	// Handed to the program exactly as they are.
+	// The command-line arguments, passed to the program verbatim.
 	Args pulumi.StringArrayOutput `pulumi:"args"`
-	// What was declared before a change that did not finish: machines may still be in that state.
+	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// Its main class; the one that the jar names where not set.
+	// The main class. Defaults to the one in the jar's manifest.
 	Class pulumi.StringPtrOutput `pulumi:"class"`
-	// The cluster that owns the machine.
+	// The name of the cluster that owns the machine.
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
-	// Settings of Spark for this job.
+	// Spark settings for this job.
 	Config pulumi.StringMapOutput `pulumi:"config"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionOutput `pulumi:"connection"`
-	// Processors of all its executors together; 2 where not set.
+	// The total number of cores across all executors. Defaults to 2.
 	Cores pulumi.IntPtrOutput `pulumi:"cores"`
-	// Lets a delete take the job's state directory on its machine along.
+	// Whether deleting the job also deletes its state directory on the machine.
 	DeleteData pulumi.BoolPtrOutput `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrOutput `pulumi:"digest"`
-	// What a refresh found that is not as it was last applied, by machine.
+	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// The heap of its driver; 512m where not set.
+	// The heap size of the driver. Defaults to 512m.
 	DriverMemory pulumi.StringPtrOutput `pulumi:"driverMemory"`
-	// The program, a jar on this computer.
+	// The local path of the application jar.
 	Jar pulumi.StringOutput `pulumi:"jar"`
-	// How it logs in to a closed cluster; none where everybody may connect.
+	// The job's credentials for a secured cluster. Omit them for an unauthenticated cluster.
 	Login JobLoginPtrOutput `pulumi:"login"`
-	// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
-	// The machine that it runs on; of a job on Spark that of its driver, a node of the resource Spark.
+	// The machine that runs the job. For a Spark job, this is the driver's machine, which must be a node of the Spark resource.
 	Machine pulumi.StringOutput `pulumi:"machine"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapOutput `pulumi:"machines"`
-	// The URL of Spark's master: the output url of the resource Spark.
+	// The Spark master URL, taken from the url output of the Spark resource.
 	Master pulumi.StringOutput `pulumi:"master"`
-	// The heap of each executor; 512m where not set.
+	// The heap size of each executor. Defaults to 512m.
 	Memory pulumi.StringPtrOutput `pulumi:"memory"`
-	// The job's name, unique in the cluster. Another name is another job: the old one is removed first, and its data stays, unless deleteData was set before.
+	// The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job is removed first, and its data is kept unless deleteData was already set.
 	Name pulumi.StringOutput `pulumi:"name"`
-	// Added to the driver's ports, where several drivers share a machine; 0 where not set.
+	// An offset added to the driver's ports, so that several drivers can share a machine. Defaults to 0.
 	Number pulumi.IntPtrOutput `pulumi:"number"`
-	// A lock file of the jars that the program needs beside Spark's.
+	// The path of a lock file that lists the jars the application needs in addition to Spark's.
 	Packages pulumi.StringPtrOutput `pulumi:"packages"`
-	// The URL of a directory that all machines share, for checkpoints.
+	// The URL of a checkpoint directory that all machines share.
 	StateDir pulumi.StringPtrOutput `pulumi:"stateDir"`
-	// Why the last change did not come to its end; the next up resumes it.
+	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
-	// The systemd service.
+	// The name of the systemd service.
 	Unit pulumi.StringOutput `pulumi:"unit"`
-	// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
 }
 
@@ -135,89 +135,89 @@ func (SparkJobState) ElementType() reflect.Type {
 }
 
 type sparkJobArgs struct {
-	// How executors reach that machine.
+	// The address that executors use to reach the driver's machine.
 	Address string `pulumi:"address"`
-	// Handed to the program exactly as they are.
+	// The command-line arguments, passed to the program verbatim.
 	Args []string `pulumi:"args"`
-	// Its main class; the one that the jar names where not set.
+	// The main class. Defaults to the one in the jar's manifest.
 	Class *string `pulumi:"class"`
-	// The cluster that owns the machine.
+	// The name of the cluster that owns the machine.
 	Cluster string `pulumi:"cluster"`
-	// Settings of Spark for this job.
+	// Spark settings for this job.
 	Config map[string]string `pulumi:"config"`
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection Connection `pulumi:"connection"`
-	// Processors of all its executors together; 2 where not set.
+	// The total number of cores across all executors. Defaults to 2.
 	Cores *int `pulumi:"cores"`
-	// Lets a delete take the job's state directory on its machine along.
+	// Whether deleting the job also deletes its state directory on the machine.
 	DeleteData *bool `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest"`
-	// The heap of its driver; 512m where not set.
+	// The heap size of the driver. Defaults to 512m.
 	DriverMemory *string `pulumi:"driverMemory"`
-	// The program, a jar on this computer.
+	// The local path of the application jar.
 	Jar string `pulumi:"jar"`
-	// How it logs in to a closed cluster; none where everybody may connect.
+	// The job's credentials for a secured cluster. Omit them for an unauthenticated cluster.
 	Login *JobLogin `pulumi:"login"`
-	// The machine that it runs on; of a job on Spark that of its driver, a node of the resource Spark.
+	// The machine that runs the job. For a Spark job, this is the driver's machine, which must be a node of the Spark resource.
 	Machine string `pulumi:"machine"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines"`
-	// The URL of Spark's master: the output url of the resource Spark.
+	// The Spark master URL, taken from the url output of the Spark resource.
 	Master string `pulumi:"master"`
-	// The heap of each executor; 512m where not set.
+	// The heap size of each executor. Defaults to 512m.
 	Memory *string `pulumi:"memory"`
-	// The job's name, unique in the cluster. Another name is another job: the old one is removed first, and its data stays, unless deleteData was set before.
+	// The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job is removed first, and its data is kept unless deleteData was already set.
 	Name string `pulumi:"name"`
-	// Added to the driver's ports, where several drivers share a machine; 0 where not set.
+	// An offset added to the driver's ports, so that several drivers can share a machine. Defaults to 0.
 	Number *int `pulumi:"number"`
-	// A lock file of the jars that the program needs beside Spark's.
+	// The path of a lock file that lists the jars the application needs in addition to Spark's.
 	Packages *string `pulumi:"packages"`
-	// The URL of a directory that all machines share, for checkpoints.
+	// The URL of a checkpoint directory that all machines share.
 	StateDir *string `pulumi:"stateDir"`
 }
 
 // The set of arguments for constructing a SparkJob resource.
 type SparkJobArgs struct {
-	// How executors reach that machine.
+	// The address that executors use to reach the driver's machine.
 	Address pulumi.StringInput
-	// Handed to the program exactly as they are.
+	// The command-line arguments, passed to the program verbatim.
 	Args pulumi.StringArrayInput
-	// Its main class; the one that the jar names where not set.
+	// The main class. Defaults to the one in the jar's manifest.
 	Class pulumi.StringPtrInput
-	// The cluster that owns the machine.
+	// The name of the cluster that owns the machine.
 	Cluster pulumi.StringInput
-	// Settings of Spark for this job.
+	// Spark settings for this job.
 	Config pulumi.StringMapInput
-	// How to log in to the machine.
+	// The SSH connection settings for the machine.
 	Connection ConnectionInput
-	// Processors of all its executors together; 2 where not set.
+	// The total number of cores across all executors. Defaults to 2.
 	Cores pulumi.IntPtrInput
-	// Lets a delete take the job's state directory on its machine along.
+	// Whether deleting the job also deletes its state directory on the machine.
 	DeleteData pulumi.BoolPtrInput
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrInput
-	// The heap of its driver; 512m where not set.
+	// The heap size of the driver. Defaults to 512m.
 	DriverMemory pulumi.StringPtrInput
-	// The program, a jar on this computer.
+	// The local path of the application jar.
 	Jar pulumi.StringInput
-	// How it logs in to a closed cluster; none where everybody may connect.
+	// The job's credentials for a secured cluster. Omit them for an unauthenticated cluster.
 	Login JobLoginPtrInput
-	// The machine that it runs on; of a job on Spark that of its driver, a node of the resource Spark.
+	// The machine that runs the job. For a Spark job, this is the driver's machine, which must be a node of the Spark resource.
 	Machine pulumi.StringInput
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapInput
-	// The URL of Spark's master: the output url of the resource Spark.
+	// The Spark master URL, taken from the url output of the Spark resource.
 	Master pulumi.StringInput
-	// The heap of each executor; 512m where not set.
+	// The heap size of each executor. Defaults to 512m.
 	Memory pulumi.StringPtrInput
-	// The job's name, unique in the cluster. Another name is another job: the old one is removed first, and its data stays, unless deleteData was set before.
+	// The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job is removed first, and its data is kept unless deleteData was already set.
 	Name pulumi.StringInput
-	// Added to the driver's ports, where several drivers share a machine; 0 where not set.
+	// An offset added to the driver's ports, so that several drivers can share a machine. Defaults to 0.
 	Number pulumi.IntPtrInput
-	// A lock file of the jars that the program needs beside Spark's.
+	// The path of a lock file that lists the jars the application needs in addition to Spark's.
 	Packages pulumi.StringPtrInput
-	// The URL of a directory that all machines share, for checkpoints.
+	// The URL of a checkpoint directory that all machines share.
 	StateDir pulumi.StringPtrInput
 }
 
@@ -258,47 +258,47 @@ func (o SparkJobOutput) ToSparkJobOutputWithContext(ctx context.Context) SparkJo
 	return o
 }
 
-// How executors reach that machine.
+// The address that executors use to reach the driver's machine.
 func (o SparkJobOutput) Address() pulumi.StringOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringOutput { return v.Address }).(pulumi.StringOutput)
 }
 
-// Handed to the program exactly as they are.
+// The command-line arguments, passed to the program verbatim.
 func (o SparkJobOutput) Args() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringArrayOutput { return v.Args }).(pulumi.StringArrayOutput)
 }
 
-// What was declared before a change that did not finish: machines may still be in that state.
+// The arguments from before an unfinished change, which some machines may still reflect.
 func (o SparkJobOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// Its main class; the one that the jar names where not set.
+// The main class. Defaults to the one in the jar's manifest.
 func (o SparkJobOutput) Class() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringPtrOutput { return v.Class }).(pulumi.StringPtrOutput)
 }
 
-// The cluster that owns the machine.
+// The name of the cluster that owns the machine.
 func (o SparkJobOutput) Cluster() pulumi.StringOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringOutput { return v.Cluster }).(pulumi.StringOutput)
 }
 
-// Settings of Spark for this job.
+// Spark settings for this job.
 func (o SparkJobOutput) Config() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringMapOutput { return v.Config }).(pulumi.StringMapOutput)
 }
 
-// How to log in to the machine.
+// The SSH connection settings for the machine.
 func (o SparkJobOutput) Connection() ConnectionOutput {
 	return o.ApplyT(func(v *SparkJob) ConnectionOutput { return v.Connection }).(ConnectionOutput)
 }
 
-// Processors of all its executors together; 2 where not set.
+// The total number of cores across all executors. Defaults to 2.
 func (o SparkJobOutput) Cores() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.IntPtrOutput { return v.Cores }).(pulumi.IntPtrOutput)
 }
 
-// Lets a delete take the job's state directory on its machine along.
+// Whether deleting the job also deletes its state directory on the machine.
 func (o SparkJobOutput) DeleteData() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.BoolPtrOutput { return v.DeleteData }).(pulumi.BoolPtrOutput)
 }
@@ -308,82 +308,82 @@ func (o SparkJobOutput) Digest() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringPtrOutput { return v.Digest }).(pulumi.StringPtrOutput)
 }
 
-// What a refresh found that is not as it was last applied, by machine.
+// The differences from the last applied state that a refresh found, keyed by machine name.
 func (o SparkJobOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *SparkJob) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// The heap of its driver; 512m where not set.
+// The heap size of the driver. Defaults to 512m.
 func (o SparkJobOutput) DriverMemory() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringPtrOutput { return v.DriverMemory }).(pulumi.StringPtrOutput)
 }
 
-// The program, a jar on this computer.
+// The local path of the application jar.
 func (o SparkJobOutput) Jar() pulumi.StringOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringOutput { return v.Jar }).(pulumi.StringOutput)
 }
 
-// How it logs in to a closed cluster; none where everybody may connect.
+// The job's credentials for a secured cluster. Omit them for an unauthenticated cluster.
 func (o SparkJobOutput) Login() JobLoginPtrOutput {
 	return o.ApplyT(func(v *SparkJob) JobLoginPtrOutput { return v.Login }).(JobLoginPtrOutput)
 }
 
-// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 func (o SparkJobOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *SparkJob) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
 }
 
-// The machine that it runs on; of a job on Spark that of its driver, a node of the resource Spark.
+// The machine that runs the job. For a Spark job, this is the driver's machine, which must be a node of the Spark resource.
 func (o SparkJobOutput) Machine() pulumi.StringOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringOutput { return v.Machine }).(pulumi.StringOutput)
 }
 
-// Computed: what each machine should be. A refresh puts here what each machine is.
+// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 func (o SparkJobOutput) Machines() ShownMapOutput {
 	return o.ApplyT(func(v *SparkJob) ShownMapOutput { return v.Machines }).(ShownMapOutput)
 }
 
-// The URL of Spark's master: the output url of the resource Spark.
+// The Spark master URL, taken from the url output of the Spark resource.
 func (o SparkJobOutput) Master() pulumi.StringOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringOutput { return v.Master }).(pulumi.StringOutput)
 }
 
-// The heap of each executor; 512m where not set.
+// The heap size of each executor. Defaults to 512m.
 func (o SparkJobOutput) Memory() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringPtrOutput { return v.Memory }).(pulumi.StringPtrOutput)
 }
 
-// The job's name, unique in the cluster. Another name is another job: the old one is removed first, and its data stays, unless deleteData was set before.
+// The name of the job, which must be unique within the cluster. Changing it replaces the job: the old job is removed first, and its data is kept unless deleteData was already set.
 func (o SparkJobOutput) Name() pulumi.StringOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringOutput { return v.Name }).(pulumi.StringOutput)
 }
 
-// Added to the driver's ports, where several drivers share a machine; 0 where not set.
+// An offset added to the driver's ports, so that several drivers can share a machine. Defaults to 0.
 func (o SparkJobOutput) Number() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.IntPtrOutput { return v.Number }).(pulumi.IntPtrOutput)
 }
 
-// A lock file of the jars that the program needs beside Spark's.
+// The path of a lock file that lists the jars the application needs in addition to Spark's.
 func (o SparkJobOutput) Packages() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringPtrOutput { return v.Packages }).(pulumi.StringPtrOutput)
 }
 
-// The URL of a directory that all machines share, for checkpoints.
+// The URL of a checkpoint directory that all machines share.
 func (o SparkJobOutput) StateDir() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringPtrOutput { return v.StateDir }).(pulumi.StringPtrOutput)
 }
 
-// Why the last change did not come to its end; the next up resumes it.
+// The reason that the last change did not finish. The next update resumes it.
 func (o SparkJobOutput) Unfinished() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringPtrOutput { return v.Unfinished }).(pulumi.StringPtrOutput)
 }
 
-// The systemd service.
+// The name of the systemd service.
 func (o SparkJobOutput) Unit() pulumi.StringOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringOutput { return v.Unit }).(pulumi.StringOutput)
 }
 
-// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o SparkJobOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *SparkJob) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
 }

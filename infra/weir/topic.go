@@ -12,41 +12,41 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// Topic is a topic. Its messages go with it only where deleteData was set before.
+// Topic is a Kafka topic. Deleting the resource deletes the topic and its messages only if deleteData was already set.
 type Topic struct {
 	pulumi.CustomResourceState
 
-	// Applied is the shape that the topic was last given. The arguments do not keep it: a refresh replaces them with what it found.
+	// The settings that were last applied to the topic. They are stored separately because a refresh replaces the inputs with the observed values.
 	Applied TopicShapePtrOutput `pulumi:"applied"`
-	// What was declared before a change that did not finish: machines may still be in that state.
+	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// The cluster's brokers, at least one.
+	// The cluster's brokers. At least one is required.
 	Brokers BrokerRefArrayOutput `pulumi:"brokers"`
-	// The path in ZooKeeper below which the cluster keeps everything; the whole of it where not set.
+	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 	Chroot pulumi.StringPtrOutput `pulumi:"chroot"`
-	// The topic's own settings; others are given back to their defaults.
+	// The topic-level config overrides. Overrides that are not listed are reset to their defaults.
 	Config pulumi.StringMapOutput `pulumi:"config"`
-	// Lets a delete remove the topic with its messages.
+	// Whether deleting the resource also deletes the topic and its messages.
 	DeleteData pulumi.BoolPtrOutput `pulumi:"deleteData"`
-	// What a refresh found that is not as it was last applied, by machine.
+	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// Kafka's version; 3.9.2 where not set.
+	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrOutput `pulumi:"kafkaVersion"`
-	// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
-	// The topic's name. Another name is another topic; the old one stays with its messages, unless deleteData was set before.
+	// The name of the topic. Changing it creates a new topic; the old topic and its messages are kept unless deleteData was already set.
 	Name pulumi.StringOutput `pulumi:"name"`
-	// How many partitions; it can be raised, never lowered.
+	// The number of partitions. It can be increased but not decreased.
 	Partitions pulumi.IntOutput `pulumi:"partitions"`
-	// How many copies. `ops up` changes it, with a throttle; Pulumi alone refuses to.
+	// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects the change.
 	ReplicationFactor pulumi.IntOutput `pulumi:"replicationFactor"`
-	// Why the last change did not come to its end; the next up resumes it.
+	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
-	// Computed: empty. A refresh puts here why no broker answered.
+	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable pulumi.StringPtrOutput `pulumi:"unreachable"`
-	// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
-	// The ensemble's client addresses, host:port: versions before 0.10.1 make topics there.
+	// The ZooKeeper ensemble's client addresses, as host:port. Kafka versions before 0.10.1 create topics through ZooKeeper.
 	Zookeeper pulumi.StringArrayOutput `pulumi:"zookeeper"`
 }
 
@@ -106,49 +106,49 @@ func (TopicState) ElementType() reflect.Type {
 }
 
 type topicArgs struct {
-	// The cluster's brokers, at least one.
+	// The cluster's brokers. At least one is required.
 	Brokers []BrokerRef `pulumi:"brokers"`
-	// The path in ZooKeeper below which the cluster keeps everything; the whole of it where not set.
+	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 	Chroot *string `pulumi:"chroot"`
-	// The topic's own settings; others are given back to their defaults.
+	// The topic-level config overrides. Overrides that are not listed are reset to their defaults.
 	Config map[string]string `pulumi:"config"`
-	// Lets a delete remove the topic with its messages.
+	// Whether deleting the resource also deletes the topic and its messages.
 	DeleteData *bool `pulumi:"deleteData"`
-	// Kafka's version; 3.9.2 where not set.
+	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion"`
-	// The topic's name. Another name is another topic; the old one stays with its messages, unless deleteData was set before.
+	// The name of the topic. Changing it creates a new topic; the old topic and its messages are kept unless deleteData was already set.
 	Name string `pulumi:"name"`
-	// How many partitions; it can be raised, never lowered.
+	// The number of partitions. It can be increased but not decreased.
 	Partitions int `pulumi:"partitions"`
-	// How many copies. `ops up` changes it, with a throttle; Pulumi alone refuses to.
+	// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects the change.
 	ReplicationFactor int `pulumi:"replicationFactor"`
-	// Computed: empty. A refresh puts here why no broker answered.
+	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable *string `pulumi:"unreachable"`
-	// The ensemble's client addresses, host:port: versions before 0.10.1 make topics there.
+	// The ZooKeeper ensemble's client addresses, as host:port. Kafka versions before 0.10.1 create topics through ZooKeeper.
 	Zookeeper []string `pulumi:"zookeeper"`
 }
 
 // The set of arguments for constructing a Topic resource.
 type TopicArgs struct {
-	// The cluster's brokers, at least one.
+	// The cluster's brokers. At least one is required.
 	Brokers BrokerRefArrayInput
-	// The path in ZooKeeper below which the cluster keeps everything; the whole of it where not set.
+	// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 	Chroot pulumi.StringPtrInput
-	// The topic's own settings; others are given back to their defaults.
+	// The topic-level config overrides. Overrides that are not listed are reset to their defaults.
 	Config pulumi.StringMapInput
-	// Lets a delete remove the topic with its messages.
+	// Whether deleting the resource also deletes the topic and its messages.
 	DeleteData pulumi.BoolPtrInput
-	// Kafka's version; 3.9.2 where not set.
+	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrInput
-	// The topic's name. Another name is another topic; the old one stays with its messages, unless deleteData was set before.
+	// The name of the topic. Changing it creates a new topic; the old topic and its messages are kept unless deleteData was already set.
 	Name pulumi.StringInput
-	// How many partitions; it can be raised, never lowered.
+	// The number of partitions. It can be increased but not decreased.
 	Partitions pulumi.IntInput
-	// How many copies. `ops up` changes it, with a throttle; Pulumi alone refuses to.
+	// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects the change.
 	ReplicationFactor pulumi.IntInput
-	// Computed: empty. A refresh puts here why no broker answered.
+	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable pulumi.StringPtrInput
-	// The ensemble's client addresses, host:port: versions before 0.10.1 make topics there.
+	// The ZooKeeper ensemble's client addresses, as host:port. Kafka versions before 0.10.1 create topics through ZooKeeper.
 	Zookeeper pulumi.StringArrayInput
 }
 
@@ -189,82 +189,82 @@ func (o TopicOutput) ToTopicOutputWithContext(ctx context.Context) TopicOutput {
 	return o
 }
 
-// Applied is the shape that the topic was last given. The arguments do not keep it: a refresh replaces them with what it found.
+// The settings that were last applied to the topic. They are stored separately because a refresh replaces the inputs with the observed values.
 func (o TopicOutput) Applied() TopicShapePtrOutput {
 	return o.ApplyT(func(v *Topic) TopicShapePtrOutput { return v.Applied }).(TopicShapePtrOutput)
 }
 
-// What was declared before a change that did not finish: machines may still be in that state.
+// The arguments from before an unfinished change, which some machines may still reflect.
 func (o TopicOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *Topic) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// The cluster's brokers, at least one.
+// The cluster's brokers. At least one is required.
 func (o TopicOutput) Brokers() BrokerRefArrayOutput {
 	return o.ApplyT(func(v *Topic) BrokerRefArrayOutput { return v.Brokers }).(BrokerRefArrayOutput)
 }
 
-// The path in ZooKeeper below which the cluster keeps everything; the whole of it where not set.
+// The ZooKeeper chroot path under which the cluster stores its metadata. Defaults to the root.
 func (o TopicOutput) Chroot() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.StringPtrOutput { return v.Chroot }).(pulumi.StringPtrOutput)
 }
 
-// The topic's own settings; others are given back to their defaults.
+// The topic-level config overrides. Overrides that are not listed are reset to their defaults.
 func (o TopicOutput) Config() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Topic) pulumi.StringMapOutput { return v.Config }).(pulumi.StringMapOutput)
 }
 
-// Lets a delete remove the topic with its messages.
+// Whether deleting the resource also deletes the topic and its messages.
 func (o TopicOutput) DeleteData() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.BoolPtrOutput { return v.DeleteData }).(pulumi.BoolPtrOutput)
 }
 
-// What a refresh found that is not as it was last applied, by machine.
+// The differences from the last applied state that a refresh found, keyed by machine name.
 func (o TopicOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *Topic) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// Kafka's version; 3.9.2 where not set.
+// The Kafka version. Defaults to 3.9.2.
 func (o TopicOutput) KafkaVersion() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.StringPtrOutput { return v.KafkaVersion }).(pulumi.StringPtrOutput)
 }
 
-// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 func (o TopicOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *Topic) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
 }
 
-// The topic's name. Another name is another topic; the old one stays with its messages, unless deleteData was set before.
+// The name of the topic. Changing it creates a new topic; the old topic and its messages are kept unless deleteData was already set.
 func (o TopicOutput) Name() pulumi.StringOutput {
 	return o.ApplyT(func(v *Topic) pulumi.StringOutput { return v.Name }).(pulumi.StringOutput)
 }
 
-// How many partitions; it can be raised, never lowered.
+// The number of partitions. It can be increased but not decreased.
 func (o TopicOutput) Partitions() pulumi.IntOutput {
 	return o.ApplyT(func(v *Topic) pulumi.IntOutput { return v.Partitions }).(pulumi.IntOutput)
 }
 
-// How many copies. `ops up` changes it, with a throttle; Pulumi alone refuses to.
+// The replication factor. `ops up` changes it with a throttled reassignment; a plain Pulumi update rejects the change.
 func (o TopicOutput) ReplicationFactor() pulumi.IntOutput {
 	return o.ApplyT(func(v *Topic) pulumi.IntOutput { return v.ReplicationFactor }).(pulumi.IntOutput)
 }
 
-// Why the last change did not come to its end; the next up resumes it.
+// The reason that the last change did not finish. The next update resumes it.
 func (o TopicOutput) Unfinished() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.StringPtrOutput { return v.Unfinished }).(pulumi.StringPtrOutput)
 }
 
-// Computed: empty. A refresh puts here why no broker answered.
+// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 func (o TopicOutput) Unreachable() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *Topic) pulumi.StringPtrOutput { return v.Unreachable }).(pulumi.StringPtrOutput)
 }
 
-// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o TopicOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *Topic) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
 }
 
-// The ensemble's client addresses, host:port: versions before 0.10.1 make topics there.
+// The ZooKeeper ensemble's client addresses, as host:port. Kafka versions before 0.10.1 create topics through ZooKeeper.
 func (o TopicOutput) Zookeeper() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *Topic) pulumi.StringArrayOutput { return v.Zookeeper }).(pulumi.StringArrayOutput)
 }

@@ -12,45 +12,45 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// User is a user of a closed cluster: a password and rights as one. Rights that were given by hand stay until the user is removed.
+// User is a user of a secured cluster, with its password and ACLs. Manually added ACLs are kept until the user is removed.
 type User struct {
 	pulumi.CustomResourceState
 
-	// Applied holds the rights and quotas that were last applied. The arguments do not keep them: a refresh reduces them to what it found.
+	// The ACLs and quotas that were last applied. They are stored separately because a refresh removes from the inputs any that are missing in the cluster.
 	Applied UserGrantPtrOutput `pulumi:"applied"`
-	// The certificate by which clients know the brokers, in PEM.
+	// The PEM-encoded CA certificate that clients use to verify the brokers.
 	Authority pulumi.StringPtrOutput `pulumi:"authority"`
-	// What was declared before a change that did not finish: machines may still be in that state.
+	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// The cluster's brokers, all of them.
+	// All of the cluster's brokers.
 	Brokers BrokerRefArrayOutput `pulumi:"brokers"`
-	// What a refresh found that is not as it was last applied, by machine.
+	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// Kafka's version; 3.9.2 where not set.
+	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrOutput `pulumi:"kafkaVersion"`
-	// Login is nil for users who log in by certificate.
+	// The user's current password. It is absent for users that authenticate with a certificate.
 	Login UserLoginPtrOutput `pulumi:"login"`
-	// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
-	// The user's name. It is also that of the certificate CN=NAME,OU=users. Another name is another user; the old one loses all rights and passwords.
+	// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name pulumi.StringOutput `pulumi:"name"`
-	// The password; one is made where it is not set. After a change, the old one works until it is ended: ops user password --end-old.
+	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --end-old.
 	Password pulumi.StringPtrOutput `pulumi:"password"`
-	// The brokers' port for clients with a password; where it is not set, the user has none, and logs in by certificate.
+	// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
 	PasswordPort pulumi.IntPtrOutput `pulumi:"passwordPort"`
-	// Limits, by Kafka's names, such as producer_byte_rate.
+	// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 	Quotas pulumi.Float64MapOutput `pulumi:"quotas"`
-	// Computed: empty. A refresh puts here that the cluster refuses the password.
+	// Computed: normally empty. If a refresh finds that the cluster rejects the password, it stores the reason here.
 	Refused pulumi.StringPtrOutput `pulumi:"refused"`
-	// What the user may do, and may not do.
+	// The ACLs that allow or deny operations to the user.
 	Rights RightArrayOutput `pulumi:"rights"`
-	// Computed: when ops was last asked for a new password.
+	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated pulumi.StringPtrOutput `pulumi:"rotated"`
-	// Why the last change did not come to its end; the next up resumes it.
+	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
-	// Computed: empty. A refresh puts here why no broker answered.
+	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable pulumi.StringPtrOutput `pulumi:"unreachable"`
-	// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
 }
 
@@ -111,53 +111,53 @@ func (UserState) ElementType() reflect.Type {
 }
 
 type userArgs struct {
-	// The certificate by which clients know the brokers, in PEM.
+	// The PEM-encoded CA certificate that clients use to verify the brokers.
 	Authority *string `pulumi:"authority"`
-	// The cluster's brokers, all of them.
+	// All of the cluster's brokers.
 	Brokers []BrokerRef `pulumi:"brokers"`
-	// Kafka's version; 3.9.2 where not set.
+	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion *string `pulumi:"kafkaVersion"`
-	// The user's name. It is also that of the certificate CN=NAME,OU=users. Another name is another user; the old one loses all rights and passwords.
+	// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name string `pulumi:"name"`
-	// The password; one is made where it is not set. After a change, the old one works until it is ended: ops user password --end-old.
+	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --end-old.
 	Password *string `pulumi:"password"`
-	// The brokers' port for clients with a password; where it is not set, the user has none, and logs in by certificate.
+	// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
 	PasswordPort *int `pulumi:"passwordPort"`
-	// Limits, by Kafka's names, such as producer_byte_rate.
+	// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 	Quotas map[string]float64 `pulumi:"quotas"`
-	// Computed: empty. A refresh puts here that the cluster refuses the password.
+	// Computed: normally empty. If a refresh finds that the cluster rejects the password, it stores the reason here.
 	Refused *string `pulumi:"refused"`
-	// What the user may do, and may not do.
+	// The ACLs that allow or deny operations to the user.
 	Rights []Right `pulumi:"rights"`
-	// Computed: when ops was last asked for a new password.
+	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated *string `pulumi:"rotated"`
-	// Computed: empty. A refresh puts here why no broker answered.
+	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable *string `pulumi:"unreachable"`
 }
 
 // The set of arguments for constructing a User resource.
 type UserArgs struct {
-	// The certificate by which clients know the brokers, in PEM.
+	// The PEM-encoded CA certificate that clients use to verify the brokers.
 	Authority pulumi.StringPtrInput
-	// The cluster's brokers, all of them.
+	// All of the cluster's brokers.
 	Brokers BrokerRefArrayInput
-	// Kafka's version; 3.9.2 where not set.
+	// The Kafka version. Defaults to 3.9.2.
 	KafkaVersion pulumi.StringPtrInput
-	// The user's name. It is also that of the certificate CN=NAME,OU=users. Another name is another user; the old one loses all rights and passwords.
+	// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new user and removes all ACLs and passwords of the old one.
 	Name pulumi.StringInput
-	// The password; one is made where it is not set. After a change, the old one works until it is ended: ops user password --end-old.
+	// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --end-old.
 	Password pulumi.StringPtrInput
-	// The brokers' port for clients with a password; where it is not set, the user has none, and logs in by certificate.
+	// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
 	PasswordPort pulumi.IntPtrInput
-	// Limits, by Kafka's names, such as producer_byte_rate.
+	// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 	Quotas pulumi.Float64MapInput
-	// Computed: empty. A refresh puts here that the cluster refuses the password.
+	// Computed: normally empty. If a refresh finds that the cluster rejects the password, it stores the reason here.
 	Refused pulumi.StringPtrInput
-	// What the user may do, and may not do.
+	// The ACLs that allow or deny operations to the user.
 	Rights RightArrayInput
-	// Computed: when ops was last asked for a new password.
+	// Computed: the time at which a password rotation was last requested through ops.
 	Rotated pulumi.StringPtrInput
-	// Computed: empty. A refresh puts here why no broker answered.
+	// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 	Unreachable pulumi.StringPtrInput
 }
 
@@ -198,92 +198,92 @@ func (o UserOutput) ToUserOutputWithContext(ctx context.Context) UserOutput {
 	return o
 }
 
-// Applied holds the rights and quotas that were last applied. The arguments do not keep them: a refresh reduces them to what it found.
+// The ACLs and quotas that were last applied. They are stored separately because a refresh removes from the inputs any that are missing in the cluster.
 func (o UserOutput) Applied() UserGrantPtrOutput {
 	return o.ApplyT(func(v *User) UserGrantPtrOutput { return v.Applied }).(UserGrantPtrOutput)
 }
 
-// The certificate by which clients know the brokers, in PEM.
+// The PEM-encoded CA certificate that clients use to verify the brokers.
 func (o UserOutput) Authority() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.Authority }).(pulumi.StringPtrOutput)
 }
 
-// What was declared before a change that did not finish: machines may still be in that state.
+// The arguments from before an unfinished change, which some machines may still reflect.
 func (o UserOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *User) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// The cluster's brokers, all of them.
+// All of the cluster's brokers.
 func (o UserOutput) Brokers() BrokerRefArrayOutput {
 	return o.ApplyT(func(v *User) BrokerRefArrayOutput { return v.Brokers }).(BrokerRefArrayOutput)
 }
 
-// What a refresh found that is not as it was last applied, by machine.
+// The differences from the last applied state that a refresh found, keyed by machine name.
 func (o UserOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *User) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// Kafka's version; 3.9.2 where not set.
+// The Kafka version. Defaults to 3.9.2.
 func (o UserOutput) KafkaVersion() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.KafkaVersion }).(pulumi.StringPtrOutput)
 }
 
-// Login is nil for users who log in by certificate.
+// The user's current password. It is absent for users that authenticate with a certificate.
 func (o UserOutput) Login() UserLoginPtrOutput {
 	return o.ApplyT(func(v *User) UserLoginPtrOutput { return v.Login }).(UserLoginPtrOutput)
 }
 
-// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 func (o UserOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *User) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
 }
 
-// The user's name. It is also that of the certificate CN=NAME,OU=users. Another name is another user; the old one loses all rights and passwords.
+// The username, which also appears in the certificate subject CN=NAME,OU=users. Changing it creates a new user and removes all ACLs and passwords of the old one.
 func (o UserOutput) Name() pulumi.StringOutput {
 	return o.ApplyT(func(v *User) pulumi.StringOutput { return v.Name }).(pulumi.StringOutput)
 }
 
-// The password; one is made where it is not set. After a change, the old one works until it is ended: ops user password --end-old.
+// The password. If unset, one is generated. After a change, the old password stays valid until it is revoked with ops user password --end-old.
 func (o UserOutput) Password() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.Password }).(pulumi.StringPtrOutput)
 }
 
-// The brokers' port for clients with a password; where it is not set, the user has none, and logs in by certificate.
+// The brokers' port for password authentication. If unset, the user has no password and authenticates with a certificate.
 func (o UserOutput) PasswordPort() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.IntPtrOutput { return v.PasswordPort }).(pulumi.IntPtrOutput)
 }
 
-// Limits, by Kafka's names, such as producer_byte_rate.
+// The user's quotas, keyed by their Kafka names, such as producer_byte_rate.
 func (o UserOutput) Quotas() pulumi.Float64MapOutput {
 	return o.ApplyT(func(v *User) pulumi.Float64MapOutput { return v.Quotas }).(pulumi.Float64MapOutput)
 }
 
-// Computed: empty. A refresh puts here that the cluster refuses the password.
+// Computed: normally empty. If a refresh finds that the cluster rejects the password, it stores the reason here.
 func (o UserOutput) Refused() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.Refused }).(pulumi.StringPtrOutput)
 }
 
-// What the user may do, and may not do.
+// The ACLs that allow or deny operations to the user.
 func (o UserOutput) Rights() RightArrayOutput {
 	return o.ApplyT(func(v *User) RightArrayOutput { return v.Rights }).(RightArrayOutput)
 }
 
-// Computed: when ops was last asked for a new password.
+// Computed: the time at which a password rotation was last requested through ops.
 func (o UserOutput) Rotated() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.Rotated }).(pulumi.StringPtrOutput)
 }
 
-// Why the last change did not come to its end; the next up resumes it.
+// The reason that the last change did not finish. The next update resumes it.
 func (o UserOutput) Unfinished() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.Unfinished }).(pulumi.StringPtrOutput)
 }
 
-// Computed: empty. A refresh puts here why no broker answered.
+// Computed: normally empty. If a refresh cannot reach any broker, it stores the reason here.
 func (o UserOutput) Unreachable() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *User) pulumi.StringPtrOutput { return v.Unreachable }).(pulumi.StringPtrOutput)
 }
 
-// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o UserOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *User) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
 }

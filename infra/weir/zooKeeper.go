@@ -12,63 +12,63 @@ import (
 	"weir/infra/weir/internal"
 )
 
-// ZooKeeper is an ensemble on machines. A change restarts one member at a time, the leader last.
+// ZooKeeper is a ZooKeeper ensemble. A change restarts one member at a time, with the leader last.
 type ZooKeeper struct {
 	pulumi.CustomResourceState
 
-	// Lets each server take the place of one that was started by hand on the same data directory.
+	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt pulumi.BoolPtrOutput `pulumi:"adopt"`
-	// What was declared before a change that did not finish: machines may still be in that state.
+	// The arguments from before an unfinished change, which some machines may still reflect.
 	Before pulumi.MapArrayOutput `pulumi:"before"`
-	// Where clients connect; 2181 where not set.
+	// The port that clients connect to. Defaults to 2181.
 	ClientPort pulumi.IntPtrOutput `pulumi:"clientPort"`
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringOutput `pulumi:"cluster"`
-	// Merged into the servers' properties file.
+	// Settings that are merged into the servers' properties file.
 	Config pulumi.StringMapOutput `pulumi:"config"`
-	// Where the files of the configuration are; a directory below /etc/weir where not set.
+	// The directory for configuration files. Defaults to a directory under /etc/weir.
 	ConfigDir pulumi.StringPtrOutput `pulumi:"configDir"`
-	// Connect are the members' client addresses.
+	// The members' client addresses.
 	Connect pulumi.StringArrayOutput `pulumi:"connect"`
-	// Where data lives on every machine.
+	// The data directory on every machine.
 	DataDir pulumi.StringPtrOutput `pulumi:"dataDir"`
-	// Lets a delete take the data along.
+	// Whether deleting the resource also deletes its data.
 	DeleteData pulumi.BoolPtrOutput `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrOutput `pulumi:"digest"`
-	// What a refresh found that is not as it was last applied, by machine.
+	// The differences from the last applied state that a refresh found, keyed by machine name.
 	Drift DifferenceArrayMapOutput `pulumi:"drift"`
-	// Where members elect a leader; 3888 where not set.
+	// The port for leader election. Defaults to 3888.
 	ElectionPort pulumi.IntPtrOutput `pulumi:"electionPort"`
-	// The JVM's heap, such as 512m; sized from the machine's memory where not set.
+	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap pulumi.StringPtrOutput `pulumi:"heap"`
-	// Ticks that a follower may take to connect and catch up; 5 where not set.
+	// The number of ticks that a follower may take to connect and sync with the leader. Defaults to 5.
 	InitLimit pulumi.IntPtrOutput `pulumi:"initLimit"`
-	// In place of the start script's choice of collector and compiler.
+	// JVM options that replace the start script's garbage collector and compiler settings.
 	JvmOptions pulumi.StringPtrOutput `pulumi:"jvmOptions"`
-	// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+	// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 	Lost LostMachineArrayOutput `pulumi:"lost"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapOutput `pulumi:"machines"`
-	// The ensemble's servers, one a machine.
+	// The ensemble's servers, one per machine.
 	Members ZooKeeperMemberArrayOutput `pulumi:"members"`
-	// Where followers connect to the leader; 2888 where not set.
+	// The port on which followers connect to the leader. Defaults to 2888.
 	PeerPort pulumi.IntPtrOutput `pulumi:"peerPort"`
-	// Leaves out of the files what is neither the article's nor in config.
+	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 	Plain pulumi.BoolPtrOutput `pulumi:"plain"`
-	// The software: a release of Kafka, which holds its ZooKeeper too.
+	// The Kafka release to install, which also includes ZooKeeper.
 	Release ReleasePtrOutput `pulumi:"release"`
-	// Computed: ids that machines had and gave up. Another machine gets one only where it says which machine it replaces.
+	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 	Retired RetiredArrayOutput `pulumi:"retired"`
-	// Ticks that a follower may lag behind; 2 where not set.
+	// The number of ticks that a follower may lag behind the leader. Defaults to 2.
 	SyncLimit pulumi.IntPtrOutput `pulumi:"syncLimit"`
-	// The unit of the limits, in milliseconds; 2000 where not set.
+	// The length of a tick in milliseconds, the unit of initLimit and syncLimit. Defaults to 2000.
 	TickTime pulumi.IntPtrOutput `pulumi:"tickTime"`
-	// Why the last change did not come to its end; the next up resumes it.
+	// The reason that the last change did not finish. The next update resumes it.
 	Unfinished pulumi.StringPtrOutput `pulumi:"unfinished"`
-	// Who runs the servers; a user of their own where not set.
+	// The system user that runs the servers. Defaults to a dedicated user.
 	User pulumi.StringPtrOutput `pulumi:"user"`
-	// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+	// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 	Waiting pulumi.StringMapOutput `pulumi:"waiting"`
 }
 
@@ -118,93 +118,93 @@ func (ZooKeeperState) ElementType() reflect.Type {
 }
 
 type zooKeeperArgs struct {
-	// Lets each server take the place of one that was started by hand on the same data directory.
+	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt *bool `pulumi:"adopt"`
-	// Where clients connect; 2181 where not set.
+	// The port that clients connect to. Defaults to 2181.
 	ClientPort *int `pulumi:"clientPort"`
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster string `pulumi:"cluster"`
-	// Merged into the servers' properties file.
+	// Settings that are merged into the servers' properties file.
 	Config map[string]string `pulumi:"config"`
-	// Where the files of the configuration are; a directory below /etc/weir where not set.
+	// The directory for configuration files. Defaults to a directory under /etc/weir.
 	ConfigDir *string `pulumi:"configDir"`
-	// Where data lives on every machine.
+	// The data directory on every machine.
 	DataDir *string `pulumi:"dataDir"`
-	// Lets a delete take the data along.
+	// Whether deleting the resource also deletes its data.
 	DeleteData *bool `pulumi:"deleteData"`
 	// Computed: the digest of the release.
 	Digest *string `pulumi:"digest"`
-	// Where members elect a leader; 3888 where not set.
+	// The port for leader election. Defaults to 3888.
 	ElectionPort *int `pulumi:"electionPort"`
-	// The JVM's heap, such as 512m; sized from the machine's memory where not set.
+	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap *string `pulumi:"heap"`
-	// Ticks that a follower may take to connect and catch up; 5 where not set.
+	// The number of ticks that a follower may take to connect and sync with the leader. Defaults to 5.
 	InitLimit *int `pulumi:"initLimit"`
-	// In place of the start script's choice of collector and compiler.
+	// JVM options that replace the start script's garbage collector and compiler settings.
 	JvmOptions *string `pulumi:"jvmOptions"`
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines map[string]Shown `pulumi:"machines"`
-	// The ensemble's servers, one a machine.
+	// The ensemble's servers, one per machine.
 	Members []ZooKeeperMember `pulumi:"members"`
-	// Where followers connect to the leader; 2888 where not set.
+	// The port on which followers connect to the leader. Defaults to 2888.
 	PeerPort *int `pulumi:"peerPort"`
-	// Leaves out of the files what is neither the article's nor in config.
+	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 	Plain *bool `pulumi:"plain"`
-	// The software: a release of Kafka, which holds its ZooKeeper too.
+	// The Kafka release to install, which also includes ZooKeeper.
 	Release *Release `pulumi:"release"`
-	// Computed: ids that machines had and gave up. Another machine gets one only where it says which machine it replaces.
+	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 	Retired []Retired `pulumi:"retired"`
-	// Ticks that a follower may lag behind; 2 where not set.
+	// The number of ticks that a follower may lag behind the leader. Defaults to 2.
 	SyncLimit *int `pulumi:"syncLimit"`
-	// The unit of the limits, in milliseconds; 2000 where not set.
+	// The length of a tick in milliseconds, the unit of initLimit and syncLimit. Defaults to 2000.
 	TickTime *int `pulumi:"tickTime"`
-	// Who runs the servers; a user of their own where not set.
+	// The system user that runs the servers. Defaults to a dedicated user.
 	User *string `pulumi:"user"`
 }
 
 // The set of arguments for constructing a ZooKeeper resource.
 type ZooKeeperArgs struct {
-	// Lets each server take the place of one that was started by hand on the same data directory.
+	// Whether each server may adopt an existing, manually started server that uses the same data directory.
 	Adopt pulumi.BoolPtrInput
-	// Where clients connect; 2181 where not set.
+	// The port that clients connect to. Defaults to 2181.
 	ClientPort pulumi.IntPtrInput
-	// The cluster that owns the machines.
+	// The name of the cluster that owns the machines.
 	Cluster pulumi.StringInput
-	// Merged into the servers' properties file.
+	// Settings that are merged into the servers' properties file.
 	Config pulumi.StringMapInput
-	// Where the files of the configuration are; a directory below /etc/weir where not set.
+	// The directory for configuration files. Defaults to a directory under /etc/weir.
 	ConfigDir pulumi.StringPtrInput
-	// Where data lives on every machine.
+	// The data directory on every machine.
 	DataDir pulumi.StringPtrInput
-	// Lets a delete take the data along.
+	// Whether deleting the resource also deletes its data.
 	DeleteData pulumi.BoolPtrInput
 	// Computed: the digest of the release.
 	Digest pulumi.StringPtrInput
-	// Where members elect a leader; 3888 where not set.
+	// The port for leader election. Defaults to 3888.
 	ElectionPort pulumi.IntPtrInput
-	// The JVM's heap, such as 512m; sized from the machine's memory where not set.
+	// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 	Heap pulumi.StringPtrInput
-	// Ticks that a follower may take to connect and catch up; 5 where not set.
+	// The number of ticks that a follower may take to connect and sync with the leader. Defaults to 5.
 	InitLimit pulumi.IntPtrInput
-	// In place of the start script's choice of collector and compiler.
+	// JVM options that replace the start script's garbage collector and compiler settings.
 	JvmOptions pulumi.StringPtrInput
-	// Computed: what each machine should be. A refresh puts here what each machine is.
+	// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 	Machines ShownMapInput
-	// The ensemble's servers, one a machine.
+	// The ensemble's servers, one per machine.
 	Members ZooKeeperMemberArrayInput
-	// Where followers connect to the leader; 2888 where not set.
+	// The port on which followers connect to the leader. Defaults to 2888.
 	PeerPort pulumi.IntPtrInput
-	// Leaves out of the files what is neither the article's nor in config.
+	// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 	Plain pulumi.BoolPtrInput
-	// The software: a release of Kafka, which holds its ZooKeeper too.
+	// The Kafka release to install, which also includes ZooKeeper.
 	Release ReleasePtrInput
-	// Computed: ids that machines had and gave up. Another machine gets one only where it says which machine it replaces.
+	// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 	Retired RetiredArrayInput
-	// Ticks that a follower may lag behind; 2 where not set.
+	// The number of ticks that a follower may lag behind the leader. Defaults to 2.
 	SyncLimit pulumi.IntPtrInput
-	// The unit of the limits, in milliseconds; 2000 where not set.
+	// The length of a tick in milliseconds, the unit of initLimit and syncLimit. Defaults to 2000.
 	TickTime pulumi.IntPtrInput
-	// Who runs the servers; a user of their own where not set.
+	// The system user that runs the servers. Defaults to a dedicated user.
 	User pulumi.StringPtrInput
 }
 
@@ -245,47 +245,47 @@ func (o ZooKeeperOutput) ToZooKeeperOutputWithContext(ctx context.Context) ZooKe
 	return o
 }
 
-// Lets each server take the place of one that was started by hand on the same data directory.
+// Whether each server may adopt an existing, manually started server that uses the same data directory.
 func (o ZooKeeperOutput) Adopt() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.BoolPtrOutput { return v.Adopt }).(pulumi.BoolPtrOutput)
 }
 
-// What was declared before a change that did not finish: machines may still be in that state.
+// The arguments from before an unfinished change, which some machines may still reflect.
 func (o ZooKeeperOutput) Before() pulumi.MapArrayOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.MapArrayOutput { return v.Before }).(pulumi.MapArrayOutput)
 }
 
-// Where clients connect; 2181 where not set.
+// The port that clients connect to. Defaults to 2181.
 func (o ZooKeeperOutput) ClientPort() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.IntPtrOutput { return v.ClientPort }).(pulumi.IntPtrOutput)
 }
 
-// The cluster that owns the machines.
+// The name of the cluster that owns the machines.
 func (o ZooKeeperOutput) Cluster() pulumi.StringOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.StringOutput { return v.Cluster }).(pulumi.StringOutput)
 }
 
-// Merged into the servers' properties file.
+// Settings that are merged into the servers' properties file.
 func (o ZooKeeperOutput) Config() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.StringMapOutput { return v.Config }).(pulumi.StringMapOutput)
 }
 
-// Where the files of the configuration are; a directory below /etc/weir where not set.
+// The directory for configuration files. Defaults to a directory under /etc/weir.
 func (o ZooKeeperOutput) ConfigDir() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.StringPtrOutput { return v.ConfigDir }).(pulumi.StringPtrOutput)
 }
 
-// Connect are the members' client addresses.
+// The members' client addresses.
 func (o ZooKeeperOutput) Connect() pulumi.StringArrayOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.StringArrayOutput { return v.Connect }).(pulumi.StringArrayOutput)
 }
 
-// Where data lives on every machine.
+// The data directory on every machine.
 func (o ZooKeeperOutput) DataDir() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.StringPtrOutput { return v.DataDir }).(pulumi.StringPtrOutput)
 }
 
-// Lets a delete take the data along.
+// Whether deleting the resource also deletes its data.
 func (o ZooKeeperOutput) DeleteData() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.BoolPtrOutput { return v.DeleteData }).(pulumi.BoolPtrOutput)
 }
@@ -295,87 +295,87 @@ func (o ZooKeeperOutput) Digest() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.StringPtrOutput { return v.Digest }).(pulumi.StringPtrOutput)
 }
 
-// What a refresh found that is not as it was last applied, by machine.
+// The differences from the last applied state that a refresh found, keyed by machine name.
 func (o ZooKeeperOutput) Drift() DifferenceArrayMapOutput {
 	return o.ApplyT(func(v *ZooKeeper) DifferenceArrayMapOutput { return v.Drift }).(DifferenceArrayMapOutput)
 }
 
-// Where members elect a leader; 3888 where not set.
+// The port for leader election. Defaults to 3888.
 func (o ZooKeeperOutput) ElectionPort() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.IntPtrOutput { return v.ElectionPort }).(pulumi.IntPtrOutput)
 }
 
-// The JVM's heap, such as 512m; sized from the machine's memory where not set.
+// The JVM heap size, such as 512m. By default, it is derived from the machine's memory.
 func (o ZooKeeperOutput) Heap() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.StringPtrOutput { return v.Heap }).(pulumi.StringPtrOutput)
 }
 
-// Ticks that a follower may take to connect and catch up; 5 where not set.
+// The number of ticks that a follower may take to connect and sync with the leader. Defaults to 5.
 func (o ZooKeeperOutput) InitLimit() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.IntPtrOutput { return v.InitLimit }).(pulumi.IntPtrOutput)
 }
 
-// In place of the start script's choice of collector and compiler.
+// JVM options that replace the start script's garbage collector and compiler settings.
 func (o ZooKeeperOutput) JvmOptions() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.StringPtrOutput { return v.JvmOptions }).(pulumi.StringPtrOutput)
 }
 
-// Machines that left while they could not be reached: what runs there would disturb the others. The next up that can reach one removes it.
+// The machines that were removed while unreachable. Their services could disrupt the cluster, so the next update that can reach them uninstalls the component.
 func (o ZooKeeperOutput) Lost() LostMachineArrayOutput {
 	return o.ApplyT(func(v *ZooKeeper) LostMachineArrayOutput { return v.Lost }).(LostMachineArrayOutput)
 }
 
-// Computed: what each machine should be. A refresh puts here what each machine is.
+// Computed: the desired state of each machine. A refresh replaces it with the observed state.
 func (o ZooKeeperOutput) Machines() ShownMapOutput {
 	return o.ApplyT(func(v *ZooKeeper) ShownMapOutput { return v.Machines }).(ShownMapOutput)
 }
 
-// The ensemble's servers, one a machine.
+// The ensemble's servers, one per machine.
 func (o ZooKeeperOutput) Members() ZooKeeperMemberArrayOutput {
 	return o.ApplyT(func(v *ZooKeeper) ZooKeeperMemberArrayOutput { return v.Members }).(ZooKeeperMemberArrayOutput)
 }
 
-// Where followers connect to the leader; 2888 where not set.
+// The port on which followers connect to the leader. Defaults to 2888.
 func (o ZooKeeperOutput) PeerPort() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.IntPtrOutput { return v.PeerPort }).(pulumi.IntPtrOutput)
 }
 
-// Leaves out of the files what is neither the article's nor in config.
+// Whether to omit weir's additional defaults, so that the files contain only the settings from the original article and from config.
 func (o ZooKeeperOutput) Plain() pulumi.BoolPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.BoolPtrOutput { return v.Plain }).(pulumi.BoolPtrOutput)
 }
 
-// The software: a release of Kafka, which holds its ZooKeeper too.
+// The Kafka release to install, which also includes ZooKeeper.
 func (o ZooKeeperOutput) Release() ReleasePtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) ReleasePtrOutput { return v.Release }).(ReleasePtrOutput)
 }
 
-// Computed: ids that machines had and gave up. Another machine gets one only where it says which machine it replaces.
+// Computed: the IDs of removed machines. Another machine can reuse one only by naming the old machine in replaces.
 func (o ZooKeeperOutput) Retired() RetiredArrayOutput {
 	return o.ApplyT(func(v *ZooKeeper) RetiredArrayOutput { return v.Retired }).(RetiredArrayOutput)
 }
 
-// Ticks that a follower may lag behind; 2 where not set.
+// The number of ticks that a follower may lag behind the leader. Defaults to 2.
 func (o ZooKeeperOutput) SyncLimit() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.IntPtrOutput { return v.SyncLimit }).(pulumi.IntPtrOutput)
 }
 
-// The unit of the limits, in milliseconds; 2000 where not set.
+// The length of a tick in milliseconds, the unit of initLimit and syncLimit. Defaults to 2000.
 func (o ZooKeeperOutput) TickTime() pulumi.IntPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.IntPtrOutput { return v.TickTime }).(pulumi.IntPtrOutput)
 }
 
-// Why the last change did not come to its end; the next up resumes it.
+// The reason that the last change did not finish. The next update resumes it.
 func (o ZooKeeperOutput) Unfinished() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.StringPtrOutput { return v.Unfinished }).(pulumi.StringPtrOutput)
 }
 
-// Who runs the servers; a user of their own where not set.
+// The system user that runs the servers. Defaults to a dedicated user.
 func (o ZooKeeperOutput) User() pulumi.StringPtrOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.StringPtrOutput { return v.User }).(pulumi.StringPtrOutput)
 }
 
-// Machines that lack their part of the last change, with the reason; the next up that can reach them makes it.
+// The machines that missed the last change, each with the reason. The next update that can reach them applies it.
 func (o ZooKeeperOutput) Waiting() pulumi.StringMapOutput {
 	return o.ApplyT(func(v *ZooKeeper) pulumi.StringMapOutput { return v.Waiting }).(pulumi.StringMapOutput)
 }
