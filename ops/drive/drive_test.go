@@ -420,6 +420,7 @@ func TestUp_ReportsKilledEngine(t *testing.T) {
 	if err := os.Chmod(engine, 0o755); err != nil {
 		t.Fatal(err)
 	}
+	preferStubCLI(t, p)
 	s, _ := newStack(t, p, declare)
 	_, err := s.Up(t.Context(), nil)
 	killed, ok := errors.AsType[*drive.EngineError](err)
@@ -467,4 +468,10 @@ func TestPlan_RefusesToRemoveForeignResources(t *testing.T) {
 	if _, err := s.Plan(t.Context(), nil); err == nil || !strings.Contains(err.Error(), "invoices") || !strings.Contains(err.Error(), "use pulumi") {
 		t.Errorf("got %v, want the resource, and what to use", err)
 	}
+}
+
+// preferStubCLI puts the project's bin directory first in PATH. An installed Pulumi CLI would otherwise run instead
+// of the stub, and contact the cloud service that the stack file names.
+func preferStubCLI(t *testing.T, p drive.Project) {
+	t.Setenv("PATH", filepath.Join(p.Root, "bin")+string(filepath.ListSeparator)+os.Getenv("PATH"))
 }

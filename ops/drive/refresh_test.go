@@ -22,6 +22,7 @@ func TestCLI_AlwaysRefreshes(t *testing.T) {
 	if err := os.Chmod(filepath.Join(root, "bin", "pulumi"), 0o755); err != nil {
 		t.Fatal(err)
 	}
+	preferStubCLI(t, p)
 	s, _ := newStack(t, p, declare)
 	_, err1 := s.Plan(t.Context(), nil)
 	_, err2 := s.Up(t.Context(), nil)
