@@ -184,7 +184,7 @@ func (s Spec) foreign(kind, name string, labels map[string]string, all []contain
 	inaccessible := err != nil && !errors.Is(err, fs.ErrNotExist) // probably another user's project, which may still be in use
 	if dir != "" && (inaccessible || inode(dir) == labels[labelInode]) {
 		e.Project = dir
-		e.Fix = fmt.Sprintf("use another stack here (bin/ops init NAME --containers 3), or remove this one there, with its data: bin/ops down --stack %s", s.Stack)
+		e.Fix = fmt.Sprintf("manage it from that directory, or use another stack here (bin/ops init NAME --containers 3), or remove this one there, with its data: bin/ops down --stack %s", s.Stack)
 		return e
 	}
 	if dir == "" {

@@ -53,7 +53,7 @@ func TestEngineError_ReportsProgressWhenInterrupted(t *testing.T) {
 		{info(false), "interrupted before anything was changed"},
 		{change, "interrupted before it had finished a step"},
 		{info(true), "interrupted before it had finished a step"},
-		{info(false), "a server can be stopped until then"},
+		{info(false), "a server may be down until then"},
 	} {
 		r.add(c.event)
 		if got := (&EngineError{Stack: "demo", Verb: "up", Interrupted: true, Begun: r.begun, Stepped: r.stepped}).Error(); !strings.Contains(got, c.want) {

@@ -204,7 +204,7 @@ func (e *EngineError) Error() string {
 		return fmt.Sprintf("%s of stack %s was interrupted before it had finished a step; the next run continues from there", e.Verb, e.Stack)
 	}
 	if e.Interrupted {
-		return fmt.Sprintf("%s of stack %s was interrupted; what was done is kept, and the next run continues from there; a server can be stopped until then", e.Verb, e.Stack)
+		return fmt.Sprintf("%s of stack %s was interrupted; what was done is kept, and the next run continues from there; a server may be down until then", e.Verb, e.Stack)
 	}
 	return fmt.Sprintf("%s of stack %s failed:\n  %s", e.Verb, e.Stack, strings.Join(e.Messages, "\n  "))
 }

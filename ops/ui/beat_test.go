@@ -47,7 +47,7 @@ func TestBeat_ShowsChangeWithoutSteps(t *testing.T) {
 		p.Step("weir-1", strings.Repeat("x", 2000))
 		time.Sleep(5 * time.Second)
 		end()
-		want := "   5.0s Kafka kafka          changing for 5s; no step yet: its machines, or the cluster, are still asked\n" +
+		want := "   5.0s Kafka kafka          changing for 5s; no step yet: still checking the machines and the cluster\n" +
 			"  10.0s weir-1               " + strings.Repeat("x", 300) + " ...\n"
 		if stderr.String() != want {
 			t.Errorf("got:\n%s\nwant:\n%s", stderr.String(), want)

@@ -267,7 +267,7 @@ func (n *lastEvent) get(now time.Time) (who, what string) {
 	case n.at.IsZero() || age < beatEvery:
 		return n.who, what
 	case n.begun && n.queries:
-		return n.who, fmt.Sprintf("%s for %s; no step yet: its machines, or the cluster, are still asked", what, age.Round(time.Second))
+		return n.who, fmt.Sprintf("%s for %s; no step yet: still checking the machines and the cluster", what, age.Round(time.Second))
 	case n.begun:
 		return n.who, fmt.Sprintf("%s for %s", what, age.Round(time.Second))
 	}
