@@ -98,7 +98,7 @@ func (c securedCluster) testRecover(t *testing.T, client broker.Login) {
 		t.Fatal(err)
 	}
 	wantAll(t, string(text), "name: "+securedStack+"\n", "security: {}", "- {name: orders, partitions: 3}")
-	wantAll(t, p.mustOps(t, 0, "up", "--stack", "anew", "--yes", "--no-verify").all(), "a new authority is added to the old one")
+	wantAll(t, p.mustOps(t, 0, "up", "--stack", "anew", "--yes", "--no-verify").all(), "the key of the cluster's CA is lost", "starts a CA rotation")
 	wantAll(t, p.mustOps(t, 0, "verify", "--stack", "anew", "--only", "access").stdout, "attempts without a key refused")
 	c.connect(t, client).AssertShopPermissions(t)
 	c.wantAccessControl(t, "managed from another computer")

@@ -28,7 +28,7 @@ const brokerDisks = "/var/lib/weir/kafka /var/lib/weir/second"
 
 // These patterns match the commands that error messages suggest when records could be lost.
 var (
-	uncleanAdvice = regexp.MustCompile(`bin/ops (topic elect --unclean [^;:)]*)`)
+	uncleanAdvice = regexp.MustCompile(`bin/ops (topic elect --unclean [^;:)\n]*)`)
 	giveUpAdvice  = regexp.MustCompile(`bin/ops up --give-up (\S+)`)
 	serviceAdvice = regexp.MustCompile(`bin/ops (exec [^;)]* systemctl (?:start|stop) [^;)]+)`)
 )
@@ -102,7 +102,7 @@ func (k kraft) recover(t *testing.T) (lostTopics []string) {
 		advised := false
 		for _, kind := range []*regexp.Regexp{serviceAdvice, uncleanAdvice} {
 			if command := kind.FindStringSubmatch(advice); command != nil {
-				args := strings.Fields(command[1])
+				args := strings.Fields(strings.ReplaceAll(command[1], "--dry-run", ""))
 				if args[0] == "topic" {
 					args = append(args, "--yes")
 				}
