@@ -49,7 +49,8 @@ func ParseKey(text []byte, password string) (crypto.Signer, error) {
 	case password == "":
 		return nil, ErrNoPassword
 	case legacy:
-		der, _ := x509.DecryptPEMBlock(block, []byte(password)) //nolint:staticcheck // openssl rsa -aes256 -traditional writes this form
+		//lint:ignore SA1019 openssl rsa -aes256 -traditional writes this form, and the key is a local file.
+		der, _ := x509.DecryptPEMBlock(block, []byte(password))
 		return decrypted(der)
 	}
 	return decryptPKCS8(block.Bytes, password)

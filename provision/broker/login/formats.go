@@ -187,7 +187,8 @@ func readPKCS12(text []byte, password string) (s store, err error) {
 	if s.certificates, err = pkcs12.DecodeTrustStore(text, password); err == nil {
 		return s, nil
 	}
-	blocks, err := pkcs12.ToPEM(text, password) //nolint:staticcheck // the only function that reads several keys; ParseKeyDER ignores its wrong labels
+	//lint:ignore SA1019 ToPEM is the only function that reads several keys; ParseKeyDER ignores its wrong labels.
+	blocks, err := pkcs12.ToPEM(text, password)
 	for _, block := range blocks {
 		if block.Type == "CERTIFICATE" {
 			s.addCertificate(block.Bytes)
