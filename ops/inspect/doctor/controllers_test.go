@@ -49,3 +49,22 @@ func TestServices_RunningButCutOff(t *testing.T) {
 		t.Errorf("got %+v, want no advice to start a running broker", got)
 	}
 }
+
+func TestReport_LostQuorumOverridesOtherAdvice(t *testing.T) {
+	n := kafkatest.NewNetwork(t, kafkatest.Leader, kafkatest.Follower, kafkatest.Follower)
+	noSSH := func(context.Context, remote.Host) (connect.Connection, error) { return nil, os.ErrDeadlineExceeded }
+	s, err := connect.Open(t.Context(), n.Cluster, connect.Options{Direct: n, Connect: noSSH})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	var r Report
+	r.add("cluster", "quorum", Bad, "the quorum is lost", "")
+	r.Cluster(t.Context(), s)
+	r.Services([]string{"broker 1 on a"}, nil, true, true)
+	for _, f := range r.Findings {
+		if f.Subject == "controllers" || f.Subject == "services" && !strings.HasPrefix(f.Fix, "restore the quorum first") {
+			t.Errorf("got %+v, which contradicts the lost quorum", f)
+		}
+	}
+}

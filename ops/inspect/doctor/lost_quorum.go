@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"context"
+	"slices"
 
 	"weir/ops/connect"
 	"weir/provision/kafka/recovery"
@@ -20,4 +21,9 @@ func (r *Report) LostQuorum(ctx context.Context, s *connect.Session) {
 	if problem, fix := c.Diagnose(ctx); problem != "" {
 		r.add("cluster", "quorum", Bad, problem, fix)
 	}
+}
+
+// quorumLost reports whether LostQuorum found a problem. Starting an empty node is then unsafe.
+func (r *Report) quorumLost() bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Part == "cluster" && f.Subject == "quorum" })
 }

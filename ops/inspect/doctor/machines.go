@@ -141,7 +141,7 @@ func (r *Report) Cluster(ctx context.Context, s *connect.Session) {
 // controllers reports the active controller, or why none was found. It never suggests starting a
 // controller that is running or whose state is unknown.
 func (r *Report) controllers(ctx context.Context, s *connect.Session) {
-	if !s.ExpectsLeader() {
+	if !s.ExpectsLeader() || r.quorumLost() { // a leader without a majority takes a few seconds to resign
 		return
 	}
 	q := s.Quorum(ctx)
@@ -202,6 +202,8 @@ func (r *Report) Services(down, starting []string, changing, repairable bool) {
 	}
 	fix := "bin/ops up starts what was stopped"
 	switch {
+	case r.quorumLost():
+		fix = "restore the quorum first, as described above"
 	case len(starting) > 0:
 		fix = strings.Join(starting, ", ") + ": wait until they have started, and look again"
 	case !repairable:

@@ -66,6 +66,7 @@ func WriteTable(w io.Writer, s Status, style table.Style) error {
 	}
 	if len(s.Away) > 0 {
 		fmt.Fprintf(&out, "\nmissing or not running: %s\n", style.Bad(table.Clean(strings.Join(s.Away, ", "))))
+		out.WriteString("hint: bin/ops doctor looks for the cause\n")
 	}
 	if len(s.Away) == 0 && len(s.LittleSpace) > 0 {
 		out.WriteString("\n")
