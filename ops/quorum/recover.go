@@ -159,7 +159,7 @@ func (a commands) run(ctx context.Context, s *connect.Session, plan *recovery.Pl
 	if err != nil {
 		return fmt.Errorf("%w\nhint: the recovery has not finished; to resume it: %s", err, storage.RecoverCommand(f.lost))
 	}
-	if !plan.NeedsInstall() {
+	if !plan.NeedsInstall() && plan.Phase != recovery.Abandon {
 		checkCommittedOffsets(ctx, s, warn)
 	}
 	a.Println(summarize(plan, s.Cluster.Name, progress.Elapsed()))

@@ -22,8 +22,6 @@ func describe(p *recovery.Plan, style table.Style) string {
 			nodes.Row(n.String(), "survivor", fmt.Sprintf("epoch %d, offset %d", n.Log.Epoch, n.Log.EndOffset))
 		case n.Unreachable != nil:
 			nodes.BadRow(n.String(), "lost", "unknown: the machine is unreachable and must not return with its disk")
-		case n.HasMetadata():
-			nodes.BadRow(n.String(), "lost", "outdated")
 		default:
 			nodes.BadRow(n.String(), "lost", "none")
 		}
@@ -46,9 +44,6 @@ func describeRisk(out *strings.Builder, p *recovery.Plan, style table.Style) {
 		switch {
 		case len(d.Surviving) > 0:
 			risk = "the surviving replicas " + cluster.IDs(d.Surviving) + " were out of sync: newer records are lost"
-			if len(d.CopyOn) > 0 {
-				risk += "; save the copy on " + strings.Join(d.CopyOn, ", ") + " first, because it will be truncated"
-			}
 		case len(d.CopyOn) > 0:
 			risk = "the only copies are on " + strings.Join(d.CopyOn, ", ")
 		}
@@ -70,6 +65,8 @@ func steps(p *recovery.Plan) []string {
 			return append(all, fmt.Sprintf("make %s the only voter", p.Seed), "leave installing and starting the lost nodes to the next up")
 		}
 		all = append(all, fmt.Sprintf("restart %s as the only voter", p.Seed), "elect a survivor for every partition that has one")
+	case recovery.Abandon:
+		return []string{"remove the checkpoint of an interrupted recovery, because a majority of the voters has the metadata again"}
 	case recovery.ElectLeaders:
 		all = append(all, fmt.Sprintf("resume the interrupted recovery, in which %s is the only voter", p.Seed), "elect a survivor for every partition that has one")
 	default:
@@ -84,6 +81,9 @@ func steps(p *recovery.Plan) []string {
 
 // summarize returns the result of a successful run and the next step.
 func summarize(p *recovery.Plan, cluster string, took time.Duration) string {
+	if p.Phase == recovery.Abandon {
+		return fmt.Sprintf("cluster %s: the interrupted recovery is abandoned, and the voters are unchanged\nnext: bin/ops up starts the stopped nodes", cluster)
+	}
 	if p.NeedsInstall() {
 		return fmt.Sprintf("cluster %s: the metadata is restored to %s\nnext: bin/ops up installs and starts the controllers", cluster, p.Seed)
 	}

@@ -171,6 +171,8 @@ func isBroker(n *NodeState) bool     { return n.Broker }
 func isLost(n *NodeState) bool       { return n.Lost }
 func isSurvivor(n *NodeState) bool   { return !n.Lost }
 
+func hasCheckpoint(n *NodeState) bool { return n.dir.Recovering != "" }
+
 func machinesOf(nodes []*NodeState) []string {
 	var names []string
 	for _, n := range nodes {

@@ -9,16 +9,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
-	"weir/provision/address"
 	"weir/provision/broker"
 	"weir/provision/kafka"
 	"weir/provision/kafka/storage"
 	"weir/provision/parallel"
 	"weir/provision/properties"
 	"weir/provision/remote"
-	"weir/provision/timeout"
 )
 
 // Phase is the point from which a recovery runs.
@@ -33,6 +30,8 @@ const (
 	Rejoin
 	// Done means that there is nothing to recover.
 	Done
+	// Abandon only removes the checkpoint of a recovery that never replaced the voter set and is no longer needed.
+	Abandon
 )
 
 // Plan is the result of inspecting a cluster for a recovery.
@@ -77,14 +76,20 @@ func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
 	if err := p.readControllerListener(); err != nil {
 		return nil, err
 	}
-	if resumed, err := p.resume(ctx); resumed || err != nil {
-		return p, err
-	}
-	if err := p.choosePhase(ctx, c.quorum(ctx)); err != nil {
+	resumed, err := p.resume(ctx)
+	if err != nil {
 		return nil, err
 	}
-	p.degraded = degradedPartitions(p.Source.Log.partitions, idsOf(filter(p.survivors(), isBroker)))
-	return p, p.findCopies(ctx)
+	if !resumed {
+		if err := p.choosePhase(ctx, c.quorum(ctx)); err != nil {
+			return nil, err
+		}
+		p.degraded = degradedPartitions(p.Source.Log.partitions, idsOf(filter(p.survivors(), isBroker)))
+	}
+	if err := p.findCopies(ctx); err != nil {
+		return nil, err
+	}
+	return p, p.checkCopies()
 }
 
 func (p *Plan) survivors() []*NodeState { return filter(p.Nodes, isSurvivor) }
@@ -180,7 +185,7 @@ func (p *Plan) readControllerListener() error {
 // resume continues from the checkpoint of an interrupted recovery, if there is one. A checkpoint whose VotersRecord
 // never reached the log does not count.
 func (p *Plan) resume(ctx context.Context) (bool, error) {
-	for _, seed := range filter(p.survivors(), func(n *NodeState) bool { return n.dir.Recovering != "" }) {
+	for _, seed := range filter(p.survivors(), hasCheckpoint) {
 		saved, err := readCheckpoint(ctx, seed.Node)
 		if err != nil {
 			return false, err
@@ -189,16 +194,23 @@ func (p *Plan) resume(ctx context.Context) (bool, error) {
 			continue
 		}
 		p.Phase, p.Seed, p.degraded = ElectLeaders, seed, saved.Degraded
-		for _, n := range p.Nodes {
-			n.Lost = n.Lost || n != seed && slices.Contains(saved.Lost, n.ID)
+		// No lost node is formatted while the checkpoint exists, so any metadata on one belongs to the old quorum.
+		for _, n := range p.survivors() {
+			if n != seed && slices.Contains(saved.Lost, n.ID) {
+				return false, fmt.Errorf("%s is back with its metadata and may have newer records, but an interrupted recovery made %s the only voter\nhint: see %s", n, seed, returnedManual)
+			}
 		}
-		return true, nil
+		return true, p.checkLostAreDown(ctx)
 	}
 	return false, nil
 }
 
 // choosePhase decides whether the voter set must be replaced. live is the quorum if it has a leader.
 func (p *Plan) choosePhase(ctx context.Context, live *broker.Quorum) error {
+	if slices.ContainsFunc(p.Nodes, hasCheckpoint) && p.survivorsHaveMajority() {
+		p.Phase = Abandon
+		return nil
+	}
 	controllers := filter(p.Nodes, isController)
 	if live == nil {
 		for _, n := range filter(controllers, p.isNamed) {
@@ -214,7 +226,7 @@ func (p *Plan) choosePhase(ctx context.Context, live *broker.Quorum) error {
 		return errors.New("the quorum is not lost: a majority of the controllers still has the metadata\nhint: bin/ops up starts stopped nodes and rebuilds empty ones")
 	}
 	p.Phase = Rejoin
-	if live != nil && len(live.Voters) == len(controllers) && !slices.ContainsFunc(p.Nodes, isLost) {
+	if live != nil && len(live.Voters) == len(controllers) && !slices.ContainsFunc(p.Nodes, isLost) && !slices.ContainsFunc(p.Nodes, hasCheckpoint) {
 		p.Phase = Done
 	}
 	return nil
@@ -224,29 +236,6 @@ func (p *Plan) survivorsHaveMajority() bool {
 	voters := p.Source.Log.voters
 	surviving := filter(p.survivors(), func(n *NodeState) bool { return slices.Contains(voters, voterKey{n.ID, n.dir.Directory}) })
 	return 2*len(surviving) > len(voters)
-}
-
-// dialTimeout bounds the attempt to connect to a lost controller.
-const dialTimeout = 5 * time.Second
-
-// checkLostAreDown returns an error if a lost controller still accepts connections although SSH does not work, so
-// that it cannot be stopped.
-func (p *Plan) checkLostAreDown(ctx context.Context) error {
-	ctx, cancel := timeout.Limit(ctx, dialTimeout)
-	defer cancel()
-	return parallel.Each(filter(p.Nodes, func(n *NodeState) bool { return n.Controller && n.Unreachable != nil }), func(n *NodeState) error {
-		dialer, ok := p.Source.disk.Machine.(remote.Dialer) // the survivor's view of the network is the one that matters
-		if !ok {
-			dialer = p.cluster.dialer
-		}
-		at := address.WithPort(n.host, int(p.port))
-		conn, err := dialer.DialContext(ctx, "tcp", at)
-		if err != nil {
-			return nil //nolint:nilerr // the controller is down, as the user said
-		}
-		_ = conn.Close() // nothing was sent
-		return fmt.Errorf("%s is unreachable over SSH but still listens on %s, and could form a second quorum\nhint: restore SSH access, or power the machine off", n, at)
-	})
 }
 
 // chooseSeed picks the surviving controller with the best log, or else a lost one whose machine is reachable.

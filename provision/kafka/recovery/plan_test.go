@@ -25,6 +25,8 @@ type fakeNode struct {
 	checkpoint               string
 	partitionDir             string
 	voters                   []int32
+	// probe responds to the probes of lost controllers, which are down by default.
+	probe remotetest.Answer
 }
 
 func (n fakeNode) runner(name string, id int32, voters []int32) remote.Runner {
@@ -57,26 +59,26 @@ func (n fakeNode) runner(name string, id int32, voters []int32) remote.Runner {
 		payloadOutput(3, "PARTITION", `"partitionId":1,"topicId":"A","replicas":[1,2,3],"isr":[2,3]`) +
 		payloadOutput(4, "PARTITION", `"partitionId":2,"topicId":"A","replicas":[1,2,3],"isr":[3],"eligibleLeaderReplicas":[1]`) +
 		payloadOutput(5, "PARTITION", `"partitionId":3,"topicId":"A","replicas":[2,3],"isr":[2,3]`) + batchOutput(int64(n.end-1), max(n.epoch, 1), 0)
-	return m.On(remotetest.Step("inspect the Kafka installation"), remotetest.Stdout(installation)).
+	if n.probe == nil {
+		n.probe = remotetest.Stdout("down\n")
+	}
+	return m.On(remotetest.Step("probe a lost controller"), n.probe).
+		On(remotetest.Step("inspect the Kafka installation"), remotetest.Stdout(installation)).
 		On(remotetest.Step("read the metadata log"), remotetest.Stdout(dump)).
 		On(remotetest.Step("read the recovery checkpoint"), remotetest.Stdout(n.checkpoint)).
 		On(remotetest.Contains("list stays"), remotetest.Stdout(partitions)).
 		On(remotetest.Contains("meta.properties"), remotetest.Stdout(dir))
 }
 
-// fakeNetwork refuses all connections except those to one address.
-type fakeNetwork struct{ listening string }
+// fakeNetwork refuses all connections.
+type fakeNetwork struct{}
 
-func (n fakeNetwork) DialContext(_ context.Context, _, address string) (net.Conn, error) {
-	if address != n.listening {
-		return nil, errors.New("connection refused")
-	}
-	conn, _ := net.Pipe()
-	return conn, nil
+func (fakeNetwork) DialContext(context.Context, string, string) (net.Conn, error) {
+	return nil, errors.New("connection refused")
 }
 
 // fakeCluster has node N on machine mN. The first three are brokers, and any others are dedicated controllers.
-func fakeCluster(t *testing.T, version, listening string, nodes ...fakeNode) Cluster {
+func fakeCluster(t *testing.T, version string, nodes ...fakeNode) Cluster {
 	t.Helper()
 	k := &inventory.Kafka{Version: version, Mode: "kraft", Brokers: map[string]int32{}, DataDir: "/data", Port: 9092}
 	c, voters := inventory.Cluster{Kafka: k}, []int32{1, 2, 3}
@@ -93,7 +95,7 @@ func fakeCluster(t *testing.T, version, listening string, nodes ...fakeNode) Clu
 			k.Controllers.Members[name] = id
 		}
 	}
-	out, err := New(c, func(name string) remote.Runner { return runners[name] }, fakeNetwork{listening})
+	out, err := New(c, func(name string) remote.Runner { return runners[name] }, fakeNetwork{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,6 +105,8 @@ func fakeCluster(t *testing.T, version, listening string, nodes ...fakeNode) Clu
 func TestPlan(t *testing.T) {
 	type nodes = []fakeNode
 	ok, empty, gone := fakeNode{end: 50}, fakeNode{}, fakeNode{unreachable: true}
+	listening := remotetest.Stdout("listening\n")
+	const degraded = `{"epoch":1001,"lost":[2,3],"degraded":[{"topic":"t","id":1,"surviving":[1]}]}`
 	const checkpoint = `{"epoch":1001,"lost":[2,3],"degraded":[{"topic":"saved","id":0}]}`
 	for _, c := range []struct {
 		name  string
@@ -121,7 +125,16 @@ func TestPlan(t *testing.T) {
 		{"interrupted after the voter set was replaced", nodes{{end: 51, epoch: 1001, checkpoint: checkpoint}, empty, empty}, "m2 m3", "phase 1 source m1 seed m1 risk [saved-0]"},
 		{"interrupted just before that", nodes{{end: 50, checkpoint: checkpoint}, empty, empty}, "m2 m3", "phase 0 source m1 seed m1 risk [t-1 t-3]"},
 		{"interrupted after the elections", nodes{{end: 90, voters: []int32{1}}, empty, empty}, "m2 m3", "phase 2 source m1 seed none"},
+		{"stale checkpoint and the disks are back", nodes{{end: 50, checkpoint: checkpoint}, ok, ok}, "m2 m3", "phase 4 source m1 seed none"},
+		{"stale checkpoint and one disk is back", nodes{{end: 50, checkpoint: checkpoint}, ok, empty}, "m2 m3", "phase 4"},
+		{"copy of a partition with an in-sync survivor", nodes{ok, {partitionDir: "t-0"}, empty}, "m2 m3", "phase 0"},
 
+		{"lost voters are back on resume", nodes{{end: 51, epoch: 1001, checkpoint: checkpoint}, ok, ok}, "m2 m3", "node 2 on m2 is back with its metadata"},
+		{"lost controller listens", nodes{{end: 50, probe: listening}, empty, gone}, "m2 m3", "could form a second quorum"},
+		{"lost controller listens on resume", nodes{{end: 51, epoch: 1001, checkpoint: checkpoint, probe: listening}, empty, gone}, "m2 m3", "could form a second quorum"},
+		{"probe fails", nodes{{end: 50, probe: remotetest.Unreachable(errors.New("reset"))}, empty, gone}, "m2 m3", "cannot check that node 3 on m3 is down"},
+		{"copy would be truncated", nodes{ok, {partitionDir: "t-1"}, empty}, "m2 m3", "newer records: t-1 on m2"},
+		{"copy would be truncated on resume", nodes{{end: 51, epoch: 1001, checkpoint: degraded}, {partitionDir: "t-1"}, empty}, "m2 m3", "newer records: t-1 on m2"},
 		{"unreachable machine not named", nodes{ok, empty, gone}, "m2", "node 3 on m3 is unreachable and may have newer metadata"},
 		{"empty machine not named", nodes{ok, empty, empty}, "m2", "add --lost m3"},
 		{"named machine has metadata", nodes{ok, ok, empty}, "m2 m3", "node 2 on m2 still has its metadata"},
@@ -133,7 +146,7 @@ func TestPlan(t *testing.T) {
 		{"no voter set in the log", nodes{{end: 50, voters: []int32{}}, empty, empty}, "m2 m3", "needs a dynamic quorum"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			p, err := fakeCluster(t, "4.4.0", "", c.nodes...).Plan(t.Context(), strings.Fields(c.lost))
+			p, err := fakeCluster(t, "4.4.0", c.nodes...).Plan(t.Context(), strings.Fields(c.lost))
 			got := fmt.Sprint(err)
 			if err == nil {
 				seed := "none"
@@ -150,16 +163,9 @@ func TestPlan(t *testing.T) {
 }
 
 func TestPlan_RefusesUnsupportedVersion(t *testing.T) {
-	_, err := fakeCluster(t, "3.9.2", "", fakeNode{end: 50}, fakeNode{}, fakeNode{}).Plan(t.Context(), []string{"m2", "m3"})
+	_, err := fakeCluster(t, "3.9.2", fakeNode{end: 50}, fakeNode{}, fakeNode{}).Plan(t.Context(), []string{"m2", "m3"})
 	if err == nil || !strings.Contains(err.Error(), "not 3.9.2") {
 		t.Errorf("got %v, want a refusal that names the version", err)
-	}
-}
-
-func TestPlan_RefusesLostControllerThatStillListens(t *testing.T) {
-	_, err := fakeCluster(t, "4.4.0", "m3:9093", fakeNode{end: 50}, fakeNode{}, fakeNode{unreachable: true}).Plan(t.Context(), []string{"m2", "m3"})
-	if err == nil || !strings.Contains(err.Error(), "could form a second quorum") {
-		t.Errorf("got %v, want a refusal", err)
 	}
 }
 
@@ -175,7 +181,7 @@ func TestDiagnose(t *testing.T) {
 		{"majority lost", []fakeNode{ok, empty, {unreachable: true}}, "ops quorum recover --lost m2 --lost m3 --dry-run"},
 		{"unfinished recovery", []fakeNode{{end: 50, checkpoint: "{}"}, empty, empty}, "ops quorum recover --lost m2 --lost m3 resumes it"},
 	} {
-		if _, fix := fakeCluster(t, "4.4.0", "", c.nodes...).Diagnose(t.Context()); !strings.Contains(fix, c.want) || (fix == "") != (c.want == "") {
+		if _, fix := fakeCluster(t, "4.4.0", c.nodes...).Diagnose(t.Context()); !strings.Contains(fix, c.want) || (fix == "") != (c.want == "") {
 			t.Errorf("%s: got %q, want %q", c.name, fix, c.want)
 		}
 	}

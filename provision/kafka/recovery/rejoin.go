@@ -19,6 +19,39 @@ import (
 	"weir/provision/rollout"
 )
 
+const setAsideScript = prelude + `backups=%s log=%s
+mkdir -p -m 0700 -- "$backups"
+to=$(mktemp -d "$backups/node-%d-lost.XXXXXX")
+mv -- "$log" "$to/"
+sync -f -- "$to" "${log%%/*}"
+`
+
+// forgetOldVoters moves the remains of the metadata log of each lost controller that is still formatted to the backup
+// directory. Two such controllers would otherwise read the old voter set from their snapshots and elect each other.
+func (r *run) forgetOldVoters(ctx context.Context) error {
+	return parallel.Each(filter(r.rejoining(), func(n *NodeState) bool { return n.Lost && n.Controller && n.dir.Formatted }), func(n *NodeState) error {
+		if !r.mayKnowVoters(ctx, n) {
+			return nil
+		}
+		text := fmt.Sprintf(setAsideScript, remote.Quote(r.cluster.backupDir), remote.Quote(n.logDir()), n.ID)
+		if _, err := n.disk.Machine.Run(ctx, remote.Script{Step: "set the old metadata aside", Text: text, Root: true}); err != nil {
+			return err
+		}
+		r.Step(n.Machine, fmt.Sprintf("moved %s to %s", n.logDir(), r.cluster.backupDir))
+		return nil
+	})
+}
+
+// mayKnowVoters is false for a controller that an interrupted run has just formatted: its bootstrap snapshot, if it has
+// one, names no voters.
+func (r *run) mayKnowVoters(ctx context.Context, n *NodeState) bool {
+	if n.electionEpoch > 0 || len(n.snapshots) == 0 {
+		return n.electionEpoch > 0
+	}
+	log, err := r.cluster.readLog(ctx, n)
+	return err != nil || len(log.voters) > 0
+}
+
 // startLost formats and starts the lost nodes. Brokers must pass the same data loss check as in ops up.
 func (r *run) startLost(ctx context.Context) error {
 	pending := filter(r.rejoining(), isLost)

@@ -2,9 +2,13 @@ package recovery
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 
+	"weir/provision/kafka"
 	"weir/provision/kafka/cluster"
+	"weir/provision/kafka/storage"
 )
 
 // DegradedPartition is a partition for which not every surviving replica was in sync, or none survives. The
@@ -51,12 +55,29 @@ func (p *Plan) findCopies(ctx context.Context) error {
 			return err
 		}
 		for i, d := range p.degraded {
+			copyOn := filter(d.CopyOn, func(machine string) bool { return machine != n.Machine }) // a checkpoint's list may be outdated
 			if held.Stays[d.String()] {
-				p.degraded[i].CopyOn = append(d.CopyOn, n.Machine)
+				copyOn = append(copyOn, n.Machine)
 			}
+			p.degraded[i].CopyOn = copyOn
 		}
 	}
 	return nil
+}
+
+// checkCopies returns an error if electing an out-of-sync survivor would truncate a copy that a lost broker still has.
+func (p *Plan) checkCopies() error {
+	var copies []string
+	for _, d := range p.AtRisk() {
+		if len(d.Surviving) > 0 && len(d.CopyOn) > 0 {
+			copies = append(copies, fmt.Sprintf("%s on %s", d, strings.Join(d.CopyOn, " and ")))
+		}
+	}
+	if len(copies) == 0 || p.Phase != RestoreQuorum && p.Phase != ElectLeaders {
+		return nil
+	}
+	return fmt.Errorf("electing an out-of-sync survivor would truncate copies that may have newer records: %s\nhint: see %s#a-lost-broker-still-has-partitions",
+		kafka.List(copies), storage.RecoveryManual)
 }
 
 // givenUpTopics returns the topics with a partition that has to start empty. It omits topics for which a lost

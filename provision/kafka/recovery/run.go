@@ -61,16 +61,18 @@ func (p *Plan) Run(ctx context.Context, o Options) error {
 
 func (r *run) steps() []func(context.Context) error {
 	type steps = []func(context.Context) error
-	restore := steps{r.backUp, r.checkUnchanged, r.stopLost, r.stopSeed, r.checkUnchanged, r.replaceVoters}
+	restore := steps{r.backUp, r.checkUnchanged, r.stopLost, r.stopSeed, r.checkUnchanged, r.checkStillLost, r.replaceVoters}
 	elect := steps{r.startSurvivors, r.electSurvivors, r.removeCheckpoints}
-	rejoin := steps{r.startLost, r.addVoters, r.awaitReplicas}
+	rejoin := steps{r.forgetOldVoters, r.startLost, r.addVoters, r.awaitReplicas}
 	switch {
 	case r.Phase == Done:
 		return nil
+	case r.Phase == Abandon:
+		return steps{r.removeCheckpoints}
 	case r.Phase == Rejoin:
 		return slices.Concat(steps{r.stopLost, r.startSurvivors, r.removeCheckpoints}, rejoin)
 	case r.Phase == ElectLeaders:
-		return slices.Concat(steps{r.stopLost}, elect, rejoin)
+		return slices.Concat(steps{r.checkStillLost, r.stopLost}, elect, rejoin)
 	case r.NeedsInstall():
 		return restore
 	}
@@ -138,7 +140,7 @@ func (r *run) start(ctx context.Context, nodes []*NodeState) error {
 
 // removeCheckpoints lets ops up change the cluster again.
 func (r *run) removeCheckpoints(ctx context.Context) error {
-	nodes := filter(r.Nodes, func(n *NodeState) bool { return n == r.Seed || n.dir.Recovering != "" })
+	nodes := filter(r.Nodes, func(n *NodeState) bool { return n == r.Seed || hasCheckpoint(n) })
 	return parallel.Each(nodes, func(n *NodeState) error { return removeCheckpoint(ctx, n.Node) })
 }
 

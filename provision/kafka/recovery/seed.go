@@ -11,6 +11,7 @@ import (
 
 	"weir/provision/broker"
 	"weir/provision/kafka"
+	"weir/provision/kafka/storage"
 	"weir/provision/machine"
 	"weir/provision/parallel"
 	"weir/provision/remote"
@@ -71,23 +72,28 @@ func (p *Plan) newEpoch() int32 {
 // directory for a partition.
 const stagedLogDir = metadataLogDir + ".new"
 
-// lockDataDir makes a resumed run wait for a script that a killed run left behind.
+// lockDataDir makes a resumed run wait for a script that a killed run left behind. Kafka's user owns the directory and
+// can put symbolic links in it, so every change within it goes through as_user.
 const lockDataDir = `mkdir -p -- "$dir"
 cd "$dir"
 exec 9<.
 flock 9
+chown "$user:" .
+as_user() {
+  if [ "$(id -un)" = "$user" ]; then "$@"; else setpriv --reuid="$user" --regid="$(id -g "$user")" --init-groups -- "$@"; fi
+}
 `
 
-const stageScript = prelude + "dir=%s\n" + lockDataDir + `rm -rf ` + stagedLogDir + `
-mkdir -m 0750 ` + stagedLogDir + `
-tar -xzf - -C ` + stagedLogDir + ` --strip-components=1 --exclude=quorum-state ` + metadataLogDir + "\n"
+const stageScript = prelude + "dir=%s user=%s\n" + lockDataDir + `as_user rm -rf ` + stagedLogDir + `
+as_user mkdir -m 0750 ` + stagedLogDir + `
+as_user tar -xzf - -C ` + stagedLogDir + ` --strip-components=1 --exclude=quorum-state ` + metadataLogDir + "\n"
 
 // maxArchiveBytes limits the compressed metadata that passes through memory. Kafka retains 100 MB of it by default,
 // plus an active segment of up to 1 GB.
 const maxArchiveBytes = 1 << 30
 
 // stageSourceLog copies the source's backup to the seed.
-func (r *run) stageSourceLog(ctx context.Context) error {
+func (r *run) stageSourceLog(ctx context.Context, user string) error {
 	archive, err := r.Source.disk.Machine.Run(ctx, remote.Script{
 		Step: "download the metadata", Text: prelude + "cat -- " + remote.Quote(r.BackupFile(r.Source)) + "\n", Root: true, Limit: maxArchiveBytes,
 	})
@@ -95,7 +101,7 @@ func (r *run) stageSourceLog(ctx context.Context) error {
 		return err
 	}
 	_, err = r.Seed.disk.Machine.Run(ctx, remote.Script{
-		Step: "upload the metadata", Text: fmt.Sprintf(stageScript, remote.Quote(r.Seed.disk.Dir)), Root: true, Stdin: bytes.NewReader(archive.Stdout),
+		Step: "upload the metadata", Text: fmt.Sprintf(stageScript, remote.Quote(r.Seed.disk.Dir), remote.Quote(user)), Root: true, Stdin: bytes.NewReader(archive.Stdout),
 	})
 	return err
 }
@@ -105,17 +111,15 @@ func (r *run) stageSourceLog(ctx context.Context) error {
 // a node that can start with the new voter set always has a checkpoint. Syncing the file system also protects the
 // records that a killed broker left in the page cache.
 const commitScript = prelude + "dir=%s user=%s log=%s active=%s valid=%d segment=%s batch=%s checkpoint=%s identity=%s\n" + lockDataDir + `umask 027
-put() { cat >"$1.tmp"; chown "$user:" "$1.tmp"; sync -- "$1.tmp"; mv -f -- "$1.tmp" "$1"; }
+put() { as_user tee -- "$1.tmp" >/dev/null; as_user sync -- "$1.tmp"; as_user mv -fT -- "$1.tmp" "$1"; }
 if [ -n "$checkpoint" ]; then put "$checkpoint"; fi
-truncate -s "$valid" -- "$log/$active"
+as_user truncate -s "$valid" -- "$log/$active"
 sync -f .
 printf %%s "$batch" | base64 -d | put "$log/$segment"
-chown -R "$user:" "$log"
 if [ "$log" != ` + metadataLogDir + ` ]; then
-  rm -rf ` + metadataLogDir + `
-  mv -T -- "$log" ` + metadataLogDir + `
+  as_user rm -rf ` + metadataLogDir + `
+  as_user mv -T -- "$log" ` + metadataLogDir + `
 fi
-chown "$user:" .
 sync -f .
 if [ ! -f meta.properties ]; then printf %%s "$identity" | put meta.properties; fi
 sync -f .
@@ -123,10 +127,16 @@ sync -f .
 
 // replaceVoters gives the stopped seed the source's log, followed by a VotersRecord that names only the seed.
 func (r *run) replaceVoters(ctx context.Context) error {
-	seed, log := r.Seed, metadataLogDir
+	seed, log, user := r.Seed, metadataLogDir, r.Seed.user
+	if r.NeedsInstall() {
+		user = r.Source.user
+		if err := r.createUser(ctx); err != nil {
+			return err
+		}
+	}
 	if seed != r.Source {
 		log = stagedLogDir
-		if err := r.stageSourceLog(ctx); err != nil {
+		if err := r.stageSourceLog(ctx, user); err != nil {
 			return err
 		}
 		r.Step(seed.Machine, "copied the metadata log of "+r.Source.String())
@@ -141,12 +151,9 @@ func (r *run) replaceVoters(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	user, checkpointFile := seed.user, seed.checkpointFile()
+	checkpointFile := storage.RecoveryFile
 	if r.NeedsInstall() { // ops up continues from here, and a checkpoint would make it refuse
-		user, checkpointFile, saved = r.Source.user, "", ""
-		if err := r.createUser(ctx); err != nil {
-			return err
-		}
+		checkpointFile, saved = "", ""
 	}
 	identity := fmt.Sprintf("version=1\ncluster.id=%s\nnode.id=%d\ndirectory.id=%s\n", r.Source.dir.Cluster, seed.ID, directory)
 	text := fmt.Sprintf(commitScript, remote.Quote(seed.disk.Dir), remote.Quote(user), log, remote.Quote(r.Source.activeSegment().name), r.Source.Log.validBytes,
