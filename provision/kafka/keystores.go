@@ -108,7 +108,8 @@ tell() { # NAME UNIT ID LOGIN OPTION ADDRESS SETTING...
 }
 `
 
-// certificatesUnit runs the script as root, because no other user can read all of the files.
+// certificatesUnit runs the script as root, because no other user can read all of the files. Its start timeout covers
+// compiling and running the checker, which get two minutes each.
 const certificatesUnit = `[Unit]
 Description=Certificates of the Kafka servers, which are renewed elsewhere
 StartLimitIntervalSec=0
@@ -118,6 +119,7 @@ RuntimeDirectory=weir-kafka
 RuntimeDirectoryMode=0755
 RuntimeDirectoryPreserve=restart
 ExecStartPre=%[1]s copy
+TimeoutStartSec=300
 ExecStart=/bin/sh -c 'while sleep 300; do %[1]s; done'
 Restart=always
 RestartSec=30

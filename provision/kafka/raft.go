@@ -1,7 +1,9 @@
 package kafka
 
 import (
+	"path"
 	"slices"
+	"strings"
 
 	"weir/provision/machine"
 	"weir/provision/raftcert"
@@ -21,6 +23,12 @@ func (s Spec) trackRaftCertificates(states map[string]machine.State) {
 		recorder := machine.File{Path: s.Layout.ConfigDir + "/raft-certificates.sh", Owner: "root", Group: "root", Mode: 0o755, Content: raftcert.Recorder(state.RaftNodes())}
 		unit := machine.File{Path: machine.UnitDir + "/" + raftcert.Unit, Owner: "root", Group: "root", Mode: 0o644, Content: raftcert.UnitFile(recorder.Path)}
 		state.Files = append(state.Files, recorder, unit)
+		if s.controllersOverrideClientAuth() {
+			state.Files = append(state.Files, machine.File{
+				Path: path.Dir(s.ConfigFile()) + "/" + raftcert.ClientAuthFile, Owner: "root", Group: "root", Mode: 0o644,
+				Content: "# Managed by weir. The controllers ask for client certificates.\n",
+			})
+		}
 		// It starts before CertificatesUnit, whose restart can replace a store.
 		at := slices.IndexFunc(state.Services, func(v machine.Service) bool { return v.Unit == CertificatesUnit })
 		if at < 0 {
@@ -29,4 +37,15 @@ func (s Spec) trackRaftCertificates(states map[string]machine.State) {
 		state.Services = slices.Insert(state.Services, at, machine.Service{Unit: raftcert.Unit, Watches: []string{unit.Path}, Auxiliary: true})
 		states[name] = state
 	}
+}
+
+// controllersOverrideClientAuth reports whether ControllerConfig enables client authentication, which a broker cannot
+// tell from its own properties.
+func (s Spec) controllersOverrideClientAuth() bool {
+	for key, value := range s.ControllerConfig {
+		if strings.HasSuffix(key, clientAuthKey) && !strings.EqualFold(value, "none") {
+			return true
+		}
+	}
+	return false
 }

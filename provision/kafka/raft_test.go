@@ -107,7 +107,7 @@ func TestRaftCertificates_RenewalRestartsInTheSameRun(t *testing.T) {
 		is := runningWithoutRecorder(want)
 		file, node := is.Files[keyStore], is.Services[kafka.Unit]
 		file.SHA256 = "previous"
-		node.Raft = raftcert.Parse([]string{fmt.Sprintf("node\t%d\t%d\t%d\t0\t0\t%s\t%s\t%[5]s",
+		node.Raft = raftcert.Parse([]string{fmt.Sprintf("node\t%d\t%d\t%d\t0\t0\t%s\t%s\t%[5]s\t0",
 			now.Unix(), loaded.NotBefore.Unix(), loaded.NotAfter.Unix(), keyStore, base64.StdEncoding.EncodeToString(loaded.Raw))})["node"]
 		is.Files[keyStore], is.Services[kafka.Unit] = file, node
 		if plan := machine.Diff("m1", want, is); plan.Interrupts() != restarts {
@@ -130,4 +130,45 @@ func runningWithoutRecorder(want machine.State) machine.Observed {
 		}
 	}
 	return is
+}
+
+// withOwnStores returns the state of a machine whose broker and dedicated controller use the user's key stores.
+func withOwnStores(t *testing.T, controllerConfig map[string]string) machine.State {
+	t.Helper()
+	spec := secured()
+	spec.TLS, spec.Security = nil, nil
+	spec.Listen([]kafka.Listener{{Name: "PEERS", Protocol: kafka.SSL, Port: 9092}, {Name: "CONTROLLER", Protocol: kafka.SSL, Port: 9093}})
+	spec.Config = map[string]string{"ssl.keystore.location": "/etc/pki/node.pem", "ssl.truststore.location": "/etc/pki/ca.pem"}
+	spec.ControllerConfig = controllerConfig
+	states, err := kafka.States(spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	state := states["m1"]
+	state.Releases = nil
+	return state
+}
+
+func TestRaftCertificates_ClientAuthInControllerConfig(t *testing.T) {
+	for value, want := range map[string]bool{"required": true, "none": false} {
+		files := withOwnStores(t, map[string]string{"ssl.client.auth": value}).Files
+		if got := slices.ContainsFunc(files, func(f machine.File) bool { return f.Path == "/etc/weir/kafka/"+raftcert.ClientAuthFile }); got != want {
+			t.Errorf("%s: the machine has %s: %t, want %t", value, raftcert.ClientAuthFile, got, want)
+		}
+	}
+}
+
+func TestCertificatesUnit_StartTimeoutRestartsNoNode(t *testing.T) {
+	want := withOwnStores(t, nil)
+	unit := kafkatest.File(t, want, kafka.CertificatesUnit)
+	if !strings.Contains(unit.Content, "\nTimeoutStartSec=300\n") {
+		t.Errorf("the start timeout does not cover javac and the checker:\n%s", unit.Content)
+	}
+	is := runningWithoutRecorder(want)
+	previous := is.Files[unit.Path]
+	previous.SHA256 = "previous"
+	is.Files[unit.Path] = previous
+	if plan := machine.Diff("m1", want, is); plan.Interrupts() {
+		t.Errorf("changing the unit restarts a node: %v", plan.Steps)
+	}
 }

@@ -30,15 +30,18 @@ type Node struct {
 type Report struct {
 	// Now is the machine's clock.
 	Now time.Time
-	// Validity covers the loaded certificate chain, so NotAfter is the restart deadline. It is zero if the node has no
-	// key store or the key store is unreadable.
+	// Validity covers the loaded certificate chain, so NotAfter is the restart deadline. It is zero if the node presents no
+	// certificate or the key store is unreadable.
 	Validity certificate.Validity
-	// Estimated is true if a store was replaced before it could be recorded. Validity is then a conservative estimate
+	// Estimated is true if the key store was replaced before it could be recorded. Validity is then a conservative estimate
 	// from the start time.
 	Estimated bool
 	// TrustChanged is true if the trust store on disk holds other certificates than the loaded one.
 	TrustChanged bool
-	// KeyStore is the path of the key store; empty if no key store is configured.
+	// TrustUnknown is true if the trust store was replaced before it could be recorded. It may have been rewritten with
+	// the same certificates, so this does not cause a restart.
+	TrustUnknown bool
+	// KeyStore is the path of the key store; empty if it is not set, or the controllers do not ask for certificates.
 	KeyStore string
 
 	loaded, onDisk *x509.Certificate
@@ -49,12 +52,13 @@ func Parse(lines []string) map[string]Report {
 	reports := map[string]Report{}
 	for _, line := range lines {
 		f := reply.Fields(line)
-		if len(f) != 9 || unixTime(f[1]).IsZero() {
+		if len(f) != 10 || unixTime(f[1]).IsZero() {
 			continue
 		}
 		reports[f[0]] = Report{
 			Now: unixTime(f[1]), Validity: certificate.Validity{NotBefore: unixTime(f[2]), NotAfter: unixTime(f[3])},
 			Estimated: f[4] == "1", TrustChanged: f[5] == "1", KeyStore: f[6], loaded: decode(f[7]), onDisk: decode(f[8]),
+			TrustUnknown: f[9] == "1",
 		}
 	}
 	return reports

@@ -51,7 +51,7 @@ type host struct {
 
 func newHost(t *testing.T, properties string) host {
 	h := host{t, t.TempDir()}
-	h.write("server.properties", "controller.listener.names=CONTROLLERS,CONTROLLER\nlistener.security.protocol.map=CONTROLLER:PLAINTEXT,CONTROLLERS:SSL\n"+properties)
+	h.write("server.properties", "controller.listener.names=CONTROLLERS,CONTROLLER\nlistener.security.protocol.map=CONTROLLER:PLAINTEXT,CONTROLLERS:SSL\nssl.client.auth=required\n"+properties)
 	if err := os.Mkdir(filepath.Join(h.dir, runtimeDir), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func (h host) run(script string) string {
 	return string(out)
 }
 
-func nodes() []Node { return []Node{{"kafka.service", "server.properties"}} }
+func nodes() []Node { return []Node{{"kafka.service", "./server.properties"}} }
 
 func (h host) report() (Report, bool) {
 	r, ok := Parse(strings.Split(h.run(Script(nodes())), "\n"))["kafka.service"]
@@ -213,6 +213,64 @@ func TestScript_NothingToTrack(t *testing.T) {
 	for name, h := range map[string]host{"plaintext": plaintext, "stopped": stopped} {
 		if r, ok := h.report(); ok || h.record() != "" {
 			t.Errorf("%s: got %+v, want no report and no metrics", name, r)
+		}
+	}
+}
+
+func TestScript_TracksKeyStoreOnlyWithClientAuth(t *testing.T) {
+	now := time.Now()
+	ca := newCA(t, now)
+	store, _ := issue(t, ca, now)
+	newIssuer, _ := issue(t, newCA(t, now), now)
+	const sasl, own = "listener.security.protocol.map=CONTROLLERS:SASL_SSL\n", "listener.name.controllers.ssl.client.auth="
+	for _, c := range []struct {
+		name, properties string
+		file, restarts   bool
+	}{
+		{"not set", "ssl.client.auth=\n", false, false},
+		{"disabled for the listener", own + "none\n", false, false},
+		{"requested", "ssl.client.auth=REQUESTED\n", false, true},
+		{"SASL_SSL does not inherit", sasl, false, false},
+		{"required for SASL_SSL", sasl + own + "required\n", false, true},
+		{"required only in the controllers' properties", "ssl.client.auth=none\n", true, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			h := newHost(t, pemStores+c.properties)
+			if c.file {
+				h.write(ClientAuthFile, "")
+			}
+			h.write("ca.pem", ca.Certificate)
+			h.write("key.pem", store)
+			h.start(time.Now())
+			h.record()
+			h.write("key.pem", newIssuer)
+			if r, _ := h.report(); (r.RestartReason() != "") != c.restarts || r.Validity.NotAfter.IsZero() == c.restarts || r.Unreadable() {
+				t.Errorf("got %+v, want a deadline and a restart: %t", r, c.restarts)
+			}
+			h.write("ca.pem", newCA(t, now).Certificate)
+			if r, _ := h.report(); !r.TrustChanged {
+				t.Error("the trust store is not tracked")
+			}
+		})
+	}
+}
+
+func TestScript_UnrecordedTrustStoreRestartsNothing(t *testing.T) {
+	now := time.Now()
+	ca := newCA(t, now)
+	store, _ := issue(t, ca, now)
+	for _, auth := range []string{"none", "required"} {
+		h := newHost(t, pemStores+"ssl.client.auth="+auth+"\n")
+		h.write("ca.pem", ca.Certificate)
+		h.write("key.pem", store)
+		h.start(now.Add(-day))
+		h.record()
+		if r, _ := h.report(); !r.TrustUnknown || r.RestartReason() != "" {
+			t.Errorf("%s: got %+v, want an unknown trust store and no restart", auth, r)
+		}
+		h.start(time.Now())
+		if r, _ := h.report(); r.TrustUnknown {
+			t.Errorf("%s: the trust store is still unknown after a restart", auth)
 		}
 	}
 }

@@ -31,8 +31,15 @@ certificates() { # key|trust FILE: base64 DER, one certificate per line
   fi | awk '{ gsub(/[ \t\r]/, "") } /-ENDCERTIFICATE-/ { print der; inside = 0 } inside { der = der $0 } /-BEGINCERTIFICATE-/ { inside = 1; der = "" }' | grep .
 }
 
-trusted() { # FILE: a digest that ignores the order and the encoding of the store
-  list=$(certificates trust "$1") && printf '%s\n' "$list" | sort -u | sha256sum | cut -c1-64
+trusted() { # FILE: its certificates, regardless of the order and the encoding of the store
+  list=$(certificates trust "$1") && printf '%s\n' "$list" | sort -u
+}
+
+presents_certificate() { # succeeds if the controller listener asks for client certificates
+  [ ! -e "${config%/*}/$client_auth_file" ] || return 0
+  auth=$(property "$config" "listener.name.$listener.ssl.client.auth")
+  if [ -z "$auth" ] && [ "$protocol" = ssl ]; then auth=$(property "$config" ssl.client.auth); fi # KIP-684
+  case $(printf %s "$auth" | tr -d ' \t' | tr A-Z a-z) in '' | none) return 1 ;; esac
 }
 
 # The validity period is the first two UTCTime or GeneralizedTime values of a certificate (RFC 5280, 4.1). Reading them
@@ -70,39 +77,42 @@ if_unchanged() { # FILE CONTENT: the content, if the file has not changed since 
 }
 
 report() { # UNIT PROPERTIES: one line for Parse in raftcert.go; nothing if the node is down or its Raft client has no TLS
-  unit=$1 config=$2 not_before=0 not_after=0 estimated=0 trust_changed=0 chain= loaded_chain= trust= loaded_trust=
+  unit=$1 config=$2 not_before=0 not_after=0 estimated=0 trust_changed=0 trust_unknown=0 key_store= chain= loaded_chain= trust= loaded_trust=
   shown=$(systemctl show --property=MainPID,InvocationID,ExecMainStartTimestamp -- "$unit") || return 0
   pid=$(echo "$shown" | sed -n 's/^MainPID=//p') invocation=$(echo "$shown" | sed -n 's/^InvocationID=//p')
   [ "${pid:-0}" != 0 ] && [ -f "$config" ] || return 0
   started=$(date -d "$(echo "$shown" | sed -n 's/^ExecMainStartTimestamp=//p')" +%s)
   listener=$(property "$config" controller.listener.names | cut -d, -f1 | tr A-Z a-z)
-  case ,$(property "$config" listener.security.protocol.map | tr A-Z a-z), in *",$listener:ssl,"* | *",$listener:sasl_ssl,"*) ;; *) return 0 ;; esac
+  case ,$(property "$config" listener.security.protocol.map | tr A-Z a-z), in
+  *",$listener:ssl,"*) protocol=ssl ;;
+  *",$listener:sasl_ssl,"*) protocol=sasl_ssl ;;
+  *) return 0 ;;
+  esac
 
-  key_store=$(setting ssl.keystore.location) trust_store=$(setting ssl.truststore.location)
+  if presents_certificate; then key_store=$(setting ssl.keystore.location); fi
+  trust_store=$(setting ssl.truststore.location)
   if [ -n "$key_store" ]; then
     chain=$(cached chain "$(stat -Lc '%i %z' "$key_store")" certificates key "$key_store")
     loaded_chain=$(cached loaded-chain "$invocation" if_unchanged "$key_store" "$chain") || estimated=1
   fi
   if [ -n "$trust_store" ]; then
-    trust=$(cached trust "$(stat -Lc '%i %z' "$trust_store")" trusted "$trust_store")
-    loaded_trust=$(cached loaded-trust "$invocation" if_unchanged "$trust_store" "$trust") || [ -z "$trust" ] || estimated=1
+    trust=$(cached cas "$(stat -Lc '%i %z' "$trust_store")" trusted "$trust_store")
+    loaded_trust=$(cached loaded-cas "$invocation" if_unchanged "$trust_store" "$trust") || [ -z "$trust" ] || trust_unknown=1
     if [ -n "$trust" ] && [ -n "$loaded_trust" ] && [ "$trust" != "$loaded_trust" ]; then trust_changed=1; fi
   fi
   : "${loaded_chain:=$chain}"
   chain_validity $loaded_chain || not_before=0 not_after=0
 
-  # A store was replaced before it could be recorded. Assume that the node started with the shortest remaining validity
+  # The key store was replaced before it could be recorded. Assume that the node started with the shortest remaining validity
   # that is not overdue, and never with more than the known certificate has.
   if [ "$estimated" = 1 ] && [ "$not_after" -gt 0 ]; then
     remaining=$(((not_after - not_before) / overdue_divisor))
     case $key_store in /run/*) [ "$remaining" -le "$overdue_max" ] || remaining=$overdue_max ;; esac # not issued by ops up
     not_before=$started
     [ $((started + remaining)) -ge "$not_after" ] || not_after=$((started + remaining))
-  elif [ -z "$key_store" ]; then
-    trust_changed=$((trust_changed | estimated))
   fi
   set -- $loaded_chain
   loaded_leaf=${1-}
   set -- $chain
-  printf '%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n' "$unit" "$(date +%s)" "$not_before" "$not_after" "$estimated" "$trust_changed" "$key_store" "$loaded_leaf" "${1-}"
+  printf '%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n' "$unit" "$(date +%s)" "$not_before" "$not_after" "$estimated" "$trust_changed" "$key_store" "$loaded_leaf" "${1-}" "$trust_unknown"
 }

@@ -16,10 +16,13 @@ const (
 	// MetricsDir is the directory for the node exporter's textfile collector. The collector logs an error on every
 	// scrape if its directory is missing, and this one exists on every machine.
 	MetricsDir = "/run"
+	// ClientAuthFile, next to a node's properties file, means that the controllers ask for client certificates even if
+	// those properties do not say so.
+	ClientAuthFile = "raft-certificates.client-auth"
 
 	runtimeDir  = "weir-kafka-raft"
 	metricsFile = MetricsDir + "/" + runtimeDir + ".prom"
-	// interval separates two runs of the recorder. A store that is replaced sooner after a start gets an estimated deadline.
+	// interval separates two runs of the recorder. A store that is replaced sooner after a start stays unknown.
 	interval = 15 * time.Second
 )
 
@@ -32,13 +35,33 @@ func Script(nodes []Node) string { return script(nodes, false) }
 
 func script(nodes []Node, save bool) string {
 	overdue := certificate.OverdueThreshold()
-	text := fmt.Sprintf("(\nset +eu\nrecords=/run/%s save=%s overdue_divisor=%d overdue_max=%d\n%s\n",
-		runtimeDir, map[bool]string{true: "yes"}[save], overdue.Divisor, overdue.Max/time.Second, functions)
+	text := fmt.Sprintf("(\nset +eu\nrecords=/run/%s save=%s client_auth_file=%s overdue_divisor=%d overdue_max=%d\n%s\n",
+		runtimeDir, map[bool]string{true: "yes"}[save], ClientAuthFile, overdue.Divisor, overdue.Max/time.Second, functions)
 	for _, n := range nodes {
 		text += "report " + remote.QuoteAll(n.Unit, n.Config) + " 2>/dev/null\n"
 	}
 	return text + ")"
 }
+
+// LoadedFunction defines the shell function raft_loaded DIR UNIT..., which writes the recorded certificates of each
+// running node to DIR/UNIT.cas (its trust store) and DIR/UNIT.chain (its key store): base64 DER, one per line.
+// It writes no file for a store that is unknown.
+const LoadedFunction = `raft_loaded() (
+  dir=$1
+  shift
+  for unit; do
+    if systemctl is-active --quiet "$unit" 2>/dev/null; then
+      for kind in cas chain; do
+        record=$(cat "/run/` + runtimeDir + `/$unit.loaded-$kind" 2>/dev/null) || continue
+        printf '%s\n' "$record" | {
+          read -r invocation
+          if [ "$invocation" = "$(systemctl show --property=InvocationID --value "$unit")" ]; then cat >"$dir/$unit.$kind"; else cat >/dev/null; fi
+        }
+      done
+    fi
+  done
+)
+`
 
 // Recorder returns the script that [Unit] runs.
 func Recorder(nodes []Node) string {

@@ -21,7 +21,7 @@ import (
 type RaftCertificate struct {
 	Machine string `json:"machine"`
 	Unit    string `json:"unit"`
-	// RestartBy is when that certificate expires. It is omitted if the node has no readable key store.
+	// RestartBy is when that certificate expires. It is omitted if the node presents no certificate, or its key store is unreadable.
 	RestartBy *time.Time `json:"restartBy,omitempty"`
 	// Estimated is true if the certificate is unknown, and RestartBy was derived from the start time.
 	Estimated bool `json:"estimated,omitempty"`
@@ -121,6 +121,8 @@ func raftBlock(all []RaftCertificate, style table.Style) *table.Table {
 			state = "trust store changed: run ops up"
 		case c.RestartReason != "":
 			state = "restart due: run ops up"
+		case c.report.TrustUnknown:
+			state = "trust store may have changed: run ops roll"
 		case c.report.Unreadable():
 			state = "unknown: cannot read the key store"
 		case c.report.Reached(certificate.RenewalThreshold()):

@@ -23,6 +23,9 @@ func (c *checker) raftCertificates(ctx context.Context, r *recorder) {
 func checkRaftCertificate(k inventory.Kafka, node status.RaftCertificate, r *recorder) {
 	raft := node.Report()
 	f := report.Finding{Machine: node.Machine, Expected: "a node that can reconnect after a controller failover", Next: "ops up"}
+	if raft.TrustUnknown && node.RestartReason == "" {
+		r.warn(fmt.Sprintf("%s on %s started before its trust store was replaced, so its Raft client may trust other CAs: run ops roll", node.Unit, node.Machine))
+	}
 	switch {
 	case raft.TrustChanged:
 		f.Found = node.Unit + ": " + node.RestartReason

@@ -37,3 +37,11 @@ func TestCertificates_ThresholdScales(t *testing.T) {
 		})
 	}
 }
+
+func TestCertificates_UnknownTrustStoreWarns(t *testing.T) {
+	var r recorder
+	checkRaftCertificate(inventory.Kafka{}, status.NewRaftCertificate("m1", "kafka.service", raftcert.Report{TrustUnknown: true}), &r)
+	if r.failed() || !strings.Contains(fmt.Sprint(r.warnings), "ops roll") {
+		t.Errorf("got findings %v and warnings %q, want only a warning that names ops roll", r.findings, r.warnings)
+	}
+}

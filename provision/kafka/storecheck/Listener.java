@@ -54,6 +54,7 @@ final class Listener {
   private final Map<String, Object> settings;
   private final DefaultSslEngineFactory factory = new DefaultSslEngineFactory();
   private Map<Fault, String> faults;
+  private Certificate[] presented;
 
   Listener(Node node, String name, Role role, String host, Map<String, Object> settings) {
     this(node, name, role, host, settings, new Store(node, settings, true), new Store(node, settings, false));
@@ -126,6 +127,29 @@ final class Listener {
     }
   }
 
+  /**
+   * Returns why a running Raft client, which works with the old stores of this controller listener, could not reconnect once
+   * the listener has reloaded the new ones.
+   */
+  Optional<String> regression(Listener old, RaftClient client) {
+    if (old == this || !node.servesRaft(name) || !works() || !old.works()) {
+      return Optional.empty();
+    }
+    if (client.trusts(old.presented) && !client.trusts(presented)) {
+      return Optional.of(key + ": running Raft clients would reject it with the trust store that they loaded at startup;"
+          + " add the new CA to every trust store and run ops up first");
+    }
+    if (client.isTrustedBy(old.factory.truststore()) && !client.isTrustedBy(factory.truststore())) {
+      return Optional.of(trust + ": it would reject the certificates that running Raft clients loaded at startup;"
+          + " replace the certificates and run ops up first");
+    }
+    return Optional.empty();
+  }
+
+  private boolean works() {
+    return !faults().containsKey(Fault.LOAD) && presented != null;
+  }
+
   Map<Fault, String> faults() {
     if (faults == null) {
       faults = new EnumMap<>(Fault.class);
@@ -174,6 +198,7 @@ final class Listener {
       faults.put(Fault.KEY, key + ": " + (cause.matches("(?i).*signature.*") ? "the private key does not match the certificate" : "TLS handshakes fail: " + cause));
       return;
     }
+    presented = chain;
     X509Certificate leaf = (X509Certificate) chain[0];
     attempt(Fault.VALIDITY, key.toString(), () -> checkValidity(leaf));
     attempt(Fault.USAGE, key.toString(), () -> checkUsage(leaf));

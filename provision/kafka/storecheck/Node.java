@@ -95,6 +95,11 @@ final class Node {
     return all;
   }
 
+  /** Reports whether Raft clients connect to this listener of the node. */
+  boolean servesRaft(String listener) {
+    return pairs("listeners", "://").containsKey(listener) && pairs("controller.listener.names", ":").containsKey(listener);
+  }
+
   /** A plugin may take its keys from anywhere, and its classes are not on this program's class path. */
   private boolean hasPlugin(String prefix) {
     String factory = get(prefix + "ssl.engine.factory.class", get("ssl.engine.factory.class", ""));

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -28,12 +29,17 @@ public final class StoreCheck {
   private final String copies;
   private final boolean running;
   private final List<String> units;
+  /** Empty for a plan, because ops up restarts the nodes whose Raft clients are outdated. */
+  private final List<RaftClient> raftClients = new ArrayList<>();
 
   private StoreCheck(String[] args) {
     work = Path.of(args[1]);
     copies = args[2];
     running = Boolean.parseBoolean(args[3]);
     units = Arrays.asList(args).subList(4, args.length);
+    if (!args[0].equals("plan")) {
+      units.forEach(unit -> raftClients.add(new RaftClient(work, unit)));
+    }
   }
 
   public static void main(String[] args) throws Exception {
@@ -75,7 +81,7 @@ public final class StoreCheck {
 
   /**
    * Accepts all renewed files together or, failing that, one of them. So if a new CA arrives at the same time as a certificate
-   * that it signed, this run takes the trust store and the next run the key store.
+   * that it signed, this run takes the trust store and the first run after the nodes' restart the key store.
    */
   private void refresh() throws Exception {
     List<Node> nodes = Node.read(units, null, copies);
@@ -172,9 +178,13 @@ public final class StoreCheck {
   private Set<String> regressions(List<Listener> before, List<Listener> after) {
     Findings findings = new Findings();
     for (Listener next : after) {
-      before.stream().filter(next::sameAs).findFirst().flatMap(old -> next.regression(old, running)).ifPresent(f -> findings.add(next, f));
+      before.stream().filter(next::sameAs).findFirst().flatMap(old -> regression(old, next)).ifPresent(f -> findings.add(next, f));
     }
     return findings.lines();
+  }
+
+  private Optional<String> regression(Listener old, Listener next) {
+    return next.regression(old, running).or(() -> raftClients.stream().flatMap(client -> next.regression(old, client).stream()).findFirst());
   }
 
   private static void report(String kind, Set<String> causes) {

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"weir/provision/raftcert"
 	"weir/provision/remote"
 	"weir/provision/reply"
 )
@@ -78,6 +79,7 @@ store_check() { # MODE SOURCE: prints the findings, and fails only if it could n
     mv -T "$work/classes" "$classes" 2>/dev/null || true # a concurrent run was faster
   fi
   if systemctl is-active --quiet %[3]s 2>/dev/null; then running=true; else running=false; fi
+  raft_loaded "$work" %[3]s
   $jvm -cp "$jars$classes" StoreCheck "$1" "$work" %[4]s "$running" %[5]s 2>"$work/errors" || { grep -v '^SLF4J' "$work/errors" | head -n 2 >&2; return 1; }
 }
 `
@@ -92,7 +94,7 @@ func (c Checker) function(home string) string {
 	for _, unit := range c.Units {
 		names = append(names, path.Base(unit))
 	}
-	return fmt.Sprintf(function, CacheDir, home, remote.QuoteAll(names...), remote.Quote(c.Copies), remote.QuoteAll(c.Units...), NoCompiler)
+	return raftcert.LoadedFunction + fmt.Sprintf(function, CacheDir, home, remote.QuoteAll(names...), remote.Quote(c.Copies), remote.QuoteAll(c.Units...), NoCompiler)
 }
 
 // script brings its own source, so that it also works on a machine that an earlier version of weir set up.

@@ -19,6 +19,7 @@ import (
 	"weir/provision/kafka/kafkatest"
 	"weir/provision/kafka/storecheck"
 	"weir/provision/machine"
+	"weir/provision/raftcert"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 )
@@ -55,6 +56,7 @@ func TestStoreCheck(t *testing.T) {
 		"converts keys":             {"4.4.0", convertsKeys},
 		"keeps working copies":      {"4.4.0", keepsWorkingCopies},
 		"trust in both directions":  {"3.9.2", trustInBothDirections},
+		"running Raft clients":      {"4.4.0", runningRaftClients},
 		"precheck of own stores":    {"4.4.0", precheckOfOwnStores},
 		"precheck of issued stores": {"4.4.0", precheckOfIssuedStores},
 	} {
@@ -67,6 +69,7 @@ func TestStoreCheck(t *testing.T) {
 				storecheck.CacheDir, cache, "/run/weir/try", h.dir+"/try", "/run/weir-kafka", h.dir+"/copies", "/etc/weir/kafka", h.dir+"/etc", machine.UnitDir, h.dir+"/units",
 				h.spec.Release.Link(), homes[c.version], h.spec.Release.Dir(), homes[c.version],
 				"chown weir-kafka:", "chown "+strconv.Itoa(os.Getuid()), "if systemctl is-active --quiet", "if true", // the nodes count as running
+				"systemctl show --property=InvocationID --value", "cat "+h.dir+"/invocation; :",
 			)
 			h.shell("")
 			c.test(h)
@@ -283,6 +286,48 @@ func trustInBothDirections(h *host) {
 	}
 	if h.want(h.renew()); h.copyOf(h.pair("peer")) == key {
 		h.Error("the second run did not take the key store")
+	}
+}
+
+// restart simulates a restart of the node with the current copies, and runs the recorder.
+func (h *host) restart() {
+	h.Helper()
+	recorder := raftcert.Recorder([]raftcert.Node{{Unit: kafka.Unit, Config: h.dir + "/etc/server.properties"}})
+	h.shell(`mkdir -p copies-raft; date +%s%N >invocation
+systemctl() { printf 'MainPID=7\nInvocationID=%s\nExecMainStartTimestamp=%s\n' "$(cat invocation)" "$(date -u)"; }
+` + h.paths.Replace(recorder))
+}
+
+func runningRaftClients(h *host) {
+	h.install()
+	h.restart()
+	h.shell("issue peer")
+	h.want(h.renew())
+
+	key := h.copyOf(h.pair("peer"))
+	h.shell("issue peer '' -CA other.crt -CAkey other.key; cat other.crt >>trust.pem")
+	h.renew()
+	const distrusted = "running Raft clients would reject it"
+	if h.want(h.renew(), distrusted, "run ops up first"); h.copyOf(h.pair("peer")) != key {
+		h.Error("the listener got a certificate that the Raft clients do not trust")
+	}
+	h.want(h.precheck())
+	h.shell("echo restarted >invocation") // the recorder has not run yet
+	installed, rejected := h.verify()
+	h.want(installed + rejected)
+	h.restart()
+	if h.want(h.renew()); h.copyOf(h.pair("peer")) == key {
+		h.Error("the key store was not taken after the restart")
+	}
+
+	trust := h.copyOf(h.dir + "/trust.pem")
+	h.shell("cp other.crt trust.pem")
+	if h.want(h.renew(), "would reject the certificates that running Raft clients loaded"); h.copyOf(h.dir+"/trust.pem") != trust {
+		h.Error("the listener no longer trusts the certificates of the Raft clients")
+	}
+	h.restart()
+	if h.want(h.renew()); h.copyOf(h.dir+"/trust.pem") == trust {
+		h.Error("the trust store was not taken after the restart")
 	}
 }
 
