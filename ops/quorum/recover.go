@@ -81,6 +81,21 @@ func (f recoverFlags) validate(interactive bool) error {
 	return errors.New("a recovery can lose records, so it needs a terminal or --yes --accept-data-loss\nhint: --dry-run lists the partitions at risk")
 }
 
+// resumeCommand returns the command that continues this recovery with the same flags.
+func (f recoverFlags) resumeCommand() string {
+	command := storage.RecoverCommand(f.lost)
+	if f.timeout != rollout.DefaultTimeout {
+		command += " --timeout " + f.timeout.String()
+	}
+	if f.Yes {
+		command += " --yes"
+	}
+	if f.acceptDataLoss {
+		command += " --accept-data-loss"
+	}
+	return command
+}
+
 func (a commands) recover(ctx context.Context, f recoverFlags) error {
 	s, err := a.Session(ctx)
 	if err != nil {
@@ -156,11 +171,14 @@ func (a commands) run(ctx context.Context, s *connect.Session, plan *recovery.Pl
 			a.Println(name + ": " + text)
 		},
 	})
-	if err != nil {
-		return fmt.Errorf("%w\nhint: the recovery has not finished; to resume it: %s", err, storage.RecoverCommand(f.lost))
+	if _, offline := errors.AsType[*recovery.OfflineError](err); err != nil && !offline {
+		return fmt.Errorf("%w\nhint: the recovery has not finished; to resume it: %s", err, f.resumeCommand())
 	}
 	if !plan.NeedsInstall() && plan.Phase != recovery.Abandon {
 		checkCommittedOffsets(ctx, s, warn)
+	}
+	if err != nil { // resuming would not help, and the error names the next step
+		return err
 	}
 	a.Println(summarize(plan, s.Cluster.Name, progress.Elapsed()))
 	return nil

@@ -67,6 +67,8 @@ func steps(p *recovery.Plan) []string {
 		all = append(all, fmt.Sprintf("restart %s as the only voter", p.Seed), "elect a survivor for every partition that has one")
 	case recovery.Abandon:
 		return []string{"remove the checkpoint of an interrupted recovery, because a majority of the voters has the metadata again"}
+	case recovery.ElectGivenUp:
+		return []string{"elect leaders for the offline partitions whose replicas were all on the lost machines, and wait for the replicas"}
 	case recovery.ElectLeaders:
 		all = append(all, fmt.Sprintf("resume the interrupted recovery, in which %s is the only voter", p.Seed), "elect a survivor for every partition that has one")
 	default:

@@ -237,7 +237,7 @@ func TestSoakQuorumRecovery_Combined(t *testing.T) {
 	acls := d.must(t, "acl", "list")
 
 	ok := t.Run("two_disks_lost_under_load", func(t *testing.T) {
-		d.must(t, "topic", "create", "unreplicated", "--partitions", "3", "--replication-factor", "1", "--yes")
+		d.must(t, "topic", "create", "unreplicated", "--partitions", "9", "--replication-factor", "1", "--yes")
 		stopped := make(chan error)
 		go func() { stopped <- orders.write(1_000_000) }()
 		wantAll(t, d.expect(t, 0, recoverArgs("q2", "q3")...).all(), "nothing to recover")
@@ -249,7 +249,7 @@ func TestSoakQuorumRecovery_Combined(t *testing.T) {
 		wantAll(t, refusal, "ops quorum recover", command)
 		wantNone(t, refusal, "mv -T", "rm -f")
 		wantAll(t, d.expect(t, 10, "doctor").all(), "the quorum is lost", command)
-		wantAll(t, d.expect(t, 0, "quorum", "recover", "--lost", "q2,q3", "--dry-run").all(), "2 of 9 partitions at risk", "no replica survives")
+		wantAll(t, d.expect(t, 0, "quorum", "recover", "--lost", "q2,q3", "--dry-run").all(), "6 of 15 partitions at risk", "no replica survives")
 
 		d.killRecovery(t, "q1: started", "q2", "q3")
 		wantAll(t, d.expect(t, 1, "up", "--yes").all(), "has not finished", command)
@@ -259,6 +259,8 @@ func TestSoakQuorumRecovery_Combined(t *testing.T) {
 		resumed := d.must(t, recoverArgs("q2", "q3")...)
 		wantAll(t, resumed, "resume the interrupted recovery", "the quorum has 3 voters")
 		wantNone(t, resumed, "warning")
+		wantAll(t, d.expect(t, 0, "topic", "elect", "--unclean", "unreplicated", "--dry-run").all(), "every partition has a leader")
+		wantAll(t, d.expect(t, 0, recoverArgs("q2", "q3")...).all(), "nothing to recover")
 		on(t, d.machine("q1"), "tar -tzf /var/lib/weir/metadata-backup/*.tar.gz meta.properties")
 
 		orders.check(t)

@@ -32,6 +32,8 @@ const (
 	Done
 	// Abandon only removes the checkpoint of a recovery that never replaced the voter set and is no longer needed.
 	Abandon
+	// ElectGivenUp resumes a recovery whose quorum is complete, but whose rebuilt brokers have offline partitions.
+	ElectGivenUp
 )
 
 // Plan is the result of inspecting a cluster for a recovery.
@@ -85,6 +87,14 @@ func (c Cluster) Plan(ctx context.Context, lost []string) (*Plan, error) {
 			return nil, err
 		}
 		p.degraded = degradedPartitions(p.Source.Log.partitions, idsOf(filter(p.survivors(), isBroker)))
+	}
+	if p.Phase == Done {
+		admin, err := p.newAdmin()
+		if err != nil {
+			return nil, err
+		}
+		defer admin.Close() //nolint:errcheck // all requests have completed
+		return p, p.planElections(ctx, admin)
 	}
 	if err := p.findCopies(ctx); err != nil {
 		return nil, err

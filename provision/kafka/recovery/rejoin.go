@@ -165,25 +165,22 @@ func (r *run) addVoters(ctx context.Context) error {
 // awaitReplicas waits until the rebuilt brokers have caught up, and then restores the preferred leaders. Copying can
 // take hours and continues without weir, so a timeout is only a warning.
 func (r *run) awaitReplicas(ctx context.Context) error {
-	brokers := filter(r.members(), isBroker)
-	var v cluster.View
-	err := r.wait(ctx, "the replicas to catch up", filter(r.rejoining(), isLost), func(ctx context.Context) (err error) {
-		if v, err = r.admin.View(ctx); err != nil {
+	err := r.wait(ctx, "the replicas to catch up", filter(r.rejoining(), isLost), func(ctx context.Context) error {
+		v, err := r.admin.View(ctx)
+		if err != nil {
 			return err
 		}
-		// An offline partition with a replica on a machine that is still missing may never get a leader.
-		expected := cluster.View{Partitions: v.With(func(p cluster.Partition) bool {
-			return !p.Offline() || len(intersect(p.Replicas, idsOf(brokers))) == len(p.Replicas)
-		})}
-		for _, n := range brokers {
-			if _, unfenced := v.Brokers[n.ID]; !unfenced {
-				return fmt.Errorf("%s is still fenced", n)
-			}
+		if err := r.checkUnfenced(v); err != nil {
+			return err
+		}
+		// Replicas cannot catch up without a leader; checkLeaders reports those partitions.
+		expected := cluster.View{Partitions: v.With(func(p cluster.Partition) bool { return !p.Offline() })}
+		for _, n := range filter(r.members(), isBroker) {
 			if err := expected.CheckReplicas(n.ID, n.String()).Err(); err != nil {
 				return err
 			}
 		}
-		return r.admin.Elect(ctx, v.Unpreferred())
+		return r.admin.Elect(ctx, expected.Unpreferred())
 	})
 	if _, timedOut := errors.AsType[*rollout.WaitError](err); timedOut {
 		r.Warn(err.Error() + "; replication continues, and bin/ops status shows its progress")
@@ -193,8 +190,5 @@ func (r *run) awaitReplicas(ctx context.Context) error {
 		return err
 	}
 	r.Step("cluster", "the replicas on all running brokers are in sync")
-	if offline := v.With(cluster.Partition.Offline); len(offline) > 0 {
-		r.Warn(fmt.Sprintf("no leader for %s, such as %s; bin/ops verify lists them", kafka.Count(int64(len(offline)), "partition"), offline[0]))
-	}
 	return nil
 }

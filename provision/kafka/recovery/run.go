@@ -36,13 +36,18 @@ type run struct {
 	admin *cluster.Admin
 }
 
-// Run carries out the plan. If it fails or is killed, a new plan continues from the same point.
-func (p *Plan) Run(ctx context.Context, o Options) error {
+// newAdmin returns a client that bootstraps from the surviving brokers. The caller must close it.
+func (p *Plan) newAdmin() (*cluster.Admin, error) {
 	var bootstrap []string
 	for _, n := range filter(p.survivors(), isBroker) {
 		bootstrap = append(bootstrap, n.brokerAddress)
 	}
-	admin, err := cluster.NewAdmin(bootstrap, p.cluster.version, p.cluster.dialer, nil)
+	return cluster.NewAdmin(bootstrap, p.cluster.version, p.cluster.dialer, nil)
+}
+
+// Run carries out the plan. If it fails or is killed, a new plan continues from the same point.
+func (p *Plan) Run(ctx context.Context, o Options) error {
+	admin, err := p.newAdmin()
 	if err != nil {
 		return err
 	}
@@ -63,12 +68,15 @@ func (r *run) steps() []func(context.Context) error {
 	type steps = []func(context.Context) error
 	restore := steps{r.backUp, r.checkUnchanged, r.stopLost, r.stopSeed, r.checkUnchanged, r.checkStillLost, r.replaceVoters}
 	elect := steps{r.startSurvivors, r.electSurvivors, r.removeCheckpoints}
-	rejoin := steps{r.forgetOldVoters, r.startLost, r.addVoters, r.awaitReplicas}
+	finish := steps{r.electGivenUp, r.awaitReplicas, r.checkLeaders}
+	rejoin := slices.Concat(steps{r.forgetOldVoters, r.startLost, r.addVoters}, finish)
 	switch {
 	case r.Phase == Done:
 		return nil
 	case r.Phase == Abandon:
 		return steps{r.removeCheckpoints}
+	case r.Phase == ElectGivenUp:
+		return finish
 	case r.Phase == Rejoin:
 		return slices.Concat(steps{r.stopLost, r.startSurvivors, r.removeCheckpoints}, rejoin)
 	case r.Phase == ElectLeaders:
