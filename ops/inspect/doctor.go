@@ -85,6 +85,7 @@ func (a commands) diagnose(ctx context.Context) doctor.Report {
 		r.Disks(found.Full(), found.Tight())
 		r.CrashLoops(ctx, s, found.Machines)
 		r.Services(found.Away, found.Starting(), run != "", found.Repairable())
+		r.Partitions(found)
 	}
 	return r.Conclude()
 }
