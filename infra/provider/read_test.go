@@ -1,7 +1,6 @@
 package provider
 
 import (
-	"net"
 	"strings"
 	"testing"
 	"time"
@@ -10,18 +9,9 @@ import (
 
 	p "github.com/pulumi/pulumi-go-provider"
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
-)
 
-// unusedPort returns a local port that nothing is listening on.
-func unusedPort(t *testing.T) int {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close() //nolint:errcheck // only opened to find a free port
-	return l.Addr().(*net.TCPAddr).Port
-}
+	"weir/testenv/child"
+)
 
 // unreachable returns the connection properties for a machine that is down.
 func unreachable(t *testing.T) property.Value {
@@ -35,7 +25,7 @@ func unreachable(t *testing.T) property.Value {
 		t.Fatal(err)
 	}
 	return property.New(object{
-		"address": text("127.0.0.1"), "port": property.New(float64(unusedPort(t))),
+		"address": text("127.0.0.1"), "port": property.New(float64(child.Port(t))),
 		"privateKey": text(key), "hostKey": text(remotetest.AuthorizedKeys(hostKey)),
 	})
 }

@@ -14,6 +14,8 @@ import (
 
 	"github.com/pulumi/pulumi/sdk/v3/go/property"
 	"github.com/pulumi/pulumi/sdk/v3/go/pulumi"
+
+	"weir/testenv/child"
 )
 
 // The machine is down while its declaration changes, and then comes back.
@@ -21,7 +23,7 @@ func TestUpdate_DefersChangeUntilMachineIsReachable(t *testing.T) {
 	server := remotetest.Start(t, remotetest.Config{Name: "m1"}) // gives read-only access to the local host
 	declaration := validInputs(t, "Host")
 	on := connectionTo(server)
-	declaration["connection"] = property.New(on.AsMap().Set("port", property.New(float64(unusedPort(t)))))
+	declaration["connection"] = property.New(on.AsMap().Set("port", property.New(float64(child.Port(t)))))
 	was := mustCheck(t, "Host", declaration, property.Map{})
 	e := &engine{t: t, kind: "Host", inputs: was, outputs: stored("Host", was)}
 	s := serve(t)

@@ -24,6 +24,7 @@ import (
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
 	slower "weir/provision/timeout"
+	"weir/testenv/child"
 )
 
 const secret = "correct horse battery staple"
@@ -268,7 +269,7 @@ func TestDial_Errors(t *testing.T) {
 			check:  is(remote.ErrNoCredentials), wantErr: "set privateKeyFile",
 		},
 		"a port where nothing listens": {
-			change: func(t *testing.T, h *remote.Host) { h.Port = freePort(t) },
+			change: func(t *testing.T, h *remote.Host) { h.Port = child.Port(t) },
 			check:  as[*remote.UnreachableError], wantErr: "does sshd listen there",
 		},
 		"an address with a port in it": {
@@ -386,7 +387,7 @@ func TestJump(t *testing.T) {
 	})
 	t.Run("says that the machine is not reachable from the jump host", func(t *testing.T) {
 		broken := h
-		broken.Port = freePort(t)
+		broken.Port = child.Port(t)
 		_, err := remote.Dial(t.Context(), broken)
 		if !as[*remote.UnreachableError](err) || !strings.Contains(err.Error(), "from machine middle") {
 			t.Errorf("got %v", err)
@@ -396,7 +397,7 @@ func TestJump(t *testing.T) {
 
 func TestIPv6(t *testing.T) {
 	for _, address := range []string{"::1", "[::1]"} {
-		h := remote.Host{Address: address, Port: freePort(t), HostKey: remotetest.AuthorizedKeys(first(newKey(t, ""))), Password: "x"}
+		h := remote.Host{Address: address, Port: child.Port(t), HostKey: remotetest.AuthorizedKeys(first(newKey(t, ""))), Password: "x"}
 		_, err := remote.Dial(t.Context(), h)
 		var connect *remote.ConnectError
 		if !errors.As(err, &connect) || connect.Address != "[::1]:"+strconv.Itoa(h.Port) {
@@ -450,16 +451,6 @@ func unauthorizedKeys(t *testing.T, n int) []string {
 		texts = append(texts, second(newKey(t, "")))
 	}
 	return texts
-}
-
-func freePort(t *testing.T) int {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close() //nolint:errcheck // the listener is only needed for its port
-	return listener.Addr().(*net.TCPAddr).Port
 }
 
 func homeRelative(path string) string {

@@ -16,6 +16,7 @@ import (
 
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
+	"weir/testenv/child"
 )
 
 func echo(conn net.Conn) { _, _ = io.Copy(conn, conn) }
@@ -92,7 +93,7 @@ func TestForward(t *testing.T) {
 		}
 	})
 	t.Run("says which machine was refused by which address", func(t *testing.T) {
-		address := net.JoinHostPort("127.0.0.1", port(freePort(t)))
+		address := net.JoinHostPort("127.0.0.1", port(child.Port(t)))
 		_, err := client.DialContext(t.Context(), "tcp", address)
 		if !as[*ssh.OpenChannelError](err) || !strings.Contains(err.Error(), "from machine kafka-1") || !strings.Contains(err.Error(), address) {
 			t.Errorf("got %v", err)
@@ -188,7 +189,7 @@ func TestVia(t *testing.T) {
 	})
 	t.Run("says why each way failed", func(t *testing.T) {
 		client := remotetest.Dial(t, remotetest.Start(t, remotetest.Config{Name: "kafka-1"}))
-		_, err := remote.Via(&recorder{}, client).DialContext(t.Context(), "tcp", net.JoinHostPort("127.0.0.1", port(freePort(t))))
+		_, err := remote.Via(&recorder{}, client).DialContext(t.Context(), "tcp", net.JoinHostPort("127.0.0.1", port(child.Port(t))))
 		if err == nil || !strings.Contains(err.Error(), "closed way") || !strings.Contains(err.Error(), "connection refused") {
 			t.Errorf("got %v", err)
 		}

@@ -1,2 +1,3 @@
-// Package child locates the external programs that tests run and ensures that they exit with the test process.
+// Package child locates the external programs that tests run, reserves ports for them, and ensures that they exit
+// with the test process.
 package child

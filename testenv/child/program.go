@@ -16,9 +16,9 @@ func Program(t testing.TB, name string) string {
 		return path
 	}
 	if testing.Short() {
-		t.Skipf("%s is missing: `make test` installs it", name)
+		t.Skipf("%s is not installed; run `make test` to install it", name)
 	}
-	t.Fatalf("%s is missing: `make test` installs it", name)
+	t.Fatalf("%s is not installed; run `make test` to install it", name)
 	return ""
 }
 

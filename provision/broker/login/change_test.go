@@ -3,10 +3,12 @@ package login_test
 import (
 	"io"
 	"net"
+	"strconv"
 	"testing"
 
 	"weir/provision/broker/login"
 	"weir/provision/remote/remotetest"
+	"weir/testenv/child"
 )
 
 // A metadata response lists only the brokers that have the listener it was requested on.
@@ -15,12 +17,7 @@ func TestTransitionDialer_UsesListenerCommonToAllBrokers(t *testing.T) {
 	open := remotetest.Serve(t, func(c net.Conn) { _, _ = io.WriteString(c, "open") })
 	_, securedPort, _ := net.SplitHostPort(secured)
 	_, openPort, _ := net.SplitHostPort(open)
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = listener.Close()
-	_, unusedPort, _ := net.SplitHostPort(listener.Addr().String())
+	unusedPort := strconv.Itoa(child.Port(t))
 	for _, c := range []struct{ name, open, secured, want string }{
 		{"all have both", openPort, securedPort, "welcome"},
 		{"they are closed", unusedPort, securedPort, "welcome"},

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"weir/provision/kafka"
 	"weir/provision/remote"
 	"weir/provision/remote/remotetest"
+	"weir/testenv/child"
 )
 
 // securedServer starts a server that requires a client certificate, like a broker of a secured cluster. It
@@ -102,14 +104,9 @@ func TestDialer_UsesCertificateFromAnyReachableMachine(t *testing.T) {
 
 func TestDialer_ReadsNoCredentialsIfConnectionRefused(t *testing.T) {
 	m := remotetest.New("m1")
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = l.Close()
-	_, port, _ := net.SplitHostPort(l.Addr().String())
+	port := strconv.Itoa(child.Port(t))
 	d := login.Dialer{Dialer: &net.Dialer{}, Operator: login.NewOperator(login.Machine{Runner: m, Config: "x"}), Ports: []string{port}}
-	if _, err := d.DialContext(t.Context(), "tcp", l.Addr().String()); !remote.Refused(err) || len(m.Scripts()) > 0 {
+	if _, err := d.DialContext(t.Context(), "tcp", "127.0.0.1:"+port); !remote.Refused(err) || len(m.Scripts()) > 0 {
 		t.Errorf("got %v after %d scripts, want a refused connection after none", err, len(m.Scripts()))
 	}
 }

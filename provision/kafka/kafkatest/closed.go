@@ -3,7 +3,6 @@ package kafkatest
 import (
 	"bytes"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -44,7 +43,7 @@ const startTimeout = 2 * time.Minute
 // StartSecured starts a secured broker that is stopped when the test ends. Go and Java must be installed.
 func StartSecured(t *testing.T) SecuredBroker {
 	t.Helper()
-	dir, ports, software := t.TempDir(), freePorts(t), Software(t, "4.4.0")
+	dir, ports, software := t.TempDir(), [3]int{child.Port(t), child.Port(t), child.Port(t)}, Software(t, "4.4.0")
 	ca, err := certificate.NewCA("test", time.Now())
 	must(t, err)
 	own, err := ca.Issue("127.0.0.1", time.Now())
@@ -109,7 +108,7 @@ func (c SecuredBroker) waitReady(t *testing.T, log string) {
 		}
 		if time.Now().After(deadline) {
 			output, _ := os.ReadFile(log)
-			t.Fatalf("no broker after %s: %v\n%s", startTimeout, err, output[max(0, len(output)-2000):])
+			t.Fatalf("broker not ready after %s: %v\n%s", startTimeout, err, output[max(0, len(output)-2000):])
 		}
 	}
 }
@@ -126,17 +125,6 @@ func Software(t *testing.T, version string) string {
 		root = filepath.Dir(root)
 	}
 	return run(t, "go", "run", root+"/provision/release/linked", "kafka", version)
-}
-
-func freePorts(t *testing.T) (ports [3]int) {
-	t.Helper()
-	for i := range ports {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		must(t, err)
-		defer l.Close() //nolint:errcheck // hold each port until all are chosen, so that they differ
-		ports[i] = l.Addr().(*net.TCPAddr).Port
-	}
-	return ports
 }
 
 func run(t *testing.T, name string, args ...string) string {

@@ -30,16 +30,16 @@ func (u User) AssertShopPermissions(t *testing.T) {
 		want error
 	}{
 		{"write", u.Write("orders"), nil},
-		{"read by a prefix", u.Read("prices.eu"), nil},
-		{"its group", u.Join("shop.a", "prices.eu"), nil},
-		{"its transactional id", u.Transact("shop"), nil},
-		{"read what it may write", u.Read("orders"), sarama.ErrTopicAuthorizationFailed},
-		{"write what it may read", u.Write("prices.eu"), sarama.ErrTopicAuthorizationFailed},
-		{"a prefix's neighbour", u.Read("prices"), sarama.ErrTopicAuthorizationFailed},
-		{"a name's neighbour", u.Write("orders.old"), sarama.ErrTopicAuthorizationFailed},
-		{"deny over allow", u.Read("prices.secret"), sarama.ErrTopicAuthorizationFailed},
-		{"a foreign group", u.Join("billing", "prices.eu"), sarama.ErrGroupAuthorizationFailed},
-		{"a foreign transactional id", u.Transact("shop2"), sarama.ErrTransactionalIDAuthorizationFailed},
+		{"read by prefix", u.Read("prices.eu"), nil},
+		{"allowed group", u.Join("shop.a", "prices.eu"), nil},
+		{"allowed transactional id", u.Transact("shop"), nil},
+		{"read a write-only topic", u.Read("orders"), sarama.ErrTopicAuthorizationFailed},
+		{"write a read-only topic", u.Write("prices.eu"), sarama.ErrTopicAuthorizationFailed},
+		{"topic outside the allowed prefix", u.Read("prices"), sarama.ErrTopicAuthorizationFailed},
+		{"topic that extends an allowed name", u.Write("orders.old"), sarama.ErrTopicAuthorizationFailed},
+		{"deny overrides allow", u.Read("prices.secret"), sarama.ErrTopicAuthorizationFailed},
+		{"unauthorized group", u.Join("billing", "prices.eu"), sarama.ErrGroupAuthorizationFailed},
+		{"unauthorized transactional id", u.Transact("shop2"), sarama.ErrTransactionalIDAuthorizationFailed},
 	} {
 		if !errors.Is(try.err, try.want) {
 			t.Errorf("%s: got %v, want %v", try.name, try.err, try.want)
